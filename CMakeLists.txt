@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(homeostat VERSION 0.2.0 LANGUAGES C CXX)
+project(homeostat VERSION 0.3.0 LANGUAGES C CXX)
 
 set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
@@ -13,6 +13,11 @@ set(HS_SANITIZE "" CACHE STRING "Sanitizers for everything but the shim, e.g. ad
 
 option(HS_FUZZ "Build the libFuzzer targets in fuzz/" OFF)
 
+if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang")
+  # clang 16 takes libstdc++'s std::expected only when told that its concepts are complete.
+  string(APPEND CMAKE_CXX_FLAGS " -U__cpp_concepts -D__cpp_concepts=202002L -Wno-builtin-macro-redefined")
+endif()
+
 find_program(CCACHE ccache)
 if(CCACHE)
   set(CMAKE_CXX_COMPILER_LAUNCHER ${CCACHE})
@@ -20,6 +25,7 @@ if(CCACHE)
 endif()
 
 enable_testing()
+include(cmake/precompiled.cmake)
 include(cmake/homeostat.cmake)
 
 add_subdirectory(src/base)

@@ -1,6 +1,6 @@
-# hs_library(NAME [DEPS target...] [SKIP file...] [SHARDS n]): a static library of every *.cc beside it, and one test
+# hs_library(NAME [DEPS target...] [SKIP file...] [SHARDS n] [SIMULATES]): a static library of every *.cc beside it, and one test
 # program NAME_test of every *_test.cc, registered with ctest. So no test can exist without being built. Tests that take
-# minutes run as SHARDS parts, on several processors.
+# minutes run as SHARDS parts, on several processors. Tests that are marked SIMULATES are optimized.
 #
 # Several files are compiled as one (HS_UNITY), since most of the time goes into the headers that they share: names in
 # unnamed namespaces must differ within a library.
@@ -13,6 +13,8 @@ target_include_directories(hs_flags INTERFACE ${CMAKE_SOURCE_DIR}/src)
 target_compile_options(hs_flags INTERFACE -Wall -Wextra -Wshadow -Wnon-virtual-dtor -Wno-missing-field-initializers
   # g++ 12 sees uninitialised members in moved-from variants that are not.
   -Wno-maybe-uninitialized
+  # Some options are g++'s alone.
+  $<$<CXX_COMPILER_ID:Clang>:-Wno-unknown-warning-option>
   # Failed checks name files as the repository does, and objects of one checkout serve another.
   -ffile-prefix-map=${CMAKE_SOURCE_DIR}/=)
 if(HS_WERROR)
@@ -38,7 +40,7 @@ function(hs_unity target)
 endfunction()
 
 function(hs_library name)
-  cmake_parse_arguments(ARG "" "SHARDS" "DEPS;SKIP" ${ARGN})
+  cmake_parse_arguments(ARG "SIMULATES" "SHARDS" "DEPS;SKIP" ${ARGN})
   file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cc)
   set(tests ${sources})
   list(FILTER tests INCLUDE REGEX "_test\\.cc$")
@@ -49,6 +51,7 @@ function(hs_library name)
   if(sources)
     add_library(${name} STATIC ${sources})
     hs_unity(${name})
+    hs_precompiled(${name})
     target_link_libraries(${name} PUBLIC hs_flags ${ARG_DEPS})
   else()
     add_library(${name} INTERFACE)
@@ -57,6 +60,11 @@ function(hs_library name)
   if(tests AND HS_TESTS)
     add_executable(${name}_test ${tests})
     hs_unity(${name}_test)
+    if(ARG_SIMULATES)
+      target_compile_options(${name}_test PRIVATE -O1)
+    else()
+      hs_precompiled(${name}_test)
+    endif()
     target_link_libraries(${name}_test PRIVATE ${name} GTest::gmock GTest::gtest_main)
     if(NOT ARG_SHARDS)
       set(ARG_SHARDS 1)

@@ -3,15 +3,11 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/overloaded.h"
 #include "sim/world.h"
 
 namespace hs::sim {
 namespace {
-
-template <typename... Fs>
-struct Overloaded : Fs... {
-  using Fs::operator()...;
-};
 
 constexpr Duration kRunTime = 5s;  // of what runs by a schedule
 constexpr const char* kNoSpace = "No space left on device";

@@ -4,6 +4,8 @@
 #include <cmath>
 #include <type_traits>
 
+#include "base/overloaded.h"
+
 namespace hs {
 namespace {
 
@@ -20,11 +22,6 @@ constexpr Duration kLatenessWindow = 5s;
 constexpr Duration kLateUsual = 20ms;
 // A laptop's wireless network is there again 2 to 4 s after it was opened.
 constexpr Duration kNetworkReturns = 5s;
-
-template <typename... Cases>
-struct Overloaded : Cases... {
-  using Cases::operator()...;
-};
 
 // What a member contributes to the digest: nothing unless present, so that forgetting the gone changes
 // nothing.

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/hash.h"
+#include "base/overloaded.h"
 
 namespace hs {
 namespace {
@@ -35,11 +36,6 @@ constexpr int kRivalWins = 3;
 // What a peer sent straight counts for so long.
 constexpr Duration kHeardLife = 3s;
 constexpr std::size_t kRoundTripsKept = 128;
-
-template <typename... Cases>
-struct Overloaded : Cases... {
-  using Cases::operator()...;
-};
 
 // Clearly, so that two ways about as quick are not changed for one another.
 bool IsClearlyQuicker(Duration a, Duration b) { return a * 3 / 2 + 1ms < b; }

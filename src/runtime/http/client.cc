@@ -20,11 +20,13 @@
 #include "runtime/net/tls.h"
 
 namespace hs {
+
+using UnixSocket = boost::asio::local::stream_protocol::socket;
+
 namespace {
 
 namespace asio = boost::asio;
 namespace http = boost::beast::http;
-using UnixSocket = asio::local::stream_protocol::socket;
 using boost::system::error_code;
 
 constexpr std::size_t kErrorBodyMax = 1 << 20;
