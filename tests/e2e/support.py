@@ -7,7 +7,7 @@
             self.cluster.cli("scale", "echo=4")
             self.wait_healthy("echo", 4)
 
-Waits are generous and on conditions; nothing asserts how fast something was. Addresses are of 127.2.0.0/16 only, one
+Waits are generous and on conditions; nothing asserts how fast something was. Addresses are of 127.0.0.0/8 only, one
 range for each class, so that two files may run at the same time.
 """
 
@@ -28,6 +28,8 @@ from registry import Registry
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 PATIENCE = 45  # seconds for anything that takes a moment on a quiet box
+LONG = os.environ.get("HS_LONG") == "1"  # tools/check --long: slow tests run too, and repetitions are many
+long_only = unittest.skipUnless(LONG, "runs with HS_LONG=1, as in tools/check --long")
 
 
 def get(address, path="/", host=None, method="GET", headers=None, timeout=10):
