@@ -3,11 +3,11 @@
     python3 tests/e2e/run.py                      # all of tests/e2e/test_*.py
     python3 tests/e2e/run.py changes faults       # files by name
     python3 tests/e2e/run.py faults.BoxLost       # a class or a single test, as unittest names it
-    --jobs N    files at a time (default 2: they mostly wait)
+    --jobs N    files at a time (default 5: they mostly wait); a file of BUSY counts as three
     --strict    no second try
 
-Each file runs in a process of its own. Prints each file's output when it has ended. A few tests that failed beside others
-run once more, alone, because a busy machine can make any of them late; those that pass then are named. Ends with
+Each file runs in a process of its own. Prints each file's output when it has ended. A test that second-tries.txt names
+runs once more, alone, if it failed; those that pass then are named. Ends with
 unittest's closing lines over all files, then "N passed, N failed" as the last line. Exits with 1 when anything failed.
 Needs tools/build first.
 """
@@ -24,12 +24,13 @@ import time
 import unittest
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-SECOND_TRIES = 4  # more failures than this are no chance
+# These keep a processor busy, or judge what a load does.
+BUSY = {"test_overload", "test_scaling", "test_loads", "test_dashboard", "test_simulated", "test_package"}
 sys.path.insert(0, HERE)
 
 
 class TimedResult(unittest.TextTestResult):
-    """Says how long each test took, since the whole has to stay below four minutes, and counts what passed."""
+    """Says how long each test took, and counts what passed."""
 
     passed = 0
 
@@ -95,12 +96,13 @@ class Child:
         self.file, self.names, self.report = file, names, os.path.join(directory, file + ".json")
         self.output = open(os.path.join(directory, file + ".out"), "w+", encoding="utf-8", errors="replace")
         argv = [sys.executable, os.path.abspath(__file__), "--report", self.report, *names]
+        self.began = time.monotonic()
         self.process = subprocess.Popen(argv, stdout=self.output, stderr=subprocess.STDOUT, cwd=HERE)
 
     def finish(self):
         """Prints what it said and returns its counts."""
         self.output.seek(0)
-        print(f"== {self.file}", self.output.read().rstrip(), sep="\n", flush=True)
+        print(f"== {self.file} ({time.monotonic() - self.began:.0f} s)", self.output.read().rstrip(), sep="\n", flush=True)
         self.output.close()
         try:
             with open(self.report, encoding="utf-8") as file:
@@ -109,14 +111,22 @@ class Child:
             return {"passed": 0, "skipped": 0, "failed": self.names}
 
 
+def weight(file):
+    return 3 if file in BUSY else 1
+
+
 def run_all(groups, jobs, directory):
     """How many passed and were skipped, and the names of what failed."""
     total = {"passed": 0, "skipped": 0, "failed": []}
-    waiting, under_way = list(groups.items()), []
+    # The busy ones first, then the long ones, so that no long file is left to run alone at the end.
+    waiting = sorted(groups.items(), key=lambda group: (-weight(group[0]), -os.path.getsize(f"{HERE}/{group[0]}.py")))
+    under_way = []
     try:
         while waiting or under_way:
-            while waiting and len(under_way) < jobs:
-                under_way.append(Child(*waiting.pop(0), directory))
+            for group in list(waiting):
+                if not under_way or sum(weight(child.file) for child in under_way) + weight(group[0]) <= jobs:
+                    waiting.remove(group)
+                    under_way.append(Child(*group, directory))
             for child in [c for c in under_way if c.process.poll() is not None]:
                 under_way.remove(child)
                 for key, value in child.finish().items():
@@ -129,9 +139,21 @@ def run_all(groups, jobs, directory):
     return total
 
 
-def try_again(total, directory):
-    """Runs what failed once more, a test at a time."""
-    names, total["failed"] = total["failed"], []
+def second_tries():
+    """The tests of second-tries.txt. Each line there has the name of one test that exists, a colon, and the reason."""
+    with open(os.path.join(HERE, "second-tries.txt"), encoding="utf-8") as file:
+        rows = [line.partition(":") for line in file if line.strip() and not line.startswith("#")]
+    for name, _, reason in rows:
+        found = unittest.defaultTestLoader.loadTestsFromName(name)
+        if not reason.strip() or [test.id() for test in found] != [name]:
+            sys.exit(f"second-tries.txt: {name.strip()} is not one test with a reason")
+    return {name for name, _, _ in rows}
+
+
+def try_again(total, allowed, directory):
+    """Runs those of `allowed` that failed once more, a test at a time."""
+    names = [name for name in total["failed"] if name in allowed]
+    total["failed"] = [name for name in total["failed"] if name not in allowed]
     for name in names:
         second = run_all({name.split(".")[0]: [name]}, 1, directory)
         total["passed"] += second["passed"]
@@ -143,7 +165,7 @@ def try_again(total, directory):
 def main():
     parser = argparse.ArgumentParser(description="end-to-end tests")
     parser.add_argument("names", nargs="*", help="files, classes or tests; all without")
-    parser.add_argument("--jobs", type=int, default=2, help="files at a time")
+    parser.add_argument("--jobs", type=int, default=5, help="files at a time")
     parser.add_argument("--strict", action="store_true", help="no second try for what failed")
     parser.add_argument("--report", help=argparse.SUPPRESS)
     options = parser.parse_args()
@@ -151,11 +173,10 @@ def main():
     signal.signal(signal.SIGTERM, lambda *_: (_ for _ in ()).throw(KeyboardInterrupt()))
     if options.report:
         sys.exit(run_one(options.names, options.report))
-    began = time.monotonic()
+    began, allowed = time.monotonic(), set() if options.strict else second_tries()
     with tempfile.TemporaryDirectory(prefix="hs-e2e-") as directory:
         total = run_all(groups_of(options.names), options.jobs, directory)
-        if not options.strict and len(total["failed"]) <= SECOND_TRIES:
-            try_again(total, directory)
+        try_again(total, allowed, directory)
     bad, skipped = len(total["failed"]), total["skipped"]
     print("-" * 70)
     print(f"Ran {total['passed'] + bad + skipped} tests in {time.monotonic() - began:.3f}s\n")
