@@ -146,7 +146,7 @@ std::string CliContext::Call(const std::string& method, const std::string& targe
   return std::move(reply.body);
 }
 
-std::optional<NamedService> CliContext::FindService(const std::string& word) {
+std::optional<ServiceInStack> CliContext::FindService(const std::string& word) {
   HttpCall call;
   call.target = "/v1/inspect/" + PercentEncode(word);
   const HttpReply reply = Raw(call);
@@ -154,7 +154,7 @@ std::optional<NamedService> CliContext::FindService(const std::string& word) {
   if (reply.status != 200) throw CliError(ErrorText(reply));
   const json::value about = ParseBody(reply.body);
   if (Word(about, "kind") != "service") return std::nullopt;
-  return NamedService{Word(about, "service"), Word(about, "stack")};
+  return ServiceInStack{Word(about, "service"), Word(about, "stack")};
 }
 
 std::string CliContext::GetPatiently(const std::string& target, Duration patience) {

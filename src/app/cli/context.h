@@ -36,7 +36,7 @@ std::string DefaultDataDir(const Environment& environment, bool is_root);
 // For a part of a path or a query.
 std::string PercentEncode(std::string_view text);
 
-struct NamedService {
+struct ServiceInStack {
   std::string service;
   std::string stack;
 };
@@ -52,7 +52,7 @@ class CliContext {
   std::string GetPatiently(const std::string& target, Duration patience);
   std::string Call(const std::string& method, const std::string& target, const std::string& body);
   // The service that people mean by this word, which may be STACK/SERVICE: as the node understands it.
-  std::optional<NamedService> FindService(const std::string& word);
+  std::optional<ServiceInStack> FindService(const std::string& word);
   HttpReply Raw(HttpCall call);
   void Stream(const std::string& target, const std::function<bool(std::string_view)>& on_bytes);
   // A call that may go on both ways (HttpCall::talk).

@@ -39,7 +39,7 @@ fs::path PartOf(const fs::path& path) {
 }
 
 // The content into a file that is complete or absent; what an earlier try left of it is not fetched again.
-void GetInto(DataClient& client, const DataRow& row, const fs::path& path, Progress& progress) {
+void GetInto(DataClient& client, const DataRow& row, const fs::path& path, TransferProgress& progress) {
   std::error_code ignored;
   if (path.has_parent_path()) fs::create_directories(path.parent_path(), ignored);
   if (fs::is_directory(path, ignored)) {
@@ -77,7 +77,7 @@ void GetInto(DataClient& client, const DataRow& row, const fs::path& path, Progr
 }
 
 // The same, also when the box that is asked starts anew meanwhile.
-void GetWhole(DataClient& client, const DataRow& row, const fs::path& path, Progress& progress) {
+void GetWhole(DataClient& client, const DataRow& row, const fs::path& path, TransferProgress& progress) {
   const std::uint64_t done = progress.done();
   client.ThroughRestarts([&] {
     progress.Take(progress.done() - done);
@@ -153,7 +153,7 @@ void GetFolder(DataClient& client, const std::string& name, const std::string& f
   if (rows.empty()) throw CliError("there is no object below " + name);
   std::uint64_t total = 0;
   for (const DataRow& row : rows) total += row.size;
-  Progress progress(total);
+  TransferProgress progress(total);
   const fs::path top = file.empty() ? fs::path(name.substr(0, name.size() - 1)).filename() : fs::path(file);
   std::size_t failed = 0;
   for (const DataRow& row : rows) {
@@ -186,7 +186,7 @@ void GetName(CliContext& context, const std::string& name, const std::string& fi
     if (!out) throw CannotWrite(path);
     return GetOnto(client, name, out.get());
   }
-  Progress progress(row.size);
+  TransferProgress progress(row.size);
   GetWhole(client, row, path, progress);
 }
 

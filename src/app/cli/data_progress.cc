@@ -9,15 +9,16 @@
 
 namespace hs {
 
-Progress::Progress(std::uint64_t total) : total_(total), shown_(::isatty(STDERR_FILENO) != 0) {}
+TransferProgress::TransferProgress(std::uint64_t total)
+    : total_(total), shown_(::isatty(STDERR_FILENO) != 0) {}
 
-Progress::~Progress() { Clear(); }
+TransferProgress::~TransferProgress() { Clear(); }
 
-void Progress::Clear() {
+void TransferProgress::Clear() {
   if (std::exchange(drawn_, false)) PrintError("\r\033[K");
 }
 
-void Progress::Add(std::uint64_t bytes, const std::string& name) {
+void TransferProgress::Add(std::uint64_t bytes, const std::string& name) {
   done_ += bytes;
   const auto now = std::chrono::steady_clock::now();
   if (!shown_ || now - last_ < std::chrono::milliseconds(200)) return;

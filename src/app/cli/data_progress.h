@@ -7,10 +7,10 @@
 
 namespace hs {
 
-class Progress {
+class TransferProgress {
  public:
-  explicit Progress(std::uint64_t total);  // bytes; 0: nobody knows
-  ~Progress();
+  explicit TransferProgress(std::uint64_t total);  // bytes; 0: nobody knows
+  ~TransferProgress();
   void Add(std::uint64_t bytes, const std::string& name);
   void Take(std::uint64_t bytes) { done_ -= bytes; }  // they come again
   std::uint64_t done() const { return done_; }

@@ -66,7 +66,7 @@ std::string UploadOf(const struct stat& file, const std::string& name) {
 
 class Sender {
  public:
-  Sender(CliContext& context, std::uint32_t copies, Progress& progress)
+  Sender(CliContext& context, std::uint32_t copies, TransferProgress& progress)
       : client_(context), copies_(copies), least_(copies), progress_(progress) {}
 
   // Empty when it is kept, or will be with the next Flush(). Else why it is not.
@@ -189,7 +189,7 @@ class Sender {
   DataClient client_;
   const std::uint32_t copies_;
   std::uint32_t least_;
-  Progress& progress_;
+  TransferProgress& progress_;
   Packer small_;
   std::size_t together_ = 0;
   std::string error_;
@@ -231,7 +231,7 @@ void PutInput(CliContext& context, const DataPut& order) {
   if (order.to.ends_with('/'))
     throw CliError(
         fmt::format("--to {} is a folder: give the whole name, such as {}today", order.to, order.to));
-  Progress progress(0);
+  TransferProgress progress(0);
   Sender sender(context, order.copies, progress);
   sender.SendInput(order.to);
   progress.Clear();
@@ -245,7 +245,7 @@ void PutPaths(CliContext& context, const DataPut& order) {
   auto [files, left_out] = FindFiles(order.paths, order.to);
   std::uint64_t total = 0;
   for (const LocalFile& file : files) total += file.size;
-  Progress progress(total);
+  TransferProgress progress(total);
   Sender sender(context, order.copies, progress);
   const auto there = ThereAlready(sender.client(), files);
   std::size_t passed_over = 0, kept = 0;

@@ -91,7 +91,7 @@ Instructions ReadInstructions(const std::string& dir) {
 
 }  // namespace
 
-struct Carrier::Impl {
+struct PacketCarrier::Impl {
   std::string dir;
   int wake = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
   std::thread thread;
@@ -261,12 +261,14 @@ struct Carrier::Impl {
   }
 };
 
-Carrier::Carrier(std::string dir) : impl_(std::make_unique<Impl>()) { impl_->dir = std::move(dir); }
-Carrier::~Carrier() {
+PacketCarrier::PacketCarrier(std::string dir) : impl_(std::make_unique<Impl>()) {
+  impl_->dir = std::move(dir);
+}
+PacketCarrier::~PacketCarrier() {
   if (impl_->thread.joinable()) impl_->thread.detach();  // the program ends
 }
 
-void Carrier::Look() {
+void PacketCarrier::Look() {
   if (!impl_->thread.joinable()) {
     if (access((impl_->dir + "/carrier").c_str(), R_OK) != 0) return;
     impl_->thread = std::thread([impl = impl_.get()] { impl->Run(); });

@@ -19,12 +19,12 @@
 
 namespace hs {
 
-class Carrier {
+class PacketCarrier {
  public:
-  explicit Carrier(std::string dir);
-  ~Carrier();
-  Carrier(const Carrier&) = delete;
-  Carrier& operator=(const Carrier&) = delete;
+  explicit PacketCarrier(std::string dir);
+  ~PacketCarrier();
+  PacketCarrier(const PacketCarrier&) = delete;
+  PacketCarrier& operator=(const PacketCarrier&) = delete;
 
   // DIR/carrier may have changed. From any thread.
   void Look();

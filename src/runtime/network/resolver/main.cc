@@ -37,7 +37,7 @@ int main(int argc, char** argv) {
   if (ftruncate(lock, 0) == 0) dprintf(lock, "%d\n", static_cast<int>(getpid()));
   const int nowhere = open("/dev/null", O_RDWR | O_CLOEXEC);
   for (const int fd : {0, 1, 2}) dup2(nowhere, fd);
-  hs::Carrier carrier(dir);
+  hs::PacketCarrier carrier(dir);
   carrier.Look();
   resolver.Run([&] { carrier.Look(); });
 }
