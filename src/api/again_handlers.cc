@@ -7,37 +7,13 @@
 #include "api/find.h"
 #include "api/handlers.h"
 #include "api/json.h"
+#include "api/revisions.h"
 #include "core/intent/keys.h"
 #include "core/intent/schedule.h"
 #include "core/intent/versions.h"
 
 namespace hs {
 namespace {
-
-struct Revision {
-  std::uint64_t number = 0;
-  const Document* document = nullptr;
-};
-
-// Those that are kept, the newest first.
-std::vector<Revision> RevisionsOf(const NodeView& view, const std::string& stack) {
-  std::vector<Revision> revisions;
-  for (const Document& document : view.documents) {
-    const auto key = ParseKey(document.key);
-    if (key && key->kind == KeyKind::kStack && key->name == stack && !document.IsTombstone())
-      revisions.push_back({key->revision, &document});
-  }
-  std::ranges::sort(
-      revisions, [](const Revision& a, const Revision& b) { return a.document->stamp > b.document->stamp; });
-  return revisions;
-}
-
-// A restart changes nothing that one could go back to.
-StackSpec WithoutRestarts(const Document& document) {
-  StackSpec stack = std::get<StackSpec>(document.body);
-  for (ServiceSpec& spec : stack.services) spec.generation = 0;
-  return stack;
-}
 
 // {"revision": N}, or nothing: 0.
 Result<std::uint64_t> RevisionAsked(const std::string& body) {
@@ -52,14 +28,13 @@ Result<std::uint64_t> RevisionAsked(const std::string& body) {
 }
 
 // The note that a version failed counts for one revision. The new one gets its own, or it rolls that version out again.
-void KeepFallbacks(const NodeView& view, WriteCommand& command) {
+void KeepFallbacks(const NodeView& view, std::uint64_t present, WriteCommand& command) {
   const auto& [key, body] = command.documents.back();
   const StackSpec& stack = std::get<StackSpec>(body);
   const std::uint64_t revision = ParseKey(key)->revision;
-  Documents documents;
-  for (const Document& document : view.documents) documents.emplace(document.key, document);
+  const Documents documents = DocumentMap(view);
   Writes notes;
-  VersionsOf(documents, stack, [&](ServiceSpec& spec) {
+  VersionsOf(documents, stack, present, [&](ServiceSpec& spec) {
     const DesiredService* service = FindService(view, spec.name);
     const FallbackDoc* note = FallbackOf(documents, spec.name);
     if (service == nullptr || service->stack != stack.name || service->fallback.empty() || note == nullptr)
@@ -78,25 +53,36 @@ ApiResult PostRollback(const RouteCall& call) {
   const std::string& stack = call.path.at("stack");
   const auto asked = RevisionAsked(call.request.body);
   if (!asked) return ErrorResponse(asked.error());
-  const std::vector<Revision> revisions = RevisionsOf(call.view, stack);
+  const Documents documents = DocumentMap(call.view);
+  const std::vector<Revision> revisions = RevisionsOf(documents)[stack];
   if (revisions.empty()) return ErrorResponse(404, fmt::format("no stack '{}'", stack));
-  const Revision* to = nullptr;
+  std::vector<std::uint64_t> passed;
+  const Revision* to = *asked == 0 ? RevisionToGoBackTo(documents, revisions, passed) : nullptr;
   std::string kept;
-  const StackSpec now = WithoutRestarts(*revisions.front().document);
   for (const Revision& revision : revisions) {
-    const bool other = WithoutRestarts(*revision.document) != now;
-    if (*asked == 0 ? to == nullptr && other : revision.number == *asked) to = &revision;
-    kept += fmt::format("{}{} ({})", kept.empty() ? "" : ", ", revision.number,
-                        WhenText(revision.document->stamp.wall_ms));
+    if (revision.number == *asked) to = &revision;
+    kept += fmt::format("{}{} ({}{})", kept.empty() ? "" : ", ", revision.number,
+                        WhenText(revision.document->stamp.wall_ms),
+                        FailureOf(documents, revision.id()) == nullptr ? "" : ", failed");
+  }
+  if (to == nullptr && !passed.empty()) {
+    return ErrorResponse(
+        404, fmt::format(
+                 "{0} has no earlier revision that worked: revision {1} failed ({2}). Nothing was changed; "
+                 "homeostat rollback {0} {1} deploys it all the same",
+                 stack, passed.front(), *FailureOf(documents, {stack, passed.front()})));
   }
   if (to == nullptr) {
     return ErrorResponse(404, *asked == 0
                                   ? fmt::format("{} has no earlier revision", stack)
                                   : fmt::format("{} has no revision {}; kept are {}", stack, *asked, kept));
   }
-  ApiResult result = DeployStack(call.view, std::get<StackSpec>(to->document->body));
-  if (auto* command = std::get_if<WriteCommand>(&result))
-    command->note = fmt::format("{} goes back to revision {}", stack, to->number);
+  ApiResult result = DeployStack(call.view, to->spec(), {}, to->number);
+  if (auto* command = std::get_if<WriteCommand>(&result)) {
+    const std::size_t remarks = std::min(command->note.find("; "), command->note.size());
+    command->note.replace(0, remarks, fmt::format("{} goes back to revision {}", stack, to->number));
+    if (!passed.empty()) command->note += fmt::format("; passed over as failed: {}", fmt::join(passed, ", "));
+  }
   return result;
 }
 
@@ -112,9 +98,9 @@ ApiResult PostRestart(const RouteCall& call) {
   }
   StackSpec stack = std::get<StackSpec>(document->body);
   for (ServiceSpec& spec : stack.services) spec.generation += spec.name == name ? 1 : 0;
-  ApiResult result = DeployStack(call.view, stack);
+  ApiResult result = DeployStack(call.view, stack, {}, service->number);
   if (auto* command = std::get_if<WriteCommand>(&result)) {
-    KeepFallbacks(call.view, *command);
+    KeepFallbacks(call.view, service->number, *command);
     // By a schedule, a run that is done is not repeated: this is another one.
     if (const auto& cron = service->spec.cron)
       command->documents.emplace(

@@ -133,7 +133,9 @@ const Shortage* ShortageOf(const NodeView& view, const DesiredService& service) 
     const bool wanted_ails = std::ranges::any_of(rows, [&](const ReplicaRow& row) {
       return row.status->spec == service.hash && row.status->health != Health::kHealthy;
     });
-    if (wanted_ails) return &shortage;
+    // Or the wanted version has not started: it has no place, or a service that it depends on failed.
+    const auto is_wanted = [&](const ReplicaRow& row) { return row.status->spec == service.hash; };
+    if (wanted_ails || (!rows.empty() && std::ranges::none_of(rows, is_wanted))) return &shortage;
   }
   return found;
 }

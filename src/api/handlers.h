@@ -13,7 +13,9 @@ Result<void> CheckSecrets(const NodeView& view, const StackSpec& stack, const st
 // The body of a PUT of a stack without the secrets that it brings.
 Result<std::string> TakeSecrets(const std::string& body, std::vector<SecretDoc>& secrets);
 // Checks the stack against what is there, and writes it as the next revision, with `secrets`.
-ApiResult DeployStack(const NodeView& view, const StackSpec& stack, std::vector<SecretDoc> secrets = {});
+// `again`: the revision whose secrets it has; 0: it has the present ones.
+ApiResult DeployStack(const NodeView& view, const StackSpec& stack, std::vector<SecretDoc> secrets,
+                      std::uint64_t again = 0);
 
 ApiResult GetStatus(const RouteCall& call);
 ApiResult GetNodes(const RouteCall& call);

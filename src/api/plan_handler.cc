@@ -8,6 +8,7 @@
 #include "api/find.h"
 #include "api/handlers.h"
 #include "api/json.h"
+#include "api/revisions.h"
 #include "core/intent/desired.h"
 #include "core/leadership/roles.h"
 #include "core/model/devices.h"
@@ -177,9 +178,7 @@ ApiResult PostPlan(const RouteCall& call) {
 
 ApiResponse PlanShown(const PlanCommand& command) {
   const NodeView& view = *command.view;
-  Documents present;
-  for (const Document& document : view.documents) present.emplace(document.key, document);
-  const Asked asked = WhatIsAsked(present);
+  const Asked asked = WhatIsAsked(DocumentMap(view));
   Asked wanted = WhatIsAsked(After(view, command));
   KeepLevels(view, wanted.services);
   std::map<SpecHash, ServiceSpec> specs = asked.specs;

@@ -3,11 +3,13 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 
 #include "api/find.h"
 #include "api/json.h"
 #include "api/why_parts.h"
 #include "core/intent/keys.h"
+#include "core/model/mounts.h"
 
 namespace hs {
 namespace {
@@ -21,6 +23,8 @@ struct Level {
   std::uint32_t older = 0;     // of any other version
   std::uint32_t lasting = 0;   // of these, not ended
   std::uint32_t crashed = 0;   // of those that start: ended again since the deploy, and often before
+  std::uint32_t ended = 0;     // of those that start: failed, and not started again
+  std::uint32_t failed = 0;    // of those that start: ended since the deploy, and waiting for the next start
   std::string trouble;
 };
 
@@ -39,6 +43,8 @@ Level LevelOf(const NodeView& view, const DesiredService& service, const Stamp& 
       ++level.healthy;
     } else {
       ++level.starting;
+      level.ended += row.status->state == ReplicaState::kDone;
+      level.failed += row.status->state == ReplicaState::kBackoff && row.status->since_ms >= stamp.wall_ms;
       level.crashed += row.status->state == ReplicaState::kDone;  // its restart policy lets it be
       level.crashed += row.status->state == ReplicaState::kBackoff &&
                        row.status->restarts >= kRestartsFailed && row.status->since_ms >= stamp.wall_ms;
@@ -62,8 +68,51 @@ bool RunGoesOn(const NodeView& view, const DesiredService& service, const Level&
          run->stamp.wall_ms < revision.wall_ms;  // a restart writes both at once
 }
 
-std::string LineOf(const DesiredService& service, const Level& level) {
+// The first service that waits for this one to complete, and cannot do without it; null: none does.
+const DesiredService* WaitsForTheEndOf(const NodeView& view, const DesiredService& service) {
+  if (service.spec.cron) return nullptr;
+  const auto waits = [&](const Dependency& dependency) {
+    return dependency.service == service.spec.name && !dependency.optional &&
+           dependency.condition == DependencyCondition::kCompleted;
+  };
+  const auto found = std::ranges::find_if(view.services, [&](const DesiredService& other) {
+    return std::ranges::any_of(other.spec.depends_on, waits);
+  });
+  return found == view.services.end() ? nullptr : &*found;
+}
+
+// Of a service whose end another one waits for. One failure is the answer where nothing that it needs has started with it.
+// Otherwise it may only have come too early, and has its further attempts.
+bool HasFailedToEnd(const NodeView& view, const DesiredService& service, const DesiredService& waiting,
+                    const Level& level, const Stamp& stamp) {
+  if (level.ended > 0) return true;
+  if (service.spec.restart.max_attempts != 0) return false;
+  const auto is_young = [&](const ReplicaRow& row) { return row.status->since_ms >= stamp.wall_ms; };
+  const bool early = ReplicasOf(view, waiting.spec.name).empty() ||
+                     std::ranges::any_of(service.spec.depends_on, [&](const Dependency& dependency) {
+                       return std::ranges::any_of(ReplicasOf(view, dependency.service), is_young);
+                     });
+  return (early ? level.crashed : level.failed) > 0;
+}
+
+// No replica of its new version has started, and it depends on one of `unfinished`.
+bool WaitsForOthers(const DesiredService& service, const Level& level,
+                    const std::set<std::string>& unfinished) {
+  const auto is_unfinished = [&](const Dependency& on) { return unfinished.contains(on.service); };
+  return level.healthy + level.starting == 0 &&
+         (std::ranges::any_of(service.spec.depends_on, is_unfinished) ||
+          unfinished.contains(NetworkOwnerOf(service.spec)));
+}
+
+bool IsFinished(const NodeView& view, const DesiredService& service, const Level& level) {
+  const bool runs_on = WaitsForTheEndOf(view, service) != nullptr && !service.done && service.replicas > 0;
+  return level.healthy >= service.replicas && level.older == 0 && !runs_on;
+}
+
+std::string LineOf(const NodeView& view, const DesiredService& service, const Level& level) {
   if (service.done) return service.spec.name + (service.spec.cron ? "  runs by its schedule" : "  done");
+  if (level.healthy > 0 && level.starting == 0 && WaitsForTheEndOf(view, service) != nullptr)
+    return service.spec.name + "  runs; others wait for its end";
   std::string line = fmt::format("{}  {}/{} healthy", service.spec.name, level.healthy, service.replicas);
   if (level.starting > 0) line += fmt::format(", {} starting", level.starting);
   if (level.older > 0) line += fmt::format(", {} of the old version", level.older);
@@ -131,7 +180,12 @@ Progress DeployProgress(const NodeView& view, std::string_view stack, const Stam
   }
   std::vector<std::string> subjects{std::string(stack)};
   bool all_done = true, all_placed = true, all_crash = true, reachable = false;
-  std::string short_reason, stopped_reason, crash_reason, back_reason;
+  std::string short_reason, stopped_reason, crash_reason, back_reason, end_reason;
+  std::set<std::string> unfinished;
+  for (const auto& service : view.services) {
+    if (service.stack == stack && !IsFinished(view, service, LevelOf(view, service, stamp)))
+      unfinished.insert(service.spec.name);
+  }
   for (const auto& service : view.services) {
     if (service.stack != stack) continue;
     subjects.push_back(service.spec.name);
@@ -142,18 +196,30 @@ Progress DeployProgress(const NodeView& view, std::string_view stack, const Stam
     }
     const Level level = LevelOf(view, service, stamp);
     const bool goes_on = RunGoesOn(view, service, level, document->stamp);
-    const bool done = goes_on || (level.healthy >= service.replicas && level.older == 0);
+    const bool done = goes_on || !unfinished.contains(service.spec.name);
     progress.lines.push_back(goes_on ? service.spec.name + "  runs by its schedule; the present run goes on"
-                                     : LineOf(service, level));
+                                     : LineOf(view, service, level));
     all_done = all_done && done;
-    if (!done) {
+    const DesiredService* waiting = done || service.done ? nullptr : WaitsForTheEndOf(view, service);
+    if (waiting != nullptr) progress.awaited += (progress.awaited.empty() ? "" : ", ") + service.spec.name;
+    if (waiting != nullptr && end_reason.empty() && HasFailedToEnd(view, service, *waiting, level, stamp)) {
+      end_reason = fmt::format(
+          "{0} failed ({1}), and {2} waits for it to succeed{3}{4}. Its output: homeostat logs {0}",
+          service.spec.name, level.trouble, waiting->spec.name,
+          LevelOf(view, *waiting, stamp).lasting > 0 ? "; the old version keeps running" : "",
+          level.ended > 0 ? "" : "; " + service.spec.name + " is tried further");
+    }
+    const bool waits = !done && WaitsForOthers(service, level, unfinished);
+    if (!done && !waits) {
       // The controller ends a rollout over an older version; without one it has nothing to go back to.
       // A replica that gets another box counts beside the one that ends there.
       all_crash = all_crash && level.older == 0 &&
                   level.crashed >= std::max(service.replicas, level.healthy + level.starting);
-      crash_reason +=
-          fmt::format("{}{} ended {} times and more{}", crash_reason.empty() ? "" : "; ", service.spec.name,
-                      kRestartsFailed, level.trouble.empty() ? "" : " (" + level.trouble + ")");
+      const bool counts_attempts = waiting != nullptr && service.spec.restart.max_attempts != 0;
+      all_crash = all_crash && !counts_attempts;
+      crash_reason += fmt::format("{}{} ended{}{}", crash_reason.empty() ? "" : "; ", service.spec.name,
+                                  level.ended > 0 ? "" : fmt::format(" {} times and more", kRestartsFailed),
+                                  level.trouble.empty() ? "" : " (" + level.trouble + ")");
     }
     const Shortage* shortage = ShortageOf(view, service);
     if (shortage != nullptr && !done) {
@@ -167,18 +233,18 @@ Progress DeployProgress(const NodeView& view, std::string_view stack, const Stam
                                        shortage->reason);
       all_placed = all_placed && level.healthy + shortage->missing >= service.replicas;
     } else {
-      all_placed = all_placed && done;
+      all_placed = all_placed && (done || waits);
     }
   }
   if (const Event* stopped = Stopped(view, subjects, stamp); stopped != nullptr && !all_done) {
     progress.failed = true;
     progress.reason = stopped->cause;
   }
-  if (!back_reason.empty()) {
+  if (!back_reason.empty() || !end_reason.empty()) {
     progress.failed = true;
-    progress.reason = back_reason;
+    progress.reason = back_reason.empty() ? end_reason : back_reason;
   }
-  if (!all_done && all_crash && !progress.failed) {
+  if (!crash_reason.empty() && all_crash && !progress.failed) {
     progress.failed = true;
     progress.reason = fmt::format(
         "{0} does not get healthy: every replica of {1}; it stays deployed and is tried further: homeostat "
@@ -199,6 +265,29 @@ Progress DeployProgress(const NodeView& view, std::string_view stack, const Stam
   return progress;
 }
 
+std::string WhyNotRolledOut(const NodeView& view, std::string_view stack) {
+  for (const DesiredService& service : view.services) {
+    if (service.stack != stack || service.spec.cron) continue;
+    const std::string& name = service.spec.name;
+    if (!service.fallback.empty()) return name + " went back to the version before";
+    if (service.done || service.replicas == 0) continue;
+    const Level level = LevelOf(view, service, service.revision);
+    const std::string trouble = level.trouble.empty() ? "" : ": " + level.trouble;
+    if (WaitsForTheEndOf(view, service) != nullptr) return name + " did not complete" + trouble;
+    const bool replaces = level.lasting > 0 && level.healthy < service.replicas;
+    if (replaces || (level.healthy == 0 && level.starting > 0))
+      return name + " did not become healthy" + trouble;
+  }
+  return {};
+}
+
+bool NeedsAnotherRun(const NodeView& view, const DesiredService& service) {
+  if (service.done || service.spec.cron) return false;
+  const Level level = LevelOf(view, service, {});
+  return level.healthy == 0 &&
+         (level.ended > 0 || (level.failed > 0 && WaitsForTheEndOf(view, service) != nullptr));
+}
+
 std::string ProgressJson(const Progress& progress) {
   json::array lines, warnings;
   for (const auto& warning : progress.warnings) warnings.push_back(SafeText(warning));
@@ -208,6 +297,7 @@ std::string ProgressJson(const Progress& progress) {
                                       {"short", progress.is_short},
                                       {"stopped", progress.stopped},
                                       {"reason", SafeText(progress.reason)},
+                                      {"awaited", SafeText(progress.awaited)},
                                       {"published", progress.published},
                                       {"doorless", progress.doorless},
                                       {"warnings", std::move(warnings)},

@@ -15,6 +15,7 @@ struct Progress {
   bool is_short = false;   // all that can be placed is healthy, and something cannot be placed
   bool stopped = false;    // of what is short: an earlier rollout of the same version stopped
   std::string reason;      // of failed or short
+  std::string awaited;     // services that others wait for, and that have not ended
   bool published = false;  // people are to reach it: doors have to take it up
   bool doorless = false;   // people are to reach it, and no door of the cluster works
   std::vector<std::string> warnings;  // doors that do not work, for a stack that people are to reach
@@ -23,6 +24,12 @@ struct Progress {
 
 // Of the revision of `stack` written with `stamp`.
 Progress DeployProgress(const NodeView& view, std::string_view stack, const Stamp& stamp);
+
+// Why the newest revision of the stack has not come to run; empty: it has, or it only lacks room.
+std::string WhyNotRolledOut(const NodeView& view, std::string_view stack);
+
+// Its wanted version failed and is not tried again soon, so a deploy runs it once more, as Compose does.
+bool NeedsAnotherRun(const NodeView& view, const DesiredService& service);
 
 std::string ProgressJson(const Progress& progress);
 

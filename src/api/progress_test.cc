@@ -243,5 +243,47 @@ TEST(Progress, FailsForAStackThatWasRemovedAndWaitsForOneThatComesAfterARemoval)
   EXPECT_FALSE(DeployProgress(view, "sho", kRevision).failed) << "another stack";
 }
 
+TEST(Progress, AServiceWhoseEndIsAwaitedCountsOnlyWhenItHasSucceeded) {
+  auto view = TestView();
+  DesiredService& migration = view.services[0];
+  DesiredService& web = view.services[1];
+  migration.replicas = web.replicas = 1;
+  web.spec.depends_on = {{"api", DependencyCondition::kCompleted}};
+  const ReplicaStatus serving = TestReplica(web, 0xb1, ReplicaState::kRunning, Health::kHealthy);
+  SetReport(view, 2, {});
+  const auto progress = [&](ReplicaState state, Health health, std::vector<ReplicaStatus> others) {
+    others.push_back(TestReplica(migration, 0xa1, state, health));
+    SetReport(view, 1, std::move(others));
+    return DeployProgress(view, "shop", kRevision);
+  };
+  const Progress running = progress(ReplicaState::kRunning, Health::kHealthy, {serving});
+  EXPECT_FALSE(running.done || running.failed);
+  EXPECT_EQ(running.awaited, "api");
+  EXPECT_TRUE(progress(ReplicaState::kDone, Health::kUnhealthy, {}).failed);
+  EXPECT_TRUE(NeedsAnotherRun(view, migration));
+  EXPECT_NE(WhyNotRolledOut(view, "shop"), "");
+  EXPECT_TRUE(progress(ReplicaState::kBackoff, Health::kUnknown, {serving}).failed) << "at its first failure";
+  EXPECT_FALSE(progress(ReplicaState::kBackoff, Health::kUnknown, {}).failed)
+      << "a first deploy may be too early";
+  migration.spec.restart.max_attempts = 5;
+  EXPECT_FALSE(progress(ReplicaState::kBackoff, Health::kUnknown, {serving}).failed)
+      << "it has attempts left";
+  migration.done = true;
+  migration.replicas = 0;
+  EXPECT_TRUE(progress(ReplicaState::kDone, Health::kHealthy, {serving}).done);
+  EXPECT_EQ(WhyNotRolledOut(view, "shop"), "");
+}
+
+TEST(Progress, AServiceThatWaitsForOneThatCrashesDoesNotHideIt) {
+  auto view = TestView();
+  view.services[0].replicas = 1;
+  view.services[1].spec.depends_on = {{"api", DependencyCondition::kHealthy}};
+  auto crashed = TestReplica(view.services[0], 0xa1, ReplicaState::kBackoff, Health::kUnknown);
+  crashed.restarts = 3;
+  SetReport(view, 1, {crashed});
+  SetReport(view, 2, {});
+  EXPECT_TRUE(DeployProgress(view, "shop", kRevision).failed);
+}
+
 }  // namespace
 }  // namespace hs

@@ -7,6 +7,7 @@
 #include "api/find.h"
 #include "api/handlers.h"
 #include "api/json.h"
+#include "api/revisions.h"
 #include "core/intent/keys.h"
 #include "core/intent/pushed_images.h"
 #include "core/model/mounts.h"
@@ -34,6 +35,21 @@ std::vector<std::string> UsersOfSecret(const NodeView& view, const std::string& 
   std::vector<std::string> users;
   for (const DesiredService& service : view.services) {
     if (Uses(service.spec, secret)) users.push_back(service.spec.name);
+  }
+  return users;
+}
+
+// Services of which an earlier version still runs with it: a replica of theirs could not start again without it.
+std::vector<std::string> EarlierUsersOf(const NodeView& view, const std::string& secret) {
+  const Asked asked = WhatIsAsked(DocumentMap(view));
+  std::vector<std::string> users;
+  for (const ReplicaRow& row : ReplicasOf(view)) {
+    const auto spec = asked.specs.find(row.status->spec);
+    const bool stays =
+        row.status->state < ReplicaState::kDraining && FindService(view, row.status->service) != nullptr;
+    if (stays && spec != asked.specs.end() && std::ranges::count(spec->second.mounts, secret, SecretOf) > 0 &&
+        std::ranges::count(users, spec->second.name) == 0)
+      users.push_back(spec->second.name);
   }
   return users;
 }
@@ -113,8 +129,16 @@ ApiResult PutSecret(const RouteCall& call) {
   const std::string& name = call.path.at("secret");
   SecretDoc secret{name, call.request.body, {}};
   if (const auto good = CheckSecret(secret); !good) return ErrorResponse(good.error());
+  RevisionWriter writer = WriterOf(call.view);
+  if (IsUnchanged(call.view, secret)) {
+    writer.Put(SecretKey(name),
+               std::ranges::find(call.view.documents, SecretKey(name), &Document::key)->body);
+  } else {
+    writer.ChangeSecret(std::move(secret));
+    writer.RenewUsers();
+  }
   WriteCommand command;
-  command.documents.emplace_back(SecretKey(name), std::move(secret));
+  command.documents = writer.writes();
   const auto users = UsersOfSecret(call.view, name);
   command.note = fmt::format("{} is kept", name);
   if (!users.empty())
@@ -129,8 +153,16 @@ ApiResult DeleteSecret(const RouteCall& call) {
   if (const auto users = UsersOfSecret(call.view, name); !users.empty())
     return ErrorResponse(409,
                          fmt::format("{} is used by {}: nothing was changed", name, fmt::join(users, ", ")));
+  if (const auto users = EarlierUsersOf(call.view, name); !users.empty()) {
+    return ErrorResponse(409,
+                         fmt::format("{} is used by the version of {} that still runs: nothing was changed. "
+                                     "Remove it when the rollout has ended",
+                                     name, fmt::join(users, ", ")));
+  }
+  RevisionWriter writer = WriterOf(call.view);
+  writer.RemoveSecret(name);
   WriteCommand command;
-  command.documents.emplace_back(SecretKey(name), std::monostate{});
+  command.documents = writer.writes();
   command.note = fmt::format("{} is removed", name);
   return command;
 }

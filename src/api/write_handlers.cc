@@ -3,13 +3,14 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <set>
 
 #include "api/body.h"
 #include "api/find.h"
 #include "api/handlers.h"
 #include "api/hidden.h"
 #include "api/json.h"
+#include "api/progress.h"
+#include "api/revisions.h"
 #include "api/stack_json.h"
 #include "core/intent/desired.h"
 #include "core/intent/own_names.h"
@@ -17,15 +18,6 @@
 
 namespace hs {
 namespace {
-
-// Of stacks with images: what each revision needs is small, since the layers are shared.
-constexpr std::int64_t kImageRevisionsKept = 10;
-
-Documents DocumentMap(const NodeView& view) {
-  Documents out;
-  for (const auto& document : view.documents) out.emplace(document.key, document);
-  return out;
-}
 
 // Members, and nodes that were forgotten as members but whose key is still trusted. A box that was replaced
 // may have left its name to another: whichever is meant, removing the wrong one cannot be undone.
@@ -129,39 +121,47 @@ ApiResult PutStack(const RouteCall& call) {
   const auto restored =
       RestoreSecrets(present == nullptr ? StackSpec{} : std::get<StackSpec>(present->body), *stack);
   if (!restored) return ErrorResponse(restored.error());
-  return DeployStack(call.view, *stack, std::move(secrets));
+  ApiResult result = DeployStack(call.view, *stack, std::move(secrets));
+  if (auto* command = std::get_if<WriteCommand>(&result)) {
+    if (const auto own = NoteOrigin(call, *stack, *command); !own)
+      return ErrorResponse(409, own.error().message);
+  }
+  return result;
 }
 
-ApiResult DeployStack(const NodeView& view, const StackSpec& asked, std::vector<SecretDoc> secrets) {
+ApiResult DeployStack(const NodeView& view, const StackSpec& asked, std::vector<SecretDoc> secrets,
+                      std::uint64_t again) {
   const Documents documents = DocumentMap(view);
   StackSpec stack = WithOwnNames(documents, asked);
+  const Document* present = FindStack(view, stack.name);
   for (ServiceSpec& service : stack.services) {
     // A file knows nothing of restarts: the same file again must change nothing.
     const DesiredService* before = FindService(view, service.name);
-    if (before != nullptr) service.generation = std::max(service.generation, before->spec.generation);
+    if (before == nullptr) continue;
+    service.generation = std::max(service.generation, before->spec.generation);
+    const bool same =
+        present != nullptr && std::ranges::count(std::get<StackSpec>(present->body).services, service) > 0;
+    if (again == 0 && same && NeedsAnotherRun(view, *before)) ++service.generation;
   }
   if (const auto checked = CheckDeploy(documents, stack); !checked) return ErrorResponse(checked.error());
   if (const auto there = CheckSecrets(view, stack, secrets); !there) return ErrorResponse(there.error());
   if (const auto free = CheckPorts(view, stack); !free) return ErrorResponse(free.error());
+  RevisionWriter writer = WriterOf(view);
+  for (SecretDoc& secret : secrets) {
+    if (!IsUnchanged(view, secret)) writer.ChangeSecret(std::move(secret));
+  }
+  const bool changed = again == 0 ? writer.Deploy(stack) : writer.DeployAgain(stack, again);
   WriteCommand command;
-  std::set<SpecHash> running;
-  for (const auto& row : ReplicasOf(view)) running.insert(row.status->spec);
-  const bool images = std::ranges::any_of(
-      stack.services, [](const ServiceSpec& service) { return service.container.has_value(); });
-  const std::int64_t kept = std::max(view.tunables.revisions_kept, images ? kImageRevisionsKept : 1);
-  command.documents = DeployWrites(documents, stack, kept, running);
+  command.documents = writer.writes();
   if (const auto fits = CheckQuotasAfter(documents, command.documents); !fits)
     return ErrorResponse(fits.error());
-  // Before the stack: the write is answered with the stamp of the last one.
-  for (SecretDoc& secret : secrets) {
-    std::string key = SecretKey(secret.name);
-    command.documents.emplace(command.documents.begin(), std::move(key), std::move(secret));
-  }
   for (const auto& service : stack.services) {
     for (const Digest& digest : CodeOf(service)) command.bundles.push_back(digest);
   }
   command.note = fmt::format("{} is accepted with {} service{}", stack.name, stack.services.size(),
                              stack.services.size() == 1 ? "" : "s");
+  if (!changed) command.note += "; it is the same as the present revision, so there is no new one";
+  for (const std::string& remark : writer.remarks()) command.note += "; " + remark;
   for (const auto& service : stack.services) {
     if (HasLive(view, ScaleKey(service.name)))
       command.note +=
@@ -171,9 +171,9 @@ ApiResult DeployStack(const NodeView& view, const StackSpec& asked, std::vector<
       command.note += fmt::format("; its {} is called {} here, since another stack has that name",
                                   service.short_name, service.name);
   }
-  if (const auto* before = FindStack(view, stack.name)) {
+  if (present != nullptr) {
     std::vector<std::string> removed;
-    for (const auto& old : std::get<StackSpec>(before->body).services) {
+    for (const auto& old : std::get<StackSpec>(present->body).services) {
       if (std::ranges::find(stack.services, old.name, &ServiceSpec::name) == stack.services.end()) {
         removed.push_back(old.name);
       }

@@ -7,6 +7,7 @@
 #include "sim/faults.h"
 #include "sim/fragment_checkers.h"
 #include "sim/garbage.h"
+#include "sim/releases.h"
 #include "sim/traffic.h"
 #include "sim/world.h"
 
@@ -85,6 +86,8 @@ SwarmResult RunSeed(std::uint64_t seed, const SwarmOptions& options) {
   world.Watch(&allotments);
   SingletonChecker singletons(world);
   world.Watch(&singletons);
+  ReleaseChecker second_deploys;
+  world.Watch(&second_deploys);
   Ledger ledger(world);
 
   SwarmResult result;
@@ -107,11 +110,17 @@ SwarmResult RunSeed(std::uint64_t seed, const SwarmOptions& options) {
   const Time safety_end = world.now() + options.faults_for;
   faults.Schedule(safety_end);
   people.Schedule(safety_end, options.write_gap);
+  // In a third of the seeds, by a generator of its own.
+  Prng release_draws(Mix64(seed ^ 0x2e1eULL));
+  const bool has_releases = release_draws.Below(3) == 0;
+  Releases releases(world, ledger, release_draws);
+  if (has_releases) releases.Schedule(safety_end);
   world.RunUntil(safety_end);
 
   world.HealEverything();
   world.RunFor(30s);  // what was held up arrives; clocks are believed again
   people.Settle(0);
+  if (has_releases) releases.Settle(0);
   const Time healed = world.now();
   world.RunUntilTrue(
       options.converge_within, [&] { return Converged(world); }, 500ms);
@@ -119,7 +128,7 @@ SwarmResult RunSeed(std::uint64_t seed, const SwarmOptions& options) {
   result.not_converged = NotConverged(world);
 
   result.violations = safety.violations();
-  for (const auto* more : {&allotments.violations(), &singletons.violations()})
+  for (const auto* more : {&allotments.violations(), &singletons.violations(), &second_deploys.violations()})
     result.violations.insert(result.violations.end(), more->begin(), more->end());
   for (HostIndex i = 0; i < world.size(); ++i) {
     for (const std::string& loss : ledger.Missing(i))

@@ -1,4 +1,5 @@
 // What the outputs of a simulated node do: disks, processes, bundles, answers.
+#include <algorithm>
 #include <csignal>
 #include <utility>
 
@@ -9,7 +10,7 @@
 namespace hs::sim {
 namespace {
 
-constexpr Duration kRunTime = 5s;  // of what runs by a schedule
+constexpr Duration kRunTime = 5s;  // of what runs by a schedule, or has SIM_EXIT with its exit code
 constexpr const char* kNoSpace = "No space left on device";
 
 // A service whose environment says so never gets healthy: a bad version to roll out.
@@ -118,10 +119,14 @@ void World::StartProcess(Host& host, const StartReplica& start) {
     process.exit_code = process.term_signal = 0;
     process.listens_at = NeverHealthy(*start.spec) ? kNever : now_ + target.start_delay;
     process.started_ms = NowOf(target).wall_ms;
-    if (start.spec->cron) {
-      At(now_ + kRunTime, [this, index = target.index, id = start.id, pid = process.pid] {
+    const auto& variables = start.spec->environment;
+    const auto exit = std::ranges::find(variables, "SIM_EXIT", [](const auto& entry) { return entry.first; });
+    if (start.spec->cron || exit != variables.end()) {
+      const int code = exit == variables.end() ? 0 : std::stoi(exit->second);
+      At(now_ + kRunTime, [this, index = target.index, id = start.id, pid = process.pid, code] {
         const auto found = hosts_[index]->processes.find(id);
-        if (found != hosts_[index]->processes.end() && found->second.pid == pid) EndProcess(index, id, 0, 0);
+        if (found != hosts_[index]->processes.end() && found->second.pid == pid)
+          EndProcess(index, id, code, 0);
       });
     }
     Deliver(index, life, ReplicaStarted{start.id, process.pid, process.address});

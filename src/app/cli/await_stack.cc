@@ -59,6 +59,7 @@ Ending AwaitHealthy(CliContext& context, const std::string& stack, const std::st
   auto broken_since = std::chrono::steady_clock::time_point::max();
   auto short_since = broken_since;
   auto healthy_since = broken_since;
+  std::string awaited;
   while (true) {
     const auto now = std::chrono::steady_clock::now();
     try {
@@ -67,6 +68,7 @@ Ending AwaitHealthy(CliContext& context, const std::string& stack, const std::st
       std::vector<std::string> lines;
       for (const auto& line : progress.at("lines").as_array()) lines.push_back(TextOf(line));
       printer.Show(lines);
+      awaited = Word(progress, "awaited");
       const bool healthy = progress.at("done").as_bool();
       healthy_since = healthy ? std::min(healthy_since, now) : std::chrono::steady_clock::time_point::max();
       if (healthy && (now - healthy_since >= HoldOf(progress) || now > deadline)) {
@@ -93,6 +95,14 @@ Ending AwaitHealthy(CliContext& context, const std::string& stack, const std::st
       if (now - broken_since > std::chrono::seconds(10))
         throw CliError(
             stack + " was accepted and goes on, but the node that was asked says no more: " + error.what());
+    }
+    if (now > deadline && !awaited.empty()) {
+      return {
+          1,
+          fmt::format(
+              "{0} has not ended after {1} s, and other services wait for it. It goes on, and so does what "
+              "ran before. homeostat logs {0} has its output; homeostat rollback {2} stops it",
+              awaited, timeout_s, stack)};
     }
     if (now > deadline) {
       return {1, fmt::format("{} is not healthy after {} s; it is tried further: homeostat why {}", stack,

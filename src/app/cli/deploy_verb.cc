@@ -21,7 +21,8 @@ void Deploy(CliContext& context, const DeployFlags& flags) {
   const auto timeout = ParseSpan(flags.timeout);
   if (!timeout) throw CliError("--timeout: " + timeout.error().message);
   const ReadyStack stack = MakeReady(context, flags.sources, true);
-  const std::string answer = context.Call("PUT", "/v1/stacks/" + PercentEncode(stack.name), stack.body);
+  const std::string answer =
+      context.Call("PUT", "/v1/stacks/" + PercentEncode(stack.name) + stack.query, stack.body);
   AwaitStack(context, stack.name, answer, flags.no_wait ? std::nullopt : std::optional(*timeout));
 }
 

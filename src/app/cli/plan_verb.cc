@@ -56,7 +56,7 @@ std::string Summary(const json::value& plan) {
 
 void ShowPlan(CliContext& context, const ComposeSources& sources) {
   const ReadyStack stack = MakeReady(context, sources, false);
-  const std::string body = context.Call("POST", "/v1/plan", stack.body);
+  const std::string body = context.Call("POST", "/v1/plan" + stack.query, stack.body);
   const auto plan = ParseBody(body);
   const bool changes = plan.at("changes").as_bool();
   context.exit_code = changes ? 2 : 0;

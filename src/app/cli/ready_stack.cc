@@ -11,6 +11,7 @@
 #include "api/stack_json.h"
 #include "app/cli/deploy_bundles.h"
 #include "app/cli/deploy_images.h"
+#include "app/cli/origin_query.h"
 #include "app/cli/scratch_dir.h"
 #include "app/cli/words.h"
 #include "core/model/format.h"
@@ -54,10 +55,8 @@ std::string StackWithSecrets(const ComposeProject& project) {
 }
 
 // A node of an earlier version would say no more than that it does not know some key.
-void CheckVersion(CliContext& context, const StackSpec& stack) {
+void CheckVersion(const std::string& version, const StackSpec& stack) {
   const Format needed = FormatOf(DocumentBody(stack));
-  if (needed == kFormatFirst) return;
-  const std::string version = Word(ParseBody(context.Get("/v1/version")), "version");
   if (FormatOfVersion(version) >= needed) return;
   throw CliError(fmt::format("{}, which needs homeostat {} on every box; the node that was asked runs {}",
                              WhatNeeds(stack, needed), VersionOf(needed), version));
@@ -69,7 +68,8 @@ ReadyStack MakeReady(CliContext& context, const ComposeSources& sources, bool up
   ComposeProject project = ReadProject(sources);
   ComposeFile& compose = project.file;
   for (const auto& warning : compose.warnings) PrintError(fmt::format("homeostat: {}\n", warning));
-  CheckVersion(context, compose.stack);
+  const std::string version = Word(ParseBody(context.Get("/v1/version")), "version");
+  CheckVersion(version, compose.stack);
   // Everything is packed before anything is sent, so that what is missing changes nothing.
   const ScratchDir scratch;
   BundlePacker packer(project.directory, scratch.path());
@@ -79,7 +79,9 @@ ReadyStack MakeReady(CliContext& context, const ComposeSources& sources, bool up
   }
   for (const std::string& warning : BringImages(context, compose, project.directory, uploads))
     PrintError(fmt::format("homeostat: {}\n", warning));
-  return {compose.stack.name, StackWithSecrets(project)};
+  const bool knows_origins = !version.starts_with("0.1.") && !version.starts_with("0.2.");
+  return {compose.stack.name, StackWithSecrets(project),
+          knows_origins ? OriginQuery(project.directory, compose.named_by_folder) : ""};
 }
 
 }  // namespace hs

@@ -10,7 +10,8 @@ namespace hs {
 
 struct ReadyStack {
   std::string name;
-  std::string body;  // of PUT /v1/stacks/NAME
+  std::string body;   // of PUT /v1/stacks/NAME
+  std::string query;  // of it, with its `?`; empty: none
 };
 
 // `uploads`: brings into the cluster what no box has. Without it nothing leaves this box, and the stack is the same.

@@ -48,6 +48,10 @@ StageBackend::StageBackend(boost::asio::io_context& loop, sim::Stage& stage, con
 NodeView StageBackend::View() {
   NodeView view = stage_.node().View(stage_.Clocks(), &documents_);
   for (Member& member : view.members) member.meta.Edit().address = address_;
+  view.has_text = [key = identity_.gossip_secret](const SecretDoc& secret, std::string_view text) {
+    const auto opened = OpenSecret(key, secret);
+    return opened && *opened == text;
+  };
   return view;
 }
 

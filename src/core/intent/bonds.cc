@@ -32,8 +32,7 @@ class Groups {
 std::vector<std::string> TiesOf(const ServiceSpec& spec) {
   std::vector<std::string> ties;
   for (const std::string& volume : BindingVolumes(spec)) ties.push_back("/" + volume);
-  if (spec.network_mode.starts_with(kNetworkOf) && !spec.global)
-    ties.push_back(spec.network_mode.substr(kNetworkOf.size()));
+  if (!NetworkOwnerOf(spec).empty() && !spec.global) ties.push_back(NetworkOwnerOf(spec));
   return ties;
 }
 
@@ -51,11 +50,10 @@ const VolumeDoc* FindVolume(const Documents& documents, const std::string& name)
   return it == documents.end() ? nullptr : std::get_if<VolumeDoc>(&it->second.body);
 }
 
-void MarkSecrets(const Documents& documents, ServiceSpec& spec) {
+void MarkSecrets(const Documents& documents, ServiceSpec& spec, const RevisionId& revision) {
   for (Mount& mount : spec.mounts) {
     if (SecretOf(mount).empty()) continue;
-    const auto it = documents.find(SecretKey(SecretOf(mount)));
-    const auto* secret = it == documents.end() ? nullptr : std::get_if<SecretDoc>(&it->second.body);
+    const SecretDoc* secret = SecretOfRevision(documents, revision, SecretOf(mount));
     mount.content = secret == nullptr ? Digest{} : secret->mark;
   }
 }

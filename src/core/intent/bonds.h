@@ -15,10 +15,8 @@
 
 namespace hs {
 
-inline constexpr std::string_view kNetworkOf = "service:";  // ServiceSpec::network_mode: that of this service
-
 // Which text its secrets have is part of the version: another one, and it starts again.
-void MarkSecrets(const Documents& documents, ServiceSpec& spec);
+void MarkSecrets(const Documents& documents, ServiceSpec& spec, const RevisionId& revision = {});
 
 // Names of the volumes that bind it.
 std::vector<std::string> BindingVolumes(const ServiceSpec& spec);

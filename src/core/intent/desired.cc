@@ -1,6 +1,7 @@
 #include "core/intent/desired.h"
 
 #include <algorithm>
+#include <iterator>
 #include <set>
 #include <tuple>
 
@@ -14,18 +15,17 @@
 namespace hs {
 namespace {
 
-struct Revision {
-  std::uint64_t number = 0;
-  const Document* document = nullptr;
-  const StackSpec& spec() const { return std::get<StackSpec>(document->body); }
-};
-
 struct Stack {
   std::string name;
   Stamp first;                      // smallest known, tombstones included
   std::uint64_t number_max = 0;     // tombstones included
   std::vector<Revision> revisions;  // live, newest first
 };
+
+// A tombstone, or a revision that was deployed again, still tells when the one before it was written.
+Stamp EarliestStampOf(const Document& document) {
+  return document.seen == Stamp{} ? document.stamp : std::min(document.stamp, document.seen);
+}
 
 // Sorted by name; a stack of tombstones only has no revisions.
 std::vector<Stack> StacksOf(const Documents& documents) {
@@ -36,8 +36,7 @@ std::vector<Stack> StacksOf(const Documents& documents) {
     const auto [entry, fresh] = stacks.try_emplace(key->name);
     Stack& stack = entry->second;
     if (fresh) stack.name = key->name;
-    // A tombstone still tells when what it deleted was written.
-    const Stamp first = document.seen == Stamp{} ? document.stamp : std::min(document.stamp, document.seen);
+    const Stamp first = EarliestStampOf(document);
     if (fresh || first < stack.first) stack.first = first;
     stack.number_max = std::max(stack.number_max, key->revision);
     if (std::holds_alternative<StackSpec>(document.body))
@@ -80,7 +79,7 @@ WallMs ScheduledUntil(const Documents& documents, const Stack& stack, const Serv
   for (const Revision& revision : stack.revisions) {
     const ServiceSpec* earlier = FindSpec(revision.spec().services, spec.name);
     if (earlier == nullptr || !earlier->cron || ScheduleText(*earlier->cron) != schedule) break;
-    since = revision.document->stamp.wall_ms;
+    since = EarliestStampOf(*revision.document).wall_ms;
   }
   return std::max(since, passed);
 }
@@ -90,7 +89,7 @@ SpecHash VersionBefore(const Documents& documents, const Stack& stack, const std
                        SpecHash newest) {
   const FallbackDoc* fallback = FallbackOf(documents, service);
   for (std::size_t i = 1; i < stack.revisions.size(); ++i) {
-    const std::vector<ServiceSpec> versions = VersionsOf(documents, stack.revisions[i].spec());
+    const std::vector<ServiceSpec> versions = VersionsOf(documents, stack.revisions[i]);
     const ServiceSpec* spec = FindSpec(versions, service);
     if (spec == nullptr) continue;
     SpecHash version = HashOf(*spec);
@@ -108,7 +107,7 @@ std::string FallBack(const Documents& documents, const Stack& stack, ServiceSpec
       fallback->failed != HashOf(spec))
     return {};
   for (const Revision& revision : stack.revisions) {
-    const std::vector<ServiceSpec> versions = VersionsOf(documents, revision.spec());
+    const std::vector<ServiceSpec> versions = VersionsOf(documents, revision);
     const ServiceSpec* earlier = FindSpec(versions, spec.name);
     if (earlier == nullptr || HashOf(*earlier) != fallback->to) continue;
     UpdatePolicy policy = spec.rollback;
@@ -204,7 +203,7 @@ std::vector<DesiredService> ServicesOf(std::vector<Stack> stacks, const Document
       std::string cause = FallBack(documents, stack, spec);
       if (!cause.empty()) fallen.emplace(spec.name, std::move(cause));
     };
-    for (const ServiceSpec& spec : VersionsOf(documents, newest.spec(), fall_back)) {
+    for (const ServiceSpec& spec : VersionsOf(documents, newest, fall_back)) {
       const auto [entry, fresh] = by_name.try_emplace(spec.name);
       if (!fresh) continue;
       const ScaleOverride* scale = OverrideOf(documents, spec);
@@ -253,7 +252,7 @@ Asked WhatIsAsked(const Documents& documents) {
   std::vector<Stack> stacks = StacksOf(documents);
   for (const Stack& stack : stacks) {
     for (const Revision& revision : stack.revisions) {
-      for (const ServiceSpec& spec : VersionsOf(documents, revision.spec()))
+      for (const ServiceSpec& spec : VersionsOf(documents, revision))
         asked.specs.try_emplace(HashOf(spec), spec);
     }
   }
@@ -274,11 +273,33 @@ std::vector<DesiredService> DesiredServices(const Documents& documents) {
   return ServicesOf(StacksOf(documents), documents);
 }
 
+std::map<std::string, std::vector<Revision>> RevisionsOf(const Documents& documents) {
+  std::map<std::string, std::vector<Revision>> revisions;
+  for (Stack& stack : StacksOf(documents)) {
+    if (!stack.revisions.empty()) revisions.emplace(stack.name, std::move(stack.revisions));
+  }
+  return revisions;
+}
+
+std::uint64_t NextRevisionOf(const Documents& documents, std::string_view stack) {
+  const std::vector<Stack> stacks = StacksOf(documents);
+  const auto known = std::ranges::find(stacks, stack, &Stack::name);
+  return known == stacks.end() ? 1 : known->number_max + 1;
+}
+
+Writes RemoveNotesWrites(const Documents& documents, std::string_view prefix) {
+  Writes writes;
+  for (const auto& [key, document] : DocumentsUnder(documents, prefix)) {
+    if (!document.IsTombstone()) writes.emplace_back(key, std::monostate{});
+  }
+  return writes;
+}
+
 Writes DeployWrites(const Documents& documents, const StackSpec& stack, std::int64_t revisions_kept,
                     const std::set<SpecHash>& running) {
   Writes writes;
   std::set<SpecHash> described;
-  const auto describes_more = [&](const StackSpec& revision) {
+  const auto describes_more = [&](const Revision& revision) {
     bool more = false;
     for (const ServiceSpec& spec : VersionsOf(documents, revision)) {
       const SpecHash hash = HashOf(spec);
@@ -286,19 +307,25 @@ Writes DeployWrites(const Documents& documents, const StackSpec& stack, std::int
     }
     return more;
   };
-  describes_more(stack);
-  std::uint64_t number = 1;
-  for (const Stack& known : StacksOf(documents)) {
-    if (known.name != stack.name) continue;
-    number = known.number_max + 1;
-    std::int64_t kept = 1;  // the new one
-    for (const Revision& revision : known.revisions) {
-      const bool needed = describes_more(revision.spec());
-      if (++kept > revisions_kept && !needed) writes.emplace_back(revision.document->key, std::monostate{});
-    }
+  const Document next{.body = stack};
+  Revision newer{NextRevisionOf(documents, stack.name), &next};
+  const std::string key = StackKey(stack.name, newer.number);
+  describes_more(newer);
+  std::int64_t all = 1, counted = 1;  // the new one
+  auto stacks = RevisionsOf(documents);
+  for (const Revision& revision : stacks[stack.name]) {
+    const bool needed = describes_more(revision);
+    const bool restarted = revision.spec() != newer.spec() && AreTheSame(documents, revision, newer);
+    const bool counts = !restarted && FailureOf(documents, revision.id()) == nullptr;
+    newer = revision;
+    ++all;
+    counted += counts ? 1 : 0;
+    if (needed || (counts ? counted : all) <= revisions_kept) continue;
+    writes.emplace_back(revision.document->key, std::monostate{});
+    std::ranges::move(RemoveNotesWrites(documents, NotesOf(revision.id())), std::back_inserter(writes));
   }
   // Last: a write is answered with its greatest stamp, which is then that of the revision.
-  writes.emplace_back(StackKey(stack.name, number), stack);
+  writes.emplace_back(key, stack);
   return writes;
 }
 
@@ -313,6 +340,8 @@ Writes RemoveStackWrites(const Documents& documents, std::string_view stack) {
       for (const ServiceSpec& spec : revision.spec().services) (target ? mine : others).insert(spec.name);
     }
   }
+  if (!writes.empty())
+    std::ranges::move(RemoveNotesWrites(documents, NotesOf(stack)), std::back_inserter(writes));
   for (const std::string& service : mine) {
     for (const std::string& key :
          {ScaleKey(service), DoneKey(service), FallbackKey(service), RunKey(service)}) {

@@ -15,17 +15,28 @@
 
 #include "base/result.h"
 #include "core/intent/keys.h"
+#include "core/intent/notes.h"
 #include "core/model/document.h"
 #include "core/model/workload.h"
 
 namespace hs {
 
-using Documents = std::map<std::string, Document>;
 using Writes = std::vector<std::pair<std::string, DocumentBody>>;
 
 // Those whose keys begin with `prefix`, in the order of their keys.
 std::ranges::subrange<Documents::const_iterator> DocumentsUnder(const Documents& documents,
                                                                 std::string_view prefix);
+
+struct Revision {
+  std::uint64_t number = 0;
+  const Document* document = nullptr;
+  const StackSpec& spec() const { return std::get<StackSpec>(document->body); }
+  RevisionId id() const { return {spec().name, number}; }
+};
+// By stack: its live revisions, the newest first. They point into `documents`.
+std::map<std::string, std::vector<Revision>> RevisionsOf(const Documents& documents);
+// One above all that are known of the stack, removed ones too.
+std::uint64_t NextRevisionOf(const Documents& documents, std::string_view stack);
 
 // Sorted by name. A service name that two stacks claim (deployed on both sides of a cut) stays with the older
 // stack: the one whose first known revision has the smaller stamp. So running work is never taken over by a
@@ -41,12 +52,16 @@ struct Asked {
 Asked WhatIsAsked(const Documents& documents);
 
 // The new revision, numbered one above all known of its stack, and tombstones for what is then older than the
-// newest `revisions_kept` live ones. Versions of `running` stay described, however many bad ones came after:
+// newest `revisions_kept` live ones. A revision that failed, or that was followed by a restart, pushes no other one out.
+// Versions of `running` stay described, however many bad ones came after:
 // a lost replica of theirs is replaced by its like.
 Writes DeployWrites(const Documents& documents, const StackSpec& stack, std::int64_t revisions_kept,
                     const std::set<SpecHash>& running = {});
 
-// Tombstones for every live revision and for the scale overrides of services the stack alone provides.
+// Tombstones for the live notes whose keys begin with `prefix` (notes.h).
+Writes RemoveNotesWrites(const Documents& documents, std::string_view prefix);
+
+// Tombstones for every live revision, for its notes, and for the scale overrides of services the stack alone provides.
 // Empty when there is no such stack.
 Writes RemoveStackWrites(const Documents& documents, std::string_view stack);
 

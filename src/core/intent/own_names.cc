@@ -4,7 +4,7 @@
 #include <map>
 #include <set>
 
-#include "core/intent/bonds.h"
+#include "core/model/mounts.h"
 
 namespace hs {
 namespace {

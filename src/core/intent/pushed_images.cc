@@ -45,7 +45,7 @@ SecretDoc PackPushedImage(const PushedImage& image) {
 }
 
 std::optional<PushedImage> UnpackPushedImage(const SecretDoc& secret) {
-  if (!IsPushedImage(secret)) return std::nullopt;
+  if (!secret.name.starts_with(".image-")) return std::nullopt;
   std::string_view rest = secret.sealed;
   const auto name = TakeField(rest), architecture = TakeField(rest), layers = TakeField(rest),
              config = TakeField(rest);

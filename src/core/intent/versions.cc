@@ -1,6 +1,7 @@
 #include "core/intent/versions.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/hash.h"
 #include "core/intent/bonds.h"
@@ -11,14 +12,19 @@ namespace {
 // Settles each version after those that it follows. Of a circle, one counts as it stands.
 class Settler {
  public:
-  Settler(const Documents& documents, std::vector<ServiceSpec>& specs, const ReplaceVersion& replace)
-      : documents_(documents), specs_(specs), replace_(replace), begun_(specs.size()) {}
+  Settler(const Documents& documents, RevisionId revision, std::vector<ServiceSpec>& specs,
+          const ReplaceVersion& replace)
+      : documents_(documents),
+        revision_(std::move(revision)),
+        specs_(specs),
+        replace_(replace),
+        begun_(specs.size()) {}
 
   void Settle(std::size_t index) {
     if (begun_[index]) return;
     begun_[index] = true;
     ServiceSpec& spec = specs_[index];
-    MarkSecrets(documents_, spec);
+    MarkSecrets(documents_, spec, revision_);
     spec.follows = 0;
     const RunDoc* run = spec.cron ? RunOf(documents_, spec.name) : nullptr;
     spec.run = run == nullptr ? 0 : static_cast<std::uint64_t>(run->due_ms);
@@ -33,6 +39,7 @@ class Settler {
 
  private:
   const Documents& documents_;
+  const RevisionId revision_;
   std::vector<ServiceSpec>& specs_;
   const ReplaceVersion& replace_;
   std::vector<bool> begun_;
@@ -41,11 +48,21 @@ class Settler {
 }  // namespace
 
 std::vector<ServiceSpec> VersionsOf(const Documents& documents, const StackSpec& revision,
-                                    const ReplaceVersion& replace) {
+                                    std::uint64_t number, const ReplaceVersion& replace) {
   std::vector<ServiceSpec> versions = revision.services;
-  Settler settler(documents, versions, replace);
+  Settler settler(documents, {revision.name, number}, versions, replace);
   for (std::size_t i = 0; i < versions.size(); ++i) settler.Settle(i);
   return versions;
+}
+
+std::vector<ServiceSpec> VersionsOf(const Documents& documents, const Revision& revision,
+                                    const ReplaceVersion& replace) {
+  return VersionsOf(documents, revision.spec(), revision.number, replace);
+}
+
+bool AreTheSame(const Documents& documents, const Revision& a, const Revision& b) {
+  const auto without_restarts = [](ServiceSpec& spec) { spec.generation = 0; };
+  return VersionsOf(documents, a, without_restarts) == VersionsOf(documents, b, without_restarts);
 }
 
 const RunDoc* RunOf(const Documents& documents, const std::string& service) {

@@ -18,8 +18,14 @@ namespace hs {
 using ReplaceVersion = std::function<void(ServiceSpec&)>;
 
 // As many as the revision has, in its order. HashOf each is what its replicas report.
+// `number`: of the revision, which may have kept secrets (notes.h).
 std::vector<ServiceSpec> VersionsOf(const Documents& documents, const StackSpec& revision,
+                                    std::uint64_t number, const ReplaceVersion& replace = {});
+std::vector<ServiceSpec> VersionsOf(const Documents& documents, const Revision& revision,
                                     const ReplaceVersion& replace = {});
+
+// Whether two revisions differ in restarts at most.
+bool AreTheSame(const Documents& documents, const Revision& a, const Revision& b);
 
 // How far the schedule of this service has come, or null.
 const RunDoc* RunOf(const Documents& documents, const std::string& service);

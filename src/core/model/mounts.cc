@@ -22,6 +22,10 @@ const std::string& SecretOf(const Mount& mount) {
   return mount.kind == MountKind::kNetwork ? mount.secret : kNone;
 }
 
+std::string NetworkOwnerOf(const ServiceSpec& spec) {
+  return spec.network_mode.starts_with(kNetworkOf) ? spec.network_mode.substr(kNetworkOf.size()) : "";
+}
+
 bool WritesAlone(const ServiceSpec& spec) {
   if (spec.replicas > 1 || spec.scale) return false;
   return std::ranges::any_of(

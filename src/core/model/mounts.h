@@ -1,7 +1,8 @@
-// What a mount asks of the boxes and of its service's other replicas. Pure functions.
+// What the mounts and the network of a service ask of the boxes and of other replicas. Pure functions.
 #pragma once
 
 #include <string>
+#include <string_view>
 
 #include "core/model/workload.h"
 
@@ -13,6 +14,10 @@ bool IsOfTheBox(const Mount& mount);
 
 // The sealed document that belongs to it; empty: none.
 const std::string& SecretOf(const Mount& mount);
+
+inline constexpr std::string_view kNetworkOf = "service:";  // ServiceSpec::network_mode: that of this service
+// The service whose network it uses; empty: none.
+std::string NetworkOwnerOf(const ServiceSpec& spec);
 
 // It writes to a volume on the network, and its file asks for one replica: two must not write there at once.
 bool WritesAlone(const ServiceSpec& spec);

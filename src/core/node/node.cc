@@ -94,9 +94,9 @@ Node::Impl::Impl(const Tunables& tunables, BootState boot, Now now)
 std::vector<SecretDoc> Node::Impl::SecretsOf(const ServiceSpec& spec) const {
   std::vector<SecretDoc> secrets;
   for (const Mount& mount : spec.mounts) {
-    const Document* document = SecretOf(mount).empty() ? nullptr : FindDocument(SecretKey(SecretOf(mount)));
-    const auto* secret = document == nullptr ? nullptr : std::get_if<SecretDoc>(&document->body);
-    if (secret != nullptr) secrets.push_back(*secret);
+    if (SecretOf(mount).empty()) continue;
+    const SecretDoc* secret = SecretWithMark(intent_.documents(), SecretOf(mount), mount.content);
+    if (secret != nullptr) secrets.push_back(Unkept(*secret));
   }
   return secrets;
 }

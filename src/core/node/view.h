@@ -2,6 +2,7 @@
 // A copy at one instant; bodies are shared with the node and never change.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -74,6 +75,8 @@ struct NodeView {
       door_totals;                   // of this node's door; null: it has none or it did not tell yet
   std::map<NodeId, NodeLoad> loads;  // the newest word of each node that was heard of late
   std::map<std::string, ServiceLoad> service_loads;  // added up over the nodes that were heard
+  // Whether a sealed secret has this text, by whoever holds the keys. Null: no text counts as the same.
+  std::function<bool(const SecretDoc&, std::string_view)> has_text;
 };
 
 }  // namespace hs

@@ -1,4 +1,4 @@
-// Services that must be on one box, and services that wait for others.
+// Services that must be on one box, that take over from one another, or that are members of one cluster.
 #include <algorithm>
 
 #include "core/model/devices.h"
@@ -10,6 +10,7 @@ namespace hs {
 void ServicePlan::Survey(const DesiredService& service, const ServicePieces& found) {
   Standing& standing = standings_[service.spec.name];
   standing.done = service.done;
+  SurveyVersions(service, found);
   const auto old = [&](const Piece& piece) { return piece.spec != service.hash; };
   const auto serves = [&](const Piece& piece) { return !piece.leaving && !old(piece) && piece.Healthy(); };
   standing.renewed = std::ranges::none_of(found.pieces, old) &&
@@ -35,7 +36,6 @@ void ServicePlan::Survey(const DesiredService& service, const ServicePieces& fou
     standing.healthy = standing.healthy || piece.Healthy();
     if (piece.Healthy() && !standing.keeper) standing.keeper = piece.id;
     settling = settling || (!piece.Healthy() && (piece.status == nullptr || !HasFailed(input_, piece)));
-    standing.started = standing.started || (piece.status != nullptr && piece.status->pid != 0);
   }
   const auto elsewhere = input_.keepers_elsewhere.find(service.spec.name);
   const bool not_here =
@@ -122,16 +122,6 @@ std::string ServicePlan::WhyNoPlace(Fleet::NoPlace& none) const {
   return head + BoxName(member) + ": " + none.why;
 }
 
-// With `depends_on.NAME.restart`, the service whose new version has to serve first; empty: there is none to wait for.
-std::string ServicePlan::AwaitedVersion() const {
-  for (const Dependency& dependency : service_->spec.depends_on) {
-    const auto found = standings_.find(dependency.service);
-    if (dependency.restart && found != standings_.end() && !found->second.done && !found->second.renewed)
-      return dependency.service;
-  }
-  return {};
-}
-
 // Both are members of one database's cluster. Services that share a volume are none.
 bool ServicePlan::IsFellow(const Standing& other) const {
   const DesiredService* const own = standings_.at(service_->spec.name).member;
@@ -159,34 +149,6 @@ bool ServicePlan::SpreadFellows() {
     for (const BoxIndex box : other.boxes) fleet_.Add(spread_, box);
   }
   return any;
-}
-
-// What `depends_on` names and is not as far as it asks; empty: it may start. Only the first start waits: what ran before
-// is replaced whatever the others do.
-std::string ServicePlan::AwaitedService() const {
-  if (!found_->pieces.empty() || !found_->lost.empty()) return {};
-  for (const Dependency& dependency : service_->spec.depends_on) {
-    const auto found = standings_.find(dependency.service);
-    if (found == standings_.end()) {
-      if (dependency.optional) continue;
-      return dependency.service + ", which is not deployed";
-    }
-    const Standing& other = found->second;
-    const auto elsewhere = input_.keepers_elsewhere.find(dependency.service);
-    const bool healthy = other.healthy || (elsewhere != input_.keepers_elsewhere.end() && elsewhere->second);
-    if (other.done) continue;
-    switch (dependency.condition) {
-      case DependencyCondition::kStarted:
-        if (!other.started && !healthy) return dependency.service + " to start";
-        break;
-      case DependencyCondition::kHealthy:
-        if (!healthy) return dependency.service + " to be healthy";
-        break;
-      case DependencyCondition::kCompleted:
-        return dependency.service + " to end";
-    }
-  }
-  return {};
 }
 
 }  // namespace hs

@@ -4,11 +4,24 @@
 #include <algorithm>
 
 #include "core/model/in_place.h"
+#include "core/model/mounts.h"
 #include "core/placement/service_plan.h"
 
 namespace hs {
 
-bool ServicePlan::MustStopFirst() const { return StopsFirst(service_->spec, service_->replicas); }
+// Two replicas in the network of one other service would need the same ports. And the port of a service that lends its network
+// may be served by a user of it, which joins the new replica only when the old one is gone.
+bool ServicePlan::MustStopFirst() const {
+  const ServiceSpec& spec = service_->spec;
+  const auto uses_it = [&](const auto& entry) {
+    return NetworkOwnerOf(entry.second.wanted->spec) == spec.name;
+  };
+  const bool lends_port =
+      spec.container && spec.container->port != 0 && std::ranges::any_of(standings_, uses_it);
+  const bool shares_ports =
+      (lends_port || !NetworkOwnerOf(spec).empty()) && spec.update.order == UpdateOrder::kAutomatic;
+  return StopsFirst(spec, service_->replicas) || RunsToItsEnd() || shares_ports;
+}
 
 // A run by a schedule is not cut short for a new version: that one runs from the next time on.
 bool ServicePlan::RunGoesOn() const {
@@ -52,7 +65,8 @@ void ServicePlan::DecideInPlace() {
     for (Piece& piece : found_->pieces) {
       if (piece.leaving || Good(piece) || !replaceable) continue;
       if ((failed_ != nullptr || held_) && counts.stay <= target && WellPlaced(piece)) continue;
-      if (counts.stay <= target && counts.leaving + counts.good_settling >= AtOnce()) continue;
+      const bool paced = !RunsToItsEnd() && counts.stay <= target;
+      if (paced && counts.leaving + counts.good_settling >= AtOnce()) continue;
       LeaveForNew(piece);
       counts = Count();
     }
@@ -64,7 +78,17 @@ void ServicePlan::DecideInPlace() {
     }
   }
   const std::uint32_t there = counts.stay + counts.leaving;
-  if (target > there) Start(service_->spec, service_->hash, target - there, "");
+  // Replicas that run to their end would overlap with those of the version before.
+  const bool overlaps = RunsToItsEnd() && std::ranges::any_of(found_->pieces, [this](const Piece& piece) {
+                          return piece.spec != service_->hash && !piece.Ended();
+                        });
+  if (target > there && !overlaps && (service_->bond.box || !AwaitsTheOtherPart())) {
+    if (wait_.words.empty()) {
+      Start(service_->spec, service_->hash, target - there, "");
+    } else if (const ServiceSpec* old = StandIn()) {
+      Start(*old, HashOf(*old), target - there, "replaces a lost replica of the running version: ");
+    }
+  }
   if (counts.leaving + started_ > 0) standings_.at(service_->spec.name).changes = true;
 }
 
@@ -102,15 +126,16 @@ void ServicePlan::DecideOnEach() {
       ++changing;
     }
   }
-  if (!hold_starts_.empty()) return;
+  const ServiceSpec* const starts = wait_.words.empty() ? &spec : StandIn();
+  if (!hold_starts_.empty() || starts == nullptr) return;
   for (BoxIndex box = 0; box < fleet_.size(); ++box) {
     if (!lacks(box)) continue;
     Assignment assignment{.replica = {},
                           .service = spec.name,
-                          .spec = service_->hash,
+                          .spec = starts == &spec ? service_->hash : HashOf(*starts),
                           .stop_keeper = {},
                           .cause = "one on each box"};
-    Put(box, spec, std::move(assignment));
+    Put(box, *starts, std::move(assignment));
   }
 }
 

@@ -127,8 +127,6 @@ void ServicePlan::Start(const ServiceSpec& spec, SpecHash hash, std::uint32_t co
     draft_.pending.push_back(Of(spec.name, Plural(count, "replica") + " to start, waiting: " + hold_starts_));
     return;
   }
-  if (const std::string awaited = AwaitedService(); !awaited.empty())
-    return draft_.pending.push_back(Of(spec.name, "waits for " + awaited));
   if (const NodeId box = BoundTo(); box && !HasReported(box)) {
     draft_.pending.push_back(Of(spec.name, "waits to hear what the box with its volume runs"));
     return;
@@ -323,10 +321,12 @@ void ServicePlan::SayPending() {
         {name, held_up, "it does not start on " + BoxName(fleet_.MemberOf(faulty_)), ShortOf::kRoom});
   }
   if (counts.leaving > 0) draft_.pending.push_back(Of(name, Plural(counts.leaving, "replica") + " stopping"));
-  if (failed_ != nullptr) {
+  if (failed_ != nullptr || (!wait_.failed.empty() && counts.old > 0)) {
+    const std::string cause =
+        failed_ != nullptr ? failed_cause_ : "it depends on " + wait_.failed + ", which failed";
     const std::uint32_t target = service_->replicas;
     draft_.shortages.push_back({name, target - std::min(target, counts.good_healthy),
-                                "the redeploy stopped: " + failed_cause_ +
+                                "the redeploy stopped: " + cause +
                                     (counts.old_healthy > 0 ? "; the old version keeps running"
                                                             : "; no replica of the old version runs"),
                                 ShortOf::kVersion});
@@ -342,6 +342,7 @@ void ServicePlan::Remove(std::string_view name, std::vector<Piece>& pieces) {
   const std::set<ReplicaId> in_the_way =
       heir == nullptr || !input_.intent_known ? std::set<ReplicaId>{} : InTheWayOf(*heir, pieces);
   for (Piece& piece : pieces) {
+    if (!piece.Ended()) outgoing_.push_back({service, piece.spec, piece.box});
     const bool was_leaving = piece.prior != nullptr && piece.prior->stop_keeper;
     if (!input_.intent_known) {
       piece.keeper = was_leaving ? piece.prior->stop_keeper : ReplicaId{};
@@ -394,12 +395,7 @@ void ServicePlan::Decide(const DesiredService& service, ServicePieces& found) {
   if (service.done) StopFormer();
   if (service.done || Paused() || RunGoesOn()) return Emit(service.spec.name, found.pieces);
   SetAsideEnded();
-  std::string awaited = Count().old > 0 ? AwaitedVersion() : std::string();
-  if (awaited.empty() && Count().old > 0) awaited = AwaitedMember();
-  held_ = !awaited.empty();
-  if (held_)
-    draft_.pending.push_back(
-        Of(service.spec.name, "restarts when the new version of " + awaited + " serves"));
+  FindWhatIsAwaited();
   if (service.spec.global || MustStopFirst()) {
     service.spec.global ? DecideOnEach() : DecideInPlace();
     for (Piece& piece : found.pieces) {
@@ -412,7 +408,8 @@ void ServicePlan::Decide(const DesiredService& service, ServicePieces& found) {
   if (InRedeploy() || IsOnTrial()) FindFailedRollout();
   Wanted wanted = HowManyToStart();
   if (wanted.of_new + wanted.of_old > 0 && AwaitsTheOtherPart()) wanted = {};
-  const ServiceSpec* old_spec = wanted.of_old > 0 ? ProvenOldSpec() : nullptr;
+  const ServiceSpec* old_spec =
+      wanted.of_old > 0 ? (wait_.words.empty() ? ProvenOldSpec() : StandIn()) : nullptr;
   if (old_spec != nullptr)
     Start(*old_spec, HashOf(*old_spec), wanted.of_old, "replaces a lost replica of the running version: ");
   // In a redeploy the new version is spread by itself: what it replaces will be gone.

@@ -56,14 +56,29 @@ class ServicePlan {
     std::uint32_t of_old = 0;
   };
   struct Standing {
-    bool started = false, healthy = false, done = false;
-    bool serves = false;   // all that can be healthy is, and something is
-    ReplicaId keeper;      // one that is healthy
-    bool renewed = false;  // all there is of it is of the wanted version, and one of them is healthy
+    const DesiredService* wanted = nullptr;
+    bool healthy = false, done = false;
+    bool new_started = false, new_healthy = false, new_failed = false;  // a replica of the wanted version
+    bool old_stays = false;  // a replica of another version runs, and is not told to stop
+    bool serves = false;     // all that can be healthy is, and something is
+    ReplicaId keeper;        // one that is healthy
+    bool renewed = false;    // all there is of it is of the wanted version, and one of them is healthy
     const DesiredService* absent = nullptr;  // itself, while it has no replica and needs room for one
     const DesiredService* member = nullptr;  // itself, if it may be one of a database's cluster
     bool changes = false;                    // it is replaced, or its new version starts
     std::vector<BoxIndex> boxes;             // of what stays
+  };
+
+  // Why the wanted version does not start yet.
+  struct Wait {
+    std::string words{};   // "db to be healthy"; empty: it may start
+    std::string failed{};  // the service that is waited for, if its wanted version has failed
+  };
+  // A replica that is not of a wanted version, and has not ended.
+  struct Outgoing {
+    std::string service;
+    SpecHash spec;
+    BoxIndex box = kNoBox;
   };
 
   bool Good(const Piece& piece) const { return piece.spec == service_->hash && WellPlaced(piece); }
@@ -77,7 +92,7 @@ class ServicePlan {
   void Stay(Piece& piece, std::string cause);
   void Leave(Piece& piece, std::string cause);
 
-  // service_bonds.cc: who must be together, and who waits for whom
+  // service_bonds.cc: which services must be together, or take over from one another
   NodeId BoundTo() const;  // zero: it is free
   bool HasReported(NodeId box) const;
   bool Astray(const Piece& piece) const;
@@ -85,11 +100,20 @@ class ServicePlan {
   std::string WhyNoPlace(Fleet::NoPlace& none) const;
   const Standing* Heir(const std::string& service) const;
   std::set<ReplicaId> InTheWayOf(const Standing& heir, const std::vector<Piece>& pieces);
-  std::string AwaitedService() const;
-  std::string AwaitedVersion() const;
   bool IsFellow(const Standing& other) const;
   std::string AwaitedMember() const;
   bool SpreadFellows();
+
+  // service_order.cc: which service waits for which
+  void SurveyVersions(const DesiredService& service, const ServicePieces& found);
+  bool RunsToItsEnd() const;
+  bool WasAwaited(const std::string& service) const;
+  Wait WaitFor(const Dependency& dependency, bool first) const;
+  Wait WaitForDependencies() const;
+  Wait WaitForPredecessors() const;
+  std::string AwaitedVersion() const;
+  void FindWhatIsAwaited();
+  const ServiceSpec* StandIn() const;
 
   // service_rollout.cc: how a new version takes over, and when it has failed
   bool Failed(const Piece& piece) const;
@@ -159,7 +183,9 @@ class ServicePlan {
   std::map<std::string, Standing> standings_;  // by service
   std::map<std::string, NodeId> seats_;        // by bond: where the first of them runs
   std::map<std::string, std::string>
-      heirs_;  // by service that is not wanted any more: who takes over from it
+      heirs_;                           // by service that is not wanted any more: who takes over from it
+  std::set<std::string> awaited_ends_;  // services that others wait for to complete
+  std::vector<Outgoing> outgoing_;
 
   // Of the service in hand:
   const DesiredService* service_ = nullptr;
@@ -170,6 +196,7 @@ class ServicePlan {
   const Piece* failed_ = nullptr;  // what stopped the redeploy
   std::string failed_cause_;
   bool held_ = false;  // no old replica is replaced yet
+  Wait wait_;
   std::uint32_t started_ = 0;
 };
 

@@ -19,6 +19,8 @@ bool HasFailed(const ReconcileInput& input, const Piece& piece) {
   if (HasEndedOften(piece)) return true;
   const Time since = input.health.AilingSince(piece.id);
   const auto spec = input.specs.find(piece.spec);
+  // It is not started again. A schedule has its next run.
+  if (piece.Ended() && piece.Ailing() && spec != input.specs.end() && !spec->second.cron) return true;
   const Duration start_period = spec == input.specs.end() ? Duration{} : spec->second.health.start_period;
   const bool lives = piece.status->state == ReplicaState::kStarting && piece.status->restarts == 0;
   return since != kNever &&
@@ -89,10 +91,13 @@ void ServicePlan::FindFailedRollout() {
   if (Tolerates(counts.good_stuck) && (counts.good < service_->replicas || counts.good_settling > 0)) return;
   failed_ = first;
   const std::string& error = first->status->last_error;
-  failed_cause_ = "new replica " + ReplicaName(service_->spec.name, first->id) + " on " +
-                  BoxName(fleet_.MemberOf(first->box)) + " is not healthy after " +
-                  (HasEndedOften(*first) ? Plural(first->status->restarts, "restart") : AilingWords(*first)) +
-                  (error.empty() ? "" : " (" + error + ")");
+  failed_cause_ =
+      "new replica " + ReplicaName(service_->spec.name, first->id) + " on " +
+      BoxName(fleet_.MemberOf(first->box)) +
+      (HasEndedOften(*first) ? " is not healthy after " + Plural(first->status->restarts, "restart")
+       : first->Ended()      ? " has ended"
+                             : " is not healthy after " + AilingWords(*first)) +
+      (error.empty() ? "" : " (" + error + ")");
   draft_.stopped_rollouts.push_back({service_->spec.name, service_->hash, first->id, failed_cause_});
   FallBack();
 }
@@ -148,6 +153,8 @@ ServicePlan::Wanted ServicePlan::HowManyToStart() const {
   const std::uint32_t missing = target > counts.stay ? target - counts.stay : 0;
   const std::uint32_t new_missing = target > counts.good ? target - counts.good : 0;
   Wanted wanted;
+  // While the wanted version waits, the one that serves is kept at its number.
+  if (!wait_.words.empty()) return {.of_old = missing};
   // No other version about: what is missing and what has to move starts at once.
   if (!InRedeploy()) {
     wanted.of_new = new_missing;

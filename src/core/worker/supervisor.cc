@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/model/mounts.h"
 #include "core/worker/start_pace.h"
 
 namespace hs {
@@ -52,6 +53,7 @@ Supervisor::Supervisor(const Tunables& tunables, NodeId self, std::vector<Adopte
                        Now now)
     : tunables_(tunables), self_(self), prng_(prng) {
   for (const AdoptedReplica& replica : adopted) Adopt(now, replica);
+  for (auto& [id, own] : owns_) own.networks = NetworksFor(own);
 }
 
 void Supervisor::Adopt(Now now, const AdoptedReplica& adopted) {
@@ -92,6 +94,7 @@ std::vector<SupervisorOutput> Supervisor::Step(Now now, const SupervisorInput& i
   if (NextDeadline() != kNever && now.mono > NextDeadline() + tunables_.late_wake) AfterSleep(now);
   std::visit([&](const auto& what) { Apply(now, what); }, input);
   for (auto& [id, own] : owns_) Advance(now, own);
+  for (auto& [id, own] : owns_) FollowNetwork(now, own);
   Tell();
   return std::exchange(outputs_, {});
 }
@@ -303,6 +306,7 @@ void Supervisor::Terminate(Now now, Own& own, std::string cause) {
 
 void Supervisor::Start(Now now, Own& own) {
   own.start_at = kNever;
+  own.awaits_network = false;
   std::vector<Digest> missing = CodeOf(own.spec);
   std::erase_if(missing, [&](const Digest& digest) { return bundles_.contains(digest); });
   if (!missing.empty()) {
@@ -311,6 +315,12 @@ void Supervisor::Start(Now now, Own& own) {
       if (fetching_.insert(digest).second) outputs_.push_back(NeedBundle{digest});
     }
     return;
+  }
+  own.networks = NetworksFor(own);
+  if (const std::string owner = NetworkOwnerOf(own.spec); !owner.empty() && own.networks.empty()) {
+    own.awaits_network = true;
+    own.status.last_error = "it uses the network of " + owner + ", which does not run on this box yet";
+    return Enter(now, own, ReplicaState::kPreparing, own.status.last_error);
   }
   if (own.status.state == ReplicaState::kBackoff) ++own.status.restarts;
   own.process = Process::kAsked;
@@ -323,6 +333,7 @@ void Supervisor::Start(Now now, Own& own) {
 void Supervisor::Ended(Now now, Own& own, const std::string& what) {
   const bool stopped = IsEnding(own.status.state);
   const bool ours = own.terminating;
+  const bool rejoins = std::exchange(own.rejoins, false);
   own.process = Process::kNone;
   own.terminating = false;
   own.signal_at = own.kill_at = kNever;
@@ -333,6 +344,9 @@ void Supervisor::Ended(Now now, Own& own, const std::string& what) {
     own.cause = own.stop_cause + "; " + what;
     own.gone = true;
     outputs_.push_back(ForgetReplica{own.status.id});
+  } else if (rejoins) {
+    own.start_at = now.mono;
+    Enter(now, own, ReplicaState::kPreparing, own.cause);
   } else {
     // Where this node ended it, that is the cause, and not the signal.
     if (stopped) own.cause = "stopped (" + own.cause + "), and wanted again";

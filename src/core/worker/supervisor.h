@@ -132,6 +132,11 @@ class Supervisor {
     Time ailing_since{};            // of the first of them
     std::uint32_t slow_starts = 0;  // in a row that were ended before it was healthy
     bool unproven = false;  // adopted, and it has neither answered this agent nor failed to, `retries` times
+
+    // Where it uses the network of another service (supervisor_network.cc):
+    std::set<ReplicaId> networks;  // the replicas of that service at its start; it is in the network of one
+    bool awaits_network = false;   // there is none to start in
+    bool rejoins = false;          // it was told to end, since one of them is gone
   };
 
   void Apply(Now, const Tick&) {}
@@ -156,6 +161,8 @@ class Supervisor {
   void BeginStop(Now now, Own& own);
   void Terminate(Now now, Own& own, std::string cause);
   void Start(Now now, Own& own);
+  std::set<ReplicaId> NetworksFor(const Own& user) const;
+  void FollowNetwork(Now now, Own& own);
   void BackOff(Now now, Own& own, const std::string& what);
   void Ended(Now now, Own& own, const std::string& what);
   static bool StaysEnded(const Own& own, bool clean);

@@ -511,5 +511,40 @@ TEST_F(SupervisorTest, OneThatIsEndedForItsHealthStartsAgainWhateverItsPolicy) {
   EXPECT_EQ(Web().state, ReplicaState::kBackoff);
 }
 
+TEST_F(SupervisorTest, AUserOfAnotherServicesNetworkWaitsForItAndFollowsItsNextReplica) {
+  constexpr ReplicaId kNext{3};
+  const ServiceSpec vpn{.name = "vpn", .command = {"tunnel"}};
+  spec_.network_mode = "service:vpn";
+  const auto order = [&](std::vector<std::pair<ReplicaId, ReplicaId>> vpns) {
+    SliceReceived input{.slice = {.node = self_, .assignments = {{kWeb, "web", HashOf(spec_)}}}};
+    input.specs[kWeb] = spec_;
+    for (const auto& [id, keeper] : vpns) {
+      input.slice.assignments.push_back({id, "vpn", HashOf(vpn), keeper});
+      input.specs[id] = vpn;
+    }
+    Give(input);
+  };
+  const auto starts_web = [&] {
+    return std::ranges::count(All<StartReplica>(), kWeb, &StartReplica::id) == 1;
+  };
+  order({{kOther, {}}});
+  EXPECT_FALSE(starts_web());
+  Give(ReplicaStarted{kOther, 101, {}});
+  EXPECT_TRUE(starts_web());
+  Give(ReplicaStarted{kWeb, 100, {}});
+  Answer(true);
+  order({{kOther, {}}, {kNext, {}}});
+  Give(ReplicaStarted{kNext, 102, {}});
+  order({{kOther, kOther}, {kNext, {}}});
+  EXPECT_EQ(Web().health, Health::kHealthy) << "its network is still there";
+  Give(ReplicaExited{kOther, 0, 0});
+  ASSERT_EQ(All<SignalReplica>().size(), 1u);
+  EXPECT_EQ(All<SignalReplica>()[0].id, kWeb);
+  EXPECT_NE(Web().health, Health::kHealthy) << "a deploy waits for it";
+  Give(ReplicaExited{kWeb, 0, 0});
+  EXPECT_TRUE(starts_web());
+  EXPECT_EQ(Web().restarts, 0u);
+}
+
 }  // namespace
 }  // namespace hs

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/intent/notes.h"
 #include "runtime/crypto/primitives.h"
 
 namespace hs {
@@ -18,7 +19,7 @@ SecretDoc SealSecret(std::string_view key, std::string name, std::string_view te
   SecretDoc secret;
   const std::string nonce = RandomBytes(AeadKey::kNonceBytes);
   secret.sealed = nonce;
-  KeyOf(key).Seal(nonce, name, text, secret.sealed);
+  KeyOf(key).Seal(nonce, NameOfText(name), text, secret.sealed);
   const Digest plain = Sha256(text);
   const std::string salt(plain.bytes.begin(), plain.bytes.end());
   const std::string mark = HkdfSha256(key, salt, "homeostat secret " + name, secret.mark.bytes.size());
@@ -31,7 +32,7 @@ Result<std::string> OpenSecret(std::string_view key, const SecretDoc& secret) {
   const std::string_view sealed = secret.sealed;
   std::string text;
   if (sealed.size() < AeadKey::kNonceBytes ||
-      !KeyOf(key).Open(sealed.substr(0, AeadKey::kNonceBytes), secret.name,
+      !KeyOf(key).Open(sealed.substr(0, AeadKey::kNonceBytes), NameOfText(secret.name),
                        sealed.substr(AeadKey::kNonceBytes), text))
     return BadInput("secret " + secret.name + " was sealed by another cluster: create it again");
   return text;

@@ -218,7 +218,9 @@ Result<Attachment> NetworkHost::Attach(ReplicaId id, const ServiceSpec& spec, co
   }
   if (auto ready = impl_->Prepare(); !ready) return std::unexpected(ready.error());
   auto known = impl_->attached.find(id);
-  if (known != impl_->attached.end() && !known->second.host && !IsNamespace(impl_->NamespaceOf(id))) {
+  // A namespace goes with the box's power, and with the replica that it belongs to.
+  if (known != impl_->attached.end() &&
+      !IsNamespace(impl_->NamespaceOf(known->second.host ? known->second.host : id))) {
     impl_->attached.erase(known);
     known = impl_->attached.end();
   }

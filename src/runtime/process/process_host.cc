@@ -12,9 +12,11 @@
 #include <boost/asio/post.hpp>
 #include <boost/asio/thread_pool.hpp>
 #include <chrono>
+#include <future>
 #include <map>
 #include <set>
 
+#include "core/model/mounts.h"
 #include "runtime/container/network_mounts.h"
 #include "runtime/process/cgroup.h"
 #include "runtime/process/entry.h"
@@ -95,7 +97,10 @@ class ProcessHost::Impl : public std::enable_shared_from_this<Impl> {
     entry->health_s.reset();
     const auto prepare = [self = weak_from_this(), &io = io_, &syncing = syncing_, dir = entry->dir, order,
                           binds = binds_, containers = containers_, encoded = options_.encode_spec(*asked),
-                          user = UserOf(*order.spec)] {
+                          user = UserOf(*order.spec), detaching = detaching_] {
+      // It must not join the network of a replica that was forgotten a moment ago.
+      if (!NetworkOwnerOf(*order.spec).empty())
+        for (const auto& detached : detaching) detached.wait();
       auto made = std::make_shared<Prepared>(PrepareOnDisk(dir, order, encoded, user, *binds, *containers));
       asio::post(io, [self, id = order.id, made] {
         if (const auto host = self.lock()) host->Launch(id, *made);
@@ -144,10 +149,15 @@ class ProcessHost::Impl : public std::enable_shared_from_this<Impl> {
       return;
     }
     RemoveGroup(id, *entry);
-    asio::post(disk_, [dir = entry->dir, id, detach = entry->spec.container ? options_.detach : nullptr] {
-      if (detach) detach(id);
-      dir.Retire();
-    });
+    std::erase_if(detaching_, [](const auto& one) { return one.wait_for(0s) == std::future_status::ready; });
+    auto detached = std::make_shared<std::promise<void>>();
+    detaching_.push_back(detached->get_future().share());
+    asio::post(disk_,
+               [dir = entry->dir, id, detached, detach = entry->spec.container ? options_.detach : nullptr] {
+                 if (detach) detach(id);
+                 detached->set_value();
+                 dir.Retire();
+               });
     entries_.erase(id);
   }
 
@@ -460,6 +470,7 @@ class ProcessHost::Impl : public std::enable_shared_from_this<Impl> {
   bool closed_ = false;
   std::shared_ptr<ContainerRunner> containers_;
   std::shared_ptr<ProcessBinds> binds_;
+  std::vector<std::shared_future<void>> detaching_;  // of replicas that were forgotten
   asio::thread_pool disk_{kPreparedAtOnce};
   asio::thread_pool layers_{kPreparedAtOnce};  // unpacks them
   asio::thread_pool syncing_{1};               // waits for the disk to have what was unpacked

@@ -123,6 +123,7 @@ class ProjectReader {
       if (!name.empty() && !IsServiceName(name)) reader_.Problem(spot, kNameRule);
     } else {
       name = compose::StackNameOf(reader_.options().directory_name);
+      file_.named_by_folder = true;
       if (!IsServiceName(name) && top.node->kind == YamlNode::Kind::kMap)
         reader_.Problem(top,
                         "the stack has no name, and the directory's cannot serve; give one with `name:`");

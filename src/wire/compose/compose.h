@@ -117,6 +117,7 @@ struct ComposeFile {
   std::vector<std::string> warnings;  // one line each, with its place
   std::vector<std::string>
       missing;  // the same, of files that are not there: nothing can be deployed without them
+  bool named_by_folder = false;  // neither the file nor the caller gave the stack a name
 };
 
 inline constexpr std::size_t kComposeBytesMax = 1 << 20;

@@ -1,0 +1,62 @@
+#include "api/revisions.h"
+
+#include <algorithm>
+
+#include "api/find.h"
+#include "api/progress.h"
+#include "core/intent/origin.h"
+
+namespace hs {
+namespace {
+
+constexpr std::size_t kOriginBytesMax = 8192;
+
+}  // namespace
+
+Documents DocumentMap(const NodeView& view) {
+  Documents out;
+  for (const auto& document : view.documents) out.emplace(document.key, document);
+  return out;
+}
+
+RevisionWriter WriterOf(const NodeView& view) {
+  RevisionWriter::Facts facts{.revisions_kept = view.tunables.revisions_kept};
+  for (const ReplicaRow& row : ReplicasOf(view)) facts.running.insert(row.status->spec);
+  facts.failure = [&view](const std::string& stack) { return WhyNotRolledOut(view, stack); };
+  return {DocumentMap(view), std::move(facts)};
+}
+
+bool IsUnchanged(const NodeView& view, const SecretDoc& fresh) {
+  const auto found = std::ranges::find(view.documents, SecretKey(fresh.name), &Document::key);
+  const auto* present = found == view.documents.end() ? nullptr : std::get_if<SecretDoc>(&found->body);
+  return present != nullptr && view.has_text && view.has_text(*present, fresh.sealed);
+}
+
+Result<void> NoteOrigin(const RouteCall& call, const StackSpec& stack, WriteCommand& command) {
+  const auto word = [&](const char* key) {
+    const auto found = call.query.find(key);
+    return found == call.query.end() ? std::string() : found->second;
+  };
+  const Origin from{word("directory"), word("root_commit"), word("remote"), word("path")};
+  if (from.directory.empty()) return {};
+  const std::string text = ToText(from);
+  if (text.size() > kOriginBytesMax)
+    return BadInput("the path of the compose file is longer than 8192 bytes");
+  const Documents documents = DocumentMap(call.view);
+  const std::string* before = OriginOf(documents, stack.name);
+  if (const Document* deployed = FindStack(call.view, stack.name);
+      deployed != nullptr && call.HasFlag("named_by_folder")) {
+    const Origin deployed_from = before == nullptr ? Origin{} : OriginFromText(*before);
+    const auto& written =
+        std::get<StackSpec>(command.documents.back().second);  // with its names in the cluster
+    if (auto same = CheckSameProject(std::get<StackSpec>(deployed->body), deployed_from, written, from);
+        !same)
+      return same;
+  }
+  if (before != nullptr && *before == text) return {};
+  const SecretDoc note = OriginNote(stack.name, text);
+  command.documents.emplace(command.documents.begin(), SecretKey(note.name), note);
+  return {};
+}
+
+}  // namespace hs

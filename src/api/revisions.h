@@ -1,0 +1,23 @@
+// What handlers that write revisions of stacks share.
+#pragma once
+
+#include <string>
+
+#include "api/routes.h"
+#include "core/intent/revision_writer.h"
+
+namespace hs {
+
+Documents DocumentMap(const NodeView& view);
+
+// With what the view knows of replicas and rollouts. `view` must outlive it.
+RevisionWriter WriterOf(const NodeView& view);
+
+// Whether the secret of this name is there with the same text. `fresh` is not sealed yet.
+bool IsUnchanged(const NodeView& view, const SecretDoc& fresh);
+
+// Refuses a stack that is called after its folder and would replace another project. Else adds the note of where it comes
+// from, if the request says so (core/intent/origin.h).
+Result<void> NoteOrigin(const RouteCall& call, const StackSpec& stack, WriteCommand& command);
+
+}  // namespace hs

@@ -1,0 +1,34 @@
+// Whether a compose file belongs to the project that is deployed under its name.
+//
+// A file without `name:` is called after its folder, so shop/docker and blog/docker are both `docker`. Deploying the second
+// would remove the first and hand its volumes over. Another clone of one project, on any machine, has to deploy.
+//
+// The evidence counts in this order: the git repository with the path in it, the folder, and what the two stacks run.
+// Pure functions.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "base/result.h"
+#include "core/model/workload.h"
+
+namespace hs {
+
+// Where a compose file lay. Empty fields are not known; none has a line break.
+struct Origin {
+  std::string directory;    // absolute
+  std::string root_commit;  // of its git repository; a shallow clone does not know it
+  std::string remote;       // of that repository, as OWNER/NAME
+  std::string path;         // of the directory in that repository
+  friend bool operator==(const Origin&, const Origin&) = default;
+};
+
+std::string ToText(const Origin& origin);
+Origin OriginFromText(std::string_view text);
+
+// For a stack that is called after its folder. The error names both projects and the way out.
+Result<void> CheckSameProject(const StackSpec& deployed, const Origin& deployed_from, const StackSpec& stack,
+                              const Origin& from);
+
+}  // namespace hs

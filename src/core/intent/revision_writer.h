@@ -1,0 +1,73 @@
+// The documents that change stacks and the secrets of their services, collected for one write.
+//
+// Invariants:
+//  1. A revision keeps the texts of the secrets that it was deployed with. Before a text changes or is put back, the former one
+//     is kept for each revision that uses it (notes.h), and each stack that runs with it gets a new revision.
+//  2. A stack that is the same as its newest revision gets no new one. That revision is written again, so that it wins against
+//     a deploy of which this node has not heard.
+//  3. A revision that is replaced before it came to run is noted as failed.
+//  4. The stack of Deploy or DeployAgain is the last document: a write is answered with the stamp of that one.
+//
+// Checks nothing about a stack, and seals nothing.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "core/intent/desired.h"
+#include "core/intent/notes.h"
+
+namespace hs {
+
+class RevisionWriter {
+ public:
+  struct Facts {
+    std::int64_t revisions_kept = 1;
+    std::set<SpecHash> running{};
+    // Why the newest revision of this stack has not come to run; empty: it has.
+    std::function<std::string(const std::string& stack)> failure{};
+  };
+  RevisionWriter(Documents documents, Facts facts);
+
+  // `secret` has another text than the present one.
+  void ChangeSecret(SecretDoc secret);
+  // Also the texts that are kept for revisions.
+  void RemoveSecret(const std::string& name);
+  // Gives the stacks that run with a changed secret their new revisions. Deploy and DeployAgain do so themselves.
+  void RenewUsers(const std::string& except = {});
+
+  // With the present secrets. False: it is no new revision.
+  bool Deploy(const StackSpec& stack);
+  // With the secrets of the revision `number`. Those of an earlier revision become the present ones again. A secret that
+  // another stack uses stays as it is for that stack.
+  bool DeployAgain(const StackSpec& stack, std::uint64_t number);
+
+  // Before the stack.
+  void Put(std::string key, DocumentBody body);
+
+  const Writes& writes() const { return writes_; }
+  // Sentences for the person about what happens beside the stack.
+  const std::vector<std::string>& remarks() const { return remarks_; }
+
+ private:
+  bool Revise(const StackSpec& stack, const std::vector<SecretDoc>& own_texts);
+  bool IsUsedBeside(const std::string& stack, const std::string& secret) const;
+  std::vector<SecretDoc> TextsKeptFor(const RevisionId& revision, const StackSpec& stack) const;
+
+  Documents documents_;  // with `writes_` laid over them
+  Facts facts_;
+  Stamp stamp_;  // above all of `documents_`
+  Writes writes_;
+  std::set<std::string> changed_;  // secrets
+  std::vector<std::string> remarks_;
+};
+
+// The revision that `rollback` deploys: the newest earlier one that runs something else and did not fail. Null: there is none.
+// `passed`: the failed ones that are newer than it.
+const Revision* RevisionToGoBackTo(const Documents& documents, const std::vector<Revision>& revisions,
+                                   std::vector<std::uint64_t>& passed);
+
+}  // namespace hs

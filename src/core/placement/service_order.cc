@@ -1,0 +1,163 @@
+// Services that wait for others: what `depends_on` names, and replicas that must be gone before theirs start.
+#include <algorithm>
+
+#include "core/model/mounts.h"
+#include "core/placement/service_plan.h"
+
+namespace hs {
+namespace {
+
+// The first volume that both write; empty: there is none.
+std::string WrittenByBoth(const ServiceSpec& a, const ServiceSpec& b) {
+  const auto writes = [](const Mount& mount) {
+    return (mount.kind == MountKind::kVolume || mount.kind == MountKind::kNetwork) && !mount.read_only &&
+           !mount.source.empty();
+  };
+  for (const Mount& mount : a.mounts) {
+    const auto same = [&](const Mount& other) { return writes(other) && other.source == mount.source; };
+    if (writes(mount) && std::ranges::any_of(b.mounts, same)) return mount.source;
+  }
+  return {};
+}
+
+bool WritesAVolume(const ServiceSpec& spec) { return !WrittenByBoth(spec, spec).empty(); }
+
+}  // namespace
+
+void ServicePlan::SurveyVersions(const DesiredService& service, const ServicePieces& found) {
+  Standing& standing = standings_.at(service.spec.name);
+  standing.wanted = &service;
+  for (const Piece& piece : found.pieces) {
+    if (piece.spec != service.hash) {
+      standing.old_stays = standing.old_stays || (!piece.leaving && !piece.Ended());
+      if (!piece.Ended()) outgoing_.push_back({service.spec.name, piece.spec, piece.box});
+    } else if (!piece.leaving) {
+      standing.new_healthy = standing.new_healthy || piece.Healthy();
+      standing.new_started = standing.new_started || (piece.status != nullptr && piece.status->pid != 0);
+      standing.new_failed = standing.new_failed || (piece.Ailing() && HasFailed(input_, piece));
+    }
+  }
+  for (const Dependency& dependency : service.spec.depends_on) {
+    if (dependency.condition == DependencyCondition::kCompleted) awaited_ends_.insert(dependency.service);
+  }
+}
+
+// A migration, for example. It does its work once, so a second one beside it would do that twice.
+bool ServicePlan::RunsToItsEnd() const {
+  const ServiceSpec& spec = service_->spec;
+  if (spec.cron) return false;
+  const bool serves = spec.http || !spec.ports.empty() || spec.health.kind != HealthKind::kNone;
+  return awaited_ends_.contains(spec.name) || (spec.restart.when == RestartWhen::kNo && !serves);
+}
+
+// `first`: nothing of the waiting service runs or ran.
+ServicePlan::Wait ServicePlan::WaitFor(const Dependency& dependency, bool first) const {
+  const std::string& name = dependency.service;
+  const auto found = standings_.find(name);
+  if (found == standings_.end()) return dependency.optional ? Wait{} : Wait{name + ", which is not deployed"};
+  const Standing& other = found->second;
+  if (dependency.condition == DependencyCondition::kCompleted) {
+    // The version that stands in for a failed one is done, but has not done the failed one's work.
+    const bool fell_back = !other.wanted->fallback.empty();
+    if (other.done && (!fell_back || first)) return {};
+    const bool failed = other.new_failed || fell_back;
+    return failed && dependency.optional ? Wait{} : Wait{name + " to end", failed ? name : ""};
+  }
+  const auto elsewhere = input_.keepers_elsewhere.find(name);
+  const bool runs_elsewhere = elsewhere != input_.keepers_elsewhere.end() && elsewhere->second;
+  if (other.done || (other.new_failed && dependency.optional)) return {};
+  if (first ? other.new_failed && other.healthy : other.wanted->replicas == 0) return {};
+  const std::string failed = other.new_failed ? name : "";
+  if (other.old_stays) return {name + " to run its new version", failed};
+  if (other.new_healthy || runs_elsewhere) return {};
+  if (dependency.condition == DependencyCondition::kHealthy) return {name + " to be healthy", failed};
+  return other.new_started ? Wait{} : Wait{name + " to start", failed};
+}
+
+// Each version waits before its first start. A version that ran is replaced whatever the others do.
+ServicePlan::Wait ServicePlan::WaitForDependencies() const {
+  const auto wanted = [&](const Piece& piece) { return piece.spec == service_->hash; };
+  const bool ran = std::ranges::any_of(found_->pieces, wanted) || found_->lost.contains(service_->hash);
+  const Counts counts = Count();
+  if ((ran && counts.old == 0) || counts.good >= service_->replicas || !service_->fallback.empty()) return {};
+  std::vector<Dependency> dependencies = service_->spec.depends_on;
+  if (const std::string owner = NetworkOwnerOf(service_->spec); standings_.contains(owner))
+    dependencies.push_back({.service = owner});
+  const bool first = found_->pieces.empty() && found_->lost.empty();
+  Wait wait;
+  for (const Dependency& dependency : dependencies) {
+    Wait one = WaitFor(dependency, first);
+    if (!one.failed.empty()) return one;
+    if (wait.words.empty()) wait = std::move(one);
+  }
+  return wait;
+}
+
+// A service that was renamed, or took a volume over, starts when the replicas that had its work are gone.
+ServicePlan::Wait ServicePlan::WaitForPredecessors() const {
+  const ServiceSpec& own = service_->spec;
+  if (!found_->pieces.empty()) return {};
+  for (const Outgoing& going : outgoing_) {
+    if (going.service == own.name) continue;
+    const auto successor = standings_.find(going.service);
+    const bool removed = successor == standings_.end();
+    const auto spec = input_.specs.find(going.spec);
+    if (spec == input_.specs.end()) {
+      // No revision of a removed stack is kept, so it may have written any volume of its box.
+      const bool here = own.global || BoundTo() == fleet_.MemberOf(going.box).id;
+      if (removed && here && WritesAVolume(own))
+        return {going.service + " to stop, which may write its volume"};
+      continue;
+    }
+    const std::string volume = WrittenByBoth(own, spec->second);
+    const bool shared = !removed && !WrittenByBoth(own, successor->second.wanted->spec).empty();
+    if (!volume.empty() && !shared) return {going.service + " to stop, which writes the volume " + volume};
+    if (removed && awaited_ends_.contains(own.name) && WasAwaited(going.service))
+      return {going.service + " to stop, which ran before it"};
+  }
+  return {};
+}
+
+// Whether a service of any kept revision waits for the end of this one.
+bool ServicePlan::WasAwaited(const std::string& service) const {
+  return std::ranges::any_of(input_.specs, [&](const auto& entry) {
+    return std::ranges::any_of(entry.second.depends_on, [&](const Dependency& dependency) {
+      return dependency.service == service && dependency.condition == DependencyCondition::kCompleted;
+    });
+  });
+}
+
+// With `depends_on.NAME.restart`, the service whose new version has to serve first; empty: there is none to wait for.
+std::string ServicePlan::AwaitedVersion() const {
+  for (const Dependency& dependency : service_->spec.depends_on) {
+    const auto found = standings_.find(dependency.service);
+    if (dependency.restart && found != standings_.end() && !found->second.done && !found->second.renewed)
+      return dependency.service;
+  }
+  return {};
+}
+
+void ServicePlan::FindWhatIsAwaited() {
+  wait_ = WaitForDependencies();
+  if (wait_.words.empty() && service_->replicas > 0) wait_ = WaitForPredecessors();
+  held_ = !wait_.words.empty();
+  const bool renews = Count().old > 0;
+  if (held_ && (wait_.failed.empty() || !renews))
+    draft_.pending.push_back(service_->spec.name + ": waits for " + wait_.words);
+  if (held_ || !renews) return;
+  std::string awaited = AwaitedVersion();
+  if (awaited.empty()) awaited = AwaitedMember();
+  held_ = !awaited.empty();
+  if (held_)
+    draft_.pending.push_back(service_->spec.name + ": restarts when the new version of " + awaited +
+                             " serves");
+}
+
+// What starts in the place of a lost replica while the wanted version waits; null: nothing does.
+const ServiceSpec* ServicePlan::StandIn() const {
+  if (RunsToItsEnd() || service_->spec.cron) return nullptr;
+  const ServiceSpec* serving = ProvenOldSpec();
+  return serving != nullptr ? serving : MostFrequentOld(found_->lost_well);
+}
+
+}  // namespace hs
