@@ -28,6 +28,7 @@ NodeView Node::View(Now now, DocumentsSeen* seen) const { return impl_->View(now
 const MemberTable& Node::Members() const { return impl_->Members(); }
 const std::vector<DesiredService>& Node::Services() const { return impl_->Services(); }
 const SteadyState& Node::Steady() const { return impl_->Steady(); }
+WallMs Node::MedianWall(Now now) const { return impl_->MedianWall(now); }
 std::uint64_t Node::IntentDigest() const { return impl_->IntentDigest(); }
 Format Node::DocumentsFormat() const { return impl_->DocumentsFormat(); }
 const std::vector<Allotment>& Node::Held() const { return impl_->Held(); }

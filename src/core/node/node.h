@@ -41,6 +41,7 @@ class Node {
   const MemberTable& Members() const;
   const std::vector<DesiredService>& Services() const;
   const SteadyState& Steady() const;  // as last judged: a moment old during a burst of news
+  WallMs MedianWall(Now now) const;   // the members' median clock
   std::uint64_t IntentDigest() const;
   Format DocumentsFormat() const;  // the least that keeps all documents whole
   // Its parts of hard maximums.

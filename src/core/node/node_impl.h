@@ -64,6 +64,7 @@ class Node::Impl {
   const MemberTable& Members() const { return membership_.members(); }
   const std::vector<DesiredService>& Services() const { return wanted_.services(); }
   const SteadyState& Steady() const { return steady_; }
+  WallMs MedianWall(Now now) const { return intent_.MedianNow(now.wall_ms); }
   std::uint64_t IntentDigest() const { return intent_.digest(); }
   Format DocumentsFormat() const { return formats_.format(); }
   const std::vector<Allotment>& Held() const { return orders_.allotments(); }

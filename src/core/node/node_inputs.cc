@@ -196,9 +196,11 @@ void Node::Impl::Apply(const BundleFailed& input) {
 }
 
 void Node::Impl::Apply(const SiteTroubles& input) {
+  for (const std::string& trouble : input.troubles) {
+    if (std::ranges::count(site_troubles_, trouble) == 0) Emit({"door.certificate", meta_.name, trouble});
+  }
   site_troubles_ = input.troubles;
   dirty_.statuses = true;
-  for (const std::string& trouble : site_troubles_) Emit({"door.certificate", meta_.name, trouble});
 }
 
 void Node::Impl::Apply(const DoorStatus& input) {

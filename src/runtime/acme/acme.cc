@@ -3,8 +3,16 @@
 #include <fmt/format.h>
 #include <sys/stat.h>
 
+#include <cctype>
+#include <cerrno>
+#include <charconv>
+#include <csignal>
+#include <cstdlib>
+#include <cstring>
 #include <filesystem>
+#include <optional>
 #include <sstream>
+#include <vector>
 
 #include "runtime/haproxy/control.h"
 #include "runtime/haproxy/files.h"
@@ -18,16 +26,71 @@ constexpr Duration kAcmeTimeout = 5min;
 // uacme offers each kind of proof, and takes the one that this program agrees to. The doors have the answer already.
 constexpr const char* kHook = "#!/bin/sh\n[ \"$2\" = http-01 ]\n";
 
-Result<void> LayOut(const AcmeOrder& order) {
-  std::error_code error;
-  fs::remove_all(order.directory, error);
-  const std::string hook = order.directory + "/agree";
+// The answers of one order are more than RunProgram keeps, and the last one counts.
+constexpr const char* kIntoFile = R"(exec "$@" >"$0" 2>&1)";
+
+// A new folder, since the uacme of a killed agent may still write into its own.
+Result<std::string> LayOut(const AcmeOrder& order) {
   Result<void> made = MakeFolder(order.directory);
-  if (made) made = MakeFolder(order.directory + "/private");
-  if (made) made = WriteText(order.directory + "/private/key.pem", order.account_key);
+  if (!made) return std::unexpected(made.error());
+  std::string folder = order.directory + "/order-XXXXXX";
+  if (::mkdtemp(folder.data()) == nullptr)
+    return BadInput(fmt::format("cannot make a folder in {}: {}", order.directory, std::strerror(errno)));
+  const std::string hook = folder + "/agree";
+  made = MakeFolder(folder + "/private");
+  if (made) made = WriteText(folder + "/private/key.pem", order.account_key);
   if (made) made = WriteText(hook, kHook);
-  if (made && ::chmod(hook.c_str(), 0700) != 0) return BadInput("cannot make " + hook + " a program");
-  return made;
+  if (made && ::chmod(hook.c_str(), 0700) != 0) made = BadInput("cannot make " + hook + " a program");
+  if (made) return folder;
+  std::error_code ignored;
+  fs::remove_all(folder, ignored);
+  return std::unexpected(made.error());
+}
+
+// The rest of the line behind the last `marker`; empty: there is none.
+std::string_view BehindLast(std::string_view text, std::string_view marker) {
+  const std::size_t at = text.rfind(marker);
+  if (at == std::string_view::npos) return {};
+  text.remove_prefix(at + marker.size());
+  return text.substr(0, text.find_first_of("\r\n"));
+}
+
+// 0 where it does not begin with a number.
+std::uint32_t LeadingNumber(std::string_view text) {
+  std::uint32_t number = 0;
+  std::from_chars(text.data(), text.data() + text.size(), number);
+  return number;
+}
+
+// The header Retry-After of the last answer, in seconds (RFC 9110, section 10.2.3). A date counts as none.
+Duration RetryAfterIn(const std::string& output) {
+  const std::size_t headers = output.rfind(": HTTP headers");
+  if (headers == std::string::npos) return {};
+  std::string answer = output.substr(headers);
+  for (char& letter : answer) letter = static_cast<char>(std::tolower(static_cast<unsigned char>(letter)));
+  return std::chrono::seconds(LeadingNumber(BehindLast(answer, "\nretry-after: ")));
+}
+
+struct UacmeEnd {
+  std::optional<OrderFailure> failure;
+  bool lacks_account = false;
+};
+
+boost::asio::awaitable<UacmeEnd> RunUacme(std::vector<std::string> argv, std::string log) {
+  argv.insert(argv.begin(), {"/bin/sh", "-c", kIntoFile, log});
+  const Result<ProgramEnd> end = co_await RunProgram(std::move(argv), kAcmeTimeout);
+  UacmeEnd outcome;
+  if (!end) {
+    outcome.failure = OrderFailure{end.error().message, OrderFailure::Kind::kUnavailable};
+  } else if (end->exit_code == 128 + SIGKILL) {
+    outcome.failure = OrderFailure{"the authority did not finish the order within 5 minutes",
+                                   OrderFailure::Kind::kUnavailable};
+  } else if (end->exit_code != 0) {
+    const std::string output = end->output + ReadText(log);
+    outcome.failure = FailureOfAcme(output);
+    outcome.lacks_account = output.contains("no account associated with");
+  }
+  co_return outcome;
 }
 
 }  // namespace
@@ -52,25 +115,53 @@ std::string ExplainAcme(const std::string& output) {
   return last;
 }
 
-boost::asio::awaitable<Result<std::string>> OrderCertificate(AcmeOrder order) {
-  const std::string uacme = FindProgram("uacme");
-  if (uacme.empty())
-    co_return BadInput("uacme is not installed on the box that orders certificates: apt-get install uacme");
-  if (const Result<void> made = LayOut(order); !made) co_return std::unexpected(made.error());
-  const std::vector<std::string> common = {uacme, "-y",         "-t", "EC",
-                                           "-a",  order.server, "-c", order.directory};
-  std::vector<std::string> account = common, issue = common;
-  account.emplace_back("new");
-  issue.insert(issue.end(), {"-h", order.directory + "/agree", "issue", order.host});
-  for (const auto& argv : {account, issue}) {
-    const Result<ProgramEnd> end = co_await RunProgram(argv, kAcmeTimeout);
-    if (!end) co_return std::unexpected(end.error());
-    if (end->exit_code != 0) co_return Fail(Reaction::kRetryLater, ExplainAcme(end->output));
+OrderFailure FailureOfAcme(const std::string& output) {
+  using Kind = OrderFailure::Kind;
+  const std::size_t answered = output.rfind(": return code ");
+  const std::string_view last = std::string_view(output).substr(answered == std::string::npos ? 0 : answered);
+  const std::uint32_t status = LeadingNumber(BehindLast(last, ": return code "));
+  if (last.contains("curl_get failed") || last.contains("curl_post failed")) {
+    const std::string_view reason = BehindLast(output, " failed: ");
+    return {fmt::format("the authority is not reached: {}", reason.empty() ? "no answer" : reason),
+            Kind::kUnavailable};
   }
-  std::string pem = ReadText(fmt::format("{}/{}/cert.pem", order.directory, order.host));
-  pem += ReadText(fmt::format("{}/private/{}/key.pem", order.directory, order.host));
+  const std::string words = ExplainAcme(std::string(last));
+  if (status == 429)
+    return {"the authority limits orders (HTTP 429): " + words, Kind::kRefused, RetryAfterIn(output)};
+  if (status >= 500)
+    return {fmt::format("the authority fails (HTTP {}): {}", status, words), Kind::kUnavailable,
+            RetryAfterIn(output)};
+  if (last.contains("acme:error:badNonce")) return {words, Kind::kUnavailable};
+  const bool closed =
+      last.contains("invalid account status") ||
+      (last.contains("failed to retrieve account") && last.contains("acme:error:unauthorized"));
+  return {words, closed ? Kind::kAccountClosed : Kind::kRefused};
+}
+
+boost::asio::awaitable<std::expected<std::string, OrderFailure>> OrderCertificate(AcmeOrder order) {
+  const std::string uacme = FindProgram("uacme");
+  Result<std::string> folder =
+      BadInput("uacme is not installed on the box that orders certificates: apt-get install uacme");
+  if (!uacme.empty()) folder = LayOut(order);
+  if (!folder)
+    co_return std::unexpected(OrderFailure{folder.error().message, OrderFailure::Kind::kUnavailable});
+  const std::string log = *folder + "/log";
+  std::vector<std::string> account = {uacme, "-vvv", "-y", "-t", "EC", "-a", order.server, "-c", *folder};
+  std::vector<std::string> issue = account;
+  account.emplace_back("new");
+  issue.insert(issue.end(), {"-h", *folder + "/agree", "issue", order.host});
+  UacmeEnd end = co_await RunUacme(issue, log);
+  if (end.lacks_account) {
+    // `new` also fails when another order has just made the account, so only the second `issue` tells.
+    const UacmeEnd made = co_await RunUacme(account, log);
+    end = co_await RunUacme(issue, log);
+    if (end.lacks_account && made.failure) end = made;
+  }
+  std::string pem = ReadText(fmt::format("{}/{}/cert.pem", *folder, order.host));
+  pem += ReadText(fmt::format("{}/private/{}/key.pem", *folder, order.host));
   std::error_code ignored;
-  fs::remove_all(order.directory, ignored);
+  fs::remove_all(*folder, ignored);
+  if (end.failure) co_return std::unexpected(*end.failure);
   co_return pem;
 }
 

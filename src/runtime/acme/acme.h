@@ -5,21 +5,25 @@
 #pragma once
 
 #include <boost/asio/awaitable.hpp>
+#include <expected>
 #include <string>
 
-#include "base/result.h"
+#include "core/engines/certificates.h"
 
 namespace hs {
 
 struct AcmeOrder {
-  std::string directory;    // for uacme's files; made anew each time
+  std::string directory;    // each order has a folder of its own in it while it runs
   std::string server;       // URL of the authority's directory
   std::string account_key;  // PEM, P-256
   std::string host;
 };
 
-// The certificate, those above it, and its key: PEM text. An error has the authority's own words.
-boost::asio::awaitable<Result<std::string>> OrderCertificate(AcmeOrder order);
+// The certificate, those above it, and its key: PEM text. An account that the authority does not know is made.
+boost::asio::awaitable<std::expected<std::string, OrderFailure>> OrderCertificate(AcmeOrder order);
+
+// Why a run of uacme failed, from what it printed with -vvv: uacme ends with 2 whatever went wrong.
+OrderFailure FailureOfAcme(const std::string& output);
 
 // What uacme printed, as one line for people: the authority's explanation if there is one.
 std::string ExplainAcme(const std::string& output);

@@ -19,5 +19,43 @@ TEST(Acme, TheAuthoritysOwnWordsAreTold) {
   EXPECT_EQ(ExplainAcme(""), "uacme said nothing");
 }
 
+// What uacme prints of one answer with -vvv.
+std::string PrintedAnswer(int status, const std::string& header, const std::string& problem) {
+  const std::string code = std::to_string(status);
+  return "uacme: acme_post: HTTP headers:\nHTTP/2 " + code + " \r\n" + header + "\r\n\r\n" +
+         "uacme: acme_post: return code " + code +
+         ", json=\n{\n    \"type\": \"urn:ietf:params:acme:error:" + problem +
+         "\",\n    \"detail\": \"because\"\n}\n";
+}
+
+TEST(Acme, TheLastAnswerSaysWhatKindOfFailureItIs) {
+  using Kind = OrderFailure::Kind;
+  struct Row {
+    std::string last;
+    OrderFailure failure;
+  };
+  const Row rows[] = {
+      {PrintedAnswer(429, "Retry-After: 90", "rateLimited"),
+       {"the authority limits orders (HTTP 429): because", Kind::kRefused, 90s}},
+      {PrintedAnswer(429, "", "rateLimited"), {"the authority limits orders (HTTP 429): because"}},
+      {PrintedAnswer(503, "", "serverInternal"),
+       {"the authority fails (HTTP 503): because", Kind::kUnavailable}},
+      {PrintedAnswer(400, "", "badNonce"), {"because", Kind::kUnavailable}},
+      {PrintedAnswer(403, "", "unauthorized") + "uacme: failed to authorize order at https://a\n",
+       {"because"}},
+      {PrintedAnswer(403, "", "unauthorized") + "uacme: failed to retrieve account at https://a\n",
+       {"because", Kind::kAccountClosed}},
+      {"uacme: curl_post: POST https://a failed: Timeout was reached\nuacme: acme_post: curl_post failed\n",
+       {"the authority is not reached: Timeout was reached", Kind::kUnavailable}},
+  };
+  for (const Row& row : rows) {
+    SCOPED_TRACE(row.last);
+    const OrderFailure failure = FailureOfAcme(PrintedAnswer(400, "retry-after: 3", "badNonce") + row.last);
+    EXPECT_EQ(failure.words, row.failure.words);
+    EXPECT_EQ(failure.kind, row.failure.kind);
+    EXPECT_EQ(failure.retry_after, row.failure.retry_after);
+  }
+}
+
 }  // namespace
 }  // namespace hs

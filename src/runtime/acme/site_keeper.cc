@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
+#include <filesystem>
 #include <utility>
 
 #include "runtime/acme/acme.h"
@@ -44,7 +45,10 @@ SiteKeeper::SiteKeeper(boost::asio::io_context& io, std::string directory, std::
       directory_(std::move(directory)),
       server_(std::move(server)),
       cluster_(std::move(cluster)),
-      apply_(std::move(apply)) {}
+      apply_(std::move(apply)) {
+  std::error_code ignored;
+  std::filesystem::remove_all(directory_, ignored);  // orders of an agent that was killed
+}
 
 SiteKeeper::~SiteKeeper() { *alive_ = false; }
 
@@ -58,6 +62,7 @@ const SiteKeeper::Known* SiteKeeper::Look(const std::string& secret, const std::
   if (known.mark == document->mark) return &known;
   known = {.mark = document->mark, .text = {}, .span = {}, .error = {}};
   Result<std::string> text = cluster_.open(*document);
+  if (!text) known.mark = {};  // its key may come yet
   const auto span = text ? CheckSiteCertificate(*text, host, 0) : std::unexpected(text.error());
   if (span) {
     known.text = std::move(*text);
@@ -72,7 +77,8 @@ void SiteKeeper::Step(Time now, WallMs wall_ms, const DoorTable& table, bool ord
   DoorSites sites;
   std::vector<std::string> by_acme;
   std::map<std::string, CertificateClerk::Span> held;
-  for (const auto& [host, service] : SitesOf(table)) {
+  const std::vector<Site> routed = SitesOf(table);
+  for (const auto& [host, service] : routed) {
     const bool automatic = service->tls.certificate == kCertificateAuto;
     if (automatic) by_acme.push_back(host);
     const Known* known = Look(SecretOf(*service, host), host);
@@ -90,44 +96,67 @@ void SiteKeeper::Step(Time now, WallMs wall_ms, const DoorTable& table, bool ord
     if (automatic) held[host] = {known->span.from_ms, known->span.until_ms};
     sites.certificates.emplace(host, known->text);
   }
+  std::erase_if(known_, [&](const auto& known) {
+    return std::ranges::find(routed, known.first, &Site::host) == routed.end();
+  });
+  std::erase_if(wanted_since_,
+                [&](const auto& wanted) { return std::ranges::count(by_acme, wanted.first) == 0; });
+  for (const std::string& host : by_acme) wanted_since_.try_emplace(host, now);
+  for (const auto& [host, failure] : std::exchange(ended_, {})) clerk_.Ended(now, host, failure);
   if (!by_acme.empty()) {
-    const SecretDoc* account = cluster_.find(kAccountSecret);
-    if (account == nullptr) {
-      account_key_.clear();
-      thumbprint_.clear();
-      account_mark_ = {};
-    } else if (account->mark != account_mark_) {
-      account_mark_ = account->mark;
-      account_key_ = cluster_.open(*account).value_or("");
-      thumbprint_ = ThumbprintOf(account_key_).value_or("");
-      account_since_ = now;
-    }
+    LookAtAccount(now);
     sites.thumbprint = thumbprint_;
   }
-  if (orders && !by_acme.empty() && thumbprint_.empty() && now >= account_asked_ + kAccountAgain) {
-    account_asked_ = now;
-    cluster_.keep(kAccountSecret, GenerateKeyPem());
-  }
-  if (orders) {
+  if (orders && !by_acme.empty()) {
+    BeginOrders(now, wall_ms, held);
     for (std::string& trouble : clerk_.Troubles(by_acme)) sites.problems.push_back(std::move(trouble));
-    if (!thumbprint_.empty() && now >= account_since_ + kDoorsHear) {
-      if (const auto host = clerk_.Next(now, wall_ms, by_acme, held)) Order(now, *host);
-    }
   }
   apply_(std::move(sites));
 }
 
-void SiteKeeper::Order(Time now, const std::string& host) {
+void SiteKeeper::LookAtAccount(Time now) {
+  const SecretDoc* account = cluster_.find(kAccountSecret);
+  const Digest mark = account == nullptr ? Digest{} : account->mark;
+  if (mark == account_mark_) return;
+  account_mark_ = mark;
+  account_key_ = account == nullptr ? "" : cluster_.open(*account).value_or("");
+  thumbprint_ = ThumbprintOf(account_key_).value_or("");
+  account_since_ = now;
+}
+
+// The authority may ask any door for the proof, so account and host must have reached all of them.
+void SiteKeeper::BeginOrders(Time now, WallMs wall_ms,
+                             const std::map<std::string, CertificateClerk::Span>& held) {
+  if (thumbprint_.empty() || account_key_ == closed_key_) {
+    if (now < account_asked_ + kAccountAgain) return;
+    account_asked_ = now;
+    return cluster_.keep(kAccountSecret, GenerateKeyPem(), [](const std::string&) {});
+  }
+  std::vector<std::string> hosts;
+  for (const auto& [host, since] : wanted_since_) {
+    if (now >= std::max(since, account_since_) + kDoorsHear) hosts.push_back(host);
+  }
+  while (const auto host = clerk_.Next(now, wall_ms, hosts, held)) Order(*host);
+}
+
+void SiteKeeper::Order(const std::string& host) {
   boost::asio::co_spawn(
       io_,
-      [this, alive = alive_, now, host]() -> boost::asio::awaitable<void> {
-        AcmeOrder order{directory_, server_, account_key_, host};
-        const Result<std::string> pem = co_await OrderCertificate(std::move(order));
+      [this, alive = alive_, host, key = account_key_]() -> boost::asio::awaitable<void> {
+        AcmeOrder order{directory_, server_, key, host};
+        const auto pem = co_await OrderCertificate(std::move(order));
         if (!*alive) co_return;
-        Result<CertificateSpan> good =
-            pem ? CheckSiteCertificate(*pem, host, 0) : std::unexpected(pem.error());
-        clerk_.Ended(now, good ? "" : good.error().message);
-        if (good) cluster_.keep("acme." + host, *pem);
+        if (!pem) {
+          if (pem.error().kind == OrderFailure::Kind::kAccountClosed && key == account_key_)
+            closed_key_ = key;
+          ended_.emplace_back(host, pem.error());
+        } else if (const auto good = CheckSiteCertificate(*pem, host, 0); !good) {
+          ended_.emplace_back(host, OrderFailure{"what the authority sent " + good.error().message});
+        } else {
+          cluster_.keep("acme." + host, *pem, [this, alive, host](const std::string& error) {
+            if (*alive) ended_.emplace_back(host, OrderFailure{error});
+          });
+        }
       },
       boost::asio::detached);
 }

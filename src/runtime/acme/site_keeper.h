@@ -10,6 +10,8 @@
 #include <map>
 #include <memory>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "core/engines/certificates.h"
 #include "core/model/document.h"
@@ -24,13 +26,15 @@ class SiteKeeper {
   struct Cluster {
     std::function<const SecretDoc*(const std::string& name)> find;  // null: there is none
     std::function<Result<std::string>(const SecretDoc&)> open;
-    std::function<void(std::string name, std::string text)> keep;
+    // `done` gets why it was not stored, or nothing.
+    std::function<void(std::string name, std::string text, std::function<void(std::string error)> done)> keep;
   };
   // `server`: URL of the authority's directory.
   SiteKeeper(boost::asio::io_context& io, std::string directory, std::string server, Cluster cluster,
              std::function<void(DoorSites)> apply);
   ~SiteKeeper();
 
+  // `wall_ms`: of the members' median clock.
   // `orders`: this node is the one that orders. To be called now and then, and when the table changes.
   void Step(Time now, WallMs wall_ms, const DoorTable& table, bool orders);
 
@@ -43,7 +47,9 @@ class SiteKeeper {
     std::string error;
   };
   const Known* Look(const std::string& secret, const std::string& host);
-  void Order(Time now, const std::string& host);
+  void LookAtAccount(Time now);
+  void BeginOrders(Time now, WallMs wall_ms, const std::map<std::string, CertificateClerk::Span>& held);
+  void Order(const std::string& host);
 
   boost::asio::io_context& io_;
   const std::string directory_;
@@ -56,6 +62,9 @@ class SiteKeeper {
   std::string thumbprint_;
   Time account_since_ = kNever;  // the doors need a moment to hear of it
   Time account_asked_{};
+  std::string closed_key_;                                   // of an account that the authority has closed
+  std::map<std::string, Time> wanted_since_;                 // hosts with tls: auto
+  std::vector<std::pair<std::string, OrderFailure>> ended_;  // orders, by host, since the last step
   CertificateClerk clerk_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };

@@ -102,10 +102,11 @@ void Agent::StartSites() {
     return document == nullptr ? nullptr : std::get_if<SecretDoc>(&document->body);
   };
   cluster.open = [this](const SecretDoc& secret) { return OpenSecret(SecretsOf(identity_), secret); };
-  cluster.keep = [this](const std::string& name, std::string text) {
+  cluster.keep = [this](const std::string& name, std::string text, std::function<void(std::string)> done) {
     Write({{SecretKey(name), SecretDoc{name, std::move(text), {}}}}, "",
-          [name](const Result<Stamp>& written) {
+          [name, done = std::move(done)](const Result<Stamp>& written) {
             if (!written) Log("the secret {} could not be kept: {}", name, written.error().message);
+            done(written ? "" : "it could not be stored: " + written.error().message);
           });
   };
   sites_ = std::make_unique<SiteKeeper>(loop_, directory_.PathOf("acme"), options_.acme_server,
@@ -137,7 +138,8 @@ void Agent::StartNotify() {
 void Agent::SettleSites() {
   if (sites_ == nullptr) return;
   const Now now = ReadClocks();
-  sites_->Step(now.mono, now.wall_ms, door_table_, node_->following().controller == identity_.node);
+  sites_->Step(now.mono, node_->MedianWall(now), door_table_,
+               node_->following().controller == identity_.node);
 }
 
 void Agent::Do(UseLines& output) { own_lines_->Keep(output.relays); }
