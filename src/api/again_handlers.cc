@@ -119,7 +119,8 @@ ApiResult PostRestart(const RouteCall& call) {
     if (const auto& cron = service->spec.cron)
       command->documents.emplace(
           command->documents.begin(), RunKey(service->spec.name),
-          RunDoc{service->spec.name, call.view.wall_ms, service->scheduled_ms, ScheduleText(*cron)});
+          RunDoc{service->spec.name, call.view.wall_ms, std::min(service->scheduled_ms, call.view.wall_ms),
+                 ScheduleText(*cron)});
     command->note = fmt::format("the replicas of {} are replaced one after the other", name);
   }
   return result;

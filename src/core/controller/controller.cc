@@ -121,7 +121,7 @@ Controller::Outcome Controller::Plan(const Sight& sight, const Input& input, Con
   for (const DoneDoc& done : DoneIn(sight, draft)) write(done.spec, DoneKey(done.service), done);
   std::ranges::move(back.writes, std::back_inserter(outcome.writes));
   std::ranges::move(back.events, std::back_inserter(outcome.events));
-  Timetable::Outcome due = timetable_.Look(sight, reports);
+  Timetable::Outcome due = timetable_.Look(sight, reports, StandingOf(sight, memory));
   std::ranges::move(due.writes, std::back_inserter(outcome.writes));
   std::ranges::move(due.events, std::back_inserter(outcome.events));
   plan_at_ = std::min(plan_at_, due.look_again_at);
@@ -153,6 +153,9 @@ PlanDraft Controller::Draft(const Sight& sight, const Input& input, const NodeRe
                       .intent_known = sight.intent_known,
                       .unmet = input.unmet,
                       .on_trial = memory.on_trial};
+  look.runs_unconfirmed = confirmations_.Lacking(sight, look.standing);
+  if (!look.runs_unconfirmed.empty())
+    plan_at_ = std::min(plan_at_, sight.now + sight.tunables.probe_interval / 2);
   if (sight.map.Several()) {
     here = share.Services(sight, CountStaying(look));
     look.keepers_elsewhere = KeepersElsewhere(sight);

@@ -17,6 +17,7 @@
 #include "core/controller/memory.h"
 #include "core/controller/region_share.h"
 #include "core/controller/region_voice.h"
+#include "core/controller/run_confirmations.h"
 #include "core/controller/steward.h"
 #include "core/controller/timetable.h"
 #include "core/controller/volume_return.h"
@@ -79,6 +80,7 @@ class Controller {
   std::uint64_t division_ = 0;        // the last one of this term
   std::map<SpecHash, Time> written_;  // what was noted of a version: that it failed, or ran to its end
   Timetable timetable_;
+  RunConfirmations confirmations_;
   VolumeReturn returns_;
 };
 

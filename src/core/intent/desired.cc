@@ -67,6 +67,12 @@ const ServiceSpec* FindSpec(const std::vector<ServiceSpec>& specs, const std::st
 bool IsDone(const Documents& documents, const DesiredService& service) {
   const auto it = documents.find(DoneKey(service.spec.name));
   const auto* done = it == documents.end() ? nullptr : std::get_if<DoneDoc>(&it->second.body);
+  // A part of a cut cluster may name a run again that the other part has long followed with later ones.
+  if (const RunDoc* run =
+          service.spec.cron && done != nullptr ? RunOf(documents, service.spec.name) : nullptr;
+      run != nullptr && done->run > service.spec.run &&
+      done->run <= static_cast<std::uint64_t>(run->passed_ms))
+    return true;
   if (service.spec.cron) return service.spec.run == 0 || (done != nullptr && done->run == service.spec.run);
   return done != nullptr && done->spec == service.hash;
 }

@@ -74,6 +74,8 @@ struct ReconcileInput {
   std::vector<std::string> unmet{};
   // PlanDraft::on_trial of the plan before.
   std::set<SpecHash> on_trial{};
+  // Services with `x-singleton: pause` whose run by a schedule is not known to the greater part yet.
+  std::set<std::string> runs_unconfirmed{};
 };
 
 // A redeploy that failed: stays so until the replica gets healthy or another revision comes.

@@ -64,7 +64,10 @@ void ServicePlan::DecideInPlace() {
     }
   }
   const std::uint32_t there = counts.stay + counts.leaving;
-  if (target > there) Start(service_->spec, service_->hash, target - there, "");
+  // A volume keeps a service on one box, so no other part of a cut can run it.
+  const bool may_run_elsewhere = service_->spec.cron || !BoundTo();
+  if (target > there && !(may_run_elsewhere && AwaitsTheOtherPart()))
+    Start(service_->spec, service_->hash, target - there, "");
   if (counts.leaving + started_ > 0) standings_.at(service_->spec.name).changes = true;
 }
 

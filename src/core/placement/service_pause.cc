@@ -48,6 +48,11 @@ bool ServicePlan::AwaitsTheOtherPart() {
                              ": x-singleton: pause waits to hear what those run that have just come");
     return true;
   }
+  if (input_.runs_unconfirmed.contains(service_->spec.name)) {
+    draft_.pending.push_back(service_->spec.name +
+                             ": x-singleton: pause waits until more than half of the boxes know of this run");
+    return true;
+  }
   if (found_->silent_since == Time{}) return false;
   const Duration wait = PauseWait(input_.tunables, service_->spec);
   if (input_.now >= found_->silent_since + wait) return false;
