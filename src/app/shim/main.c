@@ -5,8 +5,12 @@
 //   homeostat-shim --run WORKDIR UID:GID:GROUP,GROUP... CGROUP_PROCS COMMAND [ARG...]
 //   homeostat-shim --exec WORKDIR UID:GID:GROUP,GROUP... CGROUP_PROCS COMMAND [ARG...]
 //
-// These two only become COMMAND, in the same place and as the same user: health checks run so, and, with the
-// input and output that this program has, what people run beside a replica.
+// These two run COMMAND in the same place and as the same user. --run is for health checks (check.h). --exec becomes
+// what people run beside a replica, with the input and output that this program has.
+//
+//   homeostat-shim --check COMMAND [ARG...]
+//
+// A health check inside a container (check.h). Descriptor 3 is this program.
 //
 //   homeostat-shim --init COMMAND [ARG...]
 //
@@ -73,6 +77,7 @@
 #include <unistd.h>
 
 #include "binds.h"
+#include "check.h"
 #include "mounts.h"
 
 enum {
@@ -699,6 +704,7 @@ static int Run(char** argv) {
   struct Who who;
   if (!ParseWho(argv[3], &who)) return 126;
   const int keeps = strcmp(argv[1], "--exec") == 0;
+  if (!keeps) SuperviseCheck(KillLeftovers);
   const int null = keeps ? -1 : open("/dev/null", O_WRONLY | O_CLOEXEC);
   struct Launch launch = {.work_dir = argv[2],
                           .who = &who,
@@ -721,6 +727,14 @@ static int Run(char** argv) {
   if (chdir(argv[2]) == 0) launch.work_dir = ".";
   Become(&launch);
   return 127;
+}
+
+static int Check(char** argv) {
+  close(3);
+  SuperviseCheck(KillLeftovers);
+  execvp(argv[2], argv + 2);
+  dprintf(2, "%s: %s\n", argv[2], strerror(errno));
+  return errno == ENOENT ? 127 : 126;
 }
 
 static pid_t init_child;
@@ -760,6 +774,7 @@ static void LimitOpenFiles(void) {
 
 int main(int argc, char** argv) {
   if (argc >= 3 && strcmp(argv[1], "--init") == 0) return Init(argv);
+  if (argc >= 3 && strcmp(argv[1], "--check") == 0) return Check(argv);
   if (argc < 6) return 2;
   LimitOpenFiles();
   if (strcmp(argv[1], "--run") == 0 || strcmp(argv[1], "--exec") == 0) return Run(argv);

@@ -16,6 +16,7 @@
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/write.hpp>
 #include <charconv>
+#include <vector>
 
 #include "api/exec_frames.h"
 #include "runtime/process/proc_tree.h"
@@ -44,7 +45,13 @@ struct OutputStream {
 class ExecSession final : public ByteSink, public std::enable_shared_from_this<ExecSession> {
  public:
   ExecSession(asio::io_context& io, std::shared_ptr<ByteSink> out)
-      : out_(std::move(out)), input_(io), output_(io, 'o'), errors_(io, 'r'), end_(io), timer_(io) {}
+      : out_(std::move(out)),
+        input_(io),
+        output_(io, 'o'),
+        errors_(io, 'r'),
+        end_(io),
+        timer_(io),
+        leave_timer_(io) {}
 
   void Start(Result<SpawnRequest> request, std::optional<TerminalSize> terminal) {
     if (!request) return Fail(request.error().message);
@@ -85,15 +92,31 @@ class ExecSession final : public ByteSink, public std::enable_shared_from_this<E
   // The person has left: it hears so, and is ended if it does not heed that.
   void End() override {
     if (done_ || pid_ <= 0 || std::exchange(leaving_, true)) return;
-    kill(-pid_, SIGHUP);
-    kill(-pid_, SIGTERM);
-    timer_.expires_after(kLeaveWait);
-    timer_.async_wait([self = shared_from_this()](error_code cancelled) {
-      if (!cancelled && !self->done_) kill(-self->pid_, SIGKILL);
+    const std::vector<pid_t> groups = Groups();
+    for (const pid_t group : groups) {
+      kill(-group, SIGHUP);
+      kill(-group, SIGTERM);
+    }
+    // Also when the program has ended by then: its children may not have.
+    leave_timer_.expires_after(kLeaveWait);
+    leave_timer_.async_wait([self = shared_from_this(), groups](error_code cancelled) {
+      if (cancelled) return;
+      for (const pid_t group : self->exit_code_ ? std::vector<pid_t>{} : self->Groups())
+        kill(-group, SIGKILL);
+      for (const pid_t group : groups) kill(-group, SIGKILL);
     });
   }
 
  private:
+  // The process groups of the program. In a container it is a child of runc, and leads a session of its own. Jobs that a
+  // shell on a terminal has put into the background are not among them.
+  std::vector<pid_t> Groups() const {
+    std::vector<pid_t> groups = DescendantsOf(pid_);
+    std::erase_if(groups, [](pid_t pid) { return getsid(pid) != pid; });
+    groups.push_back(pid_);
+    return groups;
+  }
+
   Result<void> OpenTerminal(const TerminalSize& size, SpawnRequest& request) {
     Fd master(posix_openpt(O_RDWR | O_NOCTTY | O_CLOEXEC));
     std::array<char, 64> name{};
@@ -239,6 +262,7 @@ class ExecSession final : public ByteSink, public std::enable_shared_from_this<E
   OutputStream errors_;  // not open with a terminal
   stream_descriptor end_;
   asio::steady_timer timer_;
+  asio::steady_timer leave_timer_;
   std::array<Fd, 3> theirs_;
   ExecFrameReader reader_;
   std::string waiting_;

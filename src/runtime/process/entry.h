@@ -8,6 +8,7 @@
 #include <boost/asio/posix/stream_descriptor.hpp>
 #include <chrono>
 #include <filesystem>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -44,8 +45,9 @@ struct ReplicaEntry {
   bool started = false;      // ReplicaStarted was told, now or by an earlier agent
   bool told_to_end = false;  // in this run
   bool forget = false;
-  std::unique_ptr<Pipe> shim_end;  // the shim's pidfd
-  std::unique_ptr<Pipe> status;    // what the shim says of the start
+  std::function<void()> end_check;  // its last health check, should that still run
+  std::unique_ptr<Pipe> shim_end;   // the shim's pidfd
+  std::unique_ptr<Pipe> status;     // what the shim says of the start
   std::array<char, 512> status_chunk{};
   std::string status_text;
 };

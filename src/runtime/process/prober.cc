@@ -35,6 +35,8 @@ using boost::system::error_code;
 constexpr Duration kLate = 100ms;
 constexpr Duration kLateGrace = 250ms;
 
+constexpr Duration kCheckEndWait = 1s;
+
 // Of what a command writes.
 constexpr std::size_t kWordsKept = 256;
 
@@ -165,11 +167,16 @@ class CommandProbe : public std::enable_shared_from_this<CommandProbe> {
       : probe_(probe), done_(std::move(done)), end_(io), said_(io), timer_(io) {}
 
   void Run(SpawnRequest request) {
+    int input[2];
+    if (pipe2(input, O_CLOEXEC) != 0) return Finish(false, fmt::format("pipe: {}", strerror(errno)));
+    const Fd their_input(input[0]);
+    input_ = Fd(input[1]);
+    request.standard[0] = their_input.get();
     int ends[2] = {-1, -1};
     if (pipe2(ends, O_CLOEXEC) == 0) {
       fcntl(ends[0], F_SETFL, O_NONBLOCK);
       said_.assign(ends[0]);
-      request.standard = {-1, ends[1], ends[1]};
+      request.standard = {their_input.get(), ends[1], ends[1]};
     }
     const Result<pid_t> pid = SpawnProgram(request);
     if (ends[1] >= 0) close(ends[1]);
@@ -187,7 +194,19 @@ class CommandProbe : public std::enable_shared_from_this<CommandProbe> {
     AwaitEnd();
     Arm(timer_, probe_.check.timeout, [self = shared_from_this()] {
       self->timed_out_ = true;
-      kill(-self->pid_, SIGKILL);  // its end is then noticed like any other
+      self->End();
+    });
+  }
+
+  // Its end is then noticed like any other.
+  void End() {
+    if (!done_ || !input_) return;
+    input_ = {};
+    timer_.expires_after(kCheckEndWait);
+    timer_.async_wait([self = shared_from_this()](error_code error) {
+      if (error || !self->done_) return;
+      KillDescendants(self->pid_, 0);  // first: they are found by their parents
+      kill(-self->pid_, SIGKILL);
     });
   }
 
@@ -250,6 +269,7 @@ class CommandProbe : public std::enable_shared_from_this<CommandProbe> {
   std::array<char, 4096> piece_{};
   std::string words_;
   asio::steady_timer timer_;
+  Fd input_;  // of the command; nothing is written to it
   pid_t pid_ = 0;
   bool timed_out_ = false;
 };
@@ -260,12 +280,15 @@ void ProbeNetwork(asio::io_context& io, const ProbeReplica& probe, bool loopback
   std::make_shared<NetworkProbe>(io, probe, loopback_too, std::move(done))->Run();
 }
 
-void ProbeCommand(asio::io_context& io, const ProbeReplica& probe, std::vector<std::string> argv,
-                  std::vector<std::string> environment, ProbeDone done) {
+std::function<void()> ProbeCommand(asio::io_context& io, const ProbeReplica& probe, SpawnRequest request,
+                                   ProbeDone done) {
   auto command = std::make_shared<CommandProbe>(io, probe, std::move(done));
-  asio::post(io, [command, request = SpawnRequest{std::move(argv), std::move(environment)}] {
-    command->Run(request);
-  });
+  asio::post(io, [command, request = std::move(request)] { command->Run(request); });
+  return [&io, weak = std::weak_ptr(command)] {
+    asio::post(io, [weak] {
+      if (const auto running = weak.lock()) running->End();
+    });
+  };
 }
 
 }  // namespace hs

@@ -9,10 +9,9 @@
 #pragma once
 
 #include <functional>
-#include <string>
-#include <vector>
 
 #include "core/contract.h"
+#include "runtime/process/spawn.h"
 
 namespace boost::asio {
 class io_context;
@@ -25,8 +24,9 @@ using ProbeDone = std::function<void(ProbeResult)>;
 // kHttp (2xx and 3xx are healthy) and kTcp. For other kinds: unhealthy, saying so.
 void ProbeNetwork(boost::asio::io_context& io, const ProbeReplica& probe, bool loopback_too, ProbeDone done);
 
-// kCommand: argv[0] is a path; exit code 0 is healthy. Its process group is killed at the timeout.
-void ProbeCommand(boost::asio::io_context& io, const ProbeReplica& probe, std::vector<std::string> argv,
-                  std::vector<std::string> environment, ProbeDone done);
+// kCommand: exit code 0 is healthy. At the timeout the program's input ends, upon which the shim kills the check and all
+// that it started (app/shim/check.h). What is left a second later is killed from here. Returns what ends it so at once.
+std::function<void()> ProbeCommand(boost::asio::io_context& io, const ProbeReplica& probe,
+                                   SpawnRequest request, ProbeDone done);
 
 }  // namespace hs

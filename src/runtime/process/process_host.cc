@@ -24,6 +24,7 @@
 #include "runtime/process/preparation.h"
 #include "runtime/process/prober.h"
 #include "runtime/process/replica_end.h"
+#include "runtime/process/shim_copy.h"
 #include "runtime/process/spawn.h"
 
 namespace hs {
@@ -182,7 +183,7 @@ class ProcessHost::Impl : public std::enable_shared_from_this<Impl> {
         probed->health_s = std::chrono::duration<double>(now - asked).count();
       host->report_(Input(std::move(result)));
     };
-    const ReplicaEntry* entry = Find(order.id);
+    ReplicaEntry* entry = Find(order.id);
     if (entry == nullptr || !entry->busy) {
       return Report(ProbeResult{order.id, order.probe, false, "it does not run here", {}});
     }
@@ -192,9 +193,9 @@ class ProcessHost::Impl : public std::enable_shared_from_this<Impl> {
     }
     SpawnRequest request =
         entry->spec.container
-            ? SpawnRequest{containers_->ExecWords(entry->dir.path(), order.id, order.check.command)}
+            ? CheckInContainer(order, *entry)
             : BesideRequest("--run", entry->spec, PlaceOf(options_, order.id, *entry), order.check.command);
-    ProbeCommand(io_, order, std::move(request.argv), std::move(request.environment), done);
+    entry->end_check = ProbeCommand(io_, order, std::move(request), done);
   }
 
   Result<SpawnRequest> ExecRequest(ReplicaId id, const std::vector<std::string>& command,
@@ -235,6 +236,18 @@ class ProcessHost::Impl : public std::enable_shared_from_this<Impl> {
   ReplicaEntry* Find(ReplicaId id) {
     const auto it = entries_.find(id);
     return it == entries_.end() ? nullptr : it->second.get();
+  }
+
+  // Under the shim, which the container gets as descriptor 3. Bare where the box cannot run it so.
+  SpawnRequest CheckInContainer(const ProbeReplica& order, const ReplicaEntry& entry) {
+    if (!shim_copy_) shim_copy_ = SealedCopyOf(options_.shim);
+    std::vector<std::string> command = order.check.command;
+    if (shim_copy_) command.insert(command.begin(), {"/proc/self/fd/3", "--check"});
+    SpawnRequest request;
+    request.argv = containers_->ExecWords(entry.dir.path(), order.id, command);
+    if (shim_copy_) request.argv.insert(std::ranges::find(request.argv, "exec") + 1, "--preserve-fds=1");
+    request.fd3 = shim_copy_.get();
+    return request;
   }
 
   void Report(Input input) {
@@ -426,6 +439,7 @@ class ProcessHost::Impl : public std::enable_shared_from_this<Impl> {
     if (entry == nullptr) return;
     waitpid(entry->pids.shim.pid, nullptr, WNOHANG);  // not our child when an earlier agent started it
     entry->shim_end.reset();
+    if (entry->end_check) entry->end_check();
     if (entry->status != nullptr) {  // it said something and ended at once
       ssize_t got;
       while ((got = read(entry->status->native_handle(), entry->status_chunk.data(),
@@ -458,6 +472,7 @@ class ProcessHost::Impl : public std::enable_shared_from_this<Impl> {
   std::map<ReplicaId, std::unique_ptr<ReplicaEntry>> entries_;
   Pacer ends_{io_, kEndsAtOnce, kEndsPause};
   bool closed_ = false;
+  Fd shim_copy_;
   std::shared_ptr<ContainerRunner> containers_;
   std::shared_ptr<ProcessBinds> binds_;
   asio::thread_pool disk_{kPreparedAtOnce};
