@@ -82,7 +82,9 @@ void ServicePlan::DecideInPlace() {
   const bool overlaps = RunsToItsEnd() && std::ranges::any_of(found_->pieces, [this](const Piece& piece) {
                           return piece.spec != service_->hash && !piece.Ended();
                         });
-  if (target > there && !overlaps && (service_->bond.box || !AwaitsTheOtherPart())) {
+  // A volume keeps a service on one box, so no other part of a cut can run it.
+  const bool may_run_elsewhere = service_->spec.cron || !BoundTo();
+  if (target > there && !overlaps && !(may_run_elsewhere && AwaitsTheOtherPart())) {
     if (wait_.words.empty()) {
       Start(service_->spec, service_->hash, target - there, "");
     } else if (const ServiceSpec* old = StandIn()) {
