@@ -10,6 +10,8 @@ namespace {
 
 constexpr double kCapacityNews = 0.2;     // share by which a learned capacity must move to be told
 constexpr Duration kStartUpUnknown = 2s;  // assumed until one start was seen
+constexpr double kWorkSecondsMax = 10;    // a request that takes longer was held open
+constexpr double kCpuOfWork = 0.5;        // share of their CPU from which replicas work on what they hold
 
 ScaleGoal GoalOf(const ScaleSpec& spec) {
   ScaleGoal goal{.min = spec.min, .max = spec.max, .target_value = spec.value};
@@ -41,6 +43,28 @@ double CoresOf(const DesiredService& service, std::uint32_t replicas) {
   return replicas * (millicores == 0 ? 1.0 : millicores / 1000.0);
 }
 
+// Requests in flight without those that only stay open, such as web sockets and long polls. The answers of this second
+// tell how many were worked on (Little's law). Far more than these are no work, unless the replicas are short of CPU.
+double WorkInFlight(const ServiceLoad& load, const ScaleSample& sample) {
+  if (sample.refused > 0 || sample.cpu_share.value_or(0) > kCpuOfWork) return sample.in_flight;
+  LatencyCounts quick;
+  double timed = 0, timed_quick = 0;
+  for (const auto& [bucket, count] : load.latency) {
+    timed += count;
+    if (bucket > LatencyBucket(kWorkSecondsMax)) continue;
+    quick.emplace_back(bucket, count);
+    timed_quick += count;
+  }
+  if (timed == 0 && sample.completions > 0) return sample.in_flight;  // their times are not known
+  const double served = quick.empty() ? 0 : sample.completions * timed_quick / timed * LatencyMean(quick);
+  return sample.in_flight > sample.queued + 2 * served + 1 ? sample.queued + served : sample.in_flight;
+}
+
+bool ScalesByWork(const ServiceSpec& spec) {
+  return spec.scale && spec.scale->target == ScaleTarget::kAutomatic &&
+         std::ranges::all_of(spec.ports, &PublishedPort::http);
+}
+
 }  // namespace
 
 std::optional<ScaleSample> SampleOf(const DesiredService& service, const LevelsInput& input) {
@@ -66,6 +90,7 @@ std::optional<ScaleSample> SampleOf(const DesiredService& service, const LevelsI
     sample.response_p99_s = LatencyQuantile(load->latency, 0.99);
   }
   if (load->replicas > 0) sample.cpu_share = load->cpu / CoresOf(service, load->replicas);
+  if (ScalesByWork(service.spec)) sample.in_flight = WorkInFlight(*load, sample);
   // A metric that some replicas do not give would be read as a falling queue.
   if (load->metric_replicas > 0 && load->metric_replicas >= counts.healthy) sample.app_metric = load->metric;
   return sample;

@@ -45,6 +45,21 @@ TEST(Levels, AFixedServiceHasNone) {
   EXPECT_TRUE(desk.Second().levels.empty());
 }
 
+TEST(Levels, IdleConnectionsGetReplicasOnlyWhereRequestsInFlightAreTheTarget) {
+  const auto level = [](ScaleTarget target, float cpu) {
+    Desk desk;
+    desk.services[0].spec.scale->target = target;
+    desk.loads = {
+        {.service = "web", .arrivals_s = 2, .completions_s = 2, .in_flight = 300, .cpu = cpu, .replicas = 2}};
+    desk.loads[0].latency = {{LatencyBucket(0.01), 1}, {LatencyBucket(3600), 1}};
+    for (int i = 0; i < 10; ++i) desk.Second();
+    return desk.Level();
+  };
+  EXPECT_EQ(level(ScaleTarget::kAutomatic, 0.01F), 2u);
+  EXPECT_EQ(level(ScaleTarget::kAutomatic, 1.9F), 20u) << "they are worked on";
+  EXPECT_EQ(level(ScaleTarget::kInFlight, 0.01F), 20u);
+}
+
 TEST(Levels, StartsFromWhatWasPublishedElseFromWhatRuns) {
   Desk desk;
   EXPECT_EQ(desk.Level(), 2u) << "two run";

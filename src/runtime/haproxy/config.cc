@@ -8,6 +8,7 @@
 #include <sstream>
 
 #include "core/control/queue_room.h"
+#include "runtime/haproxy/answers.h"
 #include "runtime/haproxy/commands.h"
 #include "runtime/haproxy/rules.h"
 #include "runtime/haproxy/stats.h"
@@ -337,6 +338,7 @@ backend in_{0}
   errorfile 503 {3}
 )",
                      name, EscapeWord(RoomsPath(config)), kRoomAtFirst, refusal);
+  out += RenderAnswerCounting();
 }
 
 void RenderBackends(std::string& out, const DoorService& service, const Backends& backends,
@@ -458,6 +460,7 @@ std::string RenderConfig(const DoorTable& table, const DoorConfig& config, const
     }
   }
   RenderBudget(out);
+  out += RenderAnswersTable();
   RenderOwn(out, config);
   RenderInbound(out, services, config, ports.http, false);
   RenderInbound(out, services, config, ports.tcp, true);

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <array>
 #include <charconv>
+#include <cmath>
 #include <set>
 #include <string_view>
 
@@ -38,8 +39,9 @@ bool Read(std::string_view text, Number& value) {
   return error == std::errc() && end == text.data() + text.size();
 }
 
-constexpr std::array<std::string_view, 8> kColumns = {"qcur",     "scur",     "slim",     "hrsp_2xx",
-                                                      "hrsp_3xx", "hrsp_4xx", "hrsp_5xx", "hrsp_other"};
+constexpr std::array<std::string_view, 9> kColumns = {
+    "qcur", "scur", "slim", "hrsp_2xx", "hrsp_3xx", "hrsp_4xx", "hrsp_5xx", "hrsp_other", "cli_abrt"};
+constexpr std::size_t kGivenUpColumn = 8;
 
 // Where these are, as the head line says.
 struct Columns {
@@ -75,11 +77,12 @@ Result<std::vector<ServerCount>> ParseCounts(const std::string& text) {
     ServerCount count;
     bool whole = fields.size() > 2 && columns.Get(fields, 0, count.queued) &&
                  columns.Get(fields, 1, count.inside) && columns.Get(fields, 2, count.limit);
-    for (std::size_t column = 3; column < kColumns.size(); ++column) {
+    for (std::size_t column = 3; column < kGivenUpColumn; ++column) {
       std::uint64_t answers = 0;
       whole = whole && columns.Get(fields, column, answers);
       count.answered += answers;
     }
+    (void)columns.Get(fields, kGivenUpColumn, count.given_up);
     if (!whole) {
       return Fail(Reaction::kRetryLater,
                   fmt::format("a line of HAProxy's counts cannot be read: {:.100}", line));
@@ -100,9 +103,33 @@ std::string Limiter::Question(const std::vector<std::string>& services) {
   return question;
 }
 
+LastingShare Limiter::Replica::Look(Time now, const ServerCount& count, const ReplicaAnswers* answers_now,
+                                    bool waiting, bool fresh) {
+  const auto inside = static_cast<double>(count.inside);
+  LastingShare share{.work = inside, .completed = fresh ? 0 : static_cast<double>(count.answered - answered)};
+  if (answers_now != nullptr) {
+    if (fresh) lasting = {};
+    LastingTick tick = AnswersSince(fresh ? *answers_now : answers, *answers_now);
+    tick.inside = inside;
+    tick.waiting = waiting;
+    tick.given_up = fresh ? 0 : static_cast<double>(count.given_up - given_up);
+    share = lasting.Step(now, tick);
+    answers = *answers_now;
+  }
+  answered = count.answered;
+  given_up = count.given_up;
+  seen = now;
+  return share;
+}
+
 Result<std::vector<std::string>> Limiter::Step(Time now, const std::string& answer) {
-  const Result<std::vector<ServerCount>> counts = ParseCounts(answer);
+  const std::size_t table_at = answer.find("# table:");
+  const bool has_table = table_at != std::string::npos;
+  const Result<std::vector<ServerCount>> counts =
+      ParseCounts(answer.substr(0, std::min(table_at, answer.find("No such table"))));
   if (!counts) return std::unexpected(counts.error());
+  auto answers = ParseAnswers(has_table ? std::string_view(answer).substr(table_at) : "\n\n");
+  if (!answers) return std::unexpected(answers.error());
   std::map<std::string, std::uint32_t> queued;
   std::set<std::string> told;
   for (const ServerCount& count : *counts) {
@@ -112,32 +139,37 @@ Result<std::vector<std::string>> Limiter::Step(Time now, const std::string& answ
   }
   std::vector<std::string> commands;
   std::map<std::string, QueueTick> sums;
+  std::set<std::string> admitting;
   busy_ = false;
   for (const ServerCount& count : *counts) {
     if (count.server == kBackend || count.backend.size() <= kPrefix) continue;
     Replica& replica = services_[count.backend].replicas[count.server];
     // After a reload the new worker counts from nothing.
-    const bool fresh = replica.seen == Time{} || count.answered < replica.answered;
+    const bool fresh =
+        replica.seen == Time{} || count.answered < replica.answered || count.given_up < replica.given_up;
     if (fresh) services_[count.backend].told = 0;
-    const double completed = fresh ? 0 : static_cast<double>(count.answered - replica.answered);
     const bool waiting = queued[count.backend] > 0;
-    const std::uint32_t limit = replica.limit.Step(
-        now, {.completed = completed, .inside = static_cast<double>(count.inside), .waiting = waiting});
-    replica.answered = count.answered;
-    replica.seen = now;
+    const LastingShare share = replica.Look(
+        now, count, has_table ? &(*answers)[count.backend + "/" + count.server] : nullptr, waiting, fresh);
+    const double work = std::round(share.work);
+    const std::uint32_t limit =
+        static_cast<std::uint32_t>(std::round(share.places)) +
+        replica.limit.Step(
+            now, {.completed = share.completed, .inside = work, .waiting = waiting && !share.admitting});
+    if (share.admitting) admitting.insert(count.backend);
     if (count.limit != limit)
       commands.push_back(fmt::format("set maxconn server {}/{} {}", count.backend, count.server, limit));
     QueueTick& sum = sums[count.backend];
-    sum.completed += completed;
-    sum.inside += count.inside;
+    sum.completed += share.completed;
+    sum.inside += work;
     sum.open = sum.open || replica.limit.open();
-    busy_ = busy_ || completed > 0 || count.inside > 0 || waiting;
+    busy_ = busy_ || share.completed > 0 || count.inside > 0 || waiting;
   }
   std::erase_if(services_, [&](const auto& service) { return !told.contains(service.first); });
   for (auto& [backend, service] : services_) {
     std::erase_if(service.replicas, [&](const auto& replica) { return replica.second.seen != now; });
     QueueTick sum = sums[backend];
-    sum.queued = queued[backend];
+    sum.queued = admitting.contains(backend) ? 0 : queued[backend];  // they are about to get places
     const std::uint32_t room = service.room.Step(now, sum);
     if (room == service.told) continue;
     service.told = room;

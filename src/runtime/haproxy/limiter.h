@@ -4,7 +4,7 @@
 // now is in what it tells (`slim`), so a worker fresh from a reload, a new agent or a lost command need no
 // case of their own.
 //
-// One ConcurrencyLimit per replica and one QueueRoom per service, for HTTP. Forgets a replica that is no
+// One ConcurrencyLimit and one LastingCount per replica, and one QueueRoom per service, for HTTP. Forgets a replica that is no
 // longer told. Pure: no sockets.
 #pragma once
 
@@ -15,8 +15,10 @@
 
 #include "base/result.h"
 #include "base/time.h"
+#include "core/control/lasting.h"
 #include "core/control/limit.h"
 #include "core/control/queue_room.h"
+#include "runtime/haproxy/answers.h"
 #include "runtime/haproxy/config.h"
 
 namespace hs {
@@ -29,6 +31,7 @@ struct ServerCount {
   std::uint32_t inside = 0;
   std::uint32_t limit = 0;  // of a server; 0: none
   std::uint64_t answered = 0;
+  std::uint64_t given_up = 0;  // by clients
 };
 
 // Reads answers to `show stat`, one after the other. Columns are found by name. A line that cannot be read is
@@ -42,7 +45,8 @@ class Limiter {
   // The question whose answer Step takes: what of `services` (names) is there.
   static std::string Question(const std::vector<std::string>& services);
 
-  // Commands that bring HAProxy to the new limits; none when nothing changed.
+  // Commands that bring HAProxy to the new limits; none when nothing changed. The table of answers (answers.h)
+  // follows the counts in `answer`; a HAProxy that an older version configured has none, and all its requests are work.
   Result<std::vector<std::string>> Step(Time now, const std::string& answer);
 
   // Some service had requests at the last look.
@@ -51,8 +55,15 @@ class Limiter {
  private:
   struct Replica {
     ConcurrencyLimit limit;
+    LastingCount lasting;
+    ReplicaAnswers answers;
     std::uint64_t answered = 0;
+    std::uint64_t given_up = 0;
     Time seen{};
+
+    // `answers_now`: null without a table. `fresh`: the counts have nothing to do with those of the last look.
+    LastingShare Look(Time now, const ServerCount& count, const ReplicaAnswers* answers_now, bool waiting,
+                      bool fresh);
   };
   struct Service {
     QueueRoom room;

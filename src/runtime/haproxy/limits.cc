@@ -39,8 +39,9 @@ awaitable<std::string> Counts(const std::string& socket, const std::vector<std::
   for (std::size_t i = 0; i < services.size(); i += kCommandsAtOnce) {
     const auto first = services.begin() + static_cast<std::ptrdiff_t>(i);
     const std::size_t size = std::min(kCommandsAtOnce, services.size() - i);
-    const Result<std::string> answer = co_await AskHaproxy(
-        socket, Limiter::Question({first, first + static_cast<std::ptrdiff_t>(size)}), kLimitsTimeout);
+    std::string question = Limiter::Question({first, first + static_cast<std::ptrdiff_t>(size)});
+    if (i + size == services.size()) question += ";@1 show table " + std::string(kAnswersTable);
+    const Result<std::string> answer = co_await AskHaproxy(socket, question, kLimitsTimeout);
     if (!answer) co_return std::string();
     text += *answer;
   }

@@ -1,0 +1,42 @@
+"""An app that holds connections open. /held says how many; /work has two workers of 40 ms; any other path is a page."""
+
+import asyncio
+import os
+
+HEADS = {
+    "/socket": b"HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n\r\n",
+    "/events": b"HTTP/1.1 200 OK\r\nContent-Type: text/event-stream\r\nTransfer-Encoding: chunked\r\n\r\n",
+    "/download": b"HTTP/1.1 200 OK\r\nContent-Length: 1000000000\r\n\r\nfirst bytes",
+    "/poll": b"",
+    "/upload": b"",
+}
+held = set()
+workers = asyncio.Semaphore(2)
+
+
+async def serve(reader, writer):
+    try:
+        path = (await reader.readuntil(b"\r\n\r\n")).split()[1].decode()
+        if path in HEADS:
+            writer.write(HEADS[path])
+            held.add(writer)
+            while await reader.read(4096):
+                pass
+            return
+        if path == "/work":
+            async with workers:
+                await asyncio.sleep(0.04)
+        body = str(len(held)).encode()
+        writer.write(b"HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: %d\r\n\r\n%s" % (len(body), body))
+    except (OSError, asyncio.IncompleteReadError):
+        pass
+    finally:
+        held.discard(writer)
+        writer.close()
+
+
+async def main():
+    server = await asyncio.start_server(serve, os.environ["HOST"], int(os.environ["PORT"]), backlog=4096)
+    await server.serve_forever()
+
+asyncio.run(main())
