@@ -7,6 +7,7 @@
 #include "api/find.h"
 #include "api/json.h"
 #include "api/why_parts.h"
+#include "core/engines/door_errors.h"
 #include "core/intent/keys.h"
 
 namespace hs {
@@ -95,16 +96,25 @@ bool FellBackSince(const NodeView& view, const DesiredService& service, const St
   return note != view.documents.end() && revision < note->stamp;
 }
 
-void LookAtDoors(const NodeView& view, Progress& progress) {
+void LookAtDoors(const NodeView& view, std::string_view stack, Progress& progress) {
+  const auto concerns = [&](std::string_view error) {
+    return std::ranges::any_of(view.services, [&](const DesiredService& service) {
+      return service.stack == stack && DoorErrorConcerns(error, service.spec.name);
+    });
+  };
   std::size_t doors = 0, broken = 0;
   for (const Member& member : view.members) {
     if (!IsPresent(member.state) || member.meta->door.port == 0) continue;
     const NodeReport* report = ReportOf(view, member.id);
     ++doors;
-    broken += report != nullptr && !report->door_error.empty();
+    broken += report != nullptr && concerns(report->door_error);
   }
   progress.doorless = broken == doors;
-  for (const NodesSaying& trouble : DoorTroubles(view)) progress.warnings.push_back(ToText(trouble));
+  for (const NodesSaying& trouble : DoorTroubles(view)) {
+    // The door's own error follows the first colon.
+    if (concerns(trouble.what.substr(trouble.what.find(": ") + 2)))
+      progress.warnings.push_back(ToText(trouble));
+  }
   if (doors == 0) progress.warnings.push_back("no node has a door: all were started with --door none");
 }
 
@@ -195,7 +205,7 @@ Progress DeployProgress(const NodeView& view, std::string_view stack, const Stam
       progress.warnings.push_back(event->subject + ": " + event->cause);
   }
   progress.published = reachable;
-  if (reachable) LookAtDoors(view, progress);
+  if (reachable) LookAtDoors(view, stack, progress);
   return progress;
 }
 

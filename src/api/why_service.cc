@@ -11,6 +11,7 @@
 #include "api/outage.h"
 #include "api/shortage_advice.h"
 #include "api/why_parts.h"
+#include "core/engines/door_errors.h"
 #include "core/intent/keys.h"
 #include "core/intent/schedule.h"
 
@@ -170,23 +171,12 @@ std::string MetricWords(const NodeView& view, const DesiredService& service) {
 
 // ----------------------------------------------------------------------------------------------------- doors
 
-// A door's error may be several, each of one service or of the door as a whole.
-bool Concerns(std::string_view error, const std::string& service) {
-  while (!error.empty()) {
-    const std::size_t end = std::min(error.find("; "), error.size());
-    const std::string_view one = error.substr(0, end);
-    if (!one.starts_with("service ") || one.starts_with("service " + service + " ")) return true;
-    error.remove_prefix(std::min(end + 2, error.size()));
-  }
-  return false;
-}
-
 // People are to reach it, and some doors do not let them.
 std::string DoorWords(const NodeView& view, const ServiceSpec& spec) {
   if (!spec.http && spec.ports.empty()) return "";
   for (const Member& member : view.members) {
     const NodeReport* report = IsPresent(member.state) ? ReportOf(view, member.id) : nullptr;
-    if (report != nullptr && Concerns(report->door_error, spec.name))
+    if (report != nullptr && DoorErrorConcerns(report->door_error, spec.name))
       return fmt::format(", but the door of {} does not serve it: {}", member.meta->name, report->door_error);
   }
   return "";

@@ -182,9 +182,11 @@ std::string FindProgram(const std::string& name) {
 awaitable<Result<void>> CheckHaproxyConfig(std::string binary, std::string path) {
   const std::string program = FindProgram(binary);
   if (program.empty()) co_return Fail(Reaction::kRetryLater, kHaproxyMissing);
-  const std::vector<std::string> argv = {program, "-c", "-q", "-f", path};
+  const std::vector<std::string> argv = {program, "-c", "-f", path};
   const Result<ProgramEnd> end = co_await RunProgram(argv, kHaproxyStart);
   if (!end) co_return std::unexpected(end.error());
+  if (end->exit_code == 128 + SIGKILL)
+    co_return Fail(Reaction::kRetryLater, "HAProxy did not finish its check of the new configuration");
   if (end->exit_code != 0)
     co_return BadInput("HAProxy refuses the new configuration: " + AlertsOf(end->output));
   co_return Result<void>{};

@@ -15,14 +15,16 @@
 #include <map>
 #include <optional>
 
+#include "core/engines/door_errors.h"
 #include "runtime/haproxy/commands.h"
 #include "runtime/haproxy/control.h"
+#include "runtime/haproxy/door_files.h"
 #include "runtime/haproxy/drains.h"
 #include "runtime/haproxy/ending.h"
 #include "runtime/haproxy/files.h"
 #include "runtime/haproxy/limits.h"
 #include "runtime/haproxy/processes.h"
-#include "runtime/haproxy/rules.h"
+#include "runtime/haproxy/refusals.h"
 #include "runtime/haproxy/starting.h"
 #include "runtime/process/proc_tree.h"
 
@@ -84,8 +86,13 @@ struct HaproxyDoor::Impl : std::enable_shared_from_this<Impl> {
   awaitable<void> Sleep(Duration duration);
   awaitable<void> End(std::function<void()> done);
 
-  std::map<std::string, Routes> MapsOf(const DoorTable& table) const;
-  Result<void> WriteMaps(const DoorTable& table) const;
+  std::map<std::string, Routes> MapsOf(const DoorTable& table) const {
+    return DoorMapsOf(table, sites, config, secure_open);
+  }
+  Result<void> WriteMaps(const DoorTable& table) const {
+    return WriteDoorFiles(table, sites, config, secure_open);
+  }
+  awaitable<bool> BlameServices(const DoorTable& table, Round& round);
   // HAProxy has just read them.
   void KnowMaps(std::map<std::string, Routes> read) {
     for (auto& [path, map] : read) maps[path] = std::move(map);
@@ -108,7 +115,9 @@ struct HaproxyDoor::Impl : std::enable_shared_from_this<Impl> {
   std::shared_ptr<LimitedServices> limited = std::make_shared<LimitedServices>();
   std::shared_ptr<Drains> drains = std::make_shared<Drains>();
   DoorTable want;
-  DoorSites sites;
+  DoorSites want_sites;
+  DoorSites sites;  // of this round, without those of refused services
+  RefusedServices refused_services;
   bool secure_open = false;  // nobody else has the place for HTTPS
   std::uint64_t generation = 0;
   bool closed = false;   // the owner is gone
@@ -177,15 +186,15 @@ void HaproxyDoor::Apply(DoorTable table) {
 }
 
 void HaproxyDoor::Secure(DoorSites sites) {
-  if (sites == impl_->sites) return;
-  impl_->sites = std::move(sites);
-  impl_->config.sites_mark = impl_->config.tls_door ? MarkOf(impl_->sites) : "";
+  if (sites == impl_->want_sites) return;
+  impl_->want_sites = std::move(sites);
   ++impl_->generation;
   impl_->Wake();
 }
 
 bool HaproxyDoor::Serves(const std::string& service) const {
-  return (impl_->reported && !impl_->reported->empty()) || impl_->served.contains("in_" + service);
+  return (impl_->reported && DoorErrorConcerns(*impl_->reported, service)) ||
+         impl_->served.contains("in_" + service);
 }
 
 void HaproxyDoor::LookAtLimits() { impl_->limited->Look(); }
@@ -264,9 +273,12 @@ std::set<Endpoint> HaproxyDoor::Impl::TakenPorts(const DoorTable& table, bool ru
 }
 
 awaitable<void> HaproxyDoor::Impl::Converge(Round& round) {
-  const DoorTable table = want;
+  DoorTable table = want;
+  sites = want_sites;
+  const std::vector<std::string> not_served = refused_services.TakeOut(table, sites);
+  config.sites_mark = config.tls_door ? MarkOf(sites) : "";
   std::optional<HaproxyProcesses> processes = co_await AskProcesses(config, kAskTimeout);
-  if (!processes && table.services.empty() && loaded.empty()) {  // nothing to do yet
+  if (!processes && table.services.empty() && not_served.empty() && loaded.empty()) {  // nothing to do yet
     if (FindProgram(config.binary).empty()) round.Failed(kHaproxyMissing, kRetryRefused);
     if (RunningMaster(config) == 0) (void)TakenPorts(table, false, round);  // said in `round`
     co_return;
@@ -274,6 +286,7 @@ awaitable<void> HaproxyDoor::Impl::Converge(Round& round) {
   const bool may_answer = !processes && (RunningMaster(config) != 0 || IsStarting());
   if (!processes && !may_answer) co_await KillHaproxy(config);
   round.errors = Problems(table, config);
+  round.errors.insert(round.errors.end(), not_served.begin(), not_served.end());
   if (processes && loaded.empty()) loaded = ReadText(ConfigPath(config));  // taken over from an earlier agent
   const std::set<Endpoint> taken = TakenPorts(table, processes.has_value(), round);
   secure_open = config.tls_door && !taken.contains(config.tls_door);
@@ -316,25 +329,13 @@ void HaproxyDoor::Impl::AwaitAnswer(Round& round) {
   if (now - *silent_since > kReloadTimeout) silent_since.reset();  // it is ended
 }
 
-// What changes at run time, by path.
-std::map<std::string, Routes> HaproxyDoor::Impl::MapsOf(const DoorTable& table) const {
-  return {{RoutesPath(config), RoutesOf(table)},
-          {RemovedPath(config), RemovedOf(table)},
-          {BoxesPath(config), BoxesOf(table)},
-          {AcmePath(config), AcmeOf(table, sites)},
-          {SecurePath(config), secure_open ? SecureOf(table, sites, config) : Routes{}},
-          {HstsPath(config), HstsOf(table)}};
-}
-
-// What a configuration refers to.
-Result<void> HaproxyDoor::Impl::WriteMaps(const DoorTable& table) const {
-  Result<void> written = WriteSites(config, sites);
-  for (const auto& [path, wanted] : MapsOf(table)) {
-    if (written) written = WriteText(path, RenderRoutes(wanted));
-  }
-  if (written) written = WriteText(RoomsPath(config), RenderRoutes(RoomsOf(table)));
-  if (written) written = WriteText(RefusalPath(config), RenderRefusal());
-  return written ? WriteRules(table, config) : written;
+// True: some services are to blame for a refusal, and the next round goes on without them.
+awaitable<bool> HaproxyDoor::Impl::BlameServices(const DoorTable& table, Round& round) {
+  const bool found = co_await refused_services.Find(table, sites, config, ports);
+  if (!found) co_return false;
+  round.undecided = true;
+  round.Retry(0ms);
+  co_return true;
 }
 
 awaitable<void> HaproxyDoor::Impl::Start(const DoorTable& table, const std::string& wanted, Round& round) {
@@ -355,6 +356,8 @@ awaitable<void> HaproxyDoor::Impl::Start(const DoorTable& table, const std::stri
   }
   if (const Result<void> ran = co_await StartHaproxy(config); !ran) {
     refusal = ran.error().message;
+    const bool blamed = co_await BlameServices(table, round);
+    if (blamed) start_not_before = {};
     round.Failed(refusal, wait);
     co_return;
   }
@@ -390,6 +393,9 @@ awaitable<bool> HaproxyDoor::Impl::Reload(const DoorTable& table, const std::str
     result = WriteText(ConfigPath(config), wanted);
     if (result) result = co_await ReloadHaproxy(config, before.reloads);
     if (!result) (void)WriteText(ConfigPath(config), previous);
+  } else if (result.error().reaction == Reaction::kFixInput) {
+    const bool blamed = co_await BlameServices(table, round);
+    if (blamed) co_return false;
   }
   if (!result) {
     refused = shape;

@@ -7,13 +7,16 @@
 #include "core/model/route_rules.h"
 #include "runtime/haproxy/config.h"
 #include "runtime/haproxy/rules.h"
+#include "runtime/haproxy/spellings.h"
 
 namespace hs {
 namespace {
 
-bool IsSafeRoute(const std::string& text) {
-  return text.size() <= 1024 &&
-         std::ranges::all_of(text, [](unsigned char c) { return c > ' ' && c < 127 && c != '#'; });
+// One word of a map's line, which fits into a run-time command with its escapes.
+bool IsSafeKey(const std::string& key) {
+  constexpr std::size_t kKeyMax = 4400;  // a host and a path
+  return key.size() <= kKeyMax && !key.starts_with('#') &&
+         std::ranges::all_of(key, [](unsigned char c) { return c > ' ' && c != 127; });
 }
 
 // HOST/PATH/, the host in small letters.
@@ -21,7 +24,7 @@ std::string KeyOf(const HttpRoute& route, bool has_rules) {
   std::string host = route.host.empty() ? "*" : route.host;
   std::ranges::transform(host, host.begin(),
                          [](unsigned char c) { return c >= 'A' && c <= 'Z' ? c + 32 : c; });
-  std::string path = has_rules ? PathAsRead(route.path) : route.path;
+  std::string path = has_rules ? PathAsRead(route.path) : DecodeSigns(route.path);
   while (path.ends_with('/')) path.pop_back();
   if (!path.empty() && !path.starts_with('/')) path.insert(0, "/");
   return host + path + "/";
@@ -45,9 +48,10 @@ std::map<std::string, Owner> OwnersOf(const DoorTable& table) {
   for (const DoorService* service : Usable(table)) {
     owners.emplace(InternalRoute(service->name), Owner{service, ""});
     for (const HttpRoute& route : AllRoutes(service->http, service->more_routes)) {
-      if (!IsSafeRoute(route.host) || !IsSafeRoute(route.path)) continue;
+      const std::string key = KeyOf(route, has_rules);
+      if (!IsSafeKey(key)) continue;
       const Owner owner{service, RuleOf(*service, route), IsClosedAt(*service, route)};
-      const auto [same, fresh] = owners.emplace(KeyOf(route, has_rules), owner);
+      const auto [same, fresh] = owners.emplace(key, owner);
       if (fresh) continue;
       // The closed one counts where one route is spelled in two ways.
       const bool gives_way =
@@ -149,7 +153,7 @@ std::vector<std::string> Problems(const DoorTable& table, const DoorConfig& conf
       if (IsClosedAt(*service, route) || (owner != routes.end() && owner->second.service == service))
         continue;
       problems.push_back(
-          fmt::format("service {} asks for host '{}' path '{}', which another service has or which has "
+          fmt::format("service {} asks for host '{}' path '{:.200}', which another service has or which has "
                       "characters that cannot be in a route",
                       service->name, EscapeWord(route.host), EscapeWord(route.path)));
     }

@@ -8,6 +8,7 @@
 
 #include "base/hash.h"
 #include "core/model/route_rules.h"
+#include "runtime/haproxy/spellings.h"
 
 namespace hs {
 namespace {
@@ -25,7 +26,7 @@ bool NeedsScript(const RouteRule& rule) { return !rule.ask.empty() || !UsersOf(r
 // A word of a line that HAProxy reads as a format.
 std::string EscapeFormat(const std::string& word) {
   std::string out;
-  for (const char c : EscapeWord(word)) out.append(c == '%' ? 2 : 1, c);
+  for (const char c : QuoteWord(word)) out.append(c == '%' ? 2 : 1, c);
   return out;
 }
 
@@ -55,16 +56,51 @@ void RenderLogIn(std::string& out, const std::string& name, const NamedRule& nam
     out += fmt::format("  http-request set-header {} %[var(txn.user)] if {}\n", header, at);
 }
 
+// The prefix may come escaped. A pattern is slower than a comparison, so only a prefix with signs gets one.
+void RenderStrip(std::string& out, const std::string& strip, const std::string& at) {
+  out += fmt::format("  http-request set-header X-Forwarded-Prefix {} if {}\n", EscapeFormat(strip), at);
+  const bool plain =
+      std::ranges::all_of(strip, [](char c) { return c == '/' || c == '~' || IsSafeName(std::string{c}); });
+  if (plain) {
+    out += fmt::format(
+        "  http-request set-path /%[path,bytes({1})] if {0} {{ path -i {2} }} or {0} {{ path_beg -i {2}/ "
+        "}}\n",
+        at, strip.size() + 1, strip);
+  } else {
+    out += fmt::format("  http-request replace-path {} '/\\1' if {}\n",
+                       QuoteWord("^" + EscapedOrNotPattern(strip) + "(?:/|$)(.*)"), at);
+  }
+}
+
+// A service may take /CAFÉ for /café, which HAProxy cannot. Such a path must not reach it by a wider route.
+void RenderLookAlikes(std::string& out, const DoorService& service) {
+  for (const RouteRule& rule : service.route_rules) {
+    std::string read = PathAsRead(rule.route.path + "/");
+    const std::string pattern = KeepsOut(rule) ? LookAlikePattern(read) : "";
+    if (pattern.empty()) continue;
+    const std::string host = rule.route.host.empty() ? ""
+                                                     : fmt::format(" {{ var(txn.host) -m str -i -- {} }}",
+                                                                   QuoteWord(rule.route.host));
+    out += fmt::format(
+        R"(  http-request return status 400 content-type "text/plain" string "this path is spelled in another way here\n" if !internal {{ var(txn.way) -m str b_{0} in_{0} }}{1} {{ var(txn.path) -m reg {2} }} !{{ var(txn.path),concat(/) -m beg {3} }}
+)",
+        service.name, host, QuoteWord(pattern), QuoteWord(read));
+  }
+}
+
 void RenderRule(std::string& out, const std::string& name, const NamedRule& named, const DoorConfig& config) {
   const RouteRule& rule = *named.rule;
   const std::string at = fmt::format("{{ var(txn.rule) -m str {} }}", name);
   if (!rule.redirect.empty())
     out += fmt::format("  http-request redirect prefix {} code 308 if {}\n", EscapeFormat(rule.redirect), at);
+  // One line each, since a line has at most 64 words.
+  for (const std::string& network : rule.from)
+    out += fmt::format("  acl from_{} var(txn.client) -m ip {}\n", name, network);
   if (!rule.from.empty())
     out += fmt::format(
-        R"(  http-request return status 403 content-type "text/plain" string "this address may not come in here\n" if {} !{{ var(txn.client) -m ip {} }}
+        R"(  http-request return status 403 content-type "text/plain" string "this address may not come in here\n" if {} !from_{}
 )",
-        at, fmt::join(rule.from, " "));
+        at, name);
   if (!rule.users.empty()) RenderLogIn(out, name, named, at, config);
   // HAProxy goes on behind a script that failed.
   if (!rule.ask.empty())
@@ -72,11 +108,7 @@ void RenderRule(std::string& out, const std::string& name, const NamedRule& name
         "  http-request lua.ask {0} if {1}\n"
         "  http-request use-service lua.refuse if {1} !{{ var(txn.passed) -m found }}\n",
         name, at);
-  if (!rule.strip.empty())
-    out += fmt::format(R"(  http-request set-header X-Forwarded-Prefix {0} if {1}
-  http-request set-path /%[path,bytes({2})] if {1} {{ path -i {3} }} or {1} {{ path_beg -i {3}/ }}
-)",
-                       EscapeFormat(rule.strip), at, rule.strip.size() + 1, EscapeWord(rule.strip));
+  if (!rule.strip.empty()) RenderStrip(out, rule.strip, at);
 }
 
 // What a request says of itself counts only where it comes straight from its client.
@@ -88,12 +120,11 @@ void RenderClientOfRules(std::string& out, const std::vector<const DoorService*>
   http-request set-var(txn.client) str(0.0.0.0) if proxy passed_on
   http-request set-var(txn.client) req.hdr_ip(X-Forwarded-For,-1) if proxy passed_on
 )";
-  std::string hosts;
-  for (const DoorService* service : ruled) hosts += " " + service->name + ".internal";
-  out += fmt::format(
-      R"(  http-request return status 404 content-type "text/plain" string "names under .internal are for processes on the boxes\n" if internal proxy passed_on {{ var(txn.host) -m str -i{} }}
-)",
-      hosts);
+  for (const DoorService* service : ruled)
+    out += fmt::format("  acl ruled_name var(txn.host) -m str -i -- {}.internal\n", service->name);
+  out +=
+      R"(  http-request return status 404 content-type "text/plain" string "names under .internal are for processes on the boxes\n" if internal proxy passed_on ruled_name
+)";
 }
 
 }  // namespace
@@ -138,7 +169,7 @@ bool HasRules(const DoorTable& table) {
 }
 
 std::string RenderPath(const DoorTable& table) {
-  if (!HasRules(table)) return "  http-request set-var(txn.path) path\n";
+  if (!HasRules(table)) return RenderDecodeSigns();
   return R"raw(  acl odd_path path -m reg [^a-z0-9/._~-]|//
   http-request set-var(txn.path) path unless odd_path
   http-request set-var(txn.path) 'path,regsub("%([^0-9A-Fa-f]|.[^0-9A-Fa-f]|.?$)","%25\1",g),url_dec,lower,regsub("[\\\\]","/",g),regsub(";[^/]*",,g),regsub("//+","/",g),regsub(" ","+",g)' if odd_path
@@ -184,6 +215,7 @@ std::string RenderRules(const DoorTable& table, const DoorConfig& config) {
   for (const DoorService* service : ruled)
     out += RenderForged(*service,
                         fmt::format(" if !internal {{ var(txn.way) -m str b_{0} in_{0} }}", service->name));
+  for (const DoorService* service : ruled) RenderLookAlikes(out, *service);
   if (HasLogIns(rules))
     out += fmt::format(
         R"(  acl has_rule var(txn.rule) -m found
@@ -224,8 +256,7 @@ std::string RenderRulesSections(const DoorTable& table, const DoorConfig& config
     out += fmt::format("userlist {}\n", name);
     for (const std::string_view user : users) {
       const std::size_t colon = user.find(':');
-      out += fmt::format("  user {} password {}\n", EscapeWord(std::string(user.substr(0, colon))),
-                         user.substr(colon + 1));
+      out += fmt::format("  user {} password {}\n", QuoteWord(user.substr(0, colon)), user.substr(colon + 1));
     }
     out += '\n';
   }

@@ -141,6 +141,24 @@ TEST(ComposeForms, ARouteBehindALogInIsLeftOut) {
   EXPECT_EQ(SpecWith("labels: {traefik.frontend.rule: 'Host: a.b'}").http, (HttpRoute{"a.b", "/"}));
 }
 
+TEST(ComposeForms, PrefixesAreTakenOffAsTraefikDoes) {
+  const auto first = [](const std::string& rule) {
+    return SpecWith("labels: {traefik.frontend.rule: '" + rule + "'}");
+  };
+  for (const char* rule :
+       {"Host:a.b;PathPrefixStrip:/api", "PathPrefixStrip: /api; Host: a.b", "Host:a.b;PathStrip:/api"})
+    EXPECT_EQ(first(rule).route_rules, (std::vector<RouteRule>{{.route = {"a.b", "/api"}, .strip = "/api"}}))
+        << rule;
+  for (const char* rule :
+       {"Host:a.b;AddPrefix:/x", "Host:a.b;PathPrefixStripRegex:/{id}", "Host:a.b;ReplacePath:/x"})
+    EXPECT_FALSE(first(rule).http) << rule;
+  const std::vector<RouteRule> encoded{{.route = {"", "/caf%C3%A9"}, .strip = "/caf%C3%A9"}};
+  EXPECT_EQ(first("PathPrefixStrip:/café").route_rules, encoded);
+  EXPECT_EQ(SpecWith("x-http: {path: /café, strip: /café}").route_rules, encoded);
+  EXPECT_EQ(SpecWith("x-http: {path: /café}").http->path, "/café")
+      << "the version of such a service stays the same";
+}
+
 TEST(ComposeForms, WhoMayComeInStandsInTheFileOrBesideIt) {
   const std::string ann = "ann:$apr1$abcdefgh$h9FWgUz3n9YxylKLlR5SQ/";
   const TestProject project({{"htpasswd", "\xef\xbb\xbf# people\r\n" + ann + "\r\n\n"}});

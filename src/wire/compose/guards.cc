@@ -5,6 +5,7 @@
 #include <iterator>
 
 #include "core/model/route_rules.h"
+#include "wire/compose/url_text.h"
 #include "wire/names.h"
 
 namespace hs::compose {
@@ -67,6 +68,7 @@ RouteRule Passage::RuleFor(const HttpRoute& route) const {
   own.route = route;
   for (std::string strip : strips) {
     while (strip.ends_with('/')) strip.pop_back();
+    strip = InAscii(strip);
     if (strip.size() > own.strip.size() && (route.path + "/").starts_with(strip + "/")) own.strip = strip;
   }
   return own;
@@ -100,7 +102,7 @@ bool Middlewares::AddOne(const Settings& settings, Passage& passage) {
   }
   if (has("forwardauth")) {
     if (!rule.ask.empty()) return false;
-    rule.ask = value("forwardauth.address");
+    rule.ask = UrlInAscii(std::string(value("forwardauth.address")));
     std::ranges::move(Parts(value("forwardauth.authresponseheaders")), std::back_inserter(rule.ask_headers));
     if (rule.ask.empty()) return false;
   }
@@ -109,7 +111,7 @@ bool Middlewares::AddOne(const Settings& settings, Passage& passage) {
   const std::string_view query = value("errors.query");
   if (value("errors.status").find("401") != std::string_view::npos && query.starts_with('/') &&
       query.ends_with(kWanted))
-    passage.page = query.substr(0, query.size() - kWanted.size());
+    passage.page = InAscii(query.substr(0, query.size() - kWanted.size()));
   std::ranges::move(Parts(value("stripprefix.prefixes")), std::back_inserter(passage.strips));
   return WhyNoRule(rule).empty() &&
          std::ranges::all_of(rule.users, [](const std::string& user) { return WhyNoUser(user).empty(); });

@@ -7,6 +7,7 @@
 
 #include "core/model/route_rules.h"
 #include "wire/compose/draft.h"
+#include "wire/compose/url_text.h"
 #include "wire/names.h"
 
 namespace hs::compose {
@@ -95,7 +96,7 @@ void GetCertificates(Draft& draft) {
     draft.spec.tls.certificate = kCertificateAuto;
 }
 
-// Host:a.b,c.d;PathPrefix:/x of Traefik's first version, as Host(`a.b`)PathPrefix(`/x`).
+// Host:a.b,c.d;PathPrefix:/x of Traefik's first version, as Host(`a.b`)PathPrefix(`/x`). Prefixes to take off are in Strip().
 std::string RuleOfFirstVersion(std::string_view text) {
   std::string rule;
   while (!text.empty()) {
@@ -106,7 +107,17 @@ std::string RuleOfFirstVersion(std::string_view text) {
     std::erase(quoted, ' ');
     for (std::size_t at = 0; (at = quoted.find(',', at)) != std::string::npos; at += 3)
       quoted.replace(at, 1, "`,`");
-    rule += fmt::format("{}(`{}`)", part.substr(0, colon), quoted);
+    std::string name(part.substr(0, colon));
+    std::erase(name, ' ');
+    const std::string arguments = fmt::format("(`{}`)", quoted);
+    if (name == "PathPrefixStrip" || name == "PathStrip") {
+      rule += "Strip" + arguments;
+      name.resize(name.size() - std::string_view("Strip").size());
+    }
+    // Any other word, such as AddPrefix or ReplacePath, changes what the service gets.
+    if (name != "Host" && name != "HostRegexp" && name != "Path" && name != "PathPrefix" && !name.empty())
+      rule += '!';
+    rule += name + arguments;
   }
   return rule;
 }
@@ -153,8 +164,14 @@ void ReadRouteLabels(Draft& draft, const Spot& spot) {
   std::vector<std::pair<Spot, HttpRoute>> routes;
   std::vector<HttpRoute> closed;
   for (const Rule& rule : rules) {
-    const RuleRead read = ReadRule(rule.text);
+    RuleRead read = ReadRule(rule.text);
     Passage passage = draft.project.middlewares.PassageOf(middlewares[rule.router]);
+    std::ranges::move(Arguments(rule.text, "Strip"), std::back_inserter(passage.strips));
+    for (HttpRoute& route : read.routes) {
+      const HttpRoute ascii{route.host, InAscii(route.path)};
+      if (passage.RuleFor(ascii).strip != passage.RuleFor(route).strip)
+        route = ascii;  // as its prefix is written
+    }
     if (!JoinRules({.from = read.from}, passage.rule) || !WhyNoRule(passage.rule).empty())
       passage.unknown = "ClientIP";
     if (AreForSome(entry_points[rule.router])) passage.unknown = "entry point " + entry_points[rule.router];

@@ -6,6 +6,7 @@
 
 #include "core/model/route_rules.h"
 #include "wire/compose/draft.h"
+#include "wire/compose/url_text.h"
 #include "wire/names.h"
 
 namespace hs::compose {
@@ -42,6 +43,10 @@ class RouteReader {
         {"host",
          [&](const Spot& at) {
            for (std::string& host : reader_.Texts(at)) {
+             if (InAscii(host) != host)
+               return reader_.Problem(at, fmt::format("is not a host's name in ASCII: write it as DNS has "
+                                                      "it, with xn--. `idn2 {}` prints that",
+                                                      host));
              if (host.empty() || !IsWord(host, ".-", 253)) return reader_.Problem(at, "is not a host's name");
              hosts.push_back(InSmallLetters(std::move(host)));
            }
@@ -63,7 +68,13 @@ class RouteReader {
     while (rule.strip.ends_with('/')) rule.strip.pop_back();
     while (rule.redirect.ends_with('/')) rule.redirect.pop_back();  // the path follows, and begins with one
     if (!page.empty() && rule.ask.empty()) return reader_.Problem(spot, "has ask_page without ask");
-    if (!page.empty()) rule.ask += "#" + page;
+    rule.ask = UrlInAscii(rule.ask);
+    rule.redirect = UrlInAscii(rule.redirect);
+    if (!page.empty()) rule.ask += "#" + UrlInAscii(page);
+    if (InAscii(rule.strip) != rule.strip || !rule.route.path.starts_with(rule.strip)) {
+      rule.strip = InAscii(rule.strip);
+      rule.route.path = InAscii(rule.route.path);
+    }
     if (const std::string why = WhyNoRule(rule); !why.empty()) return reader_.Problem(spot, why);
     if (hosts.empty()) hosts.emplace_back();
     for (std::string& host : hosts) {

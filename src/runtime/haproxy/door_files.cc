@@ -1,0 +1,29 @@
+#include "runtime/haproxy/door_files.h"
+
+#include "runtime/haproxy/files.h"
+#include "runtime/haproxy/rules.h"
+
+namespace hs {
+
+std::map<std::string, Routes> DoorMapsOf(const DoorTable& table, const DoorSites& sites,
+                                         const DoorConfig& config, bool secure_open) {
+  return {{RoutesPath(config), RoutesOf(table)},
+          {RemovedPath(config), RemovedOf(table)},
+          {BoxesPath(config), BoxesOf(table)},
+          {AcmePath(config), AcmeOf(table, sites)},
+          {SecurePath(config), secure_open ? SecureOf(table, sites, config) : Routes{}},
+          {HstsPath(config), HstsOf(table)}};
+}
+
+Result<void> WriteDoorFiles(const DoorTable& table, const DoorSites& sites, const DoorConfig& config,
+                            bool secure_open) {
+  Result<void> written = WriteSites(config, sites);
+  for (const auto& [path, wanted] : DoorMapsOf(table, sites, config, secure_open)) {
+    if (written) written = WriteText(path, RenderRoutes(wanted));
+  }
+  if (written) written = WriteText(RoomsPath(config), RenderRoutes(RoomsOf(table)));
+  if (written) written = WriteText(RefusalPath(config), RenderRefusal());
+  return written ? WriteRules(table, config) : written;
+}
+
+}  // namespace hs
