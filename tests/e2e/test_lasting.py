@@ -1,8 +1,10 @@
 """Connections that last are no work: all are let in, pages are served beside them, and an overload is still shed."""
 
+import collections
 import concurrent.futures
 import os
 import resource
+import selectors
 import socket
 import time
 
@@ -51,20 +53,31 @@ class Lasting(ClusterCase):
             self.page()
             time.sleep(0.06)
 
-    def page(self, number=0):
-        status, _, body = get(self.cluster.nodes[number % self.SIZE].door, "/held")
+    def page(self, number=0, kind=""):
+        status, _, body = get(self.cluster.nodes[number % self.SIZE].door, "/held" + kind)
         self.assertEqual(status, 200, f"a page beside {len(self.clients)} connections")
         return int(body)
 
     def connect(self, kind, count, host="chat.test"):
         """Through both doors at once. The app says how many it has."""
         method, headers = REQUESTS[kind]
+        before = self.page(0, f"/{kind}")
         lines = "".join(f"{name}: {value}\r\n" for name, value in headers.items())
         for number in range(count):
             ip, _, port = self.cluster.nodes[number % self.SIZE].door.rpartition(":")
             self.clients.append(socket.create_connection((ip, int(port)), PATIENCE))
             self.clients[-1].sendall(f"{method} /{kind} HTTP/1.1\r\nHost: {host}\r\n{lines}\r\n".encode())
-        self.cluster.wait(lambda: min(self.page(0), self.page(1)) == len(self.clients), 15, f"all of /{kind} are in")
+        end = time.monotonic() + 10
+        while min(self.page(0, f"/{kind}"), self.page(1, f"/{kind}")) < before + count and time.monotonic() < end:
+            time.sleep(0.05)
+        self.assertEqual(self.page(0, f"/{kind}"), before + count, f"{kind}: {self.statuses()}")
+
+    def statuses(self):
+        """What the clients have heard."""
+        with selectors.DefaultSelector() as selector:
+            for client in self.clients:
+                selector.register(client, selectors.EVENT_READ)
+            return collections.Counter(key.fileobj.recv(12, socket.MSG_PEEK) for key, _ in selector.select(0))
 
     def hang_up(self):
         while self.clients:
@@ -95,8 +108,8 @@ class Lasting(ClusterCase):
                 if get(door, "/work", headers={**UPGRADE, "Accept": "text/event-stream"}, timeout=PATIENCE)[0] == 503:
                     refusals.append(1)
                     time.sleep(0.1)
-        with concurrent.futures.ThreadPoolExecutor(80) as clients:
-            list(clients.map(client, range(80)))
+        with concurrent.futures.ThreadPoolExecutor(200) as clients:
+            list(clients.map(client, range(200)))
         self.assertGreaterEqual(len(refusals), 200)
         self.cluster.wait(lambda: get(door, "/held")[2] == b"300", PATIENCE, "no web socket was cut")
 

@@ -76,10 +76,10 @@ class OddRoutes(ClusterCase):
     def test_what_haproxy_refuses_costs_only_its_service(self):
         node = self.cluster.nodes[0]
         self.cluster.deploy(self.stack("good", {"host": "good.test"}))
-        # The hash has the right form, but the C library computes none with so few rounds.
-        bad = self.stack("bad", {"host": "bad.test", "users": ["ann:$6$rounds=1$salt$" + "x" * 86]})
+        # The pattern that removes this header from requests is too large for HAProxy.
+        bad = self.stack("bad", {"host": "bad.test", "users": [f"ann:{SECRET}"], "ask_headers": ["x" + "-" * 2500]})
         done = self.deploy_fails(bad)
-        self.assertRegex(done.stdout + done.stderr, "service bad is not served: HAProxy refuses .*'ann'")
+        self.assertRegex(done.stdout + done.stderr, "service bad is not served: HAProxy refuses .*del-header")
         self.assertEqual(self.status("/", "bad.test"), 403)
         self.cluster.deploy(self.stack("later", {"host": "later.test"}))
         self.wait_door(node, "/", "later.test")

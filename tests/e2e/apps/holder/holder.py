@@ -1,16 +1,17 @@
-"""An app that holds connections open. /held says how many; /work has two workers of 40 ms; any other path is a page."""
+"""An app that holds connections open. /held says how many, /held/poll how many of a kind; /work has two workers of 40 ms; any other path is a page."""
 
 import asyncio
 import os
 
 HEADS = {
-    "/socket": b"HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n\r\n",
+    "/socket": b"HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n"
+               b"Sec-WebSocket-Accept: ICX+Yqv66kxgM0FcWaLWlFLwTAI=\r\n\r\n",  # for a key of zeros
     "/events": b"HTTP/1.1 200 OK\r\nContent-Type: text/event-stream\r\nTransfer-Encoding: chunked\r\n\r\n",
     "/download": b"HTTP/1.1 200 OK\r\nContent-Length: 1000000000\r\n\r\nfirst bytes",
     "/poll": b"",
     "/upload": b"",
 }
-held = set()
+held = {}
 workers = asyncio.Semaphore(2)
 
 
@@ -19,19 +20,19 @@ async def serve(reader, writer):
         path = (await reader.readuntil(b"\r\n\r\n")).split()[1].decode()
         if path in HEADS:
             writer.write(HEADS[path])
-            held.add(writer)
+            held[writer] = path
             while await reader.read(4096):
                 pass
             return
         if path == "/work":
             async with workers:
                 await asyncio.sleep(0.04)
-        body = str(len(held)).encode()
+        body = str(sum(path in ("/held", "/held" + kind) for kind in held.values())).encode()
         writer.write(b"HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: %d\r\n\r\n%s" % (len(body), body))
     except (OSError, asyncio.IncompleteReadError):
         pass
     finally:
-        held.discard(writer)
+        held.pop(writer, None)
         writer.close()
 
 
