@@ -2,11 +2,15 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstring>
 #include <fstream>
 #include <iostream>
-#include <optional>
+#include <map>
+#include <span>
+#include <string_view>
+#include <utility>
 
 #include "app/cli/context.h"
 #include "wire/compose/dotenv.h"
@@ -16,9 +20,10 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr const char* kNames[] = {"compose.yaml", "compose.yml", "docker-compose.yaml", "docker-compose.yml"};
-constexpr const char* kOverrides[] = {"compose.override.yaml", "compose.override.yml",
-                                      "docker-compose.override.yaml", "docker-compose.override.yml"};
+// In Compose's order of preference.
+constexpr const char* kNames[] = {"compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"};
+constexpr const char* kOverrides[] = {"compose.override.yml", "compose.override.yaml",
+                                      "docker-compose.override.yml", "docker-compose.override.yaml"};
 
 // One byte more than a compose file may have at most, so that the reader sees that there is too much.
 std::string ReadSome(std::istream& in) {
@@ -59,6 +64,17 @@ PathKind Look(const fs::path& path) {
   return fs::exists(status) ? PathKind::kFile : PathKind::kMissing;
 }
 
+// Without empty parts.
+std::vector<std::string> PartsOf(std::string_view text, std::string_view separator) {
+  std::vector<std::string> parts;
+  while (!text.empty()) {
+    const std::string_view part = text.substr(0, text.find(separator));
+    text.remove_prefix(std::min(text.size(), part.size() + separator.size()));
+    if (!part.empty()) parts.emplace_back(part);
+  }
+  return parts;
+}
+
 class ProjectFiles {
  public:
   explicit ProjectFiles(const ComposeSources& sources) : sources_(sources), files_(sources.files) {
@@ -67,12 +83,8 @@ class ProjectFiles {
   }
 
   Result<ComposeProject> Read() {
-    if (!files_.empty()) SetDirectory();
-    if (files_.empty()) directory_ = fs::current_path();
-    if (auto read = ReadVariables(); !read) return std::unexpected(read.error());
-    if (files_.empty()) FindFiles();
-    if (files_.empty()) return BadInput("no compose.yaml here; name one with -f FILE");
-    SetDirectory();
+    if (auto found = FindProject(); !found) return std::unexpected(found.error());
+    if (!sources_.name.empty()) options_.variables["COMPOSE_PROJECT_NAME"] = sources_.name;
     std::vector<ComposeText> texts;
     for (const std::string& file : files_) {
       auto text = file == "-" ? Result<std::string>(ReadSome(std::cin)) : ReadText(file);
@@ -85,6 +97,7 @@ class ProjectFiles {
     options_.disk.look = [this](const std::string& path) { return Look(directory_ / path); };
     auto file = ParseCompose(texts, options_);
     if (!file) return std::unexpected(file.error());
+    file->warnings.insert(file->warnings.begin(), warnings_.begin(), warnings_.end());
     return ComposeProject{std::move(*file), directory_};
   }
 
@@ -94,54 +107,96 @@ class ProjectFiles {
     if (files_.front() != "-") directory_ = fs::absolute(files_.front()).lexically_normal().parent_path();
   }
 
-  // The caller's own go first, then the later files.
-  Result<void> ReadVariables() {
-    std::vector<std::string> files = sources_.environment;
-    const bool given = !files.empty();
-    if (!given) files.push_back((directory_ / ".env").string());
+  std::string Variable(const std::string& name) const {
+    const auto found = options_.variables.find(name);
+    return found == options_.variables.end() ? "" : found->second;
+  }
+
+  // Without -f, the .env of the working directory may name the files. That of the project's directory lies below it.
+  Result<void> FindProject() {
+    const bool given = !sources_.environment.empty();
+    const auto named = given ? sources_.environment : PartsOf(Variable("COMPOSE_ENV_FILES"), ",");
+    const auto disabled = IsDotenvDisabled();
+    if (!disabled) return std::unexpected(disabled.error());
+    const bool usual = named.empty() && !*disabled;
+    if (auto read = ReadVariables(named, given ? "--env-file " : "COMPOSE_ENV_FILES: "); !read) return read;
+    const bool search = files_.empty();
+    if (search) {
+      if (auto read = usual ? ReadDotenv(fs::current_path()) : Result<void>(); !read) return read;
+      FindFiles();
+    }
+    if (files_.empty()) return BadInput("no compose.yaml here or in a folder above; name one with -f FILE");
+    SetDirectory();
+    return usual && (!search || directory_ != fs::current_path()) ? ReadDotenv(directory_) : Result<void>();
+  }
+
+  Result<bool> IsDotenvDisabled() const {
+    const std::string word = Variable("COMPOSE_DISABLE_ENV_FILE");
+    for (const char* yes : {"1", "t", "T", "true", "True", "TRUE"}) {
+      if (word == yes) return true;
+    }
+    for (const char* no : {"", "0", "f", "F", "false", "False", "FALSE"}) {
+      if (word == no) return false;
+    }
+    return BadInput(fmt::format("COMPOSE_DISABLE_ENV_FILE must be true or false, not \"{}\"", word));
+  }
+
+  // A directory of this name is a virtual environment of Python.
+  Result<void> ReadDotenv(const fs::path& directory) {
+    const fs::path path = directory / ".env";
+    return Look(path) == PathKind::kFile ? ReadVariables({path.string()}, "") : Result<void>();
+  }
+
+  // The variables that there are already go first, then those of the later files. A file may be a pipe.
+  Result<void> ReadVariables(const std::vector<std::string>& files, std::string_view named_by) {
     std::map<std::string, std::string> variables;
     for (const std::string& file : files) {
-      const auto text = ReadBeside(file);
-      if (!text && !given) continue;
-      if (!text) return BadInput(fmt::format("--env-file {}: {}", file, text.error().message));
-      auto more = compose::ParseDotenv(*text, options_.variables);
+      std::error_code unknown;
+      const auto text = fs::is_fifo(file, unknown) || file == "/dev/null" ? ReadText(file) : ReadBeside(file);
+      if (!text) return BadInput(fmt::format("{}{}: {}", named_by, file, text.error().message));
+      if (text->size() > kComposeBytesMax)
+        return BadInput(fmt::format("{}{}: is larger than 1 MiB", named_by, file));
+      std::vector<std::string> warnings;
+      auto more =
+          compose::ParseDotenv(*text, options_.variables, {.earlier = variables, .warnings = &warnings});
       if (!more) return BadInput(fmt::format("{}:{}", file, more.error().message));
-      more->merge(variables);
       variables = std::move(*more);
+      for (const std::string& warning : warnings) warnings_.push_back(fmt::format("{}:{}", file, warning));
     }
     options_.variables.merge(variables);
-    if (!sources_.name.empty()) options_.variables["COMPOSE_PROJECT_NAME"] = sources_.name;
     return {};
   }
 
   void FindFiles() {
-    const auto named = options_.variables.find("COMPOSE_FILE");
-    if (named != options_.variables.end() && !named->second.empty()) {
-      const auto separator = options_.variables.find("COMPOSE_PATH_SEPARATOR");
-      const bool own = separator != options_.variables.end() && separator->second.size() == 1;
-      const char between = own ? separator->second[0] : ':';
-      for (std::size_t begin = 0; begin <= named->second.size();) {
-        const std::size_t end = std::min(named->second.find(between, begin), named->second.size());
-        if (end > begin) files_.push_back(named->second.substr(begin, end - begin));
-        begin = end + 1;
-      }
-      return;
+    const std::string separator = Variable("COMPOSE_PATH_SEPARATOR");
+    files_ = PartsOf(Variable("COMPOSE_FILE"), separator.empty() ? ":" : separator);
+    const fs::path here = fs::current_path();
+    for (fs::path directory = here; files_.empty(); directory = directory.parent_path()) {
+      const fs::path shown = directory == here ? fs::path() : directory;
+      if (TakeFirst(shown, kNames)) TakeFirst(shown, kOverrides);
+      if (directory == directory.parent_path()) break;
     }
-    const auto take = [this](const auto& names) {
-      for (const char* name : names) {
-        if (!fs::exists(name)) continue;
-        files_.emplace_back(name);
-        return;
+  }
+
+  bool TakeFirst(const fs::path& directory, std::span<const char* const> names) {
+    bool taken = false;
+    for (const char* name : names) {
+      const std::string path = (directory / name).string();
+      if (Look(path) == PathKind::kMissing) continue;
+      if (std::exchange(taken, true)) {
+        warnings_.push_back(fmt::format("{}: is not read, since {} goes before it", path, files_.back()));
+      } else {
+        files_.push_back(path);
       }
-    };
-    take(kNames);
-    if (!files_.empty()) take(kOverrides);
+    }
+    return taken;
   }
 
   const ComposeSources& sources_;
   std::vector<std::string> files_;
   fs::path directory_;
   ComposeOptions options_;
+  std::vector<std::string> warnings_;
 };
 
 }  // namespace

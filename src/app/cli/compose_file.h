@@ -12,10 +12,10 @@ namespace hs {
 
 struct ComposeSources {
   // The last one lies on top; `-` is the standard input. None: those that COMPOSE_FILE names, else compose.yaml or one
-  // of its other names here, with compose.override.yaml on top where it is there.
+  // of its other names here or in the nearest folder above, with compose.override.yaml on top where it is there.
   std::vector<std::string> files;
   std::vector<std::string> profiles;
-  std::vector<std::string> environment;  // files of variables; none: .env beside the first compose file
+  std::vector<std::string> environment;  // files of variables; none: those of COMPOSE_ENV_FILES, else .env
   std::string name;                      // of the stack; empty: what the file or its directory says
 };
 

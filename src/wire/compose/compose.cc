@@ -93,6 +93,7 @@ class ProjectReader {
                  project_);
     if (services.node) Services(services);
     if (!services.node && top.node->kind == YamlNode::Kind::kMap) reader_.Problem(top, "has no services");
+    if (reader_.ok()) reader_.CheckVariables();
     if (!reader_.ok()) return std::unexpected(reader_.TakeError());
     file_.warnings = reader_.TakeWarnings();
     file_.missing = reader_.TakeMissing();
@@ -145,7 +146,9 @@ class ProjectReader {
       const std::string all = given == reader_.options().variables.end() ? "" : given->second;
       for (std::size_t begin = 0; begin <= all.size();) {
         const std::size_t end = std::min(all.find(',', begin), all.size());
-        asked.push_back(all.substr(begin, end - begin));
+        std::string& profile = asked.emplace_back(all.substr(begin, end - begin));
+        profile.erase(0, profile.find_first_not_of(" \t"));
+        profile.erase(profile.find_last_not_of(" \t") + 1);
         begin = end + 1;
       }
     }

@@ -189,7 +189,7 @@ KeyTable ContainerKeys(Draft& draft) {
       {"entrypoint",
        [&](const Spot& at) {
          if (at.node->kind == YamlNode::Kind::kNull) return;
-         draft.image.entrypoint = reader.Words(at);
+         draft.image.entrypoint = reader.Command(at);
          // [""] drops the image's, as an empty list does.
          if (draft.image.entrypoint == std::vector<std::string>{""}) draft.image.entrypoint->clear();
        }},

@@ -3,7 +3,8 @@
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <vector>
+#include <span>
+#include <utility>
 
 #include "wire/compose/scalars.h"
 #include "wire/names.h"
@@ -11,39 +12,106 @@
 namespace hs::compose {
 namespace {
 
-constexpr std::string_view kBlanks = " \t\r";
+// Unicode's white space. The first kInlineBlanks may stand around a name and before a value.
+constexpr std::string_view kWhiteSpace[] = {
+    " ",      "\t",     "\r",     "\v",     "\f",     "\xC2\x85", "\u00a0", "\n",     "\u1680",
+    "\u2000", "\u2001", "\u2002", "\u2003", "\u2004", "\u2005",   "\u2006", "\u2007", "\u2008",
+    "\u2009", "\u200a", "\u2028", "\u2029", "\u202f", "\u205f",   "\u3000"};
+constexpr std::size_t kInlineBlanks = 7;
+constexpr std::string_view kByteOrderMark = "\xEF\xBB\xBF";
 
-std::string_view Trim(std::string_view text) {
-  const std::size_t first = text.find_first_not_of(kBlanks);
-  if (first == std::string_view::npos) return {};
-  return text.substr(first, text.find_last_not_of(kBlanks) - first + 1);
+std::string_view SkipSpace(std::string_view text, std::size_t kinds = std::size(kWhiteSpace)) {
+  const auto spaces = std::span(kWhiteSpace).first(kinds);
+  while (true) {
+    const auto found = std::ranges::find_if(spaces, [&](auto space) { return text.starts_with(space); });
+    if (found == spaces.end()) return text;
+    text.remove_prefix(found->size());
+  }
+}
+
+std::string_view TrimEnd(std::string_view text) {
+  while (true) {
+    const auto* found = std::ranges::find_if(kWhiteSpace, [&](auto space) { return text.ends_with(space); });
+    if (found == std::end(kWhiteSpace)) return text;
+    text.remove_suffix(found->size());
+  }
+}
+
+// Letters of any script, digits and `_.-[]`. What pasting leaves behind is no letter: a byte order mark, a no-break
+// space, curly quotes (U+2000 to U+203F).
+bool IsDotenvName(std::string_view name) {
+  const auto fits = [](char c) { return (c & 0x80) != 0 || IsWord({&c, 1}, "_.-[]", 1); };
+  const auto has = [&](std::string_view part) { return name.find(part) != std::string_view::npos; };
+  return IsVariableName(name) && std::ranges::all_of(name, fits) && !has(kByteOrderMark) && !has("\u00a0") &&
+         !has("\xE2\x80");
+}
+
+// `text` begins behind `\0`; removes up to three digits. Three octal ones up to 377 are that code point. Any others
+// stay behind the backslash.
+std::string TakeOctal(std::string_view& text) {
+  const std::string_view digits =
+      text.substr(0, text.substr(0, 3).find_first_not_of("0123456789")).substr(0, 3);
+  text.remove_prefix(digits.size());
+  if (digits.size() < 3 || digits[0] > '3' || digits.find_first_of("89") != std::string_view::npos)
+    return fmt::format("\\{}", digits);
+  const int code = (digits[0] - '0') * 64 + (digits[1] - '0') * 8 + (digits[2] - '0');
+  if (code < 0x80) return {static_cast<char>(code)};
+  return {static_cast<char>(0xC0 | (code >> 6)), static_cast<char>(0x80 | (code & 0x3F))};
+}
+
+// The escapes of a value in double quotes. `\$` becomes `$$`, since variables are filled in afterwards.
+std::string WithEscapesResolved(std::string_view text) {
+  constexpr std::string_view kLetters = "abfnrtv\"\\";
+  constexpr std::string_view kMeanings = "\a\b\f\n\r\t\v\"\\";
+  std::string out;
+  while (!text.empty()) {
+    const char c = text[0];
+    text.remove_prefix(1);
+    const char next = c == '\\' && !text.empty() ? text[0] : ' ';
+    const std::size_t letter = kLetters.find(next);
+    if (letter == std::string_view::npos && next != '$' && next != '0') {
+      out += c;
+      continue;
+    }
+    text.remove_prefix(1);
+    if (next == '$') {
+      out += "$$";
+    } else if (next == '0') {
+      out += TakeOctal(text);
+    } else {
+      out += kMeanings[letter];
+    }
+  }
+  return out;
 }
 
 class Dotenv {
  public:
-  Dotenv(std::string_view text, const std::map<std::string, std::string>& outer, bool raw)
-      : rest_(text), outer_(outer), all_(outer), raw_(raw) {}
+  Dotenv(std::string_view text, const std::map<std::string, std::string>& outer, DotenvOptions options)
+      : rest_(text), counted_(text.data()), outer_(outer), visible_(outer), options_(std::move(options)) {
+    visible_.insert(options_.earlier.begin(), options_.earlier.end());
+  }
 
   Result<std::map<std::string, std::string>> Read() {
-    if (rest_.starts_with("\xEF\xBB\xBF")) rest_.remove_prefix(3);
-    while (!rest_.empty()) {
-      ++line_;
-      const std::size_t begin = std::min(rest_.find_first_not_of(kBlanks), rest_.size());
-      rest_.remove_prefix(begin);
-      if (rest_.empty()) break;
-      if (rest_[0] == '#' || rest_[0] == '\n') {
+    if (rest_.starts_with("\xFF\xFE") || rest_.starts_with("\xFE\xFF"))
+      return Wrong("the file is UTF-16; save it as UTF-8");
+    if (rest_.starts_with(kByteOrderMark)) rest_.remove_prefix(kByteOrderMark.size());
+    for (rest_ = SkipSpace(rest_); !rest_.empty(); rest_ = SkipSpace(rest_)) {
+      line_ += std::count(counted_, rest_.data(), '\n');
+      counted_ = rest_.data();
+      if (rest_[0] == '#') {
         TakeLine();
-      } else if (auto taken = Assignment(); !taken) {
+      } else if (auto taken = options_.raw ? RawAssignment() : Assignment(); !taken) {
         return std::unexpected(taken.error());
       }
     }
-    return std::move(own_);
+    return std::move(options_.earlier);
   }
 
  private:
   std::string_view TakeLine() {
     const std::string_view line = rest_.substr(0, rest_.find('\n'));
-    rest_.remove_prefix(std::min(rest_.size(), line.size() + 1));
+    rest_.remove_prefix(line.size());
     return line;
   }
 
@@ -51,86 +119,94 @@ class Dotenv {
     return BadInput(fmt::format("{}: {}", line_, why));
   }
 
-  Result<void> Assignment() {
-    const std::string_view line = rest_.substr(0, rest_.find('\n'));
-    const std::size_t equals = line.find_first_of("=:");
-    std::string_view name = Trim(line.substr(0, equals));
-    if (name.starts_with("export ")) name = Trim(name.substr(7));
-    if (!IsWord(name, "_.-", 1024))
-      return Wrong(fmt::format("\"{}\" is not NAME=VALUE", CleanText(line, 40)));
-    if (equals == std::string_view::npos) {
-      TakeLine();
-      if (const auto found = outer_.find(std::string(name)); found != outer_.end()) own_.insert(*found);
-      return {};
-    }
-    rest_.remove_prefix(equals + 1);
-    const std::size_t blanks = rest_.find_first_not_of(" \t");
-    if (!raw_ && blanks != std::string_view::npos && (rest_[blanks] == '"' || rest_[blanks] == '\'')) {
-      rest_.remove_prefix(blanks);
-      return Quoted(std::string(name));
-    }
-    std::string_view value = TakeLine();
-    if (value.ends_with('\r')) value.remove_suffix(1);
-    if (raw_) return Keep(std::string(name), std::string(value), false);
-    for (std::size_t hash = value.find('#'); hash != std::string_view::npos;
-         hash = value.find('#', hash + 1)) {
-      if (hash == 0 || value[hash - 1] == ' ' || value[hash - 1] == '\t') value = value.substr(0, hash);
-    }
-    return Keep(std::string(name), std::string(Trim(value)), true);
+  std::unexpected<Error> NoAssignment(std::string_view text) const {
+    return Wrong(
+        fmt::format("\"{}\" is not NAME=VALUE", CleanText(TrimEnd(text.substr(0, text.find('\n'))), 40)));
   }
 
-  Result<void> Quoted(std::string name) {
+  Result<void> RawAssignment() {
+    std::string_view line = TakeLine();
+    if (line.ends_with('\r')) line.remove_suffix(1);
+    const std::string name(line.substr(0, line.find('=')));
+    if (!IsVariableName(name) || name.find_first_of(" \t") != std::string::npos) return NoAssignment(line);
+    if (name.size() == line.size()) return Inherit(name);
+    return Keep(name, std::string(line.substr(name.size() + 1)));
+  }
+
+  Result<void> Assignment() {
+    const std::string_view statement = rest_;
+    if (rest_.starts_with("export") && rest_.substr(6, 1).find_first_of(" \t\r\n") == 0)
+      rest_ = SkipSpace(rest_.substr(6), kInlineBlanks);
+    if (rest_.starts_with('\n')) return {};
+    const std::size_t end = std::min(rest_.find_first_of("=:\n"), rest_.size());
+    const std::string name(TrimEnd(rest_.substr(0, end)));
+    if (!IsDotenvName(name)) return NoAssignment(statement);
+    rest_.remove_prefix(end);
+    if (rest_.empty() || rest_[0] == '\n') return Inherit(name);
+    rest_ = SkipSpace(rest_.substr(1), kInlineBlanks);
+    if (rest_.starts_with('"') || rest_.starts_with('\'')) return Quoted(name);
+    const std::string_view line = TakeLine();
+    return FillAndKeep(name, TrimEnd(line.substr(0, line.find(" #"))));
+  }
+
+  // What follows the closing quote is the next statement.
+  Result<void> Quoted(const std::string& name) {
     const char quote = rest_[0];
     std::string value;
     std::size_t i = 1;
     for (; i < rest_.size() && rest_[i] != quote; ++i) {
-      if (rest_[i] != '\\' || i + 1 == rest_.size()) {
-        value += rest_[i];
-        continue;
-      }
-      const char next = rest_[++i];
-      if (quote == '\'') {
-        value += next == '\'' ? "'" : fmt::format("\\{}", next);
-      } else {
-        const std::size_t known = std::string_view("nrt").find(next);
-        if (next == '$') value += '$';  // doubled: not the beginning of a variable
-        value += known == std::string_view::npos ? next : "\n\r\t"[known];
-      }
+      const bool escapes = rest_[i] == '\\' && i + 1 < rest_.size();
+      if (escapes && rest_[++i] != quote) value += '\\';
+      value += rest_[i];
     }
     if (i >= rest_.size()) return Wrong(fmt::format("the quote {} of {} is not closed", quote, name));
-    line_ += static_cast<int>(std::ranges::count(rest_.substr(0, i), '\n'));
     rest_.remove_prefix(i + 1);
-    TakeLine();
-    return Keep(std::move(name), std::move(value), quote == '"');
+    return quote == '"' ? FillAndKeep(name, WithEscapesResolved(value)) : Keep(name, std::move(value));
   }
 
-  Result<void> Keep(std::string name, std::string value, bool fill_in) {
-    if (fill_in) {
-      std::vector<std::string> unset;
-      auto filled = Interpolate(value, all_, ReplicaNames::kFilled, unset);
-      if (!filled) return Wrong(filled.error().message);
-      value = std::move(*filled);
+  Result<void> Inherit(const std::string& name) {
+    const auto found = outer_.find(name);
+    return found == outer_.end() ? Result<void>() : Keep(name, found->second);
+  }
+
+  Result<void> FillAndKeep(const std::string& name, std::string_view value) {
+    std::vector<std::string> unset;
+    auto filled = Interpolate(value, visible_, ReplicaNames::kFilled, unset);
+    if (!filled) return Wrong(filled.error().message);
+    for (const std::string& variable : unset) {
+      if (options_.warnings == nullptr || options_.warnings->size() >= kWarningsMax) break;
+      options_.warnings->push_back(fmt::format(
+          "{}: {}: the variable {} is not set; nothing takes its place. Write $$ for a dollar sign", line_,
+          name, CleanText(variable, 80)));
     }
-    if (!IsText(value, 1 << 20)) return Wrong("is not UTF-8 text");
-    all_[name] = value;
-    own_[std::move(name)] = std::move(value);
+    return Keep(name, std::move(*filled));
+  }
+
+  Result<void> Keep(const std::string& name, std::string value) {
+    if (!IsText(value, 1 << 20)) return Wrong(fmt::format("the value of {} is not UTF-8 text", name));
+    if (!outer_.contains(name)) visible_[name] = value;
+    options_.earlier[name] = std::move(value);
     return {};
   }
 
+  static constexpr std::size_t kWarningsMax = 100;
+
   std::string_view rest_;
+  const char* counted_;      // line_ counts the line ends before it
+  std::ptrdiff_t line_ = 1;  // where the statement at hand begins
   const std::map<std::string, std::string>& outer_;
-  std::map<std::string, std::string> all_;
-  std::map<std::string, std::string> own_;
-  bool raw_;
-  int line_ = 0;
+  std::map<std::string, std::string> visible_;  // to a `$NAME`
+  DotenvOptions options_;                       // `earlier` grows into the result
 };
 
 }  // namespace
 
 Result<std::map<std::string, std::string>> ParseDotenv(std::string_view text,
                                                        const std::map<std::string, std::string>& outer,
-                                                       bool raw) {
-  return Dotenv(text, outer, raw).Read();
+                                                       DotenvOptions options) {
+  std::string lines(text);
+  if (lines.find('\n') == std::string::npos) std::ranges::replace(lines, '\r', '\n');
+  return Dotenv(lines, outer, std::move(options)).Read();
 }
 
 }  // namespace hs::compose

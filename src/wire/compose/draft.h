@@ -79,9 +79,10 @@ struct Draft {
   std::vector<SeedSource> seeds;
   std::vector<SecretSource> secrets;
   std::vector<std::pair<std::string, std::string>> labels;
-  std::vector<std::pair<std::string, Spot>> templates;     // variables with {{ }}; empty: the hostname
-  std::map<std::string, std::string> variables;            // of `environment`
-  std::map<std::string, std::string> file_variables;       // of `env_file`
+  std::vector<std::pair<std::string, Spot>> templates;  // variables with {{ }}; empty: the hostname
+  std::map<std::string, std::string> variables;         // of `environment`, in the end also of `env_file`
+  std::vector<std::string> unset_variables;             // names alone in `environment` that have no value
+  std::optional<Spot> env_file;
   std::vector<std::string> aliases;                        // further names on all its networks
   std::vector<std::string> addresses;                      // that it would have with Docker
   std::vector<std::pair<std::string, std::string>> links;  // service as written, alias
@@ -129,6 +130,9 @@ KeyTable LimitKeys(Draft& draft);        // cpus, mem_limit, ...: containers onl
 
 // Numbers for the ports that the file publishes without one. The same file always gets the same.
 void GivePorts(Reader& reader, const std::string& stack, std::vector<Draft>& drafts);
+
+// Reads `env_file`, once `environment` is known.
+void FinishEnvironment(Draft& draft);
 
 // deploy.resources.
 void ReadResources(Draft& draft, const Spot& spot);

@@ -1,6 +1,8 @@
 // Compose's interpolation, by the Compose specification's section on it.
 #include <fmt/core.h>
 
+#include <utility>
+
 #include "wire/compose/scalars.h"
 
 namespace hs::compose {
@@ -91,18 +93,20 @@ class Interpolation {
         fmt::format("the variable {} is not set: {}", name, rest.empty() ? "it is required" : rest));
   }
 
-  // Between the braces; braces inside defaults are counted. Null data when there is no end.
+  // Between the braces, within one line. Null data when there is no end. Braces inside a default are counted as Compose
+  // counts them: the character behind a { does not count, and where they do not balance the line's last } ends it.
   static std::string_view BodyOf(std::string_view text) {
+    std::string_view body;
     int open = 1;
-    for (std::size_t i = 2; i < text.size(); ++i) {
-      if (text[i] == '$' && i + 1 < text.size() && text[i + 1] == '{') {
-        ++open;
-        ++i;
-      } else if (text[i] == '}' && --open == 0) {
-        return text.substr(2, i - 2);
-      }
+    bool behind_brace = false;
+    for (std::size_t i = 2; i < text.size() && text[i] != '\n' && open > 0; ++i) {
+      if (text[i] == '}') body = text.substr(2, i - 2);
+      if (std::exchange(behind_brace, false)) continue;
+      behind_brace = text[i] == '{';
+      if (text[i] == '{') ++open;
+      if (text[i] == '}') --open;
     }
-    return {};
+    return body;
   }
 
   std::string ValueOf(std::string_view name) {

@@ -5,7 +5,6 @@
 
 #include <algorithm>
 
-#include "wire/compose/dotenv.h"
 #include "wire/compose/merge.h"
 #include "wire/compose/text_check.h"
 
@@ -27,6 +26,22 @@ YamlPtr Child(const YamlPtr& node, std::string_view key) {
   return found == node->map.end() ? nullptr : found->value;
 }
 
+YamlPtr WithoutKey(const YamlPtr& node, std::string_view key) {
+  auto kept = std::make_shared<YamlNode>(*node);
+  std::erase_if(kept->map, [&](const YamlEntry& entry) { return entry.key == key; });
+  return kept;
+}
+
+bool HoldsOnlyComments(std::string_view text) {
+  if (text.size() > kComposeBytesMax) return false;
+  if (text.starts_with("\xEF\xBB\xBF")) text.remove_prefix(3);
+  for (std::size_t at = text.find_first_not_of(" \t\r\n"); at != std::string_view::npos;
+       at = text.find_first_not_of(" \t\r\n", text.find_first_of("\r\n", at))) {
+    if (text[at] != '#') return false;
+  }
+  return true;
+}
+
 std::string Circle(const std::vector<std::string>& names) {
   return fmt::format("goes in a circle: {}; take out one of them", fmt::join(names, " -> "));
 }
@@ -41,12 +56,13 @@ class Loader {
     const auto variables = std::make_shared<Variables>(reader_.options().variables);
     YamlPtr whole;
     for (const ComposeText& file : files) {
+      if (whole && HoldsOnlyComments(file.text)) continue;
       auto tree = Parse(file.text, {file.name, "", variables});
       if (tree) tree = Complete(*tree);
       if (!tree) return tree;
-      whole = whole ? MergeProjects(whole, *tree, text_) : *tree;
+      whole = LaidOver(whole, *tree);
     }
-    return DropReset(whole);
+    return WithoutRepeats(whole, text_);
   }
 
  private:
@@ -56,17 +72,27 @@ class Loader {
     friend bool operator==(const Step&, const Step&) = default;
   };
 
+  // `below` is null for the first file.
+  YamlPtr LaidOver(const YamlPtr& below, const YamlPtr& above) const {
+    return WithoutTags(below ? MergeProjects(below, above, text_) : above);
+  }
+
   Result<YamlPtr> Parse(std::string_view text, SourceFile file) {
     if (reader_.files().size() >= kFilesMax)
       return BadInput(fmt::format("{}: is one of more than 64 files", file.name));
     reader_.files().push_back(file);
     reader_.files().back().suspects = FindSuspects(text);
-    return ParseText(text, file.name, static_cast<int>(reader_.files().size()) - 1);
+    auto tree = ParseText(text, file.name, static_cast<int>(reader_.files().size()) - 1);
+    if (tree) reader_.files().back().tree = *tree;
+    return tree;
   }
 
-  // With the services that `extends` and `include` bring.
-  Result<YamlPtr> Complete(const YamlPtr& tree) {
-    if (tree->kind != YamlNode::Kind::kMap) return tree;
+  // With what `include` brings, then with what `extends` brings: a service may extend an included one.
+  Result<YamlPtr> Complete(const YamlPtr& written) {
+    if (written->kind != YamlNode::Kind::kMap) return written;
+    const auto included = Include(written);
+    if (!included) return included;
+    const YamlPtr& tree = *included;
     auto whole = std::make_shared<YamlNode>(*tree);
     for (YamlEntry& top : whole->map) {
       if (top.key != "services" || top.value->kind != YamlNode::Kind::kMap) continue;
@@ -79,7 +105,7 @@ class Loader {
       }
       top.value = services;
     }
-    return Include(whole);
+    return whole;
   }
 
   // `service` over the one that it extends; the same where it extends none, or where there is a problem.
@@ -88,8 +114,7 @@ class Loader {
     const auto extends = std::ranges::find(service->map, "extends", &YamlEntry::key);
     if (extends == service->map.end()) return service;
     const Spot spot{extends->value, extends->mark, path + ".extends"};
-    auto own = std::make_shared<YamlNode>(*service);
-    std::erase_if(own->map, [](const YamlEntry& entry) { return entry.key == "extends"; });
+    const YamlPtr own = WithoutKey(service, "extends");
 
     std::string name, file;
     if (spot.node->kind == YamlNode::Kind::kMap) {
@@ -106,7 +131,8 @@ class Loader {
       return service;
     }
     if (!file.empty()) {
-      auto loaded = Other(spot, file);
+      const std::string other_path = reader_.PathAt(spot, file);
+      auto loaded = Other(spot, {other_path, DirectoryOf(other_path), reader_.FileOf(spot).variables});
       if (!loaded) return loaded;
       other = *loaded;
     }
@@ -130,84 +156,100 @@ class Loader {
     if (chain.size() > kChainMax) return BadInput(reader_.Place(spot) + ": is one of more than 100 in a row");
     auto below = Extend(other, base, path, chain);
     if (!below) return below;
-    return MergeServices(*below, own, text_);
+    return MergeServices(WithoutTags(*below), own, text_);
   }
 
   // A file that another one names; null where it cannot be read, which is noted then.
-  Result<YamlPtr> Other(const Spot& spot, const std::string& written,
-                        const std::shared_ptr<Variables>& variables = nullptr,
-                        const std::optional<std::string>& directory = std::nullopt) {
-    const std::string path = reader_.PathAt(spot, written);
-    const auto known = trees_.find(path);
-    if (known != trees_.end()) return known->second;
-    const auto text = reader_.ReadFile(path);
+  Result<YamlPtr> Other(const Spot& spot, const SourceFile& file) {
+    const auto known = std::ranges::find_if(others_, [&](const SourceFile& other) {
+      return other.name == file.name && other.directory == file.directory && *other.variables == *file.variables;
+    });
+    if (known != others_.end()) return known->tree;
+    const auto text = reader_.ReadFile(file.name);
     if (!text) {
-      reader_.Problem(spot, fmt::format("{}: {}", path, text.error().message));
+      reader_.Problem(spot, fmt::format("{}: {}", file.name, text.error().message));
       return nullptr;
     }
-    const auto& own = reader_.files()[static_cast<std::size_t>(spot.node->mark.file)].variables;
-    auto tree = Parse(*text, {path, directory.value_or(DirectoryOf(path)), variables ? variables : own});
-    if (tree) trees_.emplace(path, *tree);
+    auto tree = Parse(HoldsOnlyComments(*text) ? "services: {}" : *text, file);
+    if (tree) others_.push_back(reader_.files().back());
     return tree;
   }
 
-  // What a file includes lies below what it says itself.
-  Result<YamlPtr> Include(const std::shared_ptr<YamlNode>& tree) {
-    const auto include = std::ranges::find(tree->map, "include", &YamlEntry::key);
-    if (include == tree->map.end()) return tree;
-    const Spot spot{include->value, include->mark, "include"};
-    tree->map.erase(include);
-    YamlPtr below;
-    for (const Spot& entry : reader_.List(spot)) {
-      std::vector<std::string> paths, environment;
-      std::optional<std::string> directory;
-      const Reader::Handler handlers[] = {
-          {"path", [&](const Spot& at) { paths = reader_.Texts(at); }},
-          {"env_file", [&](const Spot& at) { environment = reader_.Texts(at); }},
-          {"project_directory",
-           [&](const Spot& at) {
-             if (const auto text = reader_.NonEmpty(at)) directory = reader_.PathAt(at, *text);
-           }},
-      };
-      if (entry.node->kind == YamlNode::Kind::kMap) {
-        reader_.Keys(entry, handlers);
-      } else {
-        paths = reader_.Texts(entry);
-      }
-      for (const std::string& path : paths) {
-        const std::string file = reader_.PathAt(entry, path);
-        const bool circle = std::ranges::find(including_, file) != including_.end();
-        including_.push_back(file);
-        if (circle) return BadInput(reader_.Place(entry) + ": " + Circle(including_));
-        if (++includes_ > kIncludesMax) return BadInput(reader_.Place(entry) + ": is one of more than 1000");
-        auto tree_below = Other(entry, path, VariablesBeside(entry, path, environment), directory);
-        if (tree_below && *tree_below) tree_below = Complete(*tree_below);
-        if (!tree_below) return tree_below;
-        if (*tree_below) below = below ? MergeProjects(below, *tree_below, text_) : *tree_below;
-        including_.pop_back();
-      }
+  // What a file includes lies below what it says itself, and a later entry below an earlier one.
+  Result<YamlPtr> Include(const YamlPtr& written) {
+    const auto include = std::ranges::find(written->map, "include", &YamlEntry::key);
+    if (include == written->map.end()) return written;
+    YamlPtr tree = WithoutKey(written, "include");
+    if (include->value->kind == YamlNode::Kind::kNull) return tree;
+    for (const Spot& entry : reader_.List({include->value, include->mark, "include"})) {
+      const auto project = Included(entry);
+      if (!project) return project;
+      if (*project) tree = MergeProjects(WithoutKey(*project, "name"), tree, text_);
     }
-    return below ? MergeProjects(below, tree, text_) : YamlPtr(tree);
+    return tree;
   }
 
-  // An included file has a .env of its own; what the including one has goes first.
-  std::shared_ptr<Variables> VariablesBeside(const Spot& spot, const std::string& path,
-                                             std::vector<std::string> files) {
-    auto variables = std::make_shared<Variables>(reader_.VariablesOf(spot));
-    if (files.empty()) files = {JoinPath(DirectoryOf(path), ".env")};
-    for (const std::string& file : files) {
-      const auto text = reader_.ReadFile(reader_.PathAt(spot, file));
-      if (!text) continue;
-      auto more = ParseDotenv(*text, *variables);
-      if (more) variables->merge(*more);
-      if (!more) reader_.Problem(spot, fmt::format("{}:{}", file, more.error().message));
+  // One entry of `include` is a project: files on top of each other, with one directory and one set of variables.
+  Result<YamlPtr> Included(const Spot& entry) {
+    std::vector<std::string> paths, environment;
+    std::optional<std::string> directory;
+    const Reader::Handler handlers[] = {
+        {"path", [&](const Spot& at) { paths = reader_.Texts(at); }},
+        {"env_file", [&](const Spot& at) { environment = reader_.Texts(at); }},
+        {"project_directory",
+         [&](const Spot& at) {
+           if (const auto text = reader_.NonEmpty(at)) directory = reader_.PathAt(at, *text);
+         }},
+    };
+    if (entry.node->kind == YamlNode::Kind::kMap) {
+      reader_.Keys(entry, handlers);
+    } else {
+      paths = reader_.Texts(entry);
     }
+    if (paths.empty()) return nullptr;
+    if (!directory) directory = DirectoryOf(reader_.PathAt(entry, paths.front()));
+    const auto variables = IncludedVariables(entry, *directory, environment);
+    YamlPtr project;
+    for (const std::string& path : paths) {
+      const std::string file = reader_.PathAt(entry, path);
+      const bool circle = std::ranges::find(including_, file) != including_.end();
+      including_.push_back(file);
+      if (circle) return BadInput(reader_.Place(entry) + ": " + Circle(including_));
+      if (++includes_ > kIncludesMax) return BadInput(reader_.Place(entry) + ": is one of more than 1000");
+      auto tree = Other(entry, {file, *directory, variables});
+      if (tree && *tree) tree = Complete(*tree);
+      if (!tree) return tree;
+      if (*tree && (*tree)->kind != YamlNode::Kind::kMap)
+        return BadInput(fmt::format("{}: {} is no compose file", reader_.Place(entry), file));
+      if (*tree) project = LaidOver(project, *tree);
+      including_.pop_back();
+    }
+    return project;
+  }
+
+  // An included project has `files`, or else the .env of its directory. What the including file has goes first.
+  std::shared_ptr<Variables> IncludedVariables(const Spot& spot, const std::string& directory,
+                                               std::vector<std::string> files) {
+    auto variables = std::make_shared<Variables>(reader_.VariablesOf(spot));
+    for (std::string& file : files) file = reader_.PathAt(spot, file);
+    const std::string usual = JoinPath(directory, ".env");
+    if (files.empty() && reader_.Look(usual) == PathKind::kFile) files = {usual};
+    Variables own;
+    for (const std::string& file : files) {
+      if (file == "/dev/null") continue;
+      if (const auto text = reader_.ReadFile(file)) {
+        reader_.ReadVariables(spot, {*text, file}, *variables, own);
+      } else {
+        reader_.Missing(spot, file, text.error().message + ", so its variables are missing");
+      }
+    }
+    variables->merge(own);
     return variables;
   }
 
   Reader& reader_;
   const FilledText text_;
-  std::map<std::string, YamlPtr> trees_;  // by path
+  std::vector<SourceFile> others_;  // named by `extends` or `include`
   int includes_ = 0;
   std::vector<std::string> including_;  // the file at hand, below those that lead to it
   bool circle_told_ = false;            // of `extends`

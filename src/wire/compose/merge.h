@@ -18,7 +18,10 @@ using FilledText = std::function<std::string(const YamlNode&)>;
 YamlPtr MergeProjects(const YamlPtr& below, const YamlPtr& above, const FilledText& text);
 YamlPtr MergeServices(const YamlPtr& below, const YamlPtr& above, const FilledText& text);
 
-// Without what `!reset` removes.
-YamlPtr DropReset(const YamlPtr& node);
+// Without what `!reset` removes, and without tags: they count for the file and the service where they are written.
+YamlPtr WithoutTags(const YamlPtr& node);
+
+// Of a service's list entries that mean the same thing, the last one stands in the place of the first.
+YamlPtr WithoutRepeats(const YamlPtr& project, const FilledText& text);
 
 }  // namespace hs::compose

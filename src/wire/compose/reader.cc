@@ -7,6 +7,8 @@
 #include <charconv>
 #include <tuple>
 
+#include "wire/compose/command_words.h"
+#include "wire/compose/dotenv.h"
 #include "wire/names.h"
 
 namespace hs::compose {
@@ -97,6 +99,36 @@ void Reader::Missing(const Spot& spot, std::string_view path, std::string_view w
 std::string Reader::Place(const Spot& spot) const {
   return fmt::format("{}:{}:{}: {}", files_[static_cast<std::size_t>(spot.mark.file)].name, spot.mark.line,
                      spot.mark.column, spot.path);
+}
+
+void Reader::ReadVariables(const Spot& spot, const ComposeText& file, const Variables& outer,
+                           Variables& variables, bool raw) {
+  std::vector<std::string> warnings;
+  auto read = ParseDotenv(file.text, outer, {.raw = raw, .earlier = variables, .warnings = &warnings});
+  if (!read) return Problem(spot.mark, spot.path, fmt::format("{}:{}", file.name, read.error().message));
+  variables = std::move(*read);
+  for (const std::string& warning : warnings) {
+    std::string text = fmt::format("{}:{}", file.name, warning);
+    // Several services may name the file.
+    if (groups_.emplace(text, warnings_.size()).second) warnings_.push_back({spot.mark, std::move(text)});
+  }
+}
+
+void Reader::CheckVariables() {
+  for (const SourceFile& file : files_) CheckVariables({file.tree, file.tree->mark, ""});
+}
+
+void Reader::CheckVariables(const Spot& spot) {
+  if (spot.node->tag == MergeTag::kReset) return;
+  if (spot.node->kind == YamlNode::Kind::kMap) {
+    for (const auto& [key, entry] : Map(spot)) CheckVariables(entry);
+  } else if (spot.node->kind == YamlNode::Kind::kList) {
+    for (const Spot& entry : List(spot)) CheckVariables(entry);
+  } else {
+    std::vector<std::string> unset;
+    const auto text = Interpolate(spot.node->text, VariablesOf(spot), ReplicaNames::kKept, unset);
+    if (!text) Problem(spot.mark, spot.path, text.error().message);
+  }
 }
 
 void Reader::SetProjectName(const std::string& name) {
@@ -212,6 +244,24 @@ std::optional<std::vector<std::string>> Reader::Words(const Spot& spot) {
     return std::nullopt;
   }
   return words;
+}
+
+std::optional<std::vector<std::string>> Reader::Command(const Spot& spot) {
+  if (spot.node->kind != YamlNode::Kind::kScalar) return Words(spot);
+  const auto text = Text(spot);
+  if (!text) return std::nullopt;
+  auto command = SplitCommand(*text);
+  if (!command || command->words.size() > 1024) {
+    Problem(spot, command ? "has more than 1024 words" : command.error().message);
+    return std::nullopt;
+  }
+  if (command->ended_at != 0) {
+    Warn(spot,
+         fmt::format("ends at the first {}, as in Compose, since no shell runs; put that word in quotes, or "
+                     "write sh -c \"...\"",
+                     command->ended_at));
+  }
+  return std::move(command->words);
 }
 
 std::optional<std::vector<std::string>> Reader::Program(const Spot& spot) {

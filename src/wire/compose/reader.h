@@ -36,6 +36,7 @@ struct SourceFile {
   std::string directory;  // where its relative paths begin, relative to the project's directory
   std::shared_ptr<Variables> variables;  // fill in its text
   std::vector<Suspect> suspects{};       // in the order of the lines
+  YamlPtr tree{};                        // as written
 };
 
 // `A=b` of a list, or `A: b` of a mapping.
@@ -51,6 +52,7 @@ class Reader {
 
   // Mark::file is an index of these.
   std::vector<SourceFile>& files() { return files_; }
+  const SourceFile& FileOf(const Spot& spot) const;
   const Variables& VariablesOf(const Spot& spot) const { return *FileOf(spot).variables; }
 
   // Of a text in which a variable has no value, that is what is missing.
@@ -61,6 +63,12 @@ class Reader {
   // A file is not there, or a variable not set, that a deploy needs. Told once for each.
   void Missing(const Spot& spot, std::string_view path, std::string_view why);
   std::string Place(const Spot& spot) const;
+
+  // Lays a file of variables over `variables` (dotenv.h), and notes its problem and warnings. `spot` names the file.
+  void ReadVariables(const Spot& spot, const ComposeText& file, const Variables& outer, Variables& variables,
+                     bool raw = false);
+  // Notes each `${NAME:?}` that fails and each `${` that is malformed, also in texts that no handler has read.
+  void CheckVariables();
 
   // COMPOSE_PROJECT_NAME, unless the caller gives one.
   void SetProjectName(const std::string& name);
@@ -80,7 +88,9 @@ class Reader {
   std::optional<std::uint64_t> Bytes(const Spot& spot);
   // A string split like a shell does, or a list of strings.
   std::optional<std::vector<std::string>> Words(const Spot& spot);
-  // The same, and never empty.
+  // The same as Compose splits the command of a container (command_words.h).
+  std::optional<std::vector<std::string>> Command(const Spot& spot);
+  // Words, and never empty.
   std::optional<std::vector<std::string>> Program(const Spot& spot);
   // One string, or a list of them. Nothing where there is a problem.
   std::vector<std::string> Texts(const Spot& spot);
@@ -121,7 +131,7 @@ class Reader {
     std::string text;
     std::size_t more = 0;  // of the same group
   };
-  const SourceFile& FileOf(const Spot& spot) const;
+  void CheckVariables(const Spot& spot);
   std::string Format(Mark mark, std::string_view path, std::string_view what) const;
 
   const ComposeOptions& options_;

@@ -106,11 +106,11 @@ class ServiceReader {
   }
 
   void Finish(const Spot& spot) {
+    FinishEnvironment(draft_);
     if (draft_.container) {
       TakeSwarmCronjob(spot);
       FillServiceTemplates();
     }
-    draft_.variables.merge(draft_.file_variables);
     spec_.environment.assign(draft_.variables.begin(), draft_.variables.end());
     if (spec_.environment.size() > 1024) reader_.Problem(spot, "has more than 1024 variables");
     if (!draft_.container && !command_ && spot.node->kind == YamlNode::Kind::kMap)
@@ -185,7 +185,7 @@ class ServiceReader {
 
   void Command(const Spot& spot) {
     if (draft_.container) {
-      if (spot.node->kind != YamlNode::Kind::kNull) draft_.image.command = reader_.Words(spot);
+      if (spot.node->kind != YamlNode::Kind::kNull) draft_.image.command = reader_.Command(spot);
       return;
     }
     if (command_) return reader_.Problem(spot, "the command is given twice, here and at " + command_->path);

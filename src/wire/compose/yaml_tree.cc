@@ -73,7 +73,7 @@ class TreeBuilder : public YAML::EventHandler {
                 const std::string& value) override {
     MutablePtr node = Make(mark, YamlNode::Kind::kScalar, tag);
     node->text = value;
-    node->quoted = tag == "!";
+    node->quoted = tag == "!" || tag == "tag:yaml.org,2002:str";
     Add(node, anchor);
   }
 
