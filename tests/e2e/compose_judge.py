@@ -49,7 +49,7 @@ def milliseconds(duration: str) -> int:
 
 def of_compose(service: Values, model: Values, directory: str) -> Values:
     def assigned(mapping: Values) -> Values:
-        return {name: value for name, value in mapping.items() if value is not None}
+        return {name: value for name, value in mapping.items() if name and value is not None}
 
     def mount(volume: Values) -> list[Any]:
         source = model["volumes"][volume["source"]]["name"] if volume["type"] == "volume" else volume["source"]
@@ -66,7 +66,7 @@ def of_compose(service: Values, model: Values, directory: str) -> Values:
         "volumes": sorted(mount(volume) for volume in service.get("volumes", [])),
         "secrets": sorted([os.path.join("/run/secrets", entry.get("target", entry["source"])), entry["source"]]
                           for entry in service.get("secrets", [])),
-        "ports": sorted([int(port["published"]), port["target"], port["protocol"]] for port in service.get("ports", [])),
+        "ports": sorted({f"{port['published']}:{port['target']}/{port['protocol']}" for port in service.get("ports", [])}),
         "ulimits": {name: [limit["soft"], limit["hard"]] if isinstance(limit, dict) else [limit, limit]
                     for name, limit in service.get("ulimits", {}).items()},
         "networks": {model["networks"][name]["name"]: sorted((use or {}).get("aliases", []))
@@ -98,7 +98,7 @@ def of_homeostat(service: Values) -> Values:
         "tmpfs": sorted(mount["target"] for mount in mounts("memory")),
         "volumes": sorted([mount["target"], mount["source"], mount.get("read_only", False)] for mount in mounts("volume", "path")),
         "secrets": sorted([mount["target"], mount["source"]] for mount in mounts("secret")),
-        "ports": sorted([port["port"], port["target"], "udp" if port.get("udp") else "tcp"] for port in service["ports"]),
+        "ports": sorted(f"{port['port']}:{port['target']}/{'udp' if port.get('udp') else 'tcp'}" for port in service["ports"]),
         "ulimits": {limit["name"]: [limit["soft"], limit["hard"]] for limit in service.get("ulimits", [])},
         "networks": {use["name"]: sorted(use.get("aliases", [])) for use in service.get("networks", [])},
         "depends_on": {need["service"]: [need.get("condition", "started"), need.get("restart", False), not need.get("optional")]

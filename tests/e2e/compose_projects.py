@@ -65,6 +65,7 @@ class Generator:
         self.dense = self.pick([0.1, 0.25, 0.5])  # share of the keys that a service has
         self.profiles = self.chance(0.3)
         self.count = 0
+        self.written: set[tuple[Any, ...]] = set()
 
     def chance(self, share: float) -> bool:
         return self.random() < share
@@ -77,6 +78,16 @@ class Generator:
 
     def distinct(self, choices: Sequence[T], most: int = 3) -> list[T]:
         return list(dict.fromkeys(self.some(choices, most)))
+
+    def number(self) -> int:
+        self.count += 1
+        return self.count
+
+    def first(self, *entry: Any) -> bool:
+        """Whether the project has no such entry yet. Compose loses an entry that sets a value back to an earlier one."""
+        fresh = entry not in self.written
+        self.written.add(entry)
+        return fresh
 
     # ---------------------------------------------------------------------------------------------------- texts
 
@@ -96,7 +107,9 @@ class Generator:
         kind = self.random()
         if kind < 0.35:
             return self.reference(depth)
-        return self.pick(WORDS if kind < 0.65 else MARKS if kind < 0.87 else ESCAPES)
+        fragment = self.pick(WORDS if kind < 0.65 else MARKS if kind < 0.87 else ESCAPES)
+        # An open brace in a default mostly makes the whole project invalid, which would leave few values to compare.
+        return self.fragment(depth) if depth > 0 and fragment in ("{", "{}") and not self.broken else fragment
 
     def text(self, depth: int = 0) -> str:
         return "".join(self.fragment(depth) for _ in range(self.pick([0, 1, 1, 2, 2, 3, 4] if depth == 0 else [0, 1, 1, 2])))
@@ -107,9 +120,9 @@ class Generator:
             return value
         if self.chance(0.5):
             return "${UNSET" + self.pick([":-", "-"]) + value + "}"
-        self.count += 1
-        self.project.variables[f"V{self.count}"] = value
-        return f"${{V{self.count}}}"
+        name = f"V{self.number()}"
+        self.project.variables[name] = value
+        return "${" + name + "}"
 
     def store(self, path: str, text: str) -> None:
         if self.chance(0.15):
@@ -123,7 +136,7 @@ class Generator:
         if self.chance(0.15):
             return self.pick(["", "  ", "# a comment", "  #A=1", "# it's", name, name + " ", "export " + name])
         if self.chance(self.broken):
-            return self.pick(["a b", "a b=1", "A$=1", "A # c", '"A"=1', "A='x';", 'A="x" y z'])
+            return self.pick(["a b", "=====", "a b=1", "A$=1", "A # c", '"A"=1', "A='x';", 'A="x" y z'])
         value, quote = self.text(), self.pick(["", "", '"', '"', "'"])
         if quote and not self.chance(self.broken):
             value = value.replace("\\" + quote, quote).replace(quote, "\\" + quote)
@@ -154,10 +167,15 @@ class Generator:
 
     # ------------------------------------------------------------------------------------------------- services
 
-    def assignments(self, names: Sequence[str], value: Callable[[], str], bare: float = 0.15) -> Any:
-        pairs = [(name, None if self.chance(bare) else value()) for name in self.some(names, 4)]
+    def assignments(self, key: str, names: Sequence[str], value: Callable[[], str]) -> Any:
+        def one(name: str) -> str | None:
+            if self.chance(0.2) and self.first(key, name, "alone"):
+                return None
+            return value() if self.first(key, name) else f"n{self.number()}.{value()}"
+
+        pairs = [(name, one(name)) for name in self.some(names, 4)]
         if self.chance(0.5):
-            return {name: self.pick([1, 2.5, True, -3]) if self.chance(0.1) else text for name, text in pairs}
+            return {name: self.number() + self.pick([100, 0.5, -900]) if self.chance(0.1) else text for name, text in pairs}
         entries = [self.indirect(name) if text is None else f"{self.indirect(name)}={text}" for name, text in pairs]
         return [self.indirect(entry) if entry.isascii() and not set(entry) & set("{}\n") else entry for entry in entries]
 
@@ -187,15 +205,19 @@ class Generator:
         return f"{self.indirect(str(9000 + number))}:{80 + number}" + ("/" + protocol if protocol else "")
 
     def volume(self) -> Any:
-        source, target = self.pick(["data", "logs", "/srv/a", "/srv/b"]), self.pick(["/x", "/y", "/z/deep"])
+        source, target = self.pick(["data", "logs", "/srv/a"]), self.pick(["/x", "/y", "/z/deep"])
+        if not self.first(source, target):
+            source = f"/srv/{self.number()}"
         if self.chance(0.3):
             return {"type": "bind" if source[0] == "/" else "volume", "source": source, "target": self.indirect(target),
                     "read_only": self.chance(0.5)}
         return self.indirect(f"{source}:{target}" + self.pick(["", "", ":ro", ":rw"]))
 
     def secret(self) -> Any:
-        source = self.pick(["key", "token"])
-        return self.pick([source, {"source": source}, {"source": source, "target": self.pick(["/run/secrets/key", "/etc/s"])}])
+        source, target = self.pick(["key", "token"]), self.pick(["", "", "/run/secrets/key", "/etc/s"])
+        if not self.first(source, target):
+            target = f"/etc/s{self.number()}"
+        return {"source": source, "target": target} if target else self.pick([source, {"source": source}])
 
     def dependencies(self) -> Any:
         if self.chance(0.4):
@@ -216,12 +238,12 @@ class Generator:
             entries = [self.env_file_entry(directory) for _ in range(self.pick([1, 1, 2, 3]))]
             return entries[0] if isinstance(entries[0], str) and self.chance(0.4) else entries
 
-        service = self.subset({"environment": lambda: self.assignments(NAMES, self.text), "env_file": files}, 0.6)
+        service = self.subset({"environment": lambda: self.assignments("environment", NAMES, self.text), "env_file": files}, 0.6)
         service |= self.subset({
             "image": lambda: "app:" + self.indirect(self.pick(["1", "2"])),
             "command": self.command,
             "entrypoint": self.command,
-            "labels": lambda: self.assignments(["a", "com.example.b", "C"], self.pick([self.text, lambda: "$COMPOSE_PROJECT_NAME"])),
+            "labels": lambda: self.assignments("labels", ["a", "b.c", "C"], self.pick([self.text, lambda: "$COMPOSE_PROJECT_NAME"])),
             "user": lambda: self.indirect(self.pick(["me", "1000:1000"])),
             "working_dir": lambda: self.indirect(self.pick(["/a", "/b c"])),
             "read_only": lambda: self.pick([True, False, self.indirect("true"), self.indirect("false")]),
@@ -230,8 +252,8 @@ class Generator:
             "tmpfs": lambda: self.texts(["/run", "/tmp", "/var/cache"], alone=True),
             "cap_add": lambda: self.texts(["NET_ADMIN", "SYS_TIME", "CHOWN"]),
             "extra_hosts": self.hosts,
-            "sysctls": lambda: {name: self.pick([1, "2"]) for name in self.distinct(["net.a", "net.b"])} if self.chance(0.5)
-            else [f"{name}={self.pick('345')}" for name in self.distinct(["net.a", "net.b"])],
+            "sysctls": lambda: {name: self.number() for name in self.distinct(["net.a", "net.b"])} if self.chance(0.5)
+            else [f"{name}={self.number()}" for name in self.distinct(["net.a", "net.b"])],
             "ulimits": lambda: {name: self.pick([100, 200, {"soft": 10, "hard": 300}]) for name in self.distinct(["nofile", "nproc"])},
             "volumes": lambda: [self.volume() for _ in range(self.pick([1, 2, 3]))],
             "secrets": lambda: [self.secret() for _ in range(self.pick([1, 2]))],
@@ -240,7 +262,7 @@ class Generator:
             "healthcheck": self.healthcheck,
             "mem_limit": lambda: self.indirect(self.pick(["64m", "1g", "1.5GB", "100000000"])),
             "deploy": lambda: {"replicas": self.pick([1, 2, self.indirect("3")])},
-            "build": lambda: self.pick([".", {"context": ".", "args": self.assignments(NAMES, self.text)}]),
+            "build": lambda: self.pick([".", {"context": ".", "args": self.assignments("args", NAMES, self.text)}]),
             "x-note": self.text,
             **more}, self.dense)
         for key, value in service.items():
@@ -250,8 +272,7 @@ class Generator:
 
     def extend(self, service: Tree, directory: str, depth: int = 0) -> None:
         """By a service of a new file."""
-        self.count += 1
-        name = self.pick(["", "base/", "base/deep/"]) + f"common{self.count}.yaml"
+        name = self.pick(["", "base/", "base/deep/"]) + f"common{self.number()}.yaml"
         path = os.path.normpath(os.path.join(directory, name))
         base = self.service(os.path.dirname(path), tags=True)
         services = {"base": base}
@@ -265,10 +286,9 @@ class Generator:
 
     def include(self, directory: str, name: str) -> Any:
         """An entry of `include` whose project has the service `name`."""
-        self.count += 1
-        folder = f"part{self.count}"
+        folder = f"part{self.number()}"
         entry: Tree = {"path": [f"{folder}/compose.yaml"]}
-        if self.chance(0.2):
+        if self.chance(0.2) and not directory:
             entry["project_directory"] = folder + "/home"
             self.project.files[os.path.normpath(os.path.join(directory, folder, "home/keep"))] = ""
         home = os.path.join(directory, entry.get("project_directory", folder))

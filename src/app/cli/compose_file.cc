@@ -116,9 +116,9 @@ class ProjectFiles {
   Result<void> FindProject() {
     const bool given = !sources_.environment.empty();
     const auto named = given ? sources_.environment : PartsOf(Variable("COMPOSE_ENV_FILES"), ",");
-    const auto disabled = IsDotenvDisabled();
+    const auto disabled = named.empty() ? IsDotenvDisabled() : true;
     if (!disabled) return std::unexpected(disabled.error());
-    const bool usual = named.empty() && !*disabled;
+    const bool usual = !*disabled;
     if (auto read = ReadVariables(named, given ? "--env-file " : "COMPOSE_ENV_FILES: "); !read) return read;
     const bool search = files_.empty();
     if (search) {

@@ -119,6 +119,11 @@ class Dotenv {
     return BadInput(fmt::format("{}: {}", line_, why));
   }
 
+  void Warn(std::string_view what) const {
+    if (options_.warnings != nullptr && options_.warnings->size() < kWarningsMax)
+      options_.warnings->push_back(fmt::format("{}: {}", line_, what));
+  }
+
   std::unexpected<Error> NoAssignment(std::string_view text) const {
     return Wrong(
         fmt::format("\"{}\" is not NAME=VALUE", CleanText(TrimEnd(text.substr(0, text.find('\n'))), 40)));
@@ -140,7 +145,8 @@ class Dotenv {
     if (rest_.starts_with('\n')) return {};
     const std::size_t end = std::min(rest_.find_first_of("=:\n"), rest_.size());
     const std::string name(TrimEnd(rest_.substr(0, end)));
-    if (!IsDotenvName(name)) return NoAssignment(statement);
+    if (!name.empty() && !IsDotenvName(name)) return NoAssignment(statement);
+    if (name.empty() && !rest_.empty()) Warn("a value without a name is left out");
     rest_.remove_prefix(end);
     if (rest_.empty() || rest_[0] == '\n') return Inherit(name);
     rest_ = SkipSpace(rest_.substr(1), kInlineBlanks);
@@ -174,15 +180,14 @@ class Dotenv {
     auto filled = Interpolate(value, visible_, ReplicaNames::kFilled, unset);
     if (!filled) return Wrong(filled.error().message);
     for (const std::string& variable : unset) {
-      if (options_.warnings == nullptr || options_.warnings->size() >= kWarningsMax) break;
-      options_.warnings->push_back(fmt::format(
-          "{}: {}: the variable {} is not set; nothing takes its place. Write $$ for a dollar sign", line_,
-          name, CleanText(variable, 80)));
+      Warn(fmt::format("{}: the variable {} is not set; nothing takes its place. Write $$ for a dollar sign",
+                       name, CleanText(variable, 80)));
     }
     return Keep(name, std::move(*filled));
   }
 
   Result<void> Keep(const std::string& name, std::string value) {
+    if (name.empty()) return {};
     if (!IsText(value, 1 << 20)) return Wrong(fmt::format("the value of {} is not UTF-8 text", name));
     if (!outer_.contains(name)) visible_[name] = value;
     options_.earlier[name] = std::move(value);

@@ -18,7 +18,7 @@ namespace hs::compose {
 struct DotenvOptions {
   bool raw = false;                              // each line is NAME=VALUE, and the value is taken as it is
   std::map<std::string, std::string> earlier{};  // what the files before this one have set
-  std::vector<std::string>* warnings = nullptr;  // gets one for each $NAME that became nothing
+  std::vector<std::string>* warnings = nullptr;  // gets one for each part that is left out
 };
 
 // The earlier variables, with those of this file on top. A `$NAME` is looked up in `outer` first, then in these.

@@ -34,6 +34,7 @@ bool ComposeRewrites(const YamlNode& node) {
 struct EnvFile {
   Spot spot;
   std::string written{};
+  std::string path{};
   bool required = true;
   bool raw = false;
 };
@@ -88,7 +89,7 @@ class EnvironmentReader {
     outer.insert(draft_.variables.begin(), draft_.variables.end());
     Variables variables;
     for (const EnvFile& file : Named(spot)) {
-      const std::string path = reader_.PathAt(file.spot, file.written);
+      const std::string& path = file.path;
       if (const auto text = reader_.ReadFile(path)) {
         reader_.ReadVariables(file.spot, {*text, path}, outer, variables, file.raw);
       } else if (file.required || reader_.Look(path) != PathKind::kMissing) {
@@ -110,10 +111,10 @@ class EnvironmentReader {
          spot.node->kind == YamlNode::Kind::kList ? reader_.List(spot) : std::vector{spot}) {
       EnvFile file = Entry(entry);
       if (file.written.empty()) continue;
-      const auto known = std::ranges::find_if(files, [&](const EnvFile& other) {
-        return other.written == file.written &&
-               reader_.FileOf(other.spot).directory == reader_.FileOf(entry).directory;
-      });
+      file.path = reader_.PathAt(entry, file.written);
+      // For Compose ./a.env and a.env are two files, unless `extends` or `include` has brought them.
+      if (!reader_.FileOf(entry).given) file.written = file.path;
+      const auto known = std::ranges::find(files, file.written, &EnvFile::written);
       if (known == files.end()) {
         files.push_back(std::move(file));
       } else {

@@ -57,7 +57,8 @@ class Loader {
     YamlPtr whole;
     for (const ComposeText& file : files) {
       if (whole && HoldsOnlyComments(file.text)) continue;
-      auto tree = Parse(file.text, {file.name, "", variables});
+      auto tree =
+          Parse(file.text, {.name = file.name, .directory = "", .variables = variables, .given = true});
       if (tree) tree = Complete(*tree);
       if (!tree) return tree;
       whole = LaidOver(whole, *tree);
@@ -162,7 +163,8 @@ class Loader {
   // A file that another one names; null where it cannot be read, which is noted then.
   Result<YamlPtr> Other(const Spot& spot, const SourceFile& file) {
     const auto known = std::ranges::find_if(others_, [&](const SourceFile& other) {
-      return other.name == file.name && other.directory == file.directory && *other.variables == *file.variables;
+      return other.name == file.name && other.directory == file.directory &&
+             *other.variables == *file.variables;
     });
     if (known != others_.end()) return known->tree;
     const auto text = reader_.ReadFile(file.name);

@@ -22,10 +22,10 @@ constexpr std::array<std::string_view, 8> kAssignments = {"environment",   "labe
 constexpr std::array<std::string_view, 6> kTextOrList = {"env_file",   "label_file", "dns",
                                                          "dns_search", "dns_opt",    "tmpfs"};
 constexpr std::array<std::string_view, 4> kByTarget = {"volumes", "configs", "secrets", "devices"};
-// Lists in which one file may say a thing twice. The reader of `environment` warns of it by itself.
-constexpr std::array<std::string_view, 14> kRepeatable = {
+// Lists in which one file may say a thing twice. The readers of `environment` and `volumes` warn of it themselves.
+constexpr std::array<std::string_view, 13> kRepeatable = {
     "labels", "sysctls", "build.args", "deploy.labels", "dns",     "dns_search", "dns_opt",
-    "tmpfs",  "cap_add", "cap_drop",   "volumes",       "configs", "secrets",    "devices"};
+    "tmpfs",  "cap_add", "cap_drop",   "configs",       "secrets", "devices"};
 
 template <std::size_t N>
 bool IsOneOf(const std::array<std::string_view, N>& paths, std::string_view path) {
@@ -207,17 +207,18 @@ class Merger {
   }
 
   YamlPtr Lists(const std::string& path, const YamlNode& below, const YamlNode& above) {
-    auto merged = std::make_shared<YamlNode>(below);
+    auto merged = Empty(Kind::kList, below);
     std::map<std::string, std::size_t> places;
-    for (std::size_t i = 0; i < merged->list.size(); ++i) places.emplace(KeyOf(path, *merged->list[i]), i);
-    for (const YamlPtr& entry : above.list) {
-      if (entry->tag == MergeTag::kReset) continue;
-      const std::string key = KeyOf(path, *entry);
-      const auto [place, fresh] = places.emplace(key, merged->list.size());
-      if (fresh || key.empty()) {
-        merged->list.push_back(entry);
-      } else {
-        merged->list[place->second] = entry;
+    for (const YamlNode* list : {&below, &above}) {
+      for (const YamlPtr& entry : list->list) {
+        if (entry->tag == MergeTag::kReset) continue;
+        const std::string key = KeyOf(path, *entry);
+        const auto [place, fresh] = places.emplace(key, merged->list.size());
+        if (fresh || key.empty()) {
+          merged->list.push_back(entry);
+        } else {
+          merged->list[place->second] = entry;
+        }
       }
     }
     return merged;

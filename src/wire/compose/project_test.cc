@@ -254,6 +254,44 @@ TEST(Dotenv, ReadsWhatShellsAndComposeWrite) {
   EXPECT_EQ(compose::ParseDotenv("A=1\n\na b c\n", {}).error().message, "3: \"a b c\" is not NAME=VALUE");
 }
 
+TEST(Dotenv, ValuesAreThoseOfCompose) {
+  struct Row {
+    const char* text;
+    const char* value;  // of A, or the error
+    const char* why;
+  };
+  const Row rows[] = {
+      {"A=#s3cret", "#s3cret", "a comment begins inside the value only"},
+      {"A=a\t#b #c", "a\t#b", "and only behind a blank"},
+      {R"(A="C:\Users\me \d+ \\ \0101 \$X")", R"(C:\Users\me \d+ \ A $X)", "an unknown escape stays"},
+      {R"(A='a\'b\\' B=1)", R"(a'b\\)", "a statement may follow a quote"},
+      {"X=file\nA=$X", "shell", "the caller's variable goes first"},
+      {"A=${X:-{\"a\":1}}", "shell", "braces of a default are counted"},
+      {"# note\rA=1\r", "1", "lines that end with CR"},
+      {"=====\nA=1", "1", "a line without a name"},
+      {"A=\"x\" y z", "1: \"y z\" is not NAME=VALUE", "nothing behind a quote is dropped unseen"},
+      {"B='\n'\n\xEF\xBB\xBFZ=1", "3: \"\xEF\xBB\xBFZ=1\" is not NAME=VALUE", "two files were joined"},
+      {"\xFF\xFE", "1: the file is UTF-16; save it as UTF-8", "as PowerShell writes it"},
+  };
+  for (const Row& row : rows) {
+    auto read = compose::ParseDotenv(row.text, {{"X", "shell"}});
+    EXPECT_EQ(read ? (*read)["A"] : read.error().message, row.value) << row.why;
+  }
+}
+
+TEST(ComposeProject, AnIncludedFileGivesNoNameToTheStack) {
+  const TestProject project(TestFiles{{"p.yaml", "name: other\nservices: {p: {image: x}}"}});
+  EXPECT_EQ(project.Read({"include: [p.yaml]"}).stack.name, "shop");
+}
+
+TEST(ComposeProject, APlainProcessKeepsItsOwnVariablesThroughAMerge) {
+  const ComposeFile file =
+      TestProject().Read({"services: {a: {command: 'x a>b', environment: ['A=${PORT}']}}",
+                          "services: {a: {environment: ['B=${HOST:?}']}}"});
+  EXPECT_THAT(ServiceOf(file, "a").environment, ElementsAre(Pair("A", "${PORT}"), Pair("B", "${HOST}")));
+  EXPECT_THAT(ServiceOf(file, "a").command, ElementsAre("x", "a>b"));
+}
+
 TEST(ComposeProject, AJobTakesTheWordsOfRun) {
   const ComposeFile file = TestProject().Read(
       {"services:\n  a:\n    x-process: {command: count}\n    x-job: {over: 'logs/*', to: n, by_key: true, "

@@ -37,6 +37,7 @@ struct SourceFile {
   std::shared_ptr<Variables> variables;  // fill in its text
   std::vector<Suspect> suspects{};       // in the order of the lines
   YamlPtr tree{};                        // as written
+  bool given = false;                    // by the caller, and not by `extends` or `include`
 };
 
 // `A=b` of a list, or `A: b` of a mapping.

@@ -94,7 +94,7 @@ bool HasTextForMapping(const YamlNode& root) {
   if (services == root.map.end()) return true;
   return services->value->kind != YamlNode::Kind::kMap ||
          std::ranges::any_of(services->value->map, [](const YamlEntry& entry) {
-           return entry.value->kind != YamlNode::Kind::kMap;
+           return entry.value->kind != YamlNode::Kind::kMap && entry.value->tag == MergeTag::kNone;
          });
 }
 
@@ -106,6 +106,7 @@ std::string Suspect::Message(std::string_view file_name) const {
 
 std::vector<Suspect> FindSuspects(std::string_view text) {
   std::vector<Suspect> suspects;
+  if (text.starts_with("\ufeff")) text.remove_prefix(3);  // a byte order mark
   for (int number = 1; !text.empty() && suspects.size() < kSuspectsMax; ++number) {
     const std::string_view line = text.substr(0, text.find('\n'));
     text.remove_prefix(std::min(text.size(), line.size() + 1));
