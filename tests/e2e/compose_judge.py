@@ -57,8 +57,8 @@ def of_compose(service: Values, model: Values, directory: str) -> Values:
 
     health, build = service.get("healthcheck"), service.get("build")
     return given({
-        **{key: service.get(key) for key in ("image", "command", "entrypoint", "labels", "user", "working_dir", "read_only", "dns",
-                                             "dns_search", "cap_add", "sysctls")},
+        **{key: service.get(key) for key in ("image", "command", "entrypoint", "labels", "user", "working_dir", "read_only",
+                                             "dns", "dns_search", "cap_add", "sysctls")},
         "environment": assigned(service.get("environment", {})),
         "build": build and [os.path.relpath(build["context"], directory), assigned(build.get("args", {}))],
         "hosts": sorted(set(service.get("extra_hosts", []))),
@@ -96,7 +96,8 @@ def of_homeostat(service: Values) -> Values:
         "build": build and [build["context"], dict(build["arguments"])],
         "hosts": sorted({f"{name}={address}" for name, address in container.get("hosts", [])}),
         "tmpfs": sorted(mount["target"] for mount in mounts("memory")),
-        "volumes": sorted([mount["target"], mount["source"], mount.get("read_only", False)] for mount in mounts("volume", "path")),
+        "volumes": sorted([mount["target"], mount["source"], mount.get("read_only", False)]
+                          for mount in mounts("volume", "path")),
         "secrets": sorted([mount["target"], mount["source"]] for mount in mounts("secret")),
         "ports": sorted(f"{port['port']}:{port['target']}/{'udp' if port.get('udp') else 'tcp'}" for port in service["ports"]),
         "ulimits": {limit["name"]: [limit["soft"], limit["hard"]] for limit in service.get("ulimits", [])},

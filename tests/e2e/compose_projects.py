@@ -19,8 +19,8 @@ NAMES = ["A", "B", "C", "TAG", "db_host", "_X1"]
 INCLUDED_NAMES = ["D", "E"]  # the only ones that the .env of an included project adds
 OPERATORS = [":-", "-", ":+", "+"] * 6 + [":?", "?"]
 WORDS = ["a", "v42", "s3cret", "x y", "é", "日本", "0", "1.10", "true", "null", "pg://u:p@h/db", "a=b", "a,b", "*", "~", "%"]
-MARKS = ["#", " #", "# ", "\t#", " ", "  ", "\t", "=", ":", ": ", "-", "?", "+", "{", "}", "{}", '{"a":1}', "{{x}}", "[", "!", "$$",
-         "$$$$", "$ ", "$1", "$-", "\u00a0", "'a'", '"b"', "&", ";", "|", " > ", " 2>", "`a b`", "$$(a b)"]
+MARKS = ["#", " #", "# ", "\t#", " ", "  ", "\t", "=", ":", ": ", "-", "?", "+", "{", "}", "{}", '{"a":1}', "{{x}}", "[", "!",
+         "$$", "$$$$", "$ ", "$1", "$-", "\u00a0", "'a'", '"b"', "&", ";", "|", " > ", " 2>", "`a b`", "$$(a b)"]
 ESCAPES = ["\\n", "\\t", "\\r", "\\\\", '\\"', "\\'", "\\$", "\\d+", "C:\\Users\\me", "\\a", "\\c", "\\0101", "\\0351", "\\012",
            "\\x41", "\\u00e9", "\\ "]
 BROKEN = ["${", "${}", "${1}", "${A", "${A:}", "${A B}", "${A/x/y}", "${A:=x}", "'", '"', "\\", "$", "\n", "(", "`"]
@@ -144,7 +144,8 @@ class Generator:
             value += "\n" + self.pick(WORDS + ["B=1", "# c"])
         if not quote and value.lstrip(" \t\u00a0")[:1] in ("'", '"') and not self.broken:
             value = "x" + value
-        return (self.pick([""] * 6 + ["export ", "  ", "\t", "export\t "]) + name + self.pick(["="] * 6 + [" = ", "= ", ": ", ":"]) +
+        return (self.pick([""] * 6 + ["export ", "  ", "\t", "export\t "]) + name +
+                self.pick(["="] * 6 + [" = ", "= ", ": ", ":"]) +
                 quote + value + quote + self.pick([""] * 6 + [" ", " # note", "\t# note", "#x"]))
 
     def env_file(self, path: str, names: Sequence[str], more: str = "") -> None:
@@ -243,7 +244,8 @@ class Generator:
             "image": lambda: "app:" + self.indirect(self.pick(["1", "2"])),
             "command": self.command,
             "entrypoint": self.command,
-            "labels": lambda: self.assignments("labels", ["a", "b.c", "C"], self.pick([self.text, lambda: "$COMPOSE_PROJECT_NAME"])),
+            "labels": lambda: self.assignments("labels", ["a", "b.c", "C"],
+                                               self.pick([self.text, lambda: "$COMPOSE_PROJECT_NAME"])),
             "user": lambda: self.indirect(self.pick(["me", "1000:1000"])),
             "working_dir": lambda: self.indirect(self.pick(["/a", "/b c"])),
             "read_only": lambda: self.pick([True, False, self.indirect("true"), self.indirect("false")]),
@@ -254,7 +256,8 @@ class Generator:
             "extra_hosts": self.hosts,
             "sysctls": lambda: {name: self.number() for name in self.distinct(["net.a", "net.b"])} if self.chance(0.5)
             else [f"{name}={self.number()}" for name in self.distinct(["net.a", "net.b"])],
-            "ulimits": lambda: {name: self.pick([100, 200, {"soft": 10, "hard": 300}]) for name in self.distinct(["nofile", "nproc"])},
+            "ulimits": lambda: {name: self.pick([100, 200, {"soft": 10, "hard": 300}])
+                                for name in self.distinct(["nofile", "nproc"])},
             "volumes": lambda: [self.volume() for _ in range(self.pick([1, 2, 3]))],
             "secrets": lambda: [self.secret() for _ in range(self.pick([1, 2]))],
             "networks": lambda: self.texts(["front", "back"]) if self.chance(0.5)

@@ -120,7 +120,8 @@ class Differences(unittest.TestCase):
     A = "environment/A"
     NESTED = {"compose.yaml": "include: [p/c.yaml]", "p/c.yaml": "include: [{path: q/c.yaml, project_directory: q}]",
               "p/q/c.yaml": "services: {a: {image: x, environment: {A: '${A:-none}'}}}", "p/q/.env": "A=1"}
-    INCLUDE = {"compose.yaml": "include: [p/c.yaml]", "p/c.yaml": "services: {a: {image: x, environment: {A: }}}", "p/.env": "A=1"}
+    INCLUDE = {"compose.yaml": "include: [p/c.yaml]", "p/c.yaml": "services: {a: {image: x, environment: {A: }}}",
+               "p/.env": "A=1"}
     ROWS = [  # the project, what is compared, what Compose says, what homeostat says
         (service("environment: {A: 022}"), A, "18", "022"),
         (service("environment: {A: 1.10}"), A, "1.1", "1.10"),
