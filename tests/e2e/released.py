@@ -1,31 +1,37 @@
-"""What counts as released, for tests: programs of an earlier version and the data they left behind.
+"""What counts as released, for tests: programs of earlier versions and the data they left behind.
 
-    directory = unpack("data", into)      # ../shared/released/2264ecf/data.tar.zst
-    binary = program(into)
+    directory = V0_2.unpack("data", into)      # ../shared/released/e6e924c/data.tar.zst
+    binary = V0_2.program(into)
 
 It lies beside the tree, not in it. A test that needs it is skipped where it is not, and says so.
 """
 
+import dataclasses
 import os
 import subprocess
 import unittest
 
 from cluster import ROOT
 
-VERSION = "2264ecf"
-FOLDER = os.path.join(os.path.dirname(ROOT), "shared", "released", VERSION)
+
+@dataclasses.dataclass(frozen=True)
+class Release:
+    version: str
+    commit: str
+
+    def unpack(self, what: str, into: str) -> str:
+        """`what`: data or programs. Returns `into`, which then holds them."""
+        archive = os.path.join(os.path.dirname(ROOT), "shared", "released", self.commit, what + ".tar.zst")
+        if not os.path.exists(archive):
+            raise unittest.SkipTest(f"{archive} is not there: nothing released to test with")
+        os.makedirs(into, exist_ok=True)
+        subprocess.run(["tar", "--zstd", "--no-same-owner", "-xf", archive, "-C", into], check=True)
+        return into
+
+    def program(self, into: str) -> str:
+        """The released `homeostat`, with its helpers beside it."""
+        return os.path.join(self.unpack("programs", into), self.commit, "homeostat")
 
 
-def unpack(what: str, into: str) -> str:
-    """`what`: data or programs. Returns `into`, which then holds them."""
-    archive = os.path.join(FOLDER, what + ".tar.zst")
-    if not os.path.exists(archive):
-        raise unittest.SkipTest(f"{archive} is not there: nothing released to test with")
-    os.makedirs(into, exist_ok=True)
-    subprocess.run(["tar", "--zstd", "--no-same-owner", "-xf", archive, "-C", into], check=True)
-    return into
-
-
-def program(into: str) -> str:
-    """The released `homeostat`, with its helpers beside it."""
-    return os.path.join(unpack("programs", into), VERSION, "homeostat")
+V0_1 = Release("0.1.0", "2264ecf")
+V0_2 = Release("0.2.0", "e6e924c")

@@ -1,7 +1,8 @@
 """What people and scripts rely on, read from a program: verbs, flags, exit codes, JSON fields, routes, metrics, variables.
 
-    python3 tests/e2e/surface.py PROGRAM              # prints the list
-    python3 tests/e2e/surface.py PROGRAM --record     # adds what is new to tests/released/surface.txt, when it is released
+    python3 tests/e2e/surface.py PROGRAM                # prints the list
+    python3 tests/e2e/surface.py PROGRAM --record 0.2   # at a release: adds what is new to tests/released/surface.txt,
+                                                        # and records what the program makes of compose-0.2.yaml
 
 One fact a line, such as "flag deploy --timeout TEXT default 5m". A line that was released stays true: lines are only added.
 """
@@ -10,6 +11,7 @@ import argparse
 import json
 import os
 import re
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -21,7 +23,8 @@ from cluster import ROOT, Cluster, CommandFailed, Node, UnixConnection
 
 RELEASED = os.path.join(ROOT, "tests", "released")
 LIST = os.path.join(RELEASED, "surface.txt")
-OPTION = re.compile(r"^  (-[^ ]+(?:,[^ ]+)*)(?: ([A-Z]+)(?::\S+)?(?: in \[.*?\])?"
+VERSIONS = ("0.1", "0.2")  # each has a compose file with the keys that it added
+OPTION = re.compile(r"^  (-[^ ]+(?:,[^ ]+)*)(?: ([A-Z]+(?:=VALUE)?)(?::\S+)?(?: in \[.*?\])?"
                     r"(?:=(\S+))?)?(?: \.\.\.)?(?: REQUIRED)?(?: Excludes: \S+)?(?:  +(.*))?$")
 TUNABLE = re.compile(r"^  (\w+) +(\d+) (\w*) +\d+\.\.\d+, (cluster|node): ")
 BY_NAME = {"labels", "roles_since"}  # objects whose keys are data
@@ -107,6 +110,15 @@ def get(node: Node, path: str) -> bytes:
         connection.close()
 
 
+def lay_out(version: str, into: str) -> str:
+    """The compose file of a release in a new folder, with the files that it names. Returns its path."""
+    folder = tempfile.mkdtemp(dir=into)
+    os.mkdir(os.path.join(folder, "app"))
+    with open(os.path.join(folder, "later.env"), "w", encoding="utf-8") as file:
+        file.write("FROM_FILE=yes\n")
+    return str(shutil.copy(os.path.join(RELEASED, f"compose-{version}.yaml"), os.path.join(folder, "compose.yaml")))
+
+
 class Seen:
     """Two boxes with work, and what the commands print about them."""
 
@@ -116,12 +128,21 @@ class Seen:
 
     def command(self, verb: str, *more: str, code: int = 0) -> Iterator[str]:
         """What `--json` prints. Raises when the exit code is another."""
-        argv = [self.cluster.binary, *verb.split(), *more, "--json", "--data", self.cluster.nodes[0].data]
+        for answer in self.answers(verb, *more, code=code):
+            yield from (f"json {verb} {field}" for field in fields(answer))
+
+    def answers(self, verb: str, *more: str, code: int = 0) -> list[Any]:
+        """The JSON values that a command prints, one after the other."""
+        argv = [self.cluster.binary, "--json", "--data", self.cluster.nodes[0].data, *verb.split(), *more]
         done = subprocess.run(argv, capture_output=True, text=True, timeout=60, check=False, cwd="/")
         if done.returncode != code:
             raise CommandFailed(argv, done.returncode, done.stdout, done.stderr)
-        for line in filter(None, done.stdout.splitlines()):
-            yield from (f"json {verb} {field}" for field in fields(json.loads(line)))
+        values, left = [], done.stdout.strip()
+        while left:
+            value, end = json.JSONDecoder().raw_decode(left)
+            values.append(value)
+            left = left[end:].lstrip()
+        return values
 
     def changes(self, compose: str) -> Iterator[str]:
         first, second = self.cluster.nodes
@@ -158,21 +179,47 @@ class Seen:
             names = {entry.partition("=")[0] for entry in file.read().split("\0")}
         yield from (f"variable {name}, given to replicas" for name in names if re.match(r"HOMEOSTAT_|HOST$|PORT$", name))
 
-    def stack(self) -> Any:
-        """What the program makes of tests/released/compose.yaml."""
-        folder = os.path.join(self.cluster.directory, "every-key")
-        os.makedirs(os.path.join(folder, "app"))
-        with open(os.path.join(RELEASED, "compose.yaml"), encoding="utf-8") as file, \
-                open(os.path.join(folder, "compose.yaml"), "w", encoding="utf-8") as copy:
-            copy.write(file.read())
-        self.cluster.cli("deploy", "--no-wait", "-f", os.path.join(folder, "compose.yaml"))
-        stack = self.cluster.nodes[0].get("/v1/stacks/every-key")
-        for service in stack["services"]:  # by its hash a replica is known to run what is asked for
-            service["hash"] = self.cluster.nodes[0].get("/v1/inspect/" + service["name"])["hash"]
-        return stack
+    def stored(self, compose: str) -> Iterator[str]:
+        """Objects, jobs, secrets and revisions. test_released_data.py has the lists that need root."""
+        self.cluster.wait(lambda: all(self.cluster.cli("data", "ls", node=node, parse=True) == [] for node in self.cluster.nodes),
+                          30, "objects are served")
+        yield from self.command("data put", compose, "--to", "files")
+        yield from self.command("data ls")
+        yield from self.command("data stat", "files/compose.yaml")
+        yield from self.command("data key create")
+        yield from self.command("data key ls")
+        yield from self.command("run", "--over", "files/*", "--to", "sizes", "--", "sh", "-c", "wc -c; echo said >&2")
+        yield from self.command("run", "--retries", "0", "--", "false", code=1)
+        yield from self.command("jobs")
+        done, failed = (job["job"] for job in self.answers("jobs")[0])
+        for verb in ("jobs show", "jobs logs", "jobs wait", "jobs retry"):
+            yield from self.command(verb, done)
+        yield from self.command("jobs wait", failed, code=1)
+        yield from self.command("data rm", "sizes/")
+        yield from self.command("secret create", "word", compose)
+        yield from self.command("secret ls")
+        yield from self.command("secret rm", "word")
+        yield from self.command("plan", "-f", compose)
+        yield from self.command("plan", "-f", lay_out(VERSIONS[0], self.cluster.directory), code=2)
+        yield from self.command("restart", "web", "--no-wait")
+        yield from self.command("rollback", "seen", "1", "--no-wait")
+        yield from self.command("rm", "seen")
 
-    def all(self) -> tuple[list[str], Any]:
-        """The sorted facts, and the stack."""
+    def stacks(self) -> dict[str, Any]:
+        """What the program makes of the compose files in tests/released, by the name of the file that records it."""
+        first, made = self.cluster.nodes[0], {}
+        for version in VERSIONS:
+            compose = lay_out(version, self.cluster.directory)
+            config = self.answers("config", "--profile", "*", "-f", compose)[0]
+            made[f"config-{version}.json"] = json.loads(json.dumps(config).replace(os.path.dirname(compose), "FOLDER"))
+            self.cluster.cli("deploy", "--no-wait", "-f", compose)
+            stack = made[f"stack-{version}.json"] = first.get("/v1/stacks/" + config["name"])
+            for service in stack["services"]:  # by its hash a replica is known to run what is asked for
+                service["hash"] = first.get("/v1/inspect/" + service["name"])["hash"]
+        return made
+
+    def all(self) -> tuple[list[str], dict[str, Any]]:
+        """The sorted facts, and stacks()."""
         with self.cluster as cluster, tempfile.TemporaryDirectory() as folder:
             cluster.start()
             cluster.wait_members(2, 45)
@@ -182,7 +229,8 @@ class Seen:
             facts = {*words_of(cluster.binary), *self.changes(compose)}
             cluster.wait(lambda: cluster.nodes[0].get("/v1/top")["services"], 30, "loads are told")
             facts.update(self.looks())
-            return sorted(facts), self.stack()
+            facts.update(self.stored(compose))
+            return sorted(facts), self.stacks()
 
 
 def recorded() -> list[str]:
@@ -193,9 +241,9 @@ def recorded() -> list[str]:
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("program")
-    parser.add_argument("--record", action="store_true")
+    parser.add_argument("--record", choices=VERSIONS)
     options = parser.parse_args()
-    facts, stack = Seen(os.path.abspath(options.program), "127.2.31.1").all()
+    facts, stacks = Seen(os.path.abspath(options.program), "127.2.31.1").all()
     if not options.record:
         print("\n".join(facts))
         return
@@ -203,8 +251,9 @@ def main() -> None:
     with open(LIST, "w", encoding="utf-8") as file:
         file.write("# What is released and stays: written by tests/e2e/surface.py, which says how to add to it.\n")
         file.write("".join(fact + "\n" for fact in sorted({*known, *facts})))
-    with open(os.path.join(RELEASED, "stack.json"), "w", encoding="utf-8") as file:
-        file.write(json.dumps(stack, indent=1) + "\n")
+    for name in (f"config-{options.record}.json", f"stack-{options.record}.json"):
+        with open(os.path.join(RELEASED, name), "w", encoding="utf-8") as file:
+            file.write(json.dumps(stacks[name], indent=1) + "\n")
 
 
 if __name__ == "__main__":

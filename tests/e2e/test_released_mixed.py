@@ -1,5 +1,6 @@
-"""One cluster with the released version and today's, while it is upgraded and taken back."""
+"""One cluster with a released version and today's, while it is upgraded and taken back."""
 
+import json
 import os
 import shutil
 import tempfile
@@ -7,21 +8,25 @@ import unittest
 from typing import Any
 
 from cluster import Cluster, Node, binary_path
-from released import program
-from support import PATIENCE, ClusterCase, run
+from registry import Registry, missing
+from released import V0_1, V0_2, Release
+from support import PATIENCE, ClusterCase, get, run
+from surface import lay_out
 
 
 class Upgrade(ClusterCase):
     """Starts with the released version. Boxes are upgraded one at a time, and then taken back one at a time."""
 
-    SIZE, FIRST = 3, "127.2.30.1"
+    SIZE = 3
+    RELEASE: Release
+    released: str  # its program
 
     @classmethod
     def setUpClass(cls) -> None:
         directory = tempfile.mkdtemp(prefix="hs-", dir="/tmp")
         cls.cluster = Cluster(cls.SIZE, first=cls.FIRST, extra=cls.EXTRA, directory=directory)
         cls.addClassCleanup(cls.cluster.close)
-        cls.released = program(os.path.join(directory, "released"))
+        cls.released = cls.RELEASE.program(os.path.join(directory, "released"))
         for node in cls.cluster.nodes:
             node.binary = cls.released
         cls.cluster.start()
@@ -38,7 +43,10 @@ class Upgrade(ClusterCase):
         self.cluster.wait_members(self.SIZE, PATIENCE)
         self.cluster.wait_steady(PATIENCE)
 
-    def test_box_by_box_up_and_back_no_request_fails_and_no_replica_restarts(self) -> None:
+    def after_change(self, node: Node) -> None:
+        """What a release has to show beyond the common checks, after each step."""
+
+    def up_and_back(self) -> None:
         nodes = self.cluster.nodes
         self.deploy_echo(replicas=3)
         self.wait_healthy("echo", 3)
@@ -46,27 +54,126 @@ class Upgrade(ClusterCase):
         for node in nodes:
             self.wait_door(node)
         self.cluster.wait_steady(PATIENCE)
-        pids = self.pids("echo")
+        pids = self.pids()
         loads = [self.load(node, rate=50).start() for node in nodes]
         try:
             for binary in (binary_path(), self.released):
                 for node in nodes:
                     step = f"{node.name} runs {binary}"
                     self.change(node, binary)
-                    self.assertEqual(self.pids("echo"), pids, step)
+                    self.assertEqual(self.pids(), pids, step)
                     # Each version writes while the other is there, and all keep the same.
                     node.cli("scale", "echo=3")
                     documents = self.documents(node)
                     self.cluster.wait(lambda: all(self.documents(other) == documents for other in nodes), PATIENCE,
                                       f"the same documents everywhere: {step}")
+                    self.after_change(node)
+                    self.assertEqual(self.pids(), pids, step)
         finally:
             results = [load.stop() for load in loads]
         for result in results:
             self.assert_none_failed(result)
 
 
+class From01(Upgrade):
+    RELEASE, FIRST = V0_1, "127.2.30.1"
+
+    def test_box_by_box_up_and_back_no_request_fails_and_no_replica_restarts(self) -> None:
+        self.up_and_back()
+
+
+@unittest.skipIf(missing(), missing())
+class From02(Upgrade):
+    """With containers, a volume, a secret, a config, a finished service, objects and jobs."""
+
+    RELEASE, FIRST = V0_2, "127.32.52.1"
+    REGISTRY = "127.32.52.200:5000"
+    SHOP = """
+        name: shop
+        services:
+          db:
+            image: {registry}/busybox:1
+            command: [sh, -c, "echo start >> /data/index.html; exec httpd -f -p 80 -h /data"]
+            init: true
+            volumes: ["data:/data"]
+            x-http: {{host: db.test, port: 80}}
+          migrate: {{command: "true", restart: "no"}}
+          count: {{x-process: {{command: [echo, once]}}, x-job: {{tasks: 1}}}}
+          web:
+            image: {registry}/busybox:1
+            command: [sh, -c, "cat /run/secrets/word /note > /tmp/index.html; exec httpd -f -p 80 -h /tmp"]
+            init: true
+            depends_on: {{migrate: {{condition: service_completed_successfully}}}}
+            secrets: [word]
+            configs: [note]
+            x-http: {{host: web.test, port: 80}}
+            deploy: {{replicas: 2}}
+        volumes: {{data: {{}}}}
+        secrets: {{word: {{environment: WORD}}}}
+        configs: {{note: {{content: config}}}}
+    """
+
+    @classmethod
+    def setUpClass(cls) -> None:
+        super().setUpClass()
+        registry = Registry(cls.REGISTRY).__enter__()
+        cls.addClassCleanup(registry.close)
+        registry.push("busybox")
+
+    def at(self, node: Node, *words: str) -> str:
+        """A command of the version that the box runs."""
+        done = run(node.binary, "--data", node.data, *words, timeout=180,
+                   env={"WORD": "secret ", "IMAGE": f"{self.REGISTRY}/busybox:1"})
+        self.assertEqual(done.returncode, 0, f"{node.binary} {words}: {done.stdout}{done.stderr}")
+        return str(done.stdout)
+
+    def after_change(self, node: Node) -> None:
+        self.at(node, "deploy", "-f", self.shop)  # unchanged
+        for host, answer in (("db.test", b"start\n"), ("web.test", b"secret config")):
+            self.cluster.wait(lambda: get(node.door, host=host)[2] == answer, PATIENCE, f"{host} at {node.name}")
+        for each in self.cluster.nodes:
+            self.cluster.wait(lambda: each.cli("data", "ls"), PATIENCE, "objects are served")
+        mark = f"{node.name} {node.binary}"
+        self.at(node, "run", "--tasks", "3", "--to", "marks", "--", "echo", mark)
+        for number, each in enumerate(self.cluster.nodes):
+            self.assertEqual(self.at(each, "data", "get", f"marks/{number}", "-"), mark + "\n")
+        self.assertEqual([job["service"] for job in json.loads(self.at(node, "jobs", "--json"))].count("count"), 1)
+        self.assertEqual(self.finished(), self.finished_at_first, "a finished service ran again")
+
+    def finished(self) -> list[dict[str, Any]]:
+        return [document for document in self.documents(self.cluster.nodes[0])
+                if document["key"] in ("quota/done.count", "quota/done.migrate")]
+
+    def test_box_by_box_up_and_back_no_request_fails_and_no_replica_restarts(self) -> None:
+        self.shop = self.write_compose(self.SHOP.format(registry=self.REGISTRY))
+        self.at(self.cluster.nodes[0], "deploy", "-f", self.shop)
+        self.cluster.wait(lambda: len(self.finished()) == 2, PATIENCE, "two are done")
+        self.finished_at_first = self.finished()
+        self.up_and_back()
+
+    def test_each_version_deploys_to_the_boxes_of_the_other_and_gives_a_file_the_same_hashes(self) -> None:
+        old, new, _ = self.cluster.nodes
+        self.change(new, binary_path())
+        self.addCleanup(self.change, new, self.released)
+        for version, node in enumerate((old, new, old)):
+            echo = self.echo_service(version=str(version), more="x-http: {path: /}\nulimits: {core: 0}\n")
+            self.at(node, "deploy", "-f", self.compose(echo))
+            self.wait_healthy("echo", 3)
+            self.assertEqual(len({row["node"] for row in self.cluster.replicas("echo")}), 3)
+            for each in self.cluster.nodes:
+                self.cluster.wait(lambda: self.echo(each)["version"] == str(version), PATIENCE, "the new version serves")
+        compose = lay_out("0.2", self.cluster.directory)
+        hashes = []
+        for node in (old, new, old):
+            self.at(node, "deploy", "--no-wait", "--profile", "images", "-f", compose)
+            names = [service["name"] for service in node.get("/v1/stacks/later-keys")["services"]]
+            hashes.append({name: node.get("/v1/inspect/" + name)["hash"] for name in names})
+        self.assertIn("confined", hashes[0])
+        self.assertEqual(hashes[1:], hashes[:1] * 2)
+
+
 class Formats(ClusterCase):
-    """What the released version would damage comes only when no member is of that version."""
+    """What version 0.1 would damage comes only when no member is of that version."""
 
     SIZE, FIRST = 3, "127.2.30.11"
     LIMITED = "ulimits: {nofile: {soft: 100, hard: 200}}\nx-http: {path: /}\n"
@@ -76,7 +183,7 @@ class Formats(ClusterCase):
         directory = tempfile.mkdtemp(prefix="hs-", dir="/tmp")
         cls.cluster = Cluster(cls.SIZE, first=cls.FIRST, extra=cls.EXTRA, directory=directory)
         cls.addClassCleanup(cls.cluster.close)
-        cls.released = program(os.path.join(directory, "released"))
+        cls.released = V0_1.program(os.path.join(directory, "released"))
         cls.cluster.nodes[2].binary = cls.released
         cls.cluster.start()
         cls.cluster.wait_members(cls.SIZE, PATIENCE)

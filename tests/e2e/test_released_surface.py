@@ -1,5 +1,6 @@
 """What scripts, compose files and dashboards rely on is still there. Additions are fine."""
 
+import glob
 import json
 import os
 import unittest
@@ -22,24 +23,28 @@ def holds(today: Any, released: Any) -> bool:
 
 class Surface(unittest.TestCase):
     today: list[str]
-    stack: dict[str, Any]
+    stacks: dict[str, Any]
 
     @classmethod
     def setUpClass(cls) -> None:
-        cls.today, cls.stack = Seen(binary_path(), "127.2.31.1").all()
+        cls.today, cls.stacks = Seen(binary_path(), "127.2.31.1").all()
 
     def test_every_released_verb_flag_field_route_metric_and_variable_is_there(self) -> None:
         released = [fact for fact in recorded() if "pressure" not in fact or os.path.exists(PRESSURE)]
-        self.assertGreater(len(released), 600, "the list is whole")
+        self.assertGreater(len(released), 1000, "the list is whole")
         lost = sorted(set(released) - set(self.today))
         self.assertEqual(lost, [], "released, and not so any more:\n" + "\n".join(lost))
 
     def test_every_released_compose_key_means_the_same(self) -> None:
-        with open(os.path.join(RELEASED, "stack.json"), encoding="utf-8") as file:
-            released = json.load(file)
-        for today, then in zip(self.stack["services"], released["services"], strict=True):
-            for key, value in then.items():
-                self.assertTrue(holds(today.get(key), value), f"{then['name']}.{key}: {today.get(key)} and not {value}")
+        records = sorted(glob.glob("*.json", root_dir=RELEASED))
+        self.assertGreaterEqual(len(records), 3)
+        for name in records:
+            with open(os.path.join(RELEASED, name), encoding="utf-8") as file:
+                released = json.load(file)
+            for today, then in zip(self.stacks[name]["services"], released["services"], strict=True):
+                for key, value in then.items():
+                    with self.subTest(f"{name}: {then['name']}.{key}"):
+                        self.assertTrue(holds(today.get(key), value), f"{today.get(key)} and not {value}")
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-# Every key that a released version takes. stack.json beside it is what the released version made of this file.
+# Every key that version 0.1 takes. stack-0.1.json is what that version made of this file.
 version: "3.9"
 name: every-key
 x-shared: &shared
