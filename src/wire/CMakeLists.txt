@@ -26,14 +26,18 @@ endif()
 hs_library(hs_wire DEPS hs_model hs_proto)
 if(TARGET hs_wire_test)
   target_compile_definitions(hs_wire_test PRIVATE HS_GOLDEN_DIR="${CMAKE_SOURCE_DIR}/tests/golden")
-  # What the released version would make of our bytes; the full library, since only that can drop unknown fields.
-  set(released_file ${CMAKE_SOURCE_DIR}/tests/released/homeostat-0.1.proto)
-  add_custom_command(
-    OUTPUT ${proto_out}/homeostat-0.1.pb.cc ${proto_out}/homeostat-0.1.pb.h
-    COMMAND protobuf::protoc --cpp_out=${proto_out} -I ${CMAKE_SOURCE_DIR}/tests/released ${released_file}
-    DEPENDS ${released_file}
-    VERBATIM)
-  add_library(hs_released_proto STATIC ${proto_out}/homeostat-0.1.pb.cc ${proto_out}/homeostat-0.1.pb.h)
+  # What the released versions would make of our bytes; the full library, since only that can drop unknown fields.
+  add_library(hs_released_proto STATIC)
+  foreach(release 0.1 0.2)
+    set(released_file ${CMAKE_SOURCE_DIR}/tests/released/homeostat-${release}.proto)
+    set(released_code ${proto_out}/homeostat-${release}.pb.cc ${proto_out}/homeostat-${release}.pb.h)
+    add_custom_command(
+      OUTPUT ${released_code}
+      COMMAND protobuf::protoc --cpp_out=${proto_out} -I ${CMAKE_SOURCE_DIR}/tests/released ${released_file}
+      DEPENDS ${released_file}
+      VERBATIM)
+    target_sources(hs_released_proto PRIVATE ${released_code})
+  endforeach()
   target_include_directories(hs_released_proto SYSTEM PUBLIC ${proto_out} ${Protobuf_INCLUDE_DIRS})
   target_compile_options(hs_released_proto PRIVATE -w)
   target_link_libraries(hs_released_proto PUBLIC protobuf::libprotobuf)

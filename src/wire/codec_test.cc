@@ -89,7 +89,8 @@ const std::vector<Kind>& Kinds() {
           [](RandomMessages& random) {
             PeerList peers;
             for (std::size_t i = random.Count(6); i > 0; --i) {
-              peers.emplace_back(random.BytesOrNone<NodeId>(), random.Address());
+              const Endpoint address = random.Address();  // drawn first, as in the golden bytes
+              peers.emplace_back(random.BytesOrNone<NodeId>(), address);
             }
             return peers;
           },

@@ -1,9 +1,10 @@
-// What earlier versions make of the documents of this one. Their proto file is tests/released/homeostat-0.1.proto.
+// What earlier versions make of the documents of this one. Their proto files are in tests/released.
 #include "core/model/format.h"
 
 #include <gmock/gmock.h>
 
 #include "homeostat-0.1.pb.h"
+#include "homeostat-0.2.pb.h"
 #include "homeostat.pb.h"
 #include "wire/codec.h"
 #include "wire/random_later_test.h"
@@ -12,27 +13,55 @@ namespace hs {
 namespace {
 
 using ::testing::HasSubstr;
-using released = homeostat::released::DocumentBody;
 
-// A new field that is named with no format in model/format.cc fails here.
-TEST(WireFormat, Version01KeepsADocumentOfItsFormatWholeAndRefusesALaterOne) {
+std::vector<DocumentBody> BodiesOfEachKind(std::uint64_t seed) {
+  RandomMessages random(seed);
+  return {random.RandomDocument().body,
+          random.Quota().body,
+          RandomLaterStack(random).body,
+          RandomNote(random).body,
+          RandomFallback(random).body,
+          SecretDoc{random.Name(), random.Words(), random.Bytes<Digest>()},
+          RunDoc{random.Name(), random.Wall(), random.Wall(), "@daily"},
+          AccessDoc{random.Name(), random.Bytes<Digest>(), random.Wall(), AccessRole::kDeploy}};
+}
+
+// Returns how many documents were of a later format than that of the release. `refuses`: the release does not accept
+// what it has parsed.
+template <typename ReleasedBody, typename Refuses>
+int ExpectWholeOrRefused(Format format, Refuses refuses) {
   int later = 0;
-  for (std::uint64_t seed = 0; seed < 2000; ++seed) {
-    RandomMessages random(seed);
-    for (const Document& document : {random.RandomDocument(), random.Quota(), RandomLaterStack(random)}) {
-      const std::string bytes = EncodeDocumentBody(document.body);
-      released old;
-      ASSERT_TRUE(old.ParseFromString(bytes));
-      if (FormatOf(document.body) == kFormatFirst) {
+  for (std::uint64_t seed = 0; seed < 2000 && !testing::Test::HasFailure(); ++seed) {
+    for (const DocumentBody& body : BodiesOfEachKind(seed)) {
+      const std::string bytes = EncodeDocumentBody(body);
+      ReleasedBody old;
+      EXPECT_TRUE(old.ParseFromString(bytes));
+      if (FormatOf(body) <= format) {
+        EXPECT_FALSE(refuses(old)) << "kind " << body.index() << " of seed " << seed;
         old.DiscardUnknownFields();  // as it does when it passes a document on
-        ASSERT_EQ(old.SerializeAsString(), bytes) << document.key << " of seed " << seed;
+        EXPECT_EQ(old.SerializeAsString(), bytes) << "kind " << body.index() << " of seed " << seed;
       } else {
         ++later;
-        ASSERT_EQ(old.body_case(), released::BODY_NOT_SET) << "it would be accepted in part";
+        EXPECT_TRUE(refuses(old)) << "it would be accepted in part";
       }
     }
   }
-  EXPECT_GT(later, 500);
+  return later;
+}
+
+// A new field that is named with no format in model/format.cc fails here.
+TEST(WireFormat, Version01KeepsADocumentOfItsFormatWholeAndRefusesALaterOne) {
+  using Body = homeostat::released::DocumentBody;
+  const auto refuses = [](const Body& body) { return body.body_case() == Body::BODY_NOT_SET; };
+  EXPECT_GT(ExpectWholeOrRefused<Body>(kFormatFirst, refuses), 500);
+}
+
+TEST(WireFormat, Version02KeepsADocumentOfItsFormatWholeAndRefusesALaterOne) {
+  using Body = homeostat::released2::DocumentBody;
+  const auto refuses = [](const Body& body) {
+    return body.body_case() == Body::BODY_NOT_SET || body.later().format() > 2;
+  };
+  ExpectWholeOrRefused<Body>(2, refuses);
 }
 
 TEST(WireFormat, ADocumentOfAFormatThatIsNotKnownHereIsRefusedWhole) {
