@@ -9,6 +9,7 @@
 
 #include "api/json.h"
 #include "api/stack_json.h"
+#include "core/jobs/job.h"
 #include "core/model/mounts.h"
 
 namespace hs {
@@ -129,6 +130,7 @@ std::vector<std::string> DifferencesOf(const ServiceSpec& before, const ServiceS
     const json::value* is = fresh.as_object().if_contains(key);
     const std::string words = WordsFor(key);
     if (words.empty() || (was != nullptr && is != nullptr && *was == *is)) continue;
+    if (key == "generation" && JobWords(after.command) > 0) continue;  // each change of a job raises it
     const bool counts = was != nullptr && is != nullptr && was->is_int64() && is->is_int64();
     told.push_back(counts ? fmt::format("{} {} -> {}", words, was->as_int64(), is->as_int64()) : words);
   }

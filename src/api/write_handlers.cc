@@ -12,14 +12,25 @@
 #include "api/json.h"
 #include "api/stack_json.h"
 #include "core/intent/desired.h"
+#include "core/intent/keys.h"
 #include "core/intent/own_names.h"
 #include "core/intent/quota.h"
+#include "core/jobs/service_runs.h"
 
 namespace hs {
 namespace {
 
 // Of stacks with images: what each revision needs is small, since the layers are shared.
 constexpr std::int64_t kImageRevisionsKept = 10;
+
+// Also of revisions that were removed; 0: the stack is new.
+std::uint64_t LastRevision(const Documents& documents, const std::string& stack) {
+  std::uint64_t last = 0;
+  for (const auto& [written, document] : DocumentsUnder(documents, "stack/" + stack + "/")) {
+    if (const auto key = ParseKey(written)) last = std::max(last, key->revision);
+  }
+  return last;
+}
 
 Documents DocumentMap(const NodeView& view) {
   Documents out;
@@ -139,6 +150,8 @@ ApiResult DeployStack(const NodeView& view, const StackSpec& asked, std::vector<
     // A file knows nothing of restarts: the same file again must change nothing.
     const DesiredService* before = FindService(view, service.name);
     if (before != nullptr) service.generation = std::max(service.generation, before->spec.generation);
+    service.generation = JobGeneration(service, before == nullptr ? nullptr : &before->spec,
+                                       LastRevision(documents, stack.name));
   }
   if (const auto checked = CheckDeploy(documents, stack); !checked) return ErrorResponse(checked.error());
   if (const auto there = CheckSecrets(view, stack, secrets); !there) return ErrorResponse(there.error());

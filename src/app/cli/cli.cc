@@ -9,6 +9,7 @@
 
 #include "app/cli/completion.h"
 #include "app/cli/docker_words.h"
+#include "app/cli/literal_words.h"
 #include "app/cli/man_page.h"
 #include "app/cli/units_verb.h"
 #include "app/cli/verbs.h"
@@ -116,10 +117,7 @@ int RunCli(int argc, char** argv, const AddVerbs& more) {
   AddHelp(app);
   RefuseEmptyWords(app);
   try {
-    std::vector<std::string> words = MarkExecCommand(app, {argv, argv + argc});
-    std::reverse(words.begin(), words.end());  // as CLI11 takes them
-    words.pop_back();
-    app.parse(std::move(words));
+    ParseLiterally(app, MarkExecCommand(app, {argv, argv + argc}));
     return context.exit_code;
   } catch (const CLI::Success& e) {
     return app.exit(e);  // help

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "app/cli/context.h"
+#include "app/cli/literal_words.h"
 #include "app/cli/times.h"
 
 namespace hs {
@@ -34,7 +35,7 @@ void AddJobFlags(CLI::App& verb, JobFlags& flags) {
       "--over", flags.over,
       "a task for each object with such a name, 'logs/*': it is the standard input and the file $INPUT");
   verb.add_option("--split", flags.split,
-                  "an object above this size becomes several tasks, each with whole lines of it: 256m");
+                  "a text object above this size becomes several tasks, each with whole lines of it: 256m");
   verb.add_option("--tasks", flags.tasks, "so many tasks; each finds its number, from 0, in $TASK")
       ->check(CLI::Range(1, 10'000'000));
   verb.add_option(
@@ -80,8 +81,12 @@ JobRequest RequestOf(const JobFlags& flags, bool over_lines) {
   spec.over = !flags.over.empty() ? JobOver::kObjects : over_lines ? JobOver::kLines : JobOver::kNumbers;
   spec.glob = flags.over;
   spec.tasks = std::max(flags.tasks, 1U);
-  for (const std::string& line : flags.lines)
+  for (const std::string& line : flags.lines) {
+    if (line.find('\n') != std::string::npos)
+      throw CliError("line " + std::to_string(request.inputs.size() + 1) +
+                     " has a line break in it: give each line by itself");
     request.inputs.push_back({.name = line, .size = 0, .digest = {}});
+  }
   spec.to = flags.to;
   spec.reduce = flags.reduce;
   spec.by_key = flags.by_key;
@@ -111,10 +116,8 @@ JobRequest RequestOfService(const std::vector<std::string>& command) {
   JobFlags flags;
   AddJobFlags(app, flags);
   app.add_option("--line", flags.lines)->allow_extra_args(false);
-  std::vector<std::string> words(command.rbegin(), command.rend());  // as CLI11 takes them
-  words.pop_back();
   try {
-    app.parse(std::move(words));
+    ParseLiterally(app, command);
   } catch (const CLI::ParseError& error) {
     throw CliError(std::string("x-job: ") + error.what());
   }

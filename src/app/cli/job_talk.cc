@@ -60,6 +60,11 @@ void SayEnd(CliContext& context, const ShownJob& job) {
   if (!progress.stopped.empty() && job.spec.command.size() == 1 &&
       job.spec.command.front().find(' ') != std::string::npos)
     PrintError("a command with its arguments is several words; a line for the shell is  sh -c 'LINE'\n");
+  if (!good && job.spec.replaces)
+    PrintError(fmt::format("{} may hold results of earlier jobs beside those of this one\n", job.spec.to));
+  if (job.state.others > 0)
+    PrintError(fmt::format("{} also holds {} that this job did not write\n", job.spec.to,
+                           job.state.others == 1 ? "1 object" : Count(job.state.others) + " objects"));
   const std::uint64_t begun = std::max(job.spec.stamp, job.state.retried);
   const double seconds = static_cast<double>(job.state.ended - std::min(job.state.ended, begun)) / 1e6;
   PrintLine(fmt::format("{}: {} of {} tasks done in {:.1f} s{}", job.spec.id, Count(progress.done),

@@ -9,6 +9,7 @@
 #include "app/cli/job_talk.h"
 #include "app/cli/verbs.h"
 #include "app/cli/words.h"
+#include "core/jobs/text_input.h"
 
 namespace hs {
 namespace {
@@ -26,9 +27,12 @@ std::vector<std::string> ReadLines(const std::string& name) {
   if (name != "-") file.open(name);
   std::istream& in = name == "-" ? std::cin : file;
   if (!in) throw CliError("--lines " + name + ": cannot be read");
-  std::vector<std::string> lines;
-  for (std::string line; std::getline(in, line);) lines.push_back(line);
-  return lines;
+  std::string text;
+  for (std::string line; std::getline(in, line);) text += in.eof() ? line : line + "\n";
+  if (in.bad()) throw CliError("--lines " + name + ": cannot be read");
+  auto lines = TextLines(text);
+  if (!lines) throw CliError("--lines " + name + ": " + lines.error().message);
+  return *std::move(lines);
 }
 
 void Run(CliContext& context, RunFlags& flags) {

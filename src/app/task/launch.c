@@ -166,7 +166,7 @@ static void SetEnvironment(const struct Task* task) {
     snprintf(name, sizeof name, "INPUT_NAME=%s", task->name);
     environment[at++] = input;
     environment[at++] = name;
-  } else if (task->text_size > 0 && task->text_size + 8 < sizeof line) {
+  } else if (task->name[0] != '\0' && task->text_size + 8 < sizeof line) {
     snprintf(line, sizeof line, "LINE=%s", task->text);
     environment[at++] = line;
   }

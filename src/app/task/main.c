@@ -188,7 +188,7 @@ static enum TaskEnd Await(pid_t child, uint64_t deadline_ns, int* status) {
 
 static int InputOf(const struct Task* task, char* link, size_t size) {
   if (task->path[0] != '\0') return LinkInput(task, link, size, -1);
-  if (task->text_size == 0) return open("/dev/null", O_RDONLY | O_CLOEXEC);
+  if (task->name[0] == '\0') return open("/dev/null", O_RDONLY | O_CLOEXEC);
   const int fd = memfd_create("line", MFD_CLOEXEC);
   if (fd >= 0 &&
       (write(fd, task->text, task->text_size) < 0 || write(fd, "\n", 1) < 0 || lseek(fd, 0, SEEK_SET) < 0))

@@ -106,7 +106,7 @@ static void Tell(const struct Task* task) {
     const int fd = LinkInput(task, next->link, sizeof next->link, (int)(told_to % kAheadMax));
     if (fd >= 0) close(fd);
     size = snprintf(at, room, "%s\t%s/%s\n", task->name, settings.inputs, next->link + strlen("in/"));
-  } else if (task->text_size > 0) {
+  } else if (task->name[0] != '\0') {
     size = snprintf(at, room, "%s\n", task->text);
   } else {
     size = snprintf(at, room, "%u\n", task->number);

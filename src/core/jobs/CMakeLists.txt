@@ -1,1 +1,1 @@
-hs_library(hs_jobs DEPS hs_base)
+hs_library(hs_jobs DEPS hs_base hs_model)

@@ -1,5 +1,7 @@
 #include "core/jobs/job.h"
 
+#include <fnmatch.h>
+
 #include <algorithm>
 #include <cmath>
 
@@ -15,6 +17,11 @@ std::string JobOfService(std::string_view service, SpecHash version) {
     rest /= kIdLetters.size();
   }
   return id;
+}
+
+bool Selects(const std::string& glob, const std::string& name) {
+  if (!name.starts_with(std::string_view(glob).substr(0, glob.find_first_of("*?[")))) return false;
+  return glob.ends_with('/') || ::fnmatch(glob.c_str(), name.c_str(), 0) == 0;
 }
 
 std::string_view FixedFolder(std::string_view glob) {
@@ -40,12 +47,11 @@ std::string TaskName(const JobSpec& spec, std::uint32_t task, const std::vector<
 }
 
 std::vector<TaskInput> PiecesOf(const TaskInput& whole, std::uint64_t split) {
-  constexpr std::size_t kDigits = 5;  // so that the pieces are in the order of names
   if (split == 0 || whole.size <= split) return {whole};
   std::vector<TaskInput> pieces;
   for (std::uint64_t from = 0; from < whole.size; from += split) {
     const std::string number = std::to_string(pieces.size() + 1);
-    const std::string zeros(kDigits - std::min(kDigits, number.size()), '0');
+    const std::string zeros(kPieceDigits - std::min(kPieceDigits, number.size()), '0');
     pieces.push_back({.name = whole.name + "." + zeros + number,
                       .size = std::min(split, whole.size - from),
                       .digest = whole.digest,

@@ -8,6 +8,7 @@
 //   .jobs/log/ID/TASK    the end of what a task wrote to standard error
 //   .jobs/stop/ID        somebody stopped it
 //   .jobs/end/ID         how it ended; from then on nobody drives it. A retry removes it, and the job goes on
+//   .jobs/out/...        which jobs have written below a prefix (results.h)
 //
 // Where results are reduced in parts, these are the tasks of a job of their own: its id is that of the job and then
 // `0parts`, and people see it as a part of that job. Its results lie below .jobs/part/ID.
@@ -62,6 +63,7 @@ struct JobSpec {
   JobImage image;
   std::string service;      // that it is a run of; empty: none
   std::uint64_t stamp = 0;  // microseconds since 1970, when it was submitted
+  bool replaces = false;    // `to` was in use by then: stale results have to go at the end (results.h)
   friend bool operator==(const JobSpec&, const JobSpec&) = default;
 };
 
@@ -75,6 +77,9 @@ struct TaskInput {
   std::uint64_t from = 0;
   friend bool operator==(const TaskInput&, const TaskInput&) = default;
 };
+
+inline constexpr std::uint64_t kJobKeptMicros = 7ULL * 24 * 3600 * 1'000'000;  // after its end
+inline constexpr std::size_t kPieceDigits = 5;  // of a piece's number, so that names sort as numbers do
 
 // The pieces of an object of this size.
 std::vector<TaskInput> PiecesOf(const TaskInput& whole, std::uint64_t split);
@@ -98,6 +103,9 @@ inline std::size_t JobWords(const std::vector<std::string>& command) {
 
 // Of a service with x-job: each version of it, and each time of its schedule, has one job.
 std::string JobOfService(std::string_view service, SpecHash version);
+
+// Whether --over `glob` takes this object. A star stands for folders too, and a slash at the end for all below.
+bool Selects(const std::string& glob, const std::string& name);
 
 // The part of a pattern up to the last slash before its first wildcard: `logs/2026/*.gz` has `logs/2026/`.
 std::string_view FixedFolder(std::string_view glob);

@@ -34,7 +34,13 @@ void Note(std::optional<SeenObject>& seen, NodeId node, const LookRow& row) {
 
 ObjectInfo InfoOf(const SeenObject& seen) {
   const ObjectRecord& record = seen.record;
-  return {record.name, record.size, record.digest, record.copies, PutTime(record.version), seen.holders};
+  return {record.name,
+          record.size,
+          record.digest,
+          record.copies,
+          PutTime(record.version),
+          seen.holders,
+          record.version.minor == 0 ? 0 : record.version.major};
 }
 
 std::vector<std::optional<SeenObject>> ObjectStore::LookAll(const std::vector<std::string>& names,

@@ -28,6 +28,7 @@ struct ObjectInfo {
   std::uint64_t stamp = 0;   // microseconds since 1970, when it was put; grows with each version of a name
   std::vector<NodeId>
       holders;  // present boxes that have a copy; only Stat() fills it. The first is the best source
+  std::uint64_t first_since = 0;  // NewObject::first_since of this version; 0: a usual put
 };
 
 // A local file with the whole content. It stays as it is while this lives; closing it may remove the file.

@@ -6,11 +6,13 @@
 #include <iterator>
 
 #include "core/jobs/job.h"
+#include "runtime/jobs/output.h"
 
 namespace hs {
 namespace {
 
 constexpr Duration kRecruitEvery = 1s;
+constexpr Duration kReplacePatience = 30s;  // while boxes do not answer, or an earlier run does not end
 constexpr std::size_t kShownMax = 50;
 constexpr std::uint64_t kJobIsNew = 3600ULL * 1'000'000;  // microseconds
 constexpr std::size_t kNotesTold = 20;                    // of one job, as events
@@ -18,13 +20,6 @@ constexpr std::size_t kNotesTold = 20;                    // of one job, as even
 Time MonotonicNow() { return Time(std::chrono::steady_clock::now().time_since_epoch()); }
 std::uint64_t WallMicros() {
   return static_cast<std::uint64_t>(std::chrono::system_clock::now().time_since_epoch() / 1us);
-}
-
-Result<std::string> ReadObject(Objects& objects, const std::string& name) {
-  const auto open = objects.Open(name);
-  if (!open) return std::unexpected(open.error());
-  std::ifstream file((*open)->path(), std::ios::binary);
-  return std::string(std::istreambuf_iterator<char>(file), {});
 }
 
 struct DoneRecords {
@@ -36,21 +31,17 @@ struct DoneRecords {
 Result<DoneRecords> LoadDone(Objects& objects, const std::string& id, NodeId box = {}) {
   DoneRecords done;
   const std::string prefix = JobObject("done", id) + "/" + (box == NodeId{} ? "" : box.Hex() + "-");
-  std::string after;
-  while (true) {
-    const auto rows = objects.List(prefix, after, kJobRowsMax);
-    if (!rows) return std::unexpected(rows.error());
-    for (const ObjectInfo& row : *rows) {
-      const auto text = ReadObject(objects, row.name);
-      if (!text && text.error().reaction != Reaction::kFixInput) return std::unexpected(text.error());
-      const auto set = text ? TaskSet::Parse(*text) : std::nullopt;
-      if (!set) continue;
-      for (const auto& [first, last] : set->ranges()) done.tasks.Add(first, last);
-      if (row.name.find(kRetryRecord) != std::string::npos) done.retried = std::max(done.retried, row.stamp);
-    }
-    if (rows->size() < kJobRowsMax) return done;
-    after = rows->back().name;
+  const auto rows = ListEvery(objects, prefix);
+  if (!rows) return std::unexpected(rows.error());
+  for (const ObjectInfo& row : *rows) {
+    const auto text = ReadObject(objects, row.name);
+    if (!text && text.error().reaction != Reaction::kFixInput) return std::unexpected(text.error());
+    const auto set = text ? TaskSet::Parse(*text) : std::nullopt;
+    if (!set) continue;
+    for (const auto& [first, last] : set->ranges()) done.tasks.Add(first, last);
+    if (row.name.find(kRetryRecord) != std::string::npos) done.retried = std::max(done.retried, row.stamp);
   }
+  return done;
 }
 
 // For people a part is a task as any other.
@@ -68,6 +59,13 @@ void AddParts(JobState& state, const JobState& parts) {
 }
 
 }  // namespace
+
+Result<std::string> ReadObject(Objects& objects, const std::string& name) {
+  const auto open = objects.Open(name);
+  if (!open) return std::unexpected(open.error());
+  std::ifstream file((*open)->path(), std::ios::binary);
+  return std::string(std::istreambuf_iterator<char>(file), {});
+}
 
 Result<JobSpec> LoadJob(Objects& objects, const std::string& id) {
   const auto text = ReadObject(objects, JobObject("def", id));
@@ -254,12 +252,28 @@ void Captaincy::Drive() {
     const JobProgress progress = captain_.Progress(MonotonicNow());
     if (progress.over) {
       lock.unlock();
-      Result<void> reduced;
-      if (!spec_.reduce.empty() && progress.stopped.empty() && progress.failed == 0) reduced = ReduceAll();
-      if (!ending_) WriteEnd(reduced ? "" : reduced.error().message);
+      const auto others =
+          progress.stopped.empty() && progress.failed == 0 ? Complete() : Result<std::uint32_t>(0);
+      if (!ending_) WriteEnd(others);
       return;
     }
     changed_.wait_for(lock, 200ms, [&] { return ending_ || captain_.Progress(MonotonicNow()).over; });
+  }
+}
+
+Result<std::uint32_t> Captaincy::Complete() {
+  if (!spec_.reduce.empty()) {
+    if (auto reduced = ReduceAll(); !reduced) return BadInput("--reduce: " + reduced.error().message);
+  }
+  if (!spec_.replaces) return 0;
+  const auto cancelled = [this] { return ending_ || stopped_; };
+  const Time give_up = MonotonicNow() + kReplacePatience;
+  while (true) {
+    auto others = RemoveStaleResults(objects_, spec_, inputs_, cancelled);
+    if (others || others.error().reaction == Reaction::kFixInput) return others;
+    std::unique_lock lock(mutex_);
+    if (changed_.wait_for(lock, 200ms, cancelled) || MonotonicNow() > give_up)
+      return BadInput("results of earlier jobs are still below " + spec_.to + ": " + others.error().message);
   }
 }
 
@@ -277,11 +291,12 @@ void Captaincy::TellNotes() {
   }
 }
 
-void Captaincy::WriteEnd(std::string problem) {
+void Captaincy::WriteEnd(const Result<std::uint32_t>& others) {
   JobState state = Show().state;
   state.ended = WallMicros();
   state.running.clear();
-  if (!problem.empty()) state.progress.stopped = "--reduce: " + problem;
+  state.others = others.value_or(0);
+  if (!others) state.progress.stopped = others.error().message;
   // A retry needs to know what is done.
   while (!IsComplete(state)) {
     if (auto done = LoadDone(objects_, spec_.id)) {

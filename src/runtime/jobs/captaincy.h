@@ -22,6 +22,8 @@ namespace hs {
 
 inline constexpr std::size_t kJobRowsMax = 10'000;  // objects that are listed at a time
 
+// The content of a small object.
+Result<std::string> ReadObject(Objects& objects, const std::string& name);
 // By id; kFixInput: there is no such job.
 Result<JobSpec> LoadJob(Objects& objects, const std::string& id);
 // Of its tasks, where they are not numbers.
@@ -62,7 +64,9 @@ class Captaincy {
   TaskSet RecordedByLost(const ReachableBoxes& present);
   void Recruit();  // boxes that do not report yet
   Result<void> ReduceAll();
-  void WriteEnd(std::string problem);
+  // After the last task: reduces, and removes stale results. JobState::others, or why the job has not succeeded.
+  Result<std::uint32_t> Complete();
+  void WriteEnd(const Result<std::uint32_t>& others);
   void TellNotes();  // those that are new, as events
   // In reduce_parts.cc.
   Result<std::vector<std::string>> DrawParts() const;

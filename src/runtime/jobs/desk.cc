@@ -7,6 +7,8 @@
 #include <set>
 
 #include "core/jobs/job.h"
+#include "core/jobs/recovery.h"
+#include "runtime/jobs/output.h"
 #include "runtime/jobs/task_end.h"
 #include "wire/data/packing.h"
 
@@ -14,8 +16,7 @@ namespace hs {
 namespace {
 
 constexpr Duration kKeepEvery = 500ms;
-constexpr Duration kAdoptEvery = 30s;                                // beside each change of members
-constexpr std::uint64_t kKeptMicros = 7ULL * 24 * 3600 * 1'000'000;  // after a job's end
+constexpr Duration kAdoptEvery = 30s;  // beside each change of members
 constexpr std::size_t kLogsMax = 4 << 20;
 
 // One that somebody typed: it becomes part of a name.
@@ -210,27 +211,25 @@ void Jobs::Keep() {
     if (present == before && now - adopted < kAdoptEvery) continue;
     before = std::move(present);
     adopted = now;
-    Adopt();
+    Adopt(before);
     Sweep();
   }
 }
 
 // Jobs whose captain is gone, or that nobody drives since all boxes were off.
-void Jobs::Adopt() {
-  const auto jobs = objects_.List(".jobs/def/", "", kJobRowsMax);
-  const auto ends = objects_.List(".jobs/end/", "", kJobRowsMax);
-  if (!jobs || !ends) return;
+void Jobs::Adopt(const std::vector<NodeId>& present) {
+  const auto definitions = ListEvery(objects_, JobObject("def", ""));
+  const auto end_records = ListEvery(objects_, JobObject("end", ""));
+  if (!definitions || !end_records) return;
+  const auto id_of = [](const ObjectInfo& row) { return row.name.substr(row.name.rfind('/') + 1); };
+  std::vector<std::string> jobs;
+  std::map<std::string, std::uint64_t> ends;
+  for (const ObjectInfo& row : *definitions) jobs.push_back(id_of(row));
+  for (const ObjectInfo& row : *end_records) ends.emplace(id_of(row), row.stamp);
   const auto now = static_cast<std::uint64_t>(std::chrono::system_clock::now().time_since_epoch() / 1us);
-  for (const ObjectInfo& job : *jobs) {
-    const std::string id = job.name.substr(std::string_view(".jobs/def/").size());
-    if (CaptainNow(id) != objects_.Self()) continue;
-    const auto ended = std::ranges::find(*ends, JobObject("end", id), &ObjectInfo::name);
-    if (ended == ends->end()) {
-      (void)Drive(id);
-    } else if (ended->stamp + kKeptMicros < now) {
-      Forget(id);
-    }
-  }
+  const AdoptionPlan plan = PlanAdoption(jobs, ends, present, objects_.Self(), now);
+  for (const std::string& id : plan.drive) (void)Drive(id);
+  for (const std::string& id : plan.forget) Forget(id);
 }
 
 // Its results stay. The end goes last: without it the job would run again.
@@ -238,7 +237,8 @@ void Jobs::Forget(const std::string& id) {
   for (const char* kind : {"log", "part", "done"}) {
     while (true) {
       const auto rows = objects_.List(JobObject(kind, id) + "/", "", kJobRowsMax);
-      if (!rows || rows->empty()) break;
+      if (!rows) return;
+      if (rows->empty()) break;
       for (const ObjectInfo& row : *rows) {
         if (!objects_.Remove(row.name)) return;
       }
@@ -308,11 +308,11 @@ Result<std::string> Jobs::Show(const std::string& id) {
 }
 
 Result<std::string> Jobs::List(bool running) {
-  const auto rows = objects_.List(".jobs/def/", "", kJobRowsMax);
+  const auto rows = ListEvery(objects_, JobObject("def", ""));
   if (!rows) return std::unexpected(rows.error());
   std::set<std::string, std::less<>> over;
   if (running) {
-    const auto ends = objects_.List(".jobs/end/", "", kJobRowsMax);
+    const auto ends = ListEvery(objects_, JobObject("end", ""));
     for (std::size_t i = 0; ends && i < ends->size(); ++i) over.insert((*ends)[i].name);
   }
   std::vector<ShownJob> jobs;

@@ -59,7 +59,7 @@ class Jobs {
   Result<ShownJob> Look(const std::string& id);
   std::uint32_t WorkersFor(const std::string& id);
   void Keep();  // ends what is over, and takes over jobs without a captain
-  void Adopt();
+  void Adopt(const std::vector<NodeId>& present);
   void Forget(const std::string& id);
 
   // Removes files that came with jobs which are forgotten.

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <algorithm>
+#include <chrono>
 #include <filesystem>
 #include <fstream>
 #include <map>
@@ -22,13 +23,16 @@ struct MemoryCloud {
     std::string bytes;
     std::uint64_t stamp = 0;
     int puts = 0;  // that were written
+    std::uint64_t first_since = 0;
   };
   explicit MemoryCloud(std::filesystem::path directory) : dir(std::move(directory)) {}
   std::mutex mutex;
   std::filesystem::path dir;  // for files of Open()
   std::map<std::string, Entry, std::less<>> entries;
   std::vector<MemoryObjects*> boxes;
-  std::uint64_t clock = 1;
+  // Microseconds since 1970: the end of a job must not look a week old.
+  std::uint64_t clock = static_cast<std::uint64_t>(std::chrono::system_clock::now().time_since_epoch() /
+                                                   std::chrono::microseconds(1));
   int files = 0;
 };
 
@@ -100,7 +104,8 @@ class MemoryObjects : public Objects {
         std::ifstream file(each.file, std::ios::binary);
         each.bytes.assign(std::istreambuf_iterator<char>(file), {});
       }
-      entry = {std::move(each.bytes), std::max(++cloud_.clock, each.first_since), entry.puts + 1};
+      entry = {std::move(each.bytes), std::max({++cloud_.clock, each.first_since, entry.stamp + 1}),
+               entry.puts + 1, each.first_since};
     }
     return outcomes;
   }
@@ -157,7 +162,8 @@ class MemoryObjects : public Objects {
             .digest = {},
             .copies = 2,
             .stamp = entry.stamp,
-            .holders = {}};
+            .holders = {},
+            .first_since = entry.first_since};
   }
 
   MemoryCloud& cloud_;

@@ -5,6 +5,7 @@
 #include <cstring>
 #include <system_error>
 
+#include "core/jobs/results.h"
 #include "runtime/data/talk/file.h"
 #include "runtime/jobs/captaincy.h"
 #include "runtime/jobs/task_end.h"
@@ -92,7 +93,7 @@ Result<void> Reduce(Objects& objects, const JobSpec& spec, const std::vector<Tas
   Result<void> result = {};
   if (ended.result != TaskResult::kDone) {
     result = BadInput(ended.words + (answer.errors.empty() ? "" : "\n" + answer.errors));
-  } else if (auto put = objects.Put({{.name = spec.to + "reduced",
+  } else if (auto put = objects.Put({{.name = spec.to + std::string(kReducedName),
                                       .bytes = answer.output,
                                       .file = answer.file,
                                       .copies = spec.copies}});

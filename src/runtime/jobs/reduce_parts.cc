@@ -4,6 +4,7 @@
 #include <map>
 
 #include "core/jobs/parts.h"
+#include "core/jobs/results.h"
 #include "runtime/jobs/captaincy.h"
 
 namespace hs {
@@ -73,7 +74,7 @@ Result<void> Captaincy::BeginParts(const std::vector<std::string>& firsts) {
   parts.to = JobObject("part", spec_.id) + "/";
   parts.command = {"sh", "-c", SortThen(spec_.reduce, true)};
   parts.reduce.clear();
-  parts.by_key = parts.worker = false;
+  parts.by_key = parts.worker = parts.replaces = false;
   parts.parts = 1;
   parts.timeout_ms = 0;
   std::vector<TaskInput> inputs;
@@ -127,7 +128,8 @@ Result<void> Captaincy::ReduceAll() {
   const ReduceFolder folder(options_.dir / (spec_.id + "-reduce"));
   const std::filesystem::path all = folder.path / "all";
   if (auto joined = Join(objects_, *parts, {}, all, stopped_); !joined) return joined;
-  auto put = objects_.Put({{.name = spec_.to + "reduced", .bytes = {}, .file = all, .copies = spec_.copies}});
+  auto put = objects_.Put(
+      {{.name = spec_.to + std::string(kReducedName), .bytes = {}, .file = all, .copies = spec_.copies}});
   if (!put) return std::unexpected(put.error());
   return {};
 }

@@ -7,7 +7,9 @@
 #include <cstdlib>
 
 #include "core/jobs/job.h"
+#include "core/jobs/recovery.h"
 #include "runtime/jobs/desk.h"
+#include "runtime/jobs/output.h"
 
 namespace hs {
 namespace {
@@ -31,6 +33,15 @@ Result<void> EmptyLogs(Objects& objects, const ShownJob& job) {
     if (rows->size() < kLogsAtOnce) return {};
     after = rows->back().name;
   }
+}
+
+Result<TaskSet> TasksThatStayDone(Objects& objects, const ShownJob& job) {
+  const auto inputs =
+      job.spec.over == JobOver::kObjects ? LoadInputs(objects, job.spec.id) : std::vector<TaskInput>();
+  if (!inputs) return std::unexpected(inputs.error());
+  const auto output = ReadOutput(objects, job.spec, *inputs);
+  if (!output) return std::unexpected(output.error());
+  return PlanRetry(job.spec, job.state.finished, *output);
 }
 
 }  // namespace
@@ -77,14 +88,18 @@ Result<std::string> Jobs::Retry(const std::string& id) {
   const NodeId captain = CaptainNow(id);
   if (captain != objects_.Self()) return objects_.Call(captain, "/jobs/retry", id);
   const std::lock_guard one(retrying_);
-  const auto job = Ended(id);
+  auto job = Ended(id);
   if (!job) return std::unexpected(job.error());
-  const JobProgress& ended = job->state.progress;
+  JobProgress& ended = job->state.progress;
   if (IsComplete(job->state)) {
     // Should its service not have heard of it, it does now.
     if (!job->spec.service.empty()) options_.tell(EndEvent(*job));
     return ShownText({*job});
   }
+  auto done = TasksThatStayDone(objects_, *job);
+  if (!done) return std::unexpected(done.error());
+  ended.done = static_cast<std::uint32_t>(done->size());
+  job->state.finished = *std::move(done);
   // Where parts were reduced, those that are left are tasks of a second job.
   const std::string parts = id + std::string(kPartsJob);
   if (job->spec.parts > 1 && LoadJob(objects_, parts)) {

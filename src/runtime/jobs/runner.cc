@@ -141,7 +141,7 @@ void Runner::RunSlot(std::uint32_t number) {
     for (Work& work : taken) {
       SlotTask task{.task = work.task, .timeout_ms = static_cast<std::uint32_t>(spec_.timeout_ms)};
       if (work.open) task.path = work.open->path(), task.name = work.open->info().name;
-      if (spec_.over == JobOver::kLines) task.text = work.input.name;
+      if (spec_.over == JobOver::kLines) task.text = work.input.name, task.name = "line";
       given.emplace(work.task, std::move(work));
       // Where the slot does not start, Take() fails and all of them go back.
       if (!refused && !slot.Give(task)) refused = task.task;

@@ -1,14 +1,15 @@
 // A new job: what it is over, where its results go, and what cannot be.
-#include <fnmatch.h>
-
 #include <algorithm>
 #include <chrono>
+#include <fstream>
 #include <iterator>
 #include <random>
 
 #include "core/data/object.h"
 #include "core/jobs/job.h"
+#include "core/jobs/text_input.h"
 #include "runtime/jobs/desk.h"
+#include "runtime/jobs/output.h"
 
 namespace hs {
 namespace {
@@ -23,20 +24,29 @@ std::string NewId() {
   return id;
 }
 
+// Only lines of text can be cut. A piece of anything else, such as a gzip file, is of no use by itself.
+Result<bool> IsSplittable(Objects& objects, const ObjectInfo& object) {
+  const auto open = objects.OpenLines(object.name, object.digest, 0, kTextSampleBytes);
+  if (!open) return std::unexpected(open.error());
+  std::ifstream file((*open)->path(), std::ios::binary);
+  std::string head(kTextSampleBytes, '\0');
+  file.read(head.data(), static_cast<std::streamsize>(head.size()));
+  head.resize(static_cast<std::size_t>(file.gcount()));
+  if (head.empty())
+    return Fail(Reaction::kRetryLater, "the beginning of '" + object.name + "' cannot be read");
+  return NonTextKind(head).empty();
+}
+
 Result<std::vector<TaskInput>> Matching(Objects& objects, const std::string& glob, std::uint64_t split) {
+  const auto rows = ListEvery(objects, glob.substr(0, glob.find_first_of("*?[")));
+  if (!rows) return std::unexpected(rows.error());
   std::vector<TaskInput> found;
-  const std::string prefix = glob.substr(0, glob.find_first_of("*?["));
-  std::string after;
-  while (true) {
-    const auto rows = objects.List(prefix, after, kJobRowsMax);
-    if (!rows) return std::unexpected(rows.error());
-    for (const ObjectInfo& row : *rows) {
-      // A star stands for folders too.
-      if (glob.ends_with('/') || ::fnmatch(glob.c_str(), row.name.c_str(), 0) == 0)
-        std::ranges::move(PiecesOf({row.name, row.size, row.digest}, split), std::back_inserter(found));
-    }
-    if (rows->size() < kJobRowsMax) break;
-    after = rows->back().name;
+  for (const ObjectInfo& row : *rows) {
+    if (!Selects(glob, row.name)) continue;
+    const auto cut = split > 0 && row.size > split ? IsSplittable(objects, row) : Result<bool>(false);
+    if (!cut) return std::unexpected(cut.error());
+    std::ranges::move(PiecesOf({row.name, row.size, row.digest}, *cut ? split : 0),
+                      std::back_inserter(found));
   }
   std::ranges::sort(found, {}, &TaskInput::name);
   const auto twice = std::ranges::adjacent_find(found, {}, &TaskInput::name);
@@ -64,6 +74,12 @@ Result<void> TakeInputs(Objects& objects, JobRequest& request) {
     if (longest->name.size() > kLineMax)
       return BadInput("line " + std::to_string(longest - request.inputs.begin() + 1) +
                       " has more than 16 KiB");
+    const auto broken = std::ranges::find_if(request.inputs, [](const TaskInput& line) {
+      return !line.object.empty() || line.name.find('\0') != std::string::npos;
+    });
+    if (broken != request.inputs.end())
+      return BadInput("line " + std::to_string(broken - request.inputs.begin() + 1) +
+                      " has a line break or a zero byte in it");
   } else {
     request.inputs.clear();
   }
@@ -80,7 +96,8 @@ Result<JobRequest> ResolveRequest(Objects& objects, JobRequest request) {
   if (spec.over == JobOver::kParts) return BadInput("this is no job");
   if (auto taken = TakeInputs(objects, request); !taken) return std::unexpected(taken.error());
   if (spec.id.empty()) spec.id = NewId();
-  if (spec.to.empty()) spec.to = "results/" + spec.id;
+  const bool own_prefix = spec.to.empty();  // no other job writes there
+  if (own_prefix) spec.to = "results/" + spec.id;
   if (!spec.to.ends_with('/')) spec.to += '/';
   if (spec.to.starts_with('.') || spec.to.starts_with('/'))
     return BadInput("--to " + spec.to + ": names do not begin with a dot or a slash");
@@ -98,11 +115,10 @@ Result<JobRequest> ResolveRequest(Objects& objects, JobRequest request) {
   spec.copies = std::clamp(spec.copies, 1U, 64U);
   spec.parts = std::clamp(spec.parts, 1U, 1000U);
   if (spec.by_key && spec.reduce.empty()) spec.reduce = "cat";
-  // Results that are there already are older than this job, even where the clock of the box that wrote them is ahead.
   spec.stamp = static_cast<std::uint64_t>(std::chrono::system_clock::now().time_since_epoch() / 1us);
-  const auto there = objects.List(spec.to, "", kJobRowsMax);
-  for (std::size_t i = 0; there && i < there->size(); ++i)
-    spec.stamp = std::max(spec.stamp, (*there)[i].stamp + 1);
+  spec.replaces = false;
+  if (own_prefix) return request;
+  if (auto claimed = ClaimOutput(objects, spec); !claimed) return std::unexpected(claimed.error());
   return request;
 }
 

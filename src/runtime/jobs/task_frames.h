@@ -7,7 +7,7 @@
 #include <stdint.h>
 
 // Texts: path of the input, its name, and what stands for an input where there is no object. Each ends with a zero
-// byte; empty: none.
+// byte; empty: none. A name without a path says that the last text is a line, also an empty one.
 struct TaskOrder {
   uint32_t size;
   uint32_t task;

@@ -38,8 +38,8 @@ struct SlotTask {
   std::uint32_t task = 0;
   std::uint32_t timeout_ms = 0;
   std::filesystem::path path;  // of the input; empty: none
-  std::string name;            // of the input
-  std::string text;            // a line, where there is no object
+  std::string name;  // of the input; any name without a path says that `text` is a line, also an empty one
+  std::string text;  // a line, where there is no object
 };
 
 struct SlotAnswer {

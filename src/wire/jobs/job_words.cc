@@ -139,7 +139,7 @@ std::string JobText(const JobSpec& spec) {
     out.Text("architecture", image.architecture);
     for (const Digest& layer : image.layers) out.Text("layer", layer.Hex());
   }
-  return out.Number("stamp", spec.stamp).Take();
+  return out.Number("stamp", spec.stamp).Number("replaces", spec.replaces ? 1 : 0).Take();
 }
 
 std::optional<JobSpec> ReadJob(std::string_view bytes) {
@@ -186,6 +186,7 @@ std::optional<JobSpec> ReadJob(std::string_view bytes) {
                                        {"copies", Into(spec.copies)},
                                        {"worker", Into(spec.worker)},
                                        {"bundle", bundle},
+                                       {"replaces", Into(spec.replaces)},
                                        {"stamp", Into(spec.stamp)}});
   if (!good || spec.command.empty() || attempts == 0 || over > static_cast<std::uint32_t>(JobOver::kParts))
     return std::nullopt;
@@ -314,7 +315,7 @@ std::string StateText(const JobState& state) {
   for (const std::string& note : state.notes) out.Text("note", note);
   for (const std::string& failure : state.failures) out.Text("failure", failure);
   if (state.finished.size() > 0) out.Text("finished", state.finished.Text());
-  return out.Number("retried", state.retried).Take();
+  return out.Number("retried", state.retried).Number("others", state.others).Take();
 }
 
 std::optional<JobState> ReadState(std::string_view bytes) {
@@ -335,6 +336,7 @@ std::optional<JobState> ReadState(std::string_view bytes) {
                                        {"stopped", Into(progress.stopped)},
                                        {"ended", Into(state.ended)},
                                        {"retried", Into(state.retried)},
+                                       {"others", Into(state.others)},
                                        {"finished", finished},
                                        {"under way", Into(state.running)},
                                        {"note", Into(state.notes)},

@@ -61,6 +61,7 @@ struct JobState {
   std::uint64_t ended = 0;            // microseconds since 1970; 0: it goes on
   std::uint64_t retried = 0;          // the same, of the last retry; 0: there was none
   TaskSet finished;  // of a job that ended before all tasks were done: these are. For a retry, not for people
+  std::uint32_t others = 0;  // of a job that is complete: objects below its prefix that are not its results
 };
 // It has ended, and nothing is left to do.
 inline bool IsComplete(const JobState& state) {

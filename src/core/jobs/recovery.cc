@@ -1,0 +1,47 @@
+#include "core/jobs/recovery.h"
+
+namespace hs {
+namespace {
+
+std::string OverwrittenText(const JobSpec& job, const OutputReview& output) {
+  return "the later job " + output.later_job + " has written its results below " + job.to;
+}
+
+}  // namespace
+
+AdoptionPlan PlanAdoption(const std::vector<std::string>& jobs,
+                          const std::map<std::string, std::uint64_t>& ends,
+                          const std::vector<NodeId>& present, NodeId self, std::uint64_t now_us) {
+  AdoptionPlan plan;
+  for (const std::string& id : jobs) {
+    if (CaptainOf(id, present) != self) continue;
+    const auto end = ends.find(id);
+    if (end == ends.end()) {
+      plan.drive.push_back(id);
+    } else if (end->second + kJobKeptMicros < now_us) {
+      plan.forget.push_back(id);
+    }
+  }
+  return plan;
+}
+
+Result<TaskSet> PlanRetry(const JobSpec& job, const TaskSet& finished, const OutputReview& output) {
+  if (!output.later_job.empty())
+    return BadInput("job " + job.id + " cannot go on: " + OverwrittenText(job, output) + ". Run it anew");
+  TaskSet kept;
+  for (const auto& [first, last] : output.present.ranges()) {
+    for (std::uint32_t task = first; task <= last; ++task) {
+      if (finished.Has(task)) kept.Add(task);
+    }
+  }
+  return kept;
+}
+
+Result<void> ProveResults(const JobSpec& job, const OutputReview& output) {
+  if (!output.later_job.empty()) return BadInput(OverwrittenText(job, output));
+  if (output.present.size() == job.tasks) return {};
+  return BadInput(std::to_string(job.tasks - output.present.size()) + " of its results below " + job.to +
+                  " are gone; homeostat jobs retry " + job.id + " makes them again");
+}
+
+}  // namespace hs

@@ -1,0 +1,33 @@
+// What becomes of a job that nobody drives: adoption by a new coordinator, expiry, and a retry.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "base/ids.h"
+#include "base/result.h"
+#include "core/jobs/job.h"
+#include "core/jobs/results.h"
+
+namespace hs {
+
+struct AdoptionPlan {
+  std::vector<std::string> drive;   // jobs without an end
+  std::vector<std::string> forget;  // jobs that ended more than kJobKeptMicros ago
+};
+// Of the `jobs` whose coordinator `self` is. `ends`: by id, microseconds since 1970. Both lists must be whole: a job
+// whose end is left out runs again.
+AdoptionPlan PlanAdoption(const std::vector<std::string>& jobs,
+                          const std::map<std::string, std::uint64_t>& ends,
+                          const std::vector<NodeId>& present, NodeId self, std::uint64_t now_us);
+
+// The tasks that a retry does not run: those that were `finished` and whose results are still there.
+// kFixInput: a later job has written over the results, and a retry would mix the two.
+Result<TaskSet> PlanRetry(const JobSpec& job, const TaskSet& finished, const OutputReview& output);
+
+// Whether the results of a job whose tasks are all done are whole, so that stale ones may go. The error says why not.
+Result<void> ProveResults(const JobSpec& job, const OutputReview& output);
+
+}  // namespace hs

@@ -1,0 +1,50 @@
+// Which objects below a job's output prefix are its results, and which results of earlier jobs it makes stale.
+//
+// Every result carries the stamp of the job that wrote it. An earlier job's result is stale when the present job has
+// the same prefix and does not write that name, with two exceptions:
+//
+//   1. Two jobs over objects may share a prefix. A result stays if the present job does not select its input and has
+//      no result of the same name, whole or in pieces.
+//   2. An object that the present job selects as an input stays.
+//
+// An object that no job wrote is never stale. Where the job that wrote a result is not known, only the name decides.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/jobs/job.h"
+#include "core/jobs/task_set.h"
+
+namespace hs {
+
+inline constexpr std::string_view kReducedName = "reduced";  // below the prefix: what --reduce printed
+
+struct OutputObject {
+  std::string name;
+  std::uint64_t stamp = 0;      // microseconds since 1970, when it was put
+  std::uint64_t job_stamp = 0;  // JobSpec::stamp of the job whose task wrote it; 0: no task did
+};
+
+struct OutputReview {
+  TaskSet present;                 // tasks whose result is there, and not from before this job
+  std::string later_job;           // a later job that has written over this one's results; empty: none
+  std::vector<std::string> stale;  // to remove once all tasks are present, and not before
+  std::uint32_t others = 0;        // objects that stay and are no results of this job
+  // Stamps of earlier jobs of which nothing is left when the stale results are gone.
+  std::vector<std::uint64_t> spent;
+};
+
+// `inputs`: of a job over objects. `writers`: the known jobs with the same prefix. `objects`: all below it, by name.
+OutputReview ReviewOutput(const JobSpec& job, const std::vector<TaskInput>& inputs,
+                          const std::vector<JobSpec>& writers, const std::vector<OutputObject>& objects);
+
+// Of two jobs with the same prefix: the later one replaces all results of the earlier one.
+bool IsRerun(const JobSpec& a, const JobSpec& b);
+
+// What ReviewOutput() needs to know of a job. It has no command and no variables, since it outlives the job.
+JobSpec WriterOf(const JobSpec& job);
+
+}  // namespace hs
