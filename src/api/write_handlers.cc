@@ -13,8 +13,10 @@
 #include "api/revisions.h"
 #include "api/stack_json.h"
 #include "core/intent/desired.h"
+#include "core/intent/keys.h"
 #include "core/intent/own_names.h"
 #include "core/intent/quota.h"
+#include "core/jobs/service_runs.h"
 
 namespace hs {
 namespace {
@@ -134,14 +136,17 @@ ApiResult DeployStack(const NodeView& view, const StackSpec& asked, std::vector<
   const Documents documents = DocumentMap(view);
   StackSpec stack = WithOwnNames(documents, asked);
   const Document* present = FindStack(view, stack.name);
+  const std::vector<ServiceSpec> none;
+  const auto& deployed = present == nullptr ? none : std::get<StackSpec>(present->body).services;
   for (ServiceSpec& service : stack.services) {
     // A file knows nothing of restarts: the same file again must change nothing.
     const DesiredService* before = FindService(view, service.name);
-    if (before == nullptr) continue;
-    service.generation = std::max(service.generation, before->spec.generation);
-    const bool same =
-        present != nullptr && std::ranges::count(std::get<StackSpec>(present->body).services, service) > 0;
+    if (before != nullptr) service.generation = std::max(service.generation, before->spec.generation);
+    const auto written = std::ranges::find(deployed, service.name, &ServiceSpec::name);
+    const bool same = before != nullptr && written != deployed.end() && *written == service;
     if (again == 0 && same && NeedsAnotherRun(view, *before)) ++service.generation;
+    service.generation = JobGeneration(service, written == deployed.end() ? nullptr : &*written,
+                                       NextRevisionOf(documents, stack.name) - 1);
   }
   if (const auto checked = CheckDeploy(documents, stack); !checked) return ErrorResponse(checked.error());
   if (const auto there = CheckSecrets(view, stack, secrets); !there) return ErrorResponse(there.error());
@@ -171,15 +176,12 @@ ApiResult DeployStack(const NodeView& view, const StackSpec& asked, std::vector<
       command.note += fmt::format("; its {} is called {} here, since another stack has that name",
                                   service.short_name, service.name);
   }
-  if (present != nullptr) {
-    std::vector<std::string> removed;
-    for (const auto& old : std::get<StackSpec>(present->body).services) {
-      if (std::ranges::find(stack.services, old.name, &ServiceSpec::name) == stack.services.end()) {
-        removed.push_back(old.name);
-      }
-    }
-    if (!removed.empty()) command.note += fmt::format("; removed: {}", fmt::join(removed, ", "));
+  std::vector<std::string> removed;
+  for (const auto& old : deployed) {
+    if (std::ranges::find(stack.services, old.name, &ServiceSpec::name) == stack.services.end())
+      removed.push_back(old.name);
   }
+  if (!removed.empty()) command.note += fmt::format("; removed: {}", fmt::join(removed, ", "));
   return command;
 }
 
