@@ -49,9 +49,17 @@ Result<void> CopyBlocks(archive* reader, archive* writer, const std::string& nam
     if (status == ARCHIVE_EOF) return {};
     if (status < ARCHIVE_WARN)
       return BadInput("the archive is damaged: " + std::string(archive_error_string(reader)));
-    if (archive_write_data_block(writer, data, size, offset) < ARCHIVE_WARN)
+    // libarchive reports a failed write(2) as a warning.
+    if (archive_write_data_block(writer, data, size, offset) < ARCHIVE_OK)
       return TreeError(name, archive_error_string(writer));
   }
+}
+
+// Other warnings are about what this file system or this user cannot keep, such as an attribute.
+bool HasFailed(archive* writer, int status) {
+  if (status != ARCHIVE_WARN) return status < ARCHIVE_WARN;
+  const int error = archive_errno(writer);
+  return error == ENOSPC || error == EDQUOT || error == EIO || error == EFBIG;
 }
 
 bool IsFolder(int at, const char* path) {
@@ -145,15 +153,15 @@ Result<void> RestoreTree(int archive_fd, std::optional<TreeOwner> owner) {
       archive_entry_set_gid(entry, owner->gid);
     }
     const std::string name = archive_entry_pathname(entry) != nullptr ? archive_entry_pathname(entry) : "";
-    if (archive_write_header(writer.get(), entry) < ARCHIVE_WARN)
+    if (HasFailed(writer.get(), archive_write_header(writer.get(), entry)))
       return TreeError(name, archive_error_string(writer.get()));
     if (archive_entry_size(entry) > 0) {
       if (auto copied = CopyBlocks(reader.get(), writer.get(), name); !copied) return copied;
     }
-    if (archive_write_finish_entry(writer.get()) < ARCHIVE_WARN)
+    if (HasFailed(writer.get(), archive_write_finish_entry(writer.get())))
       return TreeError(name, archive_error_string(writer.get()));
   }
-  if (archive_write_close(writer.get()) < ARCHIVE_WARN)
+  if (HasFailed(writer.get(), archive_write_close(writer.get())))
     return TreeError("the copy", archive_error_string(writer.get()));
   const int here = open(".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   const bool synced = here >= 0 && syncfs(here) == 0;
