@@ -64,6 +64,7 @@ class ProjectFiles {
   explicit ProjectFiles(const ComposeSources& sources) : sources_(sources), files_(sources.files) {
     options_.variables = ProcessEnvironment();
     options_.profiles = sources.profiles;
+    options_.volumes = sources.volumes;
   }
 
   Result<ComposeProject> Read() {

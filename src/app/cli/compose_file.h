@@ -17,6 +17,7 @@ struct ComposeSources {
   std::vector<std::string> profiles;
   std::vector<std::string> environment;  // files of variables; none: .env beside the first compose file
   std::string name;                      // of the stack; empty: what the file or its directory says
+  AskVolumesOf volumes = {};             // of the cluster; empty: it has none
 };
 
 struct ComposeProject {

@@ -1,8 +1,11 @@
 #include "app/cli/deploy_bundles.h"
 
 #include <fmt/format.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <fstream>
 
 #include "app/cli/context.h"
@@ -24,13 +27,46 @@ void BundlePacker::PackAll(ComposeFile& compose) {
     mount.content = PackContent(content, mount.file);
   }
   for (const SeedSource& seed : compose.seeds) {
-    const Digest digest = PackDirectory(base_ / seed.path, seed.place);
+    const Mount packed = PackVolumeSeed(seed);
     for (ServiceSpec& service : compose.stack.services) {
       for (Mount& mount : service.mounts) {
-        if (mount.kind == MountKind::kVolume && mount.source == seed.volume) mount.content = digest;
+        if (mount.kind != MountKind::kVolume || mount.source != seed.volume) continue;
+        mount.content = packed.content;
+        mount.owner = packed.owner;
+        mount.mode = packed.mode;
       }
     }
   }
+}
+
+// Returns `content`, and `owner` and `mode` of the volume's top where they differ from root and 0755.
+Mount BundlePacker::PackVolumeSeed(const SeedSource& seed) {
+  const fs::path source = base_ / seed.path;
+  struct stat info {};
+  const bool there = stat(source.c_str(), &info) == 0;
+  Mount packed;
+  if (info.st_uid != 0 || info.st_gid != 0) packed.owner = fmt::format("{}:{}", info.st_uid, info.st_gid);
+  if (!seed.one_file) {
+    packed.content = PackDirectory(source, seed.place, true);
+    if ((info.st_mode & 03777) != 0755) packed.mode = info.st_mode & 03777;
+    return packed;
+  }
+  const fs::path directory = NewDirectory();
+  const fs::path copy = directory / source.filename();
+  std::error_code failure;
+  if (there) {
+    fs::copy_file(source, copy, failure);
+    // Only root can give the copy to another user.
+    if (!failure && geteuid() == 0 && chown(copy.c_str(), info.st_uid, info.st_gid) != 0)
+      failure = {errno, std::system_category()};
+  } else {
+    // Any user of the image may be the one that fills it.
+    std::ofstream(copy).close();
+    fs::permissions(copy, static_cast<fs::perms>(source.filename() == "acme.json" ? 0600 : 0666), failure);
+  }
+  if (failure) throw CliError(fmt::format("{}: {}: {}", seed.place, seed.path, failure.message()));
+  packed.content = PackDirectory(directory, seed.place, true);
+  return packed;
 }
 
 // `file`: the name that the one file has in its bundle; empty: a directory.
@@ -48,13 +84,14 @@ Digest BundlePacker::PackContent(const ContentSource& content, const std::string
   return PackDirectory(directory, content.place);
 }
 
-Digest BundlePacker::PackDirectory(const fs::path& directory, const std::string& place) {
+Digest BundlePacker::PackDirectory(const fs::path& directory, const std::string& place, bool seed) {
   const fs::path path = directory.lexically_normal();
-  if (const auto known = done_.find(path); known != done_.end()) return known->second;
-  const auto bundle = PackBundle(path, scratch_ / fmt::format("{}.tar.zst", done_.size()));
+  if (const auto known = done_.find({path, seed}); known != done_.end()) return known->second;
+  const fs::path out = scratch_ / fmt::format("{}.tar.zst", done_.size());
+  const auto bundle = seed ? PackSeed(path, out) : PackBundle(path, out);
   if (!bundle) throw CliError(fmt::format("{}: {}", place, bundle.error().message));
   packed_.emplace(bundle->digest, bundle->path);
-  done_.emplace(path, bundle->digest);
+  done_.emplace(std::pair(path, seed), bundle->digest);
   return bundle->digest;
 }
 

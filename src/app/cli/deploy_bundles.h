@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <map>
 #include <string>
+#include <utility>
 
 #include "base/ids.h"
 #include "wire/compose/compose.h"
@@ -17,20 +18,21 @@ class BundlePacker {
   BundlePacker(std::filesystem::path base, std::filesystem::path scratch)
       : base_(std::move(base)), scratch_(std::move(scratch)) {}
 
-  // Fills in the digests of processes' bundles, of mounted files, and of what new volumes start with.
+  // Fills in the digests of processes' bundles, of mounted files, and of what volumes receive.
   void PackAll(ComposeFile& compose);
 
   const std::map<Digest, std::filesystem::path>& packed() const { return packed_; }
 
  private:
   Digest PackContent(const ContentSource& content, const std::string& file);
-  Digest PackDirectory(const std::filesystem::path& directory, const std::string& place);
+  Mount PackVolumeSeed(const SeedSource& seed);
+  Digest PackDirectory(const std::filesystem::path& directory, const std::string& place, bool seed = false);
   std::filesystem::path NewDirectory();
 
   std::filesystem::path base_;
   std::filesystem::path scratch_;
   std::map<Digest, std::filesystem::path> packed_;
-  std::map<std::filesystem::path, Digest> done_;  // by directory
+  std::map<std::pair<std::filesystem::path, bool>, Digest> done_;  // by directory, and whether as a seed
   int directories_ = 0;
 };
 

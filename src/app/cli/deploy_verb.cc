@@ -13,6 +13,7 @@ struct DeployFlags {
   ComposeSources sources;
   bool no_wait = false;
   bool plan = false;
+  bool yes = false;
   std::string timeout = "5m";
 };
 
@@ -21,8 +22,10 @@ void Deploy(CliContext& context, const DeployFlags& flags) {
   const auto timeout = ParseSpan(flags.timeout);
   if (!timeout) throw CliError("--timeout: " + timeout.error().message);
   const ReadyStack stack = MakeReady(context, flags.sources, true);
+  ConfirmMountChanges(stack.mount_changes, flags.yes);
   const std::string answer = context.Call("PUT", "/v1/stacks/" + PercentEncode(stack.name), stack.body);
   AwaitStack(context, stack.name, answer, flags.no_wait ? std::nullopt : std::optional(*timeout));
+  if (!flags.no_wait && context.exit_code == 0) TellOfFolders(context, stack.folders);
 }
 
 }  // namespace
@@ -33,6 +36,7 @@ void AddDeployVerb(CLI::App& app, CliContext& context) {
   AddComposeOptions(*deploy, flags->sources);
   deploy->add_flag("--no-wait", flags->no_wait, "return as soon as the cluster has it");
   deploy->add_flag("--plan", flags->plan, "only show what it would do, as homeostat plan does");
+  deploy->add_flag("-y,--yes", flags->yes, "do not ask whether a service may get other content at a mount");
   deploy->add_option("--timeout", flags->timeout, "how long to wait")->capture_default_str();
   deploy->callback([&context, flags] { Deploy(context, *flags); });
 }

@@ -56,11 +56,18 @@ std::string Summary(const json::value& plan) {
 
 void ShowPlan(CliContext& context, const ComposeSources& sources) {
   const ReadyStack stack = MakeReady(context, sources, false);
-  const std::string body = context.Call("POST", "/v1/plan", stack.body);
-  const auto plan = ParseBody(body);
+  auto plan = ParseBody(context.Call("POST", "/v1/plan", stack.body));
+  json::array mounts;
+  for (const MountChange& change : stack.mount_changes) {
+    mounts.push_back(json::object{{"service", JsonText(change.service)},
+                                  {"path", JsonText(change.path)},
+                                  {"before", JsonText(change.before)},
+                                  {"after", JsonText(change.after)}});
+  }
+  plan.as_object()["mounts"] = std::move(mounts);
   const bool changes = plan.at("changes").as_bool();
   context.exit_code = changes ? 2 : 0;
-  if (context.options.json) return PrintLine(body);
+  if (context.options.json) return PrintLine(json::serialize(plan));
   std::string out;
   for (const auto& service : plan.at("services").as_array()) {
     out += fmt::format("{}: {}\n", Word(service, "service"), HeadOf(service));
@@ -69,6 +76,8 @@ void ShowPlan(CliContext& context, const ComposeSources& sources) {
   for (const auto& item : plan.at("short").as_array())
     out += fmt::format("short: {} of {}: {}\n", Word(item, "missing"), Word(item, "service"),
                        Word(item, "reason"));
+  for (const MountChange& change : stack.mount_changes)
+    out += fmt::format("data: {}; deploy asks first, or needs --yes\n", ToString(change));
   out += changes
              ? fmt::format("{}: {}. Nothing was done; homeostat deploy does it.\n", stack.name, Summary(plan))
              : fmt::format("{}: a deploy would change nothing.\n", stack.name);

@@ -66,10 +66,12 @@ void CheckVersion(CliContext& context, const StackSpec& stack) {
 }  // namespace
 
 ReadyStack MakeReady(CliContext& context, const ComposeSources& sources, bool uploads) {
-  ComposeProject project = ReadProject(sources);
+  DeployVolumes volumes(context);
+  ComposeProject project = ReadProject(volumes.Informed(sources));
   ComposeFile& compose = project.file;
   for (const auto& warning : compose.warnings) PrintError(fmt::format("homeostat: {}\n", warning));
   CheckVersion(context, compose.stack);
+  volumes.Check(compose);
   // Everything is packed before anything is sent, so that what is missing changes nothing.
   const ScratchDir scratch;
   BundlePacker packer(project.directory, scratch.path());
@@ -79,7 +81,9 @@ ReadyStack MakeReady(CliContext& context, const ComposeSources& sources, bool up
   }
   for (const std::string& warning : BringImages(context, compose, project.directory, uploads))
     PrintError(fmt::format("homeostat: {}\n", warning));
-  return {compose.stack.name, StackWithSecrets(project)};
+  volumes.AddThoseOfImages(compose, StackWithSecrets(project));
+  return {compose.stack.name, StackWithSecrets(project), volumes.Changes(compose.stack),
+          volumes.Folders(compose)};
 }
 
 }  // namespace hs

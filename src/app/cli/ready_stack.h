@@ -5,12 +5,15 @@
 
 #include "app/cli/compose_file.h"
 #include "app/cli/context.h"
+#include "app/cli/deploy_volumes.h"
 
 namespace hs {
 
 struct ReadyStack {
   std::string name;
   std::string body;  // of PUT /v1/stacks/NAME
+  std::vector<MountChange> mount_changes;
+  std::vector<SentFolder> folders;
 };
 
 // `uploads`: brings into the cluster what no box has. Without it nothing leaves this box, and the stack is the same.

@@ -1,6 +1,7 @@
 #include "app/cli/volume_talk.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <fmt/format.h>
 #include <poll.h>
 #include <signal.h>
@@ -121,6 +122,16 @@ bool WriteOut(int fd, std::string_view bytes) {
     }
   }
   return true;
+}
+
+void AskToGoOn(const std::string& what) {
+  const int terminal = isatty(STDERR_FILENO) != 0 ? open("/dev/tty", O_RDWR | O_CLOEXEC) : -1;
+  if (terminal < 0) throw CliError(what + ": say --yes if that is wanted");
+  WriteOut(terminal, what + ". Go on? [y/N] ");
+  char answer = 'n';
+  const bool read_it = read(terminal, &answer, 1) == 1;
+  close(terminal);
+  if (!read_it || (answer != 'y' && answer != 'Y')) throw CliError("nothing was changed");
 }
 
 bool IsWrittenInPlace(const std::string& path) {

@@ -25,6 +25,9 @@ void CopyVolume(CliContext& context, const VolumeTalk& talk);
 // All of it, whatever the descriptor is. False: nobody reads it, or there is no room.
 bool WriteOut(int fd, std::string_view bytes);
 
+// Asks a person at a terminal, whatever the standard input is. Throws CliError without one, or without a yes.
+void AskToGoOn(const std::string& what);
+
 // A device such as /dev/null, a pipe or a link: output goes into it. A file renamed to its name would take its place.
 bool IsWrittenInPlace(const std::string& path);
 

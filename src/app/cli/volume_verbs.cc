@@ -84,20 +84,13 @@ std::set<std::string> WhoStops(CliContext& context, const std::string& volume, b
   return users;
 }
 
-// Asks a person at a terminal, whatever the standard input is; else --yes is needed.
 void Confirm(CliContext& context, const VolumeFlags& flags, bool together) {
   if (flags.yes || flags.running) return;
   const std::set<std::string> users = WhoStops(context, flags.volume, together);
   if (users.empty()) return;
   const std::string what = fmt::format("{} stops while {} is copied, and starts again after it",
                                        fmt::join(users, ", "), flags.volume);
-  const int terminal = isatty(STDERR_FILENO) != 0 ? open("/dev/tty", O_RDWR | O_CLOEXEC) : -1;
-  if (terminal < 0) throw CliError(what + ": say --yes if that is wanted");
-  WriteOut(terminal, what + ". Go on? [y/N] ");
-  char answer = 'n';
-  const bool read_it = read(terminal, &answer, 1) == 1;
-  close(terminal);
-  if (!read_it || (answer != 'y' && answer != 'Y')) throw CliError("nothing was changed");
+  AskToGoOn(what);
 }
 
 // -o backup.tar.gz
@@ -163,6 +156,23 @@ void Import(CliContext& context, const VolumeFlags& flags) {
   talk.archive = file;
   CopyVolume(context, talk);
   PrintLine(fmt::format("{} has what is in the archive", flags.volume));
+}
+
+void CreateVolume(CliContext& context, const VolumeFlags& flags) {
+  const auto volumes = ParseBody(context.Get("/v1/volumes"));
+  for (const auto& row : volumes.as_array()) {
+    if (Word(row, "volume") == flags.volume) return PrintLine(fmt::format("{} exists already", flags.volume));
+  }
+  int ends[2];
+  if (pipe2(ends, O_CLOEXEC) != 0) throw CliError(strerror(errno));
+  const Fd archive(ends[0]);
+  WriteOut(Fd(ends[1]).get(), std::string(1024, '\0'));  // the two blocks that end a tar archive
+  VolumeTalk talk;
+  talk.volume = flags.volume;
+  talk.order = Order("replace", {{"box", flags.box}});
+  talk.archive = archive.get();
+  CopyVolume(context, talk);
+  PrintLine(fmt::format("{} is made, and is empty", flags.volume));
 }
 
 void Move(CliContext& context, const VolumeFlags& flags) {
@@ -316,6 +326,9 @@ void AddVolumeVerb(CLI::App& app, CliContext& context) {
     const std::string body = context.Call("DELETE", "/v1/volumes/" + PercentEncode(flags->volume), "");
     PrintLine(context.options.json ? body : Word(ParseBody(body), "note"));
   });
+  auto* create = verb("create", "Make an empty volume, for a compose file that calls it external");
+  create->add_option("--box", flags->box, "where it is to be; without it, the box with the most room");
+  create->callback([&context, flags] { CreateVolume(context, *flags); });
   const char* running = "its services go on meanwhile: only for files that nobody writes";
 
   auto* out = verb("export", "Write a volume to a tar archive; its services stop meanwhile");

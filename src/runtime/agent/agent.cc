@@ -18,6 +18,7 @@
 #include "runtime/agent/footprint.h"
 #include "runtime/agent/key_follower.h"
 #include "runtime/agent/log.h"
+#include "runtime/container/seeds.h"
 #include "runtime/crypto/primitives.h"
 #include "runtime/data/talk/stream.h"
 #include "runtime/haproxy/files.h"
@@ -202,6 +203,7 @@ Result<void> Agent::StartNode(Entry entry, StoreContent content) {
     if (runs) GuardPorts();
   });
 
+  AdoptSeededVolumes(directory_.path(), content.documents);
   volumes_ = MakeVolumeDesk(content.documents);
   copies_ = std::make_unique<CopyKeeper>(loop_, HandsForCopies());
   BootState boot;

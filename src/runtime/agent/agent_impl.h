@@ -93,6 +93,7 @@ class Agent : public ApiBackend {
   std::shared_ptr<ByteSink> CopyVolume(const CopyVolumeCommand& command,
                                        std::shared_ptr<ByteSink> out) override;
   void MeasureVolumes(std::function<void(VolumeSizes)> done) override { volumes_->Measure(std::move(done)); }
+  std::string FolderReport(const std::string& volume) override { return volumes_->FolderReport(volume); }
   void FetchFrom(NodeId node, std::string target, std::shared_ptr<ByteSink> sink) override;
 
  private:

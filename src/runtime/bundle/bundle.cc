@@ -102,17 +102,10 @@ Result<void> Keep(int fd, const Digest& digest, const Digest& announced, const f
   return SyncDirectory(name.parent_path());
 }
 
-}  // namespace
-
-Result<Digest> DigestOfFile(const fs::path& file) {
-  const FileHandle handle(open(file.c_str(), O_RDONLY | O_CLOEXEC));
-  if (handle.get() < 0) return DiskError(file);
-  return DigestOf(handle.get(), file);
-}
-
-Result<PackedBundle> PackBundle(const fs::path& directory, const fs::path& out_file, const fs::path& helper) {
+Result<PackedBundle> PackBy(const char* verb, const fs::path& directory, const fs::path& out_file,
+                            const fs::path& helper) {
   // Names of options cannot be mistaken for it: a path that begins with - is still an argument by position.
-  if (auto packed = RunBundleHelper(helper, {"pack", directory.string(), out_file.string()}, -1); !packed) {
+  if (auto packed = RunBundleHelper(helper, {verb, directory.string(), out_file.string()}, -1); !packed) {
     std::error_code ignored;
     fs::remove(out_file, ignored);
     return std::unexpected(packed.error());
@@ -128,6 +121,22 @@ Result<PackedBundle> PackBundle(const fs::path& directory, const fs::path& out_f
                     std::to_string(kBundleBytesMax));
   }
   return PackedBundle{*digest, out_file, bytes};
+}
+
+}  // namespace
+
+Result<Digest> DigestOfFile(const fs::path& file) {
+  const FileHandle handle(open(file.c_str(), O_RDONLY | O_CLOEXEC));
+  if (handle.get() < 0) return DiskError(file);
+  return DigestOf(handle.get(), file);
+}
+
+Result<PackedBundle> PackBundle(const fs::path& directory, const fs::path& out_file, const fs::path& helper) {
+  return PackBy("pack", directory, out_file, helper);
+}
+
+Result<PackedBundle> PackSeed(const fs::path& directory, const fs::path& out_file) {
+  return PackBy("seed", directory, out_file, DefaultBundleHelper());
 }
 
 // -------------------------------------------------------------------------------------------------- Incoming

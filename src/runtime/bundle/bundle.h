@@ -37,6 +37,9 @@ struct PackedBundle {
 Result<PackedBundle> PackBundle(const std::filesystem::path& directory, const std::filesystem::path& out_file,
                                 const std::filesystem::path& helper = DefaultBundleHelper());
 
+// The same with owners and modes: what a volume receives.
+Result<PackedBundle> PackSeed(const std::filesystem::path& directory, const std::filesystem::path& out_file);
+
 // SHA-256 of a file; nothing when it cannot be read.
 Result<Digest> DigestOfFile(const std::filesystem::path& file);
 

@@ -6,10 +6,14 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdio>
+#include <fstream>
 #include <system_error>
 
+#include "core/volumes/paths.h"
 #include "runtime/container/network_mounts.h"
+#include "runtime/container/seeds.h"
 
 namespace hs {
 namespace {
@@ -20,10 +24,6 @@ constexpr mode_t kPlainMode = 0755;  // of a directory that no image has
 
 std::unexpected<Error> VolumeError(const fs::path& path, const std::error_code& error) {
   return Fail(Reaction::kRetryLater, fmt::format("{}: {}", path.string(), error.message()));
-}
-
-bool IsPlainName(const std::string& name) {
-  return !name.empty() && name.find('/') == std::string::npos && !name.starts_with('.');
 }
 
 // A volume that is still empty may be mounted already, by another service: it stays the directory that it is, and gets
@@ -68,7 +68,7 @@ Result<void> MakeFilled(const fs::path& path, std::string_view mark,
   return {};
 }
 
-// Made when missing. A link is not followed: those in a volume are a container's.
+// Made when missing; its last part may be a file. A link is not followed: those in a volume are a container's.
 Result<fs::path> FolderIn(const fs::path& volume, const fs::path& name) {
   fs::path folder = volume;
   for (const fs::path& part : name.relative_path()) {
@@ -76,7 +76,8 @@ Result<fs::path> FolderIn(const fs::path& volume, const fs::path& name) {
     folder /= part;
     std::error_code error;
     fs::create_directory(folder, error);
-    if (part == ".." || fs::symlink_status(folder, error).type() != fs::file_type::directory)
+    const fs::file_type type = fs::symlink_status(folder, error).type();
+    if (part == ".." || (type != fs::file_type::directory && type != fs::file_type::regular))
       return BadInput(fmt::format("{}: is no folder of the volume", (volume.filename() / name).string()));
   }
   return folder;
@@ -99,7 +100,7 @@ Result<void> GiveTo(const std::optional<Owner>& owner, const fs::path& root) {
 }
 
 Result<Bind> VolumeOf(const Mount& mount, const VolumePlace& place) {
-  if (!IsPlainName(mount.source))
+  if (!IsVolumeName(mount.source))
     return BadInput(fmt::format("volume '{}': a name has no / and does not begin with a dot", mount.source));
   const fs::path path = place.data_dir / "volumes" / mount.source;
   std::error_code error;
@@ -109,13 +110,20 @@ Result<Bind> VolumeOf(const Mount& mount, const VolumePlace& place) {
     const auto made = MakeFilled(path, MarkOf(place), [&](const fs::path& draft) -> Result<void> {
       Result<void> filled;
       if (mount.content) {
-        filled = place.unpack(mount.content, draft);
+        filled = UnpackSeed(mount, place, draft);
       } else if (!mount.no_copy && place.copy_image) {
         filled = place.copy_image(mount.target, draft);
       }
       return filled ? GiveTo(place.owner, draft) : filled;
     });
     if (!made) return std::unexpected(made.error());
+  }
+  // Once for each replica: the restart of an old one must not take back the files of a newer version.
+  const fs::path mark = place.replica_dir / ("seeded-" + mount.source);
+  if (mount.content && (starts_empty || !fs::exists(mark, error))) {
+    const auto seeded = starts_empty ? RecordSeed(mount, place) : UpdateFromSeed(mount, place);
+    if (!seeded) return std::unexpected(seeded.error());
+    const std::ofstream written(mark);
   }
   if (mount.file.empty()) return Bind{path, mount.target, mount.read_only};
   const auto folder = FolderIn(path, mount.file);
@@ -154,6 +162,27 @@ Result<Bind> ContentOf(const Mount& mount, std::size_t index, const VolumePlace&
   return Bind{mount.file.empty() ? path : path / mount.file, mount.target, true};
 }
 
+// Nothing can be made inside a read-only mount once it is mounted.
+void MakeMountPoints(const ServiceSpec& spec, const std::vector<Bind>& binds) {
+  for (const Bind& outer : binds) {
+    const auto mount = std::ranges::find(spec.mounts, outer.target, &Mount::target);
+    if (!outer.read_only || (mount->kind != MountKind::kContent && mount->kind != MountKind::kVolume))
+      continue;
+    for (const Bind& inner : binds) {
+      const fs::path inside = PathWithin(outer.target, inner.target).value_or("");
+      std::error_code ignored;
+      if (inside.empty() || !FolderIn(outer.source, inside.parent_path())) continue;
+      const fs::path point = outer.source / inside;
+      // A failure shows when the replica starts.
+      if (fs::is_directory(inner.source, ignored)) {
+        mkdir(point.c_str(), kPlainMode);
+      } else {
+        mknod(point.c_str(), S_IFREG | 0644, 0);
+      }
+    }
+  }
+}
+
 Result<Bind> PathOf(const Mount& mount) {
   std::error_code error;
   if (!fs::exists(mount.source, error)) fs::create_directories(mount.source, error);
@@ -163,10 +192,15 @@ Result<Bind> PathOf(const Mount& mount) {
 
 }  // namespace
 
+bool IsVolumeName(const std::string& name) {
+  return !name.empty() && name.find('/') == std::string::npos && !name.starts_with('.');
+}
+
 fs::path SetVolumeAside(const fs::path& data_dir, const std::string& name) {
-  if (!IsPlainName(name)) return {};
+  if (!IsVolumeName(name)) return {};
   std::error_code ignored;
   if (!fs::exists(data_dir / "volumes" / name, ignored)) return {};
+  fs::remove_all(data_dir / "seeds" / name, ignored);
   fs::path aside;
   for (int n = 1; aside.empty() || fs::exists(aside, ignored); ++n)
     aside = data_dir / "volumes" / fmt::format(".aside-{}-{}", name, n);
@@ -199,6 +233,7 @@ Result<std::vector<Bind>> BindsOf(const ServiceSpec& spec, const VolumePlace& pl
     if (!bind) return std::unexpected(bind.error());
     binds.push_back(*std::move(bind));
   }
+  MakeMountPoints(spec, binds);
   return binds;
 }
 

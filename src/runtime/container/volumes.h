@@ -3,7 +3,7 @@
 //
 // A volume outlives its replicas: nothing here removes one. A new one starts with what the image has at that
 // place, as with Docker, or with the files that the stack gives it, and gets its name only when it is
-// complete.
+// complete. Later changes of these files arrive before the first start of each replica (seeds.h).
 #pragma once
 
 #include <sys/types.h>
@@ -38,6 +38,9 @@ struct VolumePlace {
   // Of a plain process: its user, who owns new volumes and files that came with the stack. None: it is a container.
   std::optional<Owner> owner = {};
 };
+
+// Whether it can be the name of a directory in DATA/volumes.
+bool IsVolumeName(const std::string& name);
 
 // So that the next replica does not find it. Returns where it is then: volumes/.aside-NAME-N; empty: there was none.
 std::filesystem::path SetVolumeAside(const std::filesystem::path& data_dir, const std::string& name);

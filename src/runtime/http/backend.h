@@ -113,6 +113,8 @@ class ApiBackend {
                                                std::shared_ptr<ByteSink> out) = 0;
   // How much each volume of this box takes; those that are not counted within a second are left out.
   virtual void MeasureVolumes(std::function<void(VolumeSizes)> done) = 0;
+  // What the last merge of its folder into a volume of this box did, as JSON; empty: there was none.
+  virtual std::string FolderReport(const std::string& /*volume*/) { return {}; }
   // The body of GET `target` on another node (client.h: FetchFromNode).
   virtual void FetchFrom(NodeId node, std::string target, std::shared_ptr<ByteSink> sink) = 0;
 };

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "api/api.h"
+#include "api/volume_checks.h"
 #include "runtime/http/backend.h"
 #include "runtime/http/collector.h"
 #include "runtime/http/pending.h"
@@ -42,7 +43,7 @@ inline Task<ApiResponse> DoSlowly(ApiBackend& backend, boost::asio::any_io_execu
 
 // Volumes with their sizes, as each box says them. `other_boxes`: ask them too.
 inline Task<ApiResponse> AskVolumes(ApiBackend& backend, boost::asio::any_io_executor executor,
-                                    const ListVolumesCommand& command, bool other_boxes, Duration patience) {
+                                    ListVolumesCommand command, bool other_boxes, Duration patience) {
   const auto until = std::chrono::steady_clock::now() + patience;  // for all of them together
   std::vector<Pending<std::string>> answers;
   for (const NodeId box : other_boxes ? command.boxes : std::vector<NodeId>{}) {
@@ -55,11 +56,14 @@ inline Task<ApiResponse> AskVolumes(ApiBackend& backend, boost::asio::any_io_exe
   const auto measured = co_await own.Wait(until - std::chrono::steady_clock::now(), "it takes too long");
   for (const auto& [volume, box] : command.places) {
     if (measured && box == command.self && measured->contains(volume)) sizes[volume] = measured->at(volume);
+    if (box == command.self)
+      command.rows = WithFolderReport(command.rows, volume, backend.FolderReport(volume));
   }
   for (Pending<std::string>& answer : answers) {
     const auto told =
         co_await answer.Wait(until - std::chrono::steady_clock::now(), "it does not answer in time");
     if (told) sizes.merge(SizesIn(*told));
+    if (told) command.rows = WithFolderReports(command.rows, *told);
   }
   co_return VolumesShown(command, sizes);
 }

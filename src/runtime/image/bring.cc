@@ -68,6 +68,7 @@ class Carrier {
       const auto warnings = MergeImage(source->second, (*image)->config, service);
       if (!warnings) return std::unexpected(Placed(source->second, warnings.error()));
       for (const std::string& warning : *warnings) told.push_back(service.name + ": " + warning);
+      source->second.volumes = (*image)->config.volumes;
       if (!(*image)->config.volumes.empty()) keeping.insert(service.name);
     }
     StopMembersFirst(compose_.stack.services, keeping);

@@ -128,6 +128,8 @@ TEST_F(MergeTest, ThePortIsWhereRequestsBelong) {
 
 TEST_F(MergeTest, AVolumeOfTheImageThatNobodyKeepsIsTold) {
   image_.volumes = {"/data"};
+  EXPECT_THAT(Merge(), IsEmpty()) << "one replica gets a volume of its own";
+  spec_.replicas = 2;
   EXPECT_THAT(Merge(), ElementsAre(HasSubstr("/data")));
   spec_.mounts = {{.source = "db", .target = "/data"}};
   EXPECT_THAT(Merge(), IsEmpty());

@@ -1,11 +1,10 @@
 #include "runtime/image/merge.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <map>
 
 #include "core/jobs/job.h"
+#include "runtime/image/image_volumes.h"
 
 namespace hs {
 namespace {
@@ -24,10 +23,6 @@ std::uint16_t PortOf(const ServiceSpec& spec, const ImageConfig& image) {
     }
   }
   return image.ports.front();
-}
-
-bool IsBelow(const std::string& path, const std::string& top) {
-  return path == top || path.starts_with(top.ends_with('/') ? top : top + "/");
 }
 
 // Without a check of anybody's: a service that takes requests is ready when its port is.
@@ -64,14 +59,9 @@ Result<std::vector<std::string>> MergeImage(const ImageSource& source, const Ima
   if (!source.health_given) spec.health = image.health.value_or(AutomaticHealth(spec));
 
   std::vector<std::string> warnings;
-  for (const std::string& volume : image.volumes) {
-    const bool mounted = std::ranges::any_of(spec.mounts, [&](const Mount& mount) {
-      return IsBelow(volume, mount.target) || IsBelow(mount.target, volume);
-    });
-    if (!mounted)
-      warnings.push_back(fmt::format(
-          "what it keeps in {} is gone with its replica: mount a volume there to keep it", volume));
-  }
+  if (KeepsImageVolumes(spec)) return warnings;
+  for (const std::string& volume : UnmountedVolumes(spec, image.volumes))
+    warnings.push_back(NotKeptWarning(volume));
   return warnings;
 }
 

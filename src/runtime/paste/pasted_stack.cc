@@ -5,10 +5,14 @@
 
 #include <algorithm>
 
+#include "api/find.h"
 #include "api/json.h"
 #include "api/stack_json.h"
+#include "api/volume_checks.h"
 #include "core/intent/keys.h"
 #include "core/intent/pushed_images.h"
+#include "core/volumes/mount_changes.h"
+#include "runtime/image/image_volumes.h"
 
 namespace hs {
 namespace {
@@ -46,12 +50,37 @@ std::vector<std::string> Enclosures(const ComposeFile& compose) {
   return needed;
 }
 
+StackSpec PresentStack(const NodeView& view, const std::string& name) {
+  const Document* document = FindStack(view, name);
+  return document == nullptr ? StackSpec{} : std::get<StackSpec>(document->body);
+}
+
+std::set<std::string> StoredVolumes(const NodeView& view) {
+  std::set<std::string> names;
+  for (const Document& document : view.documents) {
+    if (const auto* volume = std::get_if<VolumeDoc>(&document.body)) names.insert(volume->name);
+  }
+  return names;
+}
+
+// The page has no way to confirm other content below a mount.
+Result<void> CheckVolumes(const NodeView& view, const ComposeFile& compose) {
+  const StackSpec present = PresentStack(view, compose.stack.name);
+  std::string changes;
+  for (const MountChange& change : MountChanges(present, compose.stack)) changes += ToString(change) + ".\n";
+  if (!changes.empty()) return BadInput(changes + "Only 'homeostat deploy --yes' does that.");
+  return CheckExternalVolumes(compose.external_volumes, StoredVolumes(view), present, compose.stack);
+}
+
 }  // namespace
 
 ApiResponse ReadPasted(const ReadComposeCommand& command, const std::filesystem::path& scratch,
                        ImageShelf shelf) {
   ComposeOptions options;
   options.directory_name = command.name;
+  options.volumes = [&](const std::string& stack) {
+    return KnownVolumes{StoredVolumes(*command.view), VolumesMountedBy(PresentStack(*command.view, stack))};
+  };
   auto compose = ParseCompose(command.text, "compose.yaml", options);
   if (!compose) return ErrorResponse(compose.error());
   if (const std::vector<std::string> needed = Enclosures(*compose); !needed.empty()) {
@@ -64,6 +93,8 @@ ApiResponse ReadPasted(const ReadComposeCommand& command, const std::filesystem:
   shelf.pushed = [&command](const ImageName& name) { return FindPushed(*command.view, name); };
   const auto told = BringImages(*compose, {}, scratch, shelf);
   if (!told) return ErrorResponse(told.error());
+  AddImageVolumes(*compose);
+  if (const auto safe = CheckVolumes(*command.view, *compose); !safe) return ErrorResponse(safe.error());
   json::array warnings;
   for (const auto* all : {&std::as_const(compose->warnings), &*told}) {
     for (const std::string& warning : *all) warnings.push_back(SafeText(warning));

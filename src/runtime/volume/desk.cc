@@ -8,6 +8,7 @@
 
 #include "core/intent/bonds.h"
 #include "core/intent/keys.h"
+#include "runtime/container/seeds.h"
 #include "runtime/container/volumes.h"
 #include "runtime/volume/desk_impl.h"
 
@@ -35,7 +36,7 @@ VolumeDesk::Impl::Impl(asio::io_context& io, VolumeHands the_hands, const std::v
   for (fs::directory_iterator it(At(""), error), end; !error && it != end; it.increment(error)) {
     const std::string name = it->path().filename();
     if (name.starts_with(kArrived)) arrived_[name.substr(kArrived.size())] = 0;
-    if (name.starts_with(kDraft)) drafts.push_back(it->path());
+    if (name.starts_with(kDraft) || name.starts_with(kSeedDraft)) drafts.push_back(it->path());
   }
   for (fs::path& draft : drafts) Erase(std::move(draft));
 }
@@ -175,6 +176,9 @@ std::shared_ptr<ByteSink> VolumeDesk::Copy(const CopyVolumeCommand& command, std
 }
 void VolumeDesk::Measure(std::function<void(VolumeSizes)> done) {
   impl_->meter.Measure(kMeasurePatience, std::move(done));
+}
+std::string VolumeDesk::FolderReport(const std::string& volume) const {
+  return SeedReportOf(impl_->hands.data_dir, volume);
 }
 void VolumeDesk::Drop(const std::string& name, bool erase) { impl_->Drop(name, erase); }
 void VolumeDesk::Look() { impl_->Look(); }

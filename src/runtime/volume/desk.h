@@ -52,6 +52,7 @@ class VolumeDesk {
   std::shared_ptr<ByteSink> Copy(const CopyVolumeCommand& command, std::shared_ptr<ByteSink> out);
 
   void Measure(std::function<void(VolumeSizes)> done);
+  std::string FolderReport(const std::string& volume) const;  // runtime/container/seeds.h
   // The volume is no more, or no more here: `erase`, or set it aside.
   void Drop(const std::string& name, bool erase);
   // Copied at this moment, or come from another box and not yet said to be here.

@@ -206,6 +206,9 @@ class ProjectReader {
     for (Draft& draft : drafts) compose::WarnOfOpenPorts(draft);
     compose::ConnectServices(project_, drafts);
     PlanCopies(drafts);
+    for (const auto& [key, volume] : project_.volumes) {
+      if (volume.external) file_.external_volumes.push_back(volume.source);
+    }
     KeepServers(drafts);
     for (Draft& draft : drafts) Take(draft);
     std::ranges::sort(file_.stack.services, {}, &ServiceSpec::name);

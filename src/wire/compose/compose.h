@@ -18,6 +18,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -37,6 +38,13 @@ struct ComposeDisk {
   std::function<PathKind(const std::string& path)> look;
 };
 
+// Names of volumes.
+struct KnownVolumes {
+  std::set<std::string> stored;  // on a box of the cluster
+  std::set<std::string> in_use;  // by the present revision of the stack
+};
+using AskVolumesOf = std::function<KnownVolumes(const std::string& stack)>;
+
 struct ComposeOptions {
   // The caller's environment, and below it what .env says.
   std::map<std::string, std::string> variables;
@@ -46,6 +54,7 @@ struct ComposeOptions {
   std::string directory;              // of the project; absolute, without `.` and `..`. Empty: unknown
   std::vector<std::string> profiles;  // services with other ones are left out; `*`: none is
   ComposeDisk disk;                   // empty functions: there are no files
+  AskVolumesOf volumes = {};          // empty: there are none
 };
 
 struct ComposeText {
@@ -76,7 +85,8 @@ struct ImageSource {
     std::vector<std::pair<std::string, std::string>> arguments;
   };
   std::optional<Build> build;
-  std::string place;  // FILE:LINE:COLUMN: services.web.image, for errors about it
+  std::string place;                      // FILE:LINE:COLUMN: services.web.image, for errors about it
+  std::vector<std::string> volumes = {};  // the image's VOLUME paths, once it has been read
 };
 
 // A mount of kind kContent whose bundle has to be packed: a file, a directory, or text of the compose file itself.
@@ -89,11 +99,12 @@ struct ContentSource {
   std::string place;
 };
 
-// A folder beside the compose file that services write to lives on as a volume. A new one starts with what is there.
+// A folder or file beside the compose file that services write to lives on as a volume, which receives what is there.
 struct SeedSource {
   std::string volume;  // Mount::source
-  std::string path;    // a directory, relative to the project's directory
+  std::string path;    // relative to the project's directory
   std::string place;
+  bool one_file = false;  // else a directory. A file that is missing is an empty one
 };
 
 struct SecretSource {
@@ -112,6 +123,7 @@ struct ComposeFile {
   std::map<std::string, ImageSource> images;    // by service; absent for a plain process
   std::vector<ContentSource> contents;
   std::vector<SeedSource> seeds;
+  std::vector<std::string> external_volumes;  // they must exist before a service mounts them
   std::vector<SecretSource> secrets;
   std::map<std::string, std::vector<std::pair<std::string, std::string>>> labels;  // by service
   std::vector<std::string> warnings;  // one line each, with its place

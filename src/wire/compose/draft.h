@@ -28,6 +28,7 @@ struct VolumeDeclaration {
   std::string login;  // options with passwords
   std::optional<CopyPlan> copies;
   Spot spot;
+  bool external = false;
 };
 
 struct NetworkDeclaration {
@@ -57,11 +58,13 @@ struct Project {
   Middlewares middlewares;                        // of all services
 };
 
-// A folder beside the compose file that is mounted.
+// A folder or file beside the compose file that is mounted.
 struct Folder {
   std::size_t mount = 0;  // index in ServiceSpec::mounts
   std::string path;       // relative to the project's directory
   Spot spot;
+  bool file = false;
+  bool data = false;  // a file that services write, unless they mount it read-only
 };
 
 struct Draft {

@@ -3,66 +3,64 @@
 #include <fmt/core.h>
 
 #include <algorithm>
+#include <map>
 #include <set>
 
-#include "wire/names.h"
+#include "core/volumes/paths.h"
+#include "wire/compose/folder_volumes.h"
 
 namespace hs::compose {
 namespace {
 
-// b of a/b below a; the whole of it below the project's directory, which is empty. Nothing where it is not below.
-std::optional<std::string_view> Below(std::string_view folder, std::string_view path) {
-  if (folder.empty()) return path.starts_with("..") ? std::nullopt : std::optional(path);
-  if (!path.starts_with(folder)) return std::nullopt;
-  path.remove_prefix(folder.size());
-  if (path.empty()) return path;
-  return path.starts_with('/') ? std::optional(path.substr(1)) : std::nullopt;
-}
-
-// `postgres/data` of the stack shop: shop.postgres.data. No other name of a volume has a dot after the stack's.
-std::string VolumeOf(std::string_view stack, std::string_view path) {
-  std::string name = fmt::format("{}.", stack);
-  for (std::string_view rest = path; !rest.empty();) {
-    const std::string_view part = rest.substr(0, rest.find('/'));
-    rest.remove_prefix(std::min(rest.size(), part.size() + 1));
-    for (const char c : part == ".." ? std::string_view("up") : part) {
-      if (c == '.') name += '.';  // doubled, so that a.b is not a/b
-      name += IsWord({&c, 1}, "_-.", 1) ? c : '_';
-    }
-    if (!rest.empty()) name += '.';
-  }
-  return path.empty() ? name + "." : name;
-}
+std::string LastName(const std::string& path) { return path.substr(path.rfind('/') + 1); }
 
 class Folders {
  public:
   explicit Folders(std::span<Draft> drafts) : drafts_(drafts) {}
 
   void Settle() {
+    std::map<std::string, bool> written;
+    std::set<std::string> mounted;
     for (const Draft& draft : drafts_) {
       for (const Folder& folder : draft.folders) {
-        if (!draft.spec.mounts[folder.mount].read_only && !IsCode(draft, folder))
-          written_.insert(folder.path);
+        mounted.insert(folder.path);
+        if (!draft.spec.mounts[folder.mount].read_only &&
+            (folder.file ? folder.data : !IsCode(draft, folder)))
+          written.emplace(folder.path, folder.file);
       }
     }
+    if (!written.empty())
+      volumes_ = ChooseFolderVolumes(drafts_.front().project.stack, written, mounted, Known());
     for (Draft& draft : drafts_) {
-      for (const Folder& folder : draft.folders) Settle(draft, folder);
+      for (const Folder& folder : draft.folders) Settle(draft, folder, written.contains(folder.path));
     }
   }
 
  private:
+  // Without those that the file declares: a `name` may look like that of a folder's volume.
+  KnownVolumes Known() const {
+    const Draft& any = drafts_.front();
+    const AskVolumesOf& ask = any.reader.options().volumes;
+    KnownVolumes known = ask && any.reader.ok() ? ask(any.project.stack) : KnownVolumes{};
+    for (const auto& [key, declared] : any.project.volumes) {
+      known.stored.erase(declared.source);
+      known.in_use.erase(declared.source);
+    }
+    return known;
+  }
+
   // Why a service only reads a folder although the file does not say so; empty: it may write.
   static std::string_view ReasonOfCode(const Draft& draft, const Folder& folder) {
     const std::string& target = draft.spec.mounts[folder.mount].target;
     // Something that is mounted into it needs a place there.
     for (const Mount& mount : draft.spec.mounts) {
-      const auto inside = Below(target, mount.target);
+      const auto inside = PathWithin(target, mount.target);
       if (inside && !inside->empty() &&
           draft.reader.Look(JoinPath(folder.path, *inside)) != PathKind::kDirectory)
         return {};
     }
     const auto& build = draft.image.build;
-    if (build && Below(folder.path, build->context == "." ? "" : build->context))
+    if (build && PathWithin(folder.path, build->context == "." ? "" : build->context))
       return "the image is built from this folder";
     const auto& check = draft.spec.health.command;
     const auto runs = [&](std::string_view word) { return word.starts_with(target + "/"); };
@@ -75,28 +73,89 @@ class Folders {
   bool IsCode(const Draft& draft, const Folder& folder) const {
     for (const Draft& other : drafts_) {
       for (const Folder& each : other.folders) {
+        if (each.file) continue;
         const bool same = each.path == folder.path;
         if (same && !other.spec.mounts[each.mount].read_only && ReasonOfCode(other, each).empty())
           return false;
-        if (!same && &other != &draft && !folder.path.empty() && Below(folder.path, each.path)) return false;
+        if (!same && &other != &draft && !folder.path.empty() && PathWithin(folder.path, each.path))
+          return false;
       }
     }
     return true;
   }
 
-  void Settle(Draft& draft, const Folder& folder) const {
-    Mount& mount = draft.spec.mounts[folder.mount];
-    // The shortest one, so that a folder and one in it are the same files for all.
-    const auto root = std::ranges::find_if(
-        written_, [&](const auto& path) { return Below(path, folder.path).has_value(); });
-    if (root != written_.end()) {
-      mount.source = VolumeOf(draft.project.stack, *root);
-      mount.file = *Below(*root, folder.path);
-      mount.no_copy = true;  // a folder shows nothing of the image
-      if (draft.reader.Look(*root) == PathKind::kDirectory)
-        draft.seeds.push_back({mount.source, root->empty() ? "." : *root, draft.reader.Place(folder.spot)});
-      return;
+  void Settle(Draft& draft, const Folder& folder, bool written) const {
+    const std::string* root = nullptr;
+    for (const auto& [path, volume] : volumes_) {
+      if (PathWithin(path, folder.path)) root = &path;  // the deepest comes last
     }
+    const bool says_read_only = draft.spec.mounts[folder.mount].read_only;
+    if (root != nullptr && (!folder.file || folder.data || written)) {
+      MountVolume(draft, folder, *root, draft.spec.mounts[folder.mount]);
+    } else if (folder.file) {
+      return SendFile(draft, folder);
+    } else {
+      SendFolder(draft, folder);
+      if (!says_read_only) return;  // code, which has no use for the data beside it
+    }
+    MountInnerVolumes(draft, folder);
+  }
+
+  void MountVolume(Draft& draft, const Folder& folder, const std::string& root, Mount& mount) const {
+    const FolderVolume& volume = volumes_.at(root);
+    mount.source = volume.name;
+    mount.file = volume.one_file ? LastName(root) : std::string(PathWithin(root, folder.path).value_or(""));
+    mount.no_copy = true;  // a folder shows nothing of the image
+    const PathKind there = draft.reader.Look(root);
+    if (volume.one_file || there == PathKind::kDirectory)
+      draft.seeds.push_back(
+          {volume.name, root.empty() ? "." : root, draft.reader.Place(folder.spot), volume.one_file});
+    if (folder.file && !volume.one_file && draft.reader.Look(folder.path) == PathKind::kMissing) {
+      draft.reader.Warn(folder.spot,
+                        fmt::format("there is no file {}, so a new volume has a folder there", folder.path),
+                        "missing " + folder.path);
+    }
+  }
+
+  // Volumes inside the folder appear at their places in it, unless the service mounts something else there.
+  void MountInnerVolumes(Draft& draft, const Folder& folder) const {
+    const Mount outer = draft.spec.mounts[folder.mount];
+    const std::vector<Mount> own = draft.spec.mounts;
+    for (const auto& [path, volume] : volumes_) {
+      const auto inside = PathWithin(folder.path, path);
+      if (!inside || inside->empty()) continue;
+      Mount inner{.target = ChildPath(outer.target, *inside), .read_only = outer.read_only};
+      const auto covers = [&](const Mount& other) {
+        return other.target.size() > outer.target.size() && PathWithin(other.target, inner.target);
+      };
+      if (std::ranges::any_of(own, covers)) continue;
+      MountVolume(draft, {0, path, folder.spot}, path, inner);
+      draft.spec.mounts.push_back(std::move(inner));
+    }
+  }
+
+  static void SendFile(Draft& draft, const Folder& file) {
+    Mount& mount = draft.spec.mounts[file.mount];
+    mount.kind = MountKind::kContent;
+    mount.read_only = true;
+    mount.file = LastName(file.path);
+    ContentSource content{.service = draft.spec.name,
+                          .mount = file.mount,
+                          .path = file.path,
+                          .text = std::nullopt,
+                          .place = draft.reader.Place(file.spot)};
+    if (draft.reader.Look(file.path) == PathKind::kMissing) {
+      // As with Docker, which makes a folder of it.
+      draft.reader.Warn(file.spot,
+                        fmt::format("there is no file {}, so the service gets an empty one", file.path),
+                        "missing " + file.path);
+      content.text.emplace();
+    }
+    draft.contents.push_back(std::move(content));
+  }
+
+  static void SendFolder(Draft& draft, const Folder& folder) {
+    Mount& mount = draft.spec.mounts[folder.mount];
     const std::string shown = folder.path.empty() ? "." : folder.path;
     if (draft.reader.Look(folder.path) == PathKind::kMissing) {
       draft.reader.Warn(folder.spot,
@@ -118,7 +177,7 @@ class Folders {
   }
 
   std::span<Draft> drafts_;
-  std::set<std::string> written_;  // a folder stands before those in it
+  std::map<std::string, FolderVolume> volumes_;  // by path
 };
 
 }  // namespace

@@ -1,8 +1,8 @@
-// Folders beside the compose file that services mount. Internal to compose/.
+// Folders and files beside the compose file that services mount. Internal to compose/.
 //
 // Docker mounts the folder itself. Here there is no such folder on the other boxes, so its use decides what becomes of it:
-// what services write to lives on as a volume, which starts with what is in the folder; what they only read travels
-// with the stack, so that each deploy brings its changes.
+// what services write to lives on as a volume, which receives what is in the folder; what they only read travels
+// with the stack.
 #pragma once
 
 #include <span>

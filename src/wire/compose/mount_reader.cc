@@ -1,13 +1,14 @@
 // What a container finds in its file system besides its image: `volumes`, `tmpfs`, `configs`, `secrets`.
 //
-// Where the files of a bind mount live decides its kind. An absolute path is one of the box. A file beside the compose
-// file travels with the stack; of folders folders.h decides.
+// Where the files of a bind mount live decides its kind. An absolute path is one of the box. folders.h decides about
+// files and folders beside the compose file.
 #include <fmt/core.h>
 
 #include <algorithm>
 #include <charconv>
 #include <map>
 
+#include "core/volumes/mount_changes.h"
 #include "wire/compose/draft.h"
 #include "wire/names.h"
 
@@ -31,6 +32,21 @@ bool IsDockerSocket(std::string_view path) {
 
 bool IsTimeZone(std::string_view path) { return path == "/etc/localtime" || path == "/etc/timezone"; }
 
+// Compose lets a service write any mounted file. A written file binds its service to one box, so a file counts as written
+// only if the mount says `rw` or its name says that it holds data.
+bool IsDataFile(std::string_view path) {
+  constexpr std::string_view kExtensions[] = {".db",   ".db3", ".sqlite", ".sqlite3", ".duckdb",
+                                              ".bolt", ".rdb", ".aof",    ".log"};
+  return std::ranges::count(kExtensions, ExtensionOf(path)) > 0 || BaseName(path) == "acme.json";
+}
+
+// Files that services keep state in as often as they only read them.
+bool MayBeDataFile(std::string_view path) {
+  constexpr std::string_view kExtensions[] = {".json", ".jsonl", ".txt", ".csv",
+                                              ".dat",  ".data",  ".bin", ".state"};
+  return std::ranges::count(kExtensions, ExtensionOf(path)) > 0;
+}
+
 class MountReader {
  public:
   explicit MountReader(Draft& draft) : draft_(draft), reader_(draft.reader) {}
@@ -46,6 +62,7 @@ class MountReader {
         reader_.Warn(entry, fmt::format("has no effect, since a later one is mounted at {} too", target));
         continue;
       }
+      says_writable_ = false;
       if (entry.node->kind == YamlNode::Kind::kMap) {
         Long(entry);
       } else {
@@ -222,14 +239,16 @@ class MountReader {
 
   void Options(const Spot& spot, std::string_view options, Mount& mount) {
     // How caches, labels and mounts below it are handled: nothing of that differs here.
-    constexpr std::string_view kSilent[] = {"rw",         "z",        "Z",     "cached",  "delegated",
-                                            "consistent", "shared",   "slave", "private", "rshared",
-                                            "rslave",     "rprivate", "rbind", "bind",    "U"};
+    constexpr std::string_view kSilent[] = {"z",        "Z",     "cached",  "delegated", "consistent",
+                                            "shared",   "slave", "private", "rshared",   "rslave",
+                                            "rprivate", "rbind", "bind",    "U"};
     while (!options.empty()) {
       const std::string_view option = options.substr(0, options.find(','));
       options.remove_prefix(std::min(options.size(), option.size() + 1));
       if (option == "ro") {
         mount.read_only = true;
+      } else if (option == "rw") {
+        says_writable_ = true;
       } else if (option == "nocopy") {
         mount.no_copy = true;
       } else if (std::ranges::find(kSilent, option) == std::end(kSilent)) {
@@ -262,7 +281,11 @@ class MountReader {
         {"type", text(type)},
         {"source", text(source)},
         {"target", text(mount.target)},
-        {"read_only", [&](const Spot& at) { mount.read_only = reader_.Bool(at).value_or(false); }},
+        {"read_only",
+         [&](const Spot& at) {
+           mount.read_only = reader_.Bool(at).value_or(false);
+           says_writable_ = !mount.read_only;
+         }},
         {"consistency", nothing},
         {"bind", [&](const Spot& at) { reader_.Keys(at, bind); }},
         {"volume", [&](const Spot& at) { reader_.Keys(at, volume); }},
@@ -287,8 +310,7 @@ class MountReader {
 
   // Kept, as `docker compose up` keeps it, so it has a name.
   void Anonymous(const Spot& spot, Mount mount) {
-    mount.source = fmt::format("{}_{}", draft_.project.stack, draft_.spec.name);
-    for (const char c : JoinPath("", mount.target)) mount.source += IsWord({&c, 1}, "_-.", 1) ? c : '.';
+    mount.source = AnonymousVolume(draft_.project.stack, draft_.spec.name, JoinPath("", mount.target));
     Add(spot, std::move(mount));
   }
 
@@ -334,23 +356,15 @@ class MountReader {
     const std::string_view extension = ExtensionOf(path);
     const bool file = there == PathKind::kFile || (there == PathKind::kMissing && !extension.empty() &&
                                                    extension == ExtensionOf(mount.target));
-    if (!file) {
-      const std::size_t before = draft_.spec.mounts.size();
-      Add(spot, std::move(mount));
-      if (draft_.spec.mounts.size() > before) draft_.folders.push_back({before, path, spot});
-      return;
+    const bool data = file && (says_writable_ || IsDataFile(path) || IsDataFile(mount.target));
+    if (file && !data && !mount.read_only && MayBeDataFile(path)) {
+      reader_.Warn(spot,
+                   fmt::format("{} is mounted read-only; add :rw if the service writes it, else :ro", path),
+                   "read-only " + path);
     }
-    mount.kind = MountKind::kContent;
-    mount.read_only = true;
-    mount.file = BaseName(path);
-    ContentSource content{.path = path};
-    if (there == PathKind::kMissing) {
-      // As with Docker, which makes a folder of it.
-      reader_.Warn(spot, fmt::format("there is no file {}, so the service gets an empty one", path),
-                   "missing " + path);
-      content.text.emplace();
-    }
-    AddContent(spot, std::move(mount), std::move(content));
+    const std::size_t before = draft_.spec.mounts.size();
+    Add(spot, std::move(mount));
+    if (draft_.spec.mounts.size() > before) draft_.folders.push_back({before, path, spot, file, data});
   }
 
   // The box's, which need not allow its paths for it.
@@ -410,6 +424,7 @@ class MountReader {
 
   Draft& draft_;
   Reader& reader_;
+  bool says_writable_ = false;  // the entry that is being read has `rw`, or `read_only: false`
 };
 
 }  // namespace

@@ -146,8 +146,10 @@ void ReadVolumes(Reader& reader, const Spot& spot, Project& project) {
     std::optional<CopyPlan> copies;
     table.push_back({"x-copies", [&](const Spot& at) { copies = ReadCopies(reader, at); }});
     ReadEntry(reader, entry, table);
-    VolumeDeclaration volume{
-        .source = declaration.Unique(project.stack, key), .copies = copies, .spot = entry};
+    VolumeDeclaration volume{.source = declaration.Unique(project.stack, key),
+                             .copies = copies,
+                             .spot = entry,
+                             .external = naming.external};
     if (driver.empty() || driver == "local") {
       ApplyOptions(reader, entry, options, volume);
     } else {

@@ -2,7 +2,7 @@
 //
 // Packing is a photograph: what matters for running is kept (names, bytes, the executable bit, symbolic
 // links), what differs between two people with the same files is not (times, owners, order). So equal trees
-// give equal bytes, with one version of zstd.
+// give equal bytes, with one version of zstd. The seed of a volume keeps owners and modes too (Rights::kKept).
 //
 // Unpacking trusts nothing: only plain files, directories and symbolic links that stay inside; no absolute
 // path, no "..", no device, no hard link, bounded in number and size. Links are made last, so that nothing
@@ -24,9 +24,20 @@ struct Limits {
   std::uint64_t entries = 200'000;
 };
 
+enum class Rights : std::uint8_t { kPlain, kKept };
+
+// The user name of an entry whose owner and mode are to be unpacked. Other entries are root's, with mode 0644 or 0755, so a
+// folder with nothing else has the same digest either way. Version 0.2 ignores the name.
+inline constexpr const char* kKeptRightsName = "kept";
+
+// No file that comes with a stack runs as another user.
+constexpr std::uint32_t KeptMode(std::uint32_t mode, bool directory) {
+  return mode & (directory ? 03777U : 0777U);
+}
+
 // Writes `out_file` afresh, synced. Errors name the entry.
 Result<void> PackDirectory(const std::filesystem::path& directory, const std::filesystem::path& out_file,
-                           const Limits& limits = {});
+                           const Limits& limits = {}, Rights rights = Rights::kPlain);
 
 // Reads the archive from an open file.
 Result<void> UnpackInto(int archive_fd, const std::filesystem::path& target, const Limits& limits = {});

@@ -1,6 +1,7 @@
 // homeostat-bundle VERB ...
 //
 //   pack DIRECTORY OUT_FILE              files beside a compose file -> a bundle
+//   seed DIRECTORY OUT_FILE              the same, with owners and modes
 //   unpack DIRECTORY < BUNDLE            and back
 //   layer DIRECTORY < LAYER              a layer of an image; needs root
 //   save ROOT PACK PATH... > TAR         what a volume has at these paths; PACK is gzip, zstd, xz or -
@@ -80,7 +81,7 @@ hs::Result<void> WorkIn(std::string_view verb, const Words& words) {
 int Usage() {
   std::fprintf(
       stderr,
-      "usage: homeostat-bundle pack DIRECTORY OUT_FILE | unpack DIRECTORY < ARCHIVE | layer DIRECTORY < "
+      "usage: homeostat-bundle pack|seed DIRECTORY OUT_FILE | unpack DIRECTORY < ARCHIVE | layer DIRECTORY < "
       "LAYER "
       "| save ROOT PACK PATH... | restore ROOT OWNER | receive ROOT PRINT PATH... | print ROOT PATH... | "
       "place DRAFT ROOT PATH HOW OWNER\n");
@@ -91,6 +92,8 @@ int Run(const Words& words) {
   const std::string verb = words.empty() ? "" : words[0];
   const std::size_t count = words.size();
   if (verb == "pack" && count == 3) return Report(hs::bundle::PackDirectory(words[1], words[2]));
+  if (verb == "seed" && count == 3)
+    return Report(hs::bundle::PackDirectory(words[1], words[2], {}, hs::bundle::Rights::kKept));
   if (verb == "unpack" && count == 2) return Report(hs::bundle::UnpackInto(0, words[1]));
   hs::Result<void> done;
   if (verb == "layer" && count == 2) {

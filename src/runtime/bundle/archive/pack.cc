@@ -38,7 +38,8 @@ std::string Errno() { return std::strerror(errno); }
 
 class Packer {
  public:
-  Packer(fs::path root, const Limits& limits) : root_(std::move(root)), limits_(limits) {}
+  Packer(fs::path root, const Limits& limits, Rights rights)
+      : root_(std::move(root)), limits_(limits), rights_(rights) {}
 
   Result<void> Run(int out_fd) {
     auto names = Names();
@@ -85,11 +86,23 @@ class Packer {
     if (S_ISDIR(info.st_mode)) {
       archive_entry_set_filetype(entry.get(), AE_IFDIR);
       archive_entry_set_perm(entry.get(), 0755);
+      KeepRights(info, entry.get());
       return Header(path, entry.get());
     }
     if (S_ISLNK(info.st_mode)) return AddLink(path, name, entry.get());
     if (!S_ISREG(info.st_mode)) return About(path, "is neither a file, a directory nor a symbolic link");
     return AddFile(path, entry.get());
+  }
+
+  void KeepRights(const struct stat& info, archive_entry* entry) const {
+    const std::uint32_t mode = KeptMode(info.st_mode, S_ISDIR(info.st_mode));
+    if (rights_ == Rights::kPlain ||
+        (info.st_uid == 0 && info.st_gid == 0 && mode == archive_entry_perm(entry)))
+      return;
+    archive_entry_set_uname(entry, kKeptRightsName);
+    archive_entry_set_uid(entry, info.st_uid);
+    archive_entry_set_gid(entry, info.st_gid);
+    archive_entry_set_perm(entry, mode);
   }
 
   Result<void> AddLink(const fs::path& path, const std::string& name, archive_entry* entry) {
@@ -114,6 +127,7 @@ class Packer {
       return About(root_, "has more than " + std::to_string(limits_.bytes) + " bytes");
     archive_entry_set_filetype(entry, AE_IFREG);
     archive_entry_set_perm(entry, (info.st_mode & 0111) != 0 ? 0755 : 0644);
+    KeepRights(info, entry);
     archive_entry_set_size(entry, info.st_size);
     if (auto header = Header(path, entry); !header) return header;
     std::uint64_t done = 0;
@@ -143,6 +157,7 @@ class Packer {
 
   fs::path root_;
   Limits limits_;
+  Rights rights_;
   std::unique_ptr<archive, FreeWriter> writer_;
   std::uint64_t total_ = 0;
   std::vector<char> buffer_ = std::vector<char>(64 << 10);
@@ -150,7 +165,8 @@ class Packer {
 
 }  // namespace
 
-Result<void> PackDirectory(const fs::path& directory, const fs::path& out_file, const Limits& limits) {
+Result<void> PackDirectory(const fs::path& directory, const fs::path& out_file, const Limits& limits,
+                           Rights rights) {
   std::error_code error;
   if (!fs::is_directory(directory, error)) {
     return About(directory, error && error != std::errc::no_such_file_or_directory ? error.message()
@@ -159,7 +175,7 @@ Result<void> PackDirectory(const fs::path& directory, const fs::path& out_file, 
   }
   const FileHandle out{open(out_file.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600)};
   if (out.fd < 0) return Fail(Reaction::kRetryLater, out_file.string() + ": " + Errno());
-  if (auto packed = Packer(directory, limits).Run(out.fd); !packed) return packed;
+  if (auto packed = Packer(directory, limits, rights).Run(out.fd); !packed) return packed;
   if (fsync(out.fd) != 0) return Fail(Reaction::kRetryLater, out_file.string() + ": " + Errno());
   return {};
 }

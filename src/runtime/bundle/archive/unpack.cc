@@ -44,10 +44,36 @@ class Unpacker {
       }
       if (auto done = Take(entry); !done) return done;
     }
-    return MakeLinks();
+    if (auto linked = MakeLinks(); !linked) return linked;
+    return SetRights();
   }
 
  private:
+  struct Kept {
+    fs::path path;
+    uid_t uid = 0;
+    gid_t gid = 0;
+    mode_t mode = 0;
+  };
+
+  void NoteRights(archive_entry* entry, const fs::path& path) {
+    const char* user = archive_entry_uname(entry);
+    if (user == nullptr || std::strcmp(user, kKeptRightsName) != 0) return;
+    kept_.push_back({path, static_cast<uid_t>(archive_entry_uid(entry)),
+                     static_cast<gid_t>(archive_entry_gid(entry)),
+                     KeptMode(archive_entry_perm(entry), archive_entry_filetype(entry) == AE_IFDIR)});
+  }
+
+  // Last, and a directory after what is in it: its mode may forbid writing.
+  Result<void> SetRights() {
+    for (auto each = kept_.rbegin(); each != kept_.rend(); ++each) {
+      if ((geteuid() == 0 && lchown(each->path.c_str(), each->uid, each->gid) != 0) ||
+          chmod(each->path.c_str(), each->mode) != 0)
+        return Fail(Reaction::kRetryLater, each->path.string() + ": " + std::strerror(errno));
+    }
+    return {};
+  }
+
   Result<void> Take(archive_entry* entry) {
     const char* raw = archive_entry_pathname(entry);
     std::string name = raw != nullptr ? raw : "";
@@ -57,8 +83,10 @@ class Unpacker {
     const fs::path path = target_ / name;
     switch (archive_entry_filetype(entry)) {
       case AE_IFDIR:
+        NoteRights(entry, path);
         return MakeDirectory(path);
       case AE_IFREG: {
+        NoteRights(entry, path);
         if (auto made = MakeDirectory(path.parent_path()); !made) return made;
         return WriteFile(path, name, (archive_entry_perm(entry) & 0111) != 0);
       }
@@ -133,6 +161,7 @@ class Unpacker {
   Limits limits_;
   std::unique_ptr<archive, FreeReader> reader_;
   std::vector<std::pair<std::string, std::string>> links_;
+  std::vector<Kept> kept_;
   std::uint64_t total_ = 0;
 };
 

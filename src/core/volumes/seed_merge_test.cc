@@ -1,0 +1,171 @@
+#include "core/volumes/seed_merge.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "core/volumes/paths.h"
+
+namespace hs {
+namespace {
+
+using Texts = std::map<std::string, std::string>;
+
+// A text that begins with # is binary, one that begins with @ is a link.
+SeedTree TreeOf(const Texts& files) {
+  SeedTree tree{{"", {SeedKind::kFolder, "", {0, 0, 0755}}}};
+  for (const auto& [path, text] : files) {
+    const SeedFormat format = text.empty()     ? SeedFormat::kEmpty
+                              : text[0] == '#' ? SeedFormat::kBinary
+                                               : SeedFormat::kText;
+    tree[path] = {text.starts_with('@') ? SeedKind::kLink : SeedKind::kFile, text, {0, 0, 0644}, format};
+    for (std::string up = ParentPath(path); !up.empty(); up = ParentPath(up)) tree[up] = tree[""];
+  }
+  return tree;
+}
+
+Texts TextsOf(const SeedTree& tree) {
+  Texts files;
+  for (const auto& [path, entry] : tree) {
+    if (entry.kind != SeedKind::kFolder) files[path] = entry.content;
+  }
+  return files;
+}
+
+// Shows the merge only what it asks for, and executes at most `steps_max` steps.
+SeedMerge MergeInto(SeedTree& volume, const std::vector<SeedTree>& earlier, const SeedTree& next,
+                    std::size_t steps_max = 1000) {
+  SeedTree seen;
+  for (const std::string& path : PathsToCompare(earlier, next)) {
+    if (volume.contains(path)) seen[path] = volume[path];
+  }
+  SeedMerge merge = MergeSeed(earlier, next, seen);
+  for (std::size_t i = 0; i < std::min(steps_max, merge.steps.size()); ++i) {
+    const SeedStep& step = merge.steps[i];
+    if (step.action == SeedAction::kRemove) {
+      volume.erase(step.path);
+      continue;
+    }
+    if (step.action == SeedAction::kPut) volume[step.path] = next.at(step.path);
+    volume[step.path].rights = step.rights;
+  }
+  return merge;
+}
+
+TEST(SeedMergeTest, ThePersonsChangesArriveAndTheServicesStay) {
+  const struct {
+    const char* why;
+    Texts earlier, next, volume, result;
+    std::vector<std::string> kept;
+  } rows[] = {
+      {"changed", {{"a", "1"}}, {{"a", "2"}}, {{"a", "1"}, {"own", "x"}}, {{"a", "2"}, {"own", "x"}}, {}},
+      {"renamed", {{"a", "1"}}, {{"d/b", "1"}}, {{"a", "1"}}, {{"d/b", "1"}}, {}},
+      {"the service alone",
+       {{"a", "1"}, {"b", "1"}},
+       {{"a", "1"}, {"b", "1"}},
+       {{"a", "x"}},
+       {{"a", "x"}},
+       {}},
+      {"both",
+       {{"a", "1"}, {"b", "1"}},
+       {{"a", "2"}, {"b", "2"}},
+       {{"a", "x"}, {"b", "1"}},
+       {{"a", "x"}, {"b", "2"}},
+       {"a"}},
+      {"both, alike", {{"a", "1"}}, {{"a", "2"}}, {{"a", "2"}}, {{"a", "2"}}, {}},
+      {"both added", {}, {{"a", "2"}}, {{"a", "x"}}, {{"a", "x"}}, {"a"}},
+      {"removed and changed", {{"a", "1"}, {"b", "1"}}, {{"b", "1"}}, {{"a", "x"}}, {{"a", "x"}}, {"a"}},
+      {"a file becomes a folder", {{"a", "1"}}, {{"a/b", "2"}}, {{"a", "1"}}, {{"a/b", "2"}}, {}},
+      {"a folder becomes a file", {{"a/b", "1"}}, {{"a", "2"}}, {{"a/b", "1"}}, {{"a", "2"}}, {}},
+      {"a link in place of a folder",
+       {{"d/a", "1"}},
+       {{"d/a", "1"}, {"d/b", "2"}},
+       {{"d", "@/etc"}},
+       {{"d", "@/etc"}},
+       {"d/b"}},
+      {"an empty clone",
+       {{"a", "1"}},
+       {{".gitkeep", ""}},
+       {{"a", "1"}},
+       {{".gitkeep", ""}, {"a", "1"}},
+       {"a"}},
+      {"a clone without one folder",
+       {{"a", "1"}, {"d/x", "1"}, {"d/y", "1"}},
+       {{"a", "2"}},
+       {{"a", "1"}, {"d/x", "9"}, {"d/y", "1"}},
+       {{"a", "2"}, {"d/x", "9"}, {"d/y", "1"}},
+       {"d/x", "d/y"}},
+      {"a stale PostgreSQL",
+       {{"a", "1"}, {"db/PG_VERSION", "16"}, {"db/base/1", "#1"}},
+       {{"a", "2"}, {"db/PG_VERSION", "15"}, {"db/base/2", "#2"}},
+       {{"a", "1"}, {"db/PG_VERSION", "16"}, {"db/base/1", "#1"}},
+       {{"a", "2"}, {"db/PG_VERSION", "16"}, {"db/base/1", "#1"}},
+       {"db/PG_VERSION", "db/base/1", "db/base/2"}},
+      {"SQLite with rows in its log",
+       {{"a.db", "#1"}},
+       {{"a.db", "#2"}},
+       {{"a.db", "#1"}, {"a.db-wal", "#x"}},
+       {{"a.db", "#1"}, {"a.db-wal", "#x"}},
+       {"a.db"}},
+      {"a stale log of SQLite",
+       {{"a.db", "#1"}},
+       {{"a.db", "#1"}, {"a.db-wal", "#2"}},
+       {{"a.db", "#x"}},
+       {{"a.db", "#x"}},
+       {"a.db-wal"}},
+      {"an unknown database",
+       {{"head", "#1"}, {"seg1", "#1"}, {"seg2", "#1"}},
+       {{"head", "#0"}, {"seg1", "#0"}},
+       {{"head", "#x"}, {"seg1", "#1"}, {"seg2", "#1"}},
+       {{"head", "#x"}, {"seg1", "#1"}, {"seg2", "#1"}},
+       {"head", "seg1", "seg2"}},
+      {"pictures are no database",
+       {{"a.png", "#1"}, {"b.png", "#1"}},
+       {{"a.png", "#2"}, {"b.png", "#2"}},
+       {{"a.png", "#x"}, {"b.png", "#1"}},
+       {{"a.png", "#x"}, {"b.png", "#2"}},
+       {"a.png"}},
+  };
+  for (const auto& row : rows) {
+    SeedTree volume = TreeOf(row.volume);
+    std::vector<std::string> kept;
+    for (const auto& [path, reason] : MergeInto(volume, {TreeOf(row.earlier)}, TreeOf(row.next)).kept)
+      kept.push_back(path);
+    EXPECT_EQ(TextsOf(volume), row.result) << row.why;
+    EXPECT_EQ(kept, row.kept) << row.why;
+  }
+}
+
+TEST(SeedMergeTest, AnEmptyFolderDoesNotBecomeTheEarlierSeed) {
+  SeedTree volume = TreeOf({{"a", "1"}});
+  EXPECT_FALSE(MergeInto(volume, {volume}, TreeOf({})).replaces_earlier);
+}
+
+TEST(SeedMergeTest, AMergeThatStopsAfterAnyStepIsFinishedOrTakenBack) {
+  const SeedTree first = TreeOf({{"a", "1"}, {"b", "1"}, {"c", "1"}, {"d/e", "1"}});
+  const SeedTree second = TreeOf({{"a", "2"}, {"c/f", "2"}, {"d", "2"}, {"g/h", "2"}});
+  const SeedTree third = TreeOf({{"a", "3"}, {"b", "3"}});
+  for (std::size_t steps = 0; steps < 10; ++steps) {
+    for (const SeedTree& goal : {first, second, third}) {
+      SeedTree volume = first;
+      MergeInto(volume, {first}, second, steps);
+      EXPECT_THAT(MergeInto(volume, {first, second}, goal).kept, ::testing::IsEmpty()) << steps;
+      EXPECT_EQ(volume, goal) << steps;
+    }
+  }
+}
+
+TEST(SeedMergeTest, OwnersAndModesArriveUnlessTheServiceHasSetThem) {
+  const SeedTree earlier = TreeOf({{"a", "1"}, {"b", "1"}});
+  SeedTree next = TreeOf({{"a", "1"}, {"b", "2"}});
+  for (auto& [path, entry] : next) entry.rights = {1000, 1000, 0700};
+  SeedTree volume = earlier;
+  volume["b"].rights.uid = 33;
+  MergeInto(volume, {earlier}, next);
+  EXPECT_EQ(volume[""].rights, (FileRights{1000, 1000, 0700}));
+  EXPECT_EQ(volume["a"].rights, (FileRights{1000, 1000, 0700}));
+  EXPECT_EQ(volume["b"].rights, (FileRights{33, 0, 0700}));
+  EXPECT_EQ(volume["b"].content, "2");
+}
+
+}  // namespace
+}  // namespace hs

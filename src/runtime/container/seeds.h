@@ -1,0 +1,39 @@
+// Brings the changes of a folder beside the compose file into its volume (core/volumes/seed_merge.h decides).
+//
+// The extended attribute user.homeostat.seeds of the volume's directory names the seed that it received last. So the record
+// is part of every move, copy and export, and services see no further file. A merge adds its seed to the record before the
+// first change, and removes the earlier ones after the last change is on disk.
+//
+// DATA/seeds/VOLUME/ has the list of files of each recorded seed, and the report of the last merge.
+// All functions block on the disk.
+#pragma once
+
+#include <filesystem>
+#include <string>
+#include <vector>
+
+#include "base/result.h"
+#include "core/model/document.h"
+#include "runtime/container/volumes.h"
+
+namespace hs {
+
+inline constexpr const char* kSeedDraft =
+    ".seed-";  // in DATA/volumes, before a volume's name: a seed during its merge
+
+// Unpacks the mount's seed into the empty draft of a new volume, with its owners and modes.
+Result<void> UnpackSeed(const Mount& mount, const VolumePlace& place, const std::filesystem::path& draft);
+
+// Notes that a new volume has the mount's seed.
+Result<void> RecordSeed(const Mount& mount, const VolumePlace& place);
+
+// Merges the mount's seed into a volume that has content.
+Result<void> UpdateFromSeed(const Mount& mount, const VolumePlace& place);
+
+// Version 0.2 wrote no record. Such a volume began from the seed of one of the revisions, so all of these count.
+void AdoptSeededVolumes(const std::filesystem::path& data_dir, const std::vector<Document>& documents);
+
+// The report of the last merge into the volume, as JSON; empty: there was none on this box.
+std::string SeedReportOf(const std::filesystem::path& data_dir, const std::string& volume);
+
+}  // namespace hs
