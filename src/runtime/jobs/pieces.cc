@@ -176,9 +176,9 @@ Pieces::Split Pieces::SplitResult(std::uint32_t task) {
 
 // ---------------------------------------------------------------------------------------------------- giving
 
-Result<Piece> Pieces::Read(const std::vector<Block>& blocks, const PieceRequest& request,
-                           std::size_t room) const {
-  Piece piece;
+Result<ResultPiece> Pieces::Read(const std::vector<Block>& blocks, const PieceRequest& request,
+                                 std::size_t room) const {
+  ResultPiece piece;
   for (const Block& block : blocks) {
     const std::uint64_t start = request.part == 0 ? block.start : block.ends[request.part - 1];
     const std::uint64_t size = block.ends[request.part] - start;
@@ -200,7 +200,7 @@ Result<std::string> Pieces::Give(const PieceRequest& asked) {
   PieceRequest request = asked;
   if (request.part >= firsts_.size() || request.tasks.empty() || request.tasks.back() >= main_.tasks)
     return BadInput("job " + job_ + " has no such part");
-  std::vector<Piece> pieces;
+  std::vector<ResultPiece> pieces;
   std::size_t room = kAnswerSize;
   std::unique_lock lock(mutex_);
   for (const std::uint32_t task : request.tasks) {
@@ -275,7 +275,7 @@ Result<std::unique_ptr<OpenObject>> Pieces::Collect(std::uint32_t part) {
           return Fail(Reaction::kRetryLater, "the disk of its box is too full for the part");
         if (auto more = Refill(part, *source); !more) return std::unexpected(more.error());
       }
-      const Piece& piece = source->here.front();
+      const ResultPiece& piece = source->here.front();
       if (!WriteAll(file.get(), piece.bytes)) return NoFile(all->path());
       source->from += piece.bytes.size();
       whole = source->from >= piece.size;

@@ -54,14 +54,15 @@ class Pieces {
     std::vector<std::uint32_t> tasks;  // whose results it splits, in order
     std::size_t next = 0;              // of `tasks`
     std::uint64_t from = 0;            // so much of its piece is there
-    std::deque<Piece> here;
+    std::deque<ResultPiece> here;
   };
 
   Result<void> Load();
   std::string NameOf(std::uint32_t task) const;  // of its result
   void Work();
   Split SplitResult(std::uint32_t task);
-  Result<Piece> Read(const std::vector<Block>& blocks, const PieceRequest& request, std::size_t room) const;
+  Result<ResultPiece> Read(const std::vector<Block>& blocks, const PieceRequest& request,
+                           std::size_t room) const;
   Result<void> Refill(std::uint32_t part, Source& source);
 
   Objects& objects_;

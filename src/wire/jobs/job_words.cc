@@ -284,14 +284,14 @@ std::optional<PieceRequest> ReadPieceRequest(std::string_view bytes) {
   return request;
 }
 
-std::string PiecesText(const std::vector<Piece>& pieces) {
+std::string PiecesText(const std::vector<ResultPiece>& pieces) {
   Packer packer;
-  for (const Piece& piece : pieces) packer.Number(piece.size).Text(piece.bytes);
+  for (const ResultPiece& piece : pieces) packer.Number(piece.size).Text(piece.bytes);
   return packer.Take();
 }
 
-std::optional<std::vector<Piece>> ReadPieces(std::string_view bytes) {
-  std::vector<Piece> pieces;
+std::optional<std::vector<ResultPiece>> ReadPieces(std::string_view bytes) {
+  std::vector<ResultPiece> pieces;
   Unpacker in(bytes);
   while (!in.empty()) {
     const std::uint64_t size = in.Number();

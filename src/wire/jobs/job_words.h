@@ -45,12 +45,12 @@ struct PieceRequest {
 std::string PieceRequestText(const PieceRequest& request);
 std::optional<PieceRequest> ReadPieceRequest(std::string_view bytes);
 // From one result. The last one of an answer may be cut short.
-struct Piece {
+struct ResultPiece {
   std::uint64_t size = 0;  // of the whole
   std::string bytes;
 };
-std::string PiecesText(const std::vector<Piece>& pieces);
-std::optional<std::vector<Piece>> ReadPieces(std::string_view bytes);
+std::string PiecesText(const std::vector<ResultPiece>& pieces);
+std::optional<std::vector<ResultPiece>> ReadPieces(std::string_view bytes);
 
 // How a job stands or ended; for people too.
 struct JobState {
