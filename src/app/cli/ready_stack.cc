@@ -65,11 +65,13 @@ void CheckVersion(const std::string& version, const StackSpec& stack) {
 }  // namespace
 
 ReadyStack MakeReady(CliContext& context, const ComposeSources& sources, bool uploads) {
-  ComposeProject project = ReadProject(sources);
+  DeployVolumes volumes(context);
+  ComposeProject project = ReadProject(volumes.Informed(sources));
   ComposeFile& compose = project.file;
   for (const auto& warning : compose.warnings) PrintError(fmt::format("homeostat: {}\n", warning));
   const std::string version = Word(ParseBody(context.Get("/v1/version")), "version");
   CheckVersion(version, compose.stack);
+  volumes.Check(compose);
   // Everything is packed before anything is sent, so that what is missing changes nothing.
   const ScratchDir scratch;
   BundlePacker packer(project.directory, scratch.path());
@@ -79,9 +81,11 @@ ReadyStack MakeReady(CliContext& context, const ComposeSources& sources, bool up
   }
   for (const std::string& warning : BringImages(context, compose, project.directory, uploads))
     PrintError(fmt::format("homeostat: {}\n", warning));
+  volumes.AddThoseOfImages(compose, StackWithSecrets(project));
   const bool knows_origins = !version.starts_with("0.1.") && !version.starts_with("0.2.");
   return {compose.stack.name, StackWithSecrets(project),
-          knows_origins ? OriginQuery(project.directory, compose.named_by_folder) : ""};
+          knows_origins ? OriginQuery(project.directory, compose.named_by_folder) : "",
+          volumes.Changes(compose.stack), volumes.Folders(compose)};
 }
 
 }  // namespace hs
