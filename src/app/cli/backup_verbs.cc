@@ -6,6 +6,7 @@
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
+#include <chrono>
 #include <iterator>
 #include <memory>
 #include <optional>
@@ -16,12 +17,12 @@
 #include "app/cli/verbs.h"
 #include "app/cli/volume_talk.h"
 #include "app/cli/words.h"
+#include "core/volumes/backups.h"
 
 namespace hs {
 namespace {
 
 constexpr std::string_view kFolder = "backups/";
-constexpr std::string_view kDump = ".dump";
 
 std::string VolumeIn(const std::string& name) {
   const std::string folder = name.substr(0, name.rfind('/'));
@@ -136,17 +137,22 @@ void Fetch(CliContext& context, const RestoreWish& wish, const std::string& file
   close(out);
 }
 
-void Restore(CliContext& context, RestoreWish wish) {
-  if (wish.name.empty()) {
-    const auto copies = CopiesOf(context, wish.volume);
-    if (copies.empty())
-      throw CliError(
-          fmt::format("there is no copy of {}; homeostat backup ls shows those of others", wish.volume));
-    wish.name = std::ranges::max_element(copies, {}, &DataRow::put_ms)->name;
+std::string NameToRestore(CliContext& context, const std::string& volume) {
+  std::vector<Backup> backups;
+  for (const DataRow& row : CopiesOf(context, volume)) {
+    if (const WallMs at_ms = BackupTime(row.name); at_ms != 0) backups.push_back({row.name, row.size, at_ms});
   }
+  const auto chosen = BackupToRestore(backups, ToMs(std::chrono::system_clock::now().time_since_epoch()));
+  if (!chosen)
+    throw CliError(fmt::format("there is no copy of {}; homeostat backup ls shows those of others", volume));
+  return chosen->name;
+}
+
+void Restore(CliContext& context, RestoreWish wish) {
+  if (wish.name.empty()) wish.name = NameToRestore(context, wish.volume);
   const ScratchDir scratch("/var/tmp");
   const std::string file = scratch.path() / "copy";
-  if (!wish.name.ends_with(kDump)) {
+  if (!IsDump(wish.name)) {
     Fetch(context, wish, file);
     ImportVolume(context, wish.volume, file, wish.yes);
     return PrintLine(fmt::format("{} is as it was in {}", wish.volume, wish.name));

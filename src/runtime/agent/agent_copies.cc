@@ -161,8 +161,9 @@ void Agent::LookAtCopies() {
     for (const CopyPlan& plan : service->spec.copies)
       duties.push_back({status.id, status.service, plan, IsTethered(service->spec)});
   }
-  copies_->BringBack(now.mono, returns);
-  if (copies_due) copies_->Look(now.mono, view.wall_ms, duties);
+  const Now cluster_now{now.mono, view.wall_ms};
+  copies_->BringBack(cluster_now, returns);
+  if (copies_due) copies_->Look(cluster_now, duties);
 }
 
 }  // namespace hs

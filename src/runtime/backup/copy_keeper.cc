@@ -5,15 +5,14 @@
 #include <fmt/format.h>
 #include <string.h>
 
-#include <algorithm>
 #include <boost/asio/post.hpp>
 #include <map>
-#include <optional>
 #include <utility>
 
 #include "api/exec_frames.h"
 #include "core/intent/bonds.h"
 #include "core/intent/keys.h"
+#include "core/volumes/backup_schedule.h"
 #include "runtime/backup/catch.h"
 #include "runtime/backup/copy_taker.h"
 
@@ -21,10 +20,6 @@ namespace hs {
 namespace {
 
 namespace fs = std::filesystem;
-
-constexpr Duration kTryAgain = 5min;
-constexpr Duration kAskAgain = 30s;
-constexpr int kAsksMax = 10;  // until people hear that there is no answer
 
 }  // namespace
 
@@ -40,7 +35,7 @@ class CopyKeeper::Impl : public std::enable_shared_from_this<Impl> {
     fs::remove_all(Folder(), ignored);  // what an earlier agent left half done
   }
 
-  void Look(Time now, WallMs wall_ms, const std::vector<CopyDuty>& duties) {
+  void Look(Now now, const std::vector<CopyDuty>& duties) {
     now_ = now;
     for (const CopyDuty& duty : duties) RenewNote(duty);
     if (busy_) {
@@ -49,11 +44,9 @@ class CopyKeeper::Impl : public std::enable_shared_from_this<Impl> {
       return;
     }
     for (const CopyDuty& duty : duties) {
-      Known& known = known_[duty.plan.volume];
-      if (now < known.not_before) continue;
-      if (!known.last_ms) return Ask(duty);
-      if (wall_ms < *known.last_ms + ToMs(duty.plan.every)) continue;
-      return Begin(wall_ms, duty);
+      const BackupStep step = known_[duty.plan.volume].schedule.Next(now, duty.plan.every);
+      if (step == BackupStep::kList) return Ask(duty);
+      if (step == BackupStep::kMake) return Begin(now, duty);
     }
   }
 
@@ -61,9 +54,7 @@ class CopyKeeper::Impl : public std::enable_shared_from_this<Impl> {
 
  private:
   struct Known {
-    std::optional<WallMs> last_ms;  // 0: there is none
-    Time not_before{};
-    int unanswered = 0;
+    BackupSchedule schedule;
     bool failed = false;
   };
 
@@ -73,20 +64,14 @@ class CopyKeeper::Impl : public std::enable_shared_from_this<Impl> {
     busy_ = true;
     beside_.Do([inside = inside_,
                 volume = duty.plan.volume](const std::stop_token& stop) { return inside.List(volume, stop); },
-               [this, duty](const Result<std::vector<CopyRow>>& rows) {
+               [this, duty](const Result<std::vector<Backup>>& rows) {
                  busy_ = false;
-                 Known& known = known_[duty.plan.volume];
-                 if (rows) {
-                   known.last_ms = rows->empty() ? 0 : rows->back().at_ms;
-                 } else if (++known.unanswered < kAsksMax) {
-                   known.not_before = now_ + kAskAgain;  // the store may be starting
-                 } else {
-                   Failed(duty, "its earlier copies cannot be listed: " + rows.error().message);
-                 }
+                 BackupSchedule& schedule = known_[duty.plan.volume].schedule;
+                 rows ? schedule.Listed(now_, *rows) : schedule.ListFailed(now_.mono);
                });
   }
 
-  void Begin(WallMs wall_ms, const CopyDuty& duty) {
+  void Begin(Now began, const CopyDuty& duty) {
     const fs::path draft = Folder() / duty.plan.volume;
     std::error_code error;
     fs::create_directories(Folder(), error);
@@ -94,10 +79,10 @@ class CopyKeeper::Impl : public std::enable_shared_from_this<Impl> {
     if (file < 0) return Failed(duty, fmt::format("{}: {}", draft.string(), strerror(errno)));
     busy_ = true;
     const bool dumps = !duty.plan.by.empty();
-    const auto done = [weak = weak_from_this(), &loop = loop_, wall_ms, duty, draft](std::string why) {
+    const auto done = [weak = weak_from_this(), &loop = loop_, began, duty, draft](std::string why) {
       // Not within the call that tells: the other side goes on with what it does.
-      boost::asio::post(loop, [weak, wall_ms, duty, draft, why = std::move(why)] {
-        if (const auto self = weak.lock()) self->Written(wall_ms, duty, draft, why);
+      boost::asio::post(loop, [weak, began, duty, draft, why = std::move(why)] {
+        if (const auto self = weak.lock()) self->Written(began, duty, draft, why);
       });
     };
     out_ = CatchOutput(file, done);
@@ -111,7 +96,7 @@ class CopyKeeper::Impl : public std::enable_shared_from_this<Impl> {
     }
   }
 
-  void Written(WallMs wall_ms, const CopyDuty& duty, const fs::path& draft, const std::string& why) {
+  void Written(Now began, const CopyDuty& duty, const fs::path& draft, const std::string& why) {
     out_.reset();
     const std::shared_ptr<ByteSink> talk = std::exchange(talk_, nullptr);
     if (!why.empty()) {
@@ -121,13 +106,13 @@ class CopyKeeper::Impl : public std::enable_shared_from_this<Impl> {
       fs::remove(draft, ignored);
       return Failed(duty, why);
     }
-    const std::string name = CopyNameOf(duty.plan.volume, wall_ms, !duty.plan.by.empty());
+    const std::string name = BackupName(duty.plan.volume, began.wall_ms, !duty.plan.by.empty());
     beside_.Do([inside = inside_, name, draft, plan = duty.plan](
                    const std::stop_token& stop) { return inside.Put(name, draft, plan, stop); },
-               [this, wall_ms, duty, name, draft](const Result<void>& kept) {
+               [this, began, duty, name, draft](const Result<void>& kept) {
                  if (!kept) return Ended(duty, draft, name, kept);
-                 known_[duty.plan.volume].last_ms = wall_ms;
-                 WriteNote(duty, name, wall_ms);
+                 known_[duty.plan.volume].schedule.Made(began);
+                 WriteNote(duty, name, began.wall_ms);
                  if (duty.plan.outside.empty()) return Ended(duty, draft, name, kept);
                  SendOutside(duty, draft, name);
                });
@@ -176,7 +161,7 @@ class CopyKeeper::Impl : public std::enable_shared_from_this<Impl> {
 
   void Failed(const CopyDuty& duty, const std::string& why) {
     Known& known = known_[duty.plan.volume];
-    known.not_before = now_ + std::min(duty.plan.every, kTryAgain);
+    known.schedule.Failed(now_.mono, duty.plan.every);
     if (!std::exchange(known.failed, true))
       hands_.tell(
           {"copy.failed", duty.service, "the volume " + duty.plan.volume + " could not be copied: " + why});
@@ -186,7 +171,7 @@ class CopyKeeper::Impl : public std::enable_shared_from_this<Impl> {
   const CopyHands hands_;
   const InsideCopies inside_;
   std::map<std::string, Known> known_;  // by volume
-  Time now_{};                          // of the last look
+  Now now_;                             // of the last look
   bool busy_ = false;
   std::shared_ptr<ByteSink> talk_;     // to what makes the copy
   std::shared_ptr<CaughtOutput> out_;  // what it makes
@@ -197,10 +182,8 @@ class CopyKeeper::Impl : public std::enable_shared_from_this<Impl> {
 CopyKeeper::CopyKeeper(boost::asio::io_context& loop, CopyHands hands)
     : impl_(std::make_shared<Impl>(loop, std::move(hands))) {}
 CopyKeeper::~CopyKeeper() = default;
-void CopyKeeper::Look(Time now, WallMs wall_ms, const std::vector<CopyDuty>& duties) {
-  impl_->Look(now, wall_ms, duties);
-}
-void CopyKeeper::BringBack(Time now, const std::vector<ReturnDuty>& duties) {
+void CopyKeeper::Look(Now now, const std::vector<CopyDuty>& duties) { impl_->Look(now, duties); }
+void CopyKeeper::BringBack(Now now, const std::vector<ReturnDuty>& duties) {
   impl_->taker().BringBack(now, duties);
 }
 void CopyKeeper::KeepFormer(const std::string& volume) { impl_->taker().KeepFormer(volume); }

@@ -67,8 +67,8 @@ class CopyKeeper {
   ~CopyKeeper();
 
   // Every few seconds.
-  void Look(Time now, WallMs wall_ms, const std::vector<CopyDuty>& duties);
-  void BringBack(Time now, const std::vector<ReturnDuty>& duties);
+  void Look(Now now, const std::vector<CopyDuty>& duties);
+  void BringBack(Now now, const std::vector<ReturnDuty>& duties);
   // Services use the volume of this name on another box: what this one has stays, under a new name.
   void KeepFormer(const std::string& volume);
 

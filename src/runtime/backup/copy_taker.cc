@@ -52,7 +52,7 @@ struct Places {
   std::optional<OutsideCopies> outside;
 
   // Under the name that it has in the cluster. An empty name: there is none.
-  Result<CopyRow> Newest(const std::string& volume, const std::stop_token& stop) const {
+  Result<Backup> Newest(const std::string& volume, WallMs now_ms, const std::stop_token& stop) const {
     auto rows = inside.List(volume, stop);
     if (!rows) return std::unexpected(rows.error());
     if (outside) {
@@ -60,11 +60,8 @@ struct Places {
       if (!more) return std::unexpected(more.error());
       rows->insert(rows->end(), more->begin(), more->end());
     }
-    CopyRow newest;
-    for (const CopyRow& row : *rows) {
-      if (const WallMs at_ms = TimeIn(row.name); at_ms > newest.at_ms)
-        newest = {CopyFolderOf(volume) + fs::path(row.name).filename().string(), row.size, at_ms};
-    }
+    Backup newest = BackupToRestore(*rows, now_ms).value_or(Backup{});
+    if (!newest.name.empty()) newest.name = BackupFolder(volume) + std::string(BackupFileName(newest.name));
     return newest;
   }
 
@@ -104,14 +101,15 @@ Result<fs::path> CopyTaker::Draft(const std::string& volume) {
   return hands_.data_dir / "copies" / fmt::format(".back-{}-{}", volume, ++drafts_);
 }
 
-void CopyTaker::BringBack(Time now, const std::vector<ReturnDuty>& duties) {
-  now_ = now;
+void CopyTaker::BringBack(Now now, const std::vector<ReturnDuty>& duties) {
+  now_ = now.mono;
+  wall_ms_ = now.wall_ms;
   if (busy_) {
     if (talk_ && !talk_->Full()) talk_->Write(ExecFrame('k', ""));
     return;
   }
   for (const ReturnDuty& duty : duties) {
-    if (now < known_[duty.volume.name].not_before || !hands_.in_greater_part()) continue;
+    if (now_ < known_[duty.volume.name].not_before || !hands_.in_greater_part()) continue;
     if (duty.volume.state == VolumeState::kComing)
       return duty.volume.copy.empty() ? Seek(duty) : PutInPlace(duty);
     if (duty.volume.state == VolumeState::kReading && duty.replica) return ReadIn(duty);
@@ -135,9 +133,9 @@ void CopyTaker::Seek(const ReturnDuty& duty) {
   const auto outside = OutsideOf(duty.plan);
   if (!outside && !duty.plan.outside.empty()) return Failed(duty, outside.error().message);
   busy_ = true;
-  beside_.Do([places = PlacesOf(inside_, outside),
-              name](const std::stop_token& stop) { return places.Newest(name, stop); },
-             [this, duty, next](const Result<CopyRow>& newest) mutable {
+  beside_.Do([places = PlacesOf(inside_, outside), name,
+              now_ms = wall_ms_](const std::stop_token& stop) { return places.Newest(name, now_ms, stop); },
+             [this, duty, next](const Result<Backup>& newest) mutable {
                busy_ = false;
                if (!newest) return Failed(duty, newest.error().message);
                const bool readable = !IsDump(newest->name) || !duty.plan.back.empty();
@@ -261,9 +259,9 @@ void CopyTaker::KeepFormer(const std::string& volume) {
 
 namespace {
 
-std::string RowsText(const std::vector<CopyRow>& rows) {
+std::string RowsText(const std::vector<Backup>& rows) {
   json::array list;
-  for (const CopyRow& row : rows)
+  for (const Backup& row : rows)
     list.push_back({{"name", row.name}, {"size", row.size}, {"at_ms", row.at_ms}});
   return json::serialize(list);
 }
@@ -293,7 +291,7 @@ std::shared_ptr<ByteSink> CopyTaker::ShowOutside(const CopyVolumeCommand& comman
   if (command.work == VolumeWork::kCopies) {
     beside_.Do([outside = *outside,
                 volume = plan.volume](const std::stop_token& stop) { return outside.List(volume, stop); },
-               [out](const Result<std::vector<CopyRow>>& rows) {
+               [out](const Result<std::vector<Backup>>& rows) {
                  if (!rows) return Refuse(out, rows.error().message);
                  const std::string text = RowsText(*rows);
                  for (std::size_t at = 0; at < text.size(); at += kExecFrameMax)

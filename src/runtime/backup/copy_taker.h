@@ -19,7 +19,7 @@ class CopyTaker {
   CopyTaker(const CopyHands& hands, SideWork& beside)
       : hands_(hands), inside_(hands.data_dir), beside_(beside) {}
 
-  void BringBack(Time now, const std::vector<ReturnDuty>& duties);
+  void BringBack(Now now, const std::vector<ReturnDuty>& duties);
   void KeepFormer(const std::string& volume);
   std::shared_ptr<ByteSink> ShowOutside(const CopyVolumeCommand& command, const CopyPlan& plan,
                                         std::shared_ptr<ByteSink> out);
@@ -49,6 +49,7 @@ class CopyTaker {
   SideWork& beside_;
   std::map<std::string, Known> known_;  // by volume
   Time now_{};                          // of the last look
+  WallMs wall_ms_ = 0;
   bool busy_ = false;
   std::uint64_t drafts_ = 0;
   std::shared_ptr<ByteSink> talk_;  // to what reads a copy in

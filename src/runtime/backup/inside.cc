@@ -1,13 +1,10 @@
 #include "runtime/backup/inside.h"
 
 #include <errno.h>
-#include <fmt/chrono.h>
 #include <fmt/format.h>
 #include <string.h>
 
 #include <boost/json.hpp>
-#include <cstdio>
-#include <ctime>
 #include <fstream>
 
 #include "runtime/http/client.h"
@@ -18,44 +15,24 @@ namespace {
 namespace json = boost::json;
 
 constexpr std::uint32_t kBoxes = 2;
-constexpr std::string_view kDumpEnd = ".dump";
 
 }  // namespace
 
-std::string CopyFolderOf(const std::string& volume) { return "backups/" + volume + "/"; }
-
-std::string CopyNameOf(const std::string& volume, WallMs at_ms, bool dump) {
-  return fmt::format("{}{:%Y-%m-%dT%H-%M-%SZ}{}", CopyFolderOf(volume),
-                     fmt::gmtime(static_cast<std::time_t>(at_ms / 1000)), dump ? kDumpEnd : ".tar.zst");
-}
-
-WallMs TimeIn(const std::string& name) {
-  const std::string last = name.substr(name.rfind('/') + 1);
-  std::tm time{};
-  if (std::sscanf(last.c_str(), "%4d-%2d-%2dT%2d-%2d-%2dZ", &time.tm_year, &time.tm_mon, &time.tm_mday,
-                  &time.tm_hour, &time.tm_min, &time.tm_sec) != 6)
-    return 0;
-  time.tm_year -= 1900;
-  time.tm_mon -= 1;
-  return static_cast<WallMs>(timegm(&time)) * 1000;
-}
-
-bool IsDump(const std::string& name) { return name.ends_with(kDumpEnd); }
-
-Result<std::vector<CopyRow>> InsideCopies::List(const std::string& volume, std::stop_token stop) const {
+Result<std::vector<Backup>> InsideCopies::List(const std::string& volume, std::stop_token stop) const {
   const auto reply = CallHttp(
       UnixTarget{socket_},
-      {.target = "/v1/data/objects?limit=10000&prefix=" + CopyFolderOf(volume), .given_up = std::move(stop)});
+      {.target = "/v1/data/objects?limit=10000&prefix=" + BackupFolder(volume), .given_up = std::move(stop)});
   if (!reply) return std::unexpected(reply.error());
   if (reply->status != 200) return Fail(Reaction::kRetryLater, reply->body);
   boost::system::error_code code;
   const json::value body = json::parse(reply->body, code);
   if (code || !body.is_array()) return Fail(Reaction::kRetryLater, "the objects cannot be listed");
-  std::vector<CopyRow> rows;
+  std::vector<Backup> rows;
   for (const json::value& row : body.as_array()) {
     const json::object& object = row.as_object();
-    rows.push_back({std::string(object.at("name").as_string()), object.at("size").to_number<std::uint64_t>(),
-                    object.at("put_ms").to_number<WallMs>()});
+    const std::string name(object.at("name").as_string());
+    if (const WallMs at_ms = BackupTime(name); at_ms != 0)
+      rows.push_back({name, object.at("size").to_number<std::uint64_t>(), at_ms});
   }
   return rows;
 }
@@ -70,12 +47,9 @@ Result<void> InsideCopies::Put(const std::string& name, const std::filesystem::p
                                       .given_up = stop});
   if (!reply) return std::unexpected(reply.error());
   if (reply->status != 200) return Fail(Reaction::kRetryLater, reply->body);
-  // Names are in the order of time.
-  const auto rows = List(plan.volume, stop);
-  const std::size_t keep = plan.keep == 0 ? kCopiesKept : plan.keep;
-  for (std::size_t i = 0; rows && i + keep < rows->size(); ++i)
-    (void)CallHttp(store,
-                   {.method = "DELETE", .target = "/v1/data/object/" + (*rows)[i].name, .given_up = stop});
+  for (const Backup& old :
+       ExpiredBackups(List(plan.volume, stop).value_or(std::vector<Backup>{}), name, plan))
+    (void)CallHttp(store, {.method = "DELETE", .target = "/v1/data/object/" + old.name, .given_up = stop});
   return {};
 }
 

@@ -24,7 +24,7 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr std::string_view kStore = "s3://";
-constexpr std::string_view kInside = "backups/";  // CopyFolderOf
+constexpr std::string_view kInside = "backups/";  // BackupFolder
 constexpr std::size_t kListMax = 16 << 20;
 
 std::string TailOf(const std::string& name) { return name.substr(name.find('/') + 1); }  // VOLUME/TIME.dump
@@ -65,21 +65,21 @@ Result<void> OutsideCopies::Curl(const std::string& path, const std::string& opt
   return Fail(done.error().reaction, StoreWords(done.error().message, done.error().message));
 }
 
-Result<std::vector<CopyRow>> OutsideCopies::List(const std::string& volume, std::stop_token stop) const {
+Result<std::vector<Backup>> OutsideCopies::List(const std::string& volume, std::stop_token stop) const {
   auto rows = IsStore() ? ListBucket(volume, std::move(stop)) : ListFolder(volume);
-  if (rows) std::ranges::sort(*rows, {}, &CopyRow::name);
+  if (rows) std::ranges::sort(*rows, {}, &Backup::name);
   return rows;
 }
 
-Result<std::vector<CopyRow>> OutsideCopies::ListFolder(const std::string& volume) const {
+Result<std::vector<Backup>> OutsideCopies::ListFolder(const std::string& volume) const {
   std::error_code error;
   if (!fs::is_directory(place_, error))
     return Fail(Reaction::kRetryLater, place_ + " is no folder of this box: is the disk mounted?");
-  std::vector<CopyRow> rows;
+  std::vector<Backup> rows;
   for (fs::directory_iterator it(fs::path(place_) / volume, error), end; !error && it != end;
        it.increment(error)) {
     const std::string name = it->path().string();
-    const WallMs at_ms = TimeIn(name);
+    const WallMs at_ms = BackupTime(name);
     std::error_code gone;
     if (at_ms != 0 && !name.ends_with(".part"))
       rows.push_back({name, fs::file_size(it->path(), gone), at_ms});
@@ -87,8 +87,7 @@ Result<std::vector<CopyRow>> OutsideCopies::ListFolder(const std::string& volume
   return rows;
 }
 
-Result<std::vector<CopyRow>> OutsideCopies::ListBucket(const std::string& volume,
-                                                       std::stop_token stop) const {
+Result<std::vector<Backup>> OutsideCopies::ListBucket(const std::string& volume, std::stop_token stop) const {
   const std::string rest = place_.substr(kStore.size());
   const std::string bucket = rest.substr(0, rest.find('/'));
   std::string prefix = rest.size() > bucket.size() ? rest.substr(bucket.size() + 1) + "/" : "";
@@ -99,9 +98,9 @@ Result<std::vector<CopyRow>> OutsideCopies::ListBucket(const std::string& volume
   std::error_code ignored;
   fs::remove(list, ignored);
   if (!done) return Fail(done.error().reaction, StoreWords(xml, done.error().message));
-  std::vector<CopyRow> rows;
+  std::vector<Backup> rows;
   for (const BucketRow& object : ReadPage(xml).rows) {
-    if (const WallMs at_ms = TimeIn(object.key); at_ms != 0)
+    if (const WallMs at_ms = BackupTime(object.key); at_ms != 0)
       rows.push_back({fmt::format("{}{}/{}", kStore, bucket, object.key), object.size, at_ms});
   }
   return rows;
@@ -126,9 +125,9 @@ Result<void> OutsideCopies::Put(const std::string& name, const fs::path& file, c
     }
     if (auto done = SyncAndRename(part, full); !done) return done;
   }
-  const auto rows = List(plan.volume, stop);
-  const std::size_t keep = plan.keep == 0 ? kCopiesKept : plan.keep;
-  for (std::size_t i = 0; rows && i + keep < rows->size(); ++i) (void)Remove((*rows)[i].name, stop);
+  for (const Backup& old :
+       ExpiredBackups(List(plan.volume, stop).value_or(std::vector<Backup>{}), name, plan))
+    (void)Remove(old.name, stop);
   return {};
 }
 

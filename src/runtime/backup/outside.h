@@ -20,7 +20,7 @@ class OutsideCopies {
   OutsideCopies(std::string place, std::string keys, std::filesystem::path scratch);
 
   // Full names: the place, and what follows it. The oldest first.
-  Result<std::vector<CopyRow>> List(const std::string& volume, std::stop_token stop) const;
+  Result<std::vector<Backup>> List(const std::string& volume, std::stop_token stop) const;
   // `name`: of the copy inside the cluster. The oldest ones go once there is a new one.
   Result<void> Put(const std::string& name, const std::filesystem::path& file, const CopyPlan& plan,
                    std::stop_token stop) const;
@@ -30,8 +30,8 @@ class OutsideCopies {
  private:
   bool IsStore() const { return place_.starts_with("s3://"); }
   Result<void> Remove(const std::string& name, std::stop_token stop) const;
-  Result<std::vector<CopyRow>> ListFolder(const std::string& volume) const;
-  Result<std::vector<CopyRow>> ListBucket(const std::string& volume, std::stop_token stop) const;
+  Result<std::vector<Backup>> ListFolder(const std::string& volume) const;
+  Result<std::vector<Backup>> ListBucket(const std::string& volume, std::stop_token stop) const;
   // `path`: below the endpoint, with a query. `options`: further lines of curl's configuration.
   Result<void> Curl(const std::string& path, const std::string& options, std::stop_token stop) const;
 

@@ -1,0 +1,42 @@
+#include "core/volumes/backup_schedule.h"
+
+#include <algorithm>
+#include <chrono>
+
+namespace hs {
+namespace {
+
+constexpr Duration kBackupRetry = 5min;
+constexpr Duration kListRetry = 5s;  // the data program may be starting
+constexpr int kListsFailedMax = 12;
+constexpr Duration kBackupAgeMax = 24h * 3650;  // longer than any period, and far from an overflow
+
+}  // namespace
+
+BackupStep BackupSchedule::Next(Now now, Duration every) const {
+  if (now.mono < not_before_) return BackupStep::kWait;
+  if (!listed_) return BackupStep::kList;
+  if (!last_ || now.mono >= last_->mono + every || now.wall_ms >= last_->wall_ms + ToMs(every))
+    return BackupStep::kMake;
+  return BackupStep::kWait;
+}
+
+void BackupSchedule::Listed(Now now, const std::vector<Backup>& backups) {
+  listed_ = true;
+  const auto newest = std::ranges::max_element(backups, {}, &Backup::at_ms);
+  // A date in the future means that a clock is or was wrong, so no date tells how old the last backup is.
+  if (newest == backups.end() || newest->at_ms > now.wall_ms) return;
+  const std::chrono::milliseconds age(std::min(now.wall_ms - newest->at_ms, ToMs(kBackupAgeMax)));
+  last_ = Now{now.mono - age, newest->at_ms};
+}
+
+void BackupSchedule::ListFailed(Time now) {
+  not_before_ = now + kListRetry;
+  listed_ = ++lists_failed_ >= kListsFailedMax;
+}
+
+void BackupSchedule::Made(Now began) { last_ = began; }
+
+void BackupSchedule::Failed(Time now, Duration every) { not_before_ = now + std::min(every, kBackupRetry); }
+
+}  // namespace hs

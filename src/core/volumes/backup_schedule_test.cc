@@ -1,0 +1,55 @@
+#include "core/volumes/backup_schedule.h"
+
+#include <gtest/gtest.h>
+
+namespace hs {
+namespace {
+
+// `ahead`: how wrong the calendar is.
+Now ScheduleClock(Duration passed, Duration ahead = 0s) {
+  return {Time{} + passed, 1'800'000'000'000 + ToMs(passed + ahead)};
+}
+
+Backup BackupMadeAt(Now now) { return {BackupName("data", now.wall_ms, true), 1, now.wall_ms}; }
+
+TEST(BackupSchedule, ANewAgentGoesOnFromTheLastBackup) {
+  BackupSchedule schedule;
+  EXPECT_EQ(schedule.Next(ScheduleClock(20min), 1h), BackupStep::kList);
+  schedule.Listed(ScheduleClock(20min), {BackupMadeAt(ScheduleClock(0s))});
+  EXPECT_EQ(schedule.Next(ScheduleClock(59min), 1h), BackupStep::kWait);
+  EXPECT_EQ(schedule.Next(ScheduleClock(60min), 1h), BackupStep::kMake);
+  EXPECT_EQ(schedule.Next(ScheduleClock(60min, -24h), 1h), BackupStep::kMake) << "the calendar was set back";
+  EXPECT_EQ(schedule.Next(ScheduleClock(21min, 2h), 1h), BackupStep::kMake) << "the box was suspended";
+}
+
+TEST(BackupSchedule, GoesOnWithinOnePeriodAfterTheCalendarWasAhead) {
+  BackupSchedule schedule;
+  schedule.Listed(ScheduleClock(0s), {});
+  schedule.Made(ScheduleClock(1min, 24h));
+  EXPECT_EQ(schedule.Next(ScheduleClock(60min), 1h), BackupStep::kWait);
+  EXPECT_EQ(schedule.Next(ScheduleClock(61min), 1h), BackupStep::kMake);
+
+  BackupSchedule restarted;
+  restarted.Listed(ScheduleClock(2min), {BackupMadeAt(ScheduleClock(1min, 24h))});
+  EXPECT_EQ(restarted.Next(ScheduleClock(2min), 1h), BackupStep::kMake);
+}
+
+TEST(BackupSchedule, AFailureIsTriedAgainAfterFiveMinutes) {
+  BackupSchedule schedule;
+  schedule.Listed(ScheduleClock(0s), {});
+  schedule.Failed(ScheduleClock(0s).mono, 24h);
+  EXPECT_EQ(schedule.Next(ScheduleClock(4min), 24h), BackupStep::kWait);
+  EXPECT_EQ(schedule.Next(ScheduleClock(5min), 24h), BackupStep::kMake);
+}
+
+TEST(BackupSchedule, AListThatKeepsFailingDoesNotStopBackups) {
+  BackupSchedule schedule;
+  for (Duration passed = 0s; passed < 1min; passed += 5s) {
+    ASSERT_EQ(schedule.Next(ScheduleClock(passed), 1h), BackupStep::kList);
+    schedule.ListFailed(ScheduleClock(passed).mono);
+  }
+  EXPECT_EQ(schedule.Next(ScheduleClock(1min), 1h), BackupStep::kMake);
+}
+
+}  // namespace
+}  // namespace hs

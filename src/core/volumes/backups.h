@@ -1,0 +1,40 @@
+// The backups of one volume in one place: their names, their order, which one is restored, and which ones expire.
+//
+// A backup is named backups/VOLUME/TIME.dump, or .tar.zst. TIME comes from the calendar clock of a box, which may be wrong.
+// A backup with a date in the future was still made in the past, so it counts as older than all others. Pure functions.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/time.h"
+#include "core/model/workload.h"
+
+namespace hs {
+
+struct Backup {
+  std::string name;
+  std::uint64_t size = 0;  // bytes
+  WallMs at_ms = 0;        // the date in its name
+  friend bool operator==(const Backup&, const Backup&) = default;
+};
+
+std::string BackupFolder(const std::string& volume);  // backups/VOLUME/
+// `dump`: written by the service; else an archive of the files.
+std::string BackupName(const std::string& volume, WallMs at_ms, bool dump);
+// What follows the last slash. It is the same in all places.
+std::string_view BackupFileName(std::string_view name);
+// The date in the name, in whole seconds; 0: it is not the name of a backup.
+WallMs BackupTime(std::string_view name);
+bool IsDump(std::string_view name);
+
+// The backup that a restore uses unless a person names one. Among equal dates the first in `backups` wins.
+std::optional<Backup> BackupToRestore(std::vector<Backup> backups, WallMs now_ms);
+
+// The backups that may be removed after `made` is stored everywhere. None if `backups` lacks it. Never `made` itself.
+std::vector<Backup> ExpiredBackups(std::vector<Backup> backups, std::string_view made, const CopyPlan& plan);
+
+}  // namespace hs
