@@ -1,11 +1,13 @@
 #include "api/metrics.h"
 
 #include <array>
+#include <limits>
 #include <map>
 
 #include "api/exposition.h"
 #include "api/find.h"
 #include "api/load_metrics.h"
+#include "core/volumes/backups.h"
 
 namespace hs {
 namespace {
@@ -61,6 +63,25 @@ void ControlMetrics(const NodeView& view, Exposition& out) {
   out.Sample(static_cast<double>(view.conflicts.size()));
 }
 
+void BackupMetrics(const NodeView& view, Exposition& out) {
+  std::map<std::string, double> ages;  // by volume
+  for (const auto& service : view.services) {
+    for (const CopyPlan& plan : service.spec.copies)
+      ages[plan.volume] = std::numeric_limits<double>::infinity();
+  }
+  if (ages.empty()) return;
+  for (const Document& document : view.documents) {
+    const auto* note = std::get_if<VolumeDoc>(&document.body);
+    const std::string prefix = GoodBackupNoteOf("");
+    if (note == nullptr || !note->name.starts_with(prefix)) continue;
+    const auto age = ages.find(note->name.substr(prefix.size()));
+    if (age != ages.end()) age->second = BackupAgeSeconds(note->copied_ms, view.wall_ms);
+  }
+  out.Gauge("homeostat_backup_age_seconds",
+            "Age of the last good copy that reached all its places; +Inf without one.");
+  for (const auto& [volume, age] : ages) out.Sample({{"volume", volume}}, age);
+}
+
 }  // namespace
 
 std::string MetricsText(const NodeView& view) {
@@ -68,6 +89,7 @@ std::string MetricsText(const NodeView& view) {
   MemberMetrics(view, out);
   ReplicaMetrics(view, out);
   ControlMetrics(view, out);
+  BackupMetrics(view, out);
   LoadMetrics(view, out);
   return out.Take();
 }

@@ -12,6 +12,7 @@
 #include "core/intent/bonds.h"
 #include "core/intent/keys.h"
 #include "core/placement/fleet.h"
+#include "core/volumes/backups.h"
 
 namespace hs {
 namespace {
@@ -236,8 +237,10 @@ ApiResult DeleteVolume(const RouteCall& call) {
     return ErrorResponse(409, fmt::format("{} is being copied: wait until that has ended", name));
   WriteCommand command;
   command.documents.emplace_back(VolumeKey(name), std::monostate{});
-  if (FindVolume(call.view, CopyNoteOf(name)) != nullptr)
-    command.documents.emplace_back(VolumeKey(CopyNoteOf(name)), std::monostate{});
+  for (const std::string& note : {CopyNoteOf(name), GoodBackupNoteOf(name)}) {
+    if (FindVolume(call.view, note) != nullptr)
+      command.documents.emplace_back(VolumeKey(note), std::monostate{});
+  }
   command.note = fmt::format("{} is removed, with what is in it on {}", name, NodeName(call.view, box));
   return command;
 }

@@ -26,15 +26,15 @@ def missing() -> str:
 class Store:
     """All parts in one process, on an address of its own. What it keeps goes with `close`."""
 
-    def __init__(self, ip: str) -> None:
+    def __init__(self, ip: str, volumes: int = 50) -> None:
         self.url = f"http://{ip}:8333"
         self.ip = ip
         self.folder = tempfile.mkdtemp(prefix="hs-store-")
         config = os.path.join(self.folder, "s3.json")
         with open(config, "w", encoding="utf-8") as file:
             json.dump({"identities": [{"name": "keeper", "credentials": [KEYS], "actions": ["Admin"]}]}, file)
-        self.words = [find_weed(), "server", f"-dir={self.folder}", f"-ip={ip}", f"-ip.bind={ip}", "-volume.max=50", "-s3",
-                      f"-s3.config={config}", "-master.volumeSizeLimitMB=64", "-master.telemetry=false"]
+        self.words = [find_weed(), "server", f"-dir={self.folder}", f"-ip={ip}", f"-ip.bind={ip}", f"-volume.max={volumes}",
+                      "-s3", f"-s3.config={config}", "-master.volumeSizeLimitMB=64", "-master.telemetry=false"]
         self.process = self.start()
 
     def start(self) -> subprocess.Popen[bytes]:

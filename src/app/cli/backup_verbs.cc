@@ -18,6 +18,7 @@
 #include "app/cli/volume_talk.h"
 #include "app/cli/words.h"
 #include "core/volumes/backups.h"
+#include "core/volumes/pipefail.h"
 
 namespace hs {
 namespace {
@@ -62,6 +63,7 @@ std::vector<DataRow> RowsOutside(CliContext& context, const std::string& volume)
   return rows;
 }
 
+// Sets the exit code where a place cannot be listed.
 std::vector<DataRow> CopiesOf(CliContext& context, const std::string& volume) {
   DataClient client(context);
   std::vector<DataRow> copies = ListRows(client, std::string(kFolder) + (volume.empty() ? "" : volume + "/"));
@@ -71,6 +73,7 @@ std::vector<DataRow> CopiesOf(CliContext& context, const std::string& volume) {
       std::ranges::move(RowsOutside(context, other), std::back_inserter(copies));
     } catch (const CliError& error) {
       PrintError(fmt::format("the copies outside the cluster are not listed: {}\n", error.what()));
+      context.exit_code = 1;
     }
   }
   return copies;
@@ -142,9 +145,16 @@ std::string NameToRestore(CliContext& context, const std::string& volume) {
   for (const DataRow& row : CopiesOf(context, volume)) {
     if (const WallMs at_ms = BackupTime(row.name); at_ms != 0) backups.push_back({row.name, row.size, at_ms});
   }
+  if (context.exit_code != 0)
+    throw CliError(
+        fmt::format("the newest copy of {} is not known: name one that homeostat backup ls shows", volume));
   const auto chosen = BackupToRestore(backups, ToMs(std::chrono::system_clock::now().time_since_epoch()));
   if (!chosen)
     throw CliError(fmt::format("there is no copy of {}; homeostat backup ls shows those of others", volume));
+  const Backup& latest = *std::ranges::max_element(backups, {}, &Backup::at_ms);
+  if (latest.at_ms != chosen->at_ms)
+    PrintError(fmt::format("{} is passed over: it is far smaller than {}, or its date is in the future\n",
+                           latest.name, chosen->name));
   return chosen->name;
 }
 
@@ -171,7 +181,7 @@ void Restore(CliContext& context, RestoreWish wish) {
   if (input < 0 || dup2(input, STDIN_FILENO) < 0)
     throw CliError(fmt::format("{}: {}", file, strerror(errno)));
   close(input);
-  PipeInto(context, reader->service, reader->command);
+  PipeInto(context, reader->service, WithPipefail(reader->command, PipeFailure::kFailsPipeline));
   if (context.exit_code != 0)
     throw CliError(fmt::format("{} ended with code {} in {}", reader->command.back(), context.exit_code,
                                reader->service));
@@ -190,7 +200,7 @@ void AddBackupVerb(CLI::App& app, CliContext& context) {
   list->callback([&context, wish] { PrintCopies(context, wish->volume); });
   auto* restore = backup->add_subcommand("restore", "Put a copy back into its volume");
   restore->add_option("VOLUME", wish->volume, "as backup ls shows it")->required();
-  restore->add_option("NAME", wish->name, "which copy; without it, the newest");
+  restore->add_option("NAME", wish->name, "which copy; without it, the newest good one");
   restore->add_flag("-y,--yes", wish->yes, "do not ask");
   restore->callback([&context, wish] { Restore(context, *wish); });
 }

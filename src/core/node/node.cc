@@ -40,6 +40,7 @@ const Document* Node::FindDocument(const std::string& key) const { return impl_-
 Endpoint Node::AddressOf(NodeId node) const { return impl_->AddressOf(node); }
 Time Node::TetheredUntil(Now now) { return impl_->TetheredUntil(now); }
 bool Node::InGreaterPart() const { return impl_->InGreaterPart(); }
+std::vector<ReplicaStatus> Node::OwnReplicas() const { return impl_->OwnReplicas(); }
 
 Node::Impl::Impl(const Tunables& tunables, BootState boot, Now now)
     : tunables_(tunables),

@@ -56,6 +56,8 @@ class Node {
   Time TetheredUntil(Now now);
   // More than half of the boxes that count are here.
   bool InGreaterPart() const;
+  // As this node supervises them: a replica that waits for its volume to be read in serves here, but not in the report.
+  std::vector<ReplicaStatus> OwnReplicas() const;
   // The apps' own numbers that the levels of services follow: of this node's healthy replicas, by replica.
   std::vector<MetricTarget> MetricTargets() const;
   // Null when there is none; a tombstone is a document. Valid until the next Step.

@@ -78,6 +78,7 @@ class Node::Impl {
     return tether_.agrees() || steady_view_.StandingOf(membership_.members()).counted <= 1;
   }
   bool InGreaterPart() const { return steady_view_.StandingOf(membership_.members()).Majority(); }
+  std::vector<ReplicaStatus> OwnReplicas() const { return supervisor_.statuses(); }
   Following following() const { return {region_.controller, orders_.stamp()}; }
 
  private:

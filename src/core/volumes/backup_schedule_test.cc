@@ -15,7 +15,8 @@ Backup BackupMadeAt(Now now) { return {BackupName("data", now.wall_ms, true), 1,
 TEST(BackupSchedule, ANewAgentGoesOnFromTheLastBackup) {
   BackupSchedule schedule;
   EXPECT_EQ(schedule.Next(ScheduleClock(20min), 1h), BackupStep::kList);
-  schedule.Listed(ScheduleClock(20min), {BackupMadeAt(ScheduleClock(0s))});
+  schedule.Listed(ScheduleClock(20min), {BackupMadeAt(ScheduleClock(0s))},
+                  BackupMadeAt(ScheduleClock(0s)).name);
   EXPECT_EQ(schedule.Next(ScheduleClock(59min), 1h), BackupStep::kWait);
   EXPECT_EQ(schedule.Next(ScheduleClock(60min), 1h), BackupStep::kMake);
   EXPECT_EQ(schedule.Next(ScheduleClock(60min, -24h), 1h), BackupStep::kMake) << "the calendar was set back";
@@ -24,22 +25,41 @@ TEST(BackupSchedule, ANewAgentGoesOnFromTheLastBackup) {
 
 TEST(BackupSchedule, GoesOnWithinOnePeriodAfterTheCalendarWasAhead) {
   BackupSchedule schedule;
-  schedule.Listed(ScheduleClock(0s), {});
+  schedule.Listed(ScheduleClock(0s), {}, "");
   schedule.Made(ScheduleClock(1min, 24h));
   EXPECT_EQ(schedule.Next(ScheduleClock(60min), 1h), BackupStep::kWait);
   EXPECT_EQ(schedule.Next(ScheduleClock(61min), 1h), BackupStep::kMake);
 
   BackupSchedule restarted;
-  restarted.Listed(ScheduleClock(2min), {BackupMadeAt(ScheduleClock(1min, 24h))});
+  restarted.Listed(ScheduleClock(2min), {BackupMadeAt(ScheduleClock(1min, 24h))}, "");
   EXPECT_EQ(restarted.Next(ScheduleClock(2min), 1h), BackupStep::kMake);
 }
 
 TEST(BackupSchedule, AFailureIsTriedAgainAfterFiveMinutes) {
   BackupSchedule schedule;
-  schedule.Listed(ScheduleClock(0s), {});
+  schedule.Listed(ScheduleClock(0s), {}, "");
   schedule.Failed(ScheduleClock(0s).mono, 24h);
   EXPECT_EQ(schedule.Next(ScheduleClock(4min), 24h), BackupStep::kWait);
   EXPECT_EQ(schedule.Next(ScheduleClock(5min), 24h), BackupStep::kMake);
+}
+
+TEST(BackupSchedule, ABackupThatAPlaceLacksIsDeliveredAgain) {
+  const Backup backup = BackupMadeAt(ScheduleClock(0s));
+  BackupSchedule schedule;
+  schedule.Listed(ScheduleClock(1min), {backup}, "an older one");
+  ASSERT_EQ(schedule.Next(ScheduleClock(1min), 24h), BackupStep::kDeliver) << "the last agent ended halfway";
+  DeliveryVerdict verdict;
+  verdict.outcome = DeliveryOutcome::kPartial;
+  schedule.Delivered(ScheduleClock(1min).mono, 24h, backup.name, verdict);
+  EXPECT_EQ(schedule.Next(ScheduleClock(5min), 24h), BackupStep::kWait);
+  EXPECT_EQ(schedule.Next(ScheduleClock(6min), 24h), BackupStep::kDeliver);
+  EXPECT_EQ(schedule.Next(ScheduleClock(24h), 24h), BackupStep::kMake);
+  verdict.outcome = DeliveryOutcome::kGood;
+  schedule.Delivered(ScheduleClock(6min).mono, 24h, backup.name, verdict);
+  EXPECT_EQ(schedule.Next(ScheduleClock(1h), 24h), BackupStep::kWait);
+  verdict.outcome = DeliveryOutcome::kLost;
+  schedule.Delivered(ScheduleClock(1h).mono, 24h, backup.name, verdict);
+  EXPECT_EQ(schedule.Next(ScheduleClock(65min), 24h), BackupStep::kMake);
 }
 
 TEST(BackupSchedule, AListThatKeepsFailingDoesNotStopBackups) {

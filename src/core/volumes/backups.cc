@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cstddef>
+#include <limits>
 #include <utility>
 
 namespace hs {
@@ -11,6 +12,7 @@ namespace {
 constexpr std::string_view kDumpSuffix = ".dump";
 constexpr std::string_view kArchiveSuffix = ".tar.zst";
 constexpr std::string_view kDateShape = "0000-00-00T00-00-00Z";
+constexpr std::uint64_t kShrunkFactor = 4;
 constexpr Duration kClocksApartMax = 1min;  // between the box that made a backup and the one that restores it
 
 std::string ZeroPadded(std::int64_t number, std::size_t width) {
@@ -42,6 +44,22 @@ void SortByAge(std::vector<Backup>& backups, WallMs now_ms) {
 bool SortUpTo(std::vector<Backup>& backups, std::string_view made) {
   SortByAge(backups, BackupTime(made));
   return !backups.empty() && BackupFileName(backups.back().name) == BackupFileName(made);
+}
+
+struct BackupsBySize {
+  std::vector<Backup> good;
+  std::vector<Backup> shrunk;
+};
+
+// Keeps the order. The size of a dump says nothing about that of an archive.
+BackupsBySize SplitBySize(const std::vector<Backup>& by_age) {
+  BackupsBySize split;
+  for (const Backup& backup : by_age) {
+    const bool shrunk = !split.good.empty() && IsDump(split.good.back().name) == IsDump(backup.name) &&
+                        backup.size < split.good.back().size / kShrunkFactor;
+    (shrunk ? split.shrunk : split.good).push_back(backup);
+  }
+  return split;
 }
 
 }  // namespace
@@ -76,16 +94,35 @@ WallMs BackupTime(std::string_view name) {
 
 bool IsDump(std::string_view name) { return name.ends_with(kDumpSuffix); }
 
+double BackupAgeSeconds(WallMs at_ms, WallMs now_ms) {
+  if (at_ms > now_ms + ToMs(kClocksApartMax)) return std::numeric_limits<double>::infinity();
+  return static_cast<double>(std::max<WallMs>(now_ms - at_ms, 0)) / 1000;
+}
+
 std::optional<Backup> BackupToRestore(std::vector<Backup> backups, WallMs now_ms) {
   SortByAge(backups, now_ms + ToMs(kClocksApartMax));
   if (backups.empty()) return std::nullopt;
-  return backups.back();
+  return SplitBySize(backups).good.back();
+}
+
+std::optional<Backup> FarLargerBackup(std::vector<Backup> backups, std::string_view made) {
+  if (!SortUpTo(backups, made)) return std::nullopt;
+  Backup good = SplitBySize(backups).good.back();
+  if (good == backups.back()) return std::nullopt;
+  return good;
 }
 
 std::vector<Backup> ExpiredBackups(std::vector<Backup> backups, std::string_view made, const CopyPlan& plan) {
   if (!SortUpTo(backups, made)) return {};
   const std::size_t keep = plan.keep == 0 ? kCopiesKept : plan.keep;
-  backups.resize(backups.size() - std::min(keep, backups.size()));
+  BackupsBySize split = SplitBySize(backups);
+  // A shrunk backup competes with the other shrunk ones, by the same rule.
+  while (split.good.back() != backups.back()) {
+    backups = std::move(split.shrunk);
+    split = SplitBySize(backups);
+  }
+  if (split.good.size() <= keep) return {};
+  backups.erase(std::ranges::find(backups, split.good[split.good.size() - keep]), backups.end());
   return backups;
 }
 

@@ -1,7 +1,10 @@
 // The backups of one volume in one place: their names, their order, which one is restored, and which ones expire.
 //
 // A backup is named backups/VOLUME/TIME.dump, or .tar.zst. TIME comes from the calendar clock of a box, which may be wrong.
-// A backup with a date in the future was still made in the past, so it counts as older than all others. Pure functions.
+// A backup with a date in the future was still made in the past, so it counts as older than all others.
+//
+// A backup with less than a quarter of the size of the last good one is shrunk: probably a dump that failed without saying so.
+// Shrunk backups push out only each other, and are restored only by name. Pure functions.
 #pragma once
 
 #include <cstdint>
@@ -17,8 +20,9 @@ namespace hs {
 
 struct Backup {
   std::string name;
-  std::uint64_t size = 0;  // bytes
-  WallMs at_ms = 0;        // the date in its name
+  std::uint64_t size = 0;   // bytes
+  WallMs at_ms = 0;         // the date in its name
+  std::uint32_t boxes = 0;  // that hold it, if it is in the cluster
   friend bool operator==(const Backup&, const Backup&) = default;
 };
 
@@ -31,8 +35,17 @@ std::string_view BackupFileName(std::string_view name);
 WallMs BackupTime(std::string_view name);
 bool IsDump(std::string_view name);
 
-// The backup that a restore uses unless a person names one. Among equal dates the first in `backups` wins.
+// The name of the VolumeDoc about the newest good backup that reached all its places. No volume's name begins with a dot.
+inline std::string GoodBackupNoteOf(const std::string& volume) { return "..." + volume; }
+
+// Infinite for a date in the future, which proves nothing.
+double BackupAgeSeconds(WallMs at_ms, WallMs now_ms);
+
+// The newest good backup. Among equal dates the first in `backups` wins.
 std::optional<Backup> BackupToRestore(std::vector<Backup> backups, WallMs now_ms);
+
+// The last good backup, if `made` is shrunk.
+std::optional<Backup> FarLargerBackup(std::vector<Backup> backups, std::string_view made);
 
 // The backups that may be removed after `made` is stored everywhere. None if `backups` lacks it. Never `made` itself.
 std::vector<Backup> ExpiredBackups(std::vector<Backup> backups, std::string_view made, const CopyPlan& plan);

@@ -59,6 +59,32 @@ TEST(Backups, AClockThatIsBehindRemovesOnlyTheOldest) {
   EXPECT_THAT(ExpiredHours(AtHours({10, 11, 12, -5000}), -5000, 3), ElementsAre(10));
 }
 
+TEST(Backups, ShrunkBackupsPushOutOnlyEachOther) {
+  std::vector<Backup> backups{AtHour(1), AtHour(2), AtHour(3, 20)};
+  EXPECT_THAT(ExpiredHours(backups, 3, 2), IsEmpty());
+  EXPECT_EQ(FarLargerBackup(backups, AtHour(3).name), AtHour(2));
+  backups.push_back(AtHour(4, 20));
+  backups.push_back(AtHour(5, 20));
+  EXPECT_THAT(ExpiredHours(backups, 5, 2), ElementsAre(3));
+  EXPECT_EQ(FarLargerBackup(backups, AtHour(5).name), AtHour(2))
+      << "it is not compared with the last shrunk one";
+  EXPECT_EQ(BackupToRestore(backups, AtHour(5).at_ms), AtHour(2));
+
+  backups.push_back(AtHour(6, 900));
+  EXPECT_THAT(ExpiredHours(backups, 6, 2), ElementsAre(1)) << "two good ones stay";
+  backups.push_back(AtHour(7, 300));
+  EXPECT_THAT(ExpiredHours(backups, 7, 2), ElementsAre(1, 2, 3, 4, 5));
+}
+
+TEST(Backups, AnEmptyBackupDoesNotPushOutOneThatShrankForGood) {
+  EXPECT_THAT(ExpiredHours({AtHour(1), AtHour(2, 200), AtHour(3, 20)}, 3, 1), IsEmpty());
+}
+
+TEST(Backups, ADumpIsNotComparedWithAnArchive) {
+  const Backup archive{BackupName("data", kFirstHour, false), 1'000'000, kFirstHour};
+  EXPECT_FALSE(FarLargerBackup({archive, AtHour(1)}, AtHour(1).name));
+}
+
 TEST(Backups, ADateInTheFutureIsRestoredOnlyWhenThereIsNoOther) {
   EXPECT_EQ(BackupToRestore(AtHours({1, 25, 2}), AtHour(3).at_ms), AtHour(2));
   EXPECT_EQ(BackupToRestore(AtHours({26, 25}), AtHour(3).at_ms), AtHour(26));

@@ -4,7 +4,6 @@
 #include "core/intent/bonds.h"
 #include "core/intent/keys.h"
 #include "core/node/view.h"
-#include "core/worker/tether.h"
 #include "runtime/agent/agent_impl.h"
 #include "runtime/backup/tether_file.h"
 #include "runtime/crypto/secret_box.h"
@@ -108,7 +107,13 @@ CopyHands Agent::HandsForCopies() {
             if (secret == nullptr) return BadInput("the secret " + name + " with its keys is not there");
             return OpenSecret(identity_.gossip_secret, *secret);
           },
-          .in_greater_part = [this] { return node_->InGreaterPart(); }};
+          .in_greater_part = [this] { return node_->InGreaterPart(); },
+          .cluster_boxes =
+              [this] {
+                const auto holds_objects = [](const WorldBox& box) { return !box.left && !box.drained; };
+                return static_cast<std::uint32_t>(
+                    std::max<std::ptrdiff_t>(std::ranges::count_if(LookAtWorld().boxes, holds_objects), 1));
+              }};
 }
 
 void Agent::LookAtCopies() {
@@ -147,12 +152,13 @@ void Agent::LookAtCopies() {
   const NodeView view = node_->View(now);
   const auto own = view.reports.find(view.self);
   if (own == view.reports.end()) return;
+  for (const ReplicaStatus& status : node_->OwnReplicas()) {
+    for (ReturnDuty& duty : returns) {
+      if (status.service == duty.service && IsServing(status)) duty.replica = status.id;
+    }
+  }
   std::vector<CopyDuty> duties;
   for (const ReplicaStatus& status : std::get<NodeReport>(*own->second).replicas) {
-    for (ReturnDuty& duty : returns) {
-      if (status.service == duty.service && status.last_error.starts_with(kReadsCopy))
-        duty.replica = status.id;
-    }
     const auto service = std::ranges::find(view.services, status.service,
                                            [](const DesiredService& of) { return of.spec.name; });
     if (service == view.services.end() || !IsServing(status)) continue;

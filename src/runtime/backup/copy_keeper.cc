@@ -13,6 +13,7 @@
 #include "core/intent/bonds.h"
 #include "core/intent/keys.h"
 #include "core/volumes/backup_schedule.h"
+#include "core/volumes/pipefail.h"
 #include "runtime/backup/catch.h"
 #include "runtime/backup/copy_taker.h"
 
@@ -43,11 +44,21 @@ class CopyKeeper::Impl : public std::enable_shared_from_this<Impl> {
       if (out_) out_->EndIfSilent();
       return;
     }
-    for (const CopyDuty& duty : duties) {
-      const BackupStep step = known_[duty.plan.volume].schedule.Next(now, duty.plan.every);
+    // In turns, so that a volume with a short period does not starve the others.
+    for (std::size_t looked = 0; looked < duties.size(); ++looked) {
+      const CopyDuty& duty = duties[turn_++ % duties.size()];
+      const BackupSchedule& schedule = known_[duty.plan.volume].schedule;
+      const BackupStep step = schedule.Next(now, duty.plan.every);
+      if (step == BackupStep::kDeliver) return Deliver(duty, *schedule.pending(), false);
       if (step == BackupStep::kList) return Ask(duty);
       if (step == BackupStep::kMake) return Begin(now, duty);
     }
+  }
+
+  void BringBack(Now now, const std::vector<ReturnDuty>& duties) {
+    // Another box may have made copies meanwhile.
+    for (const ReturnDuty& duty : duties) known_.erase(duty.plan.volume);
+    taker_.BringBack(now, duties);
   }
 
   CopyTaker& taker() { return taker_; }
@@ -55,7 +66,7 @@ class CopyKeeper::Impl : public std::enable_shared_from_this<Impl> {
  private:
   struct Known {
     BackupSchedule schedule;
-    bool failed = false;
+    DeliveryOutcome told = DeliveryOutcome::kGood;  // a trouble is told once
   };
 
   fs::path Folder() const { return hands_.data_dir / "copies"; }
@@ -67,7 +78,9 @@ class CopyKeeper::Impl : public std::enable_shared_from_this<Impl> {
                [this, duty](const Result<std::vector<Backup>>& rows) {
                  busy_ = false;
                  BackupSchedule& schedule = known_[duty.plan.volume].schedule;
-                 rows ? schedule.Listed(now_, *rows) : schedule.ListFailed(now_.mono);
+                 if (!rows) return schedule.ListFailed(now_.mono);
+                 const VolumeDoc* good = hands_.find(GoodBackupNoteOf(duty.plan.volume));
+                 schedule.Listed(now_, *rows, good == nullptr ? std::string() : good->copy);
                });
   }
 
@@ -87,7 +100,7 @@ class CopyKeeper::Impl : public std::enable_shared_from_this<Impl> {
     };
     out_ = CatchOutput(file, done);
     if (dumps) {
-      talk_ = hands_.run(duty.replica, duty.plan.by, out_);
+      talk_ = hands_.run(duty.replica, WithPipefail(duty.plan.by, PipeFailure::kFailsScript), out_);
       if (talk_) talk_->Write(ExecFrame('e', ""));
     } else {
       CopyVolumeCommand order{.work = VolumeWork::kRead, .box = hands_.self, .volumes = {duty.plan.volume}};
@@ -106,40 +119,40 @@ class CopyKeeper::Impl : public std::enable_shared_from_this<Impl> {
       fs::remove(draft, ignored);
       return Failed(duty, why);
     }
-    const std::string name = BackupName(duty.plan.volume, began.wall_ms, !duty.plan.by.empty());
-    beside_.Do([inside = inside_, name, draft, plan = duty.plan](
-                   const std::stop_token& stop) { return inside.Put(name, draft, plan, stop); },
-               [this, began, duty, name, draft](const Result<void>& kept) {
-                 if (!kept) return Ended(duty, draft, name, kept);
-                 known_[duty.plan.volume].schedule.Made(began);
-                 WriteNote(duty, name, began.wall_ms);
-                 if (duty.plan.outside.empty()) return Ended(duty, draft, name, kept);
-                 SendOutside(duty, draft, name);
-               });
+    known_[duty.plan.volume].schedule.Made(began);
+    Deliver(duty, {BackupName(duty.plan.volume, began.wall_ms, !duty.plan.by.empty())}, true);
   }
 
-  void SendOutside(const CopyDuty& duty, const fs::path& draft, const std::string& name) {
-    const auto outside = taker_.OutsideOf(duty.plan);
-    if (!outside) return Ended(duty, draft, name, std::unexpected(outside.error()));
-    beside_.Do([outside = *outside, name, draft, plan = duty.plan](
-                   const std::stop_token& stop) { return outside.Put(name, draft, plan, stop); },
-               [this, duty, draft, name](const Result<void>& kept) {
-                 Result<void> told = kept;
-                 if (!kept)
-                   told = Fail(kept.error().reaction, duty.plan.outside + ": " + kept.error().message);
-                 Ended(duty, draft, name, told);
-               });
+  void Deliver(const CopyDuty& duty, const PendingBackup& backup, bool fresh) {
+    busy_ = true;
+    beside_.Do(
+        [places = taker_.PlacesOf(duty.plan), backup, fresh, draft = Folder() / duty.plan.volume,
+         boxes = hands_.cluster_boxes()](const std::stop_token& stop) {
+          std::error_code ignored;
+          fs::create_directories(draft.parent_path(), ignored);
+          DeliveryVerdict verdict = places.Deliver(backup, draft, fresh, boxes, stop);
+          fs::remove(draft, ignored);
+          return verdict;
+        },
+        [this, duty, name = backup.name](const DeliveryVerdict& verdict) { Delivered(duty, name, verdict); });
   }
 
-  void Ended(const CopyDuty& duty, const fs::path& draft, const std::string& name, const Result<void>& kept) {
+  void Delivered(const CopyDuty& duty, const std::string& name, const DeliveryVerdict& verdict) {
     busy_ = false;
-    std::error_code ignored;
-    fs::remove(draft, ignored);
-    if (!kept) return Failed(duty, kept.error().message);
-    known_[duty.plan.volume].failed = false;
+    Known& known = known_[duty.plan.volume];
+    known.schedule.Delivered(now_.mono, duty.plan.every, name, verdict);
+    if (verdict.restorable) WriteNote(duty, name, BackupTime(name));
+    if (verdict.outcome != DeliveryOutcome::kGood) return TellTrouble(duty, verdict.outcome, verdict.remark);
+    known.told = DeliveryOutcome::kGood;
+    const VolumeDoc good{.name = GoodBackupNoteOf(duty.plan.volume),
+                         .box = hands_.self,
+                         .copy = name,
+                         .copied_ms = BackupTime(name)};
+    hands_.write({{VolumeKey(good.name), good}}, [](const Result<Stamp>&) {});
     hands_.tell({"copy.made", duty.service,
-                 fmt::format("the volume {} was copied to {}{}", duty.plan.volume, name,
-                             duty.plan.outside.empty() ? "" : ", and to " + duty.plan.outside)});
+                 fmt::format("the volume {} was copied to {}{}{}", duty.plan.volume, name,
+                             duty.plan.outside.empty() ? "" : ", and to " + duty.plan.outside,
+                             verdict.remark.empty() ? "" : "; " + verdict.remark)});
   }
 
   // So that a controller knows what there is when this box is gone.
@@ -160,11 +173,15 @@ class CopyKeeper::Impl : public std::enable_shared_from_this<Impl> {
   }
 
   void Failed(const CopyDuty& duty, const std::string& why) {
-    Known& known = known_[duty.plan.volume];
-    known.schedule.Failed(now_.mono, duty.plan.every);
-    if (!std::exchange(known.failed, true))
-      hands_.tell(
-          {"copy.failed", duty.service, "the volume " + duty.plan.volume + " could not be copied: " + why});
+    known_[duty.plan.volume].schedule.Failed(now_.mono, duty.plan.every);
+    TellTrouble(duty, DeliveryOutcome::kLost, why);
+  }
+
+  void TellTrouble(const CopyDuty& duty, DeliveryOutcome outcome, const std::string& why) {
+    if (std::exchange(known_[duty.plan.volume].told, outcome) == outcome) return;
+    const char* what = outcome == DeliveryOutcome::kShrunk ? "has a suspect copy" : "could not be copied";
+    hands_.tell(
+        {"copy.failed", duty.service, fmt::format("the volume {} {}: {}", duty.plan.volume, what, why)});
   }
 
   boost::asio::io_context& loop_;
@@ -172,6 +189,7 @@ class CopyKeeper::Impl : public std::enable_shared_from_this<Impl> {
   const InsideCopies inside_;
   std::map<std::string, Known> known_;  // by volume
   Now now_;                             // of the last look
+  std::size_t turn_ = 0;
   bool busy_ = false;
   std::shared_ptr<ByteSink> talk_;     // to what makes the copy
   std::shared_ptr<CaughtOutput> out_;  // what it makes
@@ -183,9 +201,7 @@ CopyKeeper::CopyKeeper(boost::asio::io_context& loop, CopyHands hands)
     : impl_(std::make_shared<Impl>(loop, std::move(hands))) {}
 CopyKeeper::~CopyKeeper() = default;
 void CopyKeeper::Look(Now now, const std::vector<CopyDuty>& duties) { impl_->Look(now, duties); }
-void CopyKeeper::BringBack(Now now, const std::vector<ReturnDuty>& duties) {
-  impl_->taker().BringBack(now, duties);
-}
+void CopyKeeper::BringBack(Now now, const std::vector<ReturnDuty>& duties) { impl_->BringBack(now, duties); }
 void CopyKeeper::KeepFormer(const std::string& volume) { impl_->taker().KeepFormer(volume); }
 std::shared_ptr<ByteSink> CopyKeeper::ShowOutside(const CopyVolumeCommand& command, const CopyPlan& plan,
                                                   std::shared_ptr<ByteSink> out) {

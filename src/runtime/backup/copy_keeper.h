@@ -1,8 +1,8 @@
 // Keeps copies of this box's volumes as objects, as x-copies in the compose file asks for, and brings volumes here from
 // them when the controller says so (core/controller/volume_return.h).
 //
-// Like a night porter with a list: when a copy is due, the service writes it itself (a dump), or stands still while its
-// files are packed. The copy is made on this box first, and counts once the cluster has it.
+// When a copy is due, the service writes it itself (a dump), or stands still while its files are packed. The copy is made
+// on this box first, and then goes to its places. core/volumes decides when, whether it counts, and which older ones go.
 //
 // Invariants:
 //  1. Files of a running service are never copied.
@@ -14,6 +14,7 @@
 #pragma once
 
 #include <boost/asio/io_context.hpp>
+#include <cstdint>
 #include <filesystem>
 #include <functional>
 #include <memory>
@@ -43,6 +44,7 @@ struct CopyHands {
       write;
   std::function<Result<std::string>(const std::string& name)> secret;  // its text
   std::function<bool()> in_greater_part;
+  std::function<std::uint32_t()> cluster_boxes;  // that may hold objects, present or not
 };
 
 // A replica here that serves, and a volume of it that is to be copied.

@@ -13,6 +13,8 @@
 
 #include "api/exec_frames.h"
 #include "core/intent/keys.h"
+#include "core/volumes/pipefail.h"
+#include "core/volumes/restore.h"
 #include "runtime/backup/catch.h"
 #include "runtime/backup/file_pump.h"
 #include "runtime/process/spawn.h"
@@ -46,36 +48,6 @@ Result<void> Unpack(const fs::path& helper, const fs::path& copy, const fs::path
   return {};
 }
 
-// Copies inside the cluster, and where the plan names a place outside, those there.
-struct Places {
-  InsideCopies inside;
-  std::optional<OutsideCopies> outside;
-
-  // Under the name that it has in the cluster. An empty name: there is none.
-  Result<Backup> Newest(const std::string& volume, WallMs now_ms, const std::stop_token& stop) const {
-    auto rows = inside.List(volume, stop);
-    if (!rows) return std::unexpected(rows.error());
-    if (outside) {
-      const auto more = outside->List(volume, stop);
-      if (!more) return std::unexpected(more.error());
-      rows->insert(rows->end(), more->begin(), more->end());
-    }
-    Backup newest = BackupToRestore(*rows, now_ms).value_or(Backup{});
-    if (!newest.name.empty()) newest.name = BackupFolder(volume) + std::string(BackupFileName(newest.name));
-    return newest;
-  }
-
-  // The boxes that had a copy may all be lost.
-  Result<void> Get(const std::string& copy, const fs::path& file, const std::stop_token& stop) const {
-    const Result<void> done = inside.Get(copy, file, stop);
-    return done || !outside ? done : outside->Get(copy, file, stop);
-  }
-};
-
-Places PlacesOf(const InsideCopies& inside, const Result<OutsideCopies>& outside) {
-  return {inside, outside ? std::optional(*outside) : std::nullopt};
-}
-
 }  // namespace
 
 Result<OutsideCopies> CopyTaker::OutsideOf(const CopyPlan& plan) const {
@@ -89,9 +61,7 @@ Result<OutsideCopies> CopyTaker::OutsideOf(const CopyPlan& plan) const {
     if (!text) return std::unexpected(text.error());
     keys = *std::move(text);
   }
-  std::error_code ignored;
-  fs::create_directories(hands_.data_dir / "copies", ignored);
-  return OutsideCopies(plan.outside, std::move(keys), hands_.data_dir / "copies");
+  return OutsideCopies(plan.outside, std::move(keys));
 }
 
 Result<fs::path> CopyTaker::Draft(const std::string& volume) {
@@ -130,23 +100,12 @@ void CopyTaker::Seek(const ReturnDuty& duty) {
     known.not_before = now_ + kWriteTime;
     if (now_ < known.missed + (duty.plan.after == 0s ? kReturnAfter : duty.plan.after)) return;
   }
-  const auto outside = OutsideOf(duty.plan);
-  if (!outside && !duty.plan.outside.empty()) return Failed(duty, outside.error().message);
   busy_ = true;
-  beside_.Do([places = PlacesOf(inside_, outside), name,
-              now_ms = wall_ms_](const std::stop_token& stop) { return places.Newest(name, now_ms, stop); },
-             [this, duty, next](const Result<Backup>& newest) mutable {
+  beside_.Do([places = PlacesOf(duty.plan)](const std::stop_token& stop) { return places.List(stop); },
+             [this, duty](const Result<std::vector<Backup>>& backups) {
                busy_ = false;
-               if (!newest) return Failed(duty, newest.error().message);
-               const bool readable = !IsDump(newest->name) || !duty.plan.back.empty();
-               if (!newest->name.empty() && readable) {
-                 next.state = VolumeState::kComing;
-                 next.copy = newest->name;
-                 next.copied_ms = newest->at_ms;
-               } else if (duty.volume.before) {
-                 return Failed(duty, newest->name.empty() ? "there is none" : "x-copies has no `back`");
-               }
-               Change(duty, next);
+               const auto planned = PlanRestore(duty.volume, duty.plan, backups, wall_ms_);
+               planned ? Change(duty, *planned) : Failed(duty, planned.error().message);
              });
 }
 
@@ -160,9 +119,8 @@ void CopyTaker::PutInPlace(const ReturnDuty& duty) {
   if (!file) return Failed(duty, file.error().message);
   busy_ = true;
   beside_.Do(
-      [places = PlacesOf(inside_, OutsideOf(duty.plan)), copy = duty.volume.copy, file = *file,
-       helper = hands_.helper, volume = At(name),
-       draft = At(fmt::format(".copy-{}-back", name))](const std::stop_token& stop) {
+      [places = PlacesOf(duty.plan), copy = duty.volume.copy, file = *file, helper = hands_.helper,
+       volume = At(name), draft = At(fmt::format(".copy-{}-back", name))](const std::stop_token& stop) {
         std::error_code ignored;
         fs::remove_all(draft, ignored);
         fs::create_directories(volume.parent_path(), ignored);
@@ -183,7 +141,7 @@ void CopyTaker::ReadIn(const ReturnDuty& duty) {
   const auto file = Draft(duty.volume.name);
   if (!file) return Failed(duty, file.error().message);
   busy_ = true;
-  beside_.Do([places = PlacesOf(inside_, OutsideOf(duty.plan)), copy = duty.volume.copy,
+  beside_.Do([places = PlacesOf(duty.plan), copy = duty.volume.copy,
               file = *file](const std::stop_token& stop) { return places.Get(copy, file, stop); },
              [this, duty, file = *file](const Result<void>& got) {
                if (got) return Feed(duty, file);
@@ -204,7 +162,8 @@ void CopyTaker::Feed(const ReturnDuty& duty, const fs::path& file) {
   const auto later = [this, done](const std::string& error) {
     beside_.Do([](const std::stop_token&) { return 0; }, [done, error](int) { done(error); });
   };
-  talk_ = hands_.run(duty.replica, duty.plan.back, CatchOutput(-1, later));
+  talk_ = hands_.run(duty.replica, WithPipefail(duty.plan.back, PipeFailure::kFailsPipeline),
+                     CatchOutput(-1, later));
   if (!talk_) return;
   PumpFile(file, 'i', talk_, [talk = talk_](bool whole) {
     if (whole) talk->Write(ExecFrame('e', ""));

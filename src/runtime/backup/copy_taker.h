@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "runtime/backup/copy_keeper.h"
-#include "runtime/backup/outside.h"
+#include "runtime/backup/places.h"
 #include "runtime/backup/side_work.h"
 
 namespace hs {
@@ -23,8 +23,7 @@ class CopyTaker {
   void KeepFormer(const std::string& volume);
   std::shared_ptr<ByteSink> ShowOutside(const CopyVolumeCommand& command, const CopyPlan& plan,
                                         std::shared_ptr<ByteSink> out);
-  // Why there is none: its secret is missing, or this box does not allow its paths.
-  Result<OutsideCopies> OutsideOf(const CopyPlan& plan) const;
+  BackupPlaces PlacesOf(const CopyPlan& plan) const { return {plan, inside_, OutsideOf(plan)}; }
 
  private:
   struct Known {
@@ -35,6 +34,8 @@ class CopyTaker {
   };
 
   std::filesystem::path At(const std::string& volume) const { return hands_.data_dir / "volumes" / volume; }
+  // Why there is none: its secret is missing, or this box does not allow its paths.
+  Result<OutsideCopies> OutsideOf(const CopyPlan& plan) const;
   Result<std::filesystem::path> Draft(const std::string& volume);
   void Seek(const ReturnDuty& duty);
   void PutInPlace(const ReturnDuty& duty);

@@ -5,8 +5,11 @@
 #include <string.h>
 
 #include <boost/json.hpp>
+#include <exception>
 #include <fstream>
+#include <utility>
 
+#include "runtime/data/talk/http.h"
 #include "runtime/http/client.h"
 
 namespace hs {
@@ -14,42 +17,65 @@ namespace {
 
 namespace json = boost::json;
 
-constexpr std::uint32_t kBoxes = 2;
+constexpr std::size_t kObjectsInPage = 1000;
+
+// Throws where the text is not the list of the data program. Returns the last name, or nothing after the last page.
+std::string AddListedBackups(const std::string& text, const std::string& folder,
+                             std::vector<Backup>& backups) {
+  const json::value body = json::parse(text);
+  std::string name;
+  for (const json::value& row : body.as_array()) {
+    name = std::string(row.at("name").as_string());
+    const WallMs at_ms = BackupTime(name);
+    if (at_ms == 0 || name != folder + std::string(BackupFileName(name))) continue;
+    // What is in the store behind the cluster needs no box.
+    const auto boxes = row.at(row.at("in_store").as_bool() ? "copies" : "there").to_number<std::uint32_t>();
+    backups.push_back({name, row.at("size").to_number<std::uint64_t>(), at_ms, boxes});
+  }
+  return body.as_array().size() < kObjectsInPage ? std::string() : name;
+}
 
 }  // namespace
 
-Result<std::vector<Backup>> InsideCopies::List(const std::string& volume, std::stop_token stop) const {
-  const auto reply = CallHttp(
-      UnixTarget{socket_},
-      {.target = "/v1/data/objects?limit=10000&prefix=" + BackupFolder(volume), .given_up = std::move(stop)});
-  if (!reply) return std::unexpected(reply.error());
-  if (reply->status != 200) return Fail(Reaction::kRetryLater, reply->body);
-  boost::system::error_code code;
-  const json::value body = json::parse(reply->body, code);
-  if (code || !body.is_array()) return Fail(Reaction::kRetryLater, "the objects cannot be listed");
-  std::vector<Backup> rows;
-  for (const json::value& row : body.as_array()) {
-    const json::object& object = row.as_object();
-    const std::string name(object.at("name").as_string());
-    if (const WallMs at_ms = BackupTime(name); at_ms != 0)
-      rows.push_back({name, object.at("size").to_number<std::uint64_t>(), at_ms});
-  }
-  return rows;
+Result<std::vector<Backup>> InsideCopies::List(const std::string& volume, const std::stop_token& stop) const {
+  const std::string folder = BackupFolder(volume);
+  std::vector<Backup> backups;
+  std::string after;
+  do {
+    const auto reply =
+        CallHttp(UnixTarget{socket_}, {.target = fmt::format("/v1/data/objects?limit={}&prefix={}&after={}",
+                                                             kObjectsInPage, folder, PercentEncoded(after)),
+                                       .given_up = stop});
+    if (!reply) return std::unexpected(reply.error());
+    if (reply->status != 200) return Fail(Reaction::kRetryLater, reply->body);
+    try {
+      after = AddListedBackups(reply->body, folder, backups);
+    } catch (const std::exception&) {
+      return Fail(Reaction::kRetryLater, "the objects cannot be listed");
+    }
+  } while (!after.empty());
+  return backups;
 }
 
 Result<void> InsideCopies::Put(const std::string& name, const std::filesystem::path& file,
-                               const CopyPlan& plan, std::stop_token stop) const {
-  const UnixTarget store{socket_};
-  const std::uint32_t boxes = plan.boxes == 0 ? kBoxes : plan.boxes;
-  const auto reply = CallHttp(store, {.method = "PUT",
-                                      .target = fmt::format("/v1/data/object/{}?copies={}", name, boxes),
-                                      .body_file = file,
-                                      .given_up = stop});
+                               std::uint32_t boxes, std::stop_token stop) const {
+  const auto reply =
+      CallHttp(UnixTarget{socket_}, {.method = "PUT",
+                                     .target = fmt::format("/v1/data/object/{}?copies={}", name, boxes),
+                                     .body_file = file,
+                                     .given_up = std::move(stop)});
   if (!reply) return std::unexpected(reply.error());
   if (reply->status != 200) return Fail(Reaction::kRetryLater, reply->body);
-  for (const Backup& old :
-       ExpiredBackups(List(plan.volume, stop).value_or(std::vector<Backup>{}), name, plan))
-    (void)CallHttp(store, {.method = "DELETE", .target = "/v1/data/object/" + old.name, .given_up = stop});
+  return {};
+}
+
+Result<void> InsideCopies::Remove(const std::string& name, std::stop_token stop) const {
+  const auto reply =
+      CallHttp(UnixTarget{socket_},
+               {.method = "DELETE", .target = "/v1/data/object/" + name, .given_up = std::move(stop)});
+  if (!reply) return std::unexpected(reply.error());
+  if (reply->status != 200 && reply->status != 204 && reply->status != 404)
+    return Fail(Reaction::kRetryLater, reply->body);
   return {};
 }
 

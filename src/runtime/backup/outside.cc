@@ -7,16 +7,12 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <atomic>
 #include <fstream>
-#include <iterator>
+#include <utility>
 
 #include "runtime/backup/side_work.h"
-#include "runtime/data/talk/store_call.h"
-#include "runtime/haproxy/control.h"
-#include "runtime/haproxy/files.h"
-#include "runtime/process/replica_dir.h"
 #include "runtime/process/spawn.h"
+#include "runtime/s3/client.h"
 
 namespace hs {
 namespace {
@@ -25,48 +21,67 @@ namespace fs = std::filesystem;
 
 constexpr std::string_view kStore = "s3://";
 constexpr std::string_view kInside = "backups/";  // BackupFolder
-constexpr std::size_t kListMax = 16 << 20;
+constexpr const char* kReadBackDiffers = "what was read back differs from the copy";
 
 std::string TailOf(const std::string& name) { return name.substr(name.find('/') + 1); }  // VOLUME/TIME.dump
 
-Result<void> SyncAndRename(const fs::path& from, const fs::path& to) {
-  const Fd file(open(from.c_str(), O_RDONLY | O_CLOEXEC));
-  if (!file || fsync(file.get()) != 0 || rename(from.c_str(), to.c_str()) != 0)
-    return Fail(Reaction::kRetryLater, fmt::format("{}: {}", to.string(), strerror(errno)));
-  const Fd folder(open(to.parent_path().c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  if (folder) fsync(folder.get());
+std::unexpected<Error> FolderError(const fs::path& path, const std::string& why) {
+  return Fail(Reaction::kRetryLater, fmt::format("{}: {}", path.string(), why));
+}
+
+// Syncs `written`, and compares what its disk then gives with `original`.
+Result<void> SyncAndCompare(const fs::path& written, const fs::path& original, const std::stop_token& stop) {
+  const Fd file(open(written.c_str(), O_RDONLY | O_CLOEXEC));
+  if (!file || fsync(file.get()) != 0) return FolderError(written, strerror(errno));
+  posix_fadvise(file.get(), 0, 0, POSIX_FADV_DONTNEED);
+  std::ifstream theirs(written, std::ios::binary);
+  std::ifstream ours(original, std::ios::binary);
+  const auto next = [](std::ifstream& in) {
+    std::string piece(kS3Piece, '\0');
+    in.read(piece.data(), static_cast<std::streamsize>(piece.size()));
+    piece.resize(static_cast<std::size_t>(in.gcount()));
+    return piece;
+  };
+  while (ours && theirs && !stop.stop_requested()) {
+    if (next(ours) != next(theirs)) return FolderError(written, kReadBackDiffers);
+  }
+  if (!ours.eof() || !theirs.eof()) return FolderError(written, "it cannot be read back");
   return {};
+}
+
+// What an agent left that ended in the middle.
+void RemovePartialFiles(const fs::path& folder) {
+  std::error_code error;
+  for (fs::directory_iterator it(folder, error), end; !error && it != end; it.increment(error)) {
+    std::error_code ignored;
+    if (it->path().extension() == ".part" && BackupTime(it->path().stem().string()) != 0)
+      fs::remove(it->path(), ignored);
+  }
 }
 
 }  // namespace
 
-OutsideCopies::OutsideCopies(std::string place, std::string keys, fs::path scratch)
-    : place_(std::move(place)), keys_(std::move(keys)), scratch_(std::move(scratch)) {
+OutsideCopies::OutsideCopies(std::string place, std::string keys)
+    : place_(std::move(place)), keys_(std::move(keys)) {
   while (place_.size() > 1 && place_.ends_with('/')) place_.pop_back();
 }
 
-Result<void> OutsideCopies::Curl(const std::string& path, const std::string& options,
-                                 std::stop_token stop) const {
-  const std::string curl = FindProgram("curl");
-  if (curl.empty())
-    return Fail(Reaction::kRetryLater, "curl is not installed on this box: apt-get install curl");
-  const auto keys = ReadStoreKeys(keys_);
-  if (!keys) return std::unexpected(keys.error());
-  static std::atomic<std::uint64_t> files = 0;
-  const std::string config = (scratch_ / fmt::format(".call-{}", ++files)).string();
-  const std::string text =
-      "silent\nshow-error\nfail-with-body\nspeed-time = 60\n" + StoreCall(*keys, path) + options;
-  if (auto written = WriteText(config, text); !written) return written;
-  const Result<void> done = RunToEnd({.argv = {curl, "--disable", "--config", config}}, std::move(stop));
-  std::error_code ignored;
-  fs::remove(config, ignored);
-  if (done) return done;
-  // Of an upload the store's answer is among curl's words.
-  return Fail(done.error().reaction, StoreWords(done.error().message, done.error().message));
+std::string OutsideCopies::BucketName() const {
+  const std::string rest = place_.substr(kStore.size());
+  return rest.substr(0, rest.find('/'));
 }
 
-Result<std::vector<Backup>> OutsideCopies::List(const std::string& volume, std::stop_token stop) const {
-  auto rows = IsStore() ? ListBucket(volume, std::move(stop)) : ListFolder(volume);
+std::string OutsideCopies::KeyOf(const std::string& full_name) const {
+  return full_name.substr(kStore.size() + BucketName().size() + 1);
+}
+
+Result<S3Client> OutsideCopies::Client(const std::stop_token& stop) const {
+  return S3Client::Open(keys_, BucketName(), {.stop = stop});
+}
+
+Result<std::vector<Backup>> OutsideCopies::List(const std::string& volume,
+                                                const std::stop_token& stop) const {
+  auto rows = IsStore() ? ListBucket(volume, stop) : ListFolder(volume);
   if (rows) std::ranges::sort(*rows, {}, &Backup::name);
   return rows;
 }
@@ -75,77 +90,109 @@ Result<std::vector<Backup>> OutsideCopies::ListFolder(const std::string& volume)
   std::error_code error;
   if (!fs::is_directory(place_, error))
     return Fail(Reaction::kRetryLater, place_ + " is no folder of this box: is the disk mounted?");
+  const fs::path folder = fs::path(place_) / volume;
   std::vector<Backup> rows;
-  for (fs::directory_iterator it(fs::path(place_) / volume, error), end; !error && it != end;
-       it.increment(error)) {
+  fs::directory_iterator it(folder, error);
+  if (error == std::errc::no_such_file_or_directory) return rows;
+  for (; !error && it != fs::directory_iterator(); it.increment(error)) {
     const std::string name = it->path().string();
     const WallMs at_ms = BackupTime(name);
-    std::error_code gone;
-    if (at_ms != 0 && !name.ends_with(".part"))
-      rows.push_back({name, fs::file_size(it->path(), gone), at_ms});
+    if (at_ms == 0) continue;
+    const std::uint64_t size = it->file_size(error);
+    if (!error) rows.push_back({name, size, at_ms});
+    if (error && error != std::errc::no_such_file_or_directory) return FolderError(name, error.message());
   }
+  if (error) return FolderError(folder, error.message());
   return rows;
 }
 
-Result<std::vector<Backup>> OutsideCopies::ListBucket(const std::string& volume, std::stop_token stop) const {
-  const std::string rest = place_.substr(kStore.size());
-  const std::string bucket = rest.substr(0, rest.find('/'));
-  std::string prefix = rest.size() > bucket.size() ? rest.substr(bucket.size() + 1) + "/" : "";
-  prefix += volume + "/";
-  const fs::path list = scratch_ / fmt::format(".list-{}", volume);
-  const auto done = Curl(bucket + ListQuery(prefix), CurlLine("output", list.string()), std::move(stop));
-  const std::string xml = ReadFile(list, kListMax).value_or("");
-  std::error_code ignored;
-  fs::remove(list, ignored);
-  if (!done) return Fail(done.error().reaction, StoreWords(xml, done.error().message));
+Result<std::vector<Backup>> OutsideCopies::ListBucket(const std::string& volume,
+                                                      const std::stop_token& stop) const {
+  const auto client = Client(stop);
+  if (!client) return std::unexpected(client.error());
+  const std::string folder = place_ + "/" + volume + "/";
+  const std::string prefix = KeyOf(folder);
+  const auto objects = client->List(prefix);
+  if (!objects) return std::unexpected(objects.error());
   std::vector<Backup> rows;
-  for (const BucketRow& object : ReadPage(xml).rows) {
-    if (const WallMs at_ms = BackupTime(object.key); at_ms != 0)
-      rows.push_back({fmt::format("{}{}/{}", kStore, bucket, object.key), object.size, at_ms});
+  for (const BucketRow& object : *objects) {
+    const std::string file = object.key.substr(prefix.size());
+    if (const WallMs at_ms = BackupTime(file); at_ms != 0 && file == BackupFileName(file))
+      rows.push_back({folder + file, object.size, at_ms});
   }
   return rows;
 }
 
-Result<void> OutsideCopies::Put(const std::string& name, const fs::path& file, const CopyPlan& plan,
-                                std::stop_token stop) const {
+Result<void> OutsideCopies::Put(const std::string& name, const fs::path& file,
+                                const std::stop_token& stop) const {
   const std::string full = place_ + "/" + TailOf(name);
-  if (IsStore()) {
-    if (auto done = Curl(full.substr(kStore.size()), CurlLine("upload-file", file.string()), stop); !done)
-      return done;
-  } else {
-    // A folder that is missing is a disk that is not mounted: nothing is made in its place.
-    if (const auto there = ListFolder(plan.volume); !there) return std::unexpected(there.error());
-    std::error_code error;
-    fs::create_directories(fs::path(full).parent_path(), error);
-    if (error) return Fail(Reaction::kRetryLater, fmt::format("{}: {}", full, error.message()));
-    const std::string part = full + ".part";
-    if (auto copied = RunToEnd({.argv = {"/bin/cp", "--", file.string(), part}}, stop); !copied) {
-      fs::remove(part, error);
-      return copied;
-    }
-    if (auto done = SyncAndRename(part, full); !done) return done;
+  return IsStore() ? PutInBucket(KeyOf(full), file, stop) : PutInFolder(full, file, stop);
+}
+
+Result<void> OutsideCopies::PutInBucket(const std::string& key, const fs::path& file,
+                                        const std::stop_token& stop) const {
+  const auto client = Client(stop);
+  if (!client) return std::unexpected(client.error());
+  if (auto put = client->Put(key, file); !put) return put;
+  const auto equal = client->Equals(key, file);
+  if (!equal) return Fail(equal.error().reaction, "the copy cannot be read back: " + equal.error().message);
+  if (!*equal) {
+    (void)client->Remove(key);  // a restore would take it for the newest
+    return Fail(Reaction::kRetryLater, kReadBackDiffers);
   }
-  for (const Backup& old :
-       ExpiredBackups(List(plan.volume, stop).value_or(std::vector<Backup>{}), name, plan))
-    (void)Remove(old.name, stop);
+  std::error_code unknown;
+  if (fs::file_size(file, unknown) <= kS3PartSize) return {};
+  // The keys need not have the right to list uploads.
+  const std::string folder = key.substr(0, key.rfind('/') + 1);
+  (void)client->AbortUploads(folder, [&folder](const std::string& other) {
+    return BackupTime(other) != 0 && other == folder + std::string(BackupFileName(other));
+  });
   return {};
 }
 
-Result<void> OutsideCopies::Get(const std::string& copy, const fs::path& file, std::stop_token stop) const {
+Result<void> OutsideCopies::PutInFolder(const fs::path& to, const fs::path& file,
+                                        const std::stop_token& stop) const {
+  // The place itself is not made: where it is missing, a disk is not mounted.
+  std::error_code error;
+  fs::create_directory(to.parent_path(), error);
+  if (error) return FolderError(to.parent_path(), error.message());
+  RemovePartialFiles(to.parent_path());
+  const fs::path part = to.string() + ".part";
+  Result<void> done = RunToEnd({.argv = {"/bin/cp", "--", file.string(), part.string()}}, stop);
+  if (done) done = SyncAndCompare(part, file, stop);
+  if (done && rename(part.c_str(), to.c_str()) != 0) done = FolderError(to, strerror(errno));
+  if (!done) {
+    fs::remove(part, error);
+    return done;
+  }
+  for (const fs::path& each : {to.parent_path(), fs::path(place_)}) {
+    const Fd folder(open(each.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+    if (folder) fsync(folder.get());
+  }
+  return {};
+}
+
+Result<void> OutsideCopies::Get(const std::string& copy, const fs::path& file,
+                                const std::stop_token& stop) const {
   const std::string name = copy.starts_with(kInside) ? place_ + "/" + TailOf(copy) : copy;
   if (!name.starts_with(place_ + "/") || name.find("..") != std::string::npos)
     return BadInput(name + " is no copy in " + place_);
-  if (!IsStore()) return RunToEnd({.argv = {"/bin/cp", "--", name, file.string()}}, std::move(stop));
-  const auto done = Curl(name.substr(kStore.size()), CurlLine("output", file.string()), std::move(stop));
-  if (done) return done;
-  return Fail(done.error().reaction, StoreWords(ReadFile(file).value_or(""), done.error().message));
+  if (!IsStore()) return RunToEnd({.argv = {"/bin/cp", "--", name, file.string()}}, stop);
+  const auto client = Client(stop);
+  if (!client) return std::unexpected(client.error());
+  return client->Get(KeyOf(name), file);
 }
 
-Result<void> OutsideCopies::Remove(const std::string& name, std::stop_token stop) const {
-  if (IsStore()) return Curl(name.substr(kStore.size()), "request = DELETE\n", std::move(stop));
+Result<void> OutsideCopies::Remove(const std::string& name, const std::stop_token& stop) const {
+  if (IsStore()) {
+    const auto client = Client(stop);
+    if (!client) return std::unexpected(client.error());
+    return client->Remove(KeyOf(name));
+  }
   std::error_code error;
   fs::remove(name, error);
-  return error ? Fail(Reaction::kRetryLater, error.message()) : Result<void>();
+  if (error) return FolderError(name, error.message());
+  return {};
 }
 
 }  // namespace hs

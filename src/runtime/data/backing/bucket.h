@@ -1,18 +1,17 @@
 // A bucket of any store that speaks S3: puts, gets, removes and lists what lies below one prefix.
 //
-// curl speaks HTTP and signs requests, many at a time in one process. It reads addresses and keys from memory, so that
-// neither a file nor a list of processes shows them. All calls block. Keys have only characters that need no encoding
-// (core/data/backing.h).
+// All calls block.
 #pragma once
 
 #include <filesystem>
 #include <functional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "core/data/world.h"
 #include "runtime/data/shelf.h"
-#include "runtime/data/talk/store_call.h"
+#include "runtime/s3/client.h"
 
 namespace hs {
 
@@ -25,10 +24,10 @@ struct BucketCall {
 
 class Bucket {
  public:
-  // `scratch` gives the name of a new file for answers of the store.
+  // `scratch` gives the name of a new file.
   static Result<Bucket> Open(const StoreAccess& access, std::function<std::filesystem::path()> scratch);
 
-  // For each, in order. An error has the store's words; kFixInput: it has no such key.
+  // Up to 16 at a time. For each, in order. An error has the store's words; kFixInput: it has no such key.
   std::vector<Result<void>> Run(const std::vector<BucketCall>& calls) const;
   // Hands the content over as it comes.
   Result<HeldContent> Get(const std::string& key,
@@ -39,10 +38,12 @@ class Bucket {
   Result<void> Try() const;
 
  private:
-  std::string Options(const std::string& path, const std::string& sha256 = {}) const;
+  Bucket(S3Client client, std::string prefix, std::function<std::filesystem::path()> scratch)
+      : client_(std::move(client)), prefix_(std::move(prefix)), scratch_(std::move(scratch)) {}
+  Result<void> RunOne(const BucketCall& call) const;
 
-  StoreAddress address_;
-  StoreKeys keys_;
+  S3Client client_;
+  std::string prefix_;
   std::function<std::filesystem::path()> scratch_;
 };
 

@@ -386,7 +386,8 @@ bool HttpConnection::StartResponse(int status, const HttpHeaders& headers,
 
 bool HttpConnection::SendRequest(std::string_view method, std::string_view target, const HttpHeaders& headers,
                                  std::optional<std::uint64_t> length) {
-  std::string out = std::string(method) + " " + std::string(target) + " HTTP/1.1\r\nHost: homeostat\r\n";
+  std::string out = std::string(method) + " " + std::string(target) + " HTTP/1.1\r\n";
+  if (std::ranges::count(headers, "host", &HttpHeaders::value_type::first) == 0) out += "Host: homeostat\r\n";
   AddHeaders(out, headers);
   chunked_out_ = !length;
   out += length ? "Content-Length: " + std::to_string(*length) + "\r\n\r\n"

@@ -1,0 +1,23 @@
+#include "core/volumes/restore.h"
+
+#include <string>
+
+namespace hs {
+
+Result<VolumeDoc> PlanRestore(VolumeDoc volume, const CopyPlan& plan,
+                              const Result<std::vector<Backup>>& backups, WallMs now_ms) {
+  if (!backups) return std::unexpected(backups.error());
+  const auto chosen = BackupToRestore(*backups, now_ms);
+  const bool readable = chosen && (!IsDump(chosen->name) || !plan.back.empty());
+  if (!readable && volume.before)
+    return Fail(Reaction::kRetryLater, chosen ? "x-copies has no `back`" : "there is none");
+  volume.before = {};
+  volume.state = readable ? VolumeState::kComing : VolumeState::kHere;
+  if (readable) {
+    volume.copy = BackupFolder(volume.name) + std::string(BackupFileName(chosen->name));
+    volume.copied_ms = chosen->at_ms;
+  }
+  return volume;
+}
+
+}  // namespace hs

@@ -1,0 +1,153 @@
+#include "runtime/s3/connection.h"
+
+#include <netdb.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <openssl/err.h>
+#include <openssl/ssl.h>
+#include <openssl/x509v3.h>
+#include <sys/socket.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <charconv>
+#include <cstdint>
+#include <cstring>
+#include <functional>
+#include <utility>
+
+#include "runtime/data/talk/file.h"
+
+namespace hs {
+namespace {
+
+constexpr Duration kStoreConnectMax = 10s;
+
+// Null: OpenSSL has no memory.
+SSL_CTX* PublicTlsContext() {
+  static SSL_CTX* const context = [] {
+    SSL_CTX* made = SSL_CTX_new(TLS_client_method());
+    if (made == nullptr) return made;
+    SSL_CTX_set_min_proto_version(made, TLS1_2_VERSION);
+    SSL_CTX_set_verify(made, SSL_VERIFY_PEER, nullptr);
+    SSL_CTX_set_default_verify_paths(made);
+    return made;
+  }();
+  return context;
+}
+
+class StoreStream final : public ByteStream {
+ public:
+  StoreStream(int family, const std::stop_token& stop)
+      : socket_(::socket(family, SOCK_STREAM | SOCK_CLOEXEC, 0)),
+        interrupt_(stop, [this] { ::shutdown(socket_.get(), SHUT_RDWR); }) {}
+
+  Result<void> Connect(const addrinfo& address, Duration silence_max) {
+    SetWaits(socket_.get(), kStoreConnectMax);
+    if (!socket_ || ::connect(socket_.get(), address.ai_addr, address.ai_addrlen) != 0)
+      return Fail(Reaction::kReconnect, errno == EINPROGRESS ? "no answer" : std::strerror(errno));
+    const int on = 1;
+    ::setsockopt(socket_.get(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
+    SetWaits(socket_.get(), silence_max);
+    return {};
+  }
+
+  Result<void> StartTls(const std::string& host) {
+    tls_.reset(SSL_new(PublicTlsContext()));
+    if (!tls_ || SSL_set_fd(tls_.get(), socket_.get()) != 1)
+      return Fail(Reaction::kRetryLater, "TLS cannot be set up");
+    const bool named = X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(tls_.get()), host.c_str()) == 1 ||
+                       (SSL_set1_host(tls_.get(), host.c_str()) == 1 &&
+                        SSL_set_tlsext_host_name(tls_.get(), host.c_str()) == 1);
+    const bool connected = named && SSL_connect(tls_.get()) == 1;
+    ERR_clear_error();
+    if (connected) return {};
+    const auto verdict = SSL_get_verify_result(tls_.get());
+    if (verdict == X509_V_OK) return Fail(Reaction::kReconnect, "the TLS handshake failed");
+    return Fail(Reaction::kRetryLater,
+                std::string("its certificate is not trusted: ") + X509_verify_cert_error_string(verdict));
+  }
+
+  std::ptrdiff_t Read(char* into, std::size_t size) override {
+    if (tls_) {
+      std::size_t got = 0;
+      if (SSL_read_ex(tls_.get(), into, size, &got) == 1) return static_cast<std::ptrdiff_t>(got);
+      const bool ended = SSL_get_error(tls_.get(), 0) == SSL_ERROR_ZERO_RETURN;
+      ERR_clear_error();
+      return ended ? 0 : -1;
+    }
+    std::ptrdiff_t got = 0;
+    do got = ::recv(socket_.get(), into, size, 0);
+    while (got < 0 && errno == EINTR);
+    return got;
+  }
+
+  bool Write(std::string_view bytes) override {
+    if (tls_) {
+      std::size_t sent = 0;
+      const bool whole = SSL_write_ex(tls_.get(), bytes.data(), bytes.size(), &sent) == 1;
+      ERR_clear_error();
+      return whole;
+    }
+    while (!bytes.empty()) {
+      const std::ptrdiff_t sent = ::send(socket_.get(), bytes.data(), bytes.size(), MSG_NOSIGNAL);
+      if (sent < 0 && errno == EINTR) continue;
+      if (sent <= 0) return false;
+      bytes.remove_prefix(static_cast<std::size_t>(sent));
+    }
+    return true;
+  }
+
+ private:
+  File socket_;
+  std::stop_callback<std::function<void()>> interrupt_;
+  std::unique_ptr<SSL, decltype(&SSL_free)> tls_{nullptr, SSL_free};
+};
+
+}  // namespace
+
+Result<S3Endpoint> ParseS3Endpoint(std::string_view url) {
+  const auto invalid = BadInput("endpoint_url is not valid: give https://HOST or http://HOST:PORT");
+  S3Endpoint endpoint;
+  endpoint.tls = url.starts_with("https://");
+  if (endpoint.tls || url.starts_with("http://")) url.remove_prefix(url.find("://") + 3);
+  if (url.find_first_of("@?# \t\r\n") != std::string_view::npos) return invalid;
+  const std::string_view authority = url.substr(0, url.find('/'));
+  endpoint.path = url.substr(authority.size());
+  const std::size_t colon = authority.ends_with(']') ? std::string_view::npos : authority.rfind(':');
+  const std::string_view host = authority.substr(0, colon);
+  const std::string_view usual_port = endpoint.tls ? "443" : "80";
+  const std::string_view port = colon == std::string_view::npos ? usual_port : authority.substr(colon + 1);
+  std::uint16_t number = 0;
+  const char* const end = std::from_chars(port.data(), port.data() + port.size(), number).ptr;
+  if (host.empty() || number == 0 || end != port.data() + port.size()) return invalid;
+  endpoint.host = host.starts_with('[') && host.ends_with(']') ? host.substr(1, host.size() - 2) : host;
+  endpoint.port = port;
+  endpoint.authority = port == usual_port ? host : authority;
+  return endpoint;
+}
+
+Result<std::unique_ptr<ByteStream>> DialS3(const S3Endpoint& endpoint, Duration silence_max,
+                                           const std::stop_token& stop) {
+  const auto failed = [&](const Error& error) {
+    return Fail(error.reaction, "cannot connect to " + endpoint.authority + ": " + error.message);
+  };
+  addrinfo hints{};
+  hints.ai_socktype = SOCK_STREAM;
+  addrinfo* found = nullptr;
+  if (const int code = ::getaddrinfo(endpoint.host.c_str(), endpoint.port.c_str(), &hints, &found); code != 0)
+    return failed({Reaction::kReconnect, ::gai_strerror(code)});
+  const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> addresses(found, ::freeaddrinfo);
+  Error last{Reaction::kReconnect, "the program ends"};
+  for (const addrinfo* address = found; address != nullptr && !stop.stop_requested();
+       address = address->ai_next) {
+    auto stream = std::make_unique<StoreStream>(address->ai_family, stop);
+    Result<void> open = stream->Connect(*address, silence_max);
+    if (open && endpoint.tls) open = stream->StartTls(endpoint.host);
+    if (open) return std::unique_ptr<ByteStream>(std::move(stream));
+    last = open.error();
+  }
+  return failed(last);
+}
+
+}  // namespace hs
