@@ -6,6 +6,7 @@
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
+#include <chrono>
 #include <iterator>
 #include <memory>
 #include <optional>
@@ -16,12 +17,13 @@
 #include "app/cli/verbs.h"
 #include "app/cli/volume_talk.h"
 #include "app/cli/words.h"
+#include "core/volumes/backups.h"
+#include "core/volumes/pipefail.h"
 
 namespace hs {
 namespace {
 
 constexpr std::string_view kFolder = "backups/";
-constexpr std::string_view kDump = ".dump";
 
 std::string VolumeIn(const std::string& name) {
   const std::string folder = name.substr(0, name.rfind('/'));
@@ -61,6 +63,7 @@ std::vector<DataRow> RowsOutside(CliContext& context, const std::string& volume)
   return rows;
 }
 
+// Sets the exit code where a place cannot be listed.
 std::vector<DataRow> CopiesOf(CliContext& context, const std::string& volume) {
   DataClient client(context);
   std::vector<DataRow> copies = ListRows(client, std::string(kFolder) + (volume.empty() ? "" : volume + "/"));
@@ -70,6 +73,7 @@ std::vector<DataRow> CopiesOf(CliContext& context, const std::string& volume) {
       std::ranges::move(RowsOutside(context, other), std::back_inserter(copies));
     } catch (const CliError& error) {
       PrintError(fmt::format("the copies outside the cluster are not listed: {}\n", error.what()));
+      context.exit_code = 1;
     }
   }
   return copies;
@@ -136,17 +140,29 @@ void Fetch(CliContext& context, const RestoreWish& wish, const std::string& file
   close(out);
 }
 
-void Restore(CliContext& context, RestoreWish wish) {
-  if (wish.name.empty()) {
-    const auto copies = CopiesOf(context, wish.volume);
-    if (copies.empty())
-      throw CliError(
-          fmt::format("there is no copy of {}; homeostat backup ls shows those of others", wish.volume));
-    wish.name = std::ranges::max_element(copies, {}, &DataRow::put_ms)->name;
+std::string NameToRestore(CliContext& context, const std::string& volume) {
+  std::vector<Backup> backups;
+  for (const DataRow& row : CopiesOf(context, volume)) {
+    if (const WallMs at_ms = BackupTime(row.name); at_ms != 0) backups.push_back({row.name, row.size, at_ms});
   }
+  if (context.exit_code != 0)
+    throw CliError(
+        fmt::format("the newest copy of {} is not known: name one that homeostat backup ls shows", volume));
+  const auto chosen = BackupToRestore(backups, ToMs(std::chrono::system_clock::now().time_since_epoch()));
+  if (!chosen)
+    throw CliError(fmt::format("there is no copy of {}; homeostat backup ls shows those of others", volume));
+  const Backup& latest = *std::ranges::max_element(backups, {}, &Backup::at_ms);
+  if (latest.at_ms != chosen->at_ms)
+    PrintError(fmt::format("{} is passed over: it is far smaller than {}, or its date is in the future\n",
+                           latest.name, chosen->name));
+  return chosen->name;
+}
+
+void Restore(CliContext& context, RestoreWish wish) {
+  if (wish.name.empty()) wish.name = NameToRestore(context, wish.volume);
   const ScratchDir scratch("/var/tmp");
   const std::string file = scratch.path() / "copy";
-  if (!wish.name.ends_with(kDump)) {
+  if (!IsDump(wish.name)) {
     Fetch(context, wish, file);
     ImportVolume(context, wish.volume, file, wish.yes);
     return PrintLine(fmt::format("{} is as it was in {}", wish.volume, wish.name));
@@ -165,7 +181,7 @@ void Restore(CliContext& context, RestoreWish wish) {
   if (input < 0 || dup2(input, STDIN_FILENO) < 0)
     throw CliError(fmt::format("{}: {}", file, strerror(errno)));
   close(input);
-  PipeInto(context, reader->service, reader->command);
+  PipeInto(context, reader->service, WithPipefail(reader->command, PipeFailure::kFailsPipeline));
   if (context.exit_code != 0)
     throw CliError(fmt::format("{} ended with code {} in {}", reader->command.back(), context.exit_code,
                                reader->service));
@@ -184,7 +200,7 @@ void AddBackupVerb(CLI::App& app, CliContext& context) {
   list->callback([&context, wish] { PrintCopies(context, wish->volume); });
   auto* restore = backup->add_subcommand("restore", "Put a copy back into its volume");
   restore->add_option("VOLUME", wish->volume, "as backup ls shows it")->required();
-  restore->add_option("NAME", wish->name, "which copy; without it, the newest");
+  restore->add_option("NAME", wish->name, "which copy; without it, the newest good one");
   restore->add_flag("-y,--yes", wish->yes, "do not ask");
   restore->callback([&context, wish] { Restore(context, *wish); });
 }

@@ -13,6 +13,8 @@
 
 #include "api/exec_frames.h"
 #include "core/intent/keys.h"
+#include "core/volumes/pipefail.h"
+#include "core/volumes/restore.h"
 #include "runtime/backup/catch.h"
 #include "runtime/backup/file_pump.h"
 #include "runtime/process/spawn.h"
@@ -46,39 +48,6 @@ Result<void> Unpack(const fs::path& helper, const fs::path& copy, const fs::path
   return {};
 }
 
-// Copies inside the cluster, and where the plan names a place outside, those there.
-struct Places {
-  InsideCopies inside;
-  std::optional<OutsideCopies> outside;
-
-  // Under the name that it has in the cluster. An empty name: there is none.
-  Result<CopyRow> Newest(const std::string& volume, const std::stop_token& stop) const {
-    auto rows = inside.List(volume, stop);
-    if (!rows) return std::unexpected(rows.error());
-    if (outside) {
-      const auto more = outside->List(volume, stop);
-      if (!more) return std::unexpected(more.error());
-      rows->insert(rows->end(), more->begin(), more->end());
-    }
-    CopyRow newest;
-    for (const CopyRow& row : *rows) {
-      if (const WallMs at_ms = TimeIn(row.name); at_ms > newest.at_ms)
-        newest = {CopyFolderOf(volume) + fs::path(row.name).filename().string(), row.size, at_ms};
-    }
-    return newest;
-  }
-
-  // The boxes that had a copy may all be lost.
-  Result<void> Get(const std::string& copy, const fs::path& file, const std::stop_token& stop) const {
-    const Result<void> done = inside.Get(copy, file, stop);
-    return done || !outside ? done : outside->Get(copy, file, stop);
-  }
-};
-
-Places PlacesOf(const InsideCopies& inside, const Result<OutsideCopies>& outside) {
-  return {inside, outside ? std::optional(*outside) : std::nullopt};
-}
-
 }  // namespace
 
 Result<OutsideCopies> CopyTaker::OutsideOf(const CopyPlan& plan) const {
@@ -92,9 +61,7 @@ Result<OutsideCopies> CopyTaker::OutsideOf(const CopyPlan& plan) const {
     if (!text) return std::unexpected(text.error());
     keys = *std::move(text);
   }
-  std::error_code ignored;
-  fs::create_directories(hands_.data_dir / "copies", ignored);
-  return OutsideCopies(plan.outside, std::move(keys), hands_.data_dir / "copies");
+  return OutsideCopies(plan.outside, std::move(keys));
 }
 
 Result<fs::path> CopyTaker::Draft(const std::string& volume) {
@@ -104,14 +71,15 @@ Result<fs::path> CopyTaker::Draft(const std::string& volume) {
   return hands_.data_dir / "copies" / fmt::format(".back-{}-{}", volume, ++drafts_);
 }
 
-void CopyTaker::BringBack(Time now, const std::vector<ReturnDuty>& duties) {
-  now_ = now;
+void CopyTaker::BringBack(Now now, const std::vector<ReturnDuty>& duties) {
+  now_ = now.mono;
+  wall_ms_ = now.wall_ms;
   if (busy_) {
     if (talk_ && !talk_->Full()) talk_->Write(ExecFrame('k', ""));
     return;
   }
   for (const ReturnDuty& duty : duties) {
-    if (now < known_[duty.volume.name].not_before || !hands_.in_greater_part()) continue;
+    if (now_ < known_[duty.volume.name].not_before || !hands_.in_greater_part()) continue;
     if (duty.volume.state == VolumeState::kComing)
       return duty.volume.copy.empty() ? Seek(duty) : PutInPlace(duty);
     if (duty.volume.state == VolumeState::kReading && duty.replica) return ReadIn(duty);
@@ -132,23 +100,12 @@ void CopyTaker::Seek(const ReturnDuty& duty) {
     known.not_before = now_ + kWriteTime;
     if (now_ < known.missed + (duty.plan.after == 0s ? kReturnAfter : duty.plan.after)) return;
   }
-  const auto outside = OutsideOf(duty.plan);
-  if (!outside && !duty.plan.outside.empty()) return Failed(duty, outside.error().message);
   busy_ = true;
-  beside_.Do([places = PlacesOf(inside_, outside),
-              name](const std::stop_token& stop) { return places.Newest(name, stop); },
-             [this, duty, next](const Result<CopyRow>& newest) mutable {
+  beside_.Do([places = PlacesOf(duty.plan)](const std::stop_token& stop) { return places.List(stop); },
+             [this, duty](const Result<std::vector<Backup>>& backups) {
                busy_ = false;
-               if (!newest) return Failed(duty, newest.error().message);
-               const bool readable = !IsDump(newest->name) || !duty.plan.back.empty();
-               if (!newest->name.empty() && readable) {
-                 next.state = VolumeState::kComing;
-                 next.copy = newest->name;
-                 next.copied_ms = newest->at_ms;
-               } else if (duty.volume.before) {
-                 return Failed(duty, newest->name.empty() ? "there is none" : "x-copies has no `back`");
-               }
-               Change(duty, next);
+               const auto planned = PlanRestore(duty.volume, duty.plan, backups, wall_ms_);
+               planned ? Change(duty, *planned) : Failed(duty, planned.error().message);
              });
 }
 
@@ -162,9 +119,8 @@ void CopyTaker::PutInPlace(const ReturnDuty& duty) {
   if (!file) return Failed(duty, file.error().message);
   busy_ = true;
   beside_.Do(
-      [places = PlacesOf(inside_, OutsideOf(duty.plan)), copy = duty.volume.copy, file = *file,
-       helper = hands_.helper, volume = At(name),
-       draft = At(fmt::format(".copy-{}-back", name))](const std::stop_token& stop) {
+      [places = PlacesOf(duty.plan), copy = duty.volume.copy, file = *file, helper = hands_.helper,
+       volume = At(name), draft = At(fmt::format(".copy-{}-back", name))](const std::stop_token& stop) {
         std::error_code ignored;
         fs::remove_all(draft, ignored);
         fs::create_directories(volume.parent_path(), ignored);
@@ -185,7 +141,7 @@ void CopyTaker::ReadIn(const ReturnDuty& duty) {
   const auto file = Draft(duty.volume.name);
   if (!file) return Failed(duty, file.error().message);
   busy_ = true;
-  beside_.Do([places = PlacesOf(inside_, OutsideOf(duty.plan)), copy = duty.volume.copy,
+  beside_.Do([places = PlacesOf(duty.plan), copy = duty.volume.copy,
               file = *file](const std::stop_token& stop) { return places.Get(copy, file, stop); },
              [this, duty, file = *file](const Result<void>& got) {
                if (got) return Feed(duty, file);
@@ -206,7 +162,8 @@ void CopyTaker::Feed(const ReturnDuty& duty, const fs::path& file) {
   const auto later = [this, done](const std::string& error) {
     beside_.Do([](const std::stop_token&) { return 0; }, [done, error](int) { done(error); });
   };
-  talk_ = hands_.run(duty.replica, duty.plan.back, CatchOutput(-1, later));
+  talk_ = hands_.run(duty.replica, WithPipefail(duty.plan.back, PipeFailure::kFailsPipeline),
+                     CatchOutput(-1, later));
   if (!talk_) return;
   PumpFile(file, 'i', talk_, [talk = talk_](bool whole) {
     if (whole) talk->Write(ExecFrame('e', ""));
@@ -261,9 +218,9 @@ void CopyTaker::KeepFormer(const std::string& volume) {
 
 namespace {
 
-std::string RowsText(const std::vector<CopyRow>& rows) {
+std::string RowsText(const std::vector<Backup>& rows) {
   json::array list;
-  for (const CopyRow& row : rows)
+  for (const Backup& row : rows)
     list.push_back({{"name", row.name}, {"size", row.size}, {"at_ms", row.at_ms}});
   return json::serialize(list);
 }
@@ -293,7 +250,7 @@ std::shared_ptr<ByteSink> CopyTaker::ShowOutside(const CopyVolumeCommand& comman
   if (command.work == VolumeWork::kCopies) {
     beside_.Do([outside = *outside,
                 volume = plan.volume](const std::stop_token& stop) { return outside.List(volume, stop); },
-               [out](const Result<std::vector<CopyRow>>& rows) {
+               [out](const Result<std::vector<Backup>>& rows) {
                  if (!rows) return Refuse(out, rows.error().message);
                  const std::string text = RowsText(*rows);
                  for (std::size_t at = 0; at < text.size(); at += kExecFrameMax)

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "runtime/backup/copy_keeper.h"
-#include "runtime/backup/outside.h"
+#include "runtime/backup/places.h"
 #include "runtime/backup/side_work.h"
 
 namespace hs {
@@ -19,12 +19,11 @@ class CopyTaker {
   CopyTaker(const CopyHands& hands, SideWork& beside)
       : hands_(hands), inside_(hands.data_dir), beside_(beside) {}
 
-  void BringBack(Time now, const std::vector<ReturnDuty>& duties);
+  void BringBack(Now now, const std::vector<ReturnDuty>& duties);
   void KeepFormer(const std::string& volume);
   std::shared_ptr<ByteSink> ShowOutside(const CopyVolumeCommand& command, const CopyPlan& plan,
                                         std::shared_ptr<ByteSink> out);
-  // Why there is none: its secret is missing, or this box does not allow its paths.
-  Result<OutsideCopies> OutsideOf(const CopyPlan& plan) const;
+  BackupPlaces PlacesOf(const CopyPlan& plan) const { return {plan, inside_, OutsideOf(plan)}; }
 
  private:
   struct Known {
@@ -35,6 +34,8 @@ class CopyTaker {
   };
 
   std::filesystem::path At(const std::string& volume) const { return hands_.data_dir / "volumes" / volume; }
+  // Why there is none: its secret is missing, or this box does not allow its paths.
+  Result<OutsideCopies> OutsideOf(const CopyPlan& plan) const;
   Result<std::filesystem::path> Draft(const std::string& volume);
   void Seek(const ReturnDuty& duty);
   void PutInPlace(const ReturnDuty& duty);
@@ -49,6 +50,7 @@ class CopyTaker {
   SideWork& beside_;
   std::map<std::string, Known> known_;  // by volume
   Time now_{};                          // of the last look
+  WallMs wall_ms_ = 0;
   bool busy_ = false;
   std::uint64_t drafts_ = 0;
   std::shared_ptr<ByteSink> talk_;  // to what reads a copy in
