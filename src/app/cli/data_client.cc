@@ -63,6 +63,10 @@ HttpHead DataClient::Answer(bool head_only) {
 
 std::string DataClient::End() {
   (void)Answer();
+  return Body();
+}
+
+std::string DataClient::Body() {
   auto body = http_->ReadAll(kDataAnswerMax);
   if (!body) throw BoxGone("the box stopped answering: " + body.error().message);
   return std::move(*body);

@@ -33,6 +33,7 @@ class DataClient {
   void Drop() { http_.reset(); }
   // The head of a 200 or 206, whose body is still to be read.
   HttpHead Answer(bool head_only = false);
+  std::string Body();  // what follows that head
   std::string End();
   // Does `work` again when the box went away meanwhile, for 30 s: it may just be starting. A box that was never
   // reached is not waited for.

@@ -120,14 +120,27 @@ std::string FileDigest(const fs::path& path) {
 }
 
 std::vector<DataRow> ListRows(DataClient& client, const std::string& prefix, std::size_t most) {
+  std::string missing;
+  std::vector<DataRow> rows = ListPresentRows(client, prefix, missing, most);
+  if (!missing.empty()) throw CliError(missing);
+  return rows;
+}
+
+std::vector<DataRow> ListPresentRows(DataClient& client, const std::string& prefix, std::string& missing,
+                                     std::size_t most) {
   constexpr std::size_t kPage = 5000;
   std::vector<DataRow> rows;
   while (true) {
     const std::string after = rows.empty() ? "" : rows.back().name;
     const std::size_t limit = std::min(kPage, most - rows.size());
-    const auto page =
-        ParseBody(client.Call("GET", fmt::format("/v1/data/objects?prefix={}&after={}&limit={}",
-                                                 PercentEncoded(prefix), PercentEncoded(after), limit)));
+    client.Begin("GET",
+                 fmt::format("/v1/data/objects?prefix={}&after={}&limit={}&partial=1", PercentEncoded(prefix),
+                             PercentEncoded(after), limit),
+                 0);
+    const HttpHead head = client.Answer();
+    if (const auto words = head.Header("x-missing"); !words.empty())
+      missing = PercentDecoded(words).value_or(std::string(words));
+    const auto page = ParseBody(client.Body());
     for (const auto& row : page.as_array()) rows.push_back(RowOf(row));
     if (page.as_array().size() < limit || rows.size() >= most) return rows;
   }
@@ -141,7 +154,8 @@ std::string CallObject(DataClient& client, const char* method, const char* page,
     const std::size_t star = name.find('*');
     const std::string folder =
         star == std::string::npos ? name + "/" : name.substr(0, name.rfind('/', star) + 1);
-    if (name.ends_with('/') || folder.empty() || ListRows(client, folder, 1).empty()) throw;
+    std::string missing;
+    if (name.ends_with('/') || folder.empty() || ListPresentRows(client, folder, missing, 1).empty()) throw;
     throw CliError(fmt::format("{}; {} with a slash means all below it", error.what(), folder));
   }
 }
@@ -149,8 +163,9 @@ std::string CallObject(DataClient& client, const char* method, const char* page,
 namespace {
 
 void GetFolder(DataClient& client, const std::string& name, const std::string& file) {
-  const std::vector<DataRow> rows = ListRows(client, name);
-  if (rows.empty()) throw CliError("there is no object below " + name);
+  std::string missing;
+  const std::vector<DataRow> rows = ListPresentRows(client, name, missing);
+  if (rows.empty()) throw CliError(missing.empty() ? "there is no object below " + name : missing);
   std::uint64_t total = 0;
   for (const DataRow& row : rows) total += row.size;
   Progress progress(total);
@@ -166,6 +181,8 @@ void GetFolder(DataClient& client, const std::string& name, const std::string& f
       if (++failed <= kFailedNamed) PrintError(fmt::format("homeostat: {}\n", error.what()));
     }
   }
+  if (!missing.empty())
+    throw CliError(fmt::format("{} objects were fetched, but {}", rows.size() - failed, missing));
   if (failed > 0) throw CliError(fmt::format("{} of {} objects cannot be files here", failed, rows.size()));
 }
 

@@ -38,6 +38,9 @@ struct DataRow {
 // `most`: not all where there are more.
 std::vector<DataRow> ListRows(DataClient& client, const std::string& prefix,
                               std::size_t most = std::numeric_limits<std::size_t>::max());
+// The same where boxes that do not answer may hide some: that is no error, and `missing` then says so.
+std::vector<DataRow> ListPresentRows(DataClient& client, const std::string& prefix, std::string& missing,
+                                     std::size_t most = std::numeric_limits<std::size_t>::max());
 
 // Asks for one object. Where there is none and the name is a folder's, the error says so.
 std::string CallObject(DataClient& client, const char* method, const char* page, const std::string& name);

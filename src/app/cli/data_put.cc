@@ -30,7 +30,7 @@ constexpr int kReads = 3;                      // at a file that is written mean
 constexpr std::size_t kLeftOutNamed = 20;
 
 std::string TargetFor(const std::string& name, std::uint32_t copies) {
-  return fmt::format("/v1/data/object/{}?copies={}", PercentEncoded(name, "-._~/"), copies);
+  return fmt::format("/v1/data/object/{}?copies={}&fewer=1", PercentEncoded(name, "-._~/"), copies);
 }
 
 std::uint32_t CopiesMade(const std::string& answer) {
@@ -114,11 +114,12 @@ class Sender {
   void Flush() {
     if (std::exchange(together_, 0) == 0) return;
     const std::string body = std::exchange(small_, {}).Take();
-    const std::string target = fmt::format("/v1/data/small?copies={}", copies_);
+    const std::string target = fmt::format("/v1/data/small?copies={}&fewer=1", copies_);
     client_.ThroughRestarts(
         [&] { least_ = std::min(least_, CopiesMade(client_.Call("POST", target, body))); });
   }
 
+  void NoteCopies(std::uint32_t copies) { least_ = std::min(least_, copies); }
   DataClient& client() { return client_; }
   std::uint32_t least() const { return least_; }  // copies that each object has
 
@@ -198,12 +199,14 @@ class Sender {
 // What is there of these names, so that a put which was cut short goes on.
 std::map<std::string, DataRow> ThereAlready(DataClient& client, const std::vector<LocalFile>& files) {
   std::map<std::string, DataRow> there;
+  std::string missing;  // what is not seen is sent again
   if (files.size() == 1 && files.front().size > kTogether) {
-    for (const DataRow& row : ListRows(client, files.front().name, 1)) there.emplace(row.name, row);
+    for (const DataRow& row : ListPresentRows(client, files.front().name, missing, 1))
+      there.emplace(row.name, row);
   } else if (files.size() > 1) {
     std::string common = files.front().name;
     while (!files.back().name.starts_with(common)) common.pop_back();
-    for (DataRow& row : ListRows(client, common)) there.emplace(row.name, std::move(row));
+    for (DataRow& row : ListPresentRows(client, common, missing)) there.emplace(row.name, std::move(row));
   }
   return there;
 }
@@ -254,6 +257,7 @@ void PutPaths(CliContext& context, const DataPut& order) {
     if (known != there.end() && known->second.size == file.size && known->second.copies == order.copies &&
         FileDigest(file.path) == known->second.digest) {
       ++passed_over, ++kept;
+      if (known->second.there && !known->second.in_store) sender.NoteCopies(*known->second.there);
       progress.Add(file.size, file.name);
       continue;
     }

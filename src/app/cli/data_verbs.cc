@@ -27,8 +27,10 @@ std::string CopiesText(const DataRow& row) {
 
 void PrintObjects(CliContext& context, const std::string& prefix) {
   DataClient client(context);
-  const std::vector<DataRow> rows = ListRows(client, prefix);
+  std::string missing;
+  const std::vector<DataRow> rows = ListPresentRows(client, prefix, missing);
   if (context.options.json) {
+    if (!missing.empty()) throw CliError(missing);  // a program would take the array for all
     std::string out = "[";
     for (const DataRow& row : rows) {
       const std::string there =
@@ -43,6 +45,7 @@ void PrintObjects(CliContext& context, const std::string& prefix) {
   for (const DataRow& row : rows)
     table.push_back({BytesText(row.size), CopiesText(row), WhenText(row.put_ms), row.name});
   PrintLine(FormatTable({"SIZE", "COPIES", "PUT", "NAME"}, table));
+  if (!missing.empty()) throw CliError(missing);
 }
 
 void PrintStat(CliContext& context, const std::string& name) {

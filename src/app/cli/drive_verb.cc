@@ -61,7 +61,7 @@ void AwaitData(CliContext& context) {
   const auto give_up = std::chrono::steady_clock::now() + kDataPatience;
   while (true) {
     try {
-      (void)DataClient(context).Call("GET", "/v1/data/objects?limit=1");
+      (void)DataClient(context).Call("GET", "/v1/data/objects?limit=1&partial=1");
       return;
     } catch (const CliError&) {
       if (std::chrono::steady_clock::now() > give_up) throw;

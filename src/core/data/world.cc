@@ -11,9 +11,13 @@ bool HasPlace(MemberState state, Duration since, bool drained, bool replaced) {
 
 bool IsReplaced(const MemberTable& members, const Member& silent) {
   if (IsPresent(silent.state) || silent.meta->dials_out) return false;  // private networks share addresses
+  return IsAddressTaken(members, silent.meta->address);
+}
+
+bool IsAddressTaken(const MemberTable& members, const Endpoint& address) {
   return std::ranges::any_of(members, [&](const auto& entry) {
     const Member& other = entry.second;
-    return IsPresent(other.state) && !other.meta->dials_out && other.meta->address == silent.meta->address;
+    return IsPresent(other.state) && !other.meta->dials_out && other.meta->address == address;
   });
 }
 

@@ -56,6 +56,8 @@ bool HasPlace(MemberState state, Duration since, bool drained, bool replaced);
 
 // A box that comes back with an empty disk is a new member at the same address. What the former one had is lost.
 bool IsReplaced(const MemberTable& members, const Member& silent);
+// A present member has this address.
+bool IsAddressTaken(const MemberTable& members, const Endpoint& address);
 
 // Silent, and expected back.
 std::size_t CountSilent(const DataWorld& world);

@@ -94,6 +94,24 @@ DataWorld Agent::LookAtWorld() {
     box.placed = HasPlace(member.state, now.mono - member.state_since, box.drained, replaced);
     world_.boxes.push_back(std::move(box));
   }
+  // A box that this agent remembers and has not met since its start is silent, and still has its copies.
+  const MemberTable& members = node_->Members();
+  std::erase_if(former_peers_, [&](const auto& peer) { return members.contains(peer.first); });
+  for (const auto& [id, address] : former_peers_) {
+    const Document* key = node_->FindDocument(NodeKey(id));
+    const auto* known = key == nullptr ? nullptr : std::get_if<NodeDoc>(&key->body);
+    if (known == nullptr || IsAddressTaken(members, address)) continue;
+    const Document* drain = node_->FindDocument(DrainKey(id));
+    WorldBox box{.id = id,
+                 .name = known->name.empty() ? id.Short() : known->name,
+                 .address = address,
+                 .public_key = known->public_key,
+                 .present = false};
+    box.drained = drain != nullptr && !drain->IsTombstone();
+    box.placed =
+        HasPlace(MemberState::kDead, now.mono - members.at(identity_.node).state_since, box.drained, false);
+    world_.boxes.push_back(std::move(box));
+  }
   std::ranges::sort(world_.boxes, {}, &WorldBox::id);
   return world_;
 }

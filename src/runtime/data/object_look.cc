@@ -1,7 +1,10 @@
 // Finding objects: which versions there are, and where.
 #include <algorithm>
 #include <charconv>
+#include <chrono>
 
+#include "core/data/coverage.h"
+#include "runtime/crypto/primitives.h"
 #include "runtime/data/each_node.h"
 #include "runtime/data/object_store.h"
 
@@ -11,6 +14,11 @@ namespace {
 constexpr std::size_t kAskedFirst = 3;  // of the order of holders
 constexpr std::size_t kAskedMost = 64;  // for all copies
 constexpr std::size_t kListMax = 10'000;
+constexpr Duration kInUseFor = 120s;
+
+Time SteadyNow() {
+  return Time(std::chrono::duration_cast<Duration>(std::chrono::steady_clock::now().time_since_epoch()));
+}
 
 using Rows = std::vector<std::optional<LookRow>>;
 
@@ -39,8 +47,15 @@ ObjectInfo InfoOf(const SeenObject& seen) {
 
 std::vector<std::optional<SeenObject>> ObjectStore::LookAll(const std::vector<std::string>& names,
                                                             bool everywhere, std::size_t* unheard) {
+  std::set<NodeId> boxes;
+  auto seen = AskHolders(names, everywhere, boxes);
+  if (unheard != nullptr) *unheard = boxes.size();
+  return seen;
+}
+
+std::vector<std::optional<SeenObject>> ObjectStore::AskHolders(const std::vector<std::string>& names,
+                                                               bool everywhere, std::set<NodeId>& unheard) {
   std::vector<std::optional<SeenObject>> seen(names.size());
-  std::set<NodeId> without_answer;
   const auto world = world_.Get();
   const std::vector<DataBox> boxes = PlacedBoxes(*world);
   const std::vector<NodeId> present = PresentBoxes(*world);
@@ -60,7 +75,7 @@ std::vector<std::optional<SeenObject>> ObjectStore::LookAll(const std::vector<st
       if (rows) question.rows = std::move(*rows);
     });
     for (const auto& [node, question] : questions) {
-      if (question.rows.size() != question.names.size()) without_answer.insert(node);
+      if (question.rows.size() != question.names.size()) unheard.insert(node);
       for (std::size_t i = 0; i < std::min(question.rows.size(), question.places.size()); ++i) {
         if (question.rows[i]) Note(seen[question.places[i]], node, *question.rows[i]);
       }
@@ -95,23 +110,39 @@ std::vector<std::optional<SeenObject>> ObjectStore::LookAll(const std::vector<st
     }
   }
   ask(later);
-  if (unheard != nullptr) *unheard = without_answer.size();
   return seen;
 }
 
+// `fewest_seen`: of the objects that were found. One that an older release put may have no marker yet.
+Result<void> ObjectStore::CheckWhole(std::string_view prefix, std::set<NodeId> unheard,
+                                     std::uint32_t fewest_seen, const std::string& subject) {
+  const auto world = world_.Get();
+  if (!world->self) return Fail(Reaction::kRetryLater, subject + "; this box does not know the cluster yet");
+  if (MissingBoxes(*world, unheard).empty()) return {};
+  std::vector<std::string> markers;
+  if (!prefix.starts_with('.')) {
+    for (SeenObject& marker :
+         AskAll(MarkersBelow(prefix), "", std::numeric_limits<std::uint32_t>::max(), unheard))
+      markers.push_back(std::move(marker.record.name));
+  }
+  return CheckCoverage(MissingBoxes(*world, unheard), std::min(FewestCopies(prefix, markers), fewest_seen),
+                       subject);
+}
+
 Result<SeenObject> ObjectStore::Look(std::string_view name, bool everywhere) {
-  std::size_t away = 0;
-  auto seen = std::move(LookAll({std::string(name)}, everywhere, &away).front());
+  std::set<NodeId> unheard;
+  const auto world = world_.Get();
+  for (const WorldBox& box : world->boxes) {
+    if (!box.present) unheard.insert(box.id);
+  }
+  auto seen = std::move(AskHolders({std::string(name)}, everywhere, unheard).front());
   if (seen && seen->record.kind != ObjectKind::kRemoved) return std::move(*seen);
-  away += CountSilent(*world_.Get());
   const std::string quoted = "'" + std::string(name) + "'";
-  if (seen || away == 0) return BadInput("there is no object " + quoted);
-  // What has two copies, as all of this program's own, is not hidden by one box.
-  if (away == 1)
-    return BadInput("there is no object " + quoted +
-                    ", unless the box that does not answer has its only copy");
-  return Fail(Reaction::kRetryLater, "no box that answers has " + quoted + "; " + std::to_string(away) +
-                                         " of the cluster's boxes do not answer");
+  if (!seen) {
+    const auto whole = CheckWhole(name, std::move(unheard), kCopiesMax, "no box that answers has " + quoted);
+    if (!whole) return std::unexpected(whole.error());
+  }
+  return BadInput("there is no object " + quoted);
 }
 
 Result<ObjectInfo> ObjectStore::Stat(std::string_view name) {
@@ -126,17 +157,32 @@ Result<ObjectInfo> ObjectStore::Stat(std::string_view name) {
 Result<std::vector<ObjectRecord>> ObjectStore::Records(std::string_view prefix, std::string_view after,
                                                        std::size_t limit) {
   auto found = Seen(prefix, after, limit);
-  if (!found) return std::unexpected(found.error());
+  if (!found.whole) return std::unexpected(found.whole.error());
   std::vector<ObjectRecord> records;
-  records.reserve(found->size());
-  for (SeenObject& seen : *found) records.push_back(std::move(seen.record));
+  records.reserve(found.rows.size());
+  for (SeenObject& seen : found.rows) records.push_back(std::move(seen.record));
   return records;
 }
 
-Result<std::vector<SeenObject>> ObjectStore::Seen(std::string_view prefix, std::string_view after,
-                                                  std::size_t limit) {
+SeenObjects ObjectStore::Seen(std::string_view prefix, std::string_view after, std::size_t limit) {
+  std::set<NodeId> unheard;
+  std::vector<SeenObject> rows = AskAll(prefix, after, limit, unheard);
+  std::uint32_t fewest = kCopiesMax;
+  for (const SeenObject& row : rows) fewest = std::min(fewest, row.record.copies);
+  const std::string subject =
+      prefix.empty() ? "the list is not whole" : "the list of '" + std::string(prefix) + "' is not whole";
+  return {std::move(rows), CheckWhole(prefix, std::move(unheard), fewest, subject)};
+}
+
+// `unheard` gets every box that was not asked or did not answer: it may be back by the time the answer is judged.
+std::vector<SeenObject> ObjectStore::AskAll(std::string_view prefix, std::string_view after,
+                                            std::size_t limit, std::set<NodeId>& unheard) {
   const auto world = world_.Get();
   std::vector<SeenObject> found;
+  for (const WorldBox& box : world->boxes) {
+    if (!box.present) unheard.insert(box.id);
+  }
+  std::mutex unheard_mutex;
   std::string from(after);
   limit = std::max<std::size_t>(limit, 1);
   while (found.size() < limit) {
@@ -154,6 +200,8 @@ Result<std::vector<SeenObject>> ObjectStore::Seen(std::string_view prefix, std::
       const auto answer = peers_.Ask(node, kListPath, EncodeList(word));
       auto decoded = answer ? DecodeRows(*answer) : std::unexpected(answer.error());
       if (decoded) rows = std::move(*decoded);
+      const std::lock_guard lock(unheard_mutex);
+      if (!decoded) unheard.insert(node);
     });
     // Up to where the first box stopped, all that there is was told.
     std::map<std::string, std::optional<SeenObject>> merged;
@@ -185,6 +233,45 @@ Result<std::vector<ObjectInfo>> ObjectStore::List(std::string_view prefix, std::
   return infos;
 }
 
+bool ObjectStore::IsInUse(std::string_view prefix) {
+  if (shelf_.List(prefix, "", 1).empty()) {
+    const std::lock_guard lock(mutex_);
+    const auto told = in_use_.find(prefix);
+    return told != in_use_.end() && SteadyNow() - told->second < kInUseFor;
+  }
+  std::map<NodeId, bool> others;
+  for (const NodeId& node : PresentBoxes(*world_.Get())) others[node];
+  others.erase(Self());
+  AtEachNode(others, [&](NodeId node, bool) { (void)peers_.Ask(node, kInUsePath, prefix); });
+  return true;
+}
+
+Result<NameLease> ObjectStore::Lease(const std::string& name) {
+  const auto world = world_.Get();
+  const std::vector<NodeId> present = PresentBoxes(*world);
+  const std::string body = EncodeNames({name, Sha256(RandomBytes(16)).Hex()});
+  std::vector<NodeId> ranking = RankHolders(name, PlacedBoxes(*world));
+  ranking.push_back(world->self);
+  for (const NodeId& node : ranking) {
+    if (!std::ranges::binary_search(present, node)) continue;
+    const auto answer = Call(node, kLeasePath, body);
+    if (!answer && answer.error().reaction == Reaction::kFixInput) continue;  // an older release grants none
+    if (!answer) return Fail(Reaction::kRetryLater, answer.error().message);
+    if (!answer->empty()) return NameLease();
+    return NameLease(this, [this, node, body](void*) { (void)Call(node, kReleasePath, body); });
+  }
+  return Fail(Reaction::kRetryLater, "no box that takes copies answers");
+}
+
+Result<std::string> ObjectStore::AnswerLease(std::string_view path, std::string_view body) {
+  const auto words = DecodeNames(body);
+  if (!words || words->size() != 2) return BadInput("this is no name with a token");
+  const std::lock_guard lock(mutex_);
+  if (path == kLeasePath) return leases_.Take(SteadyNow(), words->front(), words->back()) ? "" : "taken";
+  leases_.Release(words->front(), words->back());
+  return "";
+}
+
 std::vector<DataMember> ObjectStore::Members() const {
   std::vector<DataMember> members;
   const auto world = world_.Get();
@@ -205,6 +292,12 @@ Result<std::string> ObjectStore::Answer(NodeId from, std::string_view path, std:
     if (path.starts_with(prefix)) return handler(from, path, body);
   }
   if (!from) return BadInput("there is no page " + std::string(path));
+  if (path == kLeasePath || path == kReleasePath) return AnswerLease(path, body);
+  if (path == kInUsePath) {
+    const std::lock_guard lock(mutex_);
+    in_use_[std::string(body)] = SteadyNow();
+    return "";
+  }
   if (path == kLookPath) {
     const auto names = DecodeNames(body);
     if (!names) return std::unexpected(names.error());

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "core/data/coverage.h"
 #include "runtime/data/each_node.h"
 #include "runtime/data/object_store.h"
 #include "runtime/data/talk/file.h"
@@ -14,6 +15,7 @@ namespace {
 constexpr std::size_t kMessageMax = 8u << 20;  // of small objects
 constexpr std::size_t kPlacePiece = 256u << 10;
 constexpr int kVersionTries = 5;
+constexpr std::size_t kMarkedMax = 100'000;  // markers that are remembered as written
 
 Result<std::vector<std::optional<ObjectRecord>>> ReadBetter(const std::string& answer, std::size_t count) {
   auto rows = DecodeRows(answer);
@@ -119,40 +121,19 @@ Result<void> ObjectStore::PlaceRound(std::map<NodeId, Orders>& orders) {
       result = Fail(answers.error().reaction, (why.starts_with(who) ? "" : who) + why);
       continue;
     }
-    for (std::size_t i = 0; i < own.size(); ++i) {
-      auto& better = (*answers)[i];
-      if (!better) {
-        own[i]->kept.insert(node);
-      } else if (!own[i]->better || Replaces(*better, *own[i]->better)) {
-        own[i]->better = std::move(better);
-      }
-    }
+    for (std::size_t i = 0; i < own.size(); ++i) own[i]->tracker.Answered(node, std::move((*answers)[i]));
   }
   return result;
 }
 
 Result<void> ObjectStore::Place(const Orders& all) {
   const auto world = world_.Get();
-  const std::vector<NodeId> present = PresentBoxes(*world);
-  std::vector<DataBox> boxes = PlacedBoxes(*world);
-  if (boxes.empty()) boxes.push_back({world->self, {}});  // all are drained
-  for (Placing* order : all) {
-    order->ranking = RankHolders(order->record.name, boxes);
-    std::erase_if(order->ranking, [&](NodeId node) { return !std::ranges::binary_search(present, node); });
-    order->next = 0;
-    order->kept.clear();
-    order->better.reset();
-  }
-  Result<void> last = Fail(Reaction::kRetryLater, "no box that takes copies answers");
+  for (Placing* order : all) order->tracker = PutTracker(order->record, order->only_if_absent, *world);
+  Result<void> last;
   while (true) {
     std::map<NodeId, Orders> orders;
     for (Placing* order : all) {
-      if (order->better) continue;
-      std::size_t want = order->record.copies - order->kept.size();
-      // The first holder alone decides which of two such puts comes first.
-      if (order->only_if_absent && order->kept.empty()) want = std::min<std::size_t>(want, 1);
-      for (; want > 0 && order->next < order->ranking.size(); --want)
-        orders[order->ranking[order->next++]].push_back(order);
+      for (const NodeId& node : order->tracker.NextRound()) orders[node].push_back(order);
     }
     if (orders.empty()) break;
     if (auto placed = PlaceRound(orders); !placed) {
@@ -161,25 +142,54 @@ Result<void> ObjectStore::Place(const Orders& all) {
     }
   }
   for (const Placing* order : all) {
-    if (!order->better && order->kept.empty()) return last;
+    if (order->tracker.better()) continue;
+    const std::uint32_t made = order->tracker.copies();
+    if (made == 0) return last ? Fail(Reaction::kRetryLater, "no box that takes copies answers") : last;
+    if (order->accepts_fewer) continue;
+    if (auto enough = CheckCopies(order->record, made, *world, last ? "" : last.error().message); !enough)
+      return enough;
+  }
+  return {};
+}
+
+Result<void> ObjectStore::MarkFolders(const std::vector<const ObjectRecord*>& records) {
+  std::map<std::string, Placing> markers;
+  for (const ObjectRecord* record : records) {
+    auto marker = MarkerFor(*record);
+    const std::lock_guard lock(mutex_);
+    if (marker && !marked_.contains(marker->name))
+      markers.try_emplace(marker->name, Placing{.record = *marker, .accepts_fewer = true});
+  }
+  if (markers.empty()) return {};
+  Orders orders;
+  for (auto& [name, placing] : markers) orders.push_back(&placing);
+  if (auto placed = Place(orders); !placed) return placed;
+  const auto world = world_.Get();
+  const std::lock_guard lock(mutex_);
+  if (marked_.size() >= kMarkedMax) marked_.clear();
+  for (const auto& [name, placing] : markers) {
+    if (placing.tracker.copies() >= CopiesNeeded(placing.record, *world)) marked_.insert(name);
   }
   return {};
 }
 
 // A put is never older than what it replaces, whichever clock was wrong.
 Result<void> ObjectStore::PlaceNewest(const Orders& all) {
+  std::vector<const ObjectRecord*> records;
+  for (const Placing* order : all) records.push_back(&order->record);
+  if (auto marked = MarkFolders(records); !marked) return marked;
   Orders left = all;
   for (int i = 0; i < kVersionTries && !left.empty(); ++i) {
     if (auto placed = Place(left); !placed) return placed;
     std::erase_if(left, [](const Placing* order) {
-      return !order->better ||
-             ((order->first || order->only_if_absent) && order->better->kind != ObjectKind::kRemoved);
+      const auto& better = order->tracker.better();
+      return !better || ((order->first || order->only_if_absent) && better->kind != ObjectKind::kRemoved);
     });
     for (Placing* order : left) {
       const std::uint64_t now = world_.NowUs();
       const bool first = order->first || order->only_if_absent;
-      order->record.version =
-          first ? FirstVersion(order->better->version, now) : NextVersion(order->better->version, now);
+      const ObjectVersion& better = order->tracker.better()->version;
+      order->record.version = first ? FirstVersion(better, now) : NextVersion(better, now);
     }
   }
   if (!left.empty())
@@ -189,9 +199,43 @@ Result<void> ObjectStore::PlaceNewest(const Orders& all) {
 
 Result<PutResult> ObjectStore::PlaceOne(Placing placing) {
   if (auto placed = PlaceNewest({&placing}); !placed) return std::unexpected(placed.error());
-  const auto copies = static_cast<std::uint32_t>(placing.kept.size());
-  if (placing.better) return PutResult{*placing.better, false, copies};
-  return PutResult{placing.record, true, copies};
+  return ResultOf(placing);
+}
+
+Result<PutResult> ObjectStore::ResultOf(const Placing& placing) {
+  if (placing.tracker.better()) return FoundInstead(*placing.tracker.better(), placing.accepts_fewer);
+  return PutResult{placing.record, true, placing.tracker.copies()};
+}
+
+// What is there may come from an earlier try of the same put, which was told that it had too few copies.
+Result<PutResult> ObjectStore::FoundInstead(const ObjectRecord& record, bool accepts_fewer) {
+  const auto copies = EnsureCopies(record);
+  if (!copies && !accepts_fewer) return std::unexpected(copies.error());
+  return PutResult{record, false, copies.value_or(1)};
+}
+
+Result<std::uint32_t> ObjectStore::EnsureCopies(const ObjectRecord& record) {
+  const auto world = world_.Get();
+  const std::uint32_t needed = CopiesNeeded(record, *world);
+  const auto seen = LookAll({record.name}, needed > 2).front();
+  const bool same = seen && seen->record == record;
+  if ((seen && Replaces(seen->record, record)) || (same && !seen->listed.empty()))
+    return needed;  // or in the store
+  std::set<NodeId> holders;
+  if (same) holders.insert(seen->holders.begin(), seen->holders.end());
+  std::string why;
+  PutTracker tracker(record, false, *world);
+  for (auto round = tracker.NextRound(); !round.empty(); round = tracker.NextRound()) {
+    for (const NodeId& node : round) {
+      if (holders.size() >= needed || holders.contains(node)) continue;
+      const auto given = Give(node, {record});
+      if (given) holders.insert(node);
+      if (!given) why = given.error().message;
+    }
+  }
+  if (auto enough = CheckCopies(record, holders.size(), *world, why); !enough)
+    return std::unexpected(enough.error());
+  return static_cast<std::uint32_t>(holders.size());
 }
 
 Result<std::vector<std::optional<ObjectRecord>>> ObjectStore::Give(NodeId to,

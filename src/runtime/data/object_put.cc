@@ -125,6 +125,13 @@ ObjectVersion VersionOf(const PutOrder& order, const std::optional<SeenObject>& 
   return order.only_if_absent ? FirstVersion(old, now_us) : NextVersion(old, now_us);
 }
 
+Result<PutOrder> Admitted(PutOrder order) {
+  const auto since = order.admit ? order.admit() : 0;
+  if (!since) return std::unexpected(since.error());
+  if (*since > 0) order.first_since = *since;
+  return order;
+}
+
 std::string NewUpload() { return HexOf(reinterpret_cast<const std::uint8_t*>(RandomBytes(8).data()), 8); }
 
 }  // namespace
@@ -136,6 +143,7 @@ Result<ObjectPart> ObjectStore::PutPart(const PutOrder& order, const std::string
   char more = 0;
   const std::ptrdiff_t rest = taken->ended ? 0 : source(&more, 1);
   if (rest != 0) return rest < 0 ? BrokeOff() : BadInput("a part has at most 64 MiB");
+  if (const auto admitted = Admitted(order); !admitted) return std::unexpected(admitted.error());
   Placing placing;
   placing.record = {PartName(upload, number),
                     NextVersion({}, world_.NowUs()),
@@ -157,6 +165,7 @@ Result<PutResult> ObjectStore::PutParts(const PutOrder& order, const std::string
   Placing placing;
   placing.only_if_absent = order.only_if_absent;
   placing.first = order.first_since > 0;
+  placing.accepts_fewer = order.accepts_fewer;
   placing.record = {order.name,
                     {},
                     ObjectKind::kParts,
@@ -169,8 +178,9 @@ Result<PutResult> ObjectStore::PutParts(const PutOrder& order, const std::string
   for (const ObjectPart& part : placing.record.parts) placing.record.size += part.size;
   placing.record.version = VersionOf(order, before, world_.NowUs());
   auto put = PlaceOne(std::move(placing));
-  if (put && put->written && before && before->record.kind == ObjectKind::kParts &&
-      before->record.upload != upload)
+  // The old parts go only once the new version is safe. Otherwise repair finds them.
+  if (put && put->written && put->copies >= CopiesNeeded(put->record, *world_.Get()) && before &&
+      before->record.kind == ObjectKind::kParts && before->record.upload != upload)
     DropParts(before->record.upload, before->record.parts);
   return put;
 }
@@ -197,7 +207,7 @@ Result<PutResult> ObjectStore::PutBytes(const PutOrder& order, const ByteSource&
   if (order.only_if_absent) {
     before = LookAll({order.name}).front();
     if (before && before->record.kind != ObjectKind::kRemoved)
-      return PutResult{before->record, false, static_cast<std::uint32_t>(before->holders.size())};
+      return FoundInstead(before->record, order.accepts_fewer);
   }
   LongDigest whole;
   std::vector<ObjectPart> parts;
@@ -211,16 +221,19 @@ Result<PutResult> ObjectStore::PutBytes(const PutOrder& order, const ByteSource&
   auto taken = TakePart(shelf_, source, &whole);
   if (!taken) return std::unexpected(taken.error());
   if (taken->ended && parts.empty()) {
+    const auto admitted = Admitted(order);
+    if (!admitted) return std::unexpected(admitted.error());
     Placing placing;
+    placing.accepts_fewer = order.accepts_fewer;
     placing.record = {order.name,
-                      VersionOf(order, before, world_.NowUs()),
+                      VersionOf(*admitted, before, world_.NowUs()),
                       ObjectKind::kWhole,
                       order.copies,
                       taken->size,
                       whole.FinishDigest(),
                       order.about ? order.about() : ""};
     placing.only_if_absent = order.only_if_absent;
-    placing.first = order.first_since > 0;
+    placing.first = admitted->first_since > 0;
     placing.bytes = std::move(taken->bytes);
     if (taken->draft) placing.file = taken->draft->path();
     return PlaceOne(std::move(placing));
@@ -229,14 +242,20 @@ Result<PutResult> ObjectStore::PutBytes(const PutOrder& order, const ByteSource&
   const bool fresh = order.upload.empty() || (parts.empty() && IsUsed(order.upload, order.name));
   const std::string upload = fresh ? NewUpload() : order.upload;
   const std::string mark = std::string(kUploadsPrefix) + upload;
-  if (auto marked = Put({NewObject{mark, order.name, {}, order.copies}}); !marked)
+  if (auto marked = Put({{.name = mark,
+                          .bytes = order.name,
+                          .copies = order.copies,
+                          .accepts_fewer = order.accepts_fewer}});
+      !marked)
     return std::unexpected(marked.error());
   std::deque<std::future<Result<PutResult>>> under_way;
   Result<void> failure;
+  std::uint32_t fewest = kCopiesMax;  // copies of a part
   const auto finish_one = [&] {
     const auto put = under_way.front().get();
     under_way.pop_front();
     if (!put && failure) failure = std::unexpected(put.error());
+    if (put) fewest = std::min(fewest, put->copies);
   };
   while (failure && taken->size > 0) {
     const auto number = static_cast<std::uint32_t>(parts.size() + 1);
@@ -253,6 +272,7 @@ Result<PutResult> ObjectStore::PutBytes(const PutOrder& order, const ByteSource&
                             part.size,
                             part.digest,
                             order.name + "\n" + state};
+          placing.accepts_fewer = order.accepts_fewer;
           placing.bytes = part.bytes;
           if (part.draft) placing.file = part.draft->path();
           return PlaceOne(std::move(placing));
@@ -266,9 +286,12 @@ Result<PutResult> ObjectStore::PutBytes(const PutOrder& order, const ByteSource&
   while (!under_way.empty()) finish_one();
   if (!failure && !fresh && failure.error().reaction == Reaction::kReconnect)
     return std::unexpected(failure.error());  // it goes on later
+  const auto admitted = failure ? Admitted(order) : std::unexpected(failure.error());
   auto put =
-      failure ? PutParts(order, upload, parts, whole.FinishDigest()) : std::unexpected(failure.error());
-  if ((!put || !put->written) && (fresh || !IsUsed(upload, order.name))) DropParts(upload, parts, true);
+      admitted ? PutParts(*admitted, upload, parts, whole.FinishDigest()) : std::unexpected(admitted.error());
+  if (put && put->written) put->copies = std::min(put->copies, fewest);
+  const bool unused = !admitted || (put && put->record.upload != upload);
+  if (unused && (fresh || !IsUsed(upload, order.name))) DropParts(upload, parts, true);
   (void)Remove(mark);
   return put;
 }
@@ -284,11 +307,11 @@ Result<UnfinishedPut> ObjectStore::Unfinished(const std::string& upload, const s
   UnfinishedPut begun;
   const auto mark = Look(std::string(kUploadsPrefix) + upload);
   if (!mark || IsUsed(upload, name)) return begun;
-  const auto records =
-      Records(std::string(kPartsPrefix) + upload + "/", "", std::min(most, kUnfinishedPartsMax));
-  if (!records) return std::unexpected(records.error());
+  // A part that is not seen is sent again.
+  const auto found = Seen(std::string(kPartsPrefix) + upload + "/", "", std::min(most, kUnfinishedPartsMax));
   const std::string owner = name + "\n";
-  for (const ObjectRecord& record : *records) {
+  for (const SeenObject& seen : found.rows) {
+    const ObjectRecord& record = seen.record;
     const auto number = static_cast<std::uint32_t>(begun.parts.size() + 1);
     const auto digest = record.about.starts_with(owner)
                             ? LongDigest::From(std::string_view(record.about).substr(owner.size()))
@@ -333,7 +356,9 @@ Result<std::vector<PutOutcome>> ObjectStore::Put(std::vector<NewObject> objects)
     if (object.only_if_absent) {
       const auto& seen = there[next_once++];
       if (seen && seen->record.kind != ObjectKind::kRemoved) {
-        outcomes[i] = {seen->record.digest, false, static_cast<std::uint32_t>(seen->holders.size())};
+        const auto found = FoundInstead(seen->record, object.accepts_fewer);
+        if (!found) return std::unexpected(found.error());
+        outcomes[i] = {seen->record.digest, false, found->copies};
         continue;
       }
       version = FirstVersion(seen ? seen->record.version : ObjectVersion{}, now);
@@ -342,7 +367,8 @@ Result<std::vector<PutOutcome>> ObjectStore::Put(std::vector<NewObject> objects)
     if (!object.file.empty() || object.bytes.size() > kSmallObject) {
       std::ifstream file(object.file, std::ios::binary);
       std::string_view left = object.bytes;
-      const PutOrder order{object.name, object.copies, object.only_if_absent, {}, object.first_since};
+      PutOrder order{object.name, object.copies, object.only_if_absent, {}, object.first_since};
+      order.accepts_fewer = object.accepts_fewer;
       const auto put = PutBytes(order, [&](char* into, std::size_t size) {
         if (!object.file.empty()) {
           file.read(into, static_cast<std::streamsize>(size));
@@ -363,6 +389,7 @@ Result<std::vector<PutOutcome>> ObjectStore::Put(std::vector<NewObject> objects)
     placing.bytes = std::move(object.bytes);
     placing.only_if_absent = object.only_if_absent;
     placing.first = object.first_since > 0;
+    placing.accepts_fewer = object.accepts_fewer;
     placings.push_back(std::move(placing));
     places.push_back(i);
   }
@@ -370,10 +397,9 @@ Result<std::vector<PutOutcome>> ObjectStore::Put(std::vector<NewObject> objects)
   for (Placing& placing : placings) orders.push_back(&placing);
   if (auto placed = PlaceNewest(orders); !placed) return std::unexpected(placed.error());
   for (std::size_t i = 0; i < placings.size(); ++i) {
-    const Placing& placing = placings[i];
-    const bool written = !placing.better;
-    outcomes[places[i]] = {written ? placing.record.digest : placing.better->digest, written,
-                           static_cast<std::uint32_t>(placing.kept.size())};
+    const auto put = ResultOf(placings[i]);
+    if (!put) return std::unexpected(put.error());
+    outcomes[places[i]] = {put->record.digest, put->written, put->copies};
   }
   return outcomes;
 }

@@ -9,8 +9,11 @@
 #include <limits>
 #include <map>
 #include <memory>
+#include <mutex>
 #include <set>
 
+#include "core/data/name_leases.h"
+#include "core/data/put.h"
 #include "runtime/data/objects.h"
 #include "runtime/data/peers.h"
 #include "runtime/data/shelf.h"
@@ -35,6 +38,9 @@ struct PutOrder {
   // 16 hex digits: should the content break off, its whole parts are kept under this id, and a later put goes on from there.
   std::string upload;
   std::size_t parts_there = 0;  // so many parts came before; `source` begins behind them
+  bool accepts_fewer = false;   // as NewObject has it
+  // Asked when all bytes have come. An error ends the put, and nothing is kept. A number above 0 replaces `first_since`.
+  std::function<Result<std::uint64_t>()> admit{};
 };
 
 // What is there of a put that broke off.
@@ -57,6 +63,14 @@ struct SeenObject {
   std::vector<NodeId> listed;  // have its record, and the content is in the store behind the cluster
 };
 
+struct SeenObjects {
+  std::vector<SeenObject> rows;
+  Result<void> whole;  // the error says which boxes' share is missing
+};
+
+// Keeps other conditional writes of a name out while it lives.
+using NameLease = std::shared_ptr<void>;
+
 class ObjectStore : public Objects {
  public:
   ObjectStore(Shelf& shelf, const WorldBoard& world, Peers& peers)
@@ -65,6 +79,7 @@ class ObjectStore : public Objects {
   // ---- Objects
   Result<std::vector<ObjectInfo>> List(std::string_view prefix, std::string_view after,
                                        std::size_t limit) override;
+  bool IsInUse(std::string_view prefix) override;
   Result<ObjectInfo> Stat(std::string_view name) override;
   Result<std::unique_ptr<OpenObject>> Open(std::string_view name, Digest version) override;
   Result<std::unique_ptr<OpenObject>> OpenLines(std::string_view name, Digest version, std::uint64_t from,
@@ -87,7 +102,7 @@ class ObjectStore : public Objects {
   // A part of an object that is not complete yet; `order.name` is that of the object.
   Result<ObjectPart> PutPart(const PutOrder& order, const std::string& upload, std::uint32_t number,
                              const ByteSource& source);
-  // From parts that were put.
+  // From parts that were put. After an error the object may be there all the same, so its parts must stay.
   Result<PutResult> PutParts(const PutOrder& order, const std::string& upload, std::vector<ObjectPart> parts,
                              Digest digest);
   // `unused`: they never belonged to an object, whose record would lead to what the store behind the cluster has of them.
@@ -95,8 +110,12 @@ class ObjectStore : public Objects {
   // As List, with what is kept beside each. Only objects that are there.
   Result<std::vector<ObjectRecord>> Records(std::string_view prefix, std::string_view after,
                                             std::size_t limit);
-  // The same with the present boxes that have each, which their lists tell without a further question.
-  Result<std::vector<SeenObject>> Seen(std::string_view prefix, std::string_view after, std::size_t limit);
+  // What the boxes that answer have, with the present boxes that have each.
+  SeenObjects Seen(std::string_view prefix, std::string_view after, std::size_t limit);
+  // Makes the copies that a version lacks, which an earlier put wrote. The answer: how many there are. Too few are an error.
+  Result<std::uint32_t> EnsureCopies(const ObjectRecord& record);
+  // Null: another write has the name.
+  Result<NameLease> Lease(const std::string& name);
   // kFixInput: there is none.
   // `everywhere`: not only at the first boxes of the order, so that all copies are found.
   Result<SeenObject> Look(std::string_view name, bool everywhere = false);
@@ -107,6 +126,9 @@ class ObjectStore : public Objects {
   // ---- For the keeper (upkeep.h)
   // Since the last call a box that should have taken a copy did not.
   bool TakeRefused() { return refused_.exchange(false); }
+  // Writes the markers of these objects' folders (core/data/coverage.h) that this program has not written yet.
+  Result<void> MarkFolders(const std::vector<const ObjectRecord*>& records);
+  void CloseIdle() { peers_.CloseIdle(); }
   // The newest versions of many names, with removals; nothing where no box that was asked has one.
   // `unheard`: how many did not answer. Each of them may know more.
   std::vector<std::optional<SeenObject>> LookAll(const std::vector<std::string>& names,
@@ -127,15 +149,13 @@ class ObjectStore : public Objects {
     std::filesystem::path file;  // a file in the shelf's drafts, which stays
     bool only_if_absent = false;
     bool first = false;  // a better one counts, unless that is a removal
-    std::vector<NodeId> ranking;
-    std::size_t next = 0;  // of the ranking
-    std::set<NodeId> kept;
-    std::optional<ObjectRecord> better;
+    bool accepts_fewer = false;
+    PutTracker tracker;
   };
   using Answers = Result<std::vector<std::optional<ObjectRecord>>>;
   using Orders = std::vector<Placing*>;
 
-  // Until each has its copies, or something better is there.
+  // Until each has its copies, or something better is there. An error: one has too few.
   Result<void> Place(const Orders& all);
   Result<void> PlaceRound(std::map<NodeId, Orders>& orders);
   // The same, with a version that holds.
@@ -144,6 +164,15 @@ class ObjectStore : public Objects {
   Answers StoreHere(const Orders& orders);
   Answers StoreFile(NodeId node, const Placing& order);
   Result<PutResult> PlaceOne(Placing placing);
+  Result<PutResult> ResultOf(const Placing& placing);
+  Result<PutResult> FoundInstead(const ObjectRecord& record, bool accepts_fewer);
+  std::vector<std::optional<SeenObject>> AskHolders(const std::vector<std::string>& names, bool everywhere,
+                                                    std::set<NodeId>& unheard);
+  std::vector<SeenObject> AskAll(std::string_view prefix, std::string_view after, std::size_t limit,
+                                 std::set<NodeId>& unheard);
+  Result<void> CheckWhole(std::string_view prefix, std::set<NodeId> unheard, std::uint32_t fewest_seen,
+                          const std::string& subject);
+  Result<std::string> AnswerLease(std::string_view path, std::string_view body);
   bool IsUsed(const std::string& upload, const std::string& name);
   Result<SeenObject> LookFor(std::string_view name, Digest version);
   Result<HeldContent> FetchFrom(NodeId node, const ObjectRecord& record, std::uint64_t cached);
@@ -153,6 +182,10 @@ class ObjectStore : public Objects {
   const WorldBoard& world_;
   Peers& peers_;
   std::atomic<bool> refused_ = false;
+  std::mutex mutex_;  // of the next three
+  std::set<std::string> marked_;
+  NameLeases leases_;
+  std::map<std::string, Time, std::less<>> in_use_;          // when another box last told of a prefix
   std::map<std::string, Handler, std::greater<>> handlers_;  // the longest of two that fit first
 };
 

@@ -48,6 +48,8 @@ struct NewObject {
   // Microseconds since 1970; 0: a usual put. The first put with this number wins over later ones with it, and replaces what
   // was put before that moment. So several may try the same, and none needs to look first.
   std::uint64_t first_since = 0;
+  // Too few copies are no error: the caller passes PutOutcome::copies on.
+  bool accepts_fewer = false;
 };
 
 struct PutOutcome {
@@ -69,9 +71,12 @@ class Objects {
   virtual ~Objects() = default;
 
   // In the order of the names' bytes, from the first after `after`. Fewer than `limit`: that was all. Prefixes that
-  // begin with `.` list the program's own.
+  // begin with `.` list the program's own. kRetryLater: boxes that do not answer may hide some (core/data/coverage.h).
   virtual Result<std::vector<ObjectInfo>> List(std::string_view prefix, std::string_view after,
                                                std::size_t limit) = 0;
+  // Whether a list below `prefix` can find anything, judged without asking a box: this one has records there, or was told
+  // so lately by one that has. A box that has some tells all others with each call, so call it at least once a minute.
+  virtual bool IsInUse(std::string_view /*prefix*/) { return true; }
   // kFixInput: there is no such object. kRetryLater: no box that has it is present.
   virtual Result<ObjectInfo> Stat(std::string_view name) = 0;
   // Fetches it first where this box has no copy. With a digest: exactly that version, without asking other boxes where
@@ -85,7 +90,7 @@ class Objects {
   // Those that should have the byte at `at`, since boxes share a large object. None: it has no such version any more.
   virtual std::vector<NodeId> HoldersAt(std::string_view name, Digest version, std::uint64_t at) = 0;
   // All are durable when it returns; small ones are committed together. One that cannot be written fails all of this
-  // call, of which some may be written then.
+  // call, of which some may be written then. So does one with too few copies (core/data/put.h).
   virtual Result<std::vector<PutOutcome>> Put(std::vector<NewObject> objects) = 0;
   // Removing what is not there is no error.
   virtual Result<void> Remove(std::string_view name) = 0;

@@ -46,6 +46,13 @@ void Peers::GiveBack(NodeId to, std::unique_ptr<HttpConnection> http) {
     kept.push_back({box->address, std::move(http), std::chrono::steady_clock::now()});
 }
 
+void Peers::CloseIdle() {
+  const auto now = std::chrono::steady_clock::now();
+  const std::lock_guard lock(mutex_);
+  for (auto& [node, kept] : kept_)
+    std::erase_if(kept, [&](const Kept& one) { return now - one.since >= kKeptFor; });
+}
+
 Result<Peers::Line> Peers::Dial(NodeId to, bool fresh) {
   const auto world = world_.Get();
   const WorldBox* box = FindBox(*world, to);

@@ -45,6 +45,8 @@ class Peers {
   Result<Line> Dial(NodeId to, bool fresh = false);
   // A small message and its answer. What the other side refuses arrives with its class and words.
   Result<std::string> Ask(NodeId to, std::string_view path, std::string_view body);
+  // Closes the connections that were kept too long to be used again.
+  void CloseIdle();
 
  private:
   void GiveBack(NodeId to, std::unique_ptr<HttpConnection> http);

@@ -1,6 +1,7 @@
 // What people and the command line ask for, under /v1/data/:
 //
-//   GET    /v1/data/objects?prefix=&after=&limit=   rows, in the order of names, with how many copies are there
+//   GET    /v1/data/objects?prefix=&after=&limit=   rows, in the order of names, with how many copies are there.
+//                                                   &partial=1: also where boxes are missing; X-Missing then says which
 //   GET    /v1/data/stat/NAME                       where its copies are, and why
 //   GET    /v1/data/object/NAME                     the content; with `Range: bytes=A-B` a part of it
 //   PUT    /v1/data/object/NAME?copies=N            the body becomes the object. &upload=ID&parts=K: a put that broke off goes
@@ -12,12 +13,14 @@
 //   POST   /v1/data/keys                            a new key for S3 clients; GET lists them, DELETE .../ID removes one
 //   GET    /v1/data/backing                         how far the store behind the cluster is; POST tries another one
 //
+// A put with too few copies (core/data/put.h) is an error. With &fewer=1 it is none, and the caller reads `copies`.
 // Errors are one line of text.
 #include <algorithm>
 #include <charconv>
 #include <chrono>
 
 #include "base/hash.h"
+#include "core/data/multipart.h"
 #include "runtime/crypto/primitives.h"
 #include "runtime/data/json_text.h"
 #include "runtime/data/range.h"
@@ -58,14 +61,16 @@ bool ListObjects(HttpConnection& http, const HttpTargetParts& target, ObjectStor
   std::from_chars(limit_text.data(), limit_text.data() + limit_text.size(), limit);
   const auto rows =
       objects.Seen(target.Get("prefix"), target.Get("after"), std::clamp<std::size_t>(limit, 1, kRowsMax));
-  if (!rows) return Tell(http, rows.error());
+  if (!rows.whole && !target.Has("partial")) return Tell(http, rows.whole.error());
+  HttpHeaders headers = kJson;
+  if (!rows.whole) headers.emplace_back("X-Missing", PercentEncoded(rows.whole.error().message));
   std::string out = "[";
-  for (const SeenObject& seen : *rows) {
+  for (const SeenObject& seen : rows.rows) {
     out += (out.size() > 1 ? ",\n" : "") + ObjectJsonStart(InfoOf(seen)) +
            ",\"there\":" + std::to_string(seen.holders.size()) +
            ",\"in_store\":" + (seen.listed.empty() ? "false}" : "true}");
   }
-  return http.Respond(200, kJson, out + "]");
+  return http.Respond(200, headers, out + "]");
 }
 
 bool Has(const SeenObject& seen, NodeId box) {
@@ -133,10 +138,6 @@ bool GetObject(HttpConnection& http, const HttpHead& head, const std::string& na
 
 constexpr const char* kBadUpload = "an upload has 16 hex digits, and parts are a number";
 
-bool IsUpload(const std::string& id) {
-  return id.size() == 16 && id.find_first_not_of("0123456789abcdef") == std::string::npos;
-}
-
 // Of this object alone: a client that gives two of them the same id harms neither.
 std::string UploadOf(const std::string& id, const std::string& name) {
   const std::uint64_t own = CombineHash(Hash64(id), Hash64(name));
@@ -145,7 +146,7 @@ std::string UploadOf(const std::string& id, const std::string& name) {
 
 bool AnswerUnfinished(HttpConnection& http, const std::string& method, const HttpTargetParts& target,
                       const std::string& name, ObjectStore& objects) {
-  if (!IsUpload(target.Get("upload"))) return http.Respond(400, {}, kBadUpload);
+  if (!IsUploadId(target.Get("upload"))) return http.Respond(400, {}, kBadUpload);
   const std::string upload = UploadOf(target.Get("upload"), name);
   if (method == "DELETE") {
     objects.Forget(upload, name);
@@ -163,11 +164,12 @@ bool PutObject(HttpConnection& http, const HttpTargetParts& target, const std::s
   const auto copies = CopiesIn(target);
   if (!copies) return http.Respond(400, {}, "copies are a number from 1 to 64");
   PutOrder order{name, *copies, target.Has("absent"), {}};
+  order.accepts_fewer = target.Has("fewer");
   order.upload = target.Get("upload");
   const std::string parts = target.Get("parts", "0");
   const bool good =
       std::from_chars(parts.data(), parts.data() + parts.size(), order.parts_there).ec == std::errc();
-  if (!good || (!order.upload.empty() && !IsUpload(order.upload))) return http.Respond(400, {}, kBadUpload);
+  if (!good || (!order.upload.empty() && !IsUploadId(order.upload))) return http.Respond(400, {}, kBadUpload);
   if (!order.upload.empty()) order.upload = UploadOf(order.upload, name);
   const auto put =
       objects.PutBytes(order, [&http](char* into, std::size_t size) { return http.Read(into, size); });
@@ -190,6 +192,7 @@ bool PutSmall(HttpConnection& http, const HttpTargetParts& target, ObjectStore& 
     object.name = in.Text();
     object.bytes = in.Text();
     object.copies = *copies;
+    object.accepts_fewer = target.Has("fewer");
     if (auto good = CheckObjectName(object.name); in.good() && !good) return Tell(http, good.error());
     news.push_back(std::move(object));
   }

@@ -36,15 +36,16 @@ std::optional<ByteRange> ReadRange(std::string_view header, std::uint64_t size) 
   return ByteRange{*first, end - *first + 1, true};
 }
 
+std::string ContentRange(const ByteRange& range, std::uint64_t size) {
+  return "bytes " + std::to_string(range.from) + "-" + std::to_string(range.from + range.size - 1) + "/" +
+         std::to_string(size);
+}
+
 bool SendContent(HttpConnection& http, ObjectStore& objects, const ObjectRecord& record,
                  const ByteRange& range, HttpHeaders headers) {
   bool started = false;
   const auto start = [&] {
-    if (range.part) {
-      headers.emplace_back("Content-Range", "bytes " + std::to_string(range.from) + "-" +
-                                                std::to_string(range.from + range.size - 1) + "/" +
-                                                std::to_string(record.size));
-    }
+    if (range.part) headers.emplace_back("Content-Range", ContentRange(range, record.size));
     started = true;
     return http.StartResponse(range.part ? 206 : 200, headers, range.size);
   };

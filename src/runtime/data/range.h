@@ -17,6 +17,8 @@ struct ByteRange {
 
 // All of it where there is no range, or one that is not of one piece. Nothing: it lies behind the end.
 std::optional<ByteRange> ReadRange(std::string_view header, std::uint64_t size);
+// The value of that header for a part of an object of `size` bytes.
+std::string ContentRange(const ByteRange& range, std::uint64_t size);
 
 // The whole answer. False: it broke off, and the connection is of no use any more.
 bool SendContent(HttpConnection& http, ObjectStore& objects, const ObjectRecord& record,

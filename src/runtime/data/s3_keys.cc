@@ -45,13 +45,15 @@ Result<std::vector<ObjectInfo>> S3Keys::List() {
 }
 
 Result<void> S3Keys::Remove(const std::string& id) {
-  if (!SecretOf(id)) return BadInput("there is no key '" + id + "'");
+  const auto secret = SecretOf(id);
+  if (!secret) return std::unexpected(secret.error());
+  if (!*secret) return BadInput("there is no key '" + id + "'");
   const std::lock_guard lock(mutex_);
   known_.erase(id);
   return objects_.Remove(std::string(kPrefix) + id);
 }
 
-std::optional<std::string> S3Keys::SecretOf(const std::string& id) {
+Result<std::optional<std::string>> S3Keys::SecretOf(const std::string& id) {
   if (!IsKeyId(id)) return std::nullopt;
   const auto now = std::chrono::steady_clock::now();
   {
@@ -63,6 +65,8 @@ std::optional<std::string> S3Keys::SecretOf(const std::string& id) {
   if (const auto opened = objects_.Open(std::string(kPrefix) + id)) {
     std::ifstream file((*opened)->path(), std::ios::binary);
     secret.emplace(std::istreambuf_iterator<char>(file), std::istreambuf_iterator<char>());
+  } else if (opened.error().reaction != Reaction::kFixInput) {
+    return Fail(Reaction::kRetryLater, opened.error().message);
   }
   const std::lock_guard lock(mutex_);
   if (known_.size() >= kKnownMax) known_.clear();

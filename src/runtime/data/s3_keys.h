@@ -23,8 +23,8 @@ class S3Keys {
   Result<S3Key> Create();
   Result<std::vector<ObjectInfo>> List();  // names are ids
   Result<void> Remove(const std::string& id);
-  // Nothing: there is none. One that was removed is good for 5 s more at most.
-  std::optional<std::string> SecretOf(const std::string& id);
+  // Nothing: there is none. An error: that cannot be told now. One that was removed is good for 5 s more at most.
+  Result<std::optional<std::string>> SecretOf(const std::string& id);
 
  private:
   struct KnownKey {

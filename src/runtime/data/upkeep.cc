@@ -8,6 +8,7 @@
 #include <thread>
 
 #include "core/data/pace.h"
+#include "core/data/repair.h"
 
 namespace hs {
 namespace {
@@ -23,11 +24,8 @@ constexpr Duration kRetryMax = 300s;
 constexpr Duration kStep = 60s;
 constexpr Duration kRefusedPause = 300s;                  // a full box refuses again and again
 constexpr Duration kTellAgain = 3600s;                    // events are forgotten
-constexpr std::uint64_t kOrphanAge = 600'000'000;         // microseconds
 constexpr std::uint64_t kUploadAge = 7 * 86'400'000'000;  // of one that nobody completed
-constexpr std::uint64_t kRemovalAge =
-    30 * 86'400'000'000;                           // a box that was away for longer may bring it back
-constexpr std::uint64_t kScrubBytes = 256u << 20;  // in a step
+constexpr std::uint64_t kScrubBytes = 256u << 20;         // in a step
 constexpr auto kScrubRound = std::chrono::hours(24 * 7);
 
 // What of a world decides about places.
@@ -58,6 +56,7 @@ void Upkeep::Run() {
   while (true) {
     const auto left = std::chrono::duration_cast<Duration>(due - Clock::now());
     const auto world = world_.WaitForChange(seen, leaving_ ? kSettle : std::clamp<Duration>(left, 0s, kStep));
+    objects_.CloseIdle();
     if (!world->self) continue;
     if (leaving_) {
       GiveAllAway();
@@ -118,6 +117,10 @@ bool Upkeep::Look(const DataWorld& world) {
     // Somebody may be waiting to switch a drained box off: what was just given goes at once.
     if (!LookAt(world, batch) && !(goes && LookAt(world, batch))) whole = false, left += 1;
     DropOrphans(batch);
+    // For objects of an older release, and those that were found in the store.
+    std::vector<const ObjectRecord*> records;
+    for (const HeldCopy& copy : batch) records.push_back(&copy.record);
+    if (!leaving_ && !objects_.MarkFolders(records)) whole = false;
     if (!leaving_ && !SamePlaces(*world_.Get(), world)) return false;  // begins again
   }
   counts_.left = left;
@@ -153,27 +156,19 @@ bool Upkeep::LookAt(const DataWorld& world, const std::vector<HeldCopy>& batch) 
   std::vector<ObjectRecord> surplus;
   for (std::size_t i = 0; i < batch.size(); ++i) {
     const ObjectRecord& record = batch[i].record;
-    std::vector<bool> has;
-    bool all_answered = true, replaced = false;
+    std::vector<HolderAnswer> others;
     for (const NodeId& node : cares[i].others) {
+      HolderAnswer& other = others.emplace_back();
       const auto answered = answers.find(node);
-      all_answered = all_answered && answered != answers.end();
-      const auto row = answered == answers.end() ? std::map<std::string, LookRow>::iterator()
-                                                 : answered->second.find(record.name);
-      const bool none = answered == answers.end() || row == answered->second.end();
-      has.push_back(!none && !row->second.cached && !Replaces(record, row->second.record));
-      replaced = replaced || (!none && Replaces(row->second.record, record));
+      other.answered = answered != answers.end();
+      if (!other.answered || !answered->second.contains(record.name)) continue;
+      const LookRow& row = answered->second.at(record.name);
+      other.record = row.record;
+      other.cached = row.cached;
     }
-    // One that was only read here stays while there is room. It may be the last copy, and the removal of its object is
-    // forgotten one day.
-    if (batch[i].IsCached()) cares[i].surplus = replaced;
-    if (!all_answered) continue;
-    const bool old =
-        record.kind == ObjectKind::kRemoved && PutTime(record.version) + kRemovalAge < world_.NowUs();
-    // An old removal goes, and to nobody: boxes that gave it to each other in turn would never be rid of it.
-    if (old || (cares[i].surplus && std::ranges::find(has, false) == has.end())) surplus.push_back(record);
-    if (old) continue;
-    for (const NodeId& node : Lacking(cares[i], has)) {
+    const RepairPlan plan = PlanRepair(record, batch[i].IsCached(), cares[i], others, world_.NowUs());
+    if (plan.drop) surplus.push_back(record);
+    for (const NodeId& node : plan.give_to) {
       if (batch[i].store == InStore::kNo) {
         gifts[node].push_back(record);
       } else {
@@ -251,7 +246,7 @@ void Upkeep::DropOrphans(const std::vector<HeldCopy>& batch) {
     if (record.name.starts_with(kUploadsPrefix) && record.kind != ObjectKind::kRemoved &&
         PutTime(record.version) + kUploadAge < now)
       (void)objects_.Remove(record.name);
-    if (!record.name.starts_with(kPartsPrefix) || PutTime(record.version) + kOrphanAge > now) continue;
+    if (!record.name.starts_with(kPartsPrefix) || PutTime(record.version) + kOrphanAgeUs > now) continue;
     parts.push_back(record);
     names.push_back(record.about.substr(0, record.about.find('\n')));
     names.push_back(std::string(kUploadsPrefix).append(UploadOf(record.name)));
@@ -265,10 +260,8 @@ void Upkeep::DropOrphans(const std::vector<HeldCopy>& batch) {
   for (std::size_t i = 0; i < parts.size(); ++i) {
     const auto& owner = seen[2 * i];
     const auto& upload = seen[2 * i + 1];
-    const bool used =
-        owner && owner->record.kind == ObjectKind::kParts && owner->record.upload == UploadOf(parts[i].name);
-    const bool coming = upload && upload->record.kind != ObjectKind::kRemoved;
-    if (!used && !coming) orphans.push_back(parts[i]);
+    if (IsOrphan(parts[i], owner ? &owner->record : nullptr, upload ? &upload->record : nullptr, now))
+      orphans.push_back(parts[i]);
   }
   if (orphans.empty()) return;
   // They may be in the store, which no record will tell when these are gone.

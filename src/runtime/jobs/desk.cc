@@ -208,6 +208,7 @@ void Jobs::Keep() {
     const auto now = std::chrono::steady_clock::now();
     if (present.empty()) continue;  // the agent has not told of any box yet
     if (present == before && now - adopted < kAdoptEvery) continue;
+    if (!objects_.IsInUse(".jobs/")) continue;  // a cluster without jobs asks nobody
     before = std::move(present);
     adopted = now;
     Adopt();

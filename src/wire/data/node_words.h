@@ -23,6 +23,11 @@ inline constexpr std::string_view kDropPath = "/node/drop";  // parts that belon
 inline constexpr std::string_view kRoomPath =
     "/node/room";  // would you take so many bytes, as a decimal number? Why not, or nothing
 
+// As names: an object's name and a token. The answer is empty unless another token has the lease.
+inline constexpr std::string_view kLeasePath = "/node/lease";
+inline constexpr std::string_view kReleasePath = "/node/release";
+inline constexpr std::string_view kInUsePath = "/node/in-use";  // I have records below this prefix
+
 inline constexpr std::string_view kStoreStatePath = "/store/state";  // a StoreState
 inline constexpr std::string_view kStoreTryPath =
     "/store/try";  // an address and, below it, keys: do they work?

@@ -1,6 +1,6 @@
 // Buckets and lists of what is in them.
 #include <algorithm>
-#include <charconv>
+#include <limits>
 
 #include "runtime/data/s3/door.h"
 #include "runtime/data/talk/xml.h"
@@ -9,7 +9,6 @@ namespace hs::s3 {
 namespace {
 
 constexpr std::size_t kListMax = 1000;
-constexpr std::size_t kDeleteBodyMax = 4u << 20;
 
 struct Listing {
   std::vector<ObjectRecord> objects;
@@ -54,23 +53,30 @@ Result<Listing> ListPage(ObjectStore& objects, const std::string& prefix, std::s
 
 }  // namespace
 
-bool Door::HasBucket(const std::string& bucket) {
+Answered<void> Door::FindBucket(const std::string& bucket) {
   const auto made = objects_.Look(std::string(kBucketsPrefix) + bucket);
-  if (made) return true;
-  const auto any = objects_.Records(bucket + "/", "", 1);
-  return any && !any->empty();
+  if (made) return {};
+  const SeenObjects any = objects_.Seen(bucket + "/", "", 1);
+  if (!any.rows.empty()) return {};
+  if (!any.whole) return Refusal(any.whole.error());
+  if (made.error().reaction != Reaction::kFixInput) return Refusal(made.error());
+  return Refusal(404, "NoSuchBucket", "there is no bucket " + bucket);
 }
 
 bool Door::ListBuckets(Request& request) {
   std::map<std::string, std::uint64_t> buckets;
-  const auto made = objects_.Records(kBucketsPrefix, "", 10'000);
+  const auto made = objects_.Records(kBucketsPrefix, "", std::numeric_limits<std::uint32_t>::max());
   if (!made) return SendError(request.http, made.error());
   for (const ObjectRecord& record : *made)
     buckets[record.name.substr(kBucketsPrefix.size())] = PutTime(record.version);
-  const auto used = ListPage(objects_, "", "", "/", kListMax);
-  if (!used) return SendError(request.http, used.error());
-  for (std::size_t i = 0; i < used->folders.size(); ++i)
-    buckets.emplace(used->folders[i].substr(0, used->folders[i].size() - 1), used->since[i]);
+  for (std::string after; true;) {
+    const auto used = ListPage(objects_, "", after, "/", kListMax);
+    if (!used) return SendError(request.http, used.error());
+    for (std::size_t i = 0; i < used->folders.size(); ++i)
+      buckets.emplace(used->folders[i].substr(0, used->folders[i].size() - 1), used->since[i]);
+    if (!used->more) break;
+    after = used->last;
+  }
   std::string out =
       "<ListAllMyBucketsResult xmlns=\"http://s3.amazonaws.com/doc/2006-03-01/\"><Owner><ID>homeostat</ID>"
       "</Owner><Buckets>";
@@ -80,19 +86,24 @@ bool Door::ListBuckets(Request& request) {
 }
 
 bool Door::MakeBucket(Request& request) {
-  (void)request.http.ReadAll(1u << 16);  // where it shall be: here
+  const auto xml = ReadXmlBody(request);
+  if (!xml) return SendError(request.http, xml.error());
+  // Any LocationConstraint means this cluster.
+  for (const char* element : {"Tags", "Bucket", "Location"}) {
+    if (!Blocks(*xml, element).empty())
+      return SendError(request.http, Fault{501, "NotImplemented",
+                                           std::string(element) + " is not implemented for buckets"});
+  }
   const auto put = objects_.Put({{std::string(kBucketsPrefix) + request.bucket, "", {}, kCopies, true}});
   if (!put) return SendError(request.http, put.error());
   return request.http.Respond(200, {{"Location", "/" + request.bucket}}, "");
 }
 
 bool Door::DropBucket(Request& request) {
-  if (!HasBucket(request.bucket))
-    return SendError(request.http, 404, "NoSuchBucket", "there is no bucket " + request.bucket);
   const auto any = objects_.Records(request.bucket + "/", "", 1);
   if (!any) return SendError(request.http, any.error());
   if (!any->empty())
-    return SendError(request.http, 409, "BucketNotEmpty", "objects are in " + request.bucket);
+    return SendError(request.http, Fault{409, "BucketNotEmpty", "objects are in " + request.bucket});
   const auto removed = objects_.Remove(std::string(kBucketsPrefix) + request.bucket);
   if (!removed) return SendError(request.http, removed.error());
   return request.http.Respond(204, {}, "");
@@ -104,38 +115,49 @@ bool Door::ListObjects(Request& request) {
   const bool url = target.Get("encoding-type") == "url";
   const std::string delimiter = target.Get("delimiter");
   const std::string before = request.bucket + "/";
-  std::size_t limit = kListMax;
-  if (const std::string text = target.Get("max-keys"); !text.empty())
-    std::from_chars(text.data(), text.data() + text.size(), limit);
-  limit = std::clamp<std::size_t>(limit, 1, kListMax);
-  std::string after = target.Get(second ? "start-after" : "marker");
-  if (!second && !delimiter.empty() && after.ends_with(delimiter)) after += '\xff';
-  if (const std::string token = target.Get("continuation-token"); second && !token.empty())
-    after = PercentDecoded(token).value_or("");
-  const auto listing = ListPage(objects_, before + target.Get("prefix"), after.empty() ? "" : before + after,
-                                delimiter, limit);
+  const std::string prefix = target.Get("prefix");
+  const auto limit = CountIn(target, "max-keys", kListMax);
+  if (!limit) return SendError(request.http, limit.error());
+  const std::string start = target.Get(second ? "start-after" : "marker");
+  std::string after = start;
+  // A marker that is a common prefix stands for all below it.
+  if (!second && !delimiter.empty() && after.starts_with(prefix) &&
+      after.find(delimiter, prefix.size()) != std::string::npos &&
+      after.find(delimiter, prefix.size()) + delimiter.size() == after.size())
+    after += '\xff';
+  const std::string token = target.Get("continuation-token");
+  if (!token.empty()) {
+    const auto decoded = PercentDecoded(token);
+    if (!decoded)
+      return SendError(request.http, Fault{400, "InvalidArgument", "this is no continuation token"});
+    after = *decoded;
+  }
+  const auto listing = *limit == 0 ? Listing{}
+                                   : ListPage(objects_, before + prefix, after.empty() ? "" : before + after,
+                                              delimiter, *limit);
   if (!listing) return SendError(request.http, listing.error());
-  const auto word = [&](const std::string& name) {
-    const std::string own = name.substr(before.size());
-    return url ? PercentEncoded(own, "-._~/") : own;
-  };
+  const auto encoded = [&](const std::string& text) { return url ? PercentEncoded(text, "-._~/") : text; };
+  const auto word = [&](const std::string& name) { return encoded(name.substr(before.size())); };
   std::string out = "<ListBucketResult xmlns=\"http://s3.amazonaws.com/doc/2006-03-01/\">" +
-                    Tag("Name", request.bucket) + Tag("Prefix", target.Get("prefix")) +
-                    Tag("MaxKeys", std::to_string(limit)) +
+                    Tag("Name", request.bucket) + Tag("Prefix", encoded(prefix)) +
+                    Tag("MaxKeys", std::to_string(*limit)) +
                     Tag("IsTruncated", listing->more ? "true" : "false");
-  if (!delimiter.empty()) out += Tag("Delimiter", delimiter);
+  if (!delimiter.empty()) out += Tag("Delimiter", encoded(delimiter));
+  if (!second || !start.empty()) out += Tag(second ? "StartAfter" : "Marker", encoded(start));
+  if (!token.empty()) out += Tag("ContinuationToken", token);
+  const std::string owner = target.Get("fetch-owner") == "true" ? "<Owner><ID>homeostat</ID></Owner>" : "";
   if (url) out += Tag("EncodingType", "url");
   if (second) out += Tag("KeyCount", std::to_string(listing->objects.size() + listing->folders.size()));
   if (listing->more) {
     std::string last = listing->last.substr(before.size());
     if (second) out += Tag("NextContinuationToken", PercentEncoded(last));
     if (!second && last.ends_with('\xff')) last.pop_back();
-    if (!second) out += Tag("NextMarker", url ? PercentEncoded(last, "-._~/") : last);
+    if (!second) out += Tag("NextMarker", encoded(last));
   }
   for (const ObjectRecord& record : listing->objects) {
     out += "<Contents>" + Tag("Key", word(record.name)) +
            Tag("LastModified", IsoTime(PutTime(record.version))) + Tag("ETag", "\"" + EtagOf(record) + "\"") +
-           Tag("Size", std::to_string(record.size)) + Tag("StorageClass", "STANDARD") + "</Contents>";
+           Tag("Size", std::to_string(record.size)) + Tag("StorageClass", "STANDARD") + owner + "</Contents>";
   }
   for (const std::string& folder : listing->folders)
     out += "<CommonPrefixes>" + Tag("Prefix", word(folder)) + "</CommonPrefixes>";
@@ -143,22 +165,31 @@ bool Door::ListObjects(Request& request) {
 }
 
 bool Door::DeleteMany(Request& request) {
-  BodyReader body(request);
-  std::string xml;
-  std::string piece(64u << 10, '\0');
-  for (std::ptrdiff_t got = 1; got > 0;) {
-    got = body(piece.data(), piece.size());
-    if (got < 0 || xml.size() > kDeleteBodyMax)
-      return SendError(request.http, 400, "BadDigest", "the body is not what was signed");
-    xml.append(piece, 0, static_cast<std::size_t>(got));
+  const auto xml = ReadXmlBody(request);
+  if (!xml) return SendError(request.http, xml.error());
+  std::vector<std::string> keys;
+  for (const std::string& block : Blocks(*xml, "Object")) {
+    const auto versions = Elements(block, "VersionId");
+    const bool plain =
+        std::ranges::all_of(versions, [](const std::string& id) { return id == "null" || id.empty(); }) &&
+        Blocks(block, "ETag").empty() && Blocks(block, "Size").empty() &&
+        Blocks(block, "LastModifiedTime").empty();
+    if (!plain)
+      return SendError(request.http, Fault{501, "NotImplemented",
+                                           "versions and conditions are not implemented in DeleteObjects"});
+    const auto key = Elements(block, "Key");
+    if (key.size() != 1) return SendError(request.http, Fault{400, "MalformedXML", "an Object has one Key"});
+    keys.push_back(key.front());
   }
+  if (keys.empty()) return SendError(request.http, Fault{400, "MalformedXML", "no object is named"});
+  const bool quiet = Elements(*xml, "Quiet") == std::vector<std::string>{"true"};
   std::string out = "<DeleteResult>";
-  for (const std::string& key : Elements(xml, "Key")) {
+  for (const std::string& key : keys) {
     const std::string name = request.bucket + "/" + key;
     const auto good = CheckObjectName(name);
     const auto removed = good ? objects_.Remove(name) : good;
     if (removed) {
-      out += "<Deleted>" + Tag("Key", key) + "</Deleted>";
+      if (!quiet) out += "<Deleted>" + Tag("Key", key) + "</Deleted>";
     } else {
       out += "<Error>" + Tag("Key", key) + Tag("Code", "InternalError") +
              Tag("Message", removed.error().message) + "</Error>";

@@ -1,7 +1,7 @@
 #include "runtime/data/s3/door.h"
 
 #include <algorithm>
-#include <cstdlib>
+#include <charconv>
 #include <ctime>
 
 #include "runtime/crypto/primitives.h"
@@ -29,141 +29,148 @@ std::string TimeText(std::uint64_t us, const char* form) {
 std::string IsoTime(std::uint64_t us) { return TimeText(us, "%Y-%m-%dT%H:%M:%S.000Z"); }
 std::string HttpTime(std::uint64_t us) { return TimeText(us, "%a, %d %b %Y %H:%M:%S GMT"); }
 
-bool SendXml(HttpConnection& http, const std::string& body) {
-  return http.Respond(200, {{"Content-Type", "application/xml"}},
-                      "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n" + body);
+bool SendXml(HttpConnection& http, const std::string& body, HttpHeaders headers) {
+  headers.emplace_back("Content-Type", "application/xml");
+  return http.Respond(200, headers, "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n" + body);
 }
 
-bool SendError(HttpConnection& http, int status, const std::string& code, const std::string& words) {
-  return http.Respond(status, {{"Content-Type", "application/xml"}},
-                      "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<Error>" + Tag("Code", code) +
-                          Tag("Message", words) + "</Error>");
+bool SendError(HttpConnection& http, const Fault& fault) {
+  return http.Respond(fault.status, {{"Content-Type", "application/xml"}},
+                      "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<Error>" + Tag("Code", fault.code) +
+                          Tag("Message", fault.message) + "</Error>");
 }
 
-bool SendError(HttpConnection& http, const Error& error) {
-  switch (error.reaction) {
-    case Reaction::kFixInput:
-      return SendError(http, 400, "InvalidRequest", error.message);
-    case Reaction::kRefuse:
-      return SendError(http, 403, "AccessDenied", error.message);
-    case Reaction::kReconnect:
-      return SendError(http, 400, "IncompleteBody", error.message);
-    case Reaction::kRetryLater:
-      break;
-  }
-  return SendError(http, 503, "SlowDown", error.message);
+bool SendError(HttpConnection& http, const Error& error) { return SendError(http, Refusal(error).error()); }
+
+Answered<std::size_t> CountIn(const HttpTargetParts& target, const std::string& key, std::size_t most) {
+  const std::string text = target.Get(key);
+  if (text.empty()) return most;
+  std::size_t count = 0;
+  const auto [end, failure] = std::from_chars(text.data(), text.data() + text.size(), count);
+  if (failure != std::errc() || end != text.data() + text.size())
+    return Refusal(400, "InvalidArgument", key + " is no number");
+  return std::min(count, most);
 }
 
 void Door::Serve(HttpConnection& http) {
   while (true) {
     const auto head = http.ReadRequest();
-    if (!head) SendError(http, 400, "InvalidRequest", head.error().message);
+    if (!head) SendError(http, Fault{400, "InvalidRequest", head.error().message});
     if (!head || !*head || !Answer(http, **head) || !http.reusable()) return;
   }
 }
 
-bool Door::CheckOldAddress(const Request& request, const OldClaim& claim, std::string& code,
-                           std::string& words) {
-  const auto secret = keys_.SecretOf(claim.key_id);
-  code = "InvalidAccessKeyId";
-  words = kUnknownKey;
-  if (!secret) return false;
-  code = "AccessDenied";
-  words = kExpired;
-  if (claim.until < static_cast<std::int64_t>(world_.NowUs() / 1'000'000)) return false;
-  code = "SignatureDoesNotMatch";
-  words = kWrongSignature;
-  return SecretsEqual(OldSignatureOf(claim, *secret, request.head), claim.signature);
+Answered<std::string> Door::SecretOf(const std::string& key_id) {
+  const auto secret = keys_.SecretOf(key_id);
+  if (!secret) return Refusal(secret.error());
+  if (!*secret) return Refusal(403, "InvalidAccessKeyId", kUnknownKey);
+  return **secret;
 }
 
-bool Door::CheckSignature(Request& request, std::string& code, std::string& words) {
-  if (const auto old = ReadOldClaim(request.head, request.target))
-    return CheckOldAddress(request, *old, code, words);
-  const auto claim = ReadClaim(request.head, request.target);
-  code = "AccessDenied";
-  words = "the request is not signed with signature version 4; homeostat data key create makes a key";
-  if (!claim) return false;
-  request.claim = *claim;
-  const auto secret = keys_.SecretOf(claim->key_id);
-  code = "InvalidAccessKeyId";
-  words = kUnknownKey;
-  if (!secret) return false;
-  const auto moment = SecondsOf(claim->moment);
+Answered<void> Door::CheckSignature(Request& request) {
   const auto now = static_cast<std::int64_t>(world_.NowUs() / 1'000'000);
-  code = "RequestTimeTooSkewed";
-  words = "the request was signed at " + claim->moment + ", which is too far from " + IsoTime(world_.NowUs());
-  if (!moment || claim->scope.substr(0, 8) != claim->moment.substr(0, 8) || *moment > now + kClockSpan)
-    return false;
-  if (claim->expires_s == 0 && *moment < now - kClockSpan) return false;
-  code = "AccessDenied";
-  words = kExpired;
-  if (claim->expires_s > 0 && *moment + static_cast<std::int64_t>(claim->expires_s) < now) return false;
+  if (const auto old = ReadOldClaim(request.head, request.target)) {
+    const auto secret = SecretOf(old->key_id);
+    if (!secret) return std::unexpected(secret.error());
+    if (old->until < now) return Refusal(403, "AccessDenied", kExpired);
+    if (SecretsEqual(OldSignatureOf(*old, *secret, request.head), old->signature)) return {};
+    return Refusal(403, "SignatureDoesNotMatch", kWrongSignature);
+  }
+  const auto claim = ReadClaim(request.head, request.target);
+  if (!claim)
+    return Refusal(
+        403, "AccessDenied",
+        "the request is not signed with signature version 4; homeostat data key create makes a key");
+  request.claim = *claim;
+  const auto secret = SecretOf(claim->key_id);
+  if (!secret) return std::unexpected(secret.error());
+  const auto moment = SecondsOf(claim->moment);
+  if (!moment || claim->scope.substr(0, 8) != claim->moment.substr(0, 8) || *moment > now + kClockSpan ||
+      (claim->expires_s == 0 && *moment < now - kClockSpan))
+    return Refusal(
+        403, "RequestTimeTooSkewed",
+        "the request was signed at " + claim->moment + ", which is too far from " + IsoTime(world_.NowUs()));
+  if (claim->expires_s > 0 && *moment + static_cast<std::int64_t>(claim->expires_s) < now)
+    return Refusal(403, "AccessDenied", kExpired);
   request.signing_key = SigningKey(*secret, claim->scope);
-  code = "SignatureDoesNotMatch";
-  words = kWrongSignature;
   // A signature that leaves out whose server is meant would be good elsewhere too.
-  return std::ranges::find(claim->headers, "host") != claim->headers.end() &&
-         SecretsEqual(SignatureOf(*claim, request.signing_key, request.head, request.target),
-                      claim->signature);
+  if (std::ranges::find(claim->headers, "host") == claim->headers.end() ||
+      !SecretsEqual(SignatureOf(*claim, request.signing_key, request.head, request.target), claim->signature))
+    return Refusal(403, "SignatureDoesNotMatch", kWrongSignature);
+  return {};
 }
 
 bool Door::Answer(HttpConnection& http, const HttpHead& head) {
   auto target = SplitTarget(head.target);
-  if (!target) return SendError(http, 400, "InvalidURI", "the address is not well-formed");
+  if (!target) return SendError(http, Fault{400, "InvalidURI", "the address is not well-formed"});
   Request request{http, head, std::move(*target), {}, {}, {}, {}};
-  std::string code, words;
-  if (!CheckSignature(request, code, words)) return SendError(http, 403, code, words);
+  if (const auto proven = CheckSignature(request); !proven) return SendError(http, proven.error());
+  // An address that allows one upload must not give other objects away.
+  if (!head.Header("x-amz-copy-source").empty() &&
+      std::ranges::find(request.claim.headers, "x-amz-copy-source") == request.claim.headers.end())
+    return SendError(http, Fault{403, "AccessDenied", "x-amz-copy-source is not among the signed headers"});
+  MoveSignedQuery(request.target.query, request.head.headers);
   const std::string path = request.target.path.substr(1);
   const std::size_t slash = std::min(path.find('/'), path.size());
   request.bucket = path.substr(0, slash);
   request.key = path.substr(std::min(slash + 1, path.size()));
-  if (request.bucket.empty()) return ListBuckets(request);
+  const Resource resource = path.empty()          ? Resource::kService
+                            : request.key.empty() ? Resource::kBucket
+                                                  : Resource::kObject;
   const auto good = CheckObjectName(request.key.empty() ? request.bucket : request.Name());
-  if (!good)
-    return SendError(http, 400, request.key.empty() ? "InvalidBucketName" : "InvalidURI",
-                     good.error().message);
-  return request.key.empty() ? AnswerBucket(request) : AnswerObject(request);
+  if (!good && resource != Resource::kService)
+    return SendError(
+        http, Fault{400, request.key.empty() ? "InvalidBucketName" : "InvalidURI", good.error().message});
+  const auto operation = FindOperation(head.method, resource, request.target.query, request.head.headers);
+  if (!operation) return SendError(http, Fault{501, "NotImplemented", operation.error().message});
+  return Run(*operation, request);
 }
 
-bool Door::AnswerBucket(Request& request) {
-  const std::string& method = request.head.method;
-  const HttpTargetParts& target = request.target;
-  if (method == "PUT") return MakeBucket(request);
-  if (method == "DELETE") return DropBucket(request);
-  if (method == "POST" && target.Has("delete")) return DeleteMany(request);
-  if (method != "GET" && method != "HEAD")
-    return SendError(request.http, 501, "NotImplemented", "not for buckets here");
-  if (!HasBucket(request.bucket))
-    return SendError(request.http, 404, "NoSuchBucket", "there is no bucket " + request.bucket);
-  if (method == "HEAD") return request.http.Respond(200, {}, "");
-  if (target.Has("location")) return SendXml(request.http, "<LocationConstraint></LocationConstraint>");
-  if (target.Has("versioning"))
-    return SendXml(request.http, "<VersioningConfiguration></VersioningConfiguration>");
-  if (target.Has("uploads")) return ListUploads(request);
-  for (const char* page :
-       {"acl", "policy", "lifecycle", "cors", "website", "tagging", "encryption", "versions"}) {
-    if (target.Has(page))
-      return SendError(request.http, 501, "NotImplemented", std::string(page) + " is not for buckets here");
+bool Door::Run(Operation operation, Request& request) {
+  const auto of_bucket = [&](const auto& answer) {
+    const auto found = FindBucket(request.bucket);
+    return found ? answer() : SendError(request.http, found.error());
+  };
+  switch (operation) {
+    case Operation::kListBuckets:
+      return ListBuckets(request);
+    case Operation::kCreateBucket:
+      return MakeBucket(request);
+    case Operation::kDeleteBucket:
+      return of_bucket([&] { return DropBucket(request); });
+    case Operation::kHeadBucket:
+      return of_bucket([&] { return request.http.Respond(200, {}, ""); });
+    case Operation::kGetBucketLocation:
+      return of_bucket([&] { return SendXml(request.http, "<LocationConstraint></LocationConstraint>"); });
+    case Operation::kGetBucketVersioning:
+      return of_bucket(
+          [&] { return SendXml(request.http, "<VersioningConfiguration></VersioningConfiguration>"); });
+    case Operation::kListObjects:
+      return of_bucket([&] { return ListObjects(request); });
+    case Operation::kListMultipartUploads:
+      return of_bucket([&] { return ListUploads(request); });
+    case Operation::kDeleteObjects:
+      return DeleteMany(request);
+    case Operation::kGetObject:
+      return Get(request);
+    case Operation::kPutObject:
+      return Put(request);
+    case Operation::kCopyObject:
+      return Copy(request);
+    case Operation::kDeleteObject:
+      return Delete(request);
+    case Operation::kCreateMultipartUpload:
+      return StartUpload(request);
+    case Operation::kUploadPart:
+      return TakePart(request);
+    case Operation::kCompleteMultipartUpload:
+      return CompleteUpload(request);
+    case Operation::kAbortMultipartUpload:
+      return DropUpload(request);
+    case Operation::kListParts:
+      return ListParts(request);
   }
-  return ListObjects(request);
-}
-
-bool Door::AnswerObject(Request& request) {
-  const std::string& method = request.head.method;
-  const HttpTargetParts& target = request.target;
-  if (target.Has("acl") || target.Has("tagging"))
-    return SendError(request.http, 501, "NotImplemented", "there are no access lists and tags here");
-  if (method == "POST" && target.Has("uploads")) return StartUpload(request);
-  if (target.Has("uploadId")) {
-    if (method == "PUT") return TakePart(request);
-    if (method == "POST") return CompleteUpload(request);
-    if (method == "DELETE") return DropUpload(request);
-    return ListParts(request);
-  }
-  if (method == "GET" || method == "HEAD") return Get(request);
-  if (method == "PUT") return request.head.Header("x-amz-copy-source").empty() ? Put(request) : Copy(request);
-  if (method == "DELETE") return Delete(request);
-  return SendError(request.http, 501, "NotImplemented", method + " is not for objects here");
+  return false;
 }
 
 }  // namespace hs::s3

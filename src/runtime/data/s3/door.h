@@ -1,27 +1,34 @@
 // Objects for programs that speak S3. A bucket is the first folder of names: `logs/monday.txt` is `monday.txt` in the
 // bucket `logs`. Buckets are there while they hold something, or were made.
 //
-// Understood: signature version 4 in header, address and chunks; lists of both versions; ranges; multipart uploads with
-// parts of up to 64 MiB; copies; DeleteObjects. There are no versions, no access lists and no owners.
+// core/data/s3_operations.h lists what is understood. There are no versions, no access lists and no owners.
 #pragma once
 
+#include <optional>
 #include <string>
+#include <vector>
 
+#include "core/data/multipart.h"
+#include "core/data/s3_operations.h"
 #include "runtime/data/object_store.h"
-#include "runtime/data/s3/signature.h"
+#include "runtime/data/s3/body.h"
+#include "runtime/data/s3/request.h"
 #include "runtime/data/s3_keys.h"
 
 namespace hs::s3 {
 
-struct Request {
-  HttpConnection& http;
-  const HttpHead& head;
-  HttpTargetParts target;
-  Claim claim;
-  std::string signing_key;
-  std::string bucket;
-  std::string key;
-  std::string Name() const { return bucket + "/" + key; }
+// A multipart upload, as the boxes that answer have it.
+struct Upload {
+  std::string id;
+  UploadFacts facts;
+  std::string about;    // what the client said of the object, as AboutOf has it
+  ObjectRecord object;  // where facts.is_object
+};
+
+// What lets a conditional write go on.
+struct Admission {
+  NameLease lease;
+  std::uint64_t first_since = 0;  // as PutOrder has it
 };
 
 class Door {
@@ -33,14 +40,13 @@ class Door {
 
  private:
   bool Answer(HttpConnection& http, const HttpHead& head);
-  bool CheckSignature(Request& request, std::string& code, std::string& words);
-  bool CheckOldAddress(const Request& request, const OldClaim& claim, std::string& code, std::string& words);
-  bool AnswerBucket(Request& request);
-  bool AnswerObject(Request& request);
+  Answered<void> CheckSignature(Request& request);
+  Answered<std::string> SecretOf(const std::string& key_id);
+  bool Run(Operation operation, Request& request);
 
   // ---- buckets.cc
   bool ListBuckets(Request& request);
-  bool HasBucket(const std::string& bucket);
+  Answered<void> FindBucket(const std::string& bucket);
   bool MakeBucket(Request& request);
   bool DropBucket(Request& request);
   bool ListObjects(Request& request);
@@ -53,14 +59,19 @@ class Door {
   bool DropUpload(Request& request);
   bool ListParts(Request& request);
   bool ListUploads(Request& request);
-  std::string ReadWords(const ObjectRecord& mark);
-  Result<std::vector<ObjectRecord>> PartsOf(const std::string& upload);
+  Result<std::string> ReadSmall(const ObjectRecord& record);
+  Answered<Upload> FindUpload(const Request& request);
+  Answered<UploadOutcome> ClaimOutcome(const std::string& upload, UploadOutcome wanted);
+  Answered<ObjectRecord> JoinParts(const Request& request, Upload& upload, const std::string& xml);
 
   // ---- objects.cc
   bool Get(Request& request);
   bool Put(Request& request);
   bool Copy(Request& request);
   bool Delete(Request& request);
+  Answered<ObjectRecord> FindObject(const std::string& name);
+  Answered<Admission> Admit(const Request& request);
+  Answered<ObjectRecord> Write(const Request& request, PutOrder order, const ByteSource& source);
 
   ObjectStore& objects_;
   S3Keys& keys_;
@@ -70,34 +81,23 @@ class Door {
 inline constexpr std::uint32_t kCopies = 2;
 inline constexpr std::string_view kBucketsPrefix = ".buckets/";
 
-// What clients send as a body: checked against what they signed, with its MD5.
-class BodyReader {
- public:
-  explicit BodyReader(Request& request);
-  std::ptrdiff_t operator()(char* into, std::size_t size);
-  std::string Md5() const { return md5_; }  // hex; once the end was read
-
- private:
-  bool IsAsSigned();
-  std::function<std::ptrdiff_t(char*, std::size_t)> read_;
-  std::string payload_;     // SHA-256 in hex that was signed, or a word
-  std::string wanted_md5_;  // base64, of Content-MD5
-  RunningDigest sha256_;
-  RunningDigest md5_running_{RunningDigest::Kind::kMd5};
-  std::string md5_;
-  bool ended_ = false;
-};
-
-// Headers that belong to an object, as lines; kept beside it and given back with it.
+// ObjectRecord::about: the ETag, then the headers that belong to the object, as lines. A checksum is a line `NAME=VALUE`,
+// which version 0.2.0 passes over.
 std::string AboutOf(const HttpHead& head, const std::string& etag);
+std::string ChecksumLine(const Checksum& checksum);  // empty without an algorithm
+Checksum ChecksumIn(const std::string& about);
+std::string WithoutChecksum(const std::string& about);
 HttpHeaders HeadersOf(const ObjectRecord& record);
 std::string EtagOf(const ObjectRecord& record);  // without quotes
+
+// The number under a query key, `most` at most and without the key.
+Answered<std::size_t> CountIn(const HttpTargetParts& target, const std::string& key, std::size_t most);
 
 std::string IsoTime(std::uint64_t us);   // 2026-12-24T10:15:00.000Z
 std::string HttpTime(std::uint64_t us);  // Thu, 24 Dec 2026 10:15:00 GMT
 
-bool SendXml(HttpConnection& http, const std::string& body);
-bool SendError(HttpConnection& http, int status, const std::string& code, const std::string& words);
+bool SendXml(HttpConnection& http, const std::string& body, HttpHeaders headers = {});
+bool SendError(HttpConnection& http, const Fault& fault);
 bool SendError(HttpConnection& http, const Error& error);
 
 }  // namespace hs::s3

@@ -168,9 +168,9 @@ std::optional<std::int64_t> SecondsOf(const std::string& moment) {
 // ------------------------------------------------------------------------------------------------ chunks
 
 ChunkReader::ChunkReader(const Claim& claim, std::string signing_key, Read read)
-    : scope_line_("AWS4-HMAC-SHA256-PAYLOAD\n" + claim.moment + "\n" + claim.scope + "\n"),
+    : scope_line_("\n" + claim.moment + "\n" + claim.scope + "\n"),
       signing_key_(std::move(signing_key)),
-      is_signed_(claim.payload == kSignedChunks),
+      is_signed_(claim.payload != kUnsignedChunks),
       previous_(claim.signature),
       read_(std::move(read)) {}
 
@@ -216,16 +216,46 @@ bool ChunkReader::NextChunk() {
   if (is_signed_) {
     constexpr std::string_view kMark = "chunk-signature=";
     const std::size_t mark = line->find(kMark);
-    const std::string text = scope_line_ + previous_ + "\n" + Sha256("").Hex() + "\n" + Sha256(chunk_).Hex();
+    const std::string text = "AWS4-HMAC-SHA256-PAYLOAD" + scope_line_ + previous_ + "\n" + Sha256("").Hex() +
+                             "\n" + Sha256(chunk_).Hex();
     previous_ = HexText(Hmac(signing_key_, text));
     if (mark == std::string::npos || !SecretsEqual(line->substr(mark + kMark.size()), previous_))
       return false;
   }
-  if (size > 0) return ReadLine().has_value();
-  ended_ = true;
-  char rest[1024];  // an empty line, or trailers
-  for (std::ptrdiff_t got = 1; got > 0;) got = ReadSome(rest, sizeof rest);
-  return true;
+  if (size > 0) return ReadLine() == "";
+  ended_ = ReadTrailers();
+  return ended_;
+}
+
+// Clients differ in how they end these lines, and in the empty lines between them.
+bool ChunkReader::ReadTrailers() {
+  constexpr std::size_t kTrailersMax = 4096;
+  std::string rest;
+  char piece[1024];
+  for (std::ptrdiff_t got = 1; got > 0;) {
+    got = ReadSome(piece, sizeof piece);
+    if (got < 0 || rest.size() > kTrailersMax) return false;
+    rest.append(piece, static_cast<std::size_t>(got));
+  }
+  std::erase_if(rest, [](char c) { return c == '\r' || c == ' '; });
+  std::string canonical, signature;
+  for (const std::string& line : SplitAt(rest, '\n')) {
+    if (line.empty()) continue;
+    const std::size_t colon = line.find(':');
+    if (colon == std::string::npos) return false;
+    std::string name = line.substr(0, colon);
+    for (char& c : name) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c;
+    if (name == "x-amz-trailer-signature") {
+      signature = line.substr(colon + 1);
+      continue;
+    }
+    canonical += name + line.substr(colon) + "\n";
+    trailers_.emplace_back(std::move(name), line.substr(colon + 1));
+  }
+  if (!is_signed_ || trailers_.empty()) return true;
+  const std::string text =
+      "AWS4-HMAC-SHA256-TRAILER" + scope_line_ + previous_ + "\n" + Sha256(canonical).Hex();
+  return SecretsEqual(signature, HexText(Hmac(signing_key_, text)));
 }
 
 std::ptrdiff_t ChunkReader::operator()(char* into, std::size_t size) {

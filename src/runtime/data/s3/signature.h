@@ -46,6 +46,7 @@ std::string SignatureOf(const Claim& claim, const std::string& signing_key, cons
 std::optional<std::int64_t> SecondsOf(const std::string& moment);
 
 inline constexpr std::string_view kSignedChunks = "STREAMING-AWS4-HMAC-SHA256-PAYLOAD";
+inline constexpr std::string_view kSignedChunksWithTrailer = "STREAMING-AWS4-HMAC-SHA256-PAYLOAD-TRAILER";
 inline constexpr std::string_view kUnsignedChunks = "STREAMING-UNSIGNED-PAYLOAD-TRAILER";
 
 // Takes the chunks of a body apart and checks the signature of each (nothing else reads them). -1 from Read when one is
@@ -55,8 +56,11 @@ class ChunkReader {
   using Read = std::function<std::ptrdiff_t(char*, std::size_t)>;
   ChunkReader(const Claim& claim, std::string signing_key, Read read);
   std::ptrdiff_t operator()(char* into, std::size_t size);
+  // The headers behind the last chunk, once the end was read. Those of signed chunks are verified.
+  const HttpHeaders& trailers() const { return trailers_; }
 
  private:
+  bool ReadTrailers();
   bool NextChunk();
   std::optional<std::string> ReadLine();
   std::ptrdiff_t ReadSome(char* into, std::size_t size);
@@ -71,6 +75,7 @@ class ChunkReader {
   std::string chunk_;  // whole, and verified
   std::size_t given_ = 0;
   bool ended_ = false;
+  HttpHeaders trailers_;
 };
 
 }  // namespace hs::s3

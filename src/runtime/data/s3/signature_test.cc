@@ -96,12 +96,13 @@ std::string Chunks() {
 }
 
 // What is read until the end, or "broken".
-std::string ReadChunks(std::string text) {
+std::string ReadChunks(std::string text, bool with_trailer = false) {
   Claim claim;
   claim.moment = "20130524T000000Z";
   claim.scope = "20130524/us-east-1/s3/aws4_request";
   claim.signature = "4f232c4386841ef735655705268965c44a0e4690baa4adea153f7db9fa80a0a9";
-  claim.payload = kSignedChunks;
+  claim.payload = with_trailer ? kSignedChunksWithTrailer : kSignedChunks;
+  if (with_trailer) claim.signature = "106e2a8a18243abcf37539882f36619c00e2dfc72633413f02d3b74544bfeb8e";
   std::size_t at = 0;
   ChunkReader reader(claim, SigningKey(kSecret, claim.scope), [&](char* into, std::size_t size) {
     const std::size_t taken = text.copy(into, std::min<std::size_t>(size, 1000), at);
@@ -120,6 +121,22 @@ std::string ReadChunks(std::string text) {
 
 TEST(ChunkReader, GivesTheBytesOfGoodChunks) {
   EXPECT_TRUE(ReadChunks(Chunks()) == std::string(66'560, 'a'));
+}
+
+// The signatures are those of the reference's example with a trailing checksum.
+TEST(ChunkReader, ChecksTheSignatureOfATrailer) {
+  const std::string chunks =
+      "10000;chunk-signature=b474d8862b1487a5145d686f57f013e54db672cee1c953b3010fb58501ef5aa2\r\n" +
+      std::string(65'536, 'a') +
+      "\r\n400;chunk-signature=1c1344b170168f8e65b41376b44b20fe354e373826ccbbe2c1d40a8cae51e5c7\r\n" +
+      std::string(1024, 'a') +
+      "\r\n0;chunk-signature=2ca2aba2005185cf7159c6277faf83795951dd77a3a99e6e65d5c9f85863f992\r\n";
+  const std::string signature =
+      "x-amz-trailer-signature:d81f82fc3505edab99d459891051a732e8730629a2e4a59689829ca17fe2e435\r\n\r\n";
+  EXPECT_TRUE(ReadChunks(chunks + "x-amz-checksum-crc32c:sOO8/Q==\r\n" + signature, true) ==
+              std::string(66'560, 'a'));
+  EXPECT_TRUE(ReadChunks(chunks + "x-amz-checksum-crc32c:AAAAAA==\r\n" + signature, true) == "broken");
+  EXPECT_TRUE(ReadChunks(chunks + "x-amz-checksum-crc32c:sOO8/Q==\r\n\r\n", true) == "broken");
 }
 
 TEST(ChunkReader, RefusesChangedAndMissingChunks) {

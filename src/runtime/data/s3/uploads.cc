@@ -1,6 +1,11 @@
 // Multipart uploads: parts are objects of the program's own until the list of them becomes an object.
+// core/data/multipart.h decides what a request does.
 #include <algorithm>
+#include <array>
 #include <charconv>
+#include <functional>
+#include <limits>
+#include <tuple>
 
 #include "runtime/crypto/primitives.h"
 #include "runtime/data/s3/door.h"
@@ -10,7 +15,12 @@ namespace hs::s3 {
 namespace {
 
 constexpr std::uint32_t kPartNumberMax = 10'000;
-constexpr std::size_t kCompleteBodyMax = 4u << 20;
+constexpr std::size_t kUploadRowsMax = 1000;
+// The contents of an upload's outcome.
+constexpr const char* kCompleteWord = "complete";
+constexpr const char* kAbortWord = "abort";
+// Where an object's checksum has its value, that of an open upload has its type.
+constexpr const char* kComposite = "COMPOSITE";
 
 std::optional<std::uint32_t> PartNumber(const std::string& text) {
   std::uint32_t number = 0;
@@ -20,151 +30,340 @@ std::optional<std::uint32_t> PartNumber(const std::string& text) {
   return number;
 }
 
-// A part's own record says of which object it is, and its MD5 (ObjectRecord::about).
+// A part's own record says of which object it is, its MD5, and its checksum where the upload has one (ObjectRecord::about).
 std::string Md5Of(const ObjectRecord& part) {
   const std::size_t line = part.about.find('\n');
-  return line == std::string::npos ? "" : part.about.substr(line + 1);
+  return line == std::string::npos ? "" : part.about.substr(line + 1, 32);
 }
 
 std::uint32_t NumberOf(const ObjectRecord& part) {
   return PartNumber(part.name.substr(part.name.rfind('/') + 1)).value_or(0);
 }
 
-std::string MarkOf(const std::string& upload) { return std::string(kUploadsPrefix) + upload; }
+std::unexpected<Fault> NoSuchUpload() {
+  return Refusal(404, "NoSuchUpload", "there is no such upload of this key, or it has ended");
+}
 
-bool IsUpload(const std::string& id) {
-  return id.size() == 16 &&
-         std::ranges::all_of(id, [](char c) { return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f'); });
+struct NamedPart {
+  std::uint32_t number = 0;
+  std::string md5;
+  std::string xml;
+};
+
+Answered<std::vector<NamedPart>> ReadNamedParts(const std::string& xml) {
+  std::vector<NamedPart> parts;
+  for (std::string& block : Blocks(xml, "Part")) {
+    const auto numbers = Elements(block, "PartNumber");
+    auto etags = Elements(block, "ETag");
+    const auto number = numbers.empty() ? std::nullopt : PartNumber(numbers.front());
+    if (!number || etags.empty()) return Refusal(400, "InvalidPart", "a part has no number or no ETag");
+    if (!parts.empty() && parts.back().number >= *number)
+      return Refusal(400, "InvalidPartOrder", "the parts are not in the order of their numbers");
+    std::erase(etags.front(), '"');
+    parts.push_back({*number, std::move(etags.front()), std::move(block)});
+  }
+  if (parts.empty()) return Refusal(400, "MalformedXML", "no part is named");
+  return parts;
+}
+
+std::string EtagOfParts(const std::vector<NamedPart>& parts) {
+  RunningDigest running(RunningDigest::Kind::kMd5);
+  for (const NamedPart& part : parts) {
+    std::array<std::uint8_t, 16> md5{};
+    ParseHex(part.md5, md5.data(), md5.size());
+    running.Add({reinterpret_cast<const char*>(md5.data()), md5.size()});
+  }
+  const std::string sum = running.Finish();
+  return HexOf(reinterpret_cast<const std::uint8_t*>(sum.data()), sum.size()) + "-" +
+         std::to_string(parts.size());
+}
+
+// Of the object, checked against what the client says of it and of each part. `plan`: the upload's algorithm and type.
+Answered<Checksum> ChecksumOfParts(const HttpHead& head, const Checksum& plan,
+                                   const std::vector<NamedPart>& named,
+                                   const std::vector<ObjectRecord>& parts) {
+  std::vector<PartChecksum> values;
+  for (std::size_t i = 0; i < parts.size() && !plan.algorithm.empty(); ++i) {
+    const Checksum own = ChecksumIn(parts[i].about);
+    if (own.algorithm != plan.algorithm) break;  // version 0.2.0 took this part
+    const auto said = Elements(named[i].xml, "Checksum" + own.Name());
+    if (!said.empty() && said.front() != own.value)
+      return Refusal(400, "InvalidPart", "part " + std::to_string(named[i].number) + " has another checksum");
+    values.push_back({own.value, parts[i].size});
+  }
+  const Checksum whole = values.size() == parts.size()
+                             ? JoinChecksums(plan.algorithm, plan.value == kComposite, values)
+                             : Checksum{};
+  for (const Checksum& said : ChecksumsIn(head.headers)) {
+    if (said.algorithm != whole.algorithm)
+      return Refusal(400, "InvalidRequest",
+                     "the upload was not created with the algorithm of " + said.Header());
+    if (said.value != whole.value && said.value != whole.value.substr(0, whole.value.find('-')))
+      return Refusal(400, "BadDigest", "the object does not have the checksum of " + said.Header());
+  }
+  if (const auto type = head.Header("x-amz-checksum-type");
+      !type.empty() && !plan.algorithm.empty() && type != plan.value)
+    return Refusal(400, "BadDigest", "the upload was created with the checksum type " + plan.value);
+  return whole;
 }
 
 }  // namespace
 
+Result<std::string> Door::ReadSmall(const ObjectRecord& record) {
+  std::string text;
+  const auto sent = objects_.Send(record, 0, record.size, [&](std::string_view bytes) {
+    text += bytes;
+    return true;
+  });
+  if (!sent) return Fail(Reaction::kRetryLater, sent.error().message);
+  return text;
+}
+
+Answered<Upload> Door::FindUpload(const Request& request) {
+  Upload upload;
+  upload.id = request.target.Get("uploadId");
+  if (!IsUploadId(upload.id)) return NoSuchUpload();
+  auto seen = objects_.LookAll({UploadMarkName(upload.id), UploadOutcomeName(upload.id), request.Name()});
+  if (!seen[0]) {
+    const auto mark = objects_.Look(UploadMarkName(upload.id));
+    if (!mark && mark.error().reaction != Reaction::kFixInput) return Refusal(mark.error());
+    if (mark) seen[0] = *mark;
+  }
+  const auto there = [&](std::size_t i) { return seen[i] && seen[i]->record.kind != ObjectKind::kRemoved; };
+  if (there(0)) {
+    const auto words = ReadSmall(seen[0]->record);
+    if (!words) return Refusal(words.error());
+    if (!words->starts_with(request.Name() + "\n")) return NoSuchUpload();
+    upload.facts.marked = true;
+    upload.about = words->substr(request.Name().size() + 1);
+  }
+  if (there(1))
+    upload.facts.outcome =
+        seen[1]->record.digest == Sha256(kAbortWord) ? UploadOutcome::kAbort : UploadOutcome::kComplete;
+  upload.facts.is_object = there(2) && seen[2]->record.upload == upload.id;
+  if (upload.facts.is_object) upload.object = std::move(seen[2]->record);
+  return upload;
+}
+
+Answered<UploadOutcome> Door::ClaimOutcome(const std::string& upload, UploadOutcome wanted) {
+  const auto put = objects_.Put({{.name = UploadOutcomeName(upload),
+                                  .bytes = wanted == UploadOutcome::kAbort ? kAbortWord : kCompleteWord,
+                                  .copies = kCopies,
+                                  .only_if_absent = true}});
+  if (!put) return Refusal(put.error());
+  return put->front().digest == Sha256(kAbortWord) ? UploadOutcome::kAbort : UploadOutcome::kComplete;
+}
+
 bool Door::StartUpload(Request& request) {
+  Checksum plan{AlgorithmOf(request.head.Header("x-amz-checksum-algorithm")),
+                std::string(request.head.Header("x-amz-checksum-type"))};
+  if (plan.value.empty() && !plan.algorithm.empty())
+    plan.value = plan.algorithm == "crc64nvme" ? "FULL_OBJECT" : kComposite;
+  const bool fits = plan.value == kComposite ? !plan.algorithm.empty() && plan.algorithm != "crc64nvme"
+                                             : plan.value.empty() || CrcOf(plan.algorithm) != nullptr;
+  if (!fits)
+    return SendError(request.http,
+                     Fault{400, "InvalidRequest", "this checksum type does not go with this algorithm"});
   const std::string random = RandomBytes(8);
   const std::string upload = HexOf(reinterpret_cast<const std::uint8_t*>(random.data()), random.size());
   // Of what it is, then what the client says of it.
-  const std::string words = request.Name() + "\n" + AboutOf(request.head, "");
-  const auto put = objects_.Put({{MarkOf(upload), words, {}, kCopies}});
+  const std::string words = request.Name() + "\n" + AboutOf(request.head, "") + ChecksumLine(plan);
+  const auto put = objects_.Put({{UploadMarkName(upload), words, {}, kCopies}});
   if (!put) return SendError(request.http, put.error());
-  return SendXml(request.http, "<InitiateMultipartUploadResult>" + Tag("Bucket", request.bucket) +
-                                   Tag("Key", request.key) + Tag("UploadId", upload) +
-                                   "</InitiateMultipartUploadResult>");
+  HttpHeaders headers;
+  if (!plan.algorithm.empty())
+    headers = {{"x-amz-checksum-algorithm", plan.Name()}, {"x-amz-checksum-type", plan.value}};
+  return SendXml(request.http,
+                 "<InitiateMultipartUploadResult>" + Tag("Bucket", request.bucket) + Tag("Key", request.key) +
+                     Tag("UploadId", upload) + "</InitiateMultipartUploadResult>",
+                 std::move(headers));
 }
 
 bool Door::TakePart(Request& request) {
   const auto number = PartNumber(request.target.Get("partNumber"));
-  const std::string upload = request.target.Get("uploadId");
-  if (!number || !IsUpload(upload))
-    return SendError(request.http, 400, "InvalidArgument", "this part has no number from 1 to 10000");
-  if (!request.head.Header("x-amz-copy-source").empty())
-    return SendError(request.http, 501, "NotImplemented", "parts cannot be copied here");
+  if (!number)
+    return SendError(request.http, Fault{400, "InvalidArgument", "this part has no number from 1 to 10000"});
   if (request.head.length.value_or(0) > kPartSize + (1u << 20))
-    return SendError(request.http, 400, "EntityTooLarge", "a part has at most 64 MiB here");
-  if (!objects_.Look(MarkOf(upload)))
-    return SendError(request.http, 404, "NoSuchUpload", "there is no such upload");
-  BodyReader body(request);
-  const PutOrder order{request.Name(), kCopies, false, [&] { return body.Md5(); }};
-  const auto part = objects_.PutPart(order, upload, *number,
-                                     [&body](char* into, std::size_t size) { return body(into, size); });
-  if (!part) return SendError(request.http, part.error());
-  return request.http.Respond(200, {{"ETag", "\"" + body.Md5() + "\""}}, "");
+    return SendError(request.http, Fault{400, "EntityTooLarge", "a part has at most 64 MiB here"});
+  Answered<Upload> upload;
+  const auto is_open = [&] {
+    upload = FindUpload(request);
+    if (upload && !TakesParts(upload->facts)) upload = NoSuchUpload();
+    return upload.has_value();
+  };
+  if (!is_open()) return SendError(request.http, upload.error());
+  const std::string id = upload->id;
+  const std::string algorithm = ChecksumIn(upload->about).algorithm;
+  BodyReader body(request, algorithm);
+  if (body.fault()) return SendError(request.http, *body.fault());
+  PutOrder order{request.Name(), kCopies, false,
+                 [&] { return body.Md5() + (algorithm.empty() ? "" : ChecksumLine(body.checksum())); }};
+  // A slow request must not replace a part of what has become an object meanwhile.
+  order.admit = [&]() -> Result<std::uint64_t> {
+    if (!is_open()) return BadInput(upload.error().message);
+    return 0;
+  };
+  const auto part = objects_.PutPart(order, id, *number, std::ref(body));
+  if (!upload) return SendError(request.http, upload.error());
+  if (!part) return SendError(request.http, body.fault().value_or(Refusal(part.error()).error()));
+  HttpHeaders headers{{"ETag", "\"" + body.Md5() + "\""}};
+  if (!body.checksum().algorithm.empty())
+    headers.emplace_back(body.checksum().Header(), body.checksum().value);
+  return request.http.Respond(200, headers, "");
 }
 
-std::string Door::ReadWords(const ObjectRecord& mark) {
-  std::string words;
-  (void)objects_.Send(mark, 0, mark.size, [&](std::string_view bytes) {
-    words += bytes;
-    return true;
-  });
-  return words;
-}
-
-Result<std::vector<ObjectRecord>> Door::PartsOf(const std::string& upload) {
-  return objects_.Records(std::string(kPartsPrefix) + upload + "/", "", kPartNumberMax + 1);
+// A request that is refused for its own content leaves the upload open.
+Answered<ObjectRecord> Door::JoinParts(const Request& request, Upload& upload, const std::string& xml) {
+  const auto named = ReadNamedParts(xml);
+  if (!named) return std::unexpected(named.error());
+  const std::string etag = EtagOfParts(*named);
+  if (StepToComplete(upload.facts) == UploadStep::kRefuse) return NoSuchUpload();
+  if (StepToComplete(upload.facts) == UploadStep::kRepeat) {
+    if (EtagOf(upload.object) != etag) return NoSuchUpload();
+    if (const auto copies = objects_.EnsureCopies(upload.object); !copies) return Refusal(copies.error());
+    return upload.object;
+  }
+  const SeenObjects there =
+      objects_.Seen(std::string(kPartsPrefix) + upload.id + "/", "", kPartNumberMax + 1);
+  std::vector<ObjectRecord> records;
+  std::vector<ObjectPart> parts;
+  std::string digests;
+  std::uint64_t size = 0;
+  for (const NamedPart& part : *named) {
+    const auto found = std::ranges::lower_bound(there.rows, part.number, {},
+                                                [](const SeenObject& seen) { return NumberOf(seen.record); });
+    if (found == there.rows.end() || NumberOf(found->record) != part.number ||
+        Md5Of(found->record) != part.md5) {
+      if (!there.whole) return Refusal(there.whole.error());
+      return Refusal(400, "InvalidPart",
+                     "part " + std::to_string(part.number) + " is missing, or has another ETag");
+    }
+    const ObjectRecord& record = records.emplace_back(found->record);
+    parts.push_back({part.number, record.size, record.digest});
+    digests.append(reinterpret_cast<const char*>(record.digest.bytes.data()), record.digest.bytes.size());
+    size += record.size;
+  }
+  if (const auto said = request.head.Header("x-amz-mp-object-size");
+      !said.empty() && said != std::to_string(size))
+    return Refusal(400, "InvalidRequest",
+                   "the parts have " + std::to_string(size) + " bytes, not x-amz-mp-object-size");
+  const auto checksum = ChecksumOfParts(request.head, ChecksumIn(upload.about), *named, records);
+  if (!checksum) return std::unexpected(checksum.error());
+  const auto admission = Admit(request);
+  if (!admission) return std::unexpected(admission.error());
+  if (StepToComplete(upload.facts) == UploadStep::kClaim) {
+    const auto outcome = ClaimOutcome(upload.id, UploadOutcome::kComplete);
+    if (!outcome) return std::unexpected(outcome.error());
+    upload.facts.outcome = *outcome;
+  }
+  if (StepToComplete(upload.facts) != UploadStep::kWriteObject) return NoSuchUpload();
+  const auto about = [&] { return etag + WithoutChecksum(upload.about) + ChecksumLine(*checksum); };
+  const bool once = !request.head.Header("if-none-match").empty();
+  auto put = objects_.PutParts({request.Name(), kCopies, once, about, admission->first_since}, upload.id,
+                               std::move(parts), Sha256(digests));
+  if (!put) return Refusal(put.error());
+  if (put->record.upload != upload.id) return PreconditionFailed();
+  return std::move(put->record);
 }
 
 bool Door::CompleteUpload(Request& request) {
-  const std::string upload = request.target.Get("uploadId");
-  const auto mark = IsUpload(upload) ? objects_.Look(MarkOf(upload)) : BadInput("");
-  const auto xml = request.http.ReadAll(kCompleteBodyMax);
-  const auto parts = PartsOf(upload);
-  if (!mark || !xml || !parts) return SendError(request.http, 404, "NoSuchUpload", "there is no such upload");
-  const std::string words = ReadWords(mark->record);
-  std::vector<ObjectPart> chosen;
-  std::string digests, md5s;
-  for (const std::string& block : Blocks(*xml, "Part")) {
-    const auto numbers = Elements(block, "PartNumber");
-    const auto number = numbers.empty() ? std::nullopt : PartNumber(numbers.front());
-    auto etag = Elements(block, "ETag");
-    if (!etag.empty()) std::erase(etag.front(), '"');
-    const auto part =
-        std::ranges::find_if(*parts, [&](const ObjectRecord& record) { return NumberOf(record) == number; });
-    const bool in_order = number && (chosen.empty() || chosen.back().number < *number);
-    if (!in_order || part == parts->end() || etag.empty() || etag.front() != Md5Of(*part))
-      return SendError(request.http, 400, "InvalidPart",
-                       "a part is missing, out of order, or another one than was sent");
-    chosen.push_back({*number, part->size, part->digest});
-    digests.append(reinterpret_cast<const char*>(part->digest.bytes.data()), part->digest.bytes.size());
-    std::array<std::uint8_t, 16> md5{};
-    ParseHex(etag.front(), md5.data(), md5.size());
-    md5s.append(reinterpret_cast<const char*>(md5.data()), md5.size());
-  }
-  if (chosen.empty()) return SendError(request.http, 400, "MalformedXML", "no part is named");
-  RunningDigest md5(RunningDigest::Kind::kMd5);
-  md5.Add(md5s);
-  const std::string sum = md5.Finish();
-  const std::string etag = HexOf(reinterpret_cast<const std::uint8_t*>(sum.data()), sum.size()) + "-" +
-                           std::to_string(chosen.size());
-  const std::size_t line = std::min(words.find('\n'), words.size());
-  const std::string about = etag + words.substr(std::min(line + 1, words.size()));
-  const auto put = objects_.PutParts({request.Name(), kCopies, false, [&] { return about; }}, upload, chosen,
-                                     Sha256(digests));
-  if (!put) return SendError(request.http, put.error());
-  (void)objects_.Remove(MarkOf(upload));
+  const auto xml = ReadXmlBody(request, false);
+  if (!xml) return SendError(request.http, xml.error());
+  auto upload = FindUpload(request);
+  if (!upload) return SendError(request.http, upload.error());
+  const auto object = JoinParts(request, *upload, *xml);
+  if (!object) return SendError(request.http, object.error());
+  (void)objects_.Remove(UploadMarkName(upload->id));  // repair does it otherwise
+  const Checksum checksum = ChecksumIn(object->about);
   return SendXml(request.http, "<CompleteMultipartUploadResult>" + Tag("Location", "/" + request.Name()) +
                                    Tag("Bucket", request.bucket) + Tag("Key", request.key) +
-                                   Tag("ETag", "\"" + etag + "\"") + "</CompleteMultipartUploadResult>");
+                                   Tag("ETag", "\"" + EtagOf(*object) + "\"") + checksum.Xml() +
+                                   (checksum.algorithm.empty() ? "" : Tag("ChecksumType", checksum.Type())) +
+                                   "</CompleteMultipartUploadResult>");
 }
 
 bool Door::DropUpload(Request& request) {
-  const std::string upload = request.target.Get("uploadId");
-  const auto parts = IsUpload(upload) ? PartsOf(upload) : BadInput("");
-  if (!parts) return SendError(request.http, 404, "NoSuchUpload", "there is no such upload");
-  std::vector<ObjectPart> all;
-  for (const ObjectRecord& part : *parts) all.push_back({NumberOf(part), part.size, part.digest});
-  objects_.DropParts(upload, all, true);
-  (void)objects_.Remove(MarkOf(upload));
+  auto upload = FindUpload(request);
+  if (!upload) return SendError(request.http, upload.error());
+  if (StepToAbort(upload->facts) == UploadStep::kClaim) {
+    // Boxes that do not answer may know that it was completed.
+    const auto object = FindObject(request.Name());
+    if (!object && object.error().status != 404) return SendError(request.http, object.error());
+    const auto outcome = ClaimOutcome(upload->id, UploadOutcome::kAbort);
+    if (!outcome) return SendError(request.http, outcome.error());
+    upload->facts.outcome = *outcome;
+  }
+  const UploadStep step = StepToAbort(upload->facts);
+  if (step == UploadStep::kRefuse) return SendError(request.http, NoSuchUpload().error());
+  if (auto removed = objects_.Remove(UploadMarkName(upload->id)); !removed)
+    return SendError(request.http, removed.error());
+  if (step == UploadStep::kDropParts) objects_.Forget(upload->id, request.Name());
   return request.http.Respond(204, {}, "");
 }
 
 bool Door::ListParts(Request& request) {
-  const std::string upload = request.target.Get("uploadId");
-  const auto parts = IsUpload(upload) ? PartsOf(upload) : BadInput("");
-  if (!parts || !objects_.Look(MarkOf(upload)))
-    return SendError(request.http, 404, "NoSuchUpload", "there is no such upload");
-  std::string out = "<ListPartsResult>" + Tag("Bucket", request.bucket) + Tag("Key", request.key) +
-                    Tag("UploadId", upload) + Tag("IsTruncated", "false");
+  const auto upload = FindUpload(request);
+  if (!upload) return SendError(request.http, upload.error());
+  if (StepToComplete(upload->facts) == UploadStep::kRefuse || upload->facts.is_object)
+    return SendError(request.http, NoSuchUpload().error());
+  const auto limit = CountIn(request.target, "max-parts", kUploadRowsMax);
+  const auto marker = CountIn(request.target, "part-number-marker", kPartNumberMax);
+  if (!limit || !marker) return SendError(request.http, limit ? marker.error() : limit.error());
+  const auto after =
+      static_cast<std::uint32_t>(request.target.Get("part-number-marker").empty() ? 0 : *marker);
+  auto parts =
+      objects_.Records(std::string(kPartsPrefix) + upload->id + "/", PartName(upload->id, after), *limit + 1);
+  if (!parts) return SendError(request.http, parts.error());
+  const bool more = parts->size() > *limit;
+  if (more) parts->pop_back();
+  std::string out =
+      "<ListPartsResult>" + Tag("Bucket", request.bucket) + Tag("Key", request.key) +
+      Tag("UploadId", upload->id) + Tag("MaxParts", std::to_string(*limit)) +
+      Tag("IsTruncated", more ? "true" : "false") +
+      Tag("NextPartNumberMarker", std::to_string(parts->empty() ? after : NumberOf(parts->back())));
   for (const ObjectRecord& part : *parts) {
     out += "<Part>" + Tag("PartNumber", std::to_string(NumberOf(part))) +
            Tag("LastModified", IsoTime(PutTime(part.version))) + Tag("ETag", "\"" + Md5Of(part) + "\"") +
-           Tag("Size", std::to_string(part.size)) + "</Part>";
+           Tag("Size", std::to_string(part.size)) + ChecksumIn(part.about).Xml() + "</Part>";
   }
   return SendXml(request.http, out + "</ListPartsResult>");
 }
 
 bool Door::ListUploads(Request& request) {
-  const auto marks = objects_.Records(kUploadsPrefix, "", 1000);
+  const HttpTargetParts& target = request.target;
+  const auto limit = CountIn(target, "max-uploads", kUploadRowsMax);
+  if (!limit) return SendError(request.http, limit.error());
+  const auto marks = objects_.Records(kUploadsPrefix, "", std::numeric_limits<std::uint32_t>::max());
   if (!marks) return SendError(request.http, marks.error());
-  std::string out =
-      "<ListMultipartUploadsResult>" + Tag("Bucket", request.bucket) + Tag("IsTruncated", "false");
+  const std::string after_key = target.Get("key-marker"), after_id = target.Get("upload-id-marker");
+  std::vector<std::tuple<std::string, std::string, std::uint64_t>> rows;  // key, id, when it began
   for (const ObjectRecord& mark : *marks) {
-    const std::string words = ReadWords(mark);
-    const std::string name = words.substr(0, words.find('\n'));
-    if (!name.starts_with(request.bucket + "/")) continue;
-    out += "<Upload>" + Tag("Key", name.substr(request.bucket.size() + 1)) +
-           Tag("UploadId", mark.name.substr(kUploadsPrefix.size())) +
-           Tag("Initiated", IsoTime(PutTime(mark.version))) + "</Upload>";
+    const std::string id = mark.name.substr(kUploadsPrefix.size());
+    if (!IsUploadId(id)) continue;
+    const auto words = ReadSmall(mark);
+    if (!words) return SendError(request.http, words.error());
+    // A mark without a second line is that of a large put, which no S3 client can go on with.
+    const std::size_t line = words->find('\n');
+    if (line == std::string::npos || !words->starts_with(request.bucket + "/" + target.Get("prefix")))
+      continue;
+    const std::string key = words->substr(request.bucket.size() + 1, line - request.bucket.size() - 1);
+    if (key > after_key || (key == after_key && !after_id.empty() && id > after_id))
+      rows.emplace_back(key, id, PutTime(mark.version));
   }
+  std::ranges::sort(rows);
+  const bool more = rows.size() > *limit && *limit > 0;
+  rows.resize(std::min(rows.size(), *limit));
+  const bool url = target.Has("encoding-type");
+  const auto encoded = [&](const std::string& key) { return url ? PercentEncoded(key, "-._~/") : key; };
+  std::string out = "<ListMultipartUploadsResult>" + Tag("Bucket", request.bucket) +
+                    Tag("MaxUploads", std::to_string(*limit)) + Tag("IsTruncated", more ? "true" : "false");
+  if (url) out += Tag("EncodingType", "url");
+  if (more)
+    out += Tag("NextKeyMarker", encoded(std::get<0>(rows.back()))) +
+           Tag("NextUploadIdMarker", std::get<1>(rows.back()));
+  for (const auto& [key, id, begun] : rows)
+    out += "<Upload>" + Tag("Key", encoded(key)) + Tag("UploadId", id) + Tag("Initiated", IsoTime(begun)) +
+           "</Upload>";
   return SendXml(request.http, out + "</ListMultipartUploadsResult>");
 }
 

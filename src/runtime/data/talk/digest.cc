@@ -20,7 +20,8 @@ RunningDigest::RunningDigest(Kind kind) {
     return;
   }
   context_.reset(EVP_MD_CTX_new());
-  HS_CHECK(EVP_DigestInit_ex(context_.get(), kind == Kind::kMd5 ? EVP_md5() : EVP_sha256(), nullptr) == 1);
+  const EVP_MD* method = kind == Kind::kMd5 ? EVP_md5() : kind == Kind::kSha1 ? EVP_sha1() : EVP_sha256();
+  HS_CHECK(EVP_DigestInit_ex(context_.get(), method, nullptr) == 1);
 }
 
 void RunningDigest::Add(std::string_view bytes) {

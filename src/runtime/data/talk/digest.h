@@ -15,10 +15,10 @@ namespace hs {
 class RunningDigest {
  public:
   // kQuick finds damage and nothing else (XXH3, 128 bits): for parts, whose object has a SHA-256 of its own.
-  enum class Kind { kSha256, kMd5, kQuick };
+  enum class Kind { kSha256, kMd5, kSha1, kQuick };
   explicit RunningDigest(Kind kind = Kind::kSha256);
   void Add(std::string_view bytes);
-  std::string Finish();   // 32 or 16 bytes; once
+  std::string Finish();   // 32, 20 or 16 bytes; once
   Digest FinishDigest();  // the same, filled up with zeros
 
  private:

@@ -1,0 +1,82 @@
+#include "core/data/coverage.h"
+
+#include <algorithm>
+
+namespace hs {
+namespace {
+
+constexpr std::size_t kMarkedFolderMax = 200;  // bytes; longer folders share a marker
+constexpr std::uint32_t kUnmarkedCopies = 2;
+constexpr std::size_t kMissingNamed = 8;
+
+// Empty for a name outside all folders.
+std::string_view TopFolder(std::string_view name) {
+  const std::size_t slash = name.find('/');
+  if (slash == std::string_view::npos) return "";
+  std::size_t size = std::min(slash, kMarkedFolderMax);
+  while (size > 0 && (static_cast<unsigned char>(name[size]) & 0xc0U) == 0x80U) --size;  // whole characters
+  return name.substr(0, size);
+}
+
+bool FolderConcerns(std::string_view folder, std::string_view prefix) {
+  if (prefix.find('/') != std::string_view::npos) return folder == TopFolder(prefix);
+  return folder.empty() || folder.starts_with(prefix.substr(0, kMarkedFolderMax - 3));
+}
+
+}  // namespace
+
+std::optional<ObjectRecord> MarkerFor(const ObjectRecord& object) {
+  if (object.name.starts_with('.') || object.kind == ObjectKind::kRemoved) return std::nullopt;
+  ObjectRecord marker;
+  marker.name = std::string(kMarkersPrefix).append(TopFolder(object.name)) + "/" +
+                std::to_string(std::min(object.copies, kMarkerCopies));
+  marker.version = {1, 0};
+  marker.copies = kMarkerCopies;
+  marker.digest =
+      *Digest::FromHex("e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855");  // of no bytes
+  return marker;
+}
+
+std::string MarkersBelow(std::string_view prefix) {
+  std::string below(kMarkersPrefix);
+  if (prefix.find('/') != std::string_view::npos) below.append(TopFolder(prefix)).append("/");
+  return below;
+}
+
+std::uint32_t FewestCopies(std::string_view prefix, const std::vector<std::string>& markers) {
+  if (prefix.starts_with('.')) return kUnmarkedCopies;
+  std::optional<std::uint32_t> fewest;
+  for (std::string_view marker : markers) {
+    if (marker.size() < kMarkersPrefix.size() + 2) continue;
+    const auto copies = static_cast<std::uint32_t>(marker.back() - '0');
+    marker.remove_prefix(kMarkersPrefix.size());
+    marker.remove_suffix(2);
+    if (FolderConcerns(marker, prefix)) fewest = std::min(fewest.value_or(kMarkerCopies), copies);
+  }
+  return fewest.value_or(kUnmarkedCopies);
+}
+
+std::vector<std::string> MissingBoxes(const DataWorld& world, const std::set<NodeId>& unheard) {
+  std::vector<std::string> missing;
+  for (const WorldBox& box : world.boxes) {
+    if (!box.left && (!box.present || unheard.contains(box.id))) missing.push_back(box.name);
+  }
+  std::ranges::sort(missing);
+  return missing;
+}
+
+Result<void> CheckCoverage(const std::vector<std::string>& missing, std::uint32_t fewest_copies,
+                           const std::string& subject) {
+  if (missing.empty() || missing.size() < fewest_copies) return {};
+  std::string names;
+  for (std::size_t i = 0; i < std::min(missing.size(), kMissingNamed); ++i)
+    names += (i == 0 ? "" : ", ") + missing[i];
+  if (missing.size() > kMissingNamed) names += ", ...";
+  return Fail(Reaction::kRetryLater,
+              subject + "; " + std::to_string(missing.size()) + " of the cluster's boxes " +
+                  (missing.size() == 1 ? "does" : "do") + " not answer (" + names +
+                  ") and may hold all copies of an object. Bring a box back, or remove a lost one with "
+                  "homeostat nodes rm");
+}
+
+}  // namespace hs

@@ -1,0 +1,38 @@
+// Whether the boxes that answered cover every object below a prefix, so that a list is whole and an absence is real.
+//
+// An object with N copies cannot be hidden by fewer than N boxes. The boxes that answer cannot see what only the others
+// hold, so each top folder has a marker for every number of copies that was asked for in it. A marker is an empty object
+// with kMarkerCopies copies. It is written before the object and is never removed.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/data/object.h"
+#include "core/data/world.h"
+
+namespace hs {
+
+inline constexpr std::string_view kMarkersPrefix = ".folders/";
+inline constexpr std::uint32_t kMarkerCopies = 5;
+
+// The same record on every box. Nothing: removals and the program's own names need none.
+std::optional<ObjectRecord> MarkerFor(const ObjectRecord& object);
+// The prefix of all markers that can concern names below `prefix`.
+std::string MarkersBelow(std::string_view prefix);
+
+// The fewest copies that a name below `prefix` can have. `markers`: their names. Without a marker it is 2.
+std::uint32_t FewestCopies(std::string_view prefix, const std::vector<std::string>& markers);
+
+// Names of the boxes whose share is missing: the silent ones, and the present ones in `unheard`.
+std::vector<std::string> MissingBoxes(const DataWorld& world, const std::set<NodeId>& unheard);
+
+// kRetryLater: the missing boxes can hold all copies of an object. The message names them, after `subject`.
+Result<void> CheckCoverage(const std::vector<std::string>& missing, std::uint32_t fewest_copies,
+                           const std::string& subject);
+
+}  // namespace hs

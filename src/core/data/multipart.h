@@ -1,0 +1,39 @@
+// The states of a multipart upload, and what each request does in each. Any request may come twice, and on any box.
+//
+// An upload has a mark while it is open. A completion and an abort each first try to write the upload's outcome, an object
+// of which the first put wins. Invariant: parts are dropped only after the abort has won.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+namespace hs {
+
+// Both lie below kUploadsPrefix, whose objects are removed after a week. Outcomes sort behind all marks.
+std::string UploadMarkName(std::string_view upload);
+std::string UploadOutcomeName(std::string_view upload);
+// 16 hex digits.
+bool IsUploadId(std::string_view text);
+
+enum class UploadOutcome { kNone, kComplete, kAbort };
+
+struct UploadFacts {
+  bool marked = false;     // the mark is there, and names this object
+  bool is_object = false;  // the object's newest version consists of this upload's parts
+  UploadOutcome outcome = UploadOutcome::kNone;
+};
+
+enum class UploadStep {
+  kRefuse,       // there is no such upload, or not any more
+  kClaim,        // try to write the outcome, then decide again with the one that won
+  kWriteObject,  // then remove the mark
+  kRepeat,       // the object is there: remove the mark and answer as the first time
+  kDropParts,    // and remove the mark
+  kRemoveMark,   // a completion may be under way: repair drops the parts if it never arrives
+};
+
+bool TakesParts(const UploadFacts& facts);
+UploadStep StepToComplete(const UploadFacts& facts);
+UploadStep StepToAbort(const UploadFacts& facts);
+
+}  // namespace hs

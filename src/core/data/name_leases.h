@@ -1,0 +1,33 @@
+// Short leases on names, which put conditional writes of one name in a row. The first present holder of a name grants them.
+#pragma once
+
+#include <map>
+#include <string>
+
+#include "base/time.h"
+
+namespace hs {
+
+class NameLeases {
+ public:
+  static constexpr Duration kTerm = 120s;  // frees the name when its writer has died
+
+  // False: another token has the name. The same token may ask again.
+  bool Take(Time now, const std::string& name, const std::string& token) {
+    std::erase_if(leases_, [&](const auto& entry) { return entry.second.until <= now; });
+    return leases_.try_emplace(name, Lease{token, now + kTerm}).first->second.token == token;
+  }
+  void Release(const std::string& name, const std::string& token) {
+    const auto found = leases_.find(name);
+    if (found != leases_.end() && found->second.token == token) leases_.erase(found);
+  }
+
+ private:
+  struct Lease {
+    std::string token;
+    Time until;
+  };
+  std::map<std::string, Lease> leases_;
+};
+
+}  // namespace hs

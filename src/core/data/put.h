@@ -1,0 +1,48 @@
+// One version of an object on its way to its holders: which boxes to ask next, and whether the put is acknowledged.
+//
+// A box that refuses or does not answer is replaced by the next present box in the order of holders.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "core/data/object.h"
+#include "core/data/world.h"
+
+namespace hs {
+
+// The durable copies that acknowledge a put: those asked for, or one on each box that has a place in the order of holders.
+// The program's own records need two at most, and a removal needs one.
+std::uint32_t CopiesNeeded(const ObjectRecord& record, const DataWorld& world);
+
+// kRetryLater: `made` copies do not acknowledge the put. `why`: the last refusal, or empty.
+Result<void> CheckCopies(const ObjectRecord& record, std::size_t made, const DataWorld& world,
+                         const std::string& why);
+
+class PutTracker {
+ public:
+  PutTracker() = default;
+  // `only_if_absent`: the first box is asked alone, and decides which of two such puts comes first.
+  PutTracker(const ObjectRecord& record, bool only_if_absent, const DataWorld& world);
+
+  // The boxes to ask now, once all earlier ones have answered or failed. Empty: the put has ended.
+  std::vector<NodeId> NextRound();
+  // `better`: the box keeps this version instead. Nothing: it has a durable copy.
+  void Answered(NodeId box, std::optional<ObjectRecord> better);
+
+  std::uint32_t copies() const { return static_cast<std::uint32_t>(kept_.size()); }
+  const std::optional<ObjectRecord>& better() const { return better_; }
+
+ private:
+  std::uint32_t wanted_ = 0;
+  bool only_if_absent_ = false;
+  std::vector<NodeId> ranking_;  // present boxes
+  std::size_t next_ = 0;
+  std::set<NodeId> kept_;
+  std::optional<ObjectRecord> better_;
+};
+
+}  // namespace hs

@@ -1,0 +1,30 @@
+// Conditional requests: whether an object's ETag and time let a request go on. Sources: RFC 9110 section 13.2.2, and the
+// Amazon S3 API Reference.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string_view>
+
+namespace hs::s3 {
+
+// The headers' values; empty where absent.
+struct Conditions {
+  std::string_view match;
+  std::string_view none_match;
+  std::string_view modified_since;
+  std::string_view unmodified_since;
+};
+
+enum class ConditionVerdict { kGoOn, kNotModified, kFailed };
+
+// `etag`: without quotes. `put_s`: seconds since 1970. A date that cannot be read is no condition.
+ConditionVerdict JudgeConditions(const Conditions& conditions, std::string_view etag, std::int64_t put_s);
+
+// Whether If-Range names this version, by its ETag or its time.
+bool IsSameVersion(std::string_view if_range, std::string_view etag, std::int64_t put_s);
+
+// Seconds since 1970 of `Thu, 24 Dec 2026 10:15:00 GMT`.
+std::optional<std::int64_t> ReadHttpDate(std::string_view text);
+
+}  // namespace hs::s3

@@ -1,0 +1,109 @@
+#include "runtime/data/s3/checksum.h"
+
+#include <openssl/evp.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "runtime/data/talk/xml.h"
+
+namespace hs::s3 {
+namespace {
+
+std::string BytesOfBase64(std::string_view text) {
+  std::string bytes(text.size(), '\0');
+  const int size =
+      EVP_DecodeBlock(reinterpret_cast<unsigned char*>(bytes.data()),
+                      reinterpret_cast<const unsigned char*>(text.data()), static_cast<int>(text.size()));
+  // It decodes padding as zeros.
+  bytes.resize(static_cast<std::size_t>(std::max<std::ptrdiff_t>(size - std::ranges::count(text, '='), 0)));
+  return bytes;
+}
+
+std::string CrcText(const Crc& crc, std::uint64_t value) {
+  std::string bytes;
+  for (unsigned bits = crc.bits(); bits > 0; bits -= 8) bytes += static_cast<char>(value >> (bits - 8));
+  return Base64Of(bytes);
+}
+
+}  // namespace
+
+std::string Base64Of(std::string_view bytes) {
+  std::string out(bytes.size() / 3 * 4 + 5, '\0');
+  const int size =
+      EVP_EncodeBlock(reinterpret_cast<unsigned char*>(out.data()),
+                      reinterpret_cast<const unsigned char*>(bytes.data()), static_cast<int>(bytes.size()));
+  out.resize(static_cast<std::size_t>(size));
+  return out;
+}
+
+std::string Checksum::Name() const {
+  std::string name = algorithm;
+  for (char& c : name) c = c >= 'a' && c <= 'z' ? static_cast<char>(c - 32) : c;
+  return name;
+}
+
+std::string Checksum::Xml() const { return algorithm.empty() ? "" : Tag("Checksum" + Name(), value); }
+
+void Checksum::AddTo(HttpHeaders& headers) const {
+  if (algorithm.empty()) return;
+  headers.emplace_back(Header(), value);
+  headers.emplace_back("x-amz-checksum-type", Type());
+}
+
+std::string AlgorithmOf(std::string_view name) {
+  std::string algorithm(name);
+  for (char& c : algorithm) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c;
+  return algorithm;
+}
+
+const Crc* CrcOf(std::string_view algorithm) {
+  if (algorithm == "crc32") return &Crc::Ieee32();
+  if (algorithm == "crc32c") return &Crc::Castagnoli32();
+  return algorithm == "crc64nvme" ? &Crc::Nvme64() : nullptr;
+}
+
+std::vector<Checksum> ChecksumsIn(const HttpHeaders& headers) {
+  std::vector<Checksum> found;
+  for (const auto& [name, value] : headers) {
+    if (!name.starts_with(kChecksumHeader)) continue;
+    const std::string algorithm = name.substr(kChecksumHeader.size());
+    if (CrcOf(algorithm) != nullptr || algorithm == "sha1" || algorithm == "sha256")
+      found.push_back({algorithm, value});
+  }
+  return found;
+}
+
+RunningChecksum::RunningChecksum(std::string algorithm)
+    : algorithm_(std::move(algorithm)), crc_(CrcOf(algorithm_)) {
+  if (algorithm_ == "sha1") digest_.emplace(RunningDigest::Kind::kSha1);
+  if (algorithm_ == "sha256") digest_.emplace(RunningDigest::Kind::kSha256);
+}
+
+void RunningChecksum::Add(std::string_view bytes) {
+  if (crc_ != nullptr) value_ = crc_->Extend(value_, bytes);
+  if (digest_) digest_->Add(bytes);
+}
+
+Checksum RunningChecksum::Finish() {
+  if (crc_ != nullptr) return {algorithm_, CrcText(*crc_, value_)};
+  return digest_ ? Checksum{algorithm_, Base64Of(digest_->Finish())} : Checksum{};
+}
+
+Checksum JoinChecksums(const std::string& algorithm, bool composite, const std::vector<PartChecksum>& parts) {
+  const Crc* crc = CrcOf(algorithm);
+  if (composite || crc == nullptr) {
+    RunningChecksum running(algorithm);
+    for (const PartChecksum& part : parts) running.Add(BytesOfBase64(part.value));
+    return {algorithm, running.Finish().value + "-" + std::to_string(parts.size())};
+  }
+  std::uint64_t whole = 0;
+  for (const PartChecksum& part : parts) {
+    std::uint64_t value = 0;
+    for (const char byte : BytesOfBase64(part.value)) value = value << 8 | static_cast<unsigned char>(byte);
+    whole = crc->Combine(whole, value, part.size);
+  }
+  return {algorithm, CrcText(*crc, whole)};
+}
+
+}  // namespace hs::s3
