@@ -22,6 +22,7 @@
 #include "runtime/haproxy/files.h"
 #include "runtime/haproxy/limits.h"
 #include "runtime/haproxy/processes.h"
+#include "runtime/haproxy/renewals.h"
 #include "runtime/haproxy/rules.h"
 #include "runtime/haproxy/starting.h"
 #include "runtime/process/proc_tree.h"
@@ -109,6 +110,7 @@ struct HaproxyDoor::Impl : std::enable_shared_from_this<Impl> {
   std::shared_ptr<Drains> drains = std::make_shared<Drains>();
   DoorTable want;
   DoorSites sites;
+  Renewals renewals;
   bool secure_open = false;  // nobody else has the place for HTTPS
   std::uint64_t generation = 0;
   bool closed = false;   // the owner is gone
@@ -293,6 +295,7 @@ awaitable<void> HaproxyDoor::Impl::Converge(Round& round) {
     asio::co_spawn(io, Watch(watched), asio::detached);
   }
   if (processes->old_workers.size() > kOldWorkersMax) kill(processes->old_workers.back(), SIGTERM);
+  loaded = co_await renewals.Apply(config, sites, loaded, processes->worker);
   const bool reloads = ShapeOf(wanted) != ShapeOf(loaded);
   // Before a reload too: the worker that gives way must cut what hangs on dead servers.
   co_await Adjust(table, *processes, reloads, round);

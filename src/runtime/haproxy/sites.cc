@@ -35,10 +35,22 @@ std::string SecurePath(const DoorConfig& config) { return config.dir + "/secure.
 std::string HstsPath(const DoorConfig& config) { return config.dir + "/hsts.map"; }
 
 std::string MarkOf(const DoorSites& sites) {
-  std::uint64_t hash = 0;
-  for (const auto& [host, pem] : sites.certificates)
-    hash = CombineHash(CombineHash(hash, Hash64(host)), Hash64(pem));
-  return sites.certificates.empty() ? "" : fmt::format("{:016x}", hash);
+  std::uint64_t hosts = 0, texts = 0;
+  for (const auto& [host, pem] : sites.certificates) {
+    hosts = CombineHash(hosts, Hash64(host));
+    texts = CombineHash(texts, Hash64(pem));
+  }
+  return sites.certificates.empty() ? "" : fmt::format("{:016x}-{:016x}", hosts, texts);
+}
+
+std::string WithRenewals(std::string rendered, const DoorSites& sites) {
+  const std::string mark = MarkOf(sites);
+  const std::size_t at = mark.empty() ? std::string::npos : rendered.find(mark.substr(0, mark.find('-') + 1));
+  return at == std::string::npos ? rendered : rendered.replace(at, mark.size(), mark);
+}
+
+std::string SitePath(const DoorConfig& config, const std::string& host) {
+  return fmt::format("{}/sites/{}.pem", config.dir, host);
 }
 
 Routes AcmeOf(const DoorTable& table, const DoorSites& sites) {
@@ -66,7 +78,7 @@ Result<void> WriteSites(const DoorConfig& config, const DoorSites& sites) {
   if (Result<void> made = MakeFolder(folder); !made) return made;
   std::string list;
   for (const auto& [host, pem] : sites.certificates) {
-    const std::string path = fmt::format("{}/{}.pem", folder, host);
+    const std::string path = SitePath(config, host);
     if (ReadText(path) != pem) {
       if (Result<void> written = WriteText(path, pem); !written) return written;
     }

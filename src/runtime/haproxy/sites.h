@@ -22,8 +22,12 @@ struct DoorSites {
   friend bool operator==(const DoorSites&, const DoorSites&) = default;
 };
 
-// DoorConfig::sites_mark.
+// DoorConfig::sites_mark: one hash of the hosts, and one of their certificates.
 std::string MarkOf(const DoorSites& sites);
+// A configuration with the mark of `sites` in place of its own, if it was rendered for the same hosts; else unchanged.
+std::string WithRenewals(std::string rendered, const DoorSites& sites);
+// The file of a host's certificate, which is also HAProxy's name for it.
+std::string SitePath(const DoorConfig& config, const std::string& host);
 
 // Host -> thumbprint, of hosts whose certificates come by ACME.
 Routes AcmeOf(const DoorTable& table, const DoorSites& sites);

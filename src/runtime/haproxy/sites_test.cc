@@ -36,5 +36,16 @@ TEST(DoorSites, AnotherCertificateIsAnotherMark) {
   EXPECT_EQ(MarkOf(told), MarkOf(one)) << "no reason for a reload";
 }
 
+TEST(DoorSites, OnlyOtherCertificatesOfTheSameHostsAreRenewals) {
+  const DoorSites one{.certificates = {{"a", "1"}}}, renewed{.certificates = {{"a", "2"}}};
+  const auto rendered = [](const DoorSites& sites) {
+    return "global\n# certificates " + MarkOf(sites) + "\nmore\n";
+  };
+  EXPECT_EQ(WithRenewals(rendered(one), renewed), rendered(renewed));
+  for (const DoorSites& other : {DoorSites{}, DoorSites{.certificates = {{"b", "1"}}},
+                                 DoorSites{.certificates = {{"a", "1"}, {"b", "1"}}}})
+    EXPECT_EQ(WithRenewals(rendered(one), other), rendered(one));
+}
+
 }  // namespace
 }  // namespace hs
