@@ -22,9 +22,11 @@ def missing() -> str:
 class Registry:
     """`with Registry("127.2.22.1:5000") as registry:` serves until the block ends."""
 
-    def __init__(self, address: str) -> None:
+    def __init__(self, address: str, cache: str | os.PathLike[str] | None = None) -> None:
+        """`cache`: a folder of its own for what is pushed; without it, the one that all tests share."""
         self.address = address
-        self.process = subprocess.Popen([MAKE, "--serve", address], stdout=subprocess.DEVNULL,
+        own = ["--cache", cache] if cache else []
+        self.process = subprocess.Popen([MAKE, "--serve", address, *own], stdout=subprocess.DEVNULL,
                                         stderr=subprocess.DEVNULL, start_new_session=True)
 
     def __enter__(self) -> "Registry":
