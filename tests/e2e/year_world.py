@@ -14,9 +14,10 @@ from year_releases import Images, Project
 FIRST_BOX, AUTHORITY, REGISTRY = "127.32.60.1", "127.32.60.100", "127.32.60.200:5000"
 PATIENCE_S = 90  # for anything that takes seconds on a quiet machine
 CERTIFICATE_S = 90
+UNUSED_LAYERS_S = 120  # the uploads of the first deploy must not take longer
 CLONE_NEWNS = 0x20000
 # The year is short, and so are these times. Their defaults are 5 s, 1 min, 1 h and 5 min.
-TUNABLES = {"drain_wait": 500, "rollout_deadline": 8000, "bundle_keep": 45_000, "quarantine_max": 10_000}
+TUNABLES = {"drain_wait": 500, "rollout_deadline": 8000, "bundle_keep": UNUSED_LAYERS_S * 1000, "quarantine_max": 10_000}
 
 
 def trust_only(certificate):
