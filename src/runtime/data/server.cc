@@ -44,7 +44,7 @@ const char* WordFor(DataRight right) {
   return kWords[static_cast<std::size_t>(right)];
 }
 
-std::string MayNot(const Caller& caller, DataRight needed) {
+std::string MayNot(const DataCaller& caller, DataRight needed) {
   const std::string role = WordFor(needed);
   return caller.name + " has the role " + WordFor(caller.may) + ", and this needs " + role +
          ": homeostat token create --api --role " + role + " makes a token for it";
@@ -214,7 +214,7 @@ void DataServer::ServeTls(File socket) {
 }
 
 // Asked for each request: boxes come and go while a connection lives.
-Caller DataServer::Identify(const HttpHead& head, const ByteStream& stream) const {
+DataCaller DataServer::Identify(const HttpHead& head, const ByteStream& stream) const {
   constexpr std::string_view kBearer = "Bearer ";
   const auto world = world_.Get();
   const WorldBox* box = FindBox(*world, stream.peer());
@@ -244,12 +244,12 @@ void DataServer::Serve(HttpConnection& http, bool local) {
     const auto head = http.ReadRequest();
     if (!head) http.Respond(400, {}, head.error().message);
     if (!head || !*head) return;
-    const Caller caller = local ? Caller{.may = DataRight::kAdmin} : Identify(**head, http.stream());
+    const DataCaller caller = local ? DataCaller{.may = DataRight::kAdmin} : Identify(**head, http.stream());
     if (!Route(http, **head, caller) || !http.reusable()) return;
   }
 }
 
-bool DataServer::Route(HttpConnection& http, const HttpHead& head, const Caller& caller) {
+bool DataServer::Route(HttpConnection& http, const HttpHead& head, const DataCaller& caller) {
   const bool stranger = !caller.node && caller.may == DataRight::kNone;
   if (stranger && http.stream().peer())
     return http.Respond(503, {}, "the cluster does not know this box, or not yet");

@@ -25,7 +25,7 @@ inline constexpr int kConnectionsPerIpMax = 256;
 enum class DataRight : std::uint8_t { kNone, kRead, kDeploy, kAdmin };
 
 // The caller of a request.
-struct Caller {
+struct DataCaller {
   NodeId node;  // zero: a person
   DataRight may = DataRight::kNone;
   std::string name;  // of its token
@@ -59,8 +59,8 @@ class DataServer {
   void AwaitWorld() const;
   void ServeTls(File socket);
   void Serve(HttpConnection& http, bool local);
-  Caller Identify(const HttpHead& head, const ByteStream& stream) const;
-  bool Route(HttpConnection& http, const HttpHead& head, const Caller& caller);
+  DataCaller Identify(const HttpHead& head, const ByteStream& stream) const;
+  bool Route(HttpConnection& http, const HttpHead& head, const DataCaller& caller);
 
   const std::string dir_;
   ObjectStore& objects_;
