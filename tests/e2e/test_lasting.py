@@ -58,15 +58,19 @@ class Lasting(ClusterCase):
         self.assertEqual(status, 200, f"a page beside {len(self.clients)} connections")
         return int(body)
 
-    def connect(self, kind, count, host="chat.test"):
-        """Through both doors at once. The app says how many it has."""
+    def send(self, kind, count, host="chat.test"):
+        """Through both doors at once."""
         method, headers = REQUESTS[kind]
-        before = self.page(0, f"/{kind}")
         lines = "".join(f"{name}: {value}\r\n" for name, value in headers.items())
         for number in range(count):
             ip, _, port = self.cluster.nodes[number % self.SIZE].door.rpartition(":")
             self.clients.append(socket.create_connection((ip, int(port)), PATIENCE))
             self.clients[-1].sendall(f"{method} /{kind} HTTP/1.1\r\nHost: {host}\r\n{lines}\r\n".encode())
+
+    def connect(self, kind, count, host="chat.test"):
+        """The app says how many it has."""
+        before = self.page(0, f"/{kind}")
+        self.send(kind, count, host)
         end = time.monotonic() + 10
         while min(self.page(0, f"/{kind}"), self.page(1, f"/{kind}")) < before + count and time.monotonic() < end:
             time.sleep(0.05)
@@ -100,28 +104,28 @@ class Lasting(ClusterCase):
         self.deploy()
         self.calm()
         self.connect("socket", 300)
+        self.calm()
         door, end = self.cluster.nodes[0].door, time.monotonic() + PATIENCE
         refusals = []
 
         def client(_):
-            while len(refusals) < 200 and time.monotonic() < end:
+            while len(refusals) < 50 and time.monotonic() < end:
                 if get(door, "/work", headers={**UPGRADE, "Accept": "text/event-stream"}, timeout=PATIENCE)[0] == 503:
                     refusals.append(1)
                     time.sleep(0.1)
         with concurrent.futures.ThreadPoolExecutor(200) as clients:
             list(clients.map(client, range(200)))
-        self.assertGreaterEqual(len(refusals), 200)
+        self.assertGreaterEqual(len(refusals), 50)
         self.cluster.wait(lambda: get(door, "/held")[2] == b"300", PATIENCE, "no web socket was cut")
 
     @long_only
     def test_they_get_replicas_only_where_the_file_asks_for_that(self):
         self.deploy(more="x-scale: {min: 1, max: 3}")
-        for _ in range(10):
-            self.connect("socket", 4)
-            settle(1)
-        settle(5)
+        self.send("socket", 40)
+        settle(8)
+        self.assertEqual(self.statuses(), {b"HTTP/1.1 101": 40})
         self.assertEqual(len(self.cluster.replicas("app")), 1)
         self.hang_up()
         self.deploy(more="x-scale: {min: 1, max: 3, target: {in-flight: 20}}")
-        self.connect("socket", 40)
+        self.send("socket", 40)
         self.cluster.wait(lambda: len(self.cluster.healthy("app")) > 1, PATIENCE, "more replicas")

@@ -1,4 +1,7 @@
-"""An app that holds connections open. /held says how many, /held/poll how many of a kind; /work has two workers of 40 ms; any other path is a page."""
+"""An app that holds connections open.
+
+/held says how many, /held/poll how many of a kind. /work has two workers of 40 ms.
+"""
 
 import asyncio
 import os
