@@ -43,7 +43,7 @@ class Lasting(ClusterCase):
     def deploy(self, version=1, more=""):
         program = os.path.join(HERE, "apps", "holder", "holder.py")
         self.cluster.deploy(self.write_compose(STACK.format(program=program, version=version, more=more)))
-        self.wait_healthy("app", 1)
+        self.cluster.wait(lambda: self.cluster.healthy("app"), PATIENCE, "a replica")
         for node in self.cluster.nodes:
             self.wait_door(node)
 
@@ -97,6 +97,7 @@ class Lasting(ClusterCase):
             self.assertEqual(self.page(number), len(self.clients))
             time.sleep(0.06)
         self.deploy(version=2)
+        self.wait_healthy("app", 1)
         self.hang_up()
         self.connect("socket", 300)
 
