@@ -122,11 +122,15 @@ class VolumeCopy final : public ByteSink, public std::enable_shared_from_this<Vo
   }
 
   // ---- what the person says
+  // Never false: that would close the connection before the reason of a failure is sent.
   bool Write(std::string_view bytes) override {
-    if (over_) return false;
+    if (over_) return true;
     heard_ = Clock::now();
-    if (program_) return program_->Write(bytes);
-    early_ += bytes;
+    if (program_) {
+      program_->Write(bytes);
+    } else {
+      early_ += bytes;
+    }
     return true;
   }
   bool Full() const override { return program_ ? program_->Full() : early_.size() >= kEarlyFull; }
