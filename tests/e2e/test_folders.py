@@ -14,7 +14,7 @@ import unittest
 import released
 from cluster import Node
 from registry import missing
-from support import PATIENCE, ClusterCase, run
+from support import PATIENCE, ClusterCase, long_only, run
 
 REGISTRY = "127.32.20.200:5000"
 IMAGE = f"{REGISTRY}/busybox:1"
@@ -89,6 +89,7 @@ class Changes(FolderCase):
         self.anew("web", "rollback", self.stack)
         self.assertEqual(self.files("web", "/www"), {"index": "1", "both": "s", "old/upload": "s", "old/page": "1"})
 
+    @long_only
     def test_a_moved_and_a_restored_volume_know_their_seed(self) -> None:
         web, volume, archive = service("web", "./html:/www"), f"{self.stack}.html", self.at("old.tar")
         self.put({"html/index": "1"})
@@ -138,6 +139,7 @@ class Changes(FolderCase):
         self.send(service("backup", "./data:/all"))
         self.assertEqual(self.files("backup", "/all"), {"db/row": "1"})
 
+    @long_only
     def test_a_folder_keeps_its_data_when_the_one_above_goes(self) -> None:
         db = service("db", "./data/db:/db")
         self.send(db + service("backup", "./data:/all"))

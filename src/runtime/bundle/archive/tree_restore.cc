@@ -50,8 +50,10 @@ Result<void> CopyBlocks(archive* reader, archive* writer, const std::string& nam
     if (status < ARCHIVE_WARN)
       return BadInput("the archive is damaged: " + std::string(archive_error_string(reader)));
     // libarchive reports a failed write(2) as a warning.
-    if (archive_write_data_block(writer, data, size, offset) < ARCHIVE_OK)
-      return TreeError(name, archive_error_string(writer));
+    if (archive_write_data_block(writer, data, size, offset) < ARCHIVE_OK) {
+      const int error = archive_errno(writer);
+      return TreeError(name, error > 0 ? std::strerror(error) : archive_error_string(writer));
+    }
   }
 }
 
