@@ -30,10 +30,6 @@ std::vector<char*> Pointers(const std::vector<std::string>& words) {
 
 }  // namespace
 
-void Fd::Close() {
-  if (fd_ >= 0) close(fd_);
-}
-
 Result<RunAs> ResolveUser(const std::string& user) {
   RunAs run_as;
   if (user.empty()) return run_as;

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <sys/types.h>
+#include <unistd.h>
 
 #include <array>
 #include <string>
@@ -29,7 +30,9 @@ class Fd {
   explicit operator bool() const { return fd_ >= 0; }
 
  private:
-  void Close();
+  void Close() {
+    if (fd_ >= 0) close(fd_);
+  }
   int fd_ = -1;
 };
 
