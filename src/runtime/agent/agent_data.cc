@@ -15,6 +15,7 @@ namespace hs {
 namespace {
 
 constexpr Duration kClockLook = 60s;
+constexpr Duration kMeetWithin = 3s;  // after its start, the agent expects remembered boxes to answer
 
 // The first line is the address.
 StoreAccess ReadBacking(const std::string& text) {
@@ -94,8 +95,9 @@ DataWorld Agent::LookAtWorld() {
     box.placed = HasPlace(member.state, now.mono - member.state_since, box.drained, replaced);
     world_.boxes.push_back(std::move(box));
   }
-  // A box that this agent remembers and has not met since its start is silent, and still has its copies.
+  // A box that this agent remembers and has not met since its start still has its copies.
   const MemberTable& members = node_->Members();
+  const Duration running = now.mono - members.at(identity_.node).state_since;
   std::erase_if(former_peers_, [&](const auto& peer) { return members.contains(peer.first); });
   for (const auto& [id, address] : former_peers_) {
     const Document* key = node_->FindDocument(NodeKey(id));
@@ -106,10 +108,9 @@ DataWorld Agent::LookAtWorld() {
                  .name = known->name.empty() ? id.Short() : known->name,
                  .address = address,
                  .public_key = known->public_key,
-                 .present = false};
+                 .present = running < kMeetWithin};
     box.drained = drain != nullptr && !drain->IsTombstone();
-    box.placed =
-        HasPlace(MemberState::kDead, now.mono - members.at(identity_.node).state_since, box.drained, false);
+    box.placed = HasPlace(MemberState::kDead, running, box.drained, false);
     world_.boxes.push_back(std::move(box));
   }
   std::ranges::sort(world_.boxes, {}, &WorldBox::id);
