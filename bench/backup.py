@@ -84,7 +84,7 @@ def main() -> None:
                 with open(name, "w", encoding="utf-8") as file:
                     file.write(text)
             until = time.monotonic() + 120
-            while not store.make_bucket("backups"):
+            while not store.make_bucket("backups") and store.ask("backups") is None:
                 if time.monotonic() > until:
                     sys.exit("the store does not start")
                 time.sleep(0.5)

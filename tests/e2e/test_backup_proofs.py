@@ -177,7 +177,12 @@ class RealStore(BackupCase):
         self.store = weed.Store(STORE)
         self.addCleanup(self.store.close)
         self.start()
-        self.until(lambda: self.store.make_bucket("backups"), "there is a bucket")
+        self.until(self.has_bucket, "there is a bucket")
+
+    def has_bucket(self) -> bool:
+        if self.store.process.poll() is not None:
+            self.store.start()
+        return self.store.make_bucket("backups") or self.store.ask("backups") is not None
 
     def certificate(self, name: str) -> str:
         pem = os.path.join(self.folder, name)
