@@ -11,6 +11,7 @@ import unittest
 import test_data
 from cluster import ROOT, UnixConnection
 from lossy_relay import LossyRelay
+from released import V0_2
 from support import HERE, LONG, PATIENCE, long_only, run, settle
 
 PYTHON = os.environ.get("HS_BOTO_PYTHON", "/usr/bin/python3")  # the one that has Debian's boto3
@@ -151,14 +152,14 @@ class BoxesAway(DoorCase):
 
 
 @needs_boto
-@unittest.skipUnless(os.environ.get("HS_OLDER_BIN"), "HS_OLDER_BIN names the homeostat of version 0.2.0")
 class BesideOlderRelease(DoorCase):
     SIZE, FIRST = 3, "127.32.43.1"
 
     def test_both_versions_serve_the_same_objects(self) -> None:
+        older = V0_2.program(os.path.join(self.cluster.directory, "released"))
         for node in self.cluster.nodes[1:]:
             node.kill_box()
-            node.binary = os.environ["HS_OLDER_BIN"]
+            node.binary = older
             node.start()
         self.setUp()
         self.boto("parts_through_both_doors", "conditions")

@@ -1,6 +1,7 @@
 #include "core/intent/desired.h"
 
 #include <algorithm>
+#include <charconv>
 #include <iterator>
 #include <set>
 #include <tuple>
@@ -161,6 +162,24 @@ std::map<std::string_view, const ServiceSpec*> Departed(const Stack& stack) {
 
 std::string RouteName(const HttpRoute& route) { return (route.host.empty() ? "*" : route.host) + route.path; }
 
+// The same for the spellings that every door takes for one route: /café, /caf%C3%A9 and /café/.
+std::string RouteClaim(const HttpRoute& route) {
+  std::string claim = "route/";
+  for (const char letter : route.host)
+    claim += letter >= 'A' && letter <= 'Z' ? static_cast<char>(letter + 32) : letter;
+  const std::string_view path = route.path;
+  for (std::size_t at = 0; at < path.size(); ++at) {
+    std::uint8_t byte = 0;
+    const char* const digits = path.data() + at + 1;
+    const bool escaped = path[at] == '%' && at + 2 < path.size() &&
+                         std::from_chars(digits, digits + 2, byte, 16).ptr == digits + 2 && byte >= 0x80;
+    claim += escaped ? static_cast<char>(byte) : path[at];
+    at += escaped ? 2 : 0;
+  }
+  while (claim.ends_with('/')) claim.pop_back();
+  return claim;
+}
+
 // What may be claimed once in the cluster, with who claims it.
 class Claims {
  public:
@@ -179,8 +198,11 @@ class Claims {
       }
       same.emplace_back(port, who);
     }
-    for (const HttpRoute& route : AllRoutes(service.http, service.more_routes))
-      complaints += Take("route/" + RouteName(route), "route " + RouteName(route) + " belongs to", who);
+    std::set<std::string> own;  // a service may have one route in two spellings
+    for (const HttpRoute& route : AllRoutes(service.http, service.more_routes)) {
+      if (own.insert(RouteClaim(route)).second)
+        complaints += Take(RouteClaim(route), "route " + RouteName(route) + " belongs to", who);
+    }
     return complaints;
   }
 

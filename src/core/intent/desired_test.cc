@@ -274,5 +274,17 @@ TEST(DesiredTest, AServiceHasAPortForTcpAndForUdp) {
   EXPECT_FALSE(CheckDeploy({}, {"shop", {dns}}).has_value());
 }
 
+TEST(CheckDeploy, AnotherSpellingOfARouteIsTheSameClaim) {
+  const auto stack = [](const std::string& name, HttpRoute route) {
+    return StackSpec{name, {{.name = name, .command = {"serve"}, .http = std::move(route)}}};
+  };
+  const std::string key = StackKey("shop", 1);
+  const Documents documents{{key, {.key = key, .body = stack("shop", {"a.test", "/café"})}}};
+  for (const HttpRoute& route :
+       {HttpRoute{"A.test", "/café"}, {"a.test", "/caf%c3%A9"}, {"a.test", "/café/"}})
+    EXPECT_FALSE(CheckDeploy(documents, stack("blog", route))) << route.host << route.path;
+  EXPECT_TRUE(CheckDeploy(documents, stack("blog", {"a.test", "/cafe"})));
+}
+
 }  // namespace
 }  // namespace hs
