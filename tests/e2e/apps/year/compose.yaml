@@ -23,6 +23,7 @@ services:
     secrets: [ login ]
     x-http: { host: chat.test, port: 8000, tls: auto }
     x-health: { http: /healthz, interval: 1s, timeout: 5s }
+    stop_grace_period: 1s  # an old replica waits so long for its web sockets
     deploy: { replicas: 3 }
     depends_on: { migrate: { condition: service_completed_successfully } }
   nginx:
