@@ -246,7 +246,8 @@ def plan(deploys, draw):
     """For each deploy its steps. One of every five is bad, and every fourth has another step before it."""
     good, bad, between = (shuffled_for_ever(steps, draw) for steps in (GOOD, BAD, BETWEEN))
     bad_ones = {first + draw.randrange(1, 5) for first in range(0, deploys, 5)}
-    rounds = [[first_deploy]]
+    # HAProxy keeps the memory of its busiest moment, so one crowd comes before the boxes are measured.
+    rounds = [[first_deploy, crowd]]
     for number in range(1, deploys):
         before = [next(between)] if number % 4 == 3 else []
         rounds.append([*before, next(bad if number in bad_ones else good)])
