@@ -47,9 +47,12 @@ class Judges:
             return None
         return f"the database sees {running}, not {REPLICAS} of {release.version} as {release.login}"
 
-    def status_differs(self, box, code):
+    def status_differs(self, box, code, naming):
         with self.world.command(box, "status", "--check") as status:
             words = status.communicate()[0]
+        troubles = [line for line in words.splitlines() if line.startswith(("down", "partly", "short", "pending"))]
+        if naming and not any(naming in line for line in troubles):
+            return f"{box.name} names no trouble of {naming}:\n{words}"
         return None if status.returncode == code else f"{box.name} ends with {status.returncode}, not {code}:\n{words}"
 
     # ------------------------------------------------------------------------------------------------------- verdicts
@@ -64,10 +67,11 @@ class Judges:
         return self.record.expect_soon(
             "recovery", lambda: self.replicas_differ(release, others_may_run) or self.doors_differ(release), PATIENCE_S)
 
-    def status_is(self, code, seconds=NEWS_S):
+    def status_is(self, code, seconds=NEWS_S, naming=""):
         boxes = self.world.cluster.up_nodes()
         self.record.expect_soon(
-            "status", lambda: next(filter(None, (self.status_differs(box, code) for box in boxes)), None), seconds)
+            "status", lambda: next(filter(None, (self.status_differs(box, code, naming) for box in boxes)), None),
+            seconds)
 
     def migrated(self, release):
         last = self.database.migrations()[-1]

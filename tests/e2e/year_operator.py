@@ -88,11 +88,12 @@ class Operator:
             self.expect(0, *self.deploy_words(release))
             self.succeeded_with(release)
 
-    def deploy_bad(self, release, naming, *words):
-        """The cluster takes it, and it does not come to serve."""
+    def deploy_bad(self, release, naming, *words, status=0):
+        """The cluster takes it, and it does not come to serve. `status --check` ends with 0 while each service has its
+        healthy replicas, of whichever version, and names the rollout."""
         self.expect(1, *self.deploy_words(release), *words, naming=naming)
         self.judges.serves(self.serving, others_may_run=True)
-        self.judges.status_is(1)
+        self.judges.status_is(status, naming=naming)
 
     def roll_back(self, to):
         with self.record.excusing("sockets"):

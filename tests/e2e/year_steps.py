@@ -83,7 +83,7 @@ def recover(operator):
 
 
 def failing_migration(operator):
-    operator.deploy_bad(operator.new_version("migration fails"), "migrate")
+    operator.deploy_bad(operator.new_version("migration fails"), "migrate", status=1)
     recover(operator)
 
 
