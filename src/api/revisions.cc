@@ -4,12 +4,20 @@
 
 #include "api/find.h"
 #include "api/progress.h"
+#include "core/intent/format_check.h"
 #include "core/intent/origin.h"
 
 namespace hs {
 namespace {
 
 constexpr std::size_t kOriginBytesMax = 8192;
+
+// A box of version 0.1 keeps no notes, and a deploy does not wait for its upgrade.
+bool AllKeepNotes(const NodeView& view, const Documents& documents) {
+  MemberTable members;
+  for (const Member& member : view.members) members.emplace(member.id, member);
+  return CheckFormats({{"", SecretDoc{}}}, documents, members).has_value();
+}
 
 }  // namespace
 
@@ -22,8 +30,10 @@ Documents DocumentMap(const NodeView& view) {
 RevisionWriter WriterOf(const NodeView& view) {
   RevisionWriter::Facts facts{.revisions_kept = view.tunables.revisions_kept};
   for (const ReplicaRow& row : ReplicasOf(view)) facts.running.insert(row.status->spec);
-  facts.failure = [&view](const std::string& stack) { return WhyNotRolledOut(view, stack); };
-  return {DocumentMap(view), std::move(facts)};
+  Documents documents = DocumentMap(view);
+  if (AllKeepNotes(view, documents))
+    facts.failure = [&view](const std::string& stack) { return WhyNotRolledOut(view, stack); };
+  return {std::move(documents), std::move(facts)};
 }
 
 bool IsUnchanged(const NodeView& view, const SecretDoc& fresh) {
@@ -53,7 +63,7 @@ Result<void> NoteOrigin(const RouteCall& call, const StackSpec& stack, WriteComm
         !same)
       return same;
   }
-  if (before != nullptr && *before == text) return {};
+  if ((before != nullptr && *before == text) || !AllKeepNotes(call.view, documents)) return {};
   const SecretDoc note = OriginNote(stack.name, text);
   command.documents.emplace(command.documents.begin(), SecretKey(note.name), note);
   return {};

@@ -248,7 +248,7 @@ class OneBox(FolderCase):
             node.binary = binary
             node.start()
             self.cluster.wait(node.answers, PATIENCE, "the agent answers")
-        old = released_program(self.project)
+        old = released.V0_2.program(self.project)
         self.addCleanup(restart, None)
         restart(old)
         text = (service("web", "./html:/www", "made:/made") + service("db", image=with_volume(self.project, "/pg"))
@@ -267,14 +267,6 @@ class OneBox(FolderCase):
         self.assertIn("both you and the service changed both.", self.send(text))
         self.assertEqual(self.files("web", "/www"), {"index": "2", "both": "s", "late": "2"})
         self.assertEqual(self.files("db", "/pg"), {"row": "1"}, "a service that is not changed is not restarted")
-
-
-def released_program(into: str) -> str:
-    archive = os.path.join(os.path.dirname(released.FOLDER), "e6e924c", "programs.tar.zst")
-    if not os.path.exists(archive):
-        raise unittest.SkipTest(f"{archive} is not there: nothing released to test with")
-    subprocess.run(["tar", "--zstd", "--no-same-owner", "-xf", archive, "-C", into], check=True)
-    return os.path.join(into, "e6e924c", "homeostat")
 
 
 if __name__ == "__main__":

@@ -157,6 +157,7 @@ class From02(Upgrade):
         self.addCleanup(self.change, new, self.released)
         for version, node in enumerate((old, new, old)):
             echo = self.echo_service(version=str(version), more="x-http: {path: /}\nulimits: {core: 0}\n")
+            echo = echo.replace("replicas: 3", "mode: global")  # so that each version runs it
             self.at(node, "deploy", "-f", self.compose(echo))
             self.wait_healthy("echo", 3)
             self.assertEqual(len({row["node"] for row in self.cluster.replicas("echo")}), 3)
