@@ -77,6 +77,8 @@ ApiResult PostRollback(const RouteCall& call) {
                                   ? fmt::format("{} has no earlier revision", stack)
                                   : fmt::format("{} has no revision {}; kept are {}", stack, *asked, kept));
   }
+  if (const auto there = CheckVolumesRemain(documents, *to, revisions.front()); !there)
+    return ErrorResponse(409, there.error().message);
   ApiResult result = DeployStack(call.view, to->spec(), {}, to->number);
   if (auto* command = std::get_if<WriteCommand>(&result)) {
     const std::size_t remarks = std::min(command->note.find("; "), command->note.size());

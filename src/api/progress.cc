@@ -96,6 +96,21 @@ bool HasFailedToEnd(const NodeView& view, const DesiredService& service, const D
   return (early ? level.crashed : level.failed) > 0;
 }
 
+std::string FailedEndWords(const DesiredService& service, const Level& level, const DesiredService& waiting,
+                           const Level& behind) {
+  const char* const old = behind.lasting > 0 ? "; the old version keeps running" : "";
+  if (service.spec.restart.when == RestartWhen::kAlways) {
+    return fmt::format(
+        "{0} waits for {1} to complete, but {1} is started again after every end ({2}){3}. Give it restart: "
+        "\"no\" or on-failure",
+        waiting.spec.name, service.spec.name, level.trouble, old);
+  }
+  return fmt::format(
+      "{0} failed ({1}), and {2} waits for it to succeed{3}{4}. Its output: homeostat logs {0}",
+      service.spec.name, level.trouble, waiting.spec.name, old,
+      level.ended > 0 ? "" : "; " + service.spec.name + " is tried further");
+}
+
 // No replica of its new version has started, and it depends on one of `unfinished`.
 bool WaitsForOthers(const DesiredService& service, const Level& level,
                     const std::set<std::string>& unfinished) {
@@ -136,6 +151,15 @@ bool WasRemoved(const NodeView& view, std::string_view stack, const Stamp& stamp
     const auto key = ParseKey(document.key);
     return key && key->kind == KeyKind::kStack && key->name == stack;
   });
+}
+
+// A deploy that changes nothing writes the newest revision again. Then no other revision has a stamp from `stamp` on.
+bool IsOnlyWrittenAgain(const NodeView& view, const Document& newest, const Stamp& stamp) {
+  const std::string prefix = newest.key.substr(0, newest.key.rfind('/') + 1);
+  const auto is_since = [&](const Document& other) {
+    return other.key != newest.key && other.key.starts_with(prefix) && stamp <= other.stamp;
+  };
+  return newest.seen != Stamp{} && std::ranges::none_of(view.documents, is_since);
 }
 
 // Its version failed after this revision was written. A restart of another service takes earlier notes along.
@@ -183,7 +207,7 @@ Progress DeployProgress(const NodeView& view, std::string_view stack, const Stam
     progress.lines.push_back(fmt::format("{}  waiting for the new revision", stack));
     return progress;
   }
-  if (stamp < document->stamp) {
+  if (stamp < document->stamp && !IsOnlyWrittenAgain(view, *document, stamp)) {
     progress.failed = true;
     progress.reason = fmt::format("a newer revision of {} was deployed meanwhile", stack);
     return progress;
@@ -212,13 +236,8 @@ Progress DeployProgress(const NodeView& view, std::string_view stack, const Stam
     all_done = all_done && done;
     const DesiredService* waiting = done || service.done ? nullptr : WaitsForTheEndOf(view, service);
     if (waiting != nullptr) progress.awaited += (progress.awaited.empty() ? "" : ", ") + service.spec.name;
-    if (waiting != nullptr && end_reason.empty() && HasFailedToEnd(view, service, *waiting, level, stamp)) {
-      end_reason = fmt::format(
-          "{0} failed ({1}), and {2} waits for it to succeed{3}{4}. Its output: homeostat logs {0}",
-          service.spec.name, level.trouble, waiting->spec.name,
-          LevelOf(view, *waiting, stamp).lasting > 0 ? "; the old version keeps running" : "",
-          level.ended > 0 ? "" : "; " + service.spec.name + " is tried further");
-    }
+    if (waiting != nullptr && end_reason.empty() && HasFailedToEnd(view, service, *waiting, level, stamp))
+      end_reason = FailedEndWords(service, level, *waiting, LevelOf(view, *waiting, stamp));
     const bool waits = !done && WaitsForOthers(service, level, unfinished);
     if (!done && !waits) {
       // The controller ends a rollout over an older version; without one it has nothing to go back to.

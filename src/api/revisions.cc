@@ -4,8 +4,10 @@
 
 #include "api/find.h"
 #include "api/progress.h"
+#include "core/intent/bonds.h"
 #include "core/intent/format_check.h"
 #include "core/intent/origin.h"
+#include "core/intent/versions.h"
 
 namespace hs {
 namespace {
@@ -40,6 +42,52 @@ bool IsUnchanged(const NodeView& view, const SecretDoc& fresh) {
   const auto found = std::ranges::find(view.documents, SecretKey(fresh.name), &Document::key);
   const auto* present = found == view.documents.end() ? nullptr : std::get_if<SecretDoc>(&found->body);
   return present != nullptr && view.has_text && view.has_text(*present, fresh.sealed);
+}
+
+void RestartForFormerFolders(const NodeView& view, const Documents& documents, std::uint64_t again,
+                             StackSpec& stack) {
+  std::map<std::string, Digest> brought;  // by volume
+  for (const DesiredService& service : view.services) {
+    const auto has_started = [&](const ReplicaRow& row) { return row.status->spec == service.hash; };
+    if (service.stack != stack.name || std::ranges::none_of(ReplicasOf(view, service.spec.name), has_started))
+      continue;
+    for (const Mount& mount : service.spec.mounts) {
+      if (mount.kind == MountKind::kVolume && mount.content) brought[mount.source] = mount.content;
+    }
+  }
+  const auto has_other_files = [&](const Mount& mount) {
+    return mount.kind == MountKind::kVolume && mount.content && brought.contains(mount.source) &&
+           brought.at(mount.source) != mount.content;
+  };
+  const std::vector<ServiceSpec> versions = VersionsOf(documents, stack, again);
+  for (std::size_t i = 0; i < versions.size(); ++i) {
+    const SpecHash version = HashOf(versions[i]);
+    const auto runs = [&](const ReplicaRow& row) {
+      return row.status->spec == version && IsServing(*row.status);
+    };
+    if (std::ranges::any_of(versions[i].mounts, has_other_files) &&
+        std::ranges::any_of(ReplicasOf(view, versions[i].name), runs))
+      ++stack.services[i].generation;
+  }
+}
+
+Result<void> CheckVolumesRemain(const Documents& documents, const Revision& revision,
+                                const Revision& present) {
+  std::set<std::string> in_use;
+  for (const ServiceSpec& spec : present.spec().services) {
+    for (std::string& volume : BindingVolumes(spec)) in_use.insert(std::move(volume));
+  }
+  for (const ServiceSpec& spec : revision.spec().services) {
+    for (const std::string& volume : BindingVolumes(spec)) {
+      const bool never_made = !documents.contains(VolumeKey(volume)) && (spec.replicas == 0 || spec.cron);
+      if (in_use.contains(volume) || never_made || FindVolume(documents, volume) != nullptr) continue;
+      return BadInput(
+          "revision " + std::to_string(revision.number) + " has the volume " + volume +
+          ", which is not there: " + spec.name +
+          " would start empty. Nothing was changed. homeostat volume import or volume create makes it");
+    }
+  }
+  return {};
 }
 
 Result<void> NoteOrigin(const RouteCall& call, const StackSpec& stack, WriteCommand& command) {

@@ -16,6 +16,15 @@ RevisionWriter WriterOf(const NodeView& view);
 // Whether the secret of this name is there with the same text. `fresh` is not sealed yet.
 bool IsUnchanged(const NodeView& view, const SecretDoc& fresh);
 
+// A folder beside the compose file goes into its volume when a replica starts. Where a revision that failed has brought other
+// files, this restarts the services whose version would go on as it is. `again`: as DeployStack takes it.
+void RestartForFormerFolders(const NodeView& view, const Documents& documents, std::uint64_t again,
+                             StackSpec& stack);
+
+// An error names a volume that the revision had, and that was removed since.
+Result<void> CheckVolumesRemain(const Documents& documents, const Revision& revision,
+                                const Revision& present);
+
 // Refuses a stack that is called after its folder and would replace another project. Else adds the note of where it comes
 // from, if the request says so (core/intent/origin.h).
 Result<void> NoteOrigin(const RouteCall& call, const StackSpec& stack, WriteCommand& command);

@@ -148,6 +148,7 @@ ApiResult DeployStack(const NodeView& view, const StackSpec& asked, std::vector<
     service.generation = JobGeneration(service, written == deployed.end() ? nullptr : &*written,
                                        NextRevisionOf(documents, stack.name) - 1);
   }
+  RestartForFormerFolders(view, documents, again, stack);
   if (const auto checked = CheckDeploy(documents, stack); !checked) return ErrorResponse(checked.error());
   if (const auto there = CheckSecrets(view, stack, secrets); !there) return ErrorResponse(there.error());
   if (const auto free = CheckPorts(view, stack); !free) return ErrorResponse(free.error());

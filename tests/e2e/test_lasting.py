@@ -117,7 +117,7 @@ class Lasting(ClusterCase):
         with concurrent.futures.ThreadPoolExecutor(200) as clients:
             list(clients.map(client, range(200)))
         self.assertGreaterEqual(len(refusals), 50)
-        self.cluster.wait(lambda: get(door, "/held")[2] == b"300", PATIENCE, "no web socket was cut")
+        self.cluster.wait(lambda: get(door, "/held/socket")[2] == b"300", PATIENCE, "no web socket was cut")
 
     @long_only
     def test_they_get_replicas_only_where_the_file_asks_for_that(self):

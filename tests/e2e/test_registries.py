@@ -92,7 +92,8 @@ class Registries(ClusterCase):
         try:
             self.cluster.cli("image", "push", archive, node=self.cluster.nodes[0], timeout=2 * PATIENCE)
         finally:  # so that only the cluster has it
-            subprocess.run(["buildah", "rmi", "pushed.test/shop:7"], capture_output=True, check=False)
+            if shutil.which("buildah"):
+                subprocess.run(["buildah", "rmi", "pushed.test/shop:7"], capture_output=True, check=False)
         self.assertIn("pushed.test/shop:7", self.cluster.cli("image", "ls"))
         path = self.write_compose("name: pushed\nservices: {pushed: {image: 'pushed.test/shop:7', command: sleep 1000}}\n")
         self.cluster.cli("deploy", "-f", path, node=self.cluster.nodes[1], timeout=2 * PATIENCE)

@@ -120,6 +120,26 @@ class Shop(Case):
         self.assertEqual(get(self.cluster.any_node().door)[2], b"1 right\n")
         self.assertEqual(self.journal(), ["begin 1", "end 1", "begin 2", "end 2", "begin 3", "end 3"])
 
+    def test_a_migration_that_another_box_completed_does_not_run_again(self):
+        self.succeeds("deploy", "-f", self.shop(1, 3, restart="on-failure"), "--no-wait")
+        row = self.cluster.wait(lambda: self.journal() and self.cluster.replicas("migrate"), PATIENCE, "it runs")[0]
+        box = next(node for node in self.cluster.nodes if node.name == row["node"])
+        box.kill_box()
+        self.assert_served("1 right")
+        journal = self.journal()
+        box.start()
+        self.cluster.wait_members(2, PATIENCE)
+        self.cluster.wait_steady()
+        self.assertEqual(self.journal(), journal)
+
+    def test_a_waiting_deploy_is_not_ended_by_an_unchanged_one(self):
+        path = self.shop(1, 3)
+        argv = [self.cluster.binary, "deploy", "-f", path, "--data", self.cluster.any_node().data]
+        with subprocess.Popen(argv, stderr=subprocess.DEVNULL, stdout=subprocess.DEVNULL) as first:
+            self.cluster.wait(self.journal, PATIENCE, "the migration runs")
+            self.succeeds("deploy", "-f", path)
+        self.assertEqual(first.returncode, 0)
+
     def test_a_version_keeps_its_secret_and_rollback_brings_it_back(self):
         path = self.shop(1)
         self.succeeds("deploy", "-f", path)
@@ -223,6 +243,35 @@ class Containers(Case):
         self.succeeds("restart", "vpn")
         self.assert_served("three", address)
         self.assertEqual([row["restarts"] for row in self.cluster.replicas("app")], [0], "following is no failure")
+
+    def test_rollback_takes_back_the_files_of_a_failed_deploy_and_needs_its_volumes(self):
+        folder, address = self.folder(), f"{self.cluster.nodes[0].ip}:9072"
+        os.mkdir(f"{folder}/html")
+        site = f"""
+            name: site
+            services:
+              check: {{image: "{REGISTRY}/busybox:1", command: grep good /www/index.html, restart: "no", volumes: [./html:/www]}}
+              web:
+                image: {REGISTRY}/busybox:1
+                command: httpd -f -p 8000 -h /www
+                init: true
+                ports: ["9072:8000"]
+                volumes: [./html:/www, "uploads:/uploads"]
+                depends_on: {{check: {{condition: service_completed_successfully}}}}
+            volumes: {{uploads: {{}}}}
+            """
+        self.write(folder, "html/index.html", "good")
+        self.write(folder, "html/CURRENT", "no database")
+        self.succeeds("deploy", "-f", self.write(folder, "compose.yaml", site))
+        self.write(folder, "html/index.html", "bad")
+        self.fails("deploy", "-f", f"{folder}/compose.yaml")
+        self.succeeds("rollback", "site")
+        self.assert_served("good", address)
+
+        self.write(folder, "html/index.html", "good")
+        self.succeeds("deploy", "--yes", "-f", self.write(folder, "compose.yaml", site.replace(', "uploads:/uploads"', "")))
+        self.succeeds("volume", "rm", "site_uploads")
+        self.assertIn("site_uploads, which is not there", self.fails("rollback", "site"))
 
     def test_a_renamed_service_waits_until_the_old_one_has_left_the_volume(self):
         folder = self.folder()

@@ -9,11 +9,14 @@ namespace hs {
 namespace {
 
 // Folders that many projects have: such a name says nothing about the project.
-constexpr std::string_view kCommonFolders[] = {
-    "app",         "ci",   "compose",    "config",  "container", "containers",     "deploy", "deployment",
-    "deployments", "dev",  "devops",     "docker",  "infra",     "docker-compose", "ops",    "infrastructure",
-    "homeostat",   "prod", "production", "project", "server",    "services",       "src",    "stack",
-    "staging",     "swarm"};
+constexpr std::string_view kCommonFolders[] = {"api",      "app",       "backend",    "ci",
+                                               "compose",  "config",    "container",  "containers",
+                                               "current",  "deploy",    "deployment", "deployments",
+                                               "dev",      "devops",    "docker",     "docker-compose",
+                                               "frontend", "homeostat", "infra",      "infrastructure",
+                                               "ops",      "prod",      "production", "project",
+                                               "server",   "services",  "src",        "stack",
+                                               "staging",  "swarm",     "web",        "www"};
 
 bool IsCommonFolder(std::string_view name) { return std::ranges::count(kCommonFolders, name) > 0; }
 
@@ -41,15 +44,24 @@ const ServiceSpec* Namesake(const StackSpec& stack, const ServiceSpec& spec) {
   return found == stack.services.end() ? nullptr : &*found;
 }
 
-// Two projects that are to run side by side differ in a service, an image, a port or a route.
+// Two projects that are to run side by side differ in a port or a route.
+bool HasTheSameEntrances(const ServiceSpec& a, const ServiceSpec& b) {
+  return a.ports == b.ports && a.http == b.http;
+}
+
+// Whether every deployed service is there again, with at most another tag of its image.
 bool HasAllOf(const StackSpec& stack, const StackSpec& deployed) {
   const auto image = [](const ServiceSpec& spec) {
     return spec.container && !spec.container->image.empty() ? ImageOf(*spec.container) : 0;
   };
   return std::ranges::all_of(deployed.services, [&](const ServiceSpec& before) {
     const ServiceSpec* after = Namesake(stack, before);
-    return after != nullptr && image(*after) == image(before) && after->ports == before.ports &&
-           after->http == before.http;
+    if (after == nullptr || image(*after) != image(before) || !HasTheSameEntrances(*after, before))
+      return false;
+    // Another tag brings other variables and maybe another command.
+    const bool retagged =
+        before.container && after->container && before.container->digest != after->container->digest;
+    return retagged || (after->environment == before.environment && after->command == before.command);
   });
 }
 
@@ -64,10 +76,15 @@ bool IsSameProject(const StackSpec& deployed, const Origin& deployed_from, const
                    const Origin& from) {
   if (const auto same = IsSameRepository(deployed_from, from)) return *same;
   if (deployed_from.directory == from.directory) return true;
-  if (!IsCommonFolder(stack.name)) return deployed_from.directory.empty() || !Replaces(stack, deployed);
-  const bool same_folder = ProjectFolderOf(deployed_from.directory) == ProjectFolderOf(from.directory);
-  if (deployed_from.directory.empty() || same_folder) return !Replaces(stack, deployed);
-  return HasAllOf(stack, deployed);
+  const bool common = IsCommonFolder(stack.name);
+  if (deployed_from.directory.empty()) return !common || !Replaces(stack, deployed);
+  if (common && ProjectFolderOf(deployed_from.directory) != ProjectFolderOf(from.directory))
+    return HasAllOf(stack, deployed);
+  const auto is_reached_alike = [&](const ServiceSpec& before) {
+    const ServiceSpec* after = Namesake(stack, before);
+    return after == nullptr || HasTheSameEntrances(*after, before);
+  };
+  return !Replaces(stack, deployed) && (common || std::ranges::all_of(deployed.services, is_reached_alike));
 }
 
 }  // namespace

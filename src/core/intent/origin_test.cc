@@ -6,14 +6,14 @@
 namespace hs {
 namespace {
 
-// "web:80": a service with a published port.
+// "web:80": a service with a published port. "db=blog": one with a variable.
 StackSpec Project(const std::string& name, const std::vector<std::string>& services) {
   StackSpec stack{name, {}};
   for (const std::string& words : services) {
-    const std::size_t colon = words.find(':');
+    const std::size_t colon = words.find_first_of(":=");
     ServiceSpec& spec = stack.services.emplace_back(ServiceSpec{.name = words.substr(0, colon)});
-    if (colon != std::string::npos)
-      spec.ports = {{static_cast<std::uint16_t>(std::stoi(words.substr(colon + 1)))}};
+    if (words.contains('=')) spec.environment = {{"NAME", words.substr(colon + 1)}};
+    if (words.contains(':')) spec.ports = {{static_cast<std::uint16_t>(std::stoi(words.substr(colon + 1)))}};
   }
   return stack;
 }
@@ -57,9 +57,11 @@ TEST(Origin, AnotherProjectIsRefusedAndAnotherCloneIsNot) {
       {"a folder that names the project",
        {"/releases/1/shop"},
        {"/releases/2/shop"},
-       {"web:81"},
+       {"web:80"},
        true,
        "shop"},
+      {"two such folders with other ports", {"/anna/site"}, {"/bert/site"}, {"db", "web:81"}, false, "site"},
+      {"the same names with other variables", shop, blog, {"db=blog", "web:80"}, false},
       {"two such folders", {"/anna/site"}, {"/bert/site"}, {"blog", "db"}, false, "site"},
   };
   for (const Row& row : kRows) {

@@ -140,6 +140,10 @@ bool Node::Impl::HoldBackStarts() {
   const bool knows_places = KnowsPlaces();
   const auto may_start = [&](const StartReplica& start) {
     if (!WhyNotStart(intent_.documents(), self_, *start.spec, HasHeardOthers()).empty()) return false;
+    // A migration that ended with this box may run on another one by now, or have succeeded there.
+    const bool informed = knows_places && now_.mono >= started_ + tunables_.start_patience;
+    if (start.restarts > 0 && MayHaveRunElsewhere(wanted_.services(), start.spec->name, informed))
+      return false;
     // One that has run here before wrote to what is here. Else a note of this box may be one that nobody else ever got.
     const bool known = knows_places || start.restarts > 0 || BindingVolumes(*start.spec).empty();
     return known && AreVolumesHere(intent_, self_, *start.spec);

@@ -147,6 +147,47 @@ TEST_F(Order, AServiceBehindOneThatWaitsWaitsToo) {
   EXPECT_EQ(w_->Healthy("proxy", fresh), 1);
 }
 
+TEST_F(Order, AnUnchangedServiceBetweenTwoDoesNotEndTheWait) {
+  Begin();
+  const auto deploy_proxy = [&](const char* version) {
+    ServiceSpec proxy = w_->Spec("proxy", version);
+    proxy.depends_on = {{"web", DependencyCondition::kHealthy}};
+    w_->Want(proxy, 1);
+    return HashOf(proxy);
+  };
+  deploy_proxy("1");
+  w_->Settle();
+  const SpecHash fresh = deploy_proxy("2");
+  w_->Want(w_->Spec("migrate", "2"), 1);
+  Run(20);
+  EXPECT_EQ(There("proxy", fresh), 0);
+  Succeed();
+  w_->Settle();
+  EXPECT_EQ(w_->Healthy("proxy", fresh), 1);
+}
+
+TEST_F(Order, AMigrationTakesOverAVolumeFromTheServiceThatWaitsForIt) {
+  Begin([](ServiceSpec& spec) { spec.mounts = {{.source = "static", .target = "/s"}}; });
+  shape_ = [](ServiceSpec& spec) { spec.mounts = {{.source = "static", .target = "/s", .read_only = true}}; };
+  Deploy("2");
+  ServiceSpec migrate = Migration().spec;
+  migrate.mounts = {{.source = "static", .target = "/s"}};
+  w_->Want(migrate, 1);
+  Run(8);
+  EXPECT_EQ(w_->Healthy("migrate", HashOf(migrate)), 1);
+}
+
+TEST_F(Order, AMigrationThatIsDoneDoesNotGoOnWhenItsFirstBoxReturns) {
+  Begin();
+  w_->AddBox(4);
+  const ReplicaId cut_short{99};
+  w_->broken_ones.insert(cut_short);
+  w_->reports[Box(4)].replicas = {
+      {.id = cut_short, .service = "migrate", .spec = Migration().hash, .state = ReplicaState::kBackoff}};
+  Run(4);
+  EXPECT_EQ(There("migrate"), 0);
+}
+
 TEST_F(Order, AVolumeHasOneWriterWhateverTheServicesAreCalled) {
   for (const bool described : {true, false}) {
     SCOPED_TRACE(described ? "renamed" : "its stack was removed");

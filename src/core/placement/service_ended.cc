@@ -43,8 +43,11 @@ void ServicePlan::SetAsideEnded() {
 // The wanted version ran to its end. What is left of others stops; a run of a schedule stays to be read.
 void ServicePlan::StopFormer() {
   for (Piece& piece : found_->pieces) {
-    if (!piece.leaving && piece.spec != service_->hash && !service_->spec.cron && input_.intent_known) {
-      Leave(piece, "replaced by the new version, which ran to its end");
+    // A box that returns may have a replica of this version that its loss cut short.
+    const bool former = piece.spec != service_->hash;
+    if (!piece.leaving && (former || piece.Ailing()) && !service_->spec.cron && input_.intent_known) {
+      Leave(piece,
+            former ? "replaced by the new version, which ran to its end" : "another replica ran to its end");
       draft_.decisions.push_back({"plan.stop", ReplicaName(service_->spec.name, piece.id), piece.cause});
     }
     if (piece.leaving) piece.keeper = piece.id;

@@ -70,11 +70,13 @@ void ServicePlan::DecideInPlace() {
       LeaveForNew(piece);
       counts = Count();
     }
-    for (Piece& piece : found_->pieces) {
-      if (piece.leaving || counts.stay <= target) continue;
-      Leave(piece, std::to_string(counts.stay) + " there, " + std::to_string(target) + " wanted");
-      draft_.decisions.push_back({"plan.stop", ReplicaName(service_->spec.name, piece.id), piece.cause});
-      counts = Count();
+    for (const bool healthy_too : {false, true}) {
+      for (Piece& piece : found_->pieces) {
+        if (piece.leaving || counts.stay <= target || (piece.Healthy() && !healthy_too)) continue;
+        Leave(piece, std::to_string(counts.stay) + " there, " + std::to_string(target) + " wanted");
+        draft_.decisions.push_back({"plan.stop", ReplicaName(service_->spec.name, piece.id), piece.cause});
+        counts = Count();
+      }
     }
   }
   const std::uint32_t there = counts.stay + counts.leaving;

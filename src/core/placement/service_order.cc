@@ -1,5 +1,6 @@
 // Services that wait for others: what `depends_on` names, and replicas that must be gone before theirs start.
 #include <algorithm>
+#include <iterator>
 
 #include "core/model/mounts.h"
 #include "core/placement/service_plan.h"
@@ -74,6 +75,20 @@ ServicePlan::Wait ServicePlan::WaitFor(const Dependency& dependency, bool first)
   return other.new_started ? Wait{} : Wait{name + " to start", failed};
 }
 
+// What the service depends on through other services. A circle ends where it closes.
+std::vector<Dependency> ServicePlan::IndirectDependenciesOf(const ServiceSpec& spec) const {
+  std::vector<Dependency> all = spec.depends_on;
+  std::set<std::string> followed{spec.name};
+  for (std::size_t i = 0; i < all.size(); ++i) {
+    const auto other = standings_.find(all[i].service);
+    if (other == standings_.end() || all[i].optional || !followed.insert(other->first).second) continue;
+    std::ranges::copy_if(other->second.wanted->spec.depends_on, std::back_inserter(all),
+                         [&](const Dependency& further) { return further.service != spec.name; });
+  }
+  all.erase(all.begin(), all.begin() + static_cast<std::ptrdiff_t>(spec.depends_on.size()));
+  return all;
+}
+
 // Each version waits before its first start. A version that ran is replaced whatever the others do.
 ServicePlan::Wait ServicePlan::WaitForDependencies() const {
   const auto wanted = [&](const Piece& piece) { return piece.spec == service_->hash; };
@@ -83,6 +98,13 @@ ServicePlan::Wait ServicePlan::WaitForDependencies() const {
   std::vector<Dependency> dependencies = service_->spec.depends_on;
   if (const std::string owner = NetworkOwnerOf(service_->spec); standings_.contains(owner))
     dependencies.push_back({.service = owner});
+  // A service between them may be unchanged, and then waits for nothing itself.
+  for (const Dependency& further : IndirectDependenciesOf(service_->spec)) {
+    const auto other = standings_.find(further.service);
+    if (other != standings_.end() &&
+        (further.condition == DependencyCondition::kCompleted || other->second.old_stays))
+      dependencies.push_back(further);
+  }
   const bool first = found_->pieces.empty() && found_->lost.empty();
   Wait wait;
   for (const Dependency& dependency : dependencies) {
@@ -101,6 +123,8 @@ ServicePlan::Wait ServicePlan::WaitForPredecessors() const {
     if (going.service == own.name) continue;
     const auto successor = standings_.find(going.service);
     const bool removed = successor == standings_.end();
+    // It would wait for this service in turn.
+    if (!removed && DependsOn(successor->second.wanted->spec, own.name)) continue;
     const auto spec = input_.specs.find(going.spec);
     if (spec == input_.specs.end()) {
       // No revision of a removed stack is kept, so it may have written any volume of its box.
@@ -116,6 +140,11 @@ ServicePlan::Wait ServicePlan::WaitForPredecessors() const {
       return {going.service + " to stop, which ran before it"};
   }
   return {};
+}
+
+bool ServicePlan::DependsOn(const ServiceSpec& spec, const std::string& service) const {
+  return std::ranges::count(spec.depends_on, service, &Dependency::service) > 0 ||
+         std::ranges::count(IndirectDependenciesOf(spec), service, &Dependency::service) > 0;
 }
 
 // Whether a service of any kept revision waits for the end of this one.

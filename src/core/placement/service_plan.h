@@ -108,6 +108,8 @@ class ServicePlan {
   void SurveyVersions(const DesiredService& service, const ServicePieces& found);
   bool RunsToItsEnd() const;
   bool WasAwaited(const std::string& service) const;
+  std::vector<Dependency> IndirectDependenciesOf(const ServiceSpec& spec) const;
+  bool DependsOn(const ServiceSpec& spec, const std::string& service) const;
   Wait WaitFor(const Dependency& dependency, bool first) const;
   Wait WaitForDependencies() const;
   Wait WaitForPredecessors() const;

@@ -16,7 +16,6 @@ constexpr std::string_view kDatabaseMarkers[] = {
     "ibdata1",                  // MySQL, MariaDB
     "aria_log_control",         // MariaDB
     "WiredTiger",               // MongoDB
-    "CURRENT",                  // LevelDB, RocksDB
     "KEYREGISTRY",              // Badger
     "data.mdb",                 // LMDB
     "appendonly.aof.manifest",  // Redis
@@ -132,6 +131,10 @@ class SeedMerger {
     for (const std::string& folder : folders) {
       const auto marks = [&](std::string_view name) { return volume_.contains(ChildPath(folder, name)); };
       if (std::ranges::any_of(kDatabaseMarkers, marks)) return true;
+      // The name is too common to say it alone: LevelDB and RocksDB keep a manifest beside it.
+      const std::string manifest = ChildPath(folder, "MANIFEST-");
+      const auto next = volume_.lower_bound(manifest);
+      if (marks("CURRENT") && next != volume_.end() && next->first.starts_with(manifest)) return true;
     }
     const std::string file = WithoutJournalSuffix(path);
     if (file != path && volume_.contains(file)) return true;

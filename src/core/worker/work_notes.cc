@@ -94,6 +94,17 @@ bool AreVolumesHere(const IntentStore& intent, NodeId self, const ServiceSpec& s
   });
 }
 
+bool MayHaveRunElsewhere(const std::vector<DesiredService>& services, const std::string& service,
+                         bool informed) {
+  bool awaited = false, done = false;
+  for (const DesiredService& each : services) {
+    done = done || (each.spec.name == service && each.done && !each.spec.cron);
+    for (const Dependency& on : each.spec.depends_on)
+      awaited = awaited || (on.service == service && on.condition == DependencyCondition::kCompleted);
+  }
+  return awaited && (done || !informed);
+}
+
 std::vector<AdoptedReplica> MarkDone(std::vector<AdoptedReplica> replicas, const Documents& documents) {
   for (AdoptedReplica& replica : replicas) {
     const DocumentBody* known = BodyOf(documents, DoneKey(replica.spec.name));

@@ -59,6 +59,10 @@ const std::string* MissedDevice(const std::vector<DesiredService>& services, con
 // Whether each volume that binds the service is on this box, and the write that says so is acknowledged or given up.
 bool AreVolumesHere(const IntentStore& intent, NodeId self, const ServiceSpec& spec);
 
+// Of a service whose end another one waits for: whether it is done, or this box cannot tell yet (`informed` is false).
+bool MayHaveRunElsewhere(const std::vector<DesiredService>& services, const std::string& service,
+                         bool informed);
+
 // Which of them are not started again: those that ended well before an agent's eyes, and those of services that are done.
 // One that ended while no agent was there may only have been asked to stop.
 std::vector<AdoptedReplica> MarkDone(std::vector<AdoptedReplica> replicas, const Documents& documents);

@@ -410,6 +410,7 @@ awaitable<bool> HaproxyDoor::Impl::Reload(const DoorTable& table, const std::str
   loaded = wanted;
   KnowMaps(std::move(read));
   refused.clear();
+  asio::co_spawn(io, LiftLimits(config, before.worker, WithReplicasHere(table)), asio::detached);
   co_return true;
 }
 

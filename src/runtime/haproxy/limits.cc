@@ -58,6 +58,23 @@ std::vector<std::string> WithReplicasHere(const DoorTable& table) {
   return names;
 }
 
+awaitable<void> LiftLimits(DoorConfig config, int worker, std::vector<std::string> services) {
+  const std::string socket = MasterSocketPath(config), to = "@!" + std::to_string(worker) + " ";
+  for (const std::string& service : services) {
+    const std::string question = to + "show stat in_" + service + " 4 -1";
+    const Result<std::string> answer = co_await AskHaproxy(socket, question, kLimitsTimeout);
+    if (!answer) co_return;
+    const auto counts = ParseCounts(*answer);
+    if (!counts) continue;  // the service is new, or the worker had no requests and has ended
+    for (const ServerCount& count : *counts) {
+      const auto limit = count.inside + static_cast<std::uint32_t>(kPresumedMax);
+      const std::string lift =
+          to + "set maxconn server " + count.backend + "/" + count.server + " " + std::to_string(limit);
+      (void)co_await AskHaproxy(socket, lift, kLimitsTimeout);
+    }
+  }
+}
+
 awaitable<void> KeepLimits(DoorConfig config, std::shared_ptr<LimitedServices> services) {
   const std::string socket = MasterSocketPath(config);
   Limiter limiter(config);

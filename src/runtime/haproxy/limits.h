@@ -33,6 +33,10 @@ struct LimitedServices {
 
 std::vector<std::string> WithReplicasHere(const DoorTable& table);
 
+// Lets all requests in that wait in a worker which a reload has replaced. Nobody adjusts its limits from then on, so web sockets
+// in its queue would be refused. It accepts no further connections.
+boost::asio::awaitable<void> LiftLimits(DoorConfig config, int worker, std::vector<std::string> services);
+
 boost::asio::awaitable<void> KeepLimits(DoorConfig config, std::shared_ptr<LimitedServices> services);
 
 }  // namespace hs
