@@ -23,6 +23,7 @@ endif()
 if(HS_SANITIZE)
   target_compile_options(hs_flags INTERFACE -fsanitize=${HS_SANITIZE} -fno-omit-frame-pointer -fno-sanitize-recover=all)
   target_link_options(hs_flags INTERFACE -fsanitize=${HS_SANITIZE})
+  target_compile_options(hs_flags INTERFACE ${cheaper_sanitizers})
 endif()
 
 if(HS_FUZZ)

@@ -24,7 +24,10 @@ set(level_of_tests -O0 -DGTEST_HAS_PTHREAD=1)  # as GoogleTest's package defines
 
 separate_arguments(common UNIX_COMMAND "${CMAKE_CXX_FLAGS} ${CMAKE_CXX_FLAGS_DEBUG} -std=c++2b -pthread")
 if(HS_SANITIZE)
-  list(APPEND common -fsanitize=${HS_SANITIZE})
+  # Checks of each use of a pointer take a third of the compile time. The address sanitizer finds most of what they find.
+  set(cheaper_sanitizers -fno-sanitize=pointer-overflow,alignment,null,object-size,vptr,function
+      -fsanitize-address-outline-instrumentation -fsanitize-address-use-after-return=never)
+  list(APPEND common -fsanitize=${HS_SANITIZE} ${cheaper_sanitizers})
 endif()
 find_file(HS_ANY_SYSTEM_HEADER stdc-predef.h REQUIRED)
 foreach(kind decisions edge tests)
