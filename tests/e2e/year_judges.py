@@ -74,9 +74,10 @@ class Judges:
             seconds)
 
     def migrated(self, release):
-        last = self.database.migrations()[-1]
-        self.record.expect("migration", last["version"] == release.version and last["succeeded"],
-                           f"{release.version} is called healthy, and the last migration is {last}")
+        """A rollback past a failed migration does not run the earlier one again: that is still the last that succeeded."""
+        last = [row["version"] for row in self.database.migrations() if row["succeeded"]][-1:]
+        self.record.expect("migration", last == [release.version],
+                           f"{release.version} is called healthy, and the last migration that succeeded is {last}")
 
     def records(self):
         """What must hold after every step."""
