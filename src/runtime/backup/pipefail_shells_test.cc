@@ -1,12 +1,12 @@
 // Runs the scripts of core/volumes/pipefail.h in the real shells.
-#include "core/volumes/pipefail.h"
-
 #include <gtest/gtest.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include <string>
 #include <vector>
+
+#include "core/volumes/pipefail.h"
 
 namespace hs {
 namespace {
