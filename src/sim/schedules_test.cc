@@ -86,6 +86,27 @@ TEST(Schedules, WithPauseEachTimeHasOneRunWhenABoxIsCutOffOverIt) {
   }
 }
 
+TEST(Schedules, ARunStartsOnTimeWhileTheControllerWritesSomethingElse) {
+  World world({.hosts = 1});
+  RunChecker runs;
+  world.Watch(&runs);
+  StartAllAgents(world);
+  world.host(0).disk_delay = 650ms;
+  // Each run takes 5 s, so the note that it is done is being written when the other schedule is due.
+  StackSpec stack{"shop", {}};
+  for (const auto& [name, schedule] : {std::pair("often", "@every 7s"), std::pair("seldom", "@every 13s")}) {
+    ServiceSpec& spec = stack.services.emplace_back(ServiceSpec{.name = name, .command = {name}});
+    spec.cron = CronSpec{.schedule = schedule};
+    spec.restart.when = RestartWhen::kOnFailure;
+    spec.health.kind = HealthKind::kNone;
+  }
+  world.Write(0, {{StackKey("shop", 1), stack}}, [](const Result<Stamp>&) {});
+  world.RunFor(20s);
+  const std::size_t before = runs.total();
+  world.RunFor(182s);
+  EXPECT_EQ(runs.total() - before, 182 / 7 + 182 / 13);
+}
+
 TEST(Schedules, GoOnWithinOnePeriodAfterTheCalendarWasWrong) {
   for (const Duration skew :
        {Duration(24h), Duration(-24h), Duration(3min), Duration(-3min), Duration(8760h)}) {

@@ -297,6 +297,7 @@ class Node::Impl {
   BundleShelf shelf_;
   WorkNotes notes_;
   Tether tether_;
+  std::uint64_t controller_writes_ = 0;
   std::map<ReplicaId, StartReplica> held_back_;  // until their volumes are known to be here
   OwnReport own_report_;
   DoorKeeper door_;

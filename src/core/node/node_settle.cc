@@ -13,7 +13,8 @@ namespace {
 
 // Of the write that a leaving node makes for itself. Nobody waits for its answer.
 constexpr RequestId kUndrainRequest{~std::uint64_t{0} - 1};
-constexpr RequestId kFallbackRequest{~std::uint64_t{0} - 2};
+// The controller's writes count from here. Each needs a number of its own, since the one before may be under way.
+constexpr std::uint64_t kControllerRequests = std::uint64_t{3} << 62;
 
 }  // namespace
 
@@ -353,7 +354,8 @@ void Node::Impl::Plan() {
     Publish(RecordKind::kPlanSlice, sub, std::move(slice));
   }
   if (outcome.report) Publish(RecordKind::kRegionReport, 0, std::move(*outcome.report));
-  if (!outcome.writes.empty()) Intend(ClientWrite{kFallbackRequest, std::move(outcome.writes)});
+  if (!outcome.writes.empty())
+    Intend(ClientWrite{RequestId{kControllerRequests + ++controller_writes_}, std::move(outcome.writes)});
 }
 
 void Node::Impl::WatchEvidence() {
