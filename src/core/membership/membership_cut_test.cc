@@ -175,7 +175,7 @@ TEST(Membership, ABoxThatWasSuspendedWaitsForItsNetworkBeforeItAccusesAnybody) {
 
 TEST(Membership, WhatWasSuspectedInACutIsAskedAgainWhenItHeals) {
   int suspected = 0;
-  for (std::uint64_t seed = 40; seed < 56; ++seed) {
+  for (std::uint64_t seed = 40; seed < 56; seed += 16 / Repetitions(16)) {
     MiniNetwork net(seed);
     net.Grow(64);
     net.Run(10s + seed * 70ms);

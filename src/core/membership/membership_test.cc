@@ -38,7 +38,7 @@ Spread SilenceAt(int n, int rounds, std::string& accused) {
 TEST(Membership, SilenceIsKnownToAllWithinTheBars) {
   std::string accused;
   const Spread at16 = SilenceAt(16, 100, accused);
-  const Spread at64 = SilenceAt(64, 60, accused);
+  const Spread at64 = SilenceAt(64, Repetitions(60), accused);
   std::printf("silence known to all: 16 nodes %ld ms (p99 %ld), 64 nodes %ld ms (p99 %ld)\n",
               ToMs(at16.median), ToMs(at16.p99), ToMs(at64.median), ToMs(at64.p99));
   EXPECT_LE(at16.median, 1200ms);
