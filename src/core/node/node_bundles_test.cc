@@ -44,6 +44,22 @@ TEST_F(NodeBundlesTest, ABundleGoesWhenNoRevisionAndNoReplicaRefersToItForAWhile
   EXPECT_EQ(RunningInAll(), 1U);
 }
 
+TEST_F(NodeBundlesTest, AnUnusedBundleDoesNotPassFromBoxToBoxAfterARestart) {
+  tunables_.bundle_keep = 60s;
+  const auto has_it = [&](BootState& boot) { boot.bundles = {DigestOf(1)}; };
+  Start(0, -1, has_it);
+  Start(1, 0, has_it);
+  Run(100s);
+  // A box that starts with it keeps it for a whole period, in which the others forget that they dropped it.
+  Start(2, 0, has_it);
+  for (int digest = 2; digest < 9; ++digest) {
+    Run(10s);
+    boxes_.at(2).disk.insert(DigestOf(digest));
+    Hand(2, BundleReady{DigestOf(digest)});
+  }
+  for (const auto& [i, box] : boxes_) EXPECT_FALSE(box.disk.contains(DigestOf(1))) << "node " << i;
+}
+
 TEST_F(NodeBundlesTest, WhereTheDiskIsNearlyFullOnlyWhatIsUsedOrNotYetUsedStays) {
   const auto deploy = [&](int digest) {
     ServiceSpec web = Service("web", 1);

@@ -51,10 +51,10 @@ FetchBundle BundleShelf::Fetch(const MemberTable& members, const Board& board, b
 
 std::vector<BundleShelf::Output> BundleShelf::Step(const Input& input, Prng& prng) {
   std::vector<Output> outputs;
-  std::erase_if(dropped_at_,
-                [&](const auto& drop) { return input.now >= drop.second + tunables_.bundle_keep; });
   look_at_ = kNever;
   FetchWhatOthersHold(input, prng, outputs);
+  std::erase_if(dropped_at_,
+                [&](const auto& drop) { return input.now >= drop.second + tunables_.bundle_keep; });
   if (input.regional) FetchFromOtherRegions(input, prng, outputs);
   DropUnused(input, outputs);
   return outputs;
@@ -68,8 +68,13 @@ void BundleShelf::FetchWhatOthersHold(const Input& input, Prng& prng, std::vecto
     const Member* member = input.members.Find(it->first.owner);
     if (member == nullptr || !IsPresent(member->state)) continue;
     for (const Digest& digest : theirs) {
-      if (held_.contains(digest) || (dropped_at_.contains(digest) && !input.needed.contains(digest)))
+      if (held_.contains(digest)) continue;
+      // A box that restarted keeps it longer. Fetched again from there, it would pass from box to box without end.
+      if (const auto dropped = dropped_at_.find(digest);
+          dropped != dropped_at_.end() && !input.needed.contains(digest)) {
+        dropped->second = input.now;
         continue;
+      }
       Time& again_at = fetching_[digest];
       if (input.now < again_at || !IsOurTurn(input, digest)) continue;
       again_at = input.now + kFetchAgain;
