@@ -60,9 +60,9 @@ TEST(FollowLog, MuchOutputIsFollowedWithoutAPauseAfterEachPiece) {
   std::string pattern = (std::filesystem::temp_directory_path() / "hs-follow-XXXXXX").string();
   const std::filesystem::path directory = mkdtemp(pattern.data());
   std::ofstream(directory / "out.log") << "2026-11-22T08:36:11.123Z o first\n";
+  Seen seen;  // the loop holds the sink until it is destroyed
   boost::asio::io_context loop;
   boost::asio::thread_pool reading(1);
-  Seen seen;
   FollowLog(loop, reading, directory, LogQuery{.replica = {}, .lines = 10, .follow = true},
             std::make_shared<WritesDown>(seen));
   reading.join();
@@ -72,7 +72,10 @@ TEST(FollowLog, MuchOutputIsFollowedWithoutAPauseAfterEachPiece) {
   for (std::size_t i = 0; i < kLines; ++i)
     more << "2026-11-22T08:36:11.123Z o " << std::string(100, 'x') << "\n";
   more.close();
-  loop.run_for(std::chrono::seconds(2));
+  // Only the time counts in which the loop has nothing to do, so a slow machine does not fail this.
+  for (int idle_ms = 0; idle_ms < 2000 && seen.lines.size() <= kLines;) {
+    if (loop.run_one_for(std::chrono::milliseconds(10)) == 0) idle_ms += 10;
+  }
   EXPECT_EQ(seen.lines.size(), kLines + 1);
   std::filesystem::remove_all(directory);
 }
