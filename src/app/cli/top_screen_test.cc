@@ -4,6 +4,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "base/seeds_test.h"
+
 namespace hs {
 namespace {
 
@@ -71,7 +73,8 @@ std::string Joined(const std::vector<std::string>& lines) {
 TEST(TopScreen, FitsEveryWindow) {
   for (const auto& [nodes, services] : {std::pair{0, 0}, {1, 1}, {3, 2}, {64, 200}, {2, 200}, {64, 1}}) {
     const auto top = Top(nodes, services);
-    for (std::size_t columns = 1; columns <= 250; columns += columns < 100 ? 1 : 37) {
+    const std::size_t step = IsLongCheck() || nodes + services < 10 ? 1 : 13;
+    for (std::size_t columns = 1; columns <= 250; columns += columns < 100 ? step : 37) {
       for (const std::size_t rows : {1U, 2U, 3U, 5U, 10U, 24U, 60U, 300U}) {
         const auto lines = TopScreen(top, {.columns = columns, .rows = rows, .clock = "12:00:00"});
         ASSERT_LE(lines.size(), rows);

@@ -215,7 +215,7 @@ class CopiesWorld {
 };
 
 TEST(Copies, SurviveLostBoxesAndComeToRest) {
-  for (std::uint64_t seed = 1; seed <= SeedsOr(3000); ++seed) {
+  for (std::uint64_t seed = 1; seed <= SeedsOr(500); ++seed) {
     CopiesWorld(seed).Run();
     ASSERT_FALSE(HasFatalFailure()) << "seed " << seed;
   }

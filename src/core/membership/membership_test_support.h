@@ -2,20 +2,17 @@
 #pragma once
 
 #include <algorithm>
-#include <cstdlib>
 #include <functional>
 #include <string>
 #include <vector>
 
+#include "base/seeds_test.h"
 #include "core/membership/mini_network.h"
 
 namespace hs {
 
 // How often a slow experiment is repeated: `all` times in `tools/check --long`, else a fifth as often.
-inline int Repetitions(int all) {
-  const char* const mode = std::getenv("HS_LONG");
-  return mode != nullptr && *mode == '1' ? all : (all + 4) / 5;
-}
+inline int Repetitions(int all) { return IsLongCheck() ? all : (all + 4) / 5; }
 
 struct Spread {
   Duration median;
