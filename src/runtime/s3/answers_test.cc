@@ -21,11 +21,13 @@ TEST(StoreAnswers, APageSaysWhetherThereIsMore) {
 }
 
 TEST(StoreAnswers, WhatIsNotAWholeListIsNotAnEmptyOne) {
-  for (const char* answer : {"", "<html>Welcome</html>", "<ListBucketResult><IsTruncated>false</IsTruncated>",
-                             "<ListBucketResult></ListBucketResult>",
-                             "<ListBucketResult><IsTruncated>true</IsTruncated></ListBucketResult>",
-                             "<ListBucketResult><IsTruncated>false</IsTruncated><Contents><Key>c</Key></"
-                             "Contents></ListBucketResult>"})
+  const char* const without_size =
+      "<ListBucketResult><IsTruncated>false</IsTruncated><Contents><Key>c</Key></Contents></"
+      "ListBucketResult>";
+  for (const char* answer :
+       {"", "<html>Welcome</html>", "<ListBucketResult><IsTruncated>false</IsTruncated>",
+        "<ListBucketResult></ListBucketResult>",
+        "<ListBucketResult><IsTruncated>true</IsTruncated></ListBucketResult>", without_size})
     EXPECT_FALSE(ReadPage(answer)) << answer;
 }
 
