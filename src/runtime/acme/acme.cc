@@ -120,7 +120,9 @@ OrderFailure FailureOfAcme(const std::string& output) {
   const std::size_t answered = output.rfind(": return code ");
   const std::string_view last = std::string_view(output).substr(answered == std::string::npos ? 0 : answered);
   const std::uint32_t status = LeadingNumber(BehindLast(last, ": return code "));
-  if (last.contains("curl_get failed") || last.contains("curl_post failed")) {
+  // Without an answer uacme prints the return code 0.
+  const bool unanswered = answered != std::string::npos && status == 0;
+  if (unanswered || last.contains("curl_get failed") || last.contains("curl_post failed")) {
     const std::string_view reason = BehindLast(output, " failed: ");
     return {fmt::format("the authority is not reached: {}", reason.empty() ? "no answer" : reason),
             Kind::kUnavailable};

@@ -45,6 +45,9 @@ TEST(Acme, TheLastAnswerSaysWhatKindOfFailureItIs) {
        {"because"}},
       {PrintedAnswer(403, "", "unauthorized") + "uacme: failed to retrieve account at https://a\n",
        {"because", Kind::kAccountClosed}},
+      {"uacme: curl_get: GET https://a failed: Couldn't connect to server\nuacme: acme_get: curl_get failed\n"
+       "uacme: acme_get: return code 0\nuacme: failed to fetch directory at https://a\n",
+       {"the authority is not reached: Couldn't connect to server", Kind::kUnavailable}},
       {"uacme: curl_post: POST https://a failed: Timeout was reached\nuacme: acme_post: curl_post failed\n",
        {"the authority is not reached: Timeout was reached", Kind::kUnavailable}},
   };
