@@ -46,7 +46,7 @@ std::uint64_t Crc::Extend(std::uint64_t crc, std::string_view bytes) const {
   return crc ^ ones;
 }
 
-// Of two polynomials, modulo the generator. The highest bit is the coefficient of x^0.
+// The product modulo the generator. The highest bit is the coefficient of x^0.
 std::uint64_t Crc::Multiply(std::uint64_t a, std::uint64_t b) const {
   std::uint64_t product = 0;
   for (std::uint64_t bit = std::uint64_t{1} << (bits_ - 1); bit != 0; bit >>= 1, b = TimesX(b)) {

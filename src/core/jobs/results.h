@@ -41,7 +41,7 @@ struct OutputReview {
 OutputReview ReviewOutput(const JobSpec& job, const std::vector<TaskInput>& inputs,
                           const std::vector<JobSpec>& writers, const std::vector<OutputObject>& objects);
 
-// Of two jobs with the same prefix: the later one replaces all results of the earlier one.
+// For two jobs with one prefix: the later one replaces all results of the earlier one.
 bool IsRerun(const JobSpec& a, const JobSpec& b);
 
 // What ReviewOutput() needs to know of a job. It has no command and no variables, since it outlives the job.
