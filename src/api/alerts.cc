@@ -4,12 +4,15 @@
 
 #include <algorithm>
 
+#include "api/addresses.h"
 #include "api/backing_trouble.h"
 #include "api/data_trouble.h"
 #include "api/find.h"
 #include "api/outage.h"
+#include "api/trials.h"
 #include "api/why.h"
 #include "base/size_text.h"
+#include "core/health/disk_use.h"
 #include "core/leadership/roles.h"
 
 namespace hs {
@@ -20,7 +23,6 @@ constexpr Duration kStartPatience = 10min;
 // Authorities refuse for a moment now and then; a renewal is tried weeks before the end.
 constexpr Duration kCertificatePatience = 10min;
 constexpr Duration kStorePatience = 10min;
-constexpr std::uint64_t kDiskLowBytes = std::uint64_t{2} << 30;
 
 WallMs WallOf(const NodeView& view, Time at) { return view.wall_ms - ToMs(view.now - at); }
 
@@ -85,7 +87,7 @@ void AddRuns(const NodeView& view, const std::vector<ToldAlert>& told, std::vect
         {.key = key,
          .title = fmt::format("{}: the run of {} failed", name, WhenText(due)),
          .cause = failed == nullptr ? "" : failed->last_error,
-         .advice = "homeostat logs " + name + "  shows what it said; the next run is tried in any case",
+         .advice = "homeostat logs " + name + "  shows its logs; the next run starts as scheduled",
          .since_ms = failed == nullptr ? due : failed->since_ms,
          .patience = 0s});
   }
@@ -108,7 +110,7 @@ void AddCopy(const NodeView& view, const std::vector<ToldAlert>& told, const std
   alerts.push_back({.key = key,
                     .title = fmt::format("{}: a volume could not be copied", name),
                     .cause = failed ? (*newest)->cause : "",
-                    .advice = "it is tried again every 5 minutes; homeostat backup ls  shows what there is",
+                    .advice = "it is tried again every 5 minutes; homeostat backup ls  lists the backups",
                     .since_ms = failed ? (*newest)->at_ms : view.wall_ms});
 }
 
@@ -117,6 +119,18 @@ void AddCopies(const NodeView& view, const std::vector<ToldAlert>& told, std::ve
     const std::vector<CopyPlan>& copies = service.spec.copies;
     for (const CopyPlan& copy : copies)
       AddCopy(view, told, service.spec.name, copies.size() > 1 ? copy.volume : "", alerts);
+  }
+}
+
+void AddTrials(const NodeView& view, std::vector<Alert>& alerts) {
+  for (const FailedTrial& trial : FailedTrials(view)) {
+    alerts.push_back(
+        {.key = "backup-test/" + trial.volume,
+         .title = fmt::format("{}: a backup failed its test", trial.service),
+         .cause = DescribeTrial(trial.volume, trial.result),
+         .advice = "homeostat backup test " + trial.volume + "  repeats it, and shows the service's logs",
+         .since_ms = trial.result.at_ms,
+         .patience = 0s});
   }
 }
 
@@ -150,6 +164,14 @@ void AddBoxes(const NodeView& view, const std::vector<ToldAlert>& told, std::vec
   }
 }
 
+std::string DiskUsersOf(const NodeView& view, NodeId box) {
+  const NodeReport* report = ReportOf(view, box);
+  if (report == nullptr) return {};
+  const auto found = std::ranges::find_if(
+      report->troubles, [](const std::string& trouble) { return trouble.starts_with(kDiskUsersTrouble); });
+  return found == report->troubles.end() ? "" : *found;
+}
+
 void AddDisks(const NodeView& view, std::vector<Alert>& alerts) {
   for (const Member& member : view.members) {
     if (!IsPresent(member.state)) continue;
@@ -157,30 +179,33 @@ void AddDisks(const NodeView& view, std::vector<Alert>& alerts) {
     const std::uint64_t total = load == view.loads.end() ? 0 : load->second.disk_total_bytes;
     const std::uint64_t free = load == view.loads.end() ? 0 : load->second.disk_free_bytes;
     const DiskFault fault = member.meta->roles.disk;
-    const bool low = total > 0 && free < std::min(kDiskLowBytes, total / 20);
-    if (fault == DiskFault::kNone && !low) continue;
+    const std::string users = DiskUsersOf(view, member.id);
+    if (fault == DiskFault::kNone && users.empty() && !IsDiskLow({{total, 0}, {free, 0}})) continue;
+    std::string cause = total == 0 ? "" : fmt::format("{} of {} are free", SizeText(free), SizeText(total));
+    if (!users.empty()) cause += (cause.empty() ? "" : "; ") + users;
     const std::string& name = member.meta->name;
-    alerts.push_back(
-        {.key = "disk/" + member.id.Hex(),
-         .title = fault == DiskFault::kNone ? fmt::format("the disk of {} fills up", name)
-                                            : fmt::format("the disk of {} is {}", name, ToString(fault)),
-         .cause = total == 0 ? "" : fmt::format("{} of {} are free", SizeText(free), SizeText(total)),
-         .advice = "make room there: homeostat volume ls  shows what services keep",
-         .since_ms = SaidSince(view, name, "disk.failed", "disk.ok")});
+    alerts.push_back({.key = "disk/" + member.id.Hex(),
+                      .title = fault == DiskFault::kNone
+                                   ? fmt::format("the disk of {} fills up", name)
+                                   : fmt::format("the disk of {} is {}", name, ToString(fault)),
+                      .cause = std::move(cause),
+                      .advice = "make room there: homeostat volume ls  shows what services keep",
+                      .since_ms = SaidSince(view, name, "disk.failed", "disk.ok")});
   }
 }
 
 void AddCertificates(const NodeView& view, std::vector<Alert>& alerts) {
   constexpr std::string_view kNone = "no certificate for ";
   for (const NodesSaying& trouble : ReportedTroubles(view)) {
-    if (trouble.what.find("certificate") == std::string::npos) continue;
+    if (trouble.what.find("certificate") == std::string::npos || trouble.what.starts_with(kDiskUsersTrouble))
+      continue;
     std::string_view host = trouble.what;
     if (host.starts_with(kNone)) host.remove_prefix(kNone.size());
     host = host.substr(0, host.find(": "));
     std::string key = fmt::format("certificate/{}", host);
     if (std::ranges::find(alerts, key, &Alert::key) != alerts.end()) continue;
     alerts.push_back({.key = std::move(key),
-                      .title = fmt::format("{} has no good certificate", host),
+                      .title = fmt::format("{} has no valid certificate", host),
                       .cause = trouble.what,
                       .advice = "does the host's name lead to a door of the cluster, on port 80?",
                       .since_ms = LastSaid(view, trouble),
@@ -192,7 +217,7 @@ void AddBacking(const NodeView& view, std::vector<Alert>& alerts) {
   for (const NodesSaying& trouble : BackingTroubles(view)) {
     alerts.push_back(
         {.key = "backing/" + trouble.nodes.front(),
-         .title = "objects do not get into the store behind the cluster",
+         .title = "objects cannot be uploaded to the backing store",
          .cause = ToText(trouble),
          .advice = "nothing is lost, and it is tried again: homeostat data backing  shows how far it is",
          .since_ms = SaidSince(view, trouble.nodes.front(), "object.store-failed", "object.store-works"),
@@ -211,6 +236,19 @@ void AddObjects(const NodeView& view, std::vector<Alert>& alerts) {
   }
 }
 
+void AddAddresses(const NodeView& view, std::vector<Alert>& alerts) {
+  for (const AddressStanding& standing : AddressStandings(view)) {
+    if (standing.IsWell()) continue;
+    const std::string ip = standing.address.ip.ToString();
+    const auto last = EventsAbout(view, {ip}, 1);
+    alerts.push_back({.key = "address/" + ip,
+                      .title = fmt::format("the address {} may not reach a door", ip),
+                      .cause = standing.says,
+                      .advice = standing.advice.empty() ? "" : standing.advice.front(),
+                      .since_ms = last.empty() ? view.wall_ms : last.front()->at_ms});
+  }
+}
+
 }  // namespace
 
 std::vector<Alert> FindAlerts(const NodeView& view, const std::vector<ToldAlert>& told) {
@@ -218,9 +256,11 @@ std::vector<Alert> FindAlerts(const NodeView& view, const std::vector<ToldAlert>
   AddServices(view, alerts);
   AddRuns(view, told, alerts);
   AddCopies(view, told, alerts);
+  AddTrials(view, alerts);
   AddBoxes(view, told, alerts);
   AddDisks(view, alerts);
   AddCertificates(view, alerts);
+  AddAddresses(view, alerts);
   AddBacking(view, alerts);
   AddObjects(view, alerts);
   return alerts;

@@ -110,6 +110,17 @@ TEST(Alerts, ADiskThatFillsIsToldBeforeItIsFull) {
   EXPECT_EQ(FindAlerts(view, {}).at(0).since_ms, 3000);
 }
 
+TEST(Alerts, TheAlertOfADiskNamesWhatUsesIt) {
+  NodeView view = TestView();
+  view.services.clear();
+  const std::string users = "its disk has little room: 30 GiB in the volume certificates";
+  NodeReport report;
+  report.troubles = {users};
+  view.reports[TestNode(1)] = std::make_shared<const RecordBody>(std::move(report));
+  EXPECT_EQ(AlertKeys(view), Names{"disk/" + TestNode(1).Hex()});
+  EXPECT_EQ(FindAlerts(view, {}).at(0).cause, users);
+}
+
 TEST(Alerts, CertificatesTheStoreAndObjectsAreEachToldSinceTheirEvent) {
   NodeView view = TestView();
   view.services.clear();

@@ -51,7 +51,8 @@ ApiResponse TokenForgotten(const Result<void>& done) {
 
 ApiResponse LeaveAccepted(const LeaveCommand& command) {
   const char* note = command.at_once ? "the node stops what it runs and leaves"
-                                     : "the node gives its work away and leaves when nothing runs here";
+                                     : "the node moves its work to other nodes, then leaves";
+  if (command.returns) note = "the node moves or stops its work and ends; it stays a member";
   return {200, json::serialize(json::object{{"note", note}}), "application/json"};
 }
 

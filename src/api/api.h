@@ -87,12 +87,28 @@ struct LogSource {
   ReplicaId replica;
   std::string name;  // web-3fa9c1
 };
+// A box that may have lines.
+struct LogBox {
+  NodeId node;
+  std::string name;
+  bool present = true;      // false: its agent is known not to answer
+  std::string old_version;  // not empty: it runs this version, which answers for one replica at a time
+};
 // Lines of the replicas' output as newline-separated JSON: {at_ms, replica, line}.
 struct ReadLogsCommand {
-  std::vector<LogSource> sources;
-  std::uint32_t lines = 100;  // the last so many, over all sources
-  WallMs since_ms = 0;        // only lines at or after it; 0: any
+  static constexpr std::uint32_t kAll = ~std::uint32_t{0};
+
+  std::vector<std::string> names;   // of services and replicas, sorted
+  std::vector<std::string> unsure;  // those of them that may not exist: only the boxes know
+  std::vector<LogSource> sources;   // their replicas, as far as reports and events tell
+  std::vector<LogBox> boxes;
+  std::size_t boxes_left_out = 0;  // of a large cluster
+  std::uint32_t lines = 100;       // the last so many, over all boxes; or kAll
+  WallMs since_ms = 0;             // only lines at or after it; 0: any
+  std::string grep;                // only lines that contain it
   bool follow = false;
+  bool notes = false;  // the answer also has lines {note}, which say what is missing
+  bool part = false;   // only this box's lines, as the records of log_part.h
 };
 
 // Server-sent events, from `since_ms` on, of one subject or of all when empty.
@@ -146,7 +162,14 @@ struct AskRegionsCommand {
 // Reports and slices of the view, as records.
 struct SendReportsCommand {};
 
-// A further program in a replica that runs. After the answer both sides speak at once: exec_frames.h.
+enum class ExecWork : std::uint8_t {
+  kExec,     // a further program in a replica that runs
+  kOneOff,   // a program in a new container or process of the service `name`; there is no `replica`
+  kCopyOut,  // what is at `path` in a replica comes as a tar archive
+  kCopyIn,   // the archive that is sent goes to `path`
+  kForward,  // a TCP connection to `port` of a replica
+};
+// After the answer both sides speak at once: exec_frames.h.
 struct ExecCommand {
   NodeId node;
   ReplicaId replica;
@@ -159,6 +182,15 @@ struct ExecCommand {
   // For a browser, which cannot speak and listen in one request: the answer is a stream of frames, the first of which
   // names the talk. What the person types comes with TypeCommand.
   bool page = false;
+  ExecWork work = ExecWork::kExec;
+  std::vector<std::string> environment{};  // NAME=VALUE, over the service's variables
+  std::string directory{};                 // where the program starts; empty: as the service does
+  std::string path{};
+  std::string source{};        // kCopyIn: the name of what is sent; "." for the contents of a folder
+  bool keeps_owners = false;   // kCopyIn
+  bool follows_link = false;   // kCopyOut: where `path` is a symbolic link
+  std::uint16_t port = 0;      // kForward; 0: no connection is made, and the answer names the replica
+  bool or_given_port = false;  // kForward: to a plain process, its $PORT in place of `port`
 };
 struct TypeCommand {
   std::string talk;
@@ -191,6 +223,7 @@ enum class VolumeWork : std::uint8_t {
   kReceive = 4,  // what kMove asks of that box
   kCopies = 5,   // the list of its copies outside the cluster comes as JSON
   kFetch = 6,    // the one of them with the name `path` comes as it is
+  kTest = 7,     // its newest copy is restored beside its service; the result comes as JSON
 };
 // Copies a volume, or into it. After the answer both sides speak at once: exec_frames.h.
 struct CopyVolumeCommand {
@@ -207,6 +240,18 @@ struct CopyVolumeCommand {
   NodeId to;                         // kMove
 };
 
+enum class BackupVerb : std::uint8_t { kList, kTest, kRestore, kOutcome };
+// The box that is asked does it with the backups of a volume; answered as backup_handlers.h says.
+struct BackupCommand {
+  BackupVerb work = BackupVerb::kList;
+  std::string volume;
+  std::string backup;  // kRestore: its name
+  WallMs now_ms = 0;
+};
+
+// Answered by CertificatesShown(), for which secrets have to be opened.
+struct ListCertificatesCommand {};
+
 // `node` takes one step of a change of the cluster's keys; answered with KeysShown(). After most steps its agent starts
 // again by itself.
 struct ChangeKeysCommand {
@@ -220,6 +265,7 @@ struct ChangeKeysCommand {
 // The node that is asked leaves the cluster and its agent ends.
 struct LeaveCommand {
   bool at_once = false;  // its work is stopped instead of given away
+  bool returns = false;  // the box shuts down and stays a member
 };
 
 using ApiResult =
@@ -227,7 +273,8 @@ using ApiResult =
                  SendBundleCommand, ShowJoinTokenCommand, ForgetJoinTokenCommand, CreateTokenCommand,
                  ReadHistoryCommand, AskNodeCommand, AskRegionsCommand, SendReportsCommand, LeaveCommand,
                  ExecCommand, WatchCommand, ListVolumesCommand, CopyVolumeCommand, PlanCommand,
-                 TestNotifyCommand, ReadComposeCommand, TypeCommand, AskDataCommand, ChangeKeysCommand>;
+                 TestNotifyCommand, ReadComposeCommand, TypeCommand, AskDataCommand, ChangeKeysCommand,
+                 BackupCommand, ListCertificatesCommand>;
 
 ApiResult Handle(const ApiRequest& request, const NodeView& view);
 
@@ -239,7 +286,8 @@ ApiResponse ErrorResponse(int status, const std::string& message);
 // The status for an Error by its class: 400, 503, 502, 403.
 ApiResponse ErrorResponse(const Error& error);
 
-// The body of POST /v1/exec/NAME, for a node that asks another one.
+// The target and the body of the POST that gives this order, for a node that asks another one.
+std::string ExecTarget(const ExecCommand& order);
 std::string ExecText(const ExecCommand& order);
 // The same, of POST /v1/volumes/NAME/copy.
 std::string CopyVolumeText(const CopyVolumeCommand& order);

@@ -69,7 +69,8 @@ TEST(Api, ReplicasNameTheirNodeAndGiveAnAddressWithPort) {
   ASSERT_EQ(rows.as_array().size(), 4u);
   EXPECT_EQ(json::serialize(rows.at(1)),
             R"({"service":"api","replica":"api-000000a2","node":"n2","state":"backoff","health":"unhealthy",)"
-            R"("address":"127.0.0.11:20001","pid":4711,"restarts":4,"error":"exit code 1","stack":"shop"})");
+            R"("address":"127.0.0.11:20001","pid":4711,"restarts":4,"error":"exit code 1","stack":"shop",)"
+            R"("image":"","ports":[],"since_ms":1700000000000})");
   EXPECT_EQ(rows.at(0).at("error").as_string(), "");
   EXPECT_EQ(Body(Ask(TestView(), "GET", "/v1/replicas?service=web")).as_array().size(), 2u);
 }
@@ -97,8 +98,10 @@ TEST(Api, ReplicasOfAServiceThatIsNotThereAreAMistake) {
 
 TEST(Api, ServicesCountDesiredRunningHealthy) {
   EXPECT_EQ(json::serialize(Body(Ask(TestView(), "GET", "/v1/services"))),
-            R"([{"service":"api","desired":2,"running":1,"healthy":1,"stack":"shop","done":false},)"
-            R"({"service":"web","desired":2,"running":2,"healthy":2,"stack":"shop","done":false}])");
+            R"([{"service":"api","desired":2,"running":1,"healthy":1,"stack":"shop","done":false,)"
+            R"("image":"","ports":[],"urls":[],"since_ms":1600000000000,"stopped":false,"failed":false},)"
+            R"({"service":"web","desired":2,"running":2,"healthy":2,"stack":"shop","done":false,)"
+            R"("image":"","ports":[],"urls":[],"since_ms":1600000000000,"stopped":false,"failed":false}])");
 }
 
 TEST(Api, StatusSaysSteadyForHowLongAndWhatIsShort) {
@@ -252,11 +255,11 @@ TEST(Api, BadRequestsAreRefusedWithTheReason) {
       {"POST", "/v1/tokens", "{\"ttl_s\":-5}", 400, "ttl_s"},
       {"POST", "/v1/tokens", R"({"use":"api","role":"god"})", 400, "read"},
       {"POST", "/v1/tokens", R"({"use":"join","role":"read"})", 400, "no role"},
-      {"POST", "/v1/tokens", "{\"ttl_s\":0}", 400, "ends at once"},
+      {"POST", "/v1/tokens", "{\"ttl_s\":0}", 400, "must be above 0"},
       {"PUT", "/v1/bundles/xyz", "", 400, "64 hexadecimal"},
       {"PUT", "/v1/stacks/shop", "{}", 400, "name must not be empty"},
       {"PUT", "/v1/stacks/shop", "{\"name\":\"other\",\"services\":[]}", 400, "the path says 'shop'"},
-      {"GET", "/v1/stacks/shop/progress?stamp=1-2", "", 400, "no stamp"},
+      {"GET", "/v1/stacks/shop/progress?stamp=1-2", "", 400, "not a valid stamp"},
   };
   for (const auto& row : table) {
     const auto result = Ask(view, row.method, row.target, row.body);

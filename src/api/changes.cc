@@ -10,6 +10,7 @@
 #include "api/json.h"
 #include "api/stack_json.h"
 #include "core/jobs/job.h"
+#include "core/model/architecture.h"
 #include "core/model/mounts.h"
 
 namespace hs {
@@ -35,9 +36,9 @@ constexpr Name kNames[] = {{"working_dir", "working directory"},
                            {"update", "update_config"},
                            {"rollback", "rollback_config"},
                            {"restart", "restart policy"},
-                           {"follows", "a service that it restarts with has another version"},
+                           {"follows", "a dependency with restart: true has changed"},
                            {"tls", "HTTPS"},
-                           {"route_rules", "who may come in by its routes"},
+                           {"route_rules", "access rules of its routes"},
                            {"inner_ports", "x-inner-ports"},
                            {"cron", "x-cron"},
                            {"copies", "x-copies"},
@@ -80,6 +81,9 @@ void TellContainer(const ServiceSpec& before, const ServiceSpec& after, std::vec
   const ContainerSpec& fresh = *after.container;
   if (old.image != fresh.image) {
     told.push_back(fmt::format("image {} -> {}", old.image, fresh.image));
+  } else if (VariantsInWords(old) != VariantsInWords(fresh)) {
+    told.push_back(
+        fmt::format("image {} for {} -> for {}", fresh.image, VariantsInWords(old), VariantsInWords(fresh)));
   } else if (old.digest != fresh.digest || old.layers != fresh.layers) {
     told.push_back(fmt::format("image {} has other content", fresh.image));
   }
@@ -103,7 +107,7 @@ void TellMounts(const ServiceSpec& before, const ServiceSpec& after, std::vector
       words.insert("mount " + mount.target);
     } else {
       words.insert(SecretOf(mount).empty() ? "files at " + mount.target
-                                           : "secret " + SecretOf(mount) + " has another text");
+                                           : "secret " + SecretOf(mount) + " has changed");
     }
   }
   for (const Mount& mount : before.mounts) {

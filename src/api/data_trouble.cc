@@ -4,6 +4,8 @@
 #include <map>
 #include <string>
 
+#include "api/trials.h"
+
 namespace hs {
 namespace {
 
@@ -25,7 +27,7 @@ void AddFailedCopies(const NodeView& view, std::vector<NodesSaying>& troubles) {
 
 }  // namespace
 
-// As homeostat-data tells it of each box (runtime/data/upkeep.cc).
+// As homeostat-data tells it of each box (runtime/data/repairer.cc).
 std::vector<NodesSaying> ObjectTroubles(const NodeView& view) {
   std::map<std::string, std::string> newest;  // by box
   for (const auto& record : view.events) {
@@ -46,6 +48,8 @@ std::vector<NodesSaying> ObjectTroubles(const NodeView& view) {
 std::vector<NodesSaying> DataTroubles(const NodeView& view) {
   std::vector<NodesSaying> troubles = ObjectTroubles(view);
   AddFailedCopies(view, troubles);
+  for (const FailedTrial& trial : FailedTrials(view))
+    troubles.push_back({DescribeTrial(trial.volume, trial.result), {trial.service}});
   return troubles;
 }
 

@@ -1,14 +1,19 @@
-// Replicas that are gone. Their boxes keep what they wrote (at most 32 on each), and events say which boxes those are.
+// Replicas that are gone. Their boxes keep what they wrote, and events say which boxes those are.
 #pragma once
 
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "api/api.h"
 
 namespace hs {
 
-// `word`: such a replica, or a service with a schedule, whose earlier runs are meant. The oldest first. Pure.
-std::vector<LogSource> EndedRuns(const NodeView& view, const std::string& word);
+// The service in a replica's name; empty: `name` has not that form.
+std::string_view ServiceOfReplica(std::string_view name);
+
+// `names`: such replicas, or services whose earlier replicas are meant; sorted. The newest 32 of each box that is
+// present, the oldest first. Pure.
+std::vector<LogSource> EndedRuns(const NodeView& view, const std::vector<std::string>& names);
 
 }  // namespace hs

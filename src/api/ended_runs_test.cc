@@ -9,20 +9,16 @@ namespace {
 
 std::string Runs(const NodeView& view, const std::string& word) {
   std::string names;
-  for (const LogSource& run : EndedRuns(view, word)) names += run.name + " ";
+  for (const LogSource& run : EndedRuns(view, {word})) names += run.name + " ";
   return names;
 }
 
-TEST(EndedRuns, OfAServiceWithAScheduleAreAllThatEventsRemember) {
+TEST(EndedRuns, OfAServiceAreAllThatEventsRemember) {
   auto view = TestView();
   for (const char* name : {"web-0000000a", "web-0000000b", "web-x-0000000c", "web-000000b2"})
     view.events.push_back(TestEvent("replica.starting", name, "started"));
-  EXPECT_EQ(Runs(view, "web"), "") << "replicas that were replaced are not what people ask for";
-  EXPECT_EQ(Runs(view, "web-0000000a"), "web-0000000a ") << "unless they name one";
-  EXPECT_EQ(EndedRuns(view, "web-0000000a")[0].replica, ReplicaId{0xaULL << 32});
-  for (DesiredService& service : view.services) {
-    if (service.spec.name == "web") service.spec.cron.emplace();
-  }
+  EXPECT_EQ(Runs(view, "web-0000000a"), "web-0000000a ");
+  EXPECT_EQ(EndedRuns(view, {"web-0000000a"})[0].replica, ReplicaId{0xaULL << 32});
   EXPECT_EQ(Runs(view, "web"), "web-0000000a web-0000000b ") << "web-000000b2 still runs";
   EXPECT_EQ(Runs(view, "we"), "");
 }

@@ -1,12 +1,14 @@
-// A further program in a replica that runs: who may, where that is, and what both sides say then.
+// exec, one-off commands, copies and forwarded connections: their orders, the box that carries them out, and frames.
 #include <fmt/format.h>
 
 #include <algorithm>
 
+#include "api/body.h"
 #include "api/exec_frames.h"
 #include "api/find.h"
 #include "api/handlers.h"
 #include "api/json.h"
+#include "api/one_off_box.h"
 
 namespace hs {
 namespace {
@@ -23,21 +25,45 @@ Result<std::uint16_t> SizeIn(const json::object& body, const char* key, std::uin
   return static_cast<std::uint16_t>(*number);
 }
 
-Result<ExecCommand> ReadOrder(const std::string& text) {
+// Each returns false where the key has a value of another kind. A key that is absent leaves `into` as it is.
+bool ReadKey(const json::object& body, const char* key, bool& into) {
+  const auto* value = body.if_contains(key);
+  if (value != nullptr && value->is_bool()) into = value->get_bool();
+  return value == nullptr || value->is_bool();
+}
+bool ReadKey(const json::object& body, const char* key, std::string& into) {
+  const auto* value = body.if_contains(key);
+  if (value != nullptr && value->is_string()) into = value->get_string();
+  return value == nullptr || (value->is_string() && !into.contains('\0'));
+}
+bool ReadKey(const json::object& body, const char* key, std::vector<std::string>& into) {
+  const auto* value = body.if_contains(key);
+  if (value == nullptr) return true;
+  if (!value->is_array()) return false;
+  for (const auto& word : value->get_array()) {
+    if (!word.is_string() || into.emplace_back(word.get_string()).contains('\0')) return false;
+  }
+  return true;
+}
+
+// Not `strict`: unknown keys, and a tty or user of another kind, are ignored, as clients of version 0.2 may expect.
+Result<ExecCommand> ReadOrder(const RouteCall& call, bool strict) {
+  if (strict) {
+    const auto known = BodyObject(call, {"command", "tty", "user", "rows", "columns", "env", "workdir"});
+    if (!known) return std::unexpected(known.error());
+  }
   json::error_code code;
-  const json::value value = json::parse(text, code);
+  const json::value value = json::parse(call.request.body, code);
   const auto* body = code ? nullptr : value.if_object();
-  const auto* words = body != nullptr ? body->if_contains("command") : nullptr;
-  const bool usable =
-      words != nullptr && words->is_array() && !words->get_array().empty() &&
-      std::ranges::all_of(words->get_array(), [](const auto& word) { return word.is_string(); });
-  if (!usable) return BadInput(R"(the body must be {"command": ["PROGRAM", "ARGUMENT", ...]})");
   ExecCommand order;
-  for (const auto& word : words->get_array()) order.command.emplace_back(word.get_string());
-  const auto* tty = body->if_contains("tty");
-  order.tty = tty != nullptr && tty->is_bool() && tty->get_bool();
-  if (const auto* user = body->if_contains("user"); user != nullptr && user->is_string())
-    order.user = user->get_string();
+  if (body == nullptr || !ReadKey(*body, "command", order.command) || order.command.empty())
+    return BadInput(R"(the body must be {"command": ["PROGRAM", "ARGUMENT", ...]})");
+  if (!ReadKey(*body, "tty", order.tty) && strict) return BadInput("tty must be true or false");
+  if (!ReadKey(*body, "user", order.user) && strict) return BadInput("user must be a string");
+  if (!ReadKey(*body, "workdir", order.directory)) return BadInput("workdir must be a string");
+  const auto is_variable = [](const std::string& word) { return word.contains('=') && word[0] != '='; };
+  if (!ReadKey(*body, "env", order.environment) || !std::ranges::all_of(order.environment, is_variable))
+    return BadInput("env must be a list of NAME=VALUE");
   const auto rows = SizeIn(*body, "rows", order.rows);
   if (!rows) return std::unexpected(rows.error());
   const auto columns = SizeIn(*body, "columns", order.columns);
@@ -45,6 +71,14 @@ Result<ExecCommand> ReadOrder(const std::string& text) {
   order.rows = *rows;
   order.columns = *columns;
   return order;
+}
+
+// What an agent of version 0.2 would ignore or does not know; empty: it understands the order.
+std::string_view NewFeatureIn(const ExecCommand& order) {
+  if (order.work == ExecWork::kForward) return "port-forward";
+  if (order.work == ExecWork::kOneOff) return "run --service";
+  if (order.work != ExecWork::kExec) return "cp";
+  return order.environment.empty() && order.directory.empty() ? "" : "exec with -e or -w";
 }
 
 bool HasProcess(ReplicaState state) {
@@ -63,22 +97,8 @@ const ReplicaRow* Choose(const std::vector<ReplicaRow>& rows, const std::string&
   return best;
 }
 
-}  // namespace
-
-std::string ExecText(const ExecCommand& order) {
-  json::array words;
-  for (const std::string& word : order.command) words.push_back(JsonText(word));
-  return json::serialize(json::object{{"command", std::move(words)},
-                                      {"tty", order.tty},
-                                      {"user", JsonText(order.user)},
-                                      {"rows", order.rows},
-                                      {"columns", order.columns}});
-}
-
-ApiResult PostExec(const RouteCall& call) {
+ApiResult ToReplica(const RouteCall& call, ExecCommand order) {
   const std::string& word = call.path.at("subject");
-  auto order = ReadOrder(call.request.body);
-  if (!order) return ErrorResponse(order.error());
   const std::vector<ReplicaRow> rows = ReplicasOf(call.view);
   const ReplicaRow* row = Choose(rows, word);
   if (row == nullptr && (FindReplica(call.view, word) || FindService(call.view, word) != nullptr))
@@ -87,14 +107,111 @@ ApiResult PostExec(const RouteCall& call) {
     return ErrorResponse(
         404, fmt::format("no service or replica '{}'; homeostat ls and homeostat ps show them", word));
   }
-  order->node = row->node;
-  order->replica = row->status->id;
-  order->name = ReplicaName(row->status->service, row->status->id);
-  order->page = call.query.contains("page") && call.query.at("page") == "1";
+  order.node = row->node;
+  order.replica = row->status->id;
+  order.name = ReplicaName(row->status->service, row->status->id);
+  if (row->member != nullptr && KnowsOnlyPlainExec(*row->member) && !NewFeatureIn(order).empty())
+    return ErrorResponse(
+        409, fmt::format("{} runs on {}, whose version {} has no {}: upgrade that box", order.name,
+                         row->member->meta->name, row->member->meta->version, NewFeatureIn(order)));
+  return order;
+}
+
+json::array WordsJson(const std::vector<std::string>& words) {
+  json::array list;
+  for (const std::string& word : words) list.push_back(JsonText(word));
+  return list;
+}
+
+}  // namespace
+
+std::string ExecTarget(const ExecCommand& order) {
+  if (order.work == ExecWork::kOneOff) return "/v1/run/" + order.name;
+  if (order.work == ExecWork::kForward) return "/v1/forward/" + order.name;
+  if (order.work != ExecWork::kExec) return "/v1/files/" + order.name;
+  return "/v1/exec/" + order.name + (NewFeatureIn(order).empty() ? "" : "?strict=1");
+}
+
+std::string ExecText(const ExecCommand& order) {
+  if (order.work == ExecWork::kForward)
+    return json::serialize(json::object{{"port", order.port}, {"or_given_port", order.or_given_port}});
+  if (order.work == ExecWork::kCopyOut)
+    return json::serialize(json::object{{"from", JsonText(order.path)}, {"follow_link", order.follows_link}});
+  if (order.work == ExecWork::kCopyIn)
+    return json::serialize(json::object{
+        {"to", JsonText(order.path)}, {"source", JsonText(order.source)}, {"archive", order.keeps_owners}});
+  return json::serialize(json::object{{"command", WordsJson(order.command)},
+                                      {"tty", order.tty},
+                                      {"user", JsonText(order.user)},
+                                      {"rows", order.rows},
+                                      {"columns", order.columns},
+                                      {"env", WordsJson(order.environment)},
+                                      {"workdir", JsonText(order.directory)}});
+}
+
+ApiResult PostExec(const RouteCall& call) {
+  auto order = ReadOrder(call, call.HasFlag("strict"));
+  if (!order) return ErrorResponse(order.error());
+  order->page = call.HasFlag("page");
+  return ToReplica(call, *std::move(order));
+}
+
+ApiResult PostOneOff(const RouteCall& call) {
+  auto order = ReadOrder(call, true);
+  if (!order) return ErrorResponse(order.error());
+  order->work = ExecWork::kOneOff;
+  order->name = call.path.at("service");
+  const DesiredService* service = FindService(call.view, order->name);
+  if (service == nullptr)
+    return ErrorResponse(404, fmt::format("no service '{}'; homeostat ls shows them", order->name));
+  // A node that asks has chosen this box. The order is never passed on a second time.
+  const Result<NodeId> box = call.request.who->node ? call.view.self : BoxForOneOff(call.view, *service);
+  if (!box) return ErrorResponse(409, box.error().message);
+  order->node = *box;
   return *std::move(order);
 }
 
+ApiResult PostFiles(const RouteCall& call) {
+  const auto body = BodyObject(call, {"from", "follow_link", "to", "source", "archive"});
+  if (!body) return ErrorResponse(body.error());
+  ExecCommand order;
+  const bool out = body->contains("from");
+  order.work = out ? ExecWork::kCopyOut : ExecWork::kCopyIn;
+  order.source = ".";
+  if (out == body->contains("to") || !ReadKey(*body, out ? "from" : "to", order.path) || order.path.empty())
+    return ErrorResponse(400, "give a path, either as from or as to");
+  if (!ReadKey(*body, "follow_link", order.follows_link) || !ReadKey(*body, "archive", order.keeps_owners))
+    return ErrorResponse(400, "follow_link and archive must be true or false");
+  if (!ReadKey(*body, "source", order.source) || order.source.empty() || order.source == ".." ||
+      order.source.contains('/'))
+    return ErrorResponse(400,
+                         "source must be the name of a file or folder, or . for the contents of a folder");
+  return ToReplica(call, std::move(order));
+}
+
+ApiResult PostForward(const RouteCall& call) {
+  const auto body = BodyObject(call, {"port", "or_given_port"});
+  if (!body) return ErrorResponse(body.error());
+  const auto port = WholeNumber(*body, "port", 0, 65535);
+  if (!port) return ErrorResponse(port.error());
+  ExecCommand order;
+  order.work = ExecWork::kForward;
+  order.port = static_cast<std::uint16_t>(*port);
+  if (!ReadKey(*body, "or_given_port", order.or_given_port))
+    return ErrorResponse(400, "or_given_port must be true or false");
+  return ToReplica(call, std::move(order));
+}
+
 ApiResult PostTyped(const RouteCall& call) { return TypeCommand{call.path.at("talk"), call.request.body}; }
+
+std::string RefusalFrame(int status, const std::string& body) {
+  json::error_code code;
+  const json::value answer = json::parse(body, code);
+  const json::value* message = code ? nullptr : answer.find_pointer("/error/message", code);
+  const std::string why = message != nullptr && message->is_string() ? Text(message->get_string())
+                                                                     : fmt::format("status {}", status);
+  return ExecFrame('f', ("its box refused: " + why).substr(0, kExecFrameMax));
+}
 
 std::string ExecFrame(char kind, std::string_view bytes) {
   std::string frame(1, kind);

@@ -10,6 +10,7 @@
 #include <iterator>
 #include <map>
 
+#include "api/addresses.h"
 #include "api/backing_trouble.h"
 #include "api/data_trouble.h"
 #include "api/notify_state.h"
@@ -249,6 +250,7 @@ std::vector<NodesSaying> ReportedTroubles(const NodeView& view) {
 
 std::vector<NodesSaying> AllTroubles(const NodeView& view) {
   auto troubles = DoorTroubles(view);
+  std::ranges::move(AddressTroubles(view), std::back_inserter(troubles));
   std::ranges::move(BackingTroubles(view), std::back_inserter(troubles));
   std::ranges::move(DataTroubles(view), std::back_inserter(troubles));
   std::ranges::move(HeldByVolumes(view), std::back_inserter(troubles));
@@ -259,13 +261,12 @@ std::vector<NodesSaying> AllTroubles(const NodeView& view) {
     troubles.push_back(
         {"its agent does not answer" +
              (unattended->known ? fmt::format("; {} goes on there", name)
-                                : fmt::format(", and nothing else tells whether {} still runs there", name)),
+                                : fmt::format(", and it is unknown whether {} still runs there", name)),
          {unattended->box->meta->name}});
   }
   for (const FailingAddress& address : FailingOf(view)) {
     troubles.push_back(
-        {fmt::format("does not take what people should know, since {}: {}; 'homeostat notify test' "
-                     "tries again",
+        {fmt::format("has not accepted alerts since {}: {}; 'homeostat notify test' tries again",
                      WhenText(address.since_ms), address.error),
          {"notify " + address.name}});
   }
@@ -274,7 +275,8 @@ std::vector<NodesSaying> AllTroubles(const NodeView& view) {
 }
 
 std::string BeganFromCopy(const VolumeDoc& volume) {
-  return fmt::format("the volume {} began here from a copy made {}", volume.name, WhenText(volume.copied_ms));
+  return fmt::format("the volume {} was restored here from a backup made {}", volume.name,
+                     WhenText(volume.copied_ms));
 }
 
 std::vector<const VolumeDoc*> KeptBeside(const NodeView& view, const std::string& volume) {

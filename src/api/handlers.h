@@ -1,6 +1,8 @@
 // One function per row of the route table.
 #pragma once
 
+#include <set>
+
 #include "api/routes.h"
 
 namespace hs {
@@ -13,9 +15,9 @@ Result<void> CheckSecrets(const NodeView& view, const StackSpec& stack, const st
 // The body of a PUT of a stack without the secrets that it brings.
 Result<std::string> TakeSecrets(const std::string& body, std::vector<SecretDoc>& secrets);
 // Checks the stack against what is there, and writes it as the next revision, with `secrets`.
-// `again`: the revision whose secrets it has; 0: it has the present ones.
+// `again`: the revision whose secrets it has; 0: it has the present ones. `untouched`: deployed services that do not restart.
 ApiResult DeployStack(const NodeView& view, const StackSpec& stack, std::vector<SecretDoc> secrets,
-                      std::uint64_t again = 0);
+                      std::uint64_t again = 0, const std::set<std::string>& untouched = {});
 
 ApiResult GetStatus(const RouteCall& call);
 ApiResult GetNodes(const RouteCall& call);
@@ -50,6 +52,7 @@ ApiResult PutStack(const RouteCall& call);
 ApiResult DeleteStack(const RouteCall& call);
 ApiResult PostRollback(const RouteCall& call);
 ApiResult PostRestart(const RouteCall& call);
+ApiResult PostStackRestart(const RouteCall& call);
 ApiResult GetSecrets(const RouteCall& call);
 ApiResult PutSecret(const RouteCall& call);
 ApiResult DeleteSecret(const RouteCall& call);
@@ -85,6 +88,9 @@ ApiResult GetKeys(const RouteCall& call);
 ApiResult PostKeys(const RouteCall& call);
 ApiResult GetLogs(const RouteCall& call);
 ApiResult PostExec(const RouteCall& call);
+ApiResult PostOneOff(const RouteCall& call);
+ApiResult PostFiles(const RouteCall& call);
+ApiResult PostForward(const RouteCall& call);
 ApiResult PostTyped(const RouteCall& call);
 ApiResult GetJobs(const RouteCall& call);
 ApiResult GetJob(const RouteCall& call);

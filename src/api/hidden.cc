@@ -4,7 +4,11 @@
 
 #include <algorithm>
 #include <cctype>
+#include <span>
 #include <vector>
+
+#include "core/model/architecture.h"
+#include "core/volumes/mount_changes.h"
 
 namespace hs {
 namespace {
@@ -92,8 +96,9 @@ Result<void> RestoreCommand(const ServiceSpec& service, const std::vector<std::s
   for (std::size_t i = 0; i < asked.size(); ++i) {
     if (asked[i].find(kHidden) == std::string::npos) continue;
     if (i >= hidden.size() || hidden[i] != asked[i])
-      return BadInput(fmt::format("{}: its command has {} where no password was: give the word itself",
-                                  service.name, kHidden));
+      return BadInput(fmt::format(
+          "{}: its command has the placeholder {} where no password was hidden: write the real value",
+          service.name, kHidden));
     asked[i] = present[i];
   }
   return {};
@@ -122,18 +127,45 @@ Result<void> RestoreUsers(const std::string& service, const ServiceSpec& present
   return {};
 }
 
-Result<void> RestoreService(const ServiceSpec& present, ServiceSpec& asked) {
-  for (auto& [name, value] : asked.environment) {
+using Variables = std::vector<std::pair<std::string, std::string>>;
+
+// Adds the values that are long enough to be looked for in commands.
+void HideVariables(Variables& environment, Hide hide, std::vector<std::string>& values) {
+  for (auto& [name, value] : environment) {
+    if (hide == Hide::kSecrets && !LooksSecret(name, value)) continue;
+    if (value.size() >= kFoundFrom && value != kHidden) values.push_back(value);
+    value = kHidden;
+  }
+}
+
+Result<void> RestoreVariables(const ServiceSpec& asked, const Variables& present, Variables& environment) {
+  for (auto& [name, value] : environment) {
     if (value != kHidden) continue;
-    const auto known =
-        std::ranges::find(present.environment, name, &std::pair<std::string, std::string>::first);
-    if (known == present.environment.end())
+    const auto known = std::ranges::find(present, name, &Variables::value_type::first);
+    if (known == present.end())
       return BadInput(
           fmt::format("{}: the value of {} is {}: give the value itself", asked.name, name, kHidden));
     value = known->second;
   }
+  return {};
+}
+
+Result<void> RestoreVariants(const ServiceSpec& present, const ServiceSpec& hidden, ServiceSpec& asked) {
+  if (!asked.container) return {};
+  for (ImageLayers& image : asked.container->layers) {
+    const ServiceSpec was = AsVariant(present, image.architecture),
+                      shown = AsVariant(hidden, image.architecture);
+    if (auto done = RestoreVariables(asked, was.environment, image.environment); !done) return done;
+    if (auto done = RestoreCommand(asked, was.command, shown.command, image.command); !done) return done;
+  }
+  return {};
+}
+
+Result<void> RestoreService(const ServiceSpec& present, ServiceSpec& asked) {
+  if (auto done = RestoreVariables(asked, present.environment, asked.environment); !done) return done;
   ServiceSpec hidden = present;
   HideSecrets(hidden);
+  if (auto done = RestoreVariants(present, hidden, asked); !done) return done;
   if (auto done = RestoreCommand(asked, present.command, hidden.command, asked.command); !done) return done;
   for (CopyPlan& copy : asked.copies) {
     const CopyPlan was = CopyOf(present, copy.volume), shown = CopyOf(hidden, copy.volume);
@@ -155,14 +187,14 @@ bool LooksSecret(std::string_view name, std::string_view value) {
 
 void HideSecrets(ServiceSpec& spec, Hide hide) {
   std::vector<std::string> values;
-  for (auto& [name, value] : spec.environment) {
-    if (hide == Hide::kSecrets && !LooksSecret(name, value)) continue;
-    if (value.size() >= kFoundFrom && value != kHidden) values.push_back(value);
-    value = kHidden;
-  }
+  const std::span<ImageLayers> variants =
+      spec.container ? std::span(spec.container->layers) : std::span<ImageLayers>();
+  HideVariables(spec.environment, hide, values);
+  for (ImageLayers& image : variants) HideVariables(image.environment, hide, values);
   // The longest first: one may be a part of another.
   std::ranges::sort(values, [](const std::string& a, const std::string& b) { return a.size() > b.size(); });
   HideInCommand(values, spec.command);
+  for (ImageLayers& image : variants) HideInCommand(values, image.command);
   HideInCommand(values, spec.health.command);
   for (CopyPlan& copy : spec.copies) {
     HideInCommand(values, copy.by);
@@ -181,10 +213,9 @@ void HideSecretWords(std::vector<std::string>& command) { HideInCommand({}, comm
 
 Result<void> RestoreSecrets(const StackSpec& present, StackSpec& asked) {
   for (ServiceSpec& service : asked.services) {
-    const auto before = std::ranges::find(present.services, service.name, &ServiceSpec::name);
-    if (auto done = RestoreService(before == present.services.end() ? ServiceSpec{} : *before, service);
-        !done)
-      return done;
+    // A file calls it by its name in the stack, which need not be that in the cluster.
+    const ServiceSpec* before = PresentService(present, service);
+    if (auto done = RestoreService(before == nullptr ? ServiceSpec{} : *before, service); !done) return done;
   }
   return {};
 }

@@ -58,5 +58,20 @@ TEST(Hidden, AStackThatWasReadWithoutItsPasswordsCanBeSentBack) {
   EXPECT_EQ(refused.error().message, "cache: the value of REDIS_PASSWORD is (hidden): give the value itself");
 }
 
+TEST(Hidden, PasswordsInAVariantOfAnImageAreHiddenAndRestored) {
+  ServiceSpec db{.name = "db"};
+  db.container.emplace().layers = {{"amd64", {}},
+                                   {"arm64", {}, {"db", "open-sesame"}, {{"DB_PASSWORD", "open-sesame"}}}};
+  StackSpec present;
+  present.services = {db};
+  StackSpec shown = present;
+  HideSecrets(shown);
+  const ImageLayers& variant = shown.services[0].container->layers[1];
+  EXPECT_EQ(variant.command[1], kHidden);
+  EXPECT_EQ(variant.environment[0].second, kHidden);
+  ASSERT_TRUE(RestoreSecrets(present, shown));
+  EXPECT_EQ(shown.services, present.services);
+}
+
 }  // namespace
 }  // namespace hs

@@ -55,7 +55,8 @@ const Document* FindPushed(const NodeView& view, const std::string& image) {
 }
 
 ApiResponse NoImage(const std::string& image) {
-  return ErrorResponse(404, fmt::format("nobody pushed an image '{}'; homeostat image ls lists them", image));
+  return ErrorResponse(404,
+                       fmt::format("there is no pushed image '{}'; homeostat image ls lists them", image));
 }
 
 }  // namespace
@@ -72,9 +73,9 @@ ApiResult GetPushedImages(const RouteCall& call) {
 
 ApiResult GetPushedImage(const RouteCall& call) {
   const Document* document = FindPushed(call.view, call.path.at("image"));
-  const auto image =
-      document == nullptr ? std::nullopt : UnpackPushedImage(std::get<SecretDoc>(document->body));
-  if (!image) return NoImage(call.path.at("image"));
+  if (document == nullptr) return NoImage(call.path.at("image"));
+  const auto image = UnpackPushedImage(std::get<SecretDoc>(document->body));
+  if (!image) return ErrorResponse(500, "the pushed image cannot be read: push it again");
   json::object out = PushedJson(*image, document->stamp.wall_ms);
   out["config"] = SafeText(image->config);
   return ApiResponse{200, json::serialize(out), "application/json"};
@@ -95,7 +96,7 @@ ApiResult DeletePushedImage(const RouteCall& call) {
   if (FindPushed(call.view, name) == nullptr) return NoImage(name);
   WriteCommand command;
   command.documents.emplace_back(SecretKey(PushedImageName(name)), std::monostate{});
-  command.note = fmt::format("{} is forgotten; what runs it goes on", name);
+  command.note = fmt::format("{} is removed; replicas that use it keep running", name);
   return command;
 }
 

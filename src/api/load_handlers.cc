@@ -54,6 +54,17 @@ json::object NodeTop(const Member& member, const std::map<NodeId, NodeLoad>& loa
   return out;
 }
 
+// All that it gets from outside is plain TCP. The door's own port is HTTP, whatever the file says.
+bool HasOnlyPlainPorts(const NodeView& view, const ServiceSpec& spec) {
+  const auto is_http = [&view](const PublishedPort& port) {
+    return port.http || (port.address.empty() && std::ranges::any_of(view.members, [&](const Member& member) {
+                           return member.meta->door.port == port.port;
+                         }));
+  };
+  return !spec.http && std::ranges::none_of(spec.ports, is_http) &&
+         !std::ranges::all_of(spec.ports, &PublishedPort::udp);
+}
+
 json::object ServiceTop(const NodeView& view, const DesiredService& service,
                         const std::map<std::string, ServiceLoad>& loads) {
   const auto count = CountService(view, service);
@@ -68,6 +79,7 @@ json::object ServiceTop(const NodeView& view, const DesiredService& service,
                    {"granted", count.desired - std::min(count.desired, missing)},
                    {"running", count.running},
                    {"healthy", count.healthy}};
+  if (HasOnlyPlainPorts(view, service.spec)) out["counts"] = "connections";
   if (service.spec.scale) {
     out["min"] = service.spec.scale->min;
     out["max"] = service.spec.scale->max;

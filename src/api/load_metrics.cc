@@ -20,7 +20,7 @@ void CounterOf(Exposition& out, std::string_view name, std::string_view help, do
 void PressureMetrics(const LocalLoad& load, Exposition& out) {
   const std::pair<const char*, const std::optional<Stall>*> resources[] = {
       {"cpu", &load.cpu.stall}, {"memory", &load.memory.stall}, {"io", &load.disk.stall}};
-  out.Gauge("homeostat_node_pressure_known", "1 where this kernel tells pressure stall information.");
+  out.Gauge("homeostat_node_pressure_known", "1 if this kernel reports pressure stall information.");
   for (const auto& [resource, stall] : resources) out.Sample({{"resource", resource}}, stall->has_value());
   out.Counter("homeostat_node_pressure_waiting_seconds_total",
               "Time in which some task waited for the resource.");
@@ -38,9 +38,9 @@ void BoxMetrics(const LocalLoad& load, Exposition& out) {
     CounterOf(out, "homeostat_node_cpu_seconds_total", "Core-seconds of any work since the box's start.",
               load.cpu.seconds_total);
     GaugeOf(out, "homeostat_node_cpu_used_cores", "Cores busy in the last second.", load.cpu.used_cores);
-    GaugeOf(out, "homeostat_node_cpu_iowait_cores", "Cores idle for a disk in the last second.",
+    GaugeOf(out, "homeostat_node_cpu_iowait_cores", "Cores in I/O wait in the last second.",
             load.cpu.iowait_cores);
-    GaugeOf(out, "homeostat_node_cpu_stolen_cores", "Cores the hypervisor gave away in the last second.",
+    GaugeOf(out, "homeostat_node_cpu_stolen_cores", "Cores stolen by the hypervisor in the last second.",
             load.cpu.stolen_cores);
   }
   if (load.memory.total_bytes > 0) {
@@ -123,7 +123,7 @@ void ServiceMetrics(const NodeView& view, Exposition& out) {
   gauge("homeostat_service_arrivals_per_second", "Requests offered at doors.", &ServiceLoad::arrivals_s);
   gauge("homeostat_service_completions_per_second", "Requests answered by a replica.",
         &ServiceLoad::completions_s);
-  gauge("homeostat_service_refused_per_second", "Requests refused for want of room.",
+  gauge("homeostat_service_refused_per_second", "Requests refused because of overload.",
         &ServiceLoad::refused_s);
   gauge("homeostat_service_errors_per_second", "Server errors and broken connections.",
         &ServiceLoad::errors_s);
@@ -133,11 +133,11 @@ void ServiceMetrics(const NodeView& view, Exposition& out) {
   gauge("homeostat_service_cpu_used_cores", "Cores used by the service's replicas.", &ServiceLoad::cpu);
   out.Gauge("homeostat_service_memory_bytes", "Memory of the service's replicas.");
   each([](const ServiceLoad& load) -> Value { return static_cast<double>(load.memory_bytes); });
-  out.Gauge("homeostat_service_scale_metric", "The app's own number that the level follows, all replicas.");
+  out.Gauge("homeostat_service_scale_metric", "The app's own scaling metric, over all replicas.");
   each([](const ServiceLoad& load) -> Value {
     return load.metric_replicas > 0 ? Value(load.metric) : std::nullopt;
   });
-  out.Gauge("homeostat_service_scale_metric_replicas", "Replicas that gave that number.");
+  out.Gauge("homeostat_service_scale_metric_replicas", "Replicas that reported that metric.");
   each([](const ServiceLoad& load) -> Value {
     return load.metric_replicas > 0 ? Value(load.metric_replicas) : std::nullopt;
   });
@@ -172,10 +172,9 @@ void DoorMetrics(const DoorTotalsByService& doors, Exposition& out) {
               "Requests offered at this node's door since the agent's start, refused ones included.");
   for (const auto& [name, totals] : doors)
     out.Sample({{"service", name}}, static_cast<double>(totals.arrived));
-  out.Counter(
-      "homeostat_door_requests_ended_total",
-      "How they ended: answered or failed (5xx) by a replica, broken, refused for want of room, or left "
-      "by the client.");
+  out.Counter("homeostat_door_requests_ended_total",
+              "How they ended: answered or failed (5xx) by a replica, broken, refused because of overload, "
+              "or left by the client.");
   for (const auto& [name, totals] : doors) {
     for (std::size_t end = 0; end < kRequestEnds; ++end)
       out.Sample({{"service", name}, {"outcome", kEnds[end]}}, totals.ended[end]);

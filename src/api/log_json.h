@@ -17,6 +17,12 @@ struct LogLine {
 };
 
 std::string LogLineToJson(const LogLine& line);  // ends in a newline
+// The same at the end of `out`, without allocations for a line of plain ASCII.
+void AppendLogLineJson(std::string& out, WallMs at_ms, std::string_view replica, std::string_view line);
 std::optional<LogLine> LogLineFromJson(std::string_view text);
+
+// What is missing from an answer: {"note":".."}.
+std::string LogNoteToJson(std::string_view note);  // ends in a newline
+std::optional<std::string> LogNoteFromJson(std::string_view text);
 
 }  // namespace hs

@@ -7,6 +7,7 @@
 #include "api/exposition.h"
 #include "api/find.h"
 #include "api/load_metrics.h"
+#include "api/trials.h"
 #include "core/volumes/backups.h"
 
 namespace hs {
@@ -82,6 +83,25 @@ void BackupMetrics(const NodeView& view, Exposition& out) {
   for (const auto& [volume, age] : ages) out.Sample({{"volume", volume}}, age);
 }
 
+void TrialMetrics(const NodeView& view, Exposition& out) {
+  std::map<std::string, TrialResult> trials;  // by volume
+  for (const auto& service : view.services) {
+    for (const CopyPlan& plan : service.spec.copies) {
+      if (const auto last = LastTrial(view, plan.volume)) trials.emplace(plan.volume, *last);
+    }
+  }
+  if (trials.empty()) return;
+  out.Gauge("homeostat_backup_test_result",
+            "1 for the result of the last test of a volume's copy, 0 for the others.");
+  for (const auto& [volume, last] : trials) {
+    for (const auto outcome : {TrialOutcome::kPassed, TrialOutcome::kUnchecked, TrialOutcome::kFailed})
+      out.Sample({{"volume", volume}, {"result", ToString(outcome)}}, last.outcome == outcome ? 1 : 0);
+  }
+  out.Gauge("homeostat_backup_test_age_seconds", "Time since the last test of a volume's copy ended.");
+  for (const auto& [volume, last] : trials)
+    out.Sample({{"volume", volume}}, BackupAgeSeconds(last.at_ms, view.wall_ms));
+}
+
 }  // namespace
 
 std::string MetricsText(const NodeView& view) {
@@ -90,6 +110,7 @@ std::string MetricsText(const NodeView& view) {
   ReplicaMetrics(view, out);
   ControlMetrics(view, out);
   BackupMetrics(view, out);
+  TrialMetrics(view, out);
   LoadMetrics(view, out);
   return out.Take();
 }

@@ -25,7 +25,7 @@ ApiResponse NoAddress(const std::vector<NotifyAddress>& there, const std::string
   std::vector<std::string> names;
   for (const NotifyAddress& address : there) names.push_back(address.name);
   return ErrorResponse(
-      404, names.empty() ? "nobody is told of troubles yet: homeostat notify add URL"
+      404, names.empty() ? "alerts have no recipient yet: homeostat notify add URL"
                          : fmt::format("no address '{}'; there are: {}", name, fmt::join(names, ", ")));
 }
 
@@ -60,7 +60,7 @@ ApiResult PostNotify(const RouteCall& call) {
   WriteCommand command;
   command.documents.emplace_back(SecretKey(DocumentName(address)), SecretDoc{DocumentName(address), url, {}});
   command.note = fmt::format(
-      "{} is told of what only a person can put right; homeostat notify test  tries it", address.name);
+      "{} gets alerts about problems that need a person; homeostat notify test  tries it", address.name);
   return command;
 }
 
@@ -76,7 +76,7 @@ ApiResult DeleteNotify(const RouteCall& call) {
     const SecretDoc left = PackFailing(failing);
     command.documents.emplace_back(SecretKey(left.name), left);
   }
-  command.note = name + " is told nothing more";
+  command.note = name + " gets no more alerts";
   return command;
 }
 

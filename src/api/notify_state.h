@@ -35,6 +35,17 @@ struct NotifyUrl {
 };
 Result<NotifyUrl> ReadNotifyUrl(std::string_view url, std::string_view kind);
 
+// The parts of smtp://USER:PASSWORD@HOST:PORT/?to=A,B&from=C. A `+` is itself, and %XX is a byte.
+struct MailRoute {
+  std::string server;  // the URL without its query; user and password are percent-encoded
+  std::string host;    // with its port
+  std::string from;
+  std::vector<std::string> to;
+  bool local = false;   // the server is on the loopback network
+  std::string problem;  // why a new address is refused; empty: it is good. Never has the password
+};
+MailRoute ReadMailRoute(std::string_view url);
+
 // Those told of and not ended yet.
 std::vector<ToldAlert> ToldOf(const NodeView& view);
 SecretDoc PackTold(const std::vector<ToldAlert>& told);

@@ -89,8 +89,7 @@ TEST(Outages, WhatRunsOnWhereOnlyTheAgentIsGoneIsNotDown) {
       << troubles();
   EXPECT_EQ(Explain(view, "web")->cause, "a replica of web runs on n2, whose agent does not answer");
   view.services[1].spec.health.kind = HealthKind::kNone;
-  EXPECT_NE(troubles().find("nothing else tells whether web still runs there"), std::string::npos)
-      << troubles();
+  EXPECT_NE(troubles().find("it is unknown whether web still runs there"), std::string::npos) << troubles();
   view.steady.shortages = {{"web", 2, "its port refuses", ShortOf::kVolume}};
   EXPECT_EQ(troubles().find("web"), std::string::npos) << "it is down: " << troubles();
 }

@@ -169,6 +169,7 @@ ApiResult PostPlan(const RouteCall& call) {
     return ErrorResponse(400, "the body must be a stack, as a deploy sends it");
   RouteCall deploy = call;
   deploy.path["stack"] = Text(name->get_string());
+  deploy.query["confirm"] = "1";  // nothing is written
   ApiResult result = PutStack(deploy);
   auto* write = std::get_if<WriteCommand>(&result);
   if (write == nullptr) return result;

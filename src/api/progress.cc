@@ -17,6 +17,10 @@ namespace {
 
 constexpr std::uint32_t kRestartsFailed = 3;   // as of a replica that ends a rollout
 constexpr std::size_t kEventsLookedAt = 1000;  // of all replicas of a stack, since it was deployed
+constexpr WallMs kUsualStartMs = 5'000;        // a health check that fails within it is no news
+// A replica that has failed from its first start on was restarted at least every so often: twice the longest back-off.
+constexpr WallMs kRestartEveryMs = 120'000;
+constexpr WallMs kFirstEndWithinMs = 600'000;
 
 struct Level {
   std::uint32_t healthy = 0;   // of the wanted version
@@ -26,7 +30,9 @@ struct Level {
   std::uint32_t crashed = 0;   // of those that start: ended again since the deploy, and often before
   std::uint32_t ended = 0;     // of those that start: failed, and not started again
   std::uint32_t failed = 0;    // of those that start: ended since the deploy, and waiting for the next start
+  std::uint32_t serving = 0;   // of those of any other version
   std::string trouble;
+  bool usual = false;  // `trouble` is what every start looks like
 };
 
 Level LevelOf(const NodeView& view, const DesiredService& service, const Stamp& stamp) {
@@ -37,6 +43,7 @@ Level LevelOf(const NodeView& view, const DesiredService& service, const Stamp& 
     if (service.done && row.status->state == ReplicaState::kDone) continue;
     if (row.status->spec != service.hash) {
       ++level.older;
+      level.serving += IsServing(*row.status);
       level.lasting += row.status->state != ReplicaState::kDone;
     } else if (row.status->state == ReplicaState::kDraining || row.status->state == ReplicaState::kStopping) {
       continue;
@@ -51,9 +58,11 @@ Level LevelOf(const NodeView& view, const DesiredService& service, const Stamp& 
                        row.status->restarts >= kRestartsFailed && row.status->since_ms >= stamp.wall_ms;
       if (level.trouble.empty() && !row.status->last_error.empty()) {
         const bool lives = row.status->state == ReplicaState::kStarting;
-        level.trouble = (lives ? "runs, its health check is waited for: " : "") + row.status->last_error;
+        level.usual = lives && row.status->restarts == 0 && row.status->health != Health::kUnhealthy &&
+                      view.wall_ms - row.status->since_ms < kUsualStartMs;
+        level.trouble = (lives ? "running, waiting for its health check: " : "") + row.status->last_error;
         if (row.status->health == Health::kUnhealthy && MayServeNothing(view, *row.status))
-          level.trouble += "; for one that listens on no port, write healthcheck: {disable: true}";
+          level.trouble += "; if it listens on no port, write healthcheck: {disable: true}";
       }
     }
   }
@@ -108,7 +117,7 @@ std::string FailedEndWords(const DesiredService& service, const Level& level, co
   return fmt::format(
       "{0} failed ({1}), and {2} waits for it to succeed{3}{4}. Its output: homeostat logs {0}",
       service.spec.name, level.trouble, waiting.spec.name, old,
-      level.ended > 0 ? "" : "; " + service.spec.name + " is tried further");
+      level.ended > 0 ? "" : "; " + service.spec.name + " is still retried");
 }
 
 // No replica of its new version has started, and it depends on one of `unfinished`.
@@ -122,18 +131,80 @@ bool WaitsForOthers(const DesiredService& service, const Level& level,
 
 bool IsFinished(const NodeView& view, const DesiredService& service, const Level& level) {
   const bool runs_on = WaitsForTheEndOf(view, service) != nullptr && !service.done && service.replicas > 0;
-  return level.healthy >= service.replicas && level.older == 0 && !runs_on;
+  const bool has_level =
+      service.fixed || service.replicas > 0;  // after a start the controller has to give it one
+  return has_level && level.healthy >= service.replicas && level.older == 0 && !runs_on;
 }
 
-std::string LineOf(const NodeView& view, const DesiredService& service, const Level& level) {
+std::string CountsInWords(const DesiredService& service, const Level& level, bool waits) {
+  if (service.replicas == 0)
+    return level.older + level.healthy + level.starting > 0 ? "stops" : "has no replicas";
+  if (level.healthy >= service.replicas) {
+    return fmt::format("{}/{} healthy{}", level.healthy, service.replicas,
+                       level.older > 0 ? "; the old version stops" : "");
+  }
+  std::string words = waits ? "waits for the services that it depends on" : "starting";
+  if (level.older > 0) {
+    if (level.healthy > 0) words = fmt::format("{}/{} ready", level.healthy, service.replicas);
+    return "new version " + words + (level.serving > 0 ? "; the old one still serves" : "");
+  }
+  if (level.healthy == 0) return words;
+  return fmt::format("{}/{} healthy{}", level.healthy, service.replicas,
+                     level.starting > 0 ? fmt::format(", {} starting", level.starting) : "");
+}
+
+std::string LineOf(const NodeView& view, const DesiredService& service, const Level& level, bool waits) {
   if (service.done) return service.spec.name + (service.spec.cron ? "  runs by its schedule" : "  done");
   if (level.healthy > 0 && level.starting == 0 && WaitsForTheEndOf(view, service) != nullptr)
     return service.spec.name + "  runs; others wait for its end";
-  std::string line = fmt::format("{}  {}/{} healthy", service.spec.name, level.healthy, service.replicas);
-  if (level.starting > 0) line += fmt::format(", {} starting", level.starting);
-  if (level.older > 0) line += fmt::format(", {} of the old version", level.older);
-  if (!level.trouble.empty() && level.healthy < service.replicas) line += fmt::format(" ({})", level.trouble);
+  std::string line = service.spec.name + "  " + CountsInWords(service, level, waits);
+  if (!level.trouble.empty() && !level.usual && level.healthy < service.replicas)
+    line += fmt::format(" ({})", level.trouble);
   return line;
+}
+
+// Of the wanted version, the one that was restarted most. Null: none has run and is unwell.
+const ReplicaStatus* WorstOfVersion(const NodeView& view, const DesiredService& service) {
+  const ReplicaStatus* worst = nullptr;
+  for (const ReplicaRow& row : ReplicasOf(view, service.spec.name)) {
+    const ReplicaStatus& status = *row.status;
+    // A container is prepared again before each restart.
+    const bool has_run = status.state != ReplicaState::kPreparing || status.restarts > 0;
+    if (row.unreachable || status.spec != service.hash || !has_run) continue;
+    if (IsAiling(status) && (worst == nullptr || status.restarts > worst->restarts)) worst = &status;
+  }
+  return worst;
+}
+
+// After a fallback the replica that failed is gone, and the cause names it.
+std::string AilingReplicaOf(const NodeView& view, const DesiredService& service) {
+  constexpr std::size_t kIdDigits = 8;
+  const std::string& name = service.spec.name;
+  if (service.fallback.empty()) {
+    const ReplicaStatus* worst = WorstOfVersion(view, service);
+    return worst == nullptr ? "" : ReplicaName(name, worst->id);
+  }
+  const std::size_t at = service.fallback.find("replica " + name + "-");
+  return at == std::string::npos
+             ? ""
+             : service.fallback.substr(service.fallback.find(' ', at) + 1, name.size() + 1 + kIdDigits);
+}
+
+// Empty: it has not failed. A version that ran well and breaks later is an outage, and no failed rollout.
+std::string WhyRolloutFailed(const NodeView& view, const DesiredService& service) {
+  if (!service.fallback.empty()) return service.fallback + "; it went back to the version before";
+  if (const Shortage* shortage = ShortageOf(view, service);
+      shortage != nullptr && shortage->of == ShortOf::kVersion)
+    return shortage->reason;
+  const ReplicaStatus* worst = service.spec.cron ? nullptr : WorstOfVersion(view, service);
+  if (worst == nullptr) return {};
+  const Level level = LevelOf(view, service, service.revision);
+  const bool awaited = WaitsForTheEndOf(view, service) != nullptr;
+  const bool gave_up = worst->state == ReplicaState::kDone || worst->restarts >= kRestartsFailed;
+  const bool from_the_start =
+      worst->since_ms - service.revision.wall_ms < kFirstEndWithinMs + kRestartEveryMs * worst->restarts;
+  if (level.healthy > 0 || !gave_up || !(awaited || from_the_start)) return {};
+  return (awaited ? "it does not complete: " : "no replica becomes healthy: ") + worst->last_error;
 }
 
 // The newest word of a controller on this rollout, if it stopped one of the services after the deploy.
@@ -193,7 +264,9 @@ void LookAtDoors(const NodeView& view, std::string_view stack, Progress& progres
 
 }  // namespace
 
-Progress DeployProgress(const NodeView& view, std::string_view stack, const Stamp& stamp) {
+Progress DeployProgress(const NodeView& view, std::string_view stack, const Stamp& stamp,
+                        const ProgressScope& scope) {
+  const std::set<std::string>& only = scope.only;
   Progress progress;
   const Document* document = FindStack(view, stack);
   // A box that was alone with a calendar far ahead takes its stamp back when it meets others.
@@ -203,11 +276,14 @@ Progress DeployProgress(const NodeView& view, std::string_view stack, const Stam
     progress.reason = fmt::format("{} was removed meanwhile", stack);
     return progress;
   }
-  if (document == nullptr || (document->stamp < stamp && !restamped)) {
+  const bool arrived = scope.levels && std::ranges::any_of(view.documents, [&](const Document& one) {
+                         return stamp <= one.stamp;
+                       });
+  if (document == nullptr || (document->stamp < stamp && !restamped && !arrived)) {
     progress.lines.push_back(fmt::format("{}  waiting for the new revision", stack));
     return progress;
   }
-  if (stamp < document->stamp && !IsOnlyWrittenAgain(view, *document, stamp)) {
+  if (!scope.levels && stamp < document->stamp && !IsOnlyWrittenAgain(view, *document, stamp)) {
     progress.failed = true;
     progress.reason = fmt::format("a newer revision of {} was deployed meanwhile", stack);
     return progress;
@@ -222,23 +298,29 @@ Progress DeployProgress(const NodeView& view, std::string_view stack, const Stam
   }
   for (const auto& service : view.services) {
     if (service.stack != stack) continue;
+    const std::string& in_file =
+        service.spec.short_name.empty() ? service.spec.name : service.spec.short_name;
+    if (!only.empty() && !only.contains(service.spec.name) && !only.contains(in_file)) continue;
     subjects.push_back(service.spec.name);
     reachable = reachable || service.spec.http || !service.spec.ports.empty();
-    if (FellBackSince(view, service, document->stamp)) {
+    const bool fell_back = FellBackSince(view, service, scope.levels ? stamp : document->stamp);
+    if (fell_back) {
       back_reason += fmt::format("{}{} goes back to the version before: {}", back_reason.empty() ? "" : "; ",
                                  service.spec.name, service.fallback);
     }
     const Level level = LevelOf(view, service, stamp);
     const bool goes_on = RunGoesOn(view, service, level, document->stamp);
     const bool done = goes_on || !unfinished.contains(service.spec.name);
+    const bool waits = !done && WaitsForOthers(service, level, unfinished);
+    if (std::string replica = !done || fell_back ? AilingReplicaOf(view, service) : ""; !replica.empty())
+      progress.ailing.push_back(std::move(replica));
     progress.lines.push_back(goes_on ? service.spec.name + "  runs by its schedule; the present run goes on"
-                                     : LineOf(view, service, level));
+                                     : LineOf(view, service, level, waits));
     all_done = all_done && done;
     const DesiredService* waiting = done || service.done ? nullptr : WaitsForTheEndOf(view, service);
     if (waiting != nullptr) progress.awaited += (progress.awaited.empty() ? "" : ", ") + service.spec.name;
     if (waiting != nullptr && end_reason.empty() && HasFailedToEnd(view, service, *waiting, level, stamp))
       end_reason = FailedEndWords(service, level, *waiting, LevelOf(view, *waiting, stamp));
-    const bool waits = !done && WaitsForOthers(service, level, unfinished);
     if (!done && !waits) {
       // The controller ends a rollout over an older version; without one it has nothing to go back to.
       // A replica that gets another box counts beside the one that ends there.
@@ -276,9 +358,13 @@ Progress DeployProgress(const NodeView& view, std::string_view stack, const Stam
   if (!crash_reason.empty() && all_crash && !progress.failed) {
     progress.failed = true;
     progress.reason = fmt::format(
-        "{0} does not get healthy: every replica of {1}; it stays deployed and is tried further: homeostat "
+        "{0} does not get healthy: every replica of {1}; it stays deployed and is still retried: homeostat "
         "why {0}",
         stack, crash_reason);
+  }
+  if (progress.lines.empty() && !only.empty()) {
+    progress.failed = true;
+    progress.reason = fmt::format("{} has no service '{}'", stack, *only.begin());
   }
   progress.done = all_done && !progress.failed;
   const bool any_short = !short_reason.empty() || !stopped_reason.empty();
@@ -292,6 +378,34 @@ Progress DeployProgress(const NodeView& view, std::string_view stack, const Stam
   progress.published = reachable;
   if (reachable) LookAtDoors(view, stack, progress);
   return progress;
+}
+
+std::vector<FailedRollout> FailedRollouts(const NodeView& view) {
+  std::set<std::string> suspects;  // so that a cluster that is well costs one pass
+  for (const ReplicaRow& row : ReplicasOf(view)) {
+    if (IsAiling(*row.status) && (row.status->restarts > 0 || row.status->state == ReplicaState::kDone))
+      suspects.insert(row.status->service);
+  }
+  for (const Shortage& shortage : view.steady.shortages) suspects.insert(shortage.service);
+  std::vector<FailedRollout> failed;
+  for (const DesiredService& service : view.services) {
+    if (service.fallback.empty() && (service.done || !suspects.contains(service.spec.name))) continue;
+    if (service.replicas == 0 && !service.done) continue;
+    std::string cause = WhyRolloutFailed(view, service);
+    if (cause.empty()) continue;
+    const Level level = LevelOf(view, service, service.revision);
+    failed.push_back({&service, std::move(cause), AilingReplicaOf(view, service),
+                      (service.fallback.empty() ? level.serving : level.healthy) > 0});
+  }
+  return failed;
+}
+
+bool IsRollingOut(const NodeView& view, std::string_view stack) {
+  return std::ranges::any_of(view.services, [&](const DesiredService& service) {
+    if (service.stack != stack || service.done || service.spec.cron || service.replicas == 0) return false;
+    const Level level = LevelOf(view, service, service.revision);
+    return level.lasting > 0 || level.healthy == 0;
+  });
 }
 
 std::string WhyNotRolledOut(const NodeView& view, std::string_view stack) {
@@ -318,7 +432,8 @@ bool NeedsAnotherRun(const NodeView& view, const DesiredService& service) {
 }
 
 std::string ProgressJson(const Progress& progress) {
-  json::array lines, warnings;
+  json::array lines, warnings, ailing;
+  for (const auto& replica : progress.ailing) ailing.push_back(SafeText(replica));
   for (const auto& warning : progress.warnings) warnings.push_back(SafeText(warning));
   for (const auto& line : progress.lines) lines.push_back(SafeText(line));
   return json::serialize(json::object{{"done", progress.done},
@@ -330,7 +445,8 @@ std::string ProgressJson(const Progress& progress) {
                                       {"published", progress.published},
                                       {"doorless", progress.doorless},
                                       {"warnings", std::move(warnings)},
-                                      {"lines", std::move(lines)}});
+                                      {"lines", std::move(lines)},
+                                      {"ailing", std::move(ailing)}});
 }
 
 }  // namespace hs

@@ -1,6 +1,7 @@
 // How far a deploy has come, from what any node knows.
 #pragma once
 
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -20,10 +21,29 @@ struct Progress {
   bool doorless = false;   // people are to reach it, and no door of the cluster works
   std::vector<std::string> warnings;  // doors that do not work, for a stack that people are to reach
   std::vector<std::string> lines;     // one per service: "web  2/3 healthy, 1 starting"
+  std::vector<std::string> ailing;    // of each service in trouble, the replica whose logs show why
 };
 
+struct ProgressScope {
+  std::set<std::string> only = {};  // the services that count, by either of their names; empty: all
+  bool levels = false;              // the stamp is of a write that changed levels, and any revision counts
+};
 // Of the revision of `stack` written with `stamp`.
-Progress DeployProgress(const NodeView& view, std::string_view stack, const Stamp& stamp);
+Progress DeployProgress(const NodeView& view, std::string_view stack, const Stamp& stamp,
+                        const ProgressScope& scope = {});
+
+// The version of a service in the newest revision has failed. It is derived from what runs, so it holds until a deploy, a
+// rollback or a stop, or until that version becomes healthy.
+struct FailedRollout {
+  const DesiredService* service = nullptr;  // points into the view
+  std::string cause;
+  std::string replica;   // whose logs show why; empty: none is known
+  bool serving = false;  // an earlier version does
+};
+std::vector<FailedRollout> FailedRollouts(const NodeView& view);
+
+// A service of the stack has no healthy replica of its version yet, or still has one of another version.
+bool IsRollingOut(const NodeView& view, std::string_view stack);
 
 // Why the newest revision of the stack has not come to run; empty: it has, or it only lacks room.
 std::string WhyNotRolledOut(const NodeView& view, std::string_view stack);

@@ -30,7 +30,7 @@ TEST(Progress, AnOldVersionThatStillRunsIsNotDone) {
   auto view = TestView();
   view.services[1].hash = SpecHash{99};
   const auto progress = DeployProgress(view, "shop", kRevision);
-  EXPECT_EQ(progress.lines.at(1), "web  0/2 healthy, 2 of the old version");
+  EXPECT_EQ(progress.lines.at(1), "web  new version starting; the old one still serves");
   EXPECT_FALSE(progress.done);
 }
 
@@ -47,7 +47,7 @@ TEST(Progress, IsNotDoneBeforeTheLastOldReplicaIsGone) {
   SetReport(view, 3, {old});
   const auto progress = DeployProgress(view, "shop", kRevision);
   EXPECT_FALSE(progress.done);
-  EXPECT_EQ(progress.lines.at(1), "web  2/2 healthy, 1 of the old version");
+  EXPECT_EQ(progress.lines.at(1), "web  2/2 healthy; the old version stops");
 }
 
 TEST(Progress, WaitsForNoRunOfAScheduleWhoseLastOneIsDone) {
@@ -212,7 +212,7 @@ TEST(Progress, FailsWhenEveryReplicaOfWhatIsNotHealthyCrashedAgainAndAgain) {
   EXPECT_TRUE(progress.failed);
   EXPECT_EQ(progress.reason,
             "shop does not get healthy: every replica of api ended 3 times and more (exit code 1); "
-            "it stays deployed and is tried further: homeostat why shop");
+            "it stays deployed and is still retried: homeostat why shop");
   view.services[1].replicas = 3;  // web
   EXPECT_FALSE(with_api(ReplicaState::kBackoff, 3, after).failed)
       << "api may wait for what is still starting";

@@ -6,16 +6,21 @@
 #include <charconv>
 #include <map>
 
-#include "api/ended_runs.h"
+#include "api/addresses.h"
 #include "api/find.h"
 #include "api/handlers.h"
 #include "api/hidden.h"
 #include "api/json.h"
+#include "api/log_sources.h"
 #include "api/metrics.h"
 #include "api/outage.h"
 #include "api/progress.h"
+#include "api/service_facts.h"
+#include "api/stack_history.h"
 #include "api/stack_json.h"
 #include "api/still_there.h"
+#include "core/address/address_claim.h"
+#include "core/model/architecture.h"
 
 namespace hs {
 namespace {
@@ -79,7 +84,9 @@ json::object DrainJson(const NodeView& view, const Member& member) {
 
 json::object NodeJson(const NodeView& view, const Member& member) {
   json::object labels;
-  for (const auto& [key, value] : member.meta->labels) labels[SafeText(key)] = SafeText(value);
+  for (const auto& [key, value] : member.meta->labels) {
+    if (key != kArchitectureLabel && key != kAddressLabel) labels[SafeText(key)] = SafeText(value);
+  }
   json::array roles;
   json::object since;
   std::string highest_since;
@@ -98,6 +105,14 @@ json::object NodeJson(const NodeView& view, const Member& member) {
                    {"labels", std::move(labels)},
                    {"drained", IsDrained(view, member.id)}};
   if (IsPresent(member.state) && IsDrained(view, member.id)) out["drain"] = DrainJson(view, member);
+  const MemberMeta& meta = *member.meta;
+  if (meta.inbound_http != 0) {
+    out["inbound"] = {{"http", meta.inbound_http}, {"tcp", meta.inbound_tcp}, {"names", meta.inbound_names}};
+    out["door"] = EndpointText(meta.door);
+  }
+  if (meta.dials_out) out["dials_out"] = true;
+  if (const std::string_view own = ArchitectureOf(member.meta->labels); !own.empty())
+    out["architecture"] = SafeText(own);
   if (!view.regions.empty()) out["region"] = member.meta->region;
   if (!since.empty()) out["roles_since"] = std::move(since);
   if (!highest_since.empty()) out["since"] = highest_since;
@@ -106,29 +121,33 @@ json::object NodeJson(const NodeView& view, const Member& member) {
   return out;
 }
 
-json::object ReplicaJson(const NodeView& view, const ReplicaRow& row) {
+json::object ReplicaJson(const NodeView& view, const ReplicaRow& row, ReplicaVersions& facts) {
   const auto& status = *row.status;
   const DesiredService* service = FindService(view, status.service);
-  return {{"service", SafeText(status.service)},
-          {"replica", SafeText(ReplicaName(status.service, status.id))},
-          {"node", SafeText(row.member->meta->name)},
-          {"state", row.unreachable ? "unreachable" : ToString(status.state)},
-          {"health", ToString(row.unreachable ? Health::kUnknown : status.health)},
-          {"address", EndpointText(status.address)},
-          {"pid", status.pid},
-          {"restarts", status.restarts},
-          {"error", SafeText(row.unreachable ? "its node is silent" : status.last_error)},
-          {"stack", service == nullptr ? json::value(nullptr) : SafeText(service->stack)}};
+  json::object out{{"service", SafeText(status.service)},
+                   {"replica", SafeText(ReplicaName(status.service, status.id))},
+                   {"node", SafeText(row.member->meta->name)},
+                   {"state", row.unreachable ? "unreachable" : ToString(status.state)},
+                   {"health", ToString(row.unreachable ? Health::kUnknown : status.health)},
+                   {"address", EndpointText(status.address)},
+                   {"pid", status.pid},
+                   {"restarts", status.restarts},
+                   {"error", SafeText(row.unreachable ? "its node does not answer" : status.last_error)},
+                   {"stack", service == nullptr ? json::value(nullptr) : SafeText(service->stack)}};
+  facts.AddTo(out, status, service);
+  return out;
 }
 
-json::object ServiceJson(const NodeView& view, const DesiredService& service) {
+json::object ServiceJson(const NodeView& view, const DesiredService& service, const ServiceFacts& facts) {
   const auto count = CountService(view, service);
-  return {{"service", SafeText(service.spec.name)},
-          {"desired", count.desired},
-          {"running", count.running},
-          {"healthy", count.healthy},
-          {"stack", SafeText(service.stack)},
-          {"done", service.done}};
+  json::object out{{"service", SafeText(service.spec.name)},
+                   {"desired", count.desired},
+                   {"running", count.running},
+                   {"healthy", count.healthy},
+                   {"stack", SafeText(service.stack)},
+                   {"done", service.done}};
+  facts.AddTo(out, service);
+  return out;
 }
 
 json::array OutagesJson(const NodeView& view) {
@@ -285,10 +304,13 @@ ApiResult GetStatus(const RouteCall& call) {
                    {"term", view.term},
                    {"regions", std::max<std::size_t>(1, view.regions.size())},
                    {"roles", RolesJson(view)},
-                   {"conflicts", view.conflicts.size()}});
+                   {"conflicts", view.conflicts.size()},
+                   {"failed", FailedRolloutsJson(view)}});
   // Boost.JSON writes each double with an exponent, which shells cannot compare.
   const bool held = view.steady.steady && view.steady.since < view.now;
   body.pop_back();
+  if (const std::string addresses = std::get<ApiResponse>(GetAddresses(call)).body; addresses != "[]")
+    body += R"(,"addresses":)" + addresses;
   body += fmt::format(R"(,"steady_s":{:.3f}}})", held ? ToSeconds(view.now - view.steady.since) : 0.0);
   return ApiResponse{200, std::move(body), "application/json"};
 }
@@ -306,15 +328,17 @@ ApiResult GetNodes(const RouteCall& call) {
 
 ApiResult GetServices(const RouteCall& call) {
   json::array out;
-  for (const auto& service : call.view.services) out.push_back(ServiceJson(call.view, service));
+  const ServiceFacts facts(call.view);
+  for (const auto& service : call.view.services) out.push_back(ServiceJson(call.view, service, facts));
   return Json(std::move(out));
 }
 
 ApiResult GetReplicas(const RouteCall& call) {
   const std::string service = QueryText(call, "service");
   json::array out;
+  ReplicaVersions facts(call.view);
   for (const auto& row : ReplicasOf(call.view)) {
-    if (service.empty() || row.status->service == service) out.push_back(ReplicaJson(call.view, row));
+    if (service.empty() || row.status->service == service) out.push_back(ReplicaJson(call.view, row, facts));
   }
   const bool unknown = !service.empty() && out.empty() && FindService(call.view, service) == nullptr;
   if (unknown) return NoService(call.view, service);
@@ -350,7 +374,8 @@ ApiResult GetStacks(const RouteCall& call) {
     out.push_back(json::object{{"stack", SafeText(name)},
                                {"stamp", JsonText(StampText(document->stamp))},
                                {"at_ms", document->stamp.wall_ms},
-                               {"services", std::move(services)}});
+                               {"services", std::move(services)},
+                               {"revision", RevisionOf(*document)}});
   }
   return Json(std::move(out));
 }
@@ -374,17 +399,20 @@ ApiResult GetProgress(const RouteCall& call) {
   } else {
     return ErrorResponse(404, fmt::format("no stack '{}'", name));
   }
-  return ApiResponse{200, ProgressJson(DeployProgress(call.view, name, stamp)), "application/json"};
+  return ApiResponse{
+      200, ProgressJson(DeployProgress(call.view, name, stamp, {OnlyAskedFor(call), call.HasFlag("levels")})),
+      "application/json"};
 }
 
 ApiResult GetInspect(const RouteCall& call) {
   const auto& view = call.view;
   const auto& word = call.path.at("subject");
+  ReplicaVersions facts(view);
   if (const auto* service = FindService(view, word)) {
     json::error_code code;
     json::array replicas;
-    for (const auto& row : ReplicasOf(view, word)) replicas.push_back(ReplicaJson(view, row));
-    json::object out = ServiceJson(view, *service);
+    for (const auto& row : ReplicasOf(view, word)) replicas.push_back(ReplicaJson(view, row, facts));
+    json::object out = ServiceJson(view, *service, ServiceFacts(view));
     out["kind"] = "service";
     out["stack"] = SafeText(service->stack);
     out["revision"] = JsonText(StampText(service->revision));
@@ -394,10 +422,9 @@ ApiResult GetInspect(const RouteCall& call) {
     return Json(std::move(out));
   }
   if (const auto row = FindReplica(view, word)) {
-    json::object out = ReplicaJson(view, *row);
+    json::object out = ReplicaJson(view, *row, facts);
     out["kind"] = "replica";
     out["hash"] = fmt::format("{:016x}", row->status->spec.value);
-    out["since_ms"] = row->status->since_ms;
     out["last_error"] = SafeText(row->status->last_error);
     return Json(std::move(out));
   }
@@ -413,7 +440,7 @@ ApiResult GetInspect(const RouteCall& call) {
     out["memory_bytes"] = member.meta->capacity.memory_bytes;
     json::array replicas;
     for (const auto& row : ReplicasOf(view)) {
-      if (row.node == member.id) replicas.push_back(ReplicaJson(view, row));
+      if (row.node == member.id) replicas.push_back(ReplicaJson(view, row, facts));
     }
     out["replicas"] = std::move(replicas);
     return Json(std::move(out));
@@ -471,29 +498,22 @@ ApiResult GetVersion(const RouteCall& call) {
 }
 
 ApiResult GetLogs(const RouteCall& call) {
-  const auto& view = call.view;
-  const auto& word = call.path.at("subject");
-  const auto lines = QueryNumber(call, "n", 100, 100000);
+  constexpr std::size_t kGrepMax = 1000;
+  const auto lines = QueryText(call, "n") == "all" ? std::optional<std::uint64_t>(ReadLogsCommand::kAll)
+                                                   : QueryNumber(call, "n", 100, 100000);
   const auto since = QueryNumber(call, "since_ms", 0, kMaxWallMs);
-  if (!lines) return ErrorResponse(400, kBadCount);
+  if (!lines) return ErrorResponse(400, std::string(kBadCount) + ", or all");
   if (!since) return ErrorResponse(400, kBadSince);
-  ReadLogsCommand command{.sources = {},
-                          .lines = static_cast<std::uint32_t>(*lines),
+  ReadLogsCommand command{.lines = static_cast<std::uint32_t>(*lines),
                           .since_ms = static_cast<WallMs>(*since),
-                          .follow = call.HasFlag("follow")};
-  command.sources = EndedRuns(view, word);
-  for (const auto& row : ReplicasOf(view)) {
-    const std::string name = ReplicaName(row.status->service, row.status->id);
-    if (row.status->service != word && name != word) continue;
-    if (!row.unreachable) command.sources.push_back({row.node, row.status->id, name});
-  }
-  if (!command.sources.empty()) return command;
-  if (FindService(view, word) != nullptr) {
-    return ErrorResponse(404,
-                         fmt::format("{} has no replica that can be asked; homeostat why {}", word, word));
-  }
-  return ErrorResponse(
-      404, fmt::format("no service or replica '{}'; homeostat ls and homeostat ps show them", word));
+                          .grep = QueryText(call, "grep"),
+                          .follow = call.HasFlag("follow"),
+                          .notes = call.HasFlag("notes"),
+                          .part = call.query.contains("part")};
+  if (command.grep.size() > kGrepMax)
+    return ErrorResponse(400, fmt::format("the text to search for is longer than {} bytes", kGrepMax));
+  const std::string words = command.part ? QueryText(call, "part") : call.path.at("subject");
+  return FindLogSources(call.view, words, std::move(command));
 }
 
 }  // namespace hs

@@ -6,6 +6,7 @@
 #include "api/progress.h"
 #include "core/intent/bonds.h"
 #include "core/intent/format_check.h"
+#include "core/intent/keys.h"
 #include "core/intent/origin.h"
 #include "core/intent/versions.h"
 
@@ -14,14 +15,13 @@ namespace {
 
 constexpr std::size_t kOriginBytesMax = 8192;
 
-// A box of version 0.1 keeps no notes, and a deploy does not wait for its upgrade.
+}  // namespace
+
 bool AllKeepNotes(const NodeView& view, const Documents& documents) {
   MemberTable members;
   for (const Member& member : view.members) members.emplace(member.id, member);
   return CheckFormats({{"", SecretDoc{}}}, documents, members).has_value();
 }
-
-}  // namespace
 
 Documents DocumentMap(const NodeView& view) {
   Documents out;
@@ -69,6 +69,34 @@ void RestartForFormerFolders(const NodeView& view, const Documents& documents, s
         std::ranges::any_of(ReplicasOf(view, versions[i].name), runs))
       ++stack.services[i].generation;
   }
+}
+
+void KeepFallbacks(const NodeView& view, std::uint64_t present, const std::set<std::string>& untouched,
+                   WriteCommand& command) {
+  const auto& [key, body] = command.documents.back();
+  const StackSpec& stack = std::get<StackSpec>(body);
+  const std::uint64_t revision = ParseKey(key)->revision;
+  const Documents documents = DocumentMap(view);
+  Writes notes;
+  VersionsOf(documents, stack, present, [&](ServiceSpec& spec) {
+    const DesiredService* service = FindService(view, spec.name);
+    const FallbackDoc* note = FallbackOf(documents, spec.name);
+    if (service == nullptr || service->stack != stack.name || service->fallback.empty() || note == nullptr ||
+        !untouched.contains(spec.name))
+      return;
+    notes.emplace_back(FallbackKey(spec.name),
+                       FallbackDoc{spec.name, revision, HashOf(spec), note->to, note->cause});
+    spec = service->spec;  // others may restart with it
+  });
+  // Before the stack: the write is answered with the stamp of the last one.
+  command.documents.insert(command.documents.begin(), notes.begin(), notes.end());
+}
+
+const Mount* OnlyOneWrites(const ServiceSpec& spec) {
+  if (spec.replicas > 1 || spec.scale || spec.global) return nullptr;
+  const auto mount = std::ranges::find_if(
+      spec.mounts, [](const Mount& each) { return each.kind == MountKind::kVolume && !each.read_only; });
+  return mount == spec.mounts.end() ? nullptr : &*mount;
 }
 
 Result<void> CheckVolumesRemain(const Documents& documents, const Revision& revision,

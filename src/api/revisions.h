@@ -1,6 +1,7 @@
 // What handlers that write revisions of stacks share.
 #pragma once
 
+#include <set>
 #include <string>
 
 #include "api/routes.h"
@@ -9,6 +10,9 @@
 namespace hs {
 
 Documents DocumentMap(const NodeView& view);
+
+// A box of version 0.1 keeps no notes, and a deploy does not wait for its upgrade.
+bool AllKeepNotes(const NodeView& view, const Documents& documents);
 
 // With what the view knows of replicas and rollouts. `view` must outlive it.
 RevisionWriter WriterOf(const NodeView& view);
@@ -20,6 +24,15 @@ bool IsUnchanged(const NodeView& view, const SecretDoc& fresh);
 // files, this restarts the services whose version would go on as it is. `again`: as DeployStack takes it.
 void RestartForFormerFolders(const NodeView& view, const Documents& documents, std::uint64_t again,
                              StackSpec& stack);
+
+// The note that a version failed counts for one revision. Each of `untouched` gets one for the revision that `command` writes, or
+// that would roll the failed version out again. `present`: the number of the present revision.
+void KeepFallbacks(const NodeView& view, std::uint64_t present, const std::set<std::string>& untouched,
+                   WriteCommand& command);
+
+// Its file asks for one replica, and that one writes this volume: a second one, of a database, would damage what is there.
+// A redeploy stops the old replica first for the same reason (ServicePlan::MustStopFirst). Null: more may run.
+const Mount* OnlyOneWrites(const ServiceSpec& spec);
 
 // An error names a volume that the revision had, and that was removed since.
 Result<void> CheckVolumesRemain(const Documents& documents, const Revision& revision,

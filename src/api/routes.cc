@@ -2,41 +2,65 @@
 
 #include <algorithm>
 
+#include "api/addresses.h"
+#include "api/backup_handlers.h"
+#include "api/box_loss.h"
+#include "api/calls.h"
+#include "api/certificates.h"
 #include "api/find.h"
 #include "api/handlers.h"
 #include "api/json.h"
+#include "api/label_handlers.h"
+#include "api/stack_history.h"
+#include "api/stop_handlers.h"
 #include "api/web.h"
 
 namespace hs {
 namespace {
 
 constexpr QueryRow kReplicasQuery[] = {{"service", "only this service"}};
-constexpr QueryRow kEventsQuery[] = {{"n", "the last so many, default 100"},
+constexpr QueryRow kEventsQuery[] = {{"n", "how many of the newest, default 100"},
                                      {"since_ms", "only at or after this time, milliseconds since 1970"},
                                      {"subject", "only about this service, replica or node"},
                                      {"follow", "1: a stream of server-sent events that goes on", true}};
 constexpr QueryRow kProgressQuery[] = {
-    {"stamp", "of the revision, as the deploy answered; default the newest"}};
+    {"stamp", "of the revision, as the deploy answered; default the newest"},
+    {"only", "of these services, comma between; default all"},
+    {"levels", "1: the stamp is that of a start, which makes no revision", true}};
+constexpr QueryRow kRevisionQuery[] = {{"revision", "its number; default the newest"}};
+constexpr QueryRow kByQuery[] = {
+    {"by", "the caller's name for the history, where it stands beside the token"}};
 constexpr QueryRow kWhyQuery[] = {{"at_ms", "as it was then, by the events; milliseconds since 1970"}};
 constexpr QueryRow kComposeQuery[] = {{"name", "of the stack, where the file has none"},
                                       {"bring", "1: fetch what a deploy of it needs", true}};
+constexpr QueryRow kConfirmQuery[] = {{"confirm", "1: a service may get other content at a mount", true},
+                                      kByQuery[0]};
 constexpr QueryRow kOriginQuery[] = {
+    kConfirmQuery[0],
+    kByQuery[0],
+    {"if_revision", "refused with 409 unless the newest revision has this number; 0: there is none"},
+    {"only", "only these services change, comma between; the others stay as deployed"},
     {"directory", "where the compose file lies"},
     {"root_commit", "of the git repository that has it"},
     {"remote", "of that repository, as OWNER/NAME"},
     {"path", "of the directory in that repository"},
     {"named_by_folder", "1: refused where it would replace another project of that name", true}};
-constexpr QueryRow kLogsQuery[] = {{"n", "the last so many lines, default 100"},
-                                   {"since_ms", "only at or after this time, milliseconds since 1970"},
-                                   {"follow", "1: goes on with new lines", true}};
+constexpr QueryRow kLogsQuery[] = {
+    {"n", "how many of the last lines, or all; default 100"},
+    {"since_ms", "only at or after this time, milliseconds since 1970"},
+    {"grep", "only lines that contain this text"},
+    {"notes", "1: also objects {note}, which say what is missing", true},
+    {"part", "between boxes: this box's records of these services and replicas"},
+    {"follow", "1: follow new lines", true}};
 constexpr QueryRow kTopQuery[] = {
     {"local", "1: what this node knows itself, without asking the controller", true}};
 constexpr QueryRow kLinksQuery[] = {
     {"node",
      "what this node measured itself; without it, the asked node's links and all that are not direct"}};
-constexpr QueryRow kHistoryQuery[] = {{"series", "names, comma between; without it the names are listed"},
-                                      {"since", "seconds back from now, default 300, at most 3600"},
-                                      {"step", "seconds a point stands for, default 1"}};
+constexpr QueryRow kHistoryQuery[] = {
+    {"series", "names, separated by commas; without it the names are listed"},
+    {"since", "seconds back from now, default 300, at most 3600"},
+    {"step", "seconds a point stands for, default 1"}};
 
 constexpr QueryRow kServiceHistoryQuery[] = {
     {"since", "seconds back from now, default 300, at most 3600"},
@@ -45,17 +69,20 @@ constexpr QueryRow kServiceHistoryQuery[] = {
 constexpr QueryRow kSecretsQuery[] = {
     {"secrets", "1: show what looks like a password, token or key too; needs an API token", true}};
 constexpr QueryRow kExecQuery[] = {
-    {"page", "1: the answer is a stream of frames; what is typed goes to /v1/typed/{talk}", true}};
-constexpr QueryRow kObjectsQuery[] = {{"prefix", "only names that begin so"},
+    {"page", "1: the answer is a stream of frames; what is typed goes to /v1/typed/{talk}", true},
+    {"strict",
+     "1: an unknown key in the body is an error. Version 0.2, which ignores such keys, refuses this", true}};
+constexpr QueryRow kObjectsQuery[] = {{"prefix", "only names with this prefix"},
                                       {"after", "only names after this one, for the next page"},
-                                      {"n", "at most so many, default 100"}};
+                                      {"n", "the maximum number, default 100"}};
 constexpr QueryRow kRemoveQuery[] = {{"force", "1: also while it is here and runs work", true}};
-constexpr QueryRow kLeaveQuery[] = {{"now", "1: its work is stopped instead of given away", true}};
+constexpr QueryRow kLeaveQuery[] = {{"now", "1: its work is stopped instead of moved", true},
+                                    {"shutdown", "1: its box shuts down, and the node stays a member", true}};
 
 constexpr RouteRow kRoutes[] = {
     {"GET", "/", Access::kPublic, "the dashboard, for browsers", GetPage},
     {"GET", "/web/{file}", Access::kPublic, "a file of the dashboard", GetPageFile},
-    {"GET", "/livez", Access::kPublic, "200 while the agent's loop turns", GetLive},
+    {"GET", "/livez", Access::kPublic, "200 while the agent is responsive", GetLive},
     {"GET", "/readyz", Access::kPublic, "200 once this node follows a controller", GetReady},
     {"GET", "/metrics", Access::kRead, "Prometheus text", GetMetrics},
     {"GET", "/v1/openapi.json", Access::kPublic, "this document", GetOpenApi},
@@ -65,9 +92,16 @@ constexpr RouteRow kRoutes[] = {
     {"GET", "/v1/links", Access::kRead, "who reaches whom, how, and in what time", GetLinks, kLinksQuery},
     {"PUT", "/v1/nodes/{node}/drain", Access::kAdmin, "move all work away from a node", PutDrain},
     {"DELETE", "/v1/nodes/{node}/drain", Access::kAdmin, "give a drained node work again", DeleteDrain},
+    {"POST",
+     "/v1/nodes/{node}/labels",
+     Access::kAdmin,
+     "set and remove labels of a node",
+     PostLabels,
+     {},
+     "{\"labels\": {KEY: VALUE or null}}"},
     {"DELETE", "/v1/nodes/{node}", Access::kAdmin, "remove a node for good: its key is trusted no more",
      DeleteNode, kRemoveQuery},
-    {"POST", "/v1/leave", Access::kAdmin, "the node that is asked gives its work away, leaves and ends",
+    {"POST", "/v1/leave", Access::kAdmin, "this node moves its work to others, leaves the cluster and exits",
      PostLeave, kLeaveQuery},
     {"GET", "/v1/services", Access::kRead, "services with desired, running and healthy counts", GetServices},
     {"PUT",
@@ -77,10 +111,13 @@ constexpr RouteRow kRoutes[] = {
      PutScale,
      {},
      "{\"replicas\": N}"},
-    {"DELETE", "/v1/services/{service}/scale", Access::kDeploy, "go back to the stack's own level",
-     DeleteScale},
+    {"DELETE", "/v1/services/{service}/scale", Access::kDeploy,
+     "go back to the replica count of the compose file", DeleteScale},
     {"GET", "/v1/size", Access::kRead, "how many boxes are needed, would be used, could be unplugged",
-     GetSize},
+     GetSize, kTopQuery},
+    {"GET", "/v1/losses", Access::kRead, "what would be lost if one box died now", GetLosses, {}, {}, true},
+    {"GET", "/v1/certificates", Access::kRead, "certificates of HTTPS hosts, and when they expire",
+     GetCertificates},
     {"GET", "/v1/quotas", Access::kRead, "hard limits over classes of work and services", GetQuotas},
     {"PUT",
      "/v1/quotas/{subject}",
@@ -130,6 +167,8 @@ constexpr RouteRow kRoutes[] = {
     {"GET", "/v1/stacks/{stack}", Access::kRead, "the present revision of a stack", GetStack, kSecretsQuery},
     {"PUT", "/v1/stacks/{stack}", Access::kDeploy, "deploy a revision", PutStack, kOriginQuery,
      "a stack, as GET returns it; with \"secrets\": [[NAME, BYTES in hexadecimal], ...] that it needs", true},
+    {"GET", "/v1/stacks/{stack}/calls", Access::kRead,
+     "which services call which, as far as the file shows it", GetCalls},
     {"POST", "/v1/compose", Access::kDeploy,
      "what a compose file means: {stack, warnings}. It cannot refer to files, but to images of registries",
      PostCompose, kComposeQuery, "the file's text"},
@@ -148,7 +187,7 @@ constexpr RouteRow kRoutes[] = {
     {"GET",
      "/v1/logs/{subject}",
      Access::kDeploy,
-     "output of a service or replica, newline-separated JSON",
+     "logs of services, replicas or stacks, with commas between them; newline-separated JSON",
      GetLogs,
      kLogsQuery,
      {},
@@ -156,7 +195,35 @@ constexpr RouteRow kRoutes[] = {
      true},
     {"POST", "/v1/exec/{subject}", Access::kAdmin,
      "run a program in a replica; both sides speak on after status 101", PostExec, kExecQuery,
-     "{\"command\": [WORDS], \"tty\": true or false, \"user\": NAME, \"rows\": N, \"columns\": N}", true,
+     "{\"command\": [WORDS], \"tty\": true or false, \"user\": NAME, \"rows\": N, \"columns\": N, "
+     "\"env\": [NAME=VALUE], \"workdir\": PATH}",
+     true, true},
+    {"POST",
+     "/v1/run/{service}",
+     Access::kAdmin,
+     "run a program in a new container or process of a service; frames follow status 101, as for exec",
+     PostOneOff,
+     {},
+     "as for exec",
+     true,
+     true},
+    {"POST",
+     "/v1/files/{subject}",
+     Access::kAdmin,
+     "copy a tar archive out of a replica or into it; frames follow status 101, as for exec",
+     PostFiles,
+     {},
+     "{\"from\": PATH, \"follow_link\": BOOL}, or {\"to\": PATH, \"source\": NAME, \"archive\": BOOL}",
+     true,
+     true},
+    {"POST",
+     "/v1/forward/{subject}",
+     Access::kAdmin,
+     "connect to a TCP port of a replica; frames follow status 101, as for exec",
+     PostForward,
+     {},
+     "{\"port\": N, \"or_given_port\": BOOL}",
+     true,
      true},
     {"POST",
      "/v1/typed/{talk}",
@@ -172,38 +239,60 @@ constexpr RouteRow kRoutes[] = {
      GetJobOutput},
     {"POST", "/v1/jobs/{job}/stop", Access::kDeploy, "end a job with its running tasks", PostJobStop},
     {"POST", "/v1/jobs/{job}/retry", Access::kDeploy,
-     "a job that has ended goes on with its tasks that failed or did not run", PostJobRetry},
+     "retry the tasks of an ended job that failed or did not run", PostJobRetry},
     {"GET", "/v1/objects", Access::kRead, "objects in the order of their names", GetObjects, kObjectsQuery},
     {"GET", "/v1/objects/{object}", Access::kRead,
      "where the copies of an object are, and why; a slash in its name is sent as %2F", GetObject},
-    {"POST",
-     "/v1/stacks/{stack}/rollback",
-     Access::kDeploy,
-     "deploy an earlier revision again",
-     PostRollback,
-     {},
-     "{\"revision\": N}; without it the one before the present"},
+    {"POST", "/v1/stacks/{stack}/rollback", Access::kDeploy, "deploy an earlier revision again", PostRollback,
+     kConfirmQuery, "{\"revision\": N}; without it the one before the present"},
     {"POST", "/v1/services/{service}/restart", Access::kDeploy, "replace all replicas, as a deploy does",
-     PostRestart},
+     PostRestart, kByQuery},
+    {"POST", "/v1/stacks/{stack}/restart", Access::kDeploy, "restart each service that runs all the time",
+     PostStackRestart, kByQuery},
+    {"POST", "/v1/services/{service}/stop", Access::kDeploy, "stop all replicas; volumes stay", PostStop},
+    {"POST", "/v1/services/{service}/start", Access::kDeploy, "go back to the level before the stop",
+     PostStart},
+    {"POST", "/v1/stacks/{stack}/stop", Access::kDeploy, "stop each service of a stack", PostStop},
+    {"POST", "/v1/stacks/{stack}/start", Access::kDeploy, "start each stopped service of a stack", PostStart},
+    {"GET",
+     "/v1/stacks/{stack}/revisions",
+     Access::kRead,
+     "kept revisions with time, person, images and outcome",
+     GetRevisions,
+     {},
+     {},
+     true},
+    {"GET", "/v1/stacks/{stack}/compose", Access::kRead, "a revision as a compose file, without passwords",
+     GetComposeText, kRevisionQuery},
     {"GET", "/v1/secrets", Access::kDeploy, "names of secrets and who uses them", GetSecrets},
     {"PUT",
      "/v1/secrets/{secret}",
      Access::kDeploy,
-     "keep a secret; services that use it start again",
+     "store a secret; services that use it restart",
      PutSecret,
      {},
-     "what it says, at most 500 KiB"},
+     "its value, at most 500 KiB"},
     {"DELETE", "/v1/secrets/{secret}", Access::kDeploy, "remove a secret that nobody uses", DeleteSecret},
-    {"GET", "/v1/notify", Access::kAdmin, "who is told of troubles, and who does not take it", GetNotify},
+    {"GET", "/v1/addresses", Access::kRead, "floating addresses: who holds each, or why nobody does",
+     GetAddresses},
+    {"POST",
+     "/v1/addresses",
+     Access::kAdmin,
+     "add a floating address, or change it",
+     PostAddress,
+     {},
+     "{\"address\": \"192.0.2.10/24\", \"by\": COMMAND}; without \"by\" no provider is told"},
+    {"DELETE", "/v1/addresses/{address}", Access::kAdmin, "remove a floating address", DeleteAddress},
+    {"GET", "/v1/notify", Access::kAdmin, "recipients of alerts, and failed deliveries", GetNotify},
     {"POST",
      "/v1/notify",
      Access::kAdmin,
-     "tell somebody else of them too",
+     "add a recipient of alerts",
      PostNotify,
      {},
      "{\"url\": URL, \"kind\": \"webhook\", \"slack\" or \"ntfy\"}"},
-    {"DELETE", "/v1/notify/{address}", Access::kAdmin, "tell this one no more", DeleteNotify},
-    {"POST", "/v1/notify/test", Access::kAdmin, "send each a message now", PostNotifyTest},
+    {"DELETE", "/v1/notify/{address}", Access::kAdmin, "remove a recipient of alerts", DeleteNotify},
+    {"POST", "/v1/notify/test", Access::kAdmin, "send a test message to each recipient", PostNotifyTest},
     {"PUT",
      "/v1/backing",
      Access::kAdmin,
@@ -229,6 +318,19 @@ constexpr RouteRow kRoutes[] = {
      "\"replace\": true or false, \"box\": NODE, \"to\": NODE}",
      false,
      true},
+    {"GET", "/v1/volumes/{volume}/backups", Access::kAdmin, "its backups, in the cluster and outside",
+     GetBackups},
+    {"POST", "/v1/volumes/{volume}/backups/test", Access::kAdmin, "begin a test of its newest backup",
+     PostBackupTest},
+    {"POST",
+     "/v1/volumes/{volume}/backups/restore",
+     Access::kAdmin,
+     "begin to put a backup back into it",
+     PostBackupRestore,
+     {},
+     "{\"backup\": NAME}"},
+    {"GET", "/v1/volumes/{volume}/backups/work", Access::kAdmin,
+     "the state of the last test or restore that this box was asked for", GetBackupWork},
     {"GET", "/v1/images", Access::kRead, "images that were pushed without a registry", GetPushedImages},
     {"GET", "/v1/images/{image}", Access::kDeploy, "one of them, with its configuration", GetPushedImage},
     {"PUT",
@@ -343,7 +445,7 @@ ApiResult Dispatch(const RouteRow& row, RouteCall call, std::map<std::string, st
   if (row.access != Access::kPublic && !who) {
     if (!call.request.refused.empty()) return ErrorResponse(401, call.request.refused);
     return ErrorResponse(
-        401, "who are you? Send 'Authorization: Bearer TOKEN'; homeostat token create --api makes one");
+        401, "a token is needed. Send 'Authorization: Bearer TOKEN'; homeostat token create --api makes one");
   }
   if (row.access != Access::kPublic && who->may < row.access && !(row.for_nodes && who->node))
     return MayNot(*who, row.access);

@@ -8,6 +8,7 @@
 #include "api/handlers.h"
 #include "api/json.h"
 #include "api/revisions.h"
+#include "api/stack_history.h"
 #include "core/intent/keys.h"
 #include "core/intent/pushed_images.h"
 #include "core/model/mounts.h"
@@ -56,7 +57,7 @@ std::vector<std::string> EarlierUsersOf(const NodeView& view, const std::string&
 
 Result<void> CheckSecret(const SecretDoc& secret) {
   if (!IsLongName(secret.name))
-    return BadInput(fmt::format("'{}' is no name: letters, digits, -, _ and . it may have", secret.name));
+    return BadInput(fmt::format("'{}' is not a valid name: use letters, digits, -, _ and .", secret.name));
   if (secret.sealed.size() > kSecretBytesMax)
     return BadInput(fmt::format("{} is too long: a secret has at most 500 KiB", secret.name));
   return {};
@@ -143,7 +144,9 @@ ApiResult PutSecret(const RouteCall& call) {
   command.note = fmt::format("{} is kept", name);
   if (!users.empty())
     command.note += fmt::format("; if it changed, {} start again with it", fmt::join(users, ", "));
-  return command;
+  ApiResult result = std::move(command);
+  NoteAuthor(call, "secret " + name, result);
+  return result;
 }
 
 ApiResult DeleteSecret(const RouteCall& call) {

@@ -10,6 +10,7 @@
 #include "core/intent/bonds.h"
 #include "core/intent/keys.h"
 #include "core/intent/quota.h"
+#include "core/model/architecture.h"
 #include "core/model/devices.h"
 #include "core/model/host_paths.h"
 
@@ -54,11 +55,11 @@ std::vector<std::string> DeviceAdvice(const NodeView& view, const DesiredService
     }
   }
   const std::string_view kind = KindOfDevice(device);
-  std::string command = "the tool of its maker writes that file";
+  std::string command = "the vendor's tool writes that file";
   if (kind == "nvidia.com/gpu") command = "nvidia-ctk cdi generate --output=/etc/cdi/nvidia.yaml";
   if (kind == "amd.com/gpu") command = "amd-ctk cdi generate --output=/etc/cdi/amd.json";
-  advice.push_back(fmt::format(
-      "on the box that has it, install its driver, and write down what that offers: {}", command));
+  advice.push_back(
+      fmt::format("on the box that has it, install its driver, and generate its CDI file: {}", command));
   if (service.bond.box)
     advice.push_back(fmt::format("or move its volume to a box that offers it: homeostat volume move {} NODE",
                                  service.bond.volume));
@@ -77,11 +78,10 @@ std::vector<std::string> VolumeAdvice(const NodeView& view, const DesiredService
                         volume)};
   }
   if (!has(NodeKey(service.bond.box))) return {};  // it was removed, and the volume comes back
-  return {
-      "bring that box back: it has the newest data",
-      fmt::format("or, if the box is gone for good, say so, and the volume {} begins from its newest copy "
-                  "elsewhere: homeostat nodes rm {}",
-                  volume, NodeName(view, service.bond.box))};
+  return {"bring that box back: it has the newest data",
+          fmt::format("or, if the box is gone for good, remove it, and the volume {} is restored elsewhere "
+                      "from its newest backup: homeostat nodes rm {}",
+                      volume, NodeName(view, service.bond.box))};
 }
 
 }  // namespace
@@ -118,13 +118,14 @@ std::vector<std::string> ShortageAdvice(const NodeView& view, const DesiredServi
               "it mounts a path or device of the box: only a box that was started with --allow-host-paths "
               "runs it");
         } else {
-          asked.push_back(fmt::format("{} {} {}", one.label, one.equal ? "==" : "!=", one.value));
+          const std::string label = one.label == kArchitectureOfBox ? "node.platform.arch" : one.label;
+          asked.push_back(fmt::format("{} {} {}", label, one.equal ? "==" : "!=", one.value));
         }
       }
       if (asked.empty()) return advice;
       advice.push_back(
-          fmt::format("its stack asks for {}: a box's labels are given to homeostat up --label, and "
-                      "homeostat nodes shows them",
+          fmt::format("its stack asks for {}: a box's labels are given to homeostat up --label or "
+                      "homeostat nodes label, and homeostat nodes shows them",
                       fmt::join(asked, " and ")));
       advice.emplace_back("or ask for less in its stack: deploy.placement.constraints");
       return advice;

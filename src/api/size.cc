@@ -7,6 +7,7 @@
 #include "api/handlers.h"
 #include "api/json.h"
 #include "api/loads.h"
+#include "api/size_by_load.h"
 #include "core/control/asking.h"
 #include "core/intent/quota.h"
 #include "core/placement/fleet.h"
@@ -14,16 +15,24 @@
 namespace hs {
 namespace {
 
-// A service that reserves nothing takes what its replicas were seen to take.
-void FillInMeasured(const NodeView& view, std::vector<ShareRequest>& requests) {
+// A replica takes what it reserves or what it was seen to take, whichever is more. What was seen fits the box that it was
+// seen on, so it counts as the largest box at most.
+void FillInMeasured(const NodeView& view, const std::vector<NamedBox>& boxes,
+                    std::vector<ShareRequest>& requests) {
+  BoxRoom largest;
+  for (const NamedBox& box : boxes) {
+    largest.cpu_millicores = std::max(largest.cpu_millicores, box.room.cpu_millicores);
+    largest.memory_bytes = std::max(largest.memory_bytes, box.room.memory_bytes);
+  }
   const auto loads = ServiceLoadsOf(view);
   for (ShareRequest& request : requests) {
     const auto load = loads.find(request.service);
     if (load == loads.end() || load->second.replicas == 0) continue;
     const double replicas = load->second.replicas;
-    if (request.cpu_millicores == 0)
-      request.cpu_millicores = static_cast<std::uint64_t>(std::ceil(load->second.cpu * 1000 / replicas));
-    if (request.memory_bytes == 0) request.memory_bytes = load->second.memory_bytes / load->second.replicas;
+    const auto cpu = static_cast<std::uint64_t>(std::ceil(load->second.cpu * 1000 / replicas));
+    const std::uint64_t memory = load->second.memory_bytes / load->second.replicas;
+    request.cpu_millicores = std::max(request.cpu_millicores, std::min(cpu, largest.cpu_millicores));
+    request.memory_bytes = std::max(request.memory_bytes, std::min(memory, largest.memory_bytes));
   }
 }
 
@@ -66,14 +75,15 @@ ApiResult GetSize(const RouteCall& call) {
   MemberTable members;
   for (const Member& member : view.members) members.emplace(member.id, member);
   auto requests = RequestsOf(view.services, {}, Quotas(documents));
-  FillInMeasured(view, requests);
+  auto boxes = BoxesOf(view.now, members, drained);
+  FillInMeasured(view, boxes, requests);
   if (std::ranges::any_of(view.services, [](const DesiredService& service) {
         return service.spec.http || !service.spec.ports.empty();
       }))
     requests.push_back({.service = kDoor, .min = 1, .demand = 1, .max = 1});
-  auto boxes = BoxesOf(view.now, members, drained);
   NoteWhatIsWhere(view, members, drained, boxes);
-  const Sizes sizes = ComputeSizes(requests, boxes);
+  const CpuUse use = CpuUseOf(boxes, NodeLoadsOf(view));
+  const Sizes sizes = WithCpuUse(ComputeSizes(requests, boxes), boxes, use);
 
   std::uint64_t cpu = 0, memory = 0;
   for (const ShareRequest& request : requests) {
@@ -87,16 +97,23 @@ ApiResult GetSize(const RouteCall& call) {
     cpu_room += box.room.cpu_millicores;
     memory_room += box.room.memory_bytes;
   }
-  const json::object out{{"boxes", boxes.size()},
-                         {"minimum", sizes.minimum},
-                         {"demand", sizes.demand},
-                         {"maximum", sizes.maximum},
-                         {"short_by", sizes.short_by},
-                         {"unplug", Names(sizes.unplug)},
-                         {"short", ShortagesJson(view.steady.shortages)},
-                         {"cpu_millicores", json::object{{"wanted", cpu}, {"there", cpu_room}}},
-                         {"memory_bytes", json::object{{"wanted", memory}, {"there", memory_room}}}};
-  return ApiResponse{200, json::serialize(out), "application/json"};
+  const json::object out{
+      {"boxes", boxes.size()},
+      {"minimum", sizes.minimum},
+      {"demand", sizes.demand},
+      {"maximum", sizes.maximum},
+      {"short_by", sizes.short_by},
+      {"unplug", Names(sizes.unplug)},
+      {"short", ShortagesJson(view.steady.shortages)},
+      {"cpu_millicores", json::object{{"wanted", cpu}, {"there", cpu_room}}},
+      {"memory_bytes", json::object{{"wanted", memory}, {"there", memory_room}}},
+      {"measured", json::object{{"boxes", use.measured}, {"cpu_millicores", use.millicores}}},
+      {"summary", SafeText(SizeSummary(sizes, boxes.size(), use))}};
+  ApiResponse own{200, json::serialize(out), "application/json"};
+  // Only the controller hears of all loads.
+  const auto knows = HearsAll(view);
+  if (!knows || call.HasFlag("local")) return own;
+  return AskNodeCommand{*knows, "/v1/size?local=1", std::move(own)};
 }
 
 }  // namespace hs

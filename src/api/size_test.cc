@@ -71,6 +71,47 @@ TEST(Size, WhatReservesNothingCountsAsMeasured) {
   EXPECT_EQ(size.at("demand").to_number<int>(), 2) << "a core each, as seen";
 }
 
+TEST(Size, AReplicaThatUsesMoreThanItReservesCountsAsMeasured) {
+  NodeView view = ThreeBoxes(3, 3, 3);
+  view.service_loads["web"] = {.service = "web", .cpu = 9, .replicas = 3};
+  EXPECT_EQ(Body(Ask(view, "GET", "/v1/size")).at("demand").to_number<int>(), 3) << "three cores each";
+}
+
+TEST(Size, BusyBoxesAreNotIdleWhateverIsReserved) {
+  const struct {
+    float cpu;  // of 4 cores, on each box
+    int demand, maximum, short_by;
+    std::size_t unplug;
+    const char* summary;
+  } rows[] = {
+      {0.2F, 1, 2, 0, 1, "5 % of the CPU is in use. 2 boxes would do; more than 2 would be idle."},
+      {2.8F, 3, 3, 0, 0, "70 % of the CPU is in use. All 3 boxes are needed."},
+      {4.0F, 4, 4, 1, 0, "100 % of the CPU is in use. The present load needs 4 boxes: add 1."},
+  };
+  for (const auto& row : rows) {
+    NodeView view = ThreeBoxes(1, 1, 1);
+    for (const Member& member : view.members)
+      view.loads[member.id] = {.node = member.id, .cpu = row.cpu, .cores = 4};
+    const auto size = Body(Ask(view, "GET", "/v1/size"));
+    EXPECT_EQ(size.at("summary").as_string(), row.summary);
+    EXPECT_EQ(size.at("demand").to_number<int>(), row.demand) << row.summary;
+    EXPECT_EQ(size.at("maximum").to_number<int>(), row.maximum) << row.summary;
+    EXPECT_EQ(size.at("short_by").to_number<int>(), row.short_by) << row.summary;
+    EXPECT_EQ(size.at("unplug").as_array().size(), row.unplug) << row.summary;
+  }
+}
+
+TEST(Size, TheControllerIsAskedSinceOthersKnowOnlyTheirOwnLoad) {
+  NodeView view = ThreeBoxes(1, 1, 1);
+  view.self = view.members[0].id;
+  view.controller = view.members[1].id;
+  view.loads[view.self] = {.node = view.self, .cpu = 0, .cores = 4};
+  const auto ask = std::get<AskNodeCommand>(Ask(view, "GET", "/v1/size"));
+  EXPECT_EQ(ask.node, view.controller);
+  EXPECT_EQ(json::parse(ask.own.body).at("summary").as_string(), "The load of 2 boxes is not known.");
+  EXPECT_EQ(StatusOf(Ask(view, "GET", ask.target)), 200) << "the question goes no further";
+}
+
 TEST(Quotas, AreSetShownAndLifted) {
   NodeView view = ThreeBoxes(2, 4, 12);
   const auto set = Ask(view, "PUT", "/v1/quotas/service.web", R"({"replicas": 6, "cpu_millicores": 5000})");
@@ -95,7 +136,7 @@ TEST(Quotas, NonsenseIsRefusedWithTheReason) {
     const char* body;
     const char* words;
   } rows[] = {
-      {"nodes", R"({"replicas": 1})", "nothing a quota can be set on"},
+      {"nodes", R"({"replicas": 1})", "cannot have a quota"},
       {"services", "{}", "a quota limits"},
       {"services", R"({"replicas": -1})", "replicas must be"},
       {"services", R"({"replicas": "many"})", "replicas must be"},

@@ -460,7 +460,7 @@ Result<Stamp> ParseStamp(std::string_view text) {
       return Stamp{static_cast<WallMs>(*wall), static_cast<std::uint32_t>(*logical), *node};
     }
   }
-  return BadInput(fmt::format("'{}' is no stamp: it looks like 1732263371000-3-<node id>", text));
+  return BadInput(fmt::format("'{}' is not a valid stamp, such as 1732263371000-3-<node id>", text));
 }
 
 }  // namespace hs

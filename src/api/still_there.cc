@@ -6,6 +6,7 @@
 #include <functional>
 #include <set>
 
+#include "api/addresses.h"
 #include "api/data_trouble.h"
 #include "api/find.h"
 #include "core/data/emptying.h"
@@ -90,7 +91,7 @@ void AddObjectsThere(const NodeView& view, const Member& box, bool alone, std::v
       said = event;
   }
   if (said == nullptr || said->kind == kDataReturns) {
-    left.push_back({"it has not said yet whether objects are on it"});
+    left.push_back({"it has not reported yet whether it holds objects"});
   } else if (said->kind == kDataLeaving) {
     std::string why = alone ? ", and no other box is there to take them" : "";
     for (const NodesSaying& trouble : ObjectTroubles(view)) {
@@ -106,7 +107,7 @@ void AddObjectsThere(const NodeView& view, const Member& box, bool alone, std::v
 std::vector<StillThere> StillOn(const NodeView& view, const Member& box) {
   const NodeReport* report = ReportOf(view, box.id);
   if (box.state != MemberState::kAlive || report == nullptr)
-    return {{"it does not answer, so nobody knows what runs there"}};
+    return {{"it does not answer, so it is unknown what runs there"}};
   const auto takes_over = [&](const Member& other) {
     return other.id != box.id && other.state == MemberState::kAlive && !IsDrained(view, other.id);
   };
@@ -114,6 +115,13 @@ std::vector<StillThere> StillOn(const NodeView& view, const Member& box) {
   std::vector<StillThere> left;
   AddWorkThere(view, box, *report, left);
   AddObjectsThere(view, box, alone, left);
+  for (const AddressStanding& standing : AddressStandings(view)) {
+    if (std::ranges::count(standing.holders, box.id, &Member::id) == 0) continue;
+    const bool stays = standing.holders.size() == 1;
+    left.push_back({"it holds the address " + standing.address.ip.ToString() +
+                        (stays ? ", which no other box has taken" : " until the next holder is ready"),
+                    stays});
+  }
   const bool hands_over = std::ranges::any_of(view.members, [&](const Member& other) {
     return takes_over(other) && !IsBarred(other.meta->labels, Role::kController);
   });

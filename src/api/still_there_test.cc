@@ -65,7 +65,8 @@ TEST_F(StillThereTest, ObjectsAndTasksAreWaitedFor) {
       Text(),
       "must stay on: it still has 12 objects and 1 task of jobs, and no other box is there to take them");
   Says(kDataReturns, "");
-  EXPECT_EQ(Text(), "must stay on: it has not said yet whether objects are on it") << "of an earlier drain";
+  EXPECT_EQ(Text(), "must stay on: it has not reported yet whether it holds objects")
+      << "of an earlier drain";
 }
 
 TEST_F(StillThereTest, AnOrderOnItsWayAndControlCountToo) {
@@ -78,7 +79,7 @@ TEST_F(StillThereTest, AnOrderOnItsWayAndControlCountToo) {
   view_.controller = TestNode(2);
   EXPECT_EQ(Text(), "must stay on: it hands control to another box");
   view_.members[1].state = MemberState::kSuspect;
-  EXPECT_EQ(Text(), "must stay on: it does not answer, so nobody knows what runs there");
+  EXPECT_EQ(Text(), "must stay on: it does not answer, so it is unknown what runs there");
 }
 
 }  // namespace

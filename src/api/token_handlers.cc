@@ -60,7 +60,7 @@ ApiResult PostToken(const RouteCall& call) {
   const auto ttl = WholeNumber(*body, "ttl_s", 0, kLongest_s);
   if (!ttl) return ErrorResponse(ttl.error());
   if (*ttl == 0 && body->contains("ttl_s"))
-    return ErrorResponse(400, "ttl_s: a token that ends at once is of no use; without it, it never ends");
+    return ErrorResponse(400, "ttl_s: must be above 0; without it, the token never expires");
   const auto use = WordIn(*body, "use"), role = WordIn(*body, "role");
   if (!use || (!use->empty() && *use != "join" && *use != "api"))
     return ErrorResponse(400, "use must be \"join\" or \"api\"");

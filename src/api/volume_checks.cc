@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "api/json.h"
+#include "core/volumes/mount_changes.h"
 
 namespace hs {
 
@@ -14,6 +15,23 @@ std::set<std::string> VolumesMountedBy(const StackSpec& stack) {
     }
   }
   return names;
+}
+
+std::map<std::string, std::set<std::string>> PartsMountedBy(const StackSpec& stack) {
+  std::map<std::string, std::set<std::string>> parts;
+  for (const ServiceSpec& service : stack.services) {
+    for (const Mount& mount : service.mounts) {
+      if (mount.kind == MountKind::kVolume) parts[mount.source].insert(mount.file);
+    }
+  }
+  return parts;
+}
+
+Result<void> CheckMountsStay(const StackSpec& present, const StackSpec& next) {
+  std::string changes;
+  for (const MountChange& change : MountChanges(present, next)) changes += ToString(change) + ".\n";
+  if (changes.empty()) return {};
+  return BadInput(changes + std::string(kUnconfirmedMounts));
 }
 
 Result<void> CheckExternalVolumes(const std::vector<std::string>& external,

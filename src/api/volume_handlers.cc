@@ -9,6 +9,7 @@
 #include "api/find.h"
 #include "api/handlers.h"
 #include "api/json.h"
+#include "api/trials.h"
 #include "core/intent/bonds.h"
 #include "core/intent/keys.h"
 #include "core/placement/fleet.h"
@@ -17,7 +18,7 @@
 namespace hs {
 namespace {
 
-constexpr const char* kWorks[] = {"read", "replace", "put", "move", "receive", "copies", "fetch"};
+constexpr const char* kWorks[] = {"read", "replace", "put", "move", "receive", "copies", "fetch", "test"};
 
 const VolumeDoc* FindVolume(const NodeView& view, const std::string& name) {
   const auto found = std::ranges::find(view.documents, VolumeKey(name), &Document::key);
@@ -174,6 +175,8 @@ ApiResult GetVolumes(const RouteCall& call) {
                                {"node", JsonText(NodeName(call.view, volume->box))},
                                {"state", JsonText(StateOf(call.view, volume->box))},
                                {"services", std::move(users)}});
+    if (const auto trial = LastTrial(call.view, volume->name))
+      out.back().as_object()["last_test"] = json::parse(TrialJson(volume->name, *trial));
     command.places.emplace_back(volume->name, volume->box);
     if (volume->box != call.view.self && CanBeAsked(call.view, volume->box)) boxes.insert(volume->box);
   }
@@ -237,7 +240,7 @@ ApiResult DeleteVolume(const RouteCall& call) {
     return ErrorResponse(409, fmt::format("{} is being copied: wait until that has ended", name));
   WriteCommand command;
   command.documents.emplace_back(VolumeKey(name), std::monostate{});
-  for (const std::string& note : {CopyNoteOf(name), GoodBackupNoteOf(name)}) {
+  for (const std::string& note : {CopyNoteOf(name), GoodBackupNoteOf(name), TrialNoteOf(name)}) {
     if (FindVolume(call.view, note) != nullptr)
       command.documents.emplace_back(VolumeKey(note), std::monostate{});
   }
@@ -251,7 +254,7 @@ ApiResult PostVolumeCopy(const RouteCall& call) {
   const CopyBody body(call.request.body);
   const auto* work = std::ranges::find(kWorks, body.Text("work"));
   if (work == std::end(kWorks))
-    return ErrorResponse(400, "\"work\" must be read, replace, put, move, copies or fetch");
+    return ErrorResponse(400, "\"work\" must be read, replace, put, move, copies, fetch or test");
   CopyVolumeCommand command;
   command.work = static_cast<VolumeWork>(work - std::begin(kWorks));
   command.volumes = {name};
@@ -273,6 +276,11 @@ ApiResult PostVolumeCopy(const RouteCall& call) {
     return command;
   }
   const VolumeDoc* volume = FindVolume(view, name);
+  const auto copies_it = [&](const DesiredService& service) {
+    return std::ranges::count(service.spec.copies, name, &CopyPlan::volume) > 0;
+  };
+  if (command.work == VolumeWork::kTest && std::ranges::none_of(view.services, copies_it))
+    return ErrorResponse(404, fmt::format("no deployed service has a volume '{}' with x-copies", name));
   if (command.work >= VolumeWork::kCopies) {
     command.box = volume != nullptr && CanBeAsked(view, volume->box) ? volume->box : view.self;
     return command;

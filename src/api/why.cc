@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "api/addresses.h"
 #include "api/why_parts.h"
 
 namespace hs {
@@ -39,7 +40,7 @@ Why WhyCluster(const NodeView& view) {
   Why why{.subject = "cluster", .cause = {}, .advice = {}, .events = {}};
   const auto& steady = view.steady;
   if (!steady.steady) {
-    why.cause = fmt::format("the cluster is not steady for {}: {}", AgoText(view, steady.since),
+    why.cause = fmt::format("the cluster has not been steady for {}: {}", AgoText(view, steady.since),
                             steady.pending.empty() ? "no reason is known" : steady.pending.front());
     for (std::size_t i = 1; i < steady.pending.size(); ++i)
       why.advice.push_back("also pending: " + steady.pending[i]);
@@ -48,14 +49,14 @@ Why WhyCluster(const NodeView& view) {
     const std::string what = first.of == ShortOf::kVersion
                                  ? first.service + " is not of the wanted version: "
                                  : fmt::format("{} of {} cannot be placed: ", first.missing, first.service);
-    why.cause = fmt::format("the cluster is steady for {}, but {}{}", AgoText(view, steady.since), what,
+    why.cause = fmt::format("the cluster has been steady for {}, but {}{}", AgoText(view, steady.since), what,
                             first.reason);
     why.advice = {fmt::format("homeostat why {}  says what can be done", first.service)};
   } else if (const auto troubles = AllTroubles(view); !troubles.empty()) {
-    why.cause = fmt::format("the cluster is steady for {}, but {}", AgoText(view, steady.since),
+    why.cause = fmt::format("the cluster has been steady for {}, but {}", AgoText(view, steady.since),
                             ToText(troubles.front()));
   } else {
-    why.cause = fmt::format("the cluster is steady for {}: everything asked for is there",
+    why.cause = fmt::format("the cluster has been steady for {}: everything asked for is there",
                             AgoText(view, steady.since));
   }
   for (auto it = view.events.rbegin(); it != view.events.rend() && why.events.size() < kEventsShown; ++it) {
@@ -70,6 +71,7 @@ Why WhyCluster(const NodeView& view) {
 Result<Why> Explain(const NodeView& view, std::string_view subject) {
   if (const auto* service = FindService(view, subject)) return WhyService(view, *service);
   if (FindReplica(view, subject)) return *WhyReplica(view, subject);
+  if (auto address = WhyAddress(view, subject)) return *std::move(address);
   const auto node = FindNode(view, subject);
   if (node) return WhyNode(view, **node);
   if (FindStack(view, subject) != nullptr) return WhyStack(view, std::string(subject));

@@ -27,7 +27,7 @@ std::optional<Finding> EndsAgain(const NodeView& view, const std::string& servic
         .cause = fmt::format("{} runs now, but {} on {} ended {} times, last at {}: {}", service, name,
                              NodeName(view, row.node), row.status->restarts, WhenText(event->at_ms),
                              event->cause.substr(0, event->cause.rfind("; started again"))),
-        .advice = {"homeostat logs " + name + "  shows what it wrote"}};
+        .advice = {"homeostat logs " + name + "  shows its logs"}};
   }
   return std::nullopt;
 }
@@ -54,17 +54,16 @@ std::optional<Finding> LosesRequests(const NodeView& view, const DesiredService&
   const auto many = [&](double lost) { return lost >= std::max(kLostLeast, kLostShare * load.arrivals_s); };
   if (many(load.refused_s)) {
     return Finding{
-        .cause = fmt::format("{} refuses {:.1f} of {:.1f} requests/s: more come than its {} can answer",
+        .cause = fmt::format("{} refuses {:.1f} of {:.1f} requests/s: that is more than its {} can answer",
                              service.spec.name, load.refused_s, load.arrivals_s,
                              CountText(service.replicas, "replica")),
         .advice = RoomAdvice(view, service)};
   }
   if (many(load.errors_s)) {
-    return Finding{.cause = fmt::format(
-                       "{:.1f} of {:.1f} requests/s to {} fail: its replicas answer with a status of 500 "
-                       "or more, or break off",
-                       load.errors_s, load.arrivals_s, service.spec.name),
-                   .advice = {"homeostat logs " + service.spec.name + "  shows what it wrote"}};
+    return Finding{.cause = fmt::format("{:.1f} of {:.1f} requests/s to {} fail: its replicas answer with a "
+                                        "status of 500 or more, or drop the connection",
+                                        load.errors_s, load.arrivals_s, service.spec.name),
+                   .advice = {"homeostat logs " + service.spec.name + "  shows its logs"}};
   }
   return std::nullopt;
 }

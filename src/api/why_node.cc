@@ -6,6 +6,7 @@
 
 #include "api/still_there.h"
 #include "api/why_parts.h"
+#include "core/model/shutdown_label.h"
 
 namespace hs {
 namespace {
@@ -61,7 +62,7 @@ std::string AliveCause(const NodeView& view, const Member& member) {
   if (IsDrained(view, member.id))
     return member.meta->name + " is drained by request and " + OffText(StillOn(view, member));
   if (view.now < member.quarantined_until) {
-    return fmt::format("{} is alive but in quarantine for another {} s because it came and went too often",
+    return fmt::format("{} is alive but in quarantine for another {} s because it disconnected too often",
                        member.meta->name, ToMs(member.quarantined_until - view.now) / 1000 + 1);
   }
   const auto it = view.reports.find(member.id);
@@ -71,7 +72,9 @@ std::string AliveCause(const NodeView& view, const Member& member) {
       troubled
           ? fmt::format("{} is alive, but its door does not work: {}", member.meta->name, report->door_error)
           : fmt::format("{} has been alive for {}", member.meta->name, AgoText(view, member.alive_since));
-  if (report != nullptr && !report->troubles.empty()) cause += "; " + report->troubles.front();
+  for (std::size_t i = 0; report != nullptr && i < report->troubles.size(); ++i) {
+    if (i == 0 || report->troubles[i].starts_with("its disk ")) cause += "; " + report->troubles[i];
+  }
   return cause + DetourCause(view, member) + RoleCause(view, member);
 }
 
@@ -97,7 +100,7 @@ Why WhyRole(const NodeView& view, Role role) {
   };
   if (holders.empty()) {
     why.cause = fmt::format("no box has the role {} now", why.subject);
-    why.advice = {"homeostat nodes  shows who is here; another takes it over within seconds"};
+    why.advice = {"homeostat nodes  lists the nodes; another takes the role over within seconds"};
   } else if (holders.size() == 1) {
     why.cause = fmt::format("{} has the role {}{}", holders.front()->meta->name, why.subject,
                             reason(*holders.front()));
@@ -134,32 +137,36 @@ Why WhyNode(const NodeView& view, const Member& member) {
             "look at that disk (dmesg, mount) and replace it if need be: the others have all it holds");
       break;
     case MemberState::kSuspect:
-      why.cause = fmt::format("{} did not answer and is suspected since {}{}", name, since, Because(event));
+      why.cause = fmt::format("{} did not answer and has been suspect for {}{}", name, since, Because(event));
       why.advice = {"wait: it is confirmed or refuted within seconds"};
       break;
     case MemberState::kAgentDown:
-      why.cause = fmt::format("the agent on {} is down since {}, its work may still run{}", name, since,
+      why.cause = fmt::format("the agent on {} has been down for {}; its work may still run{}", name, since,
                               Because(event));
       why.advice = {"start it again on that box: homeostat up", "look at its log on that box"};
       break;
     case MemberState::kUnreachable:
-      why.cause =
-          fmt::format("{} is silent since {}: the box is dead or cut off{}", name, since, Because(event));
+      why.cause = fmt::format("{} has not answered for {}: the box is dead or cut off{}", name, since,
+                              Because(event));
       why.advice = {"check the box's power and network",
                     "its work has been replaced elsewhere where it fits"};
       break;
     case MemberState::kDead:
-      why.cause = fmt::format("{} is dead since {}{}", name, since, Because(event));
-      why.advice = {"repair or replace the box; a returning one takes up its place by itself"};
+      why.cause = fmt::format("{} has been dead for {}{}", name, since, Because(event));
+      why.advice = {"repair or replace the box; it rejoins by itself when it returns"};
       break;
     case MemberState::kLeft:
-      why.cause = fmt::format("{} said goodbye {} ago{}", name, since, Because(event));
+      why.cause = fmt::format("{} left the cluster {} ago{}", name, since, Because(event));
       why.advice = {"homeostat up on that box brings it back"};
       if (!IsRemoved(view, member.id)) break;
       why.cause =
-          fmt::format("{} was removed from the cluster {} ago: its key is trusted no more", name, since);
+          fmt::format("{} was removed from the cluster {} ago: its key is no longer trusted", name, since);
       why.advice = {"to use that box again, empty its data directory and join with a token"};
       break;
+  }
+  if (IsShuttingDown(*member.meta) && !IsPresent(member.state) && member.state != MemberState::kLeft) {
+    why.cause = fmt::format("{} has shut down cleanly", name);
+    why.advice = {"it takes work again after its boot"};
   }
   AddEvents(view, NamesOf(member), why);
   return why;

@@ -17,13 +17,14 @@ struct NodeRow {
 TEST(WhyNode, ANodesCauseFollowsItsStateAndQuotesWhatWasSeen) {
   const NodeRow table[] = {
       {MemberState::kAlive, "n2 has been alive for 90 s", "nothing is wrong"},
-      {MemberState::kSuspect, "n2 did not answer and is suspected since 50 s: n1 got no ack", "ambiguous"},
-      {MemberState::kAgentDown, "the agent on n2 is down since 50 s, its work may still run: n1 got no ack",
+      {MemberState::kSuspect, "n2 did not answer and has been suspect for 50 s: n1 got no ack", "ambiguous"},
+      {MemberState::kAgentDown,
+       "the agent on n2 has been down for 50 s; its work may still run: n1 got no ack",
        "evidence of a refusal"},
-      {MemberState::kUnreachable, "n2 is silent since 50 s: the box is dead or cut off: n1 got no ack",
+      {MemberState::kUnreachable, "n2 has not answered for 50 s: the box is dead or cut off: n1 got no ack",
        "suspicion ran out"},
-      {MemberState::kDead, "n2 is dead since 50 s: n1 got no ack", "its work refused too"},
-      {MemberState::kLeft, "n2 said goodbye 50 s ago: n1 got no ack", "left on purpose"},
+      {MemberState::kDead, "n2 has been dead for 50 s: n1 got no ack", "its work refused too"},
+      {MemberState::kLeft, "n2 left the cluster 50 s ago: n1 got no ack", "left on purpose"},
   };
   for (const auto& row : table) {
     auto view = TestView();

@@ -61,8 +61,7 @@ Result<Why> ExplainThen(const NodeView& view, std::string_view subject, WallMs a
                        });
     if (event->at_ms <= at_ms && about) events.push_back(event);
   }
-  if (at_ms < oldest)
-    return BadInput(fmt::format("the events reach back to {} and no further", WhenText(oldest)));
+  if (at_ms < oldest) return BadInput(fmt::format("the oldest stored event is from {}", WhenText(oldest)));
   if (events.empty()) return BadInput(fmt::format("nothing is known of {} until {}", name, WhenText(at_ms)));
   Why why{.subject = name, .cause = {}, .advice = {}, .events = {}};
   const std::string replicas = name == "cluster" ? "" : ReplicasThen(events, name);

@@ -11,7 +11,7 @@ std::string ReplicaCause(const NodeView& view, const ReplicaRow& row) {
   const std::string name = ReplicaName(status.service, status.id);
   const std::string at = fmt::format("{} on {}", name, NodeName(view, row.node));
   const std::string trouble = status.last_error.empty() ? "" : ": " + status.last_error;
-  if (row.unreachable) return fmt::format("{} cannot be asked: its node is silent", at);
+  if (row.unreachable) return fmt::format("{} cannot be asked: its node does not answer", at);
   switch (status.state) {
     case ReplicaState::kPreparing:
       return fmt::format("{} waits{} since {}{}", at, trouble.empty() ? " for its bundle or a port" : "",
@@ -61,13 +61,13 @@ void ReplicaAdvice(const NodeView& view, const ReplicaRow& row, Why& why) {
   }
   if (MayServeNothing(view, status)) {
     why.advice.emplace_back(
-        "it is healthy once it listens on the port in $PORT; of one that serves nothing its stack says "
-        "healthcheck: {disable: true}");
+        "it is healthy once it listens on the port in $PORT; if it listens on no port, write healthcheck: "
+        "{disable: true}");
   }
-  why.advice.push_back("homeostat logs " + name + "  shows what it wrote");
+  why.advice.push_back("homeostat logs " + name + "  shows its logs");
   if (status.state == ReplicaState::kBackoff) {
     why.advice.push_back(
-        "nothing needs doing for a passing fault: it is tried again, at most 60 s apart, for ever");
+        "a temporary fault needs no action: the replica is retried indefinitely, at most 60 s apart");
   }
 }
 

@@ -14,6 +14,7 @@
 #include "core/engines/door_errors.h"
 #include "core/intent/keys.h"
 #include "core/intent/schedule.h"
+#include "core/model/architecture.h"
 
 namespace hs {
 namespace {
@@ -135,7 +136,7 @@ void FindBelowLevel(const NodeView& view, const DesiredService& service, const S
     found.cause += "it " + awaited;
   } else if (!view.controller) {
     found.advice = {
-        "homeostat nodes  shows who is here; a controller is chosen within seconds of two nodes meeting"};
+        "homeostat nodes  lists the nodes; a controller is chosen within seconds of two nodes meeting"};
     found.cause += "no controller is known, so nothing is planned";
   } else {
     found.cause += fmt::format("{} has not placed the rest yet", NodeName(view, view.controller));
@@ -159,7 +160,7 @@ std::string LevelWords(const NodeView& view, const DesiredService& service) {
 std::string MetricWords(const NodeView& view, const DesiredService& service) {
   const ScaleSpec& scale = *service.spec.scale;
   if (scale.target != ScaleTarget::kMetric) return "";
-  const std::string head = fmt::format("the level holds, since {} is not told", scale.metric);
+  const std::string head = fmt::format("scaling is paused, because {} is not reported", scale.metric);
   const Event* event = NewestEvent(view, {service.spec.name}, "metric.");
   if (event != nullptr && event->kind == "metric.missing") return head + ": " + event->cause;
   // Where loads are added up it is known even when the event is forgotten.
@@ -211,6 +212,24 @@ std::string AsAsked(const NodeView& view, const DesiredService& service, std::ui
                      WhenText(since), passed_over ? "; " + rollout->cause : "", copies);
 }
 
+// The boxes that its image keeps it from; empty: there are none.
+std::string ForeignBoxWords(const NodeView& view, const ServiceSpec& spec) {
+  constexpr std::size_t kBoxesNamed = 5;
+  std::vector<std::string> boxes;
+  for (const Member& member : view.members) {
+    if (IsPresent(member.state) && LacksVariant(spec, member.meta->labels))
+      boxes.push_back(fmt::format("{} ({})", member.meta->name, ArchitectureOf(member.meta->labels)));
+  }
+  if (boxes.empty()) return "";
+  const bool more = boxes.size() > kBoxesNamed;
+  boxes.resize(std::min(boxes.size(), kBoxesNamed));
+  return fmt::format(
+      "its image is deployed for {}, so it does not run on {}{}. A deploy adds the variants that the image "
+      "has "
+      "and the file allows",
+      VariantsInWords(*spec.container), fmt::join(boxes, ", "), more ? " and more" : "");
+}
+
 // Between two runs. `failed`: the last one.
 std::string ScheduleWords(const NodeView& view, const DesiredService& service, const ReplicaStatus* failed) {
   const std::string& name = service.spec.name;
@@ -218,7 +237,7 @@ std::string ScheduleWords(const NodeView& view, const DesiredService& service, c
   const WallMs next = schedule ? schedule->Next(view.wall_ms) : 0;
   const std::string then = next == 0 ? "" : fmt::format("; it runs next {}", WhenText(next));
   if (service.spec.run == 0)
-    return fmt::format("{} has not run yet: no time of its schedule has come{}", name, then);
+    return fmt::format("{} has not run yet: its first scheduled time has not come{}", name, then);
   const std::string end = failed == nullptr ? "succeeded" : "failed: " + failed->last_error;
   return fmt::format("the last run of {}, due {}, {}{}", name,
                      WhenText(static_cast<WallMs>(service.spec.run)), end, then);
@@ -230,8 +249,8 @@ std::string UnattendedWords(const std::string& name, const Unattended& found) {
     return fmt::format("{} is as asked, and one more runs on {}, whose agent does not answer", name, box);
   if (found.known) return fmt::format("a replica of {} runs on {}, whose agent does not answer", name, box);
   return fmt::format(
-      "nothing tells whether a replica of {} still runs on {}: the agent there does not answer, "
-      "and it has no port to ask",
+      "it is unknown whether a replica of {} still runs on {}: the agent there does not answer, and the "
+      "replica has no port to probe",
       name, box);
 }
 
@@ -255,15 +274,15 @@ Finding Find(const NodeView& view, const DesiredService& service, int chain) {
   const Shortage* shortage = ShortageOf(view, service);
   if (std::string stopped = StoppedRollout(view, service, shortage, versions); !stopped.empty()) {
     found.cause = std::move(stopped);
-    found.advice = {"homeostat logs " + name + "  shows what the new version wrote",
-                    "deploy a repaired version, or the former one"};
+    found.advice = {"homeostat logs " + name + "  shows the logs of the new version",
+                    "deploy a fixed version, or the previous one"};
   } else if (shortage != nullptr) {
     found.cause = fmt::format("{} of {} replicas of {} cannot be placed: {}", shortage->missing,
                               count.desired, name, WithoutCount(shortage->reason));
     found.advice = ShortageAdvice(view, service, *shortage);
   } else if (const ReplicaStatus* failed = service.spec.cron ? FailedRun(view, service) : nullptr) {
     found.cause = ScheduleWords(view, service, failed);
-    found.advice = {"homeostat logs " + name + "  shows what it wrote",
+    found.advice = {"homeostat logs " + name + "  shows its logs",
                     "homeostat restart " + name + "  repeats the run"};
   } else if (count.healthy < count.desired) {
     FindBelowLevel(view, service, count, versions, chain, found);
@@ -285,7 +304,7 @@ Finding Find(const NodeView& view, const DesiredService& service, int chain) {
   if (!service.fallback.empty()) {
     found.cause = fmt::format("{} is back at the version before, since the newest one failed: {}; now {}",
                               name, service.fallback, found.cause);
-    found.advice.insert(found.advice.begin(), "deploy a repaired version; until then this one runs");
+    found.advice.insert(found.advice.begin(), "deploy a fixed version; until then this one runs");
     found.well = false;
   }
   return found;
@@ -306,9 +325,11 @@ Why WhyService(const NodeView& view, const DesiredService& service) {
       why.advice.push_back(held);
     }
   } else if (!service.done && HasLive(view, ScaleKey(name)) && service.replicas != service.spec.replicas) {
-    why.advice.push_back(fmt::format("the level of {} comes from a scale command; its stack says {}",
+    why.advice.push_back(fmt::format("the replica count of {} comes from a scale command; its stack says {}",
                                      service.replicas, service.spec.replicas));
   }
+  if (std::string foreign = ForeignBoxWords(view, service.spec); !foreign.empty())
+    why.advice.push_back(std::move(foreign));
   AddEvents(view, {name}, why);
   return why;
 }
@@ -342,7 +363,7 @@ Why WhyStack(const NodeView& view, const std::string& stack) {
     troubled.push_back(service.spec.name);
   }
   if (troubled.empty()) {
-    why.cause = fmt::format("{} is as asked: all its {} services are at their level{}", stack,
+    why.cause = fmt::format("{} is as asked: all its {} services have their replicas{}", stack,
                             subjects.size() - 1, doors);
   } else if (troubled.size() > 1) {
     why.advice.push_back(fmt::format("homeostat why NAME  for the others: {}",

@@ -59,7 +59,7 @@ TEST(Why, AShortageSaysWhatItIsAShortageOf) {
        "its stack asks for node.labels.disk == ssd: a box's labels are given to homeostat up"},
       {ShortOf::kQuota, "raise the quota (now 3 replicas): homeostat quota set services"},
       {ShortOf::kMaximum, "raise its quota (now 1 replicas): homeostat quota set service.api --replicas 2"},
-      {ShortOf::kVersion, "homeostat logs api  shows what the new version wrote"},
+      {ShortOf::kVersion, "homeostat logs api  shows the logs of the new version"},
   };
   for (const auto& row : kRows) {
     view.steady.shortages = {{"api", 1, "for a reason", row.of}};
@@ -91,13 +91,13 @@ TEST(Why, AVolumeWithACopyIsNotGivenUpWithItsBox) {
   auto view = TestView();
   const NodeId lost = TestNode(9);  // of a cluster that was restored: no member has met it
   view.services[0].bond = {.name = "shop_data", .box = lost, .volume = "shop_data"};
-  view.steady.shortages = {{"api", 1, "its volume is on a box that is no member any more", ShortOf::kVolume}};
+  view.steady.shortages = {{"api", 1, "its volume is on a box that is no longer a member", ShortOf::kVolume}};
   EXPECT_EQ(Explain(view, "api")->advice.at(0).find("bring that box back: nothing else has"), 0U);
   view.documents.push_back(
       {.key = VolumeKey("..shop_data"), .body = VolumeDoc{"..shop_data", lost, "a copy"}});
   EXPECT_TRUE(Explain(view, "api")->advice.empty()) << "it was removed, and its volume comes back";
   view.documents.push_back({.key = NodeKey(lost), .body = NodeDoc{lost, "box9", {}}});
-  EXPECT_TRUE(Explain(view, "api")->advice.at(1).ends_with("elsewhere: homeostat nodes rm box9"));
+  EXPECT_TRUE(Explain(view, "api")->advice.at(1).ends_with("newest backup: homeostat nodes rm box9"));
 }
 
 // All replicas of web are healthy.
@@ -109,7 +109,7 @@ TEST(Why, AServiceThatLosesRequestsIsNotAsAsked) {
   EXPECT_EQ(CauseOf(view, "web").find("web is as asked"), 0U) << "less than 1 %";
   load.refused_s = 40;
   EXPECT_EQ(CauseOf(view, "web"),
-            "web refuses 40.0 of 120.0 requests/s: more come than its 2 replicas can answer");
+            "web refuses 40.0 of 120.0 requests/s: that is more than its 2 replicas can answer");
   EXPECT_EQ(Explain(view, "web")->advice.at(0), "run more replicas: homeostat scale web=3");
   view.services[1].fixed = false;
   view.services[1].spec.scale = ScaleSpec{.min = 1, .max = 2};
@@ -185,13 +185,14 @@ TEST(Why, AMetricThatDoesNotComeIsNamedAsTheReasonOfALevelThatHolds) {
     return std::ranges::any_of(
         why->advice, [&](const std::string& advice) { return advice.find(words) != std::string::npos; });
   };
-  EXPECT_FALSE(told("the level holds"));
+  EXPECT_FALSE(told("scaling is paused"));
   view.events.push_back(TestEvent("metric.missing", "api", "GET http://127.0.0.1:1/metrics: answered 404"));
-  EXPECT_TRUE(told("the level holds, since queue is not told: GET http://127.0.0.1:1/metrics: answered 404"));
-  view.events.push_back(TestEvent("metric.back", "api", "all replicas on n1 tell it again"));
-  EXPECT_FALSE(told("the level holds"));
+  EXPECT_TRUE(
+      told("scaling is paused, because queue is not reported: GET http://127.0.0.1:1/metrics: answered 404"));
+  view.events.push_back(TestEvent("metric.back", "api", "all replicas on n1 report the metric again"));
+  EXPECT_FALSE(told("scaling is paused"));
   view.service_loads["api"].metric_replicas = 0;
-  EXPECT_TRUE(told("the level holds, since queue is not told by 1 of 1 replicas"));
+  EXPECT_TRUE(told("scaling is paused, because queue is not reported by 1 of 1 replicas"));
 }
 
 TEST(Why, AStoppedRolloutIsToldWhileTheVersionIsWantedThatDoesNotGetHealthy) {
@@ -275,7 +276,7 @@ TEST(Why, AServiceThatRanToItsEndIsWell) {
   auto view = TestView();
   view.services[0].done = true;
   EXPECT_EQ(CauseOf(view, "api"), "api ran to its end and succeeded");
-  EXPECT_EQ(CauseOf(view, "shop"), "shop is as asked: all its 2 services are at their level");
+  EXPECT_EQ(CauseOf(view, "shop"), "shop is as asked: all its 2 services have their replicas");
 }
 
 TEST(Why, AHealthyServiceThatADoorDoesNotServeSaysSo) {
@@ -307,7 +308,7 @@ TEST(Why, WhatNoStackAsksForAndWhatDoorsLackIsNotHidden) {
   report.door_error = "haproxy is not installed";
   view.reports[TestNode(1)] = std::make_shared<const RecordBody>(report);
   EXPECT_EQ(CauseOf(view, "cluster"),
-            "the cluster is steady for 34 s, but n1: the door does not work: haproxy is not installed");
+            "the cluster has been steady for 34 s, but n1: the door does not work: haproxy is not installed");
 }
 
 TEST(Why, WithoutAControllerNothingIsPlanned) {
@@ -338,10 +339,10 @@ TEST(Why, APlannedReplicaThatNobodyReportedYetNamesItsNodeAndThePlansReason) {
 TEST(Why, AStackIsAsItsWorstServiceAndTheClusterAsItsSteadyState) {
   auto view = TestView();
   EXPECT_EQ(CauseOf(view, "shop").find("1 of 2 replicas of api"), 0u);
-  EXPECT_EQ(CauseOf(view, "cluster"), "the cluster is steady for 34 s: everything asked for is there");
+  EXPECT_EQ(CauseOf(view, "cluster"), "the cluster has been steady for 34 s: everything asked for is there");
   view.steady.steady = false;
   view.steady.pending = {"api-000000a2 starts on n2"};
-  EXPECT_EQ(CauseOf(view, ""), "the cluster is not steady for 34 s: api-000000a2 starts on n2");
+  EXPECT_EQ(CauseOf(view, ""), "the cluster has not been steady for 34 s: api-000000a2 starts on n2");
 }
 
 TEST(Why, AnUnknownNameIsAnError) { EXPECT_FALSE(Explain(TestView(), "nobody")); }

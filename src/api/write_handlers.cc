@@ -9,9 +9,13 @@
 #include "api/handlers.h"
 #include "api/hidden.h"
 #include "api/json.h"
+#include "api/partial_deploy.h"
 #include "api/progress.h"
 #include "api/revisions.h"
+#include "api/stack_history.h"
 #include "api/stack_json.h"
+#include "api/volume_checks.h"
+#include "core/intent/box_labels.h"
 #include "core/intent/desired.h"
 #include "core/intent/keys.h"
 #include "core/intent/own_names.h"
@@ -54,7 +58,7 @@ const char* OwnerOf(const MemberMeta& meta, std::uint16_t port) {
   if (meta.address.ip != meta.door.ip) return nullptr;
   if (port == meta.address.port) return "the agent";
   const bool inbound = port == meta.inbound_http || port == meta.inbound_tcp || port == meta.inbound_names;
-  return inbound ? "the way between doors" : nullptr;
+  return inbound ? "the traffic between doors" : nullptr;
 }
 
 // A port that no door could serve, since each node needs it itself. Where some could, the others say so, and
@@ -82,7 +86,7 @@ Result<void> CheckPorts(const NodeView& view, const StackSpec& stack) {
       }
       if (doors == 0 || taken < doors) continue;
       complaints +=
-          fmt::format("\nservice {} cannot publish port {}: on every node it is that of {}; publish another",
+          fmt::format("\nservice {} cannot publish port {}: every node uses it for {}; publish another",
                       service.name, published.port, owner);
     }
   }
@@ -94,15 +98,6 @@ Result<Digest> DigestIn(const RouteCall& call) {
   const auto digest = Digest::FromHex(call.path.at("digest"));
   if (!digest || !*digest) return BadInput("a bundle's name is its SHA-256: 64 hexadecimal digits");
   return *digest;
-}
-
-// Its file asks for one, and that one writes a volume: a second one, of a database, would damage what is there.
-// A redeploy stops the old replica first for the same reason (ServicePlan::MustStopFirst).
-const Mount* OnlyOneWrites(const ServiceSpec& spec) {
-  if (spec.replicas > 1 || spec.scale || spec.global) return nullptr;
-  const auto mount = std::ranges::find_if(
-      spec.mounts, [](const Mount& each) { return each.kind == MountKind::kVolume && !each.read_only; });
-  return mount == spec.mounts.end() ? nullptr : &*mount;
 }
 
 }  // namespace
@@ -119,20 +114,37 @@ ApiResult PutStack(const RouteCall& call) {
     return ErrorResponse(
         400, fmt::format("the stack in the body is called '{}', the path says '{}'", stack->name, name));
   }
+  if (auto refusal = RefuseIfDeployedMeanwhile(call, name)) return *std::move(refusal);
+  const std::set<std::string> only = OnlyAskedFor(call);
+  std::set<std::string> untouched;
+  if (!only.empty()) {
+    auto partial = WithOnly(call.view, *stack, only);
+    if (!partial) return ErrorResponse(partial.error());
+    *stack = std::move(partial->stack);
+    untouched = std::move(partial->untouched);
+  }
   const Document* present = FindStack(call.view, name);
   const auto restored =
       RestoreSecrets(present == nullptr ? StackSpec{} : std::get<StackSpec>(present->body), *stack);
   if (!restored) return ErrorResponse(restored.error());
-  ApiResult result = DeployStack(call.view, *stack, std::move(secrets));
+  ApiResult result = DeployStack(call.view, *stack, std::move(secrets), 0, untouched);
+  NoteAuthor(call, only.empty() ? "deploy" : fmt::format("deploy {}", fmt::join(only, ",")), result);
   if (auto* command = std::get_if<WriteCommand>(&result)) {
+    if (const auto same = CheckUntouched(call.view, untouched, *command); !same)
+      return ErrorResponse(409, same.error().message);
+    if (!untouched.empty()) KeepFallbacks(call.view, RevisionOf(*present), untouched, *command);
     if (const auto own = NoteOrigin(call, *stack, *command); !own)
       return ErrorResponse(409, own.error().message);
+    if (present != nullptr && !call.HasFlag("confirm")) {
+      if (const auto stay = CheckMountsStay(std::get<StackSpec>(present->body), *stack); !stay)
+        return ErrorResponse(409, stay.error().message);
+    }
   }
   return result;
 }
 
 ApiResult DeployStack(const NodeView& view, const StackSpec& asked, std::vector<SecretDoc> secrets,
-                      std::uint64_t again) {
+                      std::uint64_t again, const std::set<std::string>& untouched) {
   const Documents documents = DocumentMap(view);
   StackSpec stack = WithOwnNames(documents, asked);
   const Document* present = FindStack(view, stack.name);
@@ -148,7 +160,13 @@ ApiResult DeployStack(const NodeView& view, const StackSpec& asked, std::vector<
     service.generation = JobGeneration(service, written == deployed.end() ? nullptr : &*written,
                                        NextRevisionOf(documents, stack.name) - 1);
   }
+  const auto dependents =
+      RerunDependentJobs(stack.services, deployed, NextRevisionOf(documents, stack.name) - 1);
   RestartForFormerFolders(view, documents, again, stack);
+  for (ServiceSpec& service : stack.services) {
+    if (untouched.contains(service.name))
+      service.generation = std::ranges::find(deployed, service.name, &ServiceSpec::name)->generation;
+  }
   if (const auto checked = CheckDeploy(documents, stack); !checked) return ErrorResponse(checked.error());
   if (const auto there = CheckSecrets(view, stack, secrets); !there) return ErrorResponse(there.error());
   if (const auto free = CheckPorts(view, stack); !free) return ErrorResponse(free.error());
@@ -167,11 +185,16 @@ ApiResult DeployStack(const NodeView& view, const StackSpec& asked, std::vector<
   command.note = fmt::format("{} is accepted with {} service{}", stack.name, stack.services.size(),
                              stack.services.size() == 1 ? "" : "s");
   if (!changed) command.note += "; it is the same as the present revision, so there is no new one";
+  for (const std::string& job : dependents) {
+    if (!untouched.contains(job)) command.note += "; " + job + " runs again after the job it waits for";
+  }
   for (const std::string& remark : writer.remarks()) command.note += "; " + remark;
   for (const auto& service : stack.services) {
-    if (HasLive(view, ScaleKey(service.name)))
+    if (StopIn(DocumentAt(view, ScaleKey(service.name)), DocumentAt(view, StopKey(stack.name, service.name))))
+      command.note += fmt::format("; {0} stays stopped (homeostat start {0} starts it)", service.name);
+    else if (HasLive(view, ScaleKey(service.name)))
       command.note +=
-          fmt::format("; a scale command sets the level of {} (homeostat scale {}=auto ends that)",
+          fmt::format("; a scale command sets the replica count of {} (homeostat scale {}=auto ends that)",
                       service.name, service.name);
     if (!service.short_name.empty() && service.name == stack.name + "-" + service.short_name)
       command.note += fmt::format("; its {} is called {} here, since another stack has that name",
@@ -190,12 +213,7 @@ ApiResult DeleteStack(const RouteCall& call) {
   const auto& name = call.path.at("stack");
   WriteCommand command;
   command.documents = RemoveStackWrites(DocumentMap(call.view), name);
-  if (command.documents.empty()) {
-    const auto names = StackNames(call.view);
-    return ErrorResponse(
-        404, names.empty() ? fmt::format("no stack '{}': nothing is deployed", name)
-                           : fmt::format("no stack '{}'; there are: {}", name, fmt::join(names, ", ")));
-  }
+  if (command.documents.empty()) return NoStack(call.view, name);
   command.note = fmt::format("{} is removed; its replicas drain and stop", name);
   return command;
 }
@@ -212,7 +230,8 @@ ApiResult PutScale(const RouteCall& call) {
   if (service->spec.singleton != Singleton::kNone && *replicas > 1)
     return ErrorResponse(400, fmt::format("{} has x-singleton: it is one replica, or none", name));
   if (service->spec.cron && *replicas > 1)
-    return ErrorResponse(400, fmt::format("{} has x-cron: each time has one run; 0 lets it rest", name));
+    return ErrorResponse(
+        400, fmt::format("{} has x-cron: it runs one replica at each scheduled time; 0 pauses it", name));
   if (const Mount* volume = OnlyOneWrites(service->spec); volume != nullptr && *replicas > 1)
     return ErrorResponse(
         400, fmt::format("{} writes the volume {}, and two at a time can damage what is in it: nothing was "
@@ -232,7 +251,7 @@ ApiResult DeleteScale(const RouteCall& call) {
     return ErrorResponse(404, fmt::format("{} was not scaled by a command", name));
   WriteCommand command;
   command.documents.emplace_back(ScaleKey(name), std::monostate{});
-  command.note = fmt::format("{} goes back to the level its stack says", name);
+  command.note = fmt::format("{} goes back to the replica count of its compose file", name);
   return command;
 }
 
@@ -253,7 +272,7 @@ ApiResult PutQuota(const RouteCall& call) {
                          "a quota limits replicas, cpu_millicores or memory_bytes; to lift it, delete it");
   if (!IsQuotaSubject(subject))
     return ErrorResponse(
-        400, fmt::format("'{}' is nothing a quota can be set on: services, batch or service.NAME", subject));
+        400, fmt::format("'{}' cannot have a quota: name services, batch or service.NAME", subject));
   WriteCommand command;
   command.documents.emplace_back(QuotaKey(subject), quota);
   if (const auto fits = CheckQuotasAfter(DocumentMap(call.view), command.documents); !fits)
@@ -308,22 +327,27 @@ ApiResult DeleteNode(const RouteCall& call) {
   const Member* member = FindMember(view, id);
   const bool here = member != nullptr && IsPresent(member->state);
   if (here && (runs > 0 || !IsDrained(view, id)) && !call.HasFlag("force")) {
-    return ErrorResponse(409,
-                         fmt::format("{0} is {1} and runs {2} replicas: homeostat leave on that box gives "
-                                     "its work away and ends it, homeostat drain {0} empties it; --force "
-                                     "removes it as it is, and its work is replaced elsewhere",
-                                     name, ToString(member->state), runs));
+    return ErrorResponse(
+        409,
+        fmt::format(
+            "{0} is {1} and runs {2} replicas: homeostat leave on that box moves its work and stops it, "
+            "homeostat drain {0} empties it; --force removes it as it is, and its work is replaced elsewhere",
+            name, ToString(member->state), runs));
   }
   WriteCommand command;
   command.documents.emplace_back(NodeKey(id), std::monostate{});
   if (HasLive(view, DrainKey(id))) command.documents.emplace_back(DrainKey(id), std::monostate{});
-  command.note = fmt::format("{} is removed: its key is trusted no more", name);
+  if (HasLive(view, LabelNoteKey(id))) command.documents.emplace_back(LabelNoteKey(id), std::monostate{});
+  command.note = fmt::format("{} is removed: its key is no longer trusted", name);
   if (member != nullptr && member->state == MemberState::kAgentDown)
-    command.note += "; start its agent there once more, and what is left of its work and its network goes";
+    command.note +=
+        "; start its agent there once more, so that it removes its remaining replicas and networks";
   return command;
 }
 
-ApiResult PostLeave(const RouteCall& call) { return LeaveCommand{call.HasFlag("now")}; }
+ApiResult PostLeave(const RouteCall& call) {
+  return LeaveCommand{call.HasFlag("now"), call.HasFlag("shutdown")};
+}
 
 ApiResult HeadBundle(const RouteCall& call) {
   const auto digest = DigestIn(call);

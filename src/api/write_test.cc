@@ -51,6 +51,8 @@ TEST(ApiWrite, ANameThatAlsoMeansABoxThatIsGoneRemovesNeither) {
 TEST(ApiWrite, LeavingIsForTheNodeThatIsAsked) {
   EXPECT_FALSE(std::get<LeaveCommand>(Ask(TestView(), "POST", "/v1/leave")).at_once);
   EXPECT_TRUE(std::get<LeaveCommand>(Ask(TestView(), "POST", "/v1/leave?now=1")).at_once);
+  EXPECT_FALSE(std::get<LeaveCommand>(Ask(TestView(), "POST", "/v1/leave?now=1")).returns);
+  EXPECT_TRUE(std::get<LeaveCommand>(Ask(TestView(), "POST", "/v1/leave?shutdown=1")).returns);
   EXPECT_EQ(StatusOf(Ask(TestView(), "POST", "/v1/leave", "", Who{"reader"})), 403);
 }
 
@@ -91,8 +93,8 @@ TEST(ApiWrite, ADeployIsWrittenWithItsBundlesAndSaysWhatItRemoves) {
   stack.services[0].bundle.bytes.fill(7);
   const auto result = Ask(TestView(), "PUT", "/v1/stacks/shop", StackToJson(stack));
   const auto& write = std::get<WriteCommand>(result);
-  EXPECT_EQ(write.documents.at(0).first, "stack/shop/2");
-  EXPECT_EQ(std::get<StackSpec>(write.documents.at(0).second), stack);
+  EXPECT_EQ(write.documents.at(1).first, "stack/shop/2") << "after the note of its author";
+  EXPECT_EQ(std::get<StackSpec>(write.documents.at(1).second), stack);
   EXPECT_EQ(write.bundles, std::vector<Digest>{stack.services[0].bundle});
   EXPECT_NE(write.note.find("removed: api"), std::string::npos) << write.note;
 }
@@ -108,7 +110,7 @@ TEST(ApiWrite, AsManyRevisionsStayAsTheNodesTunablesSay) {
   }
   const auto dropped = [&] {
     const auto result = Ask(view, "PUT", "/v1/stacks/shop", StackToJson({"shop", {TestService("web", 3)}}));
-    return std::get<WriteCommand>(result).documents.size() - 1;
+    return std::get<WriteCommand>(result).documents.size() - 2;  // the revision and its author
   };
   view.tunables.revisions_kept = 10;
   EXPECT_EQ(dropped(), 0u);
@@ -178,9 +180,9 @@ TEST(ApiWrite, SecretsComeWithTheStackThatNeedsThem) {
   const ApiResult result = put(R"(,"secrets":[["vault_word","6869"]])");
   const auto* write = std::get_if<WriteCommand>(&result);
   ASSERT_NE(write, nullptr) << Body(result);
-  ASSERT_EQ(write->documents.size(), 2U);
-  EXPECT_EQ(write->documents[0].second, DocumentBody(SecretDoc{"vault_word", "hi", {}}));
-  EXPECT_TRUE(std::holds_alternative<StackSpec>(write->documents[1].second)) << "the last: its stamp is told";
+  ASSERT_EQ(write->documents.size(), 3U) << "the first is the note of its author";
+  EXPECT_EQ(write->documents[1].second, DocumentBody(SecretDoc{"vault_word", "hi", {}}));
+  EXPECT_TRUE(std::holds_alternative<StackSpec>(write->documents[2].second)) << "the last: its stamp is told";
   stack.services[0].command.clear();
   EXPECT_EQ(StatusOf(put(R"(,"secrets":[["vault_word","6869"]])")), 400);
   EXPECT_EQ(StatusOf(put(R"(,"secrets":[["vault_word","6"]])")), 400);

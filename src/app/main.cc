@@ -1,8 +1,14 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include <CLI/App.hpp>
+
 #include "app/cli/cli.h"
+#include "app/install/verbs.h"
 #include "app/own_verbs.h"
+#include "runtime/address/renewer.h"
+#include "runtime/backup/trial_program.h"
+#include "runtime/crypto/openssl_setup.h"
 
 namespace {
 
@@ -18,8 +24,15 @@ void HoldStandardFiles() {
 
 int main(int argc, char** argv) {
   HoldStandardFiles();
-  return hs::RunCli(argc, argv, [](CLI::App& app, int& exit_code) {
+  hs::IgnoreOpensslConfiguration();
+  if (argc == 2 && argv[1] == hs::kTrialFlag) return hs::RunTrialProgram();
+  if (argc == 3 && argv[1] == hs::kRenewerFlag) return hs::RunAddressRenewer(argv[2]);
+  const auto own = [](CLI::App& app, int& exit_code) {
     hs::AddUpVerb(app, exit_code);
     hs::AddSimVerb(app, exit_code);
+  };
+  return hs::RunCli(argc, argv, own, [](CLI::App& app, hs::CliContext& context) {
+    hs::install::AddNodesAddVerb(*app.get_subcommand("nodes"), context);
+    hs::install::AddUpgradeVerb(app, context);
   });
 }

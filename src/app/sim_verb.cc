@@ -5,6 +5,7 @@
 #include <CLI/Formatter.hpp>
 #include <chrono>
 #include <fstream>
+#include <map>
 #include <memory>
 #include <sstream>
 
@@ -75,15 +76,19 @@ int RunSeeds(const SimWords& words) {
   options.hosts_max = std::max(words.nodes_min, words.nodes_max);
   fmt::print("  seed nodes     steps writes converged     took  digest            result\n");
   std::uint64_t failed = 0;
+  std::map<std::string, std::uint64_t> counts;
   for (std::uint64_t seed = words.seed; seed < words.seed + words.seeds; ++seed) {
     const auto start = std::chrono::steady_clock::now();
     const sim::SwarmResult result = sim::RunSeed(seed, options);
     const double took = std::chrono::duration<double>(std::chrono::steady_clock::now() - start).count();
     Print(result, took, words.verbose);
+    for (const auto& [what, count] : result.volume_counts) counts[what] += count;
     const bool same = words.once || sim::RunSeed(seed, options).digest == result.digest;
     if (!same) fmt::print("       violation: the second run of seed {} took another course\n", seed);
     if (!same || !result.Passed()) ++failed;
+    for (const auto& [what, count] : result.object_counts) counts[what] += count;
   }
+  for (const auto& [what, count] : counts) fmt::print("{:>8} {}\n", count, what);
   fmt::print("{} passed, {} failed\n", words.seeds - failed, failed);
   return failed == 0 ? 0 : 1;
 }

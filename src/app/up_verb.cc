@@ -14,6 +14,8 @@
 #include <iostream>
 #include <memory>
 #include <sstream>
+#include <stop_token>
+#include <thread>
 #include <vector>
 
 #include "app/cli/context.h"
@@ -23,8 +25,9 @@
 #include "core/model/route_rules.h"
 #include "runtime/agent/agent.h"
 #include "runtime/agent/log.h"
+#include "runtime/doctor/examine.h"
 #include "runtime/process/file_limit.h"
-#include "runtime/process/spawn.h"
+#include "runtime/process/run_as.h"
 #include "wire/compose/scalars.h"
 #include "wire/names.h"
 
@@ -270,6 +273,18 @@ void NotifyReady() {
   ::close(fd);
 }
 
+// Logs what `doctor` finds wrong, beside the running agent.
+std::jthread StartDoctor(const AgentOptions& options) {
+  const doctor::Setup setup{options.data_dir, options.listen,
+                            options.door.value_or(Endpoint{options.listen.ip, kDefaultDoorPort}),
+                            options.dial_out, options.discovery};
+  return std::jthread([setup](const std::stop_token& stop) {
+    doctor::ExamineAtStart(setup, stop, [](const doctor::Finding& finding) {
+      Log("doctor: {}. {}", finding.problem, finding.remedy);
+    });
+  });
+}
+
 }  // namespace
 
 void AddUpVerb(CLI::App& app, int& exit_code) {
@@ -278,24 +293,22 @@ void AddUpVerb(CLI::App& app, int& exit_code) {
   auto* config =
       up->add_option("--config", words->config,
                      "read flags from this file, a line NAME = VALUE for each; without it, no file is read");
-  up->add_option("--data", words->data, "directory for all that must survive (default /var/lib/homeostat)");
+  up->add_option("--data", words->data, "directory for persistent data (default /var/lib/homeostat)");
   up->add_option("--listen", words->listen,
                  "IP:PORT for everything between nodes and for the API (default 0.0.0.0:7700)");
   up->add_option("--advertise", words->advertise,
-                 "IP:PORT that others use to reach this box (default: found out)");
-  up->add_option(
-        "--door", words->doors,
-        "IP:PORT where people's requests enter (default: the listen address, port 8080), or none; a second "
-        "one with port 443 or 8443 is for HTTPS (default: 443 beside 80, 8443 beside 8080)")
+                 "IP:PORT that others use to reach this box (default: detected)");
+  up->add_option("--door", words->doors,
+                 "IP:PORT where client requests enter (default: the listen address, port 8080), or none; a "
+                 "second one with port 443 or 8443 is for HTTPS (default: 443 beside 80, 8443 beside 8080)")
       ->allow_extra_args(false);
   up->add_option("--door-threads", words->door_threads,
-                 "how many cores people's requests may take (default: half of the box's, 8 at most)");
+                 "how many CPU cores the door may use (default: half of the box's, 8 at most)");
   up->add_option("--acme", words->acme,
                  "URL of the certificate authority's directory for `tls: auto` (default: Let's Encrypt)");
-  up->add_option(
-        "--trust-proxy", words->proxies,
-        "ADDRESS or NETWORK of proxies before the door: what they say of the client (X-Forwarded-For and "
-        "the like) is passed on; of all others it is dropped (repeatable)")
+  up->add_option("--trust-proxy", words->proxies,
+                 "ADDRESS or NETWORK of proxies in front of the door: their X-Forwarded-For and similar "
+                 "headers are passed on; those of other clients are dropped (repeatable)")
       ->allow_extra_args(false);
   up->add_option(
       "--s3", words->s3,
@@ -323,7 +336,7 @@ void AddUpVerb(CLI::App& app, int& exit_code) {
   up->add_option(
       "--work-user", words->work_user,
       "NAME or UID:GID of plain processes whose service has no `user:` (default: the agent's user)");
-  up->add_flag("--log-json", words->log_json, "write what it says as one JSON object a line");
+  up->add_flag("--log-json", words->log_json, "write logs as one JSON object per line");
   up->add_option("--set", words->tunables, "NAME=VALUE of a tunable (repeatable)")->allow_extra_args(false);
   up->footer(TunablesHelp());
   up->callback([words, up, config, join, &exit_code] {
@@ -340,7 +353,11 @@ void AddUpVerb(CLI::App& app, int& exit_code) {
     }
     options.replica_files = RaiseFileLimit();
     LogAsJson(words->log_json);
-    options.on_ready = NotifyReady;
+    std::jthread checks;
+    options.on_ready = [&checks, &options] {
+      NotifyReady();
+      if (!checks.joinable()) checks = StartDoctor(options);
+    };
     bool removed = false;
     options.on_removed = [&removed] { removed = true; };
     if (const auto outcome = RunAgent(options); !outcome) {

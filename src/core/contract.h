@@ -172,6 +172,7 @@ struct Unreadable {
 // take keeps it here, unless it is to go `at_once`: then it stops what it runs itself.
 struct LeaveRequested {
   bool at_once = false;
+  bool returns = false;  // the box shuts down and stays a member
 };
 
 // What this box measured in the last second; handed in once a second. `nodes` holds this node alone.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <variant>
 
+#include "core/model/shutdown_label.h"
 #include "sim/spread_checker.h"
 
 namespace hs::sim {
@@ -78,6 +79,7 @@ void SafetyChecker::CheckFollowing(Time now, const Host& host) {
 void SafetyChecker::CheckStop(Time now, const Host& host, ReplicaId id) {
   const auto process = host.processes.find(id);
   if (process == host.processes.end() || !process->second.Answers(now)) return;
+  if (IsShuttingDown(*host.node->Members().at(host.disk.node).meta)) return;  // Reboots judges it
   if (!sightings_.contains({id, host.index}))
     return;  // nobody has ever found it healthy: nothing is lost with it
   if (!stopping_.insert({host.index, id}).second) return;  // judged when it was first asked
@@ -98,6 +100,7 @@ void SafetyChecker::CheckStop(Time now, const Host& host, ReplicaId id) {
                std::to_string(ToMs(kKnowledgeAge) / 1000) + " s");
     return;
   }
+  if (!process->second.spec.copies.empty()) return;  // a database stops first: VolumeChecker judges it
   const NodeView view = host.node->View({now, 0});
   const auto service = std::find_if(view.services.begin(), view.services.end(), [&](const DesiredService& s) {
     return s.spec.name == process->second.spec.name;

@@ -77,7 +77,7 @@ void FaultInjector::Log(Fault fault, HostIndex victim, Duration span) {
 
 void FaultInjector::Inject(Time end) {
   const Fault fault = enabled_[prng_.Below(enabled_.size())];
-  const HostIndex victim = prng_.Below(world_.size());
+  const HostIndex victim = aim_(prng_.Below(world_.size()));
   const Duration left = end - world_.now();
   const Duration usual = prng_.Chance(0.5) ? prng_.Between(50ms, 3s) : prng_.Between(1s, 30s);
   const Duration span = std::min(left, fault == Fault::kLossyNetwork ? 2 * usual : usual);

@@ -3,7 +3,9 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "sim/checkers.h"
@@ -39,6 +41,8 @@ class FaultInjector {
 
   // Schedules faults from now to `end`; every one is undone by then or by World::HealEverything.
   void Schedule(Time end);
+  // `aim` is given the box that was drawn for a fault, and names the one that suffers it.
+  void AimWith(std::function<HostIndex(HostIndex)> aim) { aim_ = std::move(aim); }
   const std::vector<std::string>& log() const { return log_; }
 
  private:
@@ -52,6 +56,7 @@ class FaultInjector {
   std::vector<Fault> enabled_;
   Duration mean_gap_;
   Prng prng_;
+  std::function<HostIndex(HostIndex)> aim_ = [](HostIndex drawn) { return drawn; };
   std::size_t disks_lost_ = 0;
   Time lossy_until_{};
   Time fragments_until_{};  // not everyone may hold what was acknowledged before

@@ -1,13 +1,19 @@
 #include "sim/swarm.h"
 
 #include <algorithm>
+#include <iterator>
 #include <memory>
+#include <optional>
 
 #include "sim/checkers.h"
+#include "sim/databases.h"
 #include "sim/faults.h"
 #include "sim/fragment_checkers.h"
 #include "sim/garbage.h"
+#include "sim/object_users.h"
+#include "sim/reboots.h"
 #include "sim/releases.h"
+#include "sim/timed_runs.h"
 #include "sim/traffic.h"
 #include "sim/world.h"
 
@@ -75,6 +81,12 @@ std::vector<std::unique_ptr<Traffic>> DrawTraffic(World& world, Prng& prng, cons
   return all;
 }
 
+// The injector loses a disk only while it knows that enough boxes hold each write, and it does not know of reboots.
+std::vector<Fault> WithReboots(std::vector<Fault> faults, bool reboots) {
+  if (reboots) std::erase(faults, Fault::kNewDisk);
+  return faults;
+}
+
 }  // namespace
 
 SwarmResult RunSeed(std::uint64_t seed, const SwarmOptions& options) {
@@ -103,25 +115,46 @@ SwarmResult RunSeed(std::uint64_t seed, const SwarmOptions& options) {
   }
   Boot(world, prng);
   if (garbage) TellStalePlans(world, prng);
+  // By the seed's number, and with generators of their own.
+  std::optional<Databases> databases;
+  if (seed % 3 == 1 && !garbage)
+    databases.emplace(world, ledger, Prng(Mix64(seed ^ 0xda7aULL)), result.volume_counts).Begin();
+  std::optional<TimedRuns> runs;
+  if (seed % 8 == 2 && !garbage)
+    runs.emplace(world, ledger, Prng(Mix64(seed ^ 0xc207ULL)), result.volume_counts);
   std::vector<std::unique_ptr<Traffic>> traffic = DrawTraffic(world, prng, options);
 
-  FaultInjector faults(world, FaultInjector::RandomSubset(prng), options.fault_gap, prng.Fork());
+  std::optional<Reboots> reboots;
+  if (seed % 5 == 3 && !garbage)
+    reboots.emplace(world, ledger, Prng(Mix64(seed ^ 0xb007ULL)), result.volume_counts);
+
+  FaultInjector faults(world, WithReboots(FaultInjector::RandomSubset(prng), reboots.has_value()),
+                       options.fault_gap, prng.Fork());
   Workload people(world, ledger, prng.Fork());
   const Time safety_end = world.now() + options.faults_for;
   faults.Schedule(safety_end);
   people.Schedule(safety_end, options.write_gap);
+  if (databases) faults.AimWith([&](HostIndex drawn) { return databases->Aim(drawn); });
+  if (databases) databases->Schedule(safety_end);
+  if (runs) runs->Schedule(safety_end);
+  if (reboots) reboots->Schedule(safety_end);
   // In a third of the seeds, by a generator of its own.
   Prng release_draws(Mix64(seed ^ 0x2e1eULL));
   const bool has_releases = release_draws.Below(3) == 0;
   Releases releases(world, ledger, release_draws);
   if (has_releases) releases.Schedule(safety_end);
+  ObjectUsers objects(world, Prng(Mix64(seed ^ 0x0b1ec7ULL)), result.object_counts);
+  objects.Schedule(safety_end);
   world.RunUntil(safety_end);
 
   world.HealEverything();
+  if (reboots) reboots->Settle();
   world.RunFor(30s);  // what was held up arrives; clocks are believed again
   people.Settle(0);
   if (has_releases) releases.Settle(0);
+  if (databases) databases->Settle(0);
   const Time healed = world.now();
+  if (runs) runs->Settle(0, options.converge_within);
   world.RunUntilTrue(
       options.converge_within, [&] { return Converged(world); }, 500ms);
   result.converged_after = world.now() - healed;
@@ -130,10 +163,14 @@ SwarmResult RunSeed(std::uint64_t seed, const SwarmOptions& options) {
   result.violations = safety.violations();
   for (const auto* more : {&allotments.violations(), &singletons.violations(), &second_deploys.violations()})
     result.violations.insert(result.violations.end(), more->begin(), more->end());
+  if (databases) std::ranges::copy(databases->violations(), std::back_inserter(result.violations));
+  if (reboots) std::ranges::copy(reboots->violations(), std::back_inserter(result.violations));
+  if (runs) std::ranges::copy(runs->violations(), std::back_inserter(result.violations));
   for (HostIndex i = 0; i < world.size(); ++i) {
     for (const std::string& loss : ledger.Missing(i))
       result.violations.push_back(world.host(i).meta.name + " " + loss);
   }
+  objects.Finish(result.violations);
   result.acknowledged = ledger.acknowledged();
   result.faults.insert(result.faults.end(), faults.log().begin(), faults.log().end());
   result.steps = world.steps();

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -29,11 +30,13 @@ struct SwarmResult {
   std::uint64_t digest = 0;  // equal on every run of the same seed and options
   std::uint64_t steps = 0;
   std::size_t acknowledged = 0;
+  std::map<std::string, std::uint64_t> object_counts;  // what was exercised of objects and jobs
   Duration converged_after{};
   std::vector<std::string> violations;  // of safety, and what was lost
   std::vector<std::string> not_converged;
   std::vector<std::string> faults;  // what was done to it, in order
   std::vector<std::string> events;
+  std::map<std::string, std::uint64_t> volume_counts;  // what was exercised of volumes, schedules and reboots
 
   bool Passed() const { return violations.empty() && not_converged.empty(); }
 };

@@ -4,6 +4,7 @@
 // no guess. Errors begin with ":LINE: ", so that a file's name can stand before them. Pure.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>

@@ -2,55 +2,32 @@
 // the volume, and no service starts without what was in it.
 #include <gtest/gtest.h>
 
-#include <algorithm>
 #include <map>
 
 #include "base/prng.h"
-#include "core/intent/bonds.h"
 #include "core/intent/keys.h"
-#include "sim/checkers.h"
+#include "sim/volume_hosts.h"
 #include "sim/world.h"
 
 namespace hs::sim {
 namespace {
 
 constexpr const char* kVolume = "shop_data";
-constexpr Duration kLook = 250ms;
 constexpr Duration kCopyEvery = 5s;
-constexpr Duration kFetchTime = 2s;
 
-// What agents and shims do for volumes, and who writes one. `data`: the number of the newest write that a box has.
-class Harbour : public Watcher {
+// The boxes with their real backup code, and the checker.
+class Harbour {
  public:
-  explicit Harbour(World& world) : world_(world), tethers_(world.size()), data_(world.size()) {}
-
-  void OnOutput(Time, const Host& host, const Output& output) override {
-    const auto* start = std::get_if<StartReplica>(&output);
-    if (start == nullptr || start->spec->name != "db") return;
-    if (newest_ > 0 && data_[host.index] == 0) Say(host, "starts with an empty volume");
-    if (newest_ == 0) data_[host.index] = newest_ = 1;
+  explicit Harbour(World& world) : world_(world), checker_(world), hosts_(world, checker_, Prng(1), counts_) {
+    checker_.Allow(kVolume);
   }
 
-  void Look() {
-    std::size_t writers = 0;
-    std::string names;
-    for (HostIndex i = 0; i < world_.size(); ++i) {
-      if (world_.host(i).Thinking()) Work(i);
-      for (const auto& [id, process] : world_.host(i).processes) {
-        if (process.spec.name != "db" || !process.alive) continue;
-        ++writers;
-        names += " " + world_.host(i).meta.name;
-        data_[i] = std::max(data_[i], ++newest_);
-      }
-      EndUntied(i);
-    }
-    if (writers > 1) Say(world_.host(0), "all of these write the volume:" + names);
+  void RunFor(Duration span) { world_.RunFor(span); }
+  std::vector<std::string> violations() const {
+    std::vector<std::string> all = checker_.violations();
+    if (checker_.overlaps() > 0) all.emplace_back("a box that had restarted wrote beside another one");
+    return all;
   }
-
-  void RunFor(Duration span) {
-    for (const Time end = world_.now() + span; world_.now() < end; Look()) world_.RunFor(kLook);
-  }
-  const std::vector<std::string>& violations() const { return violations_; }
   HostIndex Writer() const {
     for (HostIndex i = 0; i < world_.size(); ++i) {
       for (const auto& [id, process] : world_.host(i).processes) {
@@ -59,70 +36,13 @@ class Harbour : public Watcher {
     }
     return world_.size();
   }
-  int returns() const { return returns_; }
-
- private:
-  const VolumeDoc* Find(HostIndex i, const std::string& name) const {
-    const Document* document = world_.host(i).node->FindDocument(VolumeKey(name));
-    return document == nullptr ? nullptr : std::get_if<VolumeDoc>(&document->body);
-  }
-
-  void Work(HostIndex i) {
-    Host& host = world_.host(i);
-    const NodeId self = host.disk.node;
-    if (const Time until = host.node->TetheredUntil({world_.now(), 0}); until != Time{}) tethers_[i] = until;
-    const VolumeDoc* place = Find(i, kVolume);
-    if (place == nullptr || place->box != self) return;
-    if (place->state == VolumeState::kComing && host.node->InGreaterPart()) {
-      if (fetching_ != std::pair(i, place->copy)) {
-        fetching_ = {i, place->copy};
-        fetched_at_ = world_.now() + kFetchTime;
-      } else if (fetched_at_ <= world_.now()) {
-        data_[i] = std::stoull(place->copy);
-        VolumeDoc here = *place;
-        here.state = VolumeState::kHere;
-        world_.Write(i, {{VolumeKey(kVolume), here}}, [](Result<Stamp>) {});
-        fetching_ = {};
-        ++returns_;
-      }
-    }
-    if (place->state != VolumeState::kHere || world_.now() < copied_at_ + kCopyEvery || Writer() != i) return;
-    copied_at_ = world_.now();
-    const VolumeDoc note{CopyNoteOf(kVolume),     self,
-                         std::to_string(newest_), world_.TrueWall(),
-                         VolumeState::kHere,      pauses ? self : NodeId{}};
-    world_.Write(i, {{VolumeKey(note.name), note}}, [](Result<Stamp>) {});
-  }
-
-  // As the shim does, with or without an agent.
-  void EndUntied(HostIndex i) {
-    if (!pauses || tethers_[i] == Time{} || world_.now() <= tethers_[i] + 1s) return;
-    std::vector<ReplicaId> ending;
-    for (const auto& [id, process] : world_.host(i).processes) {
-      if (process.alive && process.spec.name == "db") ending.push_back(id);
-    }
-    for (const ReplicaId id : ending) world_.EndProcess(i, id, 0, 9);
-  }
-
-  void Say(const Host& host, const std::string& what) {
-    if (violations_.size() < 5)
-      violations_.push_back(std::to_string(ToSeconds(world_.now().time_since_epoch()) - 3600) + " s, " +
-                            host.meta.name + ": " + what);
-  }
-
- public:
-  bool pauses = true;
+  std::uint64_t returns() { return counts_["restores"]; }
 
  private:
   World& world_;
-  std::vector<Time> tethers_;
-  std::vector<std::uint64_t> data_;
-  std::uint64_t newest_ = 0;
-  std::pair<HostIndex, std::string> fetching_;
-  Time fetched_at_{};
-  Time copied_at_{};
-  int returns_ = 0;
-  std::vector<std::string> violations_;
+  std::map<std::string, std::uint64_t> counts_;
+  VolumeChecker checker_;
+  VolumeHosts hosts_;
 };
 
 ServiceSpec Database(bool pauses) {
@@ -134,8 +54,6 @@ ServiceSpec Database(bool pauses) {
 }
 
 void Begin(World& world, Harbour& harbour, bool pauses) {
-  harbour.pauses = pauses;
-  world.Watch(&harbour);
   for (HostIndex i = 0; i < world.size(); ++i) {
     world.StartAgent(i);
     world.RunFor(20ms);
@@ -151,13 +69,28 @@ TEST(VolumeReturns, FromABoxThatIsProvenDeadAndStaysWhenItIsBack) {
   Begin(world, harbour, false);
   const HostIndex before = harbour.Writer();
   world.KillBox(before);
-  harbour.RunFor(20s);
+  harbour.RunFor(30s);
   const HostIndex after = harbour.Writer();
   ASSERT_LT(after, world.size()) << "it is back elsewhere";
   EXPECT_NE(after, before);
   world.StartAgent(before);
   harbour.RunFor(30s);
   EXPECT_EQ(harbour.Writer(), after);
+  EXPECT_EQ(harbour.violations(), std::vector<std::string>{});
+}
+
+TEST(VolumeReturns, NotFromABoxThatReboots) {
+  World world({.seed = 3, .hosts = 4});
+  Harbour harbour(world);
+  Begin(world, harbour, false);
+  const HostIndex before = harbour.Writer();
+  world.Feed(before, LeaveRequested{.returns = true});
+  harbour.RunFor(120s);
+  EXPECT_EQ(harbour.Writer(), world.size());
+  world.StartAgent(before);
+  harbour.RunFor(10s);
+  EXPECT_EQ(harbour.Writer(), before);
+  EXPECT_EQ(harbour.returns(), 0U);
   EXPECT_EQ(harbour.violations(), std::vector<std::string>{});
 }
 
@@ -175,7 +108,7 @@ TEST(VolumeReturns, SilenceAloneIsNoProof) {
   EXPECT_NE(shortages[0].reason.find("homeostat nodes rm"), std::string::npos) << shortages[0].reason;
   // A person knows more.
   world.Write(other, {{NodeKey(world.host(before).disk.node), std::monostate{}}}, [](Result<Stamp>) {});
-  harbour.RunFor(20s);
+  harbour.RunFor(30s);
   EXPECT_LT(harbour.Writer(), world.size());
   EXPECT_EQ(harbour.violations(), std::vector<std::string>{});
 }
@@ -239,7 +172,7 @@ void Disturb(World& world, Prng& prng) {
 class VolumeFaults : public ::testing::TestWithParam<std::uint64_t> {};
 
 TEST_P(VolumeFaults, NeverTwoWritersNeverAnEmptyStart) {
-  int returns = 0;
+  std::uint64_t returns = 0;
   for (std::uint64_t seed = GetParam() * 10; seed < GetParam() * 10 + 10; ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));
     Prng prng(seed);
@@ -257,7 +190,7 @@ TEST_P(VolumeFaults, NeverTwoWritersNeverAnEmptyStart) {
     EXPECT_EQ(harbour.violations(), std::vector<std::string>{});
     returns += harbour.returns();
   }
-  EXPECT_GT(returns, 0);
+  EXPECT_GT(returns, 0U);
 }
 
 INSTANTIATE_TEST_SUITE_P(Seeds, VolumeFaults, ::testing::Range<std::uint64_t>(1, 4));

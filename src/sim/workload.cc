@@ -83,7 +83,9 @@ void Workload::Act() {
     case 3:
       if (view.services.empty()) return;
       {
-        const std::string& name = view.services[prng_.Below(view.services.size())].spec.name;
+        const ServiceSpec& spec = view.services[prng_.Below(view.services.size())].spec;
+        if (spec.cron || !spec.copies.empty()) return;  // that would ask for several runs or writers
+        const std::string& name = spec.name;
         return Send(host,
                     {{ScaleKey(name), ScaleOverride{name, static_cast<std::uint32_t>(prng_.Below(9))}}});
       }

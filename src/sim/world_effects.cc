@@ -11,15 +11,15 @@ namespace hs::sim {
 namespace {
 
 constexpr Duration kRunTime = 5s;  // of what runs by a schedule, or has SIM_EXIT with its exit code
+constexpr Duration kSlowStopTime = 2s;
 constexpr const char* kNoSpace = "No space left on device";
 
-// A service whose environment says so never gets healthy: a bad version to roll out.
-bool NeverHealthy(const ServiceSpec& spec) {
-  for (const auto& [name, value] : spec.environment) {
-    if (name == "SIM_BROKEN") return true;
-  }
-  return false;
+bool HasVariable(const ServiceSpec& spec, std::string_view name) {
+  return std::ranges::any_of(spec.environment, [name](const auto& entry) { return entry.first == name; });
 }
+
+// A service whose environment says so never gets healthy: a bad version to roll out.
+bool NeverHealthy(const ServiceSpec& spec) { return HasVariable(spec, "SIM_BROKEN"); }
 
 }  // namespace
 
@@ -75,7 +75,8 @@ void World::CheckDisk(HostIndex index, std::uint32_t life) {
                       .written = !full});
   if (host.life != life || !host.Running()) return;
   const auto self = host.node->Members().find(host.disk.node);
-  host.checks_disk = full || self->second.meta->roles.disk != DiskFault::kNone;
+  // A paused agent has not read the earlier checks yet.
+  host.checks_disk = full || !host.Thinking() || self->second.meta->roles.disk != DiskFault::kNone;
   if (host.checks_disk) At(now_ + 1s, [this, index, life] { CheckDisk(index, life); });
 }
 
@@ -134,7 +135,11 @@ void World::StartProcess(Host& host, const StartReplica& start) {
 }
 
 void World::SignalProcess(Host& host, ReplicaId id, int signal) {
-  At(now_ + (signal == SIGKILL ? 1ms : 20ms),
+  const auto found = host.processes.find(id);
+  const bool slow = found != host.processes.end() && HasVariable(found->second.spec, "SIM_SLOW_STOP");
+  At(now_ + (signal == SIGKILL ? 1ms
+             : slow            ? kSlowStopTime
+                               : 20ms),
      [this, index = host.index, id, signal] { EndProcess(index, id, 0, signal); });
 }
 

@@ -29,6 +29,9 @@ import time
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 
+# `deploy` looks for images in the Docker of this box. Tests must not find any there.
+os.environ["DOCKER_HOST"] = "unix:///nonexistent/docker.sock"
+
 
 class Timeout(Exception):
     """A condition did not come true in time."""

@@ -1,15 +1,9 @@
 // node dashboard.mjs CHROMIUM LINK BOX TOKEN: what a person does with the web page, for test_dashboard.py.
-// Prints the word for what should happen to the cluster next, and waits for a line that says that it has.
 import assert from 'node:assert/strict'
-import { createInterface } from 'node:readline'
 import { chromium } from '../../web/node_modules/playwright-core/index.mjs'
+import { cluster } from './browser.mjs'
 
 const [executablePath, link, box, readingToken] = process.argv.slice(2)
-const answers = createInterface({ input: process.stdin })[Symbol.asyncIterator]()
-const cluster = async (step) => {
-  console.log(step)
-  await answers.next()
-}
 
 const args = ['--disable-background-networking', '--disable-component-update', '--disable-sync']
 const browser = await chromium.launch({ executablePath, args })
@@ -118,7 +112,7 @@ await page.getByRole('button', { name: 'Close' }).click()
 await enter(reader)
 await reader.getByRole('link', { name: 'echo', exact: true }).click()
 await reader.getByText('1 of 1').waitFor()
-for (const name of ['Restart', 'Show what it prints', /^Shell in/]) {
+for (const name of ['Restart', 'Show logs', /^Shell in/]) {
   await page.getByRole('button', { name }).waitFor()
   assert.equal(await reader.getByRole('button', { name }).count(), 0)
 }

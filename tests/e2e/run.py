@@ -97,7 +97,7 @@ class Child:
         self.output = open(os.path.join(directory, file + ".out"), "w+", encoding="utf-8", errors="replace")
         argv = [sys.executable, os.path.abspath(__file__), "--report", self.report, *names]
         self.began = time.monotonic()
-        self.process = subprocess.Popen(argv, stdout=self.output, stderr=subprocess.STDOUT, cwd=HERE)
+        self.process = subprocess.Popen(argv, stdin=subprocess.DEVNULL, stdout=self.output, stderr=subprocess.STDOUT, cwd=HERE)
 
     def finish(self):
         """Prints what it said and returns its counts."""

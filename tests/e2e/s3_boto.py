@@ -160,6 +160,31 @@ class Boto(unittest.TestCase):
         self.assertEqual(self.s3.complete_multipart_upload(**upload, MultipartUpload={"Parts": [named]})["ChecksumCRC32"],
                          text_of(crc32(crc32(content))) + "-1")
 
+    def test_checksums_of_parts_without_an_algorithm(self) -> None:
+        content = os.urandom(1000)
+        right = {"ChecksumCRC32": text_of(crc32(content)), "ChecksumSHA1": text_of(hashlib.sha1(content).digest())}
+        for created, sent in (({}, {}), ({}, {"ChecksumAlgorithm": "CRC32"}), ({"ChecksumAlgorithm": "CRC32"},) * 2):
+            upload = {**self.at, "UploadId": self.s3.create_multipart_upload(**self.at, **created)["UploadId"]}
+            part = {"PartNumber": 1, "ETag": self.s3.upload_part(**upload, PartNumber=1, Body=content, **sent)["ETag"]}
+            for said, status in (({"ChecksumCRC32": "AAAAAQ=="}, 400), ({"ChecksumSHA1": text_of(bytes(20))}, 400), (right, 200)):
+                self.assertEqual(self.status(self.s3.complete_multipart_upload, **upload,
+                                             MultipartUpload={"Parts": [{**part, **said}]}), status, (created, sent, said))
+            self.assertEqual(self.read(), content)
+
+    def test_empty_conditions(self) -> None:
+        self.s3.put_object(**self.at, Body=b"precious")
+        self.s3.put_object(Bucket=self.bucket, Key="other", Body=b"other")
+        copy = {"x-amz-copy-source": f"{self.bucket}/other"}
+        for method, headers in (("PUT", {"If-Match": ""}), ("DELETE", {"If-Match": ""}), ("PUT", {"Content-MD5": ""}),
+                                ("PUT", {**copy, "If-Match": ""}), ("PUT", {**copy, "x-amz-copy-source-if-match": ""})):
+            self.assertEqual(self.raw(method, b"", headers), 400, (method, headers))
+        self.assertEqual(self.read(), b"precious")
+
+    def test_keys_that_are_no_paths(self) -> None:
+        for key in ("a/b", "a//b", "/a/b", "d/", "x", "/x.part"):
+            self.s3.put_object(Bucket=self.bucket, Key=key, Body=key.encode())
+        self.s3.put_object(Bucket=self.bucket, Key="marker/", Body=b"")
+
     def test_conditions(self) -> None:
         self.assertEqual(self.raw("PUT", b"0", {"If-Match": '"none"'}), 404)
         self.assertEqual([self.raw("PUT", b"0", {"If-None-Match": "*"}) for _ in range(2)], [200, 412])

@@ -50,7 +50,7 @@ class Drains(ClusterCase):
             self.assertGreater(time.monotonic() - began, 1, "nobody looked for a second")
             result = load.stop()
         self.assert_none_failed(result)
-        self.assertIn("drained, nothing was left on it", self.cluster.cli("events"))
+        self.assertIn("drained, no request or connection was left", self.cluster.cli("events"))
 
 
 class Doors(ClusterCase):
@@ -259,7 +259,7 @@ class Changes(ClusterCase):
         path = self.compose(self.echo_service(replicas=1, version="2", command=slow, more="x-http: {path: /}\n"))
         done = run(self.cluster, "deploy", "-f", path, "--data", self.cluster.any_node().data)
         self.assertEqual(done.returncode, 0, done.stderr)
-        self.assertIn("runs, its health check is waited for: ", done.stderr)
+        self.assertIn("running, waiting for its health check: ", done.stderr)
         self.assertEqual(self.versions(), {"2"})
 
     def test_scaling_up_and_down_and_removing_do_as_asked_without_a_failed_request(self):
@@ -329,14 +329,14 @@ class Changes(ClusterCase):
         done = self.deploy_fails(path, timeout=PATIENCE)
         self.assertEqual(done.returncode, 1)
         self.assertIn("every replica of hasty ended 3 times and more", done.stderr)
-        self.assertIn("it stays deployed and is tried further", done.stderr)
+        self.assertIn("it stays deployed and is still retried", done.stderr)
         self.cluster.wait(lambda: [r for r in self.cluster.replicas("hasty") if r["restarts"] >= 3 and r["state"] == "backoff"],
                           PATIENCE, "it was tried several times and waits to be tried again")
         self.assertEqual(len(self.cluster.replicas("hasty")), 1)
         self.assertIn("7", self.cluster.cli("why", "hasty").splitlines()[0])
         self.assertIn("cannot work like this", self.cluster.cli("logs", "hasty"))
         self.assertRegex(self.cluster.replicas("hasty")[0]["error"], "7")
-        self.assertRegex(self.cluster.cli("ps"), r"(?s)RESTARTS +ERROR\n.*hasty.* 7")
+        self.assertRegex(self.cluster.cli("ps"), r"(?s)RESTARTS +STACK +IMAGE +PORTS +AGE +ERROR\n.*hasty.* 7")
         starts = [e["at_ms"] for e in self.events() if e["kind"] == "replica.starting" and "hasty" in e["subject"]]
         gaps = [b - a for a, b in zip(starts, starts[1:])]
         self.assertGreater(gaps[-1], gaps[0], "the waits grow")

@@ -12,8 +12,10 @@ from support import ClusterCase, PATIENCE, get, run
 NODE_KEYS = {"id": str, "name": str, "address": str, "state": str, "roles": list, "labels": dict,
              "drained": bool}
 REPLICA_KEYS = {"service": str, "replica": str, "node": str, "state": str, "health": str, "address": str, "pid": int,
-                "restarts": int, "error": str, "stack": str}
-SERVICE_KEYS = {"service": str, "desired": int, "running": int, "healthy": int, "stack": str, "done": bool}
+                "restarts": int, "error": str, "stack": str,
+                "image": str, "ports": list, "since_ms": int}
+SERVICE_KEYS = {"service": str, "desired": int, "running": int, "healthy": int, "stack": str, "done": bool,
+                "image": str, "ports": list, "urls": list, "since_ms": int, "stopped": bool, "failed": bool}
 STATUS_KEYS = {"cluster": str, "node": str, "door": str, "nodes": int, "services": int, "steady": bool,
                "steady_s": (int, float), "pending": list, "short": list}
 
@@ -39,6 +41,8 @@ class TwoNodes(ClusterCase):
                 # Since when, once it has told.
                 since = {key: row.pop(key) for key in ("since", "roles_since") if key in row}
                 self.assertLessEqual(set(since.get("roles_since", ())), set(row["roles"]))
+                self.assertEqual((set(row.pop("inbound")), row.pop("door")), ({"http", "tcp", "names"}, row["name"] + ":8080"))
+                self.assertIn(row.pop("architecture"), ("amd64", "arm64"))
                 self.assert_shape(row, NODE_KEYS)
                 self.assertEqual((row["state"], row["address"]), ("alive", row["name"] + ":7700"))
             self.assertEqual(sum("controller" in r["roles"] for r in rows), 1)
@@ -58,7 +62,9 @@ class TwoNodes(ClusterCase):
             services = node.cli("ls", parse=True)
             self.assert_shape(services[0], SERVICE_KEYS)
             self.assertEqual(services, [{"service": "echo", "desired": 2, "running": 2, "healthy": 2,
-                                         "stack": "test", "done": False}])
+                                         "stack": "test", "done": False, "image": "", "ports": [],
+                                         "urls": [f"http://{node.door}/"], "since_ms": services[0]["since_ms"],
+                                         "stopped": False, "failed": False}])
             status = node.cli("status", parse=True)
             for key, kind in STATUS_KEYS.items():
                 self.assertIsInstance(status[key], kind, key)
@@ -151,7 +157,7 @@ class TwoNodes(ClusterCase):
         self.deploy_echo(replicas=2)
         self.wait_healthy("echo", 2)
         node, names = self.cluster.nodes[1], sorted(self.pids())
-        lines = self.cluster.wait(lambda: [x for x in node.cli("logs", "echo").splitlines() if "listens" in x][1:] and
+        lines = self.cluster.wait(lambda: all("listens" in node.cli("logs", name) for name in names) and
                                   node.cli("logs", "echo").splitlines(), PATIENCE, "both replicas' first lines")
         self.assertTrue(all(any(name in line for line in lines) for name in names), lines)
         self.assertEqual(len(node.cli("logs", "echo", "-n", "1").splitlines()), 1)
@@ -195,7 +201,9 @@ class TwoNodes(ClusterCase):
         self.deploy_echo(replicas=2)
         self.wait_healthy("echo", 2)
         self.wait_door(self.cluster.nodes[0])
-        follower = subprocess.Popen([self.cluster.binary, "logs", "-f", "echo", "--data", self.cluster.nodes[1].data],
+        self.cluster.wait(lambda: all("listens" in self.cluster.cli("logs", name) for name in self.pids()), PATIENCE,
+                          "the last two lines are not those of earlier replicas")
+        follower = subprocess.Popen([self.cluster.binary, "logs", "-f", "-n", "2", "echo", "--data", self.cluster.nodes[1].data],
                                     stdout=subprocess.PIPE, text=True, cwd="/")
         try:
             seen = [follower.stdout.readline(), follower.stdout.readline()]

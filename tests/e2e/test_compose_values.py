@@ -173,7 +173,7 @@ class Warnings(unittest.TestCase):
         twice = Project({"compose.yaml": "services: {a: {image: x}}", "docker-compose.yml": "services: {b: {image: x}}"})
         for project, warning in [(service("command: a && b"), "services.a.command: ends at the first &"),
                                  (service("environment: {A: 022}"), "services.a.environment.A: is passed on as it is written"),
-                                 (twice, "docker-compose.yml: is not read, since compose.yaml goes before it")]:
+                                 (twice, "docker-compose.yml: is ignored, because compose.yaml takes precedence")]:
             self.assertIn(warning, answers(project)[1].said)
         self.assertEqual(answers(service("environment: {A: '022', B: 0, C: 1.5, D: 1.2.0, E: true, F: e1, G: 10}"))[1].said, "")
 

@@ -48,7 +48,7 @@ class Dashboard(ClusterCase):
         job = first.cli("jobs", parse=True)[0]["job"]
         box = self.cluster.replicas(service)[0]["node"]
         pages = ["#/", f"#/service/{service}", f"#/box/{box}", "#/timeline", f"#/timeline/{service}", "#/jobs", f"#/job/{job}",
-                 f"#/object/notes%2F{note}", "#/deploy"]
+                 f"#/object/notes%2F{note}", "#/deploy", "#/stacks", "#/stack/phone"]
         link = first.cli("dashboard", "--print").strip()
         script = os.path.join(ROOT, "tests", "e2e", "phone.mjs")
         done = subprocess.run(["node", script, CHROMIUM, link, service, *pages], capture_output=True, text=True,

@@ -119,7 +119,7 @@ class Images(unittest.TestCase):
         before = self.only("talk")
         for node in self.cluster.nodes:  # from any box into any box
             self.assertEqual(self.run_in("talk", "hostname", node=node).strip(), before["replica"])
-        self.cluster.wait(lambda: all(len(os.listdir(os.path.join(node.data, "layers"))) == 1
+        self.cluster.wait(lambda: all(sum(not name.startswith(".needs-") for name in os.listdir(f"{node.data}/layers")) == 1
                                       for node in self.cluster.nodes), 30, "every box has it unpacked")
         home = next(node for node in self.cluster.nodes if node.name == before["node"])
         home.kill_agent()
@@ -207,12 +207,12 @@ class Images(unittest.TestCase):
         for image, words in (
                 (f"{REGISTRY}/busybox:none", "has no such image or tag"),
                 (f"{REGISTRY}/nothing", "has no such image"),
-                (f"{mock}/busy", "takes no more requests from here for now"),
+                (f"{mock}/busy", "rate-limits this box"),
                 (f"{mock}/private", "homeostat registry login"),
                 (f"{mock}/gone", "has no such image or tag"),
                 (f"{mock}/other", f"it is for mips, and the boxes are {ARCHITECTURE}"),
                 (f"{mock}/short", "cut off or damaged"),
-                ("127.2.22.3:5000/web", "takes no connections"),
+                ("127.2.22.3:5000/web", "refuses connections"),
                 ("Not An Image", "is not an image's name")):
             with self.subTest(image):
                 said = self.refusal(image)

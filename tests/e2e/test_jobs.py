@@ -147,7 +147,7 @@ class OneBox(JobCase):
 
     def test_mistakes_are_refused_with_a_reason(self):
         for words, says in ((["--over", "nothing/*", "--", "cat"], "no object matches 'nothing/*'"),
-                            (["--tasks", "2"], "what is to be run?"),
+                            (["--tasks", "2"], "no command was given"),
                             (["--tasks", "2", "--over", "x", "--", "cat"], "give one of them"),
                             (["--tasks", "900", "--", "no-such-program"], "no-such-program: No such file")):
             done = self.homeostat("run", *words)

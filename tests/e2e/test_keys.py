@@ -65,7 +65,7 @@ class Keys(unittest.TestCase):
             self.assertRegex(token, r"^hs1\.\S+$")
             self.assertIn(f"{away.name} missed it", done.stderr)
             told = run(cluster, "notify", "test", "--data", first.data)
-            self.assertEqual((told.stdout + told.stderr).count("takes no connections"), 2, "both secrets can be read")
+            self.assertEqual((told.stdout + told.stderr).count("refuses connections"), 2, "both secrets can be read")
 
             # The old keys are worth nothing: no token, no certificate, and no gossip.
             self.assertFalse(shakes_hands(away, first))

@@ -28,7 +28,7 @@ class Leaving(ClusterCase):
             self.assert_none_failed(load.stop())
         self.assertEqual(processes_of(last.data), [], "neither work nor HAProxy is left there")
         self.cluster.wait(lambda: states(self.cluster, first)[last.name] == "left", PATIENCE, "the others know")
-        self.assertIn("said goodbye", first.cli("why", last.name).splitlines()[0])
+        self.assertIn("left the cluster", first.cli("why", last.name).splitlines()[0])
         last.start()
         self.cluster.wait_members(3, PATIENCE)
         self.cluster.cli("scale", "echo=6")
@@ -55,7 +55,7 @@ class NotLeaving(unittest.TestCase):
             node.kill_agent()
             out, err = asked.communicate(timeout=PATIENCE)
             self.assertEqual(asked.returncode, 1, out + err)
-            self.assertIn("it said no goodbye", err)
+            self.assertIn("it has not left the cluster", err)
 
     def test_a_node_whose_drain_is_taken_back_stays(self):
         with Cluster(1, first="127.2.6.61", extra=("--set", "drain_wait=300")) as cluster:
@@ -63,7 +63,7 @@ class NotLeaving(unittest.TestCase):
             node.cli("drain", "--undo", node.name)
             out, err = asked.communicate(timeout=PATIENCE)
             self.assertEqual(asked.returncode, 1, out + err)
-            self.assertIn("its drain was taken back", err)
+            self.assertIn("its drain was cancelled", err)
 
 
 class Alone(unittest.TestCase):

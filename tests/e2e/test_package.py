@@ -40,6 +40,7 @@ class Package(unittest.TestCase):
                  "usr/lib/homeostat/homeostat-task": 0o755,
                  "usr/lib/homeostat/homeostat-data": 0o755,
                  "lib/systemd/system/homeostat.service": 0o644,
+                 "lib/systemd/system/homeostat-shutdown.service": 0o644, "usr/lib/homeostat/at-shutdown": 0o755,
                  "usr/share/man/man1/homeostat.1.gz": 0o644, "usr/share/man/man5/homeostat.conf.5.gz": 0o644,
                  "usr/share/bash-completion/completions/homeostat": 0o644,
                  "usr/share/zsh/vendor-completions/_homeostat": 0o644,

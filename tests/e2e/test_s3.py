@@ -2,6 +2,7 @@
 
 import json
 import os
+import pathlib
 import shutil
 import socket
 import subprocess
@@ -69,6 +70,22 @@ class Requests(DoorCase):
 
     def test_checksums_conditions_and_pages(self) -> None:
         self.boto("checksums", "conditions", "pages")
+
+    def test_a_checksum_of_a_part_is_never_ignored(self) -> None:
+        self.boto("checksums_of_parts_without_an_algorithm")
+
+    def test_an_empty_condition_is_refused(self) -> None:
+        self.boto("empty_conditions")
+
+    def test_objects_that_cannot_have_a_file_of_their_own_are_named(self) -> None:
+        self.boto("keys_that_are_no_paths")
+        into = pathlib.Path(self.cluster.directory, "no-paths")
+        got = run(self.cluster, "--data", self.cluster.nodes[0].data, "data", "get", "keys-that-are-no-paths/", str(into))
+        self.assertEqual(got.returncode, 1)
+        for words in ("paths/a//b would", "paths//a/b would", "paths/d/ has content", "3 of 7 objects"):
+            self.assertIn(words, got.stderr)
+        self.assertEqual({str(path.relative_to(into)): path.read_text() for path in into.rglob("*") if path.is_file()},
+                         {"a/b": "a/b", "x": "x", "x.part": "/x.part"})
 
     def test_boto3_loses_answers(self) -> None:
         self.boto("through_lost_answers", at=self.relay(every=20, once=rb"POST .*uploadId"))

@@ -140,7 +140,7 @@ class Scaling(ScalingCase):
             if words:
                 self.cluster.wait(lambda name=name, words=words: any(words in cause for cause in missing(name)), PATIENCE,
                                   f"{words} is named in events")
-                self.assertIn("the level holds, since jobs is not told", self.cluster.cli("why", name).splitlines()[0])
+                self.assertIn("scaling is paused, because jobs is not reported", self.cluster.cli("why", name).splitlines()[0])
         # The one whose number is good falls, so there was time for the others to fall as well.
         self.cluster.wait(lambda: self.levels(wrong)["good"] == 1, 90, "a small number that is told lowers the level")
         settle(2)
@@ -151,7 +151,7 @@ class Scaling(ScalingCase):
             self.tell("jobs 19\n", name)
         # After ten seconds of good numbers each box says so.
         for name in wrong:
-            self.cluster.wait(lambda name=name: "the level holds, since" not in self.cluster.cli("why", name), 60, "it is told again")
+            self.cluster.wait(lambda name=name: "scaling is paused, because" not in self.cluster.cli("why", name), 60, "it is told again")
 
     def test_wishes_that_make_no_sense_are_refused_in_clear_words(self):
         for scale, words in (("{min: 5, max: 2}", "max 2 is below min 5"), ("{min: 0, max: 2}", "x-scale.min"),

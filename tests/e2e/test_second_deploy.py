@@ -116,7 +116,7 @@ class Shop(Case):
             self.cluster.wait(lambda: "begin 3" in self.journal(), PATIENCE, "the next one runs")
             deploy.kill()
         self.assertEqual(get(self.cluster.any_node().door)[2], b"1 right\n")
-        self.assertIn("passed over as failed", self.succeeds("rollback", "shop"))
+        self.assertIn("skipped because they failed", self.succeeds("rollback", "shop"))
         self.assertEqual(get(self.cluster.any_node().door)[2], b"1 right\n")
         self.assertEqual(self.journal(), ["begin 1", "end 1", "begin 2", "end 2", "begin 3", "end 3"])
 

@@ -98,7 +98,7 @@ class Causes(ClusterCase):
             self.cluster.wait(lambda: self.member(box)["state"] != "alive", PATIENCE, "the others miss it")
             box.start()
             self.cluster.wait(lambda: self.member(box)["state"] == "alive", PATIENCE, "it is back")
-        self.assert_becomes(box.name, "in quarantine for another", "because it came and went too often")
+        self.assert_becomes(box.name, "in quarantine for another", "because it disconnected too often")
 
     def test_status_says_first_what_does_not_run_and_since_when(self):
         self.deploy(plain("web", more=WELL), plain("crashes", "sh -c 'exit 3'"))

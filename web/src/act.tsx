@@ -1,8 +1,8 @@
 // What a person can change. Nothing happens without a confirmation that says what will.
-import { type ComponentChildren } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { type Box, type Service } from './state.ts'
 import { type Role, useStore } from './store.ts'
+import { messageOf } from './words.ts'
 
 export interface Action {
   name: string // on the button: Restart
@@ -11,10 +11,14 @@ export interface Action {
   tells: string // what will happen
   danger?: boolean
   number?: { label: string; value: number } // asked for as well
+  secret?: { named: boolean } // a text is asked for, which is not shown afterwards; `named`: and a name for it
   method: string
-  path: string
-  body?: (number: number) => unknown
+  path: string | ((entered: Entered) => string) // what it throws is shown
+  body?: (entered: Entered) => unknown
+  done?: string // said afterwards, in place of what the box answers
 }
+
+interface Entered { number: number; name: string; text: string }
 
 const part = encodeURIComponent
 
@@ -30,14 +34,36 @@ export function removeBoxAction(box: Box): Action {
 }
 
 export function serviceActions(service: Service): Action[] {
-  const { service: name, stack } = service
+  const { service: name } = service
   const of = `/v1/services/${part(name)}`
   return [
-    { name: 'Scale', needs: 'deploy', ask: `How many replicas of ${name}?`, tells: 'The number stays until you change it or give it back to the compose file.', number: { label: 'Replicas', value: service.desired }, method: 'PUT', path: `${of}/scale`, body: (replicas) => ({ replicas }) },
+    { name: 'Scale', needs: 'deploy', ask: `How many replicas of ${name}?`, tells: 'The number stays until you change it or give it back to the compose file.', number: { label: 'Replicas', value: service.desired }, method: 'PUT', path: `${of}/scale`, body: ({ number }) => ({ replicas: number }) },
     { name: 'Scale automatically', needs: 'deploy', ask: `Let the cluster choose how many replicas of ${name} run?`, tells: 'The compose file and the load decide again.', method: 'DELETE', path: `${of}/scale` },
     { name: 'Restart', needs: 'deploy', ask: `Restart ${name}?`, tells: 'Its replicas are replaced one after the other. A service with several replicas goes on answering.', method: 'POST', path: `${of}/restart` },
-    { name: 'Roll back', needs: 'deploy', ask: `Roll back the stack ${stack}?`, tells: `The revision before the present one is deployed again, for all services of ${stack}.`, method: 'POST', path: `/v1/stacks/${part(stack)}/rollback` },
-    { name: 'Remove', needs: 'deploy', ask: `Remove the stack ${stack}?`, tells: `All services of ${stack} stop. Volumes and secrets stay.`, danger: true, method: 'DELETE', path: `/v1/stacks/${part(stack)}` },
+    stopOrStart(name, of, service.stopped ?? false),
+  ]
+}
+
+// `of`: the path of a service or a stack.
+function stopOrStart(name: string, of: string, stopped: boolean): Action {
+  if (stopped) return { name: 'Start', needs: 'deploy', ask: `Start ${name}?`, tells: 'Its replicas start again.', method: 'POST', path: `${of}/start` }
+  return { name: 'Stop', needs: 'deploy', ask: `Stop ${name}?`, tells: 'All its replicas stop until you start it again. Volumes stay.', method: 'POST', path: `${of}/stop` }
+}
+
+export function rollBackAction(stack: string, revision?: number): Action {
+  const path = `/v1/stacks/${part(stack)}/rollback`
+  if (revision === undefined)
+    return { name: 'Roll back', needs: 'deploy', ask: `Roll back the stack ${stack}?`, tells: `The revision before the present one is deployed again, for all services of ${stack}.`, method: 'POST', path }
+  return { name: `Roll back to revision ${revision}`, needs: 'deploy', ask: `Roll back the stack ${stack} to revision ${revision}?`, tells: 'It is deployed again as a new revision, for all services. Volumes keep their content.', method: 'POST', path, body: () => ({ revision }) }
+}
+
+export function stackActions(stack: string, services: Service[], hasEarlier: boolean): Action[] {
+  const of = `/v1/stacks/${part(stack)}`
+  return [
+    { name: 'Restart', needs: 'deploy', ask: `Restart the stack ${stack}?`, tells: 'The replicas of each service are replaced one after the other.', method: 'POST', path: `${of}/restart` },
+    stopOrStart(`the stack ${stack}`, of, services.every(({ stopped }) => stopped)),
+    { name: 'Remove', needs: 'deploy', ask: `Remove the stack ${stack}?`, tells: `All services of ${stack} stop. Volumes and secrets stay.`, danger: true, method: 'DELETE', path: of },
+    ...(hasEarlier ? [rollBackAction(stack)] : []),
   ]
 }
 
@@ -49,8 +75,8 @@ export function Actions({ label, actions: all }: { label: string; actions: Actio
   if (store.moment !== undefined || actions.length === 0) return null // the past does not change
   return (
     <div class="actions" role="group" aria-label={label}>
-      {actions.map((action) => (
-        <button key={action.name} class={action.danger ? 'danger' : ''} onClick={() => { setDone(''); setAsked(action) }}>{action.name}</button>
+      {actions.map((action, at) => (
+        <button key={at} class={action.danger ? 'danger' : ''} onClick={() => { setDone(''); setAsked(action) }}>{action.name}</button>
       ))}
       <span role="status" class="faint">{done}</span>
       {asked && <Confirm action={asked} onEnd={(note) => { setDone(note); setAsked(undefined) }} />}
@@ -62,18 +88,22 @@ function Confirm({ action, onEnd }: { action: Action; onEnd: (note: string) => v
   const { connection } = useStore()
   const dialog = useRef<HTMLDialogElement>(null)
   const [number, setNumber] = useState(action.number?.value ?? 0)
-  const [failure, setFailure] = useState<ComponentChildren>('')
+  const [name, setName] = useState('')
+  const [text, setText] = useState('')
+  const [failure, setFailure] = useState('')
   const [busy, setBusy] = useState(false)
   const note = useRef('')
   useEffect(() => { dialog.current?.showModal() }, [])
   const go = async (): Promise<void> => {
     setBusy(true)
     try {
-      const answer = await connection.ask<{ note?: string }>(action.path, action.method, action.body?.(number))
-      note.current = answer.note ?? 'Done'
+      const entered = { number, name, text }
+      const path = typeof action.path === 'string' ? action.path : action.path(entered)
+      const answer = await connection.ask<{ note?: string }>(path, action.method, action.body?.(entered))
+      note.current = action.done ?? answer.note ?? 'Done'
       dialog.current?.close() // gives the focus back to the button
     } catch (reason) {
-      setFailure(reason instanceof Error ? reason.message : String(reason))
+      setFailure(messageOf(reason))
       setBusy(false)
     }
   }
@@ -84,6 +114,12 @@ function Confirm({ action, onEnd }: { action: Action; onEnd: (note: string) => v
         {action.number && (
           <label>{action.number.label} <input type="number" min={0} max={100000} required value={number}
             onInput={(event) => { setNumber(event.currentTarget.valueAsNumber) }} /></label>
+        )}
+        {action.secret?.named && (
+          <label class="field">Name <input required pattern="[A-Za-z0-9][A-Za-z0-9_.\-]*" autocomplete="off" value={name} onInput={(event) => { setName(event.currentTarget.value) }} /></label>
+        )}
+        {action.secret && (
+          <label class="field">Value <textarea required rows={4} spellcheck={false} autocomplete="off" onInput={(event) => { setText(event.currentTarget.value) }} /></label>
         )}
         <p>{action.tells}</p>
         {failure && <p class="bad" role="alert">{failure}</p>}

@@ -27,7 +27,7 @@ export function BoxPage({ name }: { name: string }) {
         <Actions label={`Actions for ${box.name}`} actions={isHere(box) ? [drainAction(box), removeBoxAction(box)] : [removeBoxAction(box)]} />
       </section>
       {isHere(box) && <section><h2>Replicas</h2><Replicas replicas={replicas} ofBox /></section>}
-      <section><h2>What happened to it</h2><Happenings events={folded(state.events.filter((event) => (isAbout(event, box.name) || event.subject === box.id) && (!isDetail(event) || event.kind.startsWith('role.')))).slice(0, 20)} /></section>
+      <section><h2>What happened to it</h2><Happenings events={folded(state.events.filter((event) => (isAbout(event, box.name) || event.subject === box.id) && (!isDetail(event) || event.kind.startsWith('role.'))))} most={20} /></section>
     </>
   )
 }

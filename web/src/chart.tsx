@@ -6,7 +6,7 @@ import { useAnswer, useStore, useTick } from './store.ts'
 import { clock, exactClock, short } from './words.ts'
 
 interface History { now_ms?: number; series: { name: string; points: [number, number, number][] }[] }
-interface Curve { series: string; label: string; color: string; fill?: boolean; whole?: boolean; dashed?: boolean }
+interface Curve { series: string; label: string; color: string; fill?: boolean; whole?: boolean; dashed?: boolean; unit?: number }
 
 const STEP_S = 5
 const RANGES = [[5, '5 minutes'], [15, '15 minutes'], [60, '1 hour']] as const
@@ -23,29 +23,31 @@ const TRAFFIC: Curve[] = [
   { series: 'capacity_s', label: 'could be answered', color: '--faint', dashed: true },
 ]
 const TIMES: Curve[] = [
-  { series: 'p99_ms', label: '99 % within', color: '--line-3' },
-  { series: 'p50_ms', label: 'half within', color: '--line-1' },
+  { series: 'p99_ms', label: 'p99', color: '--line-3' },
+  { series: 'p50_ms', label: 'p50', color: '--line-1' },
 ]
 const REPLICAS: Curve[] = [{ series: 'replicas', label: 'run', color: '--line-2', fill: true, whole: true }]
 const CPU: Curve[] = [{ series: 'cpu_cores', label: 'cores', color: '--line-1', fill: true }]
+const MEMORY: Curve[] = [{ series: 'memory_bytes', label: 'MiB', color: '--mark', fill: true, unit: 2 ** 20 }]
 
 // One column of times for all curves, with gaps where a curve has no value.
 export function table(history: History, service: string, curves: Curve[], from: number, to: number, step: number): uPlot.AlignedData {
   const count = Math.max(1, Math.round((to - from) / step))
   const times = Array.from({ length: count + 1 }, (_, at) => (from + at * step) / 1000)
-  const columns = curves.map(({ series }) => {
+  const columns = curves.map(({ series, unit = 1 }) => {
     const column: (number | null)[] = times.map(() => null)
     const found = history.series.find(({ name }) => name === `service.${service}.${series}`)
     for (const [at, mean] of found?.points ?? []) {
       const row = Math.round((at - from) / step)
-      if (row >= 0 && row < column.length) column[row] = mean
+      if (row >= 0 && row < column.length) column[row] = mean / unit
     }
     return column
   })
   return [times, ...columns] as uPlot.AlignedData
 }
 
-export function Charts({ name, events }: { name: string; events: readonly Happening[] }) {
+// `counted`: the title of the chart of traffic.
+export function Charts({ name, events, counted }: { name: string; counted: string; events: readonly Happening[] }) {
   const store = useStore()
   const [minutes, setMinutes] = useState<number>(5)
   const [chosen, setChosen] = useState<Happening>()
@@ -76,10 +78,11 @@ export function Charts({ name, events }: { name: string; events: readonly Happen
         {chosen ? `${exactClock(chosen.at_ms, store.now())} ${chosen.subject}: ${chosen.cause}` : marks.length > 0 && 'A mark is a decision. Click one to read its cause.'}
       </p>
       <div class="charts">
-        {has('arrivals_s') && draw('Requests per second', TRAFFIC)}
+        {has('arrivals_s') && draw(counted, TRAFFIC)}
         {has('p99_ms') && draw('Response time, ms', TIMES)}
         {draw('Replicas', REPLICAS)}
-        {draw('Processor, cores', CPU)}
+        {draw('CPU, cores', CPU)}
+        {draw('Memory of all replicas, MiB', MEMORY)}
       </div>
     </section>
   )
@@ -101,8 +104,8 @@ function Chart({ title, name, history, minutes, to, step, curves, marks, onMark 
   const data = useMemo(() => table(history, name, curves, to - minutes * 60_000, to, step), [history, minutes, to])
   const place = useRef<HTMLDivElement>(null)
   const plot = useRef<uPlot>()
-  const now = useRef({ marks, onMark })
-  now.current = { marks, onMark }
+  const now = useRef({ marks, onMark, data })
+  now.current = { marks, onMark, data }
   useEffect(() => {
     const parent = place.current
     if (!parent) return
@@ -131,7 +134,7 @@ function Chart({ title, name, history, minutes, to, step, curves, marks, onMark 
           ...(curve.fill ? { fill: `${color(curve.color)}22` } : {}),
         }))],
         hooks: { draw: [(drawn) => { drawMarks(drawn, now.current.marks, color('--mark')) }] },
-      }, data, parent)
+      }, now.current.data, parent)
       plot.current.over.addEventListener('click', (event) => {
         const near = nearest(plot.current, now.current.marks, event.offsetX)
         if (near) now.current.onMark(near)

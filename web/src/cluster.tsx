@@ -1,7 +1,9 @@
 import { useMemo, useState } from 'preact/hooks'
 import { Actions, drainAction, removeBoxAction } from './act.tsx'
 import { headline, headlineThen } from './headline.ts'
-import { type Box, type NodeTop, type Service, type ServiceTop, byZone, folded, isDetail } from './state.ts'
+import { boxLink, serviceLink, stackLink } from './links.ts'
+import { LossSection } from './losses.tsx'
+import { type Box, type NodeTop, type Service, type ServiceTop, byZone, compareNames, folded, isDetail, toneOf } from './state.ts'
 import { Rows, SHORT, Tiles } from './parts.tsx'
 import { useAnswer, useStore, useTick } from './store.ts'
 import { Happenings } from './timeline.tsx'
@@ -20,7 +22,7 @@ export function ClusterPage() {
   const { tone, title, cause, link, lines, asides } = store.moment === undefined ? headline(state, now, store.silentSince) : headlineThen(state, store.moment, now)
   const [words, setWords] = useState('')
   const named = (name: string): boolean => name.toLowerCase().includes(words.trim().toLowerCase())
-  const services = useMemo(() => [...state.services.values()].sort((a, b) => names.compare(a.service, b.service)), [state.services])
+  const services = useMemo(() => [...state.services.values()].sort((a, b) => compareNames(a.service, b.service)), [state.services])
   const boxes = useMemo(() => [...state.nodes.values()].filter((box) => box.state !== 'left'), [state.nodes])
   const zones = useMemo(() => byZone(boxes.filter((box) => named(box.name))), [boxes, words])
   const loads = useMemo(() => ({
@@ -41,6 +43,7 @@ export function ClusterPage() {
         {asides.slice(0, LINES_MAX).map((line) => <p key={line.text} class="faint">{line.link ? <a href={line.link}>{line.text}</a> : line.text}</p>)}
         {asides.length > LINES_MAX && <p class="faint">and {asides.length - LINES_MAX} more boxes like these</p>}
       </section>
+      {services.length > 0 && store.moment === undefined && <LossSection />}
       {services.length + boxes.length > FIND_FROM && (
         <div class="filters"><label>Find a service or box <input type="search" value={words} onInput={(event) => { setWords(event.currentTarget.value) }} /></label></div>
       )}
@@ -64,7 +67,7 @@ export function ClusterPage() {
           </section>
           <section aria-labelledby="latest">
             <h2 id="latest">Latest</h2>
-            <Happenings events={folded(state.events.filter((event) => !isDetail(event))).slice(0, 6)} />
+            <Happenings events={folded(state.events.filter((event) => !isDetail(event)))} most={6} />
             <p><a href="#/timeline">All that happened</a></p>
           </section>
         </div>
@@ -73,14 +76,10 @@ export function ClusterPage() {
   )
 }
 
-interface Size { boxes: number; minimum: number; demand: number; maximum: number; short_by: number; unplug: string[] }
-
 // How many boxes are needed, and how many would be of use.
 function Sizes() {
-  const { answer: size } = useAnswer<Size>('/v1/size', useTick(SIZE_PAUSE))
-  if (!size || size.maximum === 0) return null
-  const more = size.short_by > 0 ? `${size.short_by} more would be needed for all that is asked for. ` : ''
-  return <p class="faint">{more}{size.minimum} would do, even after losing one; more than {size.maximum} would be idle.</p>
+  const { answer } = useAnswer<{ summary?: string }>('/v1/size', useTick(SIZE_PAUSE))
+  return answer?.summary ? <p class="faint">{answer.summary}</p> : null
 }
 
 // Pairs of boxes that do not reach each other directly.
@@ -98,20 +97,19 @@ function Detours() {
   )
 }
 
-const names = new Intl.Collator('en', { numeric: true })
-
-function ServiceTable({ services, loads }: { services: Service[]; loads: Map<string, ServiceTop> }) {
+// `ofStack`: all are of one stack, and their images stand in its place.
+export function ServiceTable({ services, loads, ofStack = false }: { services: Service[]; loads: Map<string, ServiceTop>; ofStack?: boolean }) {
   return (
     <table class={services.length > SHORT ? 'long' : ''}>
-      <thead><tr><th>Service</th><th class="wide">Stack</th><th>Replicas</th><th class="number">Requests/s</th><th class="number wide">99 % within</th><th class="number wide">Refused/s</th></tr></thead>
+      <thead><tr><th>Service</th><th class="wide">{ofStack ? 'Image' : 'Stack'}</th><th>Replicas</th><th class="number">Requests/s</th><th class="number wide">p99</th><th class="number wide">Refused/s</th></tr></thead>
       <Rows items={services} columns={6} draw={(service) => {
           const load = loads.get(service.service)
           return (
             <tr key={service.service}>
-              <th scope="row"><a href={`#/service/${encodeURIComponent(service.service)}`}>{service.service}</a></th>
-              <td class="wide faint">{service.stack}</td>
+              <th scope="row"><a href={serviceLink(service.service)}>{service.service}</a></th>
+              <td class="wide faint breaks">{ofStack ? service.image : <a href={stackLink(service.stack)}>{service.stack}</a>}</td>
               <td><Count service={service} /></td>
-              <td class="number">{load?.arrivals_s ? short(load.arrivals_s) : '-'}</td>
+              <td class="number">{load?.arrivals_s ? `${short(load.arrivals_s)}${load.counts ? ' conn.' : ''}` : '-'}</td>
               <td class="number wide">{load?.p99_ms != null ? `${short(load.p99_ms)} ms` : '-'}</td>
               <td class={`number wide ${load?.refused_s ? 'bad' : ''}`}>{load?.refused_s ? short(load.refused_s) : '-'}</td>
             </tr>
@@ -122,9 +120,14 @@ function ServiceTable({ services, loads }: { services: Service[]; loads: Map<str
 }
 
 export function Count({ service }: { service: Service }) {
-  if (service.done) return <>done</>
-  const tone = service.healthy >= service.desired ? 'good' : service.healthy === 0 ? 'bad' : 'busy'
-  return <span class={`count ${tone}`}>{service.healthy}<span class="faint"> of {service.desired}</span></span>
+  if (service.stopped && service.running === 0) return <span class="faint">stopped</span>
+  if (service.done && !service.failed) return <>done</>
+  return (
+    <>
+      <span class={`count ${toneOf(service)}`}>{service.healthy}<span class="faint"> of {service.desired}</span></span>
+      {service.failed && <> <span class="badge bad">rollout failed</span></>}
+    </>
+  )
 }
 
 // Every box works and has a door; what is special is told.
@@ -140,7 +143,7 @@ function Tile({ box, load }: { box: Box; load: NodeTop | undefined }) {
   return (
     <li class={`tile ${gone ? 'gone' : ''} ${box.trouble ? 'troubled' : ''}`}>
       <div class="row">
-        <a class="name" href={`#/box/${encodeURIComponent(box.name)}`}>{box.name}</a>
+        <a class="name" href={boxLink(box.name)}>{box.name}</a>
         {state && <span class={`badge ${gone ? 'bad' : 'busy'}`}>{state}</span>}
       </div>
       <p class="faint">{gone ? 'Its work runs elsewhere' : [load && plural(load.replicas, 'replica'), roleWords(box)].filter(Boolean).join(' · ')}</p>

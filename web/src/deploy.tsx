@@ -1,7 +1,9 @@
 // A compose file, what it would do, and then doing it.
+import { type ComponentChildren } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
+import { serviceLink, stackLink } from './links.ts'
 import { useStore } from './store.ts'
-import { plural } from './words.ts'
+import { messageOf, plural } from './words.ts'
 
 interface Step { replica?: string; node: string; to?: string; cause?: string }
 const KINDS = ['start', 'stop', 'restart', 'move'] as const
@@ -21,58 +23,76 @@ const STEPS_SHOWN = 8
 const PULL_WAIT = 30 * 60_000 // images come from a registry
 const LOOK_PAUSE = 500
 
-export function DeployPage() {
-  const { connection } = useStore()
-  const [text, setText] = useState('')
-  const [name, setName] = useState('')
-  const [plan, setPlan] = useState<Plan & { warnings: string[] }>()
-  const [busy, setBusy] = useState('')
-  const [failure, setFailure] = useState('')
-  const [stamp, setStamp] = useState('')
+interface Looked { of: string; plan: Plan & { warnings: string[] }; query: string }
 
+// The steps from a text to a deploy. A plan is shown, and deployed, only while the text is the one that it was made for.
+// `name`: of the stack, where the text has none. `base`: the revision of that stack which the text was made from. Without it the
+// deploy is refused if another one came after the plan.
+export function useDeploy(text: string, name: string, base?: number) {
+  const { connection } = useStore()
+  const [looked, setLooked] = useState<Looked>()
+  const [busy, setBusy] = useState('')
+  const [failure, setFailure] = useState({ of: '', text: '' })
+  const of = `${name} ${base ?? ''} ${text}`
   const read = (brings: boolean): Promise<Read> =>
     connection.ask<Read>(`/v1/compose?name=${encodeURIComponent(name)}${brings ? '&bring=1' : ''}`, 'POST', text, PULL_WAIT)
-  const attempt = async (what: string, work: () => Promise<void>): Promise<void> => {
+  const attempt = (what: string, work: () => Promise<void>): void => {
+    if (busy !== '') return
     setBusy(what)
-    setFailure('')
-    try {
-      await work()
-    } catch (reason) {
-      setFailure(reason instanceof Error ? reason.message : String(reason))
-    }
-    setBusy('')
+    setFailure({ of, text: '' })
+    work().catch((reason: unknown) => {
+      setFailure({ of, text: messageOf(reason) })
+      setLooked(undefined)
+    }).finally(() => { setBusy('') })
   }
-  const look = (): Promise<void> => attempt('Reading the file ...', async () => {
-    const { stack, warnings } = await read(false)
-    setPlan({ ...(await connection.ask<Plan>('/v1/plan', 'POST', stack)), warnings })
-  })
-  const deploy = (): Promise<void> => attempt('Fetching images and deploying ...', async () => {
-    const { stack } = await read(true)
-    const written = await connection.ask<{ stamp: string }>(`/v1/stacks/${encodeURIComponent(stack.name)}`, 'PUT', stack)
-    setStamp(written.stamp)
-  })
-  const change = (next: string): void => {
-    setText(next)
-    setPlan(undefined)
+  const newestOf = async (stack: string): Promise<number> =>
+    (await connection.ask<{ stack: string; revision: number }[]>('/v1/stacks')).find((each) => each.stack === stack)?.revision ?? 0
+  const look = (): void => {
+    attempt('Reading the file ...', async () => {
+      const { stack, warnings } = await read(false)
+      if (base !== undefined && stack.name !== name) throw new Error(`The file names the stack ${stack.name}, and this is ${name}. A new stack is made on the page Deploy.`)
+      const query = `?by=the+page&if_revision=${base ?? await newestOf(stack.name)}`
+      setLooked({ of, query, plan: { ...(await connection.ask<Plan>(`/v1/plan${query}`, 'POST', stack)), warnings } })
+    })
   }
-  if (plan && stamp) return <Course stack={plan.stack} stamp={stamp} onAgain={() => { setStamp(''); change('') }} />
+  const deploy = (onDeployed: (stamp: string) => void): void => {
+    attempt('Fetching images and deploying ...', async () => {
+      const { stack } = await read(true)
+      onDeployed((await connection.ask<{ stamp: string }>(`/v1/stacks/${encodeURIComponent(stack.name)}${looked?.query ?? ''}`, 'PUT', stack)).stamp)
+    })
+  }
+  return { plan: looked?.of === of ? looked.plan : undefined, busy, failure: failure.of === of ? failure.text : '', look, deploy }
+}
+
+export function DeployPage() {
+  const [text, change] = useState('')
+  const [name, setName] = useState('')
+  const [deployed, setDeployed] = useState<{ stack: string; stamp: string }>()
+  const { plan, busy, failure, look, deploy } = useDeploy(text, name)
+  if (deployed) {
+    return (
+      <Course stack={deployed.stack} stamp={deployed.stamp}>
+        <p><a href={stackLink(deployed.stack)}>To the stack</a> · <button class="quiet" onClick={() => { setDeployed(undefined); change('') }}>Deploy another file</button></p>
+      </Course>
+    )
+  }
   return (
     <section>
       <h1>Deploy</h1>
       <p>Paste a compose file, or choose one. Nothing happens before you have seen what it would do.</p>
-      <form class="deploy" onSubmit={(event) => { event.preventDefault(); void look() }}>
+      <form class="deploy" onSubmit={(event) => { event.preventDefault(); look() }}>
         <textarea aria-label="Compose file" required spellcheck={false} rows={14} placeholder={EXAMPLE} value={text}
           onInput={(event) => { change(event.currentTarget.value) }} />
         <div class="filters">
           <label>or a file <input type="file" accept=".yaml,.yml" onChange={(event) => { void event.currentTarget.files?.[0]?.text().then(change) }} /></label>
-          <label>Stack <input value={name} placeholder="as the file says" pattern="[A-Za-z0-9][A-Za-z0-9_.\-]*" onInput={(event) => { setName(event.currentTarget.value); setPlan(undefined) }} /></label>
+          <label>Stack <input value={name} placeholder="as the file says" pattern="[A-Za-z0-9][A-Za-z0-9_.\-]*" onInput={(event) => { setName(event.currentTarget.value) }} /></label>
           {text === '' && <button type="button" onClick={() => { change(EXAMPLE) }}>Use the example</button>}
-          {!plan && <button class="main" disabled={busy !== ''}>Show what it would do</button>}
+          <button class={plan ? '' : 'main'}>Show what it would do</button>
         </div>
       </form>
       <p role="status" class="faint">{busy}</p>
       {failure && <p class="bad lines" role="alert">{failure}</p>}
-      {plan && <Preview plan={plan} busy={busy !== ''} onDeploy={() => { void deploy() }} />}
+      {plan && <Preview plan={plan} onDeploy={() => { deploy((stamp) => { setDeployed({ stack: plan.stack, stamp }) }) }} />}
       <p class="faint">What lies beside a file (folders, secrets, images that are built) only <code>homeostat deploy</code> can send, on the computer that has it.</p>
     </section>
   )
@@ -81,7 +101,7 @@ export function DeployPage() {
 const HEADS: Record<string, string> = { new: 'is new', removed: 'is not in the file any more, and stops', version: 'gets a new version', settings: 'changes without a restart', none: 'stays as it is' }
 const VERBS: Record<Kind, string> = { start: 'starts', stop: 'stops', restart: 'restarts', move: 'moves' }
 
-function Preview({ plan, busy, onDeploy }: { plan: Plan & { warnings: string[] }; busy: boolean; onDeploy: () => void }) {
+export function Preview({ plan, onDeploy, children }: { plan: Looked['plan']; onDeploy: () => void; children?: ComponentChildren }) {
   const { state } = useStore()
   const lacks = state.status?.short ?? []
   // What another stack lacks already is not this file's doing.
@@ -90,6 +110,7 @@ function Preview({ plan, busy, onDeploy }: { plan: Plan & { warnings: string[] }
   return (
     <section aria-labelledby="plan">
       <h2 id="plan">{plan.changes ? `What a deploy of ${plan.stack} would do` : `A deploy of ${plan.stack} would change nothing`}</h2>
+      {children}
       <ul class="plan">
         {plan.services.map((service) => (
           <li key={service.service}>
@@ -104,37 +125,42 @@ function Preview({ plan, busy, onDeploy }: { plan: Plan & { warnings: string[] }
       </ul>
       {short.map((each) => <p key={each.service} class="bad">{plural(each.missing, 'replica')} of {each.service} would find no place: {each.reason}</p>)}
       {plan.warnings.length > 0 && <details><summary>{plural(plan.warnings.length, 'warning')}</summary><ul>{plan.warnings.map((line) => <li key={line}>{line}</li>)}</ul></details>}
-      {plan.changes && <button class="main" disabled={busy} onClick={onDeploy}>Deploy {plan.stack}</button>}
+      {plan.changes && <button class="main" onClick={onDeploy}>Deploy {plan.stack}</button>}
     </section>
   )
 }
 
 // How far it has come, until it is well or has failed.
-function Course({ stack, stamp, onAgain }: { stack: string; stamp: string; onAgain: () => void }) {
+export function Course({ stack, stamp, children }: { stack: string; stamp: string; children?: ComponentChildren }) {
   const { connection, state } = useStore()
   const [progress, setProgress] = useState<Progress>()
   const ill = new Set([...state.replicas.values()].filter(({ error, health }) => error !== '' && health !== 'healthy').map(({ service }) => service))
   const failed = progress?.failed ? [...state.services.values()].filter((service) => service.stack === stack && ill.has(service.service)) : []
   useEffect(() => {
     let timer = 0
+    let wanted = true
     const look = async (): Promise<void> => {
       const path = `/v1/stacks/${encodeURIComponent(stack)}/progress?stamp=${encodeURIComponent(stamp)}`
       const told = await connection.ask<Progress>(path).catch(() => undefined)
+      if (!wanted) return
       if (told) setProgress(told)
       if (!told?.done && !told?.failed) timer = window.setTimeout(() => { void look() }, LOOK_PAUSE)
     }
     void look()
-    return () => { clearTimeout(timer) }
+    return () => {
+      wanted = false
+      clearTimeout(timer)
+    }
   }, [connection, stack, stamp])
   const title = progress?.done ? `${stack} is healthy` : progress?.failed ? `${stack} does not get healthy` : `${stack} is being deployed`
   return (
     <section class={`headline ${progress?.done ? 'good' : progress?.failed ? 'bad' : 'busy'}`} aria-live="polite">
-      <h1>{title}</h1>
+      {children ? <h1>{title}</h1> : <h3>{title}</h3>}
       {progress?.reason && <p>{progress.reason}</p>}
       <ul>{progress?.lines.map((line) => <li key={line}>{line}</li>)}</ul>
       {progress?.warnings.map((line) => <p key={line}>{line}</p>)}
-      {failed.map(({ service }) => <p key={service}><a href={`#/service/${encodeURIComponent(service)}`}>What {service} printed, and how to go back</a></p>)}
-      <p><a href="#/">To the cluster</a> · <button class="quiet" onClick={onAgain}>Deploy another file</button></p>
+      {failed.map(({ service }) => <p key={service}><a href={serviceLink(service)}>Logs of {service}</a></p>)}
+      {children}
     </section>
   )
 }

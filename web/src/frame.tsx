@@ -1,17 +1,21 @@
 // What surrounds every page: the way to the others, and the state of the connection.
 import { useEffect, useRef, useState } from 'preact/hooks'
 import { BoxPage } from './box.tsx'
+import { CertificatesPage } from './certificates.tsx'
 import { ClusterPage } from './cluster.tsx'
 import { DeployPage } from './deploy.tsx'
 import { TRUSTED } from './login.tsx'
 import { JobPage, JobsPage } from './jobs.tsx'
 import { ObjectPage } from './objects.tsx'
 import { LOOK_BACK_MS } from './past.ts'
+import { SecretsPage } from './secrets.tsx'
 import { ServicePage } from './service.tsx'
+import { StackPage, StacksPage } from './stack.tsx'
 import { isHere } from './state.ts'
 import { useStore } from './store.ts'
 import { TimelinePage } from './timeline.tsx'
-import { exactClock } from './words.ts'
+import { VolumePage, VolumesPage } from './volumes.tsx'
+import { exactClock, messageOf } from './words.ts'
 
 // #/service/web -> ['service', 'web']
 function useRoute(): string[] {
@@ -34,7 +38,29 @@ function useRoute(): string[] {
   return route
 }
 
-const TITLES: Record<string, string> = { timeline: 'Timeline', jobs: 'Jobs and data', deploy: 'Deploy' }
+const TITLES: Record<string, string> = {
+  stacks: 'Stacks', timeline: 'Timeline', volumes: 'Volumes', jobs: 'Jobs and data', certificates: 'Certificates', secrets: 'Secrets', deploy: 'Deploy',
+}
+const ONLY_NOW = ['volumes', 'volume', 'jobs', 'job', 'object', 'certificates', 'secrets'] // pages that cannot look back
+
+function Page({ page, name }: { page: string; name: string }) {
+  switch (page) {
+    case 'stacks': return <StacksPage />
+    case 'stack': return <StackPage key={name} name={name} />
+    case 'service': return <ServicePage key={name} name={name} />
+    case 'box': return <BoxPage key={name} name={name} />
+    case 'timeline': return <TimelinePage about={name} />
+    case 'volumes': return <VolumesPage />
+    case 'volume': return <VolumePage key={name} name={name} />
+    case 'jobs': return <JobsPage />
+    case 'job': return <JobPage key={name} name={name} />
+    case 'object': return <ObjectPage key={name} name={name} />
+    case 'certificates': return <CertificatesPage />
+    case 'secrets': return <SecretsPage />
+    case 'deploy': return <DeployPage />
+    default: return <ClusterPage />
+  }
+}
 
 export function Frame({ onLeave }: { onLeave: () => void }) {
   const [page = '', name = ''] = useRoute()
@@ -54,8 +80,12 @@ export function Frame({ onLeave }: { onLeave: () => void }) {
         <strong>Homeostat</strong>
         <nav aria-label="Pages">
           <a href="#/" {...at('', 'service', 'box')}>Cluster</a>
+          <a href="#/stacks" {...at('stacks', 'stack')}>Stacks</a>
           <a href="#/timeline" {...at('timeline')}>Timeline</a>
+          <a href="#/volumes" {...at('volumes', 'volume')}>Volumes</a>
           <a href="#/jobs" {...at('jobs', 'job', 'object')}>Jobs and data</a>
+          <a href="#/certificates" {...at('certificates')}>Certificates</a>
+          {store.may('deploy') && <a href="#/secrets" {...at('secrets')}>Secrets</a>}
           {store.may('deploy') && <a href="#/deploy" {...at('deploy')}>Deploy</a>}
         </nav>
         {store.moment === undefined && <button class="quiet" onClick={() => { store.lookBack(store.now() - 60_000) }}>Look back</button>}
@@ -64,14 +94,8 @@ export function Frame({ onLeave }: { onLeave: () => void }) {
       <Connected />
       {store.moment !== undefined && <LookBack moment={store.moment} />}
       <main ref={main} tabIndex={-1}>
-        {page === 'service' ? <ServicePage key={name} name={name} />
-          : page === 'box' ? <BoxPage key={name} name={name} />
-            : page === 'timeline' ? <TimelinePage about={name} />
-              : page === 'deploy' ? <DeployPage />
-                : page === 'jobs' ? <JobsPage />
-                  : page === 'job' ? <JobPage key={name} name={name} />
-                    : page === 'object' ? <ObjectPage key={name} name={name} />
-                      : <ClusterPage />}
+        {store.moment !== undefined && ONLY_NOW.includes(page) && <p class="busy">This page shows the present.</p>}
+        <Page page={page} name={name} />
       </main>
       <Spares />
     </>
@@ -121,7 +145,7 @@ function Connected() {
       const { token, id } = await connection.ask<{ token: string; id: string }>('/v1/tokens', 'POST', { use: 'api', ttl_s: 60 })
       location.assign(`${connection.origin}/#login=${token},${id}`)
     } catch (reason) {
-      setFailure(reason instanceof Error ? reason.message : String(reason))
+      setFailure(messageOf(reason))
     }
   }
   return (

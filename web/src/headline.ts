@@ -1,4 +1,5 @@
 // The first line of the page: all is well since when, or what does not run and what is being done.
+import { boxLink, serviceLink, stackLink } from './links.ts'
 import { type ServiceTop, type State, isHere } from './state.ts'
 import { clock } from './words.ts'
 
@@ -18,9 +19,6 @@ const TROUBLED: Record<string, string> = {
   unreachable: 'cannot be reached; its work is being replaced',
 }
 
-const serviceLink = (name: string): string => `#/service/${encodeURIComponent(name)}`
-const boxLink = (name: string): string => `#/box/${encodeURIComponent(name)}`
-
 // `silentSince`: no box has answered the page since then.
 export function headline(state: State, now: number, silentSince?: number): Headline {
   const { status } = state
@@ -35,9 +33,13 @@ export function headline(state: State, now: number, silentSince?: number): Headl
     const line = { text, cause, link: serviceLink(service) }
     ;(healthy === 0 ? bad : busy).push(line)
   }
+  const failed = status.failed ?? []
+  for (const { stack, service, cause, serving } of failed) {
+    if (serving || !down.has(service)) bad.push({ text: `The rollout of ${service} failed${serving ? '; the version before still serves' : ''}`, cause, link: stackLink(stack) })
+  }
   // These run, and not all that was asked for does.
   for (const { service, reason } of status.short) {
-    if (!down.has(service)) busy.push({ text: reason.startsWith(service) ? reason : `${service}: ${reason}`, link: serviceLink(service) })
+    if (!down.has(service) && !failed.some((each) => each.service === service)) busy.push({ text: reason.startsWith(service) ? reason : `${service}: ${reason}`, link: serviceLink(service) })
   }
   for (const load of state.top.services) {
     const line = down.has(load.service) ? undefined : losing(load)

@@ -141,7 +141,7 @@ function Failures({ job }: { job: JobInFull }) {
       <h2>Failed</h2>
       <ul class="plain">{job.failures.slice(0, SHOWN_MAX).map((failure) => {
         const words = lastWords(output, failure)
-        return <li key={failure}><span class="bad">{failure}</span>{words.length > 0 && <pre class="words">{words.map(logLine).join('\n')}</pre>}</li>
+        return <li key={failure}><span class="bad">{failure}</span>{words.length > 0 && <pre class="words">{words.map((line) => logLine(line)).join('\n')}</pre>}</li>
       })}</ul>
       {job.failed > job.failures.length && <p class="faint">and {job.failed - job.failures.length} more</p>}
     </section>

@@ -1,6 +1,17 @@
-// Long lists in parts: only those near the window are drawn, so that a thousand boxes cost as little as fifty.
+// Parts of many pages. Of long lists only what is near the window is drawn, so that a thousand boxes cost as little as fifty.
 import { type ComponentChildren, type JSX } from 'preact'
 import { useEffect, useRef, useState } from 'preact/hooks'
+import { serviceLink } from './links.ts'
+
+// In place of an answer that has not come.
+export function Unanswered({ failure }: { failure: string | undefined }) {
+  return <p class={failure ? 'bad' : 'faint'}>{failure ?? 'Asking ...'}</p>
+}
+
+export function ServiceLinks({ names }: { names: string[] }) {
+  if (names.length === 0) return <span class="faint">no service</span>
+  return <>{names.map((name, at) => <span key={name} class="breaks">{at > 0 && ', '}<a href={serviceLink(name)}>{name}</a></span>)}</>
+}
 
 const MARGIN = '500px' // above and below the window
 export const SHORT = 80 // lists up to this length are drawn whole

@@ -72,7 +72,7 @@ export function stateAt(state: State, at: number): State {
     const deployedLater = state.events.some((event) => event.kind === 'intent.deploy' && event.subject === service.stack && event.at_ms > at)
     if (own.length === 0 && deployedLater && !events.some((event) => isAbout(event, name))) continue
     const healthy = own.filter(isHealthy).length
-    services.set(name, { ...service, running: healthy, healthy })
+    services.set(name, { ...service, running: healthy, healthy, failed: false, stopped: false })
   }
   // Those that were removed since. What was wanted of them is not known: all that was there stands for it.
   for (const { service: name } of replicas.values()) {

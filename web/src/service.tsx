@@ -2,15 +2,18 @@ import { useState } from 'preact/hooks'
 import { Actions, serviceActions } from './act.tsx'
 import { Charts } from './chart.tsx'
 import { Count } from './cluster.tsx'
+import { Facts } from './facts.tsx'
+import { boxLink, serviceLink } from './links.ts'
 import { Logs } from './logs.tsx'
 import { Shell } from './shell.tsx'
+import { RolloutFailed } from './stack.tsx'
 import { type Replica, type ServiceTop, folded, isAbout, isDetail } from './state.ts'
 import { useAnswer, useStore } from './store.ts'
 import { Happenings } from './timeline.tsx'
 import { bytes, localTimes, short } from './words.ts'
 
 export function ServicePage({ name }: { name: string }) {
-  const { state } = useStore()
+  const { state, moment } = useStore()
   const service = state.services.get(name)
   const events = state.events.filter((event) => isAbout(event, name) && !isDetail(event))
   if (!service) {
@@ -18,29 +21,31 @@ export function ServicePage({ name }: { name: string }) {
       <section>
         <h1>{name}</h1>
         <p>No service has this name now. <a href="#/">All services</a></p>
-        <Happenings events={folded(events).slice(0, 20)} />
+        <Happenings events={folded(events)} most={20} />
       </section>
     )
   }
   const replicas = [...state.replicas.values()].filter((replica) => replica.service === name)
   const load = state.top.services.find((each) => each.service === name)
-  const ails = replicas.some(({ state: now, health, error }) => error !== '' && (now === 'backoff' || health !== 'healthy'))
+  const failed = moment === undefined ? state.status?.failed?.find((each) => each.service === name) : undefined
+  const ails = failed !== undefined || replicas.some(({ state: now, health, error }) => error !== '' && (now === 'backoff' || health !== 'healthy'))
   return (
     <>
       <section>
         <h1>{name}</h1>
-        <Why name={name} when={`${service.desired} ${service.healthy} ${service.running}`} />
+        {failed ? <RolloutFailed failed={failed} /> : <Why name={name} when={`${service.desired} ${service.healthy} ${service.running}`} />}
         <dl class="figures">
           <div><dt>Replicas</dt><dd><Count service={service} /></dd></div>
           {load && <Loads load={load} />}
         </dl>
         <Actions label={`Actions for ${name}`} actions={serviceActions(service)} />
+        <Facts service={service} />
       </section>
       {ails && <LogSection name={name} ails />}
-      <Charts name={name} events={events} />
+      <Charts name={name} events={events} counted={load?.counts ? 'Connections per second' : 'Requests per second'} />
       <section><h2>Replicas</h2><Replicas replicas={replicas} /></section>
       {!ails && <LogSection name={name} />}
-      <section><h2>What happened to it</h2><Happenings events={folded(events).slice(0, 12)} /><p><a href={`#/timeline/${encodeURIComponent(name)}`}>All of it</a></p></section>
+      <section><h2>What happened to it</h2><Happenings events={folded(events)} most={12} /><p><a href={`#/timeline/${encodeURIComponent(name)}`}>All of it</a></p></section>
     </>
   )
 }
@@ -48,9 +53,9 @@ export function ServicePage({ name }: { name: string }) {
 function Loads({ load }: { load: ServiceTop }) {
   return (
     <>
-      <div><dt>Requests/s</dt><dd>{short(load.arrivals_s ?? 0)}</dd></div>
+      <div><dt>{load.counts ? 'Connections/s' : 'Requests/s'}</dt><dd>{short(load.arrivals_s ?? 0)}</dd></div>
       <div><dt>Refused/s</dt><dd class={load.refused_s ? 'bad' : ''}>{short(load.refused_s ?? 0)}</dd></div>
-      <div><dt>99 % within</dt><dd>{load.p99_ms != null ? `${short(load.p99_ms)} ms` : '-'}</dd></div>
+      <div><dt>p99</dt><dd>{load.p99_ms != null ? `${short(load.p99_ms)} ms` : '-'}</dd></div>
       <div><dt>CPU</dt><dd>{short(load.cpu ?? 0)} cores</dd></div>
       <div><dt>Memory</dt><dd>{bytes(load.memory_bytes ?? 0)}</dd></div>
     </>
@@ -64,8 +69,8 @@ function LogSection({ name, ails = false }: { name: string; ails?: boolean }) {
   if (!store.may('deploy') || store.moment !== undefined) return null
   return (
     <section>
-      <h2>Output</h2>
-      {open ? <Logs name={name} /> : <button onClick={() => { setOpen(true) }}>Show what it prints</button>}
+      <h2>Logs</h2>
+      {open ? <Logs name={name} focus={!ails} /> : <button onClick={() => { setOpen(true) }}>Show logs</button>}
     </section>
   )
 }
@@ -103,8 +108,8 @@ export function Replicas({ replicas, ofBox = false }: { replicas: Replica[]; ofB
           const good = replica.state === 'running' && replica.health === 'healthy'
           return (
             <tr key={replica.replica}>
-              <th scope="row">{ofBox ? <a href={`#/service/${encodeURIComponent(replica.service)}`}>{replica.replica}</a> : replica.replica}</th>
-              {!ofBox && <td><a href={`#/box/${encodeURIComponent(replica.node)}`}>{replica.node}</a></td>}
+              <th scope="row">{ofBox ? <a href={serviceLink(replica.service)}>{replica.replica}</a> : replica.replica}</th>
+              {!ofBox && <td><a href={boxLink(replica.node)}>{replica.node}</a></td>}
               <td><span class={good ? 'good' : 'busy'}>{good ? 'healthy' : `${STATES[replica.state] ?? replica.state}${replica.health === 'unhealthy' ? ', unhealthy' : ''}`}</span>
                 {replica.error && !good && <div class="bad">{replica.error}</div>}</td>
               <td class="number wide">{replica.restarts}</td>

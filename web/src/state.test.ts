@@ -3,7 +3,8 @@ import { test } from 'node:test'
 import { headline } from './headline.ts'
 import { messages, pieces } from './lines.ts'
 import { stateAt } from './past.ts'
-import { type Box, type News, type Service, type State, type Status, apply, byZone, folded, isAbout, nothing } from './state.ts'
+import { isFailure, routineWords, withRoutineFolded } from './routine.ts'
+import { type Box, type News, type Service, type State, type Status, apply, byZone, folded, isAbout, nothing, toneOf } from './state.ts'
 import { LINE_MAX, bytes, clock, lastWords, localTimes, logLine, short, span } from './words.ts'
 
 const NOW = new Date(2026, 4, 7, 14, 2).getTime()
@@ -48,6 +49,8 @@ void test('the first line names the worst', () => {
       'busy', 'web refuses 30 % of its requests'],
     ['a request is refused now and then', { services: { web }, top: { nodes: [], services: [{ service: 'web', arrivals_s: 900, errors_s: 2 }] } },
       'good', 'All is well since 14:01'],
+    ['a rollout failed and all replicas run', { services: { web }, status: { ...status, failed: [{ stack: 'shop', service: 'web', revision: 2, at_ms: NOW, cause: 'exit 1', serving: true }] } },
+      'bad', 'The rollout of web failed; the version before still serves'],
     ['a box is silent', { services: { web }, nodes: { b: box('b', { state: 'suspect' }) } }, 'busy', 'b does not answer; the others are finding out whether it is gone'],
     ['a dead box whose work runs elsewhere is no alarm', { services: { web }, nodes: { b: box('b', { state: 'dead' }) } }, 'good', 'All is well since 14:01'],
   ]
@@ -83,6 +86,28 @@ void test('a line of a megabyte is cut, and colours of a terminal are left out',
   assert.equal(logLine('\u001b[31mred\u001b[0m'), 'red')
   const cut = logLine('x'.repeat(2 ** 20))
   assert.ok(cut.length < LINE_MAX + 100 && cut.includes('1.0 MiB'), cut.slice(-80))
+})
+
+void test('nothing that a terminal would obey reaches the page', () => {
+  const rows = [['\u001b]0;title\u0007a', 'a'], ['\u001b]8;;http://x\u001b\\a\u001b]8;;\u001b\\', 'a'], ['\u001b[2J\u001b(Ba\u001bc', 'a'], ['\u001b[38:5:1ma', 'a'],
+    ['10 %\r20 %\r', '10 % 20 %'], ['a\u0000\u0008\u202eb\tc\u001b', 'ab\tc'], ['\u001b[1ma'.repeat(LINE_MAX / 2), 'a'.repeat(LINE_MAX / 2)]]
+  for (const [line = '', plain] of rows) assert.equal(logLine(line), plain)
+})
+
+void test('of a long line the part that was searched for is shown', () => {
+  assert.match(logLine(`${'x'.repeat(2 ** 20)}needle`, 'needle'), /^\.\.\. x+needle \.\.\. \(1\.0 MiB/)
+})
+
+void test('routine steps in a row are one, and a failure is never among them', () => {
+  const of = (kind: string, cause = 'because') => ({ ...event(1, 'web-3fa9c1de'), kind, cause })
+  const rows = withRoutineFolded(['plan.start', 'replica.running', 'replica.backoff', 'plan.stop', 'plan.lost', 'some.news'].map((kind) => of(kind)))
+  assert.deepEqual(rows.map((row) => (Array.isArray(row) ? routineWords(row) : `${row.kind} ${isFailure(row)}`)),
+    ['2 routine steps for web', 'replica.backoff true', 'plan.stop false', 'plan.lost true', 'some.news false'])
+  assert.deepEqual([of('replica.done', 'exited with code 0'), of('replica.done', 'exited with code 3'), of('backup.test-failed')].map(isFailure), [false, true, true])
+})
+
+void test('a service whose rollout failed is not green, though all its replicas are healthy', () => {
+  assert.deepEqual([web, { ...web, failed: true }, { ...web, desired: 0, healthy: 0, stopped: true }].map(toneOf), ['good', 'bad', 'faint'])
 })
 
 function stream(...parts: string[]): ReadableStream<Uint8Array> {

@@ -6,12 +6,16 @@ export interface Saying { nodes: string[]; what: string }
 // A service with fewer healthy replicas than people asked for.
 export interface Outage { service: string; healthy: number; wanted: number; since_ms: number; or_earlier: boolean; cause: string }
 
+// It stays until a person deploys, rolls back or stops. `serving`: an earlier version still does.
+export interface FailedRollout { stack: string; service: string; revision: number; at_ms: number; cause: string; serving: boolean }
+
 export interface Status {
   node: string
   steady: boolean
   steady_s?: number
   pending: string[]
   down: Outage[]
+  failed?: FailedRollout[] // a box of version 0.2 tells none
   short: Shortage[]
   trouble: Saying[]
   notes: Saying[]
@@ -37,6 +41,13 @@ export interface Service {
   running: number
   healthy: number
   done: boolean
+  // A box of version 0.2 tells none of these.
+  image?: string
+  ports?: string[]
+  urls?: string[]
+  since_ms?: number
+  stopped?: boolean
+  failed?: boolean // its rollout
 }
 
 export interface Replica {
@@ -76,6 +87,7 @@ export interface NodeTop {
 }
 export interface ServiceTop {
   service: string
+  counts?: 'connections' // in place of requests, where its ports are plain TCP
   arrivals_s?: number
   refused_s?: number
   errors_s?: number
@@ -135,7 +147,25 @@ export function apply(state: State, news: News, now: number): State {
   }
 }
 
+const collator = new Intl.Collator('en', { numeric: true })
+export const compareNames = (a: string, b: string): number => collator.compare(a, b)
+
 export const isHere = (box: Box): boolean => !['dead', 'left'].includes(box.state)
+
+export function toneOf({ failed, stopped, done, healthy, desired }: Service): 'good' | 'busy' | 'bad' | 'faint' {
+  if (failed) return 'bad'
+  if (stopped) return 'faint'
+  return done || healthy >= desired ? 'good' : healthy === 0 ? 'bad' : 'busy'
+}
+
+// Stacks and their services, both by name.
+export function byStack(services: Iterable<Service>): [string, Service[]][] {
+  const stacks = new Map<string, Service[]>()
+  for (const service of [...services].sort((a, b) => compareNames(a.service, b.service))) {
+    if (!stacks.get(service.stack)?.push(service)) stacks.set(service.stack, [service])
+  }
+  return [...stacks].sort(([a], [b]) => compareNames(a, b))
+}
 
 // The steps between a decision about a replica and its outcome, the tokens that each log-in makes, and which box has which role.
 export const isDetail = (event: Happening): boolean => /^(replica\.(preparing|starting|draining|stopping)|intent\.(token|node-admitted).*|role\..*)$/.test(event.kind)
@@ -178,8 +208,6 @@ export function byZone(boxes: Iterable<Box>): [string, Box[]][] {
     const zone = box.labels['zone'] ?? ''
     zones.set(zone, [...(zones.get(zone) ?? []), box])
   }
-  const collator = new Intl.Collator('en', { numeric: true })
-  const compare = (a: string, b: string): number => collator.compare(a, b)
-  for (const group of zones.values()) group.sort((a, b) => compare(a.name, b.name))
-  return [...zones].sort(([a], [b]) => (a === '' ? 1 : b === '' ? -1 : compare(a, b)))
+  for (const group of zones.values()) group.sort((a, b) => compareNames(a.name, b.name))
+  return [...zones].sort(([a], [b]) => (a === '' ? 1 : b === '' ? -1 : compareNames(a, b)))
 }

@@ -2,9 +2,11 @@
 import { createContext } from 'preact'
 import { useContext, useEffect, useState } from 'preact/hooks'
 import { ApiError, Connection, type Link } from './connection.ts'
+import type { Draft } from './edit.tsx'
 import { type Session } from './session.ts'
 import { stateAt } from './past.ts'
 import { type News, type State, apply, nothing } from './state.ts'
+import { messageOf } from './words.ts'
 
 // What a token may do; each may do what those before it may.
 const ROLES = ['read', 'deploy', 'admin'] as const
@@ -21,6 +23,7 @@ export class Store {
   silentSince: number | undefined // no box has answered since then
   spares: string[] | undefined // boxes that this page could go on with; undefined: not asked yet
   readonly connection: Connection
+  readonly drafts = new Map<string, Draft>() // by stack: an edit outlives a look at another page
   private role: Role = 'read' // of the person's token, until a box says it
   private clockAhead = 0 // of the boxes, compared with this browser, in ms
   private readonly readers = new Set<() => void>()
@@ -159,16 +162,16 @@ export function useTick(pause: number): number {
 
 // The answer to a GET, asked again whenever `when` changes.
 // eslint-disable-next-line @typescript-eslint/no-unnecessary-type-parameters -- the caller knows what the API answers
-export function useAnswer<T>(path: string, when: unknown): { answer?: T; failure?: string } {
+export function useAnswer<T>(path: string, when: unknown, wait?: number): { answer?: T; failure?: string } {
   const { connection } = useStore()
   const [result, set] = useState<{ path: string; answer?: T; failure?: string }>({ path })
   useEffect(() => {
     let wanted = true
-    connection.ask<T>(path).then(
+    connection.ask<T>(path, 'GET', undefined, wait).then(
       (answer) => { if (wanted) set({ path, answer }) },
       (failure: unknown) => {
         if (!wanted) return
-        const next = { path, failure: failure instanceof Error ? failure.message : String(failure) }
+        const next = { path, failure: messageOf(failure) }
         // What is known stays while the box does not answer: the page says that by itself.
         set((before) => (failure instanceof ApiError || before.path !== path || !before.answer ? next : before))
       },

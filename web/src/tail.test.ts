@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { Tail } from './tail.ts'
+import { LongLines, Tail } from './tail.ts'
 
 const says = (tail: Tail): string => tail.lines().map(({ line }) => line).join(' ')
 
@@ -21,4 +21,11 @@ void test('the newest lines are kept, whatever came last', () => {
   const tail = new Tail(3)
   for (const at_ms of [5, 6, 7, 1, 2, 3, 4, 8]) tail.take({ at_ms, replica: 'a', line: String(at_ms) })
   assert.equal(says(tail), '6 7 8')
+})
+
+void test('of a line that comes in pieces the first and the rest stay, and so does every other line', () => {
+  const long = new LongLines()
+  const full = 'x'.repeat(16_384)
+  const pieces = [['a', full], ['b', 'é'.repeat(8192)], ['a', full], ['b', full], ['a', 'rest'], ['a', full], ['a', 'short']]
+  assert.deepEqual(pieces.map(([replica = '', line = '']) => long.isMiddle({ at_ms: 1, replica, line })), [false, false, true, true, false, false, false])
 })

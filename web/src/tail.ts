@@ -43,3 +43,20 @@ export class Tail {
     return this.kept.slice()
   }
 }
+
+const PIECE_BYTES = 16_380 // a box cuts longer lines into pieces of 16 KiB, less a letter that would be torn
+const encoder = new TextEncoder()
+
+const isFullPiece = (line: string): boolean => line.length * 3 >= PIECE_BYTES && encoder.encode(line).length >= PIECE_BYTES
+
+// Finds the middle pieces of very long lines, which would push all other lines away. The first piece and the rest stay.
+export class LongLines {
+  private readonly within = new Set<string>() // replicas whose last piece was full
+
+  isMiddle({ replica, line }: Told): boolean {
+    const followsFull = this.within.delete(replica)
+    if (!isFullPiece(line)) return false
+    this.within.add(replica)
+    return followsFull
+  }
+}

@@ -1,10 +1,13 @@
 import { useState } from 'preact/hooks'
+import { boxLink, serviceLink } from './links.ts'
+import { isFailure, routineWords, withRoutineFolded } from './routine.ts'
 import { type Happening, type Told, folded, isAbout, isDetail } from './state.ts'
 import { useAnswer, useStore } from './store.ts'
 import { clock, exactClock, localTimes } from './words.ts'
 
 const GROUPS: [string, string, RegExp][] = [
   ['main', 'What matters', /./],
+  ['failures', 'Failures', /./],
   ['people', 'Asked by people', /^intent\./],
   ['decisions', 'Decisions', /^(plan|scale|rollout|service|volume|region)\./],
   ['replicas', 'Replicas', /^replica\./],
@@ -21,6 +24,7 @@ export function TimelinePage({ about }: { about: string }) {
   const wanted = words.toLowerCase().split(/\s+/).filter(Boolean)
   const found = state.events.filter((event) => {
     if ((about && !isAbout(event, about)) || !pattern.test(event.kind) || (group === 'main' && isDetail(event))) return false
+    if (group === 'failures' && !isFailure(event)) return false
     const text = `${event.kind} ${event.subject} ${event.cause}`.toLowerCase()
     return wanted.every((word) => text.includes(word))
   })
@@ -35,32 +39,59 @@ export function TimelinePage({ about }: { about: string }) {
         <label>with the words <input type="search" value={words} onInput={(event) => { setWords(event.currentTarget.value) }} /></label>
         {about && <a href="#/timeline">Everything else too</a>}
       </div>
-      <Happenings events={rows.slice(0, SHOWN_MAX)} />
-      {rows.length > SHOWN_MAX && <p class="faint">{rows.length - SHOWN_MAX} older ones are not shown. Filter to see them.</p>}
+      <Happenings events={rows} most={SHOWN_MAX} folds={group === 'main' && wanted.length === 0} counts />
     </section>
   )
 }
 
-export function Happenings({ events }: { events: readonly Told[] }) {
-  const store = useStore()
-  const now = store.now()
+interface HappeningsProps {
+  events: readonly Told[] // the newest first
+  most: number // rows
+  folds?: boolean // routine steps that follow each other are one row
+  counts?: boolean // says how many rows are left out
+}
+
+export function Happenings({ events, most, folds = true, counts = false }: HappeningsProps) {
+  const now = useStore().now()
   if (events.length === 0) return <p class="faint">Nothing.</p>
+  const rows = folds ? withRoutineFolded(events) : events
+  const keyOf = (event: Told | undefined): string => (event ? `${event.times ? 'again' : event.at_ms} ${event.kind} ${event.subject} ${event.node}` : '')
   return (
-    <ol class="events">
-      {events.map((event) => <Row key={`${event.times ? 'again' : event.at_ms} ${event.kind} ${event.subject} ${event.node}`} event={event} now={now} />)}
-    </ol>
+    <>
+      <ol class="events">
+        {rows.slice(0, most).map((row) => (Array.isArray(row) ? <Routine key={`from ${keyOf(row.at(-1))}`} events={row} now={now} /> : <Row key={keyOf(row)} event={row} now={now} />))}
+      </ol>
+      {counts && rows.length > most && <p class="faint">{rows.length - most} older ones are not shown. Filter to see them.</p>}
+    </>
+  )
+}
+
+function Routine({ events, now }: { events: Told[]; now: number }) {
+  const [open, setOpen] = useState(false)
+  return (
+    <li>
+      <details onToggle={(toggled) => { setOpen(toggled.currentTarget.open) }}>
+        <summary class="faint">
+          <time>{exactClock(events[0]?.at_ms ?? now, now)}</time>
+          <span>placement</span>
+          <span class="cause"><span aria-hidden="true">{open ? '▾' : '▸'} </span>{routineWords(events)}</span>
+        </summary>
+        {open && <div class="more"><Happenings events={events} most={SHOWN_MAX} folds={false} counts /></div>}
+      </details>
+    </li>
   )
 }
 
 function Row({ event, now }: { event: Told; now: number }) {
   const [open, setOpen] = useState(false)
   return (
-    <li>
+    <li class={isFailure(event) ? 'failure' : ''}>
       <details onToggle={(toggled) => { setOpen(toggled.currentTarget.open) }}>
         <summary>
           <time dateTime={new Date(event.at_ms).toISOString()}>{exactClock(event.at_ms, now)}</time>
           <span class="subject">{event.subject}</span>
           <span>
+            {isFailure(event) && <><span class="badge bad">failure</span> </>}
             <span class="cause">{localTimes(event.cause, now)}</span>
             {event.times && event.first_ms && <span class="faint"> · {event.times} times since {clock(event.first_ms, now)}</span>}
           </span>
@@ -75,8 +106,8 @@ function Subject({ event }: { event: Happening }) {
   const { state } = useStore()
   const service = [...state.services.keys()].find((name) => isAbout(event, name))
   const box = [...state.nodes.values()].find(({ name }) => name === event.subject)
-  if (service !== undefined) return <>, about <a href={`#/service/${encodeURIComponent(service)}`}>{service}</a></>
-  return box ? <>, about <a href={`#/box/${encodeURIComponent(box.name)}`}>{box.name}</a></> : null
+  if (service !== undefined) return <>, about <a href={serviceLink(service)}>{service}</a></>
+  return box ? <>, about <a href={boxLink(box.name)}>{box.name}</a></> : null
 }
 
 // What came before it, and how the thing is now.

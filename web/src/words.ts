@@ -9,7 +9,7 @@ export function clock(at: number, now: number): string {
   return date.toDateString() === new Date(now).toDateString() ? time : `${day(date)} ${time}`
 }
 
-const day = (date: Date): string => `${date.getFullYear()}-${two(date.getMonth() + 1)}-${two(date.getDate())}`
+export const day = (date: Date): string => `${date.getFullYear()}-${two(date.getMonth() + 1)}-${two(date.getDate())}`
 
 // 14:02:07
 export function exactClock(at: number, now: number): string {
@@ -64,10 +64,30 @@ export function lastWords(output: string, failure: string): string[] {
 
 export const LINE_MAX = 2000
 
-// A line of output as the page shows it: without the codes for colours of a terminal, and never endless.
-export function logLine(line: string): string {
-  // eslint-disable-next-line no-control-regex
-  const plain = line.slice(0, LINE_MAX * 2).replace(/\u001b\[[0-9;?]*[ -/]*[@-~]/g, '')
-  if (line.length <= LINE_MAX) return plain
-  return `${plain.slice(0, LINE_MAX)} ... (${bytes(line.length)}; homeostat logs shows all of it)`
+/* eslint-disable no-control-regex */
+// What a terminal would obey: colours and cursor moves (CSI), titles and links (OSC), and the short escapes (ECMA-48).
+const ESCAPES = /\u001b(\[[0-?]*[ -/]*[@-~]|\][^\u0007\u001b]*(\u0007|\u001b\\)|[ -/]*[0-~])/g
+// Other control characters, and those that turn the direction of text.
+const CONTROLS = /[\u0000-\u0008\u000b-\u001f\u007f-\u009f\u202a-\u202e\u2066-\u2069]/g
+/* eslint-enable no-control-regex */
+
+// A line of output as the page shows it: plain text, and never endless. Of a long line the part around `sought` is kept.
+export function logLine(line: string, sought = ''): string {
+  const found = line.indexOf(sought)
+  const from = found + sought.length > LINE_MAX ? Math.max(0, found - LINE_MAX / 10) : 0
+  const part = line.slice(from, from + LINE_MAX * 4)
+  const plain = part.replace(ESCAPES, '').replace(/\r+(?=.)/g, ' ').replace(CONTROLS, '')
+  if (part.length === line.length && plain.length <= LINE_MAX) return plain
+  return `${from > 0 ? '... ' : ''}${plain.slice(0, LINE_MAX)} ... (${bytes(line.length)} or more; homeostat logs shows all of it)`
 }
+
+const DAY_MS = 86_400_000
+
+// in 12 days, 3 h ago
+export function distance(at: number, now: number): string {
+  const far = Math.abs(at - now)
+  const words = far < 2 * DAY_MS ? span(far) : `${Math.floor(far / DAY_MS)} days`
+  return at < now ? `${words} ago` : `in ${words}`
+}
+
+export const messageOf = (reason: unknown): string => (reason instanceof Error ? reason.message : String(reason))

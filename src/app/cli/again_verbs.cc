@@ -5,6 +5,8 @@
 #include <memory>
 
 #include "app/cli/await_stack.h"
+#include "app/cli/deploy_volumes.h"
+#include "app/cli/stack_verbs.h"
 #include "app/cli/verbs.h"
 #include "app/cli/words.h"
 
@@ -23,24 +25,32 @@ void AddAgainVerbs(CLI::App& app, CliContext& context) {
   rollback->add_option("STACK", *stack, "a stack's name")->required();
   rollback->add_option("REVISION", *revision, "its number; without it the one before the present");
   rollback->add_flag("--no-wait", *no_wait, "return when it is accepted");
-  rollback->callback([&context, stack, revision, no_wait] {
+  auto yes = std::make_shared<bool>(false);
+  rollback->add_flag("-y,--yes", *yes, "do not ask whether a service may get other content at a mount");
+  rollback->callback([&context, stack, revision, no_wait, yes] {
     const std::string body = *revision == 0 ? "" : fmt::format("{{\"revision\":{}}}", *revision);
-    AwaitStack(context, *stack,
-               context.Call("POST", "/v1/stacks/" + PercentEncode(*stack) + "/rollback", body),
+    const std::string target = WithAuthor(context, "/v1/stacks/" + PercentEncode(*stack) + "/rollback");
+    AwaitStack(context, {*stack}, PostConfirmed(context, target, body, *yes),
                *no_wait ? std::nullopt : std::optional(kWaitS));
   });
 
-  auto* restart = app.add_subcommand("restart", "Replace all replicas of a service, one after the other");
+  auto* restart =
+      app.add_subcommand("restart", "Replace all replicas of a service or a stack, one after the other");
   auto service = std::make_shared<std::string>();
-  restart->add_option("SERVICE", *service, "a service's name, or STACK/SERVICE")->required();
+  restart
+      ->add_option("SERVICE", *service,
+                   "a service, STACK/SERVICE, or a stack; STACK/ where a service has that name too")
+      ->required();
   restart->add_flag("--no-wait", *no_wait, "return when it is accepted");
   restart->callback([&context, service, no_wait] {
-    const std::string answer =
-        context.Call("POST", "/v1/services/" + PercentEncode(*service) + "/restart", "");
-    const auto meant = context.FindService(*service);
-    AwaitStack(context, meant ? meant->stack : *service, answer,
-               *no_wait ? std::nullopt : std::optional(kWaitS));
+    const ServiceOrStack meant = FindServiceOrStack(context, *service);
+    const std::string answer = context.Call("POST", WithAuthor(context, meant.Path() + "/restart"), "");
+    Awaited awaited{meant.stack};
+    if (!meant.service.empty()) awaited.only = {meant.service};
+    AwaitStack(context, awaited, answer, *no_wait ? std::nullopt : std::optional(kWaitS));
   });
+  AddStopVerbs(app, context);
+  AddHistoryVerb(app, context);
 }
 
 }  // namespace hs

@@ -1,6 +1,8 @@
 #include "app/cli/await_stack.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <sys/ioctl.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -8,6 +10,7 @@
 #include <thread>
 #include <vector>
 
+#include "app/cli/rollout_words.h"
 #include "app/cli/words.h"
 
 namespace hs {
@@ -17,26 +20,28 @@ constexpr std::chrono::seconds kShortHolds{2};  // two of the longest pauses bet
 // Doors serve another port, or say why not, some 200 ms after the deploy. None says that it is about to.
 constexpr std::chrono::seconds kDoorsSettle{1};
 constexpr std::chrono::seconds kDoorsHold{2};  // what doors said of the revision before is on its way out
+constexpr std::size_t kReplicasQuoted = 3;
 
-// On a terminal the lines are written over; elsewhere each is written when it changes.
-class ProgressPrinter {
- public:
-  explicit ProgressPrinter(bool silent) : silent_(silent), terminal_(::isatty(STDERR_FILENO) != 0) {}
-  void Show(const std::vector<std::string>& lines) {
-    if (silent_ || lines == shown_) return;
-    if (terminal_ && !shown_.empty()) PrintError(fmt::format("\033[{}A\033[J", shown_.size()));
-    for (const auto& line : lines) {
-      const bool is_new = std::find(shown_.begin(), shown_.end(), line) == shown_.end();
-      if (terminal_ || is_new) PrintError(fmt::format("{}\n", line));
-    }
-    shown_ = lines;
+void ShowRollout(const json::value& progress, RolloutLines& shown) {
+  std::vector<std::string> lines;
+  for (const auto& line : progress.at("lines").as_array()) lines.push_back(TextOf(line));
+  winsize size{};
+  if (::ioctl(STDERR_FILENO, TIOCGWINSZ, &size) == 0) {
+    PrintError(
+        shown.OnTerminal(lines, size.ws_col == 0 ? 80 : size.ws_col, size.ws_row == 0 ? 24 : size.ws_row));
+  } else if (!progress.at("failed").as_bool() && !progress.at("stopped").as_bool()) {
+    PrintError(shown.InLog(lines));  // the reason of a failure follows by itself
   }
+}
 
- private:
-  bool silent_;
-  bool terminal_;
-  std::vector<std::string> shown_;
-};
+std::string ProgressTarget(const Awaited& awaited, const std::string& stamp) {
+  std::vector<std::string> query;
+  if (!stamp.empty()) query.push_back("stamp=" + PercentEncode(stamp));
+  if (!awaited.new_revision) query.emplace_back("levels=1");
+  if (!awaited.only.empty())
+    query.push_back("only=" + PercentEncode(fmt::format("{}", fmt::join(awaited.only, ","))));
+  return fmt::format("/v1/stacks/{}/progress?{}", PercentEncode(awaited.stack), fmt::join(query, "&"));
+}
 
 // How long it must have been healthy before what is said of the doors counts.
 std::chrono::seconds HoldOf(const json::value& progress) {
@@ -51,11 +56,11 @@ struct Ending {
   std::vector<std::string> warnings{};
 };
 
-Ending AwaitHealthy(CliContext& context, const std::string& stack, const std::string& stamp,
-                    std::int64_t timeout_s) {
-  ProgressPrinter printer(context.options.json);
+// `ailing`: the replicas in trouble, as last seen.
+Ending AwaitHealthy(CliContext& context, const std::string& stack, const std::string& target,
+                    std::int64_t timeout_s, std::vector<std::string>& ailing) {
+  RolloutLines shown;
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(timeout_s);
-  const std::string target = "/v1/stacks/" + PercentEncode(stack) + "/progress?stamp=" + PercentEncode(stamp);
   auto broken_since = std::chrono::steady_clock::time_point::max();
   auto short_since = broken_since;
   auto healthy_since = broken_since;
@@ -65,9 +70,11 @@ Ending AwaitHealthy(CliContext& context, const std::string& stack, const std::st
     try {
       const auto progress = ParseBody(context.Get(target));
       broken_since = std::chrono::steady_clock::time_point::max();
-      std::vector<std::string> lines;
-      for (const auto& line : progress.at("lines").as_array()) lines.push_back(TextOf(line));
-      printer.Show(lines);
+      if (!context.options.json) ShowRollout(progress, shown);
+      ailing.clear();
+      if (const auto* replicas = progress.as_object().if_contains("ailing")) {  // an older node does not say
+        for (const auto& replica : replicas->as_array()) ailing.push_back(TextOf(replica));
+      }
       awaited = Word(progress, "awaited");
       const bool healthy = progress.at("done").as_bool();
       healthy_since = healthy ? std::min(healthy_since, now) : std::chrono::steady_clock::time_point::max();
@@ -114,18 +121,28 @@ Ending AwaitHealthy(CliContext& context, const std::string& stack, const std::st
 
 }  // namespace
 
-void AwaitStack(CliContext& context, const std::string& stack, const std::string& answer,
+void AwaitStack(CliContext& context, const Awaited& awaited, const std::string& answer,
                 std::optional<std::int64_t> timeout_s) {
   const auto written = ParseBody(answer);
   if (!context.options.json) PrintError(fmt::format("{}\n", Word(written, "note")));
   if (timeout_s) {
-    const Ending ending = AwaitHealthy(context, stack, Word(written, "stamp"), *timeout_s);
+    std::vector<std::string> ailing;
+    const Ending ending = AwaitHealthy(context, awaited.stack,
+                                       ProgressTarget(awaited, Word(written, "stamp")), *timeout_s, ailing);
+    ailing.resize(ending.exit_code == 1 ? std::min(ailing.size(), kReplicasQuoted) : 0);
+    for (const std::string& replica : ailing) TellLastLines(context, replica);
     context.exit_code = ending.exit_code;
     for (const auto& warning : ending.warnings) PrintError(fmt::format("homeostat: {}\n", warning));
     if (ending.exit_code != 0) PrintError(fmt::format("homeostat: {}\n", ending.reason));
+    if (!ailing.empty()) TellNextCommand(context, awaited.stack, ailing.front());
+    if (ending.exit_code == 0 && !context.options.json) TellUrls(context, awaited.stack, awaited.only);
   }
   if (context.options.json) PrintLine(answer);
-  if (!context.options.json && context.exit_code == 0 && timeout_s) PrintLine(stack + " is healthy");
+  if (context.options.json || context.exit_code != 0 || !timeout_s) return;
+  const auto& only = awaited.only;
+  PrintLine(only.empty()
+                ? awaited.stack + " is healthy"
+                : fmt::format("{} {} healthy", fmt::join(only, ", "), only.size() == 1 ? "is" : "are"));
 }
 
 }  // namespace hs

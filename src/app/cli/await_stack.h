@@ -4,14 +4,21 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "app/cli/context.h"
 
 namespace hs {
 
+struct Awaited {
+  std::string stack;
+  std::vector<std::string> only = {};  // the services that count; empty: all
+  bool new_revision = true;            // else only levels changed
+};
+
 // `answer`: of the request that changed the stack. Prints it, then what is under way, and sets the exit code. `timeout_s`:
 // nothing to return at once.
-void AwaitStack(CliContext& context, const std::string& stack, const std::string& answer,
+void AwaitStack(CliContext& context, const Awaited& awaited, const std::string& answer,
                 std::optional<std::int64_t> timeout_s);
 
 }  // namespace hs

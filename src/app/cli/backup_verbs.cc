@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <chrono>
 #include <iterator>
+#include <map>
 #include <memory>
 #include <optional>
 
@@ -66,7 +67,13 @@ std::vector<DataRow> RowsOutside(CliContext& context, const std::string& volume)
 // Sets the exit code where a place cannot be listed.
 std::vector<DataRow> CopiesOf(CliContext& context, const std::string& volume) {
   DataClient client(context);
-  std::vector<DataRow> copies = ListRows(client, std::string(kFolder) + (volume.empty() ? "" : volume + "/"));
+  std::string missing;
+  std::vector<DataRow> copies =
+      ListPresentRows(client, std::string(kFolder) + (volume.empty() ? "" : volume + "/"), missing);
+  if (!missing.empty()) {
+    PrintError(fmt::format("the copies in the cluster are not all listed: {}\n", missing));
+    context.exit_code = 1;
+  }
   for (const std::string& other : VolumesOutside(context)) {
     if (!volume.empty() && other != volume) continue;
     try {
@@ -79,8 +86,21 @@ std::vector<DataRow> CopiesOf(CliContext& context, const std::string& volume) {
   return copies;
 }
 
+// By volume.
+std::map<std::string, json::value> LastTests(CliContext& context, const std::string& volume) {
+  std::map<std::string, json::value> tests;
+  const json::value rows = ParseBody(context.Get("/v1/volumes"));
+  for (const auto& row : rows.as_array()) {
+    const auto* test = row.as_object().if_contains("last_test");
+    if (test != nullptr && (volume.empty() || Word(row, "volume") == volume))
+      tests.emplace(Word(row, "volume"), *test);
+  }
+  return tests;
+}
+
 void PrintCopies(CliContext& context, const std::string& volume) {
   const auto copies = CopiesOf(context, volume);
+  const auto tests = LastTests(context, volume);
   if (context.options.json) {
     json::array rows;
     for (const DataRow& copy : copies) {
@@ -89,6 +109,8 @@ void PrintCopies(CliContext& context, const std::string& volume) {
                       {"size", copy.size},
                       {"copies", copy.copies},
                       {"name", copy.name}});
+      if (const auto test = tests.find(VolumeIn(copy.name)); test != tests.end())
+        rows.back().as_object()["last_test"] = test->second;
     }
     return PrintLine(json::serialize(rows));
   }
@@ -96,6 +118,23 @@ void PrintCopies(CliContext& context, const std::string& volume) {
   for (const DataRow& copy : copies)
     rows.push_back({VolumeIn(copy.name), WhenText(copy.put_ms), BytesText(copy.size), copy.name});
   PrintLine(FormatTable({"VOLUME", "MADE", "SIZE", "NAME"}, rows));
+  for (const auto& [name, test] : tests)
+    PrintLine(
+        fmt::format("{}: {}", WhenText(test.at("at_ms").to_number<std::int64_t>()), Word(test, "text")));
+}
+
+void TestCopy(CliContext& context, const std::string& volume) {
+  std::string text;
+  CopyVolume(context,
+             {.volume = volume, .order = R"({"work":"test"})", .take = [&text](std::string_view bytes) {
+                text += bytes;
+                return true;
+              }});
+  const json::value test = ParseBody(text);
+  const bool failed = Word(test, "result") != "passed" && Word(test, "result") != "unchecked";
+  if (failed && !context.options.json) throw CliError(Word(test, "text"));
+  context.exit_code = failed ? 1 : 0;
+  PrintLine(context.options.json ? text : Word(test, "text"));
 }
 
 struct CopyReader {
@@ -153,7 +192,7 @@ std::string NameToRestore(CliContext& context, const std::string& volume) {
     throw CliError(fmt::format("there is no copy of {}; homeostat backup ls shows those of others", volume));
   const Backup& latest = *std::ranges::max_element(backups, {}, &Backup::at_ms);
   if (latest.at_ms != chosen->at_ms)
-    PrintError(fmt::format("{} is passed over: it is far smaller than {}, or its date is in the future\n",
+    PrintError(fmt::format("{} is skipped: it is far smaller than {}, or its date is in the future\n",
                            latest.name, chosen->name));
   return chosen->name;
 }
@@ -174,7 +213,7 @@ void Restore(CliContext& context, RestoreWish wish) {
                     "data get {}",
                     wish.volume, wish.name));
   if (!wish.yes)
-    throw CliError(fmt::format("this writes {} into {} while it runs: say --yes if that is wanted", wish.name,
+    throw CliError(fmt::format("this writes {} into {} while it runs: add --yes to confirm", wish.name,
                                reader->service));
   Fetch(context, wish, file);
   const int input = open(file.c_str(), O_RDONLY | O_CLOEXEC);
@@ -191,16 +230,19 @@ void Restore(CliContext& context, RestoreWish wish) {
 }  // namespace
 
 void AddBackupVerb(CLI::App& app, CliContext& context) {
-  auto* backup =
-      app.add_subcommand("backup", "Copies of volumes, as x-copies in the compose file asks for them");
+  auto* backup = app.add_subcommand("backup", "Backups of volumes, as set by x-copies in the compose file");
   backup->require_subcommand(1);
   auto wish = std::make_shared<RestoreWish>();
-  auto* list = backup->add_subcommand("ls", "Those that there are, the oldest first");
-  list->add_option("VOLUME", wish->volume, "only its copies");
+  auto* list = backup->add_subcommand("ls", "List backups, the oldest first");
+  list->add_option("VOLUME", wish->volume, "only the backups of this volume");
   list->callback([&context, wish] { PrintCopies(context, wish->volume); });
-  auto* restore = backup->add_subcommand("restore", "Put a copy back into its volume");
+  auto* test = backup->add_subcommand(
+      "test", "Start the service on the newest backup, isolated, and run its health check");
+  test->add_option("VOLUME", wish->volume, "as backup ls shows it")->required();
+  test->callback([&context, wish] { TestCopy(context, wish->volume); });
+  auto* restore = backup->add_subcommand("restore", "Restore a backup into its volume");
   restore->add_option("VOLUME", wish->volume, "as backup ls shows it")->required();
-  restore->add_option("NAME", wish->name, "which copy; without it, the newest good one");
+  restore->add_option("NAME", wish->name, "which backup; without it, the newest good one");
   restore->add_flag("-y,--yes", wish->yes, "do not ask");
   restore->callback([&context, wish] { Restore(context, *wish); });
 }

@@ -9,6 +9,7 @@
 #include <thread>
 
 #include "api/find.h"
+#include "app/cli/shutdown.h"
 #include "app/cli/times.h"
 #include "app/cli/verbs.h"
 #include "app/cli/words.h"
@@ -40,7 +41,8 @@ Wish ParseWish(const std::string& text) {
   if (code == std::errc::result_out_of_range || (code == std::errc{} && last == end && replicas > kMost))
     throw CliError(fmt::format("'{}': at most {} replicas", text, kMost));
   if (code != std::errc{} || last != end || wish.service.empty()) {
-    throw CliError(fmt::format("'{}' is no wish; write SERVICE=NUMBER or SERVICE=auto, such as web=3", text));
+    throw CliError(
+        fmt::format("'{}' is not valid: write SERVICE=NUMBER or SERVICE=auto, such as web=3", text));
   }
   wish.replicas = replicas;
   return wish;
@@ -133,16 +135,16 @@ void PrintQuotas(CliContext& context) {
 void AddQuota(CLI::App& app, CliContext& context) {
   auto* quota = app.add_subcommand("quota", "Hard limits over services, batch work or one service");
   quota->require_subcommand(1);
-  quota->add_subcommand("ls", "Limits in force")->callback([&context] { PrintQuotas(context); });
+  quota->add_subcommand("ls", "List the limits")->callback([&context] { PrintQuotas(context); });
   auto* set = quota->add_subcommand("set", "Set a limit: quota set services --cores 8 --memory 4g");
   auto subject = std::make_shared<std::string>();
   auto replicas = std::make_shared<std::uint32_t>(0);
   auto cores = std::make_shared<std::string>();
   auto memory = std::make_shared<std::string>();
   set->add_option("SUBJECT", *subject, "services, batch or service.NAME")->required();
-  set->add_option("--replicas", *replicas, "at most so many");
-  set->add_option("--cores", *cores, "at most so much reserved CPU, such as 8 or 2.5");
-  set->add_option("--memory", *memory, "at most so much reserved memory, such as 4g");
+  set->add_option("--replicas", *replicas, "the maximum number of replicas");
+  set->add_option("--cores", *cores, "the maximum of reserved CPU, such as 8 or 2.5");
+  set->add_option("--memory", *memory, "the maximum of reserved memory, such as 4g");
   set->callback([&context, subject, replicas, cores, memory] {
     const std::string body =
         fmt::format("{{\"replicas\":{},\"cpu_millicores\":{},\"memory_bytes\":{}}}", *replicas,
@@ -209,7 +211,7 @@ void Leave(CliContext& context, bool now) {
   while (const auto leaving = AskLeaving(context, node)) {
     // The last thing that it does itself is to take the drain back.
     undrained = leaving->drained ? 0 : undrained + 1;
-    if (undrained == kLooksUndrained && !now) throw CliError(node + " stays: its drain was taken back");
+    if (undrained == kLooksUndrained && !now) throw CliError(node + " stays: its drain was cancelled");
     if (!leaving->runs.empty() && (leaving->runs != last.runs || leaving->pending != last.pending) &&
         !context.options.json) {
       PrintError(fmt::format("{} still runs {}{}{}\n", node, leaving->runs, leaving->pending,
@@ -219,18 +221,23 @@ void Leave(CliContext& context, bool now) {
     std::this_thread::sleep_for(kLook);
   }
   if (!last.runs.empty() && !now) {
-    throw CliError(node + " ended, or answers no more, while it still ran " + last.runs +
-                   ": it said no goodbye; start it and ask again, or 'homeostat nodes rm' it elsewhere");
+    throw CliError(
+        node + " exited, or stopped answering, while it still ran " + last.runs +
+        ": it has not left the cluster; start it and ask again, or 'homeostat nodes rm' it elsewhere");
   }
   if (!context.options.json) PrintLine(node + " has left the cluster");
 }
 
 void AddLeave(CLI::App& app, CliContext& context) {
   auto* leave = app.add_subcommand(
-      "leave", "The node that is asked gives its work away, says goodbye and ends; Ctrl-C leaves it drained");
+      "leave", "Move this node's work to others, leave the cluster and exit; Ctrl-C leaves it drained");
   auto now = std::make_shared<bool>(false);
   leave->add_flag("--now", *now, "do not wait until others took its work: stop what it runs");
-  leave->callback([&context, now] { Leave(context, *now); });
+  auto shutdown = std::make_shared<bool>(false);
+  leave->add_flag("--shutdown", *shutdown,
+                  "this box shuts down: work moves or stops in order, and the node stays a member; Ctrl-C "
+                  "does not undo it");
+  leave->callback([&context, now, shutdown] { *shutdown ? ShutDown(context, *now) : Leave(context, *now); });
 }
 
 void AddToken(CLI::App& app, CliContext& context) {
@@ -248,13 +255,13 @@ void AddToken(CLI::App& app, CliContext& context) {
   create->add_flag("--api", *api, "for people and programs that use the API, instead of for joining");
   create->add_option("--role", *role, "of an API token: read, deploy or admin, which is the default")
       ->check(CLI::IsMember({"read", "deploy", "admin"}));
-  auto* until = create->add_option("--ttl", *ttl, "ends after this: 90s, 15m, 2h, 3d; without it, never");
+  auto* until = create->add_option("--ttl", *ttl, "expires after this: 90s, 15m, 2h, 3d; without it, never");
   create->callback([&context, api, role, ttl, until] {
     // An empty one comes from a variable that is not set, and must not mean "never".
     const bool ending = until->count() > 0;
     const auto span = ending ? ParseSpan(*ttl) : Result<std::int64_t>(0);
     if (!span) throw CliError("--ttl: " + span.error().message);
-    if (ending && *span == 0) throw CliError("--ttl: a token that ends at once is of no use");
+    if (ending && *span == 0) throw CliError("--ttl: the time must be above 0");
     if (!role->empty() && !*api) throw CliError("--role is for API tokens: add --api");
     const std::string may = role->empty() || *role == "admin" ? "" : fmt::format(",\"role\":\"{}\"", *role);
     const std::string ends = ending ? fmt::format(",\"ttl_s\":{}", *span) : "";
@@ -284,7 +291,7 @@ void AddToken(CLI::App& app, CliContext& context) {
   token->add_subcommand("forget", "The node that is asked forgets the join token that it keeps")
       ->callback([&context] { PrintNote(context, context.Call("DELETE", "/v1/tokens/join", "")); });
   AddRotateVerb(*token, context);
-  auto* revoke = token->add_subcommand("revoke", "Make a token worthless");
+  auto* revoke = token->add_subcommand("revoke", "Revoke a token");
   auto id = std::make_shared<std::string>();
   revoke->add_option("ID", *id, "as 'token ls' shows it")->required();
   revoke->callback(
@@ -297,7 +304,9 @@ void AddChangeVerbs(CLI::App& app, CliContext& context) {
   auto* scale =
       app.add_subcommand("scale", "Set how many replicas of a service run: scale web=3, or web=auto");
   auto wishes = std::make_shared<std::vector<std::string>>();
-  scale->add_option("SERVICE=N", *wishes, "one or more; SERVICE=auto gives the number back to the stack")
+  // The CLI11 of Debian 13 refuses a = in the name of an argument.
+  const char* level = CLI11_VERSION_MAJOR == 2 && CLI11_VERSION_MINOR < 2 ? "SERVICE=N" : "SERVICE_N";
+  scale->add_option(level, *wishes, "such as web=3; SERVICE=auto goes back to what the compose file says")
       ->required();
   scale->callback([&context, wishes] { Scale(context, *wishes); });
 
@@ -317,7 +326,7 @@ void AddChangeVerbs(CLI::App& app, CliContext& context) {
 }
 
 void AddNodeVerbs(CLI::App& nodes, CliContext& context) {
-  auto* rm = nodes.add_subcommand("rm", "Remove a node for good: its key is trusted no more");
+  auto* rm = nodes.add_subcommand("rm", "Remove a node for good: its key is no longer trusted");
   auto names = std::make_shared<std::vector<std::string>>();
   auto force = std::make_shared<bool>(false);
   rm->add_option("NODE", *names, "name, id or address")->required();

@@ -7,11 +7,15 @@
 #include <algorithm>
 #include <csignal>
 
+#include "app/cli/address_verb.h"
+#include "app/cli/client_verbs.h"
 #include "app/cli/completion.h"
 #include "app/cli/docker_words.h"
 #include "app/cli/literal_words.h"
 #include "app/cli/man_page.h"
+#include "app/cli/stack_scope.h"
 #include "app/cli/units_verb.h"
+#include "app/cli/verb_groups.h"
 #include "app/cli/verbs.h"
 #include "app/cli/words.h"
 
@@ -20,10 +24,14 @@ namespace {
 
 void AddOptions(CLI::App& app, CliOptions& options) {
   app.add_option("--addr", options.addr,
-                 "the node to ask: IP:PORT, or the path of its socket (HOMEOSTAT_ADDR)");
+                 "the node to ask: HOST:PORT, or the path of its socket (HOMEOSTAT_ADDR)");
   app.add_option("--data", options.data, "data directory of a node on this box");
+  app.add_option("--context", options.context, "the saved cluster to ask (HOMEOSTAT_CONTEXT)")
+      ->check([](const std::string& name) {
+        return name.empty() ? "is empty: is a variable of your script not set?" : std::string();
+      });
   app.add_flag("--json", options.json, "print what the API answered");
-  app.add_flag("--insecure", options.insecure, "with --addr IP:PORT: do not check which cluster answers");
+  app.add_flag("--insecure", options.insecure, "with --addr HOST:PORT: do not check which cluster answers");
 }
 
 // As `docker help` and `kubectl help` do.
@@ -74,7 +82,7 @@ std::string OneLine(std::string text) {
 
 }  // namespace
 
-int RunCli(int argc, char** argv, const AddVerbs& more) {
+int RunCli(int argc, char** argv, const AddVerbs& more, const AddClientVerbs& clients) {
   std::signal(SIGPIPE, SIG_IGN);
   CliContext context;
   CLI::App app(
@@ -86,7 +94,7 @@ int RunCli(int argc, char** argv, const AddVerbs& more) {
   app.fallthrough();  // --json and --data may stand after the verb
   app.footer(
       "Environment: HOMEOSTAT_ADDR names the node to ask, HOMEOSTAT_TOKEN is the API token for asking over "
-      "the network.\n"
+      "the network, HOMEOSTAT_CONTEXT names a saved cluster.\n"
       "Exit codes: 0 done, 1 error, 2 accepted but not placeable now.");
   AddOptions(app, context.options);
   app.set_version_flag("--version", "homeostat " HS_VERSION);
@@ -99,6 +107,7 @@ int RunCli(int argc, char** argv, const AddVerbs& more) {
   AddSecretVerb(app, context);
   AddDataVerb(app, context);
   AddNotifyVerb(app, context);
+  AddAddressVerb(app, context);
   AddReportVerb(app, context);
   AddRunVerb(app, context);
   AddJobVerbs(app, context);
@@ -111,13 +120,20 @@ int RunCli(int argc, char** argv, const AddVerbs& more) {
   AddTopVerb(app, context);
   AddDashboardVerb(app, context);
   AddSizeVerb(app, context);
+  AddDoctorVerb(app, context);
   AddStreamVerbs(app, context);
   AddChangeVerbs(app, context);
+  if (clients) clients(app, context);
+  AddLabelVerb(*app.get_subcommand("nodes"), context);
+  AddContextVerb(app, context);
   AddCompletionVerb(app, context);
   AddHelp(app);
+  AddStackScope(app, context);
+  GroupVerbs(app);
   RefuseEmptyWords(app);
   try {
-    ParseLiterally(app, MarkExecCommand(app, {argv, argv + argc}));
+    context.arguments = MarkExecCommand(app, {argv, argv + argc});
+    ParseLiterally(app, context.arguments);
     return context.exit_code;
   } catch (const CLI::Success& e) {
     return app.exit(e);  // help

@@ -16,6 +16,10 @@ namespace hs {
 // Adds verbs of its own to `app`; their callbacks leave the exit code in `exit_code`.
 using AddVerbs = std::function<void(CLI::App& app, int& exit_code)>;
 
-int RunCli(int argc, char** argv, const AddVerbs& more = {});
+// Adds verbs that ask a node, after all others are there.
+class CliContext;
+using AddClientVerbs = std::function<void(CLI::App& app, CliContext& context)>;
+
+int RunCli(int argc, char** argv, const AddVerbs& more = {}, const AddClientVerbs& clients = {});
 
 }  // namespace hs

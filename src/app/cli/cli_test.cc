@@ -11,6 +11,7 @@
 
 #include "app/cli/context.h"
 #include "app/cli/scratch_dir.h"
+#include "app/cli/verb_groups.h"
 #include "app/cli/volume_talk.h"
 #include "app/cli/words.h"
 
@@ -53,8 +54,8 @@ TEST(Cli, MistakesGetOneLineThatSaysWhatToDoAndExitCode1) {
       {{"scale", "web=99999999999", "--data", "/nonexistent"}, "at most 100000"},
       {{"logs", "web", "--since", "soon"}, "2026-11-22T08:00:00"},
       {{"token", "create", "--ttl", "soon"}, "90s"},
-      {{"token", "create", "--ttl", "0s"}, "ends at once"},
-      {{"token", "create", "--ttl", ""}, "--ttl: '' is no span of time"},
+      {{"token", "create", "--ttl", "0s"}, "must be above 0"},
+      {{"token", "create", "--ttl", ""}, "--ttl: '' is not a duration"},
       {{"token", "create", "--ttl="}, "--ttl"},
       {{"deploy", "-f", "/nonexistent/compose.yaml"}, "cannot read /nonexistent/compose.yaml"},
       {{"deploy", "-f", "/tmp"}, "/tmp is a directory; name the file in it: /tmp/compose.yaml"},
@@ -67,6 +68,15 @@ TEST(Cli, MistakesGetOneLineThatSaysWhatToDoAndExitCode1) {
       {{"ls", "--data", "/nonexistent/homeostat"}, "homeostat up"},
       {{"--data", "/nonexistent/homeostat", "ls", "--json"}, "/nonexistent/homeostat/api.sock"},
       {{"ls", "--addr", "not an address"}, "--addr"},
+      {{"ls", "--context", ""}, "is empty"},
+      {{"ls", "-p", ""}, "is empty"},
+      {{"nodes", "-p", "blog"}, "-p does not apply to 'nodes'"},
+      {{"rm", "shop", "-p", "blog"}, "two stacks are named"},
+      {{"deploy", "--name", "shop", "-p", "blog"}, "two stacks are named"},
+      {{"nodes", "label", "n1", "zone", "--data", "/nonexistent"}, "KEY=VALUE"},
+      {{"nodes", "label", "n1", "a=b", "--rm", "a", "--data", "/nonexistent"}, "named twice"},
+      {{"context", "add", "../up"}, "a context's name"},
+      {{"context", "add", "local"}, "the node on this box"},
       {{"ls", "--data", "/" + std::string(200, 'x')}, "too long"},
   };
   for (const auto& row : table) {
@@ -82,7 +92,7 @@ TEST(Cli, MistakesGetOneLineThatSaysWhatToDoAndExitCode1) {
 TEST(Cli, WhoComesFromDockerIsToldTheCommand) {
   const std::pair<std::vector<std::string>, const char*> table[] = {
       {{"down"}, "homeostat rm STACK"},
-      {{"stop", "web"}, "homeostat scale SERVICE=0"},
+      {{"kill", "web"}, "homeostat stop SERVICE"},
       {{"up", "-d"}, "homeostat deploy"},
       {{"compose", "up", "-d"}, "homeostat deploy"},
       {{"compose", "down"}, "homeostat rm STACK"},
@@ -231,6 +241,12 @@ TEST(Cli, HelpNamesEveryVerb) {
                            "drain", "token", "inspect", "version"}) {
     EXPECT_NE(outcome.out.find(std::string("  ") + verb + " "), std::string::npos) << verb << outcome.out;
   }
+}
+
+TEST(Cli, HelpHasEveryVerbInAGroupAndTheCommonOnesFirst) {
+  const std::string help = RunWords({"--help"}).out;
+  EXPECT_EQ(help.find(std::string("\n").append(kUngroupedVerbs) + "\n"), std::string::npos) << help;
+  EXPECT_NE(help.find("Subcommands:\n\nEvery day\n  deploy "), std::string::npos) << help;
 }
 
 TEST(Cli, HelpIsAVerbToo) {

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "app/cli/data_client.h"
+#include "app/cli/saved_contexts.h"
 #include "app/cli/verbs.h"
 #include "app/cli/words.h"
 
@@ -16,12 +17,13 @@ namespace {
 constexpr Duration kPatience = 1s;
 
 const Candidate kFiles{":files", ""};
-constexpr std::string_view kPaths[] = {"FILE",  "file", "data",     "config", "compose",
-                                       "trace", "csv",  "scenario", "lines",  "bundle"};
+constexpr std::string_view kPaths[] = {"FILE", "file",     "data",  "config", "compose", "trace",
+                                       "csv",  "scenario", "lines", "bundle", "package"};
 
 // Of homeostat-data: what is typed already goes behind it.
 constexpr const char* kObjects = "/v1/data/objects?limit=1000&prefix=";
 constexpr const char* kJobs = "/v1/data/objects?limit=1000&prefix=.jobs/def/";
+constexpr const char* kContexts = "contexts";  // of this user, not of the API
 
 // Where the names for a positional word are found. `verb` is empty for all verbs without a row of their own.
 struct NameSource {
@@ -41,6 +43,7 @@ constexpr NameSource kSources[] = {
     {"", "JOB", kJobs, "name"},
     {"", "SERVICE", "/v1/services", "service"},
     {"", "SERVICE=N", "/v1/services", "service", "="},
+    {"", "SERVICE_N", "/v1/services", "service", "="},
     {"", "STACK", "/v1/stacks", "stack"},
     {"", "NODE", "/v1/nodes", "name"},
     {"", "BOX", "/v1/nodes", "name"},
@@ -140,6 +143,11 @@ class Cursor {
                  std::vector<Candidate>& found) const {
     if (std::ranges::find(kPaths, what) != std::end(kPaths)) return found.push_back(kFiles);
     if (what == "COMMAND") return AddHelped(found);
+    const auto add = [&](const char* target, const char* key) {
+      for (const std::string& name : ask(target, key)) found.push_back({name, ""});
+    };
+    if (what == "project-name") return add("/v1/stacks", "stack");
+    if (what == "context" || what == "CONTEXT") return add(kContexts, "");
     if (!option.get_positional()) return;
     const std::string verb = PathOf(*verb_);
     const bool own = std::ranges::any_of(kSources, [&](const NameSource& row) { return verb == row.verb; });
@@ -177,6 +185,11 @@ _homeostat() {
   while IFS=$'\t' read -r word rest; do
     if [ "$word" = :files ]; then compopt -o default; continue; fi
     case $word in *=) compopt -o nospace ;; esac
+    case ${COMP_WORDS[COMP_CWORD]} in
+      \'*) word=${word//\'/\'\\\'\'} ;;
+      \"*) for rest in '\' '"' '$' '`'; do word=${word//"$rest"/\\"$rest"}; done; word=${word//!/\"\\!\"} ;;
+      *) printf -v word %q "$word" ;;
+    esac
     COMPREPLY+=("$word")
   done < <("$program" completion words -- "${COMP_WORDS[@]:1:COMP_CWORD}" 2>/dev/null)
 }
@@ -192,7 +205,7 @@ _homeostat() {
     case $word in
       :files) _files ;;
       *=) endless+=("$word") ;;
-      *) found+=("${word//:/\\:}:$meaning") ;;
+      *) found+=("${${word//\\/\\\\}//:/\\:}:$meaning") ;;
     esac
   done < <("${words[1]}" completion words -- "${(@)words[2,CURRENT]}" 2>/dev/null)
   (( $#endless )) && compadd -S '' -- $endless
@@ -209,7 +222,7 @@ function __homeostat_complete
     if test "$line" = :files
       __fish_complete_path (commandline -ct)
     else
-      echo $line
+      printf '%s\n' $line
     end
   end
 end
@@ -251,7 +264,25 @@ void TakeTarget(const std::vector<std::string>& words, CliOptions& options) {
   for (std::size_t i = 0; i + 2 < words.size(); ++i) {
     if (words[i] == "--addr") options.addr = words[i + 1];
     if (words[i] == "--data") options.data = words[i + 1];
+    if (words[i] == "--context") options.context = words[i + 1];
   }
+}
+
+// Shells pass the word under the cursor as it is typed; its last quote may be open.
+std::string WithoutQuotes(const std::string& typed) {
+  std::string word;
+  char quote = '\0';
+  for (std::size_t i = 0; i < typed.size(); ++i) {
+    const char c = typed[i];
+    if (c == '\\' && quote != '\'') {
+      if (++i < typed.size()) word += typed[i];
+    } else if (quote == '\0' ? c == '\'' || c == '"' : c == quote) {
+      quote = quote == '\0' ? c : '\0';
+    } else {
+      word += c;
+    }
+  }
+  return word;
 }
 
 }  // namespace
@@ -269,8 +300,7 @@ std::vector<Candidate> Complete(const CLI::App& root, const std::vector<std::str
 }
 
 void AddCompletionVerb(CLI::App& app, CliContext& context) {
-  auto* completion =
-      app.add_subcommand("completion", "Print what makes a shell complete homeostat's command line");
+  auto* completion = app.add_subcommand("completion", "Print the completion script for a shell");
   completion->require_subcommand(1);
   const std::pair<const char*, const char*> shells[] = {{"bash", kBash}, {"zsh", kZsh}, {"fish", kFish}};
   for (const auto& [shell, script] : shells) {
@@ -278,12 +308,15 @@ void AddCompletionVerb(CLI::App& app, CliContext& context) {
         ->callback([script = script] { PrintLine(script); });
   }
   // Asked by those scripts.
-  auto* words = completion->add_subcommand("words", "What may stand next")->group("");
+  auto* words = completion->add_subcommand("words", "List completions for the next word")->group("");
   auto typed = std::make_shared<std::vector<std::string>>();
   words->add_option("WORD", *typed, "all words after the program's name, the last one being typed");
   words->callback([&app, &context, typed] {
     TakeTarget(*typed, context.options);
+    if (!typed->empty()) typed->back() = WithoutQuotes(typed->back());
     const auto ask = [&](const std::string& target, const char* key) {
+      if (target == kContexts)
+        return SavedContexts(ProcessEnvironment()).Names().value_or(std::vector<std::string>());
       if (target.starts_with("/v1/data/")) return ObjectsAt(context, target, typed->back());
       return NamesAt(context, target, key);
     };

@@ -102,6 +102,31 @@ class ProjectFiles {
     return ComposeProject{std::move(*file), directory_};
   }
 
+  // Of the `name:` lines alone, since the services may need variables or profiles that are not given.
+  Result<std::string> ReadName() {
+    const auto found = FindProject();
+    if (files_.empty()) FindFiles();
+    if (files_.empty() && Variable("COMPOSE_PROJECT_NAME").empty()) return "";
+    if (!files_.empty() && !found) return std::unexpected(found.error());
+    std::string name;
+    for (const std::string& file : files_) {
+      const auto text = ReadBeside(file);
+      if (!text) return std::unexpected(text.error());
+      for (const std::string& line : PartsOf(*text, "\n")) {
+        if (line.starts_with("name:")) name = line;
+      }
+    }
+    options_.directory_name = directory_.filename().string();
+    const auto file = ParseCompose(name + "\nservices: {a: {image: a}}\n", "compose.yaml", options_);
+    if (!file) return std::unexpected(file.error());
+    return file->stack.name;
+  }
+
+  bool ReadsInput() {
+    (void)FindProject();
+    return std::ranges::count(files_, "-") > 0;
+  }
+
  private:
   void SetDirectory() {
     directory_ = fs::current_path();
@@ -185,7 +210,7 @@ class ProjectFiles {
       const std::string path = (directory / name).string();
       if (Look(path) == PathKind::kMissing) continue;
       if (std::exchange(taken, true)) {
-        warnings_.push_back(fmt::format("{}: is not read, since {} goes before it", path, files_.back()));
+        warnings_.push_back(fmt::format("{}: is ignored, because {} takes precedence", path, files_.back()));
       } else {
         files_.push_back(path);
       }
@@ -204,6 +229,14 @@ class ProjectFiles {
 
 Result<ComposeProject> ReadComposeProject(const ComposeSources& sources) {
   return ProjectFiles(sources).Read();
+}
+
+Result<std::string> StackOfFolder() {
+  const ComposeSources none;
+  std::error_code gone;
+  if (fs::current_path(gone).empty() || ProjectFiles(none).ReadsInput()) return "";
+  if (const auto project = ReadComposeProject(none)) return project->file.stack.name;
+  return ProjectFiles(none).ReadName();
 }
 
 Result<ComposeFile> ReadComposeFile(const fs::path& path) {

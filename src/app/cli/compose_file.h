@@ -28,5 +28,7 @@ struct ComposeProject {
 // Errors name the file, and the place in it.
 Result<ComposeProject> ReadComposeProject(const ComposeSources& sources);
 Result<ComposeFile> ReadComposeFile(const std::filesystem::path& path);
+// The name that a deploy without flags would give its stack; empty: there is no compose file. Errors in services do not matter.
+Result<std::string> StackOfFolder();
 
 }  // namespace hs

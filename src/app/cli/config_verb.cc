@@ -1,4 +1,4 @@
-// homeostat config: what a compose file means, as it is understood. Asks no node.
+// homeostat config: what a compose file means, as it is understood. Only --deployed asks a node.
 #include <fmt/format.h>
 
 #include <CLI/CLI.hpp>
@@ -6,6 +6,7 @@
 #include "api/hidden.h"
 #include "api/stack_json.h"
 #include "app/cli/compose_file.h"
+#include "app/cli/stack_verbs.h"
 #include "app/cli/verbs.h"
 #include "app/cli/words.h"
 
@@ -176,9 +177,9 @@ void Config(CliContext& context, const ComposeSources& sources, bool secrets) {
 }  // namespace
 
 void AddComposeOptions(CLI::App& verb, ComposeSources& sources) {
-  verb.add_option(
-      "-f,--file,FILE", sources.files,
-      "a compose file, or - for the standard input; a later one lies on top; without it, compose.yaml here");
+  verb.add_option("-f,--file,FILE", sources.files,
+                  "a compose file, or - for the standard input; a later one overrides an earlier one; "
+                  "without it, compose.yaml here");
   verb.add_option("--name", sources.name, "the stack's name; without it, the file's or its directory's");
   verb.add_option("--profile", sources.profiles, "run the services of this profile too; * is all")
       ->allow_extra_args(false);
@@ -193,7 +194,18 @@ void AddConfigVerb(CLI::App& app, CliContext& context) {
   AddComposeOptions(*config, *sources);
   auto secrets = std::make_shared<bool>(false);
   config->add_flag("--show-secrets", *secrets, "show what looks like a password, token or key too");
-  config->callback([&context, sources, secrets] { Config(context, *sources, *secrets); });
+  auto stack = std::make_shared<std::string>();
+  auto* deployed =
+      config->add_option("--deployed", *stack, "print a deployed stack as a compose file, without passwords")
+          ->type_name("STACK");
+  for (const char* other : {"--file", "--profile", "--env-file", "--show-secrets"}) deployed->excludes(other);
+  config->callback([&context, sources, secrets, stack, deployed] {
+    if (deployed->count() == 0) return Config(context, *sources, *secrets);
+    if (stack->empty()) throw CliError("--deployed is empty: is a variable of your script not set?");
+    if (!sources->name.empty() && sources->name != *stack)
+      throw CliError(fmt::format("two stacks are named, {} and {}: leave one out", sources->name, *stack));
+    ShowDeployedFile(context, *stack);
+  });
 }
 
 }  // namespace hs

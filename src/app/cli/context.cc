@@ -9,6 +9,8 @@
 #include <thread>
 
 #include "api/json.h"
+#include "app/cli/box_choice.h"
+#include "app/cli/saved_contexts.h"
 #include "app/cli/words.h"
 
 extern char** environ;
@@ -30,9 +32,25 @@ Result<HttpTarget> FromAddress(const std::string& address, const CliOptions& opt
   if (address.starts_with("unix:")) return UnixTarget{address.substr(5)};
   std::error_code ignored;
   if (address.starts_with('/') || std::filesystem::is_socket(address, ignored)) return UnixTarget{address};
-  const auto endpoint = Endpoint::Parse(address, 7700);
-  if (!endpoint) return BadInput(named_by + (": " + endpoint.error().message));
-  return TlsTarget{*endpoint, Lookup(environment, "HOMEOSTAT_TOKEN"), options.insecure};
+  const std::string token = Lookup(environment, "HOMEOSTAT_TOKEN");
+  if (const auto endpoint = Endpoint::Parse(address, kApiPort))
+    return TlsTarget{*endpoint, token, options.insecure};
+  if (const auto host = ParseHost(address); !host) return BadInput(named_by + (": " + host.error().message));
+  if (token.empty() && !options.insecure) {
+    return BadInput(
+        fmt::format("{}: '{}' is taken as a host name, and over the network a token is needed: set "
+                    "HOMEOSTAT_TOKEN to one from 'homeostat token create --api'",
+                    named_by, address));
+  }
+  const auto box = ChooseBox({.hosts = {address}, .token = token, .insecure = options.insecure});
+  if (!box) return Fail(box.error().reaction, named_by + (": " + box.error().message));
+  return TlsTarget{box->address, token, options.insecure};
+}
+
+// What another box must not do in its place.
+bool IsForOneBox(const HttpCall& call) {
+  return call.target.starts_with("/v1/leave") ||
+         (call.method == "DELETE" && call.target == "/v1/tokens/join");
 }
 
 // Columns a terminal needs for it, taking each code point as one.
@@ -85,7 +103,7 @@ std::string DefaultDataDir(const Environment& environment, bool is_root) {
 Result<HttpTarget> TargetOf(const CliOptions& options, const Environment& environment) {
   if (!options.addr.empty()) return FromAddress(options.addr, options, environment, "--addr");
   if (!options.data.empty()) return SocketIn(options.data);
-  const std::string address = Lookup(environment, "HOMEOSTAT_ADDR");
+  const std::string address = options.context.empty() ? Lookup(environment, "HOMEOSTAT_ADDR") : "";
   if (!address.empty()) return FromAddress(address, options, environment, "HOMEOSTAT_ADDR");
   return SocketIn(DefaultDataDir(environment, ::geteuid() == 0));
 }
@@ -114,13 +132,105 @@ std::string ErrorText(const HttpReply& reply) {
   return fmt::format("the node answered with status {}", reply.status);
 }
 
-HttpTarget CliContext::Target() {
-  if (!target_) {
-    auto target = TargetOf(options, ProcessEnvironment());
-    if (!target) throw CliError(target.error().message);
-    target_ = *std::move(target);
+bool CliContext::WasGiven(std::string_view option, std::string_view value) const {
+  const auto end = std::ranges::find(arguments, "--");
+  const std::string joined = fmt::format("{}{}{}", option, option.starts_with("--") ? "=" : "", value);
+  const auto is_pair = [&](const std::string& first, const std::string& second) {
+    return first == option && second == value;
+  };
+  return std::find(arguments.begin(), end, joined) != end ||
+         std::adjacent_find(arguments.begin(), end, is_pair) != end;
+}
+
+// An empty word comes from a variable that is not set, in a script that meant another cluster.
+void CliContext::CheckContextIsMeant(const std::string& name, const Environment& environment) const {
+  if (!options.context.empty()) return;
+  const bool by_default = Lookup(environment, "HOMEOSTAT_CONTEXT").empty();
+  for (const std::string word : {"--addr", "--data", "HOMEOSTAT_ADDR", "HOMEOSTAT_CONTEXT"}) {
+    if (word.starts_with("--") ? WasGiven(word, "") : by_default && environment.contains(word))
+      throw CliError(fmt::format("{} is empty; to ask the context {}, leave it out", word, name));
   }
+  if (!Lookup(environment, "HOMEOSTAT_TOKEN").empty())
+    PrintError(
+        fmt::format("homeostat: HOMEOSTAT_TOKEN is ignored: the context {} has its own token\n", name));
+}
+
+HttpTarget CliContext::Target(Duration connect_wait) {
+  if (target_) return *target_;
+  const Environment environment = ProcessEnvironment();
+  const auto name = ContextMeant(options, environment);
+  if (!name) throw CliError(name.error().message);
+  if (!name->empty() && options.insecure)
+    throw CliError("--insecure needs --addr: the token of a context goes only to boxes of its cluster");
+  if (!name->empty() && context_.empty()) CheckContextIsMeant(*name, environment);
+  auto target = name->empty() ? TargetOf(options, environment)
+                              : BoxOfContext(SavedContexts(environment), *name, connect_wait);
+  if (!target) throw CliError(target.error().message);
+  context_ = *name;
+  target_ = *std::move(target);
   return *target_;
+}
+
+bool CliContext::ChooseAgain() {
+  if (context_.empty()) return false;
+  options.context = context_;  // the same cluster, also after a `context use` in another terminal
+  target_.reset();
+  return true;
+}
+
+bool CliContext::NamesNode() const {
+  const Environment environment = ProcessEnvironment();
+  const auto name = ContextMeant(options, environment);
+  return !name || !name->empty() || !options.addr.empty() || !options.data.empty() ||
+         (options.context.empty() && !Lookup(environment, "HOMEOSTAT_ADDR").empty());
+}
+
+Result<HttpReply> CliContext::Ask(const HttpCall& call,
+                                  const std::function<bool(std::string_view)>& on_bytes) {
+  constexpr int kBoxesTried = 3;
+  for (int tried = 1;; ++tried) {
+    const HttpTarget target = Target(call.connect_wait);
+    if (!context_.empty() && IsForOneBox(call)) {
+      throw CliError(
+          fmt::format("this command is for one box, and the context {} may ask any: name the box "
+                      "with --addr or --data",
+                      context_));
+    }
+    bool delivered = false;
+    const auto deliver = [&](std::string_view bytes) {
+      delivered = true;
+      return on_bytes(bytes);
+    };
+    auto reply = on_bytes ? StreamTo(target, call, deliver) : CallHttp(target, call);
+    if (reply || reply.error().reaction == Reaction::kFixInput || !ChooseAgain()) return reply;
+    const bool reads = call.method == "GET" || call.method == "HEAD";
+    if (!reads && reply.error().reaction == Reaction::kRetryLater) {
+      reply.error().message += fmt::format(
+          "; {} may have carried the command out, so it was not repeated: homeostat events shows what "
+          "happened",
+          std::get<TlsTarget>(target).address.ToString());
+      return reply;
+    }
+    if (delivered || tried == kBoxesTried) return reply;
+  }
+}
+
+void CliContext::ListOnly(std::string stack, std::set<std::string> services) {
+  listed_stack_ = std::move(stack);
+  listed_services_ = std::move(services);
+}
+
+std::string CliContext::OfListedStack(const std::string& target, std::string body) const {
+  const std::string path = target.substr(0, target.find('?'));
+  if (path != "/v1/services" && path != "/v1/replicas" && path != "/v1/top") return body;
+  json::value answer = ParseBody(body);
+  json::array& rows = (path == "/v1/top" ? answer.at("services") : answer).as_array();
+  const auto of_another = [this](const json::value& row) {
+    const std::string stack = Word(row, "stack");
+    return stack.empty() ? !listed_services_.contains(Word(row, "service")) : stack != listed_stack_;
+  };
+  rows.erase(std::remove_if(rows.begin(), rows.end(), of_another), rows.end());
+  return json::serialize(answer);
 }
 
 HttpReply CliContext::Raw(HttpCall call) {
@@ -131,8 +241,10 @@ HttpReply CliContext::Raw(HttpCall call) {
                       call.silence_max / 1s));
     };
   }
-  auto reply = CallHttp(Target(), call);
+  auto reply = Ask(call, nullptr);
   if (!reply) throw CliError(reply.error().message);
+  if (reply->status == 200 && !listed_stack_.empty())
+    reply->body = OfListedStack(call.target, std::move(reply->body));
   return *std::move(reply);
 }
 
@@ -172,7 +284,7 @@ std::string CliContext::GetPatiently(const std::string& target, Duration patienc
 void CliContext::Stream(const std::string& target, const std::function<bool(std::string_view)>& on_bytes) {
   HttpCall call;
   call.target = target;
-  const auto reply = StreamTo(Target(), call, on_bytes);
+  const auto reply = Ask(call, on_bytes);
   if (!reply) {
     (void)Get("/v1/version");  // says so where the token is not good any more, or the node is gone
     throw CliError(reply.error().message);
@@ -181,7 +293,7 @@ void CliContext::Stream(const std::string& target, const std::function<bool(std:
 }
 
 HttpReply CliContext::Converse(const HttpCall& call, const std::function<bool(std::string_view)>& on_bytes) {
-  auto reply = StreamTo(Target(), call, on_bytes);
+  auto reply = Ask(call, on_bytes);
   if (!reply) throw CliError(reply.error().message);
   return *std::move(reply);
 }

@@ -1,8 +1,10 @@
 // What the verbs share: where the node is, how to ask it, how to fail.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <stdexcept>
 #include <string>
 #include <string_view>
@@ -19,8 +21,9 @@ struct CliError : std::runtime_error {
 };
 
 struct CliOptions {
-  std::string addr;  // IP:PORT or the path of a Unix socket
-  std::string data;  // data directory of a node on this box
+  std::string addr;     // HOST:PORT or the path of a Unix socket
+  std::string data;     // data directory of a node on this box
+  std::string context;  // saved_contexts.h
   bool json = false;
   bool insecure = false;
 };
@@ -28,7 +31,7 @@ struct CliOptions {
 using Environment = std::map<std::string, std::string>;
 Environment ProcessEnvironment();
 
-// --addr, then --data, then HOMEOSTAT_ADDR, then this box's own node.
+// --addr, then --data, then HOMEOSTAT_ADDR, then this box's own node; no context. For a host name it asks the network.
 Result<HttpTarget> TargetOf(const CliOptions& options, const Environment& environment);
 // /var/lib/homeostat for root, else ~/.local/share/homeostat.
 std::string DefaultDataDir(const Environment& environment, bool is_root);
@@ -44,7 +47,11 @@ struct ServiceInStack {
 class CliContext {
  public:
   CliOptions options;
+  std::vector<std::string> arguments;  // as typed
   int exit_code = 0;
+
+  // Whether `value` was typed as that of this option, which the parser does not tell apart from a default or a plain word.
+  bool WasGiven(std::string_view option, std::string_view value) const;
 
   // The body of a 200; anything else is thrown as CliError with the server's message.
   std::string Get(const std::string& target) { return Call("GET", target, ""); }
@@ -58,9 +65,25 @@ class CliContext {
   // A call that may go on both ways (HttpCall::talk).
   HttpReply Converse(const HttpCall& call, const std::function<bool(std::string_view)>& on_bytes);
 
+  // The node that is asked. Of a context it is a box that has answered.
+  HttpTarget Target(Duration connect_wait = 5s);
+  // The box of a context is chosen anew for the next call. False: there is no context, so the node stays.
+  bool ChooseAgain();
+  // A flag, a variable or a context names the node.
+  bool NamesNode() const;
+  // Lists of services and replicas hold only those of this stack from now on.
+  void ListOnly(std::string stack, std::set<std::string> services);
+
  private:
-  HttpTarget Target();
+  void CheckContextIsMeant(const std::string& name, const Environment& environment) const;
+  // `on_bytes` may be empty. With a context another box is asked where that cannot do anything twice.
+  Result<HttpReply> Ask(const HttpCall& call, const std::function<bool(std::string_view)>& on_bytes);
+  std::string OfListedStack(const std::string& target, std::string body) const;
+
   std::optional<HttpTarget> target_;
+  std::string context_;  // its name, once a box of it was chosen
+  std::string listed_stack_;
+  std::set<std::string> listed_services_;
 };
 
 // {"error":{"message":...}} as its message; otherwise the status.

@@ -2,6 +2,7 @@
 
 #include <thread>
 
+#include "app/cli/words.h"
 #include "runtime/data/talk/hand_over.h"
 
 namespace hs {
@@ -12,30 +13,43 @@ constexpr auto kReturnsWithin = std::chrono::seconds(30);
 constexpr auto kAskedAgain = std::chrono::milliseconds(300);
 constexpr auto kReusedFor = std::chrono::seconds(20);  // homeostat-data closes what is silent for 60 s
 
+HttpTarget TargetOrGone(CliContext& context) {
+  try {
+    return context.Target();
+  } catch (const CliError& error) {
+    throw BoxGone(error.what());
+  }
+}
+
 }  // namespace
 
 void DataClient::Connect() {
-  const auto target = TargetOf(options_, ProcessEnvironment());
-  if (!target) throw CliError(target.error().message);
-  if (const auto* local = std::get_if<UnixTarget>(&*target)) {
+  const HttpTarget target = TargetOrGone(context_);
+  if (const auto* local = std::get_if<UnixTarget>(&target)) {
     const std::string path = (local->socket.parent_path() / "data" / kPeopleSocket).string();
     auto socket = DialUnix(path);
     if (!socket) {
-      throw BoxGone(
-          "objects are not served at " + path +
-          ": no node runs here, or it started a moment ago, or homeostat-data does not lie beside homeostat");
+      throw BoxGone("objects are not served at " + path +
+                    ": no node runs here, or it started a moment ago, or homeostat-data is not installed "
+                    "beside homeostat");
     }
     http_ = std::make_unique<HttpConnection>(PlainStream(std::move(*socket)));
     reached_ = true;
     return;
   }
-  const TlsTarget& remote = std::get<TlsTarget>(*target);
+  const TlsTarget& remote = std::get<TlsTarget>(target);
   token_ = remote.token;
   std::optional<CaFingerprint> ca;
   if (const auto token = ParseToken(token_); token && !remote.insecure) ca = token->ca;
   if (!ca && !remote.insecure)
     throw CliError("asking over the network needs an API token in HOMEOSTAT_TOKEN");
   auto stream = DialAsPerson(remote.address, ca);
+  // Nothing was sent yet, so another box of a context may take the request.
+  if (!stream && context_.ChooseAgain()) {
+    const Endpoint other = std::get<TlsTarget>(TargetOrGone(context_)).address;
+    PrintError(stream.error().message + "; going on with " + other.ToString() + "\n");
+    stream = DialAsPerson(other, ca);
+  }
   if (!stream) throw BoxGone(stream.error().message);
   http_ = std::make_unique<HttpConnection>(std::move(*stream));
   reached_ = true;

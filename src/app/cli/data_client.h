@@ -20,7 +20,7 @@ struct BoxGone : CliError {
 
 class DataClient {
  public:
-  explicit DataClient(CliContext& context) : options_(context.options) {}
+  explicit DataClient(CliContext& context) : context_(context) {}
 
   // The body of a 200; anything else is thrown as CliError with the program's words, or as BoxGone.
   std::string Call(std::string_view method, std::string_view target, std::string_view body = {});
@@ -41,7 +41,7 @@ class DataClient {
 
  private:
   void Connect();
-  const CliOptions& options_;
+  CliContext& context_;
   std::unique_ptr<HttpConnection> http_;
   std::chrono::steady_clock::time_point begun_;  // the last request
   std::string token_;

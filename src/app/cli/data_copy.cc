@@ -8,15 +8,23 @@
 #include <cstdio>
 #include <cstring>
 #include <filesystem>
+#include <map>
+#include <utility>
 
 #include "api/json.h"
 #include "app/cli/data_files.h"
 #include "app/cli/volume_talk.h"
 #include "app/cli/words.h"
 #include "runtime/data/talk/digest.h"
+#include "runtime/os/fd.h"
 
 namespace hs {
 namespace {
+
+void WarnOfMissing(const HttpHead& head) {
+  if (const auto words = head.Header("x-missing"); !words.empty())
+    fmt::print(stderr, "warning: {}\n", PercentDecoded(words).value_or(std::string(words)));
+}
 
 namespace fs = std::filesystem;
 
@@ -51,13 +59,13 @@ void GetInto(DataClient& client, const DataRow& row, const fs::path& path, Trans
   const fs::path part = PartOf(path);
   std::uint64_t there = fs::is_regular_file(part, ignored) ? fs::file_size(part) : 0;
   if (there >= row.size) there = 0;
-  const File file(
+  const Fd file(
       ::open(part.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC | (there == 0 ? O_TRUNC : O_APPEND), 0666));
   if (!file) throw CannotWrite(path);
   HttpHeaders headers;
   if (there > 0) headers.emplace_back("Range", fmt::format("bytes={}-", there));
   client.Begin("GET", "/v1/data/object/" + PercentEncoded(row.name, "-._~/"), 0, headers);
-  (void)client.Answer();
+  WarnOfMissing(client.Answer());
   progress.Add(there, row.name);
   std::string piece(kCopyPiece, '\0');
   for (std::ptrdiff_t got = 1; got > 0;) {
@@ -88,13 +96,13 @@ void GetWhole(DataClient& client, const DataRow& row, const fs::path& path, Tran
 // The content as it comes.
 void GetOnto(DataClient& client, const std::string& name, int out) {
   client.Begin("GET", "/v1/data/object/" + PercentEncoded(name, "-._~/"), 0);
-  (void)client.Answer();
+  WarnOfMissing(client.Answer());
   std::string piece(kCopyPiece, '\0');
   for (std::ptrdiff_t got = 1; got > 0;) {
     got = client.http().Read(piece.data(), piece.size());
     if (got < 0) throw CliError(name + " broke off");
     if (!WriteOut(out, std::string_view(piece).substr(0, static_cast<std::size_t>(got))))
-      throw CliError(fmt::format("the output takes nothing more: {}", std::strerror(errno)));
+      throw CliError(fmt::format("cannot write the output: {}", std::strerror(errno)));
   }
 }
 
@@ -109,7 +117,7 @@ DataRow RowOf(const json::value& row) {
 }  // namespace
 
 std::string FileDigest(const fs::path& path) {
-  const File file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  const Fd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
   RunningDigest digest;
   std::string piece(kCopyPiece, '\0');
   for (ssize_t got = 1; got > 0;) {
@@ -171,14 +179,30 @@ void GetFolder(DataClient& client, const std::string& name, const std::string& f
   TransferProgress progress(total);
   const fs::path top = file.empty() ? fs::path(name.substr(0, name.size() - 1)).filename() : fs::path(file);
   std::size_t failed = 0;
+  const auto fail = [&](const std::string& why) {
+    progress.Clear();
+    if (++failed <= kFailedNamed) PrintError(fmt::format("homeostat: {}\n", why));
+  };
+  // In this order `x` comes before `x.part`, which is the name of x while it grows.
+  std::map<std::string, const DataRow*> files;
   for (const DataRow& row : rows) {
-    if (row.name.ends_with('/')) continue;
+    if (row.name.ends_with('/')) {
+      if (row.size > 0) fail(fmt::format("{} has content, and the name of a folder", row.name));
+      continue;
+    }
+    // `logs//etc/x` is below `logs/` too, and is not /etc/x here.
+    const std::string path =
+        fs::path(row.name.substr(name.size())).relative_path().lexically_normal().string();
+    const auto [taken, is_free] = files.emplace(path, &row);
+    if (is_free) continue;
+    const DataRow* loser = row.name == name + path ? std::exchange(taken->second, &row) : &row;
+    fail(fmt::format("{} would be the same file as {}", loser->name, taken->second->name));
+  }
+  for (const auto& [path, row] : files) {
     try {
-      // `logs//etc/x` is below `logs/` too, and is not /etc/x here.
-      GetWhole(client, row, top / fs::path(row.name.substr(name.size())).relative_path(), progress);
+      GetWhole(client, *row, top / path, progress);
     } catch (const NotHere& error) {
-      progress.Clear();
-      if (++failed <= kFailedNamed) PrintError(fmt::format("homeostat: {}\n", error.what()));
+      fail(error.what());
     }
   }
   if (!missing.empty())
@@ -199,7 +223,7 @@ void GetName(CliContext& context, const std::string& name, const std::string& fi
   std::error_code ignored;
   if (file.ends_with('/') || fs::is_directory(path, ignored)) path /= fs::path(name).filename();
   if (IsWrittenInPlace(path)) {
-    const File out(::open(path.c_str(), O_WRONLY | O_TRUNC | O_CLOEXEC));
+    const Fd out(::open(path.c_str(), O_WRONLY | O_TRUNC | O_CLOEXEC));
     if (!out) throw CannotWrite(path);
     return GetOnto(client, name, out.get());
   }

@@ -59,7 +59,7 @@ class Walk {
     if (fs::is_regular_file(status)) return TakeFile(path, name);
     if (fs::is_directory(status) && !link) return TakeFolder(path, name);
     if (fs::is_directory(status)) return LeaveOut(path, "it is a link to a folder", false);
-    if (link && !fs::exists(status)) return LeaveOut(path, "it is a link that leads to nothing", false);
+    if (link && !fs::exists(status)) return LeaveOut(path, "it is a broken link", false);
     LeaveOut(path, fmt::format("it is {}", KindOf(status.type())), false);
   }
 

@@ -68,7 +68,7 @@ TEST_F(DataFiles, WhatIsNoFileIsNamedByItsKind) {
     all += row.why + "\n";
     EXPECT_FALSE(row.is_loss) << row.path;
   }
-  EXPECT_THAT(all, HasSubstr("a link that leads to nothing\n"));
+  EXPECT_THAT(all, HasSubstr("a broken link\n"));
   EXPECT_THAT(all, HasSubstr("a link to a folder\n"));
   EXPECT_THAT(all, HasSubstr("a pipe\n"));
 }

@@ -16,6 +16,7 @@
 #include "base/hash.h"
 #include "core/data/object.h"
 #include "runtime/data/talk/digest.h"
+#include "runtime/os/fd.h"
 #include "wire/data/packing.h"
 
 namespace hs {
@@ -71,7 +72,7 @@ class Sender {
 
   // Empty when it is kept, or will be with the next Flush(). Else why it is not.
   std::string Send(const LocalFile& local) {
-    const File file(::open(local.path.c_str(), O_RDONLY | O_CLOEXEC));
+    const Fd file(::open(local.path.c_str(), O_RDONLY | O_CLOEXEC));
     if (!file) return std::strerror(errno);
     for (int i = 0; i < kReads; ++i) {
       const struct stat before = FileState(file.get());
@@ -90,7 +91,7 @@ class Sender {
       if (sent) return {};
       if (!error_.empty()) return error_;
     }
-    return "it was written each time while it was read; an earlier version of the object stays";
+    return "it kept changing while it was read; an earlier version of the object stays";
   }
 
   // All of the standard input.
@@ -229,7 +230,7 @@ void SayLeftOut(const std::vector<LeftOut>& left_out) {
 void PutInput(CliContext& context, const DataPut& order) {
   if (order.paths.size() > 1)
     throw CliError("- is the standard input: put it by itself, with its name in --to");
-  if (order.to.empty()) throw CliError("say with --to how the object shall be called");
+  if (order.to.empty()) throw CliError("name the object with --to");
   if (const auto good = CheckObjectName(order.to); !good) throw CliError(good.error().message);
   if (order.to.ends_with('/'))
     throw CliError(

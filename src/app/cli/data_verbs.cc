@@ -99,7 +99,7 @@ void AddKeyVerbs(CLI::App& data, CliContext& context) {
     const json::value made = ParseBody(body);
     PrintLine("access key: " + Word(made, "id") + "\nsecret key: " + Word(made, "secret"));
   });
-  key->add_subcommand("ls", "Those that there are")->callback([&context] {
+  key->add_subcommand("ls", "List the keys")->callback([&context] {
     const std::string body = DataClient(context).Call("GET", "/v1/data/keys");
     if (context.options.json) return PrintLine(body);
     std::vector<std::vector<std::string>> table;
@@ -208,7 +208,7 @@ void AddBackingVerb(CLI::App& data, CliContext& context) {
   auto place = std::make_shared<std::string>(), keys = std::make_shared<std::string>();
   auto* backing = data.add_subcommand("backing",
                                       "Keep all objects in a store that speaks S3; the boxes keep what is "
-                                      "used. Without words: how far it is");
+                                      "used. Without arguments: show the progress");
   backing->add_option("PLACE", *place, "s3://BUCKET/PREFIX; off fetches everything back and ends it");
   backing->add_option("--keys", *keys,
                       "a file with aws_access_key_id, aws_secret_access_key, region and endpoint_url; - is "
@@ -227,8 +227,7 @@ void AddDataVerb(CLI::App& app, CliContext& context) {
       app.add_subcommand("data", "Files with copies on several boxes, under names like logs/monday.txt");
   data->require_subcommand(1);
   auto order = std::make_shared<DataPut>();
-  auto* put = data->add_subcommand(
-      "put", "Keep files and folders; what is there with the same content is passed over");
+  auto* put = data->add_subcommand("put", "Upload files and folders; unchanged ones are skipped");
   put->add_option("PATH", order->paths, "files and folders; - is the standard input")->required();
   put->add_option("--to", order->to, "below which name; for the standard input the name itself");
   put->add_option("--copies", order->copies, "on how many boxes (default 2)")->check(CLI::Range(1, 64));
@@ -243,7 +242,7 @@ void AddDataVerb(CLI::App& app, CliContext& context) {
   get->callback([&context, name, file] { GetName(context, *name, *file); });
 
   auto prefix = std::make_shared<std::string>();
-  auto* list = data->add_subcommand("ls", "What there is, in the order of names");
+  auto* list = data->add_subcommand("ls", "List objects by name");
   list->add_option("PREFIX", *prefix, "only names that begin so");
   list->callback([&context, prefix] { PrintObjects(context, *prefix); });
 

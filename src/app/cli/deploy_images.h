@@ -8,6 +8,8 @@
 #include <vector>
 
 #include "app/cli/context.h"
+#include "core/model/document.h"
+#include "core/model/member.h"
 #include "runtime/image/fetch.h"
 #include "wire/compose/compose.h"
 
@@ -17,7 +19,11 @@ namespace hs {
 // the paths in the file begin. Returns warnings. Throws CliError with the place in the file; nothing is changed then
 // but for layers that came already. `uploads` false: no layer is read from a registry or sent anywhere.
 std::vector<std::string> BringImages(CliContext& context, ComposeFile& compose,
-                                     const std::filesystem::path& directory, bool uploads = true);
+                                     const std::filesystem::path& directory, const StackSpec& deployed,
+                                     bool uploads);
+
+// The members with their ids, names and labels, and whether they have left.
+std::vector<Member> FetchBoxes(CliContext& context);
 
 // What somebody pushed under that name, from any box; nothing when nobody did.
 std::optional<FetchedImage> FetchPushed(CliContext& context, const ImageName& name);

@@ -23,9 +23,13 @@ void Deploy(CliContext& context, const DeployFlags& flags) {
   if (!timeout) throw CliError("--timeout: " + timeout.error().message);
   const ReadyStack stack = MakeReady(context, flags.sources, true);
   ConfirmMountChanges(stack.mount_changes, flags.yes);
-  const std::string answer =
-      context.Call("PUT", "/v1/stacks/" + PercentEncode(stack.name) + stack.query, stack.body);
-  AwaitStack(context, stack.name, answer, flags.no_wait ? std::nullopt : std::optional(*timeout));
+  // A node of version 0.2 takes no query, and asks for no confirmation.
+  const bool confirms = !stack.query.empty() && (flags.yes || !stack.mount_changes.empty());
+  const std::string answer = context.Call(
+      "PUT", "/v1/stacks/" + PercentEncode(stack.name) + stack.query + (confirms ? "&confirm=1" : ""),
+      stack.body);
+  AwaitStack(context, {stack.name, stack.only}, answer,
+             flags.no_wait ? std::nullopt : std::optional(*timeout));
   if (!flags.no_wait && context.exit_code == 0) TellOfFolders(context, stack.folders);
 }
 
@@ -35,6 +39,9 @@ void AddDeployVerb(CLI::App& app, CliContext& context) {
   auto* deploy = app.add_subcommand("deploy", "Run what a compose.yaml says, and wait until it is healthy");
   auto flags = std::make_shared<DeployFlags>();
   AddComposeOptions(*deploy, flags->sources);
+  CLI::Option* words = deploy->get_option("--file");
+  words->description(words->get_description() +
+                     ". A word that is no file names a service: only those change");
   deploy->add_flag("--no-wait", flags->no_wait, "return as soon as the cluster has it");
   deploy->add_flag("--plan", flags->plan, "only show what it would do, as homeostat plan does");
   deploy->add_flag("-y,--yes", flags->yes, "do not ask whether a service may get other content at a mount");

@@ -16,6 +16,8 @@ namespace hs {
 namespace {
 
 constexpr std::size_t kKeptPathsShown = 10;
+constexpr const char* kMountQuestion =
+    "What is stored stays where it is, and the service no longer sees it there";
 
 Digest SeedIn(const StackSpec& stack, const std::string& volume) {
   for (const ServiceSpec& service : stack.services) {
@@ -86,7 +88,7 @@ const StackSpec& DeployVolumes::Present(const std::string& stack) {
 
 ComposeSources DeployVolumes::Informed(ComposeSources sources) {
   sources.volumes = [this](const std::string& stack) {
-    return KnownVolumes{Stored(), VolumesMountedBy(Present(stack))};
+    return KnownVolumes{Stored(), VolumesMountedBy(Present(stack)), PartsMountedBy(Present(stack))};
   };
   return sources;
 }
@@ -125,7 +127,8 @@ std::set<std::string> DeployVolumes::Unchanged(const ComposeFile& compose, const
   for (const ServiceSpec& service : compose.stack.services) {
     const auto image = compose.images.find(service.name);
     const ServiceSpec* old = PresentService(Present(compose.stack.name), service);
-    if (old != nullptr && image != compose.images.end() && KeepsImageVolumes(*old) &&
+    if (old != nullptr && image != compose.images.end() &&
+        (KeepsImageVolumes(*old) || NeedsImageScratch(*old)) &&
         !UnmountedVolumes(*old, image->second.volumes).empty())
       bare.emplace_back(old->name, service.name);
   }
@@ -164,7 +167,20 @@ std::vector<SentFolder> DeployVolumes::Folders(const ComposeFile& compose) {
 void ConfirmMountChanges(const std::vector<MountChange>& changes, bool yes) {
   if (changes.empty()) return;
   for (const MountChange& change : changes) PrintError(fmt::format("homeostat: {}\n", ToString(change)));
-  if (!yes) AskToGoOn("What is stored stays where it is, and the service no longer sees it there");
+  if (!yes) AskToGoOn(kMountQuestion);
+}
+
+std::string PostConfirmed(CliContext& context, const std::string& target, const std::string& body, bool yes) {
+  try {
+    return context.Call("POST", target, body);
+  } catch (const CliError& error) {
+    const std::string_view said = error.what();
+    const std::size_t changes_end = said.find(kUnconfirmedMounts);
+    if (changes_end == std::string_view::npos) throw;
+    PrintError(fmt::format("homeostat: {}", said.substr(0, changes_end)));
+  }
+  if (!yes) AskToGoOn(kMountQuestion);
+  return context.Call("POST", target + (target.contains('?') ? "&confirm=1" : "?confirm=1"), body);
 }
 
 void TellOfFolders(CliContext& context, const std::vector<SentFolder>& folders) {

@@ -34,11 +34,11 @@ class DeployVolumes {
   void AddThoseOfImages(ComposeFile& compose, const std::string& body);
   std::vector<MountChange> Changes(const StackSpec& stack);
   std::vector<SentFolder> Folders(const ComposeFile& compose);
+  const StackSpec& Present(const std::string& stack);  // without services: there is none
 
  private:
   void CheckOneBox(const StackSpec& stack);
   const std::set<std::string>& Stored();
-  const StackSpec& Present(const std::string& stack);  // without services: there is none
   std::set<std::string> Unchanged(const ComposeFile& compose, const std::string& body);
 
   CliContext& context_;
@@ -49,6 +49,9 @@ class DeployVolumes {
 
 // Returns if there is no change, or with `yes`, or when a person at a terminal agrees. Else throws CliError.
 void ConfirmMountChanges(const std::vector<MountChange>& changes, bool yes);
+
+// The answer to a POST. Where the cluster refuses other content at a mount, it asks in the same way and posts again.
+std::string PostConfirmed(CliContext& context, const std::string& target, const std::string& body, bool yes);
 
 // After a deploy has ended: prints what of the folders did not arrive in their volumes.
 void TellOfFolders(CliContext& context, const std::vector<SentFolder>& folders);

@@ -100,9 +100,9 @@ void Drive(CliContext& context) {
 }  // namespace
 
 void AddDriveVerb(CLI::App& app, CliContext& context) {
-  app.add_subcommand("drive", "Run the job of the service whose replica this is")
-      ->group("")
-      ->callback([&context] { Drive(context); });
+  app.add_subcommand("drive", "Run the job of this replica's service")->group("")->callback([&context] {
+    Drive(context);
+  });
 }
 
 }  // namespace hs

@@ -1,204 +1,116 @@
-// exec: a further program in a replica, on whatever box that is.
+// exec and run --service: a program in a replica or beside it, on whatever box that is.
 #include <errno.h>
-#include <fcntl.h>
 #include <fmt/format.h>
 #include <poll.h>
-#include <signal.h>
 #include <string.h>
 #include <sys/ioctl.h>
-#include <termios.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <CLI/CLI.hpp>
-#include <array>
-#include <boost/asio/posix/stream_descriptor.hpp>
-#include <boost/asio/signal_set.hpp>
 #include <cstdlib>
 #include <memory>
 
-#include "api/api.h"
-#include "api/exec_frames.h"
+#include "app/cli/exec_talk.h"
+#include "app/cli/exec_verbs.h"
 #include "app/cli/verbs.h"
+#include "app/cli/volume_talk.h"
 #include "app/cli/words.h"
 
 namespace hs {
 namespace {
 
-namespace asio = boost::asio;
-
-struct ExecFlags {
-  std::string subject;
-  std::vector<std::string> command;
-  std::string user;
-  bool input = false;
-  bool tty = false;
-};
-
-winsize SizeOfTerminal() {
-  winsize size{24, 80, 0, 0};
-  if (ioctl(STDIN_FILENO, TIOCGWINSZ, &size) != 0 || size.ws_row == 0 || size.ws_col == 0)
-    return {24, 80, 0, 0};
-  return size;
+// A person sits at it: nothing is redirected, and this program is not in the background.
+bool IsAtTerminal() {
+  return isatty(STDIN_FILENO) != 0 && isatty(STDOUT_FILENO) != 0 && isatty(STDERR_FILENO) != 0 &&
+         tcgetpgrp(STDIN_FILENO) == getpgrp();
 }
 
-// The standard input as it was, whatever happens to it meanwhile: the shell that started us has the same one.
-class KeepInput {
- public:
-  explicit KeepInput(bool raw) : flags_(fcntl(STDIN_FILENO, F_GETFL)) {
-    if (!raw || tcgetattr(STDIN_FILENO, &before_) != 0) return;
-    termios now = before_;
-    cfmakeraw(&now);
-    is_raw_ = tcsetattr(STDIN_FILENO, TCSADRAIN, &now) == 0;
-  }
-  ~KeepInput() {
-    if (is_raw_) tcsetattr(STDIN_FILENO, TCSADRAIN, &before_);
-    if (flags_ >= 0) fcntl(STDIN_FILENO, F_SETFL, flags_);
-  }
-  KeepInput(const KeepInput&) = delete;
-  KeepInput& operator=(const KeepInput&) = delete;
-
- private:
-  int flags_;
-  termios before_{};
-  bool is_raw_ = false;
-};
-
-// What is typed, and the size of the terminal, as frames.
-class InputReader : public std::enable_shared_from_this<InputReader> {
- public:
-  InputReader(const asio::any_io_executor& executor, std::shared_ptr<StreamQueue> queue)
-      : queue_(std::move(queue)), input_(executor), resized_(executor) {}
-
-  void Start(bool input, bool tty) {
-    queue_->OnGone([self = shared_from_this()] {
-      boost::system::error_code ignored;
-      self->input_.close(ignored);
-      self->resized_.cancel(ignored);
-    });
-    if (tty) {
-      resized_.add(SIGWINCH);
-      AwaitSize();
-    }
-    boost::system::error_code failure;
-    if (input) input_.assign(dup(STDIN_FILENO), failure);
-    if (!input || failure) {
-      queue_->Write(ExecFrame('e', ""));
-    } else {
-      Read();
-    }
-  }
-
- private:
-  void Read() {
-    input_.async_read_some(asio::buffer(piece_),
-                           [self = shared_from_this()](boost::system::error_code error, std::size_t got) {
-                             if (error == asio::error::operation_aborted) return;
-                             if (error) {
-                               self->queue_->Write(ExecFrame('e', ""));
-                               return;
-                             }
-                             self->queue_->Write(ExecFrame('i', {self->piece_.data(), got}));
-                             self->queue_->OnRoom([self] { self->Read(); });
-                           });
-  }
-  void AwaitSize() {
-    resized_.async_wait([self = shared_from_this()](boost::system::error_code error, int) {
-      if (error) return;
-      const winsize size = SizeOfTerminal();
-      self->queue_->Write(ExecFrame('w', fmt::format("{} {}", size.ws_row, size.ws_col)));
-      self->AwaitSize();
-    });
-  }
-
-  std::shared_ptr<StreamQueue> queue_;
-  asio::posix::stream_descriptor input_;
-  asio::signal_set resized_;
-  std::array<char, 16 << 10> piece_{};
-};
-
-// False: nobody reads it.
-bool WriteTo(int fd, std::string_view bytes) {
-  while (!bytes.empty()) {
-    const ssize_t wrote = write(fd, bytes.data(), bytes.size());
-    if (wrote >= 0) {
-      bytes.remove_prefix(static_cast<std::size_t>(wrote));
-    } else if (errno == EAGAIN) {  // it may be the same terminal as the input
-      pollfd room{fd, POLLOUT, 0};
-      poll(&room, 1, -1);
-    } else if (errno != EINTR) {
-      return false;
-    }
-  }
-  return true;
+// Bytes wait there, or it is a pipe whose writer may still send some.
+bool IsInputOffered() {
+  struct stat info {};
+  if (fstat(STDIN_FILENO, &info) != 0 || S_ISCHR(info.st_mode)) return false;
+  if (S_ISREG(info.st_mode)) return lseek(STDIN_FILENO, 0, SEEK_CUR) < info.st_size;
+  int waiting = 0;
+  if (ioctl(STDIN_FILENO, FIONREAD, &waiting) == 0 && waiting > 0) return true;
+  pollfd ended{STDIN_FILENO, POLLIN, 0};
+  return S_ISFIFO(info.st_mode) && poll(&ended, 1, 0) == 0;
 }
 
-void Exec(CliContext& context, const ExecFlags& flags) {
-  if (flags.command.empty())
-    throw CliError(fmt::format("what is to be run? homeostat exec {} COMMAND", flags.subject));
-  if (flags.tty && isatty(STDIN_FILENO) == 0)
-    throw CliError("-t needs a terminal, and the input is none: leave it out");
-  const winsize size = SizeOfTerminal();
-  ExecCommand order;
-  order.command = flags.command;
-  order.user = flags.user;
-  order.tty = flags.tty;
-  order.rows = size.ws_row;
-  order.columns = size.ws_col;
-  HttpCall call;
-  call.method = "POST";
-  call.target = "/v1/exec/" + PercentEncode(flags.subject);
-  call.body = ExecText(order);
-  std::unique_ptr<KeepInput> keep;
-  call.talk = [&](const asio::any_io_executor& executor) {
-    keep = std::make_unique<KeepInput>(flags.tty);
-    auto queue = std::make_shared<StreamQueue>(executor);
-    std::make_shared<InputReader>(executor, queue)->Start(flags.input, flags.tty);
-    return queue;
-  };
-  bool ended = false;
-  std::string problem;
-  ExecFrameReader reader;
-  int lost = 0;  // why what it prints cannot be written here
-  const HttpReply reply = context.Converse(call, [&](std::string_view bytes) {
-    const bool good = reader.Take(bytes, [&](char kind, std::string_view text) {
-      if (kind == 'o' && lost == 0 && !WriteTo(STDOUT_FILENO, text)) lost = errno;
-      if (kind == 'r' && lost == 0 && !WriteTo(STDERR_FILENO, text)) lost = errno;
-      if (kind != 'x' && kind != 'f') return;
-      ended = true;
-      if (kind == 'x') context.exit_code = std::atoi(std::string(text).c_str());
-      if (kind == 'f') problem = text;
-    });
-    return good && lost == 0 && !ended;
-  });
-  keep.reset();
-  if (reply.status != 101) throw CliError(ErrorText(reply));
-  if (!problem.empty()) throw CliError(fmt::format("{}: {}", flags.subject, problem));
-  if (lost != 0) throw CliError(lost == EPIPE ? "" : fmt::format("its output: {}", strerror(lost)));
-  if (!ended)
-    throw CliError(fmt::format("the connection to {} broke; what was started there is ended", flags.subject));
+// NAME alone takes the value that it has here, as with Docker.
+std::string VariableWithValue(const std::string& word) {
+  if (word.empty() || word.starts_with('=')) throw CliError("--env " + word + ": give NAME=VALUE");
+  if (word.contains('=')) return word;
+  const char* value = std::getenv(word.c_str());
+  if (value == nullptr) throw CliError(fmt::format("--env {0}: {0} is not set here; give NAME=VALUE", word));
+  return word + "=" + value;
 }
 
 }  // namespace
 
+void RunInService(CliContext& context, const ExecFlags& flags) {
+  if (flags.command.empty())
+    throw CliError(fmt::format("what is to be run? homeostat {} {} COMMAND",
+                               flags.one_off ? "run --service" : "exec", flags.subject));
+  if (flags.tty && isatty(STDIN_FILENO) == 0)
+    throw CliError("-t needs a terminal, and the input is none: leave it out");
+  const bool interactive = !flags.input && !flags.tty && IsAtTerminal();
+  ExecTalk talk;
+  ExecCommand& order = talk.order;
+  order.work = flags.one_off ? ExecWork::kOneOff : ExecWork::kExec;
+  order.name = flags.subject;
+  order.command = flags.command;
+  order.user = flags.user;
+  order.directory = flags.directory;
+  order.tty = flags.tty || interactive;
+  for (const std::string& word : flags.environment) order.environment.push_back(VariableWithValue(word));
+  if (flags.input || interactive) {
+    talk.input = STDIN_FILENO;
+  } else if (IsInputOffered()) {
+    PrintError(
+        "homeostat: warning: the command does not get the standard input; add -i to pass it on, or "
+        "</dev/null\n");
+  }
+  int lost = 0;  // why what it prints cannot be written here
+  talk.take = [&lost](char kind, std::string_view text) {
+    if (!WriteOut(kind == 'o' ? STDOUT_FILENO : STDERR_FILENO, text)) lost = errno;
+    return lost == 0;
+  };
+  const ExecEnd end = TalkToReplica(context, talk);
+  if (!end.problem.empty()) throw CliError(fmt::format("{}: {}", flags.subject, end.problem));
+  if (lost != 0) throw CliError(lost == EPIPE ? "" : fmt::format("its output: {}", strerror(lost)));
+  if (!end.exit_code)
+    throw CliError(fmt::format("the connection to {} broke; what was started there is ended", flags.subject));
+  context.exit_code = *end.exit_code;
+}
+
 void PipeInto(CliContext& context, const std::string& subject, const std::vector<std::string>& command) {
-  Exec(context, {.subject = subject, .command = command, .input = true});
+  RunInService(context, {.subject = subject, .command = command, .input = true});
 }
 
 std::vector<std::string> MarkExecCommand(const CLI::App& app, std::vector<std::string> words) {
   const CLI::App* verb = &app;
   int names = 0;
+  bool takes_command = false;  // after one name: that of exec, or the value of run's --service
   for (std::size_t i = 1; i < words.size(); ++i) {
     const std::string& word = words[i];
     if (word == "--") return words;
     if (word.size() > 1 && word[0] == '-') {
+      if (verb->get_name() == "run" && (word == "--service" || word.starts_with("--service="))) {
+        takes_command = true;
+        names = 1;
+      }
       // -itu NAME: the last letter may take a value.
       const std::string name = word[1] == '-' ? word : std::string("-") + word.back();
       const CLI::Option* option = verb->get_option_no_throw(name);
       if (option == nullptr) option = app.get_option_no_throw(name);
       if (option != nullptr && option->get_items_expected_min() > 0) ++i;
     } else if (verb == &app) {
-      if (word != "exec") return words;
-      verb = app.get_subcommand("exec");
+      if (word != "exec" && word != "run") return words;
+      verb = app.get_subcommand(word);
+      takes_command = word == "exec";
+    } else if (!takes_command) {
+      return words;
     } else if (++names == 2) {
       words.insert(words.begin() + static_cast<std::ptrdiff_t>(i), "--");
       return words;
@@ -207,15 +119,26 @@ std::vector<std::string> MarkExecCommand(const CLI::App& app, std::vector<std::s
   return words;
 }
 
+std::vector<CLI::Option*> AddExecFlags(CLI::App& verb, ExecFlags& flags) {
+  return {verb.add_flag("-i,-T,--interactive", flags.input, "pass the standard input on"),
+          verb.add_flag("-t,--tty", flags.tty, "give it a terminal; at a terminal, -it is the default"),
+          verb.add_option("-u,--user", flags.user, "another user than the service's own"),
+          verb.add_option("-w,--workdir", flags.directory, "the directory in which it starts")};
+}
+
 void AddExecVerb(CLI::App& app, CliContext& context) {
   auto* exec = app.add_subcommand("exec", "Run a command in a replica, on any box");
   auto flags = std::make_shared<ExecFlags>();
-  exec->add_flag("-i,-T,--interactive", flags->input, "pass the standard input on");
-  exec->add_flag("-t,--tty", flags->tty, "give it a terminal, for a shell");
-  exec->add_option("-u,--user", flags->user, "another user than the replica's own");
+  AddExecFlags(*exec, *flags);
+  exec->add_option("-e,--env", flags->environment,
+                   "a variable for the command; NAME alone takes its value from here")
+      ->allow_extra_args(false)
+      ->option_text("NAME=VALUE");
   exec->add_option("subject", flags->subject, "a replica, or a service: one of its replicas")->required();
   exec->add_option("command", flags->command, "the program and its arguments");
-  exec->callback([&context, flags] { Exec(context, *flags); });
+  exec->callback([&context, flags] { RunInService(context, *flags); });
+  AddCopyVerb(app, context);
+  AddPortForwardVerb(app, context);
 }
 
 }  // namespace hs

@@ -104,12 +104,13 @@ void PushImages(CliContext& context, const std::string& word) {
   for (const std::string& text : names) {
     const auto name = ParseImageName(text);
     if (!name) throw CliError(name.error().message);
-    const std::string source = FindInStores(*name);
-    if (source.empty())
+    const auto source = FindInStores(*name);
+    if (!source) throw CliError(fmt::format("{}: {}", text, source.error().message));
+    if (source->empty())
       throw CliError(fmt::format("{} is neither a file nor in podman's or Docker's store on this box", text));
     const ScratchDir scratch("/var/tmp");
     ImageFetcher fetcher(scratch.path(), [&](const Digest& digest) { return IsHeld(context, digest); });
-    const auto image = fetcher.FromStore(source);
+    const auto image = fetcher.FromStore(*source);
     if (!image) throw CliError(fmt::format("{}: {}", text, image.error().message));
     for (const auto& [digest, file] : image->files) UploadBundle(context, digest, file);
     json::array layers;
@@ -143,7 +144,7 @@ void LogIn(const std::vector<std::string>& words, const std::string& registry) {
 void AddImageVerbs(CLI::App& app, CliContext& context) {
   auto* image = app.add_subcommand("image", "Images that services run");
   image->require_subcommand(1);
-  image->add_subcommand("ls", "Images that are used or were pushed, with their sizes as they are sent")
+  image->add_subcommand("ls", "Images that are used or were pushed, with their compressed sizes")
       ->callback([&context] { ListImages(context); });
 
   const auto pushed = std::make_shared<std::string>();
@@ -154,7 +155,7 @@ void AddImageVerbs(CLI::App& app, CliContext& context) {
           "then finds it by its name")
       ->required();
   push->callback([&context, pushed] { PushImages(context, *pushed); });
-  auto* forget = image->add_subcommand("rm", "Forget an image that was pushed; what runs it goes on");
+  auto* forget = image->add_subcommand("rm", "Remove a pushed image; replicas that use it keep running");
   forget->add_option("image", *pushed, "as image ls shows it")->required();
   forget->callback([&context, pushed] {
     const auto name = ParseImageName(*pushed);
@@ -169,7 +170,7 @@ void AddImageVerbs(CLI::App& app, CliContext& context) {
     bool from_input = false;
   };
   const auto flags = std::make_shared<Flags>();
-  auto* registry = app.add_subcommand("registry", "Log-ins that `deploy` reads images with");
+  auto* registry = app.add_subcommand("registry", "Registry logins that `deploy` uses to pull images");
   registry->require_subcommand(1);
   auto* login = registry->add_subcommand("login", "Log in; podman, skopeo and deploy then use it");
   login->add_option("registry", flags->registry, "HOST[:PORT], such as ghcr.io")->required();

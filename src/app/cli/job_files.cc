@@ -5,6 +5,7 @@
 
 #include "app/cli/deploy_images.h"
 #include "app/cli/scratch_dir.h"
+#include "app/cli/words.h"
 #include "runtime/bundle/bundle.h"
 #include "runtime/image/bring.h"
 
@@ -71,6 +72,8 @@ void SendJobImage(CliContext& context, DataClient& client, const std::string& re
   file.images.emplace(
       "task", ImageSource{.reference = reference, .command = spec.command, .platform = {}, .place = {}});
   ImageShelf shelf;
+  shelf.boxes = FetchBoxes(context);
+  shelf.for_job = true;
   shelf.holds = [&](const Digest& digest) { return IsThere(client, digest); };
   shelf.pushed = [&](const ImageName& name) {
     auto image = FetchPushed(context, name);
@@ -84,8 +87,9 @@ void SendJobImage(CliContext& context, DataClient& client, const std::string& re
   };
   const std::filesystem::path fetched = scratch.path() / "fetched";
   std::filesystem::create_directory(fetched);
-  if (const auto brought = BringImages(file, ".", fetched, shelf); !brought)
-    throw CliError(brought.error().message);
+  const auto told = BringImages(file, ".", fetched, shelf);
+  if (!told) throw CliError(told.error().message);
+  for (const std::string& warning : *told) PrintError("homeostat: " + warning + "\n");
   const ServiceSpec& service = file.stack.services.front();
   spec.command = service.command;
   spec.image = {reference, service.container->layers, service.working_dir};

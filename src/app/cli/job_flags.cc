@@ -36,11 +36,13 @@ void AddJobFlags(CLI::App& verb, JobFlags& flags) {
       "a task for each object with such a name, 'logs/*': it is the standard input and the file $INPUT");
   verb.add_option("--split", flags.split,
                   "a text object above this size becomes several tasks, each with whole lines of it: 256m");
-  verb.add_option("--tasks", flags.tasks, "so many tasks; each finds its number, from 0, in $TASK")
+  verb.add_option("--tasks", flags.tasks, "the number of tasks; each finds its number, from 0, in $TASK")
       ->check(CLI::Range(1, 10'000'000));
   verb.add_option(
       "--to", flags.to,
       "what a task prints becomes an object below this name, named like its input (default results/ID)");
+  verb.add_flag("--add", flags.adds,
+                "with --over: keep an earlier run's results of objects that this run leaves out");
   verb.add_option("-e,--env", flags.environment, "a variable for the command: NAME=VALUE")
       ->allow_extra_args(false)
       ->option_text("NAME=VALUE");
@@ -48,8 +50,9 @@ void AddJobFlags(CLI::App& verb, JobFlags& flags) {
                   "a shell command over all results at the end; prints the object 'reduced'");
   verb.add_flag("--by-key", flags.by_key,
                 "sort the lines of all results by what comes before their first tab, for --reduce");
-  verb.add_option("--parts", flags.parts,
-                  "with --by-key: up to so many reducers on all boxes, each for a range of keys (default 1)")
+  verb.add_option(
+          "--parts", flags.parts,
+          "with --by-key: the maximum number of reducers on all boxes, each for a range of keys (default 1)")
       ->check(CLI::Range(1, 1000));
   verb.add_option("--priority", flags.priority, "jobs with a higher one go first (default 0)")
       ->check(CLI::Range(-1000, 1000));
@@ -66,7 +69,7 @@ void AddJobFlags(CLI::App& verb, JobFlags& flags) {
 
 JobRequest RequestOf(const JobFlags& flags, bool over_lines) {
   if (flags.command.empty())
-    throw CliError("what is to be run? homeostat run --over 'logs/*' --to counts -- wc -l");
+    throw CliError("no command was given. Example: homeostat run --over 'logs/*' --to counts -- wc -l");
   for (const std::string& variable : flags.environment) {
     if (variable.find('=') == std::string::npos || variable.starts_with('='))
       throw CliError("--env " + variable + ": give NAME=VALUE");
@@ -75,6 +78,7 @@ JobRequest RequestOf(const JobFlags& flags, bool over_lines) {
     throw CliError("--over, --lines and --tasks each say what the tasks are: give one of them");
   if (flags.parts > 1 && !flags.by_key)
     throw CliError("--parts splits results by their keys: give --by-key and --reduce too");
+  if (flags.adds && flags.over.empty()) throw CliError("--add is for objects: it goes with --over");
   JobRequest request;
   JobSpec& spec = request.spec;
   spec.command = flags.command;
@@ -88,6 +92,7 @@ JobRequest RequestOf(const JobFlags& flags, bool over_lines) {
     request.inputs.push_back({.name = line, .size = 0, .digest = {}});
   }
   spec.to = flags.to;
+  spec.adds = flags.adds;
   spec.reduce = flags.reduce;
   spec.by_key = flags.by_key;
   spec.parts = flags.parts;

@@ -18,6 +18,7 @@ struct JobFlags {
   std::uint32_t tasks = 0;
   std::vector<std::string> lines;
   std::string to;
+  bool adds = false;
   std::vector<std::string> environment;
   std::string reduce;
   bool by_key = false;

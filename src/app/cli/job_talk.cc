@@ -52,9 +52,8 @@ void SayEnd(CliContext& context, const ShownJob& job) {
     PrintError(fmt::format("and {} more; homeostat jobs show {} lists them\n",
                            Count(progress.failed - kFailuresShown), job.spec.id));
   if (progress.failed > 0)
-    PrintError(
-        fmt::format("what they said: homeostat jobs logs {0}; to run them again: homeostat jobs retry {0}\n",
-                    job.spec.id));
+    PrintError(fmt::format(
+        "their logs: homeostat jobs logs {0}; to run them again: homeostat jobs retry {0}\n", job.spec.id));
   if (!progress.stopped.empty())
     PrintError(fmt::format("{} ended early: {}\n", job.spec.id, progress.stopped));
   if (!progress.stopped.empty() && job.spec.command.size() == 1 &&
@@ -93,7 +92,7 @@ std::optional<ShownJob> AskJob(CliContext& context, const std::string& id) {
 ShownJob OneJob(const std::string& answer) {
   auto jobs = ReadShown(answer);
   if (!jobs || jobs->size() != 1)
-    throw CliError("homeostat-data: its answer is no job; is it of another release?");
+    throw CliError("homeostat-data: its answer is not a job; is it of another release?");
   return std::move(jobs->front());
 }
 

@@ -15,7 +15,7 @@ namespace {
 
 void ListJobs(CliContext& context) {
   const auto jobs = ReadShown(DataClient(context).Call("POST", "/jobs/list"));
-  if (!jobs) throw CliError("homeostat-data: its answer is no list of jobs; is it of another release?");
+  if (!jobs) throw CliError("homeostat-data: its answer is not a list of jobs; is it of another release?");
   if (context.options.json) {
     std::string out = "[";
     for (const ShownJob& job : *jobs) out += (out.size() > 1 ? ",\n" : "") + JobJson(job, false);
@@ -107,7 +107,7 @@ void AddJobVerbs(CLI::App& app, CliContext& context) {
     PrintLine(*id + (ended ? " has ended already" : " ends"));
   });
   auto detach = std::make_shared<bool>(false);
-  add("retry", "Go on with a job that has ended: run its tasks that failed or were stopped, and no others",
+  add("retry", "Retry a job that has ended: run its tasks that failed or were stopped, and no others",
       [&context, id, detach] { RetryJob(context, *id, *detach); })
       ->add_flag("-d,--detach", *detach, "do not wait; print the job's id");
 }

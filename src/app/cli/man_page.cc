@@ -118,6 +118,9 @@ settings of the service
 .I /var/lib/homeostat
 what must survive: the node's keys, what was asked for, output of replicas. For other users than root:
 .I ~/.local/share/homeostat
+.TP
+.I ~/.config/homeostat/contexts
+saved clusters with their API tokens
 )";
 
 }  // namespace

@@ -43,26 +43,28 @@ void TestAddresses(CliContext& context) {
 }  // namespace
 
 void AddNotifyVerb(CLI::App& app, CliContext& context) {
-  auto* notify = app.add_subcommand("notify", "Who is told of what only a person can put right");
+  auto* notify = app.add_subcommand("notify", "Alerts about problems that need a person");
   notify->require_subcommand(1);
-  auto* add = notify->add_subcommand("add", "Tell a webhook, Slack, ntfy or a mailbox");
+  auto* add = notify->add_subcommand("add", "Send alerts to a webhook, Slack, ntfy or a mailbox");
   auto url = std::make_shared<std::string>(), kind = std::make_shared<std::string>();
   add->add_option("URL", *url,
                   "https://..., or smtp://USER:PASSWORD@HOST:PORT/?to=WHOM; - reads it from standard input")
       ->required();
   add->add_option("--kind", *kind, "webhook, slack or ntfy; without it, known by the address");
   add->callback([&context, url, kind] { AddAddress(context, *url, *kind); });
-  notify->add_subcommand("ls", "Who is told, and who does not take it")->callback([&context] {
+  notify->add_subcommand("ls", "List recipients and failed deliveries")->callback([&context] {
     ListAddresses(context);
   });
-  auto* remove = notify->add_subcommand("rm", "Tell one no more");
+  auto* remove = notify->add_subcommand("rm", "Remove a recipient");
   auto name = std::make_shared<std::string>();
   remove->add_option("ADDRESS", *name, "as ls shows it")->required();
   remove->callback([&context, name] {
     const std::string answer = context.Call("DELETE", "/v1/notify/" + PercentEncode(*name), "");
     PrintLine(context.options.json ? answer : Word(ParseBody(answer), "note"));
   });
-  notify->add_subcommand("test", "Send each a message now")->callback([&context] { TestAddresses(context); });
+  notify->add_subcommand("test", "Send a test message to each recipient")->callback([&context] {
+    TestAddresses(context);
+  });
 }
 
 }  // namespace hs

@@ -6,7 +6,7 @@
 
 #include "app/cli/context.h"
 #include "app/cli/words.h"
-#include "runtime/image/tool.h"
+#include "runtime/os/run.h"
 
 namespace hs {
 namespace {
@@ -16,7 +16,7 @@ constexpr std::chrono::seconds kGitTimeMax{5};
 // The first line that git prints; empty where it fails.
 std::string AskGit(const std::filesystem::path& directory, std::vector<std::string> words) {
   words.insert(words.begin(), {"git", "-C", directory.string()});
-  const auto reply = RunTool(words, kGitTimeMax);
+  const auto reply = hs::Run(words, {.timeout = kGitTimeMax});
   return reply && reply->exit_code == 0 ? reply->out.substr(0, reply->out.find('\n')) : "";
 }
 

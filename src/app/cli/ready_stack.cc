@@ -11,8 +11,10 @@
 #include "api/stack_json.h"
 #include "app/cli/deploy_bundles.h"
 #include "app/cli/deploy_images.h"
+#include "app/cli/deploy_some.h"
 #include "app/cli/origin_query.h"
 #include "app/cli/scratch_dir.h"
+#include "app/cli/stack_verbs.h"
 #include "app/cli/words.h"
 #include "core/model/format.h"
 #include "runtime/crypto/site_certificate.h"
@@ -21,8 +23,11 @@
 namespace hs {
 namespace {
 
-ComposeProject ReadProject(const ComposeSources& sources) {
+ComposeProject ReadProject(const ComposeSources& sources, const std::vector<std::string>& services) {
   auto project = ReadComposeProject(sources);
+  if (!project && !services.empty())
+    throw CliError(fmt::format("{} is no file, so it is taken as a service: {}", services.front(),
+                               project.error().message));
   if (!project) throw CliError(project.error().message);
   if (!project->file.missing.empty())
     throw CliError(fmt::format("{}", fmt::join(project->file.missing, "\n")));
@@ -66,26 +71,40 @@ void CheckVersion(const std::string& version, const StackSpec& stack) {
 
 ReadyStack MakeReady(CliContext& context, const ComposeSources& sources, bool uploads) {
   DeployVolumes volumes(context);
-  ComposeProject project = ReadProject(volumes.Informed(sources));
+  ComposeSources informed = volumes.Informed(sources);
+  const std::vector<std::string> only = TakeServiceWords(context, informed);
+  ComposeProject project = ReadProject(informed, only);
   ComposeFile& compose = project.file;
   for (const auto& warning : compose.warnings) PrintError(fmt::format("homeostat: {}\n", warning));
   const std::string version = Word(ParseBody(context.Get("/v1/version")), "version");
+  if (!only.empty() && !KnowsStackQueries(version))
+    throw CliError("a deploy of single services needs homeostat 0.3.0; the node that was asked runs " +
+                   version);
+  if (!only.empty()) KeepOnly(only, volumes.Present(compose.stack.name), compose);
   CheckVersion(version, compose.stack);
   volumes.Check(compose);
   // Everything is packed before anything is sent, so that what is missing changes nothing.
   const ScratchDir scratch;
   BundlePacker packer(project.directory, scratch.path());
   packer.PackAll(compose);
+  PutParentsFirst(compose.stack);
   for (const auto& [digest, file] : packer.packed()) {
     if (uploads && !IsHeld(context, digest)) UploadBundle(context, digest, file);
   }
-  for (const std::string& warning : BringImages(context, compose, project.directory, uploads))
+  const StackSpec deployed = compose.images.empty() ? StackSpec{} : volumes.Present(compose.stack.name);
+  for (const std::string& warning : BringImages(context, compose, project.directory, deployed, uploads))
     PrintError(fmt::format("homeostat: {}\n", warning));
   volumes.AddThoseOfImages(compose, StackWithSecrets(project));
-  const bool knows_origins = !version.starts_with("0.1.") && !version.starts_with("0.2.");
-  return {compose.stack.name, StackWithSecrets(project),
-          knows_origins ? OriginQuery(project.directory, compose.named_by_folder) : "",
-          volumes.Changes(compose.stack), volumes.Folders(compose)};
+  std::string query;
+  if (KnowsStackQueries(version))
+    query = OriginQuery(project.directory, compose.named_by_folder) + "&" + ByQuery();
+  if (!only.empty()) query += "&only=" + PercentEncode(fmt::format("{}", fmt::join(only, ",")));
+  return {compose.stack.name,
+          StackWithSecrets(project),
+          query,
+          volumes.Changes(compose.stack),
+          volumes.Folders(compose),
+          only};
 }
 
 }  // namespace hs

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "app/cli/compose_file.h"
 #include "app/cli/context.h"
@@ -15,6 +16,7 @@ struct ReadyStack {
   std::string query;  // of it, with its `?`; empty: none
   std::vector<MountChange> mount_changes;
   std::vector<SentFolder> folders;
+  std::vector<std::string> only;  // the services that were named among the files; empty: all
 };
 
 // `uploads`: brings into the cluster what no box has. Without it nothing leaves this box, and the stack is the same.

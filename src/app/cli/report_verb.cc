@@ -72,7 +72,7 @@ Report ReportOf(CliContext& context, std::int64_t since_s) {
   for (const auto& item : down)
     report.remarks.push_back(fmt::format("{}: {}", Word(item, "service"), Word(item, "cause")));
   for (const auto& item : status.at("short").as_array())
-    report.remarks.push_back(fmt::format("{} of {} find no place: {}", Word(item, "missing"),
+    report.remarks.push_back(fmt::format("{} of {} cannot be placed: {}", Word(item, "missing"),
                                          Word(item, "service"), Word(item, "reason")));
   for (const auto& item : status.at("trouble").as_array())
     report.remarks.push_back(fmt::format("{}: {}", Word(item, "nodes"), Word(item, "what")));

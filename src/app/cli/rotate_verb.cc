@@ -64,10 +64,10 @@ class Rotation {
         box = boxes_[step.box].name;
       }
       if (leader_.IsStuck(MonotonicNow())) {
-        throw CliError(fmt::format(
-            "{0} does not answer, or its HAProxy has trouble: {1}. Put that right and start this "
-            "again, which goes on from here; --without {0} removes the box and goes on without it",
-            box, trouble_.empty() ? "homeostat status says more" : trouble_));
+        throw CliError(
+            fmt::format("{0} does not answer, or its HAProxy has trouble: {1}. Fix that and run this command "
+                        "again to resume; --without {0} removes the box and goes on without it",
+                        box, trouble_.empty() ? "homeostat status says more" : trouble_));
       }
     }
   }
@@ -82,7 +82,7 @@ class Rotation {
           json::serialize(json::object{{"token", SafeText(token)}, {"boxes", boxes}, {"away", away}}));
     }
     Say(fmt::format(
-        "{} use new keys, and nothing else does. All tokens for joining and for the API have ended.",
+        "{} use new keys, and nothing else does. All tokens for joining and for the API are revoked.",
         fmt::join(names_, ", ")));
     if (!leader_.missed().empty())
       Say(fmt::format(
@@ -187,7 +187,7 @@ class Rotation {
       case KeyWork::kUse:
         return box + ": uses the new keys";
       case KeyWork::kDrop:
-        return box + ": trusts the old keys no more";
+        return box + ": no longer trusts the old keys";
       default:
         return "the cluster's secrets are sealed under the new keys";
     }
@@ -230,8 +230,7 @@ void AddRotateVerb(CLI::App& token, CliContext& context) {
   rotate->add_option("--without", *without, "remove this box first: it gets none of the new keys")
       ->type_name("NODE");
   rotate->callback([&context, without] {
-    const auto target = TargetOf(context.options, ProcessEnvironment());
-    if (target && !std::holds_alternative<UnixTarget>(*target))
+    if (!std::holds_alternative<UnixTarget>(context.Target()))
       throw CliError("API tokens end with the old keys: run this on a box of the cluster");
     Rotation rotation(context);
     rotation.LeaveOut(*without);

@@ -7,6 +7,8 @@
 
 #include "api/find.h"
 #include "api/json.h"
+#include "app/cli/indented_json.h"
+#include "app/cli/stack_verbs.h"
 #include "app/cli/times.h"
 #include "app/cli/verbs.h"
 #include "app/cli/why_data.h"
@@ -36,8 +38,27 @@ void ShowList(CliContext& context, const std::string& body, std::initializer_lis
   PrintLine(FormatTable(header, rows));
 }
 
+// Of services or replicas. Stack, image, ports and age are one word each, so that they can be cut out.
 void ShowTable(CliContext& context, const std::string& target, std::initializer_list<Column> columns) {
-  ShowList(context, context.Get(target), columns);
+  const std::string body = context.Get(target);
+  if (context.options.json) return PrintLine(body);
+  const auto now = std::chrono::duration_cast<std::chrono::milliseconds>(
+      std::chrono::system_clock::now().time_since_epoch());
+  json::value rows = ParseBody(body);
+  for (json::value& row : rows.as_array()) {
+    json::object& cells = row.as_object();
+    const auto is_set = [&](const char* key) {
+      return cells.contains(key) && cells.at(key) == json::value(true);
+    };
+    const WallMs since = cells.contains("since_ms") ? cells.at("since_ms").to_number<WallMs>() : 0;
+    if (since > 0) cells["age"] = JsonText(AgeText(now.count() - since));
+    if (is_set("failed")) cells["note"] = "rollout failed";
+    if (is_set("stopped")) cells["note"] = "stopped";
+    for (const char* key : {"stack", "image", "ports", "age"}) {
+      if (Word(row, key).empty()) cells[key] = "-";
+    }
+  }
+  ShowList(context, json::serialize(rows), columns);
 }
 
 void ShowNodes(CliContext& context) {
@@ -49,6 +70,7 @@ void ShowNodes(CliContext& context) {
             {"STATE", "state"},
             {"ROLES", "roles"},
             {"SINCE", "since", true},
+            {"ARCH", "architecture", true},
             {"LABELS", "labels"},
             {"TROUBLE", "trouble", true}});
 }
@@ -85,6 +107,23 @@ std::string DownLines(const json::value& status) {
     out += fmt::format("{:<8}  {}, since {}{}: {}\n", Word(item, "healthy") == "0" ? "down" : "partly",
                        Word(item, "service"), item.at("or_earlier").as_bool() ? "before " : "",
                        WhenText(item.at("since_ms").to_number<WallMs>()), Word(item, "cause"));
+  }
+  return out;
+}
+
+// Rollouts that failed and were not dealt with.
+std::string FailedLines(const json::value& status) {
+  const auto* failed = status.as_object().if_contains("failed");  // an older node does not say
+  std::string out;
+  if (failed == nullptr) return out;
+  for (const auto& item : failed->as_array()) {
+    const std::string replica = Word(item, "replica");
+    out += fmt::format("failed    rollout of {}, revision {} of {}, {}: {}\n", Word(item, "service"),
+                       Word(item, "revision"), Word(item, "stack"),
+                       WhenText(item.at("at_ms").to_number<WallMs>()), Word(item, "cause"));
+    out += fmt::format("next      homeostat {}; then deploy again{}\n",
+                       replica.empty() ? "why " + Word(item, "service") : "logs " + replica,
+                       item.at("serving").as_bool() ? ", or homeostat rollback " + Word(item, "stack") : "");
   }
   return out;
 }
@@ -131,12 +170,16 @@ void ShowStatus(CliContext& context, bool check) {
   const bool steady = status.at("steady").as_bool();
   const std::string drained = Word(status, "drained");
   const std::string away = Word(status, "away");  // an older node does not say
-  std::string out = down + LosingLines(context);
+  std::string out = down + FailedLines(status) + LosingLines(context);
   out += fmt::format("cluster   {}\nnode      {}\ndoor      {}\nnodes     {}{}{}\nservices  {}\n",
                      Word(status, "cluster"), Word(status, "node"),
                      Word(status, "door").empty() ? "none" : Word(status, "door"), Word(status, "nodes"),
                      drained.empty() ? "" : ", drained: " + drained, away.empty() ? "" : ", away: " + away,
                      Word(status, "services"));
+  if (const auto* addresses = status.as_object().if_contains("addresses")) {
+    for (const auto& row : addresses->as_array())
+      out += fmt::format("address   {}: {}\n", Word(row, "address"), Word(row, "says"));
+  }
   if (!drained.empty()) out += DrainLines(context);
   out += fmt::format("control   {}\n",
                      Word(status, "controller").empty() ? "no controller known" : Word(status, "controller"));
@@ -203,9 +246,16 @@ void ShowWhy(CliContext& context, const std::string& subject, const std::string&
 
 void AddShowVerbs(CLI::App& app, CliContext& context) {
   app.add_subcommand("ls", "Services with the level asked for and the level reached")->callback([&context] {
-    ShowTable(
-        context, "/v1/services",
-        {{"SERVICE", "service"}, {"DESIRED", "desired"}, {"RUNNING", "running"}, {"HEALTHY", "healthy"}});
+    ShowTable(context, "/v1/services",
+              {{"SERVICE", "service"},
+               {"DESIRED", "desired"},
+               {"RUNNING", "running"},
+               {"HEALTHY", "healthy"},
+               {"STACK", "stack"},
+               {"IMAGE", "image"},
+               {"PORTS", "ports"},
+               {"AGE", "age"},
+               {"NOTE", "note", true}});
   });
   auto* ps = app.add_subcommand("ps", "Replicas of the whole cluster");
   auto service = std::make_shared<std::string>();
@@ -219,9 +269,13 @@ void AddShowVerbs(CLI::App& app, CliContext& context) {
                {"ADDRESS", "address"},
                {"PID", "pid"},
                {"RESTARTS", "restarts"},
+               {"STACK", "stack"},
+               {"IMAGE", "image"},
+               {"PORTS", "ports"},
+               {"AGE", "age"},
                {"ERROR", "error", true}});
   });
-  auto* nodes = app.add_subcommand("nodes", "Members of the cluster; 'nodes rm' removes one");
+  auto* nodes = app.add_subcommand("nodes", "Members of the cluster; 'nodes add' and 'nodes rm' change them");
   AddNodeVerbs(*nodes, context);
   auto links = std::make_shared<bool>(false);
   nodes->add_flag("--links", *links, "who reaches whom, how (direct, or through whom), and the round trip");
@@ -249,7 +303,8 @@ void AddShowVerbs(CLI::App& app, CliContext& context) {
   auto secrets = std::make_shared<bool>(false);
   inspect->add_flag("--show-secrets", *secrets, "show what looks like a password, token or key too");
   inspect->callback([&context, thing, secrets] {
-    PrintLine(context.Get("/v1/inspect/" + PercentEncode(*thing) + (*secrets ? "?secrets=1" : "")));
+    PrintLine(IndentedOnTerminal(
+        context.Get("/v1/inspect/" + PercentEncode(*thing) + (*secrets ? "?secrets=1" : ""))));
   });
   app.add_subcommand("version", "The version of this program")->callback([&context] {
     PrintLine(context.options.json ? std::string("{\"version\":\"" HS_VERSION "\"}")

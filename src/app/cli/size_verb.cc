@@ -11,7 +11,7 @@ namespace hs {
 namespace {
 
 std::string Boxes(const std::string& count) {
-  return count == "0" ? "no number of such boxes" : count + (count == "1" ? " box" : " boxes");
+  return count == "0" ? "no number of boxes of this size" : count + (count == "1" ? " box" : " boxes");
 }
 
 void PrintSize(CliContext& context) {
@@ -41,6 +41,7 @@ void PrintSize(CliContext& context) {
   for (const auto& name : size.at("unplug").as_array())
     names += (names.empty() ? "" : ", ") + std::string(name.as_string());
   PrintLine("can be unplugged " + (names.empty() ? std::string("none") : names));
+  if (size.as_object().contains("summary")) PrintLine(Word(size, "summary"));
 }
 
 }  // namespace

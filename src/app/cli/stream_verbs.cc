@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "api/log_json.h"
+#include "app/cli/logs_verb.h"
 #include "app/cli/times.h"
 #include "app/cli/verbs.h"
 #include "app/cli/words.h"
@@ -45,32 +45,6 @@ WallMs SinceOf(const std::string& text) {
   const auto since = ParseSince(text, WallNow());
   if (!since) throw CliError("--since: " + since.error().message);
   return *since;
-}
-
-struct LogFlags {
-  std::string subject;
-  bool follow = false;
-  std::uint32_t lines = 100;
-  std::string since;
-};
-
-void ShowLogs(CliContext& context, const LogFlags& flags) {
-  const std::string target = fmt::format("/v1/logs/{}?n={}&since_ms={}{}", PercentEncode(flags.subject),
-                                         flags.lines, SinceOf(flags.since), flags.follow ? "&follow=1" : "");
-  std::string out;  // of one piece together: a write for each line is slower than many apps
-  Lines lines([&](std::string_view text) {
-    if (text.empty()) return;  // a heartbeat
-    if (context.options.json) {
-      out.append(text) += '\n';
-    } else if (const auto line = LogLineFromJson(text)) {
-      out += fmt::format("{} | {}\n", line->replica, line->line);
-    }
-  });
-  context.Stream(target, [&](std::string_view bytes) {
-    lines.Add(bytes);
-    if (!out.empty()) PrintLine(std::exchange(out, {}));
-    return true;
-  });
 }
 
 struct EventFlags {
@@ -120,14 +94,7 @@ void ShowEvents(CliContext& context, const EventFlags& flags) {
 }  // namespace
 
 void AddStreamVerbs(CLI::App& app, CliContext& context) {
-  auto* logs = app.add_subcommand("logs", "Output of a service or of one replica");
-  auto log_flags = std::make_shared<LogFlags>();
-  logs->add_option("NAME", log_flags->subject, "service or replica")->required();
-  logs->add_flag("-f,--follow", log_flags->follow, "go on with new lines until interrupted");
-  logs->add_option("-n,--lines,--tail", log_flags->lines, "the last so many lines")->capture_default_str();
-  logs->add_option("--since", log_flags->since,
-                   "only after this, in UTC: 15m, 14:02, or 2026-11-22T08:00:00");
-  logs->callback([&context, log_flags] { ShowLogs(context, *log_flags); });
+  AddLogsVerb(app, context);
 
   auto* events = app.add_subcommand("events", "Decisions and what was seen, each with its cause");
   auto event_flags = std::make_shared<EventFlags>();

@@ -170,7 +170,7 @@ std::optional<WallMs> Moment(std::string_view text, WallMs now_ms) {
 
 Result<std::int64_t> ParseSpan(std::string_view text) {
   if (const auto span = SpanSeconds(Lower(text))) return *span;
-  return BadInput(fmt::format("'{}' is no span of time; write 90s, 15m, 2h or 3d", text));
+  return BadInput(fmt::format("'{}' is not a duration; write 90s, 15m, 2h or 3d", text));
 }
 
 Result<WallMs> ParseSince(std::string_view text, WallMs now_ms) {
@@ -187,7 +187,7 @@ Result<WallMs> ParseSince(std::string_view text, WallMs now_ms) {
   if (const auto span = SpanSeconds(Lower(words))) return std::max<WallMs>(0, now_ms - *span * 1000);
   if (const auto moment = ago ? std::nullopt : Moment(words, now_ms)) return *moment;
   return BadInput(fmt::format(
-      "'{}' is no time; write 15m, 14:02, \"yesterday 14:02\" or 2026-11-22T08:00:00, which are in UTC",
+      "'{}' is not a time; write 15m, 14:02, \"yesterday 14:02\" or 2026-11-22T08:00:00, which are in UTC",
       text));
 }
 

@@ -63,7 +63,7 @@ TEST(Times, TimesAreReadAsPeopleWriteThemAndAsTheyArePrinted) {
        {"", "soon", "2026-13-22", "2026-02-30", "2026-11-22T25:00", "22/11/2026", "8:00", "14:02 ago",
         "14:02 CET", "2026-11-22T08", "tomorrow", "2026-11-22T08:00:00+25:00"})
     EXPECT_FALSE(ParseSince(text, kNow)) << text;
-  EXPECT_NE(ParseSince("soon", kNow).error().message.find("'soon' is no time; write 15m, 14:02"),
+  EXPECT_NE(ParseSince("soon", kNow).error().message.find("'soon' is not a time; write 15m, 14:02"),
             std::string::npos);
 }
 

@@ -16,6 +16,8 @@ constexpr const char* kGreen = "\033[32m";
 constexpr const char* kReverse = "\033[7m";
 constexpr const char* kPlain = "\033[0m";
 constexpr std::size_t kJobsShown = 5;
+constexpr std::string_view kConnectionsHint =
+    "conn: TCP connections. For requests and p99, give the port app_protocol: http";
 
 struct Cell {
   std::string text;
@@ -107,6 +109,15 @@ const std::vector<LoadColumn>& NodeColumns() {
   return columns;
 }
 
+bool CountsConnections(const json::value& service) { return Word(service, "counts") == "connections"; }
+
+// Where requests cannot be counted: the open connections, or the new ones a second where those are more.
+Cell RequestsOrConnections(const json::value& service) {
+  if (!CountsConnections(service)) return CellOf(service, "arrivals_s", ShortNumber);
+  const double open = std::ceil(NumberOr0(service, "in_flight")), opened_s = NumberOr0(service, "arrivals_s");
+  return {opened_s > open ? ShortNumber(opened_s) + " conn/s" : ShortNumber(open) + " conn"};
+}
+
 const std::vector<LoadColumn>& ServiceColumns() {
   static const std::vector<LoadColumn> columns = {
       {"SERVICE", 100, true, [](const json::value& row) { return Cell{Word(row, "service")}; }},
@@ -130,7 +141,7 @@ const std::vector<LoadColumn>& ServiceColumns() {
          cell.alarm = NumberOr0(row, "healthy") < NumberOr0(row, "desired");
          return cell;
        }},
-      {"REQ/s", 97, false, [](const json::value& row) { return CellOf(row, "arrivals_s", ShortNumber); }},
+      {"REQ/s", 97, false, RequestsOrConnections},
       {"BUSY", 90, false, [](const json::value& row) { return CellOf(row, "in_flight", ShortNumber); }},
       {"QUEUE", 70, false, [](const json::value& row) { return CellOf(row, "queued", ShortNumber); }},
       {"p50 ms", 85, false, [](const json::value& row) { return CellOf(row, "p50_ms", ShortNumber); }},
@@ -444,7 +455,8 @@ std::vector<std::string> TopScreen(const json::value& top, const TopPage& page) 
   KeepNamed(jobs, "job", page.filter);
   // Below all else, with a blank line before it.
   const std::size_t for_jobs = jobs.empty() ? 0 : std::min(jobs.size(), kJobsShown) + 1;
-  const std::size_t below = for_jobs == 0 ? 0 : for_jobs + 1;
+  const bool explains = std::ranges::any_of(services, CountsConnections);
+  const std::size_t below = (for_jobs == 0 ? 0 : for_jobs + 1) + (explains ? 1 : 0);
   // Two tables and a blank line between them share what is left; one that needs less leaves it to the other.
   std::size_t for_nodes = nodes.size() + 1;
   std::size_t for_services = services.size() + 1;
@@ -457,6 +469,7 @@ std::vector<std::string> TopScreen(const json::value& top, const TopPage& page) 
   Table(NodeColumns(), nodes).Write(out, page, for_nodes, chosen(nodes, "node", false));
   if (for_services > 0) out.emplace_back();
   Table(ServiceColumns(), services).Write(out, page, for_services, chosen(services, "service", true));
+  if (explains) out.emplace_back(kConnectionsHint.substr(0, page.columns));
   if (for_jobs > 0) out.emplace_back();
   Table(JobColumns(), jobs).Write(out, page, for_jobs, jobs.size());
   if (page.rows && out.size() > *page.rows) out.resize(*page.rows);

@@ -4,17 +4,19 @@
 #include <pwd.h>
 
 #include <CLI/CLI.hpp>
+#include <array>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <iostream>
-#include <iterator>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "app/cli/context.h"
 #include "wire/elsewhere/convert.h"
+#include "wire/units/accepted.h"
 
 namespace hs {
 namespace {
@@ -34,12 +36,34 @@ std::string HomeOf(const std::string& user) {
   return found == nullptr ? "" : found->pw_dir;
 }
 
-UnitText ReadText(const std::string& path) {
-  if (path == "-") return {path, {std::istreambuf_iterator<char>(std::cin), {}}};
+// Stops soon behind `bytes_max`, since a pipe may have no end.
+std::string ReadUpTo(std::istream& stream, std::size_t bytes_max) {
+  std::string text;
+  std::array<char, 1 << 16> block{};
+  while (stream && text.size() <= bytes_max) {
+    stream.read(block.data(), block.size());
+    text.append(block.data(), static_cast<std::size_t>(stream.gcount()));
+  }
+  return text;
+}
+
+UnitText ReadText(const std::string& path, std::size_t bytes_max) {
+  if (path == "-") return {path, ReadUpTo(std::cin, bytes_max)};
   if (std::filesystem::is_directory(path)) throw CliError(path + " is a folder; give its files");
   std::ifstream file(path, std::ios::binary);
-  if (!file) throw CliError("there is no file " + path + " that can be read");
-  return {path, {std::istreambuf_iterator<char>(file), {}}};
+  std::string text = ReadUpTo(file, bytes_max);
+  if (!file.is_open() || file.bad()) throw CliError("there is no file " + path + " that can be read");
+  return {path, std::move(text)};
+}
+
+std::optional<std::string> ReadSmallFile(const std::string& path) {
+  constexpr std::size_t kBytesMax = 1 << 20;
+  std::error_code error;
+  if (!std::filesystem::is_regular_file(path, error)) return std::nullopt;
+  std::ifstream file(path, std::ios::binary);
+  std::string text = ReadUpTo(file, kBytesMax);
+  if (!file.is_open() || file.bad() || text.size() > kBytesMax) return std::nullopt;
+  return text;
 }
 
 }  // namespace
@@ -54,10 +78,16 @@ void AddConvertVerb(CLI::App& app) {
       ->required();
   verb->callback([files] {
     std::vector<UnitText> texts;
-    for (const std::string& path : *files) texts.push_back(ReadText(path));
-    const auto made = ComposeOf(texts, {ZoneOfBox(), HomeOf});
+    std::size_t bytes = 0;
+    for (const std::string& path : *files) {
+      bytes += texts.emplace_back(ReadText(path, kConvertBytesMax - bytes)).text.size();
+      if (bytes > kConvertBytesMax) break;
+    }
+    const auto made = ComposeOf(texts, {ZoneOfBox(), HomeOf, ReadSmallFile});
     if (!made) throw CliError(made.error().message);
     std::cout << *made;
+    const std::string_view second = std::string_view(*made).substr(made->find('\n') + 1);
+    if (second.starts_with(kStillRefused)) std::cerr << "homeostat:" << second.substr(1, second.find('\n'));
   });
 }
 

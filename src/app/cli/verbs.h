@@ -15,6 +15,7 @@ void AddStreamVerbs(CLI::App& app, CliContext& context);  // logs events
 void AddChangeVerbs(CLI::App& app, CliContext& context);  // scale rm leave quota token
 void AddRotateVerb(CLI::App& token, CliContext& context);
 void AddSizeVerb(CLI::App& app, CliContext& context);
+void AddDoctorVerb(CLI::App& app, CliContext& context);
 void AddTopVerb(CLI::App& app, CliContext& context);
 void AddDrainVerb(CLI::App& app, CliContext& context);
 void AddNodeVerbs(CLI::App& nodes, CliContext& context);  // nodes rm

@@ -126,7 +126,7 @@ bool WriteOut(int fd, std::string_view bytes) {
 
 void AskToGoOn(const std::string& what) {
   const int terminal = isatty(STDERR_FILENO) != 0 ? open("/dev/tty", O_RDWR | O_CLOEXEC) : -1;
-  if (terminal < 0) throw CliError(what + ": say --yes if that is wanted");
+  if (terminal < 0) throw CliError(what + ": add --yes to confirm");
   WriteOut(terminal, what + ". Go on? [y/N] ");
   char answer = 'n';
   const bool read_it = read(terminal, &answer, 1) == 1;
@@ -158,7 +158,8 @@ void CopyVolume(CliContext& context, const VolumeTalk& talk) {
   const HttpReply reply = context.Converse(call, [&](std::string_view bytes) {
     if (sender) sender->Hear();
     const bool good = reader.Take(bytes, [&](char kind, std::string_view text) {
-      if (kind == 'o' && problem.empty() && !talk.take(text)) problem = "what comes cannot be written here";
+      if (kind == 'o' && problem.empty() && !talk.take(text))
+        problem = "the received data cannot be written here";
       if (kind == 'n') PrintError(fmt::format("{}\n", text));
       if (kind == 'x') done = true;
       if (kind == 'f') problem = text;

@@ -5,7 +5,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <CLI/CLI.hpp>
@@ -13,11 +12,12 @@
 #include <memory>
 #include <set>
 
+#include "app/cli/pack_program.h"
 #include "app/cli/verbs.h"
 #include "app/cli/volume_talk.h"
 #include "app/cli/words.h"
 #include "runtime/bundle/helper.h"
-#include "runtime/process/spawn.h"
+#include "runtime/os/fd.h"
 
 namespace hs {
 namespace {
@@ -115,7 +115,7 @@ std::string MegabytesText(std::uint64_t bytes) {
 void Export(CliContext& context, VolumeFlags flags) {
   const bool to_output = flags.to.empty() || flags.to == "-";
   if (to_output && isatty(STDOUT_FILENO) != 0)
-    throw CliError("an archive is nothing for a terminal: give -o FILE");
+    throw CliError("an archive is not written to a terminal: give -o FILE");
   Confirm(context, flags, false);
   const bool in_place = to_output || IsWrittenInPlace(flags.to);
   const std::string part = flags.to + (in_place ? "" : ".part");
@@ -155,7 +155,7 @@ void Import(CliContext& context, const VolumeFlags& flags) {
   talk.order = Order("replace", {{"replace", flags.replace}, {"box", flags.box}});
   talk.archive = file;
   CopyVolume(context, talk);
-  PrintLine(fmt::format("{} has what is in the archive", flags.volume));
+  PrintLine(fmt::format("{} now holds the archive's files", flags.volume));
 }
 
 void CreateVolume(CliContext& context, const VolumeFlags& flags) {
@@ -186,55 +186,9 @@ void Move(CliContext& context, const VolumeFlags& flags) {
 
 // ------------------------------------------------------------------------------------------------ cp
 
-// NAME:PATH; a path of this box begins with / or . or has no colon.
-bool SplitPlace(const std::string& word, std::string& volume, std::string& path) {
-  const auto colon = word.find(':');
-  if (colon == std::string::npos || colon == 0 || word.find('/') < colon || word.starts_with('.'))
-    return false;
-  volume = word.substr(0, colon);
-  path = word.substr(colon + 1);
-  return true;
-}
-
 bool IsContents(const std::string& path) {
   return path.empty() || path == "." || path == "/" || path.ends_with("/.");
 }
-
-// The program that packs and unpacks here, with one end of its input or output.
-class PackProgram {
- public:
-  PackProgram(std::vector<std::string> words, bool reads) {
-    words.insert(words.begin(), DefaultBundleHelper().string());
-    int ends[2];
-    if (pipe2(ends, O_CLOEXEC) != 0) throw CliError(strerror(errno));
-    SpawnRequest request;
-    request.argv = std::move(words);
-    request.environment = {"LC_ALL=C.UTF-8"};
-    request.standard = {reads ? ends[0] : -1, reads ? -1 : ends[1], STDERR_FILENO};
-    const auto pid = SpawnProgram(request);
-    close(ends[reads ? 0 : 1]);
-    end_ = ends[reads ? 1 : 0];
-    if (!pid) throw CliError(pid.error().message);
-    pid_ = *pid;
-  }
-  ~PackProgram() { (void)Wait(); }
-  PackProgram(const PackProgram&) = delete;
-  PackProgram& operator=(const PackProgram&) = delete;
-  int end() const { return end_; }
-  // Its exit code.
-  int Wait() {
-    if (end_ >= 0) close(std::exchange(end_, -1));
-    int status = code_ << 8;
-    if (pid_ > 0) waitpid(std::exchange(pid_, 0), &status, 0);
-    code_ = WIFEXITED(status) ? WEXITSTATUS(status) : 2;
-    return code_;
-  }
-
- private:
-  int end_ = -1;
-  pid_t pid_ = 0;
-  int code_ = 0;
-};
 
 void CopyIn(CliContext& context, const VolumeFlags& flags, const std::string& path) {
   std::error_code error;
@@ -329,7 +283,7 @@ void AddVolumeVerb(CLI::App& app, CliContext& context) {
   auto* create = verb("create", "Make an empty volume, for a compose file that calls it external");
   create->add_option("--box", flags->box, "where it is to be; without it, the box with the most room");
   create->callback([&context, flags] { CreateVolume(context, *flags); });
-  const char* running = "its services go on meanwhile: only for files that nobody writes";
+  const char* running = "keep its services running: safe only for files that are not being written";
 
   auto* out = verb("export", "Write a volume to a tar archive; its services stop meanwhile");
   out->add_option("-o,--output", flags->to,
@@ -350,7 +304,7 @@ void AddVolumeVerb(CLI::App& app, CliContext& context) {
       ->required();
   copy->add_option("DST", flags->to, "the other side")->required();
   copy->add_flag("-a,--archive", flags->archive,
-                 "keep owners; else files belong to whom the folder belongs, or to you");
+                 "keep owners; otherwise files get the folder's owner, or you");
   copy->add_flag("--running", flags->running, running);
   AddYes(*copy, *flags);
   copy->callback([&context, flags] { Copy(context, *flags); });

@@ -40,7 +40,8 @@ std::string RetryAdvice(const ShownJob& job) {
 json::array JobAdvice(const ShownJob& job) {
   json::array advice;
   if (job.state.progress.failed > 0)
-    advice.push_back(SafeText(fmt::format("homeostat jobs logs {}  shows what the tasks said", job.spec.id)));
+    advice.push_back(
+        SafeText(fmt::format("homeostat jobs logs {}  shows the logs of the tasks", job.spec.id)));
   if (const std::string retry = RetryAdvice(job); !retry.empty()) advice.push_back(SafeText(retry));
   for (const std::string& note : job.state.notes) advice.push_back(SafeText(note));
   return advice;

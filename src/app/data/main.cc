@@ -11,14 +11,16 @@
 #include <thread>
 
 #include "core/data/emptying.h"
-#include "runtime/data/backing/store_keeper.h"
+#include "runtime/crypto/openssl_setup.h"
+#include "runtime/data/backing/uploader.h"
 #include "runtime/data/object_store.h"
+#include "runtime/data/repairer.h"
 #include "runtime/data/s3/door.h"
 #include "runtime/data/server.h"
 #include "runtime/data/talk/hand_over.h"
-#include "runtime/data/upkeep.h"
-#include "runtime/jobs/desk.h"
+#include "runtime/jobs/job_handler.h"
 #include "runtime/net/tls.h"
+#include "runtime/os/fd.h"
 #include "wire/data/world_codec.h"
 
 namespace hs {
@@ -65,7 +67,7 @@ RunnerOptions JobFolders(const std::string& own) {
 }
 
 // Tells how far this box is while it is drained. Does not return.
-void WatchDrain(const WorldBoard& board, Shelf& shelf, Jobs& jobs,
+void WatchDrain(const WorldBoard& board, LocalStore& local_store, JobHandler& jobs,
                 const std::function<void(Decision)>& tell) {
   Emptying emptying;
   std::shared_ptr<const DataWorld> seen = board.Get();
@@ -73,7 +75,8 @@ void WatchDrain(const WorldBoard& board, Shelf& shelf, Jobs& jobs,
     const WorldBox* self = FindBox(*seen, seen->self);
     const bool drained = self != nullptr && self->drained;
     if (self != nullptr) {
-      const Emptying::Look look{drained, drained ? shelf.CountOwn() : 0, drained ? jobs.CountTasks() : 0};
+      const Emptying::Look look{drained, drained ? local_store.CountOwn() : 0,
+                                drained ? jobs.CountTasks() : 0};
       const auto now = std::chrono::steady_clock::now().time_since_epoch();
       if (auto news = emptying.Step(Time(std::chrono::duration_cast<Duration>(now)), self->name, look))
         tell(*std::move(news));
@@ -86,34 +89,34 @@ int Serve(const std::string& dir) {
   const std::string own = dir + "/data";
   ::mkdir(own.c_str(), 0700);
   // Held until this process ends, however it ends.
-  const File lock(::open((own + "/lock").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
+  const Fd lock(::open((own + "/lock").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
   if (!lock || ::flock(lock.get(), LOCK_EX | LOCK_NB) != 0) return 0;  // another one serves already
   const std::string own_keys = MarkOfKeys(dir);
   const auto tls = MakeTlsContext(ReadIdentity(dir));
   if (!tls) return Complain(tls.error());
-  auto shelf = Shelf::Open(own);
-  if (!shelf) return Complain(shelf.error());
+  auto local_store = LocalStore::Open(own);
+  if (!local_store) return Complain(local_store.error());
   WorldBoard world;
   Peers peers(world, *tls);
-  ObjectStore objects(**shelf, world, peers);
-  StoreKeeper store(objects, **shelf, world);
+  ObjectStore objects(**local_store, world, peers);
+  BackingUploader store(objects, **local_store, world);
   store.tell = TellerOf(own);
   S3Keys keys(objects);
   s3::Door s3(objects, keys, world);
-  Jobs jobs(objects, JobFolders(own));
-  DataServer server(own, objects, keys, **shelf, world, *tls,
+  JobHandler jobs(objects, JobFolders(own));
+  DataServer server(own, objects, keys, **local_store, world, *tls,
                     [&s3](HttpConnection& http) { s3.Serve(http); });
-  Upkeep upkeep(objects, **shelf, world);
-  upkeep.tell = TellerOf(own);
-  server.on_leave = [&upkeep] { upkeep.Leave(); };
-  server.on_world = [&shelf, &dir, &own_keys](const DataWorld& now) {
-    (*shelf)->SetLimits(now.quota);
+  Repairer repairer(objects, **local_store, world);
+  repairer.tell = TellerOf(own);
+  server.on_leave = [&repairer] { repairer.Leave(); };
+  server.on_world = [&local_store, &dir, &own_keys](const DataWorld& now) {
+    (*local_store)->SetLimits(now.quota);
     if (MarkOfKeys(dir) != own_keys) ::kill(::getpid(), SIGTERM);
   };
   if (auto listening = server.Listen(); !listening) return Complain(listening.error());
-  std::thread([&upkeep] { upkeep.Run(); }).detach();
+  std::thread([&repairer] { repairer.Run(); }).detach();
   std::thread([&store] { store.Run(); }).detach();
-  std::thread([&] { WatchDrain(world, **shelf, jobs, TellerOf(own)); }).detach();
+  std::thread([&] { WatchDrain(world, **local_store, jobs, TellerOf(own)); }).detach();
   server.Run();
   // What was acknowledged is on disk, and nothing else counts: threads are not waited for.
   std::_Exit(0);
@@ -127,6 +130,7 @@ int main(int argc, char** argv) {
     std::fprintf(stderr, "usage: homeostat-data DIR (the agent starts it)\n");
     return 2;
   }
+  hs::IgnoreOpensslConfiguration();
   std::signal(SIGPIPE, SIG_IGN);
   sigset_t ends;  // taken by DataServer::Run
   sigemptyset(&ends);

@@ -69,3 +69,33 @@ const char* BindMounts(char* orders) {
   }
   return NULL;
 }
+
+enum { kSharedMax = 64 };
+
+static struct {
+  int tree;
+  const char* path;
+  const char* point;
+} held[kSharedMax];
+static int held_count;
+
+const char* HoldShared(char* orders) {
+  for (; *orders != '\0'; ++held_count) {
+    const char* path = NextLine(&orders);
+    if (held_count == kSharedMax) return "it has more than 64 shared mounts";
+    held[held_count].path = path;
+    held[held_count].point = NextLine(&orders);
+    held[held_count].tree = open_tree(AT_FDCWD, path, OPEN_TREE_CLONE | OPEN_TREE_CLOEXEC | AT_RECURSIVE);
+    if (held[held_count].tree < 0) return Failed(path);
+  }
+  return NULL;
+}
+
+const char* MountShared(void) {
+  for (int i = 0; i < held_count; ++i) {
+    if (move_mount(held[i].tree, "", AT_FDCWD, held[i].point, MOVE_MOUNT_F_EMPTY_PATH) != 0)
+      return Failed(held[i].path);
+    close(held[i].tree);
+  }
+  return NULL;
+}

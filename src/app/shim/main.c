@@ -8,6 +8,12 @@
 // These two run COMMAND in the same place and as the same user. --run is for health checks (check.h). --exec becomes
 // what people run beside a replica, with the input and output that this program has.
 //
+//   homeostat-shim --attached DIR WORKDIR UID:GID:GROUP,GROUP... CGROUP_PROCS COMMAND [ARG...]
+//
+// A one-off command: set up as a replica is, but with this program's input, output and exit code, and without the files
+// below. runc stays in the foreground. Descriptor 3 is a pipe from the agent. When that closes, COMMAND gets SIGTERM.
+// One second later, or one second after a SIGTERM for this program, all that COMMAND has started is killed.
+//
 //   homeostat-shim --check COMMAND [ARG...]
 //
 // A health check inside a container (check.h). Descriptor 3 is this program.
@@ -24,7 +30,8 @@
 // of layers, and COMMAND is runc, which leaves the container to this process and its number in DIR/init.pid.
 // The overlay is at DIR/root, in a mount namespace that this process shares with the container alone, and
 // ends with them. HOMEOSTAT_MOUNTS has what else is mounted there (mounts.h). With HOMEOSTAT_STDIN the
-// container's input is open and nothing ever comes; else it is /dev/null.
+// container's input is open and nothing ever comes; else it is /dev/null. HOMEOSTAT_SHARED has the paths whose
+// mounts propagate back to the box (binds.h).
 //
 // With HOMEOSTAT_NAMES, a file, a plain process sees that as its /etc/resolv.conf. Of the directory in HOMEOSTAT_HIDE it sees only
 // the way to its own, and so does a process of another user of those that it may not enter. Nothing is in HOMEOSTAT_EMPTY.
@@ -33,6 +40,9 @@
 //
 // HOMEOSTAT_GROUPS has the cgroup.procs files of groups of the first version, with a colon behind each, whose limits count for a plain
 // process. This process joins them too.
+//
+// HOMEOSTAT_STOP is "SIGNAL:MILLISECONDS". When process 1 sends the shim SIGTERM, as `systemctl kill` does, the replica gets
+// that signal, and SIGKILL after that time. The groups of containers are outside the unit, where systemd does not reach them.
 //
 // "-" stands for no user change and for no cgroup. The replica's environment is the shim's own, without
 // HOMEOSTAT_FILES, the soft limit of open files that it gets, since the agent has raised its own, and
@@ -49,6 +59,8 @@
 //           one; from then on the shim looks once a second, and kills the replica after that time
 //   out.log, out.log.1, out.log.2  10 MB each; a line is "2026-11-22T08:36:11.123Z o text", with o or e for
 //                                  the stream
+//   out.log.MILLISECONDS  older ones, set aside while the disk has room; the agent removes them (runtime/logs/log_pruner.h)
+//   out.dropped  empty; output up to its modification time was removed
 //
 // It is static and small (under 1 MB resident) because there is one per replica. It never blocks the replica:
 // output that cannot be written is dropped and the gap is noted. When the replica ends, whatever it left
@@ -71,6 +83,7 @@
 #include <sys/resource.h>
 #include <sys/signalfd.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <time.h>
@@ -85,6 +98,7 @@ enum {
   kLockFd = 4,
   kLineMax = 16 * 1024,
   kLogMax = 10 * 1000 * 1000,
+  kAsideMax = 100,  // files; the bound that holds while no agent runs
   kGroupsMax = 64,
   kExitReserve = 128,
 };
@@ -156,8 +170,63 @@ static void OpenLog(void) {
   log_size = log_fd >= 0 && fstat(log_fd, &info) == 0 ? (size_t)info.st_size : 0;
 }
 
+// Output up to this time is gone. A later time that is noted already stays.
+static void NoteDropped(struct timespec until) {
+  struct stat noted;
+  if (stat("out.dropped", &noted) == 0 && noted.st_mtim.tv_sec > until.tv_sec) return;
+  const int fd = open("out.dropped", O_WRONLY | O_CREAT | O_CLOEXEC, 0640);
+  if (fd < 0) return;
+  futimens(fd, (struct timespec[]){until, until});
+  close(fd);
+}
+
+static void DropLog(const char* name) {
+  struct stat info;
+  if (stat(name, &info) == 0 && unlink(name) == 0) NoteDropped(info.st_mtim);
+}
+
+static struct Text AsideName(unsigned long long number) {
+  struct Text name = {.size = 0};
+  Add(&name, "out.log.");
+  AddNumber(&name, number, 13);
+  return name;
+}
+
+// Twice the room below which the agent calls a disk low.
+static int DiskHasRoom(void) {
+  struct statvfs disk;
+  return statvfs(".", &disk) == 0 && (disk.f_bavail > disk.f_blocks / 10 ||
+                                      (unsigned long long)disk.f_bavail * disk.f_frsize > 4ULL << 30);
+}
+
+static void SetOldestAside(void) {
+  static unsigned long long numbers[kAsideMax];
+  static unsigned long long last;
+  static size_t next;
+  struct stat oldest;
+  if (stat("out.log.2", &oldest) != 0) {
+    NoteDropped(
+        (struct timespec){0, 0});  // tells this shim from earlier versions, which dropped without a note
+    return;
+  }
+  const unsigned long long written =
+      (unsigned long long)oldest.st_mtim.tv_sec * 1000 + (unsigned long long)oldest.st_mtim.tv_nsec / 1000000;
+  last = written > last ? written : last + 1;
+  const struct Text aside = AsideName(last);
+  if (!DiskHasRoom() || rename("out.log.2", aside.bytes) != 0) {
+    DropLog("out.log.2");
+    return;
+  }
+  const struct Text surplus = AsideName(numbers[next]);
+  DropLog(surplus.bytes);
+  numbers[next] = last;
+  next = (next + 1) % kAsideMax;
+  utimensat(AT_FDCWD, "..", NULL, 0);  // the agent measures the logs when this directory changes
+}
+
 static void Rotate(void) {
   close(log_fd);
+  SetOldestAside();
   rename("out.log.1", "out.log.2");
   rename("out.log", "out.log.1");
   OpenLog();
@@ -360,6 +429,7 @@ struct Launch {
   int err;
   char* ulimits;  // cut into words while they are set; NULL: none
   char** command;
+  int shares_group;         // it stays in this program's process group, which has the terminal
   volatile int error;       // errno of what failed
   const char* volatile at;  // and what that was
 };
@@ -390,7 +460,7 @@ static void SetUlimits(struct Launch* launch) {
 // Becomes the command. In the child of a vfork the memory is the shim's, so only `launch` and what it points
 // to are written, and the parent reads it after.
 static void Become(struct Launch* launch) {
-  if (getsid(0) != getpid() && setpgid(0, 0) != 0) ChildFail(launch, "setpgid");
+  if (!launch->shares_group && getsid(0) != getpid() && setpgid(0, 0) != 0) ChildFail(launch, "setpgid");
   // When the box runs out of memory, a replica goes and not the agent or the door. A box that does not let us
   // say so is no reason not to start. As the agent's user: another one could not.
   const int oom = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
@@ -479,8 +549,16 @@ static int LookAtTether(pid_t child) {
   return 1000;
 }
 
-// Holds the output until the replica ends; returns its wait status.
-static int Hold(pid_t child, int signals) {
+// Sends the stop signal of `stop` (HOMEOSTAT_STOP) to `whom`. SIGALRM follows after the grace period.
+static void BeginStop(pid_t whom, const char* stop) {
+  char* end;
+  kill(whom, (int)strtol(stop, &end, 10));
+  const long long grace_ms = *end == ':' ? strtoll(end + 1, NULL, 10) : 0;
+  alarm(grace_ms > 0 ? (unsigned)((grace_ms + 999) / 1000) : 1);
+}
+
+// Holds the output until the replica ends; returns its wait status. `whom` gets the stop signal.
+static int Hold(pid_t child, int signals, pid_t whom, const char* stop) {
   int status = 0;
   int running = 1;
   int pause = -1;
@@ -496,6 +574,11 @@ static int Hold(pid_t child, int signals) {
     struct signalfd_siginfo info;
     while (read(signals, &info, sizeof info) > 0) {
       if (info.ssi_signo == SIGUSR1) pause = 0;
+      if (info.ssi_signo == SIGALRM && info.ssi_code == SI_KERNEL) kill(child, SIGKILL);
+      if (info.ssi_signo == SIGTERM && info.ssi_pid == 1 && stop != NULL) {
+        BeginStop(whom, stop);
+        stop = NULL;
+      }
     }
     int ended;
     for (pid_t pid; (pid = waitpid(-1, &ended, WNOHANG)) > 0;) {
@@ -507,12 +590,45 @@ static int Hold(pid_t child, int signals) {
   return status;
 }
 
+// Returns the exit code of a one-off command, once nothing of it is left.
+static int HoldAttached(pid_t child, int signals) {
+  struct pollfd waits[2] = {{.fd = signals, .events = POLLIN}, {.fd = kStatusFd, .events = POLLIN}};
+  int status = 0;
+  for (int running = 1, ending = 0; running;) {
+    if (poll(waits, 2, -1) < 0) continue;
+    if (waits[1].revents != 0) {
+      waits[1].fd = -1;
+      kill(0, SIGTERM);  // this process too
+    }
+    struct signalfd_siginfo info;
+    while (read(signals, &info, sizeof info) > 0) {
+      if (info.ssi_signo == SIGTERM && !ending++) alarm(1);
+      if (info.ssi_signo == SIGALRM && info.ssi_code == SI_KERNEL) kill(child, SIGKILL);
+    }
+    int ended;
+    for (pid_t pid; (pid = waitpid(-1, &ended, WNOHANG)) > 0;) {
+      if (pid != child) continue;
+      status = ended;
+      running = 0;
+    }
+  }
+  KillLeftovers();
+  UnmountVolumes();
+  return WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
+}
+
 static int Usable(int pipe_ends[2]) {
   if (pipe2(pipe_ends, O_CLOEXEC) != 0) return 0;
   return fcntl(pipe_ends[0], F_SETFL, O_NONBLOCK) == 0;  // our end only: the replica's stays blocking
 }
 
+static int attached;  // --attached
+
 static _Noreturn void NotStarted(const char* why) {
+  if (attached) {
+    dprintf(2, "%s\n", why);
+    _exit(127);
+  }
   struct Text line = {.size = 0};
   Add(&line, "exec ");
   Add(&line, why);
@@ -745,7 +861,9 @@ static int Init(char** argv) {
   init_child = fork();
   if (init_child == 0) {
     setpgid(0, 0);
+    signal(SIGTTOU, SIG_IGN);  // it would stop a group that is not in the foreground yet
     if (isatty(0)) tcsetpgrp(0, getpid());
+    signal(SIGTTOU, SIG_DFL);
     execvp(argv[2], argv + 2);
     dprintf(2, "%s: %s\n", argv[2], strerror(errno));
     _exit(errno == ENOENT ? 127 : 126);
@@ -756,7 +874,12 @@ static int Init(char** argv) {
     if (number != SIGCHLD && number != SIGTTIN && number != SIGTTOU) sigaction(number, &pass, NULL);
   }
   for (int status;;) {
-    const pid_t ended = waitpid(-1, &status, 0);
+    const pid_t ended = waitpid(-1, &status, isatty(0) ? WUNTRACED : 0);
+    if (ended > 0 && WIFSTOPPED(status)) {
+      // After Ctrl-Z there is no shell that could bring it back.
+      if (ended == init_child && WSTOPSIG(status) == SIGTSTP) kill(-init_child, SIGCONT);
+      continue;
+    }
     if (ended == init_child) return WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
     if (ended < 0 && errno == ECHILD) return 126;
   }
@@ -775,6 +898,9 @@ static void LimitOpenFiles(void) {
 int main(int argc, char** argv) {
   if (argc >= 3 && strcmp(argv[1], "--init") == 0) return Init(argv);
   if (argc >= 3 && strcmp(argv[1], "--check") == 0) return Check(argv);
+  attached = argc >= 2 && strcmp(argv[1], "--attached") == 0;
+  argc -= attached;
+  argv += attached;
   if (argc < 6) return 2;
   LimitOpenFiles();
   if (strcmp(argv[1], "--run") == 0 || strcmp(argv[1], "--exec") == 0) return Run(argv);
@@ -790,23 +916,27 @@ int main(int argc, char** argv) {
   sigprocmask(SIG_SETMASK, &all, NULL);
   prctl(PR_SET_CHILD_SUBREAPER, 1);
   if (chdir(argv[1]) != 0) StartFailed(argv[1], errno);
-  ReserveExit();
+  if (!attached) ReserveExit();
 
   struct Who who;
   if (!ParseWho(argv[3], &who)) StartFailed("user", EINVAL);
-  int out[2];
-  int err[2];
-  if (!Usable(out) || !Usable(err)) StartFailed("output pipes", errno);
+  int out[2] = {-1, STDOUT_FILENO};
+  int err[2] = {-1, STDERR_FILENO};
+  if (!attached && (!Usable(out) || !Usable(err))) StartFailed("output pipes", errno);
   sigset_t child_signal;
   sigemptyset(&child_signal);
   sigaddset(&child_signal, SIGCHLD);
   sigaddset(&child_signal, SIGUSR1);
+  sigaddset(&child_signal, SIGTERM);
+  sigaddset(&child_signal, SIGALRM);
+  const char* stop = Take("HOMEOSTAT_STOP");
   const int signals = signalfd(-1, &child_signal, SFD_CLOEXEC | SFD_NONBLOCK);
   if (signals < 0) StartFailed("signalfd", errno);
   struct Launch launch = {.work_dir = argv[2],
                           .who = &who,
                           .cgroup_fd = -1,
-                          .in = -1,
+                          .in = attached ? STDIN_FILENO : -1,
+                          .shares_group = attached,
                           .out = out[1],
                           .err = err[1],
                           .ulimits = TakeUlimits(),
@@ -826,8 +956,14 @@ int main(int argc, char** argv) {
     launch.work_dir = work;
   int in[2] = {-1, -1};
   if (overlay != NULL) {
-    const char* failed = MountImage(launch.work_dir, overlay, "root");
+    char* shared = getenv("HOMEOSTAT_SHARED");
+    unsetenv("HOMEOSTAT_SHARED");
+    const char* failed = shared != NULL ? HoldShared(shared) : NULL;
+    if (failed != NULL) NotStarted(failed);
+    failed = MountImage(launch.work_dir, overlay, "root");
     if (failed != NULL) StartFailed(failed, errno);
+    failed = MountShared();
+    if (failed != NULL) NotStarted(failed);
     char* mounts = getenv("HOMEOSTAT_MOUNTS");
     unsetenv("HOMEOSTAT_MOUNTS");
     const char* trouble = mounts != NULL ? MountVolumes(mounts, argv[1]) : NULL;
@@ -837,6 +973,7 @@ int main(int argc, char** argv) {
   }
   pid_t child = Spawn(&launch);
   if (child < 0) StartFailed("fork", errno);
+  if (attached) return HoldAttached(child, signals);  // a child that failed has said why
   if (launch.error != 0) {
     waitpid(child, NULL, 0);
     StartFailed(launch.at, launch.error);
@@ -852,7 +989,7 @@ int main(int argc, char** argv) {
   AddNumber(&number, (unsigned long long)child, 1);
   Tell("pid ", number.bytes);
 
-  const int status = Hold(child, signals);
+  const int status = Hold(child, signals, overlay != NULL ? child : -child, stop);
   KillLeftovers();
   UnmountVolumes();
   for (int i = 0; i < 2; ++i) {

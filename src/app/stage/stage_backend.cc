@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "api/exec_frames.h"
+#include "api/log_part.h"
 #include "core/model/latency.h"
 #include "core/observation/history.h"
 #include "runtime/crypto/secret_box.h"
@@ -132,14 +133,22 @@ ApiResponse StageBackend::ReadHistory(const ReadHistoryCommand& command) {
   return HistoryShown(command, history, now);
 }
 
-void StageBackend::ReadLogs(const LogQuery& query, std::shared_ptr<LogSink> sink) {
+void StageBackend::ReadLogs(const ReadLogsCommand& command, std::shared_ptr<ByteSink> sink) {
   const WallMs now = stage_.Clocks().wall_ms;
-  const auto lines = static_cast<std::int64_t>(std::min<std::uint32_t>(query.lines, 50));
-  for (std::int64_t back = lines; back > 0; --back) {
-    const WallMs at = now - back * 1000;
-    if (at < query.since_ms) continue;
-    sink->Line(at, fmt::format("GET /items/{} 200 {} ms", at / 1000 % 977, 5 + at / 1000 % 37));
+  const NodeId self = View().self;
+  std::string records;
+  std::int64_t count = 0;
+  for (WallMs at = now - 50'000; at < now; at += 1000) {
+    const std::string text = fmt::format("GET /items/{} 200 {} ms", at / 1000 % 977, 5 + at / 1000 % 37);
+    if (at < command.since_ms || text.find(command.grep) == std::string::npos) continue;
+    for (const LogSource& source : command.sources) {
+      if (source.node != self) continue;
+      AppendLogRecord(records, {LogRecord::kLine, at, source.name, text});
+      ++count;
+    }
   }
+  AppendLogRecord(records, {LogRecord::kCaughtUp, now});
+  sink->Write(LogRecordText({LogRecord::kCount, count}) + records);
   sink->End();
 }
 

@@ -39,13 +39,13 @@ class StageBackend final : public ApiBackend {
   Result<void> ForgetJoinToken() override { return {}; }
   void CreateToken(const CreateTokenCommand& command, std::string author,
                    std::function<void(Result<MadeToken>)> done) override;
-  void Leave(bool) override {}
+  void Leave(LeaveCommand) override {}
   std::optional<std::filesystem::path> BundleFile(Digest digest) override;
   std::filesystem::path UploadPath(Digest digest) override { return scratch_ / digest.Hex(); }
   void AdoptBundle(Digest digest, std::filesystem::path file,
                    std::function<void(Result<void>)> done) override;
   ApiResponse ReadHistory(const ReadHistoryCommand& command) override;
-  void ReadLogs(const LogQuery& query, std::shared_ptr<LogSink> sink) override;
+  void ReadLogs(const ReadLogsCommand& command, std::shared_ptr<ByteSink> sink) override;
   std::shared_ptr<ByteSink> Exec(const ExecCommand& command, std::shared_ptr<ByteSink> out) override;
   std::shared_ptr<ByteSink> CopyVolume(const CopyVolumeCommand& command,
                                        std::shared_ptr<ByteSink> out) override;

@@ -159,7 +159,7 @@ ScaleDecision Scaler::Bounded() {
 std::string Scaler::Numbers(const ScaleSample& sample) const {
   const std::optional<double> capacity = this->capacity();
   if (!capacity)
-    return fmt::format("{} requests are inside at a time, and what one replica can serve is not known yet",
+    return fmt::format("{} requests are in flight, and the capacity of one replica is not known yet",
                        Rounded(sample.in_flight));
   const DemandEstimate& demand = demand_.Now();
   const double load = demand.Forecast(ToSeconds(sample.start_up + kSensing));

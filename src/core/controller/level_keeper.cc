@@ -106,7 +106,7 @@ std::vector<Decision> LevelKeeper::Grant(const Sight& sight, std::vector<Service
   withheld_.clear();
   for (ShareGrant& grant : grants) {
     if (!complete && grant.short_by > 0 && grant.limit != ShareGrant::Limit::kBoxes)
-      grant.reason += "; boxes are silent, and this is what those that are here may use of the maximum";
+      grant.reason += "; some boxes do not answer, and the others may use only their share of the maximum";
     const auto granted = static_cast<std::uint32_t>(grant.level);
     auto level = std::ranges::lower_bound(levels, grant.service, {}, &ServiceLevel::service);
     const bool scaled = level != levels.end() && level->service == grant.service;

@@ -31,7 +31,9 @@ bool ShareOfRegion::Read(const Sight& sight) {
   if (follows_ == stamp && share_ == *share) return false;
   const bool same_reign =
       Knows(sight.map.own()) && follows_.term == stamp.term && follows_.controller == stamp.controller;
-  maximums_ = TakeAllotments(AllotmentsHere(sight, false), MaximumsOf(*share), same_reign);
+  // Maximums that are only repeated raise nothing: a silent box that this node never met may hold them.
+  if (!same_reign || MaximumsOf(*share) != MaximumsOf(*share_))
+    maximums_ = TakeAllotments(AllotmentsHere(sight, false), MaximumsOf(*share), same_reign);
   share_ = *share;
   follows_ = stamp;
   return true;

@@ -99,8 +99,8 @@ Timetable::Outcome Timetable::Look(const Sight& sight, const NodeReports& report
     if (service.spec.run == static_cast<std::uint64_t>(due)) ++run.due_ms;
     if (busy && cron.overlap == Overlap::kSkip) {
       run.due_ms = static_cast<WallMs>(service.spec.run);
-      outcome.events.push_back({"cron.skipped", service.spec.name,
-                                "a time of its schedule was left out: the run before has not ended"});
+      outcome.events.push_back(
+          {"cron.skipped", service.spec.name, "a scheduled run was skipped: the previous run has not ended"});
     }
     outcome.writes.emplace_back(RunKey(service.spec.name), std::move(run));
   }

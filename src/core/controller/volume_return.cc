@@ -5,15 +5,18 @@
 #include <utility>
 
 #include "core/intent/bonds.h"
+#include "core/model/shutdown_label.h"
 #include "core/placement/fleet.h"
-#include "core/worker/tether.h"
+#include "core/worker/lease.h"
 
 namespace hs {
 namespace {
 
 // A box that is cut off counts the others as present for 10 s at most, and its shims look once a second.
-constexpr Duration kLetGoTime = kTetherTime + 15s;
+constexpr Duration kLetGoTime = kLeaseTime + 15s;
 constexpr Duration kRemovalTime = 30s;  // in which a box that is alive and removed ends its work
+// A box that shut down in order has data that no copy has. A slow boot with a file system check is over by then.
+constexpr Duration kRebootTime = 30min;
 constexpr Duration kAgainAfter = 10s;
 constexpr std::string_view kDump = ".dump";
 
@@ -99,7 +102,7 @@ std::string VolumeReturn::WhyNoCopy(const Sight& sight, Group& group) {
     const VolumeDoc* copy = FindVolume(sight.documents, CopyNoteOf(volume->name));
     if (copy == nullptr) return "no copy of " + volume->name + " has been made yet";
     if (copy->copy.ends_with(kDump) && plan->back.empty())
-      return "its copies are not read in by themselves: x-copies has no `back`";
+      return "its backups cannot be restored automatically: x-copies has no `back`";
     group.copies.push_back(copy);
   }
   return {};
@@ -113,12 +116,12 @@ std::optional<VolumeReturn::Wait> VolumeReturn::AwaitProof(const Sight& sight, c
     proof = "it was removed";
     const Time ended = absence.since + (absence.removed ? kRemovalTime : 0s);
     if (sight.now >= ended) return std::nullopt;
-    return Wait{name + " was removed, and has its time to end its work", ended};
+    return Wait{name + " was removed, and is given time to stop its work", ended};
   }
   const std::string rm = "homeostat nodes rm " + name;
   const Member* member = sight.members.Find(box);
   if (member != nullptr && member->state == MemberState::kLeft)
-    return Wait{name + " left with it: start that box again, or say that it will not come back: " + rm};
+    return Wait{name + " left with it: start that box again, or remove it for good: " + rm};
   Time ended = kNever;
   if (sight.steady_view.IsProvenDead(box)) {
     ended = absence.since;
@@ -134,12 +137,13 @@ std::optional<VolumeReturn::Wait> VolumeReturn::AwaitProof(const Sight& sight, c
     proof = "by x-singleton: pause it has ended its services by now";
   }
   if (ended == kNever)
-    return Wait{"nothing proves that " + name + " runs it no more; if that box is gone for good: " + rm};
+    return Wait{"nothing proves that " + name + " has stopped it; if that box is gone for good: " + rm};
   Duration after = 0s;
   for (const VolumeDoc* volume : group.volumes) {
     const Duration asked = PlanOf(group.services, volume->name)->after;
     after = std::max(after, asked == 0s ? kReturnAfter : asked);
   }
+  if (member != nullptr && IsShuttingDown(*member->meta)) after = std::max(after, kRebootTime);
   const Time due = std::max(ended, absence.since + after);
   if (sight.now >= due) return std::nullopt;
   return Wait{

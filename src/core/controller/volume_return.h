@@ -6,7 +6,7 @@
 // A volume comes back when all of this holds:
 //  1. More than half of the boxes that count are here. So two parts of a cut cluster never do it both.
 //  2. Its box no longer runs the services with it, for certain. Proofs are: evidence that its work is gone, `nodes rm`, or
-//     that it must have ended them itself by now (core/worker/tether.h).
+//     that it must have ended them itself by now (core/worker/lease.h).
 //  3. The box has been away for CopyPlan::after. One that restarts has what no copy has.
 //  4. Each volume that must be on one box with it has a copy, and another box has room.
 //

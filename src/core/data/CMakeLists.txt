@@ -1,1 +1,1 @@
-hs_library(hs_data_rules DEPS hs_model SIMULATES)
+hs_library(hs_data_rules DEPS hs_model)

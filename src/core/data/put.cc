@@ -29,6 +29,18 @@ Result<void> CheckCopies(const ObjectRecord& record, std::size_t made, const Dat
                                          (reasons.empty() ? "" : ": " + reasons));
 }
 
+std::optional<ObjectVersion> VersionAbove(const ObjectRecord& better, bool first, std::uint64_t now_us) {
+  if (!first) return NextVersion(better.version, now_us);
+  if (better.kind != ObjectKind::kRemoved) return std::nullopt;
+  return FirstVersion(better.version, now_us);
+}
+
+// A copy that was only read somewhere would come back if the only record of its removal were lost.
+ObjectRecord RemovalOf(const ObjectRecord& object, std::uint64_t now_us) {
+  return {object.name, NextVersion(object.version, now_us), ObjectKind::kRemoved,
+          std::max(object.copies, 2U)};
+}
+
 PutTracker::PutTracker(const ObjectRecord& record, bool only_if_absent, const DataWorld& world)
     : wanted_(record.copies), only_if_absent_(only_if_absent) {
   std::vector<DataBox> boxes = PlacedBoxes(world);

@@ -22,6 +22,12 @@ std::uint32_t CopiesNeeded(const ObjectRecord& record, const DataWorld& world);
 Result<void> CheckCopies(const ObjectRecord& record, std::size_t made, const DataWorld& world,
                          const std::string& why);
 
+// The version with which a put tries again after a box kept `better`. Nothing: `better` counts.
+// `first`: the first put of the name wins, unless it was removed.
+std::optional<ObjectVersion> VersionAbove(const ObjectRecord& better, bool first, std::uint64_t now_us);
+
+ObjectRecord RemovalOf(const ObjectRecord& object, std::uint64_t now_us);
+
 class PutTracker {
  public:
   PutTracker() = default;

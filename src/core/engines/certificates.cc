@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <chrono>
 
+#include "base/backoff.h"
+
 namespace hs {
 namespace {
 
@@ -24,7 +26,7 @@ Duration OrderPause(OrderPauses pauses, int times, Duration lifetime) {
     pauses.first = std::clamp<Duration>(lifetime / 30, 1s, pauses.first);
     pauses.longest = std::clamp<Duration>(lifetime / 6, 1s, pauses.longest);
   }
-  return std::min(pauses.first * (std::int64_t{1} << std::min(times - 1, 20)), pauses.longest);
+  return BackoffDelay(pauses.first, pauses.longest, times - 1);
 }
 
 // Limited, so that it fits into nanoseconds.

@@ -52,8 +52,7 @@ bool DiskGauge::Step(Time now, const DiskChecked& check) {
 
 std::string DiskGauge::Trouble() const {
   return cause_ +
-         "; what it is told is kept in memory only, and while another node can, it takes no role and gets no "
-         "new work: " +
+         "; it keeps changes in memory only, and takes no role or new work while another node can: " +
          (fault_ == DiskFault::kFull ? "free space on the disk of its data directory"
                                      : "look at the disk of its data directory");
 }

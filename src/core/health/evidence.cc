@@ -40,7 +40,8 @@ bool IsBehindProxy(const ServiceSpec* spec, const MemberMeta& meta) {
 }
 
 bool HasProcess(const ReplicaStatus& status) {
-  return status.state != ReplicaState::kPreparing && status.state != ReplicaState::kBackoff;
+  return status.state != ReplicaState::kPreparing && status.state != ReplicaState::kBackoff &&
+         status.state != ReplicaState::kDone;
 }
 
 }  // namespace

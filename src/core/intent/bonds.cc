@@ -4,6 +4,7 @@
 #include <map>
 #include <set>
 
+#include "core/model/architecture.h"
 #include "core/model/devices.h"
 #include "core/model/host_paths.h"
 #include "core/model/mounts.h"
@@ -34,6 +35,17 @@ std::vector<std::string> TiesOf(const ServiceSpec& spec) {
   for (const std::string& volume : BindingVolumes(spec)) ties.push_back("/" + volume);
   if (!NetworkOwnerOf(spec).empty() && !spec.global) ties.push_back(NetworkOwnerOf(spec));
   return ties;
+}
+
+// What it asks of the architecture of its box, by constraints or by an image with one variant.
+std::set<Constraint> ArchitectureNeedsOf(const ServiceSpec& spec) {
+  std::set<Constraint> needs;
+  for (const Constraint& constraint : spec.constraints) {
+    if (constraint.label == kArchitectureOfBox) needs.insert(constraint);
+  }
+  if (spec.container && spec.container->layers.size() == 1)
+    needs.insert({kArchitectureOfBox, spec.container->layers.front().architecture, true});
+  return needs;
 }
 
 std::set<std::string> DevicesOf(const ServiceSpec& spec) {
@@ -95,10 +107,12 @@ void BindServices(const Documents& documents, std::vector<DesiredService>& servi
   std::map<std::string, Bond> bonds;
   std::map<std::string, std::size_t> sizes;
   std::map<std::string, std::set<std::string>> devices;
+  std::map<std::string, std::set<Constraint>> architectures;
   for (const DesiredService& service : services) {
     const std::string& name = groups.Find(service.spec.name);
     ++sizes[name];
     devices[name].merge(DevicesOf(service.spec));
+    architectures[name].merge(ArchitectureNeedsOf(service.spec));
     Bond& bond = bonds[name];
     bond.name = name;
     for (const std::string& volume : BindingVolumes(service.spec)) {
@@ -117,6 +131,12 @@ void BindServices(const Documents& documents, std::vector<DesiredService>& servi
     // While they may still choose their box, it has to have what any of them needs.
     for (const std::string& device : bond.box ? DevicesOf(service.spec) : devices.at(name))
       service.spec.constraints.push_back({kDeviceOfBox, device, true});
+    if (!bond.box && sizes.at(name) > 1) {
+      const std::set<Constraint> own = ArchitectureNeedsOf(service.spec);
+      for (const Constraint& need : architectures.at(name)) {
+        if (!own.contains(need)) service.spec.constraints.push_back(need);
+      }
+    }
     if (sizes.at(name) == 1 && BindingVolumes(service.spec).empty()) continue;
     service.bond = bond;
     if (bond.box) service.spec.constraints.push_back({"node.id", bond.box.Hex(), true});

@@ -118,5 +118,15 @@ TEST(BondsTest, WhatMustBeTogetherStartsWhereTheDevicesOfAllAre) {
   EXPECT_EQ(settled[1].spec.constraints.size(), 1u) << "its volume is there, and it runs without a GPU";
 }
 
+TEST(BondsTest, ServicesThatShareAVolumeChooseAnArchitectureThatAllOfThemRunOn) {
+  std::vector<DesiredService> services = {With("db", {"data"}), With("backup", {"data"})};
+  services[0].spec.container.emplace().layers = {{"amd64", {}}, {"arm64", {}}};
+  services[1].spec.container.emplace().layers = {{"arm64", {}}};
+  BindServices({}, services);
+  EXPECT_EQ(services[0].spec.constraints,
+            (std::vector<Constraint>{{"node.labels.homeostat.arch", "arm64", true}}));
+  EXPECT_TRUE(services[1].spec.constraints.empty()) << "its image says it";
+}
+
 }  // namespace
 }  // namespace hs

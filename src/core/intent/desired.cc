@@ -7,6 +7,7 @@
 #include <tuple>
 
 #include "core/intent/bonds.h"
+#include "core/intent/command_notes.h"
 #include "core/intent/pushed_images.h"
 #include "core/intent/schedule.h"
 #include "core/intent/versions.h"
@@ -56,6 +57,16 @@ std::vector<Stack> StacksOf(const Documents& documents) {
 const ScaleOverride* OverrideOf(const Documents& documents, const ServiceSpec& spec) {
   const auto it = documents.find(ScaleKey(spec.name));
   return it == documents.end() ? nullptr : std::get_if<ScaleOverride>(&it->second.body);
+}
+
+// A global service has no level, so a stopped one fits no box. Its version stays the same.
+void KeepOffAllBoxesIfStopped(const Documents& documents, DesiredService& service) {
+  const auto at = [&](const std::string& key) {
+    const auto found = documents.find(key);
+    return found == documents.end() ? nullptr : &found->second;
+  };
+  if (StopIn(at(ScaleKey(service.spec.name)), at(StopKey(service.stack, service.spec.name))))
+    service.spec.constraints.push_back({"node.id", NodeId{}.Hex(), true});
 }
 
 const ServiceSpec* FindSpec(const std::vector<ServiceSpec>& specs, const std::string& name) {
@@ -243,6 +254,7 @@ std::vector<DesiredService> ServicesOf(std::vector<Stack> stacks, const Document
                        scale != nullptr || !spec.scale};
       if (specs != nullptr) specs->try_emplace(entry->second.hash, spec);
       entry->second.number = newest.number;
+      if (spec.global) KeepOffAllBoxesIfStopped(documents, entry->second);
       // Under a new name it takes over from what it was called before. Not where both would write the same data or
       // need the same port of a box.
       for (const auto& [name, before] : departed) {

@@ -1,6 +1,7 @@
 #include "core/intent/document_news.h"
 
 #include "core/intent/bonds.h"
+#include "core/intent/box_labels.h"
 #include "core/intent/closed_ports.h"
 
 namespace hs {
@@ -25,7 +26,8 @@ std::optional<Decision> NewsOf(const DocumentChanged& change, const ParsedKey& k
                                        : "asked for " + std::to_string(scale->replicas) + " replicas"};
     }
     case KeyKind::kDrain:
-      return either("intent.undrain", "intent.drain", "may take work again", "asked to give its work away");
+      return either("intent.undrain", "intent.drain", "may take work again",
+                    "asked to move its work to other nodes");
     case KeyKind::kToken:
       return either("intent.token-revoked", "intent.token", "a token was revoked", "a token was made");
     case KeyKind::kNode:
@@ -42,16 +44,19 @@ std::optional<Decision> NewsOf(const DocumentChanged& change, const ParsedKey& k
       if (IsHold(subject))
         return Decision{gone ? "volume.free" : "volume.held", subject.substr(1),
                         gone ? "it was copied, or the copy was given up; its services start again"
-                             : "it is copied; its services stand still meanwhile"};
+                             : "it is being copied; its services are stopped meanwhile"};
       return either("volume.removed", "volume.placed", "it belongs to no box any more",
-                    "its box is the one that runs the service with it");
+                    "it is placed on the box that runs its service");
     case KeyKind::kSecret:
       if (subject.starts_with(".notify-"))
         return Decision{gone ? "notify.removed" : "notify.added", subject.substr(subject.find('.', 1) + 1),
-                        gone ? "it is told of troubles no more" : "it is told of troubles from now on"};
+                        gone ? "it gets no more alerts" : "it gets alerts from now on"};
+      if (const auto* note = std::get_if<SecretDoc>(&change.after.body);
+          note != nullptr && subject.starts_with(kLabelNotes))
+        return Decision{"intent.labels", NodeNameOfNote(*note), "its labels were changed"};
       if (subject.starts_with('.') && !subject.starts_with(".image-")) return std::nullopt;
       if (subject.starts_with('.'))
-        return either("image.forgotten", "image.pushed", "an image that was pushed is forgotten",
+        return either("image.forgotten", "image.pushed", "a pushed image was removed",
                       "an image was pushed: every box knows it by its name");
       return either("secret.removed", "secret.kept", "the secret was removed",
                     "a secret was made or changed; services that use it start again");
@@ -65,7 +70,7 @@ std::optional<Decision> NewsOf(const DocumentChanged& change, const ParsedKey& k
       const auto* run = std::get_if<RunDoc>(&change.after.body);
       if (run == nullptr || (before != nullptr && before->due_ms == run->due_ms))
         return std::nullopt;  // left out
-      return Decision{"cron.run", subject, "a time of its schedule has come"};
+      return Decision{"cron.run", subject, "a scheduled run is due"};
     }
     case KeyKind::kAccess:
       return either("intent.token-revoked", "intent.token", "a token was revoked", "a token was made");
@@ -90,9 +95,9 @@ Decision NewsOf(const DocumentRestamped& restamped) {
 }
 
 Decision NewsOf(const DocumentConflict& conflict) {
-  return {"intent.conflict", conflict.loser.key,
-          "two writers wrote it without knowing of each other; the later one counts, the other can be read "
-          "under conflicts"};
+  return {
+      "intent.conflict", conflict.loser.key,
+      "it was changed twice concurrently; the later change counts, and the other is listed under conflicts"};
 }
 
 }  // namespace hs

@@ -1,6 +1,9 @@
 #include "core/intent/notes.h"
 
+#include <charconv>
+
 #include "base/hash.h"
+#include "core/intent/command_notes.h"
 #include "core/intent/desired.h"
 #include "core/intent/keys.h"
 
@@ -46,6 +49,14 @@ SecretDoc OpenNote(std::string name, std::string_view text) {
 }
 
 const std::string* TextOfNote(const SecretDoc* note) { return note == nullptr ? nullptr : &note->sealed; }
+
+std::string StopName(std::string_view stack, std::string_view service) {
+  return NoteName(stack) + "stop-" + std::string(service);
+}
+
+const std::string* TextOfNote(const Document* note) {
+  return note == nullptr ? nullptr : TextOfNote(std::get_if<SecretDoc>(&note->body));
+}
 
 }  // namespace
 
@@ -104,6 +115,38 @@ SecretDoc OriginNote(std::string_view stack, std::string_view text) {
 
 const std::string* OriginOf(const Documents& documents, std::string_view stack) {
   return TextOfNote(FindSecret(documents, NoteName(stack) + "origin"));
+}
+
+SecretDoc AuthorNote(const RevisionId& revision, const RevisionAuthor& author) {
+  return OpenNote(NoteName(revision) + "author", author.person + "\n" + author.action);
+}
+
+std::string AuthorKey(const RevisionId& revision) { return SecretKey(NoteName(revision) + "author"); }
+
+RevisionAuthor AuthorIn(const Document* note) {
+  const std::string* text = TextOfNote(note);
+  const std::size_t end = text == nullptr ? std::string::npos : text->find('\n');
+  if (end == std::string::npos) return {};
+  return {text->substr(0, end), text->substr(end + 1)};
+}
+
+SecretDoc StopNote(std::string_view stack, std::string_view service, const StoppedService& stopped) {
+  return OpenNote(StopName(stack, service), stopped.level ? std::to_string(*stopped.level) : "auto");
+}
+
+std::string StopKey(std::string_view stack, std::string_view service) {
+  return SecretKey(StopName(stack, service));
+}
+
+std::optional<StoppedService> StopIn(const Document* scale, const Document* note) {
+  const auto* asked = scale == nullptr ? nullptr : std::get_if<ScaleOverride>(&scale->body);
+  const std::string* text = TextOfNote(note);
+  if (asked == nullptr || asked->replicas != 0 || text == nullptr || note->stamp < scale->stamp)
+    return std::nullopt;
+  std::uint32_t level = 0;
+  if (std::from_chars(text->data(), text->data() + text->size(), level).ec != std::errc{})
+    return StoppedService{};
+  return StoppedService{level};
 }
 
 }  // namespace hs

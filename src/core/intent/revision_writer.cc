@@ -118,7 +118,7 @@ bool RevisionWriter::DeployAgain(const StackSpec& stack, std::uint64_t number) {
   for (SecretDoc& text : TextsKeptFor({stack.name, number}, stack)) {
     const bool shared = IsUsedBeside(stack.name, text.name);
     if (earlier) {
-      remarks_.push_back("the secret " + text.name + " has its former text again" +
+      remarks_.push_back("the secret " + text.name + " has its previous value again" +
                          (shared ? " in this stack; other stacks keep the present one" : ""));
     }
     if (earlier && !shared) {

@@ -61,7 +61,7 @@ std::vector<TaskInput> PiecesOf(const TaskInput& whole, std::uint64_t split) {
   return pieces;
 }
 
-NodeId CaptainOf(std::string_view job, const std::vector<NodeId>& present) {
+NodeId CoordinatorOf(std::string_view job, const std::vector<NodeId>& present) {
   const std::uint64_t key = Hash64(MainJob(job));
   const auto draw = [&](const NodeId& box) { return CombineHash(key, box.Prefix64()); };
   const auto first = std::ranges::max_element(present, {}, draw);

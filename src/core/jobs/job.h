@@ -21,7 +21,7 @@
 #include <vector>
 
 #include "base/ids.h"
-#include "core/jobs/captain.h"
+#include "core/jobs/coordinator.h"
 #include "core/model/container.h"
 
 namespace hs {
@@ -63,7 +63,9 @@ struct JobSpec {
   JobImage image;
   std::string service;      // that it is a run of; empty: none
   std::uint64_t stamp = 0;  // microseconds since 1970, when it was submitted
-  bool replaces = false;    // `to` was in use by then: stale results have to go at the end (results.h)
+  bool adds =
+      false;  // results of earlier jobs over a wider choice of objects may stay below `to` (results.h)
+  bool replaces = false;  // `to` was in use by then: stale results have to go at the end (results.h)
   friend bool operator==(const JobSpec&, const JobSpec&) = default;
 };
 
@@ -80,6 +82,11 @@ struct TaskInput {
 
 inline constexpr std::uint64_t kJobKeptMicros = 7ULL * 24 * 3600 * 1'000'000;  // after its end
 inline constexpr std::size_t kPieceDigits = 5;  // of a piece's number, so that names sort as numbers do
+
+// How a task of --worker fails when the command prints a line that answers no task. It ends the job, without a retry.
+inline constexpr std::string_view kExtraLineWords =
+    "the worker printed more lines than it got tasks, so results may belong to other tasks; print all else "
+    "to standard error";
 
 // The pieces of an object of this size.
 std::vector<TaskInput> PiecesOf(const TaskInput& whole, std::uint64_t split);
@@ -124,7 +131,7 @@ inline std::string_view MainJob(std::string_view id) {
 std::string TaskName(const JobSpec& spec, std::uint32_t task, const std::vector<TaskInput>& inputs);
 
 // Every box computes the same order; the first that is present drives the job, with its parts.
-NodeId CaptainOf(std::string_view job, const std::vector<NodeId>& present);
+NodeId CoordinatorOf(std::string_view job, const std::vector<NodeId>& present);
 
 // ---- Several jobs on one box
 struct JobShare {

@@ -41,14 +41,14 @@ TEST(Job, NumberedResultsSortAsNumbersDo) {
   EXPECT_EQ(ResultName({.tasks = 1, .to = "r/"}, 0, ""), "r/0");
 }
 
-TEST(Job, ACaptainIsReplacedOnlyWhenItGoes) {
+TEST(Job, ACoordinatorIsReplacedOnlyWhenItGoes) {
   std::vector<NodeId> boxes(5);
   for (std::size_t i = 0; i < boxes.size(); ++i) boxes[i].bytes[0] = static_cast<std::uint8_t>(i + 1);
-  const NodeId captain = CaptainOf("k3x", boxes);
+  const NodeId coordinator = CoordinatorOf("k3x", boxes);
   for (const NodeId box : boxes) {
     std::vector<NodeId> left = boxes;
     std::erase(left, box);
-    EXPECT_EQ(CaptainOf("k3x", left) == captain, box != captain);
+    EXPECT_EQ(CoordinatorOf("k3x", left) == coordinator, box != coordinator);
   }
 }
 

@@ -1,4 +1,4 @@
-// A job in virtual time: boxes die and return, orders and reports get lost, captains are lost with all they know.
+// A job in virtual time: boxes die and return, orders and reports get lost, coordinators are lost with all they know.
 // Whatever happens, each task is committed once, and none runs again after it was recorded.
 #include <gtest/gtest.h>
 
@@ -7,7 +7,7 @@
 
 #include "base/prng.h"
 #include "base/seeds_test.h"
-#include "core/jobs/captain.h"
+#include "core/jobs/coordinator.h"
 
 namespace hs {
 namespace {
@@ -44,7 +44,7 @@ class JobWorld {
     mean_ = random_.Between(2ms, 400ms);
     loss_ = random_.Chance(0.5) ? 0.2 : 0;
     deaths_ = random_.Chance(0.6) ? 0.004 : 0;
-    NewCaptain();
+    NewCoordinator();
   }
 
   // True when the job ended; faults end after a minute.
@@ -52,17 +52,17 @@ class JobWorld {
     for (now_ = Time(1h); now_ < Time(1h) + 30min; now_ += kTick) {
       const bool calm = now_ > Time(1h) + 1min;
       Faults(calm);
-      captain_->Step(now_, ReachableBoxes{Present()});
+      coordinator_->Step(now_, ReachableBoxes{Present()});
       for (SimBox& box : boxes_) {
         if (box.up) Work(box), Report(box, calm);
       }
-      if (captain_->Progress(now_).over) return true;
+      if (coordinator_->Progress(now_).over) return true;
     }
     return false;
   }
 
   std::string Describe() const {
-    const JobProgress progress = captain_->Progress(now_);
+    const JobProgress progress = coordinator_->Progress(now_);
     std::string text =
         std::to_string(progress.done + progress.failed) + " of " + std::to_string(tasks_) + " tasks ended";
     for (const SimBox& box : boxes_) {
@@ -74,23 +74,24 @@ class JobWorld {
   }
 
   void Check() const {
-    const JobProgress progress = captain_->Progress(now_);
+    const JobProgress progress = coordinator_->Progress(now_);
     EXPECT_EQ(progress.stopped, "");
     EXPECT_EQ(progress.done + progress.failed, tasks_);
-    EXPECT_EQ(captain_->failures().contains(static_cast<std::uint32_t>(poison_)), poison_ < tasks_);
-    for (const auto& [task, words] : captain_->failures())
+    EXPECT_EQ(coordinator_->failures().contains(static_cast<std::uint32_t>(poison_)), poison_ < tasks_);
+    for (const auto& [task, words] : coordinator_->failures())
       EXPECT_TRUE(task == poison_ || words.starts_with("the box was lost")) << task << ": " << words;
     EXPECT_EQ(committed_.size(), progress.done);
     EXPECT_EQ(ran_again_, 0) << "tasks ran again after they were recorded as done";
   }
 
  private:
-  void NewCaptain() {
-    captain_ = std::make_unique<Captain>(rules_, tasks_);
+  void NewCoordinator() {
+    coordinator_ = std::make_unique<JobCoordinator>(rules_, tasks_);
     // Half of the jobs have inputs with two copies.
     for (std::uint32_t task = 0; tasks_ % 2 == 0 && task < tasks_; ++task)
-      captain_->SetInput(task, {boxes_[task % boxes_.size()].id, boxes_[task * 7 % boxes_.size()].id}, task);
-    captain_->SetDone(committed_);
+      coordinator_->SetInput(task, {boxes_[task % boxes_.size()].id, boxes_[task * 7 % boxes_.size()].id},
+                             task);
+    coordinator_->SetDone(committed_);
     recorded_ = committed_;
   }
   std::vector<NodeId> Present() const {
@@ -109,9 +110,9 @@ class JobWorld {
       box.held.clear();
       box.ended.clear();
       if (random_.Chance(0.3)) {
-        NewCaptain();
+        NewCoordinator();
       } else {
-        captain_->SetDone(recorded_ = committed_);  // with what the box recorded and did not report
+        coordinator_->SetDone(recorded_ = committed_);  // with what the box recorded and did not report
       }
     }
   }
@@ -137,7 +138,7 @@ class JobWorld {
     BoxReport report{.box = box.id, .workers = box.workers, .ended = box.ended};
     for (const auto& held : box.held)
       (held.until == kNever ? report.waiting : report.running).push_back(held.task);
-    const BoxOrder order = captain_->Step(now_, report);
+    const BoxOrder order = coordinator_->Step(now_, report);
     if (!calm && random_.Chance(loss_)) return;  // the answer is lost, and all is reported again
     box.ended.clear();
     allowed_[box.id] = order.workers;
@@ -160,9 +161,9 @@ class JobWorld {
   double loss_ = 0;
   double deaths_ = 0;
   Time now_;
-  std::unique_ptr<Captain> captain_;
+  std::unique_ptr<JobCoordinator> coordinator_;
   TaskSet committed_;
-  TaskSet recorded_;  // what the present captain found
+  TaskSet recorded_;  // what the present coordinator found
   int ran_again_ = 0;
 };
 

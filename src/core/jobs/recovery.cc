@@ -14,7 +14,7 @@ AdoptionPlan PlanAdoption(const std::vector<std::string>& jobs,
                           const std::vector<NodeId>& present, NodeId self, std::uint64_t now_us) {
   AdoptionPlan plan;
   for (const std::string& id : jobs) {
-    if (CaptainOf(id, present) != self) continue;
+    if (CoordinatorOf(id, present) != self) continue;
     const auto end = ends.find(id);
     if (end == ends.end()) {
       plan.drive.push_back(id);
@@ -27,7 +27,7 @@ AdoptionPlan PlanAdoption(const std::vector<std::string>& jobs,
 
 Result<TaskSet> PlanRetry(const JobSpec& job, const TaskSet& finished, const OutputReview& output) {
   if (!output.later_job.empty())
-    return BadInput("job " + job.id + " cannot go on: " + OverwrittenText(job, output) + ". Run it anew");
+    return BadInput("job " + job.id + " cannot go on: " + OverwrittenText(job, output) + ". Run it again");
   TaskSet kept;
   for (const auto& [first, last] : output.present.ranges()) {
     for (std::uint32_t task = first; task <= last; ++task) {

@@ -19,6 +19,11 @@ std::string_view WithoutPieceNumber(std::string_view name) {
   return piece ? name.substr(0, dot) : name;
 }
 
+bool WritesAmongInputs(const JobSpec& job) {
+  const std::string_view folder = FixedFolder(job.glob);
+  return job.to.size() > folder.size() && job.to.starts_with(folder);
+}
+
 // The names that a job claims below its prefix.
 class ResultScope {
  public:
@@ -28,10 +33,15 @@ class ResultScope {
       wholes_.insert(ResultName(job, 0, input.object.empty() ? input.name : input.object));
   }
 
+  // `name`: of a result.
+  bool IsInput(const std::string& name) const {
+    return job_.over == JobOver::kObjects && !WritesAmongInputs(job_) && Selects(job_.glob, name);
+  }
+
   // `writer`: the job whose result it is; null: not known.
   bool Has(const std::string& name, const JobSpec* writer) const {
     const bool over_objects = job_.over == JobOver::kObjects;
-    if (over_objects && Selects(job_.glob, name)) return false;
+    if (IsInput(name)) return false;
     if (writer != nullptr && IsRerun(job_, *writer)) return true;
     if (!over_objects) return IsNumber(std::string_view(name).substr(job_.to.size()));
     const std::string_view whole = writer == nullptr || writer->split > 0 ? WithoutPieceNumber(name) : name;
@@ -59,6 +69,11 @@ const JobSpec* FindWriter(const WritersByStamp& writers, const OutputObject& obj
 }
 
 }  // namespace
+
+bool IsResultAmongInputs(const JobSpec& job, std::string_view name, std::uint64_t job_stamp) {
+  return WritesAmongInputs(job) && name.starts_with(job.to) &&
+         (job_stamp != 0 || name.substr(job.to.size()) == kReducedName);
+}
 
 bool IsRerun(const JobSpec& a, const JobSpec& b) {
   return a.over != JobOver::kObjects || b.over != JobOver::kObjects || a.glob == b.glob;
@@ -93,6 +108,9 @@ OutputReview ReviewOutput(const JobSpec& job, const std::vector<TaskInput>& inpu
   const ResultScope scope(job, inputs);
   const std::string reduced = job.to + std::string(kReducedName);
   std::set<std::uint64_t> staying;  // stamps of jobs
+  std::set<std::uint64_t> redone;   // stamps of jobs with a result that this job replaces
+  std::map<std::uint64_t, std::string>
+      left;  // by the stamp of a known earlier job: one of its results that stay
   for (std::size_t i = 0; i < objects.size(); ++i) {
     const OutputObject& object = objects[i];
     const bool reduction = object.name == reduced && object.job_stamp == 0;
@@ -101,13 +119,23 @@ OutputReview ReviewOutput(const JobSpec& job, const std::vector<TaskInput>& inpu
     const std::uint64_t written_by = writer != nullptr ? writer->stamp : object.job_stamp;
     const bool claimed = named[i] || (written_by != 0 && scope.Has(object.name, writer));
     if (claimed && writer != nullptr && written_by > job.stamp) review.later_job = writer->id;
+    if (claimed && !reduction) redone.insert(written_by);
     if (named[i]) continue;
     if (claimed && written_by < job.stamp) {
       review.stale.push_back(object.name);
     } else {
       ++review.others;
       staying.insert(written_by);
+      if (writer != nullptr && written_by < job.stamp && !scope.IsInput(object.name))
+        left.try_emplace(written_by, object.name);
     }
+  }
+  for (const auto& [stamp, name] : left) {
+    const std::string& glob = by_stamp.at(stamp)->glob;
+    const auto selected = [&](const TaskInput& input) {
+      return Selects(glob, input.object.empty() ? input.name : input.object);
+    };
+    if (redone.contains(stamp) || std::ranges::any_of(inputs, selected)) review.left_over = name;
   }
   for (const auto& [stamp, writer] : by_stamp) {
     // A job over other objects may still run and have no result yet.

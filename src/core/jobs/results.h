@@ -7,6 +7,9 @@
 //      no result of the same name, whole or in pieces.
 //   2. An object that the present job selects as an input stays.
 //
+// A job that would redo a part of an earlier job and leave the rest is refused, unless it has JobSpec::adds. The prefix
+// would look like the results of one run, and removing the rest would lose results that no task makes again.
+//
 // An object that no job wrote is never stale. Where the job that wrote a result is not known, only the name decides.
 #pragma once
 
@@ -33,6 +36,8 @@ struct OutputReview {
   std::string later_job;           // a later job that has written over this one's results; empty: none
   std::vector<std::string> stale;  // to remove once all tasks are present, and not before
   std::uint32_t others = 0;        // objects that stay and are no results of this job
+  // Of an earlier job that this one redoes in part: a result that stays. Empty: there is none.
+  std::string left_over;
   // Stamps of earlier jobs of which nothing is left when the stale results are gone.
   std::vector<std::uint64_t> spent;
 };
@@ -40,6 +45,10 @@ struct OutputReview {
 // `inputs`: of a job over objects. `writers`: the known jobs with the same prefix. `objects`: all below it, by name.
 OutputReview ReviewOutput(const JobSpec& job, const std::vector<TaskInput>& inputs,
                           const std::vector<JobSpec>& writers, const std::vector<OutputObject>& objects);
+
+// Whether an object is a result below the job's prefix, where that lies within the folder of the job's inputs.
+// Such an object is no input, even if the pattern selects it.
+bool IsResultAmongInputs(const JobSpec& job, std::string_view name, std::uint64_t job_stamp);
 
 // For two jobs with one prefix: the later one replaces all results of the earlier one.
 bool IsRerun(const JobSpec& a, const JobSpec& b);

@@ -96,6 +96,25 @@ TEST(JobResults, JobsOverOtherObjectsShareAPrefix) {
   EXPECT_THAT(out.Review().stale, IsEmpty());
   EXPECT_THAT(out.Review().spent, IsEmpty());
   EXPECT_EQ(out.Review().others, 2);
+  EXPECT_EQ(out.Review().left_over, "");
+}
+
+TEST(JobResults, WhatANarrowerRunLeavesIsNamed) {
+  SharedPrefix out;
+  out.RunOver("in/*", {"in/a.csv", "in/b.txt"});
+  out.RunOver("in/*.txt", {"in/b.txt"});
+  EXPECT_THAT(out.Review().stale, IsEmpty());
+  EXPECT_EQ(out.Review().left_over, "out/a.csv");
+}
+
+TEST(JobResults, ResultsWithinTheFolderOfTheInputsAreNoInputs) {
+  SharedPrefix out;
+  out.RunOver("*", {"a"}, 5, "cat");
+  out.RunOver("*", {"a"});
+  EXPECT_THAT(out.Review().stale, ElementsAre("out/a.00001", "out/a.00002", "out/reduced"));
+  EXPECT_TRUE(IsResultAmongInputs(out.job, "out/reduced", 0));
+  EXPECT_FALSE(IsResultAmongInputs(out.job, "out/notes", 0));
+  EXPECT_FALSE(IsResultAmongInputs(out.job, "other/a", 1));
 }
 
 TEST(JobResults, WhatNoTaskWroteStays) {

@@ -6,6 +6,8 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
+#include <vector>
 
 #include "core/model/workload.h"
 
@@ -16,5 +18,12 @@ namespace hs {
 // An unchanged service keeps its generation, and so does every service without x-job or with a schedule.
 std::uint32_t JobGeneration(const ServiceSpec& asked, const ServiceSpec* running,
                             std::uint64_t last_revision);
+
+// Raises the generation of each unchanged job that waits for the end of a job that runs again, also through other jobs.
+// `asked`: the services of the new revision, with their JobGeneration(). `running`: those of the present one.
+// Returns the names of the raised ones. A job with a schedule keeps to it.
+std::vector<std::string> RerunDependentJobs(std::vector<ServiceSpec>& asked,
+                                            const std::vector<ServiceSpec>& running,
+                                            std::uint64_t last_revision);
 
 }  // namespace hs

@@ -36,6 +36,26 @@ TEST(ServiceRuns, AVersionThatComesBackHasAJobOfItsOwn) {
   }
 }
 
+TEST(ServiceRuns, JobsRunAgainAfterTheJobTheyWaitFor) {
+  const auto after = [](const std::string& name, const std::string& awaited) {
+    ServiceSpec job = JobServiceOf("cat");
+    job.name = name;
+    job.depends_on = {{awaited, DependencyCondition::kCompleted}};
+    return job;
+  };
+  std::vector<ServiceSpec> running{after("third", "second"), after("second", "count"),
+                                   JobServiceOf("a"),        after("web", "count"),
+                                   after("report", "web"),   after("nightly", "count")};
+  running[3].command = {"httpd"};
+  running[5].cron = CronSpec{};
+  std::vector<ServiceSpec> asked = running;
+  EXPECT_TRUE(RerunDependentJobs(asked, running, 4).empty());
+  ++asked[2].generation;
+  ++asked[3].generation;
+  EXPECT_EQ(RerunDependentJobs(asked, running, 4), (std::vector<std::string>{"second", "third"}));
+  EXPECT_EQ(asked[0].generation, 4);
+}
+
 TEST(ServiceRuns, OtherServicesKeepTheirVersion) {
   EXPECT_EQ(JobGeneration({.name = "web", .command = {"httpd"}}, nullptr, 7), 0);
   ServiceSpec scheduled = JobServiceOf("a");

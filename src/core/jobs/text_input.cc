@@ -34,13 +34,12 @@ Result<std::vector<std::string>> TextLines(std::string_view text) {
   if (const std::string_view kind = NonTextKind(text); !kind.empty())
     return BadInput("it is " + std::string(kind) + "; give lines of plain text, such as UTF-8");
   if (text.starts_with(kUtf8Mark)) text.remove_prefix(kUtf8Mark.size());
-  const char line_end = text.find('\n') == std::string_view::npos ? '\r' : '\n';
   std::vector<std::string> lines;
   while (!text.empty()) {
-    std::string_view line = text.substr(0, text.find(line_end));
-    text.remove_prefix(std::min(line.size() + 1, text.size()));
-    while (line.ends_with('\r')) line.remove_suffix(1);
-    lines.emplace_back(line);
+    text.remove_prefix(lines.emplace_back(text.substr(0, text.find_first_of("\r\n"))).size());
+    // A file that was converted twice has CR CR LF.
+    const std::size_t end = text.starts_with("\r\r\n") ? 3 : text.starts_with("\r\n") ? 2 : 1;
+    text.remove_prefix(std::min(end, text.size()));
   }
   return lines;
 }

@@ -17,7 +17,7 @@ inline constexpr std::size_t kTextSampleBytes = 64 * 1024;
 // "binary data". Empty: it is lines of text.
 std::string_view NonTextKind(std::string_view head);
 
-// Without line ends and without a UTF-8 byte order mark. Lines end with LF or CR LF; in a file without any LF, with CR.
+// Without line ends and without a UTF-8 byte order mark. Each line ends with LF, CR LF or CR.
 // kFixInput: it is not text, and the message says what it is.
 Result<std::vector<std::string>> TextLines(std::string_view text);
 

@@ -15,7 +15,8 @@ TEST(TextInput, LinesHaveNoLineEndAndNoByteOrderMark) {
       {"x\r\n\r\ny\r\n", {"x", "", "y"}},
       {"x\r\ny\r", {"x", "y"}},
       {"x\ry\r", {"x", "y"}},
-      {"x\ry\n", {"x\ry"}},  // LF ends the lines of this file
+      {"a\rb\nc\r\n", {"a", "b", "c"}},
+      {"x\r\r\ny\r\r", {"x", "y", ""}},
       {"\xef\xbb\xbfx\n", {"x"}},
   };
   for (const auto& each : cases) EXPECT_EQ(TextLines(each.text).value(), each.lines) << each.text;

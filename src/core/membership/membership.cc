@@ -5,6 +5,7 @@
 #include <type_traits>
 
 #include "base/overloaded.h"
+#include "core/model/shutdown_label.h"
 
 namespace hs {
 namespace {
@@ -263,7 +264,7 @@ void Membership::OnLateWake(Duration late) {
     folder->suspicion->Restart(now_.mono);
     folder->suspicion->RemoveWitness(self_);
     if (folder->suspicion->witnesses()->empty()) {
-      WithdrawSuspicion(id, self_, "withdrawn: this node itself had slept");
+      WithdrawSuspicion(id, self_, "withdrawn: this node itself was stalled");
     } else {
       ArmSuspicion(id);
     }
@@ -379,7 +380,7 @@ void Membership::Replace(Member after, std::string cause, bool first_hand) {
     }
     if (is_present && !was_present) {
       after.alive_since = now_.mono;
-      if (before && before->state != MemberState::kLeft) {
+      if (before && before->state != MemberState::kLeft && !IsShuttingDown(*before->meta)) {
         after.quarantined_until = peers_.FolderOf(slot).quarantine.OnReturn(
             now_.mono, tunables_.quarantine_base, tunables_.quarantine_max);
       }

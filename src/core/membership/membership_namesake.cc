@@ -52,7 +52,7 @@ void Membership::OnOtherLife(const MemberUpdate& update, NodeId from) {
   }
   if (below) return Correct(from, me);
   // A former life with a higher counter: the disk was restored from an old copy. Go above it.
-  RaiseIncarnation({update.incarnation.boot + 1, 0}, "went above a former life");
+  RaiseIncarnation({update.incarnation.boot + 1, 0}, "raised its incarnation above that of an earlier start");
 }
 
 // Two with one id are known to others as one of them. The other may never hear of it, since news of its id is
@@ -122,7 +122,8 @@ void Membership::GoAbove() {
   if (other.raised >= kRaisesMax * patience) return Yield(other.address);
   ++other.raised;
   other.raised_at = now_.mono;
-  RaiseIncarnation({other.above.boot + 1, 0}, "went above another life with its id");
+  RaiseIncarnation({other.above.boot + 1, 0},
+                   "raised its incarnation above that of another agent with its id");
 }
 
 void Membership::Yield(Endpoint to) {

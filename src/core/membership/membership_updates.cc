@@ -108,7 +108,7 @@ void Membership::ApplyAlive(const Member& member, const MemberUpdate& update, No
   after.state = MemberState::kAlive;
   // Where it says the same as before, the word known already is kept, which others may hold too.
   if (after.meta != update.meta) after.meta = update.meta;
-  std::string cause = "said new things of itself";
+  std::string cause = "announced new metadata";
   if (new_boot) {
     cause = "restarted";
   } else if (was_gone) {
@@ -230,7 +230,8 @@ void Membership::OnNewsAboutSelf(const MemberUpdate& update, NodeId from) {
   const Member& me = self();
   if (update.incarnation < me.incarnation) return Correct(from, me);
   if (update.state == MemberState::kAlive) {
-    if (update.incarnation > me.incarnation) RaiseIncarnation(update.incarnation, "went above its own echo");
+    if (update.incarnation > me.incarnation)
+      RaiseIncarnation(update.incarnation, "raised its incarnation above an old message of its own");
     return;
   }
   // Lifeguard: being suspected hints that it is this node that is slow.

@@ -7,6 +7,7 @@
 
 #include <algorithm>
 
+#include "base/backoff.h"
 #include "base/time.h"
 
 namespace hs {
@@ -27,8 +28,7 @@ class Quarantine {
  private:
   Duration Length(Duration base, Duration max) const {
     if (returns_ < 2) return {};
-    const int doublings = std::min(returns_ - 2, 20);
-    return std::min(max, base * (std::int64_t{1} << doublings));
+    return BackoffDelay(base, max, returns_ - 2);
   }
 
   int returns_ = 0;

@@ -1,7 +1,7 @@
 // What a service needs beyond a plain process when it runs from an image.
 //
 // `deploy` has read the image by then: its entrypoint, command, environment, directory, user, stop signal and health check
-// are in the ServiceSpec, under what the compose file says. So a box needs the layers, and nothing else of the image.
+// are in the ServiceSpec, under what the compose file says. So a box needs the ImageLayers of its architecture, and no more.
 //
 // Plain values: no behaviour beyond comparison. The default of each field is the zero of its type (fields.h).
 #pragma once
@@ -18,6 +18,9 @@ namespace hs {
 struct ImageLayers {
   std::string architecture;    // as images name it: amd64, arm64
   std::vector<Digest> layers;  // the lowest first; each is a bundle
+  // Format 3. Where this variant of the image differs from the ServiceSpec; empty: it does not.
+  std::vector<std::string> command;
+  std::vector<std::pair<std::string, std::string>> environment;  // all of it, sorted by name
   friend bool operator==(const ImageLayers&, const ImageLayers&) = default;
 };
 
@@ -28,6 +31,15 @@ enum class MountKind : std::uint8_t {
   kMemory = 3,    // an empty directory in memory
   kSecret = 4,    // `source`: a sealed document; `content`: the digest of what it says. A file in memory
   kNetwork = 5,   // `source`: the volume's name. Each box that runs a replica mounts `device`
+};
+
+// Whether later mounts below a path of the box appear on the other side (mount_namespaces(7)).
+enum class Propagation : std::uint8_t {
+  kPrivate = 0,  // in neither direction
+  kSlave = 1,    // from the box into the container
+  kShared = 2,   // in both directions
+  kRecursiveSlave = 3,
+  kRecursiveShared = 4,
 };
 
 struct Mount {
@@ -47,6 +59,7 @@ struct Mount {
   std::string device;   // 10.0.0.9:/export/media, //nas/docs, /dev/sdb1
   std::string options;  // with commas; without passwords
   std::string secret;   // a sealed document with the other options; `content`: its digest. Empty: none
+  Propagation propagation = Propagation::kPrivate;  // kHostPath; format 3
   friend bool operator==(const Mount&, const Mount&) = default;
 };
 
@@ -81,6 +94,7 @@ struct ContainerSpec {
   std::vector<std::string> dns_search;
   std::vector<std::string> dns_options;
   std::vector<std::string> groups;  // group_add
+  bool host_cgroup = false;         // it sees the cgroups of the box; format 3
   friend bool operator==(const ContainerSpec&, const ContainerSpec&) = default;
 };
 

@@ -37,6 +37,8 @@ requires std::same_as<std::remove_const_t<T>, ImageLayers>
 void Describe(T& it, Visit&& visit) {
   visit("architecture", it.architecture);
   visit("layers", it.layers);
+  visit("command", it.command);
+  visit("environment", it.environment);
 }
 
 template <typename T, typename Visit>
@@ -56,6 +58,7 @@ void Describe(T& it, Visit&& visit) {
   visit("device", it.device);
   visit("options", it.options);
   visit("secret", it.secret);
+  visit("propagation", it.propagation);
 }
 
 template <typename T, typename Visit>
@@ -92,6 +95,7 @@ void Describe(T& it, Visit&& visit) {
   visit("dns_search", it.dns_search);
   visit("dns_options", it.dns_options);
   visit("groups", it.groups);
+  visit("host_cgroup", it.host_cgroup);
 }
 
 template <typename T, typename Visit>
@@ -100,6 +104,7 @@ void Describe(T& it, Visit&& visit) {
   visit("name", it.name);
   visit("aliases", it.aliases);
   visit("internal", it.internal);
+  visit("mtu", it.mtu);
 }
 
 template <typename T, typename Visit>
@@ -196,6 +201,7 @@ void Describe(T& it, Visit&& visit) {
   visit("outside", it.outside);
   visit("keys", it.keys);
   visit("after_ms", it.after);
+  visit("test_every_ms", it.test_every);
 }
 
 template <typename T, typename Visit>
@@ -234,6 +240,10 @@ struct Words;
 template <>
 struct Words<MountKind> {
   static constexpr std::string_view kAll[] = {"volume", "path", "content", "memory", "secret", "network"};
+};
+template <>
+struct Words<Propagation> {
+  static constexpr std::string_view kAll[] = {"private", "slave", "shared", "rslave", "rshared"};
 };
 template <>
 struct Words<DependencyCondition> {

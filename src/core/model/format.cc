@@ -13,7 +13,7 @@
 namespace hs {
 namespace {
 
-constexpr std::array<std::string_view, kFormatLatest> kVersions{"0.1.0", "0.2.0"};  // of format 1, 2, ...
+constexpr std::array<std::string_view, kFormatLatest> kVersions{"0.1.0", "0.2.0", "0.3.0"};
 
 using Numbers = std::array<int, 3>;
 
@@ -38,6 +38,32 @@ std::string FirstLaterField(const ServiceSpec& spec) {
   if (!fields.empty()) return fields.front().name == "container" ? "an image" : fields.front().name;
   for (const PublishedPort& port : spec.ports) {
     if (!LaterFields(port).empty()) return "ports with more than a number";
+  }
+  return {};
+}
+
+// What of it version 0.2 does not know, as people write it; empty: nothing.
+std::string FirstFieldOfFormat3(const ServiceSpec& spec) {
+  if (std::ranges::any_of(spec.copies, [](const CopyPlan& plan) { return plan.test_every != 0s; }))
+    return "scheduled tests of backups";
+  if (std::ranges::any_of(spec.networks, [](const NetworkUse& use) { return use.mtu != 0; }))
+    return "a network with an MTU";
+  if (std::ranges::any_of(spec.mounts,
+                          [](const Mount& mount) { return mount.propagation != Propagation::kPrivate; }))
+    return "mount propagation";
+  if (!spec.container) return {};
+  if (spec.container->host_cgroup) return "cgroup: host";
+  const auto differs = [](const ImageLayers& image) {
+    return !image.command.empty() || !image.environment.empty();
+  };
+  return std::ranges::any_of(spec.container->layers, differs) ? "an image whose variants differ" : "";
+}
+
+std::string FirstUse(const DocumentBody& body, std::string (*field_of)(const ServiceSpec&)) {
+  const auto* stack = std::get_if<StackSpec>(&body);
+  if (stack == nullptr) return {};
+  for (const ServiceSpec& spec : stack->services) {
+    if (const std::string field = field_of(spec); !field.empty()) return spec.name + " uses " + field;
   }
   return {};
 }
@@ -68,11 +94,14 @@ std::string LaterSubject(std::string_view kind, std::string_view name) {
 }
 
 Format FormatOf(const DocumentBody& body) {
-  return WhatNeeds(body, kFormatLatest).empty() ? kFormatFirst : kFormatLatest;
+  Format format = kFormatLatest;
+  while (format > kFormatFirst && WhatNeeds(body, format).empty()) --format;
+  return format;
 }
 
 std::string WhatNeeds(const DocumentBody& body, Format format) {
-  if (format != kFormatLatest) return {};
+  if (format == kFormatLatest) return FirstUse(body, FirstFieldOfFormat3);
+  if (format != kFormatSecond) return {};
   if (const auto* volume = std::get_if<VolumeDoc>(&body)) return "the volume " + volume->name + " is used";
   if (const auto* done = std::get_if<DoneDoc>(&body)) return done->service + " runs to its end";
   if (const auto* fallback = std::get_if<FallbackDoc>(&body))
@@ -80,12 +109,7 @@ std::string WhatNeeds(const DocumentBody& body, Format format) {
   if (const auto* secret = std::get_if<SecretDoc>(&body)) return "the secret " + secret->name + " is kept";
   if (const auto* run = std::get_if<RunDoc>(&body)) return run->service + " runs by a schedule";
   if (const auto* access = std::get_if<AccessDoc>(&body)) return "the token " + access->id + " has a role";
-  const auto* stack = std::get_if<StackSpec>(&body);
-  if (stack == nullptr) return {};
-  for (const ServiceSpec& spec : stack->services) {
-    if (const std::string field = FirstLaterField(spec); !field.empty()) return spec.name + " uses " + field;
-  }
-  return {};
+  return FirstUse(body, FirstLaterField);
 }
 
 }  // namespace hs

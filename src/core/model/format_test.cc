@@ -15,6 +15,7 @@ TEST(Format, AVersionKnowsWhatCameWithItAndBefore) {
                                         {"0.1.99", 1u},
                                         {"0.2.0", 2u},
                                         {"0.2.0-rc1", 2u},
+                                        {"0.3.0", 3u},
                                         {"0.10.0", kFormatLatest},
                                         {"7.0.0", kFormatLatest},  // all that this program can tell
                                         {"sim", kFormatLatest},
@@ -31,6 +32,31 @@ TEST(Format, ADocumentNeedsTheFormatOfWhatItUses) {
   stack.services[1].ulimits = {{"nofile", 1, 2}};
   EXPECT_EQ(FormatOf(DocumentBody(stack)), 2u);
   EXPECT_EQ(WhatNeeds(stack, 2), "web uses ulimits");
+}
+
+TEST(Format, WhatVersionTwoWouldLoseNeedsFormatThree) {
+  using Change = void (*)(ServiceSpec&);
+  const std::pair<Change, const char*> rows[] = {
+      {[](ServiceSpec& it) { it.copies[0].test_every = 1h; }, "db uses scheduled tests of backups"},
+      {[](ServiceSpec& it) { it.networks[0].mtu = 1280; }, "db uses a network with an MTU"},
+      {[](ServiceSpec& it) { it.mounts[0].propagation = Propagation::kSlave; }, "db uses mount propagation"},
+      {[](ServiceSpec& it) { it.container->host_cgroup = true; }, "db uses cgroup: host"},
+      {[](ServiceSpec& it) { it.container->layers[0].command = {"arm"}; },
+       "db uses an image whose variants differ"},
+      {[](ServiceSpec& it) { it.container->layers[0].environment.emplace_back("A", "b"); },
+       "db uses an image whose variants differ"}};
+  for (const auto& [change, words] : rows) {
+    StackSpec stack{"shop", {Sleeper("db")}};
+    ServiceSpec& spec = stack.services[0];
+    spec.copies.emplace_back();
+    spec.networks.emplace_back();
+    spec.mounts.emplace_back();
+    spec.container.emplace().layers.emplace_back();
+    EXPECT_EQ(FormatOf(DocumentBody(stack)), 2u);
+    change(spec);
+    EXPECT_EQ(FormatOf(DocumentBody(stack)), 3u) << words;
+    EXPECT_EQ(WhatNeeds(stack, 3), words);
+  }
 }
 
 // By its hash all members know whether a replica runs what is asked for. Values are those of 0.1.0.

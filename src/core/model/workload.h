@@ -143,6 +143,7 @@ struct NetworkUse {
   std::string name;                  // unique in the cluster: STACK_NAME, or that of an external one
   std::vector<std::string> aliases;  // further names of the service there
   bool internal = false;             // no way to the outside
+  std::uint16_t mtu = 0;             // 0: that of the box's way out; format 3
   friend bool operator==(const NetworkUse&, const NetworkUse&) = default;
 };
 
@@ -215,6 +216,7 @@ struct CopyPlan {
       outside;       // a further place for each copy: s3://BUCKET/PREFIX, or a folder of the box; empty: none
   std::string keys;  // the secret with the keys of that store
   Duration after = 0s;  // so long its box is gone before the newest copy takes its place; 0: kReturnAfter
+  Duration test_every = 0s;  // so often the newest copy is restored beside the service; 0: never; format 3
   friend bool operator==(const CopyPlan&, const CopyPlan&) = default;
 };
 inline constexpr std::uint32_t kCopiesKept = 7;
@@ -240,7 +242,7 @@ struct ServiceSpec {
   std::uint32_t priority = kPriorityDefault;  // 0 to kPriorityMax; in a shortage the greater one stays
   bool movable = true;                        // false: a healthy replica is never moved for balance
   Singleton singleton = Singleton::kNone;     // else `replicas` is 1 and there is no `scale`
-  // Format 2 (core/model/format.h) from here on: core/model/fields.cc names each of them once.
+  // Format 2 or later (core/model/format.h) from here on: core/model/fields.cc names each of them once.
   std::vector<Ulimit> ulimits;             // sorted by name
   std::string short_name;                  // within its stack; empty: `name`, which is unique in the cluster
   std::optional<ContainerSpec> container;  // none: a plain process

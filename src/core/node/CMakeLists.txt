@@ -1,1 +1,1 @@
-hs_library(hs_node DEPS hs_controller hs_health hs_membership hs_routing)
+hs_library(hs_node DEPS hs_controller hs_health hs_membership hs_routing hs_volume_rules)

@@ -7,6 +7,7 @@
 #include "core/model/devices.h"
 #include "core/model/mounts.h"
 #include "core/node/node_impl.h"
+#include "core/worker/one_writer.h"
 
 namespace hs {
 namespace {
@@ -39,7 +40,7 @@ const std::vector<ServiceLevel>& Node::Levels() const { return impl_->Levels(); 
 std::vector<MetricTarget> Node::MetricTargets() const { return impl_->MetricTargets(); }
 const Document* Node::FindDocument(const std::string& key) const { return impl_->FindDocument(key); }
 Endpoint Node::AddressOf(NodeId node) const { return impl_->AddressOf(node); }
-Time Node::TetheredUntil(Now now) { return impl_->TetheredUntil(now); }
+Time Node::LeasedUntil(Now now) { return impl_->LeasedUntil(now); }
 bool Node::InGreaterPart() const { return impl_->InGreaterPart(); }
 std::vector<ReplicaStatus> Node::OwnReplicas() const { return impl_->OwnReplicas(); }
 
@@ -103,7 +104,8 @@ std::vector<SecretDoc> Node::Impl::SecretsOf(const ServiceSpec& spec) const {
   return secrets;
 }
 
-// Why a start is held back; empty: only until others have stored which volumes are here.
+// Why a start is held back; empty: only until others have stored which volumes are here, their last writer has ended,
+// or the lease is renewed.
 std::string Node::Impl::WhyHeldBack(const ServiceSpec& spec) const {
   std::string why = WhyNotStart(intent_.documents(), self_, spec, HasHeardOthers());
   if (!why.empty()) return why;
@@ -138,7 +140,25 @@ bool Node::Impl::HoldBackStarts() {
   const auto is_start = [](const Output& output) { return std::holds_alternative<StartReplica>(output); };
   if (held_back_.empty() && std::ranges::none_of(outputs_, is_start)) return false;
   const bool knows_places = KnowsPlaces();
+  const auto has_rival = [&](const StartReplica& start) {
+    return std::ranges::any_of(supervisor_.statuses(), [&](const ReplicaStatus& other) {
+      const bool may_be_asked =
+          other.state == ReplicaState::kPreparing || other.state == ReplicaState::kStopping;
+      const bool runs = other.pid != 0 || (may_be_asked && !held_back_.contains(other.id));
+      return other.id != start.id && runs &&
+             ExcludeEachOther(wanted_.services(), *start.spec, *supervisor_.SpecOf(other.id));
+    });
+  };
   const auto may_start = [&](const StartReplica& start) {
+    if (!BindingVolumes(*start.spec).empty() && has_rival(start)) return false;
+    // While the lease had lapsed the volume may have come back elsewhere, and the shim would end the process too late.
+    const auto has_copy = [&](const CopyPlan& plan) {
+      return FindVolume(intent_.documents(), CopyNoteOf(plan.volume)) != nullptr;
+    };
+    if (start.spec->singleton == Singleton::kPause && std::ranges::any_of(start.spec->copies, has_copy)) {
+      LeasedUntil(now_);
+      if (!lease_.AllowsStart(now_.mono)) return false;
+    }
     if (!WhyNotStart(intent_.documents(), self_, *start.spec, HasHeardOthers()).empty()) return false;
     // A migration that ended with this box may run on another one by now, or have succeeded there.
     const bool informed = knows_places && now_.mono >= started_ + tunables_.start_patience;
@@ -196,14 +216,26 @@ Outputs Node::Impl::Step(Now now, const Input& input) {
 }
 
 Time Node::Impl::NextDeadline() const {
-  return std::min(
-      {membership_.NextDeadline(), intent_.NextDeadline(), board_.NextDeadline(), leadership_.NextDeadline(),
-       supervisor_.NextDeadline(), evidence_.NextDeadline(), routing_.NextDeadline(), lan_.NextDeadline(),
-       controller_ ? controller_->NextDeadline() : kNever, ways_.NextDeadline(routing_), door_.NextDeadline(),
-       lead_at_, steady_pace_.NextDeadline(), meta_.dials_out ? dialing_.NextDeadline() : kNever,
-       early_writes_.empty() ? kNever : started_ + tunables_.start_patience, shelf_.NextDeadline(),
-       departure_.NextDeadline(), std::min(NameDeadline(), notes_.NextDeadline()),
-       own_report_.NextDeadline()});
+  return std::min({membership_.NextDeadline(),
+                   intent_.NextDeadline(),
+                   board_.NextDeadline(),
+                   leadership_.NextDeadline(),
+                   supervisor_.NextDeadline(),
+                   evidence_.NextDeadline(),
+                   routing_.NextDeadline(),
+                   lan_.NextDeadline(),
+                   controller_ ? controller_->NextDeadline() : kNever,
+                   ways_.NextDeadline(routing_),
+                   door_.NextDeadline(),
+                   lead_at_,
+                   steady_pace_.NextDeadline(),
+                   meta_.dials_out ? dialing_.NextDeadline() : kNever,
+                   early_writes_.empty() ? kNever : started_ + tunables_.start_patience,
+                   shelf_.NextDeadline(),
+                   departure_.NextDeadline(),
+                   std::min(NameDeadline(), notes_.NextDeadline()),
+                   own_report_.NextDeadline(),
+                   shutdown_.NextDeadline()});
 }
 
 Sight Node::Impl::See() const {

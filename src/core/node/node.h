@@ -54,7 +54,7 @@ class Node {
   const std::vector<ServiceLevel>& Levels() const;
   // Replicas with `x-singleton: pause` whose volume has copies are to be ended at this time, unless it moves on. Zero: what
   // was said before holds.
-  Time TetheredUntil(Now now);
+  Time LeasedUntil(Now now);
   // More than half of the boxes that count are here.
   bool InGreaterPart() const;
   // As this node supervises them: a replica that waits for its volume to be read in serves here, but not in the report.

@@ -35,14 +35,15 @@
 #include "core/worker/departure.h"
 #include "core/worker/door_keeper.h"
 #include "core/worker/format_watch.h"
+#include "core/worker/lease.h"
 #include "core/worker/metric_watch.h"
 #include "core/worker/orders.h"
 #include "core/worker/own_report.h"
 #include "core/worker/region_scope.h"
+#include "core/worker/shutdown.h"
 #include "core/worker/sight.h"
 #include "core/worker/steady.h"
 #include "core/worker/supervisor.h"
-#include "core/worker/tether.h"
 #include "core/worker/work_notes.h"
 
 namespace hs {
@@ -71,12 +72,10 @@ class Node::Impl {
   const PlanSlice* Slice() const {
     return orders_.slice() ? &std::get<PlanSlice>(*orders_.slice()) : nullptr;
   }
-  Time TetheredUntil(Now now) {
-    return tether_.Until(now.mono, steady_view_.StandingOf(membership_.members()));
-  }
+  Time LeasedUntil(Now now) { return lease_.Until(now.mono, steady_view_.StandingOf(membership_.members())); }
   // A cluster of one has nobody to hear.
   bool HasHeardOthers() const {
-    return tether_.agrees() || steady_view_.StandingOf(membership_.members()).counted <= 1;
+    return lease_.agrees() || steady_view_.StandingOf(membership_.members()).counted <= 1;
   }
   bool InGreaterPart() const { return steady_view_.StandingOf(membership_.members()).Majority(); }
   std::vector<ReplicaStatus> OwnReplicas() const { return supervisor_.statuses(); }
@@ -207,6 +206,8 @@ class Node::Impl {
   void SettleDigests();
   void SettleSteady();
   void SettleParting();
+  void BeginShutdown(bool at_once);
+  void SettleShutdown();
   void WatchEvidence();
   bool ApplyLevels();
   void PlanSoon();
@@ -296,7 +297,7 @@ class Node::Impl {
   Orders orders_;
   BundleShelf shelf_;
   WorkNotes notes_;
-  Tether tether_;
+  VolumeLease lease_;
   std::uint64_t controller_writes_ = 0;
   std::map<ReplicaId, StartReplica> held_back_;  // until their volumes are known to be here
   OwnReport own_report_;
@@ -307,6 +308,7 @@ class Node::Impl {
   LoadBook load_book_;
   TellPace load_told_;  // to our monitor
   Departure departure_;
+  Shutdown shutdown_;
   SteadyView steady_view_;
   bool members_moved_ = true;  // since it was last told
   SteadyState steady_;

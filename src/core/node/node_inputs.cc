@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/model/shutdown_label.h"
 #include "core/node/node_impl.h"
 
 namespace hs {
@@ -146,11 +147,22 @@ void Node::Impl::TakeEarlyWrites() {
 }
 
 void Node::Impl::Apply(const LeaveRequested& input) {
-  if (!departure_.Ask(input.at_once)) return;
+  if (input.returns) return BeginShutdown(input.at_once);
+  if (shutdown_.IsAsked() || !departure_.Ask(input.at_once)) return;
   Emit({"member.leaving", meta_.name,
         input.at_once ? "asked to leave at once: it stops what it runs"
-                      : "asked to leave: it gives its work away first"});
+                      : "asked to leave: it moves its work to other nodes first"});
   if (!input.at_once) Intend(ClientWrite{kDrainRequest, {{DrainKey(self_), DrainOrder{self_}}}});
+}
+
+// A node that already stops its work to leave for good goes on with that.
+void Node::Impl::BeginShutdown(bool at_once) {
+  if (departure_.FollowsNobody()) return;
+  if (!shutdown_.Ask(now_.mono + (at_once ? Duration{} : tunables_.rollout_deadline))) return;
+  Emit({"member.shutdown", meta_.name, "its box shuts down: work moves to other boxes, and the rest stops"});
+  Supervise(BoxShutsDown{StopOrderOf(wanted_.services(), supervisor_)});
+  meta_.labels = WithShutdown(meta_.labels);
+  AsMember(Membership::SetMeta{meta_});
 }
 
 // ------------------------------------------------------------------------------------------------ this box
@@ -211,6 +223,7 @@ void Node::Impl::Apply(const DoorStatus& input) {
 }
 
 bool Node::Impl::SayBox(Labels labels, std::vector<std::string> troubles) {
+  if (shutdown_.IsAsked()) labels = WithShutdown(std::move(labels));
   const bool relabelled = labels != meta_.labels;
   const bool news = !std::exchange(devices_known_, true) || relabelled;
   dirty_.statuses = dirty_.statuses || news;  // what waits for a device

@@ -56,7 +56,7 @@ void Node::Impl::Settle() {
   SettleRoutes();
   SettleDigests();
   SettleSteady();
-  SettleParting();
+  shutdown_.IsAsked() ? SettleShutdown() : SettleParting();
   // Planning publishes slices and reports, which concern us as well.
   if (dirty_.Any()) Settle();
 }
@@ -387,7 +387,7 @@ void Node::Impl::SettleDialing() {
     std::string names;
     for (const NodeId& relay : meta_.relays) names += (names.empty() ? "" : ", ") + NameOf(relay);
     Note({"route.lines", meta_.name,
-          "nobody can connect to this box: it keeps lines to " + (names.empty() ? "nobody" : names)});
+          "this box accepts no connections: it dials out to " + (names.empty() ? "nobody" : names)});
   }
   if (auto lines = ways_.Lines(membership_.members(), meta_.relays)) outputs_.emplace_back(std::move(*lines));
 }
@@ -447,11 +447,31 @@ void Node::Impl::SettleParting() {
     case Departure::Next::kNothing:
       return;
     case Departure::Next::kStay:
-      return Emit({"member.staying", meta_.name, "the drain was taken back: it does not leave"});
+      return Emit({"member.staying", meta_.name, "the drain was cancelled: it does not leave"});
     case Departure::Next::kStopWork:
       return StopAll(removed ? "this node was removed from the cluster" : "this node leaves");
     case Departure::Next::kSayGoodbye:
       return SayGoodbye();
+  }
+}
+
+// It ends without a goodbye: a member that has left counts neither for majorities nor as a holder of objects.
+void Node::Impl::SettleShutdown() {
+  Shutdown::Input input{.now = now_.mono, .has_processes = supervisor_.HasProcesses()};
+  if (shutdown_.stage() == Shutdown::Stage::kMoving) {
+    input.moving = ServicesToMove(See(), supervisor_, Slice());
+    input.shortages = steady_.shortages;
+  }
+  switch (shutdown_.Step(input)) {
+    case Shutdown::Next::kNothing:
+      return;
+    case Shutdown::Next::kStopWork:
+      for (const std::string& service : input.moving)
+        Emit({"replica.not-moved", service, meta_.name + " shuts down before another box has taken over"});
+      return Supervise(BoxShutsDown{StopOrderOf(wanted_.services(), supervisor_), true});
+    case Shutdown::Next::kEnd:
+      outputs_.emplace_back(Gone{});
+      return;
   }
 }
 

@@ -400,7 +400,7 @@ TEST_F(NodeTest, WhatAMemberWouldDamageIsRefusedAndOneThatComesBackOldCountsAsDr
   EXPECT_NE(ViewOf(0).controller, IdOf(1));
   const auto says_why = [&] {
     return std::ranges::any_of(ViewOf(0).steady.pending, [](const std::string& words) {
-      return words.find("n1 runs a version that cannot keep") != std::string::npos;
+      return words.find("n1 runs a version too old") != std::string::npos;
     });
   };
   EXPECT_TRUE(RunUntil(says_why, 30s));

@@ -141,7 +141,7 @@ void Node::Impl::On(const Membership::PeerDigests& digests) {
   if (digests.intent == intent_.digest() && !nothing_to_compare) {
     intent_known_ = true;
     if (!std::exchange(agreed_, true)) dirty_.statuses = true;
-    tether_.Agreed();
+    lease_.Agreed();
   }
   Intend(IntentDigestHeard{digests.peer, digests.intent});
   Observe(BoardDigestHeard{digests.peer, digests.observation, digests.region});
@@ -155,7 +155,7 @@ void Node::Impl::On(const Membership::IdentityConflict& conflict) {
 }
 
 void Node::Impl::On(const Membership::PingAnswered& answered) {
-  tether_.Answered(now_.mono - answered.round_trip);
+  lease_.Answered(now_.mono - answered.round_trip);
   // Where the question went by a relay, the time is that of the relay.
   if (hears_straight_ && routing_.ForDatagrams(answered.peer).empty())
     Reach(AnsweredDirectly{answered.peer, answered.round_trip});
@@ -181,7 +181,7 @@ void Node::Impl::On(const SendPathPing& ping) {
 
 void Node::Impl::On(const AnsweredByDetour& answered) {
   AsMember(Membership::AnsweredElsewhere{answered.peer});
-  tether_.Answered(now_.mono - kDetourMax);
+  lease_.Answered(now_.mono - kDetourMax);
 }
 
 void Node::Impl::On(const RouteChanged& change) {

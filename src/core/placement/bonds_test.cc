@@ -100,6 +100,19 @@ TEST(Bonds, ADrainedBoxKeepsWhatNothingCanTakeOver) {
   EXPECT_EQ(w.On(2, "db"), 1);
 }
 
+TEST(Bonds, ANewVersionThatWaitsForAFullDiskSaysSo) {
+  World w(3);
+  w.Want(WithVolume(w, "db", "1"), 1);
+  Bond(w, "db", 2);
+  w.Settle();
+  w.members[Box(2)].meta.Edit().roles.disk = DiskFault::kFull;
+  w.Want(WithVolume(w, "db", "2"), 1);
+  Bond(w, "db", 2);
+  w.Plan();
+  ASSERT_EQ(w.draft.shortages.size(), 1);
+  EXPECT_THAT(w.draft.shortages[0].reason, HasSubstr("a disk that takes no writes"));
+}
+
 TEST(Bonds, TheOldVersionStopsBeforeTheNewOneWritesItsVolume) {
   World w(3);
   w.Want(WithVolume(w, "db", "1"), 1);

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/backoff.h"
+
 namespace hs {
 namespace {
 
@@ -16,8 +18,7 @@ void FaultBook::Note(Time now, const std::vector<Fault>& seen) {
     Entry& entry = entries_[fault];
     if (now < entry.avoided_until) continue;
     entry.seen_at = now;
-    entry.avoided_until =
-        now + std::min(kFaultForgotten, kFirstAvoided * (1 << std::min(entry.times++, 10U)));
+    entry.avoided_until = now + BackoffDelay(kFirstAvoided, kFaultForgotten, entry.times++);
   }
 }
 

@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/rendezvous.h"
 #include "base/size_text.h"
+#include "core/model/architecture.h"
 #include "core/model/devices.h"
 #include "core/model/mounts.h"
 
@@ -35,6 +36,10 @@ bool Meets(const Member& member, const Constraint& constraint) {
     equal = member.id.Hex() == constraint.value;
   } else if (constraint.label == kDeviceOfBox) {
     equal = !IsDeviceName(constraint.value) || HasDevice(member.meta->labels, constraint.value);
+  } else if (constraint.label == kSystemOfBox) {
+    equal = constraint.value == "linux";
+  } else if (constraint.label == kArchitectureOfBox && ArchitectureOf(member.meta->labels).empty()) {
+    return true;
   } else if (constraint.label.starts_with(kLabelPrefix)) {
     const auto it =
         member.meta->labels.find(constraint.label.substr(std::char_traits<char>::length(kLabelPrefix)));
@@ -163,7 +168,8 @@ void Fleet::MarkGoing(BoxIndex box, const Resources& resources) {
 }
 
 bool Fleet::Matches(const Member& member, const ServiceSpec& spec) {
-  return std::all_of(spec.constraints.begin(), spec.constraints.end(),
+  return !LacksVariant(spec, member.meta->labels) &&
+         std::all_of(spec.constraints.begin(), spec.constraints.end(),
                      [&](const Constraint& constraint) { return Meets(member, constraint); });
 }
 
@@ -223,7 +229,7 @@ BoxIndex Fleet::Place(const ServiceSpec& spec, const Spread& spread) const {
     if (!(in_need ? OpenInNeed(boxes_[i]) : boxes_[i].open) || !boxes_[i].Fits(spec.reserve)) continue;
     const Drawbacks crowding{Lacks(i, spec) != nullptr, Crowding(spread, i)};
     if (best != kNoBox && crowding > best_crowding) continue;
-    if (!spec.constraints.empty() && !Matches(*boxes_[i].member, spec)) continue;
+    if (!Matches(*boxes_[i].member, spec)) continue;
     // The draw decides among equals only, so it is not made for the rest. A larger box wins more often.
     if (best != kNoBox && crowding == best_crowding && cost(boxes_[i].member) >= cost(boxes_[best].member))
       continue;
@@ -253,8 +259,8 @@ bool Fleet::IsShort(const Box& box) {
   return box.member->meta->roles.strained || box.LoadPermille() >= kShortPermille;
 }
 
-std::optional<Fleet::Move> Fleet::FindMove(const ServiceSpec& spec, const Spread& spread,
-                                           Time settled) const {
+std::optional<Fleet::Move> Fleet::FindMove(const ServiceSpec& spec, const Spread& spread, Time settled,
+                                           bool runs_elsewhere) const {
   const auto better = [&](BoxIndex a, BoxIndex b) {
     return b == kNoBox || Crowding(spread, a) < Crowding(spread, b);
   };
@@ -271,7 +277,7 @@ std::optional<Fleet::Move> Fleet::FindMove(const ServiceSpec& spec, const Spread
       if (better(i, in)) in = i;
     }
   }
-  const bool single = std::accumulate(spread.boxes.begin(), spread.boxes.end(), 0U) == 1;
+  const bool single = !runs_elsewhere && std::accumulate(spread.boxes.begin(), spread.boxes.end(), 0U) == 1;
   const bool reserves = spec.reserve.cpu_millicores > 0 || spec.reserve.memory_bytes > 0;
   // What a move gains: at which level, and how uneven that is.
   using Gain = std::pair<std::size_t, std::uint64_t>;
@@ -338,12 +344,14 @@ std::string Fleet::Uneven(const ServiceSpec& spec, const Spread& spread, BoxInde
 
 Fleet::NoPlace Fleet::WhyNot(const ServiceSpec& spec) const {
   std::size_t away = 0, drained = 0, quarantined = 0, bad_disk = 0, unfit = 0, cpu_full = 0, memory_full = 0,
-              crowded = 0, bare = 0;
+              crowded = 0, bare = 0, foreign = 0;
   std::uint64_t cpu_free_max = 0, memory_free_max = 0;
   std::string device;
   for (const Box& box : boxes_) {
     if (box.member->state != MemberState::kAlive) {
       ++away;
+    } else if (LacksVariant(spec, box.member->meta->labels)) {
+      ++foreign;
     } else if (const std::string* lacks = Lacks(static_cast<BoxIndex>(&box - boxes_.data()), spec);
                lacks != nullptr && !Matches(*box.member, spec)) {
       ++bare;
@@ -354,7 +362,7 @@ Fleet::NoPlace Fleet::WhyNot(const ServiceSpec& spec) const {
       ++drained;
     } else if (box.quarantined) {
       ++quarantined;
-    } else if (box.bad_disk && AnyOpen(spec)) {
+    } else if (box.bad_disk && (AnyOpen(spec) || box.Fits(spec.reserve))) {
       ++bad_disk;
     } else {
       const Capacity& capacity = box.member->meta->capacity;
@@ -379,14 +387,16 @@ Fleet::NoPlace Fleet::WhyNot(const ServiceSpec& spec) const {
                        SizeText(memory_free_max) + ")");
   say(crowded, "run " + std::to_string(kReplicasMax) + " replicas, the most that a box takes");
   say(bare, "lack " + DeviceInWords(device));
+  if (foreign > 0) say(foreign, "cannot run its image, which is for " + VariantsInWords(*spec.container));
   say(unfit, "do not meet the placement constraints");
   say(drained, "drained or barred from work");
   say(bad_disk, "have a disk that takes no writes");
   say(quarantined, "in quarantine");
   say(away, "not alive");
   // Of those that are here, not one would take it if it were empty and well.
-  const bool all_unfit = unfit + bare > 0 && unfit + bare + away == boxes_.size();
-  if (all_unfit && unfit == 0) return {ShortOf::kFitting, "no box has " + DeviceInWords(device) + " for it"};
+  const bool all_unfit = unfit + bare + foreign > 0 && unfit + bare + foreign + away == boxes_.size();
+  if (all_unfit && unfit + foreign == 0)
+    return {ShortOf::kFitting, "no box has " + DeviceInWords(device) + " for it"};
   return {all_unfit ? ShortOf::kFitting : ShortOf::kRoom,
           "of " + std::to_string(boxes_.size()) + " boxes " + (why.empty() ? "none can take it" : why)};
 }

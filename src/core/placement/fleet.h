@@ -85,13 +85,14 @@ class Fleet {
   // the zones, racks, hosts and boxes, the first that differ hold two replicas more where it comes from than
   // where it goes to; where they are alike, the boxes' loads or replicas in all do so. Each move lowers the
   // sum of the squares, so moves come to an end. Boxes that came after `settled` get none. The only replica of a
-  // service moves only off a box that is short of CPU or memory.
+  // service moves only off a box that is short of CPU or memory. `runs_elsewhere`: another region has a replica too.
   struct Move {
     BoxIndex from = kNoBox;
     BoxIndex to = kNoBox;
     std::string why;
   };
-  std::optional<Move> FindMove(const ServiceSpec& spec, const Spread& spread, Time settled) const;
+  std::optional<Move> FindMove(const ServiceSpec& spec, const Spread& spread, Time settled,
+                               bool runs_elsewhere = false) const;
   // Why Place found none, with the numbers.
   struct NoPlace {
     ShortOf of = ShortOf::kRoom;

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/backoff.h"
+
 namespace hs {
 namespace {
 
@@ -19,7 +21,7 @@ void MoveBook::Note(Time now, const std::vector<SpecHash>& begun, const std::vec
     Entry& entry = entries_[service];
     if (now - entry.failed_at > kForget) entry.failures = 0;
     entry.failed_at = now;
-    entry.not_before = now + std::min(kForget, kFirstHold * (1 << std::min(entry.failures++, 10U)));
+    entry.not_before = now + BackoffDelay(kFirstHold, kForget, entry.failures++);
   }
   std::erase_if(entries_, [now](const auto& entry) {
     return entry.second.not_before <= now && now - entry.second.failed_at > kForget;

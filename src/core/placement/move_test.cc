@@ -184,6 +184,21 @@ TEST(Move, TheOnlyReplicaOfAServiceMovesOnlyOffABoxThatIsShort) {
   }
 }
 
+TEST(Move, TheOnlyReplicaInARegionMovesWhenAnotherRegionHasOne) {
+  World w(1);
+  for (const char* name : {"a", "b", "c"}) w.Want(w.Spec(name, "1"), 1);
+  w.Settle();
+  w.AddBox(2);
+  w.now += 1h;
+  const auto moves = [&](ReplicaId keeper) {
+    const NodeReports seen = w.Seen();
+    const KnownSlices known = w.book.Known({});
+    return Reconcile(w.InputOf(seen, known, {{"a", keeper}}), w.prng).moves_begun.size();
+  };
+  EXPECT_EQ(moves({}), 0) << "no other region has a healthy one";
+  EXPECT_EQ(moves(ReplicaId{7}), 1);
+}
+
 TEST(Move, ARolloutMovesNobodyElse) {
   World w(3);
   w.Want(w.Spec("tcp", "1"), 1);

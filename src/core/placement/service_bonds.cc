@@ -1,6 +1,7 @@
 // Services that must be on one box, that take over from one another, or that are members of one cluster.
 #include <algorithm>
 
+#include "core/model/architecture.h"
 #include "core/model/devices.h"
 #include "core/model/members.h"
 #include "core/placement/service_plan.h"
@@ -109,10 +110,15 @@ std::string ServicePlan::WhyNoPlace(Fleet::NoPlace& none) const {
   const BoxIndex box = fleet_.Find(bond.box);
   const std::string head = "its volume " + bond.volume + " is on ";
   none.of = ShortOf::kVolume;
-  if (box == kNoBox) return head + "a box that is no member any more";
+  if (box == kNoBox) return head + "a box that is no longer a member";
   const Member& member = fleet_.MemberOf(box);
   if (member.state != MemberState::kAlive)
     return head + BoxName(member) + ", which is " + ToString(member.state);
+  if (LacksVariant(service_->spec, member.meta->labels)) {
+    none.of = ShortOf::kFitting;
+    return head + BoxName(member) + ", which cannot run an image for " +
+           VariantsInWords(*service_->spec.container);
+  }
   const std::string* device = fleet_.Lacks(box, service_->spec);
   if (device != nullptr && !fleet_.Fits(box, service_->spec)) {
     none.of = ShortOf::kFitting;

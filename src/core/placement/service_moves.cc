@@ -69,8 +69,10 @@ void ServicePlan::BeginMove() {
   if (std::ranges::find(draft_.moves_failed, service_->hash) != draft_.moves_failed.end()) return;
   std::optional<ServiceSpec> narrower;
   if (!input_.faults.IsEmpty() || faulty_ != kNoBox) narrower = WhereItMayRun(spec, service_->hash);
-  const auto move =
-      fleet_.FindMove(narrower ? *narrower : spec, spread_, input_.now - input_.tunables.move_settle);
+  const auto keeper = input_.keepers_elsewhere.find(spec.name);
+  const bool runs_elsewhere = keeper != input_.keepers_elsewhere.end() && keeper->second;
+  const auto move = fleet_.FindMove(narrower ? *narrower : spec, spread_,
+                                    input_.now - input_.tunables.move_settle, runs_elsewhere);
   if (!move) return;
   const Time not_before = input_.moves.NotBefore(service_->hash);
   if (input_.now < not_before && not_before - input_.now > input_.tunables.move_pause) return;  // one failed

@@ -45,7 +45,7 @@ bool ServicePlan::AwaitsTheOtherPart() {
   // Who has just come back may run it and not have said so yet.
   if (input_.now < input_.standing.since + input_.tunables.start_patience) {
     draft_.pending.push_back(service_->spec.name +
-                             ": x-singleton: pause waits to hear what those run that have just come");
+                             ": x-singleton: pause waits for boxes that just joined to report what they run");
     return true;
   }
   if (input_.runs_unconfirmed.contains(service_->spec.name)) {

@@ -105,8 +105,8 @@ void ServicePlan::TakeBackStops() {
     if (stay >= service_->replicas && !irreplaceable) continue;
     ++stay;
     any_healthy = any_healthy || piece->Healthy();
-    Stay(*piece, only_here ? "its stop is withdrawn: no other region has a healthy one any more"
-                           : "its stop is withdrawn: " + Plural(service_->replicas, "replica") +
+    Stay(*piece, only_here ? "its stop is cancelled: no other region has a healthy one any more"
+                           : "its stop is cancelled: " + Plural(service_->replicas, "replica") +
                                  " wanted and too few stay");
     draft_.decisions.push_back({"plan.keep", ReplicaName(service_->spec.name, piece->id), piece->cause});
   }

@@ -150,7 +150,7 @@ void Routing::On(const RoutingMembersChanged&) {
   for (const auto& [peer, trouble] : troubles_) {
     if (!Present(peer)) gone.push_back(peer);
   }
-  for (const NodeId& peer : gone) EndTrouble(peer, "it is no member any more");
+  for (const NodeId& peer : gone) EndTrouble(peer, "it is no longer a member");
   for (auto& [peer, trouble] : troubles_) {
     if (!trouble.detour) continue;
     const bool whole = std::ranges::all_of(*trouble.detour, [this](const NodeId& id) { return Present(id); });
@@ -210,7 +210,7 @@ void Routing::Declare(NodeId peer, const Member& member) {
     return std::ranges::binary_search(member.meta->relays, relay);
   };
   if (trouble.detour && !keeps_line(trouble.detour->back())) {
-    DropDetour(peer, trouble, "it keeps no line to " + NameOf(trouble.detour->back()) + " any more");
+    DropDetour(peer, trouble, "it keeps no connection to " + NameOf(trouble.detour->back()) + " any more");
   }
   if (trouble.detour) return;
   trouble.rounds = 0;

@@ -31,7 +31,16 @@ std::string WhyNotInside(const Backup* inside, std::uint32_t wanted, const Deliv
 std::string ShrunkRemark(const Backup& made, const Backup& good) {
   return made.name + " has " + SizeText(made.size) + ", far smaller than " + good.name + " with " +
          SizeText(good.size) +
-         ". The larger copies stay, and a restore uses them. If the small copy is right, remove them";
+         ". The larger copies stay. A lost volume comes back from them for three periods, and later waits "
+         "for "
+         "you. If the small copy is right, remove them";
+}
+
+bool HasNewerBackup(const Result<std::vector<Backup>>& listed, const std::string& name, WallMs now_ms) {
+  const auto newer = [made_ms = BackupTime(name), now_ms](const Backup& backup) {
+    return backup.at_ms > made_ms && backup.at_ms <= now_ms;
+  };
+  return listed && std::ranges::any_of(*listed, newer);
 }
 
 }  // namespace
@@ -39,6 +48,12 @@ std::string ShrunkRemark(const Backup& made, const Backup& good) {
 std::uint32_t BoxesAskedFor(const CopyPlan& plan) { return plan.boxes == 0 ? kBackupBoxes : plan.boxes; }
 
 DeliveryVerdict JudgeDelivery(const std::string& name, const CopyPlan& plan, const DeliveryReport& report) {
+  DeliveryVerdict verdict;
+  if (HasNewerBackup(report.inside, name, report.now_ms) ||
+      HasNewerBackup(report.outside, name, report.now_ms)) {
+    verdict.outcome = DeliveryOutcome::kSuperseded;
+    return verdict;
+  }
   const Backup* inside = FindBackup(report.inside, name);
   const Backup* outside = FindBackup(report.outside, name);
   const std::uint32_t wanted = std::min(BoxesAskedFor(plan), report.cluster_boxes);
@@ -47,12 +62,14 @@ DeliveryVerdict JudgeDelivery(const std::string& name, const CopyPlan& plan, con
   std::string shrunk;
   const auto compare = [&](const Backup* made, const Result<std::vector<Backup>>& listed) {
     if (made == nullptr) return;
-    if (const auto good = FarLargerBackup(*listed, name)) shrunk = ShrunkRemark(*made, *good);
+    const auto good = FarLargerBackup(*listed, name);
+    if (!good) return;
+    shrunk = ShrunkRemark(*made, *good);
+    verdict.disputed = verdict.disputed || IsFarOlder(good->at_ms, made->at_ms, plan);
   };
   compare(outside, report.outside);
   compare(inside, report.inside);
 
-  DeliveryVerdict verdict;
   if (outside != nullptr) verdict.proven_in = plan.outside;
   verdict.restorable =
       shrunk.empty() &&

@@ -3,6 +3,7 @@
 // Invariants:
 //  1. Nothing expires in any place until the new backup is in all places that the plan asks for.
 //  2. A place that cannot be listed does not have the backup.
+//  3. A backup that arrives after a newer one removes none.
 #pragma once
 
 #include <cstdint>
@@ -23,15 +24,17 @@ struct PendingBackup {
 
 struct DeliveryReport {
   std::uint32_t cluster_boxes = 1;  // that may hold objects, present or not
+  WallMs now_ms = 0;
   Result<void> put_inside;
   Result<std::vector<Backup>> inside;   // listed afterwards
   Result<std::vector<Backup>> outside;  // listed after the backup was read back there
 };
 
 enum class DeliveryOutcome : std::uint8_t {
-  kLost,     // no place has it
-  kPartial,  // a place or a box lacks it
-  kShrunk,   // it is everywhere, and far smaller than the last good one
+  kLost,        // no place has it
+  kPartial,     // a place or a box lacks it
+  kShrunk,      // it is everywhere, and far smaller than the last good one
+  kSuperseded,  // a newer one was made meanwhile, by another box
   kGood,
 };
 
@@ -40,6 +43,7 @@ struct DeliveryVerdict {
   std::string remark;       // for people; with kGood it may be empty
   std::string proven_in;    // as in PendingBackup
   bool restorable = false;  // the volume may come back from it when its box is lost
+  bool disputed = false;    // it is shrunk, and the last good one is far older: a person has to choose
   std::vector<Backup> expired_inside;
   std::vector<Backup> expired_outside;
 };

@@ -13,6 +13,7 @@ constexpr std::string_view kDumpSuffix = ".dump";
 constexpr std::string_view kArchiveSuffix = ".tar.zst";
 constexpr std::string_view kDateShape = "0000-00-00T00-00-00Z";
 constexpr std::uint64_t kShrunkFactor = 4;
+constexpr WallMs kPeriodsBackMax = 3;
 constexpr Duration kClocksApartMax = 1min;  // between the box that made a backup and the one that restores it
 
 std::string ZeroPadded(std::int64_t number, std::size_t width) {
@@ -103,6 +104,16 @@ std::optional<Backup> BackupToRestore(std::vector<Backup> backups, WallMs now_ms
   SortByAge(backups, now_ms + ToMs(kClocksApartMax));
   if (backups.empty()) return std::nullopt;
   return SplitBySize(backups).good.back();
+}
+
+std::optional<Backup> NewestBackup(std::vector<Backup> backups, WallMs now_ms) {
+  SortByAge(backups, now_ms + ToMs(kClocksApartMax));
+  if (backups.empty()) return std::nullopt;
+  return backups.back();
+}
+
+bool IsFarOlder(WallMs older_ms, WallMs newer_ms, const CopyPlan& plan) {
+  return newer_ms - older_ms > kPeriodsBackMax * ToMs(plan.every);
 }
 
 std::optional<Backup> FarLargerBackup(std::vector<Backup> backups, std::string_view made) {

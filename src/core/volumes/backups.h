@@ -44,6 +44,12 @@ double BackupAgeSeconds(WallMs at_ms, WallMs now_ms);
 // The newest good backup. Among equal dates the first in `backups` wins.
 std::optional<Backup> BackupToRestore(std::vector<Backup> backups, WallMs now_ms);
 
+// The last one by age, good or shrunk.
+std::optional<Backup> NewestBackup(std::vector<Backup> backups, WallMs now_ms);
+
+// More than three periods lie between them. Only a person may go back from the newer backup to the older one.
+bool IsFarOlder(WallMs older_ms, WallMs newer_ms, const CopyPlan& plan);
+
 // The last good backup, if `made` is shrunk.
 std::optional<Backup> FarLargerBackup(std::vector<Backup> backups, std::string_view made);
 

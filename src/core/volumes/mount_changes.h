@@ -16,12 +16,25 @@ struct MountChange {
   std::string path;    // in the replica
   std::string before;  // in words: "the volume shop_data"
   std::string after;
+  std::string former = {};  // the removed service that has `before`; empty: `service` itself
   friend bool operator==(const MountChange&, const MountChange&) = default;
 };
 
-// Stored content is that of a volume, or of a path of the box that the service may write. A mount that is taken out of the
-// file is no change of content, except for the service's own volume, which the file need not name.
+// Stored content is that of a volume, or of a path of the box that the service may write. Where a writable mount is taken
+// out, the image's files are other content. A new service counts as a renamed one if it has the image of a removed one, or a
+// volume of its own at the same path.
 std::vector<MountChange> MountChanges(const StackSpec& present, const StackSpec& next);
+
+// A container gets its mounts in their order, so a later one hides those inside it. Moves only such mounts: the hash of
+// every other service stays. Boxes do not sort, since that would show other content after a mere restart.
+void PutParentsFirst(StackSpec& stack);
+
+// A VOLUME of a read-only image where the service gets no volume: a folder of the replica that begins with the image's files.
+// Version 0.2 mounts it as an empty folder in memory.
+inline constexpr std::string_view kImageScratch = "image";
+inline bool IsImageScratch(const Mount& mount) {
+  return mount.kind == MountKind::kMemory && mount.source == kImageScratch;
+}
 
 // One sentence.
 std::string ToString(const MountChange& change);

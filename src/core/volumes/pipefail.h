@@ -1,10 +1,11 @@
 // Makes the shell commands of backups fail when any command of a pipeline fails, also in a shell without pipefail (dash).
 //
 // The script is changed just before it runs, so the stored service and its hash stay as they are.
-//  - Each pipeline at the top level is rewritten in POSIX sh, to collect the exit code of each of its commands.
-//  - A pipe anywhere else (in a group, a loop or a substitution) needs pipefail. The script then runs in the shell that was
+//  - Each pipeline is rewritten in POSIX sh, to collect the exit code of each of its commands. That includes pipelines in
+//    groups, loops, substitutions, and the quoted scripts of `sh -c` and `su -c`.
+//  - A script with other syntax (case, here-documents, background jobs) needs pipefail. It then runs in the shell that was
 //    named if that has the option, else in bash. Without either it fails and says so.
-// A pipe within quotes belongs to another program, and is not seen. Pure functions.
+// Pure functions.
 #pragma once
 
 #include <cstdint>
@@ -15,10 +16,13 @@ namespace hs {
 
 enum class PipeFailure : std::uint8_t {
   kFailsPipeline,  // as with pipefail: later commands of the script decide its exit code
-  kFailsScript,    // a top-level pipeline that fails also fails the script, unless `||` follows it
+  kFailsScript,    // a pipeline that fails also fails the script, unless `||` follows it or it is a condition
 };
 
-// Changes only a command like `sh -c SCRIPT` whose script has a pipe.
+// Changes only the script of a command like `sh -c SCRIPT`, and only if it has a pipe.
 std::vector<std::string> WithPipefail(std::vector<std::string> command, PipeFailure failure);
+
+// Whether the command may have a pipe whose failure goes unnoticed even so.
+bool HasUncheckedPipe(const std::vector<std::string>& command);
 
 }  // namespace hs

@@ -12,10 +12,11 @@ std::vector<Decision> FormatWatch::Look(const Documents& documents, const Member
   for (const NodeId& id : below_) {
     if (before.contains(id)) continue;
     const MemberMeta& meta = *members.at(id).meta;
-    news.push_back(
-        {"member.outdated", meta.name,
-         "runs homeostat " + meta.version + ", which cannot keep what is asked for: upgrade it to " +
-             std::string(VersionOf(format_)) + " or newer; until then it gets no work and no role"});
+    news.push_back({"member.outdated", meta.name,
+                    "runs homeostat " + meta.version +
+                        ", which is too old for the deployed configuration: upgrade it to " +
+                        std::string(VersionOf(format_)) +
+                        " or newer; until then it gets no work and no role"});
   }
   return news;
 }

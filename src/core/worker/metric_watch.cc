@@ -51,9 +51,10 @@ std::vector<Decision> MetricWatch::Step(Time now, const std::string& node,
       word = {missing, kNever};
       news.push_back(
           missing ? Decision{"metric.missing", service,
-                             fmt::format("{} on {}: {}; the level holds until it comes",
+                             fmt::format("{} on {}: {}; scaling is paused until the metric is reported",
                                          ReplicaName(service, problem->replica), node, problem->reason)}
-                  : Decision{"metric.back", service, fmt::format("all replicas on {} tell it again", node)});
+                  : Decision{"metric.back", service,
+                             fmt::format("all replicas on {} report the metric again", node)});
     }
     it = !missing && !word.missing ? words_.erase(it) : std::next(it);
   }

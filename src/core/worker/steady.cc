@@ -28,7 +28,8 @@ void AddWhatIsPendingElsewhere(const Sight& sight, bool share_known, std::vector
     }
   }
   if (!share_known)
-    pending.push_back("nobody has said yet what region " + std::to_string(sight.map.own()) + " may have");
+    pending.push_back("no node has reported yet what region " + std::to_string(sight.map.own()) +
+                      " may have");
 }
 
 // To hear it from each of n members takes a time that grows with n log n; each controller hears its own.
@@ -68,7 +69,7 @@ std::vector<std::string> WhatIsPending(const Sight& sight, const RegionReport* r
     if (member.state == MemberState::kSuspect) add(member, " is suspected");
     if (vouched || sight.HoldsOurDocuments(id)) continue;
     const bool below = FormatOfVersion(member.meta->version) < format;
-    add(member, below ? " runs a version that cannot keep all that is asked for: upgrade it"
+    add(member, below ? " runs a version too old for the deployed configuration: upgrade it"
                       : " is still receiving the latest configuration");
   }
   if (unnamed > 0) pending.push_back("and " + std::to_string(unnamed) + " more like these");

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/backoff.h"
 #include "core/model/mounts.h"
 #include "core/worker/start_pace.h"
 
@@ -93,6 +94,7 @@ void Supervisor::Adopt(Now now, const AdoptedReplica& adopted) {
 std::vector<SupervisorOutput> Supervisor::Step(Now now, const SupervisorInput& input) {
   if (NextDeadline() != kNever && now.mono > NextDeadline() + tunables_.late_wake) AfterSleep(now);
   std::visit([&](const auto& what) { Apply(now, what); }, input);
+  if (shutdown_) FindNeeded();
   for (auto& [id, own] : owns_) Advance(now, own);
   for (auto& [id, own] : owns_) FollowNetwork(now, own);
   Tell();
@@ -129,7 +131,7 @@ Supervisor::Own* Supervisor::Find(ReplicaId id) {
 // ---------------------------------------------------------------------------------------------------- inputs
 
 void Supervisor::Apply(Now now, const SliceReceived& input) {
-  if (input.slice.node != self_) return;
+  if (input.slice.node != self_ || StopsAll()) return;
   std::map<ReplicaId, const Assignment*> orders;
   for (const Assignment& assignment : input.slice.assignments) orders[assignment.replica] = &assignment;
   for (auto& [id, own] : owns_) {
@@ -200,8 +202,10 @@ void Supervisor::Apply(Now now, const ReplicaExited& input) {
   const bool clean = input.exit_code == 0 && input.term_signal == 0;
   const Duration window = own->spec.restart.window;
   if (window > 0s && now.mono - own->up_since >= window) own->attempts = 0;
-  if (own->terminating || IsEnding(own->status.state) || !StaysEnded(*own, clean))
-    return Ended(now, *own, what);
+  // One that ends by itself while it drains for a shutdown has its result.
+  const bool told_to_go = IsEnding(own->status.state) && (own->stop_keeper || !StopsAll());
+  if (own->terminating || told_to_go || !StaysEnded(*own, clean)) return Ended(now, *own, what);
+  own->signal_at = kNever;
   own->process = Process::kNone;
   own->probe = 0;
   own->status.pid = 0;
@@ -249,18 +253,20 @@ void Supervisor::Advance(Now now, Own& own) {
   if (own.gone) return;
   if (own.start_at <= now.mono && own.process == Process::kNone) Start(now, own);
   if (own.signal_at <= now.mono)
-    Terminate(
-        now, own,
-        (own.idle ? "drained, nothing was left on it: " : "drained for " + Seconds(DrainWait(own)) + ": ") +
-            own.stop_cause);
+    Terminate(now, own,
+              (own.idle ? "drained, no request or connection was left: "
+                        : "drained for " + Seconds(DrainWait(own)) + ": ") +
+                  own.stop_cause);
   if (own.kill_at <= now.mono && own.process == Process::kAlive) {
     own.kill_at = now.mono + kKillAgainAfter;
+    ++own.kills;
     outputs_.push_back(KillReplica{own.status.id});
   }
   Probe(now, own);
 }
 
 void Supervisor::WeighStop(Now now, Own& own) {
+  if (shutdown_ && WeighShutdown(now, own)) return;
   const bool allowed =
       own.stop_keeper && (own.stop_keeper == own.status.id || healthy_.contains(own.stop_keeper));
   if (allowed && !IsEnding(own.status.state)) {
@@ -268,8 +274,8 @@ void Supervisor::WeighStop(Now now, Own& own) {
   } else if (!allowed && own.status.state == ReplicaState::kDraining) {
     own.signal_at = kNever;
     Enter(now, own, ReplicaState::kRunning,
-          own.stop_keeper ? "its successor is no longer healthy here: the drain is taken back"
-                          : "the order to stop was withdrawn: the drain is taken back");
+          own.stop_keeper ? "its successor is no longer healthy here: the drain is cancelled"
+                          : "the order to stop was withdrawn: the drain is cancelled");
   }
 }
 
@@ -307,6 +313,7 @@ void Supervisor::Terminate(Now now, Own& own, std::string cause) {
 void Supervisor::Start(Now now, Own& own) {
   own.start_at = kNever;
   own.awaits_network = false;
+  if (StopsAll()) return;
   std::vector<Digest> missing = CodeOf(own.spec);
   std::erase_if(missing, [&](const Digest& digest) { return bundles_.contains(digest); });
   if (!missing.empty()) {
@@ -337,6 +344,7 @@ void Supervisor::Ended(Now now, Own& own, const std::string& what) {
   own.process = Process::kNone;
   own.terminating = false;
   own.signal_at = own.kill_at = kNever;
+  own.kills = 0;
   own.probe = 0;
   own.status.pid = 0;
   own.status.health = Health::kUnknown;
@@ -344,12 +352,14 @@ void Supervisor::Ended(Now now, Own& own, const std::string& what) {
     own.cause = own.stop_cause + "; " + what;
     own.gone = true;
     outputs_.push_back(ForgetReplica{own.status.id});
+  } else if (stopped && StopsAll()) {
+    EndWithBox(own, what);
   } else if (rejoins) {
     own.start_at = now.mono;
     Enter(now, own, ReplicaState::kPreparing, own.cause);
   } else {
     // Where this node ended it, that is the cause, and not the signal.
-    if (stopped) own.cause = "stopped (" + own.cause + "), and wanted again";
+    if (stopped) own.cause = "stopped (" + own.cause + "), and is needed again";
     BackOff(now, own, ours ? own.cause : what);
   }
 }
@@ -362,7 +372,7 @@ bool Supervisor::StaysEnded(const Own& own, bool clean) {
 
 void Supervisor::Finish(Now now, Own& own, bool clean, const std::string& what) {
   own.status.health = clean ? Health::kHealthy : Health::kUnhealthy;
-  own.status.last_error = clean ? "" : what + ", and its restart policy lets it be";
+  own.status.last_error = clean ? "" : what + ", and its restart policy does not restart it";
   Enter(now, own, ReplicaState::kDone, what);
 }
 
@@ -377,9 +387,7 @@ void Supervisor::BackOff(Now now, Own& own, const std::string& what) {
 // Doubles with each attempt up to backoff_max; the upper half is drawn, so that replicas that fell together
 // do not rise together.
 Duration Supervisor::BackOffWait(std::uint32_t attempts) {
-  Duration wait = tunables_.backoff_first;
-  for (std::uint32_t i = 0; i < attempts && wait < tunables_.backoff_max; ++i) wait *= 2;
-  wait = std::min(wait, tunables_.backoff_max);
+  const Duration wait = BackoffDelay(tunables_.backoff_first, tunables_.backoff_max, attempts);
   return prng_.Between(wait / 2, wait);
 }
 

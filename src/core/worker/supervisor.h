@@ -13,6 +13,7 @@
 // Invariants:
 //  1. Nothing stops but by an explicit order, and only while its keeper is in the set of healthy replicas.
 //     A drain whose keeper falls ill, or whose order is withdrawn, is taken back; a signal once sent is not.
+//     The exception is a box that shuts down (supervisor_shutdown.cc).
 //  2. A replica has at most one process: StartReplica goes out only when the last one's end (or failure)
 //     was told.
 //  3. Health follows from answers to probes, never from elapsed time; one probe is in flight per replica.
@@ -36,6 +37,7 @@
 #include "core/contract.h"
 #include "core/model/plan.h"
 #include "core/model/workload.h"
+#include "core/worker/stop_order.h"
 
 namespace hs {
 
@@ -62,10 +64,16 @@ struct BundleDropped {
   Digest digest;
 };
 
+// Never taken back.
+struct BoxShutsDown {
+  StopOrder order;
+  bool stops_all = false;  // false: work is still moving away
+};
+
 // BundleReady is also handed in once for each bundle found on disk at the start.
 using SupervisorInput = std::variant<Tick, SliceReceived, KeeperHealth, OthersAway, ReplicaStarted,
                                      ReplicaStartFailed, ReplicaExited, ProbeResult, ReplicaIdle, ReplicaBusy,
-                                     BundleReady, BundleFailed, BundleDropped>;
+                                     BundleReady, BundleFailed, BundleDropped, BoxShutsDown>;
 
 // Fetch this bundle and answer with BundleReady or BundleFailed. Asked again, with back-off, after a failure.
 struct NeedBundle {
@@ -100,6 +108,8 @@ class Supervisor {
   const ServiceSpec* SpecOf(ReplicaId id) const;  // null when it is not one of ours
   // As of the last OthersAway.
   const std::set<std::string>& needing_others() const { return needing_others_; }
+  // Without those that SIGKILL does not end.
+  bool HasProcesses() const;
 
  private:
   enum class Process { kNone, kAsked, kAlive };
@@ -123,6 +133,7 @@ class Supervisor {
     bool busy = false;         // which comes later, since requests go on
     bool terminating = false;  // the stop signal was sent
     Time kill_at = kNever;     // end of the grace after it; then again until it is gone
+    std::uint32_t kills = 0;   // since the stop signal
 
     std::uint64_t probe = 0;  // in flight; 0: none
     Time probe_lost_at = kNever;
@@ -152,6 +163,7 @@ class Supervisor {
   void Apply(Now now, const BundleReady& input);
   void Apply(Now now, const BundleFailed& input);
   void Apply(Now, const BundleDropped& input) { bundles_.erase(input.digest); }
+  void Apply(Now, const BoxShutsDown& input) { shutdown_ = input; }
 
   Own* Find(ReplicaId id);
   Duration DrainWait(const Own& own) const;
@@ -159,6 +171,11 @@ class Supervisor {
   void Advance(Now now, Own& own);
   void WeighStop(Now now, Own& own);
   void BeginStop(Now now, Own& own);
+  bool StopsAll() const { return shutdown_ && shutdown_->stops_all; }
+  static bool IsAwaited(const Own& own);
+  void FindNeeded();
+  bool WeighShutdown(Now now, Own& own);
+  void EndWithBox(Own& own, const std::string& what);
   void Terminate(Now now, Own& own, std::string cause);
   void Start(Now now, Own& own);
   std::set<ReplicaId> NetworksFor(const Own& user) const;
@@ -183,6 +200,8 @@ class Supervisor {
   std::map<ReplicaId, Own> owns_;
   std::set<ReplicaId> healthy_;
   std::set<std::string> needing_others_;
+  std::optional<BoxShutsDown> shutdown_;
+  std::set<std::string> needed_here_;  // during a shutdown: services whose callers still run here
   std::set<Digest> bundles_;
   std::set<Digest> fetching_;
   std::uint64_t next_probe_number_ = 1;

@@ -1,1 +1,1 @@
-hs_library(hs_acme DEPS hs_engines hs_haproxy hs_crypto)
+hs_library(hs_acme DEPS hs_os hs_engines hs_haproxy hs_crypto)

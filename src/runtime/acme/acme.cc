@@ -14,8 +14,8 @@
 #include <sstream>
 #include <vector>
 
-#include "runtime/haproxy/control.h"
 #include "runtime/haproxy/files.h"
+#include "runtime/os/run_async.h"
 
 namespace hs {
 namespace {
@@ -26,7 +26,7 @@ constexpr Duration kAcmeTimeout = 5min;
 // uacme offers each kind of proof, and takes the one that this program agrees to. The doors have the answer already.
 constexpr const char* kHook = "#!/bin/sh\n[ \"$2\" = http-01 ]\n";
 
-// The answers of one order are more than RunProgram keeps, and the last one counts.
+// The answers of one order are more than RunAsync keeps, and the last one counts.
 constexpr const char* kIntoFile = R"(exec "$@" >"$0" 2>&1)";
 
 // A new folder, since the uacme of a killed agent may still write into its own.
@@ -78,7 +78,7 @@ struct UacmeEnd {
 
 boost::asio::awaitable<UacmeEnd> RunUacme(std::vector<std::string> argv, std::string log) {
   argv.insert(argv.begin(), {"/bin/sh", "-c", kIntoFile, log});
-  const Result<ProgramEnd> end = co_await RunProgram(std::move(argv), kAcmeTimeout);
+  const Result<ProgramEnd> end = co_await RunAsync(std::move(argv), kAcmeTimeout);
   UacmeEnd outcome;
   if (!end) {
     outcome.failure = OrderFailure{end.error().message, OrderFailure::Kind::kUnavailable};
@@ -86,7 +86,7 @@ boost::asio::awaitable<UacmeEnd> RunUacme(std::vector<std::string> argv, std::st
     outcome.failure = OrderFailure{"the authority did not finish the order within 5 minutes",
                                    OrderFailure::Kind::kUnavailable};
   } else if (end->exit_code != 0) {
-    const std::string output = end->output + ReadText(log);
+    const std::string output = end->out + ReadText(log);
     outcome.failure = FailureOfAcme(output);
     outcome.lacks_account = output.contains("no account associated with");
   }

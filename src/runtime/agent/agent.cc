@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "core/engines/door_table.h"
+#include "core/intent/box_labels.h"
 #include "core/intent/closed_ports.h"
 #include "core/intent/keys.h"
 #include "core/leadership/roles.h"
@@ -18,6 +19,7 @@
 #include "runtime/agent/footprint.h"
 #include "runtime/agent/key_follower.h"
 #include "runtime/agent/log.h"
+#include "runtime/agent/start_room.h"
 #include "runtime/container/seeds.h"
 #include "runtime/crypto/primitives.h"
 #include "runtime/data/talk/stream.h"
@@ -74,6 +76,7 @@ Agent::~Agent() {
   telemetry_.reset();
   sites_.reset();
   door_.reset();
+  one_offs_.reset();
   names_.reset();
   processes_.reset();
   unpacking_.stop();  // what waits is left to the next agent
@@ -87,7 +90,7 @@ Result<void> Agent::OpenSockets() {
   auto sockets = Listen(options_.listen);
   if (!sockets) return std::unexpected(sockets.error());
   sockets_ = *sockets;
-  advertised_ = options_.advertise ? *options_.advertise : AdvertisedFor(sockets_.endpoint);
+  advertised_ = options_.advertise ? *options_.advertise : OwnEndpointFor(sockets_.endpoint);
   door_endpoint_ = options_.door ? *options_.door : Endpoint{sockets_.endpoint.ip, kDefaultDoorPort};
   if (IsBarred(options_.labels, Role::kDoor)) door_endpoint_ = {};
   if (options_.name.empty()) options_.name = advertised_.ip.ToString();
@@ -95,6 +98,9 @@ Result<void> Agent::OpenSockets() {
 }
 
 Result<void> Agent::Start() {
+  // A first start fails on a full disk: a person is there to read why.
+  if (directory_.Has("identity") && !directory_.Has("forming"))
+    room_made_ = MakeRoomForStart(directory_.path());
   if (auto opened = OpenSockets(); !opened) return opened;
   auto entry = EnterCluster(loop_, directory_, options_, options_.name);
   if (!entry) return std::unexpected(entry.error());
@@ -173,7 +179,7 @@ Result<void> Agent::StartNode(Entry entry, StoreContent content) {
   door_config.ca_pem = TrustedFile();
   door_config.worker = FindWorkerUser();
   door_ = std::make_unique<HaproxyDoor>(
-      loop_, door_config, [this](const std::string& error) { Feed(DoorStatus{error}); },
+      loop_, door_config, [this](const std::string& error) { Feed(DoorStatus{door_error_ = error}); },
       [this](const std::string& server) {
         // All of a removed stack are idle at the same look.
         if (const auto id = ReplicaOf(server))
@@ -191,7 +197,11 @@ Result<void> Agent::StartNode(Entry entry, StoreContent content) {
   sense_.emplace(directory_.path());
   for (const std::string& words : sense_->Missing()) Log("load: {}", words);
 
+  StartAddresses(content.documents);
   MemberMeta meta = MakeMeta(*ports);
+  // From the first message on: work that needs such a label would leave a box without it.
+  const auto note = std::ranges::find(content.documents, LabelNoteKey(identity_.node), &Document::key);
+  if (note != content.documents.end()) meta.labels = WithGivenLabels(meta.labels, LabelsOfNote(&*note));
   const Result<std::uint16_t> names_port = StartNames(door_config, *ports);
   if (!names_port) return std::unexpected(names_port.error());
   meta.inbound_names = *names_port;
@@ -204,8 +214,10 @@ Result<void> Agent::StartNode(Entry entry, StoreContent content) {
   });
 
   AdoptSeededVolumes(directory_.path(), content.documents);
-  volumes_ = MakeVolumeDesk(content.documents);
-  copies_ = std::make_unique<CopyKeeper>(loop_, HandsForCopies());
+  volumes_ = MakeVolumeHandler(content.documents);
+  copies_ = std::make_unique<BackupIo>(loop_, HandsForCopies());
+  backups_ = std::make_unique<BoxBackups>(identity_.node);
+  trials_ = std::make_unique<TrialRunner>(loop_, HostForTrials());
   BootState boot;
   boot.cluster = identity_.cluster;
   boot.node = identity_.node;
@@ -219,6 +231,7 @@ Result<void> Agent::StartNode(Entry entry, StoreContent content) {
   std::set<ReplicaId> living;
   for (const AdoptedReplica& replica : boot.replicas) living.insert(replica.id);
   names_->network()->Scan(living);
+  one_offs_ = MakeOneOffs(meta);
   TidyLayers(boot.replicas);
   boot.bundles = bundles_->List();
   boot.containment = processes_->WeakContainment();
@@ -406,6 +419,7 @@ Result<void> Agent::Run() {
     for (std::string& words : std::exchange(unreadable_, {}))
       Feed(Unreadable{identity_.node, std::move(words)});
     WriteFirstDocuments();
+    for (Decision& decision : std::exchange(room_made_, {})) Feed(Happened{std::move(decision)});
     CheckDisk(true);
     ArmSense();
     // The others may have ended the change of keys that this box is in the middle of.
@@ -452,6 +466,7 @@ void Agent::Feed(Input input) {
   }
   feeding_ = false;
   ArmTimer();
+  ArmAddresses();
 }
 
 void Agent::ArmTimer() {

@@ -6,11 +6,10 @@
 #include "core/intent/keys.h"
 #include "runtime/agent/agent_impl.h"
 #include "runtime/agent/clock.h"
-#include "runtime/agent/follow_log.h"
 #include "runtime/crypto/secret_box.h"
-#include "runtime/exec/exec_session.h"
 #include "runtime/http/client.h"
 #include "runtime/http/holders.h"
+#include "runtime/logs/log_sender.h"
 #include "wire/codec.h"
 
 namespace hs {
@@ -205,8 +204,8 @@ void Agent::AdoptBundle(Digest digest, std::filesystem::path file, std::function
   });
 }
 
-void Agent::ReadLogs(const LogQuery& query, std::shared_ptr<LogSink> sink) {
-  FollowLog(loop_, logs_, processes_->LogDir(query.replica), query, std::move(sink));
+void Agent::ReadLogs(const ReadLogsCommand& command, std::shared_ptr<ByteSink> sink) {
+  SendLogPart(loop_, logs_, directory_.path(), command, std::move(sink));
 }
 
 void Agent::FetchFrom(NodeId node, std::string target, std::shared_ptr<ByteSink> sink) {
@@ -249,21 +248,14 @@ std::shared_ptr<ByteSink> Agent::CopyVolume(const CopyVolumeCommand& command, st
       const auto& plans = service.spec.copies;
       const auto plan = std::ranges::find(plans, command.volumes.front(), &CopyPlan::volume);
       if (plan != plans.end()) found = *plan;
+      if (plan != plans.end() && command.work == VolumeWork::kTest)
+        return StartTrial(service.spec, found, std::move(out));
     }
     return copies_->ShowOutside(command, found, std::move(out));
   }
   if (command.box == identity_.node) return volumes_->Copy(command, std::move(out));
   return Converse(command.box, "/v1/volumes/" + command.volumes.front() + "/copy", CopyVolumeText(command),
                   std::move(out));
-}
-
-std::shared_ptr<ByteSink> Agent::Exec(const ExecCommand& command, std::shared_ptr<ByteSink> out) {
-  if (command.node != identity_.node)
-    return Converse(command.node, "/v1/exec/" + command.name, ExecText(command), std::move(out));
-  const std::optional<TerminalSize> terminal =
-      command.tty ? std::optional(TerminalSize{command.rows, command.columns}) : std::nullopt;
-  auto request = processes_->ExecRequest(command.replica, command.command, command.user, command.tty);
-  return StartExec(loop_, std::move(request), terminal, std::move(out));
 }
 
 }  // namespace hs

@@ -5,11 +5,14 @@
 #include <utility>
 
 #include "core/intent/bonds.h"
+#include "core/intent/box_labels.h"
 #include "core/intent/closed_ports.h"
 #include "core/intent/keys.h"
+#include "core/model/architecture.h"
 #include "core/model/devices.h"
 #include "core/model/host_paths.h"
 #include "runtime/agent/agent_impl.h"
+#include "runtime/container/config.h"
 #include "runtime/crypto/secret_box.h"
 #include "runtime/volume/home_marks.h"
 #include "wire/codec.h"
@@ -44,9 +47,12 @@ Labels Agent::OwnLabels() {
     }
   }
   Labels labels = options_.labels;
+  labels[kArchitectureLabel] = OwnArchitecture();
   labels.merge(devices_.Look(asked));
   if (options_.allow_host_paths) labels[kHostPathsLabel] = kHostPathsAllowed;
-  return labels;
+  if (!floating_->label().empty()) labels[kAddressLabel] = floating_->label();
+  if (node_ == nullptr) return labels;
+  return WithGivenLabels(std::move(labels), LabelsOfNote(node_->FindDocument(LabelNoteKey(identity_.node))));
 }
 
 void Agent::LookAtDevices() {
@@ -55,8 +61,16 @@ void Agent::LookAtDevices() {
       now - devices_seen_ < kDevicesSeen)
     return;
   devices_seen_ = now;
+  TellBox();
+}
+
+void Agent::TellBox() {
   Labels labels = OwnLabels();
-  if (node_->SayBox(std::move(labels), devices_.problems())) Feed(Tick{});
+  std::vector<std::string> troubles = names_->network()->Troubles();
+  troubles.insert(troubles.end(), devices_.problems().begin(), devices_.problems().end());
+  if (!surveyor_.trouble().empty()) troubles.push_back(surveyor_.trouble());
+  troubles.insert(troubles.end(), floating_->troubles().begin(), floating_->troubles().end());
+  if (node_->SayBox(std::move(labels), std::move(troubles))) Feed(Tick{});
 }
 
 ProcessHostOptions Agent::HostingOf(const MemberMeta& meta) {
@@ -73,8 +87,8 @@ ProcessHostOptions Agent::HostingOf(const MemberMeta& meta) {
   hosting.decode_spec = [](std::string_view bytes) { return DecodeServiceSpec(bytes); };
   // A damaged bundle is fetched again.
   const auto unpacking = [this](auto unpack) {
-    return [this, unpack, store = *bundles_](const Digest& digest, const std::filesystem::path& path) {
-      Result<void> unpacked = (store.*unpack)(digest, path);
+    return [this, unpack, store = *bundles_](const Digest& digest, const auto& target) {
+      Result<void> unpacked = (store.*unpack)(digest, target);
       if (!unpacked && !store.Has(digest)) {
         boost::asio::post(loop_,
                           [this, lost = BundleFailed{digest, unpacked.error().message}] { Feed(lost); });
@@ -118,7 +132,7 @@ void Agent::GuardPorts() {
   guard_->Apply(ReadClocks().mono, std::move(members), std::move(closed));
 }
 
-std::unique_ptr<VolumeDesk> Agent::MakeVolumeDesk(const std::vector<Document>& documents) {
+std::unique_ptr<VolumeHandler> Agent::MakeVolumeHandler(const std::vector<Document>& documents) {
   std::vector<std::string> holds;
   for (const Document& document : documents) {
     const auto* volume = std::get_if<VolumeDoc>(&document.body);
@@ -131,6 +145,7 @@ std::unique_ptr<VolumeDesk> Agent::MakeVolumeDesk(const std::vector<Document>& d
   hands.data_dir = std::filesystem::absolute(directory_.path());
   hands.helper = options_.program_dir + "/homeostat-bundle";
   hands.users = [this](const std::string& volume) { return processes_->UsersOf(volume); };
+  hands.one_offs = [this](const std::string& volume) { return one_offs_->UsersOf(volume); };
   hands.place = [this](const std::string& name) {
     const Document* document = node_->FindDocument(VolumeKey(name));
     const auto* volume = document == nullptr ? nullptr : std::get_if<VolumeDoc>(&document->body);
@@ -140,7 +155,7 @@ std::unique_ptr<VolumeDesk> Agent::MakeVolumeDesk(const std::vector<Document>& d
   hands.ask = [this](NodeId, const CopyVolumeCommand& command, std::shared_ptr<ByteSink> out) {
     return CopyVolume(command, std::move(out));
   };
-  return std::make_unique<VolumeDesk>(loop_, std::move(hands), std::move(holds));
+  return std::make_unique<VolumeHandler>(loop_, std::move(hands), std::move(holds));
 }
 
 }  // namespace hs

@@ -13,22 +13,29 @@
 #include <string>
 
 #include "core/membership/address_watch.h"
+#include "core/node/box_backups.h"
 #include "core/node/node.h"
 #include "core/observation/history.h"
 #include "runtime/acme/site_keeper.h"
+#include "runtime/address/address_host.h"
 #include "runtime/agent/clock.h"
 #include "runtime/agent/data_program.h"
+#include "runtime/agent/disk_survey.h"
 #include "runtime/agent/enter.h"
 #include "runtime/agent/options.h"
-#include "runtime/backup/copy_keeper.h"
+#include "runtime/backup/backup_io.h"
+#include "runtime/backup/trial_runner.h"
+#include "runtime/backup/verb_runner.h"
 #include "runtime/bundle/bundle.h"
 #include "runtime/container/devices.h"
 #include "runtime/crypto/data_dir.h"
+#include "runtime/exec/one_offs.h"
 #include "runtime/haproxy/door.h"
 #include "runtime/haproxy/telemetry.h"
 #include "runtime/http/backend.h"
 #include "runtime/http/client.h"
 #include "runtime/http/server.h"
+#include "runtime/logs/log_pruner.h"
 #include "runtime/net/gossip_socket.h"
 #include "runtime/net/hint_check.h"
 #include "runtime/net/join.h"
@@ -49,7 +56,7 @@
 #include "runtime/sense/metric_reader.h"
 #include "runtime/sense/sense.h"
 #include "runtime/store/store.h"
-#include "runtime/volume/desk.h"
+#include "runtime/volume/volume_handler.h"
 
 namespace hs {
 
@@ -73,6 +80,8 @@ class Agent : public ApiBackend {
   void ReadCompose(ReadComposeCommand command, std::function<void(ApiResponse)> done) override {
     pasted_->Read(std::move(command), std::move(done));
   }
+  void WorkOnBackups(const BackupCommand& command, std::function<void(ApiResponse)> done) override;
+  ApiResponse Certificates() override;
   void AskData(AskDataCommand command, std::function<void(ApiResponse)> done) override;
   void ChangeKeys(ChangeKeysCommand command, std::function<void(ApiResponse)> done) override;
   void Plan(PlanCommand command, std::function<void(ApiResponse)> done) override;
@@ -82,13 +91,13 @@ class Agent : public ApiBackend {
   Result<void> ForgetJoinToken() override;
   void CreateToken(const CreateTokenCommand& command, std::string author,
                    std::function<void(Result<MadeToken>)> done) override;
-  void Leave(bool at_once) override { Feed(LeaveRequested{at_once}); }
+  void Leave(LeaveCommand command) override { Feed(LeaveRequested{command.at_once, command.returns}); }
   std::optional<std::filesystem::path> BundleFile(Digest digest) override;
   std::filesystem::path UploadPath(Digest digest) override { return bundles_->DraftPath(digest); }
   void AdoptBundle(Digest digest, std::filesystem::path file,
                    std::function<void(Result<void>)> done) override;
   ApiResponse ReadHistory(const ReadHistoryCommand& command) override;
-  void ReadLogs(const LogQuery& query, std::shared_ptr<LogSink> sink) override;
+  void ReadLogs(const ReadLogsCommand& command, std::shared_ptr<ByteSink> sink) override;
   std::shared_ptr<ByteSink> Exec(const ExecCommand& command, std::shared_ptr<ByteSink> out) override;
   std::shared_ptr<ByteSink> CopyVolume(const CopyVolumeCommand& command,
                                        std::shared_ptr<ByteSink> out) override;
@@ -111,6 +120,7 @@ class Agent : public ApiBackend {
   Result<void> MakeDoorKey(const std::string& file, bool below);
   Result<std::uint16_t> StartNames(const DoorConfig& door, const DoorPorts& ports);
   void Announce();
+  void EndWithBox();
   void OnSignal();
 
   // ---- loop (agent.cc)
@@ -166,7 +176,7 @@ class Agent : public ApiBackend {
   void CallNode(NodeId node, HttpCall call, std::shared_ptr<ByteSink> sink);
   std::shared_ptr<ByteSink> Converse(NodeId node, std::string target, std::string body,
                                      std::shared_ptr<ByteSink> out);
-  std::unique_ptr<VolumeDesk> MakeVolumeDesk(const std::vector<Document>& documents);
+  std::unique_ptr<VolumeHandler> MakeVolumeHandler(const std::vector<Document>& documents);
   bool IsTrusted(NodeId node, const Digest& key) const;
   // ---- changing the cluster's keys (agent_keys.cc)
   BoxKeys OwnKeys() const;
@@ -182,9 +192,27 @@ class Agent : public ApiBackend {
   // ---- copies of volumes (agent_copies.cc)
   CopyHands HandsForCopies();
   void LookAtCopies();
+  void StepBackups(const BoxBackups::Input& input);
+  void KeepFormer(const std::string& volume);
+  void RenewLeases();
+  // ---- tests of backups (agent_trials.cc)
+  std::shared_ptr<ByteSink> StartTrial(const ServiceSpec& spec, const CopyPlan& plan,
+                                       std::shared_ptr<ByteSink> out);
+  TrialHost HostForTrials();
+  void LookAtTrials();
+  // ---- one-off commands (agent_exec.cc)
+  std::unique_ptr<OneOffs> MakeOneOffs(const MemberMeta& meta);
+  Result<void> ClaimVolume(const ServiceSpec& spec, const std::string& volume);
+  void LookAtOneOffs();
   // ---- devices (agent_hosting.cc)
   Labels OwnLabels();
   void LookAtDevices();
+  void TellBox();
+  // ---- floating addresses (agent_addresses.cc)
+  void StartAddresses(const std::vector<Document>& documents);
+  void ArmAddresses();
+  void SetAddressTimer(Time due);
+  void StepAddresses();
   // ---- layers of images (agent_layers.cc)
   void UnpackLater();
   void UnpackImages();
@@ -223,14 +251,24 @@ class Agent : public ApiBackend {
   std::vector<Detour> detours_;
   DoorTable door_table_;  // as the node said; HAProxy gets tunnels in place of what is not reached directly
   std::unique_ptr<ProcessHost> processes_;
-  std::unique_ptr<VolumeDesk> volumes_;
+  std::unique_ptr<OneOffs> one_offs_;
+  std::set<std::string> claims_;  // new volumes of one-off commands, until their place is stored
+  std::unique_ptr<VolumeHandler> volumes_;
   std::optional<PortGuard> guard_;
   DeviceWatch devices_;
   Time devices_seen_{};
   std::uint64_t devices_asked_ = 0;  // digest of the documents that ask for them
-  std::unique_ptr<CopyKeeper> copies_;
-  int copy_looks_ = 0;
+  std::unique_ptr<BackupIo> copies_;
+  std::unique_ptr<BoxBackups> backups_;
+  int trial_looks_ = 0;
+  std::unique_ptr<TrialRunner> trials_;
+  std::unique_ptr<BackupVerbRunner> backup_verbs_;  // made at its first use, since it has threads
   std::unique_ptr<HaproxyDoor> door_;
+  std::string door_error_;  // as it was told last
+  bool door_has_services_ = false;
+  std::optional<AddressHost> floating_;
+  boost::asio::steady_timer floating_timer_{loop_};
+  Time floating_at_ = kNever;
   std::unique_ptr<NotifyDesk> notify_;
   std::unique_ptr<PasteDesk> pasted_;
   std::unique_ptr<SiteKeeper> sites_;
@@ -260,6 +298,9 @@ class Agent : public ApiBackend {
   std::shared_ptr<const LocalLoad> load_;                   // of the last second; null: none yet
   std::shared_ptr<const DoorTotalsByService> door_totals_;  // the same
   bool tests_disk_ = false;
+  DiskSurveyor surveyor_{directory_.path()};
+  LogPruner log_pruner_{directory_.path()};
+  std::vector<Decision> room_made_;  // for this start, to be told once the node runs
   bool socket_lost_ = false;
   AddressWatch address_watch_;
   boost::asio::steady_timer save_peers_{loop_};

@@ -199,10 +199,10 @@ void Agent::AskAboutKeys(NodeId whom, ChangeKeysCommand command, std::function<v
   if (member == node_->Members().end() || known == nullptr || known->IsTombstone()) return done(silent());
   const MemberMeta& meta = *member->second.meta;
   const Endpoint tunnel = tunnels_->For(whom, TunnelService::kAgent);
-  if (FormatOfVersion(meta.version) < kFormatLatest) {
+  if (FormatOfVersion(meta.version) < kFormatSecond) {
     return done(ErrorResponse(409, meta.name + " runs homeostat " + meta.version +
                                        ", which cannot change keys: install " +
-                                       std::string(VersionOf(kFormatLatest)) + " or newer on it first"));
+                                       std::string(VersionOf(kFormatSecond)) + " or newer on it first"));
   }
   HttpCall call;
   call.target = "/v1/keys/" + command.node.Hex();

@@ -32,12 +32,12 @@ void Agent::UnpackImages() {
   if (!containers->WhyNot().empty()) return;
   for (const DesiredService& service : View().services) {
     if (!service.spec.container || IsBound(service.spec)) continue;
-    const std::vector<Digest> layers = ContainerRunner::LayersOf(service.spec);
-    if (containers->layers().HasAll(layers)) continue;
-    for (const Digest& digest : layers) {
-      if (!bundles_->Has(digest)) continue;  // its arrival calls again
-      boost::asio::post(unpacking_, [containers, digest] { (void)containers->layers().Ensure({digest}); });
-    }
+    std::vector<Digest> layers = ContainerRunner::LayersOf(service.spec);
+    // Up to the first that is missing, whose arrival calls again.
+    layers.erase(std::ranges::find_if(layers, [&](const Digest& digest) { return !bundles_->Has(digest); }),
+                 layers.end());
+    if (layers.empty()) continue;
+    boost::asio::post(unpacking_, [containers, layers] { (void)containers->layers().Ensure(layers); });
   }
   boost::asio::post(unpacking_, [containers] { containers->layers().Settle(); });
 }

@@ -5,6 +5,7 @@
 #include <fstream>
 
 #include "core/intent/keys.h"
+#include "core/model/shutdown_label.h"
 #include "runtime/agent/agent_impl.h"
 #include "runtime/agent/clock.h"
 #include "runtime/agent/disk_check.h"
@@ -53,6 +54,7 @@ void Agent::Do(Persist& output) {
     const DiskFault fault = FaultIn(why);
     Feed(PersistFailed{id, why, fault == DiskFault::kNone ? DiskFault::kFailing : fault});
   };
+  for (const Document& document : output.documents) floating_->Note(document);
   Format format = kFormatFirst;
   for (const Document& document : output.documents) format = std::max(format, FormatOf(document.body));
   if (format > identity_.format) {
@@ -132,8 +134,24 @@ void Agent::Do(TakeNewIdentity&) {
   });
 }
 
-// Unlike a signal, this is for good: the door goes as well.
+// The links break without a goodbye, and all ports refuse by then: the others know at once that nothing runs here.
+void Agent::EndWithBox() {
+  door_->Shutdown([this] {
+    names_->Shutdown([this] {
+      data_->Stop();
+      Log("the box shuts down: all work has moved or stopped, and the agent ends");
+      loop_.stop();
+    });
+  });
+}
+
+// Unlike after a signal, the door goes as well.
 void Agent::Do(Gone& output) {
+  floating_->Close();
+  if (output.error.empty() && IsShuttingDown(*node_->Members().at(identity_.node).meta)) {
+    boost::asio::post(loop_, [this] { EndWithBox(); });
+    return;
+  }
   if (!output.error.empty()) {
     if (options_.on_removed) options_.on_removed();
     outcome_ = Fail(Reaction::kFixInput, output.error +
@@ -208,7 +226,7 @@ void Agent::Do(DropVolume& output) {
   const auto* volume = document == nullptr ? nullptr : std::get_if<VolumeDoc>(&document->body);
   const bool moves = volumes_->IsCopied(output.name);
   if (volume != nullptr && (!volume->copy.empty() || (!output.erase && !moves)))
-    return copies_->KeepFormer(output.name);
+    return KeepFormer(output.name);
   volumes_->Drop(output.name, output.erase);
 }
 

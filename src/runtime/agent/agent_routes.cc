@@ -1,6 +1,7 @@
 // Detours: what is sent over TCP to peers that are not reached directly, and what is carried for others.
 #include <algorithm>
 
+#include "api/certificates.h"
 #include "core/engines/names.h"
 #include "core/intent/keys.h"
 #include "runtime/agent/agent_impl.h"
@@ -117,6 +118,17 @@ void Agent::StartSites() {
                                         });
 }
 
+ApiResponse Agent::Certificates() {
+  return CertificatesShown(
+      View(), [this](const SecretDoc& secret, const std::string& host) -> Result<CertificateDates> {
+        const Result<std::string> text = OpenSecret(SecretsOf(identity_), secret);
+        if (!text) return BadInput("cannot be opened on this box: " + text.error().message);
+        const Result<CertificateSpan> span = CheckSiteCertificate(*text, host, 0);
+        if (!span) return std::unexpected(span.error());
+        return CertificateDates{span->from_ms, span->until_ms};
+      });
+}
+
 void Agent::StartNotify() {
   NotifyDesk::Cluster cluster;
   cluster.view = [this] { return View(); };
@@ -124,7 +136,7 @@ void Agent::StartNotify() {
   cluster.keep = [this](SecretDoc document) {
     std::string key = SecretKey(document.name);
     Write({{std::move(key), std::move(document)}}, "", [](const Result<Stamp>& written) {
-      if (!written) Log("what people were told could not be kept: {}", written.error().message);
+      if (!written) Log("the record of sent alerts could not be stored: {}", written.error().message);
     });
   };
   notify_ = std::make_unique<NotifyDesk>(loop_, directory_.PathOf("notify"), std::move(cluster));
@@ -169,7 +181,9 @@ void Agent::ApplyDoorTable() {
   }
   SettleSites();
   names_->Apply(table);
-  door_->Apply(ForDoor(std::move(table), door_endpoint_.port));
+  table = ForDoor(std::move(table), door_endpoint_.port);
+  door_has_services_ = !table.services.empty();
+  door_->Apply(std::move(table));
 }
 
 }  // namespace hs

@@ -10,6 +10,7 @@
 #include "runtime/agent/clock.h"
 #include "runtime/agent/disk_check.h"
 #include "runtime/agent/log.h"
+#include "runtime/agent/start_room.h"
 
 namespace hs {
 namespace {
@@ -98,8 +99,12 @@ void Agent::ArmSense() {
     volumes_->Look();
     notify_->Look(ReadClocks().mono, node_->following().controller == identity_.node);
     GuardPorts();
+    if (surveyor_.Look(ReadClocks().mono)) devices_seen_ = {};  // its trouble is told with theirs
+    log_pruner_.Look(ReadClocks().mono);
     LookAtDevices();
     LookAtCopies();
+    LookAtOneOffs();
+    LookAtTrials();
     KeepSocket();
     if (!KeepsAddress()) return;
     ArmSense();
@@ -110,7 +115,7 @@ void Agent::ArmSense() {
 bool Agent::KeepsAddress() {
   if (options_.advertise || !sockets_.endpoint.ip.IsUnspecified() || ends_soon_) return true;
   const bool kept = !advertised_.ip.IsLoopback() && HasAddress(advertised_.ip);
-  const IpAddress other = kept ? advertised_.ip : AdvertisedFor(sockets_.endpoint).ip;
+  const IpAddress other = kept ? advertised_.ip : OwnEndpointFor(sockets_.endpoint).ip;
   if (!address_watch_.Step(ReadClocks().mono, kept, other)) return true;
   outcome_ = Fail(Reaction::kReconnect, "this box has the address " + other.ToString() + " in place of " +
                                             advertised_.ip.ToString());
@@ -139,15 +144,19 @@ void Agent::MeasureLoad(Time due) {
   const bool has_rates = load.interval_s > 0;
   load_ = std::make_shared<const LocalLoad>(std::move(load));
   // A door that does not tell makes the whole node silent: its traffic must not look as if it had ended.
-  telemetry_->Measure([this, has_rates, metrics = metrics_.Next(node_->MetricTargets())](
-                          const std::optional<std::vector<ServiceLoad>>& doors) {
+  auto take = [this, has_rates, metrics = metrics_.Next(node_->MetricTargets())](
+                  const std::optional<std::vector<ServiceLoad>>& doors) {
     if (doors && telemetry_->traffic().inbound_moved()) door_->LookAtLimits();
     // At rest nothing is copied.
     const DoorTotalsByService& totals = telemetry_->traffic().totals();
     if (doors && (!doors->empty() || door_totals_ == nullptr || door_totals_->size() != totals.size()))
       door_totals_ = std::make_shared<const DoorTotalsByService>(totals);
     if (has_rates && doors) TakeLoad(*doors, metrics);
+  };
+  const bool publishes = std::ranges::any_of(node_->Services(), [](const DesiredService& service) {
+    return service.spec.container && !service.spec.ports.empty();
   });
+  telemetry_->Measure(std::move(take), publishes ? directory_.PathOf("names") : "");
 }
 
 // Something is written only when there is reason to doubt.
@@ -157,6 +166,8 @@ void Agent::CheckDisk(bool test) {
   if (std::exchange(tests_disk_, true)) return;
   boost::asio::post(disk_, [this] {
     const DiskChecked check = TestDisk(directory_.path());
+    if (check.written) FillReserve(directory_.path());
+    if (check.fault == DiskFault::kFull) DrawOnReserve(directory_.path());
     boost::asio::post(loop_, [this, check] {
       tests_disk_ = false;
       Feed(check);

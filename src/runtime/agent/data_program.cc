@@ -13,7 +13,7 @@
 
 #include "runtime/agent/log.h"
 #include "runtime/data/talk/hand_over.h"
-#include "runtime/process/spawn.h"
+#include "runtime/os/spawn.h"
 #include "wire/data/world_codec.h"
 
 namespace hs {
@@ -21,7 +21,6 @@ namespace {
 
 constexpr Duration kLook = 1s;
 constexpr Duration kTellAll = 5s;
-constexpr Duration kPauseMax = 60s;
 constexpr Duration kEndLook = 100ms;
 constexpr int kEndLooks = 200;
 constexpr int kNewsAtOnce = 20;  // between two looks
@@ -55,7 +54,7 @@ void DataProgram::OpenNews() {
   boost::system::error_code error;
   news_.open({}, error);
   if (!error) news_.bind(path, error);
-  if (error) return Log("events of jobs and objects are not heard of: {}: {}", path, error.message());
+  if (error) return Log("events of jobs and objects cannot be received: {}: {}", path, error.message());
   HearNews();
 }
 
@@ -70,7 +69,7 @@ void DataProgram::HearNews() {
 }
 
 bool DataProgram::Tell(char word, const std::string& bytes) const {
-  const File memory = MemoryOf(bytes);
+  const Fd memory = MemoryOf(bytes);
   return memory && PassFile(socket_.get(), socket_path_, word, memory.get());
 }
 
@@ -90,7 +89,7 @@ void DataProgram::Tick() {
     if (Tell(kWorldWord, bytes)) {
       told_ = std::move(bytes);
       since_told_ = 0s;
-      if (pause_ == 0s) next_pause_ = kLook;
+      if (pause_ == 0s) restarts_.Reset();
     } else if (child_ == 0 && pause_ == 0s) {
       Launch();
     }
@@ -102,16 +101,15 @@ void DataProgram::Tick() {
 }
 
 void DataProgram::Launch() {
-  pause_ = next_pause_;
-  next_pause_ = std::min<Duration>(next_pause_ * 2, kPauseMax);
+  pause_ = restarts_.Next();
   told_.clear();
-  const File log(::open((dir_ + "/data/log").c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600));
+  const Fd log(::open((dir_ + "/data/log").c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600));
   SpawnRequest request;
   request.argv = {program_, dir_};
   // What somebody loads into the agent is meant for the whole box. Nothing else of its environment is.
   if (const char* library = std::getenv("LD_PRELOAD"))
     request.environment = {std::string("LD_PRELOAD=") + library};
-  request.leads_session = true;
+  request.group = ProcessGroup::kSession;
   request.standard = {-1, log.get(), log.get()};
   const auto started = SpawnProgram(request);
   if (!started) return Log("homeostat-data does not start: {}", started.error().message);
@@ -128,6 +126,11 @@ void DataProgram::Shutdown(std::function<void()> done) {
     return done();
   }
   AwaitEnd(kEndLooks, std::move(done));
+}
+
+void DataProgram::Stop() {
+  timer_.cancel();
+  if (!Tell(kEndNowWord, {}) && child_ != 0) ::kill(child_, SIGTERM);
 }
 
 void DataProgram::AwaitEnd(int looks_left, std::function<void()> done) {

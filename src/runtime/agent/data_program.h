@@ -14,9 +14,10 @@
 #include <functional>
 #include <string>
 
+#include "base/backoff.h"
 #include "core/data/world.h"
 #include "core/model/event.h"
-#include "runtime/data/talk/file.h"
+#include "runtime/os/fd.h"
 
 namespace hs {
 
@@ -31,6 +32,8 @@ class DataProgram {
   bool Pass(int connection) const;
   // Ends it for good: it first gives away what no other box has. `done` when it is gone, or after 20 s.
   void Shutdown(std::function<void()> done);
+  // Ends it at once. Its copies stay on this box.
+  void Stop();
 
  private:
   void Tick();
@@ -46,7 +49,7 @@ class DataProgram {
   const std::string program_;
   std::function<DataWorld()> look_;
   std::function<void(Decision)> tell_;
-  File socket_;
+  Fd socket_;
   boost::asio::steady_timer timer_;
   boost::asio::local::datagram_protocol::socket news_;
   std::array<char, 4096> heard_{};
@@ -54,7 +57,7 @@ class DataProgram {
   std::string told_;
   Duration since_told_{};
   Duration pause_{};  // until the next start
-  Duration next_pause_ = 1s;
+  Backoff restarts_{1s, 60s};
   pid_t child_ = 0;
 };
 

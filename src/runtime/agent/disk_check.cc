@@ -9,6 +9,8 @@
 #include <cstring>
 #include <utility>
 
+#include "core/health/disk_use.h"
+
 namespace hs {
 namespace {
 
@@ -67,6 +69,10 @@ DiskChecked LookAtDisk(const std::string& directory) {
   check.total_bytes = static_cast<std::uint64_t>(disk.f_blocks) * disk.f_frsize;
   check.free_bytes = static_cast<std::uint64_t>(disk.f_bavail) * disk.f_frsize;
   if (::access(directory.c_str(), W_OK) != 0) return Failed(check, directory, errno);
+  if (LacksInodes({{check.total_bytes, disk.f_files}, {check.free_bytes, disk.f_favail}})) {
+    check.fault = DiskFault::kFull;
+    check.reason = std::to_string(disk.f_favail) + " of " + std::to_string(disk.f_files) + " inodes are free";
+  }
   return check;
 }
 

@@ -9,6 +9,7 @@
 #include <string>
 #include <utility>
 
+#include "base/backoff.h"
 #include "core/intent/box_keys.h"
 
 namespace hs {
@@ -36,7 +37,7 @@ struct KeyFollower : std::enable_shared_from_this<KeyFollower> {
   explicit KeyFollower(boost::asio::io_context& loop) : timer(loop) {}
 
   void Wait() {
-    timer.expires_after(std::exchange(pause, std::min(pause * 2, kKeyPauseMax)));
+    timer.expires_after(pauses.Next());
     timer.async_wait([self = shared_from_this()](const boost::system::error_code& failure) {
       if (!failure) self->Look();
     });
@@ -61,7 +62,7 @@ struct KeyFollower : std::enable_shared_from_this<KeyFollower> {
   std::function<BoxKeys()> own;
   std::function<std::vector<Member>()> members;
   std::function<void(ChangeKeysCommand, std::function<void(ApiResponse)>)> change;
-  Duration pause = kKeyPause;
+  Backoff pauses{kKeyPause, kKeyPauseMax};
   std::size_t next = 0;
 };
 

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <atomic>
 #include <climits>
 
 #include "api/json.h"
@@ -33,7 +34,7 @@ namespace {
 
 // The log is of the process, as stderr is.
 bool g_json = false;
-std::size_t g_dropped = 0;
+std::atomic<std::size_t> g_dropped = 0;
 
 void WriteLog(std::string text) {
   text += '\n';
@@ -42,7 +43,7 @@ void WriteLog(std::string text) {
 
 void WriteJson(json::object line, std::string_view message) {
   line["time"] = TimeText(ReadClocks().wall_ms);
-  if (g_dropped > 0) line["dropped"] = g_dropped;  // lines before this one that could not be written
+  if (g_dropped > 0) line["dropped"] = g_dropped.load();  // lines before this one that could not be written
   line["message"] = SafeText(message);
   WriteLog(json::serialize(line));
 }
@@ -54,7 +55,8 @@ void LogAsJson(bool json) { g_json = json; }
 void LogLine(std::string_view line) {
   if (g_json) return WriteJson({}, line);
   std::string text = TimeText(ReadClocks().wall_ms) + " ";
-  if (g_dropped > 0) text += fmt::format("({} lines before this one could not be written) ", g_dropped);
+  if (g_dropped > 0)
+    text += fmt::format("({} lines before this one could not be written) ", g_dropped.load());
   WriteLog(text.append(line));
 }
 

@@ -11,7 +11,7 @@
 #include <utility>
 
 #include "runtime/backup/side_work.h"
-#include "runtime/process/spawn.h"
+#include "runtime/os/fd.h"
 #include "runtime/s3/client.h"
 
 namespace hs {

@@ -72,6 +72,22 @@ TEST(Pipefail, PlainPipesNeedNoOtherProgram) {
       {"f() { return 5; }; f | /bin/cat", ":5"},
       {"trap 'echo end' EXIT; false | /bin/cat", "end\n:1"},
       {"exec /bin/false | /bin/cat", ":1"},
+      {"false | /bin/cat; exit 0", ":1"},
+      {"false | /bin/cat; exec /bin/echo a", "a\n:1"},
+      {"false | /bin/cat; echo `echo a` $((1 + 2))", "a 3\n:1"},
+      {"(false | /bin/cat); echo a", "a\n:1"},
+      {"(false | /bin/cat) || echo handled", "handled\n:0"},
+      {"false | /bin/cat && echo a || echo handled", "handled\n:0"},
+      {"for d in false true; do $d | /bin/cat; done", ":1"},
+      {"for d in a b\ndo\necho $d | /bin/cat\ndone | /bin/cat", "a\nb\n:0"},
+      {"echo \"<$(false | /bin/cat)>\" \"$(echo a | /bin/cat)\"", "<> a\n:1"},
+      {"if false | true; then echo a; elif true; then echo b | /bin/cat; else echo c; fi", "b\n:0"},
+      {"while false | true; do :; done; echo a | while read v; do echo $v; done", "a\n:0"},
+      {"f() { false | /bin/cat; true; }; f", ":1"},
+      {"/bin/sh -c 'false | /bin/cat'; echo a", "a\n:1"},
+      {"v=a; /bin/sh -ec \"echo $v '${v}' \\\"b\\\" | /bin/cat\"", "a a b\n:0"},
+      {"v=false; /bin/sh -c \"$v | /bin/cat\"", ":1"},
+      {"su() { shift; /bin/sh \"$@\"; }; su postgres -c \"false | /bin/cat\"", ":1"},
   };
   for (const std::string& shell : InstalledShells()) {
     for (const ScriptRow& row : rows) {
@@ -85,6 +101,7 @@ TEST(Pipefail, PlainPipesNeedNoOtherProgram) {
 TEST(Pipefail, OtherPipesUseAShellWithTheOption) {
   const ScriptRow rows[] = {
       {"(false | cat)", ":1"},
+      {"case a in a) false | cat ;; esac", ":1"},
       {"false | cat # PIPESTATUS", ":1"},
       {"if true; then echo 'a' | cat; fi", "a\n:0"},
       {"v=$(false | cat) && echo $v", ":1"},
@@ -101,6 +118,29 @@ TEST(Pipefail, OtherPipesUseAShellWithTheOption) {
   EXPECT_EQ(RunShell(WithPipefail({"dash", "-c", "(false | /bin/cat)"}, PipeFailure::kFailsScript),
                      "PATH=/nowhere"),
             ":1");
+  EXPECT_EQ(RunShell(WithPipefail({"dash", "-c", "case a in a) false | cat ;; esac; exit 0"},
+                                  PipeFailure::kFailsScript)),
+            ":1");
+}
+
+TEST(Pipefail, TheScriptMayStandAnywhereInTheCommand) {
+  for (const ShellWords& words :
+       {ShellWords{"dash", "-e", "-c", "false | cat"},
+        ShellWords{"bash", "-o", "nounset", "-c", "false | cat"},
+        ShellWords{"dash", "-c", "exec \"$@\"", "name", "timeout", "60", "sh", "-c", "false | cat"}}) {
+    EXPECT_EQ(RunShell(WithPipefail(words, PipeFailure::kFailsScript)), ":1") << words[1];
+    EXPECT_FALSE(HasUncheckedPipe(words));
+  }
+}
+
+TEST(Pipefail, WhatCannotBeCheckedIsKnown) {
+  for (const char* script : {"ssh db 'dump | gzip'", "eval \"dump | gzip\"", "su -c \"$(which dump) | gzip\"",
+                             "a | b & wait", "echo `a | b`"})
+    EXPECT_TRUE(HasUncheckedPipe({"sh", "-c", script})) << script;
+  for (const char* script :
+       {"dump | grep -vE 'a|b'", "su postgres -c \"dump $DB | gzip\"", "psql -c 'select a || b'"})
+    EXPECT_FALSE(HasUncheckedPipe({"sh", "-c", script})) << script;
+  EXPECT_TRUE(HasUncheckedPipe({"fish", "-c", "dump | gzip"}));
 }
 
 TEST(Pipefail, LaterCommandsMayDecide) {

@@ -3,13 +3,11 @@
 // Moves copies to them and from them; core/volumes decides what the results mean. All calls block.
 #pragma once
 
-#include <cstdint>
 #include <filesystem>
 #include <stop_token>
 #include <string>
-#include <vector>
 
-#include "core/volumes/backup_delivery.h"
+#include "core/volumes/backup_tasks.h"
 #include "runtime/backup/inside.h"
 #include "runtime/backup/outside.h"
 
@@ -20,15 +18,13 @@ struct BackupPlaces {
   InsideCopies inside;
   Result<OutsideCopies> outside;  // counts only where the plan names a place
 
-  // From all places. Fails if one of them cannot be listed.
-  Result<std::vector<Backup>> List(const std::stop_token& stop) const;
-  // From the first place that has it. `name`: as in the cluster.
-  Result<void> Get(const std::string& name, const std::filesystem::path& file,
+  // The names are as the tasks of core/volumes/backup_tasks.h describe them.
+  BackupResult List(BackupPlace place, const std::stop_token& stop) const;
+  Result<void> Get(BackupPlace place, const std::string& name, const std::filesystem::path& file,
                    const std::stop_token& stop) const;
-  // Brings the copy to each place that lacks it, then removes the copies that expire.
-  // `draft` holds the copy if it is `fresh`; else the copy is fetched there when it is needed.
-  DeliveryVerdict Deliver(const PendingBackup& backup, const std::filesystem::path& draft, bool fresh,
-                          std::uint32_t cluster_boxes, const std::stop_token& stop) const;
+  Result<void> Put(BackupPlace place, const std::string& name, const std::filesystem::path& file,
+                   const std::stop_token& stop) const;
+  Result<void> Remove(BackupPlace place, const std::string& name, const std::stop_token& stop) const;
 };
 
 }  // namespace hs

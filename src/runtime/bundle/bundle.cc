@@ -9,6 +9,8 @@
 #include <atomic>
 #include <cstring>
 
+#include "runtime/os/fd.h"
+
 namespace hs {
 namespace {
 
@@ -16,20 +18,6 @@ namespace fs = std::filesystem;
 
 constexpr std::string_view kSuffix = ".tar.zst";
 constexpr std::string_view kTemporary = ".incoming-";
-
-class FileHandle {
- public:
-  explicit FileHandle(int fd) : fd_(fd) {}
-  ~FileHandle() {
-    if (fd_ >= 0) close(fd_);
-  }
-  FileHandle(const FileHandle&) = delete;
-  FileHandle& operator=(const FileHandle&) = delete;
-  int get() const { return fd_; }
-
- private:
-  int fd_;
-};
 
 // SHA-256 of bytes that come in pieces.
 class Hasher {
@@ -85,7 +73,7 @@ Result<Digest> DigestOf(int fd, const fs::path& path) {
 
 // So that the name itself survives a power cut.
 Result<void> SyncDirectory(const fs::path& directory) {
-  const FileHandle handle(open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  const Fd handle(open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (handle.get() < 0 || fsync(handle.get()) != 0) return DiskError(directory);
   return {};
 }
@@ -126,7 +114,7 @@ Result<PackedBundle> PackBy(const char* verb, const fs::path& directory, const f
 }  // namespace
 
 Result<Digest> DigestOfFile(const fs::path& file) {
-  const FileHandle handle(open(file.c_str(), O_RDONLY | O_CLOEXEC));
+  const Fd handle(open(file.c_str(), O_RDONLY | O_CLOEXEC));
   if (handle.get() < 0) return DiskError(file);
   return DigestOf(handle.get(), file);
 }
@@ -151,7 +139,7 @@ struct BundleStore::Incoming::State {
     std::error_code ignored;
     if (!committed) fs::remove(temporary, ignored);
   }
-  FileHandle file;
+  Fd file;
   fs::path temporary;
   fs::path final_path;
   Digest announced;
@@ -238,7 +226,7 @@ Result<BundleStore::Incoming> BundleStore::Receive(const Digest& announced) cons
 
 Result<void> BundleStore::AddFile(const fs::path& file, const Digest& announced) const {
   if (Has(announced)) return {};
-  const FileHandle handle(open(file.c_str(), O_RDONLY | O_CLOEXEC));
+  const Fd handle(open(file.c_str(), O_RDONLY | O_CLOEXEC));
   if (handle.get() < 0) return DiskError(file);
   auto incoming = Receive(announced);
   if (!incoming) return std::unexpected(incoming.error());
@@ -250,7 +238,7 @@ Result<void> BundleStore::AddFile(const fs::path& file, const Digest& announced)
 
 Result<void> BundleStore::AddDraft(const fs::path& draft, const Digest& announced) const {
   if (Has(announced)) return {};
-  const FileHandle handle(open(draft.c_str(), O_RDONLY | O_CLOEXEC));
+  const Fd handle(open(draft.c_str(), O_RDONLY | O_CLOEXEC));
   if (handle.get() < 0) return DiskError(draft);
   const auto digest = DigestOf(handle.get(), draft);
   if (!digest) return std::unexpected(digest.error());
@@ -265,16 +253,16 @@ Result<void> BundleStore::Remove(const Digest& digest) const {
 }
 
 Result<void> BundleStore::Unpack(const Digest& digest, const fs::path& target) const {
-  return Unfold("unpack", digest, target);
+  return Unfold(digest, {"unpack", target.string()});
 }
 
-Result<void> BundleStore::UnpackLayer(const Digest& digest, const fs::path& target) const {
-  return Unfold("layer", digest, target);
+Result<void> BundleStore::UnpackLayer(const Digest& digest, const LayerTask& task) const {
+  return Unfold(digest, task.Words());
 }
 
-Result<void> BundleStore::Unfold(const char* how, const Digest& digest, const fs::path& target) const {
+Result<void> BundleStore::Unfold(const Digest& digest, std::vector<std::string> words) const {
   const fs::path path = Path(digest);
-  const FileHandle handle(open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  const Fd handle(open(path.c_str(), O_RDONLY | O_CLOEXEC));
   if (handle.get() < 0) return DiskError(path);
   const auto present = DigestOf(handle.get(), path);
   if (!present) return std::unexpected(present.error());
@@ -287,7 +275,7 @@ Result<void> BundleStore::Unfold(const char* how, const Digest& digest, const fs
   std::error_code unknown;
   const std::uintmax_t bytes = fs::file_size(path, unknown);
   const auto mebibytes = std::chrono::seconds(unknown ? 0 : bytes >> 20);
-  auto unpacked = RunBundleHelper(helper_, {how, target.string()}, handle.get(), patience_ + mebibytes);
+  auto unpacked = RunBundleHelper(helper_, std::move(words), handle.get(), patience_ + mebibytes);
   if (unpacked || unpacked.error().reaction == Reaction::kFixInput) return unpacked;
   return Fail(unpacked.error().reaction, "unpacking " + digest.Short() + ": " + unpacked.error().message);
 }

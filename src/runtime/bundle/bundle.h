@@ -20,6 +20,7 @@
 #include "base/ids.h"
 #include "base/result.h"
 #include "runtime/bundle/helper.h"
+#include "runtime/bundle/layer_task.h"
 
 namespace hs {
 
@@ -84,13 +85,13 @@ class BundleStore {
   // Into `target`, which must exist and be empty. On failure what is in it is to be removed by the caller.
   Result<void> Unpack(const Digest& digest, const std::filesystem::path& target) const;
   // The same for a layer of an image, with owners and all: for overlayfs. Needs root.
-  Result<void> UnpackLayer(const Digest& digest, const std::filesystem::path& target) const;
+  Result<void> UnpackLayer(const Digest& digest, const LayerTask& task) const;
 
  private:
   BundleStore(std::filesystem::path directory, std::filesystem::path helper, Duration patience)
       : directory_(std::move(directory)), helper_(std::move(helper)), patience_(patience) {}
 
-  Result<void> Unfold(const char* how, const Digest& digest, const std::filesystem::path& target) const;
+  Result<void> Unfold(const Digest& digest, std::vector<std::string> words) const;
 
   std::filesystem::path directory_;
   std::filesystem::path helper_;

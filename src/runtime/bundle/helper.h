@@ -15,7 +15,7 @@ std::filesystem::path DefaultBundleHelper();
 
 // `stdin_fd` < 0: /dev/null. An error carries what the helper wrote to standard error. A helper that takes longer than
 // `patience` is killed; zero: it may take for ever.
-Result<void> RunBundleHelper(const std::filesystem::path& helper, const std::vector<std::string>& arguments,
+Result<void> RunBundleHelper(const std::filesystem::path& helper, std::vector<std::string> arguments,
                              int stdin_fd, Duration patience = {});
 
 }  // namespace hs

@@ -69,7 +69,7 @@ class LayerTest : public ::testing::Test {
     const auto store = BundleStore::Open(root_ / "store", HS_BUNDLE_HELPER).value();
     const Digest digest = DigestOfFile(archive).value();
     if (auto added = store.AddFile(archive, digest); !added) return added;
-    return store.UnpackLayer(digest, out());
+    return store.UnpackLayer(digest, {.into = out()});
   }
   std::string Refused(const std::vector<Part>& parts) const {
     const auto done = Unpack(Archive(parts));

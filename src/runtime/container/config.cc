@@ -8,6 +8,10 @@
 #include <set>
 
 #include "api/json.h"
+#include "core/model/architecture.h"
+#include "core/volumes/mount_changes.h"
+#include "core/volumes/paths.h"
+#include "core/volumes/shared_mounts.h"
 #include "runtime/container/seccomp.h"
 
 namespace hs {
@@ -108,6 +112,31 @@ json::object MountOf(std::string_view target, std::string_view type, std::string
           {"options", Texts(options)}};
 }
 
+const char* PropagationAt(const ServiceSpec& spec, const std::string& target) {
+  const auto mount = std::ranges::find(spec.mounts, target, &Mount::target);
+  if (mount == spec.mounts.end()) return "rprivate";
+  if (mount->propagation == Propagation::kSlave) return "slave";
+  if (mount->propagation == Propagation::kShared) return "shared";
+  if (mount->propagation == Propagation::kRecursiveShared) return "rshared";
+  return mount->propagation == Propagation::kRecursiveSlave ? "rslave" : "rprivate";
+}
+
+// Moves each tmpfs behind the last mount above it, which would hide it.
+json::array WithTmpfsOnTop(json::array mounts) {
+  const auto target = [](const json::value& mount) { return Text(mount.at("destination").as_string()); };
+  for (std::size_t at = 0; at < mounts.size();) {
+    std::size_t last = at;
+    for (std::size_t later = at + 1;
+         later < mounts.size() && mounts[at].at("source") == "tmpfs" && target(mounts[at]) != "/dev";
+         ++later) {
+      if (!PathWithin(target(mounts[later]), target(mounts[at])).value_or("").empty()) last = later;
+    }
+    std::rotate(mounts.begin() + at, mounts.begin() + at + 1, mounts.begin() + last + 1);
+    if (last == at) ++at;
+  }
+  return mounts;
+}
+
 json::array MountsOf(const ServiceSpec& spec, const ContainerPlace& place) {
   const ContainerSpec& container = *spec.container;
   const std::string access = container.privileged ? "rw" : "ro";
@@ -128,7 +157,7 @@ json::array MountsOf(const ServiceSpec& spec, const ContainerPlace& place) {
                              {"nosuid", "noexec", "nodev", "mode=1777", fmt::format("size={}", shm)}));
   }
   for (const Mount& mount : spec.mounts) {
-    if (mount.kind != MountKind::kMemory) continue;
+    if (mount.kind != MountKind::kMemory || IsImageScratch(mount)) continue;
     std::vector<std::string> options{"nosuid", "nodev",
                                      fmt::format("mode={:o}", mount.mode != 0 ? mount.mode : 01777)};
     if (mount.size_bytes != 0) options.push_back(fmt::format("size={}", mount.size_bytes));
@@ -139,12 +168,17 @@ json::array MountsOf(const ServiceSpec& spec, const ContainerPlace& place) {
     if (mount.read_only) options.emplace_back("ro");
     mounts.push_back(MountOf(mount.target, "tmpfs", "tmpfs", options));
   }
-  for (const Bind& bind : place.binds)
-    mounts.push_back(
-        MountOf(bind.target, "bind", bind.source, {"rbind", "rprivate", bind.read_only ? "ro" : "rw"}));
+  json::array shared;  // they come last: a later mount below one would reach the box
+  for (const Bind& bind : place.binds) {
+    const std::string propagation = PropagationAt(spec, bind.target);
+    (propagation.ends_with("shared") ? shared : mounts)
+        .push_back(
+            MountOf(bind.target, "bind", bind.source, {"rbind", propagation, bind.read_only ? "ro" : "rw"}));
+  }
   for (const CdiMount& mount : place.given.mounts)
     mounts.push_back(
         MountOf(mount.target, mount.type.empty() ? "bind" : mount.type, mount.host, mount.options));
+  mounts.insert(mounts.end(), shared.begin(), shared.end());
   return mounts;
 }
 
@@ -227,7 +261,7 @@ json::object ProcessOf(const ServiceSpec& spec, const ContainerPlace& place) {
   std::vector<std::string> command = spec.command;
   if (container.init) command.insert(command.begin(), {kInitPath, "--init"});
   json::object process{
-      {"terminal", false},
+      {"terminal", place.terminal},
       {"user", std::move(user)},
       {"args", Texts(command)},
       {"env", Texts(EnvironmentOf(place))},
@@ -242,6 +276,7 @@ json::object ProcessOf(const ServiceSpec& spec, const ContainerPlace& place) {
 json::array Namespaces(const ContainerSpec& container, const ContainerPlace& place) {
   json::array namespaces{json::object{{"type", "mount"}}, json::object{{"type", "uts"}}};
   if (!container.host_pid) namespaces.push_back(json::object{{"type", "pid"}});
+  if (!container.host_cgroup) namespaces.push_back(json::object{{"type", "cgroup"}});
   if (!container.host_ipc) namespaces.push_back(json::object{{"type", "ipc"}});
   if (!place.network_namespace.empty())
     namespaces.push_back(json::object{{"type", "network"}, {"path", JsonText(place.network_namespace)}});
@@ -264,11 +299,7 @@ json::object Sysctls(const ContainerSpec& container, const ContainerPlace& place
 std::string OwnArchitecture() {
   utsname names;
   if (uname(&names) != 0) return {};
-  const std::string_view machine(names.machine);
-  if (machine == "x86_64") return "amd64";
-  if (machine == "aarch64") return "arm64";
-  if (machine == "riscv64" || machine == "ppc64le" || machine == "s390x") return std::string(machine);
-  return {};
+  return ArchitectureNamed(names.machine);
 }
 
 std::string RuntimeConfig(const ServiceSpec& spec, const ContainerPlace& place) {
@@ -288,6 +319,8 @@ std::string RuntimeConfig(const ServiceSpec& spec, const ContainerPlace& place) 
                       {"resources", ResourcesOf(spec, place)},
                       {"devices", std::move(devices)},
                       {"sysctl", Sysctls(container, place)}};
+  // The default of runc is rslave, which would cut every mount off from its peers on the box.
+  if (std::ranges::any_of(spec.mounts, IsSharedMount)) system["rootfsPropagation"] = "slave";
   if (!container.privileged) {
     system["maskedPaths"] = {"/proc/acpi",
                              "/proc/asound",
@@ -309,7 +342,7 @@ std::string RuntimeConfig(const ServiceSpec& spec, const ContainerPlace& place) 
                    {"process", ProcessOf(spec, place)},
                    {"root", json::object{{"path", JsonText(place.root)}, {"readonly", container.read_only}}},
                    {"hostname", JsonText(place.hostname)},
-                   {"mounts", MountsOf(spec, place)},
+                   {"mounts", WithTmpfsOnTop(MountsOf(spec, place))},
                    {"hooks", HooksOf(place.given)},
                    {"linux", std::move(system)}});
 }

@@ -62,6 +62,7 @@ struct ContainerPlace {
   std::uint64_t capabilities = ~std::uint64_t{0};  // that the agent can give, a bit for each
   std::uint64_t open_files = 0;                    // soft limit; 0: as the agent's
   std::uint64_t open_files_max = 0;                // hard limit
+  bool terminal = false;                           // it gets that of runc, which stays in the foreground
 };
 
 std::string RuntimeConfig(const ServiceSpec& spec, const ContainerPlace& place);

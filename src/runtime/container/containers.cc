@@ -14,14 +14,15 @@
 #include <algorithm>
 #include <fstream>
 
+#include "core/model/architecture.h"
 #include "core/model/mounts.h"
-#include "runtime/bundle/helper.h"
 #include "runtime/container/devices.h"
 #include "runtime/container/groups.h"
 #include "runtime/container/network_mounts.h"
 #include "runtime/container/ulimits.h"
 #include "runtime/container/users.h"
 #include "runtime/container/volumes.h"
+#include "runtime/os/run.h"
 
 namespace hs {
 namespace {
@@ -31,7 +32,8 @@ namespace fs = std::filesystem;
 constexpr std::size_t kOverlayMax = 4095;  // a page, with its end: mount(2)
 constexpr std::string_view kPath = "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
-std::string FindProgram(const char* name) {
+// Ignores PATH: every agent of a box must find the same program.
+std::string FindSystemProgram(const char* name) {
   for (const char* dir :
        {"/usr/bin/", "/usr/sbin/", "/usr/local/bin/", "/usr/local/sbin/", "/sbin/", "/bin/"}) {
     const std::string path = std::string(dir) + name;
@@ -87,7 +89,7 @@ std::string HostsOf(const ContainerSpec& spec, const std::string& hostname) {
 ContainerRunner::ContainerRunner(ContainerOptions options)
     : options_(std::move(options)),
       layers_(options_.data_dir / "layers", options_.unpack_layer),
-      runc_(FindProgram("runc")) {}
+      runc_(FindSystemProgram("runc")) {}
 
 std::string ContainerRunner::WhyNot() const {
   if (geteuid() != 0)
@@ -111,10 +113,9 @@ std::vector<Digest> ContainerRunner::LayersOf(const ServiceSpec& spec) {
 }
 
 // Relative to the directory of layers, from where the shim mounts it.
-std::string ContainerRunner::OverlayOf(ReplicaId id, const std::vector<Digest>& layers) const {
+std::string ContainerRunner::OverlayOf(ReplicaId id, const std::vector<std::string>& folders) const {
   std::string lower;
-  for (auto at = layers.rbegin(); at != layers.rend(); ++at)
-    lower += (lower.empty() ? "" : ":") + LayerStore::NameOf(*at);
+  for (const std::string& folder : folders) lower += (lower.empty() ? "" : ":") + folder;
   const std::string dir = fmt::format("../replicas/{:016x}", id.value);
   return fmt::format("lowerdir={0},upperdir={1}/upper,workdir={1}/overlay,userxattr", lower, dir);
 }
@@ -124,13 +125,14 @@ Result<PreparedContainer> ContainerRunner::Prepare(const fs::path& dir, ReplicaI
   if (const std::string why = WhyNot(); !why.empty()) return Fail(Reaction::kRefuse, why);
   const ContainerSpec& container = *spec.container;
   const std::vector<Digest> layers = LayersOf(spec);
-  if (layers.empty())
+  if (std::ranges::count(container.layers, OwnArchitecture(), &ImageLayers::architecture) == 0)
     return BadInput(
         fmt::format("image {} is not for this box, which is {}", container.image, OwnArchitecture()));
-  if (layers.size() > kLayersMax)
-    return BadInput(fmt::format("image {} has {} layers, at most {} can be stacked", container.image,
-                                layers.size(), kLayersMax));
-  if (auto ensured = layers_.Ensure(layers); !ensured) return std::unexpected(ensured.error());
+  if (auto ensured = layers_.Ensure(layers); !ensured)
+    return Fail(ensured.error().reaction,
+                fmt::format("image {}: {}", container.image, ensured.error().message));
+  const auto folders = layers_.FoldersOf(layers);
+  if (!folders) return std::unexpected(folders.error());
 
   std::error_code error;
   fs::remove_all(dir / "runc", error);  // of an earlier run
@@ -141,10 +143,10 @@ Result<PreparedContainer> ContainerRunner::Prepare(const fs::path& dir, ReplicaI
   if (error) return Fail(Reaction::kRetryLater, fmt::format("{}: {}", dir.string(), error.message()));
 
   PreparedContainer prepared;
-  prepared.overlay = OverlayOf(id, layers);
+  prepared.overlay = OverlayOf(id, *folders);
   if (prepared.overlay.size() > kOverlayMax) return BadInput("the image has too many layers");
   std::vector<fs::path> from_top{dir / "upper"};
-  for (auto at = layers.rbegin(); at != layers.rend(); ++at) from_top.push_back(layers_.Path(*at));
+  for (const std::string& folder : *folders) from_top.push_back(layers_.directory() / folder);
   auto user = UserOf(from_top, spec.user, container.groups);
   if (!user) return std::unexpected(user.error());
   prepared.place.user = *std::move(user);
@@ -189,7 +191,7 @@ ContainerNetwork ContainerRunner::NamesOf(ReplicaId id, const ServiceSpec& spec)
 
 Result<void> ContainerRunner::CopyFromImage(const std::string& overlay, const std::string& target,
                                             const fs::path& into) const {
-  return RunBundleHelper(options_.shim, {"--copy", layers_.directory(), overlay, target, into}, -1);
+  return RunChecked({options_.shim, "--copy", layers_.directory(), overlay, target, into});
 }
 
 Result<ContainerRunner::Launch> ContainerRunner::LaunchOf(const fs::path& dir, ReplicaId id,
@@ -208,7 +210,8 @@ Result<ContainerRunner::Launch> ContainerRunner::LaunchOf(const fs::path& dir, R
     place.open_files_max = std::max<std::uint64_t>(files.rlim_max, place.open_files);
   }
   const TemplateValues names = NamesIn(spec, id);
-  for (const auto& [name, value] : spec.environment)
+  ServiceSpec own = AsVariant(spec, OwnArchitecture());
+  for (const auto& [name, value] : own.environment)
     place.environment.push_back(name + "=" + FillTemplates(value, names));
   if (!Has(place.environment, "PATH")) place.environment.emplace_back(kPath);
   if (!Has(place.environment, "HOME")) place.environment.push_back("HOME=" + place.user.home);
@@ -229,9 +232,8 @@ Result<ContainerRunner::Launch> ContainerRunner::LaunchOf(const fs::path& dir, R
   if (!written) return std::unexpected(written.error());
   if (container.init) binds.push_back({options_.shim, kInitPath, true});
   place.binds.insert(place.binds.begin(), binds.begin(), binds.end());  // a mount of the service hides them
-  ServiceSpec given = spec;
-  given.ulimits = WithinReach(spec.ulimits, (place.capabilities >> CAP_SYS_RESOURCE & 1) != 0);
-  written = WriteWhole(dir / "config.json", RuntimeConfig(given, place));
+  own.ulimits = WithinReach(spec.ulimits, (place.capabilities >> CAP_SYS_RESOURCE & 1) != 0);
+  written = WriteWhole(dir / "config.json", RuntimeConfig(own, place));
   if (!written) return std::unexpected(written.error());
 
   Launch launch;
@@ -256,6 +258,8 @@ Result<ContainerRunner::Launch> ContainerRunner::LaunchOf(const fs::path& dir, R
   launch.environment = {std::string(kPath), "HOMEOSTAT_REPLICA=" + replica,
                         "HOMEOSTAT_OVERLAY=" + prepared.overlay};
   if (!prepared.mounts.empty()) launch.environment.push_back("HOMEOSTAT_MOUNTS=" + prepared.mounts);
+  if (const std::string shared = SharedOrders(spec); !shared.empty())
+    launch.environment.push_back("HOMEOSTAT_SHARED=" + shared);
   if (container.tty) launch.environment.emplace_back("HOMEOSTAT_STDIN=open");
   return launch;
 }
@@ -263,9 +267,10 @@ Result<ContainerRunner::Launch> ContainerRunner::LaunchOf(const fs::path& dir, R
 Result<std::string> ContainerRunner::UserIn(const fs::path& dir, const ServiceSpec& spec,
                                             const std::string& user) const {
   if (user.empty()) return user;
-  const std::vector<Digest> layers = LayersOf(spec);
+  const auto folders = layers_.FoldersOf(LayersOf(spec));
+  if (!folders) return std::unexpected(folders.error());
   std::vector<fs::path> from_top{dir / "upper"};
-  for (auto at = layers.rbegin(); at != layers.rend(); ++at) from_top.push_back(layers_.Path(*at));
+  for (const std::string& folder : *folders) from_top.push_back(layers_.directory() / folder);
   const auto found = UserOf(from_top, user, {});
   if (!found) return std::unexpected(found.error());
   return fmt::format("{}:{}", found->uid, found->gid);

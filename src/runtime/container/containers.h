@@ -44,7 +44,7 @@ struct ContainerOptions {
   NodeId node;
   std::string node_name;
   LayerStore::Unpack unpack_layer;
-  LayerStore::Unpack unpack;  // bundles
+  std::function<Result<void>(const Digest&, const std::filesystem::path& into)> unpack;  // bundles
   OpenSecretDoc open_secret;
   AttachContainer attach;  // empty: all share the box's network
   bool allow_host_paths = false;
@@ -103,7 +103,7 @@ class ContainerRunner {
 
  private:
   TemplateValues NamesIn(const ServiceSpec& spec, ReplicaId id) const;
-  std::string OverlayOf(ReplicaId id, const std::vector<Digest>& layers) const;
+  std::string OverlayOf(ReplicaId id, const std::vector<std::string>& folders) const;
   Result<void> CopyFromImage(const std::string& overlay, const std::string& target,
                              const std::filesystem::path& into) const;
 

@@ -68,9 +68,9 @@ TEST_F(ContainerDiskTest, ALayerIsUnpackedOnceAndAppearsWhole) {
   fs::create_directories(root_ / "layers/.new-left");
   int unpacked = 0;
   bool works = false;
-  LayerStore store(root_ / "layers", [&](const Digest&, const fs::path& into) -> Result<void> {
+  LayerStore store(root_ / "layers", [&](const Digest&, const LayerTask& task) -> Result<void> {
     ++unpacked;
-    Write(into / "file", "x");
+    Write(task.into / "file", "x");
     if (!works) return BadInput("it is damaged");
     return {};
   });
@@ -92,10 +92,72 @@ TEST_F(ContainerDiskTest, ALayerIsUnpackedOnceAndAppearsWhole) {
   EXPECT_TRUE(fs::is_empty(root_ / "layers"));
 }
 
+// Layer 0xb0 uses /tmp without an entry for it, and layer 0xa1 has a /tmp with mode 1777.
+class LayerStackTest : public ContainerDiskTest {
+ protected:
+  Result<void> Unpack(const Digest& digest, const LayerTask& task) {
+    if (!has_archives_) return BadInput("it is gone");
+    done_.push_back(task.Words()[0] + " " + digest.Hex().substr(0, 2));
+    if (digest == Named(0xb0) && !task.needs.empty()) Write(task.needs, std::string("ptmp\0", 5));
+    if (digest == Named(0xa1)) {
+      fs::create_directory(task.into / "tmp");
+      fs::permissions(task.into / "tmp", fs::perms(01777));
+    }
+    return {};
+  }
+
+  std::vector<std::string> done_;
+  bool has_archives_ = true;
+  LayerStore store_{root_ / "layers",
+                    [this](const Digest& digest, const LayerTask& task) { return Unpack(digest, task); }};
+  const std::vector<Digest> dependent_{Named(0xa1), Named(0xb0)};
+  const std::string alone_ = LayerStore::NameOf(Named(0xb0));
+};
+
+TEST_F(LayerStackTest, ALayerIsSharedWhereItsNeedsHoldAndAppliedOnTopElsewhere) {
+  for (int round = 0; round < 2; ++round) {
+    ASSERT_TRUE(store_.Ensure({Named(0xa2), Named(0xb0)}));
+    ASSERT_TRUE(store_.Ensure({Named(0xa3), Named(0xb0)}));
+    EXPECT_EQ(store_.HasAll(dependent_), round == 1);
+    ASSERT_TRUE(store_.Ensure(dependent_));
+  }
+  EXPECT_THAT(done_, ElementsAre("layer a2", "layer b0", "layer a3", "layer a1", "apply b0"));
+  EXPECT_EQ(store_.FoldersOf({Named(0xa3), Named(0xb0)})->front(), alone_);
+  EXPECT_NE(store_.FoldersOf(dependent_)->front(), alone_);
+}
+
+TEST_F(LayerStackTest, WhatWasAppliedOnTopGoesWithAnyLayerOfItsStack) {
+  for (const bool at_start : {false, true}) {
+    ASSERT_TRUE(store_.Ensure(dependent_));
+    const fs::path folder = store_.directory() / store_.FoldersOf(dependent_)->front();
+    store_.KeepOnly([&] { return dependent_; });
+    EXPECT_TRUE(store_.HasAll(dependent_));
+    if (at_start) store_.KeepOnly([] { return std::vector<Digest>{Named(0xb0)}; });
+    if (!at_start) store_.Remove(Named(0xa1));
+    EXPECT_FALSE(fs::exists(folder));
+    store_.Remove(Named(0xb0));
+    EXPECT_TRUE(fs::is_empty(store_.directory()));
+  }
+}
+
+TEST_F(LayerStackTest, AFolderWithoutNeedsServesUntilTheyAreReadAndStaysAsItIs) {
+  ASSERT_TRUE(store_.Ensure({Named(0xa1)}));
+  Write(store_.Path(Named(0xb0)) / "tmp/file", "in use");
+  has_archives_ = false;
+  ASSERT_TRUE(store_.Ensure(dependent_));
+  EXPECT_EQ(store_.FoldersOf(dependent_)->front(), alone_);
+  has_archives_ = true;
+  ASSERT_TRUE(store_.Ensure(dependent_));
+  EXPECT_THAT(done_, ElementsAre("layer a1", "needs b0", "apply b0"));
+  EXPECT_NE(store_.FoldersOf(dependent_)->front(), alone_);
+  store_.KeepOnly([&] { return dependent_; });
+  EXPECT_EQ(Read(store_.Path(Named(0xb0)) / "tmp/file"), "in use");
+}
+
 TEST_F(ContainerDiskTest, ALayerThatHangsHoldsUpNoOther) {
   std::promise<void> released;
   const std::shared_future<void> end = released.get_future().share();
-  LayerStore store(root_ / "layers", [&](const Digest& digest, const fs::path&) -> Result<void> {
+  LayerStore store(root_ / "layers", [&](const Digest& digest, const LayerTask&) -> Result<void> {
     if (digest == Named(0xab)) end.wait();
     return {};
   });

@@ -1,15 +1,20 @@
 #include "runtime/container/layers.h"
 
-#include <fcntl.h>
+#include <errno.h>
 #include <fmt/format.h>
-#include <unistd.h>
+#include <openssl/sha.h>
+#include <string.h>
+#include <sys/xattr.h>
 
 #include <algorithm>
+#include <fstream>
+#include <iterator>
 #include <set>
 #include <string>
 #include <utility>
 
 #include "runtime/bundle/wet_sign.h"
+#include "runtime/container/stacked_tree.h"
 
 namespace hs {
 namespace {
@@ -17,9 +22,83 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr std::size_t kNameDigits = 28;
-constexpr std::string_view kDraft = ".new-";
-constexpr std::string_view kOld = ".old-";
-constexpr std::string_view kWet = ".wet-";
+// Before a folder's name.
+const std::string kDraft = ".new-";
+const std::string kOld = ".old-";
+const std::string kWet = ".wet-";
+const std::string kNeeds = ".needs-";
+const std::string kStack = ".stack-";
+const std::string kNoLayers = "empty";  // overlayfs wants a lower folder
+
+std::unexpected<Error> LayerDiskError(const fs::path& path, int error) {
+  return Fail(Reaction::kRetryLater, fmt::format("{}: {}", path.string(), strerror(error)));
+}
+
+std::unexpected<Error> InLayer(const Digest& digest, const Error& error) {
+  return Fail(error.reaction, fmt::format("layer {}: {}", digest.Short(), error.message));
+}
+
+bool IsOnDisk(const fs::path& path) {
+  std::error_code unknown;
+  return fs::exists(path, unknown);
+}
+
+std::string NameOfStack(std::span<const Digest> layers) {
+  std::string all = "stack";
+  for (const Digest& layer : layers) all += layer.Hex();
+  Digest digest;
+  SHA256(reinterpret_cast<const unsigned char*>(all.data()), all.size(), digest.bytes.data());
+  return LayerStore::NameOf(digest);
+}
+
+std::vector<std::string> NamesInStack(const fs::path& file) {
+  std::ifstream names(file);
+  return {std::istream_iterator<std::string>(names), {}};
+}
+
+// overlayfs refuses a folder that is named twice. Its highest place hides all that its lower places add.
+void StackFolder(std::vector<std::string>& folders, const std::string& name) {
+  std::erase(folders, name);
+  folders.push_back(name);
+}
+
+bool IsPlainFolder(const StackedFile& file) {
+  if (file.info.st_mode != (S_IFDIR | 0755) || file.info.st_uid != 0 || file.info.st_gid != 0) return false;
+  char keys[4096];
+  const ssize_t size = listxattr(file.ProcPath().c_str(), keys, sizeof keys);
+  for (ssize_t at = 0; at < size; at += static_cast<ssize_t>(strlen(keys + at)) + 1) {
+    const std::string_view key(keys + at);
+    if (key.starts_with("user.") && !key.starts_with("user.overlay.")) return false;
+  }
+  return size >= 0;
+}
+
+Result<bool> NeedsHold(const fs::path& needs, const std::vector<std::string>& below) {
+  std::ifstream records(needs, std::ios::binary);
+  if (!records) return LayerDiskError(needs, errno);
+  std::vector<fs::path> from_top;
+  for (auto at = below.rbegin(); at != below.rend(); ++at) from_top.push_back(needs.parent_path() / *at);
+  std::string absent = "/";  // nothing below it needs a look
+  for (std::string record; std::getline(records, record, '\0');) {
+    const auto need = static_cast<LayerNeed>(record[0]);
+    if (need != LayerNeed::kPlainFolder && need != LayerNeed::kFolder && need != LayerNeed::kNothing)
+      return false;
+    const std::string path = record.substr(1);
+    std::optional<StackedFile> lower;
+    if (!path.starts_with(absent)) {
+      auto found = FindInLayers(from_top, path, StackedLinks::kNotFollowed);
+      if (!found) return std::unexpected(found.error());
+      lower = *std::move(found);
+      if (!lower) absent = path + "/";
+    }
+    const bool holds = need == LayerNeed::kFolder
+                           ? lower && S_ISDIR(lower->info.st_mode)
+                           : !lower || (need == LayerNeed::kPlainFolder && IsPlainFolder(*lower));
+    if (!holds) return false;
+  }
+  if (records.bad()) return LayerDiskError(needs, errno);
+  return true;
+}
 
 }  // namespace
 
@@ -38,39 +117,134 @@ LayerStore::LayerStore(fs::path directory, Unpack unpack)
 
 std::string LayerStore::NameOf(const Digest& digest) { return digest.Hex().substr(0, kNameDigits); }
 
+Result<std::string> LayerStore::FolderOf(std::span<const Digest> layers,
+                                         const std::vector<std::string>& below) const {
+  const std::string alone = NameOf(layers.back());
+  // Version 0.2 wrote no needs.
+  if (!IsOnDisk(directory_ / (kNeeds + alone))) return alone;
+  const auto hold = NeedsHold(directory_ / (kNeeds + alone), below);
+  if (!hold) return std::unexpected(hold.error());
+  return *hold ? alone : NameOfStack(layers);
+}
+
+Result<std::vector<std::string>> LayerStore::FoldersOf(const std::vector<Digest>& layers) const {
+  if (layers.empty()) return std::vector{kNoLayers};
+  std::vector<std::string> folders;
+  for (std::size_t count = 1; count <= layers.size(); ++count) {
+    const auto name = FolderOf(std::span(layers).first(count), folders);
+    if (!name) return std::unexpected(name.error());
+    // A replica that version 0.2 started runs on the layer alone.
+    StackFolder(folders, IsOnDisk(directory_ / *name) ? *name : NameOf(layers[count - 1]));
+  }
+  std::ranges::reverse(folders);
+  return folders;
+}
+
 bool LayerStore::HasAll(const std::vector<Digest>& layers) const {
-  std::error_code error;
-  return std::ranges::all_of(layers, [&](const Digest& digest) { return fs::exists(Path(digest), error); });
+  std::vector<std::string> folders;
+  for (std::size_t count = 1; count <= layers.size(); ++count) {
+    if (!IsOnDisk(directory_ / (kNeeds + NameOf(layers[count - 1])))) return false;
+    const auto name = FolderOf(std::span(layers).first(count), folders);
+    if (!name || !IsOnDisk(directory_ / *name)) return false;
+    StackFolder(folders, *name);
+  }
+  return true;
 }
 
 Result<void> LayerStore::Ensure(const std::vector<Digest>& layers) {
-  for (const Digest& digest : layers) {
-    if (auto done = EnsureOne(digest); !done) return done;
+  if (layers.empty()) {
+    std::error_code error;
+    fs::create_directories(directory_ / kNoLayers, error);
+    if (error) return LayerDiskError(directory_, error.value());
+  }
+  std::vector<std::string> folders;
+  for (std::size_t count = 1; count <= layers.size(); ++count) {
+    const auto stack = std::span(layers).first(count);
+    if (auto alone = EnsureAlone(stack, folders); !alone) return InLayer(stack.back(), alone.error());
+    const auto name = FolderOf(stack, folders);
+    if (!name) return InLayer(stack.back(), name.error());
+    if (*name != NameOf(stack.back())) {
+      if (auto applied = EnsureOnTop(stack, folders); !applied) return InLayer(stack.back(), applied.error());
+    }
+    StackFolder(folders, *name);
+    if (folders.size() > kLayersMax)
+      return BadInput(fmt::format("it has {} layers, at most {} can be stacked", layers.size(), kLayersMax));
   }
   return {};
 }
 
-Result<void> LayerStore::EnsureOne(const Digest& digest) {
-  std::error_code error;
-  const fs::path path = Path(digest);
-  const BusyNames::Hold own = unpacking_.Take(NameOf(digest));
-  if (fs::exists(path, error)) return {};
-  const fs::path draft = directory_ / (std::string(kDraft) + NameOf(digest));
-  fs::remove_all(draft, error);
-  fs::create_directories(draft, error);
-  // The root of what a container sees, if the layer does not say otherwise: any user may enter it.
-  if (!error) fs::permissions(draft, static_cast<fs::perms>(0755), error);
-  if (error) return Fail(Reaction::kRetryLater, fmt::format("{}: {}", draft.string(), error.message()));
-  if (auto unpacked = unpack_(digest, draft); !unpacked) {
-    fs::remove_all(draft, error);
-    return Fail(unpacked.error().reaction,
-                fmt::format("layer {}: {}", digest.Short(), unpacked.error().message));
+// Afterwards its needs are known, and where they hold its folder is there.
+Result<void> LayerStore::EnsureAlone(std::span<const Digest> layers, const std::vector<std::string>& below) {
+  const std::string name = NameOf(layers.back());
+  const BusyNames::Hold own = unpacking_.Take(name);
+  const fs::path needs = directory_ / (kNeeds + name);
+  const bool is_unpacked = IsOnDisk(directory_ / name);
+  if (IsOnDisk(needs)) {
+    const auto hold = is_unpacked ? Result<bool>(false) : NeedsHold(needs, below);
+    if (!hold) return std::unexpected(hold.error());
+    if (!*hold) return {};
   }
-  const WetSign wet(directory_ / (std::string(kWet) + NameOf(digest)));
-  if (auto hung = wet.Hang(true); !hung) return hung;
-  fs::rename(draft, path, error);
-  if (error) return Fail(Reaction::kRetryLater, fmt::format("{}: {}", path.string(), error.message()));
+  const LayerTask task{.kind = is_unpacked ? LayerTask::Kind::kNeedsOnly : LayerTask::Kind::kAlone,
+                       .into = directory_ / (kDraft + name),
+                       .needs = directory_ / (kDraft + name + kNeeds)};
+  const auto unpack = [&]() -> Result<void> {
+    if (auto made = MakeDraft(name); !made) return made;
+    if (!std::ofstream(task.needs)) return LayerDiskError(task.needs, errno);
+    if (auto unpacked = unpack_(layers.back(), task); !unpacked) return unpacked;
+    if (rename(task.needs.c_str(), needs.c_str()) != 0) return LayerDiskError(needs, errno);
+    const auto hold = NeedsHold(needs, below);
+    if (!hold) return std::unexpected(hold.error());
+    return *hold && !is_unpacked ? KeepDraft(name) : Result<void>();
+  };
+  Result<void> done = unpack();
+  RemoveDraft(name);
+  // What version 0.2 unpacked serves as it is while its archive cannot be read.
+  if (is_unpacked) return {};
+  return done;
+}
+
+Result<void> LayerStore::EnsureOnTop(std::span<const Digest> layers, const std::vector<std::string>& below) {
+  const std::string name = NameOfStack(layers);
+  const BusyNames::Hold own = unpacking_.Take(name);
+  const fs::path stack = directory_ / (kStack + name);
+  if (IsOnDisk(directory_ / name)) return {};
+  // First, so that Remove of a lower layer finds it. The helper's sync covers it.
+  std::ofstream names(stack);
+  for (const Digest& layer : layers) names << NameOf(layer) << '\n';
+  names.close();
+  Result<void> done = names ? MakeDraft(name) : LayerDiskError(stack, errno);
+  if (done)
+    done = unpack_(layers.back(),
+                   {.kind = LayerTask::Kind::kOnTop, .into = directory_ / (kDraft + name), .below = below});
+  if (done) done = KeepDraft(name);
+  RemoveDraft(name);
+  std::error_code ignored;
+  if (!done) fs::remove(stack, ignored);
+  return done;
+}
+
+Result<void> LayerStore::MakeDraft(const std::string& name) const {
+  RemoveDraft(name);
+  const fs::path draft = directory_ / (kDraft + name);
+  std::error_code error;
+  fs::create_directories(draft, error);
+  if (!error) fs::permissions(draft, static_cast<fs::perms>(0755), error);
+  if (error) return LayerDiskError(draft, error.value());
   return {};
+}
+
+Result<void> LayerStore::KeepDraft(const std::string& name) const {
+  if (auto hung = WetSign(directory_ / (kWet + name)).Hang(true); !hung) return hung;
+  std::error_code error;
+  fs::rename(directory_ / (kDraft + name), directory_ / name, error);
+  if (error) return LayerDiskError(directory_ / name, error.value());
+  return {};
+}
+
+void LayerStore::RemoveDraft(const std::string& name) const {
+  std::error_code ignored;
+  for (const char* suffix : {"", kLayerWorkSuffix, kNeeds.c_str()})
+    fs::remove_all(directory_ / (kDraft + name + suffix), ignored);
 }
 
 void LayerStore::Settle() {
@@ -84,25 +258,48 @@ void LayerStore::Settle() {
 
 void LayerStore::KeepOnly(const std::function<std::vector<Digest>()>& wanted) {
   const auto all = unpacking_.TakeAll();
-  std::set<std::string> names;
+  std::set<std::string> names{kNoLayers};
   for (const Digest& digest : wanted()) names.insert(NameOf(digest));
+  const auto is_wanted = [&](const std::string& name) { return names.contains(name); };
   std::error_code error;
   std::vector<fs::path> surplus;
   for (fs::directory_iterator it(directory_, error), end; !error && it != end; it.increment(error)) {
-    const std::string name = it->path().filename();
-    if (!names.contains(name.starts_with(kWet) ? name.substr(kWet.size()) : name))
+    std::string name = it->path().filename();
+    for (const std::string& prefix : {kWet, kNeeds, kStack}) {
+      if (name.starts_with(prefix)) name.erase(0, prefix.size());
+    }
+    if (is_wanted(name)) continue;
+    const fs::path stack = directory_ / (kStack + name);
+    if (!IsOnDisk(stack) || !std::ranges::all_of(NamesInStack(stack), is_wanted))
       surplus.push_back(it->path());
   }
-  for (const fs::path& path : surplus) fs::remove_all(path, error);
+  for (const fs::path& path : surplus) {
+    // A folder that is half removed must not keep its name.
+    const fs::path old = directory_ / (kOld + path.filename().string());
+    fs::rename(path, old, error);
+    fs::remove_all(error ? path : old, error);
+  }
 }
 
 void LayerStore::Remove(const Digest& digest) {
-  const BusyNames::Hold own = unpacking_.Take(NameOf(digest));
+  RemoveFolder(NameOf(digest));
   std::error_code error;
-  const fs::path old = directory_ / (std::string(kOld) + NameOf(digest));
-  WetSign(directory_ / (std::string(kWet) + NameOf(digest))).Remove();
-  fs::rename(Path(digest), old, error);
+  std::vector<std::string> above;
+  for (fs::directory_iterator it(directory_, error), end; !error && it != end; it.increment(error)) {
+    const std::string name = it->path().filename();
+    if (name.starts_with(kStack) && std::ranges::count(NamesInStack(it->path()), NameOf(digest)) > 0)
+      above.push_back(name.substr(kStack.size()));
+  }
+  for (const std::string& name : above) RemoveFolder(name);
+}
+
+void LayerStore::RemoveFolder(const std::string& name) {
+  const BusyNames::Hold own = unpacking_.Take(name);
+  std::error_code error;
+  const fs::path old = directory_ / (kOld + name);
+  fs::rename(directory_ / name, old, error);
   if (!error) fs::remove_all(old, error);
+  for (const std::string& prefix : {kWet, kNeeds, kStack}) fs::remove(directory_ / (prefix + name), error);
 }
 
 }  // namespace hs

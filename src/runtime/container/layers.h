@@ -1,22 +1,27 @@
-// Layers of images, each unpacked once for all containers of this box: DATA/layers/<first 28 hex digits of
-// its digest>.
+// Layers of images, unpacked once for all containers of this box, in DATA/layers.
 //
-// Invariant: a layer has its name only when it is complete. Until the disk has all of it, a sign hangs beside it
-// (wet_sign.h). What an agent or a loss of power left half-done is removed by the next agent. The names are short because the kernel takes 4096 bytes for all layers of a
-// container, of which there may be 127.
+// A layer is unpacked alone into NAME, the first 28 hex digits of its digest, and all images share it. .needs-NAME says
+// what it assumes about lower layers (layer_task.h). In an image where that does not hold, it is applied on top of them.
+// That folder's name comes from all digests up to the layer, and .stack-NAME lists them: it goes with any of them.
+//
+// Invariant: a folder has its name only when it is complete, and never changes. Until the disk has all of it, a sign hangs
+// beside it (wet_sign.h). What an agent or a loss of power left half-done is removed by the next agent. The names are short
+// because the kernel takes 4096 bytes for all layers of a container, of which there may be 127.
 //
 // Any thread may call; two that want the same layer wait for one another, others do not. It does not decide what may be
-// removed.
+// removed. Every list of layers is that of an image, or its beginning: the lowest first.
 #pragma once
 
 #include <filesystem>
 #include <functional>
+#include <span>
 #include <string>
 #include <vector>
 
 #include "base/ids.h"
 #include "base/result.h"
 #include "runtime/bundle/busy_names.h"
+#include "runtime/bundle/layer_task.h"
 
 namespace hs {
 
@@ -24,7 +29,7 @@ inline constexpr std::size_t kLayersMax = 127;
 
 class LayerStore {
  public:
-  using Unpack = std::function<Result<void>(const Digest&, const std::filesystem::path& into)>;
+  using Unpack = std::function<Result<void>(const Digest&, const LayerTask&)>;
 
   LayerStore(std::filesystem::path directory, Unpack unpack);
 
@@ -34,6 +39,8 @@ class LayerStore {
 
   bool HasAll(const std::vector<Digest>& layers) const;
   Result<void> Ensure(const std::vector<Digest>& layers);
+  // What overlayfs stacks after Ensure: at least one name, the topmost first.
+  Result<std::vector<std::string>> FoldersOf(const std::vector<Digest>& layers) const;
   // Waits until the disk has all that was unpacked.
   void Settle();
   // Removes all others than those. Asked while nothing is unpacked.
@@ -42,11 +49,19 @@ class LayerStore {
   void Remove(const Digest& digest);
 
  private:
-  Result<void> EnsureOne(const Digest& digest);
+  // These are about the last of `layers`. `below`: the folders of the others, the lowest first.
+  Result<std::string> FolderOf(std::span<const Digest> layers, const std::vector<std::string>& below) const;
+  Result<void> EnsureAlone(std::span<const Digest> layers, const std::vector<std::string>& below);
+  Result<void> EnsureOnTop(std::span<const Digest> layers, const std::vector<std::string>& below);
+
+  Result<void> MakeDraft(const std::string& name) const;
+  Result<void> KeepDraft(const std::string& name) const;
+  void RemoveDraft(const std::string& name) const;
+  void RemoveFolder(const std::string& name);
 
   std::filesystem::path directory_;
   Unpack unpack_;
-  BusyNames unpacking_;  // by NameOf
+  BusyNames unpacking_;  // names of folders
 };
 
 }  // namespace hs

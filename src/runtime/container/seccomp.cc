@@ -48,6 +48,10 @@ constexpr std::string_view kAllowed =
     "ugetrlimit umask uname unlink unlinkat utime utimensat utimensat_time64 utimes vfork wait4 waitid "
     "waitpid write writev ";
 
+// Programs for 32-bit ARM do not start without set_tls.
+constexpr std::string_view kAllowedOnArm =
+    "arm_fadvise64_64 arm_sync_file_range breakpoint cacheflush set_tls sync_file_range2";
+
 struct Gate {
   std::string_view capability;
   std::string_view calls;
@@ -104,6 +108,7 @@ json::array Architectures(std::string_view architecture) {
 json::object SeccompFor(const std::set<std::string>& capabilities, std::string_view architecture) {
   json::array rules;
   rules.push_back(Allow(Names(kAllowed)));
+  if (architecture.starts_with("arm")) rules.push_back(Allow(Names(kAllowedOnArm)));
   for (const Gate& gate : kGates) {
     if (capabilities.contains(std::string(gate.capability))) rules.push_back(Allow(Names(gate.calls)));
   }

@@ -15,7 +15,7 @@
 
 #include "core/volumes/paths.h"
 #include "runtime/bundle/bundle.h"
-#include "runtime/process/spawn.h"
+#include "runtime/os/fd.h"
 
 namespace hs {
 namespace {

@@ -21,7 +21,7 @@
 #include "api/json.h"
 #include "core/volumes/seed_merge.h"
 #include "runtime/container/seed_files.h"
-#include "runtime/process/spawn.h"
+#include "runtime/os/fd.h"
 
 namespace hs {
 namespace {
@@ -325,6 +325,10 @@ Result<void> RecordSeed(const Mount& mount, const VolumePlace& place) {
   records.KeepListsOf(seeds);
   if (auto recorded = records.Record(seeds); !recorded) return recorded;
   return ReplaceFile(records.report(), json::serialize(ReportOf(mount.content, {}, 0)));
+}
+
+bool HasSeedRecord(const fs::path& data_dir, const std::string& volume) {
+  return !SeedRecords(data_dir, volume).Recorded().empty();
 }
 
 Result<void> UpdateFromSeed(const Mount& mount, const VolumePlace& place) {

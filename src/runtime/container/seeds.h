@@ -27,6 +27,8 @@ Result<void> UnpackSeed(const Mount& mount, const VolumePlace& place, const std:
 // Notes that a new volume has the mount's seed.
 Result<void> RecordSeed(const Mount& mount, const VolumePlace& place);
 
+bool HasSeedRecord(const std::filesystem::path& data_dir, const std::string& volume);
+
 // Merges the mount's seed into a volume that has content.
 Result<void> UpdateFromSeed(const Mount& mount, const VolumePlace& place);
 

@@ -1,15 +1,17 @@
 #include "runtime/container/users.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <fmt/format.h>
-#include <linux/openat2.h>
+#include <string.h>
 #include <sys/stat.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 
 #include <charconv>
 #include <optional>
 #include <sstream>
+
+#include "runtime/container/stacked_tree.h"
 
 namespace hs {
 namespace {
@@ -18,28 +20,19 @@ constexpr std::size_t kFileMax = 4 << 20;
 
 using Rows = std::vector<std::vector<std::string>>;
 
-// The file as the container sees it. Links in it lead no further than its layer.
-std::string ReadInLayers(const std::vector<std::filesystem::path>& layers, const char* name) {
-  for (const std::filesystem::path& layer : layers) {
-    const int root = open(layer.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC);
-    open_how how{};
-    how.flags = O_RDONLY | O_NONBLOCK | O_CLOEXEC;
-    how.resolve = RESOLVE_IN_ROOT;
-    const int fd = static_cast<int>(syscall(SYS_openat2, root, name, &how, sizeof how));
-    const int failure = errno;
-    if (root >= 0) close(root);
-    if (fd < 0 && (failure == ENXIO || failure == ENODEV)) return {};  // removed by this layer
-    if (fd < 0) continue;
-    std::string text;
-    struct stat info;
-    char chunk[16384];
-    ssize_t got = fstat(fd, &info) == 0 && S_ISREG(info.st_mode) ? 1 : 0;
-    while (got > 0 && text.size() < kFileMax && (got = read(fd, chunk, sizeof chunk)) > 0)
-      text.append(chunk, static_cast<std::size_t>(got));
-    close(fd);
-    return text;
-  }
-  return {};
+// The file as the container sees it; empty where it has none.
+Result<std::string> ReadInLayers(const std::vector<std::filesystem::path>& layers, const char* name) {
+  const auto found = FindInLayers(layers, name, StackedLinks::kFollowed);
+  if (!found) return std::unexpected(found.error());
+  std::string text;
+  if (!*found || !S_ISREG((*found)->info.st_mode)) return text;
+  const Fd file(open((*found)->ProcPath().c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC));
+  char chunk[16384];
+  ssize_t got = file ? 1 : -1;
+  while (got > 0 && text.size() < kFileMax && (got = read(file.get(), chunk, sizeof chunk)) > 0)
+    text.append(chunk, static_cast<std::size_t>(got));
+  if (got < 0) return Fail(Reaction::kRetryLater, fmt::format("the image's /{}: {}", name, strerror(errno)));
+  return text;
 }
 
 // Of /etc/passwd or /etc/group.
@@ -83,8 +76,12 @@ Result<gid_t> GroupOf(const Rows& groups, const std::string& word) {
 
 Result<ContainerUser> UserOf(const std::vector<std::filesystem::path>& layers, const std::string& user,
                              const std::vector<std::string>& groups) {
-  const Rows people = RowsOf(ReadInLayers(layers, "etc/passwd"), 6);
-  const Rows group_rows = RowsOf(ReadInLayers(layers, "etc/group"), 3);
+  const auto passwd = ReadInLayers(layers, "etc/passwd");
+  if (!passwd) return std::unexpected(passwd.error());
+  const auto group_file = ReadInLayers(layers, "etc/group");
+  if (!group_file) return std::unexpected(group_file.error());
+  const Rows people = RowsOf(*passwd, 6);
+  const Rows group_rows = RowsOf(*group_file, 3);
   const std::size_t colon = user.find(':');
   const std::string name = user.empty() ? "0" : user.substr(0, colon);
   ContainerUser result;

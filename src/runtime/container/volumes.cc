@@ -9,9 +9,13 @@
 #include <algorithm>
 #include <cstdio>
 #include <fstream>
+#include <sstream>
 #include <system_error>
 
+#include "core/volumes/mount_changes.h"
 #include "core/volumes/paths.h"
+#include "core/volumes/shared_mounts.h"
+#include "runtime/container/config.h"
 #include "runtime/container/network_mounts.h"
 #include "runtime/container/seeds.h"
 
@@ -105,7 +109,9 @@ Result<Bind> VolumeOf(const Mount& mount, const VolumePlace& place) {
   const fs::path path = place.data_dir / "volumes" / mount.source;
   std::error_code error;
   const BusyNames::Hold own = place.filling.Take(mount.source);
-  const bool starts_empty = !fs::exists(path, error) || fs::is_empty(path, error);
+  // A volume that has received a seed is not new, even if the service has removed all files.
+  const bool starts_empty =
+      !fs::exists(path, error) || (fs::is_empty(path, error) && !HasSeedRecord(place.data_dir, mount.source));
   if (starts_empty) {
     const auto made = MakeFilled(path, MarkOf(place), [&](const fs::path& draft) -> Result<void> {
       Result<void> filled;
@@ -162,19 +168,31 @@ Result<Bind> ContentOf(const Mount& mount, std::size_t index, const VolumePlace&
   return Bind{mount.file.empty() ? path : path / mount.file, mount.target, true};
 }
 
+Result<Bind> ScratchOf(const Mount& mount, std::size_t index, const VolumePlace& place) {
+  const fs::path path = place.replica_dir / "content" / std::to_string(index);
+  std::error_code error;
+  if (place.copy_image && !fs::exists(path, error)) {
+    const auto made = MakeFilled(
+        path, MarkOf(place), [&](const fs::path& draft) { return place.copy_image(mount.target, draft); });
+    if (!made) return std::unexpected(made.error());
+  }
+  return Bind{path, mount.target, false};
+}
+
 // Nothing can be made inside a read-only mount once it is mounted.
 void MakeMountPoints(const ServiceSpec& spec, const std::vector<Bind>& binds) {
   for (const Bind& outer : binds) {
     const auto mount = std::ranges::find(spec.mounts, outer.target, &Mount::target);
     if (!outer.read_only || (mount->kind != MountKind::kContent && mount->kind != MountKind::kVolume))
       continue;
-    for (const Bind& inner : binds) {
+    for (const Mount& inner : spec.mounts) {
       const fs::path inside = PathWithin(outer.target, inner.target).value_or("");
       std::error_code ignored;
       if (inside.empty() || !FolderIn(outer.source, inside.parent_path())) continue;
       const fs::path point = outer.source / inside;
       // A failure shows when the replica starts.
-      if (fs::is_directory(inner.source, ignored)) {
+      const auto bind = std::ranges::find(binds, inner.target, &Bind::target);
+      if (bind == binds.end() ? inner.kind == MountKind::kMemory : fs::is_directory(bind->source, ignored)) {
         mkdir(point.c_str(), kPlainMode);
       } else {
         mknod(point.c_str(), S_IFREG | 0644, 0);
@@ -183,10 +201,84 @@ void MakeMountPoints(const ServiceSpec& spec, const std::vector<Bind>& binds) {
   }
 }
 
-Result<Bind> PathOf(const Mount& mount) {
+// Of the mount that holds a path, from mountinfo in proc(5).
+struct MountSharing {
+  std::string point = "its mount point";
+  bool shared = false;
+  bool slave = false;
+};
+
+MountSharing SharingAt(const std::string& path) {
+  struct statx found {};
+  if (statx(AT_FDCWD, path.c_str(), 0, STATX_MNT_ID, &found) != 0) return {};
+  std::ifstream mounts("/proc/self/mountinfo");
+  for (std::string line; std::getline(mounts, line);) {
+    if (!line.starts_with(fmt::format("{} ", found.stx_mnt_id))) continue;
+    std::istringstream fields(line);
+    std::string point;
+    for (int i = 0; i < 5; ++i) fields >> point;
+    return {point, line.contains(" shared:"), line.contains(" master:")};
+  }
+  return {};
+}
+
+// systemd makes one for a unit with PrivateTmp, ProtectSystem and the like.
+bool HasOwnMountNamespace() {
+  std::error_code error;
+  return fs::read_symlink("/proc/self/ns/mnt", error) != fs::read_symlink("/proc/1/ns/mnt", error);
+}
+
+std::string SharedPointOf(std::size_t index) { return fmt::format("shared/{}", index); }
+
+// The shim mounts the source at a point in the replica's directory, where it stays a peer of the box's mount.
+Result<Bind> SharedPathOf(const ServiceSpec& spec, std::size_t index, const VolumePlace& place) {
+  const Mount& mount = spec.mounts[index];
+  const MountSharing sharing = SharingAt(mount.source);
+  if (sharing.slave && HasOwnMountNamespace())
+    return BadInput(fmt::format(
+        "the agent runs in a mount namespace of its own, so mounts below {} cannot reach the box; remove "
+        "PrivateTmp, PrivateMounts, ProtectSystem and the like from its systemd unit, or write rslave",
+        mount.source));
+  if (!sharing.shared)
+    return BadInput(fmt::format(
+        "{} is not on a shared mount of this box, so mounts of the container cannot reach the box; run "
+        "mount --make-rshared {}",
+        mount.source, sharing.point));
+  if (mount.source.contains('\n')) return BadInput(fmt::format("'{}' has a line break", mount.source));
+  std::vector<std::string> others;
+  for (const Mount& other : spec.mounts) others.push_back(other.target);
+  if (spec.container && !spec.container->privileged)  // runc mounts over these
+    others.insert(others.end(), {"/sys/firmware", "/sys/devices/virtual/powercap"});
+  if (spec.container) others.insert(others.end(), {"/etc/hosts", "/etc/resolv.conf"});
+  if (spec.container && spec.container->init) others.emplace_back(kInitPath);
+  for (const std::string& other : others) {
+    if (std::string why = WhyNotBelow(mount, other); !why.empty()) return BadInput(std::move(why));
+  }
+  const fs::path point = place.replica_dir / SharedPointOf(index);
+  std::error_code error;
+  const bool folder = fs::is_directory(mount.source, error);
+  fs::create_directories(point.parent_path(), error);
+  if (!error) fs::remove(point, error);
+  if (!error && (folder ? mkdir(point.c_str(), 0700) : mknod(point.c_str(), S_IFREG | 0600, 0)) != 0)
+    error = {errno, std::system_category()};
+  if (error) return VolumeError(point, error);
+  return Bind{point, mount.target, mount.read_only};
+}
+
+Result<Bind> PathOf(const ServiceSpec& spec, std::size_t index, const VolumePlace& place) {
+  const Mount& mount = spec.mounts[index];
   std::error_code error;
   if (!fs::exists(mount.source, error)) fs::create_directories(mount.source, error);
   if (error) return VolumeError(mount.source, error);
+  if (IsSharedMount(mount)) return SharedPathOf(spec, index, place);
+  if (mount.propagation != Propagation::kPrivate) {
+    const MountSharing sharing = SharingAt(mount.source);
+    if (!sharing.shared && !sharing.slave)
+      return BadInput(
+          fmt::format("{} is on a private mount of this box, so later mounts cannot reach the container; run "
+                      "mount --make-rshared {}",
+                      mount.source, sharing.point));
+  }
   return Bind{mount.source, mount.target, mount.read_only};
 }
 
@@ -221,13 +313,16 @@ Result<std::vector<Bind>> BindsOf(const ServiceSpec& spec, const VolumePlace& pl
         bind = ContentOf(mount, i, place);
         break;
       case MountKind::kHostPath:
-        bind = PathOf(mount);
+        bind = PathOf(spec, i, place);
         break;
       case MountKind::kNetwork:
         bind = Bind{place.replica_dir / MountPointOf(i) / mount.file, mount.target, mount.read_only};
         break;
-      case MountKind::kSecret:
       case MountKind::kMemory:
+        if (!IsImageScratch(mount)) continue;
+        bind = ScratchOf(mount, i, place);
+        break;
+      case MountKind::kSecret:
         continue;
     }
     if (!bind) return std::unexpected(bind.error());
@@ -235,6 +330,15 @@ Result<std::vector<Bind>> BindsOf(const ServiceSpec& spec, const VolumePlace& pl
   }
   MakeMountPoints(spec, binds);
   return binds;
+}
+
+std::string SharedOrders(const ServiceSpec& spec) {
+  std::string orders;
+  for (std::size_t i = 0; i < spec.mounts.size(); ++i) {
+    if (IsSharedMount(spec.mounts[i]))
+      orders += fmt::format("{}\n{}\n", spec.mounts[i].source, SharedPointOf(i));
+  }
+  return orders;
 }
 
 }  // namespace hs

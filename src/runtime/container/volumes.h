@@ -47,4 +47,7 @@ std::filesystem::path SetVolumeAside(const std::filesystem::path& data_dir, cons
 
 Result<std::vector<Bind>> BindsOf(const ServiceSpec& spec, const VolumePlace& place);
 
+// What the shim mounts for the binds of `shared` and `rshared` paths (app/shim/binds.h); empty: there are none.
+std::string SharedOrders(const ServiceSpec& spec);
+
 }  // namespace hs

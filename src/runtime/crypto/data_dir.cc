@@ -79,8 +79,10 @@ Result<DataDir> DataDir::Open(std::string path) {
                                            "; stop it, or name another directory with --data");
   }
   const std::string pid = std::to_string(::getpid()) + "\n";
-  if (::ftruncate(fd, 0) != 0) return FileError("cannot write", lock_path, errno);
-  if ((error = WriteAll(fd, pid)) != 0) return FileError("cannot write", lock_path, error);
+  // The number serves only the message above, so a full disk goes without it.
+  if (::ftruncate(fd, 0) != 0 && errno != ENOSPC) return FileError("cannot write", lock_path, errno);
+  error = WriteAll(fd, pid);
+  if (error != 0 && error != ENOSPC && error != EDQUOT) return FileError("cannot write", lock_path, error);
   return directory;
 }
 

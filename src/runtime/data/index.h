@@ -1,7 +1,7 @@
 // The list of copies that this box has, in SQLite, with the bytes of small objects.
 //
 // Thread-safe. Writes that come at the same time are committed together, so that many small objects cost one sync of the
-// disk; a write is durable when its call returns. Only a cache of what lies in files (Shelf) apart from the small ones:
+// disk; a write is durable when its call returns. Only a cache of what lies in files (LocalStore) apart from the small ones:
 // those come back from other boxes after a loss.
 #pragma once
 

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "runtime/data/server.h"
+#include "runtime/os/fd.h"
 #include "wire/data/packing.h"
 #include "wire/data/record_codec.h"
 
@@ -27,10 +28,11 @@ bool ReadAllOf(HttpConnection& http, std::string& bytes) {
 }
 
 // The bytes behind the record, into a draft. Nothing: they broke off, or are not what the record says.
-Result<std::filesystem::path> ReadDraft(HttpConnection& http, const ObjectRecord& record, Shelf& shelf) {
-  if (auto room = shelf.MakeRoom(record.size); !room) return std::unexpected(room.error());
-  const std::filesystem::path draft = shelf.NewDraft();
-  const File file(::open(draft.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
+Result<std::filesystem::path> ReadDraft(HttpConnection& http, const ObjectRecord& record,
+                                        LocalStore& local_store) {
+  if (auto room = local_store.MakeRoom(record.size); !room) return std::unexpected(room.error());
+  const std::filesystem::path draft = local_store.NewDraft();
+  const Fd file(::open(draft.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
   RunningDigest digest = DigestFor(record.name);
   std::string piece(kPagePiece, '\0');
   std::uint64_t left = record.size;
@@ -55,7 +57,7 @@ Result<std::filesystem::path> ReadDraft(HttpConnection& http, const ObjectRecord
 
 }  // namespace
 
-bool TakeFile(HttpConnection& http, const HttpHead& head, Shelf& shelf) {
+bool TakeFile(HttpConnection& http, const HttpHead& head, LocalStore& local_store) {
   std::string size(4, '\0');
   if (!ReadAllOf(http, size)) return false;
   std::string word(std::min<std::size_t>(Unpacker(size).Number(4), kWordMax), '\0');
@@ -64,26 +66,27 @@ bool TakeFile(HttpConnection& http, const HttpHead& head, Shelf& shelf) {
   if (!words || words->size() != 1 || head.length != 4 + word.size() + words->front().record.size)
     return Refuse(http, BadInput("this message is not one of homeostat-data").error());
   StoreWord& one = words->front();
-  auto draft = ReadDraft(http, one.record, shelf);
+  auto draft = ReadDraft(http, one.record, local_store);
   if (!draft) return Refuse(http, draft.error());
-  const auto better = shelf.Store({{one.record, {}, *draft, 0, one.only_if_absent}});
+  const auto better = local_store.Store({{one.record, {}, *draft, 0, one.only_if_absent}});
   if (!better) return Refuse(http, better.error());
   const auto& record = better->front();
   return http.Respond(200, {}, EncodeRows({record ? std::optional(LookRow{*record, false}) : std::nullopt}));
 }
 
-bool GiveFile(HttpConnection& http, Shelf& shelf) {
+bool GiveFile(HttpConnection& http, LocalStore& local_store) {
   const auto body = http.ReadAll(kWordMax);
   const auto asked = body ? DecodeRecord(*body) : std::unexpected(body.error());
   if (!asked) return Refuse(http, asked.error());
-  const auto held = shelf.Find(asked->name);
-  const auto content = held && held->record.digest == asked->digest ? shelf.Read(held->record) : std::nullopt;
+  const auto held = local_store.Find(asked->name);
+  const auto content =
+      held && held->record.digest == asked->digest ? local_store.Read(held->record) : std::nullopt;
   if (!content) return Refuse(http, BadInput("this box does not have it").error());
   const std::string own = Packer().Text(EncodeRecord(held->record)).Take();
   http.StartResponse(200, {}, own.size() + held->record.size);
   if (!http.Write(own)) return false;
   if (!content->IsFile()) return http.Write(content->bytes()) && http.Finish();
-  const File file(::open(content->file().c_str(), O_RDONLY | O_CLOEXEC));
+  const Fd file(::open(content->file().c_str(), O_RDONLY | O_CLOEXEC));
   std::string piece(kPagePiece, '\0');
   for (std::uint64_t left = held->record.size; left > 0;) {
     const ssize_t got = ::read(file.get(), piece.data(), std::min<std::uint64_t>(piece.size(), left));

@@ -5,7 +5,7 @@
 #include <future>
 
 #include "runtime/data/object_store.h"
-#include "runtime/data/talk/file.h"
+#include "runtime/os/fd.h"
 #include "wire/data/packing.h"
 #include "wire/data/record_codec.h"
 
@@ -17,7 +17,7 @@ constexpr std::size_t kGetPiece = 256u << 10;
 // Hands out what is in a file from `from` on, `size` bytes; false when the file is shorter or nobody wants more.
 bool ReadOut(const std::filesystem::path& path, std::uint64_t from, std::uint64_t size,
              const BytesTaker& take) {
-  const File file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  const Fd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
   if (!file) return false;
   std::string piece(std::min<std::uint64_t>(kGetPiece, size), '\0');
   while (size > 0) {
@@ -102,21 +102,21 @@ Result<HeldContent> ObjectStore::FetchFrom(NodeId node, const ObjectRecord& reco
     const auto kept = own ? DecodeRecord(*own) : BadInput("the answer broke off");
     if (!kept || kept->digest != record.digest || kept->size != record.size)
       return Fail(Reaction::kReconnect, "another box sent something else than '" + record.name + "'");
-    return shelf_.Keep(
+    return local_store_.Keep(
         *kept, [&http](char* into, std::size_t room) { return http.Read(into, room); }, cached);
   }
 }
 
 Result<HeldContent> ObjectStore::Fetch(const ObjectRecord& record) {
   std::uint64_t cached = world_.NowUs();
-  if (auto held = shelf_.Read(record)) {
-    shelf_.NoteUse(record.name);
-    if (shelf_.WasVerified(record)) return std::move(*held);
+  if (auto held = local_store_.Read(record)) {
+    local_store_.NoteUse(record.name);
+    if (local_store_.WasVerified(record)) return std::move(*held);
     if (IsWhole(*held, record)) {
-      shelf_.NoteVerified(record);
+      local_store_.NoteVerified(record);
       return std::move(*held);
     }
-    cached = shelf_.SetAside(record);
+    cached = local_store_.SetAside(record);
   }
   Error last{Reaction::kRetryLater, "no box that answers has the content of '" + record.name + "'"};
   for (const NodeId& node : SourcesOf(record.name)) {
@@ -173,7 +173,7 @@ Result<void> ObjectStore::Send(const ObjectRecord& record, std::uint64_t from, s
 // That version; the newest where it is zero.
 Result<SeenObject> ObjectStore::LookFor(std::string_view name, Digest version) {
   if (version) {
-    const auto held = shelf_.Find(name);
+    const auto held = local_store_.Find(name);
     if (held && held->record.digest == version && held->record.kind != ObjectKind::kRemoved)
       return SeenObject{held->record, {Self()}, {}, {}};
   }
@@ -194,10 +194,10 @@ Result<std::unique_ptr<OpenObject>> ObjectStore::Open(std::string_view name, Dig
   }
   // Small ones are this program's own records too, which a full disk must not hide.
   if (record.size > kSmallObject) {
-    if (auto room = shelf_.MakeRoom(record.size, true); !room) return std::unexpected(room.error());
+    if (auto room = local_store_.MakeRoom(record.size, true); !room) return std::unexpected(room.error());
   }
-  HeldContent whole(shelf_.NewOpenName());
-  const File file(::open(whole.file().c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
+  HeldContent whole(local_store_.NewOpenName());
+  const Fd file(::open(whole.file().c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
   const auto write = [&](std::string_view bytes) {
     return file && ::write(file.get(), bytes.data(), bytes.size()) == static_cast<ssize_t>(bytes.size());
   };
@@ -210,9 +210,9 @@ Result<std::unique_ptr<OpenObject>> ObjectStore::OpenLines(std::string_view name
   const auto seen = LookFor(name, version);
   if (!seen) return std::unexpected(seen.error());
   const ObjectRecord& record = seen->record;
-  if (auto room = shelf_.MakeRoom(size, true); !room) return std::unexpected(room.error());
-  HeldContent lines(shelf_.NewOpenName());
-  const File file(::open(lines.file().c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
+  if (auto room = local_store_.MakeRoom(size, true); !room) return std::unexpected(room.error());
+  HeldContent lines(local_store_.NewOpenName());
+  const Fd file(::open(lines.file().c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600));
   const std::uint64_t end = std::min(from + size, record.size);
   // The byte before tells whether a line begins at the first one.
   std::uint64_t at = from > 0 ? from - 1 : 0;

@@ -3,7 +3,6 @@
 #include <charconv>
 #include <chrono>
 
-#include "core/data/coverage.h"
 #include "runtime/crypto/primitives.h"
 #include "runtime/data/each_node.h"
 #include "runtime/data/object_store.h"
@@ -11,8 +10,6 @@
 namespace hs {
 namespace {
 
-constexpr std::size_t kAskedFirst = 3;  // of the order of holders
-constexpr std::size_t kAskedMost = 64;  // for all copies
 constexpr std::size_t kListMax = 10'000;
 constexpr Duration kInUseFor = 120s;
 
@@ -22,10 +19,10 @@ Time SteadyNow() {
 
 using Rows = std::vector<std::optional<LookRow>>;
 
-Rows LookHere(Shelf& shelf, const std::vector<std::string>& names) {
+Rows LookHere(LocalStore& local_store, const std::vector<std::string>& names) {
   Rows rows;
   for (const std::string& name : names) {
-    const auto held = shelf.Find(name);
+    const auto held = local_store.Find(name);
     rows.push_back(held ? std::optional(LookRow{held->record, held->IsCached(), held->store}) : std::nullopt);
   }
   return rows;
@@ -63,7 +60,6 @@ std::vector<std::optional<SeenObject>> ObjectStore::AskHolders(const std::vector
                                                                bool everywhere, std::set<NodeId>& unheard) {
   std::vector<std::optional<SeenObject>> seen(names.size());
   const auto world = world_.Get();
-  const std::vector<DataBox> boxes = PlacedBoxes(*world);
   const std::vector<NodeId> present = PresentBoxes(*world);
   struct Question {
     std::vector<std::string> names;
@@ -73,7 +69,7 @@ std::vector<std::optional<SeenObject>> ObjectStore::AskHolders(const std::vector
   const auto ask = [&](std::map<NodeId, Question>& questions) {
     AtEachNode(questions, [&](NodeId node, Question& question) {
       if (node == world->self) {
-        question.rows = LookHere(shelf_, question.names);
+        question.rows = LookHere(local_store_, question.names);
         return;
       }
       const auto answer = peers_.Ask(node, kLookPath, EncodeNames(question.names));
@@ -93,22 +89,19 @@ std::vector<std::optional<SeenObject>> ObjectStore::AskHolders(const std::vector
     to[node].places.push_back(place);
   };
   for (std::size_t i = 0; i < names.size(); ++i) {
-    std::size_t asked = 0;
-    bool self = false;
-    for (const NodeId& node : everywhere ? present : RankHolders(names[i], boxes)) {
-      if (asked == (everywhere ? kAskedMost : kAskedFirst)) break;
-      if (!std::ranges::binary_search(present, node)) continue;
-      ++asked;
-      self = self || node == world->self;
-      add(first, node, i);
-    }
-    if (!self) add(first, world->self, i);
+    for (const NodeId& node : FirstAsked(names[i], *world, everywhere)) add(first, node, i);
   }
   ask(first);
+  std::vector<bool> all_answered(names.size(), true);
+  for (const auto& [node, question] : first) {
+    if (question.rows.size() == question.names.size()) continue;
+    for (const std::size_t place : question.places) all_answered[place] = false;
+  }
   // A copy may still be where the order of another day put it. One that was only read somewhere may be an old version.
   std::map<NodeId, Question> later;
   for (std::size_t i = 0; i < names.size(); ++i) {
-    if (seen[i] && !(seen[i]->holders.empty() && seen[i]->listed.empty())) continue;
+    const bool held = seen[i] && !(seen[i]->holders.empty() && seen[i]->listed.empty());
+    if (EndsLook(held ? &seen[i]->record : nullptr, all_answered[i])) continue;
     for (const NodeId& node : present) {
       const auto asked = first.find(node);
       const bool knows_not = asked != first.end() && std::ranges::binary_search(asked->second.places, i);
@@ -119,36 +112,31 @@ std::vector<std::optional<SeenObject>> ObjectStore::AskHolders(const std::vector
   return seen;
 }
 
-// `fewest_seen`: of the objects that were found. One that an older release put may have no marker yet.
-Result<void> ObjectStore::CheckWhole(std::string_view prefix, std::set<NodeId> unheard,
-                                     std::uint32_t fewest_seen, const std::string& subject) {
-  const auto world = world_.Get();
-  if (!world->self) return Fail(Reaction::kRetryLater, subject + "; this box does not know the cluster yet");
-  if (MissingBoxes(*world, unheard).empty()) return {};
-  std::vector<std::string> markers;
-  if (!prefix.starts_with('.')) {
-    for (SeenObject& marker :
-         AskAll(MarkersBelow(prefix), "", std::numeric_limits<std::uint32_t>::max(), unheard))
-      markers.push_back(std::move(marker.record.name));
-  }
-  return CheckCoverage(MissingBoxes(*world, unheard), std::min(FewestCopies(prefix, markers), fewest_seen),
-                       subject);
+NameLister ObjectStore::Lister() {
+  return [this](const std::string& prefix, std::set<NodeId>& unheard) {
+    std::vector<std::string> names;
+    for (SeenObject& seen : AskAll(prefix, "", std::numeric_limits<std::uint32_t>::max(), unheard))
+      names.push_back(std::move(seen.record.name));
+    return names;
+  };
 }
 
-Result<SeenObject> ObjectStore::Look(std::string_view name, bool everywhere) {
+Result<SeenObject> ObjectStore::Look(std::string_view name, bool everywhere, std::string* doubt) {
   std::set<NodeId> unheard;
   const auto world = world_.Get();
   for (const WorldBox& box : world->boxes) {
     if (!box.present) unheard.insert(box.id);
   }
   auto seen = std::move(AskHolders({std::string(name)}, everywhere, unheard).front());
-  if (seen && seen->record.kind != ObjectKind::kRemoved) return std::move(*seen);
-  const std::string quoted = "'" + std::string(name) + "'";
-  if (!seen) {
-    const auto whole = CheckWhole(name, std::move(unheard), kCopiesMax, "no box that answers has " + quoted);
-    if (!whole) return std::unexpected(whole.error());
+  const bool there = seen && seen->record.kind != ObjectKind::kRemoved;
+  if (there && doubt == nullptr) return std::move(*seen);
+  const auto whole = CheckLook(*world, name, seen ? &seen->record : nullptr, std::move(unheard), Lister());
+  if (there) {
+    if (!whole) *doubt = whole.error().message;
+    return std::move(*seen);
   }
-  return BadInput("there is no object " + quoted);
+  if (!whole) return std::unexpected(whole.error());
+  return BadInput("there is no object '" + std::string(name) + "'");
 }
 
 Result<ObjectInfo> ObjectStore::Stat(std::string_view name) {
@@ -177,7 +165,7 @@ SeenObjects ObjectStore::Seen(std::string_view prefix, std::string_view after, s
   for (const SeenObject& row : rows) fewest = std::min(fewest, row.record.copies);
   const std::string subject =
       prefix.empty() ? "the list is not whole" : "the list of '" + std::string(prefix) + "' is not whole";
-  return {std::move(rows), CheckWhole(prefix, std::move(unheard), fewest, subject)};
+  return {std::move(rows), CheckWhole(*world_.Get(), prefix, std::move(unheard), fewest, subject, Lister())};
 }
 
 // `unheard` gets every box that was not asked or did not answer: it may be back by the time the answer is judged.
@@ -199,7 +187,7 @@ std::vector<SeenObject> ObjectStore::AskAll(std::string_view prefix, std::string
     answers[world->self];
     AtEachNode(answers, [&](NodeId node, Rows& rows) {
       if (node == world->self) {
-        for (HeldCopy& held : shelf_.List(word.prefix, word.after, word.limit))
+        for (HeldCopy& held : local_store_.List(word.prefix, word.after, word.limit))
           rows.push_back(LookRow{std::move(held.record), held.IsCached(), held.store});
         return;
       }
@@ -240,7 +228,7 @@ Result<std::vector<ObjectInfo>> ObjectStore::List(std::string_view prefix, std::
 }
 
 bool ObjectStore::IsInUse(std::string_view prefix) {
-  if (shelf_.List(prefix, "", 1).empty()) {
+  if (local_store_.List(prefix, "", 1).empty()) {
     const std::lock_guard lock(mutex_);
     const auto told = in_use_.find(prefix);
     return told != in_use_.end() && SteadyNow() - told->second < kInUseFor;
@@ -307,14 +295,14 @@ Result<std::string> ObjectStore::Answer(NodeId from, std::string_view path, std:
   if (path == kLookPath) {
     const auto names = DecodeNames(body);
     if (!names) return std::unexpected(names.error());
-    return EncodeRows(LookHere(shelf_, *names));
+    return EncodeRows(LookHere(local_store_, *names));
   }
   if (path == kListPath) {
     const auto list = DecodeList(body);
     if (!list) return std::unexpected(list.error());
     Rows rows;
     for (HeldCopy& held :
-         shelf_.List(list->prefix, list->after, std::min<std::size_t>(list->limit, kListMax)))
+         local_store_.List(list->prefix, list->after, std::min<std::size_t>(list->limit, kListMax)))
       rows.push_back(LookRow{std::move(held.record), held.IsCached(), held.store});
     return EncodeRows(rows);
   }
@@ -322,7 +310,7 @@ Result<std::string> ObjectStore::Answer(NodeId from, std::string_view path, std:
     std::uint64_t bytes = 0;
     if (std::from_chars(body.data(), body.data() + body.size(), bytes).ec != std::errc())
       return BadInput("this is no number of bytes");
-    return shelf_.FullFor(bytes);
+    return local_store_.FullFor(bytes);
   }
   if (path == kStorePath) {
     auto words = DecodeStores(body);
@@ -334,7 +322,7 @@ Result<std::string> ObjectStore::Answer(NodeId from, std::string_view path, std:
         return BadInput("'" + word.record.name + "' was damaged on its way");
       copies.push_back({std::move(word.record), std::move(word.bytes), {}, 0, word.only_if_absent});
     }
-    const auto better = shelf_.Store(std::move(copies));
+    const auto better = local_store_.Store(std::move(copies));
     if (!better) return std::unexpected(better.error());
     Rows rows;
     for (const auto& record : *better)
@@ -348,7 +336,7 @@ Result<std::string> ObjectStore::Answer(NodeId from, std::string_view path, std:
     for (const auto& row : *rows) {
       if (row) records.push_back(row->record);
     }
-    const auto noted = shelf_.NoteStored(records, world_.NowUs());
+    const auto noted = local_store_.NoteStored(records, world_.NowUs());
     if (!noted) return std::unexpected(noted.error());
     return std::string();
   }
@@ -357,10 +345,10 @@ Result<std::string> ObjectStore::Answer(NodeId from, std::string_view path, std:
     if (!names) return std::unexpected(names.error());
     std::vector<ObjectRecord> goes;
     for (const std::string& name : *names) {
-      const auto held = name.starts_with(kPartsPrefix) ? shelf_.Find(name) : std::nullopt;
+      const auto held = name.starts_with(kPartsPrefix) ? local_store_.Find(name) : std::nullopt;
       if (held) goes.push_back(held->record);
     }
-    const auto dropped = shelf_.Drop(goes);
+    const auto dropped = local_store_.Drop(goes);
     if (!dropped) return std::unexpected(dropped.error());
     return std::string();
   }

@@ -6,7 +6,7 @@
 #include "core/data/coverage.h"
 #include "runtime/data/each_node.h"
 #include "runtime/data/object_store.h"
-#include "runtime/data/talk/file.h"
+#include "runtime/os/fd.h"
 #include "wire/data/packing.h"
 
 namespace hs {
@@ -43,22 +43,22 @@ ObjectStore::Answers ObjectStore::StoreHere(const Orders& orders) {
   for (const Placing* order : orders) {
     NewCopy copy{order->record, order->bytes, {}, 0, order->only_if_absent};
     if (!order->file.empty()) {
-      copy.draft = shelf_.NewDraft();
+      copy.draft = local_store_.NewDraft();
       std::error_code failure;
       std::filesystem::create_hard_link(order->file, copy.draft, failure);
       // A part that waits in memory, since the disk is full, cannot stay on it either.
-      const std::string full = failure ? shelf_.FullFor(order->record.size) : "";
+      const std::string full = failure ? local_store_.FullFor(order->record.size) : "";
       if (failure)
         return Fail(Reaction::kRetryLater, full.empty() ? "cannot keep a copy: " + failure.message() : full);
     }
     copies.push_back(std::move(copy));
   }
-  return shelf_.Store(std::move(copies));
+  return local_store_.Store(std::move(copies));
 }
 
 // A large one goes alone: its record, then its bytes.
 ObjectStore::Answers ObjectStore::StoreFile(NodeId node, const Placing& order) {
-  const File file(::open(order.file.c_str(), O_RDONLY | O_CLOEXEC));
+  const Fd file(::open(order.file.c_str(), O_RDONLY | O_CLOEXEC));
   if (!file) return Fail(Reaction::kRetryLater, "the content of " + order.record.name + " is gone");
   const std::string word = EncodeStores({{order.record, {}, order.only_if_absent}});
   const std::string head = Packer().Text(word).Take();
@@ -152,12 +152,16 @@ Result<void> ObjectStore::Place(const Orders& all) {
   return {};
 }
 
+bool ObjectStore::IsMarked(const std::string& marker) {
+  const std::lock_guard lock(mutex_);
+  return marked_.contains(marker);
+}
+
 Result<void> ObjectStore::MarkFolders(const std::vector<const ObjectRecord*>& records) {
   std::map<std::string, Placing> markers;
   for (const ObjectRecord* record : records) {
     auto marker = MarkerFor(*record);
-    const std::lock_guard lock(mutex_);
-    if (marker && !marked_.contains(marker->name))
+    if (marker && !IsMarked(marker->name))
       markers.try_emplace(marker->name, Placing{.record = *marker, .accepts_fewer = true});
   }
   if (markers.empty()) return {};
@@ -176,21 +180,24 @@ Result<void> ObjectStore::MarkFolders(const std::vector<const ObjectRecord*>& re
 // A put is never older than what it replaces, whichever clock was wrong.
 Result<void> ObjectStore::PlaceNewest(const Orders& all) {
   std::vector<const ObjectRecord*> records;
-  for (const Placing* order : all) records.push_back(&order->record);
+  std::set<std::string> checked;  // markers
+  for (const Placing* order : all) {
+    records.push_back(&order->record);
+    const auto marker = MarkerFor(order->record);
+    if (!marker || IsMarked(marker->name) || !checked.insert(marker->name).second) continue;
+    if (auto safe = CheckWeakening(*world_.Get(), order->record, Lister()); !safe) return safe;
+  }
   if (auto marked = MarkFolders(records); !marked) return marked;
   Orders left = all;
   for (int i = 0; i < kVersionTries && !left.empty(); ++i) {
     if (auto placed = Place(left); !placed) return placed;
-    std::erase_if(left, [](const Placing* order) {
+    std::erase_if(left, [this](Placing* order) {
       const auto& better = order->tracker.better();
-      return !better || ((order->first || order->only_if_absent) && better->kind != ObjectKind::kRemoved);
-    });
-    for (Placing* order : left) {
-      const std::uint64_t now = world_.NowUs();
       const bool first = order->first || order->only_if_absent;
-      const ObjectVersion& better = order->tracker.better()->version;
-      order->record.version = first ? FirstVersion(better, now) : NextVersion(better, now);
-    }
+      const auto version = better ? VersionAbove(*better, first, world_.NowUs()) : std::nullopt;
+      if (version) order->record.version = *version;
+      return !version;
+    });
   }
   if (!left.empty())
     return Fail(Reaction::kRetryLater, left.front()->record.name + " is written by others all the time");

@@ -11,7 +11,7 @@
 #include "runtime/crypto/primitives.h"
 #include "runtime/data/each_node.h"
 #include "runtime/data/object_store.h"
-#include "runtime/data/talk/file.h"
+#include "runtime/os/fd.h"
 
 namespace hs {
 namespace {
@@ -32,7 +32,7 @@ class Draft {
   // Nothing: enough is in memory already.
   static std::optional<Draft> InMemory() {
     if (in_memory_.fetch_add(1) < kInMemoryMax) {
-      File memory(::memfd_create("part", MFD_CLOEXEC));
+      Fd memory(::memfd_create("part", MFD_CLOEXEC));
       if (memory) {
         Draft draft("/proc/self/fd/" + std::to_string(memory.get()));
         draft.memory_ = std::move(memory);
@@ -62,7 +62,7 @@ class Draft {
   static constexpr int kInMemoryMax = 4;  // of kPartSize each
   static inline std::atomic<int> in_memory_ = 0;
   std::filesystem::path path_;
-  File memory_;
+  Fd memory_;
 };
 
 bool WriteWhole(int file, std::string_view bytes) {
@@ -83,10 +83,10 @@ struct Taken {
 };
 
 // Up to kPartSize bytes. `whole`: of all parts, may be null.
-Result<Taken> TakePart(Shelf& shelf, const ByteSource& source, LongDigest* whole) {
+Result<Taken> TakePart(LocalStore& local_store, const ByteSource& source, LongDigest* whole) {
   Taken taken;
   RunningDigest own(RunningDigest::Kind::kQuick);
-  File file;
+  Fd file;
   std::string piece(kPutPiece, '\0');
   while (taken.size < kPartSize) {
     const std::size_t want = std::min<std::uint64_t>(piece.size(), kPartSize - taken.size);
@@ -103,11 +103,11 @@ Result<Taken> TakePart(Shelf& shelf, const ByteSource& source, LongDigest* whole
     if (!file) {
       taken.bytes += bytes;
       if (taken.size <= kSmallObject) continue;
-      const auto room = shelf.MakeRoom(kPartSize, true);
-      taken.draft = room ? Draft(shelf.NewDraft()) : Draft::InMemory();
+      const auto room = local_store.MakeRoom(kPartSize, true);
+      taken.draft = room ? Draft(local_store.NewDraft()) : Draft::InMemory();
       if (!taken.draft) return std::unexpected(room.error());
-      file = File(
-          ::open(taken.draft->path().c_str(), O_WRONLY | (room ? O_CREAT | O_EXCL : 0) | O_CLOEXEC, 0600));
+      file =
+          Fd(::open(taken.draft->path().c_str(), O_WRONLY | (room ? O_CREAT | O_EXCL : 0) | O_CLOEXEC, 0600));
     }
     const bool wrote =
         file && WriteWhole(file.get(), taken.bytes.empty() ? bytes : std::string_view(taken.bytes));
@@ -138,7 +138,7 @@ std::string NewUpload() { return HexOf(reinterpret_cast<const std::uint8_t*>(Ran
 
 Result<ObjectPart> ObjectStore::PutPart(const PutOrder& order, const std::string& upload,
                                         std::uint32_t number, const ByteSource& source) {
-  auto taken = TakePart(shelf_, source, nullptr);
+  auto taken = TakePart(local_store_, source, nullptr);
   if (!taken) return std::unexpected(taken.error());
   char more = 0;
   const std::ptrdiff_t rest = taken->ended ? 0 : source(&more, 1);
@@ -191,7 +191,7 @@ void ObjectStore::DropParts(const std::string& upload, const std::vector<ObjectP
   std::vector<ObjectRecord> brought;
   for (const ObjectPart& part : parts)
     brought.push_back({.name = PartName(upload, part.number), .size = part.size, .digest = part.digest});
-  if (unused && !world->backing.place.empty()) (void)shelf_.NoteReplaced(brought);
+  if (unused && !world->backing.place.empty()) (void)local_store_.NoteReplaced(brought);
   std::map<NodeId, std::vector<std::string>> names;
   for (const ObjectPart& part : parts) {
     const std::string name = PartName(upload, part.number);
@@ -218,7 +218,7 @@ Result<PutResult> ObjectStore::PutBytes(const PutOrder& order, const ByteSource&
     whole = begun->digest;
     parts = std::move(begun->parts);
   }
-  auto taken = TakePart(shelf_, source, &whole);
+  auto taken = TakePart(local_store_, source, &whole);
   if (!taken) return std::unexpected(taken.error());
   if (taken->ended && parts.empty()) {
     const auto admitted = Admitted(order);
@@ -279,7 +279,7 @@ Result<PutResult> ObjectStore::PutBytes(const PutOrder& order, const ByteSource&
         }));
     if (under_way.size() >= kPartsUnderWay) finish_one();
     if (ended) break;
-    taken = TakePart(shelf_, source, &whole);
+    taken = TakePart(local_store_, source, &whole);
     if (!taken) failure = std::unexpected(taken.error());
     if (!failure) break;
   }
@@ -419,9 +419,7 @@ Result<void> ObjectStore::Remove(std::string_view name) {
   if (!seen && seen.error().reaction != Reaction::kFixInput) return std::unexpected(seen.error());
   if (!seen) return {};
   Placing placing;
-  // A copy that was only read somewhere would come back if the word of its removal were lost.
-  placing.record = {std::string(name), NextVersion(seen->record.version, world_.NowUs()),
-                    ObjectKind::kRemoved, std::max(seen->record.copies, 2u)};
+  placing.record = RemovalOf(seen->record, world_.NowUs());
   const auto put = PlaceOne(std::move(placing));
   if (!put) return std::unexpected(put.error());
   if (seen->record.kind == ObjectKind::kParts) DropParts(seen->record.upload, seen->record.parts);

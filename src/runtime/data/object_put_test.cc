@@ -40,10 +40,10 @@ class ObjectPut : public testing::Test {
     return mkdtemp(path);
   }
   std::filesystem::path dir_ = MakeDir();
-  std::unique_ptr<Shelf> shelf_ = *Shelf::Open(dir_.string());
+  std::unique_ptr<LocalStore> local_store_ = *LocalStore::Open(dir_.string());
   WorldBoard board_;
   Peers peers_{board_, {}};
-  ObjectStore objects_{*shelf_, board_, peers_};
+  ObjectStore objects_{*local_store_, board_, peers_};
 };
 
 TEST_F(ObjectPut, TheFirstResultOfAJobHoldsAndReplacesThatOfAnEarlierJob) {
@@ -103,9 +103,9 @@ TEST_F(ObjectPut, OneThatBrokeOffGoesOnBehindItsWholeParts) {
   const std::string other = "fedcba9876543210";
   order = {.name = "given up", .copies = 1, .about = {}, .upload = other};
   EXPECT_FALSE(objects_.PutBytes(order, source(0, kPartSize + 1)));
-  const std::uint64_t full = shelf_->bytes();
+  const std::uint64_t full = local_store_->bytes();
   objects_.Forget(other, "given up");
-  EXPECT_LE(shelf_->bytes(), full - kPartSize);
+  EXPECT_LE(local_store_->bytes(), full - kPartSize);
   objects_.Forget(upload, "large");
   EXPECT_TRUE(objects_.Open("large", {})) << "the parts of an object stay";
 }

@@ -12,11 +12,12 @@
 #include <mutex>
 #include <set>
 
+#include "core/data/look.h"
 #include "core/data/name_leases.h"
 #include "core/data/put.h"
+#include "runtime/data/local_store.h"
 #include "runtime/data/objects.h"
 #include "runtime/data/peers.h"
-#include "runtime/data/shelf.h"
 #include "runtime/data/talk/digest.h"
 #include "runtime/data/talk/long_digest.h"
 #include "wire/data/node_words.h"
@@ -73,8 +74,8 @@ using NameLease = std::shared_ptr<void>;
 
 class ObjectStore : public Objects {
  public:
-  ObjectStore(Shelf& shelf, const WorldBoard& world, Peers& peers)
-      : shelf_(shelf), world_(world), peers_(peers) {}
+  ObjectStore(LocalStore& local_store, const WorldBoard& world, Peers& peers)
+      : local_store_(local_store), world_(world), peers_(peers) {}
 
   // ---- Objects
   Result<std::vector<ObjectInfo>> List(std::string_view prefix, std::string_view after,
@@ -118,12 +119,13 @@ class ObjectStore : public Objects {
   Result<NameLease> Lease(const std::string& name);
   // kFixInput: there is none.
   // `everywhere`: not only at the first boxes of the order, so that all copies are found.
-  Result<SeenObject> Look(std::string_view name, bool everywhere = false);
+  // `doubt` gets a sentence where the missing boxes may hold a newer version.
+  Result<SeenObject> Look(std::string_view name, bool everywhere = false, std::string* doubt = nullptr);
   Result<void> Send(const ObjectRecord& record, std::uint64_t from, std::uint64_t size,
                     const BytesTaker& take);
   Result<std::string> Answer(NodeId from, std::string_view path, std::string_view body);
 
-  // ---- For the keeper (upkeep.h)
+  // ---- For the repairer (repairer.h)
   // Since the last call a box that should have taken a copy did not.
   bool TakeRefused() { return refused_.exchange(false); }
   // Writes the markers of these objects' folders (core/data/coverage.h) that this program has not written yet.
@@ -137,7 +139,7 @@ class ObjectStore : public Objects {
   Result<std::vector<std::optional<ObjectRecord>>> Give(NodeId to, const std::vector<ObjectRecord>& records);
   // The whole content of one that is not in parts, verified; fetched and kept where this box lacks it.
   Result<HeldContent> Fetch(const ObjectRecord& record);
-  // Gets what no box has from the store behind the cluster (backing.h), as Shelf::Keep does. kFixInput: it is not there.
+  // Gets what no box has from the store behind the cluster (backing.h), as LocalStore::Keep does. kFixInput: it is not there.
   // Empty: there is none. To be set before this is used.
   std::function<Result<HeldContent>(const ObjectRecord& record, std::uint64_t cached)> outside;
 
@@ -146,7 +148,7 @@ class ObjectStore : public Objects {
   struct Placing {
     ObjectRecord record;
     std::string bytes;           // the content, or
-    std::filesystem::path file;  // a file in the shelf's drafts, which stays
+    std::filesystem::path file;  // a file in the local store's drafts, which stays
     bool only_if_absent = false;
     bool first = false;  // a better one counts, unless that is a removal
     bool accepts_fewer = false;
@@ -170,15 +172,15 @@ class ObjectStore : public Objects {
                                                     std::set<NodeId>& unheard);
   std::vector<SeenObject> AskAll(std::string_view prefix, std::string_view after, std::size_t limit,
                                  std::set<NodeId>& unheard);
-  Result<void> CheckWhole(std::string_view prefix, std::set<NodeId> unheard, std::uint32_t fewest_seen,
-                          const std::string& subject);
+  NameLister Lister();
+  bool IsMarked(const std::string& marker);
   Result<std::string> AnswerLease(std::string_view path, std::string_view body);
   bool IsUsed(const std::string& upload, const std::string& name);
   Result<SeenObject> LookFor(std::string_view name, Digest version);
   Result<HeldContent> FetchFrom(NodeId node, const ObjectRecord& record, std::uint64_t cached);
   std::vector<NodeId> SourcesOf(const std::string& name) const;
 
-  Shelf& shelf_;
+  LocalStore& local_store_;
   const WorldBoard& world_;
   Peers& peers_;
   std::atomic<bool> refused_ = false;

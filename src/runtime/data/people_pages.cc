@@ -126,12 +126,14 @@ bool ShowObject(HttpConnection& http, const std::string& name, ObjectStore& obje
 }
 
 bool GetObject(HttpConnection& http, const HttpHead& head, const std::string& name, ObjectStore& objects) {
-  const auto seen = objects.Look(name);
+  std::string doubt;
+  const auto seen = objects.Look(name, true, &doubt);
   if (!seen) return RefuseName(http, seen.error());
   const ObjectRecord& record = seen->record;
   const auto range = ReadRange(head.Header("range"), record.size);
   if (!range) return http.Respond(416, {}, "this object has " + std::to_string(record.size) + " bytes");
-  const HttpHeaders headers{{"Content-Type", "application/octet-stream"}, {"X-Digest", record.digest.Hex()}};
+  HttpHeaders headers{{"Content-Type", "application/octet-stream"}, {"X-Digest", record.digest.Hex()}};
+  if (!doubt.empty()) headers.emplace_back("X-Missing", PercentEncoded(doubt));
   if (head.method == "HEAD") return http.Respond(200, headers, "", true, record.size);
   return SendContent(http, objects, record, *range, headers);
 }

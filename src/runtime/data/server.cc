@@ -15,6 +15,7 @@
 #include "runtime/crypto/token.h"
 #include "runtime/data/talk/hand_over.h"
 #include "runtime/net/sockets.h"
+#include "runtime/os/fd.h"
 #include "wire/data/world_codec.h"
 
 namespace hs {
@@ -25,12 +26,12 @@ constexpr Duration kFirstWord = 10s;
 constexpr Duration kFirstSight = 5s;
 constexpr auto kAcceptRest = std::chrono::milliseconds(100);  // out of descriptors: others must finish first
 
-Result<File> BindUnix(const std::string& path, int type) {
+Result<Fd> BindUnix(const std::string& path, int type) {
   sockaddr_un address{.sun_family = AF_UNIX, .sun_path = {}};
   if (path.size() >= sizeof address.sun_path) return BadInput(path + " is too long for a socket's path");
   path.copy(address.sun_path, path.size());
   ::unlink(path.c_str());
-  File socket(::socket(AF_UNIX, type | SOCK_CLOEXEC, 0));
+  Fd socket(::socket(AF_UNIX, type | SOCK_CLOEXEC, 0));
   const mode_t mask = ::umask(0177);
   const int bound = ::bind(socket.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address);
   ::umask(mask);
@@ -60,12 +61,12 @@ DataRight NeededFor(std::string_view method, std::string_view path) {
   return looks || gets ? DataRight::kRead : DataRight::kDeploy;
 }
 
-DataServer::DataServer(std::string dir, ObjectStore& objects, S3Keys& keys, Shelf& shelf, WorldBoard& world,
-                       TlsSettings tls, std::function<void(HttpConnection&)> serve_s3)
+DataServer::DataServer(std::string dir, ObjectStore& objects, S3Keys& keys, LocalStore& local_store,
+                       WorldBoard& world, TlsSettings tls, std::function<void(HttpConnection&)> serve_s3)
     : dir_(std::move(dir)),
       objects_(objects),
       keys_(keys),
-      shelf_(shelf),
+      local_store_(local_store),
       world_(world),
       tls_(std::move(tls)),
       serve_s3_(std::move(serve_s3)),
@@ -100,7 +101,7 @@ bool DataServer::Count(const IpAddress& ip, int change) {
   return change < 0 || count <= kConnectionsPerIpMax;
 }
 
-void DataServer::Start(File socket, std::function<void(File)> serve) {
+void DataServer::Start(Fd socket, std::function<void(Fd)> serve) {
   SocketAddress peer;
   peer.size = sizeof peer.storage;
   const bool remote = ::getpeername(socket.get(), peer.get(), &peer.size) == 0 &&
@@ -121,12 +122,12 @@ void DataServer::Start(File socket, std::function<void(File)> serve) {
 
 void DataServer::AcceptPeople() {
   while (true) {
-    File socket(::accept4(people_.get(), nullptr, nullptr, SOCK_CLOEXEC));
+    Fd socket(::accept4(people_.get(), nullptr, nullptr, SOCK_CLOEXEC));
     if (!socket) {
       std::this_thread::sleep_for(kAcceptRest);
       continue;
     }
-    Start(std::move(socket), [this](File own) {
+    Start(std::move(socket), [this](Fd own) {
       HttpConnection http(PlainStream(std::move(own)));
       Serve(http, true);
     });
@@ -135,11 +136,11 @@ void DataServer::AcceptPeople() {
 
 void DataServer::TakeFromAgent() {
   while (true) {
-    File passed;
+    Fd passed;
     const char kind = ReceiveFile(agent_.get(), passed);
     if (!passed) continue;
     if (kind == kConnectionWord) {
-      Start(std::move(passed), [this](File socket) { ServeTls(std::move(socket)); });
+      Start(std::move(passed), [this](Fd socket) { ServeTls(std::move(socket)); });
       continue;
     }
     if (kind == kEndNowWord) ::kill(::getpid(), SIGTERM);
@@ -165,7 +166,7 @@ void DataServer::KeepS3(const Endpoint& wanted) {
   s3_ = {};
   if (!wanted) return;
   const SocketAddress address = ToSocketAddress(wanted, FamilyOf(wanted));
-  File socket(::socket(FamilyOf(wanted), SOCK_STREAM | SOCK_CLOEXEC, 0));
+  Fd socket(::socket(FamilyOf(wanted), SOCK_STREAM | SOCK_CLOEXEC, 0));
   const int on = 1;
   ::setsockopt(socket.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
   if (::bind(socket.get(), address.get(), address.size) != 0 || ::listen(socket.get(), 128) != 0) {
@@ -180,13 +181,13 @@ void DataServer::KeepS3(const Endpoint& wanted) {
 
 void DataServer::AcceptS3(int listening) {
   while (true) {
-    File socket(::accept4(listening, nullptr, nullptr, SOCK_CLOEXEC));
+    Fd socket(::accept4(listening, nullptr, nullptr, SOCK_CLOEXEC));
     if (!socket && (errno == EINVAL || errno == EBADF)) return;  // the door was closed
     if (!socket) {
       std::this_thread::sleep_for(kAcceptRest);
       continue;
     }
-    Start(std::move(socket), [this](File own) {
+    Start(std::move(socket), [this](Fd own) {
       HttpConnection http(PlainStream(std::move(own)));
       serve_s3_(http);
     });
@@ -198,7 +199,7 @@ void DataServer::AwaitWorld() const {
   if (const auto world = world_.Get(); !world->self) (void)world_.WaitForChange(world, kFirstWord);
 }
 
-void DataServer::ServeTls(File socket) {
+void DataServer::ServeTls(Fd socket) {
   AwaitWorld();
   ::fcntl(socket.get(), F_SETFL, 0);  // the agent's sockets do not block
   auto stream = AcceptTls(std::move(socket), tls_, world_.Get()->cluster);
@@ -258,8 +259,8 @@ bool DataServer::Route(HttpConnection& http, const HttpHead& head, const DataCal
                         "this token is not known, or has ended: homeostat token create --api makes one");
   if (stranger)
     return http.Respond(401, {}, "a token is needed here: homeostat token create --api makes one");
-  if (caller.node && head.target == kFilePath) return TakeFile(http, head, shelf_);
-  if (caller.node && head.target == kReadPath) return GiveFile(http, shelf_);
+  if (caller.node && head.target == kFilePath) return TakeFile(http, head, local_store_);
+  if (caller.node && head.target == kReadPath) return GiveFile(http, local_store_);
   const auto target = SplitTarget(head.target);
   if (!target) return http.Respond(400, {}, "the address of this page is not well-formed");
   const DataRight needed = NeededFor(head.method, target->path);

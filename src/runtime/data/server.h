@@ -15,6 +15,7 @@
 
 #include "runtime/data/object_store.h"
 #include "runtime/data/s3_keys.h"
+#include "runtime/os/fd.h"
 
 namespace hs {
 
@@ -37,7 +38,7 @@ DataRight NeededFor(std::string_view method, std::string_view path);
 class DataServer {
  public:
   // `serve_s3` answers a connection of the S3 door until it ends.
-  DataServer(std::string dir, ObjectStore& objects, S3Keys& keys, Shelf& shelf, WorldBoard& world,
+  DataServer(std::string dir, ObjectStore& objects, S3Keys& keys, LocalStore& local_store, WorldBoard& world,
              TlsSettings tls, std::function<void(HttpConnection&)> serve_s3);
 
   // Errors: a socket that cannot be made. The sockets are there when it returns.
@@ -53,11 +54,11 @@ class DataServer {
   void TakeFromAgent();
   void KeepS3(const Endpoint& wanted);
   void AcceptS3(int listening);
-  void Start(File socket, std::function<void(File)> serve);
+  void Start(Fd socket, std::function<void(Fd)> serve);
   // False: this address has enough connections.
   bool Count(const IpAddress& ip, int change);
   void AwaitWorld() const;
-  void ServeTls(File socket);
+  void ServeTls(Fd socket);
   void Serve(HttpConnection& http, bool local);
   DataCaller Identify(const HttpHead& head, const ByteStream& stream) const;
   bool Route(HttpConnection& http, const HttpHead& head, const DataCaller& caller);
@@ -65,15 +66,15 @@ class DataServer {
   const std::string dir_;
   ObjectStore& objects_;
   S3Keys& keys_;
-  Shelf& shelf_;
+  LocalStore& local_store_;
   WorldBoard& world_;
   TlsSettings tls_;
   std::function<void(HttpConnection&)> serve_s3_;
   const std::string certificate_;  // which file it was when this program started
-  File people_;
-  File agent_;
+  Fd people_;
+  Fd agent_;
   Endpoint s3_;
-  File s3_socket_;
+  Fd s3_socket_;
   bool leaving_ = false;
   std::atomic<int> connections_ = 0;
   std::mutex by_ip_mutex_;
@@ -81,8 +82,8 @@ class DataServer {
 };
 
 // Pages between boxes whose bodies are large (node_pages.cc). False: the connection is of no use any more.
-bool TakeFile(HttpConnection& http, const HttpHead& head, Shelf& shelf);
-bool GiveFile(HttpConnection& http, Shelf& shelf);
+bool TakeFile(HttpConnection& http, const HttpHead& head, LocalStore& local_store);
+bool GiveFile(HttpConnection& http, LocalStore& local_store);
 
 // Pages for people (people_pages.cc).
 bool AnswerPeople(HttpConnection& http, const HttpHead& head, const HttpTargetParts& target,

@@ -19,6 +19,8 @@
 #include <vector>
 
 #include "api/exec_frames.h"
+#include "runtime/os/fd.h"
+#include "runtime/os/spawn.h"
 #include "runtime/process/proc_tree.h"
 
 namespace hs {
@@ -55,7 +57,7 @@ class ExecSession final : public ByteSink, public std::enable_shared_from_this<E
 
   void Start(Result<SpawnRequest> request, std::optional<TerminalSize> terminal) {
     if (!request) return Fail(request.error().message);
-    request->leads_session = true;
+    request->group = ProcessGroup::kSession;
     const Result<void> opened = terminal ? OpenTerminal(*terminal, *request) : OpenPipes(*request);
     if (!opened) return Fail(opened.error().message);
     const Result<pid_t> pid = SpawnProgram(*request);

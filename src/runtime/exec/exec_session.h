@@ -11,7 +11,7 @@
 #include <memory>
 
 #include "runtime/http/backend.h"
-#include "runtime/process/spawn.h"
+#include "runtime/os/spawn.h"
 
 namespace boost::asio {
 class io_context;

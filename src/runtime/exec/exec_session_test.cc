@@ -9,6 +9,7 @@
 #include "api/exec_frames.h"
 #include "runtime/http/collector.h"
 #include "runtime/http/stream_queue.h"
+#include "runtime/os/spawn.h"
 
 namespace hs {
 namespace {

@@ -15,6 +15,7 @@
 #include <map>
 #include <optional>
 
+#include "base/backoff.h"
 #include "core/engines/door_errors.h"
 #include "runtime/haproxy/commands.h"
 #include "runtime/haproxy/control.h"
@@ -27,6 +28,7 @@
 #include "runtime/haproxy/refusals.h"
 #include "runtime/haproxy/renewals.h"
 #include "runtime/haproxy/starting.h"
+#include "runtime/os/spawn.h"
 #include "runtime/process/proc_tree.h"
 
 namespace hs {
@@ -130,7 +132,7 @@ struct HaproxyDoor::Impl : std::enable_shared_from_this<Impl> {
   std::string refused;                                // shape of the configuration that was refused last
   std::string refusal;                                // in HAProxy's words
   WallTimer::time_point refused_until{};
-  Duration backoff = kBackoffFirst;
+  Backoff backoff{kBackoffFirst, kBackoffMax};
   WallTimer::time_point start_not_before{};
   WallTimer::time_point started_at{};
   std::optional<WallTimer::time_point> silent_since;  // the master
@@ -347,9 +349,8 @@ awaitable<void> HaproxyDoor::Impl::Start(const DoorTable& table, const std::stri
     round.Failed(refusal.empty() ? "HAProxy ended and is started again" : refusal, start_not_before - now);
     co_return;
   }
-  start_not_before = now + backoff;
-  const Duration wait = backoff;
-  backoff = std::min(backoff * 2, kBackoffMax);
+  const Duration wait = backoff.Next();
+  start_not_before = now + wait;
   auto read = MapsOf(table);
   Result<void> written = WriteMaps(table);
   if (written) written = WriteText(ConfigPath(config), wanted);
@@ -430,7 +431,7 @@ awaitable<void> HaproxyDoor::Impl::Adjust(const DoorTable& table, const HaproxyP
   }
   stuck_since.reset();
   for (const std::string& name : BackendNamesOf(loaded)) (*have)[name];
-  backoff = kBackoffFirst;
+  backoff.Reset();
   ServerCommands commands =
       ServerCommandsOf(*have, BackendsOf(table),
                        [&](const std::string& backend, const std::string& name, const ServerRun& server) {

@@ -6,7 +6,6 @@
 #include <gtest/gtest.h>
 #include <netinet/in.h>
 #include <signal.h>
-#include <spawn.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -32,6 +31,7 @@
 #include "runtime/haproxy/control.h"
 #include "runtime/haproxy/door.h"
 #include "runtime/haproxy/files.h"
+#include "runtime/os/spawn.h"
 
 extern char** environ;
 
@@ -136,12 +136,13 @@ inline void Stop(pid_t pid) {
   }));
 }
 
-inline pid_t SpawnProgram(const std::vector<std::string>& argv) {
-  std::vector<char*> words;
-  for (const std::string& word : argv) words.push_back(const_cast<char*>(word.c_str()));
-  words.push_back(nullptr);
-  pid_t pid = -1;
-  return posix_spawnp(&pid, words[0], nullptr, nullptr, words.data(), environ) == 0 ? pid : -1;
+inline pid_t StartInBackground(const std::vector<std::string>& argv) {
+  SpawnRequest request;
+  request.argv = argv;
+  request.environment = OwnEnvironment();
+  request.group = ProcessGroup::kCallers;
+  request.standard = {-1, STDOUT_FILENO, STDERR_FILENO};
+  return SpawnProgram(request).value_or(-1);
 }
 
 class DoorWorld : public ::testing::Test {
@@ -271,7 +272,7 @@ class DoorWorld : public ::testing::Test {
     const Endpoint at{Ip(host), port};
     const std::string python = access("/usr/bin/python3", X_OK) == 0 ? "/usr/bin/python3" : "python3";
     replicas_[name] =
-        SpawnProgram({python, folder_ + "/replica.py", name, at.ip.ToString(), std::to_string(port)});
+        StartInBackground({python, folder_ + "/replica.py", name, at.ip.ToString(), std::to_string(port)});
     EXPECT_TRUE(Eventually([&] {
       const int fd = Connect(at);
       if (fd >= 0) close(fd);

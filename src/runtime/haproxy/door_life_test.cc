@@ -161,7 +161,7 @@ TEST_F(DoorWorld, OnlyAHaproxyWithItsConfigurationCountsAsRunningIt) {
     // It stands still, whatever it is called.
     std::vector<std::string> words = {"bash", "-c", "exec -a \"$0\" sh -c 'kill -STOP $$' \"$@\""};
     words.insert(words.end(), row.argv.begin(), row.argv.end());
-    const pid_t pid = SpawnProgram(words);
+    const pid_t pid = StartInBackground(words);
     ASSERT_GT(pid, 0);
     EXPECT_TRUE(Eventually([&] {
       return ReadText(fmt::format("/proc/{}/cmdline", pid)).starts_with(row.argv[0] + '\0');

@@ -21,20 +21,13 @@
 #include <sstream>
 
 #include "runtime/net/sockets.h"
+#include "runtime/os/fd.h"
 
 namespace hs {
 
 namespace {
 
 std::string PortsPath(const DoorConfig& config) { return config.dir + "/ports"; }
-
-// A socket that closes itself.
-struct Socket {
-  int fd;
-  ~Socket() {
-    if (fd >= 0) close(fd);
-  }
-};
 
 DoorPorts ReadPorts(const DoorConfig& config) {
   std::istringstream words(ReadText(PortsPath(config)));
@@ -123,12 +116,12 @@ WorkerUser FindWorkerUser() {
 
 std::string WhyNotBindable(const Endpoint& endpoint, bool beside_haproxy) {
   const bool v4 = endpoint.ip.IsV4();
-  const Socket socket_fd{socket(v4 ? AF_INET : AF_INET6, SOCK_STREAM | SOCK_CLOEXEC, 0)};
-  if (socket_fd.fd < 0) return std::strerror(errno);
+  const Fd socket_fd{socket(v4 ? AF_INET : AF_INET6, SOCK_STREAM | SOCK_CLOEXEC, 0)};
+  if (socket_fd.get() < 0) return std::strerror(errno);
   const int on = 1;
-  setsockopt(socket_fd.fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
-  if (beside_haproxy) setsockopt(socket_fd.fd, SOL_SOCKET, SO_REUSEPORT, &on, sizeof on);
-  if (!v4) setsockopt(socket_fd.fd, IPPROTO_IPV6, IPV6_V6ONLY, &on, sizeof on);
+  setsockopt(socket_fd.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
+  if (beside_haproxy) setsockopt(socket_fd.get(), SOL_SOCKET, SO_REUSEPORT, &on, sizeof on);
+  if (!v4) setsockopt(socket_fd.get(), IPPROTO_IPV6, IPV6_V6ONLY, &on, sizeof on);
   sockaddr_storage storage{};
   socklen_t size = 0;
   if (v4) {
@@ -144,7 +137,8 @@ std::string WhyNotBindable(const Endpoint& endpoint, bool beside_haproxy) {
     std::memcpy(&address->sin6_addr, endpoint.ip.bytes.data(), 16);
     size = sizeof(sockaddr_in6);
   }
-  if (bind(socket_fd.fd, reinterpret_cast<sockaddr*>(&storage), size) == 0 && listen(socket_fd.fd, 1) == 0)
+  if (bind(socket_fd.get(), reinterpret_cast<sockaddr*>(&storage), size) == 0 &&
+      listen(socket_fd.get(), 1) == 0)
     return "";
   return errno == EADDRINUSE ? "another program has it" : std::strerror(errno);
 }
@@ -154,9 +148,9 @@ bool IsListening(const std::string& socket_path) {
   if (socket_path.size() >= sizeof address.sun_path) return false;
   address.sun_family = AF_UNIX;
   std::memcpy(address.sun_path, socket_path.c_str(), socket_path.size());
-  const Socket socket_fd{socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0)};
-  return socket_fd.fd >= 0 &&
-         connect(socket_fd.fd, reinterpret_cast<sockaddr*>(&address), sizeof address) == 0;
+  const Fd socket_fd{socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0)};
+  return socket_fd.get() >= 0 &&
+         connect(socket_fd.get(), reinterpret_cast<sockaddr*>(&address), sizeof address) == 0;
 }
 
 pid_t RunningMaster(const DoorConfig& config) {

@@ -7,6 +7,7 @@
 #include <boost/asio/use_awaitable.hpp>
 #include <utility>
 
+#include "base/backoff.h"
 #include "runtime/haproxy/control.h"
 #include "runtime/haproxy/limiter.h"
 
@@ -78,7 +79,7 @@ awaitable<void> LiftLimits(DoorConfig config, int worker, std::vector<std::strin
 awaitable<void> KeepLimits(DoorConfig config, std::shared_ptr<LimitedServices> services) {
   const std::string socket = MasterSocketPath(config);
   Limiter limiter(config);
-  Duration pause = kBusyPause;
+  Backoff idle(2 * kBusyPause, kIdlePauseMax);
   services->pause.emplace(co_await asio::this_coro::executor);
   while (!services->closed) {
     if (const std::vector<std::string> names = services->names; !names.empty()) {
@@ -90,7 +91,8 @@ awaitable<void> KeepLimits(DoorConfig config, std::shared_ptr<LimitedServices> s
       if (commands && !services->closed) co_await Tell(socket, *commands);
     }
     if (services->closed) break;
-    pause = limiter.busy() ? kBusyPause : std::min(pause * 2, kIdlePauseMax);
+    if (limiter.busy()) idle.Reset();
+    const Duration pause = limiter.busy() ? kBusyPause : idle.Next();
     services->pause->expires_after(pause);
     services->rests = pause > kBusyPause;
     boost::system::error_code error;

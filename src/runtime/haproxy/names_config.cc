@@ -48,7 +48,9 @@ void RenderPorts(std::string& out, const NamedService& service, const NamesConfi
   for (const PublishedPort& port : service.ports) {
     const Endpoint place = PlaceOf(port, config);
     if (!IsOpenHere(service, port, config) || !place || !bound.insert(place).second) continue;
-    out += fmt::format("frontend p_{}_{}\n", service.line, bound.size());
+    // ParsePublished reads the service from this name.
+    out += fmt::format("frontend p_{}_{}:{}\n", service.line, bound.size(),
+                       IsSafeName(service.name) ? service.name : "");
     out += BindLines(place, bound);
     const std::string last =
         fmt::format("  tcp-request content set-dst-port int({})\n  default_backend {}_{}\n", port.target,

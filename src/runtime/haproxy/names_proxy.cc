@@ -22,6 +22,7 @@
 #include "runtime/haproxy/limiter.h"
 #include "runtime/haproxy/starting.h"
 #include "runtime/net/sockets.h"
+#include "runtime/os/spawn.h"
 #include "runtime/process/proc_tree.h"
 
 namespace hs {

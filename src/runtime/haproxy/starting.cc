@@ -7,6 +7,7 @@
 #include <chrono>
 
 #include "runtime/haproxy/control.h"
+#include "runtime/os/run_async.h"
 
 namespace hs {
 namespace {
@@ -40,10 +41,10 @@ awaitable<Result<void>> StartHaproxy(const DoorConfig& config) {
                                          PidPath(config),
                                          "-f",
                                          ConfigPath(config)};
-  const Result<ProgramEnd> end = co_await RunProgram(argv, kHaproxyStart);
+  const Result<ProgramEnd> end = co_await RunAsync(argv, kHaproxyStart);
   if (!end) co_return std::unexpected(end.error());
   if (end->exit_code != 0)
-    co_return Fail(Reaction::kRetryLater, "HAProxy does not start: " + AlertsOf(end->output));
+    co_return Fail(Reaction::kRetryLater, "HAProxy does not start: " + AlertsOf(end->out));
   co_return Result<void>{};
 }
 

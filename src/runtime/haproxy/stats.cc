@@ -79,9 +79,7 @@ std::uint64_t Rise(std::uint64_t before, std::uint64_t now) { return now >= befo
 
 double Scaled(std::uint32_t count, double weight) { return static_cast<double>(count) * weight; }
 
-}  // namespace
-
-Result<std::vector<BackendStats>> ParseStats(std::string_view text) {
+Result<std::vector<BackendStats>> ParseRowsOfKind(std::string_view text, std::string_view kind) {
   // An empty line ends the answer; HAProxy may have ended before.
   if (!text.ends_with("\n\n")) return BadInput("HAProxy's statistics are cut off");
   std::vector<BackendStats> backends;
@@ -94,7 +92,7 @@ Result<std::vector<BackendStats>> ParseStats(std::string_view text) {
     const auto is_there = [&](std::size_t column) { return column < fields.size(); };
     BackendStats backend{.name = std::string(fields[0])};
     bool whole = is_there(columns->kind);
-    if (whole && fields[columns->kind] != "BACKEND") continue;
+    if (whole && fields[columns->kind] != kind) continue;
     for (const auto& [column, member] : columns->numbers) {
       whole = whole && is_there(column) &&
               (fields[column].empty() || ReadNumber(fields[column], backend.*member));
@@ -104,6 +102,27 @@ Result<std::vector<BackendStats>> ParseStats(std::string_view text) {
   }
   if (!columns) return BadInput("HAProxy's statistics have no header that is understood");
   return backends;
+}
+
+}  // namespace
+
+Result<std::vector<BackendStats>> ParseStats(std::string_view text) {
+  return ParseRowsOfKind(text, "BACKEND");
+}
+
+Result<std::vector<BackendStats>> ParsePublished(std::string_view text) {
+  auto frontends = ParseRowsOfKind(text, "FRONTEND");
+  if (!frontends) return frontends;
+  std::vector<BackendStats> services;
+  for (const BackendStats& port : *frontends) {
+    const std::size_t colon = port.name.find(':');
+    if (!port.name.starts_with("p_") || colon == std::string::npos || port.name.ends_with(':')) continue;
+    const std::string name = "t_" + port.name.substr(colon + 1);
+    if (services.empty() || services.back().name != name) services.push_back({.name = name});
+    services.back().in_flight += port.in_flight;
+    services.back().arrived += port.arrived;
+  }
+  return services;
 }
 
 std::string LogFormat() {

@@ -44,6 +44,10 @@ struct BackendStats {
 // load.
 Result<std::vector<BackendStats>> ParseStats(std::string_view text);
 
+// Reads the answer of the proxy between services to `show stat -1 1 -1`. It carries the published TCP ports of containers, which
+// become rows t_SERVICE, as those of plain processes are at the door.
+Result<std::vector<BackendStats>> ParsePublished(std::string_view text);
+
 // Reads the answer to `show table` of kBudgetTable: people's requests by the backend that they went to. What went straight to
 // in_SERVICE (RoutesOf) is called near_SERVICE here, since requests from other floors come there too.
 inline constexpr std::string_view kBudgetTable = "budget";

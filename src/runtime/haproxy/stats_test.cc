@@ -46,6 +46,14 @@ struct Door {
   }
 };
 
+TEST(HaproxyStats, PublishedPortsOfAContainerAddUp) {
+  const auto services = ParsePublished(
+      "# pxname,svname,qcur,scur,stot,req_tot,hrsp_5xx,econ,eresp,\ninbound,FRONTEND,,9,9,,,,,\n"
+      "p_1_2:web,FRONTEND,,2,5,,,,,\np_1_4:web,FRONTEND,,1,2,,,,,\np_2_6,FRONTEND,,9,9,,,,,\n\n");
+  ASSERT_TRUE(services.has_value());
+  EXPECT_EQ(*services, (std::vector<BackendStats>{{.name = "t_web", .in_flight = 3, .arrived = 7}}));
+}
+
 TEST(HaproxyStats, ColumnsAreFoundByTheirNames) {
   const auto backends = ParseStats(kRecorded);
   ASSERT_TRUE(backends) << backends.error().message;

@@ -9,6 +9,7 @@
 #include <boost/asio/detached.hpp>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/local/datagram_protocol.hpp>
+#include <map>
 #include <utility>
 
 #include "runtime/haproxy/control.h"
@@ -25,6 +26,7 @@ using LineSocket = asio::local::datagram_protocol::socket;
 namespace {
 
 constexpr Duration kMeasureTimeout = 800ms;
+constexpr Duration kPublishedTimeout = 200ms;
 constexpr std::size_t kLineMax = 1024;
 // Lines read before others get their turn.
 constexpr int kLinesAtOnce = 256;
@@ -52,6 +54,7 @@ struct DoorTelemetry::Impl : std::enable_shared_from_this<Impl> {
   void AwaitLines();
   awaitable<void> Run(Done done);
   awaitable<std::optional<std::vector<WorkerStats>>> AskWorkers();
+  awaitable<void> AskPublished(Time deadline);
 
   asio::io_context& io;
   DoorConfig config;
@@ -60,6 +63,8 @@ struct DoorTelemetry::Impl : std::enable_shared_from_this<Impl> {
   DoorTraffic traffic;
   std::function<void()> on_lines;
   pid_t known_worker = 0;  // of the last second
+  std::string names_dir;
+  std::map<pid_t, std::vector<BackendStats>> published;  // by worker of that proxy, as it last told
   bool measuring = false;
   bool closed = false;
 };
@@ -108,8 +113,9 @@ void DoorTelemetry::Impl::AwaitLines() {
   });
 }
 
-void DoorTelemetry::Measure(Done done) {
+void DoorTelemetry::Measure(Done done, std::string names_dir) {
   if (std::exchange(impl_->measuring, true)) return done(std::nullopt);
+  impl_->names_dir = std::move(names_dir);
   asio::co_spawn(
       impl_->io, [impl = impl_, call = std::move(done)]() mutable { return impl->Run(std::move(call)); },
       asio::detached);
@@ -117,10 +123,46 @@ void DoorTelemetry::Measure(Done done) {
 
 awaitable<void> DoorTelemetry::Impl::Run(Done done) {
   const auto self = shared_from_this();
-  const std::optional<std::vector<WorkerStats>> workers = co_await AskWorkers();
+  const Time deadline = clock() + kMeasureTimeout;
+  std::optional<std::vector<WorkerStats>> workers = co_await AskWorkers();
+  if (workers) {
+    co_await AskPublished(std::min(deadline, clock() + kPublishedTimeout));
+    for (const auto& [pid, services] : published) workers->push_back({pid, services});
+  }
   measuring = false;
   if (closed) co_return;
   done(workers ? traffic.Take(clock(), *workers) : std::nullopt);
+}
+
+// A worker that does not tell keeps its last counts: without them, all that it ever carried would count as new next time.
+awaitable<void> DoorTelemetry::Impl::AskPublished(Time deadline) {
+  if (names_dir.empty()) {
+    for (auto& [pid, services] : published) {
+      for (BackendStats& service : services) service.in_flight = 0;
+    }
+    co_return;
+  }
+  if (clock() >= deadline) co_return;
+  DoorConfig names;
+  names.dir = names_dir;
+  const std::string socket_path = MasterSocketPath(names);
+  const Result<std::string> answer = co_await AskHaproxy(socket_path, "show proc", deadline - clock());
+  const std::optional<HaproxyProcesses> processes = answer ? ParseProcesses(*answer) : std::nullopt;
+  if (!processes) {
+    if (RunningMaster(names) == 0) published.clear();
+    co_return;
+  }
+  std::vector<pid_t> pids = processes->old_workers;
+  if (pids.size() > kOldWorkersMax) pids.resize(kOldWorkersMax);
+  pids.insert(pids.begin(), processes->worker);
+  std::erase_if(published, [&](const auto& entry) { return std::ranges::count(pids, entry.first) == 0; });
+  for (const pid_t pid : pids) {
+    if (clock() >= deadline) break;
+    const std::string question = fmt::format("@!{} show stat -1 1 -1", pid);
+    const Result<std::string> text = co_await AskHaproxy(socket_path, question, deadline - clock());
+    if (!text) continue;
+    if (auto services = ParsePublished(*text)) published[pid] = *std::move(services);
+  }
 }
 
 // All workers of this HAProxy; none at all when there is no HAProxy. Nothing when one that is there does not

@@ -42,7 +42,8 @@ class DoorTelemetry {
   Result<void> Open(std::function<void()> on_lines = {});
 
   // Calls `done` once, within 800 ms; at once with nothing while an earlier call is not done.
-  void Measure(Done done);
+  // `names_dir`: of the proxy between services, whose published ports are counted too; empty: it has none.
+  void Measure(Done done, std::string names_dir = {});
 
   const DoorTraffic& traffic() const;
 

@@ -35,24 +35,6 @@ class ByteSink {
   virtual void OnGone(std::function<void()> gone) = 0;
 };
 
-// The same for lines of one replica's output.
-class LogSink {
- public:
-  virtual ~LogSink() = default;
-  virtual bool Line(WallMs at_ms, std::string_view line) = 0;  // at_ms 0: unknown; without the newline
-  virtual bool Full() const = 0;
-  virtual void OnRoom(std::function<void()> resume) = 0;
-  virtual void End() = 0;
-  virtual void OnGone(std::function<void()> gone) = 0;
-};
-
-struct LogQuery {
-  ReplicaId replica;
-  std::uint32_t lines = 100;  // the last so many
-  WallMs since_ms = 0;
-  bool follow = false;  // then End() is called only when there can be no more
-};
-
 struct MadeToken {
   std::string id;
   std::string text;
@@ -79,6 +61,12 @@ class ApiBackend {
   virtual void TestNotify(std::function<void(ApiResponse)> done) = 0;
   // KeysShown(), of this node or another.
   virtual void ChangeKeys(ChangeKeysCommand command, std::function<void(ApiResponse)> done) = 0;
+  // Tests, restores or lists backups (runtime/backup/verb_runner.h).
+  virtual void WorkOnBackups(const BackupCommand& /*command*/, std::function<void(ApiResponse)> done) {
+    done(ErrorResponse(404, "this cluster makes no backups"));
+  }
+  // CertificatesShown().
+  virtual ApiResponse Certificates() { return ErrorResponse(404, "this cluster serves no HTTPS"); }
   // The holder of this bearer token; the error says why it is not good, as far as its holder may know.
   virtual Result<Who> Authorize(std::string_view token) = 0;
   // People removed this node: its certificate proves nothing any more.
@@ -89,8 +77,8 @@ class ApiBackend {
   virtual void CreateToken(const CreateTokenCommand& command, std::string author,
                            std::function<void(Result<MadeToken>)> done) = 0;
 
-  // This node leaves the cluster; see LeaveRequested.
-  virtual void Leave(bool at_once) = 0;
+  // This node leaves the cluster, or its box shuts down; see LeaveRequested.
+  virtual void Leave(LeaveCommand command) = 0;
 
   // The file of a bundle that is held here complete.
   virtual std::optional<std::filesystem::path> BundleFile(Digest digest) = 0;
@@ -103,12 +91,12 @@ class ApiBackend {
 
   // What this node measured in the last hour.
   virtual ApiResponse ReadHistory(const ReadHistoryCommand& command) = 0;
-  // Of a replica on this node.
-  virtual void ReadLogs(const LogQuery& query, std::shared_ptr<LogSink> sink) = 0;
+  // This box's part of the answer, as the records of api/log_part.h.
+  virtual void ReadLogs(const ReadLogsCommand& command, std::shared_ptr<ByteSink> sink) = 0;
   // A program in a replica on any node. Its frames (api/exec_frames.h) go to `out`; what the caller says goes
   // to the sink that is returned. Either of them ended or gone ends the program.
   virtual std::shared_ptr<ByteSink> Exec(const ExecCommand& command, std::shared_ptr<ByteSink> out) = 0;
-  // The same for a copy of a volume (runtime/volume/desk.h).
+  // The same for a copy of a volume (runtime/volume/volume_handler.h).
   virtual std::shared_ptr<ByteSink> CopyVolume(const CopyVolumeCommand& command,
                                                std::shared_ptr<ByteSink> out) = 0;
   // How much each volume of this box takes; those that are not counted within a second are left out.

@@ -14,6 +14,7 @@
 #include <boost/beast/http.hpp>
 #include <utility>
 
+#include "api/exec_frames.h"
 #include "runtime/crypto/token.h"
 #include "runtime/http/talk.h"
 #include "runtime/http/watchdog.h"
@@ -94,7 +95,7 @@ class Exchange {
 
   Error Broken(const char* what) const {
     const std::string reason = watchdog_.bitten() ? "no answer in time" : code_.message();
-    return Error{Reaction::kReconnect, fmt::format("{}: {}", what, reason)};
+    return Error{Reaction::kRetryLater, fmt::format("{}: {}", what, reason)};
   }
 
   Task<Result<HttpReply>> Receive() {
@@ -123,6 +124,8 @@ class Exchange {
       co_return reply;
     }
     std::vector<char> piece(64 << 10);
+    if (take_)
+      buffer.reserve(piece.size());  // Beast reads as much as the buffer has room for, else 512 bytes
     while (!parser.is_done()) {
       auto& body = parser.get().body();
       body.data = piece.data();
@@ -259,7 +262,8 @@ Task<Result<HttpReply>> CallUnixWith(UnixTarget target, HttpCall call) {
 }
 
 Task<void> Fetch(TlsAim aim, HttpCall call, std::shared_ptr<ByteSink> sink) {
-  (void)co_await CallTls(std::move(aim), call, TakeInto(sink));
+  const Result<HttpReply> reply = co_await CallTls(std::move(aim), call, TakeInto(sink));
+  if (call.talk && reply && reply->status != 101) sink->Write(RefusalFrame(reply->status, reply->body));
   sink->End();
 }
 

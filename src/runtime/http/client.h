@@ -55,6 +55,7 @@ struct HttpReply {
 };
 
 // Blocks. Errors are about reaching the node; an HTTP status of any kind is a reply.
+// After kRetryLater the node may have carried the request out. After any other error nothing was sent.
 Result<HttpReply> CallHttp(const HttpTarget& target, const HttpCall& call);
 
 // Blocks; hands the pieces of a 200's body out as they come until the end or until `on_bytes` returns false.

@@ -85,7 +85,7 @@ class FakeBackend final : public ApiBackend {
                    std::function<void(Result<MadeToken>)> done) override {
     done(MadeToken{"id1", "hs1.new"});
   }
-  void Leave(bool at_once) override { left = at_once ? "at once" : "drained"; }
+  void Leave(LeaveCommand command) override { left = command.at_once ? "at once" : "drained"; }
   std::optional<std::filesystem::path> BundleFile(Digest digest) override {
     const auto path = directory_ / digest.Hex();
     return std::filesystem::exists(path) ? std::optional(path) : std::nullopt;
@@ -105,10 +105,9 @@ class FakeBackend final : public ApiBackend {
   ApiResponse ReadHistory(const ReadHistoryCommand& command) override {
     return {200, "{\"since\":" + std::to_string(command.since_s) + "}", "application/json"};
   }
-  void ReadLogs(const LogQuery& query, std::shared_ptr<LogSink> sink) override {
-    sink->Line(10, "first of n1");
-    sink->Line(30, "third of n1");
-    if (!query.follow) return sink->End();
+  void ReadLogs(const ReadLogsCommand& command, std::shared_ptr<ByteSink> sink) override {
+    sink->Write("C2  \nL10 web-00000001 first of n1\nL30 web-00000001 third of n1\nE35  \n");
+    if (!command.follow) return sink->End();
     follower = std::move(sink);
     follower->OnGone([this] { gone = true; });
   }
@@ -130,7 +129,7 @@ class FakeBackend final : public ApiBackend {
       sink->Write(R"([{"volume":"theirs","bytes":8192}])");
       return sink->End();
     }
-    if (target.starts_with("/v1/top")) {
+    if (target.starts_with("/v1/top") || target.starts_with("/v1/logs/-?part=")) {
       if (!fetch_says.empty()) sink->Write(fetch_says);
       if (never_answer) {
         kept = std::move(sink);
@@ -154,7 +153,7 @@ class FakeBackend final : public ApiBackend {
   std::string fetched;
   std::string fetch_says;
   std::shared_ptr<ByteSink> kept;
-  std::shared_ptr<LogSink> follower;
+  std::shared_ptr<ByteSink> follower;
   std::atomic<bool> gone = false;
 
  private:

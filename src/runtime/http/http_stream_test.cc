@@ -2,6 +2,7 @@
 #include <gtest/gtest.h>
 
 #include <chrono>
+#include <tuple>
 
 #include "core/intent/keys.h"
 #include "runtime/http/http_fixture_test.h"
@@ -12,12 +13,63 @@ namespace {
 using HttpStreamTest = HttpFixture;
 
 TEST_F(HttpStreamTest, LogsOfAllNodesAreMergedByTimeAndCutToTheLastLines) {
+  backend_->view.members[1].meta.Edit().version = "0.2.0";
   Start();
   const auto reply = Ask("GET", "/v1/logs/web?n=2");
   EXPECT_EQ(reply->body,
             "{\"at_ms\":20,\"replica\":\"web-00000002\",\"line\":\"second, of n2\"}\n"
             "{\"at_ms\":30,\"replica\":\"web-00000001\",\"line\":\"third of n1\"}\n");
   OnLoop([&] { EXPECT_EQ(backend_->fetched, "02020202/v1/logs/web-00000002?n=2&since_ms=0"); });
+}
+
+TEST_F(HttpStreamTest, AGapInLogsIsToldOnlyIfTheAnswerReachesBackToIt) {
+  backend_->fetch_says = "G15  old ones are gone\n\nC1  \nL20 web-00000002 second\nE35  \n";
+  Start();
+  const std::string second = R"({"at_ms":20,"replica":"web-00000002","line":"second"})";
+  EXPECT_TRUE(Ask("GET", "/v1/logs/web?n=2&notes=1")->body.starts_with(second));
+  const std::string note = R"({"note":"n2: old ones are gone"})";
+  EXPECT_TRUE(Ask("GET", "/v1/logs/web?n=3&notes=1")->body.starts_with(note));
+  EXPECT_TRUE(Ask("GET", "/v1/logs/web?n=all&notes=1")->body.starts_with(note));
+  EXPECT_EQ(Ask("GET", "/v1/logs/web?n=all")->body.find("note"), std::string::npos) << "only where asked for";
+}
+
+TEST_F(HttpStreamTest, APartOfLogsThatIsIncompleteIsNamed) {
+  limits_.log_wait = 100ms;
+  Start();
+  for (const auto& row :
+       {std::pair("", false), std::pair("", true), std::pair("C0  \nL20 web-00000002 a\nL2", false),
+        std::pair("C0  \nL20 web-00000002 a\n", true), std::pair("C0  \nnonsense\nE35  \n", false)}) {
+    OnLoop([&] { std::tie(backend_->fetch_says, backend_->never_answer) = row; });
+    const std::string body = Ask("GET", "/v1/logs/web?n=all&notes=1")->body;
+    EXPECT_NE(body.find("n2 does not answer"), std::string::npos) << row.first;
+    EXPECT_NE(body.find("third of n1"), std::string::npos) << row.first;
+  }
+}
+
+TEST_F(HttpStreamTest, AReplicaThatOnlyItsBoxRemembersIsFound) {
+  backend_->fetch_says = "F0 web-0000000a \nC0  \nE35  \n";
+  Start();
+  EXPECT_EQ(Ask("GET", "/v1/logs/web-0000000a")->status, 200);
+  EXPECT_EQ(Ask("GET", "/v1/logs/web-0000000b")->status, 404);
+}
+
+TEST_F(HttpStreamTest, AFollowedBoxIsAskedAgainFromItsLastLineOn) {
+  backend_->fetch_says = "C1  \nL40 web-00000002 one\nE35  \n";
+  Start();
+  std::string got;
+  HttpCall call;
+  call.target = "/v1/logs/web?follow=1";
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(30);
+  bool changed = false;
+  const auto reply = StreamHttp(UnixTarget{socket_}, call, [&](std::string_view bytes) {
+    got += bytes;
+    if (!std::exchange(changed, true))
+      OnLoop([&] { backend_->fetch_says = "C0  \nL40 web-00000002 one\nL40 web-00000002 two\nE35  \n"; });
+    return got.find("two") == std::string::npos && std::chrono::steady_clock::now() < deadline;
+  });
+  EXPECT_NE(got.find("two"), std::string::npos);
+  EXPECT_EQ(got.find("one"), got.rfind("one")) << got;
+  OnLoop([&] { EXPECT_EQ(backend_->fetched, "02020202/v1/logs/-?part=web&n=all&since_ms=40&follow=1"); });
 }
 
 TEST_F(HttpStreamTest, AFollowedLogGoesOnUntilTheReaderLeavesAndTheWriterIsTold) {
@@ -28,7 +80,7 @@ TEST_F(HttpStreamTest, AFollowedLogGoesOnUntilTheReaderLeavesAndTheWriterIsTold)
   const auto reply = StreamHttp(UnixTarget{socket_}, call, [&](std::string_view bytes) {
     got += bytes;
     if (got.find("third") != std::string::npos && got.find("later") == std::string::npos) {
-      boost::asio::post(loop_, [this] { backend_->follower->Line(40, "later"); });
+      boost::asio::post(loop_, [this] { backend_->follower->Write("L40 web-00000001 later\n"); });
     }
     return got.find("later") == std::string::npos;
   });
@@ -40,6 +92,7 @@ TEST_F(HttpStreamTest, AFollowedLogGoesOnUntilTheReaderLeavesAndTheWriterIsTold)
 }
 
 TEST_F(HttpStreamTest, AFollowedServiceGoesOnWithReplicasThatComeLater) {
+  backend_->view.members[1].meta.Edit().version = "0.2.0";
   Start();
   std::string got;
   HttpCall call;
@@ -100,7 +153,7 @@ TEST_F(HttpStreamTest, AReaderThatDoesNotReadMakesTheWriterPause) {
     OnLoop([&] {
       if (backend_->follower == nullptr) return;
       for (int i = 0; i < 100 && !backend_->follower->Full(); ++i)
-        backend_->follower->Line(50, std::string(1000, 'x'));
+        backend_->follower->Write("L50 web-00000001 " + std::string(1000, 'x') + "\n");
       full = backend_->follower->Full();
     });
   }

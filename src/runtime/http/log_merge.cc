@@ -4,146 +4,294 @@
 
 #include <algorithm>
 
-#include "api/find.h"
+#include "api/log_json.h"
+#include "api/log_part.h"
+#include "api/log_sources.h"
+#include "runtime/http/log_feed.h"
 
 namespace hs {
 namespace {
-constexpr std::size_t kCollectMax = 64 << 20;
-constexpr std::size_t kLineMax = 1 << 20;
-constexpr std::chrono::seconds kLookPause{1};
-constexpr std::uint32_t kLinesAtFirst = 1000;  // of a replica that came within that time
+
+constexpr Duration kLogAskPause = 1s;
+constexpr Duration kLogSilenceStepMax = 500ms;  // a longer time between two looks was this box's own pause
+constexpr std::size_t kLogWriteBytes = 64 << 10;
+constexpr std::uint32_t kOldBoxLinesMax = 100'000;
+constexpr std::uint32_t kOldBoxLinesLater = 1000;  // of a replica that started since the last look
+constexpr std::size_t kOldBoxesBytesMax = 32 << 20;
+
 }  // namespace
 
-class LogMerge::LocalSource final : public LogSink {
- public:
-  LocalSource(std::shared_ptr<LogMerge> merge, std::string replica)
-      : merge_(std::move(merge)), replica_(std::move(replica)) {}
-  ~LocalSource() override { End(); }
-
-  bool Line(WallMs at_ms, std::string_view line) override {
-    return !ended_ && merge_->Add({at_ms, replica_, std::string(line)});
-  }
-  bool Full() const override { return merge_->out_->Full(); }
-  void OnRoom(std::function<void()> resume) override { merge_->out_->OnRoom(std::move(resume)); }
-  void OnGone(std::function<void()> gone) override { merge_->out_->OnGone(std::move(gone)); }
-  void End() override {
-    if (!std::exchange(ended_, true)) merge_->SourceEnded();
-  }
-
- private:
-  std::shared_ptr<LogMerge> merge_;
-  std::string replica_;
-  bool ended_ = false;
-};
-
-// Another node answers in lines of JSON, cut anywhere.
-class LogMerge::RemoteSource final : public ByteSink {
- public:
-  explicit RemoteSource(std::shared_ptr<LogMerge> merge) : merge_(std::move(merge)) {}
-  ~RemoteSource() override { End(); }
-
-  bool Write(std::string_view bytes) override {
-    if (ended_) return false;
-    rest_ += bytes;
-    std::size_t start = 0;
-    for (auto end = rest_.find('\n'); end != std::string::npos; end = rest_.find('\n', start)) {
-      auto line = LogLineFromJson(std::string_view(rest_).substr(start, end - start));
-      start = end + 1;
-      if (line && !merge_->Add(*std::move(line))) return false;
-    }
-    rest_.erase(0, start);
-    if (rest_.size() > kLineMax) rest_.clear();
-    return !merge_->command_.follow ||
-           merge_->out_->Write("");  // a heartbeat tells whether anyone still reads
-  }
-  bool Full() const override { return merge_->out_->Full(); }
-  void OnRoom(std::function<void()> resume) override { merge_->out_->OnRoom(std::move(resume)); }
-  void OnGone(std::function<void()> gone) override { merge_->out_->OnGone(std::move(gone)); }
-  void End() override {
-    if (!std::exchange(ended_, true)) merge_->SourceEnded();
-  }
-
- private:
-  std::shared_ptr<LogMerge> merge_;
-  std::string rest_;
-  bool ended_ = false;
-};
-
-LogMerge::LogMerge(ReadLogsCommand command, std::shared_ptr<StreamQueue> out)
-    : command_(std::move(command)), out_(std::move(out)) {}
+LogMerge::LogMerge(ReadLogsCommand command, std::shared_ptr<ByteSink> out, Duration patience)
+    : command_(std::move(command)), out_(std::move(out)), patience_(patience) {}
 
 void LogMerge::Start(ApiBackend& backend, const ApiRequest& request, bool local_only) {
-  self_ = backend.View().self;
-  local_only_ = local_only;
-  open_ = 1;  // ours, until all are asked: a source may end at once
-  for (const auto& source : command_.sources) Ask(backend, source, command_.lines);
-  const std::string& name = command_.sources.front().name;
-  if (!command_.follow || local_only || request.path.ends_with("/" + name)) return SourceEnded();
-  service_ = name.substr(0, name.rfind('-'));
+  const NodeView view = backend.View();
+  self_ = view.self;
+  started_ms_ = view.wall_ms;
   request_ = request;
+  local_only_ = local_only;
+  looked_ = asked_ = std::chrono::steady_clock::now();
+  out_->OnGone([weak = weak_from_this()] {
+    if (const auto self = weak.lock()) self->Close();
+  });
+  if (command_.boxes_left_out > 0) {
+    Note(fmt::format(
+        "{} boxes of this large cluster were not asked; lines of replicas that ended there are missing",
+        command_.boxes_left_out));
+  }
+  AskAll(backend, command_);
 }
 
 void LogMerge::Look(ApiBackend& backend) {
   const auto now = std::chrono::steady_clock::now();
-  if (service_.empty() || now < next_look_) return;
-  next_look_ = now + kLookPause;
-  const NodeView view = backend.View();
-  const DesiredService* service = FindService(view, service_);
-  const auto rows = ReplicasOf(view, service_);
-  const bool over = !rows.empty() && std::ranges::all_of(rows, [](const ReplicaRow& row) {
-    return row.status->state == ReplicaState::kDone;
-  });
-  if (service == nullptr || service->done || over) {
-    service_.clear();
-    return SourceEnded();
+  const Duration waited = std::min<Duration>(now - std::exchange(looked_, now), kLogSilenceStepMax);
+  for (const Part& part : parts_) {
+    // A followed box of 0.2.0 sends no heartbeat in time.
+    if (!(part.old_box && command_.follow) && part.feed->Silence(waited) > patience_) part.feed->Close();
   }
-  const ApiResult there = Handle(request_, view);
-  if (const auto* logs = std::get_if<ReadLogsCommand>(&there)) {
-    for (const LogSource& source : logs->sources) Ask(backend, source, kLinesAtFirst);
+  Pump();
+  if (phase_ != Phase::kFollowing || now < asked_ + kLogAskPause) return;
+  asked_ = now;
+  NodeView view = backend.View();
+  view.joined = true;  // the boxes of other regions find their replicas themselves
+  const ApiResult meant = Handle(request_, view);
+  const auto* command = std::get_if<ReadLogsCommand>(&meant);
+  if (command != nullptr) AskAll(backend, *command);
+}
+
+void LogMerge::AskAll(ApiBackend& backend, const ReadLogsCommand& now) {
+  std::vector<std::string> gained = now.names;
+  for (const auto& group : groups_)
+    std::erase_if(gained, [&](const std::string& name) { return std::ranges::binary_search(group, name); });
+  if (!gained.empty()) groups_.push_back(std::move(gained));
+  busy_ = true;
+  for (const LogBox& box : now.boxes) {
+    if (local_only_ && box.node != self_) continue;
+    if (box.present && !box.old_version.empty()) {
+      AskOld(backend, box, now);
+      continue;
+    }
+    for (std::size_t group = 0; group < groups_.size(); ++group) Ask(backend, box, group, now);
   }
-}
-
-void LogMerge::Ask(ApiBackend& backend, const LogSource& source, std::uint32_t lines) {
-  if ((source.node != self_ && local_only_) || !asked_.insert(source.replica).second) return;
-  ++open_;
-  if (source.node == self_) {
-    backend.ReadLogs({source.replica, lines, command_.since_ms, command_.follow},
-                     std::make_shared<LocalSource>(shared_from_this(), source.name));
-  } else {
-    backend.FetchFrom(source.node,
-                      fmt::format("/v1/logs/{}?n={}&since_ms={}{}", source.name, lines, command_.since_ms,
-                                  command_.follow ? "&follow=1" : ""),
-                      std::make_shared<RemoteSource>(shared_from_this()));
-  }
-}
-
-bool LogMerge::Add(LogLine line) {
-  if (finished_) return false;
-  if (command_.follow) return out_->Write(LogLineToJson(line));
-  bytes_ += line.line.size() + sizeof(LogLine);
-  if (bytes_ > kCollectMax) return false;
-  lines_.push_back(std::move(line));
-  return true;
-}
-
-void LogMerge::SourceEnded() {
-  if (--open_ == 0) Finish();
-}
-
-void LogMerge::Finish() {
-  if (std::exchange(finished_, true)) return;
-  std::ranges::stable_sort(lines_, {}, &LogLine::at_ms);
-  if (lines_.size() > command_.lines) next_ = lines_.size() - command_.lines;
+  busy_ = false;
   Pump();
 }
 
-void LogMerge::Pump() {
-  while (next_ < lines_.size()) {
-    if (out_->Full()) return out_->OnRoom([self = shared_from_this()] { self->Pump(); });
-    if (!out_->Write(LogLineToJson(lines_[next_++]))) break;
+void LogMerge::Ask(ApiBackend& backend, const LogBox& box, std::size_t group, const ReadLogsCommand& now) {
+  Progress& progress = progress_[{box.node, group}];
+  progress.box = box.name;
+  if (progress.asked) return;
+  if (!box.present) return Miss(progress);
+  ReadLogsCommand command = now;
+  command.names = groups_[group];
+  if (phase_ == Phase::kFollowing) {
+    command.lines = ReadLogsCommand::kAll;
+    command.since_ms = std::max(command.since_ms, progress.at_ms != 0 ? progress.at_ms : started_ms_);
   }
-  lines_.clear();
-  out_->End();
+  progress.asked = true;
+  Part& part = AddPart(progress);
+  part.repeats = progress.lines;
+  if (box.node == self_) return backend.ReadLogs(command, part.feed->Sink());
+  backend.FetchFrom(box.node, LogPartTarget(command), part.feed->Sink());
+}
+
+void LogMerge::AskOld(ApiBackend& backend, const LogBox& box, const ReadLogsCommand& now) {
+  if (old_boxes_.insert(box.node).second) {
+    Note(fmt::format(
+        "{} runs version {}, which keeps and gives only a part of its logs, so lines may be missing; "
+        "'homeostat upgrade' brings it up to date",
+        box.name, box.old_version));
+  }
+  Progress& progress = progress_[{box.node, 0}];
+  progress.box = box.name;
+  std::uint32_t lines = std::min(command_.lines, kOldBoxLinesMax);
+  if (!command_.grep.empty() && !command_.follow) lines = kOldBoxLinesMax;
+  if (phase_ == Phase::kFollowing) lines = kOldBoxLinesLater;
+  for (const LogSource& source : now.sources) {
+    if (source.node != box.node || !old_replicas_.insert(source.name).second) continue;
+    Part& part = AddPart(progress);
+    part.old_box = true;
+    part.counted = part.caught_up = command_.follow;  // nothing tells its earlier lines from new ones
+    backend.FetchFrom(box.node,
+                      fmt::format("/v1/logs/{}?n={}&since_ms={}{}", source.name, lines, command_.since_ms,
+                                  command_.follow ? "&follow=1" : ""),
+                      part.feed->SinkForOldBox(command_, kOldBoxesBytesMax / now.sources.size()));
+  }
+}
+
+LogMerge::Part& LogMerge::AddPart(Progress& progress) {
+  auto feed = std::make_shared<LogFeed>([weak = weak_from_this()] {
+    if (const auto self = weak.lock()) self->Pump();
+  });
+  return parts_.emplace_back(Part{.feed = std::move(feed), .progress = &progress});
+}
+
+void LogMerge::Pump() {
+  if (busy_ || phase_ == Phase::kEnded) return;
+  busy_ = true;
+  if (phase_ != Phase::kCounting || Count()) {
+    while (phase_ != Phase::kEnded && !out_->Full() && SendNext()) {
+      if (unsent_.size() >= kLogWriteBytes) Flush();
+    }
+  }
+  Flush();
+  for (const Part& part : parts_) part.feed->Resume();
+  busy_ = false;
+  if (phase_ == Phase::kEnded) {
+    Close();
+    return out_->End();
+  }
+  if (!out_->Full() || std::exchange(paused_, true)) return;
+  out_->OnRoom([weak = weak_from_this()] {
+    const auto self = weak.lock();
+    if (!self) return;
+    self->paused_ = false;
+    if (!self->out_->Full()) self->Pump();  // else the reader is gone
+  });
+}
+
+// False: a box has not yet said how many lines it has.
+bool LogMerge::Count() {
+  bool all = true;
+  for (Part& part : parts_) {
+    if (!part.counted) NextLine(part);
+    if (!part.counted && part.feed->ended()) Miss(*part.progress);
+    all = all && (part.counted || part.feed->ended());
+  }
+  if (!all) return false;
+  if (!command_.unsure.empty()) {
+    const std::string& name = command_.unsure.front();
+    refusal_ =
+        missing_.empty()
+            ? NoSuchLogs(name)
+            : ErrorResponse(404, fmt::format("no box that answers has logs of '{}'; {} does not answer", name,
+                                             missing_));
+    phase_ = Phase::kEnded;
+    return false;
+  }
+  surplus_ = count_ - std::min<std::uint64_t>(count_, command_.lines);
+  phase_ = Phase::kMerging;
+  if (count_ < command_.lines) SayGaps(0);
+  return true;
+}
+
+// False: there is nothing to send now.
+bool LogMerge::SendNext() {
+  const bool merging = phase_ == Phase::kMerging;
+  Part* oldest = nullptr;
+  const LogRecord* oldest_line = nullptr;
+  for (auto part = parts_.begin(); part != parts_.end(); ++part) {
+    const LogRecord* line = NextLine(*part);
+    if (line != nullptr && (oldest == nullptr || line->number < oldest_line->number)) {
+      oldest = &*part;
+      oldest_line = line;
+    }
+    if (line != nullptr || (merging && part->caught_up && command_.follow)) continue;
+    if (merging && !part->caught_up && !part->feed->ended()) return false;  // its next line may be the oldest
+    if (!merging && !part->feed->ended()) continue;
+    if (!part->caught_up || (command_.follow && !part->old_box)) Miss(*part->progress);
+    part->progress->asked = false;
+    part->feed->Close();
+    parts_.erase(part);
+    return true;
+  }
+  if (oldest != nullptr) {
+    Send(*oldest, *oldest_line);
+  } else if (merging) {
+    phase_ = command_.follow ? Phase::kFollowing : Phase::kEnded;
+  }
+  return oldest != nullptr || merging;
+}
+
+// Takes in the other records before it. Lines that follow kCaughtUp wait until all boxes have caught up.
+const LogRecord* LogMerge::NextLine(Part& part) {
+  Progress& progress = *part.progress;
+  for (const LogRecord* record = nullptr;
+       (!part.caught_up || phase_ == Phase::kFollowing) && (record = part.feed->Peek()) != nullptr;
+       part.feed->Pop()) {
+    switch (record->kind) {
+      case LogRecord::kLine:
+        if (part.repeats == 0 || record->number != progress.at_ms) return record;
+        --part.repeats;
+        break;
+      case LogRecord::kFound:
+        std::erase(command_.unsure, record->name);
+        break;
+      case LogRecord::kGap:
+        if (phase_ == Phase::kFollowing) {
+          Note(fmt::format("{}: {}", progress.box, record->text));
+        } else {
+          gaps_.emplace_back(record->number, fmt::format("{}: {}", progress.box, record->text));
+        }
+        break;
+      case LogRecord::kCount:
+        part.counted = true;
+        count_ += static_cast<std::uint64_t>(record->number);
+        if (std::exchange(progress.missed, false) && !part.old_box) Note(progress.box + " answers again");
+        break;
+      case LogRecord::kLost:
+        Note(fmt::format("{}: lines{}{} are missing: {}", progress.box, record->name.empty() ? "" : " of ",
+                         record->name, record->text));
+        if (!command_.notes && !record->name.empty())
+          AppendLogLineJson(unsent_, 0, record->name,
+                            fmt::format("[homeostat: lines left out: {}]", record->text));
+        break;
+      case LogRecord::kCaughtUp:
+        part.caught_up = true;
+        part.repeats = 0;
+        if (record->number > progress.at_ms) {
+          progress.at_ms = record->number;
+          progress.lines = 0;
+        }
+        break;
+    }
+  }
+  return nullptr;
+}
+
+void LogMerge::Send(Part& part, const LogRecord& line) {
+  Progress& progress = *part.progress;
+  if (line.number > progress.at_ms) {
+    progress.at_ms = line.number;
+    progress.lines = 0;
+  }
+  if (line.number == progress.at_ms) ++progress.lines;
+  part.repeats = 0;
+  if (phase_ == Phase::kMerging && surplus_ > 0) {
+    --surplus_;
+  } else {
+    if (!gaps_.empty()) SayGaps(line.number);
+    AppendLogLineJson(unsent_, line.number, line.name, line.text);
+  }
+  part.feed->Pop();
+}
+
+void LogMerge::Miss(Progress& progress) {
+  if (std::exchange(progress.missed, true)) return;
+  if (missing_.empty()) missing_ = progress.box;
+  Note(fmt::format("{} does not answer, so lines that it has are missing{}", progress.box,
+                   command_.follow ? "; it is asked again each second" : ""));
+}
+
+// `first_ms`: the time of the answer's first line.
+void LogMerge::SayGaps(WallMs first_ms) {
+  for (const auto& [until_ms, text] : std::exchange(gaps_, {})) {
+    if (until_ms >= first_ms) Note(text);
+  }
+}
+
+void LogMerge::Note(const std::string& text) {
+  if (command_.notes) unsent_ += LogNoteToJson(text);
+}
+
+void LogMerge::Flush() {
+  if (!unsent_.empty() && !out_->Write(unsent_)) phase_ = Phase::kEnded;
+  unsent_.clear();
+}
+
+void LogMerge::Close() {
+  phase_ = Phase::kEnded;
+  for (const Part& part : parts_) part.feed->Close();
 }
 
 }  // namespace hs

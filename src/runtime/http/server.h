@@ -33,7 +33,7 @@ struct HttpLimits {
   Duration header_wait = 30s;      // from the last answer to the end of the next request's header
   Duration progress_wait = 30s;    // for any progress in sending or receiving a body
   Duration write_wait = 15s;       // for the cluster to acknowledge a write
-  Duration log_wait = 5s;          // for other nodes' part of a log that is not followed
+  Duration log_wait = 5s;          // for the next sign of life of a node that sends logs
   Duration ask_wait = 1s;          // for another node that knows better
   Duration heartbeat = 15s;        // on a silent stream
   Duration event_poll = 200ms;

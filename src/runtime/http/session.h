@@ -1,6 +1,7 @@
 // One client's conversation, over any stream. Included by server.cc alone: Beast is slow to compile.
 #pragma once
 
+#include <algorithm>
 #include <boost/asio/awaitable.hpp>
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
@@ -274,7 +275,7 @@ class Session {
       co_return co_await Send(std::move(answer));
     }
     if (const auto* leave = std::get_if<LeaveCommand>(&result)) {
-      backend_.Leave(leave->at_once);
+      backend_.Leave(*leave);
       co_return co_await Send(LeaveAccepted(*leave));
     }
     if (const auto* create = std::get_if<CreateTokenCommand>(&result)) {
@@ -337,15 +338,21 @@ class Session {
 
   Task<bool> Logs(const ApiRequest& request, ReadLogsCommand command) {
     auto queue = std::make_shared<StreamQueue>(stream_.get_executor());
-    const bool follow = command.follow;
-    auto merge = std::make_shared<LogMerge>(std::move(command), queue);
-    merge->Start(backend_, request, caller_.is_node);
-    asio::steady_timer limit(stream_.get_executor(), limits_.log_wait);
-    if (!follow) {
-      limit.async_wait([merge](const boost::system::error_code& code) {
-        if (!code) merge->Finish();
-      });
+    if (command.part) {
+      backend_.ReadLogs(command, queue);
+      // The box that merges reads on only when the older lines of other boxes have been sent.
+      co_return co_await SendStream(
+          queue, "application/octet-stream", "\n", [] {}, std::chrono::hours(1));
     }
+    auto merge = std::make_shared<LogMerge>(std::move(command), queue, limits_.log_wait);
+    merge->Start(backend_, request, caller_.is_node);
+    asio::steady_timer pause(stream_.get_executor());
+    while (merge->Unsure()) {
+      pause.expires_after(std::chrono::milliseconds(10));
+      co_await pause.async_wait(Use());
+      merge->Look(backend_);
+    }
+    if (const ApiResponse* refusal = merge->Refusal()) co_return co_await Send(*refusal);
     co_return co_await SendStream(queue, "application/x-ndjson", "\n", [&] { merge->Look(backend_); });
   }
 
@@ -395,10 +402,10 @@ class Session {
     });
   }
 
-  // Chunks until the queue ends. `poll` is called now and then to fill it.
+  // Chunks until the queue ends. `poll` is called now and then to fill it. `patience`: with a reader that does not read.
   template <typename Poll>
   Task<bool> SendStream(std::shared_ptr<StreamQueue> queue, std::string type, std::string heartbeat,
-                        Poll poll) {
+                        Poll poll, Duration patience = {}) {
     struct Closer {
       std::shared_ptr<StreamQueue> queue;
       ~Closer() { queue->Close(); }
@@ -427,12 +434,12 @@ class Session {
         continue;
       }
       silent_since = std::chrono::steady_clock::now();
-      watchdog_.Arm(limits_.progress_wait);
+      watchdog_.Arm(std::max(patience, limits_.progress_wait));
       co_await asio::async_write(stream_, http::make_chunk(asio::buffer(bytes)), Use());
       watchdog_.Disarm();
     }
     if (code_) co_return false;
-    watchdog_.Arm(limits_.progress_wait);
+    watchdog_.Arm(std::max(patience, limits_.progress_wait));
     co_await asio::async_write(stream_, http::make_chunk_last(), Use());
     watchdog_.Disarm();
     co_return !code_ && keep_alive_;

@@ -10,6 +10,8 @@
 #include <vector>
 
 #include "base/result.h"
+#include "core/model/document.h"
+#include "core/model/member.h"
 #include "runtime/image/fetch.h"
 #include "wire/compose/compose.h"
 
@@ -18,9 +20,15 @@ namespace hs {
 struct ImageShelf {
   std::function<bool(const Digest&)> holds;  // whether the cluster has a layer
   // What somebody pushed under that name; nothing when nobody did.
-  std::function<std::optional<FetchedImage>(const ImageName&)> pushed;
+  std::function<Result<std::optional<FetchedImage>>(const ImageName&)> pushed;
   std::function<Result<void>(const Digest&, const std::filesystem::path&)> take;  // a layer that it has not
   bool builds = true;  // and looks into the stores of this box
+  std::vector<Member>
+      boxes;           // their ids, names, states and labels decide which variants of an image are read
+  StackSpec deployed;  // the present revision, whose variants are kept
+  // Services of earlier revisions, whose images a file may name (stored.h).
+  std::vector<ServiceSpec> earlier;
+  bool for_job = false;  // tasks have one command and one environment on all boxes
 };
 
 // Fills in what services run. `directory`: where the paths in the file begin. `scratch`: empty, with room for an image.

@@ -1,15 +1,19 @@
 #include "runtime/image/fetch.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <openssl/sha.h>
 
 #include <algorithm>
 #include <fstream>
 #include <iterator>
+#include <optional>
+#include <set>
 #include <sstream>
 
 #include "api/json.h"
-#include "runtime/image/tool.h"
+#include "runtime/image/stores.h"
+#include "runtime/os/run.h"
 
 namespace hs {
 namespace {
@@ -25,19 +29,17 @@ struct Known {
 };
 // In this order: a message may hold several.
 constexpr Known kKnown[] = {
-    {"toomanyrequests",
-     "{} takes no more requests from here for now: log in with `homeostat registry login {}`, or wait"},
-    {"too many requests",
-     "{} takes no more requests from here for now: log in with `homeostat registry login {}`, or wait"},
+    {"toomanyrequests", "{} rate-limits this box: log in with `homeostat registry login {}`, or wait"},
+    {"too many requests", "{} rate-limits this box: log in with `homeostat registry login {}`, or wait"},
     {"manifest unknown", "{} has no such image or tag"},
     {"name unknown", "{} has no such image"},
     {"repository name not known", "{} has no such image"},
-    {"unauthorized", "{} does not show it to you: it does not exist, or needs `homeostat registry login {}`"},
+    {"unauthorized", "{} denies access: it does not exist, or needs `homeostat registry login {}`"},
     {"authentication required",
-     "{} does not show it to you: it does not exist, or needs `homeostat registry login {}`"},
-    {"denied", "{} does not show it to you: it does not exist, or needs `homeostat registry login {}`"},
-    {"no such host", "{} is not known by name: is the name right, and does this box reach the network?"},
-    {"connection refused", "{} takes no connections: is it running?"},
+     "{} denies access: it does not exist, or needs `homeostat registry login {}`"},
+    {"denied", "{} denies access: it does not exist, or needs `homeostat registry login {}`"},
+    {"no such host", "{} cannot be resolved: is the name right, and does this box reach the network?"},
+    {"connection refused", "{} refuses connections: is it running?"},
     {"server gave http response to https client",
      "{} speaks no TLS, which only a registry on this box may do"},
     {"digest did not match", "{} sent a part of it that is cut off or damaged: push the image there again"},
@@ -63,9 +65,9 @@ std::string LastWords(const std::string& error) {
   return last;
 }
 
-std::string Translate(const ToolReply& reply, const std::string& registry) {
+std::string Translate(const ProgramEnd& reply, const std::string& registry) {
   std::string words = LastWords(reply.error);
-  if (reply.late) {
+  if (reply.timed_out) {
     // It asks again and again, and says so in passing only.
     words = "too many requests";
     if (Lower(reply.error).find(words) == std::string::npos)
@@ -80,13 +82,16 @@ std::string Translate(const ToolReply& reply, const std::string& registry) {
 }
 
 Result<std::string> RunSkopeo(std::vector<std::string> words, const std::string& registry,
-                              std::chrono::seconds time_max) {
+                              std::chrono::seconds time_max, const DockerLogin& login = {}) {
   words.insert(words.begin(), "skopeo");
-  auto reply = RunTool(words, time_max);
+  RunOptions options{.timeout = time_max};
+  login.ApplyTo(options);
+  auto reply = Run(words, options);
   if (!reply)
     return BadInput(fmt::format("reading images needs skopeo on this box ({}): apt install skopeo",
                                 reply.error().message));
-  if (reply->exit_code != 0) return Fail(Reaction::kFixInput, Translate(*reply, registry));
+  if (!reply->ok())
+    return BadInput(Translate(*reply, registry) + (login.failure().empty() ? "" : "; " + login.failure()));
   return std::move(reply->out);
 }
 
@@ -109,59 +114,101 @@ Result<std::string> ImageFetcher::Inspect(const ImageName& name, const std::stri
   if (config) words.emplace_back("--config");
   if (name.IsOnLoopback()) words.emplace_back("--tls-verify=false");
   words.push_back("docker://" + reference);
-  return RunSkopeo(std::move(words), name.registry, kAnswerWait);
+  return RunSkopeo(std::move(words), name.registry, kAnswerWait, login_);
 }
 
-Result<FetchedImage> ImageFetcher::FromRegistry(const ImageName& name, const std::string& architecture) {
-  auto raw = Inspect(name, name.Full(), false);
-  if (!raw) return std::unexpected(raw.error());
-  auto manifest = ParseManifest(*raw);
-  if (!manifest) return std::unexpected(manifest.error());
-  if (!manifest->platforms.empty()) {
-    const auto own = std::ranges::find(manifest->platforms, architecture, &ImagePlatform::architecture);
-    if (own == manifest->platforms.end()) {
-      std::string others;
-      for (const ImagePlatform& platform : manifest->platforms)
-        others += (others.empty() ? "" : ", ") + platform.architecture;
-      return BadInput(fmt::format("it is there for {}, and the boxes are {}", others, architecture));
-    }
-    raw = Inspect(name, name.AtDigest(own->digest), false);
-    if (!raw) return std::unexpected(raw.error());
-    manifest = ParseManifest(*raw);
-    if (!manifest) return std::unexpected(manifest.error());
+Result<std::vector<FetchedImage>> ImageFetcher::FromRegistry(const ImageName& name,
+                                                             const WantedVariants& wanted,
+                                                             const std::string& level) {
+  auto login = DockerLogin::Find(name.registry, scratch_ / "docker-config");
+  if (!login) return std::unexpected(login.error());
+  login_ = *std::move(login);
+  const auto top = Inspect(name, name.Full(), false);
+  if (!top) return std::unexpected(top.error());
+  auto index = ParseManifest(*top);
+  if (!index) return std::unexpected(index.error());
+  std::optional<FetchedImage> only;
+  if (index->platforms.empty()) {
+    auto described = Describe(name, *top);
+    if (!described) return std::unexpected(described.error());
+    only = *std::move(described);
+    const std::string& said = only->config.architecture;
+    index->platforms.push_back({said.empty() ? *wanted.needed.begin() : said, "", ""});
   }
-  const Digest digest = Sha256(*raw);
-  const std::string exact = name.AtDigest("sha256:" + digest.Hex());
+  std::set<std::string> offered;
+  for (const ImagePlatform& platform : index->platforms) offered.insert(platform.architecture);
+  if (std::ranges::none_of(offered, [&](const std::string& one) { return wanted.needed.contains(one); }))
+    return BadInput(fmt::format("it is {}for {}, and {}", only ? "" : "there ", fmt::join(offered, ", "),
+                                NeedsInWords(wanted)));
 
-  std::vector<ImageLayer> held;
-  std::ranges::copy_if(manifest->layers, std::back_inserter(held),
-                       [&](const ImageLayer& layer) { return is_held_(layer.digest); });
-  FetchedImage image;
-  if (held.size() == manifest->layers.size()) {
-    const auto config = Inspect(name, exact, true);
-    if (!config) return std::unexpected(config.error());
-    auto parsed = ParseImageConfig(*config);
-    if (!parsed) return std::unexpected(parsed.error());
-    image.config = *std::move(parsed);
-    for (const ImageLayer& layer : manifest->layers) image.layers.layers.push_back(layer.digest);
-  } else {
-    std::vector<std::string> options;
-    if (name.IsOnLoopback()) options.emplace_back("--src-tls-verify=false");
-    auto copied = Copy("docker://" + exact, options, held);
-    if (!copied) return Fail(copied.error().reaction, copied.error().message);
-    image = *std::move(copied);
+  std::vector<FetchedImage> images;
+  for (const std::string& architecture : offered) {
+    if (!wanted.needed.contains(architecture) && !wanted.kept.contains(architecture)) continue;
+    const ImagePlatform* platform = ChoosePlatform(index->platforms, architecture, level);
+    const auto raw = only ? top : Inspect(name, name.AtDigest(platform->digest), false);
+    if (!raw) return std::unexpected(raw.error());
+    const auto manifest = ParseManifest(*raw);
+    if (!manifest) return std::unexpected(manifest.error());
+    auto image = only ? Result<FetchedImage>(*only) : Describe(name, *raw);
+    if (!image) return std::unexpected(image.error());
+    if (const std::string& said = image->config.architecture; !said.empty() && said != architecture)
+      return BadInput(fmt::format(
+          "its variant for {} says that it is for {}: choose another with `platform:`", architecture, said));
+    image->layers.architecture = architecture;
+    if (const auto added = AddLayers(name, *manifest, *image); !added) return std::unexpected(added.error());
+    images.push_back(*std::move(image));
   }
-  if (!image.config.architecture.empty() && image.config.architecture != architecture)
-    return BadInput(
-        fmt::format("it is for {}, and the boxes are {}", image.config.architecture, architecture));
-  image.digest = digest;
-  image.layers.architecture = architecture;
+  return images;
+}
+
+// Always from the registry: a copy is in OCI's format, which has no HEALTHCHECK.
+Result<FetchedImage> ImageFetcher::Describe(const ImageName& name, const std::string& manifest) const {
+  FetchedImage image;
+  image.digest = Sha256(manifest);
+  const auto config = Inspect(name, name.AtDigest("sha256:" + image.digest.Hex()), true);
+  if (!config) return std::unexpected(config.error());
+  auto parsed = ParseImageConfig(*config);
+  if (!parsed) return std::unexpected(parsed.error());
+  image.config = *std::move(parsed);
+  image.config_text = *config;
   return image;
 }
 
+Result<void> ImageFetcher::AddLayers(const ImageName& name, const ImageManifest& manifest,
+                                     FetchedImage& image) {
+  std::vector<ImageLayer> held;
+  std::ranges::copy_if(manifest.layers, std::back_inserter(held),
+                       [&](const ImageLayer& layer) { return is_held_(layer.digest); });
+  if (held.size() == manifest.layers.size()) {
+    for (const ImageLayer& layer : manifest.layers) image.layers.layers.push_back(layer.digest);
+    return {};
+  }
+  std::vector<std::string> options;
+  if (name.IsOnLoopback()) options.emplace_back("--src-tls-verify=false");
+  auto copied = Copy("docker://" + name.AtDigest("sha256:" + image.digest.Hex()), options, held);
+  if (!copied) return std::unexpected(copied.error());
+  image.layers.layers = std::move(copied->layers.layers);
+  image.files = std::move(copied->files);
+  return {};
+}
+
 Result<FetchedImage> ImageFetcher::FromStore(const std::string& source) {
-  auto image = Copy(source, {}, {});
-  if (image) image->layers.architecture = image->config.architecture;
+  login_ = {};
+  const fs::path saved = scratch_ / "saved.tar";
+  const auto readable = ReadableSource(source, saved);
+  if (!readable) return std::unexpected(readable.error());
+  auto image = Copy(*readable, {}, {});
+  // Read from the store: the copy is in OCI's format, which has no HEALTHCHECK.
+  const auto text = image ? RunSkopeo({"inspect", "--raw", "--config", *readable}, source, kCopyWait)
+                          : std::unexpected(image.error());
+  std::error_code ignored;
+  fs::remove(saved, ignored);
+  if (!text) return std::unexpected(text.error());
+  auto config = ParseImageConfig(*text);
+  if (!config) return std::unexpected(config.error());
+  image->config = *std::move(config);
+  image->config_text = *text;
+  image->layers.architecture = image->config.architecture;
   return image;
 }
 
@@ -179,7 +226,7 @@ Result<FetchedImage> ImageFetcher::Copy(const std::string& source, const std::ve
   words.push_back(source);
   words.push_back(fmt::format("oci:{}:it", layout.string()));
   const std::string from = source.substr(source.starts_with("docker://") ? 9 : 0);
-  if (auto copied = RunSkopeo(std::move(words), from.substr(0, from.find('/')), kCopyWait); !copied)
+  if (auto copied = RunSkopeo(std::move(words), from.substr(0, from.find('/')), kCopyWait, login_); !copied)
     return std::unexpected(copied.error());
   return Read(layout);
 }
@@ -195,11 +242,7 @@ Result<FetchedImage> ImageFetcher::Read(const fs::path& layout) const {
   const auto manifest = ParseManifest(raw);
   if (!manifest) return std::unexpected(manifest.error());
   FetchedImage image;
-  image.config_text = ReadBlob(blobs / manifest->config.substr(7));
-  auto config = ParseImageConfig(image.config_text);
-  if (!config) return std::unexpected(config.error());
   image.digest = Sha256(raw);
-  image.config = *std::move(config);
   for (const ImageLayer& layer : manifest->layers) {
     image.layers.layers.push_back(layer.digest);
     if (!is_held_(layer.digest)) image.files.emplace(layer.digest, blobs / layer.digest.Hex());

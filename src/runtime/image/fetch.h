@@ -13,6 +13,8 @@
 #include "base/ids.h"
 #include "base/result.h"
 #include "core/model/container.h"
+#include "core/placement/variants.h"
+#include "runtime/image/docker_login.h"
 #include "runtime/image/manifest.h"
 #include "runtime/image/reference.h"
 
@@ -32,8 +34,10 @@ class ImageFetcher {
   ImageFetcher(std::filesystem::path scratch, std::function<bool(const Digest&)> is_held)
       : scratch_(std::move(scratch)), is_held_(std::move(is_held)) {}
 
-  // From a registry. Errors say what to do, without the name of the image.
-  Result<FetchedImage> FromRegistry(const ImageName& name, const std::string& architecture);
+  // From a registry: those of the wanted variants that it has, sorted by architecture. At least one of them is needed.
+  // `level`: the `v7` of linux/arm/v7, or empty. Errors say what to do, without the name of the image.
+  Result<std::vector<FetchedImage>> FromRegistry(const ImageName& name, const WantedVariants& wanted,
+                                                 const std::string& level);
 
   // From a store of this box, in skopeo's words: containers-storage:app:1, docker-daemon:app:1,
   // docker-archive:FILE.
@@ -41,12 +45,16 @@ class ImageFetcher {
 
  private:
   Result<std::string> Inspect(const ImageName& name, const std::string& reference, bool config) const;
+  // With its digest and configuration, and no layers yet.
+  Result<FetchedImage> Describe(const ImageName& name, const std::string& manifest) const;
+  Result<void> AddLayers(const ImageName& name, const ImageManifest& manifest, FetchedImage& image);
   Result<FetchedImage> Copy(const std::string& source, const std::vector<std::string>& options,
                             const std::vector<ImageLayer>& held);
   Result<FetchedImage> Read(const std::filesystem::path& layout) const;
 
   std::filesystem::path scratch_;
   std::function<bool(const Digest&)> is_held_;
+  DockerLogin login_;  // for the registry that is being read
   int copies_ = 0;
 };
 

@@ -139,12 +139,61 @@ TEST(BuildTest, PathsAreRelativeAsComposeHasThem) {
   const ImageName name = *ParseImageName("app:1");
   ImageSource::Build build{
       .context = "web", .dockerfile = "docker/Prod", .target = "run", .arguments = {{"A", "1"}}};
-  EXPECT_THAT(
-      BuildWords("podman", build, "/home/me", name, "linux/arm64"),
-      ElementsAre("podman", "build", "--tag", "docker.io/library/app:1", "--file", "/home/me/web/docker/Prod",
-                  "--target", "run", "--platform", "linux/arm64", "--build-arg", "A=1", "/home/me/web"));
+  EXPECT_THAT(BuildWords("podman", build, "/home/me", name, "linux/arm64"),
+              ElementsAre("podman", "build", "--tag", "docker.io/library/app:1", "--format", "docker",
+                          "--file", "/home/me/web/docker/Prod", "--target", "run", "--platform",
+                          "linux/arm64", "--build-arg", "A=1", "/home/me/web"));
   build = {.context = "https://example.org/app.git"};
   EXPECT_EQ(BuildWords("podman", build, "/home/me", name, "").back(), build.context);
+  EXPECT_THAT(BuildWords("docker", build, "/home/me", name, ""),
+              ElementsAre("docker", "build", "--tag", "docker.io/library/app:1", build.context));
+}
+
+TEST(ImageVariants, OfAnIndexTheEntryIsTakenThatMostProcessorsRun) {
+  std::string entries;
+  for (const char* platform :
+       {R"("os":"unknown","architecture":"unknown")", R"("os":"windows","architecture":"amd64")",
+        R"("os":"linux","architecture":"amd64","variant":"v3")", R"("os":"linux","architecture":"amd64")",
+        R"("os":"linux","architecture":"arm","variant":"v6")",
+        R"("os":"linux","architecture":"arm","variant":"v7")",
+        R"("os":"linux","architecture":"aarch64","variant":"v8")"})
+    entries += R"(,{"digest":"sha256:)" + std::string(64, 'a') + R"(","platform":{)" + platform + "}}";
+  const auto index = ParseManifest(R"({"manifests":[)" + entries.substr(1) + "]}");
+  ASSERT_TRUE(index);
+  const auto chosen = [&](const char* architecture, const char* variant) {
+    const ImagePlatform* platform = ChoosePlatform(index->platforms, architecture, variant);
+    return platform == nullptr ? "none" : platform->variant;
+  };
+  EXPECT_EQ(chosen("amd64", ""), "");
+  EXPECT_EQ(chosen("amd64", "v3"), "v3");
+  EXPECT_EQ(chosen("arm", ""), "v7");
+  EXPECT_EQ(chosen("arm", "v6"), "v6");
+  EXPECT_EQ(chosen("arm64", ""), "v8");
+  EXPECT_EQ(chosen("unknown", ""), "none");
+}
+
+TEST(ImageVariants, TheyMayDifferInCommandAndEnvironmentAlone) {
+  std::vector<FetchedImage> variants(2);
+  variants[0].layers.architecture = "amd64";
+  variants[1].layers.architecture = "arm64";
+  variants[0].config.command = variants[1].config.command = {"run"};
+  ServiceSpec spec;
+  const auto left_out = [&](bool may_differ, const std::set<std::string>& deployed = {}) {
+    spec = {};
+    spec.container.emplace();
+    return MergeVariants({}, variants, deployed, may_differ, spec).value().left_out;
+  };
+  using Keys = std::map<std::string, std::string>;
+  EXPECT_EQ(left_out(false), Keys{});
+  EXPECT_EQ(spec.container->layers, (std::vector<ImageLayers>{{"amd64", {}}, {"arm64", {}}}));
+  variants[1].config.command = {"run-arm"};
+  EXPECT_EQ(left_out(false), (Keys{{"arm64", "entrypoint"}}));
+  EXPECT_EQ(left_out(true), Keys{});
+  EXPECT_EQ(spec.container->layers.at(1).command, variants[1].config.command);
+  variants[1].config.user = "app";
+  EXPECT_EQ(left_out(true), (Keys{{"arm64", "user"}}));
+  EXPECT_EQ(left_out(true, {"arm64"}), (Keys{{"amd64", "user"}})) << "it stays on the boxes where it runs";
+  EXPECT_EQ(spec.user, "app");
 }
 
 }  // namespace

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "base/hash.h"
 #include "core/jobs/job.h"
 #include "core/volumes/mount_changes.h"
 #include "core/volumes/paths.h"
@@ -31,6 +32,10 @@ bool KeepsImageVolumes(const ServiceSpec& spec) {
   return (spec.global || (spec.replicas <= 1 && !spec.scale)) && !spec.cron && JobWords(spec.command) == 0;
 }
 
+bool NeedsImageScratch(const ServiceSpec& spec) {
+  return spec.container && spec.container->read_only && JobWords(spec.command) == 0;
+}
+
 std::vector<std::string> UnmountedVolumes(const ServiceSpec& spec, const std::vector<std::string>& volumes) {
   std::set<std::string> paths;
   for (const std::string& volume : volumes) {
@@ -48,12 +53,12 @@ std::vector<std::string> AddImageVolumes(ComposeFile& compose, const std::set<st
   std::vector<std::string> warnings;
   for (ServiceSpec& service : compose.stack.services) {
     const auto image = compose.images.find(service.name);
-    if (image == compose.images.end() || !KeepsImageVolumes(service)) continue;
+    if (image == compose.images.end()) continue;
+    const bool awaited = KeepsImageVolumes(service) && IsAwaitedToEnd(compose.stack, service);
+    const bool keeps = KeepsImageVolumes(service) && !awaited;
     for (const std::string& path : UnmountedVolumes(service, image->second.volumes)) {
-      if (IsAwaitedToEnd(compose.stack, service)) {
-        warnings.push_back(service.name + ": " + NotKeptWarning(path));
-        continue;
-      }
+      if (awaited) warnings.push_back(service.name + ": " + NotKeptWarning(path));
+      if (!keeps && !NeedsImageScratch(service)) continue;
       if (unchanged.contains(service.name)) {
         warnings.push_back(
             fmt::format("{}: runs without a volume at {}. Its next version gets one, which starts without "
@@ -63,7 +68,11 @@ std::vector<std::string> AddImageVolumes(ComposeFile& compose, const std::set<st
       }
       // In front: mounts are made in their order, and the file may mount something inside this one.
       Mount mount;
-      mount.source = AnonymousVolume(compose.stack.name, service.name, path);
+      mount.kind = keeps ? MountKind::kVolume : MountKind::kMemory;
+      mount.source =
+          keeps ? AnonymousVolume(compose.stack.name, service.name, path) : std::string(kImageScratch);
+      if (keeps && std::ranges::count(service.mounts, mount.source, &Mount::source) > 0)  // /a.b and /a/b
+        mount.source += fmt::format("-{:016x}", Hash64(path));
       mount.target = path;
       service.mounts.insert(service.mounts.begin(), std::move(mount));
     }

@@ -12,6 +12,9 @@ namespace hs {
 // Whether the service gets such volumes. Several replicas would have to share one, and scheduled runs and jobs stay free to run on any box.
 bool KeepsImageVolumes(const ServiceSpec& spec);
 
+// Whether a VOLUME without a volume needs a folder of the replica to be writable.
+bool NeedsImageScratch(const ServiceSpec& spec);
+
 std::string NotKeptWarning(const std::string& path);
 
 // The paths among `volumes` of an image that lie in no mount of the service. Normal and sorted.

@@ -6,6 +6,7 @@
 #include <charconv>
 
 #include "api/json.h"
+#include "core/model/architecture.h"
 
 namespace hs {
 namespace {
@@ -93,7 +94,8 @@ Result<ImageManifest> ParseManifest(std::string_view bytes) {
       const std::string digest = TextAt(entry.get_object(), "digest");
       if (platform == nullptr || !platform->is_object() || !DigestFrom(digest)) continue;
       if (TextAt(platform->get_object(), "os") != "linux") continue;
-      manifest.platforms.push_back({TextAt(platform->get_object(), "architecture"), digest});
+      manifest.platforms.push_back({ArchitectureNamed(TextAt(platform->get_object(), "architecture")), digest,
+                                    TextAt(platform->get_object(), "variant")});
     }
     if (manifest.platforms.empty()) return BadInput("it has nothing for Linux");
     return manifest;
@@ -101,7 +103,9 @@ Result<ImageManifest> ParseManifest(std::string_view bytes) {
   if (TextAt(*object, "schemaVersion").empty() && NumberAt(*object, "schemaVersion") < 2)
     return BadInput("its manifest is of Docker's first version, which registries gave up: push it again");
   const auto* config = At(*object, "config");
-  const auto* layers = At(*object, "layers");
+  const json::value none = json::array();  // builders in Go write an empty list as null
+  const auto* layers =
+      object->contains("layers") && At(*object, "layers") == nullptr ? &none : At(*object, "layers");
   if (config == nullptr || !config->is_object() || layers == nullptr || !layers->is_array())
     return BadInput("its manifest has no configuration or no layers");
   manifest.config = TextAt(config->get_object(), "digest");
@@ -115,11 +119,26 @@ Result<ImageManifest> ParseManifest(std::string_view bytes) {
   return manifest;
 }
 
+const ImagePlatform* ChoosePlatform(const std::vector<ImagePlatform>& platforms,
+                                    std::string_view architecture, std::string_view variant) {
+  const std::string_view usual = architecture == "arm" ? "v7" : architecture == "arm64" ? "v8" : "v1";
+  const auto rank = [&](const ImagePlatform& platform) {
+    if (!variant.empty() && platform.variant == variant) return 0;
+    return platform.variant.empty() || platform.variant == usual ? 1 : 2;
+  };
+  const ImagePlatform* best = nullptr;
+  for (const ImagePlatform& platform : platforms) {
+    if (platform.architecture == architecture && (best == nullptr || rank(platform) < rank(*best)))
+      best = &platform;
+  }
+  return best;
+}
+
 Result<ImageConfig> ParseImageConfig(std::string_view bytes) {
   const auto object = ObjectOf(bytes, "its configuration");
   if (!object) return std::unexpected(object.error());
   ImageConfig image;
-  image.architecture = TextAt(*object, "architecture");
+  image.architecture = ArchitectureNamed(TextAt(*object, "architecture"));
   const auto* found = At(*object, "config");
   if (found == nullptr || !found->is_object()) return image;
   const json::object& config = found->get_object();

@@ -19,6 +19,7 @@ namespace hs {
 struct ImagePlatform {
   std::string architecture;  // amd64
   std::string digest;        // sha256:..., of its manifest
+  std::string variant;       // v7; mostly empty
 };
 
 struct ImageLayer {
@@ -32,6 +33,10 @@ struct ImageManifest {
   std::vector<ImageLayer> layers;        // the lowest first
 };
 Result<ImageManifest> ParseManifest(std::string_view bytes);
+
+// The entry for that architecture: with `variant` if there is one, else the one that most processors run. Null: none.
+const ImagePlatform* ChoosePlatform(const std::vector<ImagePlatform>& platforms,
+                                    std::string_view architecture, std::string_view variant);
 
 struct ImageConfig {
   std::string architecture;

@@ -14,8 +14,11 @@
 
 namespace hs {
 
-// In skopeo's words, for ImageFetcher::FromStore; empty: no store here has it.
-std::string FindInStores(const ImageName& name);
+// In skopeo's words, for ImageFetcher::FromStore; empty: no store here has it. A store that cannot be asked is an error.
+Result<std::string> FindInStores(const ImageName& name);
+
+// A source that skopeo can read. Docker's client saves an image of its store to `file`; other sources stay as they are.
+Result<std::string> ReadableSource(const std::string& source, const std::filesystem::path& file);
 
 // Takes the images of a `docker save` file into podman's store. Returns their names.
 Result<std::vector<std::string>> LoadArchive(const std::filesystem::path& file);

@@ -9,7 +9,7 @@
 #include <iterator>
 #include <thread>
 
-#include "runtime/jobs/desk.h"
+#include "runtime/jobs/job_handler.h"
 #include "runtime/jobs/memory_objects_test.h"
 
 namespace hs {
@@ -24,15 +24,19 @@ class JobsTest : public testing::Test {
  protected:
   JobsTest() : dir_(MakeDir()), cloud_(dir_) {}
   ~JobsTest() override {
-    for (auto& box : boxes_) box->jobs.reset();
+    for (auto& box : boxes_) box->End();
     std::error_code ignored;
     std::filesystem::remove_all(dir_, ignored);
   }
 
   struct Box {
     explicit Box(MemoryCloud& cloud) : objects(cloud) {}
+    void End() {
+      objects.StopHandling();
+      jobs.reset();
+    }
     MemoryObjects objects;
-    std::unique_ptr<Jobs> jobs;
+    std::unique_ptr<JobHandler> jobs;
   };
   void Start(int boxes) {
     for (int i = 0; i < boxes; ++i) boxes_.push_back(std::make_unique<Box>(cloud_));
@@ -43,7 +47,7 @@ class JobsTest : public testing::Test {
                                 .program = HS_TASK_PROGRAM,
                                 .unpack = {},
                                 .user = ::geteuid() == 0 ? "65534:65534" : "-"};
-    boxes_[box]->jobs = std::make_unique<Jobs>(boxes_[box]->objects, options);
+    boxes_[box]->jobs = std::make_unique<JobHandler>(boxes_[box]->objects, options);
   }
   Result<std::string> Ask(std::string_view path, std::string_view body) {
     MemoryObjects& first = boxes_.front()->objects;
@@ -75,13 +79,13 @@ class JobsTest : public testing::Test {
     EXPECT_NE(state.ended, 0) << id << " did not end";
     return state;
   }
-  void LoseCaptain(const std::string& id) {
+  void LoseCoordinator(const std::string& id) {
     std::vector<NodeId> ids;
     for (const auto& box : boxes_) ids.push_back(box->objects.Self());
-    const auto captain = std::ranges::find(ids, CaptainOf(id, ids)) - ids.begin();
-    boxes_[captain]->objects.CutOff();
-    boxes_[captain]->jobs.reset();
-    if (captain == 0) std::swap(boxes_[0], boxes_[1]);  // which one is asked
+    const auto coordinator = std::ranges::find(ids, CoordinatorOf(id, ids)) - ids.begin();
+    boxes_[coordinator]->objects.CutOff();
+    boxes_[coordinator]->End();
+    if (coordinator == 0) std::swap(boxes_[0], boxes_[1]);  // which one is asked
   }
   // A file that tasks can look for. It is there when `made`.
   std::string Mark(bool made) {
@@ -133,7 +137,7 @@ TEST_F(JobsTest, AJobGoesOnWithoutTheBoxThatDroveIt) {
   JobSpec spec{.command = {"sh", "-c", "sleep 0.02; echo $TASK"}, .tasks = 120, .to = "r/"};
   const std::string id = Submit({.spec = spec});
   while (Show(id).progress.done < 30) std::this_thread::sleep_for(5ms);
-  LoseCaptain(id);
+  LoseCoordinator(id);
   EXPECT_EQ(Wait(id).progress.done, 120);
   for (int task = 0; task < 120; ++task) {
     const std::string number = std::to_string(task);
@@ -146,7 +150,7 @@ TEST_F(JobsTest, AJobGoesOnWithoutTheBoxThatDroveIt) {
 TEST_F(JobsTest, AJobGoesOnAfterAllBoxesWereOffAlthoughNobodyAsks) {
   Start(1);
   Run({"sh", "-c", "[ -e " + Mark(false) + " ] || sleep 600; echo done"});
-  boxes_[0]->jobs.reset();
+  boxes_[0]->End();
   Mark(true);
   Begin(0);
   const auto give_up = std::chrono::steady_clock::now() + 60s;
@@ -159,8 +163,8 @@ TEST_F(JobsTest, WhatALostBoxRecordedDoesNotRunAgain) {
   Start(2);
   const std::string id = Run({"sleep", "600"}, {.tasks = 2});
   std::vector<NodeId> ids{boxes_[0]->objects.Self(), boxes_[1]->objects.Self()};
-  const NodeId captain = CaptainOf(id, ids);
-  const std::size_t other = ids[0] == captain ? 1 : 0;
+  const NodeId coordinator = CoordinatorOf(id, ids);
+  const std::size_t other = ids[0] == coordinator ? 1 : 0;
   const auto has_begun = [&] { return Show(id).progress.boxes == 2; };
   for (int i = 0; i < 500 && !has_begun(); ++i) std::this_thread::sleep_for(20ms);
   ASSERT_TRUE(has_begun());
@@ -334,7 +338,7 @@ TEST_F(JobsTest, ARetryGoesOnWithoutTheBoxThatDroveIt) {
   EXPECT_EQ(Wait(id).progress.done, 30);
   Mark(true);
   ASSERT_TRUE(Ask("/jobs/retry", id));
-  LoseCaptain(id);
+  LoseCoordinator(id);
   EXPECT_EQ(Wait(id).progress.done, 60);
   for (int task = 10; task < 60; ++task)
     EXPECT_EQ(cloud_.entries["r/" + std::to_string(task)].puts, 1) << task << " was written twice";

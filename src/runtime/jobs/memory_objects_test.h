@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <condition_variable>
 #include <filesystem>
 #include <fstream>
 #include <map>
@@ -27,6 +28,7 @@ struct MemoryCloud {
   };
   explicit MemoryCloud(std::filesystem::path directory) : dir(std::move(directory)) {}
   std::mutex mutex;
+  std::condition_variable answered;
   std::filesystem::path dir;  // for files of Open()
   std::map<std::string, Entry, std::less<>> entries;
   std::vector<MemoryObjects*> boxes;
@@ -46,6 +48,12 @@ class MemoryObjects : public Objects {
   void CutOff() {
     const std::lock_guard lock(cloud_.mutex);
     present_ = false;
+  }
+  // Takes no further calls and waits for those under way, so that the handler's owner may be destroyed.
+  void StopHandling() {
+    std::unique_lock lock(cloud_.mutex);
+    handler_ = nullptr;
+    cloud_.answered.wait(lock, [this] { return calls_ == 0; });
   }
 
   Result<std::vector<ObjectInfo>> List(std::string_view prefix, std::string_view after,
@@ -128,18 +136,25 @@ class MemoryObjects : public Objects {
     return members;
   }
   Result<std::string> Call(NodeId node, std::string_view path, std::string_view body) override {
-    Handler handler;
-    {
-      const std::lock_guard lock(cloud_.mutex);
-      const auto box =
-          std::ranges::find(cloud_.boxes, node, [](const MemoryObjects* each) { return each->id_; });
-      if (box == cloud_.boxes.end() || !(*box)->present_ || !present_ || !(*box)->handler_)
-        return Fail(Reaction::kReconnect, "no answer");
-      handler = (*box)->handler_;
-    }
-    return handler(id_, path, body);
+    std::unique_lock lock(cloud_.mutex);
+    const auto at =
+        std::ranges::find(cloud_.boxes, node, [](const MemoryObjects* each) { return each->id_; });
+    if (at == cloud_.boxes.end() || !(*at)->present_ || !present_ || !(*at)->handler_)
+      return Fail(Reaction::kReconnect, "no answer");
+    MemoryObjects& box = **at;
+    const Handler handler = box.handler_;
+    ++box.calls_;
+    lock.unlock();
+    auto answer = handler(id_, path, body);
+    lock.lock();
+    --box.calls_;
+    cloud_.answered.notify_all();
+    return answer;
   }
-  void Handle(std::string, Handler handler) override { handler_ = std::move(handler); }
+  void Handle(std::string, Handler handler) override {
+    const std::lock_guard lock(cloud_.mutex);
+    handler_ = std::move(handler);
+  }
 
  private:
   class OpenFile : public OpenObject {
@@ -170,6 +185,7 @@ class MemoryObjects : public Objects {
   NodeId id_;
   bool present_ = true;
   Handler handler_;
+  int calls_ = 0;  // that are in `handler_`
 };
 
 }  // namespace hs

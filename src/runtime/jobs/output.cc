@@ -8,8 +8,9 @@
 #include <thread>
 
 #include "base/hash.h"
+#include "core/jobs/claim.h"
 #include "core/jobs/recovery.h"
-#include "runtime/jobs/captaincy.h"
+#include "runtime/jobs/coordination.h"
 
 namespace hs {
 namespace {
@@ -72,22 +73,47 @@ Result<std::vector<ObjectInfo>> ListEvery(Objects& objects, std::string_view pre
   }
 }
 
-Result<void> ClaimOutput(Objects& objects, JobSpec& job) {
+Result<void> ClaimOutput(Objects& objects, JobSpec& job, const std::vector<TaskInput>& inputs) {
   const std::string records = WriterPrefix(job);
   const auto there = ListEvery(objects, job.to);
   if (!there) return std::unexpected(there.error());
   const auto writers = ListEvery(objects, records);
   if (!writers) return std::unexpected(writers.error());
-  // The clock of the box that wrote them may be ahead.
-  for (const ObjectInfo& row : *there) job.stamp = std::max({job.stamp, row.stamp + 1, row.first_since + 1});
-  for (const ObjectInfo& row : *writers) {
-    const std::uint64_t stamp = std::strtoull(row.name.c_str() + records.size(), nullptr, 10);
-    job.stamp = std::max(job.stamp, stamp + 1);
+  std::vector<OutputObject> rows;
+  for (const ObjectInfo& row : *there) rows.push_back({row.name, row.stamp, row.first_since});
+  std::vector<std::uint64_t> stamps;
+  for (const ObjectInfo& row : *writers)
+    stamps.push_back(std::strtoull(row.name.c_str() + records.size(), nullptr, 10));
+  ClaimAfter(job, rows, stamps);
+  if (job.over == JobOver::kObjects && !job.adds && !writers->empty()) {
+    const auto output = ReadOutput(objects, job, inputs);
+    if (!output) return std::unexpected(output.error());
+    if (!output->left_over.empty())
+      return BadInput("--to " + job.to +
+                      ": this run would replace only a part of an earlier run, and leave results such as '" +
+                      output->left_over +
+                      "'. Give --add (add: true in x-job) to keep them, remove them with homeostat data rm, "
+                      "or choose another prefix");
   }
-  job.replaces = !there->empty() || !writers->empty();
   const auto put =
       objects.Put({{.name = records + std::to_string(job.stamp), .bytes = JobText(WriterOf(job))}});
   if (!put) return std::unexpected(put.error());
+  return {};
+}
+
+Result<void> CheckSplitInputs(Objects& objects, const JobSpec& job, const std::vector<TaskInput>& inputs,
+                              const TaskSet& done) {
+  std::string_view checked;
+  for (std::uint32_t task = 0; task < inputs.size(); ++task) {
+    const TaskInput& piece = inputs[task];
+    if (piece.object.empty() || piece.object == checked || done.Has(task)) continue;
+    checked = piece.object;
+    const auto now = objects.Stat(piece.object);
+    if (!now && now.error().reaction != Reaction::kFixInput) return std::unexpected(now.error());
+    if (!now || now->digest != piece.digest)
+      return BadInput("job " + job.id + " cannot go on: '" + piece.object +
+                      "' was changed or removed after it was split into pieces. Run it again");
+  }
   return {};
 }
 

@@ -19,7 +19,12 @@ namespace hs {
 Result<std::vector<ObjectInfo>> ListEvery(Objects& objects, std::string_view prefix);
 
 // Of a new job: makes its stamp greater than that of everything below its prefix, sets `replaces`, and writes its record.
-Result<void> ClaimOutput(Objects& objects, JobSpec& job);
+// kFixInput: it would redo only a part of an earlier job.
+Result<void> ClaimOutput(Objects& objects, JobSpec& job, const std::vector<TaskInput>& inputs);
+
+// Before a retry. kFixInput: an object whose pieces are not all `done` has changed, so the pieces would not fit together.
+Result<void> CheckSplitInputs(Objects& objects, const JobSpec& job, const std::vector<TaskInput>& inputs,
+                              const TaskSet& done);
 
 Result<OutputReview> ReadOutput(Objects& objects, const JobSpec& job, const std::vector<TaskInput>& inputs);
 

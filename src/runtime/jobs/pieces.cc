@@ -9,7 +9,7 @@
 #include <cstring>
 
 #include "core/jobs/parts.h"
-#include "runtime/jobs/captaincy.h"
+#include "runtime/jobs/coordination.h"
 
 namespace hs {
 namespace {
@@ -66,13 +66,13 @@ Result<std::string> KeysAt(Objects& objects, std::string_view places) {
   if (!asked) return BadInput("these are no places");
   std::vector<TaskInput> keys;
   std::unique_ptr<OpenObject> open;
-  File file;
+  Fd file;
   for (const TaskInput& place : *asked) {
     if (!open || open->info().name != place.name) {
       auto next = objects.Open(place.name);
       if (!next) return std::unexpected(next.error());
       open = *std::move(next);
-      file = File(::open(open->path().c_str(), O_RDONLY | O_CLOEXEC));
+      file = Fd(::open(open->path().c_str(), O_RDONLY | O_CLOEXEC));
     }
     if (auto key = KeyAt(file.get(), place.size)) keys.push_back({std::move(*key), 0, {}});
   }
@@ -112,7 +112,7 @@ Result<void> Pieces::Load() {
     return BadInput("the inputs of job " + job_ + " are damaged");
   const std::lock_guard lock(mutex_);
   if (loaded_) return {};
-  file_ = File(::open((dir_ / "split").c_str(), O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
+  file_ = Fd(::open((dir_ / "split").c_str(), O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
   if (!file_) return NoFile(dir_ / "split");
   main_ = *std::move(spec);
   inputs_ = *std::move(inputs);
@@ -149,7 +149,7 @@ Pieces::Split Pieces::SplitResult(std::uint32_t task) {
   std::error_code ignored;
   if (std::filesystem::space(dir_, ignored).available < (*open)->info().size + kPiecesFloor)
     return Fail(Reaction::kRetryLater, "the disk of a box is too full to split the results by key");
-  const File in(::open((*open)->path().c_str(), O_RDONLY | O_CLOEXEC));
+  const Fd in(::open((*open)->path().c_str(), O_RDONLY | O_CLOEXEC));
   if (!in) return NoFile((*open)->path());
   std::vector<Block> blocks;
   LineSplitter lines(firsts_);
@@ -254,7 +254,7 @@ Result<void> Pieces::Refill(std::uint32_t part, Source& source) {
 Result<std::unique_ptr<OpenObject>> Pieces::Collect(std::uint32_t part) {
   if (auto loaded = Load(); !loaded) return std::unexpected(loaded.error());
   auto all = std::make_unique<PartFile>(dir_ / ("part-" + std::to_string(part)));
-  const File file(::open(all->path().c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644));
+  const Fd file(::open(all->path().c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644));
   if (!file) return NoFile(all->path());
   const NodeId self = objects_.Self();
   std::map<NodeId, Source> sources;

@@ -19,7 +19,7 @@
 #include <vector>
 
 #include "runtime/data/objects.h"
-#include "runtime/data/talk/file.h"
+#include "runtime/os/fd.h"
 #include "wire/jobs/job_words.h"
 
 namespace hs {
@@ -79,7 +79,7 @@ class Pieces {
   std::deque<std::uint32_t> to_split_;
   std::map<std::uint32_t, std::optional<Split>> splits_;  // nothing yet: it is in `to_split_` or at hand
 
-  File file_;
+  Fd file_;
   std::uint64_t file_size_ = 0;  // the thread's
   std::thread thread_;
 };

@@ -6,9 +6,9 @@
 #include <system_error>
 
 #include "core/jobs/results.h"
-#include "runtime/data/talk/file.h"
-#include "runtime/jobs/captaincy.h"
+#include "runtime/jobs/coordination.h"
 #include "runtime/jobs/task_end.h"
+#include "runtime/os/fd.h"
 
 namespace hs {
 namespace {
@@ -23,7 +23,7 @@ rm "$TMPDIR/sorted"
 )sh";
 
 Result<void> Append(int to, const std::filesystem::path& from) {
-  const File file(::open(from.c_str(), O_RDONLY | O_CLOEXEC));
+  const Fd file(::open(from.c_str(), O_RDONLY | O_CLOEXEC));
   ssize_t sent = file ? 1 : -1;
   while (sent > 0) sent = ::sendfile(to, file.get(), nullptr, 1 << 30);
   if (sent < 0) return Fail(Reaction::kRetryLater, from.string() + ": " + std::strerror(errno));
@@ -31,7 +31,7 @@ Result<void> Append(int to, const std::filesystem::path& from) {
 }
 
 bool EndsLine(const std::filesystem::path& path) {
-  const File file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  const Fd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
   char last = '\n';
   return ::lseek(file.get(), -1, SEEK_END) < 0 || ::read(file.get(), &last, 1) != 1 || last == '\n';
 }
@@ -55,7 +55,7 @@ std::string SortThen(const std::string& reduce, bool beside_others) {
 
 Result<void> Join(Objects& objects, const JobSpec& spec, const std::vector<TaskInput>& inputs,
                   const std::filesystem::path& into, const std::atomic<bool>& stopped) {
-  const File file(::open(into.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644));
+  const Fd file(::open(into.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644));
   std::error_code ignored;
   for (std::uint32_t task = 0; task < spec.tasks; ++task) {
     if (stopped) return BadInput("stopped");
@@ -64,8 +64,8 @@ Result<void> Join(Objects& objects, const JobSpec& spec, const std::vector<TaskI
     if (std::filesystem::space(into.parent_path(), ignored).available < (*open)->info().size + kReduceFloor)
       return Fail(Reaction::kRetryLater, "the results do not fit on the disk of the box that joins them");
     if (auto added = Append(file.get(), (*open)->path()); !added) return added;
-    // As where there are several parts.
-    if (spec.parts > 1 && !EndsLine((*open)->path()) && ::write(file.get(), "\n", 1) != 1)
+    // A result's last record ends with the result. Without keys the results may be any bytes, and stay as they are.
+    if (spec.by_key && !EndsLine((*open)->path()) && ::write(file.get(), "\n", 1) != 1)
       return Fail(Reaction::kRetryLater, into.string() + ": " + std::strerror(errno));
   }
   return {};

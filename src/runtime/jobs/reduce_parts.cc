@@ -5,7 +5,7 @@
 
 #include "core/jobs/parts.h"
 #include "core/jobs/results.h"
-#include "runtime/jobs/captaincy.h"
+#include "runtime/jobs/coordination.h"
 
 namespace hs {
 namespace {
@@ -42,7 +42,7 @@ Result<std::vector<std::uint64_t>> SumSizes(Objects& objects, const JobSpec& spe
 }  // namespace
 
 // The first key of each part; only one where parts are not worth it.
-Result<std::vector<std::string>> Captaincy::DrawParts() const {
+Result<std::vector<std::string>> Coordination::DrawParts() const {
   const auto sums = SumSizes(objects_, spec_, inputs_);
   if (!sums) return std::unexpected(sums.error());
   const std::uint64_t bytes = sums->back();
@@ -66,7 +66,7 @@ Result<std::vector<std::string>> Captaincy::DrawParts() const {
   return FirstKeys(std::move(drawn), parts);
 }
 
-Result<void> Captaincy::BeginParts(const std::vector<std::string>& firsts) {
+Result<void> Coordination::BeginParts(const std::vector<std::string>& firsts) {
   JobSpec parts = spec_;
   parts.id += kPartsJob;
   parts.over = JobOver::kParts;
@@ -82,7 +82,7 @@ Result<void> Captaincy::BeginParts(const std::vector<std::string>& firsts) {
   auto put = objects_.Put(
       {{.name = JobObject("in", parts.id), .bytes = InputsText(inputs), .only_if_absent = true}});
   if (!put) return std::unexpected(put.error());
-  // An earlier captain may have drawn other keys: those count.
+  // An earlier coordinator may have drawn other keys: those count.
   const auto there = LoadInputs(objects_, parts.id);
   if (!there) return std::unexpected(there.error());
   parts.tasks = static_cast<std::uint32_t>(there->size());
@@ -91,14 +91,14 @@ Result<void> Captaincy::BeginParts(const std::vector<std::string>& firsts) {
   return {};
 }
 
-Result<JobState> Captaincy::AwaitParts() {
+Result<JobState> Coordination::AwaitParts() {
   const std::string id = spec_.id + std::string(kPartsJob);
   while (true) {
     std::vector<NodeId> present;
     for (const DataMember& member : objects_.Members()) {
       if (member.present) present.push_back(member.id);
     }
-    const auto answer = objects_.Call(CaptainOf(id, present), stopped_ ? "/jobs/stop" : "/jobs/show", id);
+    const auto answer = objects_.Call(CoordinatorOf(id, present), stopped_ ? "/jobs/stop" : "/jobs/show", id);
     if (stopped_) return BadInput("stopped");
     const auto shown = answer ? ReadShown(*answer) : std::nullopt;
     std::unique_lock lock(mutex_);
@@ -109,7 +109,7 @@ Result<JobState> Captaincy::AwaitParts() {
   }
 }
 
-Result<void> Captaincy::ReduceAll() {
+Result<void> Coordination::ReduceAll() {
   const bool in_parts = spec_.by_key && spec_.parts > 1;
   if (!in_parts) return Reduce(objects_, spec_, inputs_, options_, stopped_);
   const std::string id = spec_.id + std::string(kPartsJob);

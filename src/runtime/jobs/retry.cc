@@ -8,7 +8,7 @@
 
 #include "core/jobs/job.h"
 #include "core/jobs/recovery.h"
-#include "runtime/jobs/desk.h"
+#include "runtime/jobs/job_handler.h"
 #include "runtime/jobs/output.h"
 
 namespace hs {
@@ -41,13 +41,17 @@ Result<TaskSet> TasksThatStayDone(Objects& objects, const ShownJob& job) {
   if (!inputs) return std::unexpected(inputs.error());
   const auto output = ReadOutput(objects, job.spec, *inputs);
   if (!output) return std::unexpected(output.error());
-  return PlanRetry(job.spec, job.state.finished, *output);
+  auto done = PlanRetry(job.spec, job.state.finished, *output);
+  if (!done) return done;
+  if (auto same = CheckSplitInputs(objects, job.spec, *inputs, *done); !same)
+    return std::unexpected(same.error());
+  return done;
 }
 
 }  // namespace
 
 // Errors are for the person who asked: the job goes on, or cannot.
-Result<ShownJob> Jobs::Ended(const std::string& id) {
+Result<ShownJob> JobHandler::Ended(const std::string& id) {
   const auto driven = Drive(id);
   if (!driven) return std::unexpected(driven.error());
   ShownJob job = (*driven)->Show();
@@ -56,12 +60,14 @@ Result<ShownJob> Jobs::Ended(const std::string& id) {
     return BadInput("job " + name + " still runs: what fails can be tried again when it has ended");
   if (!IsComplete(job.state) && job.state.progress.done > 0 && job.state.finished.size() == 0)
     return BadInput("job " + name +
-                    " was ended by an earlier release, which did not note what is done: run it anew");
+                    " was ended by an earlier release, which did not note what is done: run it again");
+  if (job.state.progress.stopped == kExtraLineWords)
+    return BadInput("job " + name + " cannot go on: " + job.state.progress.stopped + ". Run it again");
   (*driven)->AwaitEnd();
   return job;
 }
 
-Result<void> Jobs::Reopen(const ShownJob& job) {
+Result<void> JobHandler::Reopen(const ShownJob& job) {
   const std::string& id = job.spec.id;
   if (auto emptied = EmptyLogs(objects_, job); !emptied) return emptied;
   const auto now = std::chrono::system_clock::now().time_since_epoch() / 1us;
@@ -72,7 +78,7 @@ Result<void> Jobs::Reopen(const ShownJob& job) {
     if (auto removed = objects_.Remove(JobObject(kind, id)); !removed) return removed;
   }
   // This box knows it as one that has ended. Its threads are awaited outside the locks, which they may need.
-  std::shared_ptr<Captaincy> former;
+  std::shared_ptr<Coordination> former;
   const std::lock_guard taking(taking_);
   const std::lock_guard lock(mutex_);
   const auto driven = driven_.find(id);
@@ -83,10 +89,10 @@ Result<void> Jobs::Reopen(const ShownJob& job) {
   return {};
 }
 
-Result<std::string> Jobs::Retry(const std::string& id) {
+Result<std::string> JobHandler::Retry(const std::string& id) {
   if (MainJob(id) != id) return BadInput("there is no job " + id);
-  const NodeId captain = CaptainNow(id);
-  if (captain != objects_.Self()) return objects_.Call(captain, "/jobs/retry", id);
+  const NodeId coordinator = CoordinatorNow(id);
+  if (coordinator != objects_.Self()) return objects_.Call(coordinator, "/jobs/retry", id);
   const std::lock_guard one(retrying_);
   auto job = Ended(id);
   if (!job) return std::unexpected(job.error());

@@ -120,6 +120,11 @@ std::vector<Runner::Work> Runner::TakeReady(std::uint32_t number, std::size_t gi
 }
 
 void Runner::RunSlot(std::uint32_t number) {
+  {
+    // The folders of an image are known once it is laid out, and tasks come only after that.
+    std::unique_lock lock(mutex_);
+    changed_.wait(lock, [&] { return ending_ || !ready_.empty(); });
+  }
   TaskSlot slot(SlotOf(spec_, options_, dir_, number));
   std::map<std::uint32_t, Work> given;
   Duration mean{};
@@ -332,14 +337,14 @@ void Runner::Ask() {
       report.report.workers = 0;
       ready = LayOut(objects_, spec_, options_, dir_);
     }
-    const auto answer = objects_.Call(CaptainOf(spec_.id, present), "/jobs/ask", ReportText(report));
+    const auto answer = objects_.Call(CoordinatorOf(spec_.id, present), "/jobs/ask", ReportText(report));
     auto order = answer ? ReadOrder(*answer) : std::nullopt;
     const bool heard = order.has_value();
     if (!answer && answer.error().reaction == Reaction::kFixInput)
       over_ = true;  // there is no such job any more
     if (heard) Apply(*std::move(order), report.report.ended.size());
     std::unique_lock lock(mutex_);
-    // A captain that does not answer is asked again, or its successor is.
+    // A coordinator that does not answer is asked again, or its successor is.
     const Duration pause = heard ? kAskPause : kAskIdle;
     changed_.wait_for(lock, pause - std::min(pause, Since(began)), [&] { return ending_.load(); });
     changed_.wait_for(lock, kAskIdle, [&] { return ending_ || (heard && !ended_.empty()); });

@@ -1,4 +1,4 @@
-// What one box does for one job: fetches inputs, runs tasks, commits results, and asks the captain for more.
+// What one box does for one job: fetches inputs, runs tasks, commits results, and asks the coordinator for more.
 //
 // Like a kitchen: ingredients are laid out, cooks work side by side, dishes leave in batches, and one goes for new
 // orders before the old ones are done. A task is reported only after its result and then the record of it are durable.
@@ -22,8 +22,8 @@
 #include <vector>
 
 #include "runtime/data/objects.h"
-#include "runtime/jobs/kit.h"
 #include "runtime/jobs/pieces.h"
+#include "runtime/jobs/task_environment.h"
 #include "wire/jobs/job_words.h"
 
 namespace hs {
@@ -36,7 +36,7 @@ class Runner {
   Runner(const Runner&) = delete;
   Runner& operator=(const Runner&) = delete;
 
-  bool over() const { return over_; }  // the captain has nothing more
+  bool over() const { return over_; }  // the coordinator has nothing more
   std::uint32_t tasks() const;         // that are here
   const JobSpec& spec() const { return spec_; }
   std::shared_ptr<Pieces> pieces() const { return pieces_; }  // null: the tasks are no parts
@@ -85,7 +85,7 @@ class Runner {
   std::vector<EndedTask> ended_;              // committed, and not reported yet
   std::map<std::uint32_t, bool> held_;        // all that are here and not in `ended_`; true: started
   std::string unfit_;                         // why no task can run here; empty: they can
-  std::uint32_t allowed_ = 0;                 // tasks at a time, by the captain's word
+  std::uint32_t allowed_ = 0;                 // tasks at a time, by the coordinator's word
   std::optional<std::uint64_t> retried_;      // JobOrder::retried of the last order
   std::map<std::uint32_t, TaskSlot*> slots_;  // where the tasks are that have started
   std::set<std::uint32_t> abandoned_;         // of those, what is finished elsewhere

@@ -7,8 +7,9 @@
 
 #include "core/data/object.h"
 #include "core/jobs/job.h"
+#include "core/jobs/results.h"
 #include "core/jobs/text_input.h"
-#include "runtime/jobs/desk.h"
+#include "runtime/jobs/job_handler.h"
 #include "runtime/jobs/output.h"
 
 namespace hs {
@@ -37,12 +38,14 @@ Result<bool> IsSplittable(Objects& objects, const ObjectInfo& object) {
   return NonTextKind(head).empty();
 }
 
-Result<std::vector<TaskInput>> Matching(Objects& objects, const std::string& glob, std::uint64_t split) {
+Result<std::vector<TaskInput>> Matching(Objects& objects, const JobSpec& spec) {
+  const std::string& glob = spec.glob;
+  const std::uint64_t split = spec.split;
   const auto rows = ListEvery(objects, glob.substr(0, glob.find_first_of("*?[")));
   if (!rows) return std::unexpected(rows.error());
   std::vector<TaskInput> found;
   for (const ObjectInfo& row : *rows) {
-    if (!Selects(glob, row.name)) continue;
+    if (!Selects(glob, row.name) || IsResultAmongInputs(spec, row.name, row.first_since)) continue;
     const auto cut = split > 0 && row.size > split ? IsSplittable(objects, row) : Result<bool>(false);
     if (!cut) return std::unexpected(cut.error());
     std::ranges::move(PiecesOf({row.name, row.size, row.digest}, *cut ? split : 0),
@@ -59,7 +62,7 @@ Result<std::vector<TaskInput>> Matching(Objects& objects, const std::string& glo
 Result<void> TakeInputs(Objects& objects, JobRequest& request) {
   JobSpec& spec = request.spec;
   if (spec.over == JobOver::kObjects) {
-    auto found = Matching(objects, spec.glob, spec.split);
+    auto found = Matching(objects, spec);
     if (!found) return std::unexpected(found.error());
     if (found->empty())
       return BadInput("no object matches '" + spec.glob + "'; homeostat data ls lists them" +
@@ -94,19 +97,24 @@ Result<void> TakeInputs(Objects& objects, JobRequest& request) {
 Result<JobRequest> ResolveRequest(Objects& objects, JobRequest request) {
   JobSpec& spec = request.spec;
   if (spec.over == JobOver::kParts) return BadInput("this is no job");
-  if (auto taken = TakeInputs(objects, request); !taken) return std::unexpected(taken.error());
   if (spec.id.empty()) spec.id = NewId();
   const bool own_prefix = spec.to.empty();  // no other job writes there
   if (own_prefix) spec.to = "results/" + spec.id;
   if (!spec.to.ends_with('/')) spec.to += '/';
   if (spec.to.starts_with('.') || spec.to.starts_with('/'))
     return BadInput("--to " + spec.to + ": names do not begin with a dot or a slash");
+  if (auto taken = TakeInputs(objects, request); !taken) return std::unexpected(taken.error());
+  if (spec.by_key && spec.reduce.empty()) spec.reduce = "cat";
   const bool named = spec.over == JobOver::kObjects;
   for (std::size_t i = 0; i < (named ? request.inputs.size() : 1); ++i) {
     const std::string result =
         ResultName(spec, static_cast<std::uint32_t>(i), named ? request.inputs[i].name : "");
     if (auto good = CheckObjectName(result); !good)
       return BadInput("--to " + spec.to + ": " + good.error().message);
+    if (named && !spec.reduce.empty() && result == spec.to + std::string(kReducedName))
+      return BadInput("--reduce would overwrite the result of '" + request.inputs[i].name +
+                      "', since both are called '" + result +
+                      "'; leave that object out of --over, or run without --reduce");
     // Of any task; they are in the order of names.
     if (named && std::ranges::binary_search(request.inputs, result, {}, &TaskInput::name))
       return BadInput("--to " + spec.to + ": the results would replace inputs, such as '" + result +
@@ -114,11 +122,11 @@ Result<JobRequest> ResolveRequest(Objects& objects, JobRequest request) {
   }
   spec.copies = std::clamp(spec.copies, 1U, 64U);
   spec.parts = std::clamp(spec.parts, 1U, 1000U);
-  if (spec.by_key && spec.reduce.empty()) spec.reduce = "cat";
   spec.stamp = static_cast<std::uint64_t>(std::chrono::system_clock::now().time_since_epoch() / 1us);
   spec.replaces = false;
   if (own_prefix) return request;
-  if (auto claimed = ClaimOutput(objects, spec); !claimed) return std::unexpected(claimed.error());
+  if (auto claimed = ClaimOutput(objects, spec, request.inputs); !claimed)
+    return std::unexpected(claimed.error());
   return request;
 }
 

@@ -3,7 +3,7 @@
 #include <set>
 
 #include "core/jobs/job.h"
-#include "runtime/jobs/desk.h"
+#include "runtime/jobs/job_handler.h"
 
 namespace hs {
 namespace {
@@ -34,7 +34,7 @@ std::optional<std::set<Digest>> FilesOfJobs(Objects& objects) {
 
 }  // namespace
 
-void Jobs::Sweep() {
+void JobHandler::Sweep() {
   const auto now = std::chrono::steady_clock::now();
   if (now - swept_ < kSweepEvery) return;
   swept_ = now;
@@ -47,7 +47,7 @@ void Jobs::Sweep() {
   }
   layers_.KeepOnly([&] { return std::vector<Digest>(wanted->begin(), wanted->end()); });
   const std::string prefix = JobObject("bundle", "");
-  if (CaptainNow(prefix) != objects_.Self()) return;  // one box removes them for all
+  if (CoordinatorNow(prefix) != objects_.Self()) return;  // one box removes them for all
   const auto rows = objects_.List(prefix, "", kJobRowsMax);
   const auto micros = static_cast<std::uint64_t>(std::chrono::system_clock::now().time_since_epoch() / 1us);
   for (std::size_t i = 0; rows && i < rows->size(); ++i) {

@@ -40,6 +40,8 @@ std::string Words(const TaskAnswer& head, const JobSpec& spec) {
       return head.status != 0 ? std::string("its box: ") + strerror(head.status) : "";
     case kTaskNoAnswer:
       return "ended before it answered: " + StatusWords(head.status);
+    case kTaskExtraLine:
+      return std::string(kExtraLineWords);
     default:
       return StatusWords(head.status);
   }

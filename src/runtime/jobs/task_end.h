@@ -1,4 +1,4 @@
-// How a task ended, for the captain and for people.
+// How a task ended, for the coordinator and for people.
 #pragma once
 
 #include <string>

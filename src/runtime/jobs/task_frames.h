@@ -25,6 +25,7 @@ enum TaskEnd {
   kTaskDiskFull = 4,   // the disk of this box was nearly full
   kTaskNotRun = 5,     // given back: it may run at once elsewhere, and that is no failure
   kTaskNoAnswer = 6,   // a command that takes tasks line by line ended before it answered: `status` as above
+  kTaskExtraLine = 7,  // such a command printed a line that answers no task
 };
 
 // Texts: standard output, where it is small; the end of standard error.

@@ -3,7 +3,6 @@
 #include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
-#include <spawn.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -11,15 +10,10 @@
 #include <cerrno>
 #include <cstring>
 
+#include "runtime/os/spawn.h"
+
 namespace hs {
 namespace {
-
-std::vector<char*> Pointers(const std::vector<std::string>& words) {
-  std::vector<char*> pointers;
-  for (const std::string& word : words) pointers.push_back(const_cast<char*>(word.c_str()));
-  pointers.push_back(nullptr);
-  return pointers;
-}
 
 Result<void> Broken(const std::string& what) {
   return Fail(Reaction::kRetryLater, what + ": " + std::strerror(errno));
@@ -46,14 +40,9 @@ std::string OrderBytes(const SlotTask& task) {
 TaskSlot::~TaskSlot() { Stop(); }
 
 Result<void> TaskSlot::Start() {
-  int orders[2];
-  int answers[2];
-  if (pipe2(orders, O_CLOEXEC) != 0) return Broken("pipe");
-  if (pipe2(answers, O_CLOEXEC) != 0) {
-    ::close(orders[0]);
-    ::close(orders[1]);
-    return Broken("pipe");
-  }
+  auto orders = MakePipe();
+  auto answers = MakePipe();
+  if (!orders || !answers) return Broken("pipe");
   std::vector<std::string> words{options_.program,
                                  options_.worker ? "worker" : "each",
                                  options_.dir,
@@ -64,42 +53,24 @@ Result<void> TaskSlot::Start() {
                                  options_.image.empty() ? "-" : options_.image,
                                  options_.start.empty() ? "-" : options_.start};
   words.insert(words.end(), options_.command.begin(), options_.command.end());
-  posix_spawn_file_actions_t files;
-  posix_spawn_file_actions_init(&files);
-  posix_spawn_file_actions_adddup2(&files, orders[0], 0);
-  posix_spawn_file_actions_adddup2(&files, answers[1], 1);
-  posix_spawnattr_t attributes;
-  posix_spawnattr_init(&attributes);
-  sigset_t all;
-  sigset_t none;
-  sigfillset(&all);
-  sigemptyset(&none);
-  posix_spawnattr_setsigdefault(&attributes, &all);
-  posix_spawnattr_setsigmask(&attributes, &none);
-  posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSID);
-  pid_t pid = 0;
-  const int error = posix_spawn(&pid, options_.program.c_str(), &files, &attributes, Pointers(words).data(),
-                                Pointers(options_.environment).data());
-  posix_spawnattr_destroy(&attributes);
-  posix_spawn_file_actions_destroy(&files);
-  ::close(orders[0]);
-  ::close(answers[1]);
-  orders_ = orders[1];
-  answers_ = answers[0];
-  if (error != 0) {
-    Stop();
-    errno = error;
-    return Broken(options_.program);
-  }
-  pid_ = pid;
-  fcntl(orders_, F_SETFL, O_NONBLOCK);
-  fcntl(answers_, F_SETFL, O_NONBLOCK);
+  SpawnRequest request;
+  request.argv = std::move(words);
+  request.environment = options_.environment;
+  request.group = ProcessGroup::kSession;
+  request.standard = {orders->read.get(), answers->write.get(), STDERR_FILENO};
+  const Result<pid_t> pid = SpawnProgram(request);
+  if (!pid) return Fail(Reaction::kRetryLater, pid.error().message);
+  pid_ = *pid;
+  orders_ = std::move(orders->write);
+  answers_ = std::move(answers->read);
+  fcntl(orders_.get(), F_SETFL, O_NONBLOCK);
+  fcntl(answers_.get(), F_SETFL, O_NONBLOCK);
   return {};
 }
 
 void TaskSlot::Stop() {
-  if (orders_ >= 0) ::close(std::exchange(orders_, -1));
-  if (answers_ >= 0) ::close(std::exchange(answers_, -1));
+  orders_.Close();
+  answers_.Close();
   const pid_t pid = pid_.exchange(0);
   if (pid > 0) {
     // It ends its task on SIGTERM.
@@ -126,17 +97,17 @@ Result<void> TaskSlot::Give(const SlotTask& task) {
 }
 
 bool TaskSlot::Exchange(int timeout_ms) {
-  pollfd waits[2] = {{.fd = answers_, .events = POLLIN, .revents = 0},
-                     {.fd = unsent_.empty() ? -1 : orders_, .events = POLLOUT, .revents = 0}};
+  pollfd waits[2] = {{.fd = answers_.get(), .events = POLLIN, .revents = 0},
+                     {.fd = unsent_.empty() ? -1 : orders_.get(), .events = POLLOUT, .revents = 0}};
   if (poll(waits, 2, timeout_ms) <= 0) return true;
   if (waits[1].revents != 0) {
-    const ssize_t sent = ::write(orders_, unsent_.data(), unsent_.size());
+    const ssize_t sent = ::write(orders_.get(), unsent_.data(), unsent_.size());
     if (sent > 0) unsent_.erase(0, static_cast<std::size_t>(sent));
     if (sent < 0 && errno != EAGAIN && errno != EINTR) return false;
   }
   if (waits[0].revents == 0) return true;
   char piece[64 * 1024];
-  const ssize_t got = ::read(answers_, piece, sizeof piece);
+  const ssize_t got = ::read(answers_.get(), piece, sizeof piece);
   if (got > 0) received_.append(piece, static_cast<std::size_t>(got));
   return got > 0 || (got < 0 && (errno == EAGAIN || errno == EINTR));
 }

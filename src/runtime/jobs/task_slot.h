@@ -16,6 +16,7 @@
 #include "base/result.h"
 #include "base/time.h"
 #include "runtime/jobs/task_frames.h"
+#include "runtime/os/fd.h"
 
 namespace hs {
 
@@ -73,8 +74,8 @@ class TaskSlot {
 
   const SlotOptions options_;
   std::atomic<pid_t> pid_ = 0;
-  int orders_ = -1;
-  int answers_ = -1;
+  Fd orders_;
+  Fd answers_;
   std::string unsent_;
   std::string received_;
   std::deque<std::uint32_t> given_;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/backoff.h"
 #include "runtime/net/join_exchange.h"
 #include "runtime/net/link_connection.h"
 #include "runtime/net/tls.h"
@@ -68,8 +69,7 @@ class HintCheck::Impl : public std::enable_shared_from_this<Impl> {
     if (!say_) return;
     std::exchange(current_, nullptr)->Close();
     if (std::exchange(said_, what) != what) say_(address_.ToString() + ": " + what);
-    timer_.expires_after(pause_);
-    pause_ = std::min<Duration>(2 * pause_, kHintPauseMax);
+    timer_.expires_after(pauses_.Next());
     timer_.async_wait([self = shared_from_this()](ErrorCode stopped) {
       if (!stopped && self->say_) self->Ask();
     });
@@ -84,7 +84,7 @@ class HintCheck::Impl : public std::enable_shared_from_this<Impl> {
   std::function<void(const std::string&)> say_;  // null: ended
   std::shared_ptr<JoinExchange> current_;
   std::string said_;
-  Duration pause_ = kHintPauseFirst;
+  Backoff pauses_{kHintPauseFirst, kHintPauseMax};
 };
 
 HintCheck::HintCheck(boost::asio::io_context& loop, const Endpoint& address, const CaFingerprint& ca,

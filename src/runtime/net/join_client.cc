@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include "base/backoff.h"
 #include "base/prng.h"
 #include "runtime/crypto/primitives.h"
 #include "runtime/net/join.h"
@@ -158,8 +159,8 @@ class JoinClient::Impl : public std::enable_shared_from_this<JoinClient::Impl> {
     if (next_ == 0 && !found_) {
       strangers_ = 0;
       ++rounds_;
-      pause = jitter_.Between(pause_ / 2, pause_);
-      pause_ = std::min<Duration>(kPauseMax, pause_ * 2);
+      const Duration longest = pauses_.Next();
+      pause = jitter_.Between(longest / 2, longest);
     }
     if (progress_) progress_("cannot join at " + address.ToString() + ": " + why + "; still trying");
     TryAfter(pause);
@@ -187,7 +188,7 @@ class JoinClient::Impl : public std::enable_shared_from_this<JoinClient::Impl> {
   bool connected_ = false;            // in the current try
   int rounds_ = 0;
   std::size_t strangers_ = 0;  // addresses of this round at which another cluster answered
-  Duration pause_ = kPauseFirst;
+  Backoff pauses_{kPauseFirst, kPauseMax};
 };
 
 JoinClient::JoinClient(boost::asio::io_context& loop, const JoinToken& token, std::vector<Endpoint> hints,

@@ -12,6 +12,7 @@
 #include <map>
 #include <set>
 
+#include "base/backoff.h"
 #include "runtime/net/tls.h"
 
 namespace hs {
@@ -146,8 +147,7 @@ class LineKeeper::Impl : public std::enable_shared_from_this<LineKeeper::Impl> {
 
   void TryAgain(const std::shared_ptr<Relay>& relay) {
     if (relay->dropped || std::exchange(relay->waits, true)) return;
-    relay->again.expires_after(
-        std::min<Duration>(kBackoffMax, kBackoffFirst * (1ll << std::min(relay->failures++, 10))));
+    relay->again.expires_after(BackoffDelay(kBackoffFirst, kBackoffMax, relay->failures++));
     relay->again.async_wait([weak = weak_from_this(), relay](ErrorCode stopped) {
       relay->waits = false;
       if (const auto keeper = stopped ? nullptr : weak.lock()) keeper->Fill(relay);

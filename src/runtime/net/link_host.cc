@@ -6,6 +6,7 @@
 #include <map>
 #include <set>
 
+#include "base/backoff.h"
 #include "base/prng.h"
 #include "runtime/crypto/primitives.h"
 #include "runtime/net/link_connection.h"
@@ -312,8 +313,7 @@ class LinkHost::Impl final : public LinkOwner, public std::enable_shared_from_th
   void Redial(NodeId id, Peer& peer) {
     Duration wait = 0ms;
     if (peer.failures > 0) {
-      wait = std::min<Duration>(config_.backoff_max,
-                                Duration(config_.backoff_first * (1ll << std::min(peer.failures - 1, 16))));
+      wait = BackoffDelay(config_.backoff_first, config_.backoff_max, peer.failures - 1);
       wait = jitter_.Between(wait / 2, wait);
     }
     if (!peer.redial) peer.redial = std::make_unique<boost::asio::steady_timer>(loop_);

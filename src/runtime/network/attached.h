@@ -1,4 +1,4 @@
-// What is kept on disk of each replica that has a network: DIR/replicas/ID/ with `attached`, `hosts` and
+// What is kept on disk of each replica that has a network: DIR/replicas/ID/ with `attached`, `hosts`, `dns` and
 // `resolv.conf`.
 #pragma once
 

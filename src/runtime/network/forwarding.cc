@@ -1,73 +1,81 @@
 #include "runtime/network/forwarding.h"
 
-#include <fmt/format.h>
+#include <net/if.h>
+#include <sys/stat.h>
 
-#include <array>
-#include <cstdio>
-#include <optional>
-#include <sstream>
+#include <ctime>
+#include <fstream>
 #include <vector>
-
-#include "runtime/bundle/helper.h"
-#include "runtime/haproxy/control.h"
-#include "runtime/process/replica_dir.h"
 
 namespace hs {
 namespace {
 
-constexpr const char* kForwarding = "/proc/sys/net/ipv4/ip_forward";
-constexpr const char* kChain = "ip filter FORWARD";
+constexpr const char* kInterfaceSettings = "/proc/sys/net/ipv4/conf/";
+constexpr int kForContainers = 2;
 
-// The numbers of the rules that name this bridge; none: there is no such chain.
-std::optional<std::vector<std::string>> RulesOf(const std::string& nft, const std::string& bridge) {
-  std::FILE* listing = popen((nft + " -a list chain " + kChain + " 2>/dev/null").c_str(), "re");
-  if (listing == nullptr) return std::nullopt;
-  std::string text;
-  std::array<char, 4096> part;
-  for (std::size_t got; (got = std::fread(part.data(), 1, part.size(), listing)) > 0;)
-    text.append(part.data(), got);
-  if (pclose(listing) != 0) return std::nullopt;
-  std::vector<std::string> numbers;
-  std::istringstream lines(text);
-  for (std::string line; std::getline(lines, line);) {
-    const std::size_t at = line.rfind("# handle ");
-    if (at != std::string::npos && line.find('"' + bridge + '"') != std::string::npos)
-      numbers.push_back(line.substr(at + 9));
+std::vector<std::string> InterfaceNames() {
+  std::vector<std::string> names;
+  std::error_code error;
+  for (std::filesystem::directory_iterator it(kInterfaceSettings, error), end; !error && it != end;
+       it.increment(error)) {
+    const std::string name = it->path().filename();
+    if (name != "all" && name != "default" && name != "lo" && !name.starts_with("hsv")) names.push_back(name);
   }
-  return numbers;
+  return names;
 }
 
-void Run(const std::string& nft, const std::string& command) { (void)RunBundleHelper(nft, {command}, -1); }
+// -1: there is no such interface.
+int ForwardingOf(const std::string& interface) {
+  int value = 0;
+  return std::ifstream(kInterfaceSettings + interface + "/forwarding") >> value ? value : -1;
+}
+
+void SetForwarding(const std::string& interface, int value) {
+  std::ofstream(kInterfaceSettings + interface + "/forwarding") << value;
+}
 
 }  // namespace
 
-Result<bool> ForwardPackets(const std::filesystem::path& dir) {
-  const std::filesystem::path mark = dir / "forwarding";
-  if (ReadFile(kForwarding).value_or("1").starts_with('0')) {
-    if (auto marked = WriteFile(mark, "turned on by homeostat\n", false); !marked)
-      return std::unexpected(marked.error());
-    if (std::FILE* file = std::fopen(kForwarding, "w"); file != nullptr) {
-      std::fputs("1", file);
-      std::fclose(file);
-    }
+Forwarding ReadForwarding() {
+  Forwarding found;
+  for (const std::string& name : InterfaceNames()) {
+    const int value = name.starts_with("hs-") ? 1 : ForwardingOf(name);
+    const unsigned index = value == 0 || value == kForContainers ? if_nametoindex(name.c_str()) : 0;
+    if (index == 0) continue;
+    found.restricted.insert(index);
+    if (value == 0) found.off.insert(name);
   }
+  return found;
+}
+
+void ForwardForContainers(const std::set<std::string>& interfaces) {
+  for (const std::string& name : interfaces)
+    if (ForwardingOf(name) == 0) SetForwarding(name, kForContainers);
+}
+
+bool ForwardAll(const std::string& interface) {
+  if (ForwardingOf(interface) == 0) SetForwarding(interface, 1);
+  return ForwardingOf(interface) > 0;
+}
+
+void StopForwarding() {
+  const std::vector<std::string> names = InterfaceNames();
+  for (const std::string& name : names)
+    if (name.starts_with("hs-") && !name.ends_with('t')) return;  // a carrier's name ends with t
+  for (const std::string& name : names)
+    if (ForwardingOf(name) == kForContainers) SetForwarding(name, 0);
+}
+
+bool ForwardsSinceOldVersion(const std::filesystem::path& dir) {
+  const std::filesystem::path mark = dir / "forwarding";
+  struct stat about {};
+  if (stat(mark.c_str(), &about) != 0) return false;
+  timespec uptime{};
+  clock_gettime(CLOCK_BOOTTIME, &uptime);
+  if (about.st_mtime >= std::time(nullptr) - uptime.tv_sec && ForwardingOf("all") == 1) return true;
   std::error_code error;
-  return std::filesystem::exists(mark, error);
-}
-
-void LetThrough(const std::string& bridge) {
-  const std::string nft = FindProgram("nft");
-  const auto known = nft.empty() ? std::nullopt : RulesOf(nft, bridge);
-  if (!known || !known->empty()) return;
-  Run(nft, fmt::format("insert rule {} oifname \"{}\" accept", kChain, bridge));
-  Run(nft, fmt::format("insert rule {} iifname \"{}\" accept", kChain, bridge));
-}
-
-void StopLettingThrough(const std::string& bridge) {
-  const std::string nft = FindProgram("nft");
-  const auto known = nft.empty() ? std::nullopt : RulesOf(nft, bridge);
-  for (const std::string& number : known.value_or(std::vector<std::string>{}))
-    Run(nft, fmt::format("delete rule {} handle {}", kChain, number));
+  std::filesystem::remove(mark, error);
+  return false;
 }
 
 }  // namespace hs

@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "base/result.h"
-#include "runtime/process/spawn.h"
+#include "runtime/os/fd.h"
 
 namespace hs {
 

@@ -8,10 +8,11 @@
 #include "core/engines/names.h"
 #include "core/engines/peers.h"
 #include "core/model/container.h"
-#include "runtime/network/forwarding.h"
 #include "runtime/network/names_files.h"
 #include "runtime/network/network_impl.h"
 #include "runtime/network/range.h"
+#include "runtime/network/resolv_files.h"
+#include "runtime/process/one_off_id.h"
 #include "runtime/process/replica_dir.h"
 
 namespace hs {
@@ -34,12 +35,12 @@ bool AnswersQuestions(const ServiceSpec& spec) {
          std::ranges::find(spec.ports, kResolverPort, &PublishedPort::target) != spec.ports.end();
 }
 
-// Replaces the file as a whole; users of the container may read it.
-Result<void> WriteForAll(const fs::path& path, const std::string& text) {
-  auto written = WriteFile(path, text, false);
-  std::error_code error;
-  if (written) fs::permissions(path, fs::perms{0644}, error);
-  return written;
+// A container has one interface for all its networks, so the smallest MTU in the file counts.
+int MtuOf(const ServiceSpec& spec) {
+  int least = 0;
+  for (const NetworkUse& use : spec.networks)
+    if (use.mtu != 0 && (least == 0 || use.mtu < least)) least = use.mtu;
+  return least != 0 ? least : std::min(FindDefaultRoute().mtu, kUsualMtu);
 }
 
 }  // namespace
@@ -83,15 +84,13 @@ Result<void> NetworkHost::Impl::Prepare() {
   std::error_code error;
   fs::create_directories(options.dir / "replicas", error);
   if (auto taken = TakeRange(); !taken) return taken;
-  const Result<bool> forwarding = ForwardPackets(options.dir);
-  if (!forwarding) return std::unexpected(forwarding.error());
-  rules.forwards_only_ours = *forwarding;
-  LetThrough(rules.bridge);
   if (options.outbound_port != 0) rules.proxy = {rules.plan.Gateway(), options.outbound_port};
   // Rules of an earlier agent hold until this one knows who serves where.
   inherited = HasTable(rules.table);
+  KeepForwarding();
   if (auto applied = inherited ? Result<void>{} : ApplyRules(rules); !applied) return applied;
-  EndOldResolver();
+  (void)KeepFirewall();
+  ReplaceOldResolver();
   prepared = true;
   return {};
 }
@@ -107,15 +106,16 @@ Result<std::uint32_t> NetworkHost::Impl::FreePlace(bool closed) {
   return Fail(Reaction::kRetryLater, "every address for containers of this box is in use");
 }
 
-Result<Attached> NetworkHost::Impl::Place(const ServiceSpec& spec) {
+Result<Attached> NetworkHost::Impl::Place(ReplicaId id, const ServiceSpec& spec) {
   Attached fresh;
   fresh.service = spec.name;
   if (spec.container) fresh.dns = spec.container->dns;
   if (AnswersQuestions(spec)) fresh.resolver_port = kResolverPortAside;
   if (spec.network_mode.starts_with(kServiceMode)) {
     const std::string other = spec.network_mode.substr(kServiceMode.size());
-    const auto found = std::ranges::find_if(
-        attached, [&](const auto& entry) { return entry.second.service == other && !entry.second.host; });
+    const auto found = std::ranges::find_if(attached, [&](const auto& entry) {
+      return entry.second.service == other && !entry.second.host && !IsOneOff(entry.first);
+    });
     if (found == attached.end())
       return Fail(Reaction::kRetryLater,
                   fmt::format("it uses the network of {}, which does not run on this box yet", other));
@@ -125,7 +125,7 @@ Result<Attached> NetworkHost::Impl::Place(const ServiceSpec& spec) {
     return fresh;
   }
   if (spec.network_mode == "none") return fresh;
-  fresh.kept = TakeKept(spec.name);
+  if (!IsOneOff(id)) fresh.kept = TakeKept(spec.name);
   if (fresh.HasAddress()) return fresh;
   const Result<std::uint32_t> place = FreePlace(IsClosed(spec));
   if (!place) return std::unexpected(place.error());
@@ -133,7 +133,7 @@ Result<Attached> NetworkHost::Impl::Place(const ServiceSpec& spec) {
   return fresh;
 }
 
-Result<void> NetworkHost::Impl::Connect(ReplicaId id, const Attached& fresh) {
+Result<void> NetworkHost::Impl::Connect(ReplicaId id, const Attached& fresh, int mtu) {
   const fs::path netns = NamespaceOf(id);
   RemoveNamespace(netns);  // of a life of the box that ended before its replica did
   if (auto made = MakeNamespace(netns); !made) return made;
@@ -145,6 +145,7 @@ Result<void> NetworkHost::Impl::Connect(ReplicaId id, const Attached& fresh) {
   wire.address = AddressIn(fresh);
   wire.bits = fresh.kept.IsUnspecified() ? rules.plan.Replicas().bits : 32;
   wire.gateway = rules.plan.Gateway();
+  wire.mtu = mtu;
   if (auto plugged = PlugIn(wire); !plugged || fresh.resolver_port == kResolverPort) return plugged;
   return InNamespaceOf(netns, [&] { return LeadResolverTo(fresh.resolver_port); });
 }
@@ -158,6 +159,7 @@ void NetworkHost::Impl::Detach(ReplicaId id) {
   std::error_code error;
   fs::remove_all(FolderOf(options.dir, id), error);
   const IpAddress kept = found->second.host ? IpAddress{} : found->second.kept;
+  if (!found->second.host && found->second.place != 0) RemoveRoute(rules.bridge, AddressIn(found->second));
   attached.erase(found);
   const auto has_it = [&](const auto& other) { return other.second.kept == kept; };
   if (!kept.IsUnspecified() && std::ranges::none_of(attached, has_it)) RemoveRoute(rules.bridge, kept);
@@ -176,7 +178,7 @@ Result<Attachment> NetworkHost::Impl::AttachProcess(ReplicaId id, const ServiceS
   const Attachment attachment{.resolv_conf = FolderOf(options.dir, id) / "resolv.conf"};
   std::error_code error;
   fs::create_directories(FolderOf(options.dir, id), error);
-  auto kept = WriteForAll(attachment.resolv_conf, RenderResolvConf({}, fresh.asks.ToString()));
+  auto kept = WriteResolvConf(FolderOf(options.dir, id), {}, false, fresh.asks.ToString());
   if (kept) kept = KeepAttached(options.dir, id, fresh);
   if (!kept) return std::unexpected(kept.error());
   attached.insert_or_assign(id, fresh);
@@ -203,7 +205,7 @@ Result<Attachment> NetworkHost::Attach(ReplicaId id, const ServiceSpec& spec, co
   // Which of its stack are peers is known as soon as the node has the stack, so about now.
   if (CanKeepAddress(spec, 1) && !impl_->attached.contains(id))
     impl_->told_more.wait_for(lock, kPeersPatience, [&] { return impl_->FindService(spec.name) != nullptr; });
-  const fs::path folder = FolderOf(impl_->options.dir, id);
+  const fs::path folder = (spec.network_mode == "host" ? HostFolderOf : FolderOf)(impl_->options.dir, id);
   Attachment attachment{{}, {}, folder / "hosts", folder / "resolv.conf"};
   if (!spec.container) return impl_->AttachProcess(id, spec);
   const ContainerSpec container = spec.container.value_or(ContainerSpec{});
@@ -211,7 +213,7 @@ Result<Attachment> NetworkHost::Attach(ReplicaId id, const ServiceSpec& spec, co
   fs::create_directories(folder, error);
   if (spec.network_mode == "host") {
     attachment.address = IpAddress::V4(127, 0, 0, 1);
-    attachment.resolv_conf = "/etc/resolv.conf";
+    if (auto kept = WriteHostResolvConf(folder, container); !kept) return std::unexpected(kept.error());
     const std::string hosts = RenderHosts(attachment.address, hostname, {}, container, attachment.address);
     if (auto kept = WriteForAll(attachment.hosts, hosts); !kept) return std::unexpected(kept.error());
     return attachment;
@@ -225,10 +227,10 @@ Result<Attachment> NetworkHost::Attach(ReplicaId id, const ServiceSpec& spec, co
     known = impl_->attached.end();
   }
   if (known == impl_->attached.end()) {
-    const Result<Attached> fresh = impl_->Place(spec);
+    const Result<Attached> fresh = impl_->Place(id, spec);
     if (!fresh) return std::unexpected(fresh.error());
     if (!fresh->host) {
-      if (auto connected = impl_->Connect(id, *fresh); !connected) {
+      if (auto connected = impl_->Connect(id, *fresh, MtuOf(spec)); !connected) {
         RemoveNamespace(impl_->NamespaceOf(id));
         return std::unexpected(connected.error());
       }
@@ -241,10 +243,12 @@ Result<Attachment> NetworkHost::Attach(ReplicaId id, const ServiceSpec& spec, co
   const Attached& attached = known->second;
   if (attached.HasAddress()) attachment.address = impl_->AddressIn(attached);
   attachment.netns = impl_->NamespaceOf(attached.host ? attached.host : id);
+  // For a one-off command the service's name means the replicas.
+  const std::vector<std::string> own_names = IsOneOff(id) ? std::vector<std::string>{} : OwnNames(spec);
   const std::string hosts =
-      RenderHosts(attachment.address, hostname, OwnNames(spec), container, impl_->rules.plan.Gateway());
+      RenderHosts(attachment.address, hostname, own_names, container, impl_->rules.plan.Gateway());
   auto kept = WriteForAll(attachment.hosts, hosts);
-  if (kept) kept = WriteForAll(attachment.resolv_conf, RenderResolvConf(container));
+  if (kept) kept = WriteResolvConf(folder, container, IsClosed(spec), kResolverAddress);
   if (!kept) return std::unexpected(kept.error());
   return attachment;
 }
@@ -252,6 +256,8 @@ Result<Attachment> NetworkHost::Attach(ReplicaId id, const ServiceSpec& spec, co
 void NetworkHost::Detach(ReplicaId id) {
   const std::lock_guard lock(impl_->mutex);
   impl_->Detach(id);
+  std::error_code error;
+  fs::remove_all(HostFolderOf(impl_->options.dir, id), error);
 }
 
 void NetworkHost::Scan(const std::set<ReplicaId>& living) {
@@ -261,6 +267,7 @@ void NetworkHost::Scan(const std::set<ReplicaId>& living) {
   for (const auto& [id, attached] : impl_->attached)
     if (!living.contains(id)) gone.push_back(id);
   for (const ReplicaId id : gone) impl_->Detach(id);
+  RemoveHostFolders(impl_->options.dir, living);
 }
 
 }  // namespace hs

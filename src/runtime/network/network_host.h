@@ -19,6 +19,7 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "base/endpoint.h"
 #include "base/ids.h"
@@ -67,8 +68,11 @@ class NetworkHost {
   void Open(const std::set<std::string>& services);
   // For good (the node leaves): no replica, bridge, rule or resolver of this agent stays.
   void Clear();
-  // Puts the rules back if somebody has removed them, and starts the resolver if it has ended.
+  // Puts the rules back if somebody has removed them, follows changes of the box's firewalls, interfaces and
+  // resolv.conf, and starts the resolver if it has ended.
   void Repair();
+  // What keeps the containers' traffic from passing, with the remedy. Does not block; for any thread.
+  std::vector<std::string> Troubles() const;
 
  private:
   struct Impl;

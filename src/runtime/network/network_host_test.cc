@@ -6,6 +6,7 @@
 #include <filesystem>
 
 #include "runtime/network/network_fixture_test.h"
+#include "runtime/os/fd.h"
 #include "runtime/process/replica_dir.h"
 
 namespace hs {

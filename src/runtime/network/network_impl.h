@@ -6,8 +6,10 @@
 #include <mutex>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "runtime/network/attached.h"
+#include "runtime/network/box_firewall.h"
 #include "runtime/network/lines.h"
 #include "runtime/network/network_host.h"
 #include "runtime/network/rules.h"
@@ -31,8 +33,8 @@ struct NetworkHost::Impl {
   Result<void> TakeRange();
   Result<void> TakeFreeRange(std::uint64_t seed);
   Result<std::uint32_t> FreePlace(bool closed);
-  Result<void> Connect(ReplicaId id, const Attached& attached);
-  Result<Attached> Place(const ServiceSpec& spec);
+  Result<void> Connect(ReplicaId id, const Attached& attached, int mtu);
+  Result<Attached> Place(ReplicaId id, const ServiceSpec& spec);
   IpAddress TakeKept(const std::string& service);
   Result<Attachment> AttachProcess(ReplicaId id, const ServiceSpec& spec);
   void Detach(ReplicaId id);
@@ -55,7 +57,13 @@ struct NetworkHost::Impl {
   bool ReadPaths();
   void AwaitPaths();
 
-  void EndOldResolver() const;
+  // ---- the box's other users (network_box.cc)
+  firewall::ContainerNet NetForFirewall() const;
+  void KeepForwarding();
+  // Whether the firewall may have changed.
+  bool KeepFirewall();
+
+  void ReplaceOldResolver();
   void WakeResolver();
 
   std::mutex mutex;
@@ -76,6 +84,11 @@ struct NetworkHost::Impl {
   std::condition_variable told_more;
   std::set<Endpoint> paths;  // boxes whose carriers answer
   std::set<Endpoint> asked;  // those that were waited for once
+
+  BoxFirewall box_firewall;
+  bool forwards = false;      // the bridge does
+  std::mutex troubles_mutex;  // `mutex` is held while programs run
+  std::vector<std::string> troubles;
 };
 
 }  // namespace hs

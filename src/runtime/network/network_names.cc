@@ -1,8 +1,10 @@
 // Names of services, on this box: their addresses, who may use them, and what the resolver reads.
 #include <fmt/format.h>
 #include <net/if.h>
+#include <poll.h>
 #include <signal.h>
 #include <sys/socket.h>
+#include <sys/syscall.h>
 #include <sys/time.h>
 #include <sys/un.h>
 #include <unistd.h>
@@ -15,11 +17,12 @@
 
 #include "core/engines/names.h"
 #include "core/engines/peers.h"
-#include "runtime/bundle/helper.h"
 #include "runtime/network/forwarding.h"
 #include "runtime/network/network_impl.h"
+#include "runtime/network/resolv_files.h"
+#include "runtime/os/fd.h"
+#include "runtime/os/run.h"
 #include "runtime/process/replica_dir.h"
-#include "runtime/process/spawn.h"
 
 namespace hs {
 namespace {
@@ -27,6 +30,7 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr timeval kResolverPatience{1, 0};
+constexpr int kResolverEndMaxMs = 1000;
 
 // Returns when the resolver has looked for changes. False: there is none.
 bool KnockAt(const std::string& path) {
@@ -155,6 +159,9 @@ void NetworkHost::Impl::RefreshRules() {
   for (const DoorService& service : table.services)
     if (lines.Of(service.name) != 0 && open.contains(service.name))
       AddService(service, AddressOfService(service.name), KeptBy(service), rules);
+  rules.closed_udp.clear();
+  for (const PublishedUdp& port : rules.udp)
+    std::ranges::copy(box_firewall.ClosedUdp(port.at.port), std::back_inserter(rules.closed_udp));
   if (rules == before && rules_known) return;
   Rules only_sets = before;
   only_sets.reach = rules.reach;
@@ -171,17 +178,25 @@ void NetworkHost::Impl::RefreshRules() {
   rules_known = changed || ApplyRules(rules).has_value();
 }
 
-// After an upgrade the old program runs on, though its file is gone.
-void NetworkHost::Impl::EndOldResolver() const {
+// After an upgrade the resolver of the earlier version runs on, from a file that is gone or lies in another folder.
+void NetworkHost::Impl::ReplaceOldResolver() {
   const pid_t pid = std::atoi(ReadFile(options.dir / "resolver.lock").value_or("0").c_str());
+  const Fd process(static_cast<int>(syscall(SYS_pidfd_open, pid, 0)));
+  const std::string words = ReadFile(fmt::format("/proc/{}/cmdline", pid)).value_or("");
+  if (pid <= 0 || !words.ends_with(NamespacePrefix() + '\0')) return;  // another process has its number
   std::error_code error;
-  const std::string program = fs::read_symlink(fmt::format("/proc/{}/exe", pid), error);
-  if (pid > 0 && !error && program == options.resolver.string() + " (deleted)") kill(pid, SIGKILL);
+  if (!fs::exists(options.resolver, error) ||
+      fs::equivalent(fmt::format("/proc/{}/exe", pid), options.resolver, error))
+    return;
+  kill(pid, SIGKILL);
+  pollfd ended{process.get(), POLLIN, 0};
+  poll(&ended, 1, kResolverEndMaxMs);
+  WakeResolver();
 }
 
 void NetworkHost::Impl::WakeResolver() {
   if (options.resolver.empty() || KnockAt(options.dir / "dns.sock")) return;
-  (void)RunBundleHelper(options.resolver, {options.dir.string(), NamespacePrefix()}, -1);
+  (void)Run({options.resolver, options.dir.string(), NamespacePrefix()});
 }
 
 NamesTable NetworkHost::Name(const DoorTable& table, std::string& problem) {
@@ -244,23 +259,30 @@ void NetworkHost::Clear() {
   while (!impl_->attached.empty()) impl_->Detach(impl_->attached.begin()->first);
   std::error_code error;
   fs::remove_all(impl_->options.dir / "replicas", error);
+  RemoveHostFolders(impl_->options.dir, {});
   (void)KnockAt(impl_->options.dir / "dns.sock");  // it ends without that folder
   // Also what an earlier agent made.
   const bool made = if_nametoindex(impl_->rules.bridge.c_str()) != 0 || HasTable(impl_->rules.table);
   if (!impl_->prepared && !made) return;
-  RemoveRules(impl_->rules.table);
-  StopLettingThrough(impl_->rules.bridge);
+  impl_->box_firewall.Remove(impl_->NetForFirewall());
   RemoveLink(impl_->rules.bridge);
+  StopForwarding();
+  RemoveRules(impl_->rules.table);  // last: it restricts forwarding
   impl_->prepared = false;
 }
 
 void NetworkHost::Repair() {
   const std::lock_guard lock(impl_->mutex);
+  FollowBoxResolvConf(impl_->options.dir);
+  for (const auto& [id, replica] : impl_->attached)
+    if (!replica.asks.IsUnspecified()) RestoreResolvConfMount(impl_->options.dir, id);
   if (!impl_->prepared) return;
   if (!impl_->attached.empty()) impl_->WakeResolver();  // or start it, should it have ended
   if (impl_->ReadPaths()) impl_->RefreshRules();
-  if (impl_->told && !(impl_->rules_known && HasTable(impl_->rules.table)))
-    impl_->rules_known = ApplyRules(impl_->rules).has_value();
+  if (!HasTable(impl_->rules.table)) impl_->rules_known = false;
+  impl_->KeepForwarding();
+  if (impl_->told && !impl_->rules_known) impl_->rules_known = ApplyRules(impl_->rules).has_value();
+  if (impl_->KeepFirewall()) impl_->RefreshRules();
 }
 
 }  // namespace hs

@@ -7,6 +7,7 @@
 
 #include "core/engines/peers.h"
 #include "runtime/network/network_impl.h"
+#include "runtime/process/one_off_id.h"
 #include "runtime/process/replica_dir.h"
 
 namespace hs {
@@ -67,7 +68,8 @@ std::set<Reach> NetworkHost::Impl::DirectPairs() const {
   for (const DoorService& service : table.services) {
     if (KeptBy(service).IsUnspecified()) continue;
     const bool is_here = std::ranges::any_of(attached, [&](const auto& entry) {
-      return entry.second.service == service.name && entry.second.HasAddress() && !entry.second.host;
+      return entry.second.service == service.name && entry.second.HasAddress() && !entry.second.host &&
+             !IsOneOff(entry.first);
     });
     if (is_here) here.push_back(&service);
     if (is_here || paths.contains(BoxOf(service))) all.push_back(&service);
@@ -87,6 +89,7 @@ std::set<Reach> NetworkHost::Impl::DirectPairs() const {
 std::map<IpAddress, IpAddress> NetworkHost::Impl::Former() const {
   std::map<IpAddress, IpAddress> former;
   for (const auto& [id, one] : attached) {
+    if (IsOneOff(id)) continue;
     const DoorService* const service = FindService(one.service);
     const IpAddress kept = service == nullptr ? IpAddress{} : KeptBy(*service);
     const auto has_it = [&](const auto& other) { return other.second.kept == kept; };

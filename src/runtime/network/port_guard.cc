@@ -7,8 +7,8 @@
 #include <algorithm>
 #include <boost/asio/post.hpp>
 
-#include "runtime/haproxy/control.h"
 #include "runtime/network/rules.h"
+#include "runtime/os/spawn.h"
 
 namespace hs {
 namespace {

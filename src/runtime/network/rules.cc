@@ -2,10 +2,10 @@
 
 #include <arpa/inet.h>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <linux/netfilter.h>
 #include <linux/netfilter/nf_tables.h>
 #include <linux/netfilter/nfnetlink.h>
-#include <sys/mman.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -14,10 +14,9 @@
 #include <span>
 
 #include "core/engines/peers.h"
-#include "runtime/bundle/helper.h"
-#include "runtime/haproxy/control.h"
 #include "runtime/network/names_files.h"
 #include "runtime/network/netlink.h"
+#include "runtime/os/run.h"
 
 namespace hs {
 namespace {
@@ -38,11 +37,27 @@ std::string EntryText(const Reach& entry) { return entry.first.ToString() + " : 
 std::string UdpRules(const std::vector<PublishedUdp>& udp) {
   std::string lines;
   for (const PublishedUdp& port : udp) {
-    const std::string where =
-        port.at.ip.IsUnspecified() ? "fib daddr type local" : "ip daddr " + port.at.ip.ToString();
+    const std::string where = (port.at.ip.IsUnspecified() ? "" : "ip daddr " + port.at.ip.ToString() + " ") +
+                              "fib daddr type local";
     // Never back to where it came from: both boxes may take the other for the one with the replica.
     const std::string from = port.onward ? " ip saddr != " + port.to.ip.ToString() : "";
     lines += fmt::format("    {} udp dport {}{} dnat to {}\n", where, port.at.port, from, port.to.ToString());
+  }
+  return lines;
+}
+
+// Without translation such a packet goes on to the box's firewall, which drops it.
+std::string ClosedUdpRules(const std::vector<firewall::ClosedPort>& closed) {
+  std::string lines;
+  for (const firewall::ClosedPort& port : closed) {
+    std::string where = port.in == "*" ? "" : fmt::format("iifname \"{}\" ", port.in);
+    for (const std::string& other : port.except) where += fmt::format("iifname != \"{}\" ", other);
+    std::vector<std::string> sources;
+    for (const auto& [first, last] : port.sources)
+      sources.push_back(AddressOf(first).ToString() +
+                        (first == last ? "" : "-" + AddressOf(last).ToString()));
+    lines += fmt::format("    {}ip saddr {{ {} }} udp dport {} accept\n", where, fmt::join(sources, ", "),
+                         port.port);
   }
   return lines;
 }
@@ -57,13 +72,12 @@ std::string OnwardRules(const std::vector<PublishedUdp>& udp) {
   return lines;
 }
 
-// The box passes packets on only since an agent asked for it: not from one of its networks to another, but
-// for those of virtual machines and other containers, which may have come since.
+// Version 0.2 turned forwarding on for the whole box. Virtual machines and other containers may rely on it by now.
 std::string OthersRules() {
-  std::string lines = "\n    ct status dnat accept";
+  std::string lines = "\n    ct state established,related accept\n    ct status dnat accept";
   for (const char* of : {"hs-*", "docker*", "br-*", "podman*", "cni*", "virbr*", "lxc*", "lxd*"})
     lines += fmt::format("\n    iifname \"{0}\" accept\n    oifname \"{0}\" accept", of);
-  return lines + "\n    drop";
+  return lines + "\n    drop\n";
 }
 
 NetlinkMessage BatchEdge(std::uint16_t type) {
@@ -92,19 +106,38 @@ NetlinkMessage SetChange(const std::string& table, const std::string& set,
   return change;
 }
 
-Result<void> RunNft(const std::vector<std::string>& words, const std::string& input) {
+Result<void> RunNft(std::vector<std::string> words, const std::string& input) {
   const std::string program = FindProgram("nft");
   if (program.empty())
     return Fail(Reaction::kRetryLater,
                 "containers are not connected: nft is missing; apt-get install nftables");
-  const Fd text(memfd_create("rules", MFD_CLOEXEC));
-  if (!text || write(text.get(), input.data(), input.size()) != static_cast<ssize_t>(input.size()) ||
-      lseek(text.get(), 0, SEEK_SET) != 0)
-    return Fail(Reaction::kRetryLater, fmt::format("rules for nft: {}", std::strerror(errno)));
-  return RunBundleHelper(program, words, text.get());
+  words.insert(words.begin(), program);
+  return RunChecked(words, {.input = input, .error_bytes_max = 4096});
 }
 
 }  // namespace
+
+std::string RenderRestriction(const Rules& rules) {
+  std::string lines;
+  for (const PublishedUdp& port : rules.udp) {
+    if (port.onward)
+      lines +=
+          fmt::format("    meta l4proto udp ct status dnat ct original proto-dst {} accept\n", port.at.port);
+  }
+  if (!rules.restricted.empty())
+    lines +=
+        fmt::format("    meta iif {{ {} }} oifname != \"hs-*\" drop\n", fmt::join(rules.restricted, ", "));
+  if (rules.forwards_only_ours) lines += OthersRules();
+  return fmt::format(R"(add table ip {0}
+add chain ip {0} others {{ type filter hook forward priority filter; }}
+flush chain ip {0} others
+table ip {0} {{
+  chain others {{
+{1}  }}
+}}
+)",
+                     rules.table, lines);
+}
 
 std::string RenderRules(const Rules& rules) {
   const std::string dnat =
@@ -114,7 +147,6 @@ std::string RenderRules(const Rules& rules) {
   const std::string ping = fmt::format("ip daddr @serving icmp type echo-request dnat to {}", gateway);
   const std::string udp = UdpRules(rules.udp);
   const std::string services = rules.plan.Services().ToString();
-  const std::string others = rules.forwards_only_ours ? OthersRules() : "";
   return fmt::format(
       R"(table ip {table} {{ }}
 delete table ip {table}
@@ -133,7 +165,7 @@ table ip {table} {{
     ip saddr . ip daddr @peers {dnat}
     ip saddr . ip daddr @reach {ping}
     ip saddr . ip daddr @reach meta l4proto udp dnat to ip daddr map @datagrams
-{udp}  }}
+{closed_udp}{udp}  }}
   chain own {{
     type nat hook output priority -105;
     ip daddr {services} {to_proxy}
@@ -151,12 +183,13 @@ table ip {table} {{
   chain leaving {{
     type nat hook postrouting priority srcnat;
     ip saddr {open} oifname != "{bridge}" masquerade
-    ip saddr {kept_open} oifname != "hs-*" masquerade
+    iifname "{bridge}" ip saddr {kept_open} oifname != "hs-*" masquerade
     ip saddr {replicas} ip daddr {replicas} masquerade
 {onward}  }}
   chain through {{
     type filter hook forward priority filter;
-    oifname "{carrier}" tcp flags syn tcp option maxseg size set rt mtu
+    iifname != {{ "{bridge}", "{carrier}" }} oifname != {{ "{bridge}", "{carrier}" }} accept
+    tcp flags syn tcp option maxseg size set rt mtu
     ct state established,related accept
     ip saddr . ip daddr @direct accept
     ip saddr . ip daddr @reach ip daddr {kept} meta l4proto udp accept
@@ -168,10 +201,10 @@ table ip {table} {{
     iifname "{bridge}" ip daddr {kept} reject
     iifname "{bridge}" accept
     oifname "{bridge}" ct status dnat accept
-    oifname "{bridge}" drop{others}
+    oifname "{bridge}" drop
   }}
 }}
-)",
+{others})",
       fmt::arg("table", rules.table), fmt::arg("reach", Elements(rules.reach, PairText)),
       fmt::arg("peers", Elements(rules.peers, PairText)),
       fmt::arg("direct", Elements(rules.direct, PairText)),
@@ -184,7 +217,7 @@ table ip {table} {{
       fmt::arg("onward", OnwardRules(rules.udp)), fmt::arg("services", services),
       fmt::arg("open", rules.plan.Open().ToString()), fmt::arg("replicas", rules.plan.Replicas().ToString()),
       fmt::arg("closed", rules.plan.Closed().ToString()), fmt::arg("bridge", rules.bridge),
-      fmt::arg("others", others));
+      fmt::arg("closed_udp", ClosedUdpRules(rules.closed_udp)), fmt::arg("others", RenderRestriction(rules)));
 }
 
 Result<void> ApplyRules(const Rules& rules) { return RunNft({"-f", "-"}, RenderRules(rules)); }

@@ -14,6 +14,7 @@
 
 #include "base/endpoint.h"
 #include "base/result.h"
+#include "core/firewall/verdict.h"
 #include "runtime/network/wires.h"
 
 namespace hs {
@@ -45,7 +46,8 @@ struct Rules {
   std::string bridge;  // hs- and the node's id
   AddressPlan plan;
   Endpoint proxy;                   // where connections to services go; none: nowhere
-  bool forwards_only_ours = false;  // the box forwards packets only since an agent asked for it
+  bool forwards_only_ours = false;  // version 0.2 turned forwarding on for the whole box
+  std::set<unsigned> restricted;  // indexes of the interfaces that forward for containers only (forwarding.h)
   std::set<Reach> reach;
   std::set<Reach> peers;  // beside `reach`: the service does not serve yet, and this caller may call it
   // Services that reach each other at the addresses that they keep, without the proxy.
@@ -55,12 +57,16 @@ struct Rules {
   std::string carrier;  // the interface to containers of other boxes
   std::set<IpAddress> serving;
   std::vector<PublishedUdp> udp;
+  // Packets that are led to a container bypass the box's input rules, so those rules are applied here.
+  std::vector<firewall::ClosedPort> closed_udp;
   std::map<IpAddress, IpAddress> datagrams;  // service -> its replica here that gets UDP
   friend bool operator==(const Rules&, const Rules&) = default;
 };
 
 // For `nft -f`: replaces the table in one step. Open connections stay.
 std::string RenderRules(const Rules& rules);
+// The part of it that restricts forwarding. Replaces that part alone.
+std::string RenderRestriction(const Rules& rules);
 
 Result<void> ApplyRules(const Rules& rules);
 void RemoveRules(const std::string& table);

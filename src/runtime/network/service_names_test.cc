@@ -17,6 +17,7 @@
 #include "runtime/haproxy/files.h"
 #include "runtime/network/network_fixture_test.h"
 #include "runtime/network/resolver/message.h"
+#include "runtime/os/fd.h"
 #include "runtime/process/replica_dir.h"
 
 namespace hs {

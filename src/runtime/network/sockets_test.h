@@ -15,7 +15,7 @@
 
 #include "base/endpoint.h"
 #include "runtime/network/wires.h"
-#include "runtime/process/spawn.h"
+#include "runtime/os/fd.h"
 
 namespace hs {
 

@@ -3,6 +3,7 @@
 #include <arpa/inet.h>
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <ifaddrs.h>
 #include <linux/if_bridge.h>
 #include <linux/if_link.h>
 #include <linux/magic.h>
@@ -25,6 +26,7 @@
 #include <thread>
 
 #include "runtime/network/netlink.h"
+#include "runtime/os/fd.h"
 
 namespace hs {
 namespace {
@@ -96,12 +98,14 @@ NetlinkMessage HostRouteMessage(std::uint16_t type, std::uint16_t flags, int ind
 NetlinkMessage WireMessage(const Wire& wire, int bridge, int netns) {
   NetlinkMessage message(RTM_NEWLINK, NLM_F_ACK | NLM_F_CREATE | NLM_F_EXCL, LinkHeader(0, true));
   message.PutText(IFLA_IFNAME, wire.outside).PutNumber(IFLA_MASTER, bridge);
+  // A bridge takes the smallest MTU of its ports, which would then hold for all containers.
+  message.PutNumber(IFLA_MTU, std::max(wire.mtu, kUsualMtu));
   const std::size_t info = message.Open(IFLA_LINKINFO);
   message.PutText(IFLA_INFO_KIND, "veth");
   const std::size_t data = message.Open(IFLA_INFO_DATA);
   const ifinfomsg inner = LinkHeader(0, false);
   const std::size_t peer = message.Open(VETH_INFO_PEER, &inner, sizeof inner);
-  message.PutText(IFLA_IFNAME, kInside).PutNumber(IFLA_NET_NS_FD, netns);
+  message.PutText(IFLA_IFNAME, kInside).PutNumber(IFLA_NET_NS_FD, netns).PutNumber(IFLA_MTU, wire.mtu);
   if (wire.bits == 32) {
     // The next container with this address is found at once: neighbours remember where it was.
     const std::uint32_t raw = htonl(NumberOf(wire.address));
@@ -153,6 +157,40 @@ void AwaitCarrier(const std::string& link) {
   }
 }
 
+// 0: there is no such interface.
+int MtuOfInterface(const std::string& name) {
+  const Fd any(socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0));
+  ifreq request{};
+  name.copy(request.ifr_name, IF_NAMESIZE - 1);
+  return ioctl(any.get(), SIOCGIFMTU, &request) == 0 ? request.ifr_mtu : 0;
+}
+
+int SmallestMtu() {
+  int least = kUsualMtu;
+  ifaddrs* all = nullptr;
+  if (getifaddrs(&all) != 0) return least;
+  for (const ifaddrs* one = all; one != nullptr; one = one->ifa_next) {
+    if (one->ifa_addr == nullptr || one->ifa_addr->sa_family != AF_INET || (one->ifa_flags & IFF_UP) == 0)
+      continue;
+    if (IsAgents(if_nametoindex(one->ifa_name))) continue;
+    if (const int mtu = MtuOfInterface(one->ifa_name); mtu > 0) least = std::min(least, mtu);
+  }
+  freeifaddrs(all);
+  return least;
+}
+
+// RTAX_MTU among a route's metrics; 0: it has none.
+int MtuInMetrics(std::string_view metrics) {
+  for (std::array<std::uint32_t, 2> entry{}; metrics.size() >= sizeof entry;) {
+    rtattr head{};
+    std::memcpy(&head, metrics.data(), sizeof head);
+    std::memcpy(entry.data(), metrics.data(), sizeof entry);
+    if (head.rta_type == RTAX_MTU) return static_cast<int>(entry[1]);
+    metrics.remove_prefix(std::clamp<std::size_t>(RTA_ALIGN(head.rta_len), sizeof head, metrics.size()));
+  }
+  return 0;
+}
+
 Subnet SubnetFrom(std::string_view raw, int bits) {
   std::uint32_t number = 0;
   std::memcpy(&number, raw.data(), sizeof number);
@@ -198,7 +236,7 @@ Result<std::vector<UsedSubnet>> SubnetsInUse(const std::string& except) {
   listed = kernel->List({RTM_GETROUTE, NLM_F_DUMP, routes}, [&](const nlmsghdr& message) {
     const auto* header = static_cast<const rtmsg*>(NLMSG_DATA(&message));
     const NetlinkAttributes found = AttributesOf(message, sizeof *header);
-    if (header->rtm_dst_len == 0 || found.size() <= RTA_DST || found[RTA_DST].size() != 4) return;
+    if (header->rtm_dst_len <= 1 || found.size() <= RTA_DST || found[RTA_DST].size() != 4) return;
     unsigned out = 0;
     if (found.size() > RTA_OIF && found[RTA_OIF].size() == 4) std::memcpy(&out, found[RTA_OIF].data(), 4);
     if (out != own || own == 0)
@@ -206,6 +244,29 @@ Result<std::vector<UsedSubnet>> SubnetsInUse(const std::string& except) {
   });
   if (!listed) return std::unexpected(listed.error());
   return used;
+}
+
+// Asks the kernel for its route to an address for documentation (RFC 5737), so policy routing counts. Nothing is sent.
+DefaultRoute FindDefaultRoute() {
+  DefaultRoute way;
+  rtmsg header{};
+  header.rtm_family = AF_INET;
+  header.rtm_dst_len = 32;
+  NetlinkMessage question(RTM_GETROUTE, NLM_F_ACK, header);
+  question.PutNumber(RTA_DST, htonl(NumberOf(IpAddress::V4(203, 0, 113, 77))));
+  const auto take = [&](const nlmsghdr& message) {
+    const NetlinkAttributes found = AttributesOf(message, sizeof header);
+    unsigned out = 0;
+    if (found.size() > RTA_OIF && found[RTA_OIF].size() == 4) std::memcpy(&out, found[RTA_OIF].data(), 4);
+    std::array<char, IF_NAMESIZE> name{};
+    if (if_indextoname(out, name.data()) == nullptr) return;
+    const int of_route = found.size() > RTA_METRICS ? MtuInMetrics(found[RTA_METRICS]) : 0;
+    const int mtu = of_route > 0 ? of_route : MtuOfInterface(name.data());
+    if (mtu > 0) way = {name.data(), mtu};
+  };
+  if (Result<Netlink> kernel = Netlink::Open()) (void)kernel->List(question, take);
+  if (way.interface.empty()) way.mtu = SmallestMtu();
+  return way;
 }
 
 Result<bool> MakeBridge(const std::string& name, const IpAddress& address, int bits) {
@@ -297,8 +358,15 @@ Result<void> PlugIn(const Wire& wire) {
   });
   if (!connected) return connected;
   AwaitCarrier(wire.outside);
-  if (wire.bits != 32) return {};
-  return kernel->Do(HostRouteMessage(RTM_NEWROUTE, NLM_F_CREATE | NLM_F_REPLACE, bridge, wire.address), what);
+  if (wire.bits != 32 && wire.mtu >= kUsualMtu) return {};
+  NetlinkMessage route = HostRouteMessage(RTM_NEWROUTE, NLM_F_CREATE | NLM_F_REPLACE, bridge, wire.address);
+  if (wire.mtu < kUsualMtu) {
+    // The box then fragments larger packets or reports them to their sender. The wire would drop them silently.
+    const std::size_t metrics = route.Open(RTA_METRICS);
+    route.PutNumber(RTAX_MTU, wire.mtu);
+    route.Close(metrics);
+  }
+  return kernel->Do(route, what);
 }
 
 void RemoveRoute(const std::string& bridge, const IpAddress& address) {

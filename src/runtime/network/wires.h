@@ -31,8 +31,17 @@ struct UsedSubnet {
   Subnet subnet;
   bool by_agent = false;  // of this kernel, for its containers: its interface is called hs-...
 };
-// What this box's interfaces and routes use, other than the interface `except`. Default routes use nothing.
+// What this box's interfaces and routes use, other than the interface `except`. Default routes use nothing,
+// also where a VPN writes one as two halves.
 Result<std::vector<UsedSubnet>> SubnetsInUse(const std::string& except);
+
+inline constexpr int kUsualMtu = 1500;
+
+struct DefaultRoute {
+  std::string interface;  // of the route to the Internet; empty: there is none
+  int mtu = kUsualMtu;    // of that route; without one, the smallest of the interfaces with an address
+};
+DefaultRoute FindDefaultRoute();
 
 // Makes the bridge with this address where it is missing. True: it was.
 Result<bool> MakeBridge(const std::string& name, const IpAddress& address, int bits);
@@ -54,6 +63,7 @@ struct Wire {
   IpAddress address;    // inside, of eth0
   int bits = 16;        // 32: the box gets a route to this address alone
   IpAddress gateway;
+  int mtu = kUsualMtu;  // of eth0; with a smaller one the box gets a route to this address alone
 };
 Result<void> PlugIn(const Wire& wire);
 

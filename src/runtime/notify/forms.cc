@@ -4,12 +4,13 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cctype>
 #include <ctime>
-#include <vector>
+#include <utility>
 
 #include "api/find.h"
 #include "api/json.h"
-#include "api/routes.h"
+#include "base/hash.h"
 
 namespace hs {
 namespace {
@@ -48,7 +49,7 @@ std::string Headline(const AlertMessage& message) {
 std::string Explanation(const AlertMessage& message, const std::string& from) {
   std::string text;
   if (message.kind == AlertMessage::Kind::kTest) {
-    text = "What only a person can put right is told here, once, and when it has ended.";
+    text = "Problems that need a person are reported here: once when they begin, and once when they end.";
   } else if (message.kind == AlertMessage::Kind::kEnded) {
     text = fmt::format("It lasted from {} to {}.", WhenText(message.alert.since_ms), WhenText(message.at_ms));
   } else {
@@ -87,56 +88,73 @@ std::string ForSlack(std::string_view text) {
   return out;
 }
 
-// The parts of smtp://USER:PASSWORD@HOST:PORT/?to=A,B&from=C.
-struct MailRoute {
-  std::string server;
-  std::string from;
-  std::vector<std::string> to;
-  bool local = false;
-};
-
-MailRoute RouteOf(const std::string& url) {
-  MailRoute route;
-  const std::size_t mark = url.find('?');
-  route.server = url.substr(0, mark);
-  const auto words = ParseQuery(mark == std::string::npos ? "" : std::string_view(url).substr(mark + 1));
-  const auto word = [&](const char* name) {
-    return words && words->contains(name) ? words->at(name) : std::string();
-  };
-  std::string to = word("to");
-  for (std::size_t at = 0; at < to.size();) {
-    const std::size_t end = std::min(to.find(',', at), to.size());
-    if (end > at) route.to.push_back(OneLine(to.substr(at, end - at)));
-    at = end + 1;
+// RFC 2047: words of at most 75 characters, each with whole UTF-8 characters.
+std::string MailSubject(std::string_view title) {
+  constexpr std::size_t kWordMax = 42;  // encoded bytes after which the next character begins another word
+  std::string text = Text(SafeText(title));
+  std::ranges::replace_if(
+      text, [](unsigned char c) { return c < ' ' || c == 0x7f; }, ' ');
+  if (text == OneLine(text) && text.find("=?") == std::string::npos) return text;
+  std::string words;
+  std::string word;
+  for (const char c : text) {
+    const auto byte = static_cast<unsigned char>(c);
+    if (word.size() >= kWordMax && (byte & 0xc0) != 0x80)
+      words += "=?utf-8?Q?" + std::exchange(word, {}) + "?=\r\n ";
+    word += std::isalnum(byte) != 0 ? std::string(1, c) : fmt::format("={:02X}", byte);
   }
-  route.from = OneLine(word("from"));
-  if (route.from.empty() && !route.to.empty()) route.from = route.to.front();
-  const std::size_t authority = route.server.find("://") + 3;
-  const std::size_t host =
-      route.server.find('@', authority) == std::string::npos ? authority : route.server.rfind('@') + 1;
-  route.local = route.server.compare(host, 4, "127.") == 0 || route.server.compare(host, 9, "localhost") == 0;
-  return route;
+  return words + "=?utf-8?Q?" + word + "?=";
+}
+
+// RFC 2045, 6.7. Every server takes it: it has 7 bits, short lines, and no line that begins with a dot.
+std::string QuotedPrintable(std::string_view text) {
+  constexpr std::size_t kColumnMax = 72;
+  std::string encoded;
+  std::size_t column = 0;
+  for (std::size_t at = 0; at < text.size(); ++at) {
+    const char c = text[at];
+    if (c == '\n' || column > kColumnMax) {
+      encoded += c == '\n' ? "\r\n" : "=\r\n";
+      column = 0;
+    }
+    if (c == '\n') continue;
+    const bool plain =
+        c >= ' ' && c < 0x7f && c != '=' && (c != '.' || column > 0) && !text.substr(at).starts_with(" \n");
+    encoded += plain ? std::string(1, c) : fmt::format("={:02X}", static_cast<unsigned char>(c));
+    column += plain ? 1 : 3;
+  }
+  return encoded;
+}
+
+// The same for each attempt at one message, so that a mailbox can drop a repetition. Each test is another message.
+std::string MessageId(const MailRoute& route, const AlertMessage& message, std::string_view cluster,
+                      WallMs now_ms) {
+  const WallMs when = message.kind == AlertMessage::Kind::kTest ? now_ms : message.alert.since_ms;
+  const std::size_t at = route.from.find('@');
+  return fmt::format(
+      "<{}.{:016x}@{}>", when,
+      Hash64(fmt::format("{}\n{}\n{}", cluster, static_cast<int>(message.kind), message.alert.key)),
+      at == std::string::npos ? "homeostat.invalid" : route.from.substr(at + 1));
 }
 
 std::string MailText(const MailRoute& route, const AlertMessage& message, const std::string& from,
-                     WallMs now_ms) {
+                     std::string_view cluster, WallMs now_ms) {
   std::string to;
-  for (const std::string& each : route.to) to += (to.empty() ? "" : ", ") + each;
+  for (const std::string& each : route.to) to += (to.empty() ? "" : ",\r\n ") + each;
   const std::time_t seconds = static_cast<std::time_t>(now_ms / 1000);
-  std::string text = fmt::format(
-      "Date: {:%a, %d %b %Y %H:%M:%S} +0000\r\nFrom: {}\r\nTo: {}\r\nSubject: {}\r\nMIME-Version: 1.0\r\n"
-      "Content-Type: text/plain; charset=utf-8\r\nContent-Transfer-Encoding: 8bit\r\nAuto-Submitted: "
-      "auto-generated\r\n\r\n",
-      fmt::gmtime(seconds), route.from, to, OneLine(Headline(message)));
-  for (const char c : Explanation(message, from) + "\n")
-    text += c == '\n' ? std::string("\r\n") : std::string(1, c);
-  return text;
+  return fmt::format(
+      "Date: {:%a, %d %b %Y %H:%M:%S} +0000\r\nFrom: {}\r\nTo: {}\r\nSubject: {}\r\nMessage-ID: {}\r\n"
+      "MIME-Version: 1.0\r\nContent-Type: text/plain; charset=utf-8\r\n"
+      "Content-Transfer-Encoding: quoted-printable\r\nAuto-Submitted: auto-generated\r\n\r\n{}",
+      fmt::gmtime(seconds), route.from, to, MailSubject(Headline(message)),
+      MessageId(route, message, cluster, now_ms),
+      QuotedPrintable(Text(SafeText(Explanation(message, from))) + "\n"));
 }
 
 }  // namespace
 
 CurlOrder FormFor(NotifyKind kind, const std::string& url, const AlertMessage& message,
-                  const std::string& from, WallMs now_ms) {
+                  const std::string& from, WallMs now_ms, std::string_view cluster) {
   CurlOrder order;
   std::string& config = order.config;
   config = "silent\nshow-error\n";
@@ -146,14 +164,14 @@ CurlOrder FormFor(NotifyKind kind, const std::string& url, const AlertMessage& m
   AddOption(config, "write-out", "status=%{response_code}");
   AddOption(config, "user-agent", "homeostat");
   if (kind == NotifyKind::kMail) {
-    const MailRoute route = RouteOf(url);
+    const MailRoute route = ReadMailRoute(url);
     AddOption(config, "url", route.server);
     // A password travels over TLS only.
     if (!route.local) config += "ssl-reqd\n";
     AddOption(config, "mail-from", route.from);
     for (const std::string& to : route.to) AddOption(config, "mail-rcpt", to);
     AddOption(config, "upload-file", kMailFile);
-    order.mail = MailText(route, message, from, now_ms);
+    order.mail = MailText(route, message, from, cluster, now_ms);
     return order;
   }
   AddOption(config, "url", url);
@@ -180,11 +198,14 @@ std::string ExplainCurl(int exit_code, const std::string& output) {
   const std::string status = mark == std::string::npos ? "" : output.substr(mark + 7, 3);
   if (exit_code == 0 && status.starts_with('2')) return "";
   if (exit_code == 0) return "it answers with status " + status;
+  // Of HTTP, curl ends with 0 for every status.
+  if ((exit_code == 8 || exit_code == 55) && (status.starts_with('4') || status.starts_with('5')))
+    return "the server refuses the sender, a recipient or the message with status " + status;
   switch (exit_code) {
     case 6:
-      return "its host is not known by name";
+      return "its host name cannot be resolved";
     case 7:
-      return "it takes no connections";
+      return "it refuses connections";
     case 28:
       return "it does not answer within 10 s";
     case 35:
@@ -193,7 +214,7 @@ std::string ExplainCurl(int exit_code, const std::string& output) {
     case 64:
       return "the mail server offers no TLS, without which no password is sent";
     case 67:
-      return "the mail server does not take the user and password";
+      return "the mail server rejects the user and password";
     case 128 + 9:
       return "it takes too long";
     default:

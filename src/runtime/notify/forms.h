@@ -18,9 +18,9 @@ struct CurlOrder {
 };
 inline constexpr std::string_view kMailFile = "MAIL-FILE";
 
-// `from`: the cluster's own name, for people who have several.
+// `from`: the cluster's own name, for people who have several. `cluster`: its id, which a Message-ID depends on.
 CurlOrder FormFor(NotifyKind kind, const std::string& url, const AlertMessage& message,
-                  const std::string& from, WallMs now_ms);
+                  const std::string& from, WallMs now_ms, std::string_view cluster = {});
 
 // Why curl failed, from its exit code and what it printed; empty: the message was taken. Never has the address.
 std::string ExplainCurl(int exit_code, const std::string& output);

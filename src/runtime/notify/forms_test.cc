@@ -49,6 +49,40 @@ TEST(NotifyForms, AMailNeedsTlsUnlessItStaysOnTheBox) {
   EXPECT_THAT(ConfigOf(NotifyKind::kMail, "smtp://127.0.0.1:2525/?to=a@b"), Not(HasSubstr("ssl-reqd")));
 }
 
+TEST(NotifyForms, OnlyTheLoopbackNetworkGoesWithoutTls) {
+  for (const char* url : {"smtp://127.mail.example/?to=a@b", "smtp://localhost.example/?to=a@b"})
+    EXPECT_THAT(ConfigOf(NotifyKind::kMail, url), HasSubstr("ssl-reqd")) << url;
+}
+
+TEST(NotifyForms, AMailCarriesAnyTextInSevenBits) {
+  AlertMessage message = kBegun;
+  message.alert.title = "größe\r\nX: 1";
+  message.cause = "a \n.\nö=\r" + std::string(2000, 'x');
+  const std::string mail = FormFor(NotifyKind::kMail, "smtp://mail.example/?to=a@b", message, "", 0).mail;
+  EXPECT_THAT(mail, HasSubstr("\r\nSubject: =?utf-8?Q?gr=C3=B6=C3=9Fe=20=20X=3A=201?=\r\n"));
+  EXPECT_THAT(mail, HasSubstr("\r\n\r\na=20\r\n=2E\r\n=C3=B6=3D=0Dxxx"));
+  EXPECT_THAT(mail, Not(HasSubstr(std::string(76, 'x'))));
+}
+
+TEST(NotifyForms, OnlyARepeatedMailHasTheSameMessageId) {
+  const auto id = [](const AlertMessage& message, const std::string& box, WallMs now_ms,
+                     std::string_view cluster) {
+    const std::string mail =
+        FormFor(NotifyKind::kMail, "smtp://mail.example/?to=a@b", message, box, now_ms, cluster).mail;
+    const std::size_t at = mail.find("Message-ID: ");
+    return mail.substr(at, mail.find('\r', at) - at);
+  };
+  const std::string first = id(kBegun, "box1", 1, "c1");
+  EXPECT_EQ(id(kBegun, "box2", 2, "c1"), first);
+  EXPECT_NE(id(kBegun, "box1", 1, "c2"), first);
+  AlertMessage ended = kBegun;
+  ended.kind = AlertMessage::Kind::kEnded;
+  EXPECT_NE(id(ended, "box1", 1, "c1"), first);
+  AlertMessage later = kBegun;
+  ++later.alert.since_ms;
+  EXPECT_NE(id(later, "box1", 1, "c1"), first);
+}
+
 TEST(NotifyForms, OnlyAStatusOfSuccessIsOne) {
   EXPECT_EQ(ExplainCurl(0, "status=204"), "");
   EXPECT_EQ(ExplainCurl(0, "status=250"), "") << "mail";

@@ -9,10 +9,11 @@
 
 #include "api/alerts.h"
 #include "api/find.h"
+#include "base/backoff.h"
 #include "core/intent/keys.h"
-#include "runtime/haproxy/control.h"
 #include "runtime/haproxy/files.h"
 #include "runtime/notify/forms.h"
+#include "runtime/os/run_async.h"
 
 namespace hs {
 namespace {
@@ -30,7 +31,7 @@ std::string IdOf(const AlertMessage& message) {
 }
 
 std::string Replace(std::string text, std::string_view what, const std::string& with) {
-  const std::size_t at = text.find(what);
+  const std::size_t at = text.rfind(what);
   return at == std::string::npos ? text : text.replace(at, what.size(), with);
 }
 
@@ -117,7 +118,7 @@ void NotifyDesk::Ended(const std::string& id, const std::string& address, const 
   if (call == calls_.end()) return;
   call->under_way = false;
   if (!error.empty()) {
-    call->next = now_ + std::min(kPauseMax, kPauseFirst * (1 << std::min(call->tries, 10U)));
+    call->next = now_ + BackoffDelay(kPauseFirst, kPauseMax, call->tries);
     if (++call->tries >= kTriesMax) calls_.erase(call);
     return;
   }
@@ -178,7 +179,7 @@ void NotifyDesk::Test(std::function<void(Errors)> done) {
 
 boost::asio::awaitable<std::string> NotifyDesk::Send(NotifyAddress address, AlertMessage message) {
   const std::string curl = FindProgram("curl");
-  if (curl.empty()) co_return "curl is not installed on the box that tells it: apt-get install curl";
+  if (curl.empty()) co_return "curl is not installed on the box that sends alerts: apt-get install curl";
   const NodeView view = cluster_.view();
   const auto document = std::ranges::find(view.documents, SecretKey(DocumentName(address)), &Document::key);
   const auto* secret = document == view.documents.end() ? nullptr : std::get_if<SecretDoc>(&document->body);
@@ -187,7 +188,7 @@ boost::asio::awaitable<std::string> NotifyDesk::Send(NotifyAddress address, Aler
   if (!url) co_return url.error().message;
   const std::string from =
       "cluster " + view.cluster.Hex().substr(0, 8) + ", told by " + NodeName(view, view.self);
-  CurlOrder order = FormFor(address.kind, *url, message, from, view.wall_ms);
+  CurlOrder order = FormFor(address.kind, *url, message, from, view.wall_ms, view.cluster.Hex());
   const std::string file = fmt::format("{}/{}", directory_, ++files_);
   const std::string mail = file + ".mail";
   Result<void> written = MakeFolder(directory_);
@@ -196,8 +197,8 @@ boost::asio::awaitable<std::string> NotifyDesk::Send(NotifyAddress address, Aler
   std::string error = written ? "" : written.error().message;
   if (written) {
     const std::vector<std::string> words{curl, "--disable", "--config", file};
-    const Result<ProgramEnd> end = co_await RunProgram(words, kCallTimeout);
-    error = end ? ExplainCurl(end->exit_code, end->output) : end.error().message;
+    const Result<ProgramEnd> end = co_await RunAsync(words, kCallTimeout);
+    error = end ? ExplainCurl(end->exit_code, end->out) : end.error().message;
   }
   std::error_code ignored;
   std::filesystem::remove(file, ignored);

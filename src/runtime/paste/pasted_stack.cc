@@ -4,8 +4,11 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
+#include <fstream>
+#include <iterator>
 
 #include "api/find.h"
+#include "api/hidden.h"
 #include "api/json.h"
 #include "api/stack_json.h"
 #include "api/volume_checks.h"
@@ -17,18 +20,19 @@
 namespace hs {
 namespace {
 
-std::optional<FetchedImage> FindPushed(const NodeView& view, const ImageName& name) {
+Result<std::optional<FetchedImage>> FindPushed(const NodeView& view, const ImageName& name) {
   const std::string key = SecretKey(PushedImageName(name.Full()));
   const auto found = std::ranges::find(view.documents, key, &Document::key);
   const auto* secret = found == view.documents.end() ? nullptr : std::get_if<SecretDoc>(&found->body);
-  const auto pushed = secret == nullptr ? std::nullopt : UnpackPushedImage(*secret);
+  if (secret == nullptr) return std::optional<FetchedImage>();
+  const auto pushed = UnpackPushedImage(*secret);
   auto config = pushed ? ParseImageConfig(pushed->config) : Result<ImageConfig>(BadInput(""));
-  if (!config) return std::nullopt;
+  if (!config) return BadInput(fmt::format("the pushed image {} cannot be read: push it again", name.Full()));
   FetchedImage image;
   image.digest = pushed->digest;
   image.config = *std::move(config);
   image.layers = {pushed->architecture, pushed->layers};
-  return image;
+  return std::optional(std::move(image));
 }
 
 // What lies beside the file, where it was written.
@@ -48,6 +52,15 @@ std::vector<std::string> Enclosures(const ComposeFile& compose) {
     if (!secret.text) add(secret.place, "the file " + secret.path);
   }
   return needed;
+}
+
+// For x-cron. The text can name no other file of this box.
+Result<std::string> ReadTimeZone(const std::string& path) {
+  if (!path.starts_with("/usr/share/zoneinfo/") || path.contains("..")) return BadInput("is not there");
+  std::error_code unknown;
+  std::ifstream file(path, std::ios::binary);
+  if (!file || !std::filesystem::is_regular_file(path, unknown)) return BadInput("is not there");
+  return std::string(std::istreambuf_iterator<char>(file), {});
 }
 
 StackSpec PresentStack(const NodeView& view, const std::string& name) {
@@ -78,8 +91,10 @@ ApiResponse ReadPasted(const ReadComposeCommand& command, const std::filesystem:
                        ImageShelf shelf) {
   ComposeOptions options;
   options.directory_name = command.name;
+  options.disk.read = ReadTimeZone;
   options.volumes = [&](const std::string& stack) {
-    return KnownVolumes{StoredVolumes(*command.view), VolumesMountedBy(PresentStack(*command.view, stack))};
+    const StackSpec present = PresentStack(*command.view, stack);
+    return KnownVolumes{StoredVolumes(*command.view), VolumesMountedBy(present), PartsMountedBy(present)};
   };
   auto compose = ParseCompose(command.text, "compose.yaml", options);
   if (!compose) return ErrorResponse(compose.error());
@@ -90,9 +105,20 @@ ApiResponse ReadPasted(const ReadComposeCommand& command, const std::filesystem:
                          fmt::join(needed, "\n")));
   }
   shelf.builds = false;
+  for (const Member& member : command.view->members) {
+    if (IsPresent(member.state) || !IsRemoved(*command.view, member.id)) shelf.boxes.push_back(member);
+  }
+  shelf.deployed = PresentStack(*command.view, compose->stack.name);
+  HideSecrets(shelf.deployed);  // variants of a stored image go into the answer
+  for (const Document& document : command.view->documents) {
+    const auto* revision = std::get_if<StackSpec>(&document.body);
+    if (revision == nullptr || revision->name != compose->stack.name) continue;
+    for (const ServiceSpec& service : revision->services) HideSecrets(shelf.earlier.emplace_back(service));
+  }
   shelf.pushed = [&command](const ImageName& name) { return FindPushed(*command.view, name); };
   const auto told = BringImages(*compose, {}, scratch, shelf);
   if (!told) return ErrorResponse(told.error());
+  PutParentsFirst(compose->stack);
   AddImageVolumes(*compose);
   if (const auto safe = CheckVolumes(*command.view, *compose); !safe) return ErrorResponse(safe.error());
   json::array warnings;

@@ -23,7 +23,7 @@
 #include "runtime/process/launch.h"
 #include "runtime/process/process_host.h"
 #include "runtime/process/replica_dir.h"
-#include "runtime/process/spawn.h"
+#include "runtime/process/run_as.h"
 
 namespace hs {
 

@@ -76,7 +76,7 @@ Result<ShimStart> StartShim(SpawnRequest request, Fd lock) {
   const Fd writing(ends[1]);
   request.fd3 = writing.get();
   request.fd4 = lock.get();
-  request.leads_session = true;
+  request.group = ProcessGroup::kSession;
   const Result<pid_t> pid = SpawnProgram(request);
   if (!pid) return std::unexpected(pid.error());
   return ShimStart{*pid, std::move(reading)};
@@ -104,10 +104,29 @@ SpawnRequest BesideRequest(const char* how, const ServiceSpec& spec, const Launc
   std::string dir = WorkingDirOf(spec);
   if (!dir.starts_with('/')) dir = place.dir / dir;
   SpawnRequest request = RequestOf({place.shim, how, dir}, command, spec, place);
-  if (!spec.mounts.empty())  // first: it goes before what the service may call so
-    request.environment.insert(request.environment.begin(),
-                               fmt::format("HOMEOSTAT_JOIN=/proc/{}/ns/mnt", place.holder));
+  // The replica's mounts include the resolv.conf that leads to the names of services.
+  const std::string mounts = fmt::format("/proc/{}/ns/mnt", place.holder);
+  std::error_code unknown;
+  const bool own_names = !spec.networks.empty() &&
+                         !std::filesystem::equivalent(mounts, "/proc/self/ns/mnt", unknown) && !unknown;
+  if (!spec.mounts.empty() || own_names)  // first: it goes before what the service may call so
+    request.environment.insert(request.environment.begin(), "HOMEOSTAT_JOIN=" + mounts);
   return request;
+}
+
+ServiceSpec StartingIn(ServiceSpec spec, const std::string& directory) {
+  if (directory.empty()) return spec;
+  const std::filesystem::path own = spec.container && spec.working_dir.empty() ? "/" : spec.working_dir;
+  spec.working_dir = own / directory;
+  return spec;
+}
+
+void SetVariables(SpawnRequest& request, const std::vector<std::string>& variables) {
+  for (const std::string& variable : variables) {
+    const std::string name = variable.substr(0, variable.find('=') + 1);
+    std::erase_if(request.environment, [&](const std::string& entry) { return entry.starts_with(name); });
+    request.environment.push_back(variable);
+  }
 }
 
 }  // namespace hs

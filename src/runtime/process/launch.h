@@ -7,8 +7,10 @@
 #include <vector>
 
 #include "core/model/workload.h"
+#include "runtime/os/fd.h"
+#include "runtime/os/spawn.h"
 #include "runtime/process/environment.h"
-#include "runtime/process/spawn.h"
+#include "runtime/process/run_as.h"
 
 namespace hs {
 
@@ -41,5 +43,10 @@ Result<SpawnRequest> ReplicaRequest(const ServiceSpec& spec, const LaunchPlace& 
 // A command in the same place and as the same user. `how`: --run or --exec, as the shim has it.
 SpawnRequest BesideRequest(const char* how, const ServiceSpec& spec, const LaunchPlace& place,
                            const std::vector<std::string>& command);
+
+// The service with another working directory. A relative one counts from the service's own; an empty one changes nothing.
+ServiceSpec StartingIn(ServiceSpec spec, const std::string& directory);
+// Each NAME=VALUE replaces the variable of that name.
+void SetVariables(SpawnRequest& request, const std::vector<std::string>& variables);
 
 }  // namespace hs

@@ -7,8 +7,10 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cstdint>
+#include <functional>
 
-#include "runtime/process/spawn.h"
+#include "runtime/os/fd.h"
 
 namespace hs {
 namespace {
@@ -22,7 +24,7 @@ struct LogFile {
 // Oldest first, each held open: a rotation in between renames them but takes none away.
 std::vector<LogFile> OpenAll(const std::filesystem::path& dir) {
   std::vector<LogFile> files;
-  for (const char* name : {"out.log", "out.log.1", "out.log.2"}) {
+  for (const char* name : kRotatedLogs) {
     LogFile file{Fd(open((dir / name).c_str(), O_RDONLY | O_CLOEXEC))};
     struct stat info;
     if (!file.fd || fstat(file.fd.get(), &info) != 0) continue;
@@ -36,25 +38,11 @@ std::vector<LogFile> OpenAll(const std::filesystem::path& dir) {
   return files;
 }
 
-// A file system gives the number of a deleted file to the next one, which is shorter at first.
-bool IsAt(const LogMark& mark, const LogFile& file) {
-  return file.inode == mark.inode && file.size >= mark.offset;
-}
-
 std::string ReadAt(const LogFile& file, std::uint64_t offset, std::size_t size) {
   std::string bytes(size, '\0');
   const ssize_t got = pread(file.fd.get(), bytes.data(), size, static_cast<off_t>(offset));
   bytes.resize(got > 0 ? static_cast<std::size_t>(got) : 0);
   return bytes;
-}
-
-// Whole lines only; returns the bytes they take.
-std::size_t SplitLines(const std::string& bytes, std::vector<std::string>& lines) {
-  std::size_t at = 0;
-  for (std::size_t end; (end = bytes.find('\n', at)) != std::string::npos; at = end + 1) {
-    lines.push_back(bytes.substr(at, end - at));
-  }
-  return at;
 }
 
 // A file's whole lines from its end on, read piece by piece: of 30 MB mostly a few lines are wanted.
@@ -129,63 +117,16 @@ std::vector<std::string> ReadLog(const std::filesystem::path& dir, std::size_t n
   return newest_first;
 }
 
-LogMark LogEnd(const std::filesystem::path& dir) {
-  const std::vector<LogFile> files = OpenAll(dir);
-  if (files.empty()) return {};
-  return {files.back().inode, files.back().size};
-}
-
-std::vector<std::string> ReadLogAfter(const std::filesystem::path& dir, LogMark& mark,
-                                      std::size_t max_bytes) {
-  const std::vector<LogFile> files = OpenAll(dir);
-  auto file = std::find_if(files.begin(), files.end(), [&](const LogFile& f) { return IsAt(mark, f); });
-  if (file == files.end()) {
-    file = files.begin();  // nothing read yet, or rotated out of sight
-    mark = {.lost = mark.lost || (mark.inode != 0 && file != files.end())};
+std::vector<std::string> SetAsideLogs(const std::filesystem::path& dir) {
+  constexpr std::size_t kNameSize = 21;  // "out.log." and 13 digits
+  std::vector<std::string> names;
+  std::error_code error;
+  for (std::filesystem::directory_iterator it(dir, error), end; !error && it != end; it.increment(error)) {
+    std::string name = it->path().filename();
+    if (name.size() == kNameSize && name.starts_with("out.log.")) names.push_back(std::move(name));
   }
-  std::vector<std::string> lines;
-  std::size_t left = std::max<std::size_t>(max_bytes, 64 * 1024);  // longer than any line the shim writes
-  for (; file != files.end() && left > 0; ++file) {
-    if (mark.inode != file->inode) mark = {file->inode, 0, mark.lost};
-    const std::uint64_t behind = file->size > mark.offset ? file->size - mark.offset : 0;
-    const std::size_t take = static_cast<std::size_t>(std::min<std::uint64_t>(behind, left));
-    const std::size_t used = SplitLines(ReadAt(*file, mark.offset, take), lines);
-    mark.offset += used;
-    left -= take;
-    if (take < behind) break;  // the rest of this file comes before the next
-  }
-  return lines;
-}
-
-std::size_t SkipLog(const std::filesystem::path& dir, LogMark& mark, std::uint64_t most) {
-  const std::vector<LogFile> files = OpenAll(dir);
-  // From here on it is known where it begins, and what is deleted unread is noticed.
-  if (mark.inode == 0 && !files.empty()) mark.inode = files.front().inode;
-  auto file = std::find_if(files.begin(), files.end(), [&](const LogFile& f) { return IsAt(mark, f); });
-  if (file == files.end()) return 0;
-  std::uint64_t behind = 0;
-  for (auto each = file; each != files.end(); ++each) behind += each->size;
-  behind -= std::min(behind, mark.offset);
-  if (behind <= most) return 0;
-  std::size_t lines = 0;
-  for (std::uint64_t skip = behind - most / 2; skip > 0 && file != files.end();) {
-    if (mark.inode != file->inode) mark = {file->inode, 0, mark.lost};
-    constexpr std::uint64_t kPiece = 1 << 20;
-    const std::uint64_t left = file->size - std::min(mark.offset, file->size);
-    std::string bytes =
-        ReadAt(*file, mark.offset, static_cast<std::size_t>(std::min(left, std::min(skip, kPiece))));
-    const std::size_t whole = bytes.rfind('\n') + 1;
-    if (whole == 0) {  // the next line begins behind what is to be skipped, or in the next file
-      if (left > skip) break;
-      ++file;
-      continue;
-    }
-    lines += static_cast<std::size_t>(
-        std::count(bytes.begin(), bytes.begin() + static_cast<std::ptrdiff_t>(whole), '\n'));
-    mark.offset += whole;
-    skip -= std::min<std::uint64_t>(skip, whole);
-  }
-  return lines;
+  std::ranges::sort(names, std::greater());
+  return names;
 }
 
 }  // namespace hs

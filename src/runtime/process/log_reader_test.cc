@@ -68,30 +68,5 @@ TEST_F(LogReaderTest, NoMoreIsReadThanWasAskedFor) {
   EXPECT_EQ(ReadLog(directory_, 100'000, kEight + 2'990'000).size(), 10u) << "older comes before";
 }
 
-TEST_F(LogReaderTest, AReaderThatFallsBehindSkipsAndKnowsHowManyLines) {
-  const std::string line = At(1, std::string(100, 'x')) + "\n";
-  LogMark mark;
-  Write("out.log", line);
-  mark = LogEnd(directory_);
-  for (int i = 0; i < 999; ++i) Write("out.log", line);
-  std::filesystem::rename(directory_ / "out.log", directory_ / "out.log.1");
-  for (int i = 0; i < 1000; ++i) Write("out.log", line);
-  LogMark patient = mark;
-  EXPECT_EQ(SkipLog(directory_, patient, line.size() * 1999), 0U) << "it is not far behind";
-  const std::size_t skipped = SkipLog(directory_, mark, line.size() * 1000);
-  EXPECT_NEAR(static_cast<double>(skipped), 1499, 2);
-  EXPECT_EQ(skipped + ReadLogAfter(directory_, mark).size(), 1999U) << "each is skipped or read";
-  EXPECT_FALSE(mark.lost);
-  std::filesystem::remove(directory_ / "out.log.1");
-  EXPECT_EQ(ReadLogAfter(directory_, patient).size(), 1000U);
-  EXPECT_TRUE(patient.lost) << "where it was is gone";
-  LogMark fresh;
-  EXPECT_EQ(SkipLog(directory_, fresh, line.size() * 1000), 0U);
-  Write("out.log.1", line);
-  std::filesystem::remove(directory_ / "out.log");
-  ReadLogAfter(directory_, fresh);
-  EXPECT_TRUE(fresh.lost) << "what was there before the first line was read counts as well";
-}
-
 }  // namespace
 }  // namespace hs

@@ -6,9 +6,10 @@
 
 #include "core/contract.h"
 #include "runtime/container/containers.h"
+#include "runtime/os/fd.h"
 #include "runtime/process/process_binds.h"
 #include "runtime/process/replica_dir.h"
-#include "runtime/process/spawn.h"
+#include "runtime/process/run_as.h"
 
 namespace hs {
 

@@ -20,8 +20,9 @@
 #include <boost/beast/http/write.hpp>
 #include <memory>
 
+#include "runtime/os/fd.h"
+#include "runtime/os/spawn.h"
 #include "runtime/process/proc_tree.h"
-#include "runtime/process/spawn.h"
 
 namespace hs {
 namespace {

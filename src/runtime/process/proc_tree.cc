@@ -72,8 +72,6 @@ bool IsAlive(const ProcessName& process) {
   return process.pid > 0 && ReadStat(process.pid, stat) && stat.start == process.start && stat.state != 'Z';
 }
 
-int OpenPidfd(pid_t pid) { return static_cast<int>(syscall(SYS_pidfd_open, pid, 0U)); }
-
 bool HasEnded(int pidfd) {
   pollfd wait{pidfd, POLLIN, 0};
   return poll(&wait, 1, 0) > 0;

@@ -13,7 +13,7 @@
 #include "runtime/bundle/busy_names.h"
 #include "runtime/container/secrets.h"
 #include "runtime/process/replica_dir.h"
-#include "runtime/process/spawn.h"
+#include "runtime/process/run_as.h"
 
 namespace hs {
 

@@ -8,6 +8,7 @@
 
 #include <fstream>
 
+#include "runtime/os/spawn.h"
 #include "runtime/process/cgroup.h"
 #include "runtime/process/proc_tree.h"
 #include "runtime/process/process_fixture_test.h"

@@ -18,16 +18,19 @@
 
 #include "core/model/mounts.h"
 #include "runtime/container/network_mounts.h"
+#include "runtime/os/fd.h"
+#include "runtime/os/spawn.h"
 #include "runtime/process/cgroup.h"
 #include "runtime/process/entry.h"
 #include "runtime/process/launch.h"
+#include "runtime/process/one_off_id.h"
 #include "runtime/process/pacer.h"
 #include "runtime/process/ports.h"
 #include "runtime/process/preparation.h"
 #include "runtime/process/prober.h"
 #include "runtime/process/replica_end.h"
+#include "runtime/process/run_as.h"
 #include "runtime/process/shim_copy.h"
-#include "runtime/process/spawn.h"
 
 namespace hs {
 namespace {
@@ -74,6 +77,7 @@ class ProcessHost::Impl : public std::enable_shared_from_this<Impl> {
          it.increment(error)) {
       const std::string name = it->path().filename();
       const auto id = ReplicaDir::IdOf(name);
+      if (id && IsOneOff(*id)) continue;
       std::string problem = id ? Adopt(*id, found) : "not the directory of a replica";
       if (!problem.empty() && problems != nullptr) problems->push_back(it->path().string() + ": " + problem);
     }
@@ -102,9 +106,12 @@ class ProcessHost::Impl : public std::enable_shared_from_this<Impl> {
       // It must not join the network of a replica that was forgotten a moment ago.
       if (!NetworkOwnerOf(*order.spec).empty())
         for (const auto& detached : detaching) detached.wait();
+      const std::string freed = order.spec->container ? dir.DiscardLayerIfFull() : "";
       auto made = std::make_shared<Prepared>(PrepareOnDisk(dir, order, encoded, user, *binds, *containers));
-      asio::post(io, [self, id = order.id, made] {
-        if (const auto host = self.lock()) host->Launch(id, *made);
+      asio::post(io, [self, id = order.id, made, freed, name = ReplicaName(order.spec->name, order.id)] {
+        const auto host = self.lock();
+        if (host && !freed.empty()) host->Report(Happened{{"disk.freed", name, freed}});
+        if (host) host->Launch(id, *made);
       });
       asio::post(syncing, [dir, containers] {
         dir.Settle();
@@ -121,6 +128,7 @@ class ProcessHost::Impl : public std::enable_shared_from_this<Impl> {
   }
 
   std::shared_ptr<ContainerRunner> containers() const { return containers_; }
+  std::shared_ptr<ProcessBinds> binds() const { return binds_; }
   std::vector<std::string> UsersOf(const std::string& volume) const { return UsersIn(entries_, volume); }
 
   void Pace(std::function<void()> end) { ends_.Do(std::move(end)); }
@@ -153,12 +161,12 @@ class ProcessHost::Impl : public std::enable_shared_from_this<Impl> {
     std::erase_if(detaching_, [](const auto& one) { return one.wait_for(0s) == std::future_status::ready; });
     auto detached = std::make_shared<std::promise<void>>();
     detaching_.push_back(detached->get_future().share());
-    asio::post(disk_,
-               [dir = entry->dir, id, detached, detach = entry->spec.container ? options_.detach : nullptr] {
-                 if (detach) detach(id);
-                 detached->set_value();
-                 dir.Retire();
-               });
+    asio::post(disk_, [dir = entry->dir, service = entry->spec.name, id, detached,
+                       detach = entry->spec.container ? options_.detach : nullptr] {
+      if (detach) detach(id);
+      detached->set_value();
+      dir.Retire(service);
+    });
     entries_.erase(id);
   }
 
@@ -171,7 +179,7 @@ class ProcessHost::Impl : public std::enable_shared_from_this<Impl> {
         KillDescendants(entry->pids.shim.pid, IsAlive(entry->pids.child) ? entry->pids.child.pid : 0);
         kill(entry->pids.shim.pid, SIGKILL);
       }
-      entry->dir.Retire();
+      entry->dir.Retire(entry->spec.name);
     }
     entries_.clear();
   }
@@ -186,7 +194,7 @@ class ProcessHost::Impl : public std::enable_shared_from_this<Impl> {
       if (probed != nullptr && !probed->health_s && now < probed->may_wait_until &&
           !host->options_.reachable(probed->spec.name)) {
         result.healthy = false;
-        result.detail = "it is well, but the box's inbound listener does not serve it yet";
+        result.detail = "it is healthy, but the box's inbound listener does not serve it yet";
         probed = nullptr;
       }
       if (probed != nullptr && probed->started)
@@ -208,17 +216,43 @@ class ProcessHost::Impl : public std::enable_shared_from_this<Impl> {
     entry->end_check = ProbeCommand(io_, order, std::move(request), done);
   }
 
-  Result<SpawnRequest> ExecRequest(ReplicaId id, const std::vector<std::string>& command,
-                                   const std::string& user, bool terminal) const {
+  Result<const ReplicaEntry*> Enterable(ReplicaId id) const {
     const auto found = entries_.find(id);
     if (found == entries_.end() || !found->second->started) return BadInput("it does not run any more");
-    const ReplicaEntry& entry = *found->second;
-    if (JobWords(entry.spec.command) > 0)
+    if (JobWords(found->second->spec.command) > 0)
       return BadInput("it is a job, whose tasks run on all boxes: homeostat jobs");
+    return found->second.get();
+  }
+
+  Result<ReplicaAccess> AccessTo(ReplicaId id) const {
+    const Result<const ReplicaEntry*> found = Enterable(id);
+    if (!found) return std::unexpected(found.error());
+    const ReplicaEntry& entry = **found;
+    const ProcessName process = entry.spec.container ? entry.pids.child : entry.pids.shim;
+    if (!IsAlive(process)) return BadInput("it does not run any more");
+    return ReplicaAccess{entry.spec.container.has_value(), process.pid, entry.run_as.words,
+                         entry.dir.path() / WorkingDirOf(entry.spec), entry.address};
+  }
+
+  Result<SpawnRequest> ExecRequest(ReplicaId id, const std::vector<std::string>& command,
+                                   const std::string& user, bool terminal,
+                                   const std::vector<std::string>& variables,
+                                   const std::string& directory) const {
+    const Result<const ReplicaEntry*> found = Enterable(id);
+    if (!found) return std::unexpected(found.error());
+    const ReplicaEntry& entry = **found;
+    const ServiceSpec spec = StartingIn(entry.spec, directory);
     if (entry.spec.container) {
       const Result<std::string> known = containers_->UserIn(entry.dir.path(), entry.spec, user);
       if (!known) return std::unexpected(known.error());
-      return SpawnRequest{containers_->ExecWords(entry.dir.path(), id, command, *known, terminal), {}};
+      std::vector<std::string> words =
+          containers_->ExecWords(entry.dir.path(), id, command, *known, terminal);
+      std::vector<std::string> more;
+      for (const std::string& variable : variables) more.push_back("--env=" + variable);
+      if (!directory.empty()) more.push_back("--cwd=" + spec.working_dir);
+      // The last options, before the container's name and the command.
+      words.insert(words.end() - std::ssize(command) - 1, more.begin(), more.end());
+      return SpawnRequest{std::move(words), {}};
     }
     LaunchPlace place = PlaceOf(options_, id, entry);
     if (!user.empty()) {
@@ -226,8 +260,9 @@ class ProcessHost::Impl : public std::enable_shared_from_this<Impl> {
       if (!run_as) return std::unexpected(run_as.error());
       place.run_as = *run_as;
     }
-    SpawnRequest request = BesideRequest("--exec", entry.spec, place, command);
+    SpawnRequest request = BesideRequest("--exec", spec, place, command);
     if (terminal) request.environment.emplace_back(kTerminalKind);
+    SetVariables(request, variables);
     return request;
   }
 
@@ -239,7 +274,8 @@ class ProcessHost::Impl : public std::enable_shared_from_this<Impl> {
   fs::path LogDir(ReplicaId id) const {
     const ReplicaDir dir(options_.data_dir, id);
     std::error_code error;
-    return fs::exists(dir.path(), error) ? dir.path() : dir.FindEnded();
+    const fs::path ended = fs::exists(dir.path(), error) ? fs::path() : dir.FindEnded();
+    return ended.empty() ? dir.path() : ended;
   }
 
  private:
@@ -347,6 +383,10 @@ class ProcessHost::Impl : public std::enable_shared_from_this<Impl> {
       return NotStarted(id, *entry, "every port of this node's range is in use");
     Result<SpawnRequest> request = RequestFor(id, *entry, prepared);
     if (!request) return NotStarted(id, *entry, request.error().message);
+    const int stop_signal = SignalNumber(entry->spec.stop_signal);
+    request->environment.insert(request->environment.begin(),
+                                fmt::format("HOMEOSTAT_STOP={}:{}", stop_signal != 0 ? stop_signal : SIGTERM,
+                                            ToMs(entry->spec.stop_grace)));
     Result<ShimStart> shim = StartShim(*std::move(request), std::move(prepared.lock));
     if (!shim) return NotStarted(id, *entry, shim.error().message);
     entry->pids = {{}, {shim->pid, StartTimeOf(shim->pid)}};
@@ -508,9 +548,13 @@ void ProcessHost::Kill(const KillReplica& order) {
 void ProcessHost::Forget(const ForgetReplica& order) { impl_->Forget(order.id); }
 void ProcessHost::Abandon() { impl_->Abandon(); }
 Result<SpawnRequest> ProcessHost::ExecRequest(ReplicaId id, const std::vector<std::string>& command,
-                                              const std::string& user, bool terminal) const {
-  return impl_->ExecRequest(id, command, user, terminal);
+                                              const std::string& user, bool terminal,
+                                              const std::vector<std::string>& variables,
+                                              const std::string& directory) const {
+  return impl_->ExecRequest(id, command, user, terminal, variables, directory);
 }
+Result<ReplicaAccess> ProcessHost::AccessTo(ReplicaId id) const { return impl_->AccessTo(id); }
+std::shared_ptr<ProcessBinds> ProcessHost::binds() const { return impl_->binds(); }
 std::shared_ptr<ContainerRunner> ProcessHost::containers() const { return impl_->containers(); }
 std::vector<std::string> ProcessHost::UsersOf(const std::string& volume) const {
   return impl_->UsersOf(volume);

@@ -27,8 +27,8 @@
 
 #include "core/contract.h"
 #include "runtime/container/containers.h"
+#include "runtime/os/spawn.h"
 #include "runtime/process/replica_dir.h"
-#include "runtime/process/spawn.h"
 
 namespace boost::asio {
 class io_context;
@@ -45,9 +45,9 @@ struct ProcessHostOptions {
   std::string door_url;  // http://127.0.0.11:8080
   std::function<std::string(const ServiceSpec&)> encode_spec;
   std::function<Result<ServiceSpec>(std::string_view)> decode_spec;
-  UnpackBundle unpack;             // called on disk threads; the directory exists and is empty
-  OpenSecretDoc open_secret = {};  // on disk threads
-  UnpackBundle unpack_layer = {};  // the same, of an image
+  UnpackBundle unpack;                   // called on disk threads; the directory exists and is empty
+  OpenSecretDoc open_secret = {};        // on disk threads
+  LayerStore::Unpack unpack_layer = {};  // the same, of an image
   // Whether requests for the service reach this box. A replica that has just started does not count as
   // healthy before (nor later than 5 s): others would send here what nobody takes in.
   std::function<bool(const std::string& service)> reachable = [](const std::string&) { return true; };
@@ -73,6 +73,17 @@ struct RunningReplica {
   Endpoint address;
 };
 
+// The way into a replica that runs.
+struct ReplicaAccess {
+  bool container = false;
+  pid_t pid = 0;          // a process that has its mounts and its network
+  std::string user;       // of a plain process, as RunAs::words
+  std::string directory;  // of a plain process: where it started, as an absolute path
+  Endpoint address;
+};
+
+class ProcessBinds;
+
 class ProcessHost {
  public:
   // `report` gets ReplicaStarted, ReplicaStartFailed, ReplicaExited and ProbeResult, always from the
@@ -90,14 +101,18 @@ class ProcessHost {
   void Forget(const ForgetReplica& order);
   void Probe(const ProbeReplica& order);
   // How a further program is started in a replica that runs, as its user and in its place. `terminal`: it will have
-  // one. `user`: empty: the replica's.
+  // one. `user`, `directory`: empty: the replica's. `variables`: NAME=VALUE.
   Result<SpawnRequest> ExecRequest(ReplicaId id, const std::vector<std::string>& command,
-                                   const std::string& user, bool terminal) const;
+                                   const std::string& user, bool terminal,
+                                   const std::vector<std::string>& variables = {},
+                                   const std::string& directory = {}) const;
+  Result<ReplicaAccess> AccessTo(ReplicaId id) const;
   // Kills and forgets all of them, with their directories, and does nothing more: they are copies of another
   // node's. Waits for the disk.
   void Abandon();
   // For those who look after its layers. It has threads of its own for what it does with them.
   std::shared_ptr<ContainerRunner> containers() const;
+  std::shared_ptr<ProcessBinds> binds() const;
   // Replicas whose processes have the volume, or are about to.
   std::vector<std::string> UsersOf(const std::string& volume) const;
 

@@ -17,10 +17,10 @@
 #include <future>
 #include <thread>
 
+#include "runtime/os/fd.h"
 #include "runtime/process/file_limit.h"
 #include "runtime/process/log_reader.h"
 #include "runtime/process/process_fixture_test.h"
-#include "runtime/process/spawn.h"
 
 namespace hs {
 namespace {
@@ -230,25 +230,17 @@ TEST_F(ProcessHostTest, APortTakenByAnotherIsReplaced) {
   EXPECT_TRUE(Next<ReplicaExited>());
 }
 
-TEST_F(ProcessHostTest, RotatesLongOutputAndFollowersLoseNothing) {
+TEST_F(ProcessHostTest, RotatesLongOutputAndLosesNothing) {
   Start({"sh", "-c",
          "i=0; while [ $i -lt 12 ]; do head -c 1000000 /dev/zero | tr '\\0' x | fold -w 99; i=$((i+1)); "
          "done; echo; echo end"});
-  LogMark mark;
+  ASSERT_TRUE(Next<ReplicaExited>());
   std::size_t bytes = 0;
-  std::string last;
-  ASSERT_TRUE(Until([&] {
-    for (const std::string& line : ReadLogAfter(host_->LogDir(kId), mark)) {
-      bytes += line.size() - 27;
-      last = line;
-    }
-    return last.ends_with("o end");
-  }));
+  for (const std::string& line : ReadLog(host_->LogDir(kId), 1'000'000)) bytes += line.size() - 27;
   EXPECT_EQ(bytes, 12'000'000u + 3);
   EXPECT_TRUE(fs::exists(host_->LogDir(kId) / "out.log.1"));
   EXPECT_LE(fs::file_size(host_->LogDir(kId) / "out.log.1"), 10'100'000u);
   EXPECT_THAT(ReadLog(host_->LogDir(kId), 1).at(0), EndsWith("o end"));
-  ASSERT_TRUE(Next<ReplicaExited>());
 }
 
 TEST_F(ProcessHostTest, CutsEndlessLinesAndKeepsEveryByte) {

@@ -6,14 +6,21 @@
 #include <string.h>
 #include <sys/file.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <charconv>
+#include <ctime>
+#include <fstream>
 #include <sstream>
 #include <vector>
 
+#include "base/size_text.h"
 #include "runtime/bundle/wet_sign.h"
+#include "runtime/os/fd.h"
+#include "runtime/process/file_tree.h"
+#include "runtime/process/log_reader.h"
 
 namespace hs {
 namespace fs = std::filesystem;
@@ -79,16 +86,12 @@ Result<void> WriteFile(const fs::path& path, const std::string& bytes, bool sync
 ReplicaDir::ReplicaDir(const fs::path& data_dir, ReplicaId id)
     : data_(data_dir), name_(fmt::format("{:016x}", id.value)), path_(data_dir / "replicas" / name_) {}
 
-fs::path ReplicaDir::ended_path() const { return data_ / "ended" / name_; }
-
 fs::path ReplicaDir::FindEnded() const {
-  constexpr std::size_t kShown = 8;  // digits, as ReplicaName has them
   std::error_code error;
-  if (fs::exists(ended_path(), error)) return ended_path();
   for (fs::directory_iterator it(data_ / "ended", error), end; !error && it != end; it.increment(error)) {
-    if (it->path().filename().string().starts_with(name_.substr(0, kShown))) return it->path();
+    if (it->path().filename().string().starts_with(name_)) return it->path();
   }
-  return ended_path();
+  return {};
 }
 
 Result<void> ReplicaDir::Prepare(const std::string& encoded_spec, std::uint32_t restarts,
@@ -144,7 +147,11 @@ std::uint32_t ReplicaDir::ReadRestarts() const {
 std::optional<Endpoint> ReplicaDir::ReadAddress() const {
   const Result<std::string> text = ReadFile(path_ / "address");
   if (!text) return std::nullopt;
-  const Result<Endpoint> address = Endpoint::Parse(*text);
+  // A container that names no port has port 0, which Parse refuses. Other services still call it at its address.
+  const bool portless = text->ends_with(":0");
+  Result<Endpoint> address =
+      portless ? Endpoint::Parse(text->substr(0, text->size() - 2), 1) : Endpoint::Parse(*text);
+  if (address && portless) address->port = 0;
   return address ? std::optional(*address) : std::nullopt;
 }
 
@@ -211,20 +218,54 @@ int ReplicaDir::TakeLock() const {
   return -1;
 }
 
-void ReplicaDir::Retire() const {
+std::string ReplicaDir::DiscardLayerIfFull() const {
+  const fs::path discarded = path_ / "upper.discarded";
+  RemoveTree(discarded);  // of an agent that ended halfway
+  const DiskRoom room = RoomAt(path_);
+  if (!LacksBytes(room) && !LacksInodes(room)) return {};
+  // The agent can still use the blocks that are kept for root. Up to twice the floor of those are ext4's own.
+  struct statvfs disk {};
+  if (LacksBytes(room) && statvfs(path_.c_str(), &disk) == 0 &&
+      disk.f_bfree * disk.f_frsize > 3 * DiskFloor(room).bytes)
+    return {};
+  const Fd lock(TakeLock());
+  if (!lock) return {};
+  const DiskAmount used = MeasureTree(layer());
+  if (used.inodes == 0 || !LayerGivesWay(room, used)) return {};
+  // Renamed first where the disk allows it, so that a container never starts on a part of its layer.
+  RemoveTree(rename(layer().c_str(), discarded.c_str()) == 0 ? discarded : layer());
+  std::string words = fmt::format(
+      "the disk was full, so the container's layer was discarded ({} in {} files); it starts again from its "
+      "image, with its volumes",
+      SizeText(used.bytes), used.inodes);
+  const std::time_t now = std::time(nullptr);
+  std::tm utc{};
+  char time[32] = "";
+  std::strftime(time, sizeof time, "%FT%T.000Z", gmtime_r(&now, &utc));
+  std::fstream log(path_ / "out.log", std::ios::in | std::ios::out | std::ios::ate);
+  const bool torn = log.seekg(-1, std::ios::end) && log.get() != '\n';
+  log.clear();
+  if (!log.is_open()) log.open(path_ / "out.log", std::ios::out);
+  log.seekp(0, std::ios::end) << (torn ? "\n" : "") << time << " e [homeostat: " << words << "]\n";
+  return words;
+}
+
+void ReplicaDir::Retire(const std::string& service) const {
   std::error_code error;
-  const fs::path ended = ended_path();
-  fs::create_directories(ended, error);
-  for (const char* log : {"out.log", "out.log.1", "out.log.2", "exit"}) {
-    rename((path_ / log).c_str(), (ended / log).c_str());
+  fs::path ended = data_ / "ended" / fmt::format("{}-{}", name_, service);
+  for (int again = 1; fs::exists(ended, error); ++again)
+    ended.replace_filename(fmt::format("{}.{:06}-{}", name_, again, service));
+  if (!fs::create_directories(ended, error)) {  // on a full disk, the replica's own files make room
+    for (const fs::path& own : {work(), layer(), path_ / "restarts", path_ / "pid"}) RemoveTree(own);
+    fs::create_directories(ended, error);
   }
-  fs::remove_all(path_, error);
-  std::vector<std::pair<fs::file_time_type, fs::path>> all;
-  for (fs::directory_iterator it(data_ / "ended", error), end; !error && it != end; it.increment(error)) {
-    all.emplace_back(fs::last_write_time(it->path(), error), it->path());
-  }
-  std::sort(all.rbegin(), all.rend());
-  for (std::size_t i = kEndedKept; i < all.size(); ++i) fs::remove_all(all[i].second, error);
+  // Oldest first, against the order in which readers look: they find each file in one of the two directories.
+  std::vector<std::string> names(kRotatedLogs.begin(), kRotatedLogs.end());
+  for (std::string& name : SetAsideLogs(path_)) names.push_back(std::move(name));
+  names.insert(names.end(), {kDroppedMark, "exit"});
+  std::ranges::reverse(names);
+  for (const std::string& name : names) rename((path_ / name).c_str(), (ended / name).c_str());
+  RemoveTree(path_);
 }
 
 }  // namespace hs

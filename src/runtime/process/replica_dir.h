@@ -5,12 +5,13 @@
 //   address   ip:port it was given; kept over restarts as long as the port is free
 //   cgroup    path of its cgroup, if it has one
 //   lock      flocked by its shim for as long as that lives
-//   pid, exit, out.log, out.log.1, out.log.2   written by the shim (src/app/shim/main.c)
+//   pid, exit, out.*   written by the shim (src/app/shim/main.c)
 //   work/     its working directory: made, with the bundle's content, at the first start and kept until the
 //             replica is forgotten
 //   wet       while the disk does not have all of work/ yet (runtime/bundle/wet_sign.h)
 //
-// After that, the output moves to DATA/ended/<id>/, where the newest few stay. Files here are blocking: calls
+// After that, the output moves to DATA/ended/<id>-<service>/, or <id>.<n>-<service>/ when the replica ends here again.
+// Version 0.2.0 named that directory <id>. runtime/logs/log_pruner.h removes the oldest. Files here are blocking: calls
 // that sync or unpack belong on a thread for disks. What does not parse is an error or "nothing", never a
 // crash.
 #pragma once
@@ -29,8 +30,6 @@
 #include "runtime/process/proc_tree.h"
 
 namespace hs {
-
-inline constexpr std::size_t kEndedKept = 32;
 
 // How a replica ended, as the shim wrote it.
 struct ReplicaEnd {
@@ -54,10 +53,10 @@ class ReplicaDir {
   ReplicaDir(const std::filesystem::path& data_dir, ReplicaId id);
 
   const std::filesystem::path& path() const { return path_; }
-  std::filesystem::path ended_path() const;
-  // The same, where only the first half of the id is known, as people see it.
+  // A directory with its output after Retire; empty: there is none.
   std::filesystem::path FindEnded() const;
   std::filesystem::path work() const { return path_ / "work"; }
+  std::filesystem::path layer() const { return path_ / "upper"; }  // what its container wrote
 
   // Everything a start needs, durable: directory, spec, work/. `owner` other than -1 gets work/ and what is
   // in it.
@@ -83,8 +82,12 @@ class ReplicaDir {
   int TakeLock() const;
   bool IsLocked() const;
 
-  // Moves the output to ended/, removes the rest, and prunes ended/ to the newest kEndedKept.
-  void Retire() const;
+  // Removes the layer of a container that does not run, where that gives way to a full disk (core/health/disk_use.h). Returns
+  // the words that it adds to the replica's output; empty: the layer stays.
+  std::string DiscardLayerIfFull() const;
+
+  // Moves the output to ended/, and removes the rest but for what is mounted in it.
+  void Retire(const std::string& service) const;
 
  private:
   std::filesystem::path data_;

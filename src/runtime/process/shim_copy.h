@@ -3,7 +3,7 @@
 
 #include <filesystem>
 
-#include "runtime/process/spawn.h"
+#include "runtime/os/fd.h"
 
 namespace hs {
 

@@ -9,8 +9,8 @@
 #include <fstream>
 #include <iterator>
 
-#include "runtime/data/talk/file.h"
 #include "runtime/data/talk/xml.h"
+#include "runtime/os/fd.h"
 
 namespace hs {
 namespace {
@@ -79,7 +79,7 @@ Result<S3Client> S3Client::Open(std::string_view keys, std::string bucket, S3Opt
 
 Result<void> S3Client::Put(const std::string& key, const std::filesystem::path& file,
                            const std::string& sha256) const {
-  const File in(::open(file.c_str(), O_RDONLY | O_CLOEXEC));
+  const Fd in(::open(file.c_str(), O_RDONLY | O_CLOEXEC));
   struct stat facts {};
   if (!in || ::fstat(in.get(), &facts) != 0) return LocalFileError(file);
   const FileRange content{in.get(), 0, static_cast<std::uint64_t>(facts.st_size)};

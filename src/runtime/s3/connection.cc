@@ -12,16 +12,29 @@
 #include <cerrno>
 #include <charconv>
 #include <cstdint>
+#include <cstdlib>
 #include <cstring>
 #include <functional>
 #include <utility>
 
-#include "runtime/data/talk/file.h"
+#include "runtime/os/fd.h"
 
 namespace hs {
 namespace {
 
 constexpr Duration kStoreConnectMax = 10s;
+
+// The default paths are those of the distribution that built the program. Others keep their authorities elsewhere.
+void TrustAuthoritiesOfBox(SSL_CTX* context) {
+  SSL_CTX_set_default_verify_paths(context);
+  if (std::getenv("SSL_CERT_FILE") != nullptr || std::getenv("SSL_CERT_DIR") != nullptr) return;
+  for (const char* file :
+       {"/etc/ssl/certs/ca-certificates.crt", "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem",
+        "/etc/pki/tls/certs/ca-bundle.crt", "/etc/ssl/ca-bundle.pem", "/etc/ssl/cert.pem"}) {
+    if (SSL_CTX_load_verify_file(context, file) == 1) break;
+  }
+  ERR_clear_error();
+}
 
 // Null: OpenSSL has no memory.
 SSL_CTX* PublicTlsContext() {
@@ -30,7 +43,7 @@ SSL_CTX* PublicTlsContext() {
     if (made == nullptr) return made;
     SSL_CTX_set_min_proto_version(made, TLS1_2_VERSION);
     SSL_CTX_set_verify(made, SSL_VERIFY_PEER, nullptr);
-    SSL_CTX_set_default_verify_paths(made);
+    TrustAuthoritiesOfBox(made);
     return made;
   }();
   return context;
@@ -99,7 +112,7 @@ class StoreStream final : public ByteStream {
   }
 
  private:
-  File socket_;
+  Fd socket_;
   std::stop_callback<std::function<void()>> interrupt_;
   std::unique_ptr<SSL, decltype(&SSL_free)> tls_{nullptr, SSL_free};
 };

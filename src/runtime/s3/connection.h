@@ -1,5 +1,5 @@
 // Opens a blocking connection to an S3 store. With https, the store's certificate must be valid for its name and come
-// from an authority that this box trusts (OpenSSL's default paths, or SSL_CERT_FILE).
+// from an authority that this box trusts (its distribution's list, or SSL_CERT_FILE).
 #pragma once
 
 #include <memory>

@@ -10,6 +10,7 @@
 #include <cstring>
 #include <ctime>
 
+#include "base/backoff.h"
 #include "runtime/crypto/primitives.h"
 #include "runtime/data/talk/digest.h"
 #include "runtime/data/talk/xml.h"
@@ -81,8 +82,8 @@ bool S3Transport::PauseAfter(int failures) const {
   if (failures >= options_.attempts) return false;
   std::mutex mutex;
   std::unique_lock lock(mutex);
-  std::condition_variable_any().wait_for(lock, options_.stop, kFirstRetryPause * (1 << (failures - 1)),
-                                         [] { return false; });
+  std::condition_variable_any().wait_for(
+      lock, options_.stop, BackoffDelay(kFirstRetryPause, 1h, failures - 1), [] { return false; });
   return !options_.stop.stop_requested();
 }
 

@@ -10,7 +10,7 @@
 #include <string>
 #include <string_view>
 
-#include "runtime/process/spawn.h"
+#include "runtime/os/fd.h"
 
 namespace hs {
 

@@ -10,9 +10,9 @@
 
 #include <thread>
 
+#include "runtime/os/spawn.h"
 #include "runtime/process/cgroup.h"
 #include "runtime/process/proc_tree.h"
-#include "runtime/process/spawn.h"
 #include "runtime/sense/parse.h"
 #include "runtime/sense/sense.h"
 

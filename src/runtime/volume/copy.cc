@@ -19,7 +19,8 @@
 #include "runtime/bundle/helper.h"
 #include "runtime/container/volumes.h"
 #include "runtime/exec/exec_session.h"
-#include "runtime/volume/desk_impl.h"
+#include "runtime/os/spawn.h"
+#include "runtime/volume/volume_handler_impl.h"
 
 namespace hs {
 namespace {
@@ -99,12 +100,13 @@ class PrintOut final : public ByteSink {
 
 class VolumeCopy final : public ByteSink, public std::enable_shared_from_this<VolumeCopy> {
  public:
-  VolumeCopy(std::shared_ptr<VolumeDesk::Impl> desk, CopyVolumeCommand command, std::shared_ptr<ByteSink> out)
-      : desk_(std::move(desk)),
+  VolumeCopy(std::shared_ptr<VolumeHandler::Impl> handler, CopyVolumeCommand command,
+             std::shared_ptr<ByteSink> out)
+      : handler_(std::move(handler)),
         command_(std::move(command)),
         out_(std::move(out)),
-        rest_(desk_->loop),
-        beat_(desk_->loop) {}
+        rest_(handler_->loop),
+        beat_(handler_->loop) {}
 
   void Start() {
     out_->OnGone([weak = weak_from_this()] {
@@ -112,10 +114,15 @@ class VolumeCopy final : public ByteSink, public std::enable_shared_from_this<Vo
     });
     Beat();
     const std::string& name = command_.volumes.front();
-    if (command_.work == VolumeWork::kReplace && !command_.replace && HasContent(desk_->At(name)))
+    if (command_.work == VolumeWork::kReplace && !command_.replace && HasContent(handler_->At(name)))
       return Tell(fmt::format("{} has content: --replace puts the archive in its place", name));
     if (command_.running) return Work();
-    if (!desk_->Take(command_.volumes)) return Tell(fmt::format("{} is being copied already", name));
+    for (const std::string& volume : command_.volumes) {
+      if (const auto users = handler_->hands.one_offs(volume); !users.empty())
+        return Tell(fmt::format("the one-off command {} uses {}; try again when it has ended", users.front(),
+                                volume));
+    }
+    if (!handler_->Take(command_.volumes)) return Tell(fmt::format("{} is being copied already", name));
     has_taken_ = true;
     if (command_.work == VolumeWork::kReceive) return AwaitNews(Clock::now());
     Hold();
@@ -170,11 +177,11 @@ class VolumeCopy final : public ByteSink, public std::enable_shared_from_this<Vo
   void Hold() {
     std::vector<std::pair<std::string, DocumentBody>> documents;
     for (const std::string& name : command_.volumes) {
-      if (desk_->hands.place(name) == desk_->hands.self)  // else it is new, and nobody has it
-        documents.emplace_back(VolumeKey(HoldOf(name)), VolumeDoc{HoldOf(name), desk_->hands.self});
+      if (handler_->hands.place(name) == handler_->hands.self)  // else it is new, and nobody has it
+        documents.emplace_back(VolumeKey(HoldOf(name)), VolumeDoc{HoldOf(name), handler_->hands.self});
     }
     if (documents.empty()) return AwaitRest();
-    desk_->hands.write(std::move(documents), [self = shared_from_this()](const Result<Stamp>& written) {
+    handler_->hands.write(std::move(documents), [self = shared_from_this()](const Result<Stamp>& written) {
       if (!written) return self->GiveUp(written.error().message);
       self->AwaitRest();
     });
@@ -184,7 +191,7 @@ class VolumeCopy final : public ByteSink, public std::enable_shared_from_this<Vo
     if (gone_) return GiveUp("");
     std::vector<std::string> users;
     for (const std::string& name : command_.volumes) {
-      for (std::string& user : desk_->hands.users(name)) users.push_back(std::move(user));
+      for (std::string& user : handler_->hands.users(name)) users.push_back(std::move(user));
     }
     if (users.empty()) return Work();
     if (!std::exchange(said_, true)) Say(fmt::format("{} stops for the copy", fmt::join(users, ", ")));
@@ -197,7 +204,7 @@ class VolumeCopy final : public ByteSink, public std::enable_shared_from_this<Vo
   // Without them this box would take its copy for one that nobody wants.
   void AwaitNews(Clock::time_point since) {
     const bool known = std::ranges::all_of(command_.volumes, [this](const std::string& name) {
-      return desk_->hands.place(HoldOf(name)) && desk_->hands.place(name) != desk_->hands.self;
+      return handler_->hands.place(HoldOf(name)) && handler_->hands.place(name) != handler_->hands.self;
     });
     if (known) return Work();
     if (gone_ || Clock::now() - since > kKnownWait) return GiveUp("this box has not heard of the move");
@@ -219,43 +226,43 @@ class VolumeCopy final : public ByteSink, public std::enable_shared_from_this<Vo
   // Goes on unless it went wrong, or the person has left.
   template <typename Then>
   void OnDisk(std::function<Result<void>()> work, Then then) {
-    desk_->OnDisk(std::move(work), [self = shared_from_this(), then](const Result<void>& done) {
+    handler_->OnDisk(std::move(work), [self = shared_from_this(), then](const Result<void>& done) {
       if (!done || self->gone_) return self->GiveUp(done ? "" : done.error().message);
       then();
     });
   }
 
   bool IsElsewhere() const {
-    const NodeId box = desk_->hands.place(command_.volumes.front());
-    return box && box != desk_->hands.self;
+    const NodeId box = handler_->hands.place(command_.volumes.front());
+    return box && box != handler_->hands.self;
   }
 
   void PutInPlace() {
     if (IsElsewhere()) return GiveUp(kMadeElsewhere);
-    const fs::path volume = desk_->At(command_.volumes.front());
+    const fs::path volume = handler_->At(command_.volumes.front());
     decided_ = true;
     OnDisk(
         [this, volume] {
           if (command_.work == VolumeWork::kReplace) return Exchange(draft_, volume);
           return RunBundleHelper(
-              desk_->hands.helper,
+              handler_->hands.helper,
               {"place", draft_.string(), volume.string(), command_.path,
                command_.contents ? "contents" : "thing", command_.archive ? "as-it-is" : "as-there"},
               -1);
         },
         [this] {
           const std::string& name = command_.volumes.front();
-          if (desk_->hands.place(name)) return InPlace("");
-          desk_->hands.write({{VolumeKey(name), VolumeDoc{name, desk_->hands.self}}},
-                             [self = shared_from_this()](const Result<Stamp>& written) {
-                               self->InPlace(written ? "" : written.error().message);
-                             });
+          if (handler_->hands.place(name)) return InPlace("");
+          handler_->hands.write({{VolumeKey(name), VolumeDoc{name, handler_->hands.self}}},
+                                [self = shared_from_this()](const Result<Stamp>& written) {
+                                  self->InPlace(written ? "" : written.error().message);
+                                });
         });
   }
 
   void InPlace(const std::string& error) {
     if (!IsElsewhere()) return Finish(error);
-    desk_->Drop(command_.volumes.front(), true);
+    handler_->Drop(command_.volumes.front(), true);
     Finish(kMadeElsewhere);
   }
 
@@ -264,13 +271,13 @@ class VolumeCopy final : public ByteSink, public std::enable_shared_from_this<Vo
     OnDisk(
         [this]() -> Result<void> {
           for (const std::string& name : command_.volumes) {
-            const std::ofstream mark(desk_->At(".arrived-" + name));
-            SetVolumeAside(desk_->hands.data_dir, name);
+            const std::ofstream mark(handler_->At(".arrived-" + name));
+            SetVolumeAside(handler_->hands.data_dir, name);
             std::error_code error;
-            fs::rename(draft_ / name, desk_->At(name), error);
+            fs::rename(draft_ / name, handler_->At(name), error);
             if (error) return Fail(Reaction::kRetryLater, fmt::format("{}: {}", name, error.message()));
           }
-          return SyncFolder(desk_->At(""));
+          return SyncFolder(handler_->At(""));
         },
         [this] {
           decided_ = true;
@@ -283,15 +290,15 @@ class VolumeCopy final : public ByteSink, public std::enable_shared_from_this<Vo
     std::vector<std::pair<std::string, DocumentBody>> documents;
     for (const std::string& name : command_.volumes)
       documents.emplace_back(VolumeKey(name), VolumeDoc{name, command_.to});
-    desk_->hands.write(std::move(documents), [self = shared_from_this()](const Result<Stamp>& written) {
+    handler_->hands.write(std::move(documents), [self = shared_from_this()](const Result<Stamp>& written) {
       const auto& names = self->command_.volumes;
-      const auto& place = self->desk_->hands.place;
+      const auto& place = self->handler_->hands.place;
       const bool moved = std::ranges::all_of(
           names, [&](const std::string& name) { return place(name) == self->command_.to; });
       if (!moved) return self->GiveUp(written ? "another order came in between" : written.error().message);
       // While no other box has confirmed it, the old copy stays.
       for (const std::string& name : names) {
-        if (written) self->desk_->ForgetAside(name);
+        if (written) self->handler_->ForgetAside(name);
       }
       self->Finish("");
     });
@@ -304,13 +311,13 @@ class VolumeCopy final : public ByteSink, public std::enable_shared_from_this<Vo
   void Finish(const std::string& error) {
     if (std::exchange(finished_, true)) return;
     if (remote_ && !error.empty()) remote_->End();
-    if (!draft_.empty()) desk_->Erase(draft_);
+    if (!draft_.empty()) handler_->Erase(draft_);
     // Also after an error: some may have their names already.
     for (const std::string& name : command_.volumes) {
-      if (command_.work == VolumeWork::kReceive) desk_->Arrived(name);
+      if (command_.work == VolumeWork::kReceive) handler_->Arrived(name);
     }
     if (!has_taken_) return Tell(error);
-    desk_->Release(command_.volumes, [self = shared_from_this(), error] { self->Tell(error); });
+    handler_->Release(command_.volumes, [self = shared_from_this(), error] { self->Tell(error); });
   }
 
   void Tell(const std::string& error) {
@@ -323,7 +330,7 @@ class VolumeCopy final : public ByteSink, public std::enable_shared_from_this<Vo
 
   void Say(const std::string& words) { out_->Write(ExecFrame('n', words)); }
 
-  std::shared_ptr<VolumeDesk::Impl> desk_;
+  std::shared_ptr<VolumeHandler::Impl> handler_;
   CopyVolumeCommand command_;
   std::shared_ptr<ByteSink> out_;
   boost::asio::steady_timer rest_;
@@ -413,7 +420,7 @@ void VolumeCopy::Run(std::vector<std::string> words, std::shared_ptr<ByteSink> t
   request.argv = std::move(words);
   request.environment = {"LC_ALL=C.UTF-8"};
   const char as = command_.work == VolumeWork::kMove ? 'i' : 'o';
-  const auto program = StartExec(desk_->loop, std::move(request), {},
+  const auto program = StartExec(handler_->loop, std::move(request), {},
                                  std::make_shared<ProgramOut>(shared_from_this(), std::move(to), as));
   if (finished_) return;  // it could not be started
   program_ = program;
@@ -422,23 +429,23 @@ void VolumeCopy::Run(std::vector<std::string> words, std::shared_ptr<ByteSink> t
 }
 
 void VolumeCopy::Work() {
-  const fs::path& helper = desk_->hands.helper;
+  const fs::path& helper = handler_->hands.helper;
   const std::string& name = command_.volumes.front();
   if (command_.work == VolumeWork::kRead)
-    return Run({helper.string(), "save", desk_->At(name).string(),
+    return Run({helper.string(), "save", handler_->At(name).string(),
                 command_.pack.empty() ? "-" : command_.pack, command_.path},
                out_);
   if (command_.work == VolumeWork::kMove) {
     print_ = std::make_shared<PrintOut>();
     return Run(WordsToSend("print"), print_);
   }
-  draft_ = desk_->NewDraft(name);
-  const fs::path replaced = command_.work == VolumeWork::kReplace ? desk_->At(name) : fs::path();
+  draft_ = handler_->NewDraft(name);
+  const fs::path replaced = command_.work == VolumeWork::kReplace ? handler_->At(name) : fs::path();
   OnDisk([draft = draft_, replaced] { return MakeDraft(draft, replaced); },
          [this] {
-           std::vector<std::string> words{desk_->hands.helper.string(), "restore", draft_.string(), "-"};
+           std::vector<std::string> words{handler_->hands.helper.string(), "restore", draft_.string(), "-"};
            if (command_.work == VolumeWork::kReceive) {
-             words = {desk_->hands.helper.string(), "receive", draft_.string(), command_.print};
+             words = {handler_->hands.helper.string(), "receive", draft_.string(), command_.print};
              words.insert(words.end(), command_.volumes.begin(), command_.volumes.end());
            }
            Run(std::move(words), out_);
@@ -446,7 +453,7 @@ void VolumeCopy::Work() {
 }
 
 std::vector<std::string> VolumeCopy::WordsToSend(const char* verb) const {
-  std::vector<std::string> words{desk_->hands.helper.string(), verb, desk_->At("").string()};
+  std::vector<std::string> words{handler_->hands.helper.string(), verb, handler_->At("").string()};
   words.insert(words.end(), command_.volumes.begin(), command_.volumes.end());
   return words;
 }
@@ -458,7 +465,7 @@ void VolumeCopy::SendAway(const std::string& print) {
   order.volumes = command_.volumes;
   order.print = print;
   remote_heard_ = Clock::now();
-  remote_ = desk_->hands.ask(command_.to, order, std::make_shared<RemoteOut>(shared_from_this()));
+  remote_ = handler_->hands.ask(command_.to, order, std::make_shared<RemoteOut>(shared_from_this()));
   if (finished_) return;  // no way leads there
   std::vector<std::string> save = WordsToSend("save");
   save.insert(save.begin() + 3, "-");
@@ -478,14 +485,14 @@ void VolumeCopy::ProgramEnded(const std::string& error) {
       return PutInPlace();
     case VolumeWork::kReceive:
       return Arrive();
-    default:                               // kMove: CopyKeeper does what comes after it
+    default:                               // kMove: BackupIo does what comes after it
       remote_->Write(ExecFrame('e', ""));  // and the other box says whether it has all of it
   }
 }
 
 void VolumeCopy::RemoteEnded(const std::string& error) {
-  if (desk_->stopped) program_ = nullptr;  // it has this copy, and nobody else ends it now
-  if (finished_ || decided_ || desk_->stopped) return;
+  if (handler_->stopped) program_ = nullptr;  // it has this copy, and nobody else ends it now
+  if (finished_ || decided_ || handler_->stopped) return;
   if (!gone_ && error.empty()) return GiveAway();
   if (program_) program_->End();
   GiveUp(error);
@@ -493,9 +500,9 @@ void VolumeCopy::RemoteEnded(const std::string& error) {
 
 }  // namespace
 
-std::shared_ptr<ByteSink> StartVolumeCopy(std::shared_ptr<VolumeDesk::Impl> desk,
+std::shared_ptr<ByteSink> StartVolumeCopy(std::shared_ptr<VolumeHandler::Impl> handler,
                                           const CopyVolumeCommand& command, std::shared_ptr<ByteSink> out) {
-  auto copy = std::make_shared<VolumeCopy>(std::move(desk), command, std::move(out));
+  auto copy = std::make_shared<VolumeCopy>(std::move(handler), command, std::move(out));
   copy->Start();
   return copy;
 }

@@ -1,6 +1,6 @@
 // Tells a volume that was lost from this box's disk from one that was never made.
 //
-// Like a label on a shelf: an empty place with a label misses something, one without a label is free.
+// A missing folder with a mark is a lost volume. A missing folder without a mark is a new one.
 //
 // The document that says that a volume is here is older than its folder, so a missing folder alone proves nothing. A file
 // DATA/homes/NAME has the stamp of the document with which the folder was last seen. After `volume rm` the next volume of

@@ -69,10 +69,9 @@ class ProjectReader {
 
   Result<ComposeFile> Read(const Spot& top) {
     if (HasServicesOnTop(*top.node)) {
-      reader_.Problem(
-          top,
-          "the services stand at the top, as in the first version of Compose; write `services:` above "
-          "them, and indent them");
+      reader_.Problem(top,
+                      "the services are at the top level, as in the first version of Compose; write "
+                      "`services:` above them, and indent them");
       return std::unexpected(reader_.TakeError());
     }
     FindName(top);
@@ -126,8 +125,9 @@ class ProjectReader {
       name = compose::StackNameOf(reader_.options().directory_name);
       file_.named_by_folder = true;
       if (!IsServiceName(name) && top.node->kind == YamlNode::Kind::kMap)
-        reader_.Problem(top,
-                        "the stack has no name, and the directory's cannot serve; give one with `name:`");
+        reader_.Problem(
+            top,
+            "the stack has no name, and the directory's name is not valid as one; give one with `name:`");
     }
     project_.stack = name;
     reader_.SetProjectName(name);

@@ -42,6 +42,8 @@ struct ComposeDisk {
 struct KnownVolumes {
   std::set<std::string> stored;  // on a box of the cluster
   std::set<std::string> in_use;  // by the present revision of the stack
+  // The folders that it mounts of a volume in use (Mount::file). Without an entry: all of the volume.
+  std::map<std::string, std::set<std::string>> parts = {};
 };
 using AskVolumesOf = std::function<KnownVolumes(const std::string& stack)>;
 

@@ -207,7 +207,7 @@ TEST(Compose, UlimitsHaveOneNumberOrTwo) {
   EXPECT_EQ(spec.ulimits, ulimits);
   const auto why = [](const std::string& ulimit) { return Why(Service("ulimits:\n  " + ulimit)); };
   EXPECT_THAT(why("files: 3"),
-              HasSubstr("c.yaml:5:7: services.a.ulimits.files: is no limit; there are: core, cpu,"));
+              HasSubstr("c.yaml:5:7: services.a.ulimits.files: is not a ulimit; there are: core, cpu,"));
   EXPECT_THAT(why("nofile: many"), HasSubstr("ulimits.nofile: must be a whole number"));
   EXPECT_THAT(why("nofile: {soft: 3}"), HasSubstr("ulimits.nofile: needs both soft and hard, or one number"));
   EXPECT_THAT(why("nofile: {soft: 3, hard: 2}"), HasSubstr("ulimits.nofile: soft is above hard"));
@@ -290,7 +290,7 @@ TEST(Compose, SaysWhereAndWhatIsWrong) {
       {"x-http: {host: \"a b\"}", "is not a host's name", "characters"},
       {"x-http: {tls: auto}", "services.a.x-http.tls: needs x-http.host", "whose certificate?"},
       {"x-http: {host: a.b, tls: yes}", "must be auto, or a mapping with cert and key", "which?"},
-      {"x-http: {host: a.b, tls: {hsts: 1h}}", "says nothing of a certificate", "which?"},
+      {"x-http: {host: a.b, tls: {hsts: 1h}}", "names no certificate", "which?"},
       {"x-http: {users: 'ann:secret'}", "services.a.x-http.users: has no hash that doors know", "a password"},
       {"x-http: {users: 'a:$$apr1$$x'}", "each $ of it is written $$",
        "Compose took the rest for a variable"},
@@ -351,7 +351,7 @@ TEST(Compose, RefusesFilesThatAreWrongAsAWhole) {
        "which?"},
       {"services: {a: {command: \"it's\"}}", "services.a.command: a quote ' is not closed", "form"},
       {"services: {a: {command: []}}", "services.a.command: names no program", "nothing to run"},
-      {"a: &x [*x]", "the alias stands inside what it refers to", "endless"},
+      {"a: &x [*x]", "the alias is inside what it refers to", "endless"},
       {"a: *x", "c.yaml:1:", "an alias of nothing"},
       {"a: !!binary x", "the tag", "would need decoding"},
       {"? [a]\n: b", "a key must be plain text", "no path could name it"},

@@ -24,7 +24,7 @@ constexpr Replacement kReplacements[] = {
     {"volume-backup", "x-copies copies volumes"},
     {"runner", "jobs that run in containers fail; put the runner on a machine with Docker"},
     {"woodpecker-agent", "jobs that run in containers fail; put the agent on a machine with Docker"},
-    {"socket-proxy", "what asks it gets no answer; homeostat's API and /metrics tell what runs"},
+    {"socket-proxy", "calls to Docker's API fail; homeostat's API and /metrics tell what runs"},
     {"swarm-listener", "the doors route requests: give x-http to the services"},
     {"traefik", "the doors do what Traefik does, by the same Host and PathPrefix labels or by x-http"},
     {"nginx-proxy", "the doors route requests: give x-http to the services"},
@@ -40,7 +40,7 @@ constexpr Replacement kReplacements[] = {
     {"watchtower", "homeostat deploy brings new images"},
     {"shepherd", "homeostat deploy brings new images"},
     {"diun", "homeostat deploy brings new images"},
-    {"docker-gc", "unused images go by themselves when room is needed"},
+    {"docker-gc", "unused images are removed automatically when space is needed"},
     {"autoheal", "what is not healthy is restarted anyway"},
 };
 
@@ -71,7 +71,7 @@ void JoinDefault(const Project& project, std::span<Draft> drafts) {
   const NetworkDeclaration& network = project.networks.at("default");
   for (Draft& draft : drafts) {
     if (draft.spec.networks.empty() && draft.spec.network_mode.empty())
-      draft.spec.networks.push_back({network.name, {}, network.internal});
+      draft.spec.networks.push_back({network.name, {}, network.internal, network.mtu});
   }
 }
 
@@ -133,8 +133,7 @@ class Circles {
         told_ = true;
         std::string circle;
         for (auto each = begin; each != path_.end(); ++each) circle += *each + " -> ";
-        draft.reader.Problem(spot,
-                             fmt::format("goes in a circle: {}{}; take out one of them", circle, next->name));
+        draft.reader.Problem(spot, fmt::format("is circular: {}{}; remove one of them", circle, next->name));
       }
     }
     path_.pop_back();

@@ -72,7 +72,7 @@ class ContainerReader {
     const bool known =
         std::ranges::find(kPolicies, *text) != std::end(kPolicies) || text->starts_with("every_");
     if (!draft_.image.pull_always && !known)
-      reader_.Problem(spot, fmt::format("\"{}\": there are always, missing, never and build", *text));
+      reader_.Problem(spot, fmt::format("\"{}\": use always, missing, never or build", *text));
   }
 
   void Security(const Spot& spot) {
@@ -107,7 +107,7 @@ class ContainerReader {
     if (!text) return;
     host = *text == "host";
     if (!host && !text->empty() && *text != "private" && *text != "shareable")
-      reader_.Problem(spot, fmt::format("\"{}\" is not supported; host is", *text));
+      reader_.Problem(spot, fmt::format("\"{}\" is not supported; only host is", *text));
   }
 
   void Sysctls(const Spot& spot) {
@@ -142,20 +142,35 @@ class ContainerReader {
 // Keys that change nothing for the service: a word each, or none where nobody would miss the effect.
 void AddQuietKeys(Draft& draft, KeyTable& table) {
   Reader& reader = draft.reader;
-  for (const char* key :
-       {"stdin_open", "attach", "annotations", "develop", "blkio_config", "cpu_shares", "cpu_rt_period",
-        "cpu_rt_runtime", "pull_refresh_after", "oom_score_adj", "mem_swappiness", "memswap_limit",
-        "storage_opt", "cgroup", "cgroup_parent", "isolation", "cpu_count", "cpu_percent", "uts"})
+  for (const char* key : {"stdin_open", "attach", "annotations", "develop", "pull_refresh_after",
+                          "cgroup_parent", "isolation", "uts"})
     table.push_back({key, [](const Spot&) {}});
   constexpr std::pair<std::string_view, std::string_view> kWords[] = {
+      {"blkio_config", "has no effect: the use of disks is not limited"},
+      {"cpu_count", "has no effect; write cpus"},
+      {"cpu_percent", "has no effect; write cpus"},
+      {"cpu_rt_period", "has no effect: replicas get no real-time share"},
+      {"cpu_rt_runtime", "has no effect: replicas get no real-time share"},
+      {"cpu_shares", "has no effect: all replicas have the same weight; cpus sets a limit"},
+      {"mem_swappiness", "has no effect: a replica with mem_limit uses no swap"},
+      {"memswap_limit", "has no effect: a replica with mem_limit uses no swap"},
+      {"oom_score_adj", "has no effect: every replica has 500, so that the kernel kills it before the agent"},
       {"cpuset", "has no effect: replicas may use any CPU"},
-      {"oom_kill_disable", "has no effect: who needs more than the limit is ended"},
+      {"oom_kill_disable", "has no effect: a replica that exceeds its memory limit is killed"},
       {"label_file", "is not read; write labels for routes under labels"},
       {"device_cgroup_rules", "has no effect; name each device under devices"},
       {"external_links", "has no effect; put both services on one network, and use the other's name"},
   };
   for (const auto& [key, word] : kWords)
     table.push_back({key, [&reader, word](const Spot& at) { reader.Warn(at, word); }});
+  table.push_back(
+      {"storage_opt", [&reader](const Spot& at) {
+         for (const auto& [key, entry] : reader.Map(at))
+           reader.Problem(
+               entry,
+               "is not supported: the files that a container writes have no limit; leave it out, or "
+               "write read_only: true and a tmpfs with a size");
+       }});
   table.push_back(
       {"logging", [&](const Spot& at) {
          std::string driver;
@@ -203,6 +218,7 @@ KeyTable ContainerKeys(Draft& draft) {
       {"security_opt", [&](const Spot& at) { ContainerReader(draft).Security(at); }},
       {"pid", [&](const Spot& at) { ContainerReader(draft).Namespace(at, container.host_pid); }},
       {"ipc", [&](const Spot& at) { ContainerReader(draft).Namespace(at, container.host_ipc); }},
+      {"cgroup", [&](const Spot& at) { ContainerReader(draft).Namespace(at, container.host_cgroup); }},
       {"userns_mode",
        [&](const Spot& at) {
          bool unused = false;  // containers run without a user namespace in any case

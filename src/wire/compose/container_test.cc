@@ -356,5 +356,31 @@ TEST(ComposeContainer, WhatWouldCostDataOrIsolationIsNotSkipped) {
   for (const Row& row : rows) EXPECT_THAT(ImageWhy(row.lines), HasSubstr(row.error));
 }
 
+TEST(ComposeBoxKeys, WhatDoesNotHoldIsRefusedOrNamed) {
+  const TestProject project;
+  for (const char* line : {"volumes: ['/a:/a:rshared', '/b:/a/b']", "volumes: ['/b:/a/b', '/a:/a:shared']",
+                           "volumes: ['/a:/a:rshared']\ntmpfs: [/a/b]"})
+    EXPECT_THAT(project.Why(ImageService(line)), ::testing::HasSubstr("/a/b is below the shared mount /a"))
+        << line;
+  for (const char* line : {"storage_opt: {size: 1G}", "cgroup: other"})
+    EXPECT_THAT(project.Why(ImageService(line)), ::testing::HasSubstr("is not supported")) << line;
+  for (const char* line :
+       {"cpu_shares: 512", "memswap_limit: 1g", "oom_score_adj: -500", "blkio_config: {weight: 300}"})
+    EXPECT_THAT(project.Read({ImageService(line)}).warnings,
+                ::testing::Contains(::testing::HasSubstr("has no effect")))
+        << line;
+}
+
+TEST(ComposeContainer, ConstraintsOnThePlatformAreKeptInTheNamesOfImages) {
+  const ComposeFile file = TestProject().Read({ImageService(
+      "deploy: {placement: {constraints: [node.platform.arch == x86_64, node.Platform.Arch != AArch64, "
+      "node.platform.arch != arm, node.platform.os == Linux, node.platform.os == windows]}}")});
+  const std::vector<Constraint> kept = {{"node.labels.homeostat.arch", "amd64", true},
+                                        {"node.labels.homeostat.arch", "arm64", false},
+                                        {"node.labels.homeostat.arch", "arm", false},
+                                        {"node.platform.os", "windows", true}};
+  EXPECT_EQ(ServiceOf(file, "a").constraints, kept);
+}
+
 }  // namespace
 }  // namespace hs

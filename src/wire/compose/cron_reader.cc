@@ -44,7 +44,8 @@ void WarnOfUtc(Draft& draft, const Spot& spot, const std::string& schedule) {
   const std::string rule = local ? RuleIn(*local) : "";
   if (rule.empty() || rule.starts_with("UTC") || rule.starts_with("GMT0")) return;
   draft.reader.Warn(
-      spot, "goes by UTC, and this box by another time: give a `time_zone`, such as Europe/Berlin, or UTC");
+      spot,
+      "runs in UTC, but this box has another time zone: give a `time_zone`, such as Europe/Berlin, or UTC");
 }
 
 }  // namespace

@@ -180,7 +180,7 @@ class Dotenv {
     auto filled = Interpolate(value, visible_, ReplicaNames::kFilled, unset);
     if (!filled) return Wrong(filled.error().message);
     for (const std::string& variable : unset) {
-      Warn(fmt::format("{}: the variable {} is not set; nothing takes its place. Write $$ for a dollar sign",
+      Warn(fmt::format("{}: the variable {} is not set; an empty string is used. Write $$ for a dollar sign",
                        name, CleanText(variable, 80)));
     }
     return Keep(name, std::move(*filled));

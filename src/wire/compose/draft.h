@@ -34,6 +34,7 @@ struct VolumeDeclaration {
 struct NetworkDeclaration {
   std::string name;  // `host` and `none` are Docker's own
   bool internal = false;
+  std::uint16_t mtu = 0;
 };
 
 // Of `configs` and `secrets`.

@@ -68,10 +68,9 @@ class EnvironmentReader {
         variable.value = found->second;
       }
       if (draft_.container && ComposeRewrites(*at.node))
-        reader_.Warn(
-            at,
-            "is passed on as it is written, while Compose reads it as a number, a truth value or a date "
-            "and writes it in another way; put it in quotes");
+        reader_.Warn(at,
+                     "is passed on as it is written, while Compose reads it as a number, a boolean or a date "
+                     "and reformats it; put it in quotes");
       std::erase(draft_.unset_variables, variable.key);
       if (draft_.container && variable.value->find("{{") != std::string::npos)
         draft_.templates.emplace_back(variable.key, at);

@@ -6,6 +6,7 @@
 #include <optional>
 #include <string_view>
 
+#include "base/hash.h"
 #include "core/volumes/paths.h"
 #include "wire/names.h"
 
@@ -31,14 +32,8 @@ std::string VolumeOf(std::string_view stack, std::string_view path) {
   return path.empty() ? name + "." : name;
 }
 
-// The reverse. Names lose some characters, so the paths that the file mounts are tried first.
-std::string PathOfVolume(const std::string& stack, std::string_view name,
-                         const std::set<std::string>& mounted) {
-  for (std::string path : mounted) {
-    for (; !path.empty(); path = ParentPath(path)) {
-      if (VolumeOf(stack, path) == name) return path;
-    }
-  }
+// The reverse, as far as the name tells it.
+std::string PathOfVolume(const std::string& stack, std::string_view name) {
   name.remove_prefix(stack.size() + 1);
   std::string path;
   if (name == ".") return path;
@@ -53,18 +48,65 @@ std::string PathOfVolume(const std::string& stack, std::string_view name,
   return path;
 }
 
-FolderVolumes ByPath(const std::string& stack, const std::set<std::string>& names,
-                     const std::set<std::string>& mounted) {
-  FolderVolumes volumes;
-  for (const std::string& name : names) {
-    std::string_view plain = name;
-    const bool one_file = plain.ends_with(kOneFileSuffix);
-    if (one_file) plain.remove_suffix(kOneFileSuffix.size());
-    if (plain.starts_with(stack + "."))
-      volumes.emplace(PathOfVolume(stack, plain, mounted), FolderVolume{name, one_file});
-  }
-  return volumes;
+// A name that does not tell its path gets a hash of the path, since other paths have the same name.
+std::string NewVolumeOf(const std::string& stack, const std::string& path) {
+  const std::string name = VolumeOf(stack, path);
+  if (PathOfVolume(stack, name) == path && !name.ends_with(kOneFileSuffix)) return name;
+  return fmt::format("{}-{:016x}", name, Hash64(path));
 }
+
+// Finds the paths of existing volumes. Version 0.2 added no hash to any name.
+class VolumePaths {
+ public:
+  VolumePaths(const std::string& stack, const std::map<std::string, bool>& written,
+              const std::set<std::string>& mounted, const KnownVolumes& known)
+      : stack_(stack), mounted_(mounted), known_(known) {
+    for (const auto& each : written) written_.insert(each.first);
+  }
+
+  Result<FolderVolumes> Of(const std::set<std::string>& names) const {
+    FolderVolumes volumes;
+    for (const std::string& name : names) {
+      std::string_view plain = name;
+      const bool one_file = plain.ends_with(kOneFileSuffix);
+      if (one_file) plain.remove_suffix(kOneFileSuffix.size());
+      if (!plain.starts_with(stack_ + ".")) continue;
+      std::set<std::string> paths = Fitting(written_, plain);
+      if (paths.size() > 1)
+        return BadInput(
+            fmt::format("{} and {} would share the volume {}; rename the one whose data is not in it",
+                        *paths.begin(), *paths.rbegin(), name));
+      if (paths.empty()) paths = Fitting(mounted_, plain);
+      volumes.emplace(paths.empty() ? PathOfVolume(stack_, plain) : *paths.begin(),
+                      FolderVolume{name, one_file});
+    }
+    return volumes;
+  }
+
+ private:
+  bool Exists(const std::string& name) const {
+    const std::string file = name + std::string(kOneFileSuffix);
+    return known_.stored.contains(name) || known_.in_use.contains(name) || known_.stored.contains(file) ||
+           known_.in_use.contains(file);
+  }
+
+  // Among these paths and the folders above them.
+  std::set<std::string> Fitting(const std::set<std::string>& paths, std::string_view name) const {
+    std::set<std::string> fitting;
+    for (std::string path : paths) {
+      for (; !path.empty(); path = ParentPath(path)) {
+        const std::string own = NewVolumeOf(stack_, path);
+        if (own == name || (VolumeOf(stack_, path) == name && !Exists(own))) fitting.insert(path);
+      }
+    }
+    return fitting;
+  }
+
+  const std::string& stack_;
+  std::set<std::string> written_;
+  const std::set<std::string>& mounted_;
+  const KnownVolumes& known_;
+};
 
 // The deepest one at or above the path.
 FolderVolumes::const_iterator VolumeAbove(const FolderVolumes& volumes, const std::string& path) {
@@ -75,15 +117,29 @@ FolderVolumes::const_iterator VolumeAbove(const FolderVolumes& volumes, const st
   return deepest;
 }
 
+// Whether a present mount shows the path, or a part of it, from a volume above it.
+bool IsShownFromAbove(const FolderVolumes& in_use, const std::string& path, const KnownVolumes& known) {
+  const auto outer = VolumeAbove(in_use, path);
+  if (outer == in_use.end()) return false;
+  const auto parts = known.parts.find(outer->second.name);
+  return parts == known.parts.end() || std::ranges::any_of(parts->second, [&](const std::string& part) {
+           const std::string shown = ChildPath(outer->first, part);
+           return PathWithin(shown, path) || PathWithin(path, shown);
+         });
+}
+
 }  // namespace
 
-FolderVolumes ChooseFolderVolumes(const std::string& stack, const std::map<std::string, bool>& written,
-                                  const std::set<std::string>& mounted, const KnownVolumes& known) {
-  const FolderVolumes in_use = ByPath(stack, known.in_use, mounted);
-  FolderVolumes existing = in_use;
-  for (const auto& [path, volume] : ByPath(stack, known.stored, mounted)) {
-    // An unused volume inside a used one is older than what the services see at its path.
-    if (VolumeAbove(in_use, path) == in_use.end()) existing.emplace(path, volume);
+Result<FolderVolumes> ChooseFolderVolumes(const std::string& stack,
+                                          const std::map<std::string, bool>& written,
+                                          const std::set<std::string>& mounted, const KnownVolumes& known) {
+  const VolumePaths paths(stack, written, mounted, known);
+  const auto in_use = paths.Of(known.in_use), stored = paths.Of(known.stored);
+  if (!in_use || !stored) return in_use ? stored : in_use;
+  FolderVolumes existing = *in_use;
+  for (const auto& [path, volume] : *stored) {
+    // An unused volume is older than what the services see at its path.
+    if (!IsShownFromAbove(*in_use, path, known)) existing.emplace(path, volume);
   }
   FolderVolumes chosen;
   for (const auto& [path, file] : written) {  // a folder stands before those in it
@@ -91,7 +147,7 @@ FolderVolumes ChooseFolderVolumes(const std::string& stack, const std::map<std::
       chosen.insert(*home);
     } else if (VolumeAbove(chosen, path) == chosen.end()) {
       chosen.emplace(path,
-                     FolderVolume{VolumeOf(stack, path) + std::string(file ? kOneFileSuffix : ""), file});
+                     FolderVolume{NewVolumeOf(stack, path) + std::string(file ? kOneFileSuffix : ""), file});
     }
   }
   for (const auto& inner : existing) {

@@ -19,9 +19,10 @@ struct FolderVolume {
 
 // By path, relative to the project's directory. A path belongs to the deepest of these above it.
 // `written`: paths that services write, and whether each is a file. `mounted`: all paths that they mount.
-std::map<std::string, FolderVolume> ChooseFolderVolumes(const std::string& stack,
-                                                        const std::map<std::string, bool>& written,
-                                                        const std::set<std::string>& mounted,
-                                                        const KnownVolumes& known);
+// An error: two written paths fit the name of one existing volume.
+Result<std::map<std::string, FolderVolume>> ChooseFolderVolumes(const std::string& stack,
+                                                                const std::map<std::string, bool>& written,
+                                                                const std::set<std::string>& mounted,
+                                                                const KnownVolumes& known);
 
 }  // namespace hs::compose

@@ -29,8 +29,13 @@ class Folders {
           written.emplace(folder.path, folder.file);
       }
     }
-    if (!written.empty())
-      volumes_ = ChooseFolderVolumes(drafts_.front().project.stack, written, mounted, Known());
+    if (!written.empty()) {
+      auto chosen = ChooseFolderVolumes(drafts_.front().project.stack, written, mounted, Known());
+      const Draft& first =
+          *std::ranges::find_if(drafts_, [](const Draft& draft) { return !draft.folders.empty(); });
+      if (!chosen) return first.reader.Problem(first.folders.front().spot, chosen.error().message);
+      volumes_ = *std::move(chosen);
+    }
     for (Draft& draft : drafts_) {
       for (const Folder& folder : draft.folders) Settle(draft, folder, written.contains(folder.path));
     }
@@ -136,6 +141,12 @@ class Folders {
 
   static void SendFile(Draft& draft, const Folder& file) {
     Mount& mount = draft.spec.mounts[file.mount];
+    if (!mount.read_only) {
+      draft.reader.Warn(
+          file.spot,
+          fmt::format("{} is mounted read-only; add :rw if the service writes it, else :ro", file.path),
+          "read-only " + file.path);
+    }
     mount.kind = MountKind::kContent;
     mount.read_only = true;
     mount.file = LastName(file.path);
@@ -163,7 +174,7 @@ class Folders {
                         "missing " + folder.path);
     } else if (!mount.read_only) {
       draft.reader.Warn(folder.spot,
-                        fmt::format("{}, so it travels with the stack, and containers cannot write to it",
+                        fmt::format("{}, so it is copied with the stack, and containers cannot write to it",
                                     ReasonOfCode(draft, folder)),
                         "read-only " + folder.path);
     }

@@ -120,8 +120,8 @@ class HealthReader {
       health_.command = std::move(*words);
     } else if (first == "CMD-SHELL" && (words->size() == 1 || (draft_.container && !words->empty()))) {
       if (words->size() > 1)
-        reader_.Warn(
-            spot, "is joined to one line: after CMD-SHELL stands one text; [CMD, program, ...] takes more");
+        reader_.Warn(spot,
+                     "is joined to one line: CMD-SHELL takes one string; [CMD, program, ...] takes more");
       shell(fmt::format("{}", fmt::join(*words, " ")));
     } else if (draft_.container && first != "CMD" && first != "CMD-SHELL" && first != "NONE") {
       reader_.Warn(spot, fmt::format("runs {}, since it begins with neither CMD nor CMD-SHELL", first));

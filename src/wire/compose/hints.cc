@@ -18,7 +18,7 @@ constexpr Hint kHints[] = {
     // Of containers; a plain process has them neither.
     {"entrypoint", "put the whole command into command"},
     {"network_mode", "replicas use their box's network"},
-    {"hostname", "replicas have their box's"},
+    {"hostname", "replicas have the hostname of their box"},
     {"container_name", "replicas are named <service>-<id>"},
     {"logging", "output is kept in rotating files; see homeostat logs"},
     {"tmpfs", "a replica has a directory of its own that ends with it"},

@@ -39,6 +39,7 @@ std::vector<std::string> ReadJob(Draft& draft, const Spot& spot) {
        }},
       {"tasks", number("tasks", 1, 10'000'000)},
       {"to", text("to")},
+      {"add", flag("add")},
       {"by_key", flag("by-key")},
       {"reduce", text("reduce")},
       {"parts", number("parts", 1, 1000)},
@@ -72,7 +73,8 @@ void FinishJob(Draft& draft, const Spot& spot, std::vector<std::string> words) {
       {!spec.mounts.empty(), "volumes, configs and secrets"},
       {spec.http || !spec.ports.empty(), "ports and routes"},
       {draft.health && spec.health.kind != HealthKind::kNone, "a health check"},
-      {!spec.user.empty(), "user"},
+      // With x-stored.image it is the user that the image names.
+      {!spec.user.empty() && !(spec.container && spec.container->digest), "user"},
   };
   for (const auto& [given, what] : others) {
     if (given) draft.reader.Problem(spot, fmt::format("does not go with {}: tasks have none of them", what));

@@ -183,12 +183,11 @@ void ReadRouteLabels(Draft& draft, const Spot& spot) {
     }
     std::ranges::copy(read.without, std::back_inserter(draft.closed));
     if (!passage.unknown.empty()) {
-      draft.reader.Warn(
-          rule.spot,
-          fmt::format("is left out: {} may let only some people in, in a way that doors do not know; "
-                      "write x-http with users, from or ask",
-                      passage.unknown),
-          "guard " + passage.unknown);
+      draft.reader.Warn(rule.spot,
+                        fmt::format("is left out: {} may restrict access in a way that doors do not support; "
+                                    "write x-http with users, from or ask",
+                                    passage.unknown),
+                        "guard " + passage.unknown);
     } else if (!read.known) {
       draft.reader.Warn(
           rule.spot, "is left out: doors know Host and PathPrefix; write x-http: {host: NAME, path: /PREFIX}",

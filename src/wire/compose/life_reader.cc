@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "core/model/architecture.h"
 #include "wire/compose/draft.h"
 #include "wire/compose/scale_reader.h"
 #include "wire/names.h"
@@ -53,8 +54,7 @@ class LifeReader {
       if (!times.empty() && (failure != std::errc() || end != times.data() + times.size()))
         reader_.Problem(spot, fmt::format("\"{}\" is not a number of attempts", times));
     } else {
-      reader_.Problem(spot,
-                      fmt::format("\"{}\": there are no, always, unless-stopped and on-failure", *text));
+      reader_.Problem(spot, fmt::format("\"{}\": use \"no\", always, unless-stopped or on-failure", *text));
     }
   }
 
@@ -100,9 +100,9 @@ class LifeReader {
     } else if (*text == "service_completed_successfully") {
       condition = DependencyCondition::kCompleted;
     } else {
-      reader_.Problem(spot, fmt::format("\"{}\": there are service_started, service_healthy and "
-                                        "service_completed_successfully",
-                                        *text));
+      reader_.Problem(
+          spot, fmt::format("\"{}\": use service_started, service_healthy or service_completed_successfully",
+                            *text));
     }
   }
 
@@ -116,7 +116,7 @@ class LifeReader {
       spec_.restart.when = RestartWhen::kOnFailure;
     }
     if (*text != "global" && *text != "replicated" && *text != "global-job" && *text != "replicated-job")
-      reader_.Problem(spot, fmt::format("\"{}\" is not a mode; replicated and global are", *text));
+      reader_.Problem(spot, fmt::format("\"{}\" is not a mode; use replicated or global", *text));
   }
 
   void RestartPolicyKey(const Spot& spot) {
@@ -205,6 +205,11 @@ class LifeReader {
     reader_.Keys(spot, handlers);
   }
 
+  static std::string InLowerCase(std::string text) {
+    for (char& c : text) c = static_cast<char>(c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c);
+    return text;
+  }
+
   // node.labels.KEY == VALUE, with or without spaces.
   void ConstraintEntry(const Spot& spot) {
     const auto text = reader_.NonEmpty(spot);
@@ -222,15 +227,22 @@ class LifeReader {
                           trim(std::string_view(*text).substr(at + 2)), equal};
     std::string& label = constraint.label;
     // Docker takes the fixed part in any case. An engine's labels are those of its box.
-    std::string lower = label.substr(0, label.find('.', label.find('.') + 1));
-    for (char& c : lower) c = static_cast<char>(c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c);
+    const std::string lower = InLowerCase(label.substr(0, label.find('.', label.find('.') + 1)));
     label.replace(0, lower.size(), lower == "engine.labels" ? "node.labels" : lower);
-    // Every box is both manager and worker, runs Linux, and takes only images of its architecture.
-    if (label == "node.role" || label == "node.platform.arch") return;
-    if (label == "node.platform.os" && (constraint.value == "linux") == equal) return;
-    const bool known = label == "node.hostname" || label == "node.id" ||
+    if (lower == "node.platform") {
+      label = InLowerCase(label);
+      constraint.value = InLowerCase(constraint.value);
+    }
+    // Every box is both manager and worker, and runs Linux.
+    if (label == "node.role" || (label == kSystemOfBox && (constraint.value == "linux") == equal)) return;
+    if (label == "node.platform.arch")
+      constraint = {kArchitectureOfBox, ArchitectureNamed(constraint.value), equal};
+    const bool known = label == "node.hostname" || label == "node.id" || label == kSystemOfBox ||
                        (label.starts_with("node.labels.") && IsWord(label.substr(12), "._-/", 200));
-    if (!known) return reader_.Problem(spot, "must be about node.labels.KEY, node.hostname or node.id");
+    if (!known)
+      return reader_.Problem(
+          spot,
+          "must be about node.labels.KEY, node.hostname or node.id, or about node.platform.arch or .os");
     if (constraint.value.empty() || !IsLine(constraint.value, 253))
       return reader_.Problem(spot, "has no value");
     spec_.constraints.push_back(std::move(constraint));

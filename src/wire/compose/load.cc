@@ -43,7 +43,7 @@ bool HoldsOnlyComments(std::string_view text) {
 }
 
 std::string Circle(const std::vector<std::string>& names) {
-  return fmt::format("goes in a circle: {}; take out one of them", fmt::join(names, " -> "));
+  return fmt::format("is circular: {}; remove one of them", fmt::join(names, " -> "));
 }
 
 // The tree of a file, and its services after `extends`.
@@ -222,7 +222,7 @@ class Loader {
       if (tree && *tree) tree = Complete(*tree);
       if (!tree) return tree;
       if (*tree && (*tree)->kind != YamlNode::Kind::kMap)
-        return BadInput(fmt::format("{}: {} is no compose file", reader_.Place(entry), file));
+        return BadInput(fmt::format("{}: {} is not a compose file", reader_.Place(entry), file));
       if (*tree) project = LaidOver(project, *tree);
       including_.pop_back();
     }

@@ -9,7 +9,9 @@
 #include <map>
 
 #include "core/volumes/mount_changes.h"
+#include "core/volumes/shared_mounts.h"
 #include "wire/compose/draft.h"
+#include "wire/compose/stored_reader.h"
 #include "wire/names.h"
 
 namespace hs::compose {
@@ -38,13 +40,6 @@ bool IsDataFile(std::string_view path) {
   constexpr std::string_view kExtensions[] = {".db",   ".db3", ".sqlite", ".sqlite3", ".duckdb",
                                               ".bolt", ".rdb", ".aof",    ".log"};
   return std::ranges::count(kExtensions, ExtensionOf(path)) > 0 || BaseName(path) == "acme.json";
-}
-
-// Files that services keep state in as often as they only read them.
-bool MayBeDataFile(std::string_view path) {
-  constexpr std::string_view kExtensions[] = {".json", ".jsonl", ".txt", ".csv",
-                                              ".dat",  ".data",  ".bin", ".state"};
-  return std::ranges::count(kExtensions, ExtensionOf(path)) > 0;
 }
 
 class MountReader {
@@ -184,10 +179,18 @@ class MountReader {
       return reader_.Problem(spot,
                              fmt::format("\"{}\" is not an absolute path in the container", mount.target));
     mount.target = JoinPath("", mount.target);
+    if (mount.kind != MountKind::kHostPath && mount.propagation != Propagation::kPrivate) {
+      reader_.Warn(spot, "its propagation has no effect: only an absolute path of the box has one");
+      mount.propagation = Propagation::kPrivate;
+    }
     if (!draft_.container && !FitsProcess(spot, mount)) return;
     const auto same = [&](const Mount& other) { return other.target == mount.target; };
     if (std::ranges::any_of(draft_.spec.mounts, same))
       return reader_.Problem(spot, fmt::format("{} is mounted twice", mount.target));
+    for (const Mount& other : draft_.spec.mounts) {
+      const std::string why = WhyNotBelow(other, mount.target) + WhyNotBelow(mount, other.target);
+      if (!why.empty()) return reader_.Problem(spot, why);
+    }
     draft_.spec.mounts.push_back(std::move(mount));
   }
 
@@ -237,11 +240,22 @@ class MountReader {
     Named(spot, source, std::move(mount));
   }
 
+  // False when `word` names no propagation.
+  static bool TakePropagation(std::string_view word, Mount& mount) {
+    if (word == "shared" || word == "rshared") {
+      mount.propagation = word == "shared" ? Propagation::kShared : Propagation::kRecursiveShared;
+    } else if (word == "slave" || word == "rslave") {
+      mount.propagation = word == "slave" ? Propagation::kSlave : Propagation::kRecursiveSlave;
+    } else if (word != "private" && word != "rprivate") {
+      return false;
+    }
+    return true;
+  }
+
   void Options(const Spot& spot, std::string_view options, Mount& mount) {
-    // How caches, labels and mounts below it are handled: nothing of that differs here.
-    constexpr std::string_view kSilent[] = {"z",        "Z",     "cached",  "delegated", "consistent",
-                                            "shared",   "slave", "private", "rshared",   "rslave",
-                                            "rprivate", "rbind", "bind",    "U"};
+    // How caches and labels are handled: nothing of that differs here.
+    constexpr std::string_view kSilent[] = {"z",          "Z",     "cached", "delegated",
+                                            "consistent", "rbind", "bind",   "U"};
     while (!options.empty()) {
       const std::string_view option = options.substr(0, options.find(','));
       options.remove_prefix(std::min(options.size(), option.size() + 1));
@@ -251,7 +265,7 @@ class MountReader {
         says_writable_ = true;
       } else if (option == "nocopy") {
         mount.no_copy = true;
-      } else if (std::ranges::find(kSilent, option) == std::end(kSilent)) {
+      } else if (!TakePropagation(option, mount) && std::ranges::find(kSilent, option) == std::end(kSilent)) {
         reader_.Problem(spot, fmt::format("\"{}\" is not an option of a mount, such as ro", option));
       }
     }
@@ -264,7 +278,12 @@ class MountReader {
     const auto text = [&](std::string& out) {
       return [this, &out](const Spot& at) { Set(reader_.NonEmpty(at), out); };
     };
-    const Reader::Handler bind[] = {{"propagation", nothing},
+    const auto propagation = [&](const Spot& at) {
+      const auto word = reader_.NonEmpty(at);
+      if (word && !TakePropagation(*word, mount))
+        reader_.Problem(at, fmt::format("\"{}\" is not a propagation such as rslave or rprivate", *word));
+    };
+    const Reader::Handler bind[] = {{"propagation", propagation},
                                     {"create_host_path", nothing},
                                     {"selinux", nothing},
                                     {"recursive", nothing}};
@@ -290,17 +309,21 @@ class MountReader {
         {"bind", [&](const Spot& at) { reader_.Keys(at, bind); }},
         {"volume", [&](const Spot& at) { reader_.Keys(at, volume); }},
         {"tmpfs", [&](const Spot& at) { reader_.Keys(at, memory); }},
+        {"x-stored", [&](const Spot& at) { ReadStoredMount(reader_, at, mount); }},
     };
     reader_.Keys(spot, handlers);
     if (mount.target.empty()) return reader_.Problem(spot, "names no target: the path in the container");
-    if (type == "tmpfs") {
+    if (!FinishStoredMount(reader_, spot, type, mount)) return;
+    if (type == "x-stored") {
+      Add(spot, std::move(mount));
+    } else if (type == "tmpfs") {
       mount.kind = MountKind::kMemory;
       Add(spot, std::move(mount));
     } else if (type == "bind") {
       if (source.empty()) return reader_.Problem(spot, "names no source");
       Bind(spot, source, std::move(mount));
     } else if (type != "volume") {
-      reader_.Problem(spot, fmt::format("\"{}\" is not a type; volume, bind and tmpfs are", type));
+      reader_.Problem(spot, fmt::format("\"{}\" is not a type; use volume, bind or tmpfs", type));
     } else if (source.empty()) {
       Anonymous(spot, std::move(mount));
     } else {
@@ -311,6 +334,11 @@ class MountReader {
   // Kept, as `docker compose up` keeps it, so it has a name.
   void Anonymous(const Spot& spot, Mount mount) {
     mount.source = AnonymousVolume(draft_.project.stack, draft_.spec.name, JoinPath("", mount.target));
+    const auto other = std::ranges::find(draft_.spec.mounts, mount.source, &Mount::source);
+    if (other != draft_.spec.mounts.end() && other->target != JoinPath("", mount.target))
+      return reader_.Problem(
+          spot, fmt::format("{} and {} would share the volume {}; give one of them a named volume",
+                            other->target, mount.target, mount.source));
     Add(spot, std::move(mount));
   }
 
@@ -357,11 +385,6 @@ class MountReader {
     const bool file = there == PathKind::kFile || (there == PathKind::kMissing && !extension.empty() &&
                                                    extension == ExtensionOf(mount.target));
     const bool data = file && (says_writable_ || IsDataFile(path) || IsDataFile(mount.target));
-    if (file && !data && !mount.read_only && MayBeDataFile(path)) {
-      reader_.Warn(spot,
-                   fmt::format("{} is mounted read-only; add :rw if the service writes it, else :ro", path),
-                   "read-only " + path);
-    }
     const std::size_t before = draft_.spec.mounts.size();
     Add(spot, std::move(mount));
     if (draft_.spec.mounts.size() > before) draft_.folders.push_back({before, path, spot, file, data});

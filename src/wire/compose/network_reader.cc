@@ -55,7 +55,7 @@ class NetworkReader {
       const auto unique = draft_.ServiceNamed(spot, of_container ? named->second : name);
       if (unique) spec_.network_mode = "service:" + *unique;
     } else {
-      reader_.Problem(spot, fmt::format("\"{}\": there are host, none, bridge and service:NAME", *text));
+      reader_.Problem(spot, fmt::format("\"{}\": use host, none, bridge or service:NAME", *text));
     }
   }
 
@@ -139,7 +139,7 @@ class NetworkReader {
     }
     const auto same = [&](const NetworkUse& use) { return use.name == network.name; };
     if (std::ranges::none_of(spec_.networks, same))
-      spec_.networks.push_back({network.name, std::move(aliases), network.internal});
+      spec_.networks.push_back({network.name, std::move(aliases), network.internal, network.mtu});
   }
 
   Draft& draft_;

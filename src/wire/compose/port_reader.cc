@@ -100,8 +100,8 @@ class PortReader {
       return false;
     }
     if (port.udp || protocol == "tcp") return true;
-    reader_.Problem(spot, fmt::format("\"{}\" is not published; tcp and udp are, and with network_mode: host "
-                                      "the service has all ports of its box",
+    reader_.Problem(spot, fmt::format("\"{}\" is not published: only tcp and udp are. With network_mode: "
+                                      "host the service has all ports of its box",
                                       protocol));
     return false;
   }
@@ -182,7 +182,7 @@ class PortReader {
            word(at, [&](const auto& text) {
              port.on_host = text == "host" && draft_.container;
              if (text == "host" || text == "ingress") return true;
-             reader_.Problem(at, fmt::format("\"{}\" is not a mode; host and ingress are", text));
+             reader_.Problem(at, fmt::format("\"{}\" is not a mode; use host or ingress", text));
              return false;
            });
          }},
@@ -191,7 +191,7 @@ class PortReader {
            word(at, [&](const auto& text) {
              port.http = text == "http";
              if (port.http || text == "tcp" || draft_.container) return true;
-             reader_.Problem(at, fmt::format("\"{}\" is not supported; http or tcp are", text));
+             reader_.Problem(at, fmt::format("\"{}\" is not supported; use http or tcp", text));
              return false;
            });
          }},

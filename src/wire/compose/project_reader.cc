@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "core/volumes/pipefail.h"
 #include "wire/compose/names.h"
 #include "wire/compose/volume_options.h"
 #include "wire/names.h"
@@ -112,6 +113,7 @@ CopyPlan ReadCopies(Reader& reader, const Spot& spot) {
       {"to", [&](const Spot& at) { ReadCopyPlace(reader, at, copies); }},
       {"keys", [&](const Spot& at) { Set(reader.NonEmpty(at), copies.keys); }},
       {"return_after", [&](const Spot& at) { Set(reader.TakeDuration(at, 1s, 366 * kDay), copies.after); }},
+      {"test", [&](const Spot& at) { Set(reader.TakeDuration(at, 10s, 366 * kDay), copies.test_every); }},
       {"by", [&](const Spot& at) { copies.by = CopyCommand(reader, at); }},
       {"back", [&](const Spot& at) { copies.back = CopyCommand(reader, at); }},
   };
@@ -119,10 +121,20 @@ CopyPlan ReadCopies(Reader& reader, const Spot& spot) {
   if (copies.every == 0s) reader.Problem(spot, "does not say how often: every: 24h");
   if (copies.by.empty() && !copies.back.empty())
     reader.Problem(spot, "has `back`, which reads what `by` writes: give both, or neither to copy the files");
+  if (!copies.by.empty() && copies.back.empty() && copies.test_every != 0s)
+    reader.Problem(spot, "has `test`, and no `back` that reads a copy");
   if (!copies.by.empty() && copies.back.empty())
     reader.Warn(
         spot,
         "has no `back` that reads a copy: when the box of the volume is lost, its service waits for you");
+  for (const auto& [key, command] : {std::pair("by", &copies.by), std::pair("back", &copies.back)}) {
+    if (HasUncheckedPipe(*command))
+      reader.Warn(
+          spot,
+          fmt::format("a failure in a pipe of `{}` may go unnoticed, since the command cannot be analysed: "
+                      "write the pipe in plain sh, as in `dump | gzip`",
+                      key));
+  }
   if (copies.outside.starts_with(kS3) == copies.keys.empty())
     reader.Problem(spot, copies.keys.empty() ? "has no keys for its store: `keys` names a secret"
                                              : "has `keys`, and no store (to: s3://...) that takes them");
@@ -161,6 +173,17 @@ void ReadVolumes(Reader& reader, const Spot& spot, Project& project) {
   });
 }
 
+// The other options of a driver concern Docker's own bridges. 0: none is given, as with Docker.
+std::uint16_t ReadMtu(Reader& reader, const Spot& options) {
+  constexpr std::int64_t kMtuMin = 68;  // of IPv4
+  if (options.node->kind != YamlNode::Kind::kMap) return 0;
+  for (const auto& [name, value] : reader.Map(options)) {
+    if (name != "com.docker.network.driver.mtu" || reader.Filled(*value.node) == "0") continue;
+    return static_cast<std::uint16_t>(reader.Integer(value, kMtuMin, 65535).value_or(0));
+  }
+  return 0;
+}
+
 void ReadNetworks(Reader& reader, const Spot& spot, Project& project) {
   project.networks["default"] = {fmt::format("{}_default", project.stack), false};
   ForEach(reader, spot, [&](const std::string& key, const Spot& entry) {
@@ -171,8 +194,9 @@ void ReadNetworks(Reader& reader, const Spot& spot, Project& project) {
     KeyTable table = declaration.Keys();
     table.push_back({"internal", [&](const Spot& at) { Set(reader.Bool(at), network.internal); }});
     table.push_back({"driver", [&](const Spot& at) { Set(reader.Text(at), driver); }});
+    table.push_back({"driver_opts", [&](const Spot& at) { network.mtu = ReadMtu(reader, at); }});
     // Boxes give out addresses, and what goes from one to another is encrypted in any case.
-    for (const char* quiet : {"driver_opts", "attachable", "enable_ipv4", "enable_ipv6", "ipam"})
+    for (const char* quiet : {"attachable", "enable_ipv4", "enable_ipv6", "ipam"})
       table.push_back({quiet, [](const Spot&) {}});
     ReadEntry(reader, entry, table);
     network.name = declaration.Unique(project.stack, key);
@@ -222,8 +246,7 @@ void ReadFiles(Reader& reader, const Spot& spot, const std::string& stack,
     file.external = naming.external;
     file.name = declaration.Unique(stack, key);
     if (!said && !file.external)
-      reader.Problem(
-          entry, "says not where its content comes from; give file, environment, content or external: true");
+      reader.Problem(entry, "has no source; give file, environment, content or external: true");
     files.emplace(key, std::move(file));
   });
 }

@@ -84,11 +84,11 @@ TEST(ComposeProject, CirclesAreNamed) {
   const TestProject project(TestFiles{{"c.yaml", "include: [d.yaml]"}, {"d.yaml", "include: [c.yaml]"}});
   const auto why = [&](const std::string& text) { return project.Why(text); };
   EXPECT_EQ(why("services:\n  a: {image: x, depends_on: [b]}\n  b: {image: x, depends_on: [a]}\n"),
-            "c.yaml:3:30: services.b.depends_on[0]: goes in a circle: a -> b -> a; take out one of them");
+            "c.yaml:3:30: services.b.depends_on[0]: is circular: a -> b -> a; remove one of them");
   EXPECT_EQ(why("services:\n  a: {extends: b}\n  b: {extends: a}\n"),
-            "c.yaml:3:7: services.a.extends: goes in a circle: a -> b -> a; take out one of them");
+            "c.yaml:3:7: services.a.extends: is circular: a -> b -> a; remove one of them");
   EXPECT_EQ(why("include: [d.yaml]"),
-            "c.yaml:1:11: include[0]: goes in a circle: d.yaml -> c.yaml -> d.yaml; take out one of them");
+            "c.yaml:1:11: include[0]: is circular: d.yaml -> c.yaml -> d.yaml; remove one of them");
   std::string chain = "services:\n  s0: {image: x}\n";
   for (int i = 1; i < 5000; ++i)
     chain += "  s" + std::to_string(i) + ": {extends: s" + std::to_string(i - 1) + "}\n";
@@ -340,8 +340,8 @@ TEST(ComposeProject, AScheduleWithoutATimeZoneWarnsWhereClocksGoByAnother) {
     return project.Read({"services: {a: {command: x, x-cron: " + cron + "}}"}).warnings;
   };
   const char* berlin = "CET-1CEST,M3.5.0,M10.5.0/3";
-  EXPECT_THAT(warnings("'0 3 * * *'", berlin), ElementsAre(HasSubstr("goes by UTC")));
-  EXPECT_THAT(warnings("'@daily'", berlin), ElementsAre(HasSubstr("goes by UTC")));
+  EXPECT_THAT(warnings("'0 3 * * *'", berlin), ElementsAre(HasSubstr("runs in UTC")));
+  EXPECT_THAT(warnings("'@daily'", berlin), ElementsAre(HasSubstr("runs in UTC")));
   EXPECT_THAT(warnings("'*/5 * * * *'", berlin), IsEmpty());
   EXPECT_THAT(warnings("{schedule: '0 3 * * *', time_zone: Europe/Paris}", berlin), IsEmpty());
   EXPECT_THAT(warnings("{schedule: '0 3 * * *', time_zone: UTC}", berlin), IsEmpty());

@@ -153,7 +153,7 @@ std::optional<std::string> Reader::Text(const Spot& spot) {
     return std::nullopt;
   }
   for (const auto& name : unset)
-    Warn(spot, fmt::format("the variable {} is not set; nothing takes its place", Shown(name)), "$" + name);
+    Warn(spot, fmt::format("the variable {} is not set; an empty string is used", Shown(name)), "$" + name);
   if (!IsText(*text, kComposeBytesMax)) {
     Problem(spot, "is not UTF-8 text");
     return std::nullopt;
@@ -307,7 +307,7 @@ std::vector<std::pair<std::string, Spot>> Reader::Map(const Spot& spot) {
   if (spot.node->kind != YamlNode::Kind::kMap) {
     const std::size_t colon = spot.node->text.find(':');
     const bool joined = colon != std::string::npos && colon > 0 && spot.node->text.find(' ') > colon;
-    Problem(spot, joined ? fmt::format("\"{}\" needs a blank after the colon", Shown(spot.node->text))
+    Problem(spot, joined ? fmt::format("\"{}\" needs a space after the colon", Shown(spot.node->text))
                          : fmt::format("must be a mapping, not {}", KindName(*spot.node)));
     return entries;
   }

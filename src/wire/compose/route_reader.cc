@@ -89,7 +89,8 @@ class RouteReader {
   void Users(const Spot& spot, std::vector<std::string>& users) {
     for (std::string& text : reader_.Texts(spot)) {
       if (text.find(':') != std::string::npos) {
-        if (const std::string why = WhyNoUser(text); !why.empty())
+        // The node puts the deployed hash in the place of (hidden), or refuses the stack.
+        if (const std::string why = WhyNoUser(text); !why.empty() && !text.ends_with(":(hidden)"))
           return reader_.Problem(spot, why + "; in a compose file each $ of it is written $$");
         users.push_back(std::move(text));
         continue;
@@ -151,7 +152,7 @@ class RouteReader {
                                 .key_path = key,
                                 .host = host});
     } else if (tls.certificate.empty()) {
-      reader_.Problem(spot, "says nothing of a certificate: auto: true, or cert and key");
+      reader_.Problem(spot, "names no certificate: write auto: true, or cert and key");
     }
     if (host.empty()) reader_.Problem(spot, "needs x-http.host: certificates are for hosts");
   }
@@ -228,8 +229,8 @@ void WarnOfOpenPorts(Draft& draft) {
   for (const auto& [port, spot] : draft.ports) {
     const bool is_the_doors = port.port == 80 || port.port == 443;
     if (port.udp || is_the_doors || (served != 0 && port.target != served)) continue;
-    draft.reader.Warn(spot, fmt::format("port {} is open to everybody: who may come in is asked of requests "
-                                        "for the route's host only. Leave the port out",
+    draft.reader.Warn(spot, fmt::format("port {} is open to everybody: access rules apply only to requests "
+                                        "for the route's host. Leave the port out",
                                         port.port));
   }
 }

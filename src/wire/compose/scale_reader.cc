@@ -74,8 +74,8 @@ class ScaleReader {
       if (!text) {
         good_ = false;
       } else if (*text != "automatic") {
-        Wrong(spot, fmt::format("\"{}\" is not a target; automatic, {{in-flight: N}}, {{cpu: N%}} and "
-                                "{{metric: NAME, value: N}} are",
+        Wrong(spot, fmt::format("\"{}\" is not a target; use automatic, {{in-flight: N}}, {{cpu: N%}} or "
+                                "{{metric: NAME, value: N}}",
                                 *text));
       }
       return;

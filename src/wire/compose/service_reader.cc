@@ -10,6 +10,7 @@
 #include "wire/compose/cron_reader.h"
 #include "wire/compose/job_reader.h"
 #include "wire/compose/scale_reader.h"
+#include "wire/compose/stored_reader.h"
 #include "wire/compose/ulimit_reader.h"
 #include "wire/names.h"
 
@@ -95,6 +96,7 @@ class ServiceReader {
            job_ = at;
            job_words_ = ReadJob(draft_, at);
          }},
+        {"x-stored", [this](const Spot& at) { ReadStoredService(draft_, at); }},
         {"x-move", [this](const Spot& at) { Move(at); }},
         {"x-singleton",
          [this](const Spot& at) {

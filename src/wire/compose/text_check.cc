@@ -20,9 +20,9 @@ struct Thing {
 
 // At the beginning of a line, after its indentation.
 constexpr std::array kMarks = {
-    Thing{"```", "``` is a fence of Markdown and not part of the file; take out this line and its fellow"},
-    Thing{"<<<<<<< ", "a merge of git left this line; choose one of the two versions below it"},
-    Thing{">>>>>>> ", "a merge of git left this line; choose one of the two versions above it"},
+    Thing{"```", "``` is a Markdown fence and not part of the file; remove this line and the matching one"},
+    Thing{"<<<<<<< ", "this is a git conflict marker; choose one of the two versions below it"},
+    Thing{">>>>>>> ", "this is a git conflict marker; choose one of the two versions above it"},
 };
 constexpr std::array<std::string_view, 4> kSpaces = {"\u00a0", "\u202f", "\u3000", "\ufeff"};
 constexpr std::array<std::string_view, 4> kQuotes = {"\u201c", "\u201d", "\u2018", "\u2019"};
@@ -35,23 +35,22 @@ std::optional<Suspect> FindSuspect(std::string_view line, int number) {
   if (text == line.size() || line[text] == '#') return std::nullopt;
   const std::size_t tab = line.substr(0, text).find('\t');
   if (tab != std::string_view::npos)
-    return found(tab, "a tab indents this line; YAML takes blanks only, so put two of them in its place");
+    return found(tab, "a tab indents this line; YAML needs spaces, so replace it with two");
   for (const Thing& mark : kMarks) {
     if (line.substr(text).starts_with(mark.text)) return found(text, mark.what);
   }
   if (const std::size_t nul = line.find('\0'); nul != std::string_view::npos)
-    return found(nul, "a NUL byte stands here; is the file damaged, or no text?");
+    return found(nul, "this is a NUL byte; is the file damaged, or binary?");
   for (const std::string_view space : kSpaces) {
     const std::size_t at = line.find(space);
     if (at == std::string_view::npos) continue;
     const bool as_blank = at <= text || line[at - 1] == ':' || line[at - 1] == '-' || line[at - 1] == ' ';
-    return found(at, "a no-break space stands here, which looks like a blank; type a blank in its place",
-                 as_blank);
+    return found(at, "this is a no-break space; replace it with a plain space", as_blank);
   }
   for (const std::string_view quote : kQuotes) {
     const std::size_t at = line.find(quote);
     if (at != std::string_view::npos)
-      return found(at, "a curly quote stands here; type a straight one, \" or '", false);
+      return found(at, "this is a curly quote; type a straight one, \" or '", false);
   }
   return std::nullopt;
 }
@@ -71,16 +70,16 @@ std::string Plainly(const YamlFault& fault, std::string_view text) {
   const std::string_view before = line.substr(0, static_cast<std::size_t>(fault.mark.column) - 1);
   if (fault.why == "illegal map value") {
     if (before.find(": ") != std::string_view::npos)
-      return "a second colon with a blank after it; put the text behind the first one in quotes";
-    return "this key does not go with the line above it: that one lacks a colon, or begins in another column";
+      return "the value has a colon followed by a space; put the value in quotes";
+    return "this key does not go with the line above it: that one lacks a colon, or is indented differently";
   }
   if (fault.why == "end of map not found" || fault.why == "end of sequence not found")
-    return "this line begins in another column than those it belongs to";
+    return "this line is indented differently from the others of its block";
   if (fault.why == "end of map flow not found") return "a { is not closed with }";
   if (fault.why == "end of sequence flow not found") return "a [ is not closed with ]";
   if (fault.why == "illegal flow end") return "a } or ] closes nothing";
   if (fault.why == "illegal block entry")
-    return "an entry with - cannot stand here; put it on a line of its own";
+    return "an entry with - is not allowed here; put it on a line of its own";
   if (fault.why == "unknown token") return "a text cannot begin like this; put it in quotes";
   if (fault.why.starts_with("unknown escape character"))
     return "a backslash in double quotes needs another one before it; or use single quotes";

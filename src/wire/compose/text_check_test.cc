@@ -17,20 +17,21 @@ TEST(ComposeText, WhatProgramsDoToAFileIsNamed) {
   };
   const Row rows[] = {
       {"services:\n  a:\n\timage: x\n", "c.yaml:3:1: a tab indents this line"},
-      {"services:\n  a:\n    image:\u00a0x\n", "c.yaml:3:11: a no-break space stands here"},
-      {"services:\n  a:\n    image: x\n    ports:\u00a0\n      - 80:80\n", "c.yaml:4:11: a no-break space"},
-      {"```yaml\nservices: {a: {image: x}}\n```\n", "c.yaml:1:1: ``` is a fence of Markdown"},
-      {"services:\n  a:\n    image: \u201cx\u201d\n", "c.yaml:3:12: a curly quote stands here"},
-      {"services:\n<<<<<<< HEAD\n  a: {image: x}\n", "c.yaml:2:1: a merge of git left this line"},
-      {std::string("services: {a: {image: x}}\n\0", 27), "c.yaml:2:1: a NUL byte stands here"},
-      {"services:\n  a:\n    image:x\n", "services.a: \"image:x\" needs a blank after the colon"},
+      {"services:\n  a:\n    image:\u00a0x\n", "c.yaml:3:11: this is a no-break space"},
+      {"services:\n  a:\n    image: x\n    ports:\u00a0\n      - 80:80\n",
+       "c.yaml:4:11: this is a no-break space"},
+      {"```yaml\nservices: {a: {image: x}}\n```\n", "c.yaml:1:1: ``` is a Markdown fence"},
+      {"services:\n  a:\n    image: \u201cx\u201d\n", "c.yaml:3:12: this is a curly quote"},
+      {"services:\n<<<<<<< HEAD\n  a: {image: x}\n", "c.yaml:2:1: this is a git conflict marker"},
+      {std::string("services: {a: {image: x}}\n\0", 27), "c.yaml:2:1: this is a NUL byte"},
+      {"services:\n  a:\n    image:x\n", "services.a: \"image:x\" needs a space after the colon"},
       {"services:\n  a:\n    image x\n    user: y\n",
        "c.yaml:4:9: this key does not go with the line above it"},
-      {"services:\n  a:\n    image: x\n   user: y\n", "c.yaml:4:4: this line begins in another column"},
-      {"services:\n  a:\n    image: x: y\n", "c.yaml:3:13: a second colon with a blank after it"},
+      {"services:\n  a:\n    image: x\n   user: y\n", "c.yaml:4:4: this line is indented differently"},
+      {"services:\n  a:\n    image: x: y\n", "c.yaml:3:13: the value has a colon followed by a space"},
       {"services:\n  a:\n    image: @x\n", "c.yaml:3:12: a text cannot begin like this; put it in quotes"},
       {"services: {a: {image: x}\n", "a { is not closed with }"},
-      {"a: {image: x}\n", "c.yaml:1:1: the services stand at the top"},
+      {"a: {image: x}\n", "c.yaml:1:1: the services are at the top level"},
   };
   for (const Row& row : rows) EXPECT_THAT(TestProject().Why(row.text), HasSubstr(row.error)) << row.text;
 }

@@ -49,7 +49,7 @@ std::vector<Ulimit> ReadUlimits(Reader& reader, const Spot& spot) {
   std::vector<Ulimit> ulimits;
   for (const auto& [name, entry] : reader.Map(spot)) {
     if (!IsUlimitName(name)) {
-      reader.Problem(entry, fmt::format("is no limit; there are: {}", fmt::join(UlimitNames(), ", ")));
+      reader.Problem(entry, fmt::format("is not a ulimit; there are: {}", fmt::join(UlimitNames(), ", ")));
     } else if (auto ulimit = ReadUlimit(reader, name, entry)) {
       ulimits.push_back(std::move(*ulimit));
     }

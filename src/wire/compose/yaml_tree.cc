@@ -65,7 +65,7 @@ class TreeBuilder : public YAML::EventHandler {
 
   void OnAlias(const YAML::Mark& mark, YAML::anchor_t anchor) override {
     const auto found = anchors_.find(anchor);
-    if (found == anchors_.end()) throw Stop{MarkOf(mark), "the alias stands inside what it refers to"};
+    if (found == anchors_.end()) throw Stop{MarkOf(mark), "the alias is inside what it refers to"};
     AddValue(found->second, MarkOf(mark, file_));
   }
 

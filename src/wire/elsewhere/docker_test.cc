@@ -76,7 +76,7 @@ TEST(Convert, TextsAreReadAsEditorsSaveThem) {
   EXPECT_THAT(of(manifest), HasSubstr("  a:\n    image: b\n"));
   EXPECT_EQ(of(wide), of(manifest));
   EXPECT_EQ(of(windows), of(manifest));
-  EXPECT_EQ(of(std::string("ab\0c", 4)), "standard input is no text");
+  EXPECT_EQ(of(std::string("ab\0c", 4)), "standard input is not a text file");
   EXPECT_THAT(of("services: {}\n"), HasSubstr("deploy takes it as it is"));
 }
 

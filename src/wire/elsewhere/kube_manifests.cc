@@ -1,118 +1,107 @@
 #include "wire/elsewhere/kube_manifests.h"
 
+#include <fmt/format.h>
 #include <yaml-cpp/binary.h>
 
 #include <algorithm>
-
-#include "wire/compose/text_check.h"
+#include <cctype>
 
 namespace hs::elsewhere {
-namespace {
 
-// At lines that begin with `---`. Each part keeps its place in the file by empty lines before it, so that an
-// error names the right one.
-std::vector<std::string> Documents(std::string_view text) {
-  std::vector<std::string> documents(1);
-  std::size_t lines = 0;
-  while (!text.empty()) {
-    const std::string_view line = text.substr(0, text.find('\n'));
-    text.remove_prefix(std::min(text.size(), line.size() + 1));
-    ++lines;
-    if (line.starts_with("---") && line.find_first_not_of(" \t\r", 3) == std::string_view::npos) {
-      documents.emplace_back(lines, '\n');
-    } else {
-      documents.back().append(line).push_back('\n');
-    }
-  }
-  return documents;
-}
-
-bool IsEmpty(std::string_view document) {
-  while (!document.empty()) {
-    const std::string_view line = document.substr(0, document.find('\n'));
-    document.remove_prefix(std::min(document.size(), line.size() + 1));
-    const std::size_t at = line.find_first_not_of(" \t\r");
-    if (at != std::string_view::npos && line[at] != '#') return false;
-  }
-  return true;
-}
-
-std::string FromBase64(std::string text) {
+std::string Datum::Take() const {
+  if (!encoded) return value.Text();
+  std::string text(value.Peek());
   std::erase_if(text, [](char c) { return c == '\n' || c == ' ' || c == '\r'; });
   const std::vector<unsigned char> bytes = YAML::DecodeBase64(text);
+  if (text.size() % 4 == 0 && bytes.empty() == text.empty()) value.Text();  // else it is named
   return {bytes.begin(), bytes.end()};
 }
 
-}  // namespace
-
 Result<Manifests> Manifests::Read(std::span<const UnitText> texts) {
-  Manifests manifests;
-  for (const UnitText& text : texts) {
-    const std::string name = text.path == "-" ? "standard input" : text.path;
-    if (text.text.find("{{") != std::string::npos && text.text.find(".Values") != std::string::npos)
-      return BadInput(name + " is a template of Helm; give what `helm template CHART` prints");
-    for (const std::string& document : Documents(text.text)) {
-      if (IsEmpty(document)) continue;
-      auto tree = compose::ParseText(document, name, 0);
-      if (!tree) return std::unexpected(tree.error());
-      manifests.trees_.push_back(*tree);
-      manifests.Take(Field(tree->get()));
-    }
-    manifests.texts_.push_back(text.text);
+  auto documents = ReadDocuments(texts);
+  if (!documents) return std::unexpected(documents.error());
+  Manifests all;
+  all.documents_ = *std::move(documents);
+  for (const Document& document : all.documents_) all.Take(Field(&document.root), document.place);
+  for (const UnitText& text : texts) all.NoteNames(text.text);
+  for (std::size_t place = 0; place < all.objects_.size(); ++place) {
+    const Object& object = all.objects_[place];
+    const bool secret = object.kind == "Secret";
+    if (!secret && object.kind != "ConfigMap") continue;
+    Data& data = all.data_[place];
+    for (const auto& [part, encoded] :
+         {std::pair{"data", secret}, {"binaryData", true}, {"stringData", false}})
+      for (const auto& [key, value] : object.body[part].Entries()) data[key] = {value, encoded};
   }
-  return manifests;
+  return all;
 }
 
-void Manifests::Take(Field body) {
-  const std::string kind = body["kind"].Text();
-  if (kind.ends_with("List") && body["items"]) {
-    for (const Field& item : body["items"].Items()) Take(item);
+void Manifests::Take(Field body, const std::string& place) {
+  const std::string kind(body["kind"].Peek());
+  if (!body.Items().empty() || (kind.ends_with("List") && body["items"])) {
+    for (const Field& item : (kind.empty() ? body : body["items"]).Items()) Take(item, place);
+    for (const auto& [key, value] : body.Entries())
+      if (key != "apiVersion" && key != "kind" && key != "items" && key != "metadata")
+        left_out_.push_back(fmt::format("{} of the list at {}", key, place));
     return;
   }
+  if (kind.empty()) return left_out_.push_back(fmt::format("what has no kind at {}", place));
   const Field about = body["metadata"];
-  const std::string space = about["namespace"].Text() == "default" ? "" : about["namespace"].Text();
-  const auto holds_it = [&](const Object& object) {
-    return object.kind == kind && object.name == about["name"].Text() && object.space == space;
-  };
+  const std::string_view space = about["namespace"].Peek();
+  Object object{kind, std::string(about["name"].Peek()), std::string(space == "default" ? "" : space), body};
+  if (object.name.empty()) object.name = about["generateName"].Peek();
+  if (about["annotations"]["helm.sh/hook"].Peek().starts_with("test"))
+    return left_out_.push_back(fmt::format("{} {}, a test of Helm", kind, object.name));
+  const auto [known, fresh] = places_.emplace(std::tuple(kind, object.space, object.name), objects_.size());
+  if (fresh) return objects_.push_back(std::move(object));
   // As `kubectl apply` has it, the last one counts.
-  std::erase_if(objects_, holds_it);
-  if (about["annotations"]["helm.sh/hook"].Text().starts_with("test")) return;  // runs when asked
-  if (!kind.empty()) objects_.push_back({kind, about["name"].Text(), space, body});
+  left_out_.push_back(fmt::format("the {} {} before that at {}", kind, object.name, place));
+  objects_[known->second] = std::move(object);
 }
 
-bool Manifests::Mentions(std::string_view words) const {
-  return std::ranges::any_of(texts_,
-                             [words](const std::string& text) { return text.find(words) != text.npos; });
+void Manifests::NoteNames(std::string_view text) {
+  constexpr std::size_t kHostMax = 253, kLabelsMax = 8;
+  const auto in_name = [](char c) {
+    return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '-' || c == '.';
+  };
+  for (auto at = text.begin(); (at = std::find_if(at, text.end(), in_name)) != text.end();) {
+    std::string_view name(at, std::find_if_not(at, text.end(), in_name));
+    at += name.size();
+    if (name.size() > kHostMax) continue;
+    for (std::size_t label = 0; label < kLabelsMax && name.contains('.'); ++label) {
+      if (!names_.contains(name)) names_.emplace(name);
+      name.remove_prefix(name.find('.') + 1);
+    }
+  }
 }
 
-Field Manifests::Find(std::string_view kind, std::string_view name) const {
-  const auto found = std::ranges::find_if(
-      objects_, [&](const Object& object) { return object.kind == kind && object.name == name; });
-  return found == objects_.end() ? Field() : found->body;
+bool Manifests::Mentions(const std::string& name) const {
+  const auto longer = names_.lower_bound(name + ".");
+  return names_.contains(name) || (longer != names_.end() && longer->starts_with(name + "."));
 }
 
-Manifests::Data Manifests::DataOf(std::string_view kind, std::string_view name) const {
-  Data data;
-  const Field object = Find(kind, name);
-  data.known = static_cast<bool>(object);
-  const bool secret = kind == "Secret";
-  for (const auto& [key, value] : object["data"].Entries())
-    data.texts[key] = secret ? FromBase64(value.Text()) : value.Text();
-  for (const auto& [key, value] : object["binaryData"].Entries()) data.texts[key] = FromBase64(value.Text());
-  for (const auto& [key, value] : object["stringData"].Entries()) data.texts[key] = value.Text();
-  return data;
+const Object* Manifests::Find(std::string_view kind, const std::string& space,
+                              const std::string& name) const {
+  const auto found = places_.find({std::string(kind), space, name});
+  return found == places_.end() ? nullptr : &objects_[found->second];
+}
+
+const Manifests::Data* Manifests::DataOf(std::string_view kind, const std::string& space,
+                                         const std::string& name) const {
+  const auto found = places_.find({std::string(kind), space, name});
+  return found == places_.end() ? nullptr : &data_.at(found->second);
 }
 
 bool HoldsManifests(std::string_view text) {
   const auto says = [text](std::string_view key) {
     for (std::size_t at = text.find(key); at != text.npos; at = text.find(key, at + 1)) {
-      const std::size_t line = text.rfind('\n', at) + 1;  // 0 for the first
-      if (text.substr(line, at - line).find_first_not_of(" \t\"{") == text.npos) return true;
+      const std::size_t before = text.substr(0, at).find_last_not_of(" \t\"{-");
+      if (before == text.npos || text[before] == '\n') return true;
     }
     return false;
   };
-  const auto holds = [text](std::string_view words) { return text.find(words) != text.npos; };
-  return (says("apiVersion") && says("kind")) || (holds("\"apiVersion\"") && holds("\"kind\""));
+  return (text.contains("\"apiVersion\"") && text.contains("\"kind\"")) ||
+         (says("apiVersion") && (says("kind") || text.contains(", kind:")));
 }
 
 }  // namespace hs::elsewhere

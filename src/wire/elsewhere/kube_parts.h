@@ -1,6 +1,8 @@
 // What manifests become, part by part.
 #pragma once
 
+#include <map>
+#include <string>
 #include <vector>
 
 #include "wire/elsewhere/kube_manifests.h"
@@ -8,19 +10,23 @@
 
 namespace hs::elsewhere {
 
-// All containers of a Deployment and the like; nothing for other kinds.
-std::vector<Service> ServicesOf(const Object& workload, const Manifests& all, Shared& shared);
-// `pod` is its specification, `container` one of its parts.
-void AddFiles(Service& service, Field pod, Field container, const Manifests& all, Shared& shared);
-// Names, published ports and scaling, which are objects of their own there.
-void AddReach(std::vector<Service>& services, const Manifests& all, Shared& shared);
-// An Ingress, or Traefik's IngressRoute. One that lets only some people in is left out where the doors cannot do the same.
-void AddRoutes(std::vector<Service>& services, const Manifests& all, Shared& shared);
+// All containers of a Deployment and the like; nothing for other kinds. Fails for more pods with names than a stack holds.
+Result<std::vector<Service>> ServicesOf(const Object& workload, const Manifests& all, Shared& shared);
+// `pod` is its specification, `container` one of its parts, `claims` the volumeClaimTemplates of a StatefulSet.
+void AddFiles(Service& service, Field pod, Field container, Field claims, const Manifests& all,
+              Shared& shared);
 
-// What an object Service leads to.
-std::vector<Service*> Behind(std::vector<Service>& services, const Object& object);
-// A port by its number or name; 0: there is none.
+// What each object Service leads to. One that leads to nothing is not there.
+using Backends = std::map<const Object*, std::vector<Service*>>;
+// Names, published ports and scaling, which are objects of their own there.
+Backends AddReach(std::vector<Service>& services, const Manifests& all);
+// An Ingress, or Traefik's IngressRoute.
+void AddRoutes(const Backends& backends, const Manifests& all, Shared& shared);
+
+// A port of its pod by number or name; 0: there is none.
 int PortCalled(const Service& service, const std::string& text);
+// With $(NAME) filled in; $$(NAME) is meant as it stands.
+std::string WithVariables(std::string_view text, const Pairs& environment);
 
 // Fails where a text cannot be read, or where nothing in them runs.
 Result<std::string> ComposeOfManifests(std::span<const UnitText> texts);

@@ -205,6 +205,50 @@ spec:
   EXPECT_FALSE(ServiceOf(Accepted(Ingress(by_name)), "web").http) << "who may come in?";
 }
 
+TEST(Kube, ObjectsAreThoseOfItsOwnNamespace) {
+  const std::string others = R"(apiVersion: v1
+kind: List
+items:
+  - {kind: ConfigMap, metadata: {name: c, namespace: test}, data: {DB: test}}
+  - {kind: ConfigMap, metadata: {name: c, namespace: shop}, data: {DB: shop}}
+  - {kind: Secret, metadata: {name: s, namespace: test}, stringData: {KEY: test}}
+  - {kind: HorizontalPodAutoscaler, metadata: {name: h, namespace: test}, spec: {scaleTargetRef: {name: web}, maxReplicas: 9}}
+)";
+  const ComposeFile file = Accepted(Workload("Deployment", "replicas: 1", R"(
+      containers: [{name: web, image: a, envFrom: [{configMapRef: {name: c}}, {secretRef: {name: s}}]}])") +
+                                    others);
+  EXPECT_THAT(ServiceOf(file, "web").environment, ElementsAre(Pair("DB", "shop")));
+  EXPECT_FALSE(ServiceOf(file, "web").scale);
+}
+
+TEST(Kube, OrderFilesAndChecksStayWhatTheyWere) {
+  const ComposeFile file = Accepted(Workload("Deployment", "replicas: 1", R"(
+      nodeName: box3
+      initContainers: [{name: one, image: a}, {name: two, image: a}]
+      containers:
+        - {name: web, image: a, readinessProbe: {httpGet: {path: /h, port: 8081}}, volumeMounts: [{name: c, mountPath: /k}]}
+      volumes: [{name: c, configMap: {name: c}}])") +
+                                    R"(apiVersion: v1
+kind: ConfigMap
+metadata: {name: c, namespace: shop}
+data: {db_host: one, db.host: "{{ .Values }}"}
+binaryData: {key: MIIBAf/+gA==}
+)");
+  EXPECT_EQ(ServiceOf(file, "web-two").depends_on.at(0).service, "web-one");
+  EXPECT_EQ(ServiceOf(file, "web").container->port, 8081);
+  EXPECT_EQ(ServiceOf(file, "web").constraints, (std::vector<Constraint>{{"node.hostname", "box3", true}}));
+  for (const char* text : {"one", "{{ .Values }}"})
+    EXPECT_THAT(file.contents, Contains(::testing::Field(&ContentSource::text, text)));
+}
+
+TEST(Kube, EachMissingSecretHasItsOwnVariableThatOnlyDeployNeeds) {
+  const ComposeFile file = Accepted(Workload("Deployment", "replicas: 1", R"(
+      containers:
+        - {name: web, image: a, env: [{name: USER, valueFrom: {secretKeyRef: {name: db, key: user}}}]}
+        - {name: mail, image: a, env: [{name: USER, valueFrom: {secretKeyRef: {name: smtp, key: user}}}]})"));
+  EXPECT_THAT(file.missing, ElementsAre(HasSubstr("DB_USER"), HasSubstr("SMTP_USER")));
+}
+
 TEST(Kube, WhatIsNotThereIsNamed) {
   const std::string text = OfManifests(Workload("Deployment", "replicas: 1", R"(
       serviceAccountName: operator
@@ -216,7 +260,8 @@ TEST(Kube, WhatIsNotThereIsNamed) {
           volumeMounts: [{name: v, mountPath: /v}]
       volumes: [{name: v, csi: {driver: x}}])") +
                                        "apiVersion: x/v1\nkind: Certificate\nmetadata: {name: site}\n");
-  EXPECT_THAT(text, HasSubstr("KEY: \"${KEY:?it is key of the Secret gone}\""));
+  EXPECT_THAT(text, HasSubstr("KEY: \"${GONE_KEY}\""));
+  EXPECT_THAT(text, HasSubstr("set GONE_KEY in the shell or in .env: it is key of the Secret gone"));
   EXPECT_THAT(text, HasSubstr("the ConfigMap away, which is not in these files"));
   EXPECT_THAT(text, HasSubstr("# without /v, a volume of the kind csi"));
   EXPECT_THAT(text, HasSubstr("asks the API of Kubernetes finds none"));

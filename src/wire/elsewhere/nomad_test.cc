@@ -68,7 +68,33 @@ TEST(Nomad, ABatchJobRunsAtItsTimes) {
     "Config": {"command": "/bin/report", "args": ["-q"]}}]}]})");
   EXPECT_THAT(text, HasSubstr("command: [/bin/report, \"-q\"]"));
   EXPECT_THAT(text, HasSubstr("x-cron: {schedule: \"0 3 * * *\", time_zone: Europe/Berlin}"));
-  EXPECT_THAT(text, HasSubstr("# was no container"));
+  EXPECT_THAT(text, HasSubstr("# used the driver"));
+}
+
+TEST(Nomad, OlderFormsFoldersAndVariablesAreKeptOrNamed) {
+  const std::string text = OfNomad(
+      R"({"ID": "web", "TaskGroups": [{"Tasks": [{"Driver": "docker", "Env": {"C": "${NOMAD_IP_http}"},
+    "Config": {"image": "a", "port_map": [{"http": 80}], "volumes": ["./local/:/etc/conf.d"], "work_dir": "/srv"},
+    "Resources": {"Networks": [{"ReservedPorts": [{"Label": "http", "Value": 8081}]}]},
+    "Templates": [{"DestPath": "local/a.conf", "EmbeddedTmpl": "a"},
+                  {"DestPath": "e", "Envvars": true, "EmbeddedTmpl": "A = \"x\"\nexport B='y' # z\n"}]}]}]})");
+  const ComposeFile file = TestProject().Read({text});
+  const ServiceSpec& web = ServiceOf(file, "web");
+  EXPECT_THAT(web.environment, ElementsAre(Pair("A", "x"), Pair("B", "y"), Pair("C", "${NOMAD_IP_http}")));
+  EXPECT_THAT(text, HasSubstr("# NOMAD_IP_http stays as text"));
+  EXPECT_THAT(web.mounts, ElementsAre(::testing::Field(&Mount::target, "/etc/conf.d/a.conf")));
+  EXPECT_EQ(web.ports.at(0).target, 80);
+  EXPECT_EQ(web.working_dir, "/srv");
+}
+
+TEST(Nomad, AJobThatWasSwitchedOffDoesNotRun) {
+  const std::string text =
+      OfNomad(R"({"ID": "a", "Periodic": {"Specs": ["0 3 * * *", "0 15 * * *"], "Enabled": false},
+    "TaskGroups": [{"Tasks": [{"Driver": "docker", "Config": {"image": "a"}}]}]})");
+  const ComposeFile file = TestProject().Read({text});
+  EXPECT_EQ(ServiceOf(file, "a").replicas, 0u);
+  EXPECT_THAT(text, HasSubstr("add x-cron: \"0 3 * * *\""));
+  EXPECT_THAT(text, HasSubstr("the further time \"0 15 * * *\""));
 }
 
 TEST(Nomad, ItsOwnLanguageIsReadByItself) {

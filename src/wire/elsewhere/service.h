@@ -2,6 +2,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -18,6 +19,13 @@ struct Port {
   bool udp = false;
 };
 
+// A health check that asks a port.
+struct PortCheck {
+  int port = 0;       // 0: the first one
+  std::string path;   // empty: it only connects
+  std::string times;  // further entries, each behind a comma
+};
+
 // Values are YAML on one line, unless it is said otherwise.
 struct Service {
   std::string name;
@@ -32,6 +40,9 @@ struct Service {
   Pairs lines;
   Pairs environment;  // as it is
   std::vector<Port> ports;
+  std::vector<Port> ports_beside;  // of the containers that share its network
+  int door_port = 0;               // which its routes ask
+  std::optional<PortCheck> check;
   std::vector<std::string> aliases;
   std::vector<std::string> published;
   std::map<int, int> inner_ports;  // as others call it, and in the container
@@ -49,11 +60,26 @@ struct Shared {
   std::map<std::string, std::string> volumes;  // what is below each
   std::map<std::string, std::string> configs;  // texts, as they are
   std::map<std::string, std::string> secrets;  // the same; `kFromCluster`: not known
-  std::set<std::string> left_out;              // kinds and names of objects
+  std::map<std::string, std::string>
+      asked;                       // further secrets, each with the variable of the shell that has it
+  std::set<std::string> left_out;  // what belongs to no service
+  std::size_t bytes = 0;           // of services and their variables, which may repeat the input
+
+  // The name of a volume or a file: `wanted` as far as names allow, and another one for each `identity`.
+  std::string NameFor(const std::string& identity, std::string_view wanted);
+
+ private:
+  std::map<std::string, std::string> names_;  // by identity
+  std::map<std::string, int> uses_;           // how many wanted a name
 };
 inline constexpr std::string_view kFromCluster = "\n(external)";
 
+inline constexpr std::size_t kRepeatedBytesMax = 128 << 20;  // for Shared::bytes
+
+// It has no replicas, and a comment says how it gets its schedule back. `cron` is the value of x-cron.
+void Suspend(Service& service, const std::string& cron);
 // The port that requests and checks go to stands first.
+// It is added if it is not there.
 void PutFirst(Service& service, int port);
 // With several replicas: a container beside the main one, or one that shares a volume with it, binds them all.
 void NameBond(Service& service);

@@ -132,6 +132,7 @@ std::string JobText(const JobSpec& spec) {
       .Number("worker", spec.worker ? 1 : 0);
   if (spec.bundle) out.Text("bundle", spec.bundle.Hex());
   out.Number("by_key", spec.by_key ? 1 : 0).Text("service", spec.service);
+  if (spec.adds) out.Number("adds", 1);
   if (spec.parts > 1) out.Number("parts", spec.parts);
   for (const std::string& variable : spec.environment) out.Text("environment", variable);
   out.Text("image", spec.image.name).Text("start", spec.image.working_dir);
@@ -186,6 +187,7 @@ std::optional<JobSpec> ReadJob(std::string_view bytes) {
                                        {"copies", Into(spec.copies)},
                                        {"worker", Into(spec.worker)},
                                        {"bundle", bundle},
+                                       {"adds", Into(spec.adds)},
                                        {"replaces", Into(spec.replaces)},
                                        {"stamp", Into(spec.stamp)}});
   if (!good || spec.command.empty() || attempts == 0 || over > static_cast<std::uint32_t>(JobOver::kParts))

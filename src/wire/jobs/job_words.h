@@ -1,4 +1,4 @@
-// Jobs as bytes: their definition as it is stored, and what boxes and captains say to each other.
+// Jobs as bytes: their definition as it is stored, and what boxes and coordinators say to each other.
 //
 // What is stored has named fields, so that another release reads it; messages are between boxes of one cluster, which
 // may differ in release too, so they are built the same way. Bytes that are no such thing give nothing.

@@ -9,6 +9,7 @@
 
 #include "core/intent/schedule.h"
 #include "wire/names.h"
+#include "wire/units/accepted.h"
 #include "wire/units/compose_text.h"
 #include "wire/units/plain_service.h"
 
@@ -18,8 +19,7 @@ namespace {
 constexpr std::string_view kHead =
     "# From units and crontabs. Read the comments, try it with `homeostat config`, then `homeostat deploy`.\n"
     "# A program that listens: let it use ${HOST} and ${PORT}, add ports or x-http, and remove its "
-    "healthcheck line.\n"
-    "services:\n";
+    "healthcheck line.\n";
 
 void Line(std::string& out, std::string_view key, std::string_view value) {
   if (!value.empty()) out += fmt::format("    {}: {}\n", key, value);
@@ -32,37 +32,53 @@ void List(std::string& out, std::string_view key, const Pairs& pairs, Print prin
   for (const auto& [first, second] : pairs) out += "      " + print(first, second) + "\n";
 }
 
-void Print(const PlainService& service, std::string& out) {
-  out += fmt::format("  {}:\n", service.name);
-  for (const std::string& note : service.notes) out += fmt::format("    # {}\n", note);
+// The files of secrets by their names in the stack.
+using SecretFiles = std::map<std::string, std::string>;
+
+// Two units may have different credentials of one name.
+std::string SecretLine(const std::string& name, const std::string& path, SecretFiles& secrets) {
+  const std::string wanted = IsWord(name, "_.-", 60) ? name : ServiceNameOf(name);
+  std::string ours = wanted;
+  for (int n = 2; secrets.emplace(ours, path).first->second != path; ++n)
+    ours = fmt::format("{}-{}", wanted, n);
+  return ours == name ? "- " + Quoted(name)
+                      : fmt::format("- {{source: {}, target: {}}}", Quoted(ours), Quoted(name));
+}
+
+void Print(const PlainService& service, SecretFiles& secrets, std::string& out) {
+  out += fmt::format("  {}:\n", Quoted(service.name));
+  for (const std::string& note : service.notes) out += Comment(4, note);
   const std::string command = Quoted(service.command);
-  Line(out, "command", service.shell ? fmt::format("[sh, -c, {}]", command) : command);
+  Line(out, "command", service.shell.empty() ? command : QuotedList({service.shell, "-c", service.command}));
   if (!service.user.empty()) Line(out, "user", Quoted(service.user));
   if (!service.working_dir.empty()) Line(out, "working_dir", Quoted(service.working_dir));
   const auto pair = [](const std::string& name, const std::string& value) {
-    return fmt::format("{}: {}", name, Quoted(value));
+    return fmt::format("{}: {}", QuotedKey(name), Quoted(value));
   };
-  List(out, "env_file", service.variable_files, [](const std::string& path, bool required) {
-    return fmt::format("- {{path: {}, required: {}}}", Quoted(path), required);
-  });
+  if (!service.variable_files.empty()) out += "    env_file:\n";
+  for (const VariableFile& file : service.variable_files)
+    out += fmt::format("      - {{path: {}, required: {}{}}}\n", Quoted(file.path), file.required,
+                       file.raw ? ", format: raw" : "");
   List(out, "environment", service.environment, pair);
   List(out, "ulimits", service.ulimits,
-       [](const std::string& name, const std::string& value) { return name + ": " + value; });
-  for (const auto& [key, value] : service.limits) Line(out, key, value);
+       [](const std::string& name, const std::string& value) { return QuotedKey(name) + ": " + value; });
+  for (const auto& [key, value] : service.limits) Line(out, key, Quoted(value));
   List(out, "volumes", service.directories,
        [](const std::string& name, const std::string& target) { return "- " + Quoted(name + ":" + target); });
-  List(out, "secrets", service.secrets, [](const std::string& name, const auto&) { return "- " + name; });
-  Line(out, "depends_on",
-       service.depends_on.empty() ? "" : fmt::format("[{}]", fmt::join(service.depends_on, ", ")));
+  List(out, "secrets", service.secrets,
+       [&](const std::string& name, const std::string& path) { return SecretLine(name, path, secrets); });
+  Line(out, "depends_on", service.depends_on.empty() ? "" : QuotedList(service.depends_on));
   Line(out, "restart", service.restart);
-  Line(out, "stop_signal", service.stop_signal);
+  if (!service.stop_signal.empty()) Line(out, "stop_signal", Quoted(service.stop_signal));
+  if (service.stopped) Line(out, "deploy", "{replicas: 0}");
   Line(out, "stop_grace_period", service.stop_grace);
   if (service.schedule.empty()) {
     Line(out, "healthcheck", "{disable: true}");
   } else if (service.zone.empty() || service.zone == "UTC" || service.zone == "Etc/UTC") {
-    Line(out, "x-cron", "\"" + service.schedule + "\"");
+    Line(out, "x-cron", Quoted(service.schedule));
   } else {
-    Line(out, "x-cron", fmt::format("{{schedule: \"{}\", time_zone: {}}}", service.schedule, service.zone));
+    Line(out, "x-cron",
+         fmt::format("{{schedule: {}, time_zone: {}}}", Quoted(service.schedule), Quoted(service.zone)));
   }
 }
 
@@ -79,9 +95,10 @@ Result<void> CheckCrontab(const UnitText& crontab, const std::vector<PlainServic
 // worker, worker-2, ...
 void MakeNamesUnique(std::vector<PlainService>& services) {
   std::set<std::string> taken;
+  std::map<std::string, int> further;
   for (PlainService& service : services) {
     const std::string name = service.name;
-    for (int n = 2; !taken.insert(service.name).second; ++n) service.name = fmt::format("{}-{}", name, n);
+    while (!taken.insert(service.name).second) service.name = fmt::format("{}-{}", name, ++further[name] + 1);
   }
 }
 
@@ -99,6 +116,12 @@ bool HoldsUnits(const UnitText& text) {
   return IsUnit(text.path) || (first.starts_with("# /") && IsUnit(first));
 }
 
+void SetVariable(std::vector<std::pair<std::string, std::string>>& variables, const std::string& name,
+                 std::string value) {
+  std::erase_if(variables, [&](const auto& variable) { return variable.first == name; });
+  variables.emplace_back(name, std::move(value));
+}
+
 std::string ServiceNameOf(std::string_view text) {
   std::string name;
   for (const char c : InSmallLetters(std::string(text.substr(0, 60))))
@@ -109,10 +132,11 @@ std::string ServiceNameOf(std::string_view text) {
 }
 
 Result<std::string> ComposeOfUnits(std::span<const UnitText> units, const ConvertOptions& options) {
-  std::vector<PlainService> services = ServicesOfUnits(units, options);
+  std::vector<std::string> left_out;
+  std::vector<PlainService> services = ServicesOfUnits(units, options, left_out);
   for (const UnitText& unit : units) {
     if (HoldsUnits(unit)) continue;
-    std::vector<PlainService> found = ServicesOfCrontab(unit, options);
+    std::vector<PlainService> found = ServicesOfCrontab(unit, options, left_out);
     if (const auto checked = CheckCrontab(unit, found); !checked) return std::unexpected(checked.error());
     std::ranges::move(found, std::back_inserter(services));
   }
@@ -123,18 +147,20 @@ Result<std::string> ComposeOfUnits(std::span<const UnitText> units, const Conver
         "Kubernetes, or what docker inspect prints");
   MakeNamesUnique(services);
   std::string out(kHead);
-  std::map<std::string, std::string> secrets;
+  for (const std::string& what : left_out) out += Comment(0, "Without " + what + ".");
+  out += "services:\n";
+  SecretFiles secrets;
   std::set<std::string> volumes;
   for (const PlainService& service : services) {
-    Print(service, out);
-    secrets.insert(service.secrets.begin(), service.secrets.end());
+    Print(service, secrets, out);
     for (const auto& [name, target] : service.directories) volumes.insert(name);
   }
   if (!volumes.empty()) out += "volumes:\n";
-  for (const std::string& name : volumes) out += fmt::format("  {}: {{}}\n", name);
+  for (const std::string& name : volumes) out += fmt::format("  {}: {{}}\n", Quoted(name));
   if (!secrets.empty()) out += "secrets:\n";
-  for (const auto& [name, path] : secrets) out += fmt::format("  {}: {{file: {}}}\n", name, Quoted(path));
-  return out;
+  for (const auto& [name, path] : secrets)
+    out += fmt::format("  {}: {{file: {}}}\n", Quoted(name), Quoted(path));
+  return MakeAccepted(std::move(out), options);
 }
 
 }  // namespace hs

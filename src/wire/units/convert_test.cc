@@ -8,8 +8,10 @@
 namespace hs {
 namespace {
 
+using ::testing::ElementsAre;
 using ::testing::HasSubstr;
 using ::testing::Not;
+using ::testing::Pair;
 
 const UnitText kShop{"/etc/systemd/system/shop.service", R"([Unit]
 Description=The shop
@@ -87,6 +89,70 @@ TEST(Units, ATimerGivesItsServiceTheTimes) {
   EXPECT_THAT(text, HasSubstr("no number in place of %i"));
   EXPECT_THAT(text, Not(HasSubstr("healthcheck: {")));
   EXPECT_THAT(Converted({{"a.timer", "[Timer]\nOnCalendar=daily\n"}}), HasSubstr("there is no service"));
+}
+
+TEST(Units, AMadeUpLineIsNamedWhereverItStands) {
+  const std::vector<UnitText> units{
+      {"a.service",
+       "[Unit]\nDescription=a\n[Service]\n# /etc/a.conf\nExecStart=/bin/a\n[Install]\nWantedBy=b.target\n"},
+      {"a.timer", "[Timer]\nOnCalendar=daily\n"},
+      {"a.socket", "[Socket]\nListenStream=80\n"},
+      {"b.service.d/more.conf", "[Service]\nUser=b\n"}};
+  for (const char* line : {"MadeUp=1\n", "MadeUp\n", "After=MadeUp.service\n"})
+    for (std::size_t unit = 0; unit < units.size(); ++unit)
+      for (std::size_t at = 0; (at = units[unit].text.find('\n', at)) != std::string::npos; ++at) {
+        std::vector<UnitText> changed = units;
+        changed[unit].text.insert(at + 1, line);
+        EXPECT_THAT(Converted(changed), HasSubstr(line[0] == 'A' ? "After" : "MadeUp")) << changed[unit].text;
+      }
+}
+
+TEST(Units, ProgramsGetTheWordsThatSystemdGaveThem) {
+  const std::pair<const char*, std::vector<std::string>> rows[] = {
+      {"/bin/a \\\n# why\n -b", {"/bin/a", "-b"}},
+      {"/bin/sh -c 'echo $$f $g'", {"/bin/sh", "-c", "echo $f $g"}},
+      {R"(/bin/a "b\"c" d\x41 \; '')", {"/bin/a", "b\"c", "dA", ";", ""}},
+      {"/bin/a b&c * $D e${F}", {"sh", "-c", "exec /bin/a 'b&c' '*' $D e\"${F}\""}},
+      {":/bin/a $B", {"/bin/a", "$B"}},
+      {"@/bin/a name b", {"/bin/a", "b"}},
+      {"-/bin/a ; /bin/b %n", {"sh", "-c", "{ /bin/a || true; } && exec /bin/b a.service"}},
+  };
+  for (const auto& [line, words] : rows) {
+    const ComposeFile file =
+        TestProject().Read({Converted({{"a.service", std::string("[Service]\nExecStart=") + line}})});
+    EXPECT_EQ(ServiceOf(file, "a").command, words) << line;
+  }
+}
+
+TEST(Units, VariablesHaveTheValuesThatSystemdGaveThem) {
+  const UnitText unit{"a.service", R"([Service]
+ExecStart=/bin/a
+Environment=A=0 B=0 PORT=80
+Environment="B={\"b c\"}"
+EnvironmentFile=/a.env)"};
+  for (const auto& [file, value] :
+       {std::pair{"A='x y'\n", "x y"}, {"A=pa$word #1\n", "pa$word #1"}, {"A=\"$x\"\n", "$x"}}) {
+    const std::string text = file;
+    const auto made = ComposeOfUnits({&unit, 1}, {"", {}, [&](const std::string&) { return text; }});
+    ASSERT_TRUE(made);
+    const ComposeFile read = TestProject(TestFiles{{"/a.env", text}}).Read({*made});
+    EXPECT_THAT(ServiceOf(read, "a").environment, ElementsAre(Pair("A", value), Pair("B", "{\"b c\"}")))
+        << *made;
+    EXPECT_THAT(*made, HasSubstr("# PORT: \"80\""));
+  }
+}
+
+TEST(Units, WhatRunsInAnotherWayIsNamed) {
+  const UnitText unit{"a.service", "[Service]\nUser=b\nExecStartPre=+/bin/b\nExecStart=/bin/a\nUMask=0077\n"};
+  const std::string text = Converted({unit, {"a.timer", "[Timer]\nOnCalendar=2027-01-01\n"}});
+  EXPECT_THAT(text, HasSubstr("ran as root; here it runs as b"));
+  EXPECT_THAT(text, HasSubstr("# without UMask\n"));
+  EXPECT_EQ(ServiceOf(TestProject().Read({text}), "a").replicas, 0u) << "it does not run all the time";
+
+  const ComposeFile file =
+      TestProject().Read({Converted({{"copy", "SHELL=/bin/bash\n0 3 * * * root /bin/report\n"}})});
+  EXPECT_EQ(ServiceOf(file, "report").user, "root");
+  EXPECT_THAT(ServiceOf(file, "report").command, ElementsAre("/bin/bash", "-c", "/bin/report"));
 }
 
 TEST(Units, WhatIsNeitherAUnitNorACrontabIsRefused) {

@@ -26,13 +26,14 @@ std::string_view Trim(std::string_view text) {
   return text.substr(0, text.find_last_not_of(" \t\r") + 1);
 }
 
+constexpr std::string_view kWrappers[] = {"sh",     "bash", "/bin/sh", "/bin/bash", "nice",
+                                          "ionice", "env",  "exec",    "python3",   "/usr/bin/python3",
+                                          "perl",   "php",  "ruby"};
+
 // The first program in it that says what it is about: `cd /srv && ./report.sh -v` is a report.
 std::string NameOf(std::string_view command) {
   constexpr std::string_view kPrelude[] = {"cd",     ".",       "source", "[",    "test",
                                            "export", "command", "set",    "umask"};
-  constexpr std::string_view kWrappers[] = {"sh",     "bash", "/bin/sh", "/bin/bash", "nice",
-                                            "ionice", "env",  "exec",    "python3",   "/usr/bin/python3",
-                                            "perl",   "php",  "ruby"};
   const auto among = [](std::string_view word, std::span<const std::string_view> words) {
     return std::ranges::find(words, word) != words.end();
   };
@@ -69,6 +70,8 @@ std::string CommandOf(std::string_view text, PlainService& service) {
 struct Settings {
   std::vector<std::pair<std::string, std::string>> environment;
   std::string zone;
+  std::string shell = "sh";
+  std::string mail;
 };
 
 // NAME = value. False: the line is none.
@@ -82,17 +85,35 @@ bool TakeSetting(std::string_view line, Settings& settings) {
     value = value.substr(1, value.size() - 2);
   if (name == "CRON_TZ") {
     settings.zone = value;
-  } else if (name != "SHELL" && name != "MAILTO" &&
-             name != "MAILFROM") {  // homeostat notify tells of failures
-    std::erase_if(settings.environment, [&](const auto& entry) { return entry.first == name; });
-    settings.environment.emplace_back(name, value);
+  } else if (name == "SHELL") {
+    settings.shell = value == "/bin/sh" ? "sh" : value;
+  } else if (name == "MAILTO") {
+    settings.mail = value;
+  } else if (name != "MAILFROM") {
+    SetVariable(settings.environment, name, std::string(value));
   }
   return true;
 }
 
+// A copy of a file in /etc/cron.d has a user in each line too. `mail -s` is a program, though a user has this name.
+bool BeginsWithUser(std::string_view command, const ConvertOptions& options) {
+  const std::string word(Next(command));
+  const std::string_view next = Next(command);
+  if (next.empty() || std::string_view("-<>|&;").contains(next[0])) return false;
+  return word == "root" || word == "www-data" || (options.home_of && !options.home_of(word).empty());
+}
+
+// `deploy /srv/report` may be a user and a program, or a program and a file.
+bool MayBeginWithUser(std::string_view command) {
+  const std::string_view word = Next(command);
+  return IsWord(word, "_-", 32) && word != "cd" &&
+         std::ranges::find(kWrappers, word) == std::end(kWrappers) && Next(command).starts_with('/');
+}
+
 }  // namespace
 
-std::vector<PlainService> ServicesOfCrontab(const UnitText& crontab, const ConvertOptions& options) {
+std::vector<PlainService> ServicesOfCrontab(const UnitText& crontab, const ConvertOptions& options,
+                                            std::vector<std::string>& left_out) {
   std::vector<PlainService> services;
   Settings settings{{}, options.time_zone};
   const std::string_view path = crontab.path;
@@ -102,6 +123,7 @@ std::vector<PlainService> ServicesOfCrontab(const UnitText& crontab, const Conve
     std::string_view line = Trim(rest.substr(0, rest.find('\n')));
     rest.remove_prefix(std::min(rest.find('\n'), rest.size() - 1) + 1);
     if (line.empty() || line.starts_with('#') || TakeSetting(line, settings)) continue;
+    const std::string_view whole = line;
     PlainService service;
     const std::string_view first = Next(line);
     service.schedule = first;
@@ -110,15 +132,27 @@ std::vector<PlainService> ServicesOfCrontab(const UnitText& crontab, const Conve
       service.user = Next(line);
     } else if (owner != std::string_view::npos) {
       service.user = path.substr(owner + std::string_view("/crontabs/").size());
+    } else if (BeginsWithUser(line, options)) {
+      service.user = Next(line);
+      service.notes.push_back(service.user + " is taken for its user, as in /etc/cron.d");
+    } else if (MayBeginWithUser(line)) {
+      service.notes.emplace_back(
+          "if the first word of its command is a user, as in /etc/cron.d, move it to `user`");
     }
     service.command = CommandOf(Trim(line), service);
-    if (service.command.empty()) continue;
+    if (service.command.empty()) {
+      left_out.push_back(fmt::format("the line `{}` of {}, which has no command", whole, crontab.Name()));
+      continue;
+    }
+    if (!settings.mail.empty())
+      service.notes.push_back(
+          fmt::format("without MAILTO={}: `homeostat notify` tells of failures", settings.mail));
     if (first == "@reboot") {
       service.schedule.clear();
       service.restart = "on-failure";
       service.notes.emplace_back("ran at each start of its box; here once for each version");
     }
-    service.shell = true;
+    service.shell = settings.shell;
     service.name = NameOf(service.command);
     service.zone = settings.zone;
     service.environment = settings.environment;

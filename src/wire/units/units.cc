@@ -7,79 +7,56 @@
 #include <optional>
 #include <set>
 
+#include "wire/compose/dotenv.h"
+#include "wire/names.h"
 #include "wire/units/calendar.h"
 #include "wire/units/plain_service.h"
+#include "wire/units/unit_words.h"
 
 namespace hs {
 namespace {
 
+// A line that is no setting has all its text as the key.
+struct Setting {
+  std::string section;
+  std::string key;
+  std::string value;
+  mutable bool taken = false;  // carried over, or named in a note of its own
+};
 struct Unit {
-  std::string instance;                                       // of worker@3.service
-  std::vector<std::pair<std::string, std::string>> settings;  // key and value, as they come
+  std::string folder;  // of its file, with the last slash
+  std::vector<Setting> settings;
 };
 using Units = std::map<std::string, Unit>;  // by name: shop.service
 
-// Of no meaning here, or done by homeostat in its own way.
-const std::set<std::string_view> kQuiet{"Description",
-                                        "Documentation",
-                                        "Type",
-                                        "WantedBy",
-                                        "RequiredBy",
-                                        "Alias",
-                                        "Before",
-                                        "Conflicts",
-                                        "BindsTo",
-                                        "PartOf",
-                                        "RemainAfterExit",
-                                        "PIDFile",
-                                        "KillMode",
-                                        "RestartSec",
-                                        "StandardOutput",
-                                        "StandardError",
-                                        "StandardInput",
-                                        "SyslogIdentifier",
-                                        "StartLimitBurst",
-                                        "StartLimitInterval",
-                                        "StartLimitIntervalSec",
-                                        "TimeoutStartSec",
-                                        "TimeoutSec",
-                                        "NotifyAccess",
-                                        "DefaultDependencies",
-                                        "Persistent",
-                                        "AccuracySec",
-                                        "RandomizedDelaySec",
-                                        "GuessMainPID",
-                                        "SendSIGKILL",
-                                        "OOMScoreAdjust",
-                                        "StateDirectoryMode",
-                                        "SuccessExitStatus",
-                                        "Also",
-                                        "RestartPreventExitStatus",
-                                        "Delegate",
-                                        "UMask"};
+// Of no meaning here, or done by homeostat in its own way. KEY=VALUE holds for this value only.
+const std::set<std::string_view> kHarmlessSettings{"Description",
+                                                   "Documentation",
+                                                   "WantedBy",
+                                                   "RequiredBy",
+                                                   "Alias",
+                                                   "Also",
+                                                   "DefaultDependencies",
+                                                   "SyslogIdentifier",
+                                                   "PIDFile",
+                                                   "GuessMainPID",
+                                                   "AccuracySec",
+                                                   "Type=simple",
+                                                   "Type=exec",
+                                                   "Type=idle",
+                                                   "KillMode=control-group",
+                                                   "KillMode=mixed",
+                                                   "StandardInput=null",
+                                                   "StandardOutput=journal",
+                                                   "StandardOutput=syslog",
+                                                   "StandardError=journal",
+                                                   "StandardError=syslog",
+                                                   "StandardError=inherit"};
 
 std::string_view Cut(std::string_view text) {
   constexpr std::string_view kAround = " \t\r";
   text.remove_prefix(std::min(text.find_first_not_of(kAround), text.size()));
   return text.substr(0, text.find_last_not_of(kAround) + 1);
-}
-
-std::vector<std::string> WordsOf(std::string_view text) {
-  std::vector<std::string> words;
-  for (std::size_t at = 0; (at = text.find_first_not_of(" \t", at)) != std::string_view::npos;) {
-    std::string& word = words.emplace_back();
-    char quote = 0;
-    for (; at < text.size() && (quote != 0 || (text[at] != ' ' && text[at] != '\t')); ++at) {
-      if (text[at] == quote) {
-        quote = 0;
-      } else if (quote == 0 && (text[at] == '"' || text[at] == '\'')) {
-        quote = text[at];
-      } else {
-        word += text[at];
-      }
-    }
-  }
-  return words;
 }
 
 // /etc/systemd/system/shop.service.d/more.conf belongs to shop.service.
@@ -92,50 +69,93 @@ std::string NameOfUnit(std::string_view path) {
 // A line such as "# /etc/systemd/system/shop.service", which `systemctl cat` prints, begins another unit.
 void ReadUnit(const UnitText& file, Units& units) {
   Unit* unit = &units[NameOfUnit(file.path)];
-  std::string joined;
+  unit->folder = file.path.substr(0, file.path.rfind('/') + 1);
+  std::string section, joined;
+  const auto end_line = [&] {
+    const std::string_view line = joined;
+    const std::size_t equals = line.find('=');
+    if (line.starts_with('[') && line.ends_with(']')) {
+      section = line.substr(1, line.size() - 2);
+    } else if (equals != line.npos) {
+      unit->settings.push_back(
+          {section, std::string(Cut(line.substr(0, equals))), std::string(Cut(line.substr(equals + 1)))});
+    } else if (!Cut(line).empty()) {
+      unit->settings.push_back({section, fmt::format("the line `{}`", line), "?"});
+    }
+    joined.clear();
+  };
   for (std::string_view rest = file.text; !rest.empty();) {
+    const bool first = rest.size() == file.text.size();
     const std::string_view line = Cut(rest.substr(0, rest.find('\n')));
     rest.remove_prefix(std::min(rest.find('\n'), rest.size() - 1) + 1);
-    if (line.starts_with("# /") && IsUnit(line)) unit = &units[NameOfUnit(line.substr(2))];
-    if (joined.empty() && (line.starts_with('#') || line.starts_with(';') || line.starts_with('['))) continue;
-    joined += line;
-    if (joined.ends_with('\\')) {
-      joined.back() = ' ';
-      continue;
+    // Comments name other files too, such as /etc/shop.conf.
+    const bool of_unit = line.contains("/systemd/") && (!line.ends_with(".conf") || line.contains(".d/"));
+    if (line.starts_with("# /") && IsUnit(line) && (of_unit || (first && !IsUnit(file.path)))) {
+      end_line();
+      unit = &units[NameOfUnit(line.substr(2))];
+      section.clear();
     }
-    if (const std::size_t equals = joined.find('='); equals != std::string::npos)
-      unit->settings.emplace_back(Cut(joined.substr(0, equals)),
-                                  Cut(std::string_view(joined).substr(equals + 1)));
-    joined.clear();
+    if (line.starts_with('#') || line.starts_with(';')) continue;
+    joined += line;
+    if ((line.size() - (line.find_last_not_of('\\') + 1)) % 2 == 1) {
+      joined.back() = ' ';
+    } else {
+      end_line();
+    }
   }
+  end_line();
 }
 
-// Of one unit; an empty value forgets those before it.
-std::vector<std::string> All(const Unit& unit, std::string_view key) {
+// The settings of a key that count, without taking them. An empty value forgets those before it.
+std::vector<const Setting*> Find(const Unit& unit, std::string_view section, std::string_view key) {
+  std::vector<const Setting*> found;
+  for (const Setting& setting : unit.settings) {
+    if (setting.key != key || (setting.section != section && !setting.section.empty())) continue;
+    found.push_back(&setting);
+    if (!setting.value.empty()) continue;
+    for (const Setting* forgotten : found) forgotten->taken = true;
+    found.clear();
+  }
+  return found;
+}
+
+std::vector<std::string> Take(const Unit& unit, std::string_view section, std::string_view key) {
   std::vector<std::string> values;
-  for (const auto& [name, value] : unit.settings) {
-    if (name != key) continue;
-    if (value.empty()) {
-      values.clear();
-    } else {
-      values.push_back(value);
-    }
+  for (const Setting* setting : Find(unit, section, key)) {
+    setting->taken = true;
+    values.push_back(setting->value);
   }
   return values;
+}
+
+// The keys that are neither taken nor harmless.
+std::set<std::string> UntakenKeys(const Unit& unit) {
+  std::set<std::string> keys;
+  for (const Setting& setting : unit.settings) {
+    const bool harmless = kHarmlessSettings.contains(setting.key) ||
+                          kHarmlessSettings.contains(setting.key + "=" + setting.value);
+    if (!setting.taken && !harmless) keys.insert(setting.key);
+  }
+  return keys;
+}
+
+std::string NameOfService(const std::string& unit) {
+  return ServiceNameOf(unit.substr(0, unit.find_first_of("@.")));
 }
 
 class UnitReader {
  public:
   UnitReader(const std::string& name, const Unit& unit, const ConvertOptions& options)
-      : unit_(unit), options_(options) {
-    service_.name = ServiceNameOf(name.substr(0, name.find_first_of("@.")));
+      : name_(name), unit_(unit), options_(options) {
+    service_.name = NameOfService(name);
     const std::size_t at = name.find('@');
     if (at != std::string::npos) instance_ = name.substr(at + 1, name.rfind('.') - at - 1);
     if (at != std::string::npos && instance_.empty())
       service_.notes.emplace_back("is started once; for several instances add deploy: {replicas: N}");
   }
 
-  PlainService Read(const std::set<std::string>& others) {
+  // `others`: the names of the services of all units.
+  PlainService Read(const std::map<std::string, std::string>& others) {
     service_.user = Last("User");
     if (const std::string group = Last("Group"); !group.empty()) service_.user += ":" + group;
     if (service_.user.starts_with(':')) service_.user.insert(0, "root");
@@ -145,8 +165,8 @@ class UnitReader {
     Life();
     Limits();
     for (const char* key : {"Requires", "Wants", "After"}) {
-      for (const std::string& value : All(unit_, key)) {
-        for (const std::string& other : WordsOf(value)) DependOn(other, others);
+      for (const std::string& value : Take(unit_, "Unit", key)) {
+        for (const UnitWord& other : WordsOfSetting(value)) DependOn(key, other.text, others);
       }
     }
     NameTheRest();
@@ -154,14 +174,17 @@ class UnitReader {
   }
 
  private:
-  std::string Last(const char* key) {
-    seen_.insert(key);
-    const auto values = All(unit_, key);
+  std::string Last(std::string_view key) {
+    const auto values = Take(unit_, "Service", key);
     return values.empty() ? "" : Filled(values.back());
   }
-  std::vector<std::string> Each(const char* key) {
-    seen_.insert(key);
-    std::vector<std::string> values = All(unit_, key);
+  // Takes the key only if its last value is this one.
+  bool Is(std::string_view key, std::string_view value) {
+    const auto found = Find(unit_, "Service", key);
+    return !found.empty() && found.back()->value == value && Last(key) == value;
+  }
+  std::vector<std::string> Each(std::string_view key) {
+    std::vector<std::string> values = Take(unit_, "Service", key);
     for (std::string& value : values) value = Filled(value);
     return values;
   }
@@ -179,9 +202,13 @@ class UnitReader {
           filled += '%';
           break;
         case 'n':
+          filled += name_;
+          break;
         case 'N':
+          filled += name_.substr(0, name_.rfind('.'));
+          break;
         case 'p':
-          filled += service_.name;
+          filled += name_.substr(0, std::min(name_.find('@'), name_.rfind('.')));
           break;
         case 'i':
         case 'I':
@@ -214,60 +241,82 @@ class UnitReader {
     return filled;
   }
 
-  // Without what stands in front of a command: - ignores its failure, + and ! change its rights.
-  static std::string Program(std::string_view command, bool& may_fail) {
-    while (!command.empty() && std::string_view("-+!@:|").find(command[0]) != std::string_view::npos) {
-      may_fail |= command[0] == '-';
-      command.remove_prefix(1);
+  void NotePrefixes(std::string_view key, const UnitCommand& command, bool last) {
+    for (const char prefix : command.prefixes) {
+      if ((prefix == '+' || prefix == '!') && !service_.user.empty()) {
+        service_.notes.push_back(
+            fmt::format("{}={}{} ran as root; here it runs as {}", key, prefix, command.text, service_.user));
+      } else if (prefix == '@' || prefix == '|' || (prefix == '-' && last)) {
+        left_out_.insert(fmt::format("the {} of {}", prefix, key));
+      }
     }
-    return std::string(Cut(command));
   }
 
   void Command() {
-    std::vector<std::string> main = Each("ExecStart");
-    std::string text;
-    for (const std::string& before : Each("ExecStartPre")) {
-      bool may_fail = false;
-      const std::string program = Program(before, may_fail);
-      text += may_fail ? fmt::format("{{ {} || true; }} && ", program) : program + " && ";
+    std::vector<std::pair<std::string_view, UnitCommand>> commands;
+    for (const std::string_view key : {"ExecStartPre", "ExecStart"})
+      for (const std::string& value : Each(key))
+        for (UnitCommand& command : CommandsOfSetting(value)) commands.emplace_back(key, std::move(command));
+    for (const auto& [key, command] : commands) {
+      const bool last = &command == &commands.back().second;
+      NotePrefixes(key, command, last);
+      // systemd fills in variables; without a shell nothing else does.
+      if (!last || command.has_variables) service_.shell = "sh";
+      if (last) {
+        service_.command += (service_.shell.empty() ? "" : "exec ") + command.text;
+      } else {
+        service_.command += command.prefixes.contains('-')
+                                ? fmt::format("{{ {} || true; }} && ", command.text)
+                                : command.text + " && ";
+      }
     }
-    for (std::size_t i = 0; i < main.size(); ++i) {
-      bool may_fail = false;
-      const std::string program = Program(main[i], may_fail);
-      text += i + 1 < main.size() ? program + " && " : (text.empty() ? "" : "exec ") + program;
+  }
+
+  // systemd reads such a file in another way than Compose, and its variables go before those of Environment.
+  void VariablesFrom(const std::string& path, bool required) {
+    auto text = options_.read ? options_.read(path) : std::nullopt;
+    if (!text && options_.read && !path.starts_with('/')) text = options_.read(unit_.folder + path);
+    if (!text || !IsText(*text, text->size())) {
+      service_.notes.push_back(
+          path + " cannot be read now. In it, $ begins a variable here, and `environment` goes before it");
+      return service_.variable_files.push_back({path, required});
     }
-    // systemd fills in variables; without a shell nothing else does. ${HOMEOSTAT_NODE} is filled in anyway.
-    service_.shell = text.find('$') != std::string::npos || text.find(" && ") != std::string::npos;
-    if (service_.shell && text.find(" && ") == std::string::npos) text.insert(0, "exec ");
-    service_.command = text;
+    const std::map<std::string, std::string> variables = VariablesOfFile(*text);
+    std::erase_if(service_.environment,
+                  [&](const auto& variable) { return variables.contains(variable.first); });
+    for (const bool raw : {false, true}) {
+      const auto ours = compose::ParseDotenv(*text, {}, {.raw = raw});
+      if (ours && *ours == variables) return service_.variable_files.push_back({path, required, raw});
+    }
+    service_.notes.push_back(
+        fmt::format("the variables of {} stand here, since env_file would read it in another way", path));
+    service_.environment.insert(service_.environment.end(), variables.begin(), variables.end());
   }
 
   void Variables() {
     for (const std::string& line : Each("Environment")) {
-      for (const std::string& word : WordsOf(line)) {
-        const std::size_t equals = word.find('=');
-        if (equals != std::string::npos)
-          service_.environment.emplace_back(word.substr(0, equals), word.substr(equals + 1));
+      for (const UnitWord& word : WordsOfSetting(line)) {
+        const std::size_t equals = word.text.find('=');
+        if (equals == std::string::npos) {
+          left_out_.insert(fmt::format("`{}` of Environment", word.text));
+        } else {
+          SetVariable(service_.environment, word.text.substr(0, equals), word.text.substr(equals + 1));
+        }
       }
     }
-    for (const std::string& path : Each("EnvironmentFile")) {
-      const bool may_lack = path.starts_with('-');
-      service_.variable_files.emplace_back(path.substr(may_lack), !may_lack);
-    }
+    for (const std::string& path : Each("EnvironmentFile"))
+      VariablesFrom(path.substr(path.starts_with('-') ? 1 : 0), !path.starts_with('-'));
     const std::string user = service_.user.substr(0, service_.user.find(':'));
     const std::string home = options_.home_of && !user.empty() ? options_.home_of(user) : "";
     const auto given = [](const auto& entry) { return entry.first == "HOME"; };
     if (!home.empty() && std::ranges::none_of(service_.environment, given))
       service_.environment.emplace_back("HOME", home);
-    for (const char* key : {"LoadCredential", "LoadCredentialEncrypted"}) {
-      for (const std::string& value : Each(key)) {
-        const std::string name = value.substr(0, value.find(':'));  // the program asks for it by this name
-        const std::size_t colon = value.find(':');
-        service_.secrets.emplace_back(name,
-                                      colon == std::string::npos ? "./" + name : value.substr(colon + 1));
-      }
+    for (const std::string& value : Each("LoadCredential")) {
+      const std::size_t colon = value.find(':');
+      const std::string name = value.substr(0, colon);  // the program asks for it by this name
+      SetVariable(service_.secrets, name, colon == std::string::npos ? "./" + name : value.substr(colon + 1));
     }
-    if (!service_.secrets.empty()) service_.environment.emplace_back("CREDENTIALS_DIRECTORY", "/run/secrets");
+    if (!service_.secrets.empty()) SetVariable(service_.environment, "CREDENTIALS_DIRECTORY", "/run/secrets");
   }
 
   void Files() {
@@ -279,8 +328,8 @@ class UnitReader {
                                     {"CacheDirectory", "/var/cache/"},
                                     {"LogsDirectory", "/var/log/"}}) {
       for (const std::string& value : Each(key)) {
-        for (const std::string& name : WordsOf(value)) {
-          const std::string target = base + name;
+        for (const UnitWord& name : WordsOfSetting(value)) {
+          const std::string target = base + name.text;
           service_.directories.emplace_back(ServiceNameOf(std::string_view(target).substr(5)), target);
           service_.notes.push_back(fmt::format(
               "{0} becomes a volume, which begins empty: homeostat volume import takes its files along",
@@ -294,25 +343,37 @@ class UnitReader {
   }
 
   void Life() {
-    const std::string restart = Last("Restart");
-    const bool ends = Last("Type") == "oneshot";
-    if (Last("Type") == "forking")
+    if (Is("Type", "forking"))
       service_.notes.emplace_back(
           "goes to the background: give it the option that keeps it in the foreground");
-    if (ends || restart.starts_with("on-")) service_.restart = "on-failure";
-    if (restart == "always") service_.restart = "always";
+    if (Is("Restart", "no")) service_.restart = "\"no\"";
+    if (Is("Type", "oneshot") || Is("Restart", "on-failure")) service_.restart = "on-failure";
+    if (Is("Restart", "always")) service_.restart = "always";
+    // on-abort and the like are near to it, and are named.
+    if (const auto said = Find(unit_, "Service", "Restart");
+        !said.empty() && said.back()->value.starts_with("on-"))
+      service_.restart = "on-failure";
     service_.stop_signal = Last("KillSignal");
-    const std::string grace = Last("TimeoutStopSec");
-    if (const auto seconds = SecondsOfSpan(grace)) service_.stop_grace = SpanText(*seconds);
-    for (const auto& [key, value] : unit_.settings) {
-      if (!key.starts_with("Limit") || value.empty()) continue;
-      seen_.insert(key);
-      std::string name = key.substr(5);
-      std::ranges::transform(name, name.begin(), [](char c) { return static_cast<char>(c | 0x20); });
+    // TimeoutSec also limits the start, which has no counterpart.
+    for (const std::string_view key : {"TimeoutSec", "TimeoutStopSec"}) {
+      const auto said = Find(unit_, "Service", key);
+      const auto seconds = said.empty() ? std::nullopt : SecondsOfSpan(said.back()->value);
+      if (!seconds || *seconds == 0) continue;  // 0 is for ever
+      service_.stop_grace = SpanText(*seconds);
+      if (key == "TimeoutStopSec") Last(key);
+    }
+    for (const std::string_view limit : UlimitNames()) {
+      const std::string name(limit);
+      std::string key = "Limit";
+      for (const char c : name) key += static_cast<char>(c & ~0x20);
+      const std::string value = Last(key);
+      if (value.empty()) continue;
       const std::size_t colon = value.find(':');
       const auto amount = [](std::string text) { return text == "infinity" ? "-1" : text; };
-      if (value.find_first_not_of("0123456789:") != std::string::npos &&
-          value.find("infinity") == std::string::npos) {
+      const auto is_number = [](const std::string& text) {
+        return text == "infinity" || (!text.empty() && text.find_first_not_of("0123456789") == text.npos);
+      };
+      if (!is_number(value.substr(0, colon)) || !is_number(value.substr(colon + 1))) {
         left_out_.insert(key);
       } else if (colon == std::string::npos) {
         service_.ulimits.emplace_back(name, amount(value));
@@ -336,78 +397,96 @@ class UnitReader {
     }
     const std::string quota = Last("CPUQuota");
     const int percent = std::atoi(quota.c_str());
+    if (percent <= 0 && !quota.empty()) left_out_.insert("CPUQuota");
     if (percent > 0)
       service_.limits.emplace_back("cpus", fmt::format("{}.{:02}", percent / 100, percent % 100));
   }
 
-  void DependOn(const std::string& other, const std::set<std::string>& others) {
-    if (!others.contains(other)) return;
-    const std::string name = ServiceNameOf(other.substr(0, other.find_first_of("@.")));
-    if (name != service_.name && std::ranges::find(service_.depends_on, name) == service_.depends_on.end())
-      service_.depends_on.push_back(name);
+  // A target is a stage of the box's start, which has ended when a service starts here.
+  void DependOn(std::string_view key, const std::string& other,
+                const std::map<std::string, std::string>& others) {
+    const auto found = others.find(other);
+    if (found == others.end()) {
+      if (!other.ends_with(".target")) left_out_.insert(fmt::format("{}={}", key, other));
+    } else if (other != name_ && std::ranges::count(service_.depends_on, found->second) == 0) {
+      service_.depends_on.push_back(found->second);
+    }
   }
 
   void NameTheRest() {
-    for (const auto& [key, value] : unit_.settings) {
-      const bool known = seen_.contains(key) || kQuiet.contains(key) || key == "Requires" || key == "Wants" ||
-                         key == "After";
-      if (!known && !value.empty()) left_out_.insert(key);
-    }
+    left_out_.merge(UntakenKeys(unit_));
     if (uses_instance_ && instance_.empty())
       service_.notes.emplace_back("has no number in place of %i, since replicas have none");
     if (!left_out_.empty()) service_.notes.push_back(fmt::format("without {}", fmt::join(left_out_, ", ")));
   }
 
+  const std::string& name_;
   const Unit& unit_;
   const ConvertOptions& options_;
   PlainService service_;
   std::string instance_;
   bool uses_instance_ = false;
-  std::set<std::string> seen_;
   std::set<std::string> left_out_;
 };
 
-// What starts the service from time to time.
+// What starts the service from time to time. x-cron has one time: the first one that it can say.
 void SetTime(const std::string& timer, const Unit& unit, const ConvertOptions& options,
              PlainService& service) {
-  const auto calendars = All(unit, "OnCalendar");
-  if (!calendars.empty()) {
-    if (const auto time = CronOfCalendar(calendars.front())) {
-      service.schedule = time->schedule;
-      service.zone = time->zone.empty() ? options.time_zone : time->zone;
+  std::set<std::string> left_out;
+  for (const std::string_view key : {"OnCalendar", "OnUnitActiveSec", "OnUnitInactiveSec"}) {
+    for (const std::string& value : Take(unit, "Timer", key)) {
+      const auto time = key == "OnCalendar" ? CronOfCalendar(value) : std::nullopt;
+      const auto seconds = key == "OnCalendar" ? std::nullopt : SecondsOfSpan(value);
+      if (!service.schedule.empty() || (!time && !seconds)) {
+        left_out.insert(fmt::format("{}={}", key, value));
+      } else if (time) {
+        service.schedule = time->schedule;
+        service.zone = time->zone.empty() ? options.time_zone : time->zone;
+      } else {
+        service.schedule = "@every " + SpanText(*seconds);
+      }
     }
   }
-  for (const char* key : {"OnUnitActiveSec", "OnUnitInactiveSec"}) {
-    const auto spans = All(unit, key);
-    const auto seconds = spans.empty() ? std::nullopt : SecondsOfSpan(spans.back());
-    if (seconds && service.schedule.empty()) service.schedule = "@every " + SpanText(*seconds);
-  }
-  if (service.schedule.empty() || calendars.size() > 1)
-    service.notes.push_back(fmt::format("not all times of {} are here: see x-cron", timer));
+  left_out.merge(UntakenKeys(unit));
+  if (!left_out.empty())
+    service.notes.push_back(fmt::format("without {} of {}", fmt::join(left_out, ", "), timer));
+  service.stopped = service.schedule.empty();
+  if (service.stopped)
+    service.notes.emplace_back("does not run: put its times into x-cron, and remove `deploy`");
   service.restart.clear();
 }
 
 }  // namespace
 
-std::vector<PlainService> ServicesOfUnits(std::span<const UnitText> texts, const ConvertOptions& options) {
+std::vector<PlainService> ServicesOfUnits(std::span<const UnitText> texts, const ConvertOptions& options,
+                                          std::vector<std::string>& left_out) {
   Units units;
   for (const UnitText& text : texts) {
     if (HoldsUnits(text)) ReadUnit(text, units);
   }
-  std::set<std::string> names;
+  std::map<std::string, std::string> names;  // of services, by their units
+  std::map<std::string, int> uses;
   for (const auto& [name, unit] : units) {
-    if (name.ends_with(".service") && !All(unit, "ExecStart").empty()) names.insert(name);
+    if (!name.ends_with(".service") || Find(unit, "Service", "ExecStart").empty()) continue;
+    const std::string wanted = NameOfService(name);
+    const int use = ++uses[wanted];
+    names[name] = use == 1 ? wanted : fmt::format("{}-{}", wanted, use);
   }
   std::vector<PlainService> services;
-  for (const std::string& name : names) {
-    PlainService& service = services.emplace_back(UnitReader(name, units.at(name), options).Read(names));
-    for (const auto& [timer, unit] : units) {
-      if (!timer.ends_with(".timer")) continue;
-      const auto started = All(unit, "Unit");
-      const std::string target =
-          started.empty() ? timer.substr(0, timer.size() - std::string_view(".timer").size()) + ".service"
-                          : started.back();
-      if (target == name) SetTime(timer, unit, options, service);
+  std::map<std::string, std::size_t> places;  // in `services`, by unit
+  for (const auto& [name, ours] : names) {
+    places[name] = services.size();
+    services.emplace_back(UnitReader(name, units.at(name), options).Read(names)).name = ours;
+  }
+  for (const auto& [name, unit] : units) {
+    if (names.contains(name) || unit.settings.empty()) continue;
+    const auto started = Take(unit, "Timer", "Unit");
+    const auto place =
+        places.find(started.empty() ? name.substr(0, name.rfind('.')) + ".service" : started.back());
+    if (name.ends_with(".timer") && place != places.end()) {
+      SetTime(name, unit, options, services[place->second]);
+    } else {
+      left_out.push_back(fmt::format("{} ({})", name, fmt::join(UntakenKeys(unit), ", ")));
     }
   }
   return services;

@@ -1,7 +1,10 @@
 #include <errno.h>
 #include <linux/capability.h>
+#include <sched.h>
+#include <sys/mount.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -24,6 +27,22 @@ bool KeepOnly() {
 }
 
 }  // namespace
+
+Result<void> MountOnLayers(const std::filesystem::path& target, const std::vector<std::string>& below) {
+  if (below.empty()) return {};
+  const std::string upper = target.filename();
+  const std::string work = upper + kLayerWorkSuffix;
+  // With an index, `target` would depend on the work directory. userxattr rules out all else that it could depend on.
+  std::string options = "userxattr,index=off,upperdir=" + upper + ",workdir=" + work + ",lowerdir=";
+  for (auto at = below.rbegin(); at != below.rend(); ++at) options += (at == below.rbegin() ? "" : ":") + *at;
+  const bool done = unshare(CLONE_NEWNS) == 0 &&
+                    mount(nullptr, "/", nullptr, MS_REC | MS_SLAVE, nullptr) == 0 &&
+                    chdir(target.parent_path().c_str()) == 0 && mkdir(work.c_str(), 0700) == 0 &&
+                    mount("overlay", upper.c_str(), "overlay", MS_NODEV | MS_NOEXEC, options.c_str()) == 0;
+  if (!done)
+    return Fail(Reaction::kRetryLater, std::string("stacking the lower layers: ") + std::strerror(errno));
+  return {};
+}
 
 Result<void> ConfineTo(const std::filesystem::path& target, std::uint64_t cpu_seconds_max) {
   const rlimit cpu{cpu_seconds_max, cpu_seconds_max};

@@ -4,18 +4,24 @@
 #include <archive_entry.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 #include <sys/xattr.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstring>
-#include <memory>
+#include <map>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "runtime/bundle/archive/copy_data.h"
+#include "runtime/bundle/archive/layer_needs.h"
+#include "runtime/bundle/archive/layer_paths.h"
+#include "runtime/bundle/archive/layer_reader.h"
 #include "wire/names.h"
 
 namespace hs::bundle {
@@ -25,213 +31,308 @@ namespace fs = std::filesystem;
 
 constexpr std::string_view kGone = ".wh.";
 constexpr std::string_view kOpaque = ".wh..wh..opq";
+constexpr std::string_view kOfOtherDrivers = ".wh..wh.";
+constexpr std::int64_t kOwnerMax = 0xfffffffe;  // chown(2) takes the next for "as it is"
 
-struct FreeLayerReader {
-  void operator()(archive* reader) const { archive_read_free(reader); }
+// What an entry asks for.
+struct LayerChange {
+  enum class Kind { kNothing, kFolder, kFile, kHardLink, kDevice, kWhiteout, kOpaqueFolder };
+  Kind kind = Kind::kNothing;
+  std::string path = {};    // of a whiteout: what it hides
+  std::string target = {};  // of a hard link
 };
 
-struct Times {
-  std::string name;
-  timespec times[2];
-};
+std::unexpected<Error> RefuseEntry(const std::string& name, const std::string& why) {
+  return BadInput("the layer's entry \"" + CleanText(name, 256) + "\" " + why);
+}
 
-// In one normal form, relative to the root: a/b/c; "." is the root. Empty: it leads upwards.
-std::string NormalName(const char* raw) {
-  std::string name;
-  for (const fs::path& part : fs::path(raw != nullptr ? raw : "")) {
-    if (part == "..") return {};
-    if (part.empty() || part == "." || part == "/") continue;
-    name += (name.empty() ? "" : "/") + part.string();
+std::unexpected<Error> EntryFailed(const std::string& path, int error) {
+  if (error == ENAMETOOLONG) return RefuseEntry(path, "has a name that is too long");
+  return Fail(Reaction::kRetryLater, CleanText(path, 256) + ": " + std::strerror(error));
+}
+
+Result<LayerChange> ChangeOf(archive_entry* entry) {
+  using enum LayerChange::Kind;
+  const char* raw = archive_entry_pathname(entry);
+  const auto path = PathOfEntry(raw);
+  if (!path) return RefuseEntry(raw, "leads out of the layer");
+  if (path->size() >= PATH_MAX) return EntryFailed(*path, ENAMETOOLONG);
+  const std::string last = fs::path(*path).filename();
+  const auto type = archive_entry_filetype(entry);
+  if (last == kOpaque) return LayerChange{kOpaqueFolder, ParentOf(*path)};
+  if (last.starts_with(kOfOtherDrivers)) return LayerChange{};
+  if (last.starts_with(kGone)) {
+    const std::string hidden = last.substr(kGone.size());
+    if (hidden.empty() || hidden == "." || hidden == "..")
+      return RefuseEntry(raw, "is a whiteout of no file");
+    return LayerChange{kWhiteout, PathIn(ParentOf(*path), hidden)};
   }
-  return name.empty() ? "." : name;
+  if (path->empty()) return LayerChange{};  // a container's root is that of its own layer
+  if (const char* linked = archive_entry_hardlink(entry); linked != nullptr) {
+    const auto target = PathOfEntry(linked);
+    if (!target) return RefuseEntry(linked, "is linked, and leads out of the layer");
+    return LayerChange{kHardLink, *path, *target};
+  }
+  if (type == AE_IFCHR || type == AE_IFBLK) return LayerChange{kDevice, *path};
+  return LayerChange{type == AE_IFDIR ? kFolder : kFile, *path};
+}
+
+void AddNeeds(const LayerChange& change, LayerNeeds& needs) {
+  switch (change.kind) {
+    case LayerChange::Kind::kNothing:
+      return;
+    case LayerChange::Kind::kFolder:
+      return needs.Add(change.path, LayerNeeds::Entry::kFolder);
+    case LayerChange::Kind::kFile:
+      return needs.Add(change.path, LayerNeeds::Entry::kFile);
+    case LayerChange::Kind::kHardLink:
+      return needs.AddHardLink(change.path, change.target);
+    case LayerChange::Kind::kDevice:
+      return needs.Add(change.path, LayerNeeds::Entry::kDevice);
+    case LayerChange::Kind::kWhiteout:
+      return needs.Add(change.path, LayerNeeds::Entry::kWhiteout);
+    case LayerChange::Kind::kOpaqueFolder:
+      return needs.AddOpaque(change.path);
+  }
+}
+
+bool IsKeptAttribute(std::string_view key) {
+  return key == "security.capability" || (key.starts_with("user.") && !key.starts_with("user.overlay."));
 }
 
 class LayerUnpacker {
  public:
-  explicit LayerUnpacker(const LayerLimits& limits) : limits_(limits) {
+  LayerUnpacker(LayerTask::Kind kind, const LayerLimits& limits) : kind_(kind), limits_(limits) {
     std::error_code unknown;
     if (limits_.bytes == 0) limits_.bytes = fs::space(".", unknown).available;
   }
 
-  Result<void> Run(int fd) {
-    reader_.reset(archive_read_new());
-    const bool ready = reader_ && archive_read_support_format_tar(reader_.get()) == ARCHIVE_OK &&
-                       archive_read_support_filter_gzip(reader_.get()) == ARCHIVE_OK &&
-                       archive_read_support_filter_zstd(reader_.get()) == ARCHIVE_OK &&
-                       archive_read_open_fd(reader_.get(), fd, 256 << 10) == ARCHIVE_OK;
-    if (!ready) return Broken();
+  Result<void> Run(int fd, int needs_fd) {
+    umask(022);
+    if (auto opened = reader_.Open(fd); !opened) return opened;
+    LayerNeeds needs;
     for (std::uint64_t entries = 0;; ++entries) {
-      archive_entry* entry = nullptr;
-      const int status = archive_read_next_header(reader_.get(), &entry);
-      if (status == ARCHIVE_EOF) break;
-      if (status != ARCHIVE_OK && status != ARCHIVE_WARN) return Broken();
+      const auto entry = reader_.Next();
+      if (!entry) return std::unexpected(entry.error());
+      if (*entry == nullptr) break;
       if (entries >= limits_.entries)
         return BadInput("the layer has more than " + std::to_string(limits_.entries) + " entries");
-      if (auto done = Take(entry); !done) return done;
+      const auto change = ChangeOf(*entry);
+      if (!change) return std::unexpected(change.error());
+      if (needs_fd >= 0) AddNeeds(*change, needs);
+      if (needs.NeedsLowerLayers()) break;
+      if (kind_ == LayerTask::Kind::kNeedsOnly) continue;
+      if (auto done = Apply(*entry, *change); !done) return done;
     }
+    if (needs_fd >= 0) {
+      const std::string records = needs.Records();
+      errno = ENOSPC;  // a short write sets none
+      if (write(needs_fd, records.data(), records.size()) != static_cast<ssize_t>(records.size()) ||
+          fsync(needs_fd) != 0)
+        return EntryFailed("the layer's needs", errno);
+    }
+    if (kind_ == LayerTask::Kind::kNeedsOnly || needs.NeedsLowerLayers()) return {};
     return Finish();
   }
 
  private:
-  Result<void> Take(archive_entry* entry) {
-    const char* raw = archive_entry_pathname(entry);
-    const std::string name = NormalName(raw);
-    if (name.empty()) return Refuse(raw, "leads out of the layer");
-    const fs::path path(name);
-    const std::string last = path.filename();
-    const auto type = archive_entry_filetype(entry);
-    if (type == AE_IFCHR || type == AE_IFBLK) return {};
-    if (!path.parent_path().empty()) {
-      if (auto made = MakeParents(path.parent_path()); !made) return made;
+  Result<void> Apply(archive_entry* entry, const LayerChange& change) {
+    using enum LayerChange::Kind;
+    if (change.kind == kNothing) return {};
+    if (change.kind == kWhiteout || change.kind == kOpaqueFolder)
+      return kind_ == LayerTask::Kind::kOnTop ? RemoveHidden(change) : MarkHidden(change);
+    const auto parent = MakeRealFolder(ParentOf(change.path));
+    if (!parent) return EntryFailed(change.path, errno);
+    const std::string path = PathIn(*parent, fs::path(change.path).filename());
+    if (kind_ == LayerTask::Kind::kOnTop) {
+      for (std::string at = path; !at.empty() && own_.insert(at).second;) at = ParentOf(at);
     }
-    if (last == kOpaque) return HideBelow(path.parent_path().empty() ? fs::path(".") : path.parent_path());
-    if (last.starts_with(".wh..wh.")) return {};  // notes of other drivers
-    if (last.starts_with(kGone)) return Hide(path.parent_path() / last.substr(kGone.size()));
-    if (name != "." && !(type == AE_IFDIR && IsDirectory(name))) {
-      // Said twice: the later one holds.
-      std::error_code error;
-      fs::remove_all(path, error);
-      if (error) return DiskError(name, error.value());
+    if (change.kind == kHardLink) return Link(path, change.target);
+    if (change.kind == kFolder && IsFolder(path)) {
+      RemoveAttributes(path);
+      return Dress(entry, path);
     }
-    if (archive_entry_hardlink(entry) != nullptr) return Link(entry, name);
-    if (auto made = Make(entry, type, name); !made) return made;
-    return Dress(entry, type, name);
+    if (auto removed = Remove(path); !removed) return removed;
+    if (change.kind == kDevice) {
+      devices_.insert(path);
+      return {};
+    }
+    if (auto made = Make(entry, path); !made) return made;
+    return Dress(entry, path);
   }
 
-  Result<void> Make(archive_entry* entry, unsigned type, const std::string& name) {
-    switch (type) {
+  Result<void> Remove(const std::string& path) {
+    devices_.erase(path);
+    std::error_code error;
+    fs::remove_all(path, error);
+    if (error) return EntryFailed(path, error.value());
+    return {};
+  }
+
+  Result<void> Make(archive_entry* entry, const std::string& path) {
+    switch (archive_entry_filetype(entry)) {
       case AE_IFDIR:
-        if (name == "." || IsDirectory(name) || mkdir(name.c_str(), 0755) == 0) return {};
-        return DiskError(name, errno);
+        if (mkdir(path.c_str(), 0755) == 0) return {};
+        return EntryFailed(path, errno);
       case AE_IFREG:
-        return WriteFile(entry, name);
-      case AE_IFLNK:
-        if (symlink(archive_entry_symlink(entry), name.c_str()) == 0) return {};
-        return DiskError(name, errno);
+        return WriteFile(entry, path);
+      case AE_IFLNK: {
+        const char* target = archive_entry_symlink(entry);
+        if (target == nullptr || *target == '\0') return RefuseEntry(path, "is a link without a target");
+        if (symlink(target, path.c_str()) == 0) return {};
+        return EntryFailed(path, errno);
+      }
       case AE_IFIFO:
-        if (mkfifo(name.c_str(), 0600) == 0) return {};
-        return DiskError(name, errno);
+        if (mkfifo(path.c_str(), 0600) == 0) return {};
+        return EntryFailed(path, errno);
       default:
-        return Refuse(name.c_str(), "is of an unknown kind");
+        return RefuseEntry(path, "is of an unknown kind");
     }
   }
 
-  Result<void> Link(archive_entry* entry, const std::string& name) {
-    const char* raw = archive_entry_hardlink(entry);
-    const std::string target = NormalName(raw);
-    if (target.empty()) return Refuse(raw, "is linked, and leads out of the layer");
-    if (linkat(AT_FDCWD, target.c_str(), AT_FDCWD, name.c_str(), 0) == 0) return {};
-    if (errno == ENOENT) return Refuse(name.c_str(), "links to a file that the layer does not have");
-    return DiskError(name, errno);
+  Result<void> Link(const std::string& path, const std::string& linked) {
+    const auto folder = RealFolder(ParentOf(linked));
+    const std::string target = folder ? PathIn(*folder, fs::path(linked).filename()) : linked;
+    if (target == path) return {};  // GNU tar writes so a file that it was given twice
+    if (auto removed = Remove(path); !removed) return removed;
+    if (devices_.contains(target)) {
+      devices_.insert(path);
+      return {};
+    }
+    if (IsFolder(target)) return RefuseEntry(path, "is a hard link to a folder");
+    if (linkat(AT_FDCWD, target.c_str(), AT_FDCWD, path.c_str(), 0) == 0) return {};
+    if (errno != ENOENT && folder) return EntryFailed(path, errno);
+    return RefuseEntry(path, kind_ == LayerTask::Kind::kOnTop
+                                 ? "links to a file that neither the layer nor a lower one has"
+                                 : "links to a file that the layer does not have");
+  }
+
+  // The entry of a folder replaces those that it had.
+  static void RemoveAttributes(const std::string& path) {
+    std::string keys(static_cast<std::size_t>(std::max<ssize_t>(0, llistxattr(path.c_str(), nullptr, 0))),
+                     '\0');
+    if (keys.empty() || llistxattr(path.c_str(), keys.data(), keys.size()) < 0) return;
+    for (std::size_t at = 0; at < keys.size(); at += std::strlen(&keys[at]) + 1) {
+      if (IsKeptAttribute(&keys[at])) lremovexattr(path.c_str(), &keys[at]);
+    }
   }
 
   // Owner first: a change of it takes the set-user-id bit and the capabilities away.
-  Result<void> Dress(archive_entry* entry, unsigned type, const std::string& name) {
-    if (lchown(name.c_str(), static_cast<uid_t>(archive_entry_uid(entry)),
-               static_cast<gid_t>(archive_entry_gid(entry))) != 0)
-      return DiskError(name, errno);
-    if (type != AE_IFLNK && chmod(name.c_str(), archive_entry_perm(entry)) != 0)
-      return DiskError(name, errno);
+  Result<void> Dress(archive_entry* entry, const std::string& path) {
+    const auto type = archive_entry_filetype(entry);
+    const std::int64_t uid = archive_entry_uid(entry);
+    const std::int64_t gid = archive_entry_gid(entry);
+    if (std::min(uid, gid) < 0 || std::max(uid, gid) > kOwnerMax)
+      return RefuseEntry(path, "has an owner or group above " + std::to_string(kOwnerMax));
+    if (lchown(path.c_str(), static_cast<uid_t>(uid), static_cast<gid_t>(gid)) != 0)
+      return EntryFailed(path, errno);
+    if (type != AE_IFLNK && chmod(path.c_str(), archive_entry_perm(entry)) != 0)
+      return EntryFailed(path, errno);
     const char* key = nullptr;
     const void* value = nullptr;
     std::size_t size = 0;
     archive_entry_xattr_reset(entry);
-    while (archive_entry_xattr_next(entry, &key, &value, &size) == ARCHIVE_OK) {
-      const std::string_view word(key != nullptr ? key : "");
-      const bool wanted =
-          word == "security.capability" || (word.starts_with("user.") && !word.starts_with("user.overlay."));
-      if (wanted && lsetxattr(name.c_str(), key, value, size, 0) != 0 && errno != ENOTSUP)
-        return DiskError(name, errno);
+    // Links and fifos cannot have attributes of users: xattr(7).
+    while ((type == AE_IFREG || type == AE_IFDIR) &&
+           archive_entry_xattr_next(entry, &key, &value, &size) == ARCHIVE_OK) {
+      if (key != nullptr && IsKeptAttribute(key) && lsetxattr(path.c_str(), key, value, size, 0) != 0 &&
+          errno != ENOTSUP)
+        return EntryFailed(path, errno);
     }
     const timespec time{archive_entry_mtime(entry), archive_entry_mtime_nsec(entry)};
     if (type == AE_IFDIR) {
-      directories_.push_back({name, {time, time}});  // what is made in it changes it once more
+      folder_times_[path] = time;  // what is made in it changes it once more
     } else {
-      const timespec both[2] = {time, time};
-      utimensat(AT_FDCWD, name.c_str(), both, AT_SYMLINK_NOFOLLOW);
+      SetTime(path, time);
     }
     return {};
   }
 
-  Result<void> WriteFile(archive_entry* entry, const std::string& name) {
-    const int fd = open(name.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600);
-    if (fd < 0) return DiskError(name, errno);
-    auto copied = CopyData(fd, name);
-    if (copied && ftruncate(fd, archive_entry_size(entry)) != 0) copied = DiskError(name, errno);
-    if (close(fd) != 0 && copied) copied = DiskError(name, errno);
+  static void SetTime(const std::string& path, const timespec& time) {
+    const timespec both[2] = {time, time};
+    utimensat(AT_FDCWD, path.c_str(), both, AT_SYMLINK_NOFOLLOW);
+  }
+
+  Result<void> WriteFile(archive_entry* entry, const std::string& path) {
+    const int fd = open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600);
+    if (fd < 0) return EntryFailed(path, errno);
+    auto copied = CopyData(fd, path);
+    if (copied && ftruncate(fd, archive_entry_size(entry)) != 0) copied = EntryFailed(path, errno);
+    if (close(fd) != 0 && copied) copied = EntryFailed(path, errno);
     return copied;
   }
 
-  Result<void> CopyData(int fd, const std::string& name) {
-    switch (CopyEntryData(reader_.get(), fd, total_, limits_.bytes)) {
+  Result<void> CopyData(int fd, const std::string& path) {
+    switch (CopyEntryData(reader_.tar(), fd, total_, limits_.bytes)) {
       case Copied::kWhole:
         return {};
       case Copied::kDamaged:
-        return Broken();
+        return reader_.Damaged();
       case Copied::kTooMuch:
-        return Refuse(name.c_str(), "is too much: the layer unfolds to more than " +
-                                        std::to_string(limits_.bytes) + " bytes");
+        return RefuseEntry(
+            path, "is too much: the layer unfolds to more than " + std::to_string(limits_.bytes) + " bytes");
       default:
-        return DiskError(name, errno);
+        return EntryFailed(path, errno);
     }
   }
 
-  static Result<void> Hide(const fs::path& path) {
-    std::error_code error;
-    fs::remove_all(path, error);
-    if (!error && mknod(path.c_str(), S_IFCHR, makedev(0, 0)) == 0) return {};
-    return DiskError(path, error ? error.value() : errno);
+  static Result<void> MarkHidden(const LayerChange& change) {
+    const bool opaque = change.kind == LayerChange::Kind::kOpaqueFolder;
+    const auto folder = MakeRealFolder(opaque ? change.path : ParentOf(change.path));
+    if (!folder) return EntryFailed(change.path, errno);
+    const std::string path = "/" + (opaque ? *folder : PathIn(*folder, fs::path(change.path).filename()));
+    const bool marked = opaque ? lsetxattr(path.c_str(), "user.overlay.opaque", "y", 1, 0) == 0
+                               : mknod(path.c_str(), S_IFCHR, makedev(0, 0)) == 0 || errno == EEXIST;
+    if (!marked) return EntryFailed(change.path, errno);
+    return {};
   }
 
-  static Result<void> HideBelow(const fs::path& directory) {
-    if (lsetxattr(directory.c_str(), "user.overlay.opaque", "y", 1, 0) == 0) return {};
-    return DiskError(directory, errno);
-  }
-
-  static bool IsDirectory(const std::string& name) {
-    struct stat info;
-    return lstat(name.c_str(), &info) == 0 && S_ISDIR(info.st_mode);
-  }
-
-  static Result<void> MakeParents(const fs::path& path) {
-    std::error_code error;
-    fs::create_directories(path, error);
-    if (error) return DiskError(path, error.value());
+  // A whiteout hides what lower layers have, never what this layer has.
+  Result<void> RemoveHidden(const LayerChange& change) {
+    const bool opaque = change.kind == LayerChange::Kind::kOpaqueFolder;
+    const auto folder = RealFolder(opaque ? change.path : ParentOf(change.path));
+    if (!folder) return {};
+    std::vector<std::string> paths{opaque ? *folder : PathIn(*folder, fs::path(change.path).filename())};
+    for (bool stays = opaque; !paths.empty(); stays = false) {
+      const std::string path = std::move(paths.back());
+      paths.pop_back();
+      if (!stays && !own_.contains(path)) {
+        if (auto removed = Remove(path); !removed) return removed;
+      } else if (IsFolder(path)) {
+        std::error_code error;
+        for (fs::directory_iterator it("/" + path, error), end; !error && it != end; it.increment(error))
+          paths.push_back(PathIn(path, it->path().filename()));
+        if (error) return EntryFailed(path, error.value());
+      }
+    }
     return {};
   }
 
   Result<void> Finish() {
-    for (auto at = directories_.rbegin(); at != directories_.rend(); ++at)
-      utimensat(AT_FDCWD, at->name.c_str(), at->times, AT_SYMLINK_NOFOLLOW);
+    for (const auto& [path, time] : folder_times_) {
+      if (IsFolder(path)) SetTime(path, time);
+    }
     const int here = open(".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     const bool synced = here >= 0 && syncfs(here) == 0;
     const int error = errno;
     if (here >= 0) close(here);
-    if (!synced) return DiskError("the layer", error);
+    if (!synced) return EntryFailed("the layer", error);
     return {};
   }
 
-  static std::unexpected<Error> DiskError(const fs::path& path, int error) {
-    return Fail(Reaction::kRetryLater, CleanText(path.string(), 256) + ": " + std::strerror(error));
-  }
-  static std::unexpected<Error> Refuse(const char* name, const std::string& why) {
-    return BadInput("the layer's entry \"" + CleanText(name != nullptr ? name : "", 256) + "\" " + why);
-  }
-  std::unexpected<Error> Broken() {
-    const char* why = reader_ ? archive_error_string(reader_.get()) : nullptr;
-    return BadInput(std::string("the layer is damaged: ") + (why != nullptr ? why : "unknown error"));
-  }
-
+  LayerTask::Kind kind_;
   LayerLimits limits_;
-  std::unique_ptr<archive, FreeLayerReader> reader_;
-  std::vector<Times> directories_;
+  LayerReader reader_;
+  std::map<std::string, timespec> folder_times_;
+  std::set<std::string> own_;  // real paths of this layer's entries and their parents; only on top of others
+  std::set<std::string> devices_;  // real paths of those that were left out
   std::uint64_t total_ = 0;
 };
 
 }  // namespace
 
-Result<void> UnpackLayer(int archive_fd, const LayerLimits& limits) {
-  return LayerUnpacker(limits).Run(archive_fd);
+Result<void> UnpackLayer(int archive_fd, LayerTask::Kind kind, int needs_fd, const LayerLimits& limits) {
+  return LayerUnpacker(kind, limits).Run(archive_fd, needs_fd);
 }
 
 }  // namespace hs::bundle

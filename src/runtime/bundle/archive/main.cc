@@ -3,12 +3,16 @@
 //   pack DIRECTORY OUT_FILE              files beside a compose file -> a bundle
 //   seed DIRECTORY OUT_FILE              the same, with owners and modes
 //   unpack DIRECTORY < BUNDLE            and back
-//   layer DIRECTORY < LAYER              a layer of an image; needs root
+//   layer DIRECTORY [NEEDS] < LAYER      a layer of an image, alone (layer_task.h); needs root
+//   needs DIRECTORY NEEDS < LAYER        only what it needs of lower layers
+//   apply DIRECTORY LOWER... < LAYER     on top of lower layers
 //   save ROOT PACK PATH... > TAR         what a volume has at these paths; PACK is gzip, zstd, xz or -
 //   restore ROOT OWNER < TAR             into an empty directory; OWNER is UID:GID, or - as in the archive
 //   receive ROOT PRINT PATH... < TAR     the same, and what is then at these paths must have this print
 //   print ROOT PATH...                   a digest of all that `save` would keep
 //   place DRAFT ROOT PATH HOW OWNER      what is in DRAFT goes to PATH; HOW is thing or contents, OWNER as-it-is or as-there
+//   send ROOT USER FOLDER PATH follow|- > TAR         one side of `homeostat cp` (transfer.h); - as ROOT is the caller's
+//   take ROOT USER FOLDER PATH SOURCE keep|- < TAR    the other side; keep: owners as in the archive
 //
 // A program of its own, so that neither libarchive's memory nor a hostile archive is ever inside the agent.
 // Exit codes: 0 done; 1 the input is wrong; 2 the box failed (disk, memory). Errors: one line on standard
@@ -25,6 +29,7 @@
 
 #include "runtime/bundle/archive/archive.h"
 #include "runtime/bundle/archive/layer.h"
+#include "runtime/bundle/archive/transfer.h"
 #include "runtime/bundle/archive/tree.h"
 
 namespace {
@@ -65,6 +70,14 @@ hs::Result<void> Restore(const std::string& owner) {
   return hs::bundle::RestoreTree(0, given ? std::optional(all) : std::nullopt);
 }
 
+hs::Result<void> UnpackAlone(hs::LayerTask::Kind kind, const std::string& target, const std::string& needs) {
+  const int needs_fd = needs.empty() ? -1 : open(needs.c_str(), O_WRONLY | O_CLOEXEC);
+  if (!needs.empty() && needs_fd < 0)
+    return hs::Fail(hs::Reaction::kRetryLater, needs + ": cannot be written");
+  if (auto confined = hs::bundle::ConfineTo(target); !confined) return confined;
+  return hs::bundle::UnpackLayer(0, kind, needs_fd);
+}
+
 // Verbs that work below a root. `words`: what follows it.
 hs::Result<void> WorkIn(std::string_view verb, const Words& words) {
   if (verb == "save")
@@ -81,10 +94,12 @@ hs::Result<void> WorkIn(std::string_view verb, const Words& words) {
 int Usage() {
   std::fprintf(
       stderr,
-      "usage: homeostat-bundle pack|seed DIRECTORY OUT_FILE | unpack DIRECTORY < ARCHIVE | layer DIRECTORY < "
-      "LAYER "
+      "usage: homeostat-bundle pack|seed DIRECTORY OUT_FILE | unpack DIRECTORY < ARCHIVE | layer|needs "
+      "DIRECTORY "
+      "NEEDS < LAYER | apply DIRECTORY LOWER... < LAYER "
       "| save ROOT PACK PATH... | restore ROOT OWNER | receive ROOT PRINT PATH... | print ROOT PATH... | "
-      "place DRAFT ROOT PATH HOW OWNER\n");
+      "place DRAFT ROOT PATH HOW OWNER | send ROOT USER FOLDER PATH follow|- | "
+      "take ROOT USER FOLDER PATH SOURCE keep|-\n");
   return 1;
 }
 
@@ -96,14 +111,30 @@ int Run(const Words& words) {
     return Report(hs::bundle::PackDirectory(words[1], words[2], {}, hs::bundle::Rights::kKept));
   if (verb == "unpack" && count == 2) return Report(hs::bundle::UnpackInto(0, words[1]));
   hs::Result<void> done;
-  if (verb == "layer" && count == 2) {
-    done = hs::bundle::ConfineTo(words[1]);
-    if (done) done = hs::bundle::UnpackLayer(0);
+  if (verb == "layer" && (count == 2 || count == 3)) {
+    done = UnpackAlone(hs::LayerTask::Kind::kAlone, words[1], count == 3 ? words[2] : "");
+  } else if (verb == "needs" && count == 3) {
+    done = UnpackAlone(hs::LayerTask::Kind::kNeedsOnly, words[1], words[2]);
+  } else if (verb == "apply" && count >= 2) {
+    const std::filesystem::path target = std::filesystem::absolute(words[1]);
+    done = hs::bundle::MountOnLayers(target, {words.begin() + 2, words.end()});
+    if (done) done = hs::bundle::ConfineTo(target);
+    if (done) done = hs::bundle::UnpackLayer(0, hs::LayerTask::Kind::kOnTop, -1);
   } else if (verb == "place" && count == 6) {
     const int draft = open(words[1].c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (draft < 0) return Report(hs::BadInput(words[1] + ": is no directory"));
     done = GoTo(words[2]);
     if (done) done = hs::bundle::PlaceTree(draft, words[3], words[4] == "contents", words[5] == "as-there");
+  } else if (verb == "send" && count == 6) {
+    done = hs::bundle::EnterReplica(words[1], words[2], words[3]);
+    if (done) done = hs::bundle::SendPath(words[4], words[5] == "follow");
+  } else if (verb == "take" && count == 7) {
+    done = hs::bundle::EnterReplica(words[1], words[2], words[3]);
+    if (done)
+      done = hs::bundle::TakeArchive({.path = words[4],
+                                      .source = words[5],
+                                      .keeps_owners = words[6] == "keep",
+                                      .follows_links = words[1] != "-"});
   } else if ((verb == "save" || verb == "receive") && count >= 4) {
     done = GoTo(words[1]);
     if (done) done = WorkIn(verb, {words.begin() + 2, words.end()});

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "runtime/bundle/archive/archive.h"
+#include "runtime/os/fd.h"
 #include "wire/names.h"
 
 namespace hs::bundle {
@@ -23,12 +24,6 @@ struct FreeWriter {
 };
 struct FreeEntry {
   void operator()(archive_entry* entry) const { archive_entry_free(entry); }
-};
-struct FileHandle {
-  int fd = -1;
-  ~FileHandle() {
-    if (fd >= 0) close(fd);
-  }
 };
 
 std::unexpected<Error> About(const fs::path& path, const std::string& why) {
@@ -118,9 +113,9 @@ class Packer {
   }
 
   Result<void> AddFile(const fs::path& path, archive_entry* entry) {
-    const FileHandle file{open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW)};
+    const Fd file{open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW)};
     struct stat info {};
-    if (file.fd < 0 || fstat(file.fd, &info) != 0) return About(path, Errno());
+    if (file.get() < 0 || fstat(file.get(), &info) != 0) return About(path, Errno());
     const auto size = static_cast<std::uint64_t>(info.st_size);
     total_ += size;
     if (total_ > limits_.bytes)
@@ -132,7 +127,7 @@ class Packer {
     if (auto header = Header(path, entry); !header) return header;
     std::uint64_t done = 0;
     for (;;) {
-      const ssize_t got = read(file.fd, buffer_.data(), buffer_.size());
+      const ssize_t got = read(file.get(), buffer_.data(), buffer_.size());
       if (got < 0) return About(path, Errno());
       if (got == 0) break;
       done += static_cast<std::uint64_t>(got);
@@ -173,10 +168,10 @@ Result<void> PackDirectory(const fs::path& directory, const fs::path& out_file, 
                             : fs::exists(directory, error)                         ? "is not a directory"
                                                                                    : "does not exist");
   }
-  const FileHandle out{open(out_file.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600)};
-  if (out.fd < 0) return Fail(Reaction::kRetryLater, out_file.string() + ": " + Errno());
-  if (auto packed = Packer(directory, limits, rights).Run(out.fd); !packed) return packed;
-  if (fsync(out.fd) != 0) return Fail(Reaction::kRetryLater, out_file.string() + ": " + Errno());
+  const Fd out{open(out_file.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600)};
+  if (out.get() < 0) return Fail(Reaction::kRetryLater, out_file.string() + ": " + Errno());
+  if (auto packed = Packer(directory, limits, rights).Run(out.get()); !packed) return packed;
+  if (fsync(out.get()) != 0) return Fail(Reaction::kRetryLater, out_file.string() + ": " + Errno());
   return {};
 }
 

@@ -36,7 +36,8 @@ Result<std::string> PrintOfTree(const std::vector<std::string>& paths);
 // Moves what is in the directory `draft_fd` to `path`, as `docker cp` does: into a directory that is there, else under
 // that name. Files that are there are replaced whole. `draft_fd` is on the same file system, and may be outside.
 // `contents`: what was packed is what a directory has, not the directory. `adopt`: it gets the owner of the directory into
-// which it goes.
-Result<void> PlaceTree(int draft_fd, const std::string& path, bool contents, bool adopt = false);
+// which it goes. `follows_links`: a directory also joins one that a symbolic link below `path` leads to.
+Result<void> PlaceTree(int draft_fd, const std::string& path, bool contents, bool adopt = false,
+                       bool follows_links = true);
 
 }  // namespace hs::bundle

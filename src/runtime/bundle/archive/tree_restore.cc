@@ -10,6 +10,7 @@
 #include <cstring>
 #include <memory>
 
+#include "runtime/bundle/archive/across_mounts.h"
 #include "runtime/bundle/archive/tree.h"
 #include "wire/names.h"
 
@@ -64,12 +65,12 @@ bool HasFailed(archive* writer, int status) {
   return error == ENOSPC || error == EDQUOT || error == EIO || error == EFBIG;
 }
 
-bool IsFolder(int at, const char* path) {
+bool IsFolder(int at, const char* path, bool follows_link = true) {
   struct stat info {};
-  return fstatat(at, path, &info, 0) == 0 && S_ISDIR(info.st_mode);
+  return fstatat(at, path, &info, follows_link ? 0 : AT_SYMLINK_NOFOLLOW) == 0 && S_ISDIR(info.st_mode);
 }
 
-Result<void> MoveInto(int from, const std::string& name, int to, const std::string& as);
+Result<void> MoveInto(int from, const std::string& name, int to, const std::string& as, bool follows_links);
 
 Result<std::vector<std::string>> NamesIn(int folder) {
   DIR* const listing = fdopendir(dup(folder));
@@ -84,11 +85,11 @@ Result<std::vector<std::string>> NamesIn(int folder) {
   return names;
 }
 
-Result<void> MoveContents(int from, int to) {
+Result<void> MoveContents(int from, int to, bool follows_links) {
   const auto names = NamesIn(from);
   if (!names) return std::unexpected(names.error());
   for (const std::string& name : *names) {
-    if (auto moved = MoveInto(from, name, to, name); !moved) return moved;
+    if (auto moved = MoveInto(from, name, to, name, follows_links); !moved) return moved;
   }
   return {};
 }
@@ -110,17 +111,18 @@ Result<void> GiveTo(uid_t uid, gid_t gid, int folder) {
 }
 
 // A directory joins one that is there; a file replaces what is there in one step.
-Result<void> MoveInto(int from, const std::string& name, int to, const std::string& as) {
-  if (IsFolder(from, name.c_str()) && IsFolder(to, as.c_str())) {
+Result<void> MoveInto(int from, const std::string& name, int to, const std::string& as, bool follows_links) {
+  if (IsFolder(from, name.c_str(), false) && IsFolder(to, as.c_str(), follows_links)) {
     const int below_from = openat(from, name.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC | O_NOFOLLOW);
     const int below_to = openat(to, as.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     auto moved = below_from < 0 || below_to < 0 ? Result<void>(TreeError(as, std::strerror(errno)))
-                                                : MoveContents(below_from, below_to);
+                                                : MoveContents(below_from, below_to, follows_links);
     if (below_from >= 0) close(below_from);
     if (below_to >= 0) close(below_to);
     return moved;
   }
   if (renameat(from, name.c_str(), to, as.c_str()) == 0) return {};
+  if (errno == EXDEV && CopyAcrossMounts(from, name, to, as)) return {};
   return TreeError(as, errno == EISDIR || errno == ENOTDIR ? "is there, and is not of the same kind"
                                                            : std::strerror(errno));
 }
@@ -172,7 +174,7 @@ Result<void> RestoreTree(int archive_fd, std::optional<TreeOwner> owner) {
   return synced ? Result<void>() : TreeError("the copy", std::strerror(error));
 }
 
-Result<void> PlaceTree(int draft_fd, const std::string& path, bool contents, bool adopt) {
+Result<void> PlaceTree(int draft_fd, const std::string& path, bool contents, bool adopt, bool follows_links) {
   std::string to = path;
   const bool names_folder = to.ends_with('/');
   while (to.size() > 1 && to.ends_with('/')) to.pop_back();
@@ -189,7 +191,7 @@ Result<void> PlaceTree(int draft_fd, const std::string& path, bool contents, boo
   if (there) {
     const int folder = open(to.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (folder < 0) return TreeError(path, std::strerror(errno));
-    auto moved = MoveContents(draft_fd, folder);
+    auto moved = MoveContents(draft_fd, folder, follows_links);
     if (moved && fsync(folder) != 0) moved = TreeError(path, std::strerror(errno));
     close(folder);
     return moved;
@@ -208,7 +210,7 @@ Result<void> PlaceTree(int draft_fd, const std::string& path, bool contents, boo
   if (names->size() != 1) return BadInput("there is nothing to copy");
   const std::string& only = names->front();  // which gets this name
   if (names_folder && !IsFolder(draft_fd, only.c_str())) return BadInput(path + ": there is no such folder");
-  return MoveInto(draft_fd, only, AT_FDCWD, to);
+  return MoveInto(draft_fd, only, AT_FDCWD, to, follows_links);
 }
 
 }  // namespace hs::bundle

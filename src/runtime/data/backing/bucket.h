@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "core/data/world.h"
-#include "runtime/data/shelf.h"
+#include "runtime/data/local_store.h"
 #include "runtime/s3/client.h"
 
 namespace hs {

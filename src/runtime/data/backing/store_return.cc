@@ -1,12 +1,12 @@
 // `data backing off`: contents come back from the store to the boxes that should have them.
 #include <algorithm>
 
-#include "runtime/data/backing/store_keeper.h"
+#include "runtime/data/backing/uploader.h"
 
 namespace hs {
 
 // A holder has the content again, as one of the copies that were asked for. False: not yet.
-Result<bool> StoreKeeper::TakeBack(const DataWorld& world, const HeldCopy& copy) {
+Result<bool> BackingUploader::TakeBack(const DataWorld& world, const HeldCopy& copy) {
   const ObjectRecord& record = copy.record;
   const auto holders = HoldersOf(record, PlacedBoxes(world), PresentBoxes(world));
   if (std::ranges::find(holders, world.self) == holders.end()) {
@@ -16,7 +16,7 @@ Result<bool> StoreKeeper::TakeBack(const DataWorld& world, const HeldCopy& copy)
       const auto seen = objects_.LookAll({record.name}).front();
       if (!seen || seen->holders.size() < holders.size()) return false;
     }
-    const auto done = here ? shelf_.TakeBack(record) : shelf_.Drop({record});
+    const auto done = here ? local_store_.TakeBack(record) : local_store_.Drop({record});
     if (!done) return std::unexpected(done.error());
     return true;
   }
@@ -26,14 +26,14 @@ Result<bool> StoreKeeper::TakeBack(const DataWorld& world, const HeldCopy& copy)
   if (record.kind == ObjectKind::kWhole) {
     if (const auto content = objects_.Fetch(record); !content) return std::unexpected(content.error());
   }
-  if (auto back = shelf_.TakeBack(record); !back) return std::unexpected(back.error());
-  const auto held = shelf_.Find(record.name);
+  if (auto back = local_store_.TakeBack(record); !back) return std::unexpected(back.error());
+  const auto held = local_store_.Find(record.name);
   if (held && held->store == InStore::kOnly)
     return Fail(Reaction::kRetryLater, "no room on this box for what comes back from the store");
   return true;
 }
 
-Result<void> StoreKeeper::SpreadParts(const DataWorld& world, const ObjectRecord& record) {
+Result<void> BackingUploader::SpreadParts(const DataWorld& world, const ObjectRecord& record) {
   for (const ObjectPart& part : record.parts) {
     const ObjectRecord one = PartRecord(record, part);
     for (const NodeId& node : HoldersOf(one, PlacedBoxes(world), PresentBoxes(world))) {
@@ -43,11 +43,11 @@ Result<void> StoreKeeper::SpreadParts(const DataWorld& world, const ObjectRecord
   return {};
 }
 
-Result<void> StoreKeeper::TakeAllBack(const DataWorld& world) {
+Result<void> BackingUploader::TakeAllBack(const DataWorld& world) {
   std::uint64_t left = 0;
   Result<void> first;
   for (std::string after; true;) {
-    const auto batch = shelf_.All(after, kBatch);
+    const auto batch = local_store_.All(after, kBatch);
     if (batch.empty()) break;
     after = batch.back().record.name;
     for (const HeldCopy& copy : batch) {

@@ -24,6 +24,17 @@ std::string TimeText(std::uint64_t us, const char* form) {
   return {text, std::strftime(text, sizeof text, form, &parts)};
 }
 
+// An empty condition or checksum is a mistake of the client. It must not count as none.
+Answered<void> CheckNoneIsEmpty(const HttpHead& head) {
+  if (head.method == "GET" || head.method == "HEAD") return {};
+  for (const auto& [name, value] : head.headers) {
+    const bool guards = name.starts_with("if-") || name.starts_with("x-amz-copy-source") ||
+                        name == "content-md5" || name == "x-amz-mp-object-size";
+    if (guards && value.empty()) return Refusal(400, "InvalidArgument", "the header " + name + " is empty");
+  }
+  return {};
+}
+
 }  // namespace
 
 std::string IsoTime(std::uint64_t us) { return TimeText(us, "%Y-%m-%dT%H:%M:%S.000Z"); }
@@ -121,6 +132,7 @@ bool Door::Answer(HttpConnection& http, const HttpHead& head) {
   if (!good && resource != Resource::kService)
     return SendError(
         http, Fault{400, request.key.empty() ? "InvalidBucketName" : "InvalidURI", good.error().message});
+  if (const auto filled = CheckNoneIsEmpty(request.head); !filled) return SendError(http, filled.error());
   const auto operation = FindOperation(head.method, resource, request.target.query, request.head.headers);
   if (!operation) return SendError(http, Fault{501, "NotImplemented", operation.error().message});
   return Run(*operation, request);

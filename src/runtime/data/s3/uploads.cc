@@ -30,7 +30,7 @@ std::optional<std::uint32_t> PartNumber(const std::string& text) {
   return number;
 }
 
-// A part's own record says of which object it is, its MD5, and its checksum where the upload has one (ObjectRecord::about).
+// A part's own record says of which object it is, its MD5, and its checksum where it came with one (ObjectRecord::about).
 std::string Md5Of(const ObjectRecord& part) {
   const std::size_t line = part.about.find('\n');
   return line == std::string::npos ? "" : part.about.substr(line + 1, 32);
@@ -78,17 +78,41 @@ std::string EtagOfParts(const std::vector<NamedPart>& parts) {
          std::to_string(parts.size());
 }
 
-// Of the object, checked against what the client says of it and of each part. `plan`: the upload's algorithm and type.
+// Each checksum that a completion names for a part. The part is read again for one that was not kept with it.
+Answered<void> CheckNamedChecksums(ObjectStore& objects, const NamedPart& named, const ObjectRecord& part) {
+  const std::string number = std::to_string(named.number);
+  std::size_t checked = 0;
+  for (const char* algorithm : {"crc32", "crc32c", "crc64nvme", "sha1", "sha256"}) {
+    const auto said = Elements(named.xml, "Checksum" + Checksum{algorithm, ""}.Name());
+    checked += said.size();
+    if (said.empty()) continue;
+    Checksum own = ChecksumIn(part.about);
+    if (own.algorithm != algorithm) {
+      RunningChecksum running(algorithm);
+      const auto read = objects.Send(part, 0, part.size, [&](std::string_view bytes) {
+        running.Add(bytes);
+        return true;
+      });
+      if (!read) return Refusal(503, "SlowDown", read.error().message);
+      own = running.Finish();
+    }
+    if (std::ranges::any_of(said, [&](const std::string& value) { return value != own.value; }))
+      return Refusal(400, "InvalidPart", "part " + number + " has another checksum");
+  }
+  std::size_t given = 0;
+  for (std::size_t at = 0; (at = named.xml.find("</Checksum", at)) != std::string::npos; ++at) ++given;
+  if (given > checked)
+    return Refusal(501, "NotImplemented", "a checksum of part " + number + " is not implemented");
+  return {};
+}
+
+// Of the object, checked against what the client says of it. `plan`: the upload's algorithm and type.
 Answered<Checksum> ChecksumOfParts(const HttpHead& head, const Checksum& plan,
-                                   const std::vector<NamedPart>& named,
                                    const std::vector<ObjectRecord>& parts) {
   std::vector<PartChecksum> values;
   for (std::size_t i = 0; i < parts.size() && !plan.algorithm.empty(); ++i) {
     const Checksum own = ChecksumIn(parts[i].about);
     if (own.algorithm != plan.algorithm) break;  // version 0.2.0 took this part
-    const auto said = Elements(named[i].xml, "Checksum" + own.Name());
-    if (!said.empty() && said.front() != own.value)
-      return Refusal(400, "InvalidPart", "part " + std::to_string(named[i].number) + " has another checksum");
     values.push_back({own.value, parts[i].size});
   }
   const Checksum whole = values.size() == parts.size()
@@ -196,8 +220,7 @@ bool Door::TakePart(Request& request) {
   const std::string algorithm = ChecksumIn(upload->about).algorithm;
   BodyReader body(request, algorithm);
   if (body.fault()) return SendError(request.http, *body.fault());
-  PutOrder order{request.Name(), kCopies, false,
-                 [&] { return body.Md5() + (algorithm.empty() ? "" : ChecksumLine(body.checksum())); }};
+  PutOrder order{request.Name(), kCopies, false, [&] { return body.Md5() + ChecksumLine(body.checksum()); }};
   // A slow request must not replace a part of what has become an object meanwhile.
   order.admit = [&]() -> Result<std::uint64_t> {
     if (!is_open()) return BadInput(upload.error().message);
@@ -239,6 +262,8 @@ Answered<ObjectRecord> Door::JoinParts(const Request& request, Upload& upload, c
                      "part " + std::to_string(part.number) + " is missing, or has another ETag");
     }
     const ObjectRecord& record = records.emplace_back(found->record);
+    if (const auto good = CheckNamedChecksums(objects_, part, record); !good)
+      return std::unexpected(good.error());
     parts.push_back({part.number, record.size, record.digest});
     digests.append(reinterpret_cast<const char*>(record.digest.bytes.data()), record.digest.bytes.size());
     size += record.size;
@@ -247,7 +272,7 @@ Answered<ObjectRecord> Door::JoinParts(const Request& request, Upload& upload, c
       !said.empty() && said != std::to_string(size))
     return Refusal(400, "InvalidRequest",
                    "the parts have " + std::to_string(size) + " bytes, not x-amz-mp-object-size");
-  const auto checksum = ChecksumOfParts(request.head, ChecksumIn(upload.about), *named, records);
+  const auto checksum = ChecksumOfParts(request.head, ChecksumIn(upload.about), records);
   if (!checksum) return std::unexpected(checksum.error());
   const auto admission = Admit(request);
   if (!admission) return std::unexpected(admission.error());

@@ -37,7 +37,7 @@ bool PassFile(int socket, const std::string& path, char word, int file) {
   return ::sendmsg(socket, &message, MSG_DONTWAIT | MSG_NOSIGNAL) == 1;
 }
 
-char ReceiveFile(int socket, File& passed) {
+char ReceiveFile(int socket, Fd& passed) {
   char word = 0;
   alignas(cmsghdr) char control[CMSG_SPACE(sizeof(int))] = {};
   iovec bytes{&word, 1};
@@ -51,7 +51,7 @@ char ReceiveFile(int socket, File& passed) {
   if (own == nullptr || own->cmsg_type != SCM_RIGHTS) return 0;
   int file = -1;
   std::memcpy(&file, CMSG_DATA(own), sizeof file);
-  passed = File(file);
+  passed = Fd(file);
   return word;
 }
 
@@ -59,13 +59,13 @@ void SendNews(const std::string& path, std::string_view bytes) {
   sockaddr_un address{.sun_family = AF_UNIX, .sun_path = {}};
   if (path.size() >= sizeof address.sun_path) return;
   path.copy(address.sun_path, path.size());
-  const File socket(::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0));
+  const Fd socket(::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0));
   (void)::sendto(socket.get(), bytes.data(), bytes.size(), MSG_DONTWAIT | MSG_NOSIGNAL,
                  reinterpret_cast<const sockaddr*>(&address), sizeof address);
 }
 
-File MemoryOf(std::string_view bytes) {
-  File memory(::memfd_create("homeostat", MFD_CLOEXEC));
+Fd MemoryOf(std::string_view bytes) {
+  Fd memory(::memfd_create("homeostat", MFD_CLOEXEC));
   while (memory && !bytes.empty()) {
     const ssize_t wrote = ::write(memory.get(), bytes.data(), bytes.size());
     if (wrote <= 0) return {};

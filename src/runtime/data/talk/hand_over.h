@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include "runtime/data/talk/file.h"
+#include "runtime/os/fd.h"
 
 namespace hs {
 
@@ -27,12 +27,12 @@ std::string ProgramMark(const std::string& path);
 // False: the program does not run, or cannot take more now.
 bool PassFile(int socket, const std::string& path, char word, int file);
 // Blocks until something comes.
-char ReceiveFile(int socket, File& passed);
+char ReceiveFile(int socket, Fd& passed);
 
 // To the agent: lost where none listens.
 void SendNews(const std::string& path, std::string_view bytes);
 
-File MemoryOf(std::string_view bytes);
+Fd MemoryOf(std::string_view bytes);
 std::string ReadMemory(int file);
 
 }  // namespace hs

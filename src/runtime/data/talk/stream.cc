@@ -13,6 +13,7 @@
 
 #include "runtime/net/sockets.h"
 #include "runtime/net/tls.h"
+#include "runtime/os/fd.h"
 
 namespace hs {
 namespace {
@@ -22,7 +23,7 @@ constexpr Duration kHandshakeMax = 5s;
 
 class SocketStream : public ByteStream {
  public:
-  explicit SocketStream(File socket) : socket_(std::move(socket)) {}
+  explicit SocketStream(Fd socket) : socket_(std::move(socket)) {}
 
   std::ptrdiff_t Read(char* into, std::size_t size) override {
     std::ptrdiff_t got = 0;
@@ -41,7 +42,7 @@ class SocketStream : public ByteStream {
   }
 
  private:
-  File socket_;
+  Fd socket_;
 };
 
 struct FreeSsl {
@@ -51,7 +52,7 @@ using SslHandle = std::unique_ptr<SSL, FreeSsl>;
 
 class SecureStream : public ByteStream {
  public:
-  SecureStream(File socket, SslHandle ssl, TlsSettings tls, std::optional<NodeCertificate> peer)
+  SecureStream(Fd socket, SslHandle ssl, TlsSettings tls, std::optional<NodeCertificate> peer)
       : tls_(std::move(tls)), socket_(std::move(socket)), ssl_(std::move(ssl)), peer_(peer) {}
   ~SecureStream() override { SSL_shutdown(ssl_.get()); }
 
@@ -74,12 +75,12 @@ class SecureStream : public ByteStream {
 
  private:
   TlsSettings tls_;
-  File socket_;
+  Fd socket_;
   SslHandle ssl_;
   std::optional<NodeCertificate> peer_;
 };
 
-SslHandle NewSsl(const TlsSettings& tls, const File& socket) {
+SslHandle NewSsl(const TlsSettings& tls, const Fd& socket) {
   SetWaits(socket.get(), kHandshakeMax);
   SslHandle ssl(SSL_new(tls->native_handle()));
   SSL_set_fd(ssl.get(), socket.get());
@@ -87,7 +88,7 @@ SslHandle NewSsl(const TlsSettings& tls, const File& socket) {
   return ssl;
 }
 
-Result<SslHandle> Greet(const TlsSettings& tls, const File& socket, const Endpoint& address) {
+Result<SslHandle> Greet(const TlsSettings& tls, const Fd& socket, const Endpoint& address) {
   SslHandle ssl = NewSsl(tls, socket);
   SSL_set_tlsext_host_name(ssl.get(), kDataServer);
   OfferAlpn(ssl.get(), {kAlpnHttp});
@@ -114,13 +115,13 @@ void SetWaits(int socket, Duration wait) {
   ::setsockopt(socket, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit);
 }
 
-std::unique_ptr<ByteStream> PlainStream(File socket) {
+std::unique_ptr<ByteStream> PlainStream(Fd socket) {
   SendAtOnce(socket.get());
   SetWaits(socket.get(), kSilenceMax);
   return std::make_unique<SocketStream>(std::move(socket));
 }
 
-std::unique_ptr<ByteStream> AcceptTls(File socket, const TlsSettings& tls, ClusterId cluster) {
+std::unique_ptr<ByteStream> AcceptTls(Fd socket, const TlsSettings& tls, ClusterId cluster) {
   SslHandle ssl = NewSsl(tls, socket);
   if (SSL_accept(ssl.get()) != 1) return nullptr;
   SendAtOnce(socket.get());
@@ -129,19 +130,19 @@ std::unique_ptr<ByteStream> AcceptTls(File socket, const TlsSettings& tls, Clust
   return std::make_unique<SecureStream>(std::move(socket), std::move(ssl), tls, peer);
 }
 
-Result<File> DialUnix(const std::string& path) {
+Result<Fd> DialUnix(const std::string& path) {
   sockaddr_un address{.sun_family = AF_UNIX, .sun_path = {}};
   if (path.size() >= sizeof address.sun_path) return BadInput(path + " is too long for a socket's path");
   path.copy(address.sun_path, path.size());
-  File socket(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
+  Fd socket(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
   if (::connect(socket.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0)
     return Fail(Reaction::kReconnect, path + ": " + std::strerror(errno));
   return socket;
 }
 
-Result<File> DialTcp(const Endpoint& address, Duration wait) {
+Result<Fd> DialTcp(const Endpoint& address, Duration wait) {
   const SocketAddress to = ToSocketAddress(address, FamilyOf(address));
-  File socket(::socket(FamilyOf(address), SOCK_STREAM | SOCK_CLOEXEC, 0));
+  Fd socket(::socket(FamilyOf(address), SOCK_STREAM | SOCK_CLOEXEC, 0));
   // A send limit holds for connect() as well (socket(7)).
   SetWaits(socket.get(), wait);
   if (::connect(socket.get(), to.get(), to.size) != 0) {
@@ -154,7 +155,7 @@ Result<File> DialTcp(const Endpoint& address, Duration wait) {
 
 Result<std::unique_ptr<ByteStream>> DialNode(const Endpoint& address, const TlsSettings& tls,
                                              ClusterId cluster, NodeId node) {
-  Result<File> socket = DialTcp(address, 3s);
+  Result<Fd> socket = DialTcp(address, 3s);
   if (!socket) return std::unexpected(socket.error());
   Result<SslHandle> ssl = Greet(tls, *socket, address);
   if (!ssl) return std::unexpected(ssl.error());
@@ -166,7 +167,7 @@ Result<std::unique_ptr<ByteStream>> DialNode(const Endpoint& address, const TlsS
 
 Result<std::unique_ptr<ByteStream>> DialAsPerson(const Endpoint& address,
                                                  const std::optional<CaFingerprint>& ca) {
-  Result<File> socket = DialTcp(address, 5s);
+  Result<Fd> socket = DialTcp(address, 5s);
   if (!socket) return std::unexpected(socket.error());
   const TlsSettings tls = MakeJoinerContext();
   Result<SslHandle> ssl = Greet(tls, *socket, address);

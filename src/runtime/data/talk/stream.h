@@ -14,7 +14,7 @@
 #include "base/time.h"
 #include "runtime/crypto/identity.h"
 #include "runtime/crypto/token.h"
-#include "runtime/data/talk/file.h"
+#include "runtime/os/fd.h"
 
 namespace boost::asio::ssl {
 class context;
@@ -41,12 +41,12 @@ using TlsSettings = std::shared_ptr<boost::asio::ssl::context>;
 
 void SetWaits(int socket, Duration wait);
 
-std::unique_ptr<ByteStream> PlainStream(File socket);
+std::unique_ptr<ByteStream> PlainStream(Fd socket);
 // The server's side of a handshake; null: it failed.
-std::unique_ptr<ByteStream> AcceptTls(File socket, const TlsSettings& tls, ClusterId cluster);
+std::unique_ptr<ByteStream> AcceptTls(Fd socket, const TlsSettings& tls, ClusterId cluster);
 
-Result<File> DialUnix(const std::string& path);
-Result<File> DialTcp(const Endpoint& address, Duration wait);
+Result<Fd> DialUnix(const std::string& path);
+Result<Fd> DialTcp(const Endpoint& address, Duration wait);
 // To the data program of `node` at `address`.
 Result<std::unique_ptr<ByteStream>> DialNode(const Endpoint& address, const TlsSettings& tls,
                                              ClusterId cluster, NodeId node);

@@ -6,11 +6,13 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "runtime/os/fd.h"
+
 namespace hs {
 namespace {
 
 TEST(PlainStream, AnswersAreSentAtOnceOverTcp) {
-  File socket(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
+  Fd socket(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
   const int watched = ::dup(socket.get());
   const auto stream = PlainStream(std::move(socket));
   int on = 0;

@@ -5,6 +5,7 @@
 #include <linux/if_tun.h>
 #include <net/if.h>
 #include <net/route.h>
+#include <netinet/in.h>
 #include <poll.h>
 #include <sys/eventfd.h>
 #include <sys/ioctl.h>
@@ -25,6 +26,7 @@
 #include "base/endpoint.h"
 #include "core/engines/peers.h"
 #include "runtime/net/gossip_seal.h"
+#include "runtime/os/fd.h"
 
 namespace hs {
 namespace {
@@ -32,15 +34,13 @@ namespace {
 using namespace std::chrono_literals;
 using Clock = std::chrono::steady_clock;
 
-constexpr const char* kPurpose = "homeostat packets 1";
 // What is left of the usual 1500 bytes, and of the 1420 inside most VPNs.
 constexpr int kPacketMax = 1340;
+constexpr int kPacketMin = 576;
+constexpr int kWrappingBytes = 20 + 8 + GossipSeal::kOverheadBytes;  // IP, UDP and the seal
 constexpr auto kPingEvery = 1s;
 constexpr auto kPathPatience = 3500ms;
 constexpr int kAtOnce = 64;
-// The first byte of what is no packet: those begin with the version of IP.
-constexpr char kPing = 0;
-constexpr char kPong = 1;
 
 std::string ReadAll(const std::string& path) {
   std::ifstream file(path, std::ios::binary);
@@ -118,7 +118,26 @@ struct PacketCarrier::Impl {
     request.ifr_flags = IFF_UP;
     const bool up = ioctl(any, SIOCSIFFLAGS, &request) == 0;
     close(any);
+    std::ofstream("/proc/sys/net/ipv4/conf/" + known.via + "/forwarding") << 1;
     return up;
+  }
+
+  // A sealed packet has to fit the path to every box, since many networks drop fragments.
+  void KeepMtu() {
+    int least = kPacketMax;
+    for (const auto& [kept, box] : known.to) {
+      const Fd path(socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0));
+      const sockaddr_in address = SocketOf(box);
+      int mtu = 0;
+      socklen_t size = sizeof mtu;
+      if (connect(path.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0 &&
+          getsockopt(path.get(), IPPROTO_IP, IP_MTU, &mtu, &size) == 0)
+        least = std::min(least, std::max(kPacketMin, mtu - kWrappingBytes));
+    }
+    ifreq request{};
+    known.via.copy(request.ifr_name, IFNAMSIZ - 1);
+    request.ifr_mtu = least;
+    ioctl(udp, SIOCSIFMTU, &request);
   }
 
   // Another agent on this kernel may have it, and may end.
@@ -157,7 +176,7 @@ struct PacketCarrier::Impl {
     const auto node = NodeId::FromHex(known.node);
     if (now.empty() || !node || now == secret) return;
     secret = now;
-    seal.emplace(std::move(now), *node, RandomBootId(), kPurpose);
+    seal.emplace(std::move(now), *node, RandomBootId(), kCarrierPurpose);
   }
 
   void Follow() {
@@ -186,7 +205,7 @@ struct PacketCarrier::Impl {
     std::set<Endpoint> boxes;
     for (const auto& [address, box] : known.to) boxes.insert(box);
     std::erase_if(answered, [&](const auto& entry) { return !boxes.contains(entry.first); });
-    for (const Endpoint& box : boxes) Send(kPing + box.ToString(), box);
+    for (const Endpoint& box : boxes) Send(kCarrierPing + box.ToString(), box);
   }
 
   void TellPaths() {
@@ -224,11 +243,11 @@ struct PacketCarrier::Impl {
       if (got <= 0) return;
       datagram.resize(static_cast<std::size_t>(got));
       if (!seal || !seal->Open(datagram, buffer) || buffer.empty()) continue;
-      if (buffer[0] == kPing) {
-        buffer[0] = kPong;
+      if (buffer[0] == kCarrierPing) {
+        buffer[0] = kCarrierPong;
         seal->Seal(buffer, sealed);
         sendto(udp, sealed.data(), sealed.size(), 0, reinterpret_cast<const sockaddr*>(&from), size);
-      } else if (buffer[0] == kPong) {
+      } else if (buffer[0] == kCarrierPong) {
         if (const auto box = Endpoint::Parse(buffer.substr(1))) answered[*box] = Clock::now();
         TellPaths();
       } else if (buffer[0] >> 4 == 4 && buffer.size() >= 20 && IsKept(&buffer[12]) && IsKept(&buffer[16])) {
@@ -244,6 +263,7 @@ struct PacketCarrier::Impl {
         next_ping = Clock::now() + kPingEvery;
         if (tun < 0 || udp < 0) Follow();
         if (tun >= 0) KeepRoute();
+        if (tun >= 0 && udp >= 0) KeepMtu();
         ReadKey();
         Ping();
         TellPaths();

@@ -19,6 +19,11 @@
 
 namespace hs {
 
+inline constexpr const char* kCarrierPurpose = "homeostat packets 1";  // of its seal
+// The first byte of what is no packet: those begin with the version of IP.
+inline constexpr char kCarrierPing = 0;
+inline constexpr char kCarrierPong = 1;
+
 class PacketCarrier {
  public:
   explicit PacketCarrier(std::string dir);

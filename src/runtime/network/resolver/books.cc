@@ -1,6 +1,7 @@
 #include "runtime/network/resolver/books.h"
 
 #include <arpa/inet.h>
+#include <sys/utsname.h>
 
 #include <cstdlib>
 #include <fstream>
@@ -51,15 +52,33 @@ std::optional<std::vector<std::uint32_t>> Find(const std::string& dir, const std
   return std::nullopt;
 }
 
-std::vector<std::string> ServersIn(const std::string& path) {
-  std::vector<std::string> servers;
-  std::ifstream file(path);
-  for (std::string line; std::getline(file, line);) {
-    std::istringstream words(line);
-    std::string key, address;
-    if (words >> key >> address && key == "nameserver") servers.push_back(address);
+OwnSettings ReadOwnSettings(const std::string& dir, const std::string& replica) {
+  const std::string folder = dir + "/replicas/" + replica;
+  const ResolvConf shown = ParseResolvConf(ReadResolvConf(folder + "/resolv.conf"));
+  const std::string text = ReadResolvConf(folder + "/dns");
+  OwnSettings own{ParseResolvConf(text), shown.search.has_value()};
+  own.internal = std::erase(own.conf.options, kInternalOption) != 0;
+  if (text.empty()) {
+    // Version 0.2 started it. Its resolv.conf has the keys of the service, and ndots:0 where they give no ndots.
+    own.conf = {{}, shown.search, shown.options};
+    std::erase(own.conf.options, "ndots:0");
   }
-  return servers;
+  return own;
+}
+
+std::string ReadResolvConf(const std::string& path) {
+  constexpr std::streamsize kSizeMax = 16384;
+  std::ifstream file(path);
+  std::string text(kSizeMax, '\0');
+  file.read(text.data(), kSizeMax);
+  text.resize(static_cast<std::size_t>(file.gcount()));
+  return text;
+}
+
+ResolvConf BoxResolvConf(const std::string& text) {
+  utsname box{};
+  uname(&box);
+  return CompleteForBox(ParseResolvConf(text), box.nodename);
 }
 
 }  // namespace hs::dns

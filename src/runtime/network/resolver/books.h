@@ -1,6 +1,7 @@
 // What the agent writes down for the resolver, below DATA/network:
 //
 //   replicas/ID/attached   PLACE HOST SERVICE [port=PORT] [asks=ADDRESS] [DNS...]; see attached.h
+//   replicas/ID/dns        its `dns_search` and `dns_opt` in the syntax of resolv.conf; see names_files.h
 //   names/SERVICE          what replicas of that service call others by: NAME ADDRESS [ADDRESS...]
 //
 // Read afresh for each question: a change counts from the next one on, and nothing has to be told.
@@ -10,6 +11,8 @@
 #include <optional>
 #include <string>
 #include <vector>
+
+#include "runtime/network/resolver/settings.h"
 
 namespace hs::dns {
 
@@ -28,7 +31,17 @@ std::optional<Client> ReadClient(const std::string& dir, const std::string& repl
 std::optional<std::vector<std::uint32_t>> Find(const std::string& dir, const std::string& service,
                                                const std::string& name);
 
-// Of the lines `nameserver ADDRESS` in a resolv.conf.
-std::vector<std::string> ServersIn(const std::string& path);
+struct OwnSettings {
+  ResolvConf conf;        // without servers
+  bool searches = false;  // the replica's resolv.conf has a search list
+  bool internal = false;  // all its networks are
+};
+OwnSettings ReadOwnSettings(const std::string& dir, const std::string& replica);
+
+// The start of a file, as much as any resolv.conf needs. Empty where it cannot be read.
+std::string ReadResolvConf(const std::string& path);
+
+// `text` as glibc understands it on this box.
+ResolvConf BoxResolvConf(const std::string& text);
 
 }  // namespace hs::dns

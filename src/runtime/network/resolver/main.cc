@@ -10,6 +10,7 @@
 #include <cstdio>
 #include <cstring>
 
+#include "runtime/crypto/openssl_setup.h"
 #include "runtime/network/carrier/carrier.h"
 #include "runtime/network/resolver/resolver.h"
 
@@ -18,6 +19,7 @@ int main(int argc, char** argv) {
     std::fputs("usage: homeostat-resolver DIR NETNS_PREFIX\n", stderr);
     return 2;
   }
+  hs::IgnoreOpensslConfiguration();
   // Listeners of the agent would answer for one that is dead.
   close_range(STDERR_FILENO + 1, ~0U, 0);
   const std::string dir = argv[1];

@@ -39,5 +39,47 @@ TEST(DnsMessage, WhatIsCutOffOrNoQuestionIsRefused) {
   EXPECT_FALSE(ReadQuestion(pointer));
 }
 
+TEST(DnsMessage, OnlyAReplyToTheQuestionCounts) {
+  const std::string good = Answer(kDb, *ReadQuestion(kDb), {1});
+  const auto with = [&](std::size_t at, char byte) {
+    return Judge(kDb, std::string(good).replace(at, 1, 1, byte));
+  };
+  EXPECT_EQ(with(13, 'd'), Verdict::kFound) << "case does not count";
+  EXPECT_EQ(with(13, 'x'), Verdict::kUnrelated);
+  EXPECT_EQ(with(0, 0), Verdict::kUnrelated);
+  EXPECT_EQ(with(3, '\x82'), Verdict::kServerFailure);
+  EXPECT_EQ(with(3, '\x83'), Verdict::kNoSuchName);
+  EXPECT_EQ(with(3, '\x85'), Verdict::kUnusable);
+  EXPECT_EQ(with(7, 0), Verdict::kNoData);
+  EXPECT_EQ(Judge(kDb, kDb), Verdict::kUnrelated);
+  EXPECT_EQ(Judge(kDb, "short"), Verdict::kUnusable);
+}
+
+TEST(DnsMessage, AnAnswerAboutAnotherNameStandsBehindAnAlias) {
+  const Question question = *ReadQuestion(kDb);
+  const std::string other = *Reworded(kDb, question, "db.eu", kTypeA);
+  std::string reply = Answer(other, *ReadQuestion(other), {0x0a000001});
+  EXPECT_EQ(AnswerByAlias(kDb, question, reply)->substr(question.end),
+            "\xc0\x0c\x00\x05\x00\x01\x00\x00\x00\x0a\x00\x07\x02"s + "db\x02" + "eu\x00"s +
+                "\xc0\x20\x00\x01\x00\x01\x00\x00\x00\x0a\x00\x04\x0a\x00\x00\x01"s);
+  for (std::size_t size = 0; size < reply.size(); ++size)
+    EXPECT_FALSE(AnswerByAlias(kDb, question, reply.substr(0, size))) << size;
+  reply[other.size() + 1] = static_cast<char>(other.size());
+  EXPECT_FALSE(AnswerByAlias(kDb, question, reply)) << "a pointer to itself";
+}
+
+TEST(DnsMessage, AnAnswerIsCutToTheClientsDatagram) {
+  const Question question = *ReadQuestion(kDb);
+  const std::string other = *Reworded(kDb, question, std::string(60, 'x'), kTypeA);
+  const std::string whole =
+      *AnswerByAlias(kDb, question, Answer(other, *ReadQuestion(other), std::vector<std::uint32_t>(28, 1)));
+  const std::string cut = FitDatagram(kDb, question, whole);
+  EXPECT_LE(cut.size(), 512U);
+  EXPECT_EQ(cut[2], '\x83');
+  EXPECT_EQ(cut[7], 27);
+  EXPECT_EQ(FitDatagram(kDb + "\x00\x00\x29\x04\xd0\x00\x00\x00\x00\x00\x00"s, question, whole), whole)
+      << "EDNS";
+}
+
 }  // namespace
 }  // namespace hs::dns

@@ -1,26 +1,45 @@
 #include "runtime/network/resolver/resolver.h"
 
+#include <netinet/in.h>
 #include <poll.h>
+#include <sys/resource.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <array>
-#include <atomic>
 #include <filesystem>
+#include <system_error>
 #include <thread>
+#include <vector>
 
 #include "runtime/network/resolver/books.h"
+#include "runtime/network/resolver/search.h"
+#include "runtime/os/fd.h"
 
 namespace hs::dns {
 namespace {
 
 using namespace std::chrono_literals;
 
-constexpr std::size_t kMessageMax = 65535;
-constexpr std::size_t kAskedMax = 512;
-constexpr auto kServerPatience = 1500ms;  // clients ask again after 5 s
-constexpr int kConnectionsMax = 32;
+constexpr std::size_t kMessageMax = 4096;  // of a question in a datagram
+constexpr int kLookupsMax = 2048;
+constexpr int kReplicaLookupsMax = 512;
+constexpr int kReplicaConnectionsMax = 128;
+constexpr auto kConnectionIdleMax = 10s;
+constexpr auto kRewriteMax =
+    5s;  // for which the box's resolv.conf may be empty or missing; the agent has it read every 2 s
+constexpr auto kClientSearchMax = 1s;  // from an answer to the client's question with the next domain
+
+// False: the box has no thread to give.
+bool StartDetached(std::function<void()> work) {
+  try {
+    std::thread(std::move(work)).detach();
+    return true;
+  } catch (const std::system_error&) {
+    return false;
+  }
+}
 
 std::uint64_t InodeOf(const std::string& path) {
   struct stat about {};
@@ -30,6 +49,10 @@ std::uint64_t InodeOf(const std::string& path) {
 }  // namespace
 
 bool Resolver::Open() {
+  if (rlimit files{}; getrlimit(RLIMIT_NOFILE, &files) == 0) {
+    files.rlim_cur = files.rlim_max;  // each lookup has a socket for each server
+    setrlimit(RLIMIT_NOFILE, &files);
+  }
   control_ = ListenAt(dir_ + "/dns.sock");
   Scan();
   return static_cast<bool>(control_);
@@ -50,120 +73,132 @@ void Resolver::Scan() {
     if (known != replicas_.end() && known->second->netns == netns && known->second->at.udp) {
       found.insert(*known);
     } else if (netns != 0) {
-      found.emplace(id,
-                    std::make_shared<Replica>(Replica{netns, ListenIn(path, client->asks, client->port)}));
+      const auto replica = std::make_shared<Replica>();
+      replica->id = id;
+      replica->netns = netns;
+      replica->at = ListenIn(path, client->asks, client->port);
+      found.emplace(id, replica);
     }
   }
   replicas_ = std::move(found);
+  (void)BoxConf();
 }
 
-std::string Resolver::FromBooks(const std::string& id, const std::string& message, const Question& question,
-                                std::vector<std::string>& servers) const {
-  const auto client = ReadClient(dir_, id);
-  if (!client) return Failure(message, question);
-  if (const auto addresses = Find(dir_, client->service, question.name))
-    return Answer(message, question, *addresses);
-  servers = client->servers.empty() ? ServersIn("/etc/resolv.conf") : client->servers;
-  return {};
+ResolvConf Resolver::BoxConf() {
+  const std::lock_guard lock(box_mutex_);
+  std::string text = ReadResolvConf("/etc/resolv.conf");
+  if (!text.empty()) box_read_ = Clock::now();
+  if (!text.empty() || Clock::now() - box_read_ > kRewriteMax) box_text_ = std::move(text);
+  return BoxResolvConf(box_text_);
 }
 
-void Resolver::TakeQuestion(const std::string& id, const std::shared_ptr<Replica>& replica) {
-  Asked asked{.by = replica};
-  asked.message.resize(kMessageMax);
-  socklen_t size = sizeof asked.client;
-  const ssize_t got = recvfrom(replica->at.udp.fd(), asked.message.data(), asked.message.size(), 0,
-                               reinterpret_cast<sockaddr*>(&asked.client), &size);
+void Resolver::NoteEmptyAnswer(Replica& replica, const Question& question) {
+  const std::lock_guard lock(replica.mutex);
+  const Clock::time_point now = Clock::now();
+  std::erase_if(replica.empty_answers,
+                [&](const auto& entry) { return now - entry.second > kClientSearchMax; });
+  replica.empty_answers[{question.name, question.type}] = now;
+}
+
+bool Resolver::FollowsEmptyAnswer(Replica& replica, const Question& question, const ResolvConf& own) {
+  const std::lock_guard lock(replica.mutex);
+  return own.search && std::ranges::any_of(*own.search, [&](const std::string& domain) {
+           const auto found =
+               replica.empty_answers.find({WithoutDomain(question.name, domain).value_or(""), question.type});
+           return found != replica.empty_answers.end() && Clock::now() - found->second <= kClientSearchMax;
+         });
+}
+
+void Resolver::Resolve(const std::shared_ptr<Replica>& replica, const std::string& message,
+                       const Question& question, bool by_tcp, const Respond& respond) {
+  const auto client = ReadClient(dir_, replica->id);
+  if (!client) return respond(Failure(message, question));
+  const std::string name = WithoutDomain(question.name, kBoxDomains).value_or(question.name);
+  if (const auto addresses = Find(dir_, client->service, name)) {
+    if (question.type == kTypeAaaa) NoteEmptyAnswer(*replica, question);
+    return respond(Answer(message, question, *addresses));
+  }
+  OwnSettings own = ReadOwnSettings(dir_, replica->id);
+  if (FollowsEmptyAnswer(*replica, question, own.conf)) return respond(Answer(message, question, {}));
+  if (own.internal || lookups_ >= kLookupsMax || replica->lookups >= kReplicaLookupsMax)
+    return respond(Failure(message, question));
+  own.conf.servers = client->servers;
+  const auto count = [this, replica](int more) {
+    lookups_ += more;
+    replica->lookups += more;
+  };
+  count(1);
+  const bool started = StartDetached([this, own, message, question, by_tcp, respond, count] {
+    Settings settings = Combine(BoxConf(), own.conf);
+    settings.use_tcp = settings.use_tcp || by_tcp;
+    respond(Search(message, question, settings, own.searches,
+                   [&](const std::string& asked) { return upstream_.Ask(settings, asked); }));
+    count(-1);
+  });
+  if (started) return;
+  count(-1);
+  respond(Failure(message, question));
+}
+
+void Resolver::TakeDatagram(const std::shared_ptr<Replica>& replica) {
+  std::array<char, kMessageMax> bytes;
+  sockaddr_in client{};
+  socklen_t size = sizeof client;
+  const ssize_t got = recvfrom(replica->at.udp.get(), bytes.data(), bytes.size(), 0,
+                               reinterpret_cast<sockaddr*>(&client), &size);
   if (got <= 0) return;
-  asked.message.resize(static_cast<std::size_t>(got));
-  asked.message.shrink_to_fit();
-  const auto question = ReadQuestion(asked.message);
+  const std::string message(bytes.data(), static_cast<std::size_t>(got));
+  const auto question = ReadQuestion(message);
   if (!question) return;
-  asked.question = *question;
-  const std::string answer = FromBooks(id, asked.message, *question, asked.servers);
-  if (!answer.empty()) {
-    sendto(replica->at.udp.fd(), answer.data(), answer.size(), 0,
-           reinterpret_cast<const sockaddr*>(&asked.client), sizeof asked.client);
-  } else if (asked_.size() < kAskedMax && AskNext(asked)) {
-    asked_.push_back(std::move(asked));
-  }
+  Resolve(replica, message, *question, false,
+          [replica, client, message, asked = *question](const std::string& answer) {
+            const std::string datagram = FitDatagram(message, asked, answer);
+            sendto(replica->at.udp.get(), datagram.data(), datagram.size(), 0,
+                   reinterpret_cast<const sockaddr*>(&client), sizeof client);
+          });
 }
 
-bool Resolver::AskNext(Asked& asked) const {
-  while (asked.next < asked.servers.size()) {
-    asked.server = ConnectTo(asked.servers[asked.next++], SOCK_DGRAM, kServerPatience);
-    asked.until = Clock::now() + kServerPatience;
-    if (asked.server && send(asked.server.fd(), asked.message.data(), asked.message.size(), 0) > 0)
-      return true;
-  }
-  const std::string answer = Failure(asked.message, asked.question);
-  sendto(asked.by->at.udp.fd(), answer.data(), answer.size(), 0,
-         reinterpret_cast<const sockaddr*>(&asked.client), sizeof asked.client);
-  return false;
-}
-
-// False: that was no answer to the question.
-bool Resolver::PassOn(const Asked& asked) const {
-  std::array<char, kMessageMax> answer;
-  const ssize_t got = recv(asked.server.fd(), answer.data(), answer.size(), MSG_DONTWAIT);
-  if (got < 2 || answer[0] != asked.message[0] || answer[1] != asked.message[1]) return false;
-  sendto(asked.by->at.udp.fd(), answer.data(), static_cast<std::size_t>(got), 0,
-         reinterpret_cast<const sockaddr*>(&asked.client), sizeof asked.client);
-  return true;
-}
-
-// Rare: answers that do not fit into a datagram. Each gets a thread, which may wait.
-void Resolver::TakeConnection(const std::string& id, const Replica& replica) const {
-  static std::atomic<int> open = 0;
-  auto client = std::make_shared<Socket>(accept4(replica.at.tcp.fd(), nullptr, nullptr, SOCK_CLOEXEC));
-  if (!*client || open >= kConnectionsMax) return;
-  ++open;
-  std::thread([this, id, client] {
-    const timeval limit{5, 0};
-    setsockopt(client->fd(), SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof limit);
-    for (std::string message; ReceiveWhole(*client, message);) {
+// Answers go out as they are ready, in any order (RFC 7766, section 6.2.1.1).
+void Resolver::TakeConnection(const std::shared_ptr<Replica>& replica) {
+  struct Connection {
+    Fd socket;
+    std::mutex sending;
+  };
+  const auto connection = std::make_shared<Connection>();
+  connection->socket = Fd(accept4(replica->at.tcp.get(), nullptr, nullptr, SOCK_CLOEXEC));
+  if (!connection->socket || replica->connections >= kReplicaConnectionsMax) return;
+  SetPatience(connection->socket, kConnectionIdleMax);
+  ++replica->connections;
+  const bool started = StartDetached([this, replica, connection] {
+    for (std::string message; ReceiveWhole(connection->socket, message);) {
       const auto question = ReadQuestion(message);
       if (!question) break;
-      std::vector<std::string> servers;
-      std::string answer = FromBooks(id, message, *question, servers);
-      for (std::size_t i = 0; i < servers.size() && answer.empty(); ++i) {
-        const Socket server = ConnectTo(servers[i], SOCK_STREAM, kServerPatience);
-        if (!server || !SendWhole(server, message) || !ReceiveWhole(server, answer)) answer.clear();
-      }
-      if (!SendWhole(*client, answer.empty() ? Failure(message, *question) : answer)) break;
+      Resolve(replica, message, *question, true, [connection](const std::string& answer) {
+        const std::lock_guard lock(connection->sending);
+        if (!SendWhole(connection->socket, answer)) shutdown(connection->socket.get(), SHUT_RDWR);
+      });
     }
-    --open;
-  }).detach();
+    --replica->connections;
+  });
+  if (!started) --replica->connections;
 }
 
 void Resolver::Run(const std::function<void()>& on_change) {
   while (true) {
-    std::vector<pollfd> waits = {{control_.fd(), POLLIN, 0}};
-    const auto replicas = replicas_;  // as they are in `waits`
-    for (const auto& [id, replica] : replicas) {
-      waits.push_back({replica->at.udp.fd(), POLLIN, 0});
-      waits.push_back({replica->at.tcp.fd(), POLLIN, 0});
+    std::vector<pollfd> waits = {{control_.get(), POLLIN, 0}};
+    for (const auto& [id, replica] : replicas_) {
+      waits.push_back({replica->at.udp.get(), POLLIN, 0});
+      waits.push_back({replica->at.tcp.get(), POLLIN, 0});
     }
-    const std::size_t first_asked = waits.size();
-    for (const Asked& asked : asked_) waits.push_back({asked.server.fd(), POLLIN, 0});
-    constexpr int kTick = 100;
-    poll(waits.data(), waits.size(), asked_.empty() ? -1 : kTick);
-
-    std::size_t at = first_asked;
-    for (auto asked = asked_.begin(); asked != asked_.end(); ++at) {
-      // A refused port is an answer too: the next one is asked.
-      const bool refused = (waits[at].revents & (POLLERR | POLLHUP)) != 0;
-      const bool over = (waits[at].revents & POLLIN) != 0 && PassOn(*asked);
-      const bool late = refused || Clock::now() >= asked->until;
-      asked = over || (late && !AskNext(*asked)) ? asked_.erase(asked) : std::next(asked);
-    }
-    at = 1;
-    for (const auto& [id, replica] : replicas) {
-      if ((waits[at].revents & POLLIN) != 0) TakeQuestion(id, replica);
-      if ((waits[at + 1].revents & POLLIN) != 0) TakeConnection(id, *replica);
+    poll(waits.data(), waits.size(), -1);
+    std::size_t at = 1;
+    for (const auto& [id, replica] : replicas_) {
+      if ((waits[at].revents & POLLIN) != 0) TakeDatagram(replica);
+      if ((waits[at + 1].revents & POLLIN) != 0) TakeConnection(replica);
       at += 2;
     }
     if ((waits[0].revents & POLLIN) != 0) {
-      const Socket asking(accept4(control_.fd(), nullptr, nullptr, SOCK_CLOEXEC));
+      const Fd asking(accept4(control_.get(), nullptr, nullptr, SOCK_CLOEXEC));
       Scan();
       on_change();
     }

@@ -1,25 +1,28 @@
 // Answers questions about names in containers, at 127.0.0.11 of each one's network.
 //
 // Names of the cluster are in the books (books.h). Everything else is asked of the container's `dns:`, or of
-// the box's own servers, one after the other, and their answer is passed on as it is.
+// the box's own servers (upstream.h), with the box's search list (search.h). The box's resolv.conf is read for each question.
+// Each such lookup has a thread of its own, so a slow one delays no other.
 //
 // Invariant: all it knows is on disk, so it may end and start again at any time. A connection to DIR/dns.sock
 // makes it look for replicas that came or went; it is closed when all of them are served. Without
 // DIR/replicas it ends.
 #pragma once
 
-#include <netinet/in.h>
-
+#include <atomic>
 #include <chrono>
 #include <functional>
-#include <list>
 #include <map>
 #include <memory>
+#include <mutex>
 #include <string>
-#include <vector>
+#include <utility>
 
 #include "runtime/network/resolver/message.h"
+#include "runtime/network/resolver/settings.h"
 #include "runtime/network/resolver/sockets.h"
+#include "runtime/network/resolver/upstream.h"
+#include "runtime/os/fd.h"
 
 namespace hs::dns {
 
@@ -37,37 +40,38 @@ class Resolver {
  private:
   using Clock = std::chrono::steady_clock;
 
+  using Respond = std::function<void(const std::string& answer)>;
+
   struct Replica {
+    std::string id;
     std::uint64_t netns = 0;  // its inode: the same replica may get another one
     Listeners at;
-  };
-  // A question that somebody else is asked.
-  struct Asked {
-    std::shared_ptr<Replica> by;
-    sockaddr_in client{};
-    std::string message;
-    Question question;
-    std::vector<std::string> servers;
-    std::size_t next = 0;
-    Socket server;
-    Clock::time_point until;
+    std::atomic<int> lookups = 0;
+    std::atomic<int> connections = 0;
+    std::mutex mutex;
+    // Services and types that it got no records for, and when. Its client tries them with its `dns_search` next.
+    std::map<std::pair<std::string, std::uint16_t>, Clock::time_point> empty_answers;
   };
 
   void Scan();
-  void TakeQuestion(const std::string& id, const std::shared_ptr<Replica>& replica);
-  void TakeConnection(const std::string& id, const Replica& replica) const;
-  // The next server; false: there is none left, and the client was told so.
-  bool AskNext(Asked& asked) const;
-  bool PassOn(const Asked& asked) const;
-  // None: others have to be asked.
-  std::string FromBooks(const std::string& id, const std::string& message, const Question& question,
-                        std::vector<std::string>& servers) const;
+  void TakeDatagram(const std::shared_ptr<Replica>& replica);
+  void TakeConnection(const std::shared_ptr<Replica>& replica);
+  // Calls `respond` once: at once for a name of the cluster, else from another thread.
+  void Resolve(const std::shared_ptr<Replica>& replica, const std::string& message, const Question& question,
+               bool by_tcp, const Respond& respond);
+  static void NoteEmptyAnswer(Replica& replica, const Question& question);
+  static bool FollowsEmptyAnswer(Replica& replica, const Question& question, const ResolvConf& own);
+  ResolvConf BoxConf();
 
   std::string dir_;
   std::string netns_prefix_;
-  Socket control_;
+  Fd control_;
   std::map<std::string, std::shared_ptr<Replica>> replicas_;
-  std::list<Asked> asked_;
+  Upstream upstream_;
+  std::atomic<int> lookups_ = 0;
+  std::mutex box_mutex_;
+  std::string box_text_;  // the box's resolv.conf when it last had content
+  Clock::time_point box_read_;
 };
 
 }  // namespace hs::dns

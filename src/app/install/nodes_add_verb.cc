@@ -1,0 +1,194 @@
+// homeostat nodes add: installs Homeostat on boxes over ssh and joins them. No box is changed before all have passed the checks.
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <CLI/App.hpp>
+#include <algorithm>
+#include <deque>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "app/cli/words.h"
+#include "app/install/outcomes.h"
+#include "app/install/package_files.h"
+#include "app/install/shell.h"
+#include "app/install/verbs.h"
+#include "app/install/watch.h"
+#include "core/install/plans.h"
+
+namespace hs::install {
+namespace {
+
+// Longer than a silent member takes to be suspected, so that a closed port shows.
+constexpr Duration kJoinHold = 5s;
+
+struct AddFlags {
+  std::vector<std::string> targets;
+  std::vector<std::string> packages;
+  std::string timeout = "5m";
+};
+
+// A join token for one box. It is revoked after use, and expires where this program is killed first.
+class OneToken {
+ public:
+  explicit OneToken(CliContext& context)
+      : context_(context),
+        made_(ParseBody(context.Call("POST", "/v1/tokens", R"({"use":"join","ttl_s":1800})"))) {}
+  OneToken(const OneToken&) = delete;
+  OneToken& operator=(const OneToken&) = delete;
+  ~OneToken() {
+    try {
+      context_.Call("DELETE", "/v1/tokens/" + PercentEncode(Word(made_, "id")), "");
+    } catch (const CliError& error) {
+      PrintError(fmt::format("homeostat: token {} was not revoked, and expires within 30 minutes: {}\n",
+                             Word(made_, "id"), error.what()));
+    }
+  }
+  std::string text() const { return Word(made_, "token"); }
+
+ private:
+  CliContext& context_;
+  json::value made_;
+};
+
+class Adder {
+ public:
+  Adder(CliContext& context, const AddFlags& flags)
+      : context_(context), flags_(flags), timeout_(ParseTimeout(flags.timeout)) {}
+
+  void Run() {
+    files_.Read(flags_.packages);
+    const ClusterSeen cluster = FindCluster();
+    for (const std::string& target : flags_.targets) {
+      Outcome& outcome = outcomes_.emplace_back(Outcome{.target = target});
+      Shell& shell = shells_.emplace_back();
+      const Result<void> connected = shell.Connect(target);
+      if (connected) outcome.Tell("checking");
+      const Result<BoxFacts> box = connected ? shell.Probe() : std::unexpected(connected.error());
+      // Seen after the probe, which waits while the box finishes an earlier run's join.
+      const ClusterSeen now = starts_here_ ? cluster : SeeCluster(context_);
+      const Result<AddPlan> plan = box ? Plan(*box, target, now) : std::unexpected(box.error());
+      if (!plan) outcome.Refuse(plan.error().message);
+    }
+    if (std::ranges::any_of(outcomes_, [](const Outcome& outcome) { return !outcome.error.empty(); }))
+      return Conclude(context_, outcomes_, "no box was changed");
+    if (starts_here_) StartHere(cluster);
+    for (std::size_t i = 0; i < shells_.size(); ++i) {
+      try {
+        Add(shells_[i], outcomes_[i]);
+      } catch (const CliError& error) {
+        if (*error.what() == '\0') throw;  // standard output is closed
+        outcomes_[i].Refuse(error.what());
+      }
+    }
+    Conclude(context_, outcomes_, "not all boxes were added");
+  }
+
+ private:
+  // Where this box's node has yet to start, the cluster is what its disk says, or a new one.
+  ClusterSeen FindCluster() {
+    const bool named = context_.NamesNode();
+    if (::geteuid() == 0) {
+      if (auto here = Shell().Probe()) here_ = *std::move(here);
+    }
+    if (!named && here_) context_.options.data = here_->data;
+    try {
+      ClusterSeen cluster = SeeCluster(context_);
+      if (here_ && here_->cluster != cluster.id) here_.reset();
+      return cluster;
+    } catch (const CliError&) {
+      if (named || !here_ || here_->active || here_->installed == Packaging::kNone) throw;
+    }
+    starts_here_ = true;
+    return {.id = here_->cluster};
+  }
+
+  Result<AddPlan> Plan(BoxFacts box, const std::string& target, const ClusterSeen& cluster) {
+    // Until this box's node runs, the members are unknown.
+    if (starts_here_ && box.cluster == cluster.id) box.node.clear();
+    if (!box.active && files_.all().empty()) files_.RepackInstalled();
+    return PlanAdd(box, target, cluster, files_.all(), here_ ? here_->tunables : std::vector<std::string>());
+  }
+
+  void StartHere(const ClusterSeen& cluster) {
+    const Outcome outcome{.node = here_->name.empty() ? here_->hostname : here_->name};
+    outcome.Tell("starting the node on this box");
+    Variables variables = files_.VariablesOf(nullptr);
+    variables["token"] = "";
+    variables["settings"] = NameSetting(*here_, cluster);
+    if (const auto started = Shell().Act("add", variables); !started)
+      throw CliError(fmt::format("{}: {}", outcome.Subject(), started.error().message));
+    starts_here_ = false;
+  }
+
+  // Probes again: an earlier target may have been the same box.
+  void Add(Shell& shell, Outcome& outcome) {
+    const Result<BoxFacts> box = shell.Probe();
+    const Result<AddPlan> plan =
+        box ? Plan(*box, outcome.target, SeeCluster(context_)) : std::unexpected(box.error());
+    if (!plan) throw CliError(plan.error().message);
+    std::string node_id = box->node;
+    if (plan->enables) node_id = Change(shell, outcome, *plan);
+    const std::string why_not = Await(outcome.Subject(), plan->starts ? kJoinHold : 0s, timeout_, [&] {
+      const ClusterSeen cluster = SeeCluster(context_);
+      if (const NodeSeen* node = cluster.Find(node_id)) outcome.node = node->name;
+      return Look{WhyNotJoined(cluster, node_id)};
+    });
+    if (!why_not.empty()) {
+      throw CliError(
+          fmt::format("it stays installed and has its keys, but {}. Run homeostat doctor there", why_not));
+    }
+    plan->starts ? outcome.Succeed(context_, "joined", "joined")
+                 : outcome.Succeed(context_, "member", "is a member already");
+  }
+
+  // Returns the id of the box's node.
+  std::string Change(Shell& shell, const Outcome& outcome, const AddPlan& plan) {
+    if (plan.package != nullptr) outcome.Tell("installing " + plan.package->version);
+    std::optional<OneToken> token;
+    if (plan.starts) token.emplace(context_);
+    Variables variables = files_.VariablesOf(plan.package);
+    variables["token"] = token ? token->text() : "";
+    variables["settings"] = plan.settings;
+    const Result<Answer> answer = shell.Attempt("add", variables, files_.BytesOf(plan.package));
+    if (!answer) throw CliError(LostContact(answer.error().message));
+    const std::string node_id = ValueOf(*answer, "node");
+    if (!answer->contains("error")) return node_id;
+    // The cluster let the node in, and the box has erased it again.
+    if (!node_id.empty())
+      (void)context_.Raw({.method = "DELETE", .target = "/v1/nodes/" + PercentEncode(node_id) + "?force=1"});
+    throw CliError(ValueOf(*answer, "error"));
+  }
+
+  CliContext& context_;
+  const AddFlags& flags_;
+  const Duration timeout_;
+  PackageFiles files_;
+  std::optional<BoxFacts> here_;  // this box, where it belongs to the cluster
+  bool starts_here_ = false;
+  std::deque<Shell> shells_;
+  std::vector<Outcome> outcomes_;  // in the same order
+};
+
+}  // namespace
+
+void AddNodesAddVerb(CLI::App& nodes, CliContext& context) {
+  auto* add = nodes.add_subcommand(
+      "add",
+      "Install Homeostat on boxes over ssh and join them; starts the node on this box where none runs");
+  auto flags = std::make_shared<AddFlags>();
+  add->add_option("TARGET", flags->targets,
+                  "[USER@]HOST[:PORT], or a name of ~/.ssh/config; root or a user with sudo")
+      ->required();
+  add->add_option(
+         "--package", flags->packages,
+         "a .deb or .tar.gz to install, one for each architecture (default: what this box has installed)")
+      ->allow_extra_args(false);
+  add->add_option("--timeout", flags->timeout, "how long to wait until the cluster hears a new box")
+      ->capture_default_str();
+  add->callback([&context, flags] { Adder(context, *flags).Run(); });
+}
+
+}  // namespace hs::install

@@ -1,0 +1,55 @@
+// What a member says about each floating address: that it holds it, that it could, or why it cannot.
+//
+// Claims are one label in the member's metadata. So they spread with membership, need no disk, and stay known while the
+// member is away. A member without a claim, such as one of version 0.2, never holds the address.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "base/endpoint.h"
+#include "core/model/member.h"
+
+namespace hs {
+
+inline constexpr const char* kAddressLabel = "homeostat.addresses";
+
+// The values are the letters in the label.
+enum class ClaimState : char {
+  kHolding = 'h',
+  kGiving = 'g',  // holds it until another member takes it
+  kReady = 'r',
+  kInUse = 'u',  // ready, but another machine answers for the address
+  kStarting = 's',
+  kLeaving = 'l',
+  kMinority = 'm',
+  kOffNetwork = 'n',
+  kOwnAddress = 'o',
+  kNoDoor = 'x',
+  kDoorElsewhere = 'e',
+  kDoorDown = 'd',
+  kNotAllowed = 'p',
+  kFailed = 'f',
+};
+
+struct AddressClaim {
+  ClaimState state = ClaimState::kStarting;
+  std::uint32_t term = 0;  // of a holder: the greater one wins. 0: taken without a majority and without proof
+  bool untold = false;     // of a holder: its command has not succeeded yet
+  std::uint16_t version = 0;  // FloatingAddress::version, as the member knows it
+
+  bool Holds() const { return state == ClaimState::kHolding || state == ClaimState::kGiving; }
+  friend bool operator==(const AddressClaim&, const AddressClaim&) = default;
+};
+
+// Adds a claim to the value of the label: at most 26 characters.
+void AppendClaim(std::string& label, const IpAddress& ip, const AddressClaim& claim);
+// Nothing where the member has none, or one that this version cannot read.
+std::optional<AddressClaim> ClaimOf(const Labels& labels, const IpAddress& ip);
+
+// Of a state that does not hold: "its door does not answer".
+std::string_view ReasonOf(ClaimState state);
+
+}  // namespace hs

@@ -1,0 +1,45 @@
+// A floating address as people write it, and the documents that keep it.
+//
+// An address is a note (core/intent/notes.h). Its command may hold a provider's token, so it is a second, sealed document.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "base/endpoint.h"
+#include "base/result.h"
+#include "core/model/document.h"
+
+namespace hs {
+
+inline constexpr std::size_t kFloatingAddressesMax = 8;  // each takes room in every member's metadata
+inline constexpr std::string_view kAddressNotes = ".address-";
+
+struct FloatingAddress {
+  IpAddress ip;
+  int bits = 0;               // of its network: up to 32 for IPv4, 128 for IPv6
+  bool has_command = false;   // a provider is told where it is
+  std::uint16_t version = 0;  // of its note: another one after each `address add`
+
+  bool Contains(const IpAddress& other) const;
+  // It has no network, so only a provider can bring packets to its holder.
+  bool IsRouted() const { return bits == (ip.IsV4() ? 32 : 128); }
+  std::string ToString() const;  // 192.0.2.10/24
+};
+
+// IP/BITS. Refuses what no host can have: loopback, link-local, multicast, and the first or last address of a network.
+Result<FloatingAddress> ParseFloatingAddress(std::string_view text);
+
+// How a box's troubles with this address begin in its report.
+inline std::string AddressTrouble(const IpAddress& ip) { return "address " + ip.ToString() + ": "; }
+
+std::string AddressNoteName(const IpAddress& ip);
+std::string AddressCommandName(const IpAddress& ip);
+SecretDoc AddressNote(const FloatingAddress& address);
+// Nothing for any other document.
+std::optional<FloatingAddress> ReadAddressNote(const Document& document);
+
+}  // namespace hs

@@ -1,0 +1,76 @@
+#include "core/data/look.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/data/coverage.h"
+
+namespace hs {
+namespace {
+
+constexpr std::size_t kAskedMost = 64;
+
+}  // namespace
+
+std::vector<NodeId> FirstAsked(std::string_view name, const DataWorld& world, bool everywhere) {
+  const std::vector<NodeId> present = PresentBoxes(world);
+  std::vector<NodeId> asked = present;
+  if (!everywhere || present.size() > kAskedMost) {
+    asked = RankHolders(name, PlacedBoxes(world));
+    std::erase_if(asked, [&](NodeId box) { return !std::ranges::binary_search(present, box); });
+    asked.resize(std::min(asked.size(), everywhere ? kAskedMost : kAskedFirst));
+  }
+  if (std::ranges::find(asked, world.self) == asked.end()) asked.push_back(world.self);
+  return asked;
+}
+
+bool EndsLook(const ObjectRecord* newest, bool all_answered) {
+  return all_answered && newest != nullptr && newest->kind != ObjectKind::kRemoved;
+}
+
+Result<void> CheckWhole(const DataWorld& world, std::string_view prefix, std::set<NodeId> unheard,
+                        std::uint32_t fewest_seen, const std::string& subject, const NameLister& list) {
+  if (!world.self) return Fail(Reaction::kRetryLater, subject + "; this box does not know the cluster yet");
+  if (MissingBoxes(world, unheard).empty()) return {};
+  std::vector<std::string> markers;
+  if (!prefix.starts_with('.')) markers = list(MarkersBelow(prefix), unheard);
+  return CheckCoverage(MissingBoxes(world, unheard), std::min(FewestCopies(prefix, markers), fewest_seen),
+                       subject);
+}
+
+Result<void> CheckLook(const DataWorld& world, std::string_view name, const ObjectRecord* newest,
+                       std::set<NodeId> unheard, const NameLister& list) {
+  const std::string quoted = "'" + std::string(name) + "'";
+  if (newest == nullptr || newest->kind == ObjectKind::kRemoved)
+    return CheckWhole(world, name, std::move(unheard), kCopiesMax, "no box that answers has " + quoted, list);
+  return CheckWhole(world, name, std::move(unheard), newest->copies, quoted + " may have a newer version",
+                    list);
+}
+
+Result<void> CheckWeakening(const DataWorld& world, const ObjectRecord& object, const NameLister& list) {
+  const auto marker = MarkerFor(object);
+  if (!marker) return {};
+  std::set<NodeId> unheard;
+  const std::string folder = marker->name.substr(0, marker->name.size() - 1);
+  const std::vector<std::string> markers = list(folder, unheard);
+  const std::uint32_t former = FewestCopies(object.name, markers);
+  if (markers.empty() || former <= object.copies) return {};
+  std::uint32_t answering = 0;
+  std::string silent;
+  for (const WorldBox& box : world.boxes) {
+    if (!box.placed) continue;
+    if (box.present && !unheard.contains(box.id)) {
+      ++answering;
+    } else if (silent.size() < 200) {
+      silent += (silent.empty() ? "" : ", ") + box.name;
+    }
+  }
+  if (silent.empty() || answering >= former) return {};
+  const std::string number = std::to_string(former);
+  return Fail(Reaction::kRetryLater, "'" + object.name + "' is the first object with fewer than " + number +
+                                         " copies in its top folder, which needs " + number +
+                                         " boxes that answer. Bring a box back (" + silent +
+                                         "), or use another top folder");
+}
+
+}  // namespace hs

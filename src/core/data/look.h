@@ -1,0 +1,42 @@
+// Looking for objects: which boxes to ask, and when their answers are enough.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/data/object.h"
+#include "core/data/world.h"
+
+namespace hs {
+
+inline constexpr std::size_t kAskedFirst = 3;  // of the order of holders
+
+// The boxes to ask first for a name, with this one. `everywhere`: up to 64 and not only kAskedFirst.
+std::vector<NodeId> FirstAsked(std::string_view name, const DataWorld& world, bool everywhere);
+
+// Whether the other present boxes need not be asked. `newest`: of the first answers, or null. A box that stood in for a
+// silent one may have a newer version, and a removal must not hide one.
+bool EndsLook(const ObjectRecord* newest, bool all_answered);
+
+// The names below a prefix on all present boxes. Adds the boxes that do not answer to `unheard`.
+using NameLister =
+    std::function<std::vector<std::string>(const std::string& prefix, std::set<NodeId>& unheard)>;
+
+// kRetryLater: the missing boxes may hide an object below `prefix`, or a newer version of one (coverage.h).
+// `fewest_seen`: copies of the objects that were found. One that an older release put may have no marker yet.
+Result<void> CheckWhole(const DataWorld& world, std::string_view prefix, std::set<NodeId> unheard,
+                        std::uint32_t fewest_seen, const std::string& subject, const NameLister& list);
+
+// The same for one name, of which all present boxes were asked. `newest`: what they have, or null.
+Result<void> CheckLook(const DataWorld& world, std::string_view name, const ObjectRecord* newest,
+                       std::set<NodeId> unheard, const NameLister& list);
+
+// kRetryLater: `object` has fewer copies than its folder had so far, and too few boxes answer to take its marker. Readers
+// that trust the former number could miss both.
+Result<void> CheckWeakening(const DataWorld& world, const ObjectRecord& object, const NameLister& list);
+
+}  // namespace hs

@@ -1,0 +1,2 @@
+find_package(fmt REQUIRED)
+hs_library(hs_doctor DEPS hs_base fmt::fmt)

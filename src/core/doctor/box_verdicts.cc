@@ -1,0 +1,251 @@
+// The verdicts on this box: programs, kernel, disk, ports and firewall.
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <charconv>
+#include <optional>
+#include <string_view>
+#include <utility>
+
+#include "base/size_text.h"
+#include "core/doctor/port_words.h"
+#include "core/doctor/verdicts.h"
+
+namespace hs::doctor {
+namespace {
+
+constexpr std::pair kHaproxyMin{2, 6};
+// Below this, or a third of a small disk, the agent starts to give up what it could fetch again.
+constexpr std::uint64_t kRoomWanted = std::uint64_t{2} << 30;
+constexpr std::uint64_t kRoomMin = 256 << 20;  // one ordinary image
+constexpr std::uint64_t kInodesMin = 20'000;   // the same
+constexpr const char* kAsRoot = "Run: sudo homeostat doctor";
+constexpr const char* kOtherDisk = "Give --data a directory on a local disk with ext4, xfs or btrfs.";
+
+struct ProgramRow {
+  std::string_view name;
+  const char* package;
+  const char* lost;
+  bool needs_root;
+};
+constexpr ProgramRow kPrograms[] = {
+    {"haproxy", "haproxy", "no request reaches a service through this box", false},
+    {"runc", "runc", "this box runs no images", true},
+    {"nft", "nftables", "containers get no network, and the ports of replicas stay open to everybody", true},
+    {"skopeo", "skopeo", "a deploy from this box cannot read images", false},
+    {"curl", "curl", "this box sends no alerts", false},
+    {"uacme", "uacme", "this box orders no certificates for `tls: auto`", false},
+};
+
+// From "HAProxy version 2.6.12-1+deb12u1 ...".
+std::optional<std::pair<int, int>> HaproxyVersionIn(std::string_view text) {
+  constexpr std::string_view kBefore = "Proxy version ";
+  const std::size_t at = text.find(kBefore);
+  if (at == std::string_view::npos) return std::nullopt;
+  const char* const end = text.data() + text.size();
+  std::pair<int, int> version;
+  const auto first = std::from_chars(text.data() + at + kBefore.size(), end, version.first);
+  if (first.ec != std::errc{} || first.ptr == end || *first.ptr != '.') return std::nullopt;
+  if (std::from_chars(first.ptr + 1, end, version.second).ec != std::errc{}) return std::nullopt;
+  return version;
+}
+
+void JudgeHaproxy(const std::string& said, Findings& out) {
+  const auto version = HaproxyVersionIn(said);
+  if (!version) {
+    out.push_back({Severity::kWrong, "program", "haproxy", "`haproxy -v` prints no version: " + said,
+                   "Run: apt install --reinstall haproxy"});
+  } else if (*version < kHaproxyMin) {
+    out.push_back({Severity::kWrong, "program", "haproxy",
+                   fmt::format("haproxy {}.{} is too old: the door needs {}.{} or later", version->first,
+                               version->second, kHaproxyMin.first, kHaproxyMin.second),
+                   "Take the package of Debian 12 or later. Run: apt install haproxy"});
+  }
+}
+
+void JudgePrograms(const BoxFacts& box, Findings& out) {
+  for (const ProgramFact& program : box.programs) {
+    const auto* row = std::ranges::find(kPrograms, program.name, &ProgramRow::name);
+    if (row == std::end(kPrograms) || (row->needs_root && !box.root)) continue;
+    if (!program.found) {
+      out.push_back({Severity::kWrong, "program", program.name,
+                     fmt::format("{} is not installed: {}", program.name, row->lost),
+                     fmt::format("Run: apt install {}", row->package)});
+    } else if (program.name == "haproxy") {
+      JudgeHaproxy(program.version, out);
+    }
+  }
+}
+
+struct FeatureRow {
+  const char* name;
+  const char* lost;
+  const char* remedy;
+};
+
+FeatureRow RowOf(KernelFeature feature) {
+  constexpr const char* kNoImages = "this box runs no images";
+  constexpr const char* kNoNetwork = "containers get no network";
+  switch (feature) {
+    case KernelFeature::kMemoryController:
+      return {"cgroup memory", "services with a memory limit do not start",
+              "Add cgroup_enable=memory to the kernel's command line, and reboot."};
+    case KernelFeature::kCpuController:
+      return {"cgroup cpu", "services with a CPU limit do not start",
+              "Take cgroup_disable=cpu off the kernel's command line, and reboot."};
+    case KernelFeature::kPidsController:
+      return {"cgroup pids", "services with `pids_limit` do not start",
+              "Take cgroup_disable=pids off the kernel's command line, and reboot."};
+    case KernelFeature::kNamespaces:
+      return {
+          "namespaces", kNoImages,
+          "Set the limits in /proc/sys/user above 0. If this box is a container, make it a privileged one."};
+    case KernelFeature::kBridge:
+      return {"bridge", kNoNetwork, "After an upgrade of the kernel, reboot. Otherwise run: modprobe bridge"};
+    case KernelFeature::kVeth:
+      return {"veth", kNoNetwork, "After an upgrade of the kernel, reboot. Otherwise run: modprobe veth"};
+    case KernelFeature::kNat:
+      return {"nftables NAT", kNoNetwork,
+              "After an upgrade of the kernel, reboot. Otherwise run: modprobe -a nft_chain_nat nft_masq "
+              "nft_nat"};
+    case KernelFeature::kTun:
+      return {"tun", "containers on different boxes exchange no UDP by address",
+              "If this box is a container, give it /dev/net/tun. Otherwise run: modprobe tun"};
+    case KernelFeature::kSeccomp:
+      return {"seccomp", kNoImages, "Boot a kernel with CONFIG_SECCOMP_FILTER, such as Debian's."};
+    case KernelFeature::kOverlay:
+      break;
+  }
+  return {"overlayfs", kNoImages,
+          "Use Linux 5.11 or later, and a data directory on ext4, xfs or btrfs. Run: modprobe overlay"};
+}
+
+void JudgeKernel(const BoxFacts& box, Findings& out) {
+  if (!box.root) {
+    out.push_back({Severity::kUnchecked, "kernel", "containers",
+                   "only root can try what containers need, and only a node of root runs images", kAsRoot});
+  }
+  for (const FeatureFault& fault : box.kernel) {
+    const FeatureRow row = RowOf(fault.feature);
+    if (fault.tried) {
+      out.push_back({Severity::kWrong, "kernel", row.name,
+                     fmt::format("{} cannot be used ({}): {}", row.name, fault.error, row.lost), row.remedy});
+    } else {
+      out.push_back({Severity::kUnchecked, "kernel", row.name,
+                     fmt::format("{} was not tried: {}", row.name, fault.error),
+                     "Fix that, and run the check again."});
+    }
+  }
+}
+
+void JudgeDisk(const BoxFacts& box, Findings& out) {
+  const DiskFacts& disk = box.disk;
+  const auto add = [&](const std::string& problem, std::string remedy, Severity severity = Severity::kWrong) {
+    out.push_back({severity, "disk", disk.path, disk.path + " " + problem, std::move(remedy)});
+  };
+  if (!disk.error.empty()) {
+    return add("cannot be examined: " + disk.error, box.root ? "Name a directory with --data." : kAsRoot,
+               Severity::kUnchecked);
+  }
+  if (disk.read_only) {
+    add("is on a read-only file system: the node can store nothing",
+        "Look for disk errors in dmesg. Then run: mount -o remount,rw " + disk.mount);
+  } else if (disk.denied && box.foreign_node) {
+    add("belongs to another user", kAsRoot, Severity::kUnchecked);
+  } else if (disk.denied) {
+    add("cannot be written by this user",
+        "Start the node as its owner, or name another directory with --data.");
+  }
+  if (disk.noexec) {
+    add("is mounted noexec: no program of a bundle or image starts",
+        "Take noexec out of /etc/fstab. Run: mount -o remount,exec " + disk.mount);
+  }
+  if (disk.in_memory) add("is in memory: a reboot loses the node's keys and all volumes", kOtherDisk);
+  if (disk.on_overlay && box.root) add("is on an overlay file system: this box runs no images", kOtherDisk);
+  const std::uint64_t wanted = std::max(kRoomMin, std::min(kRoomWanted, disk.total_bytes / 3));
+  if (disk.total_bytes > 0 && disk.free_bytes < wanted) {
+    add(fmt::format("has {} free of {}: images, logs and volumes need at least {}", SizeText(disk.free_bytes),
+                    SizeText(disk.total_bytes), SizeText(wanted)),
+        "Free space or enlarge the disk. To see what takes it, run: du -xh -d 2 " + disk.mount);
+  }
+  if (disk.total_inodes > 0 && disk.free_inodes < kInodesMin) {
+    add(fmt::format("has {} inodes free: one image may have {} files", disk.free_inodes, kInodesMin),
+        "Remove small files. To see where they are, run: du -x --inodes -d 2 " + disk.mount);
+  }
+}
+
+Finding JudgeBind(const BoxFacts& box, const BindFault& fault) {
+  const char* flag = fault.use == PortUse::kDoor ? "--door" : "--listen";
+  const std::string port = PortsText({{fault.use, fault.at.port}});
+  Finding finding{Severity::kWrong, "port", fault.at.ToString(), "", ""};
+  switch (fault.cause) {
+    case BindFault::Cause::kTaken:
+      if (fault.detail.empty() && box.foreign_node) {
+        return {Severity::kUnchecked, "port", finding.subject,
+                fmt::format("port {} is taken, perhaps by the node of another user", port), kAsRoot};
+      }
+      finding.problem =
+          fmt::format("port {} is taken by {}", port,
+                      fault.detail.empty() ? "a process that this user cannot see" : fault.detail);
+      finding.remedy = fmt::format("Stop that program, or choose another port with {}.", flag);
+      break;
+    case BindFault::Cause::kNoAddress:
+      finding.problem = fmt::format("this box has no address {} for port {}", fault.at.ip.ToString(), port);
+      finding.remedy =
+          fmt::format("Give {} one of its addresses. To list them, run: ip -brief address", flag);
+      break;
+    case BindFault::Cause::kDenied:
+      finding.problem = fmt::format("this user may not listen on port {}", port);
+      finding.remedy = fmt::format("Start the node as root, or choose a port from 1024 with {}.", flag);
+      break;
+    case BindFault::Cause::kUnknown:
+      finding.severity = Severity::kUnchecked;
+      finding.problem = fmt::format("port {} was not tried: {}", port, fault.detail);
+      finding.remedy = "Run the check again.";
+      break;
+  }
+  return finding;
+}
+
+void JudgeFirewall(const BoxFacts& box, Findings& out) {
+  const FirewallFacts& firewall = box.firewall;
+  if (!firewall.error.empty()) {
+    out.push_back(
+        {Severity::kUnchecked, "firewall", "rules",
+         "the firewall of this box was not read: " + firewall.error,
+         box.root ? "Run `homeostat doctor` on another box: it tries the ports of this one." : kAsRoot});
+  }
+  for (const FilterFault& fault : firewall.closed) {
+    // Boxes that keep their addresses never need discovery.
+    const bool needed = std::ranges::any_of(
+        fault.ports, [](const UsedPort& port) { return port.use != PortUse::kDiscovery; });
+    const bool lasts = fault.tool == FilterFault::Tool::kUfw || fault.tool == FilterFault::Tool::kFirewalld;
+    out.push_back(
+        {needed ? Severity::kWrong : Severity::kNote, "firewall", fault.chain,
+         fmt::format("the firewall of this box closes {}{}{}", PortsText(fault.ports),
+                     fault.senders.empty() ? "" : " to ", fmt::join(fault.senders, ", ")),
+         fmt::format("{}Run: {}", lasts ? "" : "Add the same to the rules that are loaded at boot. ",
+                     OpenCommand(fault.tool, fault.chain, fault.ports))});
+  }
+  if (!firewall.uncertain.empty()) {
+    out.push_back({Severity::kUnchecked, "firewall", "rules",
+                   "the firewall of this box may close " + PortsText(firewall.uncertain) +
+                       ": its rules depend on the sender, a set or a mark",
+                   "Run `homeostat doctor` on another box: it tries the ports of this one."});
+  }
+}
+
+}  // namespace
+
+Findings JudgeBox(const BoxFacts& box) {
+  Findings out;
+  JudgePrograms(box, out);
+  JudgeKernel(box, out);
+  JudgeDisk(box, out);
+  for (const BindFault& fault : box.ports) out.push_back(JudgeBind(box, fault));
+  JudgeFirewall(box, out);
+  return out;
+}
+
+}  // namespace hs::doctor

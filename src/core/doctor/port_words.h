@@ -1,0 +1,17 @@
+// Ports as messages and the commands of firewalls write them.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "core/doctor/facts.h"
+
+namespace hs::doctor {
+
+// "7700/udp (gossip), 10000-31999/tcp (replicas)"
+std::string PortsText(const std::vector<UsedPort>& ports);
+
+// The shell command that opens the ports to everybody. `chain`: for nft, with its family and table.
+std::string OpenCommand(FilterFault::Tool tool, const std::string& chain, const std::vector<UsedPort>& ports);
+
+}  // namespace hs::doctor

@@ -1,0 +1,38 @@
+// The rules that an agent keeps in other programs' chains, so that its containers' traffic passes.
+//
+// Invariants:
+//  1. Every rule names the agent's bridge. Of the box's own ports it opens only the proxy between services.
+//  2. A rule is added only to a chain that would drop the traffic, and it is there once.
+//  3. It stands behind the chain's more specific drops, so those still apply. A drop that names the interface or the
+//     address is never overridden; it is reported.
+//  4. The rules use only what iptables can read. One other expression in its tables would break ufw and Docker.
+#pragma once
+
+#include <cstdint>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "core/firewall/ruleset.h"
+
+namespace hs::firewall {
+
+struct ContainerNet {
+  std::string bridge;
+  std::string carrier;        // the interface to containers of other boxes
+  std::string way_out;        // the interface of the default route; empty: none
+  std::uint32_t gateway = 0;  // the box's address on the bridge
+  std::uint16_t proxy_port = 0;
+  std::set<std::uint16_t> onward;  // published UDP ports that the box passes on to another box
+  friend bool operator==(const ContainerNet&, const ContainerNet&) = default;
+};
+
+// Commands for `nft -f` that bring the table into the wanted state; empty: it is in that state, or nft cannot change it.
+std::string OpenCommands(const Table& table, const ContainerNet& net);
+// Commands that remove all rules of this agent.
+std::string CloseCommands(const Table& table, const ContainerNet& net);
+
+// What the filters certainly block, with the remedy; one message for each table and cause.
+std::vector<std::string> Obstacles(const Ruleset& rules, const ContainerNet& net);
+
+}  // namespace hs::firewall

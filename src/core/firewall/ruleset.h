@@ -1,0 +1,66 @@
+// The packet filters of a box for IPv4, read from the listings of nft and iptables.
+//
+// Only conditions on interfaces, addresses, protocols, ports and connection states are understood. Every other condition
+// is kept as unknown, so a verdict that depends on it is reported as uncertain (verdict.h).
+#pragma once
+
+#include <compare>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace hs::firewall {
+
+// Addresses in host byte order, or ports. Both ends are included.
+struct Range {
+  std::uint32_t first = 0;
+  std::uint32_t last = 0;
+  friend auto operator<=>(const Range&, const Range&) = default;
+};
+
+struct Match {
+  enum class Of { kIn, kOut, kSource, kDestination, kProtocol, kPort, kState, kAddressType, kUnknown };
+  Of of = Of::kUnknown;
+  bool negated = false;
+  std::vector<std::string> names;  // an interface's name may end with *
+  std::vector<Range> ranges;
+  friend auto operator<=>(const Match&, const Match&) = default;
+};
+
+struct Rule {
+  enum class Action { kNone, kAccept, kDrop, kReturn, kJump, kGoto, kUnknown };
+  std::vector<Match> matches;  // sorted; all must hold
+  Action action = Action::kNone;
+  std::string target;  // of a jump or goto
+  std::string comment;
+  std::string handle;
+  bool of_map = false;  // one entry of a verdict map; the entries share a handle
+};
+
+enum class Hook { kInput, kForward, kOutput };
+
+struct Chain {
+  std::string name;
+  std::optional<Hook> hook;  // none: reached only by jumps
+  bool drops = false;        // its policy
+  std::vector<Rule> rules;
+};
+
+struct Table {
+  std::string name;     // with its family: "ip filter"
+  bool legacy = false;  // of iptables-legacy, which nft cannot change
+  std::vector<Chain> chains;
+};
+
+using Ruleset = std::vector<Table>;
+
+// From `nft -a -s -t list ruleset`. Leaves out the tables of agents, dormant tables, and families without IPv4.
+Ruleset ReadNft(std::string_view listing);
+// One rule in nft's syntax. A verdict map gives a rule for each entry.
+std::vector<Rule> ReadNftRule(std::string_view line);
+// From `iptables-legacy -S`.
+Table ReadLegacy(std::string_view listing);
+
+}  // namespace hs::firewall

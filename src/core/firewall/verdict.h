@@ -1,0 +1,52 @@
+// What a box's packet filters do with a packet. A packet passes only if every base chain of its hook accepts it.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/firewall/ruleset.h"
+
+namespace hs::firewall {
+
+// An empty interface or address stands for any, except the loopback.
+struct Packet {
+  Hook hook = Hook::kInput;
+  std::string in;
+  std::string out;
+  std::optional<std::uint32_t> source;
+  std::optional<std::uint32_t> destination;
+  std::string protocol = "tcp";
+  std::uint16_t port = 0;  // of the destination
+  bool established = false;
+  bool dnat = false;
+};
+
+enum class Verdict { kPasses, kUncertain, kBlocked };
+
+Verdict Judge(const Table& table, const Packet& packet);
+Verdict Judge(const Ruleset& rules, const Packet& packet);
+
+// Where a base chain drops the packet if no uncertain rule applies.
+struct Drop {
+  std::size_t index = 0;  // of the chain's rule that leads to it; the number of rules for the policy
+  bool aimed = false;     // the dropping rule names the packet's interface or address
+};
+std::optional<Drop> FindDrop(const Table& table, const Chain& chain, const Packet& packet);
+
+// Whether the rule, or a chain that it leads to, drops any packet.
+bool CanDrop(const Table& table, const Rule& rule);
+
+// Senders for which the filters certainly close a UDP port of the box.
+struct ClosedPort {
+  std::uint16_t port = 0;
+  std::string in;                   // the interface; may end with *
+  std::vector<std::string> except;  // interfaces that `in` covers and that have entries of their own
+  std::vector<Range> sources;
+  friend bool operator==(const ClosedPort&, const ClosedPort&) = default;
+};
+std::vector<ClosedPort> ClosedUdp(const Ruleset& rules, std::uint16_t port);
+
+}  // namespace hs::firewall

@@ -1,0 +1,59 @@
+// What uses a disk that has little room: when that is measured, how it is told, and which layers of containers give way.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace hs {
+
+// Room on a file system, or a part of it that is used.
+struct DiskAmount {
+  std::uint64_t bytes = 0;
+  std::uint64_t inodes = 0;
+  friend bool operator==(const DiskAmount&, const DiskAmount&) = default;
+};
+
+struct DiskRoom {
+  DiskAmount total;  // 0: unknown, or without a limit
+  DiskAmount free;   // for users other than root
+};
+
+// With less than this a disk is full: 64 MiB and 1,000 inodes, or 1 % where that is less.
+DiskAmount DiskFloor(const DiskRoom& room);
+bool LacksBytes(const DiskRoom& room);
+bool LacksInodes(const DiskRoom& room);
+// People are told: less than 2 GiB or 20,000 inodes are free, or 5 % where that is less.
+bool IsDiskLow(const DiskRoom& room);
+
+// What old logs may take, which take `used` now: 1 GiB and 20,000 inodes, or 5 % where that is less. They shrink to keep the
+// disk from being low, but keep a sixteenth of that, because they may tell what filled it.
+DiskAmount LogBudget(const DiskRoom& room, const DiskAmount& used);
+
+// Whether the layer of a container that does not run is discarded: the disk is full, and the layer holds a tenth of
+// what it lacks. A smaller layer stays, because something else has filled the disk.
+bool LayerGivesWay(const DiskRoom& room, const DiskAmount& layer);
+
+struct DiskUser {
+  std::string name;  // "the volume shop_data"
+  DiskAmount used;
+};
+
+// How the trouble of a box begins that names them.
+inline constexpr std::string_view kDiskUsersTrouble = "its disk has little room";
+
+// The largest users of one disk. Each new text is an event, so the text follows only changes that matter.
+class DiskUsers {
+ public:
+  // True when the text changed: other users lead, or one of them changed by more than a tenth.
+  bool Measured(const DiskRoom& room, std::vector<DiskUser> users);
+  const std::string& trouble() const { return trouble_; }  // empty: nothing was measured
+
+ private:
+  std::vector<DiskUser> told_;
+  bool by_inodes_ = false;
+  std::string trouble_;
+};
+
+}  // namespace hs

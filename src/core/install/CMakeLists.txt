@@ -1,0 +1,2 @@
+find_package(fmt REQUIRED)
+hs_library(hs_install DEPS hs_base fmt::fmt)

@@ -1,0 +1,31 @@
+// Labels that people give a box by a command. They are kept in one note (notes.h) for each box, and the box itself adds them to
+// the labels of its settings. Pure functions.
+//
+// Labels that grant a right or state a fact of the hardware stay the box's own: no note sets them, whichever node wrote it.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "base/result.h"
+#include "core/model/document.h"
+#include "core/model/member.h"
+
+namespace hs {
+
+inline constexpr std::string_view kLabelNotes = ".labels-";  // begins their names; the node's id follows
+
+std::string LabelNoteKey(NodeId node);
+SecretDoc LabelNote(NodeId node, std::string_view node_name, const Labels& labels);
+// None for null or a tombstone.
+Labels LabelsOfNote(const Document* note);
+std::string NodeNameOfNote(const SecretDoc& note);
+
+// Whether a command may set this label.
+Result<void> CheckGivenLabel(std::string_view key, std::string_view value);
+// News about a node has to fit into one datagram. Labels that the agent adds by itself have room of their own.
+bool LabelsFit(const Labels& labels);
+// `given` overrides `own`. A label that fails CheckGivenLabel or does not fit is left out.
+Labels WithGivenLabels(Labels own, const Labels& given);
+
+}  // namespace hs

@@ -1,0 +1,21 @@
+// What a new job learns from what lies below its output prefix.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <vector>
+
+#include "core/jobs/results.h"
+
+namespace hs {
+
+// Sets `replaces`, and raises the stamp above all that is there: the clock of the box that wrote it may be ahead.
+// `writers`: the stamps of earlier jobs with the same prefix.
+inline void ClaimAfter(JobSpec& job, const std::vector<OutputObject>& there,
+                       const std::vector<std::uint64_t>& writers) {
+  for (const OutputObject& row : there) job.stamp = std::max({job.stamp, row.stamp + 1, row.job_stamp + 1});
+  for (const std::uint64_t stamp : writers) job.stamp = std::max(job.stamp, stamp + 1);
+  job.replaces = !there.empty() || !writers.empty();
+}
+
+}  // namespace hs

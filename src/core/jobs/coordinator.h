@@ -1,0 +1,205 @@
+// The coordinator of a job: says which box runs which task.
+//
+// A box reports what it has finished and what it still has, and gets more tasks in the answer. The
+// coordinator keeps no secret of its own. What is finished lies in records that outlive it, and what a box has is told by
+// the box each time; so an order or a report that was lost is corrected by the next report, and a new coordinator continues
+// where the last one stopped.
+//
+// Invariants:
+// - A task that is done or has failed for good is never given out again.
+// - A task is given to a second box only when its first one is lost, gave it back, failed, or is a straggler. So a
+//   coordinator that takes over hears first what the boxes have.
+// - A task goes to a box with a copy of its input. Another box gets it when those would need longer than the transfer.
+//
+// It does not commit results: a box does so before it reports, and the first result of a task counts.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "base/ids.h"
+#include "base/time.h"
+#include "core/jobs/task_set.h"
+
+namespace hs {
+
+struct JobRules {
+  std::uint32_t retries = 2;      // further attempts at a task that failed
+  std::uint32_t workers_max = 0;  // tasks that run at the same time on all boxes; 0: no limit
+  friend bool operator==(const JobRules&, const JobRules&) = default;
+};
+
+enum class TaskResult : std::uint8_t {
+  kDone,
+  kFailed,
+  kNotRun,     // could not run there now, e.g. its input is not to be had
+  kNoCommand,  // the box cannot start the command: it gets no further task of the job
+};
+
+struct EndedTask {
+  std::uint32_t task = 0;
+  TaskResult result = TaskResult::kDone;
+  std::uint32_t micros = 0;  // that it ran
+  std::string words;         // why not done, for people
+};
+
+// What a box says when it asks for work.
+struct BoxReport {
+  NodeId box;
+  std::uint32_t workers = 0;           // tasks it can run at a time
+  std::vector<EndedTask> ended;        // since its last report that was answered
+  std::vector<std::uint32_t> running;  // and not in `ended`
+  std::vector<std::uint32_t> waiting;  // given to it and not started
+};
+
+struct BoxOrder {
+  std::vector<std::uint32_t> run;
+  std::vector<std::uint32_t> drop;  // unless they have started there: they are better elsewhere
+  std::vector<std::uint32_t> end;   // also when they run: they are finished elsewhere
+  std::uint32_t workers = 0;        // may run at a time
+  bool over = false;                // nothing is left to do: the box may forget the job
+};
+
+struct ReachableBoxes {
+  std::vector<NodeId> boxes;
+};
+
+// Something worth telling to people who ask why.
+struct JobNote {
+  enum class Kind : std::uint8_t { kAgain, kFailed, kElsewhere, kTwice, kLost, kNoCommand };
+  Kind kind = Kind::kAgain;
+  std::uint32_t task = 0;
+  NodeId box;
+  std::string words;
+};
+
+struct JobProgress {
+  std::uint32_t tasks = 0;
+  std::uint32_t done = 0;
+  std::uint32_t failed = 0;
+  std::uint32_t running = 0;
+  std::uint32_t elsewhere = 0;  // given to a box without a copy of the input
+  std::uint32_t boxes = 0;      // that take part
+  Duration left{-1};            // estimate; negative: unknown
+  bool over = false;
+  std::string stopped;  // why it ended early; empty: it did not
+};
+
+class JobCoordinator {
+ public:
+  JobCoordinator(JobRules rules, std::uint32_t tasks);
+
+  // Before the first step: where the input of a task lies, and its size.
+  void SetInput(std::uint32_t task, const std::vector<NodeId>& holders, std::uint64_t bytes);
+  // What is recorded: before the first step, and before one without a box that was there. It may have recorded more
+  // than it has reported.
+  void SetDone(const TaskSet& done);
+
+  BoxOrder Step(Time now, const BoxReport& report);
+  void Step(Time now, const ReachableBoxes& present);
+  void Stop(std::string why);  // no task is given out any more
+
+  JobProgress Progress(Time now) const;
+  // Tasks under way: box, since when.
+  struct UnderWay {
+    std::uint32_t task = 0;
+    NodeId box;
+    Duration runs{};  // negative: waits there
+    bool elsewhere = false;
+  };
+  std::vector<UnderWay> Under(Time now, std::size_t limit) const;
+  const std::deque<JobNote>& notes() const { return notes_; }  // the newest last; at most 50
+  std::size_t noted() const { return noted_; }                 // with those that are gone
+  const std::map<std::uint32_t, std::string>& failures() const { return failures_; }  // at most 1,000
+
+ private:
+  using BoxIndex = std::uint16_t;
+  static constexpr BoxIndex kNoBox = 0xffff;
+  enum class State : std::uint8_t { kWaiting, kGiven, kDone, kFailed };
+
+  struct Task {
+    State state = State::kWaiting;
+    std::uint8_t runs = 0;      // boxes that have it
+    std::uint8_t failures = 0;  // attempts that failed
+    std::uint8_t losses = 0;    // boxes that were lost while they ran it
+    std::uint8_t refusals = 0;  // boxes that could not run it then
+    BoxIndex holders[2] = {kNoBox, kNoBox};
+    BoxIndex avoid = kNoBox;  // failed there last
+    bool again = false;       // waits in `again_`, and is not to be found elsewhere
+    std::uint32_t kilobytes = 0;
+  };
+  struct Run {
+    Time since;  // given, then started
+    bool runs = false;
+    bool elsewhere = false;
+  };
+  struct Box {
+    NodeId id;
+    bool present = true;
+    bool cannot = false;  // start the command
+    std::uint32_t workers = 0;
+    std::uint32_t near_left = 0;     // waiting tasks whose input it has
+    std::deque<std::uint32_t> near;  // those, and some that wait no longer
+    std::map<std::uint32_t, Run> runs;
+    Time heard;
+    Time idle_since = kNever;  // it asked, and there was nothing for it
+  };
+  struct Again {
+    std::uint32_t task = 0;
+    Time from;  // not before
+  };
+
+  BoxIndex IndexOf(NodeId id);
+  void SetState(std::uint32_t task, State state);
+  bool Holds(BoxIndex box, const Task& task) const {
+    return task.holders[0] == box || task.holders[1] == box;
+  }
+  void TakeEnded(Time now, BoxIndex box, const EndedTask& ended);
+  void GiveBack(Time now, BoxIndex box, std::uint32_t task, Duration pause);
+  void DropSurplus(BoxIndex box, const BoxReport& report, BoxOrder& order) const;
+  void Lose(Time now, BoxIndex box);
+  void Reconcile(Time now, BoxIndex box, const BoxReport& report, BoxOrder& order);
+  void StopWithoutCommand(Time now);
+  bool KnowsWhatIsGiven(Time now);
+  void FailForGood(std::uint32_t task, BoxIndex box, std::string words);
+  void Note(JobNote::Kind kind, std::uint32_t task, BoxIndex box, std::string words);
+
+  std::uint32_t Wanted(const Box& box, std::uint32_t workers) const;
+  std::uint32_t WorkersFor(BoxIndex box) const;
+  void Give(Time now, BoxIndex box, std::uint32_t wanted, BoxOrder& order);
+  bool GiveAgain(Time now, BoxIndex box, BoxOrder& order);
+  bool GiveNear(Time now, BoxIndex box, BoxOrder& order);
+  bool GiveFree(Time now, BoxIndex box, BoxOrder& order);
+  bool GiveFar(Time now, BoxIndex box, BoxOrder& order);
+  bool GiveTwice(Time now, BoxIndex box, BoxOrder& order);
+  void Hand(Time now, BoxIndex box, std::uint32_t task, bool elsewhere, BoxOrder& order);
+  bool IsFasterElsewhere(Time now, const Box& taker, const Task& task) const;
+  static bool IsOpen(const Task& task) { return task.state == State::kWaiting && !task.again; }
+  bool IsOver() const { return !stopped_.empty() || done_ + failed_ == tasks_.size(); }
+  Duration MeanTime() const { return ended_runs_ == 0 ? Duration(0) : run_time_ / ended_runs_; }
+
+  JobRules rules_;
+  std::vector<Task> tasks_;
+  std::vector<Box> boxes_;
+  std::uint32_t next_free_ = 0;  // tasks without an input are given out in order from here
+  std::deque<Again> again_;
+  std::uint32_t waiting_ = 0;
+  std::uint32_t done_ = 0;
+  std::uint32_t failed_ = 0;
+  std::uint32_t elsewhere_ = 0;
+  std::uint32_t done_before_ = 0;  // by earlier coordinators, or by boxes that did not report it
+  std::int64_t ended_runs_ = 0;    // those that are done, halved now and then, so that the mean follows
+  Duration run_time_{};
+  Time began_ = kNever;
+  bool takes_over_ = false;  // and has not heard all boxes yet
+  std::string no_command_;   // what the last box said that cannot start it
+  std::string stopped_;
+  std::deque<JobNote> notes_;
+  std::size_t noted_ = 0;
+  std::map<std::uint32_t, std::string> failures_;
+};
+
+}  // namespace hs

@@ -1,0 +1,22 @@
+// How a node tells the others that its box shuts down and will return: by labels in its metadata.
+//
+// Metadata needs no disk, leaves people's drains alone, and is made anew at the next start. Members keep the last metadata of an
+// absent node, so they still know why it is away.
+#pragma once
+
+#include "core/model/member.h"
+
+namespace hs {
+
+inline constexpr const char* kShutdownLabel = "homeostat.shutdown";
+
+// The second label is the one with which people bar a box from work. Controllers of all versions move work away for it.
+inline Labels WithShutdown(Labels labels) {
+  labels[kShutdownLabel] = "yes";
+  labels["homeostat.worker"] = "never";
+  return labels;
+}
+
+inline bool IsShuttingDown(const MemberMeta& meta) { return meta.labels.contains(kShutdownLabel); }
+
+}  // namespace hs

@@ -1,0 +1,23 @@
+// Paths of a box that are mounted `shared` or `rshared`: what is mounted below them in the container appears on the box.
+#pragma once
+
+#include <string>
+
+#include "core/model/container.h"
+#include "core/volumes/paths.h"
+
+namespace hs {
+
+inline bool IsSharedMount(const Mount& mount) {
+  return mount.kind == MountKind::kHostPath &&
+         (mount.propagation == Propagation::kShared || mount.propagation == Propagation::kRecursiveShared);
+}
+
+// Why a container with `mount` can have nothing mounted at `target`; empty: it can. Such a mount would outlive the container.
+inline std::string WhyNotBelow(const Mount& mount, const std::string& target) {
+  if (!IsSharedMount(mount) || PathWithin(mount.target, target).value_or("").empty()) return {};
+  return target + " is below the shared mount " + mount.target +
+         ", so it would be mounted on the box too, and stay there; choose another path, or write rslave";
+}
+
+}  // namespace hs

@@ -1,0 +1,64 @@
+#include "core/worker/lease.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/intent/bonds.h"
+
+namespace hs {
+namespace {
+
+constexpr Duration kDocumentsTime = 3s;  // in which members that have met compare their documents
+
+}  // namespace
+
+Time VolumeLease::Until(Time now, const SteadyView::Standing& standing) {
+  if (standing.counted <= 1) {  // nobody else could have the volume
+    agrees_ = true;
+    return until_ = now + kLeaseTime;
+  }
+  // Nobody asked for so long: the box slept, or there was nothing to hold.
+  if (now > std::exchange(asked_, now) + kLeaseTime) until_ = Time{}, agrees_ = false;
+  // Others may have taken over meanwhile: their documents say so.
+  if (until_ != Time{} && until_ < now && !std::exchange(lapsed_, true)) agrees_ = false;
+  if (until_ <= now) held_since_ = now;
+  if (agrees_ && standing.Majority()) until_ = std::max(until_, answered_ + kLeaseTime);
+  lapsed_ = lapsed_ && until_ < now;
+  return until_;
+}
+
+bool VolumeLease::AllowsStart(Time now) const { return now < until_ && now >= held_since_ + kDocumentsTime; }
+
+std::string WhyNotStart(const Documents& documents, NodeId self, const ServiceSpec& spec, bool agrees) {
+  for (const std::string& volume : BindingVolumes(spec)) {
+    const VolumeDoc* place = FindVolume(documents, volume);
+    if (place != nullptr && place->box == self && place->state == VolumeState::kComing) {
+      if (place->before == self && place->copy.empty())
+        return "the folder of its volume " + volume +
+               " is gone from this box: its newest copy takes its place unless it is back within "
+               "return_after";
+      if (place->copy.empty())
+        return "the newest copy of its volume " + volume +
+               " is looked for; homeostat status names what is in the way";
+      return "its volume " + volume + " is fetched from the copy " + place->copy;
+    }
+    if (place != nullptr && place->box != self) return "its volume " + volume + " is on another box";
+    if (!agrees && FindVolume(documents, CopyNoteOf(volume)) != nullptr)
+      return "its volume " + volume +
+             " may be in use on another box, and this one has not heard any since its start; homeostat nodes "
+             "rm "
+             "removes those that will not come back";
+  }
+  return {};
+}
+
+std::string WhyNotReady(const Documents& documents, NodeId self, const ServiceSpec& spec) {
+  for (const std::string& volume : BindingVolumes(spec)) {
+    const VolumeDoc* place = FindVolume(documents, volume);
+    if (place != nullptr && place->box == self && place->state == VolumeState::kReading)
+      return std::string(kReadsCopy) + volume + ": " + place->copy;
+  }
+  return {};
+}
+
+}  // namespace hs

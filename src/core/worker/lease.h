@@ -1,0 +1,53 @@
+// Keeps this box from writing a volume that another box may have by now.
+//
+// A volume with copies can come back on another box (core/controller/volume_return.h). Therefore:
+//  1. No service starts here with such a volume before this box has compared its documents with another member's. They
+//     say which box has the volume.
+//  2. A service with `x-singleton: pause` may run until Until(). That time moves on while more than half of the boxes are
+//     here and one of them answers. The replica's shim ends the service then, also when the agent is gone.
+//  3. Times are those of a clock that counts the sleep of the box.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "core/intent/desired.h"
+#include "core/placement/steady_view.h"
+
+namespace hs {
+
+// From the last answer of another member to the end of the service.
+inline constexpr Duration kLeaseTime = 30s;
+
+class VolumeLease {
+ public:
+  // A member answered what this node had sent then.
+  void Answered(Time sent) { answered_ = std::max(answered_, sent); }
+  // The documents here are equal to those of another member.
+  void Agreed() { agrees_ = true; }
+  bool agrees() const { return agrees_; }
+
+  // To be asked every few seconds while there is such a service. Zero: nothing is known yet, and what was said before
+  // holds.
+  Time Until(Time now, const SteadyView::Standing& standing);
+  // Whether such a service may start, as of the last Until(). The first members that a box meets after a cut may know as
+  // little as it does, so the lease must have held for a few seconds.
+  bool AllowsStart(Time now) const;
+
+ private:
+  Time answered_{};
+  Time until_{};
+  Time asked_{};
+  Time held_since_{};
+  bool lapsed_ = false;  // `until_` has passed
+  bool agrees_ = false;
+};
+
+// Why no service may start here with these volumes; empty: it may.
+std::string WhyNotStart(const Documents& documents, NodeId self, const ServiceSpec& spec, bool agrees);
+
+// What a replica lacks that runs and whose volume is still to be filled from a copy; empty: nothing.
+std::string WhyNotReady(const Documents& documents, NodeId self, const ServiceSpec& spec);
+inline constexpr std::string_view kReadsCopy = "it reads the copy of its volume ";
+
+}  // namespace hs

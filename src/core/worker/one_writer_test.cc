@@ -1,0 +1,32 @@
+#include "core/worker/one_writer.h"
+
+#include <gtest/gtest.h>
+
+namespace hs {
+namespace {
+
+TEST(OneWriter, OnlyWritersThatTheFileAsksForRunTogether) {
+  ServiceSpec db{.name = "db"};
+  db.mounts = {{.source = "data", .target = "/data"}};
+  ServiceSpec other = db;
+  other.name = "other";
+  std::vector<DesiredService> wanted{{.spec = db, .replicas = 1}};
+  EXPECT_TRUE(ExcludeEachOther(wanted, db, db));
+  EXPECT_TRUE(ExcludeEachOther(wanted, db, other)) << "its former name";
+  EXPECT_TRUE(ExcludeEachOther(wanted, other, db));
+
+  wanted[0].replicas = 2;
+  EXPECT_FALSE(ExcludeEachOther(wanted, db, db));
+  wanted[0].replicas = 1;
+  wanted[0].spec.update.order = UpdateOrder::kStartFirst;
+  EXPECT_FALSE(ExcludeEachOther(wanted, db, db));
+  wanted.push_back({.spec = other, .replicas = 1});
+  EXPECT_FALSE(ExcludeEachOther(wanted, db, other)) << "they share the volume";
+
+  wanted.pop_back();
+  other.mounts[0].read_only = true;
+  EXPECT_FALSE(ExcludeEachOther(wanted, db, other));
+}
+
+}  // namespace
+}  // namespace hs

@@ -1,0 +1,55 @@
+// How a node ends when its box shuts down. It stays a member, and takes work again after the boot.
+//
+//   running --asked--> moving --no replica waits for a successor--> stopping --no process for 500 ms--> ended
+//
+// Moving also ends when the plan has had no room for the remaining work for 5 s, and at its deadline. A shutdown is never taken
+// back. This class says what comes next; the supervisor stops the replicas (supervisor_shutdown.cc).
+#pragma once
+
+#include <cstdint>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "base/time.h"
+#include "core/worker/sight.h"
+#include "core/worker/supervisor.h"
+
+namespace hs {
+
+class Shutdown {
+ public:
+  enum class Stage : std::uint8_t { kRunning, kMoving, kStopping, kEnded };
+  enum class Next : std::uint8_t { kNothing, kStopWork, kEnd };
+  struct Input {
+    Time now;
+    std::set<std::string> moving = {};     // ServicesToMove(); read only while moving
+    std::vector<Shortage> shortages = {};  // of the plan; the same
+    bool has_processes = false;
+  };
+
+  // Work may move until `deadline`; a second call can only bring that forward. True for the first call.
+  bool Ask(Time deadline);
+  Next Step(const Input& input);
+
+  Stage stage() const { return stage_; }
+  bool IsAsked() const { return stage_ != Stage::kRunning; }
+  Time NextDeadline() const;
+
+ private:
+  Next StepMoving(const Input& input);
+  Next StepStopping(const Input& input);
+
+  Stage stage_ = Stage::kRunning;
+  Time move_until_ = kNever;
+  Time due_at_ = kNever;  // of the wait for room, or for the last report to spread
+};
+
+// Services with a running replica here that another box could take, and that `slice` does not stop yet. The controller orders
+// that stop when the successor is healthy. `slice` may be null.
+std::set<std::string> ServicesToMove(const Sight& sight, const Supervisor& here, const PlanSlice* slice);
+
+// By the services that are asked for, and by the versions that run here.
+StopOrder StopOrderOf(const std::vector<DesiredService>& wanted, const Supervisor& here);
+
+}  // namespace hs

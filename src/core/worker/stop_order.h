@@ -1,0 +1,31 @@
+// In which order the services of a box stop when it shuts down: callers before what they depend on.
+//
+// A service depends on what its `depends_on` names and on the service whose network it uses. That is transitive, also through
+// services that do not run on the box. Services in a cycle stop together.
+#pragma once
+
+#include <map>
+#include <set>
+#include <string>
+
+#include "core/model/workload.h"
+
+namespace hs {
+
+class StopOrder {
+ public:
+  // Several versions of one service add up.
+  void Add(const ServiceSpec& spec);
+  // The services that must wait for one of `running` to end. At least one of `running` is not among them.
+  std::set<std::string> NeededBy(const std::set<std::string>& running) const;
+
+ private:
+  std::set<std::string> DependenciesOf(const std::string& service) const;
+
+  std::map<std::string, std::set<std::string>> direct_;
+};
+
+// The next agent would take the end of such a replica for its result. It is removed instead, and the controller starts a new one.
+inline bool IsForgottenAtShutdown(const ServiceSpec& spec) { return spec.restart.when == RestartWhen::kNo; }
+
+}  // namespace hs

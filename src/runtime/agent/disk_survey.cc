@@ -1,0 +1,152 @@
+#include "runtime/agent/disk_survey.h"
+
+#include <fmt/format.h>
+#include <linux/magic.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <sys/vfs.h>
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <system_error>
+#include <utility>
+
+#include "core/model/workload.h"
+#include "runtime/process/file_tree.h"
+#include "runtime/process/proc_tree.h"
+#include "wire/codec.h"
+
+namespace hs {
+namespace {
+
+// The pause after a survey is this many times its length, so that surveys take at most 5 % of one core.
+constexpr int kSurveyPauses = 20;
+constexpr Duration kSurveyPauseMin = 5s;
+
+std::vector<std::filesystem::path> EntriesOf(const std::filesystem::path& folder) {
+  std::vector<std::filesystem::path> entries;
+  std::error_code error;
+  for (std::filesystem::directory_iterator it(folder, error), end; !error && it != end; it.increment(error))
+    entries.push_back(it->path());
+  return entries;
+}
+
+// Files of `disk` that have no name any more, and that processes below the shim hold open.
+DiskAmount DeletedFilesOf(pid_t shim, dev_t disk) {
+  DiskAmount used;
+  std::set<ino_t> seen;
+  for (const pid_t pid : DescendantsOf(shim)) {
+    for (const std::filesystem::path& link : EntriesOf(fmt::format("/proc/{}/fd", pid))) {
+      std::error_code error;
+      if (!std::filesystem::read_symlink(link, error).native().ends_with(" (deleted)")) continue;
+      struct stat file {};
+      if (stat(link.c_str(), &file) != 0 || !S_ISREG(file.st_mode) || file.st_nlink != 0) continue;
+      // A file in a container's layer has the device number of the overlay.
+      struct statfs system {};
+      const bool here = file.st_dev == disk ||
+                        (statfs(link.c_str(), &system) == 0 && system.f_type == OVERLAYFS_SUPER_MAGIC);
+      if (!here || !seen.insert(file.st_ino).second) continue;
+      used.bytes += static_cast<std::uint64_t>(file.st_blocks) * S_BLKSIZE;
+      ++used.inodes;
+    }
+  }
+  return used;
+}
+
+std::string UserInReplica(const std::string& entry, const std::string& replica) {
+  if (entry == "upper") return "the container layer of " + replica;
+  if (entry.starts_with("out.log")) return "the output of " + replica;
+  return "the directory of " + replica;
+}
+
+std::string UserInData(const std::string& entry) {
+  if (entry == "layers" || entry == "bundles") return "images and bundles";
+  if (entry == "data") return "objects";
+  if (entry == "ended") return "the output of replicas that ended";
+  return "other files of the data directory";
+}
+
+DiskAmount UsedAt(const std::filesystem::path& path) {
+  struct statvfs disk {};
+  if (statvfs(path.c_str(), &disk) != 0) return {};
+  return {static_cast<std::uint64_t>(disk.f_blocks - disk.f_bfree) * disk.f_frsize,
+          disk.f_files - disk.f_ffree};
+}
+
+}  // namespace
+
+std::vector<NamedReplicaDir> ReplicaDirsIn(const std::filesystem::path& data_dir) {
+  std::vector<NamedReplicaDir> replicas;
+  for (const std::filesystem::path& path : EntriesOf(data_dir / "replicas")) {
+    const auto id = ReplicaDir::IdOf(path.filename());
+    if (!id) continue;
+    const ReplicaDir dir(data_dir, *id);
+    const auto spec = DecodeServiceSpec(dir.ReadSpec().value_or(""));
+    replicas.push_back({ReplicaName(spec ? spec->name : "replica", *id), dir});
+  }
+  return replicas;
+}
+
+std::vector<DiskUser> SurveyDisk(const std::filesystem::path& data_dir, const std::atomic<bool>& stop) {
+  struct stat top {};
+  if (stat(data_dir.c_str(), &top) != 0) return {};
+  std::map<std::string, DiskAmount> by_name;
+  DiskAmount rest = UsedAt(data_dir);
+  const auto count = [&](const std::string& name, const DiskAmount& used) {
+    by_name[name].bytes += used.bytes;
+    by_name[name].inodes += used.inodes;
+    rest.bytes -= std::min(rest.bytes, used.bytes);
+    rest.inodes -= std::min(rest.inodes, used.inodes);
+  };
+  const auto measure = [&](const std::string& name, const std::filesystem::path& path) {
+    struct stat folder {};
+    if (!stop && stat(path.parent_path().c_str(), &folder) == 0 && folder.st_dev == top.st_dev)
+      count(name, MeasureTree(path, &stop));
+  };
+  for (const auto& [name, dir] : ReplicaDirsIn(data_dir)) {
+    for (const std::filesystem::path& path : EntriesOf(dir.path()))
+      measure(UserInReplica(path.filename(), name), path);
+    // A shim that started on a full disk has no pid file.
+    const auto pids = dir.ReadPids();
+    const pid_t shim = !pids ? FindByArgument(dir.path()) : IsAlive(pids->shim) ? pids->shim.pid : 0;
+    if (shim > 1) count("deleted files that " + name + " holds open", DeletedFilesOf(shim, top.st_dev));
+  }
+  for (const std::filesystem::path& path : EntriesOf(data_dir / "volumes"))
+    measure("the volume " + path.filename().string(), path);
+  for (const std::filesystem::path& path : EntriesOf(data_dir)) {
+    const std::string entry = path.filename();
+    if (entry != "replicas" && entry != "volumes") measure(UserInData(entry), path);
+  }
+  std::vector<DiskUser> users{{"files outside the data directory", rest}};
+  for (const auto& [name, used] : by_name) users.push_back({name, used});
+  return users;
+}
+
+DiskSurveyor::DiskSurveyor(std::filesystem::path data_dir) : data_dir_(std::move(data_dir)) {}
+DiskSurveyor::~DiskSurveyor() { stop_ = true; }
+
+bool DiskSurveyor::Look(Time now) {
+  const DiskRoom room = RoomAt(data_dir_);
+  const bool low = IsDiskLow(room);
+  bool changed = false;
+  if (survey_.valid() && survey_.wait_for(0s) == std::future_status::ready) {
+    std::vector<DiskUser> users = survey_.get();
+    changed = low && users_.Measured(room, std::move(users));
+    due_ = now +
+           std::max<Duration>(kSurveyPauseMin, kSurveyPauses * (now - began_ - 1s));  // looks are 1 s apart
+  }
+  if (!low) return !std::exchange(users_, {}).trouble().empty();
+  const bool full = LacksBytes(room) || LacksInodes(room);
+  if (survey_.valid() || (now < due_ && full == was_full_)) return changed;
+  began_ = now;
+  was_full_ = full;
+  try {
+    survey_ = std::async(std::launch::async, [this] { return SurveyDisk(data_dir_, stop_); });
+  } catch (const std::system_error&) {
+    due_ = now + kSurveyPauseMin;  // the box has no thread to spare
+  }
+  return changed;
+}
+
+}  // namespace hs

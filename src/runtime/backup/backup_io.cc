@@ -1,0 +1,232 @@
+#include "runtime/backup/backup_io.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <fmt/chrono.h>
+#include <fmt/format.h>
+#include <string.h>
+#include <unistd.h>
+
+#include <boost/asio/post.hpp>
+#include <ctime>
+#include <utility>
+
+#include "api/exec_frames.h"
+#include "base/overloaded.h"
+#include "core/volumes/pipefail.h"
+#include "runtime/backup/file_pump.h"
+#include "runtime/backup/show_outside.h"
+#include "runtime/os/fd.h"
+
+namespace hs {
+namespace {
+
+namespace fs = std::filesystem;
+
+// The copy, unpacked beside the volume, becomes the volume in one step.
+Result<void> Unpack(const fs::path& helper, const fs::path& copy, const fs::path& draft,
+                    const fs::path& volume, std::stop_token stop) {
+  std::error_code error;
+  fs::remove_all(draft, error);
+  fs::create_directories(draft, error);
+  if (!error) fs::permissions(draft, static_cast<fs::perms>(0755), error);
+  if (error) return Fail(Reaction::kRetryLater, fmt::format("{}: {}", draft.string(), error.message()));
+  if (auto done = RunToEnd({.argv = {helper.string(), "restore", draft.string(), "-"}, .input = copy},
+                           std::move(stop));
+      !done) {
+    fs::remove_all(draft, error);
+    return done;
+  }
+  fs::rename(draft, volume, error);
+  if (error) return Fail(Reaction::kRetryLater, fmt::format("{}: {}", volume.string(), error.message()));
+  const Fd folder(open(volume.parent_path().c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (folder) fsync(folder.get());
+  return {};
+}
+
+Result<void> SyncFileSystem(const fs::path& folder) {
+  const Fd file(open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (file && syncfs(file.get()) == 0) return {};
+  return Fail(Reaction::kRetryLater, fmt::format("{}: {}", folder.string(), strerror(errno)));
+}
+
+}  // namespace
+
+bool HasVolumeContent(const fs::path& data_dir, const std::string& volume) {
+  std::error_code error;
+  const bool empty = fs::is_empty(data_dir / "volumes" / volume, error);
+  return error ? error != std::errc::no_such_file_or_directory : !empty;
+}
+
+BackupIo::BackupIo(boost::asio::io_context& loop, CopyHands hands)
+    : loop_(loop), hands_(std::move(hands)), beside_(loop) {
+  std::error_code ignored;
+  fs::remove_all(hands_.data_dir / "copies", ignored);  // what an earlier agent left half done
+}
+
+void BackupIo::Start(const BackupTask& task) {
+  const BackupRole role = task.role;
+  const std::string& volume = task.plan.volume;
+  using Stop = const std::stop_token&;
+  std::visit(Overloaded{
+                 [&](const ListBackups& list) {
+                   beside_.Do([places = PlacesOf(task.plan),
+                               list](Stop stop) { return places.List(list.place, stop); },
+                              [this, role](BackupResult result) {
+                                hands_.done({role, std::move(result)});
+                              });
+                 },
+                 [&](const FetchBackup& fetch) {
+                   Beside(role, [places = PlacesOf(task.plan), fetch, draft = DraftOf(role)](Stop stop) {
+                     return places.Get(fetch.place, fetch.name, draft, stop);
+                   });
+                 },
+                 [&](const PutBackup& put) {
+                   Beside(role, [places = PlacesOf(task.plan), put, draft = DraftOf(role)](Stop stop) {
+                     return places.Put(put.place, put.name, draft, stop);
+                   });
+                 },
+                 [&](const RemoveBackup& old) {
+                   Beside(role, [places = PlacesOf(task.plan), old](Stop stop) {
+                     return places.Remove(old.place, old.name, stop);
+                   });
+                 },
+                 [&](const UnpackBackup&) {
+                   Beside(role, [helper = hands_.helper, copy = DraftOf(role),
+                                 beside = At(".copy-" + volume + "-back"), folder = At(volume)](Stop stop) {
+                     return Unpack(helper, copy, beside, folder, stop);
+                   });
+                 },
+                 [&](const SyncVolume&) {
+                   Beside(role, [folder = At(volume)](Stop) { return SyncFileSystem(folder); });
+                 },
+                 [&](const ClearVolume&) {
+                   const Result<void> kept = KeepFormer(volume);
+                   Ending(role)(kept ? "" : kept.error().message);
+                 },
+                 [&](const MakeBackup& make) { Make(task, make.replica); },
+                 [&](const FeedBackup& feed) { Feed(task, feed.replica); },
+             },
+             task.work);
+}
+
+void BackupIo::Beside(BackupRole role, std::function<Result<void>(const std::stop_token&)> work) {
+  beside_.Do(std::move(work), [this, role](const Result<void>& done) {
+    hands_.done({role, done ? BackupResult() : std::unexpected(done.error())});
+  });
+}
+
+std::function<void(std::string)> BackupIo::Ending(BackupRole role) {
+  return [this, role, &loop = loop_, alive = std::weak_ptr(alive_)](std::string why) {
+    if (alive.expired()) return;
+    // Not within the call that tells: the other side goes on with what it does.
+    boost::asio::post(loop, [this, role, alive, why = std::move(why)] {
+      if (alive.expired()) return;
+      SlotOf(role).out.reset();
+      const std::shared_ptr<ByteSink> talk = std::exchange(SlotOf(role).talk, nullptr);
+      if (talk && !why.empty()) talk->End();  // the program may still be at it, and the service wait for that
+      hands_.done({role, why.empty() ? BackupResult() : Fail(Reaction::kRetryLater, why)});
+    });
+  };
+}
+
+void BackupIo::Make(const BackupTask& task, ReplicaId replica) {
+  const fs::path& draft = DraftOf(task.role);
+  const int file = open(draft.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+  if (file < 0) {
+    const std::string why = strerror(errno);
+    return Ending(task.role)(draft.string() + ": " + why);
+  }
+  Slot& slot = SlotOf(task.role);
+  slot.out = CatchOutput(file, Ending(task.role));
+  if (task.plan.by.empty()) {
+    CopyVolumeCommand order{.work = VolumeWork::kRead, .box = hands_.self, .volumes = {task.plan.volume}};
+    order.pack = "zstd";
+    slot.talk = hands_.copy(order, slot.out);
+    return;
+  }
+  slot.talk = hands_.run(replica, WithPipefail(task.plan.by, PipeFailure::kFailsScript), slot.out);
+  if (slot.talk) slot.talk->Write(ExecFrame('e', ""));
+}
+
+void BackupIo::Feed(const BackupTask& task, ReplicaId replica) {
+  Slot& slot = SlotOf(task.role);
+  slot.talk = hands_.run(replica, WithPipefail(task.plan.back, PipeFailure::kFailsPipeline),
+                         CatchOutput(-1, Ending(task.role)));
+  if (!slot.talk) return;
+  PumpFile(slot.draft, 'i', slot.talk, [talk = slot.talk](bool whole) {
+    if (whole) talk->Write(ExecFrame('e', ""));
+    if (!whole) talk->End();
+  });
+}
+
+void BackupIo::Beat() {
+  for (const Slot& slot : slots_) {
+    if (slot.talk && !slot.talk->Full()) slot.talk->Write(ExecFrame('k', ""));
+    if (slot.out) slot.out->EndIfSilent();
+  }
+}
+
+// A folder that cannot be made shows when the draft is written.
+fs::path BackupIo::NewDraft() {
+  std::error_code ignored;
+  fs::create_directories(hands_.data_dir / "copies", ignored);
+  return hands_.data_dir / "copies" / fmt::format("draft-{}", ++drafts_);
+}
+
+const fs::path& BackupIo::DraftOf(BackupRole role) {
+  fs::path& draft = SlotOf(role).draft;
+  if (draft.empty()) draft = NewDraft();
+  return draft;
+}
+
+void BackupIo::Drop(BackupRole role) {
+  const fs::path draft = std::exchange(SlotOf(role).draft, {});
+  if (draft.empty()) return;
+  beside_.Do(
+      [draft](const std::stop_token&) {
+        std::error_code ignored;
+        return fs::remove(draft, ignored);
+      },
+      [](bool) {});
+}
+
+Result<void> BackupIo::KeepFormer(const std::string& volume) {
+  if (!HasVolumeContent(hands_.data_dir, volume)) return {};
+  std::error_code error;
+  const std::string stem = fmt::format("{}.kept-{:%Y%m%d-%H%M%S}", volume, fmt::gmtime(std::time(nullptr)));
+  std::string name = stem;
+  for (int n = 2; fs::exists(At(name), error); ++n) name = fmt::format("{}-{}", stem, n);
+  fs::rename(At(volume), At(name), error);
+  if (error) {
+    return Fail(Reaction::kRetryLater,
+                fmt::format("what {} has cannot be set aside: {}", At(volume).string(), error.message()));
+  }
+  hands_.kept(volume, name);
+  return {};
+}
+
+Result<OutsideCopies> BackupIo::OutsideOf(const CopyPlan& plan) const {
+  if (plan.outside.empty()) return BadInput("its x-copies name no place outside the cluster");
+  std::string keys;
+  if (plan.outside.starts_with('/')) {
+    if (!hands_.allow_host_paths)
+      return BadInput("copies go to a folder of this box, and it was started without --allow-host-paths");
+  } else {
+    auto text = hands_.secret(plan.keys);
+    if (!text) return std::unexpected(text.error());
+    keys = *std::move(text);
+  }
+  return OutsideCopies(plan.outside, std::move(keys));
+}
+
+BackupPlaces BackupIo::PlacesOf(const CopyPlan& plan) const {
+  return {plan, InsideCopies(hands_.data_dir), OutsideOf(plan)};
+}
+
+std::shared_ptr<ByteSink> BackupIo::ShowOutside(const CopyVolumeCommand& command, const CopyPlan& plan,
+                                                std::shared_ptr<ByteSink> out) {
+  return ShowOutsideCopies(beside_, PlacesOf(plan), command, NewDraft(), std::move(out));
+}
+
+}  // namespace hs

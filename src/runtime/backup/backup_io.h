@@ -1,0 +1,86 @@
+// Carries out what core/node/box_backups.h decides: runs `by` and `back`, moves backups between this box and their places,
+// and renames the folders of volumes. It decides nothing.
+//
+// Files of a running service are never copied: the service writes a dump itself, or stands still while they are packed.
+// One thread, that of the io_context; what blocks runs beside it.
+#pragma once
+
+#include <array>
+#include <boost/asio/io_context.hpp>
+#include <cstdint>
+#include <filesystem>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "core/volumes/backup_tasks.h"
+#include "runtime/backup/catch.h"
+#include "runtime/backup/places.h"
+#include "runtime/backup/side_work.h"
+#include "runtime/http/backend.h"
+
+namespace hs {
+
+struct CopyHands {
+  std::filesystem::path data_dir;
+  std::filesystem::path helper;  // the program homeostat-bundle
+  NodeId self;
+  bool allow_host_paths = false;  // copies may go to a folder of this box
+  // Both end with a frame x or f: api/exec_frames.h.
+  std::function<std::shared_ptr<ByteSink>(ReplicaId, const std::vector<std::string>& command,
+                                          std::shared_ptr<ByteSink> out)>
+      run;
+  std::function<std::shared_ptr<ByteSink>(const CopyVolumeCommand&, std::shared_ptr<ByteSink> out)> copy;
+  std::function<Result<std::string>(const std::string& name)> secret;  // its text
+  std::function<void(BackupTaskDone)> done;
+  // The content of a volume has got another name.
+  std::function<void(const std::string& volume, const std::string& kept)> kept;
+};
+
+// Also true when the folder cannot be read.
+bool HasVolumeContent(const std::filesystem::path& data_dir, const std::string& volume);
+
+class BackupIo {
+ public:
+  BackupIo(boost::asio::io_context& loop, CopyHands hands);
+
+  void Start(const BackupTask& task);
+  void Drop(BackupRole role);
+  // Gives what the volume has here a new name.
+  Result<void> KeepFormer(const std::string& volume);
+  // Every few seconds: keeps `by` and `back` going, and ends a copy that has fallen silent.
+  void Beat();
+
+  // VolumeWork::kCopies and kFetch, of a volume with this plan.
+  std::shared_ptr<ByteSink> ShowOutside(const CopyVolumeCommand& command, const CopyPlan& plan,
+                                        std::shared_ptr<ByteSink> out);
+  BackupPlaces PlacesOf(const CopyPlan& plan) const;
+
+ private:
+  struct Slot {
+    std::filesystem::path draft;        // empty: none
+    std::shared_ptr<ByteSink> talk;     // to `by` or `back`
+    std::shared_ptr<CaughtOutput> out;  // what a copy writes
+  };
+
+  Slot& SlotOf(BackupRole role) { return slots_.at(static_cast<std::size_t>(role)); }
+  std::filesystem::path At(const std::string& volume) const { return hands_.data_dir / "volumes" / volume; }
+  std::filesystem::path NewDraft();
+  const std::filesystem::path& DraftOf(BackupRole role);
+  Result<OutsideCopies> OutsideOf(const CopyPlan& plan) const;
+  void Make(const BackupTask& task, ReplicaId replica);
+  void Feed(const BackupTask& task, ReplicaId replica);
+  void Beside(BackupRole role, std::function<Result<void>(const std::stop_token&)> work);
+  // Gives the function that ends a task, with why it failed; empty: it did not.
+  std::function<void(std::string)> Ending(BackupRole role);
+
+  boost::asio::io_context& loop_;
+  const CopyHands hands_;
+  std::array<Slot, 2> slots_;  // by role
+  std::uint64_t drafts_ = 0;
+  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  SideWork beside_;
+};
+
+}  // namespace hs

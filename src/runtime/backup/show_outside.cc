@@ -1,0 +1,77 @@
+#include "runtime/backup/show_outside.h"
+
+#include <boost/json.hpp>
+#include <string>
+#include <vector>
+
+#include "api/exec_frames.h"
+#include "runtime/backup/file_pump.h"
+
+namespace hs {
+namespace {
+
+namespace fs = std::filesystem;
+namespace json = boost::json;
+
+std::string RowsText(const std::vector<Backup>& rows) {
+  json::array list;
+  for (const Backup& row : rows)
+    list.push_back({{"name", row.name}, {"size", row.size}, {"at_ms", row.at_ms}});
+  return json::serialize(list);
+}
+
+void Refuse(const std::shared_ptr<ByteSink>& out, const std::string& why) {
+  out->Write(ExecFrame('f', why));
+  out->End();
+}
+
+// What the person says: that they are still there.
+class Listener final : public ByteSink {
+ public:
+  bool Write(std::string_view) override { return true; }
+  bool Full() const override { return false; }
+  void OnRoom(std::function<void()> resume) override { resume(); }
+  void End() override {}
+  void OnGone(std::function<void()>) override {}
+};
+
+}  // namespace
+
+std::shared_ptr<ByteSink> ShowOutsideCopies(SideWork& beside, const BackupPlaces& places,
+                                            const CopyVolumeCommand& command, const fs::path& draft,
+                                            std::shared_ptr<ByteSink> out) {
+  auto listener = std::make_shared<Listener>();
+  const Result<OutsideCopies>& outside = places.outside;
+  if (!outside) return Refuse(out, outside.error().message), listener;
+  if (command.work == VolumeWork::kCopies) {
+    beside.Do([outside = *outside, volume = places.plan.volume](
+                  const std::stop_token& stop) { return outside.List(volume, stop); },
+              [out](const Result<std::vector<Backup>>& rows) {
+                if (!rows) return Refuse(out, rows.error().message);
+                const std::string text = RowsText(*rows);
+                for (std::size_t at = 0; at < text.size(); at += kExecFrameMax)
+                  out->Write(ExecFrame('o', std::string_view(text).substr(at, kExecFrameMax)));
+                out->Write(ExecFrame('x', "0"));
+                out->End();
+              });
+    return listener;
+  }
+  beside.Do([outside = *outside, name = command.path,
+             file = draft](const std::stop_token& stop) { return outside.Get(name, file, stop); },
+            [out, file = draft](const Result<void>& got) {
+              const auto forget = [file] {
+                std::error_code ignored;
+                fs::remove(file, ignored);
+              };
+              if (!got) return forget(), Refuse(out, got.error().message);
+              PumpFile(file, 'o', out, [out, forget](bool whole) {
+                forget();
+                if (!whole) return Refuse(out, "the copy could not be sent whole");
+                out->Write(ExecFrame('x', "0"));
+                out->End();
+              });
+            });
+  return listener;
+}
+
+}  // namespace hs

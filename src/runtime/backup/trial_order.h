@@ -1,0 +1,50 @@
+// What the agent tells the program of one trial (trial_program.h), and where a trial has its files.
+//
+// DATA/trials/ID/ has data/, which the trial sees in place of DATA, and cover/, which takes what it writes elsewhere.
+#pragma once
+
+#include <sys/types.h>
+
+#include <cstdint>
+#include <filesystem>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/ids.h"
+#include "base/result.h"
+#include "core/model/document.h"
+#include "core/model/workload.h"
+
+namespace hs {
+
+struct TrialOrder {
+  std::filesystem::path data_dir;  // absolute
+  std::filesystem::path program_dir;
+  NodeId node;
+  std::string node_name;
+  std::string work_user;
+  pid_t agent = 0;
+  std::uint64_t open_files = 0;
+  bool allow_host_paths = false;
+  ReplicaId id;
+  std::string volume;
+  std::string copy;  // its name; the bytes are in the file kTrialCopy
+  ServiceSpec spec;
+  std::vector<SecretDoc> secrets;  // `sealed` is the open text, so an order never goes to a disk
+};
+std::string PackTrialOrder(const TrialOrder& order);
+Result<TrialOrder> UnpackTrialOrder(std::string_view bytes);
+
+inline constexpr const char* kTrialCopy = "copy";  // in the trial's data directory
+
+std::filesystem::path TrialFolder(const std::filesystem::path& data_dir, ReplicaId id);
+// Those that have a folder.
+std::vector<ReplicaId> TrialsIn(const std::filesystem::path& data_dir);
+// Its folder and its cgroups. Waits up to 5 s for processes that were killed.
+void RemoveTrial(const std::filesystem::path& data_dir, NodeId node, ReplicaId id);
+
+// An error if `bytes` more would leave the services of this disk less than 2 GiB, or 5% of a small disk.
+Result<void> CheckTrialRoom(const std::filesystem::path& data_dir, std::uint64_t bytes);
+
+}  // namespace hs

@@ -1,0 +1,20 @@
+// Cuts the calling process off from its box, for a trial.
+//
+// Afterwards, for it and all that it starts:
+//  1. The network is a loopback interface of its own.
+//  2. Each folder of the box is an overlay whose changes go to the trial's folder. Unix sockets and pipes of the box
+//     cannot be reached through an overlay. /dev and /sys stay as they are.
+//  3. The agent's data directory is that of the trial, with the real bundles and layers.
+//
+// The mounts end with the last of these processes.
+#pragma once
+
+#include "base/result.h"
+#include "runtime/backup/trial_order.h"
+
+namespace hs {
+
+// The caller is process 1 of a new PID namespace, and has one thread. After an error it must start nothing.
+Result<void> EnterTrialSandbox(const TrialOrder& order);
+
+}  // namespace hs

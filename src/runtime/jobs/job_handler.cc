@@ -1,0 +1,385 @@
+#include "runtime/jobs/job_handler.h"
+
+#include <algorithm>
+#include <chrono>
+#include <fstream>
+#include <iterator>
+#include <set>
+
+#include "core/jobs/job.h"
+#include "core/jobs/recovery.h"
+#include "runtime/jobs/output.h"
+#include "runtime/jobs/task_end.h"
+#include "wire/data/packing.h"
+
+namespace hs {
+namespace {
+
+constexpr Duration kKeepEvery = 500ms;
+constexpr Duration kAdoptEvery = 30s;  // beside each change of members
+constexpr std::size_t kLogsMax = 4 << 20;
+
+// One that somebody typed: it becomes part of a name.
+Result<std::string> IdOf(std::string_view text) {
+  const bool good = !text.empty() && MainJob(text).size() <= 32 && std::ranges::all_of(text, [](char c) {
+    return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9');
+  });
+  if (!good)
+    return BadInput("'" + std::string(text.substr(0, 64)) +
+                    "' is not the id of a job; homeostat jobs lists them");
+  return std::string(text);
+}
+
+}  // namespace
+
+JobHandler::JobHandler(Objects& objects, RunnerOptions options)
+    : objects_(objects),
+      layers_(options.dir.parent_path() / "layers",
+              [&objects, helper = options.unpack](const Digest& digest, const LayerTask& task) {
+                return UnpackFiles(objects, helper, digest, task.Words());
+              }),
+      options_([&] {
+        options.layers = &layers_;
+        return std::move(options);
+      }()) {
+  objects_.Handle("/jobs/", [this](NodeId from, std::string_view path, std::string_view body) {
+    return Answer(from, path, body);
+  });
+  std::error_code ignored;
+  std::filesystem::remove_all(options_.dir, ignored);  // what a killed predecessor left
+  keep_ = std::thread([this] { Keep(); });
+}
+
+JobHandler::~JobHandler() {
+  {
+    const std::lock_guard lock(mutex_);
+    ending_ = true;
+  }
+  changed_.notify_all();
+  keep_.join();
+  // Outside the lock, which their threads may be waiting for.
+  std::map<std::string, std::unique_ptr<Runner>> runners;
+  std::map<std::string, std::shared_ptr<Coordination>> driven;
+  const auto take = [&] {
+    const std::lock_guard lock(mutex_);
+    runners.swap(runners_);
+    driven.swap(driven_);
+  };
+  take();
+}
+
+Result<std::string> JobHandler::Answer(NodeId from, std::string_view path, std::string_view body) {
+  if (path == "/jobs/ask") return Ask(from, body);
+  if (path == "/jobs/piece") return GivePiece(from, body);
+  if (path == "/jobs/keys" && from) return KeysAt(objects_, body);
+  if (path == "/jobs/submit") return Submit(body);
+  if (path == "/jobs/list" || path == "/jobs/running") return List(path == "/jobs/running");
+  const auto id = IdOf(body);
+  if (!id) return id;
+  if (path == "/jobs/join") return Join(*id);
+  if (path == "/jobs/drive") {
+    const auto job = Drive(*id);
+    if (!job) return std::unexpected(job.error());
+    return "";
+  }
+  if (path == "/jobs/show") return Show(*id);
+  if (path == "/jobs/logs") return Logs(*id, false);
+  if (path == "/jobs/lines") return Logs(*id, true);
+  if (path == "/jobs/stop") return Stop(*id);
+  if (path == "/jobs/retry") return Retry(*id);
+  return BadInput("there is no page " + std::string(path));
+}
+
+// ----------------------------------------------------------------------------------------------- between boxes
+
+NodeId JobHandler::CoordinatorNow(const std::string& id) const {
+  std::vector<NodeId> present;
+  for (const DataMember& member : objects_.Members()) {
+    if (member.present) present.push_back(member.id);
+  }
+  return CoordinatorOf(id, present);
+}
+
+Result<std::shared_ptr<Coordination>> JobHandler::Drive(const std::string& id) {
+  const std::lock_guard one(taking_);
+  {
+    const std::lock_guard lock(mutex_);
+    const auto job = driven_.find(id);
+    if (job != driven_.end()) return job->second;
+  }
+  auto taken = Coordination::Take(objects_, id, options_);
+  if (!taken) return std::unexpected(taken.error());
+  const std::lock_guard lock(mutex_);
+  return driven_.emplace(id, *std::move(taken)).first->second;
+}
+
+Result<std::string> JobHandler::Ask(NodeId from, std::string_view body) {
+  auto report = ReadReport(body);
+  if (!report || !from) return BadInput("this is no report of a box");
+  const auto id = IdOf(report->job);
+  if (!id) return id;
+  const auto job = Drive(*id);
+  if (!job) return std::unexpected(job.error());
+  report->report.box = from;
+  return OrderText((*job)->Answer(report->report));
+}
+
+Result<std::string> JobHandler::Join(const std::string& id) {
+  {
+    const std::lock_guard lock(mutex_);
+    if (runners_.contains(id)) return "";
+  }
+  auto spec = LoadJob(objects_, id);
+  if (!spec) return std::unexpected(spec.error());
+  const std::lock_guard lock(mutex_);
+  if (!ending_ && !runners_.contains(id)) {
+    runners_.emplace(id, std::make_unique<Runner>(objects_, *std::move(spec), options_,
+                                                  [this, id] { return WorkersFor(id); }));
+  }
+  return "";
+}
+
+Result<std::string> JobHandler::GivePiece(NodeId from, std::string_view body) {
+  const auto request = ReadPieceRequest(body);
+  if (!request || !from) return BadInput("no part is asked for");
+  const auto id = IdOf(request->job);
+  if (!id) return id;
+  if (auto joined = Join(*id); !joined) return joined;
+  std::shared_ptr<Pieces> pieces;
+  {
+    const std::lock_guard lock(mutex_);
+    const auto runner = runners_.find(*id);
+    if (runner != runners_.end()) pieces = runner->second->pieces();
+  }
+  if (!pieces) return BadInput("job " + *id + " has no parts");
+  return pieces->Give(*request);
+}
+
+std::uint32_t JobHandler::WorkersFor(const std::string& id) {
+  for (const DataMember& member : objects_.Members()) {
+    if (member.id == objects_.Self() && member.drained) return 0;
+  }
+  const std::uint32_t all = WorkersBeside(std::max(std::thread::hardware_concurrency(), 1U), cores_.Get());
+  const std::lock_guard lock(mutex_);
+  std::vector<JobShare> shares;
+  std::size_t at = 0;
+  for (const auto& [each, runner] : runners_) {
+    if (each == id) at = shares.size();
+    shares.push_back({runner->spec().priority, runner->tasks()});
+  }
+  return shares.empty() ? 0 : ShareWorkers(all, shares)[at];
+}
+
+std::uint32_t JobHandler::CountTasks() {
+  const std::lock_guard lock(mutex_);
+  std::uint32_t tasks = 0;
+  for (const auto& [id, runner] : runners_) tasks += runner->tasks();
+  return tasks;
+}
+
+// ------------------------------------------------------------------------------------------------- what goes on
+
+void JobHandler::Keep() {
+  std::vector<NodeId> before;
+  auto adopted = std::chrono::steady_clock::time_point();
+  while (true) {
+    std::vector<std::unique_ptr<Runner>> over;
+    std::vector<std::shared_ptr<Coordination>> given_up;
+    {
+      std::unique_lock lock(mutex_);
+      if (changed_.wait_for(lock, kKeepEvery, [&] { return ending_; })) return;
+      for (auto& [id, runner] : runners_) {
+        if (runner->over()) over.push_back(std::move(runner));
+      }
+      std::erase_if(runners_, [](const auto& entry) { return entry.second == nullptr; });
+      // Later questions are answered from its records. A job that another box drives by now would be out of date here.
+      for (auto& [id, job] : driven_) {
+        const bool needed = !job->ended() && (CoordinatorNow(id) == objects_.Self() || job->AllDone());
+        if (!needed && job.use_count() == 1) given_up.push_back(std::move(job));
+      }
+      std::erase_if(driven_, [](const auto& entry) { return entry.second == nullptr; });
+    }
+    // Without the lock: their threads may be waiting for it.
+    over.clear();
+    given_up.clear();
+    std::vector<NodeId> present;
+    for (const DataMember& member : objects_.Members()) {
+      if (member.present) present.push_back(member.id);
+    }
+    const auto now = std::chrono::steady_clock::now();
+    if (present.empty()) continue;  // the agent has not told of any box yet
+    if (present == before && now - adopted < kAdoptEvery) continue;
+    if (!objects_.IsInUse(".jobs/")) continue;  // a cluster without jobs asks nobody
+    before = std::move(present);
+    adopted = now;
+    Adopt(before);
+    Sweep();
+  }
+}
+
+// Jobs whose coordinator is gone, or that nobody drives since all boxes were off.
+void JobHandler::Adopt(const std::vector<NodeId>& present) {
+  const auto definitions = ListEvery(objects_, JobObject("def", ""));
+  const auto end_records = ListEvery(objects_, JobObject("end", ""));
+  if (!definitions || !end_records) return;
+  const auto id_of = [](const ObjectInfo& row) { return row.name.substr(row.name.rfind('/') + 1); };
+  std::vector<std::string> jobs;
+  std::map<std::string, std::uint64_t> ends;
+  for (const ObjectInfo& row : *definitions) jobs.push_back(id_of(row));
+  for (const ObjectInfo& row : *end_records) ends.emplace(id_of(row), row.stamp);
+  const auto now = static_cast<std::uint64_t>(std::chrono::system_clock::now().time_since_epoch() / 1us);
+  const AdoptionPlan plan = PlanAdoption(jobs, ends, present, objects_.Self(), now);
+  for (const std::string& id : plan.drive) (void)Drive(id);
+  for (const std::string& id : plan.forget) Forget(id);
+}
+
+// Its results stay. The end goes last: without it the job would run again.
+void JobHandler::Forget(const std::string& id) {
+  for (const char* kind : {"log", "part", "done"}) {
+    while (true) {
+      const auto rows = objects_.List(JobObject(kind, id) + "/", "", kJobRowsMax);
+      if (!rows) return;
+      if (rows->empty()) break;
+      for (const ObjectInfo& row : *rows) {
+        if (!objects_.Remove(row.name)) return;
+      }
+    }
+  }
+  for (const char* kind : {"stop", "in", "def", "end"}) {
+    if (!objects_.Remove(JobObject(kind, id))) return;
+  }
+}
+
+// ---------------------------------------------------------------------------------------------------- for people
+
+Result<std::string> JobHandler::Submit(std::string_view body) {
+  auto asked = ReadRequest(body);
+  if (!asked) return BadInput("this is no job");
+  const std::string given = asked->spec.id;
+  if (!given.empty()) {
+    if (const auto id = IdOf(given); !id) return id;
+    if (MainJob(given) != given) return BadInput("a job has no id that ends with " + std::string(kPartsJob));
+    if (LoadJob(objects_, given)) return Show(given);
+  }
+  auto request = ResolveRequest(objects_, *std::move(asked));
+  if (!request) return std::unexpected(request.error());
+  JobSpec& spec = request->spec;
+  // The definition comes last: what it refers to is there then. Where two ask for the same id, the first one's counts.
+  if (!request->inputs.empty()) {
+    const std::string name = JobObject("in", spec.id);
+    auto put = objects_.Put({{.name = name, .bytes = InputsText(request->inputs), .only_if_absent = true}});
+    if (!put) return std::unexpected(put.error());
+    if (!put->front().written) {
+      const auto there = LoadInputs(objects_, spec.id);
+      if (!there) return std::unexpected(there.error());
+      spec.tasks = static_cast<std::uint32_t>(there->size());
+    }
+  }
+  auto put =
+      objects_.Put({{.name = JobObject("def", spec.id), .bytes = JobText(spec), .only_if_absent = true}});
+  if (!put) return std::unexpected(put.error());
+  options_.tell({"job.started", SubjectOf(spec),
+                 "job " + spec.id + ": " + std::to_string(spec.tasks) + " tasks" +
+                     (spec.glob.empty() ? "" : " over " + spec.glob) + "; results go below " + spec.to});
+  // Should the coordinator not answer, the next one finds the job.
+  (void)objects_.Call(CoordinatorNow(spec.id), "/jobs/drive", spec.id);
+  return ShownText({{spec, {.progress = {.tasks = spec.tasks}}}});
+}
+
+// By the one that drives it; by its records where that one cannot say.
+Result<ShownJob> JobHandler::Look(const std::string& id) {
+  const NodeId coordinator = CoordinatorNow(id);
+  if (coordinator == objects_.Self()) {
+    const auto job = Drive(id);
+    if (!job) return std::unexpected(job.error());
+    return (*job)->Show();
+  }
+  const auto answer = objects_.Call(coordinator, "/jobs/show", id);
+  if (!answer) return std::unexpected(answer.error());
+  auto shown = ReadShown(*answer);
+  if (!shown || shown->size() != 1)
+    return Fail(Reaction::kRetryLater, "the box that drives the job speaks of something else");
+  return std::move(shown->front());
+}
+
+Result<std::string> JobHandler::Show(const std::string& id) {
+  auto job = Look(id);
+  if (!job) return std::unexpected(job.error());
+  return ShownText({*std::move(job)});
+}
+
+Result<std::string> JobHandler::List(bool running) {
+  const auto rows = ListEvery(objects_, JobObject("def", ""));
+  if (!rows) return std::unexpected(rows.error());
+  std::set<std::string, std::less<>> over;
+  if (running) {
+    const auto ends = ListEvery(objects_, JobObject("end", ""));
+    for (std::size_t i = 0; ends && i < ends->size(); ++i) over.insert((*ends)[i].name);
+  }
+  std::vector<ShownJob> jobs;
+  for (const ObjectInfo& row : *rows) {
+    const std::string id = row.name.substr(std::string_view(".jobs/def/").size());
+    if (over.contains(JobObject("end", id)) || MainJob(id) != id) continue;
+    const auto end = LoadEnd(objects_, id);
+    const auto spec = LoadJob(objects_, id);
+    if (!spec) continue;
+    if (end && *end) {
+      jobs.push_back({*spec, **end});
+    } else if (auto job = Look(id)) {
+      jobs.push_back(*std::move(job));
+    } else {
+      jobs.push_back({*spec, {.progress = {.tasks = spec->tasks}}});
+    }
+  }
+  std::ranges::sort(jobs, {}, [](const ShownJob& job) { return job.spec.stamp; });
+  return ShownText(jobs);
+}
+
+Result<std::string> JobHandler::Logs(const std::string& id, bool packed) {
+  const auto spec = LoadJob(objects_, id);
+  if (!spec) return std::unexpected(spec.error());
+  std::string text;
+  if (auto read = AddLogs(*spec, packed, text); !read) return std::unexpected(read.error());
+  const auto parts = spec->parts > 1 ? LoadJob(objects_, id + std::string(kPartsJob)) : BadInput("one part");
+  if (parts) (void)AddLogs(*parts, packed, text);
+  return text;
+}
+
+Result<void> JobHandler::AddLogs(const JobSpec& spec, bool packed, std::string& text) {
+  const auto inputs = LoadInputs(objects_, spec.id).value_or(std::vector<TaskInput>{});
+  for (std::string after; true;) {
+    const auto rows = objects_.List(JobObject("log", spec.id) + "/", after, 1000);
+    if (!rows) return std::unexpected(rows.error());
+    for (const ObjectInfo& row : *rows) {
+      const auto open = objects_.Open(row.name);
+      if (!open) continue;
+      const auto task = std::strtoul(row.name.substr(row.name.rfind('/') + 1).c_str(), nullptr, 10);
+      const std::string name = TaskName(spec, static_cast<std::uint32_t>(task), inputs);
+      std::ifstream file((*open)->path(), std::ios::binary);
+      for (std::string line; std::getline(file, line);) {
+        text += packed ? Packer().Text(name).Text(line).Take() : name + "  " + line + "\n";
+      }
+      if (text.size() > kLogsMax) {
+        text += packed ? "" : "[more is left out]\n";
+        return {};
+      }
+    }
+    if (rows->size() < 1000) return {};
+    after = rows->back().name;
+  }
+}
+
+Result<std::string> JobHandler::Stop(const std::string& id) {
+  const auto spec = LoadJob(objects_, id);
+  if (!spec) return std::unexpected(spec.error());
+  auto put = objects_.Put({{.name = JobObject("stop", id), .bytes = "stopped"}});
+  if (!put) return std::unexpected(put.error());
+  const NodeId coordinator = CoordinatorNow(id);
+  if (coordinator != objects_.Self()) return objects_.Call(coordinator, "/jobs/stop", id);
+  const auto job = Drive(id);
+  if (!job) return std::unexpected(job.error());
+  (*job)->Stop();
+  return "";
+}
+
+}  // namespace hs

@@ -1,0 +1,125 @@
+#include "runtime/network/box_firewall.h"
+
+#include <arpa/inet.h>
+#include <linux/netfilter/nf_tables.h>
+#include <linux/netfilter/nfnetlink.h>
+
+#include <cstring>
+#include <fstream>
+#include <utility>
+
+#include "runtime/network/netlink.h"
+#include "runtime/network/rules.h"
+#include "runtime/os/run.h"
+
+namespace hs {
+namespace {
+
+constexpr Duration kLegacyLook = 5s;  // iptables-legacy has no counter of changes
+constexpr Duration kListingPatience = 20s;
+
+// Rises with every change of any nftables table.
+std::optional<std::uint32_t> RulesGeneration() {
+  Result<Netlink> kernel = Netlink::Open(NETLINK_NETFILTER);
+  if (!kernel) return std::nullopt;
+  std::optional<std::uint32_t> generation;
+  const nfgenmsg header{AF_UNSPEC, NFNETLINK_V0, 0};
+  (void)kernel->List({NFNL_SUBSYS_NFTABLES << 8 | NFT_MSG_GETGEN, NLM_F_ACK, header},
+                     [&](const nlmsghdr& message) {
+                       const NetlinkAttributes found = AttributesOf(message, sizeof header);
+                       if (found.size() > NFTA_GEN_ID && found[NFTA_GEN_ID].size() == 4)
+                         std::memcpy(&generation.emplace(), found[NFTA_GEN_ID].data(), 4);
+                     });
+  return generation;
+}
+
+// Listing a table that is not loaded would load it.
+bool HasLegacyFilter() {
+  std::ifstream names("/proc/thread-self/net/ip_tables_names");
+  for (std::string name; names >> name;)
+    if (name == "filter") return true;
+  return false;
+}
+
+Result<std::string> ListingBy(std::vector<std::string> words) {
+  const std::string name = std::exchange(words.front(), FindProgram(words.front()));
+  if (words.front().empty()) return BadInput(name + " is missing");
+  Result<ProgramEnd> end = Run(words, {.timeout = kListingPatience});
+  if (!end) return std::unexpected(end.error());
+  if (!end->ok()) return BadInput(name + " failed: " + end->error.substr(0, end->error.find('\n')));
+  return std::move(end->out);
+}
+
+Result<std::string> NftListing() { return ListingBy({"nft", "-a", "-s", "-t", "list", "ruleset"}); }
+Result<std::string> LegacyListing() { return ListingBy({"iptables-legacy", "-w", "2", "-S"}); }
+
+}  // namespace
+
+Result<firewall::Ruleset> ReadBoxRules() {
+  const Result<std::string> listing = NftListing();
+  if (!listing) return std::unexpected(listing.error());
+  firewall::Ruleset rules = firewall::ReadNft(*listing);
+  if (!HasLegacyFilter()) return rules;
+  const Result<std::string> legacy = LegacyListing();
+  if (!legacy) return std::unexpected(legacy.error());
+  rules.push_back(firewall::ReadLegacy(*legacy));
+  return rules;
+}
+
+bool BoxFirewall::Read() {
+  generation_ = RulesGeneration();
+  const Result<std::string> listing = NftListing();
+  if (!listing) {
+    generation_.reset();
+    troubles_ = {"its firewall cannot be read, and may block containers: " + listing.error().message};
+    return false;
+  }
+  rules_ = firewall::ReadNft(*listing);
+  if (!legacy_.empty()) rules_.push_back(firewall::ReadLegacy(legacy_));
+  closed_.clear();
+  return true;
+}
+
+bool BoxFirewall::Keep(const firewall::ContainerNet& net) {
+  bool changed = std::exchange(net_, net) != net || !generation_ || generation_ != RulesGeneration();
+  if (const auto now = std::chrono::steady_clock::now(); now >= legacy_due_ && HasLegacyFilter()) {
+    legacy_due_ = now + kLegacyLook;
+    const std::string listing = LegacyListing().value_or(legacy_);
+    changed = std::exchange(legacy_, listing) != listing || changed;
+  }
+  if (!changed || !Read()) return false;
+  std::vector<std::string> batches;  // one for each table: its owner may have locked it
+  for (const firewall::Table& table : rules_)
+    if (std::string commands = OpenCommands(table, net); !commands.empty())
+      batches.push_back(std::move(commands));
+  if (!batches.empty()) {
+    // After a reload the handles mean other rules. The next call reads them again.
+    if (generation_ != RulesGeneration()) return true;
+    for (const std::string& commands : batches)
+      (void)LoadRules(commands);  // what stays blocked is reported below
+    if (!Read()) return true;
+    // A reload during our change must not count as seen.
+    if (!std::exchange(checked_twice_, !checked_twice_)) generation_.reset();
+  } else {
+    checked_twice_ = false;
+  }
+  troubles_ = Obstacles(rules_, net);
+  return true;
+}
+
+void BoxFirewall::Remove(const firewall::ContainerNet& net) {
+  if (Read()) {
+    for (const firewall::Table& table : rules_)
+      if (const std::string commands = CloseCommands(table, net); !commands.empty())
+        (void)LoadRules(commands);
+  }
+  *this = {};
+}
+
+const std::vector<firewall::ClosedPort>& BoxFirewall::ClosedUdp(std::uint16_t port) {
+  const auto [known, fresh] = closed_.try_emplace(port);
+  if (fresh) known->second = firewall::ClosedUdp(rules_, port);
+  return known->second;
+}
+
+}  // namespace hs

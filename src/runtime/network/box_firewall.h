@@ -1,0 +1,46 @@
+// Keeps the agent's rules in the firewalls of other programs: ufw, Docker, nftables.conf. core/firewall decides which.
+//
+// Blocks while nft runs. Not thread-safe.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/result.h"
+#include "core/firewall/openings.h"
+#include "core/firewall/verdict.h"
+
+namespace hs {
+
+// The rules of nftables and iptables-legacy as they are now.
+Result<firewall::Ruleset> ReadBoxRules();
+
+class BoxFirewall {
+ public:
+  // Runs no program unless `net` or the kernel's rules have changed, or iptables-legacy is in use. True: it read the rules.
+  bool Keep(const firewall::ContainerNet& net);
+  void Remove(const firewall::ContainerNet& net);
+
+  // As of the last Keep.
+  const std::vector<firewall::ClosedPort>& ClosedUdp(std::uint16_t port);
+  const std::vector<std::string>& troubles() const { return troubles_; }
+
+ private:
+  // False: nft failed, and `troubles_` says so.
+  bool Read();
+
+  firewall::ContainerNet net_;
+  firewall::Ruleset rules_;
+  std::optional<std::uint32_t> generation_;  // of the kernel's rules, just before they were read
+  bool checked_twice_ = false;               // the next Keep reads the rules again, to check our last change
+  std::string legacy_;                       // the listing of iptables-legacy
+  std::chrono::steady_clock::time_point legacy_due_;
+  std::map<std::uint16_t, std::vector<firewall::ClosedPort>> closed_;
+  std::vector<std::string> troubles_;
+};
+
+}  // namespace hs

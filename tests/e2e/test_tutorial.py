@@ -1,0 +1,198 @@
+"""docs/TUTORIAL.md works as it is written: its commands and files run on three boxes with network namespaces of their own."""
+
+import contextlib
+import ctypes
+import os
+import pathlib
+import re
+import shutil
+import subprocess
+import tempfile
+import unittest
+
+import authority
+from cluster import ROOT, binary_path, remove_cgroups_of, remove_network_of
+from namespaces import CLONE_NEWNET, Net, NetCluster
+from registry import Registry, map_registries, missing
+from support import long_only, run
+from tutorial_page import PAGE, Command, File, steps_of
+
+HOST, OUTSIDE = "app.example.org", "10.77.0.254"
+REGISTRY = "127.37.96.1:5000"  # on box1, where the page deploys
+PATIENCE = 120
+CLONE_NEWNS = 0x20000
+
+# All that differs from the page. Every other line is run by bash, which finds no programs but PROGRAMS.
+LINES = {  # -> the method of Boxes that stands in
+    "apt install ./homeostat_*.deb": "install",  # tests/vm runs these two for real
+    "homeostat nodes add box2 box3": "join",
+    "# Pull the plug of the box that has the volume.": "pull_plug",
+    "# Plug the box in again.": "plug_in",
+}
+WORDS = {"/etc/homeostat/homeostat.conf": "$HOME/$BOX.conf"}
+FUNCTIONS = {
+    "ssh": '(BOX=$1; eval "$2")',
+    "systemctl": '[ "$*" = "restart homeostat" ] && touch "$HOME/$BOX.restart"',
+}
+# Boxes.__init__ replaces the Internet: Docker Hub by a registry with tests/images, Let's Encrypt by pebble, DNS by .curlrc.
+PROGRAMS = ("curl", "skopeo", "touch")  # and homeostat
+
+
+def call_libc(name, *arguments):
+    if getattr(ctypes.CDLL(None, use_errno=True), name)(*arguments) != 0:
+        raise OSError(ctypes.get_errno(), name)
+
+
+def mount(exits, *words):
+    subprocess.run(["mount", *words], check=True)
+    exits.callback(subprocess.run, ["umount", "--lazy", words[-1]], check=True)
+
+
+class Boxes:
+    """The three boxes, and a reader's shell on one of them. Everything runs until `exits` is closed."""
+
+    def __init__(self, exits):
+        self.home = pathlib.Path(exits.enter_context(tempfile.TemporaryDirectory(prefix="hs-")))
+        call_libc("unshare", CLONE_NEWNS)
+        subprocess.run(["mount", "--make-rprivate", "/"], check=True)
+        mount(exits, "-t", "tmpfs", "boxes", self.home)  # three boxes unpack 10,000 files each
+        self.net = exits.enter_context(Net(3))
+        self.net.add_client()
+        self.enter_switch(exits)
+        self.cluster = exits.enter_context(NetCluster(self.net, directory=str(self.home), door_port=80))
+        with self.net.inside(0):
+            exits.enter_context(Registry(REGISTRY)).push("python", "redis")
+        map_registries(self.home, {"docker.io/library": REGISTRY})
+        acme = exits.enter_context(authority.Authority(self.cluster, OUTSIDE, 86400))
+        mount(exits, "--bind", acme.certificate, "/etc/ssl/certs/ca-certificates.crt")
+        (self.home / "root.crt").write_bytes(acme.ask(authority.PEBBLE_ADMIN, "GET", "/roots/0")[2])
+        addresses = ",".join(str(box.ip) for box in self.cluster.nodes)
+        (self.home / ".curlrc").write_text(f"cacert = {self.home}/root.crt\nresolve = {HOST}:443:{addresses}\n")
+        for folder in ("bin", "work"):
+            (self.home / folder).mkdir()
+        for program in (self.cluster.binary, *map(shutil.which, PROGRAMS)):
+            (self.home / "bin" / os.path.basename(program)).symlink_to(os.path.abspath(program))
+        for box in self.cluster.nodes:
+            self.net.run(box.number, "ip", "route", "add", "default", "via", OUTSIDE)
+            box.name, box.prefix, box.finds_address = f"box{box.number + 1}", self.net.prefix(box.number), True
+            box.words = ["--name", box.name, "--config", str(self.home / f"{box.name}.conf")]
+        self.here, self.lost = self.cluster.nodes[0], None
+
+    def enter_switch(self, exits):
+        """The servers that this thread starts are on the boxes' switch."""
+        before = exits.enter_context(open("/proc/thread-self/ns/net", "rb"))
+        exits.callback(call_libc, "setns", before.fileno(), CLONE_NEWNET)
+        with open(f"/run/netns/{self.net.switch}", "rb") as switch:
+            call_libc("setns", switch.fileno(), CLONE_NEWNET)
+        subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
+
+    def install(self):
+        for box in self.cluster.nodes:
+            shutil.copy(os.path.join(ROOT, "packaging", "homeostat.conf"), self.home / f"{box.name}.conf")
+
+    def join(self):
+        self.cluster.start(PATIENCE)
+        self.cluster.wait_members(3, PATIENCE)
+
+    def volumes(self):
+        return {row["volume"]: row["node"] for row in self.here.get("/v1/volumes")}
+
+    def pull_plug(self):
+        # A reader takes longer to reach the plug than the boxes take to note the backup.
+        self.cluster.wait(lambda: any(event["kind"] == "copy.made" for event in self.here.cli("events", "db", parse=True)),
+                          PATIENCE, "the backup is noted", 0.5)
+        self.cluster.wait_steady(PATIENCE)
+        self.lost = next(box for box in self.cluster.nodes if box.name == self.volumes()["demo_data"])
+        self.net.unplug(self.lost.number)
+        self.lost.kill_box()
+        remove_cgroups_of(self.lost.data)
+        remove_network_of(self.lost.data)
+        self.here = self.cluster.any_node()
+
+    def plug_in(self):
+        self.net.mend()
+        self.lost.start()
+        self.cluster.wait_members(3, PATIENCE)
+
+    def shell(self, line):
+        for word, instead in WORDS.items():
+            line = line.replace(word, instead)
+        script = "".join(f"{name}() {{ {body}; }}\n" for name, body in FUNCTIONS.items()) + f"PATH=$HOME/bin\n{line}"
+        env = {"HOME": str(self.home), "BOX": self.here.name, "HOMEOSTAT_ADDR": f"{self.here.data}/api.sock",
+               "DOCKER_HOST": os.environ["DOCKER_HOST"], "PATH": os.environ["PATH"]}
+        done = subprocess.run([*self.here.prefix, "bash", "-e", "-o", "pipefail", "-c", script], env=env, cwd=self.home / "work",
+                              stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=2 * PATIENCE, check=False)
+        for box in self.cluster.nodes:
+            if (mark := self.home / f"{box.name}.restart").exists():
+                mark.unlink()
+                box.stop_agent()
+                self.cluster.wait(box.start().answers, PATIENCE, f"{box.name} answers again")
+        if done.returncode != 0:
+            raise OSError(f"{line}: exit code {done.returncode}: {done.stdout}{done.stderr}")  # a wait tries again
+        return done.stdout
+
+    def follow(self, step):
+        """Returns what a command printed."""
+        if isinstance(step, File):
+            return step.write(self.home / "work")
+        if step.line in LINES:
+            return getattr(self, LINES[step.line])()
+        if step.line.startswith("#"):
+            raise ValueError(f"LINES has nothing for: {step.line}")
+        if step.repeat:
+            return self.cluster.wait(lambda: [self.shell(step.line)], PATIENCE, step.line, 1)[0]
+        return self.shell(step.line)
+
+
+class Page(unittest.TestCase):
+    def test_each_substitute_is_needed(self):
+        lines = [step.line for step in steps_of(PAGE.read_text()) if isinstance(step, Command)]
+        self.assertLessEqual(set(LINES), set(lines))
+        for word in (*WORDS, *FUNCTIONS):
+            self.assertIn(word, "\n".join(lines))
+
+    def test_each_version_of_the_compose_file_is_accepted(self):
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        for step in steps_of(PAGE.read_text()):
+            if isinstance(step, File):
+                step.write(folder)
+            elif step.line == "homeostat deploy":
+                done = run(binary_path(), "config", "-f", str(folder / "compose.yaml"))
+                self.assertEqual((done.returncode, done.stderr), (0, ""))
+
+    def test_no_command_is_passed_over(self):
+        for page in ("Then run `homeostat ls`.\n", "```\nhomeostat ls\n```\n", "```bash\nls\n```\n", "    homeostat ls\n",
+                     "- a list\n  ```sh\n  ls\n  ```\n", "```sh\nls  # prints nothing\n```\n"):
+            with self.subTest(page), self.assertRaises(ValueError):
+                steps_of(page)
+
+
+@long_only
+@unittest.skipIf(missing(), missing())
+@unittest.skipUnless(authority.INSTALLED, "needs pebble and uacme")
+class Tutorial(unittest.TestCase):
+    def test_the_count_goes_on_after_the_plug_is_pulled(self):
+        boxes = Boxes(self.enterContext(contextlib.ExitStack()))
+        visits_after_loss = 0
+        for step in steps_of(PAGE.read_text()):
+            if isinstance(step, File) and "x-copies" in step.text:
+                boxes.shell("homeostat exec db redis-cli set witness before-the-backup")
+            printed = boxes.follow(step)
+            if isinstance(step, Command) and step.visit:
+                self.assertRegex(printed, r"^visit \d+\n$")
+                # A request that timed out, or that a door repeated, has counted too.
+                self.assertGreaterEqual(int(re.sub(r"\D", "", printed)), step.visit, step.line)
+                visits_after_loss += boxes.lost is not None and step.visit > 1
+        self.assertTrue(visits_after_loss, "the page reads nothing back")
+
+        cluster, lost = boxes.cluster, boxes.lost
+        self.assertEqual(boxes.follow(Command("homeostat exec db redis-cli get witness", repeat=True)), "before-the-backup\n")
+        self.assertNotEqual(boxes.volumes()["demo_data"], lost.name)
+        cluster.wait(lambda: lost.name in boxes.volumes().values(), PATIENCE, "the old data is kept")
+        for box in cluster.nodes:
+            visit = f"curl -fm 20 --connect-to ::{box.ip}: https://{HOST}"
+            self.assertRegex(boxes.follow(Command(visit, repeat=True)), r"^visit \d+\n$")
+
+
+if __name__ == "__main__":
+    unittest.main()

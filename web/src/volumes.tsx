@@ -1,0 +1,151 @@
+// Volumes: where they are, what the death of that box would cost, and their backups.
+import { useEffect, useState } from 'preact/hooks'
+import { type Action, Actions } from './act.tsx'
+import { boxLink, volumeLink } from './links.ts'
+import { LOSS_TONES, type Loss, useLosses } from './losses.tsx'
+import { Rows, ServiceLinks, Unanswered } from './parts.tsx'
+import { useAnswer, useStore, useTick } from './store.ts'
+import { bytes, clock, exactClock, localTimes } from './words.ts'
+
+interface Trial { result: string; at_ms: number; text: string }
+interface Volume { volume: string; node: string; state: string; services: string[]; bytes?: number; device?: string; last_test?: Trial }
+interface Backup { name: string; at_ms: number; size: number; copies: number }
+interface Work { state: 'none' | 'running' | 'done' | 'failed'; work?: 'test' | 'restore'; began_ms?: number; text?: string }
+
+const LOOK_PAUSE = 10_000 // each box measures its volumes for it
+const WORK_PAUSE = 1000
+const LIST_WAIT = 30_000 // a store outside the cluster is asked too
+const TRIAL_TONES: Record<string, string> = { passed: 'good', failed: 'bad' }
+
+function Place({ volume }: { volume: Volume }) {
+  if (volume.state === 'outside') return <span class="breaks">{volume.device}</span>
+  return <><a href={boxLink(volume.node)}>{volume.node}</a>{volume.state !== 'alive' && <span class="bad"> ({volume.state})</span>}</>
+}
+
+function useLossOf(): (volume: Volume) => Loss | undefined {
+  const losses = useLosses().answer?.boxes.flatMap((box) => box.losses) ?? []
+  const byVolume = new Map(losses.map((loss) => [loss.volume, loss]))
+  return ({ volume }) => byVolume.get(volume)
+}
+
+export function VolumesPage() {
+  const { answer: volumes, failure } = useAnswer<Volume[]>('/v1/volumes', useTick(LOOK_PAUSE))
+  const lossOf = useLossOf()
+  return (
+    <section>
+      <h1>Volumes</h1>
+      {!volumes ? <Unanswered failure={failure} /> : volumes.length === 0 ? <p class="faint">No service has a volume.</p> : (
+        <table>
+          <thead><tr><th>Volume</th><th>Box</th><th class="wide">Used by</th><th class="number wide">Size</th><th>Backup</th><th class="wide">Last test</th></tr></thead>
+          <Rows items={volumes} columns={6} draw={(volume) => {
+            const loss = lossOf(volume)
+            return (
+              <tr key={volume.volume}>
+                <th scope="row"><a href={volumeLink(volume.volume)}>{volume.volume}</a></th>
+                <td><Place volume={volume} /></td>
+                <td class="wide"><ServiceLinks names={volume.services} /></td>
+                <td class="number wide">{volume.bytes === undefined ? '-' : bytes(volume.bytes)}</td>
+                <td>{!loss ? '-' : loss.kind === 'data' ? <span class="bad">none to rely on</span> : <span class="good">yes</span>}</td>
+                <td class={`wide ${TRIAL_TONES[volume.last_test?.result ?? ''] ?? 'faint'}`}>{volume.last_test?.result ?? '-'}</td>
+              </tr>
+            )
+          }} />
+        </table>
+      )}
+      <p class="faint">A volume lives on one box. Its backups are the only copies of it.</p>
+    </section>
+  )
+}
+
+export function VolumePage({ name }: { name: string }) {
+  const store = useStore()
+  const [ended, setEnded] = useState(0) // when the last test or restore began that has ended
+  const { answer: volumes, failure } = useAnswer<Volume[]>('/v1/volumes', `${useTick(LOOK_PAUSE)} ${ended}`)
+  const lossOf = useLossOf()
+  const volume = volumes?.find((each) => each.volume === name)
+  const loss = volume && lossOf(volume)
+  const now = store.now()
+  return (
+    <>
+      <section>
+        <h1>{name}</h1>
+        {!volumes ? <Unanswered failure={failure} /> : !volume ? <p>No volume has this name now. <a href="#/volumes">All volumes</a></p> : (
+          <dl class="facts">
+            <dt>{volume.state === 'outside' ? 'Mounted from' : 'Box'}</dt><dd><Place volume={volume} /></dd>
+            <dt>Used by</dt><dd><ServiceLinks names={volume.services} /></dd>
+            <dt>Size</dt><dd>{volume.bytes === undefined ? 'not known' : bytes(volume.bytes)}</dd>
+            {loss && <><dt>Lost with its box</dt><dd class={LOSS_TONES[loss.kind]}>{localTimes(loss.text, now)}</dd></>}
+            <dt>Last test</dt>
+            <dd class={TRIAL_TONES[volume.last_test?.result ?? ''] ?? ''}>{volume.last_test ? `${clock(volume.last_test.at_ms, now)}: ${volume.last_test.text}` : 'never'}</dd>
+          </dl>
+        )}
+      </section>
+      {volumes && volume?.state !== 'outside' && (
+        <section>
+          <h2>Backups</h2>
+          {store.may('admin') ? <Backups volume={name} users={volume?.services ?? []} onEnded={setEnded} />
+            : <p class="faint">Listing, testing and restoring backups needs a token with the role admin.</p>}
+        </section>
+      )}
+    </>
+  )
+}
+
+const WORK_WORDS = {
+  test: { running: 'The test is running ...', done: 'The test has ended.', failed: 'The test failed.' },
+  restore: { running: 'The restore is running ...', done: 'The restore is done.', failed: 'The restore failed.' },
+}
+
+function Backups({ volume, users, onEnded }: { volume: string; users: string[]; onEnded: (began: number) => void }) {
+  const store = useStore()
+  const now = store.now()
+  const path = `/v1/volumes/${encodeURIComponent(volume)}/backups`
+  const made = store.state.events.findLast(({ kind, cause }) => kind.startsWith('copy.') && cause.includes(` ${volume} `))?.at_ms
+  const { answer, failure } = useAnswer<{ backups: Backup[]; incomplete: string }>(path, `${made ?? 0} ${store.connection.origin}`, LIST_WAIT)
+  const { answer: work } = useAnswer<Work>(`${path}/work`, useTick(WORK_PAUSE))
+  const [begun, setBegun] = useState(false)
+  useEffect(() => {
+    if (work?.state === 'running') setBegun(true)
+    else if (work?.began_ms) onEnded(work.began_ms)
+    if (work?.state === 'done' || work?.state === 'failed') setBegun(false)
+  }, [work?.state, work?.began_ms])
+  if (!answer) return <Unanswered failure={failure} />
+  const services = users.join(', ') || 'its service'
+  const test: Action = {
+    name: 'Test the newest backup', needs: 'admin', ask: `Test the newest backup of ${volume}?`, method: 'POST', path: `${path}/test`, done: '',
+    tells: `An isolated replica of ${services} starts on the backup and runs its health check. What runs now is not touched.`,
+  }
+  const restore = ({ name, at_ms: at }: Backup): Action => ({
+    name: 'Restore', needs: 'admin', danger: true, ask: `Restore ${volume} from the backup of ${exactClock(at, now)}?`, done: '',
+    tells: `${name.endsWith('.dump') ? `The dump is written into ${services} while it runs.` : `${services} stops while the files are replaced.`} What was written since then is lost.`,
+    method: 'POST', path: `${path}/restore`, body: () => ({ backup: name }),
+  })
+  return (
+    <>
+      {answer.incomplete && <p class="bad lines">This list is not complete: {answer.incomplete}</p>}
+      {answer.backups.length === 0 ? !answer.incomplete && <p class="faint">None. <code>x-copies</code> on the volume in the compose file asks for backups.</p>
+        : <Actions label={`Actions for the backups of ${volume}`} actions={[test]} />}
+      <div role="status">
+        {work?.work && work.state !== 'none' && (
+          <p class={`lines ${work.state === 'failed' ? 'bad' : work.state === 'running' ? 'busy' : ''}`}>
+            <strong>{WORK_WORDS[work.work][work.state]}</strong> {work.text} <span class="faint">(begun {exactClock(work.began_ms ?? 0, now)})</span>
+          </p>
+        )}
+        {begun && work?.state === 'none' && <p class="bad">The box that did this work has failed or restarted. Its outcome is not known: check the service.</p>}
+      </div>
+      {answer.backups.length > 0 && (
+        <table>
+          <thead><tr><th>Made</th><th class="number">Size</th><th>Place</th><th><span class="unseen">Restore</span></th></tr></thead>
+          <Rows items={[...answer.backups].sort((a, b) => b.at_ms - a.at_ms)} columns={4} draw={(backup) => (
+            <tr key={backup.name}>
+              <th scope="row">{exactClock(backup.at_ms, now)}</th>
+              <td class="number">{bytes(backup.size)}</td>
+              <td class="breaks">{backup.name.startsWith('backups/') ? <a href={`#/object/${encodeURIComponent(backup.name)}`}>in the cluster</a> : backup.name.slice(0, backup.name.lastIndexOf('/'))}</td>
+              <td><Actions label={`Actions for ${backup.name}`} actions={[restore(backup)]} /></td>
+            </tr>
+          )} />
+        </table>
+      )}
+    </>
+  )
+}
