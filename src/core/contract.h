@@ -196,11 +196,21 @@ struct Happened {
   Decision decision;
 };
 
-using Input =
-    std::variant<Tick, DatagramReceived, LinkUp, LinkDown, LinkReceived, ConnectOutcome, Persisted,
-                 PersistFailed, ClientWrite, ReplicaStarted, ReplicaStartFailed, ReplicaExited, ProbeResult,
-                 ReplicaIdle, BundleReady, BundleFailed, DoorStatus, LoadMeasured, LeaveRequested, Unreadable,
-                 LanHeard, DiskChecked, BoxSlept, ReplicaBusy, SiteTroubles, Happened>;
+// The mirrors of which this box has a copy; the whole list when it changes.
+struct MirrorsSeen {
+  std::vector<MirrorStatus> mirrors;  // sorted by id
+};
+
+// The members of governed engines on this box; the whole list when it changes.
+struct EnginesSeen {
+  std::vector<EngineStatus> engines;  // sorted by engine
+};
+
+using Input = std::variant<Tick, DatagramReceived, LinkUp, LinkDown, LinkReceived, ConnectOutcome, Persisted,
+                           PersistFailed, ClientWrite, ReplicaStarted, ReplicaStartFailed, ReplicaExited,
+                           ProbeResult, ReplicaIdle, BundleReady, BundleFailed, DoorStatus, LoadMeasured,
+                           LeaveRequested, Unreadable, LanHeard, DiskChecked, BoxSlept, ReplicaBusy,
+                           SiteTroubles, Happened, MirrorsSeen, EnginesSeen>;
 
 // --------------------------------------------------------------------------------------------------- outputs
 

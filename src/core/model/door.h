@@ -42,6 +42,9 @@ struct DoorService {
   std::vector<NetworkUse> networks;  // sorted by name
   bool any_port = false;             // a container: it is asked on the port that its caller names
   std::vector<InnerPort> inner_ports;
+  bool dnsrr = false;
+  HttpProtocol http_protocol = HttpProtocol::kHttp1;
+  std::string sticky;
   friend bool operator==(const DoorService&, const DoorService&) = default;
 };
 

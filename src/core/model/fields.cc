@@ -105,6 +105,7 @@ void Describe(T& it, Visit&& visit) {
   visit("aliases", it.aliases);
   visit("internal", it.internal);
   visit("mtu", it.mtu);
+  visit("ipv6", it.ipv6);
 }
 
 template <typename T, typename Visit>
@@ -178,6 +179,8 @@ requires std::same_as<std::remove_const_t<T>, RouteTls>
 void Describe(T& it, Visit&& visit) {
   visit("certificate", it.certificate);
   visit("hsts_seconds", it.hsts_seconds);
+  visit("dns", it.dns);
+  visit("dns_keys", it.dns_keys);
 }
 
 template <typename T, typename Visit>
@@ -216,6 +219,9 @@ void DescribeProcess(T& it, Visit&& visit) {
   visit("generation", it.generation);
   visit("follows", it.follows);
   visit("run", it.run);
+  visit("survive", it.survive);
+  visit("bus", it.bus);
+  visit("bus_events", it.bus_events);
 }
 
 template <typename T, typename Visit>
@@ -233,6 +239,9 @@ void Describe(T& it, Visit&& visit) {
   visit("copies", it.copies);
   visit("route_rules", it.route_rules);
   visit("inner_ports", it.inner_ports);
+  visit("dnsrr", it.dnsrr);
+  visit("http_protocol", it.http_protocol);
+  visit("sticky", it.sticky);
 }
 
 template <typename Enum>
@@ -252,6 +261,10 @@ struct Words<DependencyCondition> {
 template <>
 struct Words<RestartWhen> {
   static constexpr std::string_view kAll[] = {"always", "on-failure", "never"};
+};
+template <>
+struct Words<HttpProtocol> {
+  static constexpr std::string_view kAll[] = {"http1", "h2c"};
 };
 template <>
 struct Words<Overlap> {

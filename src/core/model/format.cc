@@ -44,6 +44,15 @@ std::string FirstLaterField(const ServiceSpec& spec) {
 
 // What of it version 0.2 does not know, as people write it; empty: nothing.
 std::string FirstFieldOfFormat3(const ServiceSpec& spec) {
+  if (spec.survive != 0) return "x-survive";
+  if (spec.singleton == Singleton::kFence) return "x-singleton: fence";
+  if (spec.bus || spec.bus_events) return "x-bus";
+  if (spec.scale && spec.scale->target == ScaleTarget::kSubject) return "x-scale by a subject";
+  if (spec.dnsrr) return "endpoint_mode: dnsrr";
+  if (spec.http_protocol != HttpProtocol::kHttp1) return "x-http.protocol";
+  if (!spec.sticky.empty()) return "x-http.sticky";
+  if (!spec.tls.dns.empty() || !spec.tls.dns_keys.empty()) return "certificates by DNS";
+  if (std::ranges::any_of(spec.networks, &NetworkUse::ipv6)) return "enable_ipv6";
   if (std::ranges::any_of(spec.copies, [](const CopyPlan& plan) { return plan.test_every != 0s; }))
     return "scheduled tests of backups";
   if (std::ranges::any_of(spec.networks, [](const NetworkUse& use) { return use.mtu != 0; }))

@@ -8,7 +8,9 @@
 #include "base/flat_map.h"
 #include "base/ids.h"
 #include "base/time.h"
+#include "core/model/engine.h"
 #include "core/model/member.h"
+#include "core/model/mirror.h"
 #include "core/model/plan.h"
 #include "core/model/workload.h"
 
@@ -32,6 +34,8 @@ struct NodeReport {
   std::vector<Allotment> allotments;    // held now; sorted by subject
   std::vector<std::string> troubles;    // what it was told and cannot do, in words; sorted
   std::vector<RoleHeld> roles;          // sorted by role
+  std::vector<MirrorStatus> mirrors;    // of which it has a copy; sorted by id
+  std::vector<EngineStatus> engines;    // of which it runs a member, or cannot; sorted by engine
   friend bool operator==(const NodeReport&, const NodeReport&) = default;
 };
 

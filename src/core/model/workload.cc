@@ -93,6 +93,8 @@ const char* ToString(Singleton singleton) {
       return "none";
     case Singleton::kRunBoth:
       return "run-both";
+    case Singleton::kFence:
+      return "fence";
     case Singleton::kPause:
       return "pause";
   }
@@ -107,6 +109,8 @@ const char* ToString(ScaleTarget target) {
       return "in-flight";
     case ScaleTarget::kCpu:
       return "cpu";
+    case ScaleTarget::kSubject:
+      return "subject";
     case ScaleTarget::kMetric:
       return "metric";
   }

@@ -50,8 +50,14 @@ struct RouteTls {
   std::string
       certificate;  // empty: plain HTTP only; kCertificateAuto; else a secret with certificate and key in PEM
   std::uint32_t hsts_seconds = 0;  // how long browsers shall ask for HTTPS only; 0: they are not told
+  // Format 3 from here on.
+  std::string dns;       // kCertificateAuto: the provider of DNS that proves the hosts; empty: the door does
+  std::string dns_keys;  // the secret with that provider's settings, as lines of NAME=VALUE
   friend bool operator==(const RouteTls&, const RouteTls&) = default;
 };
+
+// What doors speak with the replicas of a service.
+enum class HttpProtocol : std::uint8_t { kHttp1 = 0, kH2c = 1 };
 
 // What doors do with the requests of one route, beside sending them on.
 struct RouteRule {
@@ -103,6 +109,7 @@ enum class ScaleTarget : std::uint8_t {
   kInFlight = 1,   // `value`: requests inside one replica
   kCpu = 2,        // `value`: share of what the replica reserves, or of one core
   kMetric = 3,     // `value`: of the app's own metric, for each replica
+  kSubject = 4,    // `value`: messages a second on the bus's subject `metric`, for each replica; format 3
 };
 
 // x-scale. Without it a service has a fixed number of replicas.
@@ -123,6 +130,7 @@ enum class Singleton : std::uint8_t {
   kNone = 0,     // nothing was said: the same as kRunBoth
   kRunBoth = 1,  // each part runs one; one of them goes on when the cut has healed
   kPause = 2,    // only a part with more than half of the boxes runs it
+  kFence = 3,    // only the holder of a lease in etcd runs it; format 3
 };
 
 inline constexpr std::uint64_t kUnlimited = ~std::uint64_t{0};
@@ -144,6 +152,7 @@ struct NetworkUse {
   std::vector<std::string> aliases;  // further names of the service there
   bool internal = false;             // no way to the outside
   std::uint16_t mtu = 0;             // 0: that of the box's way out; format 3
+  bool ipv6 = false;                 // containers reach the outside by IPv6 too; format 3
   friend bool operator==(const NetworkUse&, const NetworkUse&) = default;
 };
 
@@ -265,6 +274,13 @@ struct ServiceSpec {
   std::vector<CopyPlan> copies;        // sorted by volume
   std::vector<RouteRule> route_rules;  // sorted by route, at most one for each
   std::vector<InnerPort> inner_ports;  // sorted by port, at most one for each
+  // Format 3 from here on.
+  std::uint32_t survive = 0;  // 1: its volumes are mirrored on a second box (core/model/mirror.h)
+  bool bus = false;           // it gets NATS_URL
+  bool bus_events = false;    // with `bus`: it may subscribe to the cluster's events
+  bool dnsrr = false;         // its name gives the addresses of its replicas, and no virtual one
+  HttpProtocol http_protocol = HttpProtocol::kHttp1;
+  std::string sticky;  // the cookie that keeps a client with one replica; empty: there is none
   friend bool operator==(const ServiceSpec&, const ServiceSpec&) = default;
 };
 
@@ -320,8 +336,8 @@ bool IsAiling(const ReplicaStatus& status);
 // web-3fa9c1: how people name a replica.
 std::string ReplicaName(const std::string& service, ReplicaId id);
 
-const char* ToString(ScaleTarget target);   // automatic, in-flight, cpu, metric
-const char* ToString(Singleton singleton);  // none, run-both, pause
+const char* ToString(ScaleTarget target);   // automatic, in-flight, cpu, metric, subject
+const char* ToString(Singleton singleton);  // none, run-both, pause, fence
 const char* ToString(ReplicaState state);
 const char* ToString(Health health);
 

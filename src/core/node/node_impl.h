@@ -119,6 +119,8 @@ class Node::Impl {
   void Apply(const BundleFailed& input);
   void Apply(const DoorStatus& input);
   void Apply(const SiteTroubles& input);
+  void Apply(const MirrorsSeen& input);
+  void Apply(const EnginesSeen& input);
   void Apply(const Happened& input) { Emit(input.decision); }
   void Apply(const LoadMeasured& input);
   void Apply(const LeaveRequested& input);

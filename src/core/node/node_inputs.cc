@@ -215,6 +215,16 @@ void Node::Impl::Apply(const SiteTroubles& input) {
   dirty_.statuses = true;
 }
 
+void Node::Impl::Apply(const MirrorsSeen& input) {
+  own_report_.SetMirrors(input.mirrors);
+  dirty_.statuses = true;
+}
+
+void Node::Impl::Apply(const EnginesSeen& input) {
+  own_report_.SetEngines(input.engines);
+  dirty_.statuses = true;
+}
+
 void Node::Impl::Apply(const DoorStatus& input) {
   if (!own_report_.SetDoorError(input.error)) return;
   dirty_.statuses = true;

@@ -31,6 +31,8 @@ bool OwnReport::EndTroubles(Time now) {
 
 std::optional<NodeReport> OwnReport::Complete(NodeReport report) {
   report.door_error = door_error_;
+  report.mirrors = mirrors_;
+  report.engines = engines_;
   report.containment = containment_;
   for (const auto& [words, until] : troubles_) report.troubles.push_back(words);
   std::ranges::sort(report.troubles);

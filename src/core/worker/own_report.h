@@ -24,18 +24,23 @@ class OwnReport {
   bool EndTroubles(Time now);
   void TakeRole(RoleHeld held) { roles_[held.role] = std::move(held); }
   void DropRole(Role role) { roles_.erase(role); }
+  void SetMirrors(std::vector<MirrorStatus> mirrors) { mirrors_ = std::move(mirrors); }
+  void SetEngines(std::vector<EngineStatus> engines) { engines_ = std::move(engines); }
 
   // `report`: replicas, plan, bundles and allotments, and the troubles of others' telling. Nothing when all is as
   // it was last said.
   std::optional<NodeReport> Complete(NodeReport report);
 
   const std::string& door_error() const { return door_error_; }
+  const std::vector<MirrorStatus>& mirrors() const { return mirrors_; }
   Time NextDeadline() const { return troubles_at_; }
 
  private:
   const std::string containment_;
   std::string door_error_;
   std::map<Role, RoleHeld> roles_;
+  std::vector<MirrorStatus> mirrors_;
+  std::vector<EngineStatus> engines_;
   std::map<std::string, Time> troubles_;  // until when each is told
   Time troubles_at_ = kNever;             // the first of them ends
   std::optional<NodeReport> said_;

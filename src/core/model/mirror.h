@@ -1,0 +1,63 @@
+// Mirrored volumes (x-survive): the volumes of services that run together lie in one file system, with a copy on each of two boxes.
+//
+// Plain values. The record in etcd is the truth. Orders are wishes, and a status is what one box saw.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "base/ids.h"
+#include "base/time.h"
+
+namespace hs {
+
+// What the cluster asks of a mirror. It is kept as a note (core/intent/mirror_notes.h).
+struct MirrorOrder {
+  std::string id;                    // 16 hexadecimal digits; the same for all its life
+  std::vector<std::string> volumes;  // sorted; each is a folder of the file system
+  NodeId origin;                     // makes the file system, from the plain volumes that it has
+  std::vector<NodeId> boxes;         // that shall have a copy: one or two, sorted
+  NodeId writer;                     // a handover: it shall write next; zero: the present writer goes on
+  std::uint64_t writer_epoch = 0;  // the epoch at which `writer` was asked for; the wish ends with that epoch
+  bool forced = false;             // a person said that `writer` takes over, whatever its copy lacks
+  bool ends = false;               // the writer makes plain volumes of it, and then both copies go
+  friend bool operator==(const MirrorOrder&, const MirrorOrder&) = default;
+};
+
+// Who may write. It changes only by compare-and-swap, and each change raises the epoch.
+struct MirrorRecord {
+  std::uint64_t epoch = 0;  // 0: there is none
+  NodeId writer;
+  std::vector<NodeId> in_step;  // have every acknowledged write; sorted, with the writer
+  friend bool operator==(const MirrorRecord&, const MirrorRecord&) = default;
+};
+
+enum class MirrorState : std::uint8_t {
+  kUnable = 0,      // the box cannot keep a copy: no kernel module, no room, a failed disk
+  kPreparing = 1,   // it makes or opens its copy, or fills it from plain volumes
+  kWriting = 2,     // mounted here, and the record names this box: services may run
+  kFollowing = 3,   // connected to the writer, and in the record
+  kCatchingUp = 4,  // connected, and lacks `behind_bytes`
+  kWaiting = 5,     // not connected to a writer, and may not take over
+  kHeld = 6,        // mounted here, and writes are held until etcd or a person decides
+  kYielding = 7,    // mounted here, and its services must stop: it lost the record, hands over, or ends
+  kEnded = 8,       // the volumes are plain ones on this box again
+};
+
+// What a box says of its copy.
+struct MirrorStatus {
+  std::string id;
+  MirrorState state = MirrorState::kUnable;
+  MirrorRecord record;               // the newest that this box knows
+  std::vector<std::string> volumes;  // that are in the mounted file system; sorted
+  std::uint64_t size_bytes = 0;      // reserved on this box
+  std::uint64_t used_bytes = 0;      // known while it is mounted; rounded, so that reports do not flood
+  std::uint64_t behind_bytes = 0;    // that the other copy or this one lacks; rounded too
+  WallMs compared_ms = 0;            // when the copies were last compared; 0: never
+  std::uint64_t differed_bytes = 0;  // at that comparison
+  std::string why;                   // it neither writes nor follows, or what else is wrong; with the remedy
+  friend bool operator==(const MirrorStatus&, const MirrorStatus&) = default;
+};
+
+}  // namespace hs
