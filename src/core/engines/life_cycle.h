@@ -1,0 +1,112 @@
+// The life cycle of a governed engine: when its members are seeded, joined, replaced and removed, and on which boxes.
+//
+// One node decides: the controller, or the steward where there are regions. It writes rosters. Every box follows the rosters
+// (life_cycle_member.h) and reports an EngineStatus. For an exclusive engine:
+//  1. A generation opens only when all earlier ones are over, and more than half of all boxes report the same rosters. Two
+//     parts of a cut therefore never both open one.
+//  2. A generation is over when it was closed through its own majority, or when at most one box may still have a member of it.
+//     A box that a person removed counts as having none.
+//  3. The engine's own list of members is the truth, and the roster is a copy of it. At least two members vote.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/time.h"
+#include "core/model/engine.h"
+#include "core/model/event.h"
+
+namespace hs {
+
+struct EngineRules {
+  Engine engine = Engine::kEtcd;
+  std::uint32_t members = 3;      // where there are boxes for them
+  std::uint32_t members_min = 1;  // with fewer able boxes, none is seeded
+  // It agrees by majority, and two generations must never both serve. The caller gives `listed`, and carries out `change`.
+  // Otherwise the roster is the list of members, and a generation whose members are all lost is followed by a new one at once.
+  bool exclusive = false;
+  Duration replace_after = 60s;  // a member's box is away, or its member does not serve while the others do
+  Duration linger = 10s;         // from the last need to the end
+};
+
+inline constexpr EngineRules kEtcdRules{.engine = Engine::kEtcd, .members_min = 3, .exclusive = true};
+
+// A box of the cluster, here or away. Boxes that left or were removed are not listed.
+struct EngineBox {
+  NodeId id;
+  std::string name;
+  std::string zone;
+  bool present = false;
+  bool leaving = false;                // drained: it gives its seat to another box, if there is one
+  bool unfit = false;                  // it gets no new seat: it shuts down, or its disk takes no writes
+  std::optional<EngineStatus> status;  // of a present box; nothing: it has not reported, or is in another region
+};
+
+// What an exclusive engine says of itself, through its majority.
+struct EngineListing {
+  enum class Gate : std::uint8_t { kNew, kOpen, kClosed };  // clients are served while it is open; it opens once
+  std::uint64_t generation = 0;
+  Gate gate = Gate::kNew;
+  std::vector<Seat> seats;  // sorted
+  friend bool operator==(const EngineListing&, const EngineListing&) = default;
+};
+
+// What an exclusive engine is told. It may fail or be repeated: the next listing shows what came of it.
+struct EngineChange {
+  enum class Kind : std::uint8_t { kOpen, kClose, kAdd, kPromote, kRemove };
+  Kind kind = Kind::kOpen;
+  std::uint64_t generation = 0;
+  Seat seat;
+  friend bool operator==(const EngineChange&, const EngineChange&) = default;
+};
+
+// What a node knows of one engine. core/node/engine_facts.h gathers it.
+struct EngineFacts {
+  std::string need;              // what needs the engine, such as "db has x-survive"; empty: nothing
+  std::vector<Roster> rosters;   // sorted by generation
+  std::vector<EngineBox> boxes;  // sorted by id
+  bool decides = false;          // this node is the one that decides
+};
+
+class LifeCycle {
+ public:
+  struct Actions {
+    std::vector<Roster> write;
+    std::vector<std::uint64_t> forget;  // generations whose notes are deleted
+    std::optional<EngineChange> change;
+    std::vector<Decision> decisions;
+  };
+
+  explicit LifeCycle(EngineRules rules) : rules_(rules) {}
+
+  // On every node, a few times a second while there is a need or a roster that is not over. What it wrote must be in `facts`
+  // at the next step, or have failed. `listed` is of the OpenRoster, and was read after the last change was carried out.
+  Actions Step(Now now, const EngineFacts& facts, const std::optional<EngineListing>& listed = {});
+
+ private:
+  class Round;
+
+  EngineRules rules_;
+  std::map<NodeId, Time> ailing_since_;  // boxes with a seat that does not serve
+  std::map<NodeId, Time> failed_at_;     // boxes whose member was removed because it did not serve
+  Time unneeded_since_ = kNever;
+  Time waiting_since_ = kNever;  // for the reports of boxes before a seeding, or for the last founder
+  std::uint64_t watched_ = 0;    // the generation that these times belong to
+};
+
+const char* ToString(Engine engine);  // etcd, bus
+const char* ToString(EngineState state);
+
+// The roster that clients use; null: none is open.
+const Roster* OpenRoster(const std::vector<Roster>& rosters);
+// The roster whose members run: the open one, else the newest that is seeded; null: none.
+const Roster* LiveRoster(const std::vector<Roster>& rosters);
+// Null: the box has none.
+const Seat* SeatOf(const Roster& roster, NodeId box);
+// Equal for boxes that know the same generations in the same phases. Never 0.
+std::uint64_t RostersMark(const std::vector<Roster>& rosters);
+
+}  // namespace hs
