@@ -148,6 +148,8 @@ struct Bond {
   std::string name;    // the same for all of them: the first of their volumes or services; empty: it is free
   NodeId box;          // that has their volumes; zero: there are none yet
   std::string volume;  // one that is there
+  bool survives = false;  // one of them has x-survive, and they have a volume
+  NodeId standby;         // the other box with a copy of their mirror, where their room is kept; zero: none
   friend bool operator==(const Bond&, const Bond&) = default;
 };
 

@@ -109,7 +109,11 @@ Format FormatOf(const DocumentBody& body) {
 }
 
 std::string WhatNeeds(const DocumentBody& body, Format format) {
-  if (format == kFormatLatest) return FirstUse(body, FirstFieldOfFormat3);
+  if (format == kFormatLatest) {
+    const auto* note = std::get_if<SecretDoc>(&body);  // core/intent/mirror_notes.h
+    if (note != nullptr && note->name.starts_with(".mirror-")) return "a volume is mirrored";
+    return FirstUse(body, FirstFieldOfFormat3);
+  }
   if (format != kFormatSecond) return {};
   if (const auto* volume = std::get_if<VolumeDoc>(&body)) return "the volume " + volume->name + " is used";
   if (const auto* done = std::get_if<DoneDoc>(&body)) return done->service + " runs to its end";

@@ -1,0 +1,49 @@
+// The orders of mirrored volumes (core/model/mirror.h) as notes (notes.h), and people's wishes to move them.
+//
+// `.mirror-ID` is the order. The box that has the volumes writes it (core/worker/mirror_orders.h), and a person does at a
+// takeover. `.mirror-ID.to` names the box that `volume move` asked for. Both have format 3, so a box of version 0.2 refuses
+// them and gets no work. Pure functions.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/intent/notes.h"
+#include "core/model/member.h"
+#include "core/model/mirror.h"
+
+namespace hs {
+
+inline constexpr std::string_view kMirrorNotes = ".mirror-";
+
+// A box has this label, with the value "yes", if it has all that a copy needs.
+inline constexpr const char* kMirrorLabel = "homeostat.mirror";
+inline bool CanMirror(const MemberMeta& meta) { return meta.labels.contains(kMirrorLabel); }
+
+std::string MirrorKey(std::string_view id);
+SecretDoc MirrorNote(const MirrorOrder& order);
+// Nothing: `note` is null, a tombstone, another kind of document, or has no valid order.
+std::optional<MirrorOrder> MirrorOrderIn(const Document* note);
+
+// Sorted by id.
+std::vector<MirrorOrder> MirrorOrders(const Documents& documents);
+// `documents`: any range of Document, such as NodeView::documents.
+template <typename Range>
+std::vector<MirrorOrder> MirrorOrdersAmong(const Range& documents) {
+  std::vector<MirrorOrder> orders;
+  for (const Document& document : documents) {
+    if (auto order = MirrorOrderIn(&document)) orders.push_back(*std::move(order));
+  }
+  return orders;
+}
+// Null: the volume is a plain one.
+const MirrorOrder* MirrorOfVolume(const std::vector<MirrorOrder>& orders, std::string_view volume);
+
+std::string MirrorMoveKey(std::string_view id);
+SecretDoc MirrorMoveNote(std::string_view id, NodeId to);
+// `note`: the document under MirrorMoveKey, or null. Zero: no move is asked for.
+NodeId MirrorMoveIn(const Document* note);
+
+}  // namespace hs
