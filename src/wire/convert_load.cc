@@ -29,6 +29,7 @@ static void Pack(const NodeLoad& in, pb::NodeLoad& out) {
   if (in.pressure_io >= 0) out.set_pressure_io(in.pressure_io);
   out.set_lag_ms(in.lag_ms);
   out.set_documents(in.documents);
+  out.set_counts_calls(in.counts_calls);
 }
 
 static void Unpack(const pb::NodeLoad& in, NodeLoad& out, Check& check) {
@@ -46,6 +47,7 @@ static void Unpack(const pb::NodeLoad& in, NodeLoad& out, Check& check) {
   if (in.has_pressure_io()) Take(in.pressure_io(), out.pressure_io, "pressure_io", check);
   Take(in.lag_ms(), out.lag_ms, "lag_ms", check);
   out.documents = in.documents();
+  out.counts_calls = in.counts_calls();
 }
 
 static void Pack(const ServiceLoad& in, pb::ServiceLoad& out) {
@@ -97,9 +99,30 @@ static void Unpack(const pb::ServiceLoad& in, ServiceLoad& out, Check& check) {
   NeedAscending(out.latency, "latency_buckets", check, [](const auto& entry) { return entry.first; });
 }
 
+static void Pack(const CallLoad& in, pb::CallLoad& out) {
+  out.set_from(in.from);
+  out.set_to(in.to);
+  out.set_bytes_s(in.bytes_s);
+  out.set_other_box_bytes_s(in.other_box_bytes_s);
+  out.set_other_zone_bytes_s(in.other_zone_bytes_s);
+  out.set_connections_s(in.connections_s);
+  out.set_open(in.open);
+}
+
+static void Unpack(const pb::CallLoad& in, CallLoad& out, Check& check) {
+  if (!in.from().empty()) check.TakeServiceName(in.from(), out.from, "from");
+  if (!in.to().empty()) check.TakeServiceName(in.to(), out.to, "to");
+  Take(in.bytes_s(), out.bytes_s, "bytes_s", check);
+  Take(in.other_box_bytes_s(), out.other_box_bytes_s, "other_box_bytes_s", check);
+  Take(in.other_zone_bytes_s(), out.other_zone_bytes_s, "other_zone_bytes_s", check);
+  Take(in.connections_s(), out.connections_s, "connections_s", check);
+  Take(in.open(), out.open, "open", check);
+}
+
 void Pack(const LoadReport& in, pb::LoadReport& out) {
   for (const NodeLoad& node : in.nodes) Pack(node, *out.add_nodes());
   for (const ServiceLoad& service : in.services) Pack(service, *out.add_services());
+  for (const CallLoad& call : in.calls) Pack(call, *out.add_calls());
 }
 
 void Unpack(const pb::LoadReport& in, LoadReport& out, Check& check) {
@@ -108,6 +131,10 @@ void Unpack(const pb::LoadReport& in, LoadReport& out, Check& check) {
   UnpackList(in.services(), out.services, kServiceLoadsMax, "services", check);
   NeedAscending(out.services, "services", check,
                 [](const ServiceLoad& service) { return std::string_view(service.service); });
+  UnpackList(in.calls(), out.calls, kServiceLoadsMax, "calls", check);
+  NeedAscending(out.calls, "calls", check, [](const CallLoad& call) {
+    return std::pair<std::string_view, std::string_view>(call.from, call.to);
+  });
 }
 
 }  // namespace hs::wire

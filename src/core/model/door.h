@@ -24,6 +24,7 @@ struct DoorServer {
   std::uint32_t weight = 1;  // replicas behind it
   ServerState state = ServerState::kReady;
   std::uint16_t names_port = 0;  // with tls: that node's inbound_names; 0 when none
+  bool other_zone = false;       // with tls: that node's label `zone` is not this node's
   friend bool operator==(const DoorServer&, const DoorServer&) = default;
 };
 

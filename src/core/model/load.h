@@ -35,6 +35,7 @@ struct NodeLoad {
   float pressure_io = -1;
   float lag_ms = 0;             // how late the agent's own loop ran at worst
   std::uint64_t documents = 0;  // digest of the intent it holds; 0: not said
+  bool counts_calls = false;    // the calls that its replicas make are in the report
   friend bool operator==(const NodeLoad&, const NodeLoad&) = default;
 };
 
@@ -55,6 +56,18 @@ struct ServiceLoad {
   std::uint32_t metric_replicas = 0;  // how many gave it
   LatencyCounts latency;              // of completions, from the door's point of view
   friend bool operator==(const ServiceLoad&, const ServiceLoad&) = default;
+};
+
+// Connections from one service to the name of another, counted on the callers' boxes. Rates are means of the last 20 s.
+struct CallLoad {
+  std::string from;              // empty: a caller that its box cannot name
+  std::string to;                // empty, with an empty `from`: all pairs that a full list leaves out
+  float bytes_s = 0;             // in both directions
+  float other_box_bytes_s = 0;   // of these, with a replica on another box
+  float other_zone_bytes_s = 0;  // of those, with one in another zone
+  float connections_s = 0;       // opened
+  float open = 0;                // connections at the last look
+  friend bool operator==(const CallLoad&, const CallLoad&) = default;
 };
 
 }  // namespace hs

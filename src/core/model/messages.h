@@ -190,6 +190,7 @@ struct RecordOffer {
 struct LoadReport {
   std::vector<NodeLoad> nodes;        // whose seconds are in it; sorted by node
   std::vector<ServiceLoad> services;  // their sums; sorted by service
+  std::vector<CallLoad> calls{};      // their sums; sorted by caller, then by the service called
   friend bool operator==(const LoadReport&, const LoadReport&) = default;
 };
 

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "base/tunables.h"
+#include "core/model/call_totals.h"
 #include "core/model/document.h"
 #include "core/model/door_totals.h"
 #include "core/model/load.h"
@@ -75,6 +76,9 @@ struct NodeView {
       door_totals;                   // of this node's door; null: it has none or it did not tell yet
   std::map<NodeId, NodeLoad> loads;  // the newest word of each node that was heard of late
   std::map<std::string, ServiceLoad> service_loads;  // added up over the nodes that were heard
+  std::vector<CallLoad> calls;                       // the same of calls between services
+  // Of this node's callers since the agent's start; null: none was counted.
+  std::shared_ptr<const CallTotalsByPair> call_totals;
   // Whether a sealed secret has this text, by whoever holds the keys. Null: no text counts as the same.
   std::function<bool(const SecretDoc&, std::string_view)> has_text;
 };

@@ -1,0 +1,25 @@
+// What one box has counted of the calls that its replicas made to other services, since its agent's start.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <string>
+#include <utility>
+
+namespace hs {
+
+struct CallTotals {
+  std::uint64_t sent_bytes = 0;        // by the caller
+  std::uint64_t received_bytes = 0;    // by the caller
+  std::uint64_t other_box_bytes = 0;   // of both, with a replica on another box
+  std::uint64_t other_zone_bytes = 0;  // of those, with one in another zone
+  std::uint64_t connections = 0;       // opened
+  std::uint64_t open = 0;              // connections at the last look
+  friend bool operator==(const CallTotals&, const CallTotals&) = default;
+};
+
+// The caller and the service that it calls, as CallLoad has them.
+using CallPair = std::pair<std::string, std::string>;
+using CallTotalsByPair = std::map<CallPair, CallTotals>;
+
+}  // namespace hs
