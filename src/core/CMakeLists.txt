@@ -1,7 +1,7 @@
 # Mechanisms do not include each other: model/ holds what they share, worker/, controller/ and node/
 # compose them.
 add_subdirectory(model)
-foreach(mechanism address alerting doctor firewall install membership health routing intent observation leadership regions control placement engines data jobs volumes)
+foreach(mechanism address alerting doctor firewall install membership health routing intent observation leadership regions control placement engines data jobs volumes mirror)
   add_subdirectory(${mechanism})
 endforeach()
 add_subdirectory(worker)

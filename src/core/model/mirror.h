@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <string>
+#include <tuple>
 #include <vector>
 
 #include "base/ids.h"
@@ -22,15 +23,38 @@ struct MirrorOrder {
   std::uint64_t writer_epoch = 0;  // the epoch at which `writer` was asked for; the wish ends with that epoch
   bool forced = false;             // a person said that `writer` takes over, whatever its copy lacks
   bool ends = false;               // the writer makes plain volumes of it, and then both copies go
+  bool made = false;  // a box has reported its file system: `origin` must never make an empty one again
   friend bool operator==(const MirrorOrder&, const MirrorOrder&) = default;
 };
 
-// Who may write. It changes only by compare-and-swap, and each change raises the epoch.
+// Who may write. It changes only by compare-and-swap, and each change but that of `mark` raises the epoch.
 struct MirrorRecord {
   std::uint64_t epoch = 0;  // 0: there is none
   NodeId writer;
   std::vector<NodeId> in_step;  // have every acknowledged write; sorted, with the writer
+  std::uint64_t generation =
+      0;  // of the etcd that holds it; 0: the writer's disk does, and only a person takes over
+  std::uint64_t lineage = 0;   // rises when a person forces a takeover
+  std::uint64_t reopened = 0;  // the epoch at which a writer last began from a copy that it had opened anew
+  std::uint64_t mark =
+      0;  // counts up while the writer runs; a disk with a lower one is from a snapshot. 0 in reports, with etcd
+  bool ended = false;  // the volumes are plain ones on `writer` again
   friend bool operator==(const MirrorRecord&, const MirrorRecord&) = default;
+};
+
+// Whether `a` replaces `b`. Epochs alone do not tell: both sides of a forced takeover count them.
+inline bool IsNewer(const MirrorRecord& a, const MirrorRecord& b) {
+  return std::tie(a.lineage, a.generation, a.epoch, a.mark) >
+         std::tie(b.lineage, b.generation, b.epoch, b.mark);
+}
+
+// What a box knows of the content of its copy.
+enum class MirrorCopy : std::uint8_t {
+  kNone = 0,      // it has not looked yet, or cannot open it for now
+  kUnusable = 1,  // missing, failed, or in the middle of a catch-up
+  kOld = 2,       // whole, and from a snapshot of the disk
+  kReopened = 3,  // whole, and opened anew: nothing proves that the disk is the one that was written last
+  kOpen = 4,      // whole, and open without a break since it was written or compared
 };
 
 enum class MirrorState : std::uint8_t {
@@ -42,7 +66,7 @@ enum class MirrorState : std::uint8_t {
   kWaiting = 5,     // not connected to a writer, and may not take over
   kHeld = 6,        // mounted here, and writes are held until etcd or a person decides
   kYielding = 7,    // mounted here, and its services must stop: it lost the record, hands over, or ends
-  kEnded = 8,       // the volumes are plain ones on this box again
+  kEnded = 8,       // the volumes are plain ones again, on the box that the record names
 };
 
 // What a box says of its copy.
@@ -57,6 +81,8 @@ struct MirrorStatus {
   WallMs compared_ms = 0;            // when the copies were last compared; 0: never
   std::uint64_t differed_bytes = 0;  // at that comparison
   std::string why;                   // it neither writes nor follows, or what else is wrong; with the remedy
+  MirrorCopy copy = MirrorCopy::kNone;
+  std::uint64_t generation = 0;  // of the newest etcd that has answered this box
   friend bool operator==(const MirrorStatus&, const MirrorStatus&) = default;
 };
 

@@ -1,0 +1,149 @@
+// The inputs and outputs of one copy of a mirror (copy.h).
+//
+// The caller's duties:
+//  1. Keep one Copy for each order that names this box and for each stored LocalState. Give it `Started` first.
+//  2. Answer each Task with one TaskDone, each Persist with one Persisted, and each Call with one Answer within 2 s.
+//  3. Tasks that use the file system (UsesFiles) can hang while writes are held. One of them and one other task may be
+//     under way at once. Never block on either.
+//  4. Give `Seen` at each change of DRBD's state, and once a second. A TaskDone has a Device that was read after the task ended.
+//     Give all Devices in the order in which they were read.
+//  5. Persist replaces the stored state at once and synced, where the fence-peer handler reads it (fence.h).
+//  6. Any task may be repeated, also after it was killed halfway. No task of an earlier program may still run.
+//  7. DRBD runs with protocol C, fencing resource-and-stonith, on-io-error detach, csums-alg and verify-alg.
+//     It resolves no split brain by itself. Every disconnect is forced: a polite one lets the writer go on without the record.
+//  8. While the file system is mounted, call syncfs several times a second.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "core/mirror/stored.h"
+#include "core/mirror/world.h"
+#include "core/model/event.h"
+
+namespace hs::mirror {
+
+// DRBD's disk states. Attaching and Negotiating count as kUnknown; Failed counts as kDiskless.
+enum class Disk : std::uint8_t { kDiskless, kInconsistent, kOutdated, kUnknown, kConsistent, kUpToDate };
+
+enum class Link : std::uint8_t {
+  kStandAlone,  // or no resource at all
+  kConnecting,  // every state between StandAlone and Connected
+  kConnected,
+  kSyncing,    // StartingSync, WFBitMap, WFSyncUUID, Sync, PausedSync; as source or target
+  kVerifying,  // VerifyS, VerifyT
+};
+
+// What the kernel and the disk say of the copy.
+struct Device {
+  bool exists = false;           // its file and DRBD's metadata are whole on the disk
+  std::uint64_t size_bytes = 0;  // reserved for the file system, exactly as a task asked
+  bool up = false;               // DRBD has the resource, with or without a disk
+  bool primary = false;
+  bool held = false;  // I/O is suspended
+  Disk disk = Disk::kDiskless;
+  Link link = Link::kStandAlone;
+  Disk peer_disk = Disk::kUnknown;
+  bool peer_primary = false;
+  std::uint64_t out_of_sync_bytes = 0;
+  bool mounted = false;
+  // The rest is known while it is mounted. While that hangs, give the last values.
+  bool broken = false;               // the file system had an error, or has become read-only
+  std::uint64_t used_bytes = 0;      // its device's size less what can still be written
+  std::vector<std::string> volumes;  // sorted
+  friend bool operator==(const Device&, const Device&) = default;
+};
+
+enum class Work : std::uint8_t {
+  kLook,    // nothing; the answer has a fresh Device
+  kCreate,  // reserves `bytes` and makes DRBD's metadata. Leaves nothing that `exists` if it fails
+  kOpen,    // loop device, resource, attach; StandAlone and secondary
+  kReset,  // closes, makes new metadata, and opens: the next connection compares every block and takes the writer's
+  kConnect,     // to `peer`; never with discard-my-data, since a copy with changes of its own is reset
+  kDisconnect,  // --force
+  kPromote,     // with --force if `force`
+  kResume,      // resume-io: held writes go on with this copy alone
+  kAbort,       // disconnects, and fails all held and later I/O. It may leave the device without a disk
+  kDemote,
+  kClose,     // disconnects by force, takes the resource down, frees the loop device
+  kReserve,   // enlarges the file to `bytes`, while DRBD runs or not
+  kVerify,    // starts DRBD's online comparison
+  kSetAside,  // renames the closed copy so that it no longer `exists`; TaskDone::text is its path
+  kRemove,    // removes the closed copy, and no stored state
+  kForget,    // removes the stored state too. Destroy the Copy when it has succeeded
+  // These use files:
+  kMeasure,  // TaskDone::bytes is the size of the plain folders of `volumes`; a missing one has none
+  kFormat,   // mkfs
+  kMount,
+  kUnmount,  // succeeds only when DRBD's device is free
+  kGrow,  // DRBD's device and the mounted file system grow to `bytes`; unconnected with --assume-peer-has-space
+  kImport,  // copies the plain folder volumes[0] in, or makes an empty one; it appears whole and synced. The plain one stays
+  kDropPlain,  // removes the plain folder volumes[0]
+  kExport,  // copies volumes[0] to a plain folder; it appears whole and synced. One that is in the way is set aside
+};
+
+inline bool UsesFiles(Work work) { return work >= Work::kMeasure; }
+const char* ToString(Work work);
+
+// Outputs.
+
+struct Task {
+  Work work = Work::kLook;
+  std::uint64_t bytes = 0;
+  NodeId peer;
+  bool force = false;
+  std::vector<std::string> volumes;
+};
+struct Persist {
+  LocalState state;
+};
+// A linearizable read of the record, or a compare-and-swap of its value.
+struct Call {
+  std::optional<MirrorRecord> next;  // none: read
+  MirrorRecord
+      expected;  // epoch 0: there is no record. Send no swap to an etcd of another generation than `next` has
+};
+// A MirrorStatus comes whenever it changes; a Decision is an event.
+using Output = std::variant<Task, Persist, Call, MirrorStatus, Decision>;
+using Outputs = std::vector<Output>;
+
+// Inputs.
+
+struct Started {
+  std::optional<LocalState> stored;  // none also if it is damaged
+  Device device;
+};
+// The agent's connection ended. No service can start here until the next World.
+struct AgentLost {};
+struct Seen {
+  Device device;
+};
+struct TaskDone {
+  Work work = Work::kLook;
+  std::string error;  // empty: it succeeded; else the cause, with the remedy where there is one
+  Device device;
+  std::uint64_t bytes = 0;
+  std::string text;
+};
+struct Persisted {
+  std::string error;
+};
+struct Answer {
+  enum class Kind : std::uint8_t {
+    kRead,  // `record` is what etcd has; also the answer to a swap that found another value
+    kSwapped,
+    kFailed,  // no answer, or a value that cannot be decoded. A swap may take effect, even later
+    kNoEtcd,  // this box knows none
+  };
+  Kind kind = Kind::kFailed;
+  std::uint64_t generation = 0;  // of the etcd that answered
+  MirrorRecord record;           // epoch 0: there is none
+  std::string error;
+};
+struct Tick {};
+using Input = std::variant<Started, World, AgentLost, Seen, TaskDone, Persisted, Answer, Tick>;
+
+}  // namespace hs::mirror

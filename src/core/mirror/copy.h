@@ -1,0 +1,41 @@
+// Decides what one box does with its copy of one mirror. contract.h has the inputs, the outputs and the caller's duties.
+//
+// Invariants:
+//  1. Every box in the record's `in_step` has every acknowledged write, or knows that its copy is unusable.
+//  2. A box becomes primary only after a swap of its own has named it the writer, and that record is on its disk.
+//  3. A copy is overwritten only while the record does not name it and the writer reports that it writes.
+//  4. A copy that was opened anew may be from a snapshot. It writes only after the other one was heard, and follows only after a reset.
+//  5. A copy that a forced takeover leaves behind is set aside, never overwritten.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+
+#include "core/mirror/contract.h"
+
+namespace hs::mirror {
+
+struct Settings {
+  std::uint64_t size_min_bytes = std::uint64_t{1} << 30;  // of a new file system
+  Duration compare_interval = 7 * 24h;
+};
+
+class CopyState;
+
+class Copy {
+ public:
+  explicit Copy(std::string id, Settings settings = {});
+  Copy(Copy&&) noexcept;
+  Copy& operator=(Copy&&) noexcept;
+  ~Copy();
+
+  Outputs Step(Now now, const Input& input);
+  // When it wants a Tick.
+  Time NextDeadline() const;
+
+ private:
+  std::unique_ptr<CopyState> state_;
+};
+
+}  // namespace hs::mirror

@@ -1,0 +1,36 @@
+// The verdict of DRBD's fence-peer handler: may this box write without the other one?
+//
+// The handler is a short process that needs neither the agent nor the mirror program. It reads the stored LocalState, and
+// writes nothing on the box. Make calls until there is a verdict. After a failed call wait 100 ms; after 5 s in all refuse.
+// A refusal leaves writes held. The mirror program resumes or fails them when it learns the record.
+//
+// It says "go on" only after the epoch has risen since it started. So a swap that was sent before the connection broke,
+// and that would add the other box to the record, can no longer succeed.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <variant>
+
+#include "core/mirror/contract.h"
+
+namespace hs::mirror {
+
+// The handler's exit code.
+enum class Verdict : std::uint8_t { kRefuse = 1, kGoOn = 4 };
+
+class Fence {
+ public:
+  using Next = std::variant<Call, Verdict>;
+
+  explicit Fence(std::optional<LocalState> stored) : stored_(std::move(stored)) {}
+
+  Next Begin() const;
+  Next Step(const Answer& answer);
+
+ private:
+  std::optional<LocalState> stored_;
+  std::optional<std::uint64_t> first_epoch_;  // that it read
+};
+
+}  // namespace hs::mirror

@@ -1,0 +1,38 @@
+// What is stored of a mirror, on each box and in etcd, and its text.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/model/mirror.h"
+
+namespace hs::mirror {
+
+// On the disk that has the copy.
+struct LocalState {
+  NodeId self;
+  MirrorRecord record;       // the newest that this box knows
+  std::uint64_t mark = 0;    // the last one that this copy has lived to see
+  NodeId peer;               // that the copy was last connected to
+  NodeId admitted;           // a swap that adds this box to `record` may be under way
+  bool trusted = false;      // open without a break since it was written or reset
+  bool unformatted = false;  // this box makes the file system, and has not finished
+  bool diverged = false;     // it may have acknowledged writes that a forced takeover left behind
+  std::vector<std::string>
+      imported;                // volumes that are in the file system, and whose plain folders are still here
+  WallMs compare_from_ms = 0;  // the time until the next comparison counts from here
+  WallMs compared_ms = 0;
+  std::uint64_t differed_bytes = 0;
+  friend bool operator==(const LocalState&, const LocalState&) = default;
+};
+
+// Lines of `name value`. Equal values have equal texts. Unknown names are skipped; a text that is cut short is refused.
+std::string Encode(const MirrorRecord& record);
+std::string Encode(const LocalState& state);
+std::optional<MirrorRecord> DecodeRecord(std::string_view text);
+std::optional<LocalState> DecodeLocalState(std::string_view text);
+
+}  // namespace hs::mirror

@@ -1,0 +1,35 @@
+// What the agent tells the mirror program of its box: the boxes, the orders, and what runs here.
+//
+// Plain values, sent whole at each change. All of it may be stale: it decides when a box acts, never whether that is safe.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "core/model/member.h"
+#include "core/model/mirror.h"
+
+namespace hs::mirror {
+
+struct Box {
+  NodeId id;
+  std::string name;
+  MemberState state = MemberState::kAlive;
+  bool leaving = false;               // it is drained, or shuts down
+  std::vector<MirrorStatus> mirrors;  // of its last report
+  friend bool operator==(const Box&, const Box&) = default;
+};
+
+struct World {
+  NodeId self;
+  // This box, those that an order names, and those that report a mirror. One that is missing counts as gone.
+  std::vector<Box> boxes;
+  std::vector<MirrorOrder> orders;
+  std::vector<std::string> removed;      // ids of orders with a tombstone; a missing order removes nothing
+  std::vector<std::string> in_use;       // volumes that a process or a copy on this box has
+  std::vector<std::string> placed_here;  // volumes whose document names this box
+  friend bool operator==(const World&, const World&) = default;
+};
+
+}  // namespace hs::mirror
