@@ -55,8 +55,16 @@ struct Roster {
   RosterPhase phase = RosterPhase::kSeeding;
   std::vector<Seat> seats;        // sorted
   std::uint32_t number_last = 0;  // of all seats that it has had
-  bool first = false;             // no generation was before it
+  bool rested = false;            // when it opened, no other generation had served for kEngineRest
   friend bool operator==(const Roster&, const Roster&) = default;
+};
+
+// What a box may do about a service with `x-singleton: fence` (core/engines/fence.h).
+struct FenceHold {
+  std::string service;
+  bool allows_start = false;
+  std::string why;  // it does not
+  friend bool operator==(const FenceHold&, const FenceHold&) = default;
 };
 
 }  // namespace hs
