@@ -182,6 +182,7 @@ void WriteDeploy(const ServiceSpec& spec, json::object& out) {
   constexpr const char* kCondition[] = {"any", "on-failure", "none"};
   json::object deploy, restart, reserved, resources, placement;
   if (spec.global) deploy["mode"] = "global";
+  if (spec.dnsrr) deploy["endpoint_mode"] = "dnsrr";
   if (spec.replicas != (spec.scale ? spec.scale->min : 1)) deploy["replicas"] = spec.replicas;
   Put(restart, "max_attempts", spec.restart.max_attempts);
   PutSpan(restart, "delay", spec.restart.delay);

@@ -77,6 +77,7 @@ void WriteNetworks(const ServiceSpec& spec, bool joins_default, Declared& declar
   for (const NetworkUse& use : spec.networks) {
     json::object network, options, aliases;
     Put(network, "internal", use.internal);
+    Put(network, "enable_ipv6", use.ipv6);
     Put(options, "com.docker.network.driver.mtu", use.mtu);
     Put(network, "driver_opts", std::move(options));
     Put(aliases, "aliases", Texts(use.aliases));

@@ -141,6 +141,11 @@ static void Pack(const ServiceInRegion& in, pb::ServiceInRegion& out) {
     packed.set_running(at.running);
     packed.set_well(at.well);
     packed.set_draining(at.draining);
+    for (const ReplicaAddress& address : at.addresses) {
+      auto& one = *packed.add_addresses();
+      one.set_number(address.number);
+      one.set_use(static_cast<std::uint32_t>(address.use));
+    }
   }
 }
 
@@ -150,6 +155,10 @@ static void Unpack(const pb::ServiceAtNode& in, ServiceAtNode& out, Check& check
   check.TakeNumber(in.running(), kReplicasWantedMax, out.running, "running");
   check.TakeNumber(in.well(), kReplicasWantedMax, out.well, "well");
   check.TakeNumber(in.draining(), kReplicasWantedMax, out.draining, "draining");
+  for (const pb::ReplicaAddress& one : in.addresses()) {
+    const std::uint32_t use = std::min(one.use(), static_cast<std::uint32_t>(AddressUse::kRests));
+    out.addresses.push_back({one.number(), static_cast<AddressUse>(use)});
+  }
 }
 
 static void Unpack(const pb::ServiceInRegion& in, ServiceInRegion& out, Check& check) {

@@ -51,6 +51,8 @@ RegionReport SummaryOf(const Sight& sight, const PlanDraft& draft, const NodeRep
     for (const ReplicaStatus& status : observed.report->replicas) {
       AddReplica(status, IsPresent(member->state), leaving.contains(status.id), services[status.service],
                  at[status.service][node]);
+      if (const auto address = OwnAddressOf(status, member->meta->address.ip))
+        at[status.service][node].addresses.push_back(*address);
     }
   }
   // Also those whose box is gone.

@@ -146,6 +146,21 @@ void AddStarting(const DoorInput& input, const std::vector<Found>& found, DoorSe
   }
 }
 
+void AddAddresses(const std::vector<Found>& found, const std::vector<SummedServer>& summed,
+                  DoorService& service) {
+  if (!service.any_port || service.networks.empty()) return;
+  for (const Found& f : found) {
+    const IpAddress box = f.member == nullptr ? IpAddress{} : f.member->meta->address.ip;
+    if (const auto address = OwnAddressOf(*f.status, box))
+      service.replicas.push_back({f.node, *address, f.reachable});
+  }
+  for (const auto& [member, at] : summed) {
+    for (const ReplicaAddress& address : at->addresses)
+      service.replicas.push_back({member->id, address, Reachable(*member)});
+  }
+  std::ranges::sort(service.replicas);
+}
+
 // Under a new name a service serves nobody yet: what is left of the old one keeps the entrance until it does.
 bool KeepsEntrance(const DoorInput& input, std::string_view name, const std::vector<Found>& found,
                    std::vector<DoorService>& services) {
@@ -166,6 +181,7 @@ bool KeepsEntrance(const DoorInput& input, std::string_view name, const std::vec
     service.networks = own->networks;
     service.any_port = own->any_port;
     service.inner_ports = own->inner_ports;
+    AddAddresses(found, {}, service);
     services.push_back(std::move(service));
     return true;
   }
@@ -221,12 +237,15 @@ DoorTable BuildDoorTable(const DoorInput& input) {
     service.networks = desired.spec.networks;
     service.any_port = desired.spec.container.has_value();
     service.inner_ports = desired.spec.inner_ports;
+    service.dnsrr = desired.spec.dnsrr;
     const auto found = by_service.find(service.name);
     const auto summed = input.summed.find(service.name);
     static const std::vector<Found> kNoneFound;
     static const std::vector<SummedServer> kNoneSummed;
     AddServers(input, found == by_service.end() ? kNoneFound : found->second,
                summed == input.summed.end() ? kNoneSummed : summed->second, service);
+    AddAddresses(found == by_service.end() ? kNoneFound : found->second,
+                 summed == input.summed.end() ? kNoneSummed : summed->second, service);
     if (found != by_service.end()) AddStarting(input, found->second, service);
     table.services.push_back(std::move(service));
     if (found != by_service.end()) by_service.erase(found);

@@ -54,6 +54,12 @@ NameBook NamesFor(const DoorTable& table, const DoorService& caller) {
   return own;
 }
 
+bool NamesReplicas(const DoorService& service, const std::string& name) {
+  if (!service.any_port) return false;
+  return service.dnsrr || name == Lower("tasks." + service.short_name) ||
+         name == Lower("tasks." + service.stack + "_" + service.short_name);
+}
+
 std::vector<std::string> OwnNames(const ServiceSpec& spec) {
   std::vector<std::string> names{spec.name};
   if (!spec.short_name.empty()) names.push_back(spec.short_name);
@@ -77,6 +83,7 @@ DoorTable ForDoor(DoorTable table, std::uint16_t door_port) {
       std::ranges::any_of(table.services, [&](const DoorService& service) { return service.http == all; });
   for (DoorService& service : table.services) {
     if (!service.any_port) continue;
+    service.replicas.clear();
     for (std::vector<DoorServer>* servers : {&service.local, &service.servers}) {
       std::erase_if(*servers, [](const DoorServer& server) {
         return IsStarting(server) && server.state == ServerState::kDown;

@@ -24,6 +24,9 @@ using NameBook = std::map<std::string, std::vector<std::string>>;
 
 NameBook NamesFor(const DoorTable& table, const DoorService& caller);
 
+// Whether `name`, one of the service's, stands for the addresses of its replicas: tasks.NAME, and all with dnsrr.
+bool NamesReplicas(const DoorService& service, const std::string& name);
+
 // The names that lead a replica of `spec` to itself, at its own address: it may listen on them, and its health check
 // may ask for them before any replica is healthy. With more than one replica only those of the health check, since the
 // others stand for all replicas.

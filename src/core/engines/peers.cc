@@ -19,8 +19,6 @@ constexpr std::size_t kMembersMin = 3;
 constexpr Duration kTimeToJoin = 10s;
 constexpr Duration kTimeToJoinEmpty = 30s;
 
-bool IsOfPeers(const NetworkUse& use) { return use.name.starts_with(kPeers); }
-
 // Some programs take an address that ends with 0 or 255 for that of a whole network.
 bool EndsLikeAHost(std::uint32_t number) { return (number & 255) != 0 && (number & 255) != 255; }
 
@@ -117,6 +115,8 @@ void StopMembersFirst(std::vector<ServiceSpec>& services, const std::set<std::st
   }
 }
 
+bool IsOfPeers(const NetworkUse& use) { return use.name.starts_with(kPeers); }
+
 bool ArePeers(const DoorService& a, const DoorService& b) {
   return std::ranges::any_of(a.networks, [&](const NetworkUse& use) {
     return IsOfPeers(use) && std::ranges::find(b.networks, use.name, &NetworkUse::name) != b.networks.end();
@@ -127,6 +127,13 @@ IpAddress KeptBy(const DoorService& service) {
   const auto found = std::ranges::find_if(service.networks, IsOfPeers);
   if (found == service.networks.end() || found->aliases.empty()) return {};
   return IpAddress::Parse(found->aliases.front()).value_or(IpAddress{});
+}
+
+std::uint32_t KeptNumberOf(const DoorService& service) {
+  const IpAddress kept = KeptBy(service);
+  std::uint32_t number = 0;
+  for (std::size_t i = 12; i < kept.bytes.size(); ++i) number = number << 8 | kept.bytes[i];
+  return number;
 }
 
 }  // namespace hs

@@ -28,12 +28,17 @@ namespace hs {
 inline constexpr std::uint32_t kKeptFirst = 10U << 24 | 62U << 16;
 inline constexpr int kKeptBits = 15;
 
+inline bool IsKeptAddress(std::uint32_t number) { return (number ^ kKeptFirst) >> (32 - kKeptBits) == 0; }
+
 // Adds the networks of peers. `services` are those of `wanted`, in the same order.
 void ConnectPeers(const std::vector<DesiredService>& wanted, std::vector<DoorService>& services);
 
+// Whether ConnectPeers added it.
+bool IsOfPeers(const NetworkUse& use);
 bool ArePeers(const DoorService& a, const DoorService& b);
 // None: each box has an address of its own for it.
 IpAddress KeptBy(const DoorService& service);
+std::uint32_t KeptNumberOf(const DoorService& service);  // in host byte order; 0: none
 
 // Before a deploy: lets the old replica of a member stop first, also where it has no volume, so that it keeps an address.
 // Sentinels and NATS are the usual cases. Three services of one image are members if the image has a path for data, or if

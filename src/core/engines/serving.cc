@@ -12,7 +12,11 @@ std::uint64_t HashOfServing(const Record& record, const NodeReport& report) {
   for (const ReplicaStatus& status : report.replicas) {
     const bool running = status.state == ReplicaState::kRunning;
     const bool starting = status.state == ReplicaState::kStarting && !status.address.ip.IsUnspecified();
-    if (!running && !starting && status.state != ReplicaState::kDraining) continue;
+    if (!running && !starting && status.state != ReplicaState::kDraining) {
+      // A container has its address until it is forgotten.
+      if (const auto own = OwnAddressOf(status, {})) hash = CombineHash(hash, own->number);
+      continue;
+    }
     hash = CombineHash(hash, status.id.value);
     hash = CombineHash(hash, Hash64(status.address.ToString()));
     const bool ailing = !starting && status.health == Health::kUnhealthy;
@@ -31,6 +35,8 @@ std::uint64_t HashOfServing(const Record& record, const RegionReport& report) {
       hash = CombineHash(hash, at.node.Prefix64());
       hash = CombineHash(hash, at.running);
       hash = CombineHash(hash, std::uint64_t{at.well} << 32 | at.draining);
+      for (const ReplicaAddress& address : at.addresses)
+        hash = CombineHash(hash, std::uint64_t{address.number} << 8 | static_cast<std::uint8_t>(address.use));
     }
   }
   return hash;

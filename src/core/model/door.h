@@ -8,6 +8,7 @@
 
 #include "base/endpoint.h"
 #include "base/ids.h"
+#include "core/model/replica_address.h"
 #include "core/model/workload.h"
 
 namespace hs {
@@ -28,6 +29,14 @@ struct DoorServer {
   friend bool operator==(const DoorServer&, const DoorServer&) = default;
 };
 
+// A container on any box, with the address of its own interface.
+struct DoorReplica {
+  NodeId node;
+  ReplicaAddress address;
+  bool reachable = true;  // its box
+  friend auto operator<=>(const DoorReplica&, const DoorReplica&) = default;
+};
+
 struct DoorService {
   std::string name;
   std::optional<HttpRoute> http;
@@ -46,6 +55,7 @@ struct DoorService {
   bool dnsrr = false;
   HttpProtocol http_protocol = HttpProtocol::kHttp1;
   std::string sticky;
+  std::vector<DoorReplica> replicas;  // sorted; of containers with a network
   friend bool operator==(const DoorService&, const DoorService&) = default;
 };
 

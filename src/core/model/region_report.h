@@ -7,16 +7,18 @@
 
 #include "core/model/member.h"
 #include "core/model/plan.h"
+#include "core/model/replica_address.h"
 
 namespace hs {
 
 // How many replicas of a service one node of a region has.
 struct ServiceAtNode {
   NodeId node;
-  std::uint32_t staying = 0;   // planned to be there, healthy or not
-  std::uint32_t running = 0;   // could serve
-  std::uint32_t well = 0;      // of these, not known to be unhealthy
-  std::uint32_t draining = 0;  // out of the doors, and still finishing what they have
+  std::uint32_t staying = 0;                // planned to be there, healthy or not
+  std::uint32_t running = 0;                // could serve
+  std::uint32_t well = 0;                   // of these, not known to be unhealthy
+  std::uint32_t draining = 0;               // out of the doors, and still finishing what they have
+  std::vector<ReplicaAddress> addresses{};  // of those that are containers
   friend bool operator==(const ServiceAtNode&, const ServiceAtNode&) = default;
 };
 

@@ -41,6 +41,7 @@ std::vector<MetricTarget> Node::MetricTargets() const { return impl_->MetricTarg
 const Document* Node::FindDocument(const std::string& key) const { return impl_->FindDocument(key); }
 Endpoint Node::AddressOf(NodeId node) const { return impl_->AddressOf(node); }
 Time Node::LeasedUntil(Now now) { return impl_->LeasedUntil(now); }
+std::uint64_t Node::DatagramsRelayed() const { return impl_->DatagramsRelayed(); }
 bool Node::InGreaterPart() const { return impl_->InGreaterPart(); }
 std::vector<ReplicaStatus> Node::OwnReplicas() const { return impl_->OwnReplicas(); }
 

@@ -63,6 +63,8 @@ class Node {
   std::vector<MetricTarget> MetricTargets() const;
   // Null when there is none; a tombstone is a document. Valid until the next Step.
   const Document* FindDocument(const std::string& key) const;
+  // Datagrams that it passed on for others since its start.
+  std::uint64_t DatagramsRelayed() const;
   // Where a member is, or a zero endpoint.
   Endpoint AddressOf(NodeId node) const;
 

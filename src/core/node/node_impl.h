@@ -77,6 +77,7 @@ class Node::Impl {
   bool HasHeardOthers() const {
     return lease_.agrees() || steady_view_.StandingOf(membership_.members()).counted <= 1;
   }
+  std::uint64_t DatagramsRelayed() const { return carrier_.counts().carried; }
   bool InGreaterPart() const { return steady_view_.StandingOf(membership_.members()).Majority(); }
   std::vector<ReplicaStatus> OwnReplicas() const { return supervisor_.statuses(); }
   Following following() const { return {region_.controller, orders_.stamp()}; }

@@ -165,6 +165,7 @@ class Agent : public ApiBackend {
   // ---- routes (agent_routes.cc)
   void StartRoutes();
   void GuardPorts();
+  void TellWays();
   void ApplyDoorTable();
   void StartSites();
   void StartNotify();

@@ -71,7 +71,7 @@ void JoinDefault(const Project& project, std::span<Draft> drafts) {
   const NetworkDeclaration& network = project.networks.at("default");
   for (Draft& draft : drafts) {
     if (draft.spec.networks.empty() && draft.spec.network_mode.empty())
-      draft.spec.networks.push_back({network.name, {}, network.internal, network.mtu});
+      draft.spec.networks.push_back({network.name, {}, network.internal, network.mtu, network.ipv6});
   }
 }
 

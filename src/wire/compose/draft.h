@@ -35,6 +35,7 @@ struct NetworkDeclaration {
   std::string name;  // `host` and `none` are Docker's own
   bool internal = false;
   std::uint16_t mtu = 0;
+  bool ipv6 = false;
 };
 
 // Of `configs` and `secrets`.

@@ -59,7 +59,6 @@ class LifeReader {
   }
 
   void Deploy(const Spot& spot) {
-    const auto nothing = [](const Spot&) {};
     const Reader::Handler handlers[] = {
         {"mode", [this](const Spot& at) { Mode(at); }},
         {"replicas", [this](const Spot& at) { Replicas(at); }},
@@ -69,7 +68,7 @@ class LifeReader {
         {"restart_policy", [this](const Spot& at) { RestartPolicyKey(at); }},
         {"update_config", [this](const Spot& at) { Update(at, spec_.update); }},
         {"rollback_config", [this](const Spot& at) { Update(at, spec_.rollback); }},
-        {"endpoint_mode", nothing},  // names lead to one address here, whatever it says
+        {"endpoint_mode", [this](const Spot& at) { EndpointMode(at); }},
     };
     reader_.Keys(spot, handlers);
   }
@@ -117,6 +116,15 @@ class LifeReader {
     }
     if (*text != "global" && *text != "replicated" && *text != "global-job" && *text != "replicated-job")
       reader_.Problem(spot, fmt::format("\"{}\" is not a mode; use replicated or global", *text));
+  }
+
+  void EndpointMode(const Spot& spot) {
+    const auto text = draft_.Given(spot);
+    if (!text || *text == "vip") return;
+    if (*text != "dnsrr")
+      return reader_.Problem(spot, fmt::format("\"{}\" is not an endpoint mode; use vip or dnsrr", *text));
+    spec_.dnsrr = draft_.container;
+    if (!spec_.dnsrr) reader_.Warn(spot, "has no effect: a plain process has no address of its own");
   }
 
   void RestartPolicyKey(const Spot& spot) {

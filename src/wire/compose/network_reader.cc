@@ -139,7 +139,8 @@ class NetworkReader {
     }
     const auto same = [&](const NetworkUse& use) { return use.name == network.name; };
     if (std::ranges::none_of(spec_.networks, same))
-      spec_.networks.push_back({network.name, std::move(aliases), network.internal, network.mtu});
+      spec_.networks.push_back(
+          {network.name, std::move(aliases), network.internal, network.mtu, network.ipv6});
   }
 
   Draft& draft_;

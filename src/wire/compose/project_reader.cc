@@ -195,8 +195,9 @@ void ReadNetworks(Reader& reader, const Spot& spot, Project& project) {
     table.push_back({"internal", [&](const Spot& at) { Set(reader.Bool(at), network.internal); }});
     table.push_back({"driver", [&](const Spot& at) { Set(reader.Text(at), driver); }});
     table.push_back({"driver_opts", [&](const Spot& at) { network.mtu = ReadMtu(reader, at); }});
+    table.push_back({"enable_ipv6", [&](const Spot& at) { Set(reader.Bool(at), network.ipv6); }});
     // Boxes give out addresses, and what goes from one to another is encrypted in any case.
-    for (const char* quiet : {"attachable", "enable_ipv4", "enable_ipv6", "ipam"})
+    for (const char* quiet : {"attachable", "enable_ipv4", "ipam"})
       table.push_back({quiet, [](const Spot&) {}});
     ReadEntry(reader, entry, table);
     network.name = declaration.Unique(project.stack, key);

@@ -1,0 +1,79 @@
+// Which address a new container gets, on which box each address is, and which addresses reach each other.
+//
+// A box takes addresses from its own range. Ranges of boxes may be equal, so other boxes route single addresses.
+//
+// Invariants:
+//  1. Boxes that know the same members choose from disjoint places. No box chooses an address that it knows to be in use.
+//  2. Where boxes have given out one address twice, all agree on its owner: a reachable box, and of those the least id.
+//     The other replica is on no network until it has another address.
+//  3. An address that a service keeps (peers.h) is no clash. It belongs to this box if a replica here has it.
+//  4. Version 0.2 carries only addresses that services keep. Its places are below kFirstClusterPlace.
+//  5. Pure functions. Their cost is linear in the number of replicas.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "core/model/door.h"
+
+namespace hs {
+
+// Addresses are IPv4 in host byte order. A place is the distance from the start of a quarter of a box's range.
+inline constexpr std::uint32_t kFirstClusterPlace = 1U << 12;
+inline constexpr std::uint32_t kPlacesInQuarter = 1U << 14;
+
+// This box among the members that it knows, in the order of their ids.
+struct MemberRank {
+  std::uint32_t index = 0;
+  std::uint32_t count = 1;
+};
+
+// `first`: of the quarter. None: all its addresses are taken.
+std::optional<std::uint32_t> ChooseAddress(std::uint32_t first, MemberRank rank, std::uint64_t seed,
+                                           const std::set<std::uint32_t>& taken);
+
+struct OwnReplica {
+  ReplicaId id;
+  std::string service;
+  std::uint32_t address = 0;
+};
+
+struct FarAddress {
+  NodeId box;
+  std::string service;
+  friend bool operator==(const FarAddress&, const FarAddress&) = default;
+};
+
+struct AddressClash {
+  OwnReplica replica;
+  NodeId owner;
+  bool mends = false;  // its next start gives it another address, and is brought forward
+};
+
+struct AddressMap {
+  NodeId self;
+  std::set<std::uint32_t> here;
+  std::map<std::uint32_t, FarAddress> far;                  // on a network with one of `here`
+  std::map<std::string, std::set<std::uint32_t>> networks;  // those of `here`, with `here` and `far`
+  std::vector<AddressClash> lost;
+};
+
+// `own`: the containers of this box, which the table may not have yet. `old_boxes` run version 0.2 or earlier.
+AddressMap MapAddresses(NodeId self, const DoorTable& table, const std::vector<OwnReplica>& own,
+                        const std::set<NodeId>& old_boxes);
+
+struct ReplicaList {
+  std::vector<std::uint32_t> addresses;  // sorted
+  bool partial = false;  // further replicas serve, and their addresses are not reached from here
+};
+
+// The replicas that serve; where none does, those that run. `early`: also those that start or fail their health check.
+// `silent`: boxes to which packets do not get through.
+ReplicaList ListReplicas(const AddressMap& map, const DoorService& service, bool early,
+                         const std::set<NodeId>& silent);
+
+}  // namespace hs
