@@ -7,6 +7,7 @@
 #include "api/find.h"
 #include "api/json.h"
 #include "core/intent/keys.h"
+#include "core/model/hosts.h"
 
 namespace hs {
 namespace {
@@ -45,7 +46,7 @@ ApiResponse CertificatesShown(const NodeView& view, const ReadCertificate& read)
   json::array rows;
   for (const auto& [host, spec] : hosts) {
     const bool automatic = spec->tls.certificate == kCertificateAuto;
-    const std::string name = automatic ? "acme." + host : spec->tls.certificate;
+    const std::string name = automatic ? IssuedSecretOf(host) : spec->tls.certificate;
     json::object row{{"host", SafeText(host)}, {"service", SafeText(spec->name)},
                      {"automatic", automatic}, {"secret", SafeText(name)},
                      {"state", "missing"},     {"problem", SafeText(OrderTrouble(troubles, host))}};

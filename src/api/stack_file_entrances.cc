@@ -51,10 +51,12 @@ json::object RouteEntry(const ServiceSpec& spec, const HttpRoute& route) {
 
 json::value TlsEntry(const RouteTls& tls) {
   const bool automatic = tls.certificate == kCertificateAuto;
-  if (automatic && tls.hsts_seconds == 0) return "auto";
+  if (automatic && tls.hsts_seconds == 0 && tls.dns.empty()) return "auto";
   json::object out;
   Put(out, "auto", automatic);
   if (!automatic) PutText(out, "secret", tls.certificate);
+  PutText(out, "dns", tls.dns);
+  PutText(out, "keys", tls.dns_keys);
   PutSpan(out, "hsts", std::chrono::seconds(tls.hsts_seconds));
   return out;
 }
@@ -67,6 +69,8 @@ void WriteRoutes(const ServiceSpec& spec, json::object& out) {
   json::object& first = routes[0].as_object();
   if (spec.container) Put(first, "port", spec.container->port);
   Put(first, "tls", TlsEntry(spec.tls));
+  if (spec.http_protocol == HttpProtocol::kH2c) first["protocol"] = "h2c";
+  PutText(first, "sticky", spec.sticky);
   out["x-http"] = routes.size() == 1 ? json::value(first) : json::value(routes);
 }
 

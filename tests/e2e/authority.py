@@ -45,7 +45,7 @@ class Front(http.server.BaseHTTPRequestHandler):
         self.end_headers()
         self.wfile.write(body)
 
-    do_GET = do_POST = answer
+    do_GET = do_HEAD = do_POST = answer
 
     def log_message(self, *_):
         pass

@@ -24,7 +24,7 @@ void DropSourcesOfOthers(ComposeFile& compose) {
   std::set<std::string> services, secrets;
   for (const ServiceSpec& spec : compose.stack.services) {
     services.insert(spec.name);
-    secrets.insert(spec.tls.certificate);
+    secrets.insert({spec.tls.certificate, spec.tls.dns_keys});
     for (const Mount& mount : spec.mounts) secrets.insert(SecretOf(mount));
     for (const CopyPlan& plan : spec.copies) secrets.insert(plan.keys);
   }

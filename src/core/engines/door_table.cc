@@ -177,6 +177,8 @@ bool KeepsEntrance(const DoorInput& input, std::string_view name, const std::vec
     service.more_routes = std::exchange(own->more_routes, {});
     service.route_rules = std::exchange(own->route_rules, {});
     service.tls = std::exchange(own->tls, {});
+    service.http_protocol = own->http_protocol;
+    service.sticky = own->sticky;
     service.ports = std::exchange(own->ports, {});
     service.networks = own->networks;
     service.any_port = own->any_port;
@@ -231,6 +233,8 @@ DoorTable BuildDoorTable(const DoorInput& input) {
     service.more_routes = desired.spec.more_routes;
     service.route_rules = desired.spec.route_rules;
     service.tls = desired.spec.tls;
+    service.http_protocol = desired.spec.http_protocol;
+    service.sticky = desired.spec.sticky;
     service.ports = desired.spec.ports;
     service.stack = desired.stack;
     service.short_name = desired.spec.short_name.empty() ? service.name : desired.spec.short_name;

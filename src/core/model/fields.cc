@@ -481,6 +481,10 @@ Result<void> Check(const ServiceSpec& spec) {
       return wrong("route_rules: '" + rule.route.host + rule.route.path + "' is no route of the service");
     if (const std::string why = WhyNoRule(rule); !why.empty()) return wrong("route_rules: " + why);
   }
+  if (!std::ranges::all_of(spec.sticky, IsOfAType))
+    return wrong("sticky: a cookie's name has letters, digits, '.', '_' and '-'");
+  if (!std::ranges::all_of(spec.tls.dns, IsOfAType) || spec.tls.dns.starts_with('-'))
+    return wrong("tls.dns: '" + spec.tls.dns + "' is not a provider's name");
   for (const InnerPort& port : spec.inner_ports)
     if (!spec.container || port.port == 0 || port.target == 0)
       return wrong("inner_ports: each leads from one port to another of a container");

@@ -9,6 +9,7 @@
 #include "base/hash.h"
 #include "base/ids.h"
 #include "core/model/fields.h"
+#include "core/model/hosts.h"
 
 namespace hs {
 namespace {
@@ -50,6 +51,8 @@ std::string FirstFieldOfFormat3(const ServiceSpec& spec) {
   if (spec.scale && spec.scale->target == ScaleTarget::kSubject) return "x-scale by a subject";
   if (spec.dnsrr) return "endpoint_mode: dnsrr";
   if (spec.http_protocol != HttpProtocol::kHttp1) return "x-http.protocol";
+  if (std::ranges::any_of(AllRoutes(spec.http, spec.more_routes), IsWildcard, &HttpRoute::host))
+    return "a wildcard host";
   if (!spec.sticky.empty()) return "x-http.sticky";
   if (!spec.tls.dns.empty() || !spec.tls.dns_keys.empty()) return "certificates by DNS";
   if (std::ranges::any_of(spec.networks, &NetworkUse::ipv6)) return "enable_ipv6";

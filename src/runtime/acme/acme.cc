@@ -14,6 +14,7 @@
 #include <sstream>
 #include <vector>
 
+#include "runtime/acme/lego.h"
 #include "runtime/haproxy/files.h"
 #include "runtime/os/run_async.h"
 
@@ -23,6 +24,7 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr Duration kAcmeTimeout = 5min;
+constexpr Duration kDnsTimeout = 30min;  // some providers take 20 minutes to publish a record
 // uacme offers each kind of proof, and takes the one that this program agrees to. The doors have the answer already.
 constexpr const char* kHook = "#!/bin/sh\n[ \"$2\" = http-01 ]\n";
 
@@ -71,24 +73,29 @@ Duration RetryAfterIn(const std::string& output) {
   return std::chrono::seconds(LeadingNumber(BehindLast(answer, "\nretry-after: ")));
 }
 
-struct UacmeEnd {
+struct ClientEnd {
   std::optional<OrderFailure> failure;
   bool lacks_account = false;
 };
 
-boost::asio::awaitable<UacmeEnd> RunUacme(std::vector<std::string> argv, std::string log) {
+// `by_lego`: the order that `argv` makes with lego; null: it runs uacme.
+boost::asio::awaitable<ClientEnd> RunClient(std::vector<std::string> argv, std::string log,
+                                            const AcmeOrder* by_lego) {
   argv.insert(argv.begin(), {"/bin/sh", "-c", kIntoFile, log});
-  const Result<ProgramEnd> end = co_await RunAsync(std::move(argv), kAcmeTimeout);
-  UacmeEnd outcome;
+  const Duration timeout = by_lego != nullptr ? kDnsTimeout : kAcmeTimeout;
+  const Result<ProgramEnd> end = co_await RunAsync(std::move(argv), timeout);
+  ClientEnd outcome;
   if (!end) {
     outcome.failure = OrderFailure{end.error().message, OrderFailure::Kind::kUnavailable};
   } else if (end->exit_code == 128 + SIGKILL) {
-    outcome.failure = OrderFailure{"the authority did not finish the order within 5 minutes",
-                                   OrderFailure::Kind::kUnavailable};
+    outcome.failure =
+        OrderFailure{fmt::format("the authority did not finish the order within {} minutes", timeout / 1min),
+                     OrderFailure::Kind::kUnavailable};
   } else if (end->exit_code != 0) {
     const std::string output = end->out + ReadText(log);
-    outcome.failure = FailureOfAcme(output);
-    outcome.lacks_account = output.contains("no account associated with");
+    outcome.failure = by_lego != nullptr ? FailureOfLego(output, *by_lego) : FailureOfAcme(output);
+    outcome.lacks_account =
+        output.contains(by_lego != nullptr ? "error:accountDoesNotExist" : "no account associated with");
   }
   co_return outcome;
 }
@@ -152,15 +159,23 @@ boost::asio::awaitable<std::expected<std::string, OrderFailure>> OrderCertificat
   std::vector<std::string> issue = account;
   account.emplace_back("new");
   issue.insert(issue.end(), {"-h", *folder + "/agree", "issue", order.host});
-  UacmeEnd end = co_await RunUacme(issue, log);
+  const AcmeOrder* const by_lego = order.dns_provider.empty() ? nullptr : &order;
+  ClientEnd end;
+  if (by_lego != nullptr) {
+    const Result<std::vector<std::string>> lego = PrepareLego(order, *folder);
+    if (!lego) end.failure = OrderFailure{lego.error().message, OrderFailure::Kind::kUnavailable};
+    issue = lego.value_or(issue);
+  }
+  if (!end.failure) end = co_await RunClient(issue, log, by_lego);
   if (end.lacks_account) {
     // `new` also fails when another order has just made the account, so only the second `issue` tells.
-    const UacmeEnd made = co_await RunUacme(account, log);
-    end = co_await RunUacme(issue, log);
+    const ClientEnd made = co_await RunClient(account, log, nullptr);
+    end = co_await RunClient(issue, log, by_lego);
     if (end.lacks_account && made.failure) end = made;
   }
   std::string pem = ReadText(fmt::format("{}/{}/cert.pem", *folder, order.host));
   pem += ReadText(fmt::format("{}/private/{}/key.pem", *folder, order.host));
+  if (by_lego != nullptr) pem = CertificateOfLego(order, *folder);
   std::error_code ignored;
   fs::remove_all(*folder, ignored);
   if (end.failure) co_return std::unexpected(*end.failure);

@@ -1,7 +1,8 @@
 // Certificates from an authority, by ACME (RFC 8555), with uacme: Debian keeps it, and it is 300 KB.
 //
 // The authority asks for proof over plain HTTP at the host itself, so at some door of the cluster. What a door answers
-// follows from the account's key alone (haproxy/sites.h): nothing has to be told to the doors for an order.
+// follows from the account's key alone (haproxy/sites.h): nothing has to be told to the doors for an order. With a
+// provider of DNS, lego makes the order for the same account (lego.h).
 #pragma once
 
 #include <boost/asio/awaitable.hpp>
@@ -17,6 +18,8 @@ struct AcmeOrder {
   std::string server;       // URL of the authority's directory
   std::string account_key;  // PEM, P-256
   std::string host;
+  std::string dns_provider{};  // as lego names it; empty: the doors give the proof
+  std::string dns_settings{};  // for that provider (lego.h)
 };
 
 // The certificate, those above it, and its key: PEM text. An account that the authority does not know is made.

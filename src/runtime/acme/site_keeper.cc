@@ -6,6 +6,7 @@
 #include <filesystem>
 #include <utility>
 
+#include "core/model/hosts.h"
 #include "runtime/acme/acme.h"
 #include "runtime/crypto/certificates.h"
 
@@ -17,7 +18,7 @@ constexpr Duration kAccountAgain = 30s;
 constexpr Duration kDoorsHear = 5s;
 
 std::string SecretOf(const DoorService& service, const std::string& host) {
-  return service.tls.certificate == kCertificateAuto ? "acme." + host : service.tls.certificate;
+  return service.tls.certificate == kCertificateAuto ? IssuedSecretOf(host) : service.tls.certificate;
 }
 
 struct Site {
@@ -108,7 +109,7 @@ void SiteKeeper::Step(Time now, WallMs wall_ms, const DoorTable& table, bool ord
     sites.thumbprint = thumbprint_;
   }
   if (orders && !by_acme.empty()) {
-    BeginOrders(now, wall_ms, held);
+    BeginOrders(now, wall_ms, table, held);
     for (std::string& trouble : clerk_.Troubles(by_acme)) sites.problems.push_back(std::move(trouble));
   }
   apply_(std::move(sites));
@@ -125,7 +126,7 @@ void SiteKeeper::LookAtAccount(Time now) {
 }
 
 // The authority may ask any door for the proof, so account and host must have reached all of them.
-void SiteKeeper::BeginOrders(Time now, WallMs wall_ms,
+void SiteKeeper::BeginOrders(Time now, WallMs wall_ms, const DoorTable& table,
                              const std::map<std::string, CertificateClerk::Span>& held) {
   if (thumbprint_.empty() || account_key_ == closed_key_) {
     if (now < account_asked_ + kAccountAgain) return;
@@ -136,14 +137,27 @@ void SiteKeeper::BeginOrders(Time now, WallMs wall_ms,
   for (const auto& [host, since] : wanted_since_) {
     if (now >= std::max(since, account_since_) + kDoorsHear) hosts.push_back(host);
   }
-  while (const auto host = clerk_.Next(now, wall_ms, hosts, held)) Order(*host);
+  const std::vector<Site> sites = SitesOf(table);
+  while (const auto host = clerk_.Next(now, wall_ms, hosts, held))
+    Order(*host, std::ranges::find(sites, *host, &Site::host)->service->tls);
 }
 
-void SiteKeeper::Order(const std::string& host) {
+void SiteKeeper::Order(const std::string& host, const RouteTls& tls) {
+  Result<std::string> settings = std::string();
+  if (!tls.dns_keys.empty()) {
+    const SecretDoc* secret = cluster_.find(tls.dns_keys);
+    settings = secret == nullptr ? BadInput("it is gone") : cluster_.open(*secret);
+  }
+  if (!settings) {
+    const std::string why = "the secret " + tls.dns_keys + " cannot be used: " + settings.error().message;
+    ended_.emplace_back(host, OrderFailure{why, OrderFailure::Kind::kUnavailable});
+    return;
+  }
   boost::asio::co_spawn(
       io_,
-      [this, alive = alive_, host, key = account_key_]() -> boost::asio::awaitable<void> {
-        AcmeOrder order{directory_, server_, key, host};
+      [this, alive = alive_, host, key = account_key_, provider = tls.dns,
+       text = *settings]() -> boost::asio::awaitable<void> {
+        AcmeOrder order{directory_, server_, key, host, provider, text};
         const auto pem = co_await OrderCertificate(std::move(order));
         if (!*alive) co_return;
         if (!pem) {
@@ -153,7 +167,7 @@ void SiteKeeper::Order(const std::string& host) {
         } else if (const auto good = CheckSiteCertificate(*pem, host, 0); !good) {
           ended_.emplace_back(host, OrderFailure{"what the authority sent " + good.error().message});
         } else {
-          cluster_.keep("acme." + host, *pem, [this, alive, host](const std::string& error) {
+          cluster_.keep(IssuedSecretOf(host), *pem, [this, alive, host](const std::string& error) {
             if (*alive) ended_.emplace_back(host, OrderFailure{error});
           });
         }

@@ -48,8 +48,9 @@ class SiteKeeper {
   };
   const Known* Look(const std::string& secret, const std::string& host);
   void LookAtAccount(Time now);
-  void BeginOrders(Time now, WallMs wall_ms, const std::map<std::string, CertificateClerk::Span>& held);
-  void Order(const std::string& host);
+  void BeginOrders(Time now, WallMs wall_ms, const DoorTable& table,
+                   const std::map<std::string, CertificateClerk::Span>& held);
+  void Order(const std::string& host, const RouteTls& tls);
 
   boost::asio::io_context& io_;
   const std::string directory_;

@@ -178,6 +178,7 @@ Result<void> Agent::StartNode(Entry entry, StoreContent content) {
   door_config.certificate_pem = directory_.PathOf("door.pem");
   door_config.ca_pem = TrustedFile();
   door_config.worker = FindWorkerUser();
+  door_config.node = identity_.node.Hex();
   door_ = std::make_unique<HaproxyDoor>(
       loop_, door_config, [this](const std::string& error) { Feed(DoorStatus{door_error_ = error}); },
       [this](const std::string& server) {

@@ -73,6 +73,16 @@ Result<CertificateSpan> CheckSiteCertificate(std::string_view pem, const std::st
   return span;
 }
 
+Result<std::string> TraditionalKeyOf(std::string_view key_pem) {
+  const ErrorQueueGuard guard;
+  const KeyHandle key(PEM_read_bio_PrivateKey(ReadOnlyBio(key_pem).get(), nullptr, nullptr, nullptr));
+  const BioHandle out(BIO_new(BIO_s_mem()));
+  if (!key ||
+      PEM_write_bio_PrivateKey_traditional(out.get(), key.get(), nullptr, nullptr, 0, nullptr, nullptr) != 1)
+    return BadInput("the account's key cannot be read");
+  return BytesOf(out.get());
+}
+
 Result<std::string> ThumbprintOf(std::string_view key_pem) {
   const ErrorQueueGuard guard;
   const KeyHandle key(PEM_read_bio_PrivateKey(ReadOnlyBio(key_pem).get(), nullptr, nullptr, nullptr));

@@ -21,4 +21,7 @@ Result<CertificateSpan> CheckSiteCertificate(std::string_view pem, const std::st
 // RFC 7638: what a certificate authority knows an account's key by. `key_pem`: P-256.
 Result<std::string> ThumbprintOf(std::string_view key_pem);
 
+// The same key as EC PRIVATE KEY (RFC 5915), for programs that do not read PKCS #8.
+Result<std::string> TraditionalKeyOf(std::string_view key_pem);
+
 }  // namespace hs

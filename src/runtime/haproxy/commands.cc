@@ -111,26 +111,41 @@ Backends BackendsOf(const DoorTable& table) {
   return backends;
 }
 
-std::string ServerWords(const std::string& backend, const std::string& name, const ServerRun& server,
-                        const DoorConfig& config) {
+bool HasH2c(const std::vector<const DoorService*>& services) {
+  return std::ranges::find(services, HttpProtocol::kH2c, &DoorService::http_protocol) != services.end();
+}
+
+DoorServerWriter::DoorServerWriter(const DoorTable& table, const DoorConfig& config) : config_(config) {
+  for (const DoorService& service : table.services) {
+    if (service.http_protocol == HttpProtocol::kH2c)
+      http2_.insert({"b_" + service.name, "in_" + service.name});
+  }
+  // The inbound listener then takes the name of a service that is called h2 for the protocol.
+  if (!http2_.empty()) http2_.insert("b_h2");
+}
+
+std::string DoorServerWriter::operator()(const std::string& backend, const std::string& name,
+                                         const ServerRun& server) const {
+  const bool http2 = SpeaksHttp2(backend);
   // Said in full, since servers added at run time inherit no defaults and would never keep a connection. The
   // inbound listeners keep idle connections for 60 s: a reused one is alive. As many as were busy at once in the last 30 s
   // stay: a handshake takes as much CPU as 20 to 100 requests, and a door that is short of it cannot afford new ones.
-  constexpr std::string_view kShared = " proto h1 pool-max-conn 256 pool-purge-delay 30s";
+  const std::string shared = fmt::format(" proto h{} pool-max-conn 256 pool-purge-delay 30s", http2 ? 2 : 1);
   if (!server.address)
-    return fmt::format("unix@{} weight {}{}", EscapeWord(SeenByWorker(config, OwnSocketPath(config))),
-                       server.weight, kShared);
+    return fmt::format("unix@{} weight {}{}", EscapeWord(SeenByWorker(config_, OwnSocketPath(config_))),
+                       server.weight, shared);
   std::string words = fmt::format("{} weight {}", server.address.ToString(), server.weight);
   if (server.tls) {
     const std::string service = backend.substr(backend.find('_') + 1);
     // Said in full: HAProxy 3.3 would send the request's host, and want it in the certificate.
     words += fmt::format(" ssl crt {} ca-file {} verify required sni str({}) alpn {}",
-                         EscapeWord(config.certificate_pem), EscapeWord(config.ca_pem), name, service);
-    if (backend.starts_with("b_")) words += kShared;
+                         EscapeWord(config_.certificate_pem), EscapeWord(config_.ca_pem), name, service);
+    if (backend.starts_with("b_")) words += shared;
   } else if (backend.starts_with("in_")) {
     // Shared by the requests of one connection from a door, and let go before most applications would close
     // them. The limit is where ConcurrencyLimit starts.
     words += fmt::format(" maxconn {} pool-max-conn 256 pool-purge-delay 2s", kLimitAtFirst);
+    if (http2) words += " proto h2";
   }
   return words;
 }
@@ -214,15 +229,12 @@ std::vector<std::string> RuntimeCommands(const Backends& have, const Backends& w
 
 std::vector<std::string> RuntimeCommands(const Backends& have, const Backends& want,
                                          const DoorConfig& config) {
-  return RuntimeCommands(have, want,
-                         [&](const std::string& backend, const std::string& name, const ServerRun& server) {
-                           return ServerWords(backend, name, server, config);
-                         });
+  return RuntimeCommands(have, want, DoorServerWriter({}, config));
 }
 
 std::vector<std::string> RuntimeCommands(const DoorTable& have, const DoorTable& want,
                                          const DoorConfig& config) {
-  return RuntimeCommands(BackendsOf(have), BackendsOf(want), config);
+  return RuntimeCommands(BackendsOf(have), BackendsOf(want), DoorServerWriter(want, config));
 }
 
 std::vector<std::string> MapCommands(const Routes& have, const Routes& want, const std::string& file) {

@@ -14,6 +14,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -42,8 +43,20 @@ using Backends = std::map<std::string, std::map<std::string, ServerRun>>;
 Backends BackendsOf(const DoorTable& table);
 
 // The words after the name of a server, both in the configuration and in `add server`.
-std::string ServerWords(const std::string& backend, const std::string& name, const ServerRun& server,
-                        const DoorConfig& config);
+class DoorServerWriter {
+ public:
+  // `config` outlives it.
+  DoorServerWriter(const DoorTable& table, const DoorConfig& config);
+  std::string operator()(const std::string& backend, const std::string& name, const ServerRun& server) const;
+  // With its servers. Trailers and streams in both directions need HTTP/2 on every hop.
+  bool SpeaksHttp2(const std::string& backend) const { return http2_.contains(backend); }
+
+ private:
+  const DoorConfig& config_;
+  std::set<std::string> http2_;
+};
+
+bool HasH2c(const std::vector<const DoorService*>& services);
 
 // Of backends that only put a header before connections (RenderHeader): their servers never change.
 inline constexpr std::string_view kHeaderBackend = "header_";

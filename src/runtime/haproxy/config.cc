@@ -10,8 +10,11 @@
 #include "core/control/queue_room.h"
 #include "runtime/haproxy/answers.h"
 #include "runtime/haproxy/commands.h"
+#include "runtime/haproxy/header_limit.h"
 #include "runtime/haproxy/rules.h"
+#include "runtime/haproxy/sites.h"
 #include "runtime/haproxy/stats.h"
+#include "runtime/haproxy/sticky.h"
 
 namespace hs {
 
@@ -43,7 +46,7 @@ std::string Milliseconds(std::int64_t ms) { return fmt::format("{}ms", ms); }
 
 void RenderGlobal(std::string& out, const DoorTable& table, const DoorConfig& config) {
   out += fmt::format(R"(global
-{}{}  nbthread {}
+{}{}{}  nbthread {}
   maxconn {}
   ssl-default-bind-options ssl-min-ver TLSv1.3
   ssl-default-server-options ssl-min-ver TLSv1.3
@@ -64,11 +67,12 @@ defaults
   option http-ignore-probes
   retries 3
   http-error status 503 content-type "text/plain" string "no replica can answer now: try again\n" hdr Retry-After 1
-
+{}
 )",
-                     RenderWorker(config), RenderCurves(), config.threads, config.connections_max,
-                     EscapeWord(config.dir + "/sites"), RenderRulesGlobal(table, config), kWaiting,
-                     Milliseconds(ToMs(config.connect_timeout)), Milliseconds(ToMs(kQueueDeadline)));
+                     RenderWorker(config), RenderCurves(), RenderHeaderRoom(), config.threads,
+                     config.connections_max, EscapeWord(config.dir + "/sites"),
+                     RenderRulesGlobal(table, config), kWaiting, Milliseconds(ToMs(config.connect_timeout)),
+                     Milliseconds(ToMs(kQueueDeadline)), RenderUnreadRequest());
 }
 
 // Of a frontend of HTTP: whether a request comes from a process of the cluster's own boxes. Of this one it
@@ -100,6 +104,7 @@ void RenderClient(std::string& out, const DoorConfig& config, std::string_view s
     strangers = " unless proxy";
     unknown = " unless { req.hdr(X-Forwarded-Proto) -m found }";
   }
+  out += RenderRequestLimit();
   out += fmt::format(R"(  http-request del-header X-Forwarded- -m beg{0}
   http-request del-header Forwarded{0}
   http-request set-header X-Real-IP %[src]{0}
@@ -126,28 +131,6 @@ void RenderWay(std::string& out, const DoorConfig& config) {
                      kBudgetTable, EscapeWord(SeenByWorker(config, RequestLogPath(config))), LogFormat());
 }
 
-// Certificate authorities look for what proves that a host is ours at any door of it, over plain HTTP. Each door works
-// out the answer by itself (RFC 8555, section 8.3).
-void RenderPlain(std::string& out, const DoorConfig& config) {
-  out += fmt::format(
-      R"(  acl challenge path_beg /.well-known/acme-challenge/
-  http-request return status 200 content-type "text/plain" lf-string "%[path,field(4,/)].%[var(txn.host),map({0})]" if challenge {{ path_reg ^/[.]well-known/acme-challenge/[A-Za-z0-9_-]+$ }} {{ var(txn.host),map({0}) -m found }}
-)",
-      EscapeWord(AcmePath(config)));
-  if (config.sites_mark.empty()) return;
-  out += fmt::format(
-      R"(  http-request redirect prefix %[var(txn.host),map({0})] code 308 if {{ var(txn.host),map({0}) -m found }} !{{ req.hdr(X-Forwarded-Proto) https }}
-)",
-      EscapeWord(SecurePath(config)));
-}
-
-void RenderSecure(std::string& out, const DoorConfig& config) {
-  out += fmt::format(
-      R"(  http-response set-header Strict-Transport-Security "max-age=%[var(txn.host),map({0})]" if {{ var(txn.host),map({0}) -m found }}
-)",
-      EscapeWord(HstsPath(config)));
-}
-
 // `secure`: the one that speaks HTTPS.
 void RenderDoor(std::string& out, const DoorTable& table, const DoorConfig& config, bool secure,
                 std::set<Endpoint>& bound) {
@@ -169,7 +152,7 @@ void RenderDoor(std::string& out, const DoorTable& table, const DoorConfig& conf
 {}  http-request set-var(txn.host) req.fhdr(host),host_only,lower
 )",
       RenderPath(table));
-  secure ? RenderSecure(out, config) : RenderPlain(out, config);
+  out += RenderSites(table, config, secure);
   out += fmt::format(R"(  http-request set-var(txn.key) var(txn.host),concat(,txn.path,/)
   http-request set-var(txn.way) var(txn.key),map_beg({})
   acl internal var(txn.host) -m end .internal
@@ -233,10 +216,12 @@ void RenderInbound(std::string& out, const std::vector<const DoorService*>& serv
                    const DoorConfig& config, std::uint16_t port, bool tcp) {
   const std::string alpn = AlpnList(services, tcp);
   if (alpn.empty() || port == 0) return;
+  // Without a protocol HAProxy tells HTTP/2 by its first bytes.
+  const bool http1 = !tcp && !HasH2c(services);
   out += fmt::format("frontend {}\n  bind {} ssl crt {} ca-file {} verify required alpn {}{}\n  backlog {}\n",
                      tcp ? "inbound_tcp" : "inbound", BindText({config.inbound_ip, port}),
                      EscapeWord(config.certificate_pem), EscapeWord(config.ca_pem), alpn,
-                     tcp ? "" : " proto h1", kWaitingInbound);
+                     http1 ? " proto h1" : "", kWaitingInbound);
   out += fmt::format("  {} if {{ ssl_c_s_dn(CN),map({}) -m found }}\n",
                      tcp ? "tcp-request content reject" : "http-request deny deny_status 403",
                      EscapeWord(RemovedPath(config)));
@@ -276,12 +261,12 @@ void RenderBudget(std::string& out) {
 }
 
 void RenderServers(std::string& out, const Backends& backends, const std::string& backend,
-                   const DoorConfig& config) {
+                   const ServerWriter& words) {
   const auto found = backends.find(backend);
   if (found == backends.end()) return;
   for (const auto& [name, server] : found->second) {
     if (server.state != ServerState::kReady) continue;
-    out += fmt::format("{}{} {}\n", kServerLine, name, ServerWords(backend, name, server, config));
+    out += fmt::format("{}{} {}\n", kServerLine, name, words(backend, name, server));
   }
 }
 
@@ -292,10 +277,11 @@ void RenderServers(std::string& out, const Backends& backends, const std::string
 // they drop them (RFC 3168). Once a twentieth of a service's answers are marked or refusals, one request in
 // 40 may be tried again, three times at most: less than a tenth more. Before that so few are refused that
 // trying them all again is less than that.
-void RenderUpper(std::string& out, const std::string& name) {
+// HTTP/2 connections are not shared: a client that reads slowly would hold up the other streams.
+void RenderUpper(std::string& out, const std::string& name, bool http2) {
   out += fmt::format(R"(backend b_{0}
   balance leastconn
-  http-reuse always
+  http-reuse {2}
   retry-on conn-failure empty-response junk-response 425
   acl spent sc0_gpc0_rate({1}),mul(20),sub(txn.rate) gt 0
   http-request disable-l7-retry unless {{ method GET HEAD OPTIONS PUT DELETE TRACE }}
@@ -307,7 +293,7 @@ void RenderUpper(std::string& out, const std::string& name) {
   http-response sc-inc-gpc0(0) if others_wait or refused refused_by_us
   http-response del-header X-Homeostat-Full if others_wait
 )",
-                     name, kBudgetTable);
+                     name, kBudgetTable, http2 ? "safe" : "always");
 }
 
 // The floor of the replicas. A request that finds no room in the queue is refused at once, before any replica hears
@@ -334,25 +320,29 @@ backend in_{0}
   http-request return status 503 errorfile {3} if crowded {{ queue(in_{0}),sub(txn.room) ge 0 }}
   http-request set-priority-offset date(0,ms),mod(250000),mul(-2) if crowded
   http-response set-header X-Homeostat-Full 1 if {{ queue(in_{0}) gt 0 }} !{{ var(txn.rate) -m found }}
-  errorfile 502 {3}
   errorfile 503 {3}
 )",
                      name, EscapeWord(RoomsPath(config)), kRoomAtFirst, refusal);
   out += RenderAnswerCounting();
+  out += RenderAnswerLimit(config);
 }
 
 void RenderBackends(std::string& out, const DoorService& service, const Backends& backends,
-                    const DoorConfig& config) {
+                    const DoorServerWriter& words, const DoorConfig& config) {
   const std::string& name = service.name;
-  RenderUpper(out, name);
-  RenderServers(out, backends, "b_" + name, config);
+  RenderUpper(out, name, words.SpeaksHttp2("b_" + name));
+  out += RenderStickyBox(service, config);
+  RenderServers(out, backends, "b_" + name, std::cref(words));
   RenderLower(out, name, config);
-  RenderServers(out, backends, "in_" + name, config);
+  out += RenderStickyReplica(service, config);
+  // Lines of servers are no part of the shape, and another protocol needs a reload.
+  if (words.SpeaksHttp2("in_" + name)) out += "  # h2c\n";
+  RenderServers(out, backends, "in_" + name, std::cref(words));
   out += '\n';
   if (!HasTcp(service)) return;
   for (const char* prefix : {"t_", "int_"}) {
     out += fmt::format("backend {}{}\n  mode tcp\n  balance leastconn\n{}", prefix, name, kServerAlive);
-    RenderServers(out, backends, prefix + name, config);
+    RenderServers(out, backends, prefix + name, std::cref(words));
     out += '\n';
   }
 }
@@ -432,8 +422,7 @@ std::string EscapeWord(const std::string& word) {
   return out;
 }
 
-std::string RenderRefusal() {
-  const std::string body = "no replica of this service can answer here now: try again\n";
+std::string RenderRefusal(std::string_view body) {
   return fmt::format(
       "HTTP/1.1 425 Too Early\r\nContent-Length: {}\r\nContent-Type: text/plain\r\nRetry-After: 1\r\n"
       "X-Homeostat-Refused: 1\r\n\r\n{}",
@@ -464,7 +453,8 @@ std::string RenderConfig(const DoorTable& table, const DoorConfig& config, const
   RenderOwn(out, config);
   RenderInbound(out, services, config, ports.http, false);
   RenderInbound(out, services, config, ports.tcp, true);
-  for (const DoorService* service : services) RenderBackends(out, *service, backends, config);
+  const DoorServerWriter words(table, config);
+  for (const DoorService* service : services) RenderBackends(out, *service, backends, words, config);
   return out;
 }
 

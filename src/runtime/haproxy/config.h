@@ -47,7 +47,7 @@ struct DoorConfig {
   std::uint16_t inbound_first = 0;  // first port tried for the inbound listeners: the advertised port + 1
   std::string certificate_pem;      // absolute path: certificate and key in one file
   std::string ca_pem;               // absolute path
-  // Larger serves more at once and needs two descriptors and about 35 KB each when busy.
+  // Larger serves more at once and needs two descriptors and up to 160 KB each when busy.
   std::uint32_t connections_max = 8000;
   std::uint32_t threads = 1;  // larger: more than one core for traffic; about 4 MB each
   // To another box, its handshake included. A box that is cut off is left when its silence is noticed. Where this ends
@@ -58,6 +58,7 @@ struct DoorConfig {
   // Addresses and networks (10.0.0.0/8) whose word of the client is passed on.
   std::vector<std::string> trusted_proxies;
   WorkerUser worker{};
+  std::string node{};  // this node's id, in hex
 };
 
 // Ports of the inbound listeners, known before joining since other nodes are told.
@@ -156,7 +157,8 @@ std::vector<std::string> Problems(const DoorTable& table, const DoorConfig& conf
 
 // The raw answer of an inbound listener that could not serve; the asking door tries elsewhere or turns it
 // into a 503.
-std::string RenderRefusal();
+std::string RenderRefusal(
+    std::string_view body = "no replica of this service can answer here now: try again\n");
 
 // A word of a configuration line or of a run-time command: blanks, quotes and the like are escaped.
 std::string EscapeWord(const std::string& word);

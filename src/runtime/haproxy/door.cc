@@ -432,11 +432,7 @@ awaitable<void> HaproxyDoor::Impl::Adjust(const DoorTable& table, const HaproxyP
   stuck_since.reset();
   for (const std::string& name : BackendNamesOf(loaded)) (*have)[name];
   backoff.Reset();
-  ServerCommands commands =
-      ServerCommandsOf(*have, BackendsOf(table),
-                       [&](const std::string& backend, const std::string& name, const ServerRun& server) {
-                         return ServerWords(backend, name, server, config);
-                       });
+  ServerCommands commands = ServerCommandsOf(*have, BackendsOf(table), DoorServerWriter(table, config));
   if (!co_await Tell(commands.come, processes, round)) co_return;
   if (reloads) {  // routes still lead to who drains; the next worker does not know them
     std::erase_if(commands.go, [](const std::string& command) { return command.ends_with(" state drain"); });

@@ -1,7 +1,9 @@
 #include "runtime/haproxy/door_files.h"
 
 #include "runtime/haproxy/files.h"
+#include "runtime/haproxy/header_limit.h"
 #include "runtime/haproxy/rules.h"
+#include "runtime/haproxy/sticky.h"
 
 namespace hs {
 
@@ -12,6 +14,7 @@ std::map<std::string, Routes> DoorMapsOf(const DoorTable& table, const DoorSites
           {BoxesPath(config), BoxesOf(table)},
           {AcmePath(config), AcmeOf(table, sites)},
           {SecurePath(config), secure_open ? SecureOf(table, sites, config) : Routes{}},
+          {StickyPath(config), StickyServersOf(table, config)},
           {HstsPath(config), HstsOf(table)}};
 }
 
@@ -23,6 +26,7 @@ Result<void> WriteDoorFiles(const DoorTable& table, const DoorSites& sites, cons
   }
   if (written) written = WriteText(RoomsPath(config), RenderRoutes(RoomsOf(table)));
   if (written) written = WriteText(RefusalPath(config), RenderRefusal());
+  if (written) written = WriteText(UnreadAnswerPath(config), RenderUnreadAnswer());
   return written ? WriteRules(table, config) : written;
 }
 

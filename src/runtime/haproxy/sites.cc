@@ -4,8 +4,10 @@
 
 #include <filesystem>
 #include <functional>
+#include <set>
 
 #include "base/hash.h"
+#include "core/model/hosts.h"
 #include "runtime/haproxy/files.h"
 
 namespace hs {
@@ -19,12 +21,62 @@ Routes HostsOf(const DoorTable& table, const Value& value) {
   Routes hosts;
   for (const DoorService& service : table.services) {
     for (const HttpRoute& route : AllRoutes(service.http, service.more_routes)) {
-      if (route.host.empty() || !IsSafeName(route.host)) continue;
+      if (route.host.empty() || !IsSafeName(HostAsName(route.host))) continue;
       if (std::string text = value(service, route.host); !text.empty())
         hosts.emplace(route.host, std::move(text));
     }
   }
   return hosts;
+}
+
+bool HasWildcards(const DoorTable& table) {
+  const auto wildcard = [](const DoorService&, const std::string& host) {
+    return IsWildcard(host) ? host : "";
+  };
+  return !HostsOf(table, wildcard).empty();
+}
+
+// Certificate authorities look for what proves that a host is ours at any door of it, over plain HTTP. Each door works
+// out the answer by itself (RFC 8555, section 8.3).
+std::string RenderProof(const DoorConfig& config) {
+  return fmt::format(
+      R"(  acl challenge path_beg /.well-known/acme-challenge/
+  http-request return status 200 content-type "text/plain" lf-string "%[path,field(4,/)].%[var(txn.host),map({0})]" if challenge {{ path_reg ^/[.]well-known/acme-challenge/[A-Za-z0-9_-]+$ }} {{ var(txn.host),map({0}) -m found }}
+)",
+      EscapeWord(AcmePath(config)));
+}
+
+// A request that only a wildcard has a route for goes on under that wildcard, with its own host in txn.asked.
+std::string RenderWildcards(const DoorConfig& config) {
+  return fmt::format(R"(  http-request set-var(txn.wild) 'var(txn.host),regsub("^[a-z0-9_-]+[.]","*.")'
+  acl by_wildcard var(txn.wild),concat(,txn.path,/),map_beg({0}) -m found
+  acl by_host var(txn.host),concat(,txn.path,/),map_beg({0}) -m found
+  http-request set-var(txn.asked) var(txn.host) if by_wildcard !by_host
+  http-request set-var(txn.host) var(txn.wild) if {{ var(txn.asked) -m found }}
+)",
+                     EscapeWord(RoutesPath(config)));
+}
+
+std::string SecureUrlOf(const std::string& host, const DoorConfig& config) {
+  const std::uint16_t port = config.tls_door.port;
+  return port == kHttpsPort ? "https://" + host : fmt::format("https://{}:{}", host, port);
+}
+
+std::string RenderRedirect(const DoorConfig& config, bool wildcards) {
+  const std::string url = fmt::format("var(txn.host),map({})", EscapeWord(SecurePath(config)));
+  const std::string condition = fmt::format("{{ {} -m found }} !{{ req.hdr(X-Forwarded-Proto) https }}", url);
+  std::string out;
+  if (wildcards)
+    out = fmt::format("  http-request redirect prefix {} code 308 if {{ var(txn.asked) -m found }} {}\n",
+                      SecureUrlOf("%[var(txn.asked)]", config), condition);
+  return out + fmt::format("  http-request redirect prefix %[{}] code 308 if {}\n", url, condition);
+}
+
+std::string RenderHsts(const DoorConfig& config) {
+  return fmt::format(
+      R"(  http-response set-header Strict-Transport-Security "max-age=%[var(txn.host),map({0})]" if {{ var(txn.host),map({0}) -m found }}
+)",
+      EscapeWord(HstsPath(config)));
 }
 
 }  // namespace
@@ -33,6 +85,14 @@ std::string SitesPath(const DoorConfig& config) { return config.dir + "/sites.li
 std::string AcmePath(const DoorConfig& config) { return config.dir + "/acme.map"; }
 std::string SecurePath(const DoorConfig& config) { return config.dir + "/secure.map"; }
 std::string HstsPath(const DoorConfig& config) { return config.dir + "/hsts.map"; }
+
+std::string RenderSites(const DoorTable& table, const DoorConfig& config, bool secure) {
+  const bool wildcards = HasWildcards(table);
+  std::string out = secure ? "" : RenderProof(config);
+  if (wildcards) out += RenderWildcards(config);
+  if (secure) return out + RenderHsts(config);
+  return config.sites_mark.empty() ? out : out + RenderRedirect(config, wildcards);
+}
 
 std::string MarkOf(const DoorSites& sites) {
   std::uint64_t hosts = 0, texts = 0;
@@ -50,7 +110,7 @@ std::string WithRenewals(std::string rendered, const DoorSites& sites) {
 }
 
 std::string SitePath(const DoorConfig& config, const std::string& host) {
-  return fmt::format("{}/sites/{}.pem", config.dir, host);
+  return fmt::format("{}/sites/{}.pem", config.dir, HostAsName(host));
 }
 
 Routes AcmeOf(const DoorTable& table, const DoorSites& sites) {
@@ -62,8 +122,7 @@ Routes AcmeOf(const DoorTable& table, const DoorSites& sites) {
 Routes SecureOf(const DoorTable& table, const DoorSites& sites, const DoorConfig& config) {
   return HostsOf(table, [&](const DoorService& service, const std::string& host) -> std::string {
     if (service.tls.certificate.empty() || !sites.certificates.contains(host)) return "";
-    const std::uint16_t port = config.tls_door.port;
-    return port == kHttpsPort ? "https://" + host : fmt::format("https://{}:{}", host, port);
+    return SecureUrlOf(host, config);
   });
 }
 
@@ -77,18 +136,18 @@ Result<void> WriteSites(const DoorConfig& config, const DoorSites& sites) {
   const std::string folder = config.dir + "/sites";
   if (Result<void> made = MakeFolder(folder); !made) return made;
   std::string list;
+  std::set<std::string> paths;
   for (const auto& [host, pem] : sites.certificates) {
-    const std::string path = SitePath(config, host);
+    const std::string& path = *paths.insert(SitePath(config, host)).first;
     if (ReadText(path) != pem) {
       if (Result<void> written = WriteText(path, pem); !written) return written;
     }
-    list += host + ".pem\n";  // below crt-base: the list knows no escapes
+    list += HostAsName(host) + ".pem\n";  // below crt-base: the list knows no escapes
   }
   if (Result<void> written = WriteText(SitesPath(config), list); !written) return written;
   std::error_code ignored;
   for (const auto& entry : std::filesystem::directory_iterator(folder, ignored)) {
-    if (!sites.certificates.contains(entry.path().stem().string()))
-      std::filesystem::remove(entry.path(), ignored);
+    if (!paths.contains(entry.path().string())) std::filesystem::remove(entry.path(), ignored);
   }
   return {};
 }

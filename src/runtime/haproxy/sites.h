@@ -22,6 +22,10 @@ struct DoorSites {
   friend bool operator==(const DoorSites&, const DoorSites&) = default;
 };
 
+// Lines of a door's frontend, once txn.host and txn.path are set: proofs for authorities, wildcard hosts, the way from HTTP
+// to HTTPS, and HSTS. `secure`: the frontend speaks HTTPS.
+std::string RenderSites(const DoorTable& table, const DoorConfig& config, bool secure);
+
 // DoorConfig::sites_mark: one hash of the hosts, and one of their certificates.
 std::string MarkOf(const DoorSites& sites);
 // A configuration with the mark of `sites` in place of its own, if it was rendered for the same hosts; else unchanged.

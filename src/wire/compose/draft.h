@@ -151,6 +151,8 @@ void FinishDevices(Draft& draft);
 void AddRoute(Draft& draft, const Spot& spot, HttpRoute route);
 // Of one of its routes. Several for one route count together. False: they contradict one another.
 bool AddRule(Draft& draft, RouteRule rule);
+// `name`: of the cookie; empty: one that no other service has.
+void SetStickyCookie(Draft& draft, const Spot& spot, const std::string& name);
 // Once the routes of all services are known: no wider route leads to what is closed.
 void CloseRoutes(std::vector<Draft>& drafts);
 // A container that says no port, and is asked who may come in, listens where it is asked.

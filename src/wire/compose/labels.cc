@@ -122,6 +122,25 @@ std::string RuleOfFirstVersion(std::string_view text) {
   return rule;
 }
 
+// How Traefik speaks with a service's replicas. `key` is in small letters.
+void ReadBalancerLabel(Draft& draft, const std::string& key, const std::string& value, const Spot& spot) {
+  if (!key.starts_with("traefik.") || key.starts_with("traefik.tcp.")) return;
+  const std::string word = InSmallLetters(value);
+  if (key.ends_with(".loadbalancer.server.scheme") || key == "traefik.protocol") {
+    if (word == "h2c") draft.spec.http_protocol = HttpProtocol::kH2c;
+    if (word == "https")
+      draft.reader.Warn(spot, "has no effect: doors speak plain HTTP with replicas. Name a port without TLS");
+  }
+  const std::size_t sticky = key.find(".loadbalancer.stick");
+  if (sticky == std::string::npos) return;
+  const std::string rest = key.substr(key.find("stick", sticky));
+  if (rest == "sticky.cookie.name" || rest == "stickiness.cookiename") {
+    SetStickyCookie(draft, spot, value);
+  } else if (word != "false" && draft.spec.sticky.empty()) {
+    SetStickyCookie(draft, spot, "");
+  }
+}
+
 }  // namespace
 
 std::uint16_t PortIn(const std::string& text) {
@@ -140,7 +159,8 @@ void ReadRouteLabels(Draft& draft, const Spot& spot) {
   std::vector<Rule> rules;
   std::map<std::string, std::string> middlewares, entry_points;  // by router
   std::uint16_t port = 0;
-  for (KeyValue& label : draft.reader.KeyValues(spot)) {
+  const std::vector<KeyValue> labels = draft.reader.KeyValues(spot);
+  for (const KeyValue& label : labels) {
     const std::string key = InSmallLetters(label.key);
     const std::string value = label.value.value_or("");
     const auto is = [&](std::string_view begin, std::string_view end) {
@@ -157,10 +177,12 @@ void ReadRouteLabels(Draft& draft, const Spot& spot) {
       middlewares[""] = "traefik.frontend.auth";
     if (is("traefik.http.services.", ".loadbalancer.server.port") || key == "traefik.port")
       port = PortIn(value);
-    draft.labels.emplace_back(std::move(label.key), value);
+    draft.labels.emplace_back(label.key, value);
   }
   if (!enabled || !draft.container || draft.x_http) return;
   if (port != 0) draft.spec.container->port = port;
+  for (const KeyValue& label : labels)
+    ReadBalancerLabel(draft, InSmallLetters(label.key), label.value.value_or(""), label.spot);
   std::vector<std::pair<Spot, HttpRoute>> routes;
   std::vector<HttpRoute> closed;
   for (const Rule& rule : rules) {

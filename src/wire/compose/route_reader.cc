@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <sstream>
 
+#include "core/model/hosts.h"
 #include "core/model/route_rules.h"
 #include "wire/compose/draft.h"
 #include "wire/compose/url_text.h"
@@ -18,11 +19,13 @@ class RouteReader {
  public:
   explicit RouteReader(Draft& draft) : draft_(draft), reader_(draft.reader), spec_(draft.spec) {}
 
-  // One route, or a list of them. Of a list, `port` and `tls` count wherever they are.
+  // One route, or a list of them. Of a list, `port`, `protocol`, `sticky` and `tls` count wherever they are.
   void Read(const Spot& spot) {
     spec_.http.reset();
     spec_.more_routes.clear();
     spec_.route_rules.clear();
+    spec_.http_protocol = HttpProtocol::kHttp1;
+    spec_.sticky.clear();
     draft_.x_http = true;
     if (spot.node->kind == YamlNode::Kind::kList) {
       for (const Spot& entry : reader_.List(spot)) Route(entry);
@@ -47,7 +50,10 @@ class RouteReader {
                return reader_.Problem(at, fmt::format("is not a host's name in ASCII: write it as DNS has "
                                                       "it, with xn--. `idn2 {}` prints that",
                                                       host));
-             if (host.empty() || !IsWord(host, ".-", 253)) return reader_.Problem(at, "is not a host's name");
+             const std::string name = host.substr(IsWildcard(host) ? 2 : 0);
+             if (name.contains('*'))
+               return reader_.Problem(at, "has a * that is not its whole first label, as in *.example.com");
+             if (name.empty() || !IsWord(name, ".-", 253)) return reader_.Problem(at, "is not a host's name");
              hosts.push_back(InSmallLetters(std::move(host)));
            }
          }},
@@ -60,6 +66,8 @@ class RouteReader {
         {"ask_page", [&](const Spot& at) { Set(reader_.NonEmpty(at), page); }},
         {"redirect", [&](const Spot& at) { Set(reader_.NonEmpty(at), rule.redirect); }},
         {"tls", [&](const Spot& at) { tls_ = at; }},
+        {"protocol", [&](const Spot& at) { Protocol(at); }},
+        {"sticky", [&](const Spot& at) { Sticky(at); }},
     };
     if (draft_.container)
       handlers.push_back(
@@ -83,6 +91,24 @@ class RouteReader {
       if (!AddRule(draft_, rule))
         reader_.Problem(spot, "has the same host and path as another route, and other rules");
     }
+  }
+
+  void Protocol(const Spot& spot) {
+    const std::string word = InSmallLetters(reader_.Text(spot).value_or("http"));
+    if (word != "http" && word != "h2c") return reader_.Problem(spot, "must be http, or h2c for gRPC");
+    spec_.http_protocol = word == "h2c" ? HttpProtocol::kH2c : HttpProtocol::kHttp1;
+  }
+
+  // true, or a mapping with the cookie's name.
+  void Sticky(const Spot& spot) {
+    if (spot.node->kind != YamlNode::Kind::kMap) {
+      if (reader_.Bool(spot).value_or(false)) SetStickyCookie(draft_, spot, "");
+      return;
+    }
+    SetStickyCookie(draft_, spot, "");
+    const Reader::Handler handlers[] = {
+        {"cookie", [&](const Spot& at) { SetStickyCookie(draft_, at, reader_.NonEmpty(at).value_or("")); }}};
+    reader_.Keys(spot, handlers);
   }
 
   // NAME:HASH, or a file of such lines.
@@ -131,6 +157,8 @@ class RouteReader {
           {"cert", [&](const Spot& at) { SetPath(at, certificate); }},
           {"key", [&](const Spot& at) { SetPath(at, key); }},
           {"secret", [&](const Spot& at) { Set(reader_.NonEmpty(at), tls.certificate); }},
+          {"dns", [&](const Spot& at) { tls.dns = InSmallLetters(reader_.NonEmpty(at).value_or("")); }},
+          {"keys", [&](const Spot& at) { Set(reader_.NonEmpty(at), tls.dns_keys); }},
           {"hsts",
            [&](const Spot& at) {
              if (const auto span = reader_.TakeDuration(at, 0s, kHstsMax))
@@ -155,6 +183,23 @@ class RouteReader {
       reader_.Problem(spot, "names no certificate: write auto: true, or cert and key");
     }
     if (host.empty()) reader_.Problem(spot, "needs x-http.host: certificates are for hosts");
+    CheckDns(spot);
+  }
+
+  void CheckDns(const Spot& spot) {
+    const RouteTls& tls = spec_.tls;
+    const bool automatic = tls.certificate == kCertificateAuto;
+    const auto routes = AllRoutes(spec_.http, spec_.more_routes);
+    if (tls.dns.empty()) {
+      if (!tls.dns_keys.empty()) reader_.Problem(spot, "has keys without dns");
+      if (automatic && std::ranges::any_of(routes, IsWildcard, &HttpRoute::host))
+        reader_.Problem(spot,
+                        "needs dns: PROVIDER, since authorities issue wildcard certificates only by DNS");
+    } else if (!automatic) {
+      reader_.Problem(spot, "has dns without auto: true");
+    } else if (!IsWord(tls.dns, "-", 63) || tls.dns.starts_with('-') || tls.dns == "manual") {
+      reader_.Problem(spot, "dns must name a provider with an API, as `lego dnshelp` lists them");
+    }
   }
 
   Draft& draft_;
@@ -174,6 +219,12 @@ void AddRoute(Draft& draft, const Spot& spot, HttpRoute route) {
     spec.more_routes.push_back(std::move(route));
     std::ranges::sort(spec.more_routes);
   }
+}
+
+void SetStickyCookie(Draft& draft, const Spot& spot, const std::string& name) {
+  if (!name.empty() && !IsWord(name, "._-", 200))
+    return draft.reader.Problem(spot, "is not a cookie's name: use letters, digits, '.', '_' and '-'");
+  draft.spec.sticky = name.empty() ? fmt::format("homeostat_{}_{}", draft.project.stack, draft.name) : name;
 }
 
 bool AddRule(Draft& draft, RouteRule rule) {
