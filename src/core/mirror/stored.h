@@ -14,10 +14,11 @@ namespace hs::mirror {
 // On the disk that has the copy.
 struct LocalState {
   NodeId self;
-  MirrorRecord record;       // the newest that this box knows
-  std::uint64_t mark = 0;    // the last one that this copy has lived to see
-  NodeId peer;               // that the copy was last connected to
-  NodeId admitted;           // a swap that adds this box to `record` may be under way
+  MirrorRecord record;     // the newest that this box knows
+  std::uint64_t mark = 0;  // the last one that this copy has lived to see
+  NodeId peer;             // that the copy was last connected to
+  NodeId
+      admitted;  // a swap that adds this box to `record` may be under way; `self`: one that ends the mirror
   bool trusted = false;      // open without a break since it was written or reset
   bool unformatted = false;  // this box makes the file system, and has not finished
   bool diverged = false;     // it may have acknowledged writes that a forced takeover left behind

@@ -1,0 +1,118 @@
+// What the primary does with the file system: its volumes, its size and its end.
+#include <fmt/format.h>
+
+#include "base/size_text.h"
+#include "core/mirror/copy_state.h"
+
+namespace hs::mirror {
+
+std::uint64_t CopyState::SizeFor(std::uint64_t content_bytes) const {
+  // Two thirds full at most: it grows at three quarters.
+  const std::uint64_t step = std::max<std::uint64_t>(settings_.size_min_bytes / 2, 1);
+  return std::max(settings_.size_min_bytes, ((content_bytes + content_bytes / 2) / step + 1) * step);
+}
+
+std::vector<std::string> CopyState::MissingVolumes(bool placed_here) const {
+  std::vector<std::string> missing;
+  if (!order_) return missing;
+  for (const std::string& volume : order_->volumes)
+    if (!Has(device_.volumes, volume) && Has(world_.placed_here, volume) == placed_here)
+      missing.push_back(volume);
+  return missing;
+}
+
+void CopyState::KeepFiles() {
+  const bool ends = order_ && order_->ends;
+  if (local_.unformatted) {
+    Say(MirrorState::kPreparing);
+    if (order_ && (ends || order_->made)) {
+      Do(Work::kDemote);
+    } else if (order_) {
+      Do(Work::kFormat);
+    }
+    return;
+  }
+  if (!device_.mounted) {
+    Say(MirrorState::kPreparing);
+    // A state that still says `unformatted` would have the file system made again.
+    if (!saved_.unformatted) Do(Work::kMount);
+    return;
+  }
+  if (device_.broken) {
+    Say(MirrorState::kYielding,
+        fmt::format("the file system on {} had an error, and is mounted anew", Name(self())));
+    if (!IsInUse()) Do(Work::kUnmount);
+    return;
+  }
+  if (ends) return End();
+  // The order was withdrawn, and a swap that ends the mirror may still arrive.
+  if (local_.admitted == self() || (file_task_ && file_task_->work == Work::kExport)) {
+    Say(MirrorState::kYielding, "the end of the mirror is being withdrawn");
+    if (local_.admitted == self()) Swap(Successor(record(), self()));
+    return;
+  }
+  exported_.clear();
+  if (const auto missing = MissingVolumes(/*placed_here=*/true); !missing.empty())
+    return Import(missing.front());
+  if (const auto missing = MissingVolumes(/*placed_here=*/false); !missing.empty() && why_.empty())
+    why_ =
+        fmt::format("{} is not in the mirror yet: its data is not on {}. Move the other volumes to its box",
+                    missing.front(), Name(self()));
+  Grow(device_.used_bytes);
+}
+
+void CopyState::Import(const std::string& volume) {
+  if (device_.volumes.empty()) state_ = MirrorState::kPreparing;
+  why_ = fmt::format("{} copies {} into the mirror", Name(self()), volume);
+  if (agent_since_ == kNever || Has(world_.in_use, volume)) return measured_.clear();
+  const auto measured = measured_.find({volume});
+  if (measured == measured_.end()) return Do({.work = Work::kMeasure, .volumes = {volume}});
+  const std::uint64_t needed_bytes = device_.used_bytes + measured->second;
+  if (file_task_) return;
+  if (needed_bytes > spanned_bytes_ / 4 * 3) return Grow(needed_bytes);
+  Do({.work = Work::kImport, .volumes = {volume}});
+}
+
+void CopyState::Grow(std::uint64_t needed_bytes) {
+  if (needed_bytes > device_.size_bytes / 4 * 3 && spanned_bytes_ != 0)
+    Do({.work = Work::kReserve, .bytes = SizeFor(needed_bytes)});
+  if (spanned_bytes_ >= device_.size_bytes) return;
+  if (IsConnected()) {
+    const MirrorStatus* const report = ReportOf(local_.peer);
+    if (report == nullptr || report->size_bytes < device_.size_bytes) {
+      why_ =
+          fmt::format("the mirror cannot grow to {} until {} has reserved that room. See the free room there",
+                      SizeText(device_.size_bytes), Name(local_.peer));
+      return;
+    }
+    // DRBD refuses to resize during a catch-up.
+    if (device_.link != Link::kConnected && spanned_bytes_ != 0) return;
+  }
+  Do({.work = Work::kGrow, .bytes = device_.size_bytes});
+}
+
+void CopyState::End() {
+  Say(MirrorState::kYielding, fmt::format("{} makes plain volumes of the mirror", Name(self())));
+  // An agent that has not heard this yet may start a service at any moment.
+  const MirrorStatus* const heard = ReportOf(self());
+  if (agent_since_ == kNever || heard == nullptr || heard->state != MirrorState::kYielding || IsInUse())
+    return;
+  if (!local_.imported.empty()) return Do({.work = Work::kDropPlain, .volumes = {local_.imported.front()}});
+  if (!IsSaved() || file_task_) return;
+  for (const std::string& volume : device_.volumes)
+    if (!Has(exported_, volume)) return Do({.work = Work::kExport, .volumes = {volume}});
+  if (!CanSwap()) why_ += fmt::format(", and {}. Bring the boxes of etcd back", WhyNoSwap());
+  if (local_.admitted && local_.admitted != self()) return Swap(Successor(record(), self()));
+  local_.admitted = self();
+  MirrorRecord next = Successor(record(), self());
+  next.ended = true;
+  if (IsSaved()) Swap(next);
+}
+
+void CopyState::DropPlainFolders() {
+  if (local_.imported.empty() || !order_ || !local_.trusted || !IsInRecord()) return;
+  if (FollowerOf(record()) || order_->boxes.size() < 2)
+    Do({.work = Work::kDropPlain, .volumes = {local_.imported.front()}});
+}
+
+}  // namespace hs::mirror

@@ -1,0 +1,139 @@
+// What a copy does while the record names another writer.
+#include <fmt/format.h>
+
+#include "core/mirror/copy_state.h"
+
+namespace hs::mirror {
+
+void CopyState::Follow() {
+  if (device_.primary && !IsInRecord()) local_.trusted = false;
+  if (!StepDown(fmt::format("{} writes", Name(record().writer)))) return;
+  if (order_ && !Has(order_->boxes, self()) && !IsInRecord()) {
+    if (FollowerOf(record())) return Remove();
+    if (Close({}))
+      Say(MirrorState::kWaiting,
+          fmt::format("{} keeps its older copy until two others are equal", Name(self())));
+    return;
+  }
+  // DRBD tracks changes for one peer. It gives a connection up if the histories of the copies do not fit.
+  if (!IsInRecord() && (local_.peer != record().writer || refusals_ >= 2)) local_.trusted = false;
+  if (!local_.trusted && device_.link != Link::kStandAlone) return Do(Work::kDisconnect);
+  if (const MirrorStatus* report = ReportOf(record().writer);
+      report != nullptr && report->compared_ms > local_.compared_ms) {
+    local_.compare_from_ms = local_.compared_ms = report->compared_ms;
+    local_.differed_bytes = report->differed_bytes;
+  }
+  if (!local_.trusted && !IsInRecord() && IsWriterWriting()) return Renew();
+  if (device_.exists && !Open()) return;
+  if (TakeOver()) return;
+  if (!IsConnected()) {
+    Say(MirrorState::kWaiting, WhyWaiting());
+  } else if (IsInRecord() && device_.disk == Disk::kUpToDate) {
+    Say(MirrorState::kFollowing);
+  } else {
+    Say(MirrorState::kCatchingUp,
+        fmt::format("{} copies what it lacks from {}", Name(self()), Name(record().writer)));
+  }
+  if (local_.trusted) StayConnected();
+}
+
+bool CopyState::IsWriterWriting() const {
+  const MirrorStatus* const report = ReportOf(record().writer);
+  return IsHere(record().writer) && report != nullptr && report->state == MirrorState::kWriting &&
+         IsSameEpoch(report->record, record()) && order_ && !IsForcedHere();
+}
+
+void CopyState::Renew() {
+  Say(MirrorState::kPreparing, fmt::format("{} prepares its copy", Name(self())));
+  if (!Due(reopen_after_))
+    return Say(MirrorState::kUnable, fmt::format("the disk of {} returns errors. Replace it", Name(self())));
+  if (local_.diverged && device_.exists) {
+    if (Close({})) Do(Work::kSetAside);
+    return;
+  }
+  local_.diverged = local_.unformatted = false;
+  local_.peer = record().writer;
+  local_.mark = 0;
+  if (!IsSaved()) return;
+  if (device_.exists) return Do(Work::kReset);
+  if (Close({})) Do({.work = Work::kCreate, .bytes = ReportOf(record().writer)->size_bytes});
+}
+
+void CopyState::StayConnected() {
+  const MirrorStatus* const report = ReportOf(record().writer);
+  if (report != nullptr && report->size_bytes > device_.size_bytes) {
+    Do({.work = Work::kReserve, .bytes = report->size_bytes});
+    if (!IsConnected() && failures_.contains(Work::kReserve)) state_ = MirrorState::kUnable;
+    if (!IsInRecord()) return;
+  }
+  if (device_.link == Link::kStandAlone && local_.peer == record().writer && IsSaved() && Due(connect_after_))
+    Do({.work = Work::kConnect, .peer = record().writer});
+}
+
+bool CopyState::TakeOver() {
+  if (!IsInRecord() || record().generation == 0 || !CanSwap() || device_.peer_primary) return false;
+  writerless_since_ = std::min(writerless_since_, now_.mono);
+  std::string reason = ReasonToTakeOver();
+  if (reason.empty()) return false;
+  claim_reason_ = std::move(reason);
+  Say(MirrorState::kPreparing, fmt::format("{} takes over: {}", Name(self()), claim_reason_));
+  Claim();
+  return true;
+}
+
+std::string CopyState::ReasonToTakeOver() {
+  // No service can start without an agent.
+  if (agent_since_ == kNever) return {};
+  const std::string writer = Name(record().writer);
+  const MirrorCopy mine = Content();
+  const MirrorStatus* const report = ReportOf(record().writer);
+  const MirrorCopy theirs =
+      report != nullptr && IsSameEpoch(report->record, record()) ? report->copy : MirrorCopy::kNone;
+  if (mine != MirrorCopy::kOpen && mine != MirrorCopy::kReopened) return {};
+  if (theirs == MirrorCopy::kUnusable) return fmt::format("the copy on {} is missing or damaged", writer);
+  if (theirs == MirrorCopy::kOld)
+    return fmt::format("the copy on {} is from a snapshot, or its disk failed", writer);
+  if (theirs == MirrorCopy::kNone && report != nullptr && IsSameEpoch(report->record, record()) &&
+      report->state == MirrorState::kUnable)
+    return fmt::format("{} cannot open its copy", writer);
+  if (mine == MirrorCopy::kReopened) return {};
+  if (!IsConnected()) {
+    const Box* const box = BoxOf(record().writer);
+    if (box == nullptr || (!IsPresent(box->state) && box->state != MemberState::kAgentDown))
+      return fmt::format("{} does not answer, and the copy here has every write", writer);
+    if (theirs == MirrorCopy::kReopened) return fmt::format("{} has restarted", writer);
+    if (IsForcedHere()) return "a person said so, and the copy here has every write";
+  }
+  if (!Due(writerless_since_ + kWriterPatience)) return {};
+  return fmt::format("{} has neither written here nor gone on alone for {} s", writer,
+                     ToMs(kWriterPatience) / 1000);
+}
+
+std::string CopyState::WhyWaiting() const {
+  const std::string me = Name(self());
+  const std::string writer = Name(record().writer);
+  const MirrorStatus* const report = ReportOf(record().writer);
+  if (IsHere(record().writer) && report != nullptr && report->state == MirrorState::kWriting)
+    return fmt::format("{} is not connected to {}. If that lasts, run homeostat doctor on both", me, writer);
+  const MirrorCopy content = Content();
+  if (content == MirrorCopy::kUnusable || content == MirrorCopy::kNone)
+    return fmt::format("{} has no whole copy, and {} does not write. Bring {} back", me, writer, writer);
+  std::string cause;
+  if (!IsInRecord()) {
+    cause = fmt::format("the copy on {} is older: {} went on without it", me, writer);
+  } else if (content == MirrorCopy::kOld) {
+    cause = fmt::format("the copy on {} lacks writes: its disk is from a snapshot, or has failed", me);
+  } else if (record().generation == 0) {
+    cause = fmt::format("{} may still write, and without a third box no takeover is automatic", writer);
+  } else if (content == MirrorCopy::kReopened) {
+    cause = fmt::format("{} has restarted, and {} may have newer data", me, writer);
+  } else if (!CanSwap()) {
+    cause = fmt::format("{} is not connected, and {}", writer, WhyNoSwap());
+  } else {
+    return fmt::format("{} has lost the connection to {}", me, writer);
+  }
+  return fmt::format("{}. Bring {} back, or give up the writes that only it has: {}", cause, writer,
+                     TakeoverCommand(self()));
+}
+
+}  // namespace hs::mirror

@@ -1,0 +1,198 @@
+// The inside of Copy. After each input it looks at all that it knows, and asks for the next step that is missing.
+// So a restart of the program needs no other path than any input.
+//
+//   copy.cc           inputs, tasks, the stored state, the status
+//   copy_record.cc    learning and changing the record; moving it into an etcd
+//   copy_opening.cc   the first copy; who becomes the writer; stepping down; the end
+//   copy_writer.cc    a primary: held writes, its follower, comparisons
+//   copy_files.cc     a primary: the file system, its volumes and its size
+//   copy_follower.cc  the other copy
+#pragma once
+
+#include <array>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/mirror/copy.h"
+#include "core/mirror/records.h"
+
+namespace hs::mirror {
+
+// A snapshot that is younger than this cannot be told from a disk that lost power.
+inline constexpr Duration kMarkInterval = 5s;
+// A follower learns marks by reading, so it may lack this many.
+inline constexpr std::uint64_t kMarksBehind = 2;
+// Above kMarksBehind, so that a copy with mark 0 is always old.
+inline constexpr std::uint64_t kFirstMark = 10;
+// A writer that lives and reaches etcd drops a lost follower well within this time.
+inline constexpr Duration kWriterPatience = 10s;
+// An agent that has started hears the other boxes within this time.
+inline constexpr Duration kHearingPatience = 15s;
+
+class CopyState {
+ public:
+  CopyState(std::string id, Settings settings) : id_(std::move(id)), settings_(settings) {}
+
+  Outputs Step(Now now, const Input& input);
+  Time wake() const { return wake_; }
+
+ private:
+  struct Failure {
+    int count = 0;
+    Time retry{};
+    std::string error;
+  };
+
+  // copy.cc
+  void On(const Started& input);
+  void On(const World& input);
+  void On(const AgentLost& input);
+  void On(const Seen& input);
+  void On(const TaskDone& input);
+  void On(const Persisted& input);
+  void On(const Tick& /*input*/) {}
+  void Succeeded(const Task& task, const TaskDone& input);
+  void Advance();
+  void Save();
+  void Report();
+  // Starts the task, unless another one is in its way or it has just failed. Its last error becomes the `why`.
+  void Do(Task task);
+  void Do(Work work) { Do(Task{.work = work}); }
+  void Say(MirrorState state, std::string why = {});
+  void Tell(const char* kind, std::string cause);
+  // Whether that time has come. If not, a Tick is asked for.
+  bool Due(Time time);
+  const Box* BoxOf(NodeId box) const;
+  const MirrorStatus* ReportOf(NodeId box) const;
+  bool IsHere(NodeId box) const;
+  std::string Name(NodeId box) const;
+  std::string Subject() const;
+  std::string TakeoverCommand(NodeId box) const;
+  MirrorCopy Content() const;
+  bool IsInUse() const;
+  bool IsSaved() const { return local_ == saved_; }
+  bool IsConnected() const { return device_.link >= Link::kConnected; }
+  bool IsInRecord() const { return Has(record().in_step, self()); }
+  NodeId self() const { return local_.self; }
+  const MirrorRecord& record() const { return local_.record; }
+
+  // copy_record.cc
+  void On(const Answer& input);
+  void Adopt(MirrorRecord next);
+  void Learn(const MirrorRecord& heard);
+  void TellChange(const MirrorRecord& before);
+  void Swap(const MirrorRecord& next);
+  void Send(Call call);
+  void Poll();
+  bool CanSwap() const;
+  std::string WhyNoSwap() const;
+  // Whether the Device was read after the record became known. If not, it is read.
+  bool IsDeviceFresh();
+  // Returns why it cannot yet.
+  std::string MoveRecordToEtcd();
+
+  // copy_opening.cc
+  void MakeFirstCopy();
+  bool Open();
+  void BecomeWriter();
+  std::string WhyNotFromReopened();
+  void Claim();
+  bool TakeOverByForce();
+  bool IsForcedHere() const;
+  // Each returns whether it is done.
+  bool StepDown(const std::string& why);
+  bool Close(const std::string& why);
+  void Remove();
+
+  // copy_writer.cc
+  void Write();
+  void ReleaseHeldWrites();
+  void KeepFollower();
+  void ConnectTo(NodeId box);
+  void Mark();
+  void Compare();
+  NodeId WantedFollower() const;
+  bool IsPeerEqual() const;
+  NodeId HandoverTarget() const;
+  void HandOver(NodeId target);
+
+  // copy_files.cc
+  void KeepFiles();
+  void Import(const std::string& volume);
+  void Grow(std::uint64_t needed_bytes);
+  void End();
+  void DropPlainFolders();
+  std::vector<std::string> MissingVolumes(bool placed_here) const;
+  std::uint64_t SizeFor(std::uint64_t content_bytes) const;
+
+  // copy_follower.cc
+  void Follow();
+  bool TakeOver();
+  std::string ReasonToTakeOver();
+  bool IsWriterWriting() const;
+  void Renew();
+  void StayConnected();
+  std::string WhyWaiting() const;
+
+  const std::string id_;
+  const Settings settings_;
+
+  // Of one step.
+  Now now_;
+  Outputs outputs_;
+  Time wake_ = kNever;
+  MirrorState state_ = MirrorState::kPreparing;
+  std::string why_;
+
+  World world_;
+  std::optional<MirrorOrder> order_;
+  Time agent_since_ = kNever;  // kNever: no agent
+  Device device_;
+  std::optional<MirrorStatus> reported_;
+  bool forgotten_ = false;
+
+  LocalState local_;
+  LocalState saved_;
+  std::optional<LocalState> saving_;
+  Failure save_failure_;
+
+  std::optional<Task> device_task_;
+  std::optional<Task> file_task_;
+  std::map<Work, Failure> failures_;
+
+  // Of etcd.
+  std::optional<Call> call_;
+  MirrorRecord known_at_call_;
+  std::optional<Answer> answer_;  // the last one
+  Time answered_{};
+  std::uint64_t generation_ = 0;
+  bool etcd_lacks_record_ = false;
+
+  // Of becoming the writer.
+  MirrorRecord known_at_look_;
+  MirrorRecord known_before_device_;
+  bool claiming_ = false;  // the call under way is a claim
+  bool claimed_ = false;   // a swap of this program has named this box the writer, and it is not yet primary
+  std::string claim_reason_;
+  Time writerless_since_ = kNever;  // etcd answers, and no primary is connected
+  bool aborted_ = false;
+
+  // Of the connection.
+  bool connects_ = false;  // it was told to, and not to stop
+  int refusals_ = 0;       // DRBD gave the connection up by itself
+  Time connect_after_{};
+  Time held_since_ = kNever;
+  Time mark_due_{};
+  bool comparing_ = false;
+  int disk_failures_ = 0;
+  Time reopen_after_{};
+
+  // Of the file system.
+  std::uint64_t spanned_bytes_ = 0;  // 0: not known
+  std::map<std::vector<std::string>, std::uint64_t> measured_;
+  std::vector<std::string> exported_;
+};
+
+}  // namespace hs::mirror

@@ -1,0 +1,39 @@
+// Questions about a record, and the records that follow from it.
+#pragma once
+
+#include <algorithm>
+#include <tuple>
+#include <vector>
+
+#include "core/model/mirror.h"
+
+namespace hs::mirror {
+
+template <typename Item>
+bool Has(const std::vector<Item>& items, const Item& item) {
+  return std::ranges::find(items, item) != items.end();
+}
+
+// They differ in their marks at most.
+inline bool IsSameEpoch(const MirrorRecord& a, const MirrorRecord& b) {
+  return std::tie(a.lineage, a.generation, a.epoch) == std::tie(b.lineage, b.generation, b.epoch);
+}
+
+// The box in step that does not write; zero: none.
+inline NodeId FollowerOf(const MirrorRecord& record) {
+  for (const NodeId box : record.in_step)
+    if (box != record.writer) return box;
+  return {};
+}
+
+// The next epoch. Without a follower the writer is alone in step.
+inline MirrorRecord Successor(MirrorRecord record, NodeId writer, NodeId follower = {}) {
+  ++record.epoch;
+  record.writer = writer;
+  record.in_step = {writer};
+  if (follower) record.in_step.push_back(follower);
+  std::ranges::sort(record.in_step);
+  return record;
+}
+
+}  // namespace hs::mirror

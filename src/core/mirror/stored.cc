@@ -1,0 +1,152 @@
+#include "core/mirror/stored.h"
+
+#include <algorithm>
+#include <charconv>
+#include <map>
+#include <type_traits>
+
+namespace hs::mirror {
+namespace {
+
+constexpr std::string_view kLastLine = "end\n";
+
+template <typename Record, typename Visit>
+void RecordFields(Record& record, Visit& visit) {
+  visit("epoch", record.epoch);
+  visit("writer", record.writer);
+  visit("in_step", record.in_step);
+  visit("generation", record.generation);
+  visit("lineage", record.lineage);
+  visit("reopened", record.reopened);
+  visit("mark", record.mark);
+  visit("ended", record.ended);
+}
+
+template <typename State, typename Visit>
+void StateFields(State& state, Visit& visit) {
+  RecordFields(state.record, visit);
+  visit("self", state.self);
+  visit("own_mark", state.mark);
+  visit("peer", state.peer);
+  visit("admitted", state.admitted);
+  visit("trusted", state.trusted);
+  visit("unformatted", state.unformatted);
+  visit("diverged", state.diverged);
+  visit("imported", state.imported);
+  visit("compare_from_ms", state.compare_from_ms);
+  visit("compared_ms", state.compared_ms);
+  visit("differed_bytes", state.differed_bytes);
+}
+
+class FieldWriter {
+ public:
+  template <typename Value>
+  void operator()(std::string_view name, const Value& value) {
+    text_ += name;
+    Add(value);
+    text_ += '\n';
+  }
+  std::string Finish() { return text_.append(kLastLine); }
+
+ private:
+  void Add(const std::string& word) { text_.append(" ").append(word); }
+  void Add(NodeId id) { Add(id.Hex()); }
+  template <typename Number>
+  requires std::is_integral_v<Number>
+  void Add(Number number) { Add(std::to_string(number)); }
+  template <typename Item>
+  void Add(const std::vector<Item>& items) {
+    for (const Item& item : items) Add(item);
+  }
+
+  std::string text_;
+};
+
+// Removes and returns what stands before the first `separator`.
+std::string_view TakeUntil(std::string_view& text, char separator) {
+  const std::string_view part = text.substr(0, text.find(separator));
+  text.remove_prefix(std::min(text.size(), part.size() + 1));
+  return part;
+}
+
+class FieldReader {
+ public:
+  explicit FieldReader(std::string_view text) : ok_(text.ends_with(kLastLine)) {
+    while (!text.empty()) {
+      std::string_view line = TakeUntil(text, '\n');
+      const std::string_view name = TakeUntil(line, ' ');
+      ok_ = lines_.emplace(name, line).second && ok_;
+    }
+  }
+  template <typename Value>
+  void operator()(std::string_view name, Value& value) {
+    const auto line = lines_.find(name);
+    ok_ = ok_ && line != lines_.end() && Read(line->second, value);
+  }
+  bool ok() const { return ok_; }
+
+ private:
+  static bool Read(std::string_view word, std::string& value) {
+    value = word;
+    return !word.empty();
+  }
+  static bool Read(std::string_view word, NodeId& id) {
+    return ParseHex(word, id.bytes.data(), NodeId::kBytes);
+  }
+  static bool Read(std::string_view word, bool& value) {
+    value = word == "1";
+    return value || word == "0";
+  }
+  template <typename Number>
+  requires std::is_integral_v<Number>
+  static bool Read(std::string_view word, Number& number) {
+    const auto [end, error] = std::from_chars(word.data(), word.data() + word.size(), number);
+    return error == std::errc{} && end == word.data() + word.size();
+  }
+  template <typename Item>
+  static bool Read(std::string_view words, std::vector<Item>& items) {
+    while (!words.empty())
+      if (!Read(TakeUntil(words, ' '), items.emplace_back())) return false;
+    return true;
+  }
+
+  std::map<std::string_view, std::string_view> lines_;
+  bool ok_;
+};
+
+bool IsValid(const MirrorRecord& record) {
+  return record.epoch != 0 && record.in_step.size() <= 2 && std::ranges::is_sorted(record.in_step) &&
+         std::ranges::count(record.in_step, record.writer) == 1;
+}
+
+}  // namespace
+
+std::string Encode(const MirrorRecord& record) {
+  FieldWriter writer;
+  RecordFields(record, writer);
+  return writer.Finish();
+}
+
+std::string Encode(const LocalState& state) {
+  FieldWriter writer;
+  StateFields(state, writer);
+  return writer.Finish();
+}
+
+std::optional<MirrorRecord> DecodeRecord(std::string_view text) {
+  FieldReader reader(text);
+  MirrorRecord record;
+  RecordFields(record, reader);
+  if (!reader.ok() || !IsValid(record)) return std::nullopt;
+  return record;
+}
+
+std::optional<LocalState> DecodeLocalState(std::string_view text) {
+  FieldReader reader(text);
+  LocalState state;
+  StateFields(state, reader);
+  if (!reader.ok() || (state.record != MirrorRecord{} && !IsValid(state.record))) return std::nullopt;
+  return state;
+}
+
+}  // namespace hs::mirror
