@@ -1,0 +1,22 @@
+// Where a box keeps its copies of mirrored volumes, and whether it can keep any. Nothing here touches a mount.
+//
+//   DATA/mirrors/ID/data, meta   the copy and DRBD's metadata, with their room reserved
+//   DATA/mirrors/ID/mount/NAME   a volume. The folder `mount` exists only while this box has the file system mounted
+#pragma once
+
+#include <string>
+#include <string_view>
+
+namespace hs {
+
+// The disk survey and backups skip this folder: every access below a held mount blocks.
+std::string MirrorsFolder(const std::string& data_dir);
+std::string MirrorFolder(const std::string& data_dir, std::string_view id);
+std::string MirrorMount(const std::string& data_dir, std::string_view id);
+// Use it only while the status says kWriting and lists the volume. Never create it or its parents.
+std::string MirroredVolumeFolder(const std::string& data_dir, std::string_view id, std::string_view volume);
+
+// Empty: this box can keep a copy. Else the cause and the remedy. It loads no module and runs no program.
+std::string WhyCannotMirror();
+
+}  // namespace hs
