@@ -6,6 +6,9 @@
 
 #include <string>
 #include <string_view>
+#include <vector>
+
+#include "runtime/os/fd.h"
 
 namespace hs {
 
@@ -15,6 +18,13 @@ std::string MirrorFolder(const std::string& data_dir, std::string_view id);
 std::string MirrorMount(const std::string& data_dir, std::string_view id);
 // Use it only while the status says kWriting and lists the volume. Never create it or its parents.
 std::string MirroredVolumeFolder(const std::string& data_dir, std::string_view id, std::string_view volume);
+// The ids of the mirrors that have a folder on this box, sorted.
+std::vector<std::string> MirrorsOnDisk(const std::string& data_dir);
+
+// Connects to homeostat-mirror without waiting. The socket does not block. None: the program does not run.
+Fd ConnectToMirrorProgram(const std::string& data_dir);
+// For that program.
+Fd ListenAsMirrorProgram(const std::string& data_dir);
 
 // Empty: this box can keep a copy. Else the cause and the remedy. It loads no module and runs no program.
 std::string WhyCannotMirror();

@@ -22,7 +22,7 @@ class MirrorProgram {
  public:
   struct Calls {
     // The world as it is now. It is asked for every 100 ms while the program is needed, else once a second.
-    std::function<MirrorWorld()> look;
+    std::function<mirror::World()> look;
     // All copies of this box, sorted by id, whenever that changes. Until the first call nothing is known of them.
     std::function<void(std::vector<MirrorStatus>)> seen;
     std::function<void(Decision)> tell;

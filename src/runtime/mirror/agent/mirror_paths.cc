@@ -1,0 +1,99 @@
+#include "runtime/mirror/agent/mirror_paths.h"
+
+#include <sys/socket.h>
+#include <sys/un.h>
+#include <sys/utsname.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <fstream>
+
+#include "runtime/os/spawn.h"
+#include "wire/mirror/frames.h"
+
+namespace hs {
+namespace {
+
+// `use` gets the socket and its address. The path goes through the open folder, so that the data directory may have any length.
+template <typename Use>
+Fd MirrorSocket(const std::string& data_dir, const Use& use) {
+  const Fd folder(::open(MirrorsFolder(data_dir).c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
+  Fd socket(::socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+  if (!folder || !socket) return {};
+  sockaddr_un address{.sun_family = AF_UNIX, .sun_path = {}};
+  ("/proc/self/fd/" + std::to_string(folder.get()) + "/socket")
+      .copy(address.sun_path, sizeof address.sun_path - 1);
+  return use(socket.get(), address) ? std::move(socket) : Fd();
+}
+
+std::string WhyNoDrbdModule() {
+  constexpr const char* kOnly84 =
+      "its kernel has DRBD 9, and mirrors need the DRBD 8.4 that comes with Linux. Remove the package "
+      "drbd-dkms, and reboot";
+  if (std::string word, version; std::ifstream("/proc/drbd") >> word >> version)
+    return version.starts_with("8.4") ? "" : kOnly84;
+  utsname system{};
+  ::uname(&system);
+  std::ifstream modules(std::string("/lib/modules/") + system.release + "/modules.dep");
+  for (std::string line; std::getline(modules, line);) {
+    if (line.substr(0, line.find(':')).find("/drbd.ko") == std::string::npos) continue;
+    if (!line.starts_with("kernel/")) return kOnly84;
+    return FindProgram("modprobe").empty() ? "modprobe is not installed. Run: apt install kmod" : "";
+  }
+  return std::string("its kernel ") + system.release +
+         " has no module drbd. After an upgrade of the kernel, reboot. Otherwise boot Debian's standard "
+         "kernel; on "
+         "Ubuntu, install linux-modules-extra";
+}
+
+}  // namespace
+
+std::string MirrorsFolder(const std::string& data_dir) { return data_dir + "/mirrors"; }
+
+std::string MirrorFolder(const std::string& data_dir, std::string_view id) {
+  return MirrorsFolder(data_dir) + "/" + std::string(id);
+}
+
+std::string MirrorMount(const std::string& data_dir, std::string_view id) {
+  return MirrorFolder(data_dir, id) + "/mount";
+}
+
+std::string MirroredVolumeFolder(const std::string& data_dir, std::string_view id, std::string_view volume) {
+  return MirrorMount(data_dir, id) + "/" + std::string(volume);
+}
+
+std::vector<std::string> MirrorsOnDisk(const std::string& data_dir) {
+  std::vector<std::string> ids;
+  std::error_code error;
+  for (std::filesystem::directory_iterator it(MirrorsFolder(data_dir), error), end; !error && it != end;
+       it.increment(error)) {
+    if (std::string name = it->path().filename(); mirror::IsMirrorId(name)) ids.push_back(std::move(name));
+  }
+  std::ranges::sort(ids);
+  return ids;
+}
+
+Fd ConnectToMirrorProgram(const std::string& data_dir) {
+  return MirrorSocket(data_dir, [](int socket, const sockaddr_un& address) {
+    return ::connect(socket, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0;
+  });
+}
+
+Fd ListenAsMirrorProgram(const std::string& data_dir) {
+  return MirrorSocket(data_dir, [](int socket, const sockaddr_un& address) {
+    ::unlink(address.sun_path);
+    return ::bind(socket, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0 &&
+           ::listen(socket, 8) == 0;
+  });
+}
+
+std::string WhyCannotMirror() {
+  if (::geteuid() != 0) return "its agent does not run as root. Start the agent as root";
+  if (std::string why = WhyNoDrbdModule(); !why.empty()) return why;
+  if (FindProgram("drbdsetup").empty() || FindProgram("drbdmeta").empty())
+    return "drbd-utils is not installed. Run: apt install --no-install-recommends drbd-utils";
+  if (FindProgram("mke2fs").empty()) return "e2fsprogs is not installed. Run: apt install e2fsprogs";
+  return {};
+}
+
+}  // namespace hs
