@@ -164,7 +164,7 @@ class LossSurvey {
     }
     if (present_ < 3) return stays("a backup is restored automatically only with three boxes or more");
     if (!Replace(service, box, rooms)) return stays("no other box can run it");
-    if (service.spec.singleton != Singleton::kPause)
+    if (!StopsInCut(service.spec))
       return stays("it starts from its backup on another box once you remove the dead one");
     return {LossKind::kInterruption, "", name,
             fmt::format("{} stops for {} s or more, then starts from its backup on another box.", name,

@@ -295,7 +295,7 @@ void Unpack(const pb::ServiceSpec& in, ServiceSpec& out, Check& check) {
   }
   if (in.has_priority()) check.TakeNumber(in.priority(), kPriorityMax, out.priority, "priority");
   out.movable = !in.not_movable();
-  check.TakeNumber(in.singleton(), static_cast<std::uint64_t>(Singleton::kPause), out.singleton, "singleton");
+  check.TakeNumber(in.singleton(), static_cast<std::uint64_t>(Singleton::kFence), out.singleton, "singleton");
   check.Need(out.singleton == Singleton::kNone || (out.replicas == 1 && !out.scale), "singleton",
              "of a service that does not have exactly one replica");
   UnpackFields(in.more(), out, check);

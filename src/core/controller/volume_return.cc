@@ -128,13 +128,14 @@ std::optional<VolumeReturn::Wait> VolumeReturn::AwaitProof(const Sight& sight, c
     proof = "its agent and its work are gone";
   }
   const auto lets_go = [](const DesiredService* service) {
-    return service->spec.singleton == Singleton::kPause && !service->spec.copies.empty();
+    return StopsInCut(service->spec) && !service->spec.copies.empty();
   };
   const auto told = [box](const VolumeDoc* copy) { return copy->before == box; };
   if (proof.empty() && std::ranges::all_of(group.services, lets_go) &&
       std::ranges::all_of(group.copies, told)) {
     ended = absence.since + kLetGoTime;
-    proof = "by x-singleton: pause it has ended its services by now";
+    proof = std::string("by x-singleton: ") + ToString(group.services.front()->spec.singleton) +
+            " it has ended its services by now";
   }
   if (ended == kNever)
     return Wait{"nothing proves that " + name + " has stopped it; if that box is gone for good: " + rm};

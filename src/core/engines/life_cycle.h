@@ -34,6 +34,9 @@ struct EngineRules {
 
 inline constexpr EngineRules kEtcdRules{.engine = Engine::kEtcd, .members_min = 3, .exclusive = true};
 
+// Longer than anything lasts that a generation has granted.
+inline constexpr Duration kEngineRest = 30s;
+
 // A box of the cluster, here or away. Boxes that left or were removed are not listed.
 struct EngineBox {
   NodeId id;
@@ -69,6 +72,8 @@ struct EngineFacts {
   std::vector<Roster> rosters;   // sorted by generation
   std::vector<EngineBox> boxes;  // sorted by id
   bool decides = false;          // this node is the one that decides
+  NodeId self;
+  bool partial = false;  // there are regions, and only the boxes of one have a status
 };
 
 class LifeCycle {
@@ -90,11 +95,16 @@ class LifeCycle {
   class Round;
 
   EngineRules rules_;
-  std::map<NodeId, Time> ailing_since_;  // boxes with a seat that does not serve
-  std::map<NodeId, Time> failed_at_;     // boxes whose member was removed because it did not serve
-  Time unneeded_since_ = kNever;
+  std::uint64_t watched_ = 0;  // the generation of the live roster
+  Time live_since_{};
+  std::map<std::uint32_t, Time> ailing_since_;  // its seats that do not serve
   Time waiting_since_ = kNever;  // for the reports of boxes before a seeding, or for the last founder
-  std::uint64_t watched_ = 0;    // the generation that these times belong to
+  std::uint64_t others_mark_ = 0;  // of all other rosters
+  Time others_since_{};
+  std::map<NodeId, Time> failed_at_;  // boxes whose member was removed because it did not serve
+  Time unneeded_since_ = kNever;
+  std::uint32_t changed_seat_ = 0;  // by the last change, which had this cause:
+  std::string cause_;
 };
 
 const char* ToString(Engine engine);  // etcd, bus
@@ -108,5 +118,14 @@ const Roster* LiveRoster(const std::vector<Roster>& rosters);
 const Seat* SeatOf(const Roster& roster, NodeId box);
 // Equal for boxes that know the same generations in the same phases. Never 0.
 std::uint64_t RostersMark(const std::vector<Roster>& rosters);
+
+// The engine is needed, or a roster is not over: boxes report a status.
+bool IsAtWork(const EngineFacts& facts);
+// Null: it has left or was removed.
+const EngineBox* BoxOf(const EngineFacts& facts, NodeId id);
+// More than half of the boxes are present.
+bool IsGreaterPart(const EngineFacts& facts);
+// The boxes that may still run a member of a roster that ends.
+std::vector<const EngineBox*> UnconfirmedBoxes(const EngineFacts& facts, const Roster& ending);
 
 }  // namespace hs

@@ -11,6 +11,7 @@ namespace hs {
 // So it is where two must not run: both would write its volume, or need the same port of the box. `replicas`: as many are
 // wanted now.
 inline bool StopsFirst(const ServiceSpec& spec, std::uint32_t replicas) {
+  if (spec.singleton == Singleton::kFence) return true;  // the next one needs its lease
   if (spec.update.order != UpdateOrder::kAutomatic) return spec.update.order == UpdateOrder::kStopFirst;
   if (replicas > 1 || spec.scale) return false;  // the file asks for several
   return std::ranges::any_of(

@@ -337,6 +337,11 @@ bool IsAiling(const ReplicaStatus& status);
 std::string ReplicaName(const std::string& service, ReplicaId id);
 
 const char* ToString(ScaleTarget target);   // automatic, in-flight, cpu, metric, subject
+// A box that is cut off ends it, so that another one may take over.
+inline bool StopsInCut(const ServiceSpec& spec) {
+  return spec.singleton == Singleton::kPause || spec.singleton == Singleton::kFence;
+}
+
 const char* ToString(Singleton singleton);  // none, run-both, pause, fence
 const char* ToString(ReplicaState state);
 const char* ToString(Health health);

@@ -43,7 +43,7 @@ ReplicaId ServingAmong(const std::vector<ReplicaStatus>& replicas, const std::st
 }  // namespace
 
 bool NeedsLease(const ServiceSpec& spec) {
-  return spec.singleton == Singleton::kPause && !spec.copies.empty();
+  return StopsInCut(spec) && !spec.copies.empty();
 }
 
 BackupOutputs BoxBackups::Step(Now now, const Node& node, const BackupHost& host, const Input& input) {

@@ -151,12 +151,13 @@ bool Node::Impl::HoldBackStarts() {
     });
   };
   const auto may_start = [&](const StartReplica& start) {
+    if (!WhyFenced(start).empty()) return false;
     if (!BindingVolumes(*start.spec).empty() && has_rival(start)) return false;
     // While the lease had lapsed the volume may have come back elsewhere, and the shim would end the process too late.
     const auto has_copy = [&](const CopyPlan& plan) {
       return FindVolume(intent_.documents(), CopyNoteOf(plan.volume)) != nullptr;
     };
-    if (start.spec->singleton == Singleton::kPause && std::ranges::any_of(start.spec->copies, has_copy)) {
+    if (StopsInCut(*start.spec) && std::ranges::any_of(start.spec->copies, has_copy)) {
       LeasedUntil(now_);
       if (!lease_.AllowsStart(now_.mono)) return false;
     }

@@ -20,6 +20,8 @@ struct Following {
   PlanStamp plan;     // of the slice in force
 };
 
+struct EngineFacts;
+
 class Node {
  public:
   Node(const Tunables& tunables, BootState boot, Now now);
@@ -55,6 +57,12 @@ class Node {
   // Replicas with `x-singleton: pause` whose volume has copies are to be ended at this time, unless it moves on. Zero: what
   // was said before holds.
   Time LeasedUntil(Now now);
+  // What this node knows of a governed engine (core/node/engine_facts.cc). Without a need and without rosters it has no boxes.
+  EngineFacts FactsOf(Engine engine) const;
+  // The services with `x-singleton: fence` of which this box has a replica, running or not; sorted.
+  std::vector<std::string> FencedServices() const;
+  // Which of them may start. Returns whether that is news, which the next Step acts on.
+  bool SayFences(std::vector<FenceHold> holds);
   // More than half of the boxes that count are here.
   bool InGreaterPart() const;
   // As this node supervises them: a replica that waits for its volume to be read in serves here, but not in the report.

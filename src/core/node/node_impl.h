@@ -80,6 +80,9 @@ class Node::Impl {
   std::uint64_t DatagramsRelayed() const { return carrier_.counts().carried; }
   bool InGreaterPart() const { return steady_view_.StandingOf(membership_.members()).Majority(); }
   std::vector<ReplicaStatus> OwnReplicas() const { return supervisor_.statuses(); }
+  EngineFacts FactsOf(Engine engine) const;
+  std::vector<std::string> FencedServices() const;
+  bool SayFences(std::vector<FenceHold> holds);
   Following following() const { return {region_.controller, orders_.stamp()}; }
 
  private:
@@ -221,6 +224,7 @@ class Node::Impl {
   bool HoldBackStarts();
   std::string WhyHeldBack(const ServiceSpec& spec) const;
   const std::string* DeviceMissedBy(const StartReplica& start) const;
+  std::string WhyFenced(const StartReplica& start) const;
   bool ActsAlone() const;
   bool KnowsPlaces() const;
 
@@ -301,6 +305,7 @@ class Node::Impl {
   BundleShelf shelf_;
   WorkNotes notes_;
   VolumeLease lease_;
+  std::vector<FenceHold> fences_;
   std::uint64_t controller_writes_ = 0;
   std::map<ReplicaId, StartReplica> held_back_;  // until their volumes are known to be here
   OwnReport own_report_;

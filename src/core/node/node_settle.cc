@@ -279,6 +279,12 @@ void Node::Impl::SettleReport() {
   report.replicas = supervisor_.statuses();
   for (ReplicaStatus& status : report.replicas) {
     const ServiceSpec* spec = supervisor_.SpecOf(status.id);
+    if (const auto held = held_back_.find(status.id); held != held_back_.end()) {
+      if (std::string why = WhyFenced(held->second); !why.empty()) {
+        status.last_error = std::move(why);
+        continue;
+      }
+    }
     if (spec == nullptr || spec->mounts.empty()) continue;
     if (const auto held = held_back_.find(status.id); held != held_back_.end()) {
       const std::string* device = DeviceMissedBy(held->second);

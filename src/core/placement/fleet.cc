@@ -57,7 +57,7 @@ std::string CoresText(std::uint64_t millicores) {
 }  // namespace
 
 bool MayMove(const ServiceSpec& spec) {
-  return spec.movable && !spec.cron && !WritesAlone(spec) &&
+  return spec.movable && !spec.cron && spec.singleton != Singleton::kFence && !WritesAlone(spec) &&
          std::ranges::none_of(spec.mounts, [](const Mount& mount) {
            return (mount.kind == MountKind::kVolume || mount.kind == MountKind::kHostPath) &&
                   !mount.read_only;

@@ -42,6 +42,8 @@ class SteadyView {
   };
   Standing StandingOf(const MemberTable& members) const;
 
+  bool Counts(NodeId id) const { return counted_.contains(id); }
+
   // Its agent and its work are gone, by evidence and not by silence. Only what happened while this node watched counts.
   bool IsProvenDead(NodeId id) const { return proven_.contains(id); }
 

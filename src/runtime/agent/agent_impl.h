@@ -60,6 +60,8 @@
 
 namespace hs {
 
+class EngineHost;
+
 class Agent : public ApiBackend {
  public:
   Agent(AgentOptions options, DataDir directory)
@@ -214,6 +216,11 @@ class Agent : public ApiBackend {
   void ArmAddresses();
   void SetAddressTimer(Time due);
   void StepAddresses();
+  // ---- etcd, the bus and fences (agent_engines.cc)
+  void StartEngines();
+  void ArmEngines();
+  void SetEngineTimer(Time due);
+  void CloseEngines();
   // ---- layers of images (agent_layers.cc)
   void UnpackLater();
   void UnpackImages();
@@ -270,6 +277,9 @@ class Agent : public ApiBackend {
   std::optional<AddressHost> floating_;
   boost::asio::steady_timer floating_timer_{loop_};
   Time floating_at_ = kNever;
+  std::shared_ptr<EngineHost> engines_;
+  boost::asio::steady_timer engines_timer_{loop_};
+  Time engines_at_ = kNever;
   std::unique_ptr<NotifyDesk> notify_;
   std::unique_ptr<PasteDesk> pasted_;
   std::unique_ptr<SiteKeeper> sites_;

@@ -1,0 +1,75 @@
+// The lease of one service with `x-singleton: fence`, on one box: a key in etcd that its holder rewrites by compare-and-swap.
+//
+//  1. A box may run the service for kFenceHold from the moment at which it *sent* a swap that won.
+//  2. Another box swaps only a free key, or one that it has seen unchanged for kFenceWait from the moment of an *answer*.
+//     So no clocks are compared, and they need only run at about the same rate.
+//  3. A key that a new generation lacks counts as held, unless that generation opened after a rest.
+//  4. The holder frees the key after its replicas have ended.
+//
+// The times are those of a clock that counts the sleep of the box. The replica's shim ends it at until().
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "base/ids.h"
+#include "base/time.h"
+#include "core/engines/life_cycle.h"
+
+namespace hs {
+
+inline constexpr Duration kFenceHold = 12s;
+inline constexpr Duration kFenceWait = 15s;
+static_assert(kFenceHold < kFenceWait && kFenceWait < kEngineRest);
+
+// The key as an answer of etcd showed it.
+struct FenceKey {
+  std::uint64_t generation = 0;
+  std::int64_t revision = 0;  // 0: absent
+  std::string value;
+  friend bool operator==(const FenceKey&, const FenceKey&) = default;
+};
+
+class FenceLease {
+ public:
+  struct Ask {
+    std::optional<FenceKey> expected;  // nothing: read the key; else swap it for `value`
+    std::string value;
+  };
+
+  // `boot` tells this agent's values from those of earlier ones.
+  FenceLease(NodeId self, BootId boot) : self_(self), boot_(boot) {}
+
+  // `wanted`: a replica of the service is on this box, running or not. `open`: the roster, or null. Each Ask is followed by one
+  // Answered, and no other Ask comes before.
+  std::optional<Ask> Step(Time now, bool wanted, const Roster* open);
+  // The key after the call, whether the swap won or lost. Nothing: etcd did not answer.
+  void Answered(Time now, const std::optional<FenceKey>& key);
+
+  // Nothing: what an earlier agent has told the shim still holds. The shim must know a new value before the next Ask is sent.
+  std::optional<Time> until() const { return until_; }
+  // `facts` are etcd's.
+  FenceHold HoldOf(Time now, std::string service, const EngineFacts& facts) const;
+  // It is not wanted, and has nothing to free.
+  bool IsDone() const { return done_; }
+
+ private:
+  NodeId Holder() const;
+  bool MayTake(Time now, const Roster* open) const;
+
+  NodeId self_;
+  BootId boot_;
+  std::uint64_t swaps_ = 0;
+  std::optional<FenceKey> seen_;
+  Time seen_since_{};  // unchanged
+  std::optional<Ask> asked_;
+  Time asked_at_{};
+  Time next_ask_{};
+  std::optional<Time> until_;
+  int frees_ = 0;         // tries since it was last wanted
+  bool answers_ = false;  // etcd, at the last call
+  bool done_ = false;
+};
+
+}  // namespace hs

@@ -1,0 +1,247 @@
+#include "core/engines/life_cycle.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/hash.h"
+#include "core/engines/life_cycle_round.h"
+
+namespace hs {
+namespace {
+
+constexpr Duration kReportsWait = 2s;  // for boxes to say whether they can run a member
+constexpr Duration kFounderWait = 10s;  // for the last founder, once a majority serves
+constexpr Duration kCloseWait = 10s;    // for a listing, before an unneeded engine is ended without one
+
+bool IsOver(const Roster& roster) { return roster.phase == RosterPhase::kOver; }
+
+}  // namespace
+
+LifeCycle::Actions LifeCycle::Step(Now now, const EngineFacts& facts,
+                                   const std::optional<EngineListing>& listed) {
+  Round round(*this, now, facts, listed);
+  round.Watch();
+  if (facts.decides) round.Decide();
+  return round.TakeActions();
+}
+
+LifeCycle::Round::Round(LifeCycle& cycle, Now now, const EngineFacts& facts,
+                        const std::optional<EngineListing>& listed)
+    : cycle_(cycle), rules_(cycle.rules_), now_(now), facts_(facts), live_(LiveRoster(facts.rosters)) {
+  if (listed && live_ != nullptr && listed->generation == live_->generation) listed_ = &*listed;
+}
+
+void LifeCycle::Round::Watch() {
+  const std::uint64_t generation = live_ == nullptr ? 0 : live_->generation;
+  if (std::exchange(cycle_.watched_, generation) != generation) {
+    cycle_.ailing_since_.clear();
+    cycle_.waiting_since_ = kNever;
+    cycle_.live_since_ = now_.mono;
+  }
+  std::vector<Roster> others = facts_.rosters;
+  std::erase_if(others, [&](const Roster& roster) { return roster.generation == generation; });
+  const std::uint64_t mark = RostersMark(others);
+  if (std::exchange(cycle_.others_mark_, mark) != mark) cycle_.others_since_ = now_.mono;
+  cycle_.unneeded_since_ = facts_.need.empty() ? std::min(cycle_.unneeded_since_, now_.mono) : kNever;
+  std::erase_if(cycle_.failed_at_,
+                [&](const auto& entry) { return now_.mono > entry.second + 10 * rules_.replace_after; });
+  if (live_ == nullptr) return;
+
+  // While no member serves, nothing tells a bad one from the others.
+  const bool any_serves = std::ranges::any_of(live_->seats, [this](const Seat& seat) { return Serves(seat); });
+  std::map<std::uint32_t, Time> ailing;
+  for (const Seat& seat : live_->seats) {
+    const EngineBox* box = BoxOf(facts_, seat.box);
+    const bool unseen = box != nullptr && box->present && !box->status;
+    if (unseen || Serves(seat) || (rules_.exclusive && !any_serves)) continue;
+    const auto before = cycle_.ailing_since_.find(seat.number);
+    ailing[seat.number] = before == cycle_.ailing_since_.end() ? now_.mono : before->second;
+  }
+  cycle_.ailing_since_ = std::move(ailing);
+}
+
+void LifeCycle::Round::Decide() {
+  if (TidyRosters()) return;
+  if (live_ == nullptr) return Seed();
+  if (live_->phase == RosterPhase::kSeeding) return Open();
+  if (!EndUnneeded() && !EndLost() && !FollowListing()) ChangeSeats();
+}
+
+void LifeCycle::Round::Say(const char* what, std::string cause) {
+  actions_.decisions.push_back({std::string("engine.") + what, ToString(rules_.engine), std::move(cause)});
+}
+
+void LifeCycle::Round::Enter(Roster roster, RosterPhase phase, std::string cause) {
+  if (phase == RosterPhase::kEnding && !rules_.exclusive) phase = RosterPhase::kOver;
+  roster.phase = phase;
+  actions_.write.push_back(std::move(roster));
+  constexpr const char* kWords[] = {"seeded", "opened", "ending", "ended"};
+  Say(kWords[static_cast<std::size_t>(phase)], std::move(cause));
+}
+
+bool LifeCycle::Round::HasWaited(Duration wait) {
+  cycle_.waiting_since_ = std::min(cycle_.waiting_since_, now_.mono);
+  return now_.mono >= cycle_.waiting_since_ + wait;
+}
+
+// Ends rivals and finishes endings. Returns whether it changed anything.
+bool LifeCycle::Round::TidyRosters() {
+  const Roster* open = OpenRoster(facts_.rosters);
+  for (const Roster& roster : facts_.rosters) {
+    if (IsOver(roster)) {
+      if (open != nullptr && roster.generation < open->generation) actions_.forget.push_back(roster.generation);
+    } else if (roster.phase == RosterPhase::kEnding) {
+      if (UnconfirmedBoxes(facts_, roster).size() <= 1)
+        Enter(roster, RosterPhase::kOver, "too few boxes can still have a member for it to decide anything");
+    } else if (&roster != live_ || (open == nullptr && &roster != &facts_.rosters.back())) {
+      Enter(roster, RosterPhase::kEnding, "another set of members was seeded at the same time");
+    }
+  }
+  return !actions_.write.empty() || !actions_.forget.empty();
+}
+
+void LifeCycle::Round::Seed() {
+  if (facts_.need.empty() || !std::ranges::all_of(facts_.rosters, IsOver) ||
+      (rules_.exclusive && !IsGreaterPart(facts_))) {
+    cycle_.waiting_since_ = kNever;
+    return;
+  }
+  const auto is_silent = [](const EngineBox& box) { return box.present && !box.status; };
+  if (!HasWaited(kReportsWait) && std::ranges::any_of(facts_.boxes, is_silent)) return;
+  // The calendar keeps it above generations whose notes were lost, and the low bits tell rivals apart.
+  const std::uint64_t floor = facts_.rosters.empty() ? 0 : (facts_.rosters.back().generation >> 12) + 1;
+  const std::uint64_t high = std::max(floor, static_cast<std::uint64_t>(std::max<WallMs>(now_.wall_ms, 1)));
+  Roster roster{.engine = rules_.engine, .generation = high << 12 | (facts_.self.Prefix64() & 0xfff)};
+  std::string names;
+  while (roster.seats.size() < rules_.members) {
+    const EngineBox* box = BestBox(roster.seats);
+    if (box == nullptr) break;
+    roster.seats.push_back({++roster.number_last, box->id});
+    names += (names.empty() ? "" : ", ") + box->name;
+  }
+  if (roster.seats.size() < rules_.members_min) return;
+  Enter(std::move(roster), RosterPhase::kSeeding, facts_.need + ": members start on " + names);
+}
+
+void LifeCycle::Round::Open() {
+  if (facts_.need.empty()) {
+    if (now_.mono >= cycle_.unneeded_since_ + rules_.linger)
+      Enter(*live_, RosterPhase::kEnding, "nothing needs it any more");
+    return;
+  }
+  const auto serving = static_cast<std::size_t>(
+      std::ranges::count_if(live_->seats, [this](const Seat& seat) { return Serves(seat); }));
+  if (rules_.exclusive ? serving * 2 <= live_->seats.size() : serving == 0) {
+    if (now_.mono < cycle_.live_since_ + rules_.replace_after) return;
+    for (const Seat& seat : live_->seats) {
+      const EngineStatus* status = StatusOf(seat);
+      if (status == nullptr || status->state == EngineState::kUnable) cycle_.failed_at_[seat.box] = now_.mono;
+    }
+    return Enter(*live_, RosterPhase::kEnding,
+                 "its members did not come to serve within " + std::to_string(rules_.replace_after / 1s) + " s");
+  }
+  if (serving < live_->seats.size() && !HasWaited(kFounderWait)) return;
+  if (rules_.exclusive) {
+    const auto may_decide = [this](const Roster& other) { return &other != live_ && !IsOver(other); };
+    const std::uint64_t mark = RostersMark(facts_.rosters);
+    const auto knows = [mark](const EngineBox& box) { return box.status && box.status->knows == mark; };
+    if (std::ranges::any_of(facts_.rosters, may_decide) ||
+        static_cast<std::size_t>(std::ranges::count_if(facts_.boxes, knows)) * 2 <= facts_.boxes.size())
+      return;
+  }
+  Roster roster = *live_;
+  roster.rested = facts_.rosters.size() == 1 || now_.mono >= cycle_.others_since_ + kEngineRest;
+  Enter(std::move(roster), RosterPhase::kOpen,
+        std::to_string(serving) + " of " + std::to_string(live_->seats.size()) + " members serve");
+}
+
+// Each of these returns whether it has dealt with the open roster for this step.
+bool LifeCycle::Round::EndUnneeded() {
+  if (listed_ != nullptr && listed_->gate == EngineListing::Gate::kClosed) {
+    Enter(*live_, RosterPhase::kOver, "nothing needed it, and its majority has closed it");
+    return true;
+  }
+  if (!facts_.need.empty() || now_.mono < cycle_.unneeded_since_ + rules_.linger) return false;
+  if (listed_ != nullptr) {
+    actions_.change = EngineChange{EngineChange::Kind::kClose, live_->generation, {}};
+  } else if (!rules_.exclusive || (IsGreaterPart(facts_) &&
+                                   now_.mono >= cycle_.unneeded_since_ + rules_.linger + kCloseWait)) {
+    Enter(*live_, RosterPhase::kEnding, "nothing needs it any more");
+  }
+  return true;
+}
+
+bool LifeCycle::Round::EndLost() {
+  std::size_t voters = 0;
+  std::size_t left = 0;
+  std::string causes;
+  for (const Seat& seat : live_->seats) {
+    if (rules_.exclusive && !seat.votes) continue;
+    ++voters;
+    if (FaultOf(seat) < Fault::kLost) {
+      ++left;
+    } else {
+      causes += (causes.empty() ? "" : "; ") + WhyGoes(seat);
+    }
+  }
+  if (listed_ != nullptr || (rules_.exclusive ? left * 2 > voters : left > 0)) return false;
+  if (IsGreaterPart(facts_))
+    Enter(*live_, RosterPhase::kEnding, "it cannot serve again, and its data is given up: " + causes);
+  return true;
+}
+
+const char* ToString(Engine engine) { return engine == Engine::kEtcd ? "etcd" : "bus"; }
+
+const char* ToString(EngineState state) {
+  constexpr const char* kWords[] = {"unable", "starting", "serving", "stalled", "idle", "lost"};
+  return kWords[static_cast<std::size_t>(state)];
+}
+
+const Roster* OpenRoster(const std::vector<Roster>& rosters) {
+  const auto found = std::ranges::find(rosters.rbegin(), rosters.rend(), RosterPhase::kOpen, &Roster::phase);
+  return found == rosters.rend() ? nullptr : &*found;
+}
+
+const Roster* LiveRoster(const std::vector<Roster>& rosters) {
+  if (const Roster* open = OpenRoster(rosters)) return open;
+  const auto found = std::ranges::find(rosters.rbegin(), rosters.rend(), RosterPhase::kSeeding, &Roster::phase);
+  return found == rosters.rend() ? nullptr : &*found;
+}
+
+const Seat* SeatOf(const Roster& roster, NodeId box) {
+  const auto found = std::ranges::find(roster.seats, box, &Seat::box);
+  return found == roster.seats.end() ? nullptr : &*found;
+}
+
+std::uint64_t RostersMark(const std::vector<Roster>& rosters) {
+  std::uint64_t mark = 0;
+  for (const Roster& roster : rosters)
+    mark = CombineHash(CombineHash(mark, roster.generation), static_cast<std::uint64_t>(roster.phase));
+  return mark | 1;
+}
+
+bool IsAtWork(const EngineFacts& facts) {
+  return !facts.need.empty() || !std::ranges::all_of(facts.rosters, IsOver);
+}
+
+const EngineBox* BoxOf(const EngineFacts& facts, NodeId id) {
+  const auto found = std::ranges::lower_bound(facts.boxes, id, {}, &EngineBox::id);
+  return found == facts.boxes.end() || found->id != id ? nullptr : &*found;
+}
+
+bool IsGreaterPart(const EngineFacts& facts) {
+  return static_cast<std::size_t>(std::ranges::count_if(facts.boxes, &EngineBox::present)) * 2 >
+         facts.boxes.size();
+}
+
+std::vector<const EngineBox*> UnconfirmedBoxes(const EngineFacts& facts, const Roster& ending) {
+  const std::uint64_t mark = RostersMark(facts.rosters);
+  std::vector<const EngineBox*> boxes;
+  for (const EngineBox& box : facts.boxes) {
+    if (!box.status || box.status->knows != mark || box.status->generation == ending.generation)
+      boxes.push_back(&box);
+  }
+  return boxes;
+}
+
+}  // namespace hs
