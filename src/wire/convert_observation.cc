@@ -296,6 +296,34 @@ static void UnpackRoles(const pb::NodeReport& in, std::vector<RoleHeld>& out, Ch
   NeedAscending(out, "role", check, [](const RoleHeld& held) { return held.role; });
 }
 
+static void PackEngine(const EngineStatus& in, pb::EngineStatus& out) {
+  out.set_engine(static_cast<std::uint32_t>(in.engine));
+  out.set_generation(in.generation);
+  out.set_state(static_cast<std::uint32_t>(in.state));
+  out.set_why(CleanText(in.why, kWordsMax));
+  out.set_seat(in.seat);
+  out.set_knows(in.knows);
+}
+
+// An engine or a state of a later release is left out: to the life cycle that box has not reported.
+static void UnpackEngines(const pb::NodeReport& in, std::vector<EngineStatus>& out, Check& check) {
+  constexpr std::size_t kEnginesMax = 16;
+  Check::Scope scope(check, "engines");
+  if (!check.TakeCount(in.engines_size(), kEnginesMax, "engines")) return;
+  for (const auto& engine : in.engines()) {
+    if (engine.engine() > static_cast<std::uint32_t>(Engine::kBus) ||
+        engine.state() > static_cast<std::uint32_t>(EngineState::kLost))
+      continue;
+    out.push_back({.engine = static_cast<Engine>(engine.engine()),
+                   .generation = engine.generation(),
+                   .state = static_cast<EngineState>(engine.state()),
+                   .seat = engine.seat(),
+                   .knows = engine.knows()});
+    check.TakeText(engine.why(), kWordsMax, out.back().why, "why");
+  }
+  NeedAscending(out, "engine", check, [](const EngineStatus& status) { return status.engine; });
+}
+
 void Pack(const NodeReport& in, pb::NodeReport& out) {
   for (const ReplicaStatus& replica : in.replicas) Pack(replica, *out.add_replicas());
   Pack(in.plan, *out.mutable_plan());
@@ -303,6 +331,7 @@ void Pack(const NodeReport& in, pb::NodeReport& out) {
   out.set_door_error(CleanText(in.door_error, kWordsMax));
   out.set_containment(CleanText(in.containment, kWordsMax));
   for (const Allotment& allotment : in.allotments) Pack(allotment, *out.add_allotments());
+  for (const EngineStatus& engine : in.engines) PackEngine(engine, *out.add_engines());
   for (const std::string& trouble : in.troubles) out.add_troubles(CleanText(trouble, kWordsMax));
   for (const RoleHeld& role : in.roles) Pack(role, *out.add_roles());
 }
@@ -317,6 +346,7 @@ void Unpack(const pb::NodeReport& in, NodeReport& out, Check& check) {
   check.TakeText(in.door_error(), kWordsMax, out.door_error, "door_error");
   check.TakeText(in.containment(), kWordsMax, out.containment, "containment");
   UnpackAllotments(in, out, check);
+  UnpackEngines(in, out.engines, check);
   if (!check.TakeCount(in.troubles_size(), kReplicasMax, "troubles")) return;
   for (const auto& words : in.troubles())
     check.TakeText(words, kWordsMax, out.troubles.emplace_back(), "troubles");

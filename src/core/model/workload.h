@@ -333,15 +333,15 @@ inline bool IsServing(const ReplicaStatus& status) {
 // Definitely not well. A replica just adopted by a restarted agent is neither healthy nor ailing.
 bool IsAiling(const ReplicaStatus& status);
 
-// web-3fa9c1: how people name a replica.
-std::string ReplicaName(const std::string& service, ReplicaId id);
-
-const char* ToString(ScaleTarget target);   // automatic, in-flight, cpu, metric, subject
 // A box that is cut off ends it, so that another one may take over.
 inline bool StopsInCut(const ServiceSpec& spec) {
   return spec.singleton == Singleton::kPause || spec.singleton == Singleton::kFence;
 }
 
+// web-3fa9c1: how people name a replica.
+std::string ReplicaName(const std::string& service, ReplicaId id);
+
+const char* ToString(ScaleTarget target);   // automatic, in-flight, cpu, metric, subject
 const char* ToString(Singleton singleton);  // none, run-both, pause, fence
 const char* ToString(ReplicaState state);
 const char* ToString(Health health);
