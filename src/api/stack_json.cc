@@ -7,6 +7,7 @@
 #include <set>
 
 #include "api/json.h"
+#include "core/model/fenced.h"
 #include "core/model/fields.h"
 
 namespace hs {
@@ -39,7 +40,8 @@ json::object HealthToJson(const HealthCheck& health) {
           {"retries", health.retries}};
 }
 
-constexpr Singleton kSingletons[] = {Singleton::kNone, Singleton::kRunBoth, Singleton::kPause};
+constexpr Singleton kSingletons[] = {Singleton::kNone, Singleton::kRunBoth, Singleton::kPause,
+                                     Singleton::kFence};
 constexpr ScaleTarget kTargets[] = {ScaleTarget::kAutomatic, ScaleTarget::kInFlight, ScaleTarget::kCpu,
                                     ScaleTarget::kMetric};
 
@@ -341,7 +343,8 @@ void ReadSingleton(Reader& reader, ServiceSpec& spec) {
   reader.Read("singleton", word);
   const auto* const known = std::ranges::find(
       kSingletons, word, [](Singleton singleton) { return std::string(ToString(singleton)); });
-  if (known == std::end(kSingletons)) return reader.Wrong("singleton", "must be none, run-both or pause");
+  if (known == std::end(kSingletons))
+    return reader.Wrong("singleton", "must be none, run-both, pause or fence");
   spec.singleton = *known;
   if (spec.singleton != Singleton::kNone && (spec.replicas != 1 || spec.scale))
     reader.Wrong("singleton", "needs exactly one replica and no scale");
@@ -388,6 +391,7 @@ void ReadService(const json::value& value, const std::string& path, std::string&
     item.ReadNumber("memory_bytes", spec.reserve.memory_bytes, 0, std::numeric_limits<std::int64_t>::max());
   }
   reader.ReadLater(spec);  // the last: all other keys are known by now
+  if (const std::string why = WhyNotFenced(spec); !why.empty()) reader.Wrong("singleton", why);
 }
 
 }  // namespace

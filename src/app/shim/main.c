@@ -44,6 +44,8 @@
 // HOMEOSTAT_STOP is "SIGNAL:MILLISECONDS". When process 1 sends the shim SIGTERM, as `systemctl kill` does, the replica gets
 // that signal, and SIGKILL after that time. The groups of containers are outside the unit, where systemd does not reach them.
 //
+// HOMEOSTAT_FENCE is a file that says until when the replica may run (fence.h).
+//
 // "-" stands for no user change and for no cgroup. The replica's environment is the shim's own, without
 // HOMEOSTAT_FILES, the soft limit of open files that it gets, since the agent has raised its own, and
 // HOMEOSTAT_ULIMITS, limits that the service asks for: "ulimit nofile=7:1024:2048,", one after the other:
@@ -91,6 +93,7 @@
 
 #include "binds.h"
 #include "check.h"
+#include "fence.h"
 #include "mounts.h"
 
 enum {
@@ -930,6 +933,8 @@ int main(int argc, char** argv) {
   sigaddset(&child_signal, SIGTERM);
   sigaddset(&child_signal, SIGALRM);
   const char* stop = Take("HOMEOSTAT_STOP");
+  const char* fenced = Take("HOMEOSTAT_FENCE");
+  const int fence = fenced != NULL ? open(fenced, O_RDONLY | O_CLOEXEC) : -1;
   const int signals = signalfd(-1, &child_signal, SFD_CLOEXEC | SFD_NONBLOCK);
   if (signals < 0) StartFailed("signalfd", errno);
   struct Launch launch = {.work_dir = argv[2],
@@ -971,6 +976,7 @@ int main(int argc, char** argv) {
     launch.work_dir = ".";
     if (getenv("HOMEOSTAT_STDIN") != NULL && pipe2(in, O_CLOEXEC) == 0) launch.in = in[0];
   }
+  if (fenced != NULL && !FenceHolds(fence)) NotStarted("its lease in etcd ran out before it could start");
   pid_t child = Spawn(&launch);
   if (child < 0) StartFailed("fork", errno);
   if (attached) return HoldAttached(child, signals);  // a child that failed has said why
@@ -984,17 +990,23 @@ int main(int argc, char** argv) {
   streams[0] = (struct Stream){.fd = out[0], .letter = 'o'};
   streams[1] = (struct Stream){.fd = err[0], .letter = 'e'};
   if (overlay != NULL) child = AwaitContainer(child, &streams[1]);
+  const pid_t whom = overlay != NULL ? child : -child;
+  if (fenced != NULL && !WatchFence(fence, child, whom)) kill(child, SIGKILL);
   WritePid(child);
   struct Text number = {.size = 0};
   AddNumber(&number, (unsigned long long)child, 1);
   Tell("pid ", number.bytes);
 
-  const int status = Hold(child, signals, overlay != NULL ? child : -child, stop);
+  const int status = Hold(child, signals, whom, stop);
   KillLeftovers();
   UnmountVolumes();
   for (int i = 0; i < 2; ++i) {
     while (Drain(&streams[i])) continue;
     if (streams[i].fd >= 0) CloseStream(&streams[i]);
+  }
+  if (fenced != NULL && !FenceHolds(fence)) {
+    static const char kWords[] = "[homeostat: ended, since its lease in etcd was not renewed]";
+    LogLine('e', kWords, sizeof kWords - 1);
   }
   struct Text words = {.size = 0};
   Add(&words, WIFSIGNALED(status) ? "signal " : "code ");

@@ -67,6 +67,20 @@ void FenceLease::Answered(Time now, const std::optional<FenceKey>& key) {
   }
 }
 
+std::optional<Decision> FenceLease::TakeNews(Time now, const std::string& service, const EngineFacts& facts) {
+  const bool held = until_ && now < *until_;
+  if (std::exchange(told_held_, held) == held) return std::nullopt;
+  const EngineBox* box = BoxOf(facts, self_);
+  const std::string name = box != nullptr ? box->name : "box " + self_.Short();
+  if (held)
+    return Decision{"fence.taken", service, name + " holds its lease in etcd, and no other box runs it"};
+  if (frees_ > 0)
+    return Decision{"fence.freed", service, name + " runs it no more, and gives its lease back"};
+  return Decision{"fence.lapsed", service,
+                  name + " could not renew its lease in etcd for " + std::to_string(kFenceHold / 1s) +
+                      " s, so its replica there is killed"};
+}
+
 FenceHold FenceLease::HoldOf(Time now, std::string service, const EngineFacts& facts) const {
   if (until_ && now + kFenceStartRoom <= *until_) return {std::move(service), true, ""};
   const std::string wait = std::to_string(kFenceWait / 1s) + " s";

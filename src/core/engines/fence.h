@@ -51,6 +51,8 @@ class FenceLease {
   std::optional<Time> until() const { return until_; }
   // `facts` are etcd's.
   FenceHold HoldOf(Time now, std::string service, const EngineFacts& facts) const;
+  // That the lease was taken, ran out or was freed, once each time.
+  std::optional<Decision> TakeNews(Time now, const std::string& service, const EngineFacts& facts);
   // It is not wanted, and has nothing to free.
   bool IsDone() const { return done_; }
 
@@ -70,6 +72,7 @@ class FenceLease {
   int frees_ = 0;         // tries since it was last wanted
   bool answers_ = false;  // etcd, at the last call
   bool done_ = false;
+  bool told_held_ = false;
 };
 
 }  // namespace hs

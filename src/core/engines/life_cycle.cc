@@ -9,7 +9,7 @@
 namespace hs {
 namespace {
 
-constexpr Duration kReportsWait = 2s;  // for boxes to say whether they can run a member
+constexpr Duration kReportsWait = 2s;   // for boxes to say whether they can run a member
 constexpr Duration kFounderWait = 10s;  // for the last founder, once a majority serves
 constexpr Duration kCloseWait = 10s;    // for a listing, before an unneeded engine is ended without one
 
@@ -48,7 +48,8 @@ void LifeCycle::Round::Watch() {
   if (live_ == nullptr) return;
 
   // While no member serves, nothing tells a bad one from the others.
-  const bool any_serves = std::ranges::any_of(live_->seats, [this](const Seat& seat) { return Serves(seat); });
+  const bool any_serves =
+      std::ranges::any_of(live_->seats, [this](const Seat& seat) { return Serves(seat); });
   std::map<std::uint32_t, Time> ailing;
   for (const Seat& seat : live_->seats) {
     const EngineBox* box = BoxOf(facts_, seat.box);
@@ -89,7 +90,8 @@ bool LifeCycle::Round::TidyRosters() {
   const Roster* open = OpenRoster(facts_.rosters);
   for (const Roster& roster : facts_.rosters) {
     if (IsOver(roster)) {
-      if (open != nullptr && roster.generation < open->generation) actions_.forget.push_back(roster.generation);
+      if (open != nullptr && roster.generation < open->generation)
+        actions_.forget.push_back(roster.generation);
     } else if (roster.phase == RosterPhase::kEnding) {
       if (UnconfirmedBoxes(facts_, roster).size() <= 1)
         Enter(roster, RosterPhase::kOver, "too few boxes can still have a member for it to decide anything");
@@ -137,8 +139,9 @@ void LifeCycle::Round::Open() {
       const EngineStatus* status = StatusOf(seat);
       if (status == nullptr || status->state == EngineState::kUnable) cycle_.failed_at_[seat.box] = now_.mono;
     }
-    return Enter(*live_, RosterPhase::kEnding,
-                 "its members did not come to serve within " + std::to_string(rules_.replace_after / 1s) + " s");
+    return Enter(
+        *live_, RosterPhase::kEnding,
+        "its members did not come to serve within " + std::to_string(rules_.replace_after / 1s) + " s");
   }
   if (serving < live_->seats.size() && !HasWaited(kFounderWait)) return;
   if (rules_.exclusive) {
@@ -164,8 +167,8 @@ bool LifeCycle::Round::EndUnneeded() {
   if (!facts_.need.empty() || now_.mono < cycle_.unneeded_since_ + rules_.linger) return false;
   if (listed_ != nullptr) {
     actions_.change = EngineChange{EngineChange::Kind::kClose, live_->generation, {}};
-  } else if (!rules_.exclusive || (IsGreaterPart(facts_) &&
-                                   now_.mono >= cycle_.unneeded_since_ + rules_.linger + kCloseWait)) {
+  } else if (!rules_.exclusive ||
+             (IsGreaterPart(facts_) && now_.mono >= cycle_.unneeded_since_ + rules_.linger + kCloseWait)) {
     Enter(*live_, RosterPhase::kEnding, "nothing needs it any more");
   }
   return true;
@@ -204,7 +207,8 @@ const Roster* OpenRoster(const std::vector<Roster>& rosters) {
 
 const Roster* LiveRoster(const std::vector<Roster>& rosters) {
   if (const Roster* open = OpenRoster(rosters)) return open;
-  const auto found = std::ranges::find(rosters.rbegin(), rosters.rend(), RosterPhase::kSeeding, &Roster::phase);
+  const auto found =
+      std::ranges::find(rosters.rbegin(), rosters.rend(), RosterPhase::kSeeding, &Roster::phase);
   return found == rosters.rend() ? nullptr : &*found;
 }
 

@@ -43,14 +43,19 @@ struct EngineBox {
   std::string name;
   std::string zone;
   bool present = false;
-  bool leaving = false;                // drained: it gives its seat to another box, if there is one
-  bool unfit = false;                  // it gets no new seat: it shuts down, or its disk takes no writes
-  std::optional<EngineStatus> status;  // of a present box; nothing: it has not reported, or is in another region
+  bool leaving = false;  // drained: it gives its seat to another box, if there is one
+  bool unfit = false;    // it gets no new seat: it shuts down, or its disk takes no writes
+  std::optional<EngineStatus>
+      status;  // of a present box; nothing: it has not reported, or is in another region
 };
 
 // What an exclusive engine says of itself, through its majority.
 struct EngineListing {
-  enum class Gate : std::uint8_t { kNew, kOpen, kClosed };  // clients are served while it is open; it opens once
+  enum class Gate : std::uint8_t {
+    kNew,
+    kOpen,
+    kClosed
+  };  // clients are served while it is open; it opens once
   std::uint64_t generation = 0;
   Gate gate = Gate::kNew;
   std::vector<Seat> seats;  // sorted
@@ -98,7 +103,7 @@ class LifeCycle {
   std::uint64_t watched_ = 0;  // the generation of the live roster
   Time live_since_{};
   std::map<std::uint32_t, Time> ailing_since_;  // its seats that do not serve
-  Time waiting_since_ = kNever;  // for the reports of boxes before a seeding, or for the last founder
+  Time waiting_since_ = kNever;    // for the reports of boxes before a seeding, or for the last founder
   std::uint64_t others_mark_ = 0;  // of all other rosters
   Time others_since_{};
   std::map<NodeId, Time> failed_at_;  // boxes whose member was removed because it did not serve

@@ -144,14 +144,16 @@ void LifeCycle::Round::ChangeSeats() {
   const std::vector<Seat>& seats = live_->seats;
   if (seats.empty()) return;
   if (const auto joins = std::ranges::find(seats, false, &Seat::votes); joins != seats.end()) {
-    if (FaultOf(*joins) >= Fault::kOverdue) return Change(EngineChange::Kind::kRemove, *joins, WhyGoes(*joins));
+    if (FaultOf(*joins) >= Fault::kOverdue)
+      return Change(EngineChange::Kind::kRemove, *joins, WhyGoes(*joins));
     // A member without a vote answers no client of an exclusive engine, which itself refuses the vote to one that lags.
     const EngineStatus* status = StatusOf(*joins);
     if (Serves(*joins) || (rules_.exclusive && status != nullptr && status->state == EngineState::kStarting))
       Change(EngineChange::Kind::kPromote, *joins, "");
     return;
   }
-  const Seat& worst = *std::ranges::max_element(seats, {}, [this](const Seat& seat) { return FaultOf(seat); });
+  const Seat& worst =
+      *std::ranges::max_element(seats, {}, [this](const Seat& seat) { return FaultOf(seat); });
   if (seats.size() > rules_.members) {
     if (FaultOf(worst) >= Fault::kOverdue || OthersServe(worst))
       Change(EngineChange::Kind::kRemove, worst, WhyGoes(worst));

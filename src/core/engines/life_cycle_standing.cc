@@ -12,7 +12,8 @@ std::string FewOf(const std::vector<std::string>& words, const char* between = "
   std::string text;
   for (std::size_t i = 0; i < std::min(words.size(), kBoxesNamedMax); ++i)
     text += (i == 0 ? "" : between) + words[i];
-  if (words.size() > kBoxesNamedMax) text += " and " + std::to_string(words.size() - kBoxesNamedMax) + " more";
+  if (words.size() > kBoxesNamedMax)
+    text += " and " + std::to_string(words.size() - kBoxesNamedMax) + " more";
   return text;
 }
 
@@ -47,7 +48,8 @@ EngineStanding::Place PlaceOfSeat(const EngineFacts& facts, const Roster& roster
     place.why = "the box is away";
   } else if (!box->status && facts.partial) {
     place.why = "the box is in another region";
-  } else if (!box->status || box->status->generation != roster.generation || box->status->seat != seat.number) {
+  } else if (!box->status || box->status->generation != roster.generation ||
+             box->status->seat != seat.number) {
     place.why = "its member has not started yet";
   } else {
     place.serves = box->status->state == EngineState::kServing;
@@ -75,7 +77,8 @@ std::string WhyNoneIsOpen(const EngineRules& rules, const EngineFacts& facts) {
   const std::vector<std::string> unable = UnableBoxes(facts);
   const std::string causes = unable.empty() ? "" : "; " + FewOf(unable, "; ");
   const std::size_t able = facts.boxes.size() - away.size() - unable.size();
-  if (LiveRoster(facts.rosters) != nullptr || able >= rules.members_min) return name + " is starting" + causes;
+  if (LiveRoster(facts.rosters) != nullptr || able >= rules.members_min)
+    return name + " is starting" + causes;
   const std::string count = name + " needs " + std::to_string(rules.members_min) +
                             (rules.members_min == 1 ? " box" : " boxes") + ", and " + std::to_string(able) +
                             " can run it";
@@ -88,8 +91,8 @@ std::string WhyNoneIsOpen(const EngineRules& rules, const EngineFacts& facts) {
 EngineStanding StandingOf(const EngineRules& rules, const EngineFacts& facts) {
   EngineStanding standing;
   standing.needed = !facts.need.empty();
-  standing.absent =
-      std::ranges::all_of(facts.rosters, [](const Roster& roster) { return roster.phase == RosterPhase::kOver; });
+  standing.absent = std::ranges::all_of(
+      facts.rosters, [](const Roster& roster) { return roster.phase == RosterPhase::kOver; });
   if (const Roster* live = LiveRoster(facts.rosters)) {
     for (const Seat& seat : live->seats) standing.members.push_back(PlaceOfSeat(facts, *live, seat));
   }
@@ -113,8 +116,8 @@ EngineStanding StandingOf(const EngineRules& rules, const EngineFacts& facts) {
   const std::string name = ToString(rules.engine);
   if (!standing.serves) {
     if (!standing.needed) return standing;
-    standing.why = name + (rules.exclusive ? " has no majority (" : " does not serve (") + FewOf(faults, "; ") +
-                   ")" + (away.empty() ? "" : ": " + AwayRemedy(away));
+    standing.why = name + (rules.exclusive ? " has no majority (" : " does not serve (") +
+                   FewOf(faults, "; ") + ")" + (away.empty() ? "" : ": " + AwayRemedy(away));
   } else if (serving < rules.members && !facts.partial && (rules.exclusive || !faults.empty())) {
     if (faults.empty()) faults = UnableBoxes(facts);
     standing.warning = name + " serves with " + std::to_string(serving) + " of " +

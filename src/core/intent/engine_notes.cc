@@ -39,14 +39,26 @@ std::string RosterKey(Engine engine, std::uint64_t generation) {
 
 // "ENGINE GENERATION PHASE NUMBER_LAST RESTED", then " NUMBER BOX VOTES" for each seat.
 SecretDoc RosterNote(const Roster& roster) {
-  std::string text = std::to_string(static_cast<int>(roster.engine)) + " " + std::to_string(roster.generation) +
-                     " " + std::to_string(static_cast<int>(roster.phase)) + " " +
+  std::string text = std::to_string(static_cast<int>(roster.engine)) + " " +
+                     std::to_string(roster.generation) + " " +
+                     std::to_string(static_cast<int>(roster.phase)) + " " +
                      std::to_string(roster.number_last) + (roster.rested ? " 1" : " 0");
   for (const Seat& seat : roster.seats)
     text += " " + std::to_string(seat.number) + " " + seat.box.Hex() + (seat.votes ? " 1" : " 0");
   SecretDoc note{RosterNames(roster.engine) + std::to_string(roster.generation), std::move(text), {}};
   note.mark.bytes.fill(1);  // a document with a mark is not sealed when it is written
   return note;
+}
+
+std::vector<std::pair<std::string, DocumentBody>> RosterWrites(Engine engine,
+                                                               const std::vector<Roster>& rosters,
+                                                               const std::vector<std::uint64_t>& forget) {
+  std::vector<std::pair<std::string, DocumentBody>> documents;
+  for (const Roster& roster : rosters)
+    documents.emplace_back(RosterKey(engine, roster.generation), RosterNote(roster));
+  for (const std::uint64_t generation : forget)
+    documents.emplace_back(RosterKey(engine, generation), std::monostate{});
+  return documents;
 }
 
 std::optional<Roster> ReadRoster(const Document& document) {
@@ -68,7 +80,8 @@ std::optional<Roster> ReadRoster(const Document& document) {
     if (!box || !TakeRosterNumber(text, 1, seat.votes)) return std::nullopt;
     seat.box = *box;
   }
-  if (roster.generation == 0 || document.key != RosterKey(roster.engine, roster.generation)) return std::nullopt;
+  if (roster.generation == 0 || document.key != RosterKey(roster.engine, roster.generation))
+    return std::nullopt;
   return roster;
 }
 

@@ -42,9 +42,7 @@ ReplicaId ServingAmong(const std::vector<ReplicaStatus>& replicas, const std::st
 
 }  // namespace
 
-bool NeedsLease(const ServiceSpec& spec) {
-  return StopsInCut(spec) && !spec.copies.empty();
-}
+bool NeedsLease(const ServiceSpec& spec) { return StopsInCut(spec) && !spec.copies.empty(); }
 
 BackupOutputs BoxBackups::Step(Now now, const Node& node, const BackupHost& host, const Input& input) {
   now.wall_ms = node.MedianWall(now);

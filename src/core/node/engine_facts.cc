@@ -16,7 +16,7 @@ namespace {
 struct EngineSources {
   std::function<const Document*(const std::string& key)> find;
   std::function<const RecordBody*(NodeId)> report;
-  std::function<bool(NodeId)> counts;  // a box that is no member as far as this node knows
+  std::function<bool(NodeId)> counts;      // a box that is no member as far as this node knows
   std::vector<const Document*> documents;  // at least those of nodes, rosters and mirrors
   std::vector<const Member*> members;
 };
@@ -128,7 +128,9 @@ EngineFacts Node::Impl::FactsOf(Engine engine) const {
     const auto found = reports.find(id);
     return found == reports.end() ? nullptr : found->second.get();
   };
-  sources.counts = [this](NodeId id) { return !membership_.members().contains(id) && steady_view_.Counts(id); };
+  sources.counts = [this](NodeId id) {
+    return !membership_.members().contains(id) && steady_view_.Counts(id);
+  };
   for (const auto& [id, member] : membership_.members()) sources.members.push_back(&member);
   GatherEngineFacts(engine, sources, facts);
   return facts;

@@ -32,7 +32,8 @@ std::string Node::Impl::WhyFenced(const StartReplica& start) const {
   if (!hold->allows_start) return hold->why;
   const auto is_rival = [&](const ReplicaStatus& other) {
     if (other.id == start.id || other.service != start.spec->name) return false;
-    const bool may_be_asked = other.state == ReplicaState::kPreparing || other.state == ReplicaState::kStopping;
+    const bool may_be_asked =
+        other.state == ReplicaState::kPreparing || other.state == ReplicaState::kStopping;
     return other.pid != 0 || (may_be_asked && !held_back_.contains(other.id));
   };
   return std::ranges::any_of(supervisor_.statuses(), is_rival)

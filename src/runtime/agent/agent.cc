@@ -63,6 +63,7 @@ Endpoint TlsDoorOf(const Endpoint& door) {
 
 Agent::~Agent() {
   // What calls back into us goes first.
+  engines_.reset();
   data_.reset();
   http_.reset();
   links_.reset();
@@ -258,6 +259,7 @@ Result<void> Agent::StartNode(Entry entry, StoreContent content) {
   node_ = std::make_unique<Node>(options_.tunables, std::move(boot), ReadClocks());
   StartSites();
   StartNotify();
+  StartEngines();
   return {};
 }
 
@@ -468,6 +470,7 @@ void Agent::Feed(Input input) {
   feeding_ = false;
   ArmTimer();
   ArmAddresses();
+  ArmEngines();
 }
 
 void Agent::ArmTimer() {

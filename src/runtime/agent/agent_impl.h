@@ -280,6 +280,7 @@ class Agent : public ApiBackend {
   std::shared_ptr<EngineHost> engines_;
   boost::asio::steady_timer engines_timer_{loop_};
   Time engines_at_ = kNever;
+  std::uint64_t engines_digest_ = 0;  // of the documents at the last look
   std::unique_ptr<NotifyDesk> notify_;
   std::unique_ptr<PasteDesk> pasted_;
   std::unique_ptr<SiteKeeper> sites_;

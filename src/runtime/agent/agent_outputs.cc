@@ -159,6 +159,7 @@ void Agent::Do(Gone& output) {
                                              "(or empty this one) and --join TOKEN");
   }
   boost::asio::post(loop_, [this] {
+    CloseEngines();
     guard_->Remove();
     door_->Shutdown([this] {
       names_->Shutdown([this] {

@@ -18,6 +18,7 @@
 
 #include "core/model/mounts.h"
 #include "runtime/container/network_mounts.h"
+#include "runtime/engines/fence_file.h"
 #include "runtime/os/fd.h"
 #include "runtime/os/spawn.h"
 #include "runtime/process/cgroup.h"
@@ -387,6 +388,10 @@ class ProcessHost::Impl : public std::enable_shared_from_this<Impl> {
     request->environment.insert(request->environment.begin(),
                                 fmt::format("HOMEOSTAT_STOP={}:{}", stop_signal != 0 ? stop_signal : SIGTERM,
                                             ToMs(entry->spec.stop_grace)));
+    if (entry->spec.singleton == Singleton::kFence) {
+      const auto file = FenceFile(std::filesystem::absolute(options_.data_dir), entry->spec.name);
+      request->environment.insert(request->environment.begin(), "HOMEOSTAT_FENCE=" + file.string());
+    }
     Result<ShimStart> shim = StartShim(*std::move(request), std::move(prepared.lock));
     if (!shim) return NotStarted(id, *entry, shim.error().message);
     entry->pids = {{}, {shim->pid, StartTimeOf(shim->pid)}};

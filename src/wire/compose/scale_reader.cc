@@ -5,6 +5,7 @@
 #include <charconv>
 #include <cmath>
 
+#include "core/model/fenced.h"
 #include "wire/names.h"
 
 namespace hs::compose {
@@ -140,21 +141,15 @@ Singleton ReadSingleton(Reader& reader, const Spot& spot) {
   if (!text) return Singleton::kNone;
   if (*text == "run-both") return Singleton::kRunBoth;
   if (*text == "pause") return Singleton::kPause;
-  if (*text == "fence") {
-    reader.Problem(
-        spot,
-        "fence is not supported yet: at most one across a cut needs agreement, which comes with etcd "
-        "in a later release; pause stops it in the smaller part, but the two may overlap while the cut "
-        "is being noticed");
-  } else {
-    reader.Problem(spot, fmt::format("\"{}\" is not run-both or pause", *text));
-  }
+  if (*text == "fence") return Singleton::kFence;
+  reader.Problem(spot, fmt::format("\"{}\" is not run-both, pause or fence", *text));
   return Singleton::kNone;
 }
 
 void CheckSingleton(Reader& reader, const Spot& spot, const ServiceSpec& spec, bool replicas_given) {
   if (spec.singleton == Singleton::kNone) return;
   if (spec.scale) return reader.Problem(spot, "does not go with x-scale: a singleton is one replica");
+  if (const std::string why = WhyNotFenced(spec); !why.empty()) return reader.Problem(spot, why);
   if (replicas_given && spec.replicas != 1)
     reader.Problem(spot, fmt::format("is one replica, but deploy.replicas is {}", spec.replicas));
 }

@@ -15,7 +15,7 @@ inline constexpr std::int64_t kServiceReplicasMax = 100'000;
 // { metric: NAME, value: N, path: /metrics }. Nothing when there was a problem, which is noted.
 std::optional<ScaleSpec> ReadScale(Reader& reader, const Spot& spot);
 
-// run-both or pause; kNone when that is not what it says, which has been told then.
+// run-both, pause or fence; kNone when that is not what it says, which has been told then.
 Singleton ReadSingleton(Reader& reader, const Spot& spot);
 
 // Notes what does not go with it.

@@ -92,8 +92,11 @@ TEST(ComposeScale, SaysWhereAndWhatIsWrong) {
       {"x-priority: high", "services.a.x-priority"},
       {"x-move: sometimes", "must be never, or left out"},
       {"x-scale: {max: 2, strict: perhaps}", "services.a.x-scale.strict"},
-      {"x-singleton: fence", "comes with etcd in a later release"},
-      {"x-singleton: both", "is not run-both or pause"},
+      {"x-singleton: fence\nx-cron: '* * * * *'", "fence does not go with x-cron"},
+      {"x-singleton: fence\ndeploy: {mode: global}", "fence does not go with deploy.mode: global"},
+      {"x-singleton: fence\ndeploy: {update_config: {order: start-first}}",
+       "the old replica must stop first"},
+      {"x-singleton: both", "is not run-both, pause or fence"},
       {"x-singleton: pause\ndeploy: {replicas: 2}", "is one replica, but deploy.replicas is 2"},
       {"x-singleton: pause\nx-scale: {max: 2}", "does not go with x-scale"},
   };

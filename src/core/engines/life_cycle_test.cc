@@ -1,0 +1,315 @@
+#include "core/engines/life_cycle.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <algorithm>
+
+#include "core/engines/life_cycle_member.h"
+#include "core/engines/life_cycle_standing.h"
+
+namespace hs {
+namespace {
+
+using testing::HasSubstr;
+using ChangeKind = EngineChange::Kind;
+
+NodeId EngineNode(int number) {
+  NodeId id;
+  id.bytes[0] = static_cast<std::uint8_t>(number);
+  return id;
+}
+
+// Boxes b1, b2, ... that follow the rosters at once, and an engine that carries out every change.
+struct EngineScene {
+  explicit EngineScene(int boxes, EngineRules with = kEtcdRules) : rules(with), cycle(with) {
+    facts = {.need = "db needs it", .decides = true, .self = EngineNode(1)};
+    for (int i = 1; i <= boxes; ++i)
+      facts.boxes.push_back({.id = EngineNode(i), .name = "b" + std::to_string(i), .present = true});
+  }
+
+  EngineBox& Box(NodeId id) { return *std::ranges::find(facts.boxes, id, &EngineBox::id); }
+  const Roster& Newest() const { return facts.rosters.back(); }
+  NodeId Seated(std::size_t index) const { return Newest().seats.at(index).box; }
+  void Remove(NodeId id) {
+    std::erase_if(facts.boxes, [&](const EngineBox& box) { return box.id == id; });
+  }
+  EngineStanding Standing() const { return StandingOf(rules, facts); }
+
+  bool HasMajority() const {
+    const auto there = [&](const Seat& seat) {
+      const EngineBox* box = BoxOf(facts, seat.box);
+      return seat.votes && box != nullptr && box->present && held.contains(seat.box) &&
+             held.at(seat.box) == HeldSeat{listing.generation, seat.number};
+    };
+    return std::ranges::count_if(listing.seats, there) * 2 >
+           std::ranges::count_if(listing.seats, &Seat::votes);
+  }
+
+  void Follow(EngineBox& box) {
+    box.status.reset();
+    if (!box.present) return;
+    MemberDuty duty = DutyOf(box.id, facts.rosters, held[box.id]);
+    if (duty.kind == MemberDuty::Kind::kErase) duty = DutyOf(box.id, facts.rosters, held[box.id] = {});
+    EngineState state = !rules.exclusive || HasMajority() ? EngineState::kServing : EngineState::kStalled;
+    if (duty.kind == MemberDuty::Kind::kNone) state = EngineState::kIdle;
+    if (duty.kind == MemberDuty::Kind::kLost) state = EngineState::kLost;
+    if (state != EngineState::kLost) held[box.id] = duty.seat;
+    box.status = {rules.engine, duty.seat.generation, state,
+                  "",           duty.seat.number,     RostersMark(facts.rosters)};
+    if (edit) edit(box);
+  }
+
+  void CarryOut(const EngineChange& change) {
+    changes.push_back(change.kind);
+    const auto seat = std::ranges::find(listing.seats, change.seat.number, &Seat::number);
+    if (change.kind == ChangeKind::kOpen) listing.gate = EngineListing::Gate::kOpen;
+    if (change.kind == ChangeKind::kClose) listing.gate = EngineListing::Gate::kClosed;
+    if (change.kind == ChangeKind::kPromote) seat->votes = true;
+    if (change.kind == ChangeKind::kRemove) listing.seats.erase(seat);
+    if (change.kind == ChangeKind::kAdd) listing.seats.push_back(change.seat);
+  }
+
+  void Run(Duration span) {
+    for (const Time end = now + span; now < end; now += 500ms) {
+      for (EngineBox& box : facts.boxes) Follow(box);
+      const bool lists = rules.exclusive && OpenRoster(facts.rosters) != nullptr && HasMajority();
+      const auto actions = cycle.Step({now, 1000}, facts, lists ? std::optional(listing) : std::nullopt);
+      if (actions.change) CarryOut(*actions.change);
+      for (const Roster& roster : actions.write) {
+        if (roster.phase == RosterPhase::kSeeding) listing = {roster.generation, {}, roster.seats};
+        std::erase_if(facts.rosters, [&](const Roster& old) { return old.generation == roster.generation; });
+        facts.rosters.push_back(roster);
+      }
+      for (const std::uint64_t generation : actions.forget)
+        std::erase_if(facts.rosters, [&](const Roster& old) { return old.generation == generation; });
+      std::ranges::sort(facts.rosters, {}, &Roster::generation);
+      for (const Decision& decision : actions.decisions)
+        events += decision.kind + ": " + decision.cause + "\n";
+    }
+  }
+
+  EngineRules rules;
+  LifeCycle cycle;
+  EngineFacts facts;
+  EngineListing listing;
+  std::map<NodeId, HeldSeat> held;
+  std::function<void(EngineBox&)> edit;  // of its status
+  std::vector<ChangeKind> changes;
+  std::string events;
+  Time now = Time{} + 1h;
+};
+
+TEST(LifeCycle, ThreeMembersAreSeededInThreeZonesAndThenNothingHappens) {
+  EngineScene scene(7);
+  for (std::size_t i = 0; i < 7; ++i) scene.facts.boxes[i].zone = i < 5 ? "a" : i == 5 ? "b" : "c";
+  scene.Run(5min);
+  EXPECT_TRUE(scene.Standing().serves);
+  EXPECT_EQ(scene.Newest().seats.size(), 3U);
+  EXPECT_NE(SeatOf(scene.Newest(), EngineNode(6)), nullptr);
+  EXPECT_NE(SeatOf(scene.Newest(), EngineNode(7)), nullptr);
+  EXPECT_EQ(scene.changes, std::vector{ChangeKind::kOpen});
+  EXPECT_TRUE(scene.Newest().rested);
+}
+
+TEST(LifeCycle, NoEtcdIsSeededWithoutANeedThreeAbleBoxesAndTheGreaterPart) {
+  const struct {
+    int boxes;
+    std::function<void(EngineScene&)> change;
+    const char* why;
+  } rows[] = {
+      {3, [](EngineScene& s) { s.facts.need = ""; }, ""},
+      {2, [](EngineScene&) {}, "etcd needs 3 boxes, and 2 can run it: add boxes"},
+      {3,
+       [](EngineScene& s) {
+         s.edit = [](EngineBox& box) {
+           if (box.name == "b2") box.status = {.why = "install it"};
+         };
+       },
+       "2 can run it; b2: install it"},
+      {6,
+       [](EngineScene& s) {
+         for (const int i : {4, 5, 6}) s.Box(EngineNode(i)).present = false;
+       },
+       "more than half of the boxes: bring back b4, b5, b6"},
+  };
+  for (const auto& row : rows) {
+    EngineScene scene(row.boxes);
+    row.change(scene);
+    scene.Run(1min);
+    EXPECT_TRUE(scene.facts.rosters.empty()) << row.why;
+    EXPECT_THAT(scene.Standing().why, HasSubstr(row.why));
+  }
+}
+
+TEST(LifeCycle, AGenerationOpensOnlyWhenMoreThanHalfOfTheBoxesKnowNoOtherRosters) {
+  EngineScene scene(6);
+  scene.edit = [](EngineBox& box) { box.status->knows += box.id > EngineNode(3) ? 2 : 0; };
+  scene.Run(2min);
+  EXPECT_EQ(scene.Newest().phase, RosterPhase::kSeeding);
+  scene.edit = [](EngineBox& box) { box.status->knows += box.id > EngineNode(4) ? 2 : 0; };
+  scene.Run(1s);
+  EXPECT_EQ(scene.Newest().phase, RosterPhase::kOpen);
+}
+
+TEST(LifeCycle, ARivalThatIsSeededBesideAnOpenGenerationEnds) {
+  EngineScene scene(4);
+  scene.Run(10s);
+  const Roster open = scene.Newest();
+  scene.facts.rosters.push_back({.generation = open.generation + 1, .seats = open.seats, .number_last = 3});
+  scene.Run(10s);
+  EXPECT_EQ(scene.facts.rosters.front(), open);
+  EXPECT_EQ(scene.Newest().phase, RosterPhase::kOver);
+  EXPECT_TRUE(scene.Standing().serves);
+}
+
+TEST(LifeCycle, AMemberGoesOnlyAfterItsSuccessorVotes) {
+  const struct {
+    std::function<void(EngineScene&, NodeId)> change;
+    Duration not_before;
+    const char* cause;
+  } rows[] = {
+      {[](EngineScene& s, NodeId id) { s.Box(id).present = false; }, 55s, "has been away for 60 s"},
+      {[](EngineScene& s, NodeId id) { s.Box(id).leaving = true; }, 0s, "is drained"},
+      {[](EngineScene& s, NodeId id) { s.Remove(id); }, 0s, "has left or was removed"},
+      {[](EngineScene& s, NodeId id) { s.held[id] = {}; }, 0s, "has lost its data"},
+  };
+  for (const auto& row : rows) {
+    EngineScene scene(4);
+    scene.Run(10s);
+    scene.changes.clear();
+    const NodeId victim = scene.Seated(1);
+    row.change(scene, victim);
+    scene.Run(row.not_before);
+    EXPECT_TRUE(scene.changes.empty()) << row.cause;
+    scene.Run(5min);
+    EXPECT_EQ(scene.changes, (std::vector{ChangeKind::kAdd, ChangeKind::kPromote, ChangeKind::kRemove}));
+    EXPECT_EQ(SeatOf(scene.Newest(), victim), nullptr);
+    EXPECT_THAT(scene.events, HasSubstr(row.cause));
+    EXPECT_EQ(scene.Standing().warning, "");
+  }
+}
+
+TEST(LifeCycle, WithThreeBoxesALostMemberGetsANewSeatAndADrainedOrAbsentOneStays) {
+  EngineScene scene(3);
+  scene.Run(10s);
+  const NodeId box = scene.Seated(0);
+  scene.Box(box).leaving = true;
+  scene.Run(2min);
+  scene.Box(box).present = false;
+  scene.Run(2min);
+  EXPECT_EQ(scene.changes, std::vector{ChangeKind::kOpen});
+  EXPECT_THAT(scene.Standing().warning, HasSubstr("serves with 2 of 3 members"));
+  scene.Box(box).present = true;
+  scene.held[box] = {};
+  scene.Run(10s);
+  EXPECT_EQ(scene.held[box], (HeldSeat{scene.Newest().generation, 4}));
+  EXPECT_EQ(scene.Standing().warning, "");
+}
+
+TEST(LifeCycle, ABoxInANewZoneTakesASeatFromACrowdedOne) {
+  EngineScene scene(3);
+  scene.facts.boxes[0].zone = "a";
+  scene.Run(10s);
+  scene.facts.boxes.push_back({.id = EngineNode(4), .name = "b4", .zone = "c", .present = true});
+  scene.Run(1min);
+  EXPECT_EQ(scene.changes.size(), 4U);
+  EXPECT_NE(SeatOf(scene.Newest(), EngineNode(1)), nullptr);
+  EXPECT_NE(SeatOf(scene.Newest(), EngineNode(4)), nullptr);
+}
+
+TEST(LifeCycle, AMajorityThatIsAwayIsNotReplacedUntilAPersonRemovesIt) {
+  EngineScene scene(7);
+  scene.Run(10s);
+  const Roster first = scene.Newest();
+  for (const std::size_t i : {0U, 1U}) scene.Box(first.seats[i].box).present = false;
+  scene.Run(30min);
+  EXPECT_EQ(scene.facts.rosters, std::vector{first});
+  EXPECT_THAT(scene.Standing().why, HasSubstr("homeostat nodes rm " + scene.Box(first.seats[0].box).name));
+  scene.Remove(first.seats[0].box);
+  scene.Run(5min);
+  EXPECT_EQ(scene.facts.rosters, std::vector{first});
+  scene.Remove(first.seats[1].box);
+  scene.Run(10s);
+  EXPECT_EQ(scene.facts.rosters.size(), 1U);
+  EXPECT_GT(scene.Standing().generation, first.generation);
+  EXPECT_FALSE(scene.Newest().rested);
+}
+
+TEST(LifeCycle, AnEndingWaitsWhileTwoBoxesMayStillRunMembers) {
+  EngineScene scene(7);
+  scene.Run(10s);
+  const Roster first = scene.Newest();
+  std::vector<NodeId> away;
+  for (EngineBox& box : scene.facts.boxes) {
+    scene.held[box.id] = {};
+    if (SeatOf(first, box.id) != nullptr || away.size() == 2) continue;
+    box.present = false;  // this node's roster may be old, and these its successors
+    away.push_back(box.id);
+  }
+  scene.Run(5min);
+  EXPECT_EQ(scene.Newest().phase, RosterPhase::kEnding);
+  EXPECT_THAT(scene.Standing().why, HasSubstr("may still run on boxes that are away"));
+  scene.Box(away[0]).present = true;
+  scene.Run(10s);
+  EXPECT_GT(scene.Standing().generation, first.generation);
+}
+
+TEST(LifeCycle, AnUnneededEngineIsClosedAndErasedAndGrowsAgain) {
+  EngineScene scene(3);
+  scene.Run(10s);
+  const std::uint64_t first = scene.Newest().generation;
+  scene.facts.need = "";
+  scene.Run(9s);
+  EXPECT_TRUE(scene.Standing().serves);
+  scene.Run(1min);
+  EXPECT_EQ(scene.listing.gate, EngineListing::Gate::kClosed);
+  EXPECT_TRUE(scene.Standing().absent);
+  for (const auto& [box, held] : scene.held) EXPECT_EQ(held, HeldSeat{});
+  scene.facts.need = "again";
+  scene.Run(10s);
+  EXPECT_GT(scene.Standing().generation, first);
+  EXPECT_TRUE(scene.Newest().rested);
+}
+
+TEST(LifeCycle, AnEngineThatIsNotExclusiveGrowsWithTheBoxesAndRegrowsAtOnce) {
+  EngineScene scene(1, {.engine = Engine::kBus});
+  scene.Run(5s);
+  const std::uint64_t first = scene.Standing().generation;
+  EXPECT_NE(first, 0U);
+  for (const int i : {2, 3, 4}) scene.facts.boxes.push_back({.id = EngineNode(i), .present = true});
+  scene.Run(10s);
+  EXPECT_EQ(scene.Newest().seats.size(), 3U);
+  EXPECT_TRUE(std::ranges::all_of(scene.Newest().seats, &Seat::votes));
+  for (const Seat& seat : scene.Newest().seats) scene.Remove(seat.box);
+  scene.Run(5s);
+  EXPECT_GT(scene.Standing().generation, first);
+}
+
+TEST(LifeCycle, ABoxErasesItsMemberOnlyOnARosterThatSaysSo) {
+  const NodeId self = EngineNode(1);
+  const auto roster = [](std::uint64_t generation, RosterPhase phase, std::uint32_t last) {
+    return Roster{
+        .generation = generation, .phase = phase, .seats = {{1, EngineNode(2)}}, .number_last = last};
+  };
+  const struct {
+    std::vector<Roster> rosters;
+    bool erases;
+    const char* why;
+  } rows[] = {
+      {{}, false, "the documents are lost"},
+      {{roster(5, RosterPhase::kOpen, 3)}, false, "the roster is older than the seat"},
+      {{roster(6, RosterPhase::kSeeding, 3)}, false, "a rival that has not opened"},
+      {{roster(5, RosterPhase::kOpen, 4)}, true, "the seat was removed"},
+      {{roster(5, RosterPhase::kEnding, 3)}, true, "its generation ends"},
+      {{roster(6, RosterPhase::kOpen, 3)}, true, "a later one has opened"},
+  };
+  for (const auto& row : rows) {
+    EXPECT_EQ(DutyOf(self, row.rosters, {5, 4}).kind,
+              row.erases ? MemberDuty::Kind::kErase : MemberDuty::Kind::kRun)
+        << row.why;
+  }
+}
+
+}  // namespace
+}  // namespace hs

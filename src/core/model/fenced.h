@@ -1,0 +1,22 @@
+// What `x-singleton: fence` does not go with. Compose files and the API refuse the same.
+#pragma once
+
+#include <string>
+
+#include "core/model/workload.h"
+
+namespace hs {
+
+// Empty: the service has no fence, or may have one.
+inline std::string WhyNotFenced(const ServiceSpec& spec) {
+  if (spec.singleton != Singleton::kFence) return {};
+  if (spec.cron)
+    return "fence does not go with x-cron: a lease keeps runs apart, but would not keep one from running "
+           "twice; use pause";
+  if (spec.global) return "fence does not go with deploy.mode: global, which runs it on every box";
+  if (spec.update.order == UpdateOrder::kStartFirst || spec.rollback.order == UpdateOrder::kStartFirst)
+    return "fence does not go with order: start-first, since the old replica must stop first";
+  return {};
+}
+
+}  // namespace hs

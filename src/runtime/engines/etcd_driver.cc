@@ -1,0 +1,302 @@
+#include "runtime/engines/etcd_driver.h"
+
+#include <fmt/format.h>
+#include <sys/stat.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <cstdlib>
+#include <cstring>
+#include <filesystem>
+#include <fstream>
+#include <iterator>
+#include <utility>
+
+#include "runtime/agent/clock.h"
+#include "runtime/etcd/gateway.h"
+#include "runtime/os/fd.h"
+#include "runtime/os/spawn.h"
+#include "runtime/tunnel/files/tunnel_files.h"
+
+namespace hs {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr const char* kEtcdTunnels = "etcd.";
+constexpr Duration kEtcdStopGrace = 1s;
+constexpr Duration kEtcdStallAfter = 3s;  // longer than an election
+
+// A lost leader is replaced in 0.5 to 1 s. With pre-vote, a member that was slow or cut off does not depose the leader.
+// etcd's own check would refuse a learner while any member is away, which is when one is needed.
+// The keys are few and small, and each is rewritten every few seconds.
+constexpr const char* kEtcdFlags[] = {"--heartbeat-interval=100",
+                                      "--election-timeout=500",
+                                      "--pre-vote=true",
+                                      "--strict-reconfig-check=false",
+                                      "--auto-compaction-mode=revision",
+                                      "--auto-compaction-retention=1000",
+                                      "--quota-backend-bytes=268435456",
+                                      "--snapshot-count=5000",
+                                      "--max-snapshots=2",
+                                      "--max-wals=2",
+                                      "--logger=zap",
+                                      "--log-level=warn"};
+
+Result<std::string> FindEtcd() {
+  if (const char* given = std::getenv("HOMEOSTAT_ETCD"); given != nullptr && *given != '\0') {
+    if (*given == '/' && ::access(given, X_OK) == 0) return given;
+    return BadInput(fmt::format("HOMEOSTAT_ETCD is {}, which is not the absolute path of a program", given));
+  }
+  std::string program = FindProgram("etcd");
+  if (program.empty()) return BadInput("etcd is not installed: apt install etcd-server");
+  return program;
+}
+
+// Atomic and durable. A file with this text is left alone.
+Result<void> KeepEtcdFile(const fs::path& path, const std::string& text) {
+  std::ifstream before(path);
+  if (before && std::string(std::istreambuf_iterator<char>(before), {}) == text) return {};
+  const std::string draft = path.string() + ".new";
+  const Fd file(::open(draft.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
+  const Fd folder(::open(path.parent_path().c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (!file || ::write(file.get(), text.data(), text.size()) != static_cast<ssize_t>(text.size()) ||
+      ::fsync(file.get()) != 0 || ::rename(draft.c_str(), path.c_str()) != 0 || ::fsync(folder.get()) != 0)
+    return Fail(Reaction::kRetryLater,
+                fmt::format("{} cannot be written: {}", path.string(), std::strerror(errno)));
+  return {};
+}
+
+Result<void> MakeEtcdFolder(const std::string& path) {
+  if (::mkdir(path.c_str(), 0700) == 0 || errno == EEXIST) return {};
+  return Fail(Reaction::kRetryLater, fmt::format("{} cannot be made: {}", path, std::strerror(errno)));
+}
+
+std::string EtcdPeers(const std::vector<Seat>& seats) {
+  std::string peers;
+  for (const Seat& seat : seats)
+    peers += fmt::format("{}seat{}=unix://{}", peers.empty() ? "" : ",", seat.number, EtcdPeerSocket(seat));
+  return peers;
+}
+
+std::string OwnBoxName(const EngineFacts& facts) {
+  const EngineBox* box = BoxOf(facts, facts.self);
+  return box != nullptr ? box->name : facts.self.Short();
+}
+
+}  // namespace
+
+EtcdDriver::EtcdDriver(std::string data_directory)
+    : data_directory_(std::move(data_directory)),
+      folder_(etcd::FolderIn(data_directory_)),
+      process_(folder_) {}
+
+// A member that has lost its log has forgotten its votes, so the file `seat` alone does not count.
+// A log that cannot be looked at is not known to be lost.
+HeldSeat EtcdDriver::Held() {
+  HeldSeat held;
+  std::ifstream file(folder_ + "/data/seat");
+  if (!(file >> held.generation >> held.number)) return {};
+  std::error_code error;
+  return fs::exists(folder_ + "/data/member/wal", error) || error || process_.Pid() != 0 ? held : HeldSeat{};
+}
+
+Result<void> EtcdDriver::Erase() {
+  if (!process_.Stop(kEtcdStopGrace)) return Fail(Reaction::kRetryLater, "its former member does not end");
+  ran_ = false;
+  std::error_code error;
+  fs::remove(folder_ + "/data/seat", error);
+  if (!error) fs::remove_all(folder_ + "/data", error);
+  if (error)
+    return Fail(Reaction::kRetryLater,
+                fmt::format("{}/data cannot be removed: {}", folder_, error.message()));
+  return {};
+}
+
+void EtcdDriver::Leave() {
+  (void)SetTunnels(data_directory_, kEtcdTunnels, {}, {});
+  std::error_code ignored;
+  if (Erase()) fs::remove_all(folder_, ignored);
+}
+
+// The name of an offer has the generation, so a box with an old roster reaches no member of a new one.
+Result<void> EtcdDriver::KeepWays(const EngineFacts& facts, HeldSeat held) {
+  const Roster* live = LiveRoster(facts.rosters);
+  // The rosters here are older than the member, or lost.
+  if (held.generation != 0 && (live == nullptr || live->generation < held.generation)) return {};
+  if (auto made = MakeEtcdFolder(folder_); !made) return made;
+  std::vector<TunnelOffer> offers;
+  std::vector<TunnelReach> reaches;
+  std::vector<Seat> seats = live != nullptr ? live->seats : std::vector<Seat>{};
+  const bool is_member = live != nullptr && SeatOf(*live, facts.self) != nullptr;
+  for (const Seat& seat : seats) {
+    for (const bool peer : {false, true}) {
+      const std::string name =
+          fmt::format("{}{}.{}.{}", kEtcdTunnels, live->generation, seat.number, peer ? "peer" : "client");
+      const std::string socket = folder_ + "/" + (peer ? EtcdPeerSocket(seat) : EtcdClientSocket(seat));
+      if (seat.box == facts.self) {
+        offers.push_back({name, socket, {}});
+      } else if (is_member || !peer) {
+        reaches.push_back({name, socket, seat.box, name});
+      }
+    }
+  }
+  if (auto set = SetTunnels(data_directory_, kEtcdTunnels, offers, reaches); !set) return set;
+  const std::string members = folder_ + "/" + etcd::kMembersFile;
+  if (live != nullptr && live->phase == RosterPhase::kOpen)
+    return KeepEtcdFile(members, etcd::MembersText({live->generation, EtcdClientSockets(*live, facts.self)}));
+  ::unlink(members.c_str());
+  return {};
+}
+
+Result<void> EtcdDriver::Start(const EngineFacts& facts, const MemberDuty& duty, const std::string& program) {
+  const Seat own{duty.seat.number, facts.self};
+  std::vector<Seat> peers = {own};  // etcd reads them from its data, if it has any
+  if (duty.kind == MemberDuty::Kind::kFound) peers = LiveRoster(facts.rosters)->seats;
+  if (duty.kind == MemberDuty::Kind::kJoin) {
+    const auto list = ListEtcd(folder_, *LiveRoster(facts.rosters), facts.self);
+    if (!list) return std::unexpected(list.error());
+    peers = list->listing.seats;
+    if (std::ranges::count(peers, Seat{own.number, own.box, false}) == 0)
+      return Fail(Reaction::kRetryLater, "etcd does not list it as a member that catches up");
+  }
+  if (duty.kind != MemberDuty::Kind::kRun) {
+    auto made = Erase();
+    if (made) made = MakeEtcdFolder(folder_ + "/data");
+    if (made)
+      made = KeepEtcdFile(folder_ + "/data/seat", fmt::format("{} {}\n", duty.seat.generation, own.number));
+    if (!made) return made;
+  }
+  std::vector<std::string> argv = {
+      program,
+      "--data-dir=" + folder_ + "/data",
+      fmt::format("--name=seat{}", own.number),
+      "--listen-peer-urls=unix://" + EtcdPeerSocket(own),
+      "--initial-advertise-peer-urls=unix://" + EtcdPeerSocket(own),
+      "--listen-client-urls=unix://" + EtcdClientSocket(own),
+      "--advertise-client-urls=unix://" + EtcdClientSocket(own),
+      "--initial-cluster=" + EtcdPeers(peers),
+      fmt::format("--initial-cluster-token={}", duty.seat.generation),
+      fmt::format("--initial-cluster-state={}", duty.kind == MemberDuty::Kind::kFound ? "new" : "existing")};
+  argv.insert(argv.end(), std::begin(kEtcdFlags), std::end(kEtcdFlags));
+  // etcd 3.4 starts on arm64 only with the second one.
+  std::vector<std::string> environment = {"GOMAXPROCS=2"};
+#if defined(__aarch64__)
+  environment.emplace_back("ETCD_UNSUPPORTED_ARCH=arm64");
+#endif
+  return process_.Start(argv, std::move(environment));
+}
+
+void EtcdDriver::Probe(const Seat& seat, EngineStatus& status) {
+  const auto gate = ReadEtcdGate(folder_, EtcdClientSocket(seat), status.generation);
+  const Time now = ReadClocks().mono;
+  if (gate) {
+    served_at_ = now;
+    failure_.clear();
+    restarts_.Reset();
+  }
+  if (served_at_ == Time{}) {
+    status.state = EngineState::kStarting;
+    status.why = failure_.empty() ? "its member starts, or waits for the others" : failure_;
+  } else if (now < served_at_ + kEtcdStallAfter) {
+    status.state = EngineState::kServing;
+  } else {
+    status.state = EngineState::kStalled;
+    status.why = "its member reaches no majority";
+  }
+}
+
+EngineStatus EtcdDriver::Keep(const EngineFacts& facts, const MemberDuty& duty,
+                              std::vector<Decision>& decisions) {
+  EngineStatus status{.generation = duty.seat.generation, .seat = duty.seat.number};
+  const auto say = [&](EngineState state, std::string why) {
+    status.state = state;
+    status.why = std::move(why);
+    return status;
+  };
+  const Result<std::string> program = FindEtcd();
+  const bool runs = process_.Pid() != 0;
+  if (duty.kind == MemberDuty::Kind::kNone || duty.kind == MemberDuty::Kind::kLost) {
+    if (runs && !process_.Stop(kEtcdStopGrace))
+      return say(EngineState::kUnable, "its former member does not end");
+    ran_ = false;
+    failure_.clear();
+    restarts_.Reset();
+    if (duty.kind == MemberDuty::Kind::kLost)
+      return say(EngineState::kLost, "the data of its member is gone");
+    return program ? say(EngineState::kIdle, "") : say(EngineState::kUnable, program.error().message);
+  }
+  if (runs && duty.kind == MemberDuty::Kind::kRun) {
+    ran_ = true;
+    Probe({duty.seat.number, facts.self}, status);
+    return status;
+  }
+  const Time now = ReadClocks().mono;
+  if (std::exchange(ran_, false)) {
+    const std::string words = process_.LastWords();
+    if (failure_.empty())
+      decisions.push_back(
+          {"engine.exited", "etcd",
+           fmt::format("the member on {} has ended; its last line: {}", OwnBoxName(facts), words)});
+    failure_ = "its member has ended; its last line: " + words;
+    next_start_ = now + restarts_.Next();
+  }
+  if (!program) return say(EngineState::kUnable, program.error().message);
+  if (now < next_start_) return say(EngineState::kUnable, failure_);
+  if (const auto started = Start(facts, duty, *program); !started)
+    return say(EngineState::kUnable, "its member does not start: " + started.error().message);
+  ran_ = true;
+  served_at_ = Time{};
+  return say(EngineState::kStarting,
+             failure_.empty() ? "its member starts, or waits for the others" : failure_);
+}
+
+void EtcdDriver::Govern(const EngineFacts& facts, const std::optional<EngineChange>& change, Seen& seen) {
+  const Roster* open = OpenRoster(facts.rosters);
+  const std::optional<EtcdList> before = std::exchange(list_, std::nullopt);
+  if (!facts.decides || open == nullptr) return;
+  std::string refusal;
+  if (change && before && before->listing.generation == change->generation &&
+      change->generation == open->generation) {
+    const auto changed = ChangeEtcd(folder_, *before, *change);
+    // etcd refuses a vote until the member has caught up.
+    if (!changed && change->kind != EngineChange::Kind::kPromote)
+      refusal = "a change of its members is tried again: " + changed.error().message;
+  }
+  if (auto list = ListEtcd(folder_, *open, facts.self)) {
+    list_ = *std::move(list);
+    seen.listed = list_->listing;
+  } else if (list.error().reaction == Reaction::kFixInput) {
+    refusal = list.error().message;
+  }
+  if (std::exchange(refusal_, refusal) != refusal && !refusal.empty())
+    seen.decisions.push_back({"engine.refused", "etcd", refusal});
+}
+
+EngineDriver::Seen EtcdDriver::Follow(const EngineFacts& facts, const std::optional<EngineChange>& change) {
+  Seen seen;
+  HeldSeat held = Held();
+  MemberDuty duty = DutyOf(facts.self, facts.rosters, held);
+  Result<void> ready;
+  if (duty.kind == MemberDuty::Kind::kErase && (ready = Erase())) {
+    seen.decisions.push_back(
+        {"engine.erased", "etcd",
+         OwnBoxName(facts) + " has no seat any more: its member has stopped, and its data is erased"});
+    duty = DutyOf(facts.self, facts.rosters, held = {});
+  }
+  if (ready && held.generation == 0 && !IsAtWork(facts)) {
+    Leave();
+    return seen;
+  }
+  if (ready) ready = KeepWays(facts, held);
+  if (ready || duty.kind == MemberDuty::Kind::kRun) {
+    seen.status = Keep(facts, duty, seen.decisions);
+  } else {
+    seen.status = {
+        .generation = duty.seat.generation, .why = ready.error().message, .seat = duty.seat.number};
+  }
+  Govern(facts, change, seen);
+  return seen;
+}
+
+}  // namespace hs

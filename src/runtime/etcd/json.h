@@ -1,0 +1,34 @@
+// As much of JSON and base64 as etcd's gateway needs. The client links no JSON library, since small programs use it.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace hs::etcd {
+
+// The scalars of a document by their path, such as "responses.0.response_range.count". Strings are without their quotes.
+class FlatJson {
+ public:
+  // Nothing: it is not one whole JSON object.
+  static std::optional<FlatJson> Parse(std::string_view text);
+
+  // Empty: there is none. The gateway leaves out what is empty, zero or false.
+  std::string_view Text(std::string_view path) const;
+  std::uint64_t Number(std::string_view path) const;
+  // Of a field with base64; nothing: it has something else.
+  std::optional<std::string> Bytes(std::string_view path) const;
+
+ private:
+  bool ReadValue(std::string_view& text, const std::string& path, int depth);
+
+  std::map<std::string, std::string, std::less<>> scalars_;
+};
+
+// Padded (RFC 4648 section 4).
+std::string ToBase64(std::string_view bytes);
+
+}  // namespace hs::etcd
