@@ -106,8 +106,8 @@ void SafetyChecker::CheckStop(Time now, const Host& host, ReplicaId id) {
     return s.spec.name == process->second.spec.name;
   });
   if (service == view.services.end()) return;  // removed
-  if (service->spec.singleton == Singleton::kPause)
-    return;  // may stop with no other: SingletonChecker judges it
+  if (StopsInCut(service->spec))
+    return;  // may stop with no other: SingletonChecker or FencedService judges it
   const std::uint32_t asked = std::min(service->replicas, LeastWished(now, service->spec.name));
   std::size_t others = 0;
   for (const auto& [other, sighting] : sightings_) {

@@ -8,6 +8,7 @@
 #include "sim/checkers.h"
 #include "sim/databases.h"
 #include "sim/faults.h"
+#include "sim/fenced_service.h"
 #include "sim/fragment_checkers.h"
 #include "sim/garbage.h"
 #include "sim/object_users.h"
@@ -122,6 +123,9 @@ SwarmResult RunSeed(std::uint64_t seed, const SwarmOptions& options) {
   std::optional<TimedRuns> runs;
   if (seed % 8 == 2 && !garbage)
     runs.emplace(world, ledger, Prng(Mix64(seed ^ 0xc207ULL)), result.volume_counts);
+  std::optional<FencedService> fenced;
+  if (seed % 6 == 5 && !garbage && FencedService::Suits(world))
+    fenced.emplace(world, ledger, Prng(Mix64(seed ^ 0xe7cdULL)), result.volume_counts);
   std::vector<std::unique_ptr<Traffic>> traffic = DrawTraffic(world, prng, options);
 
   std::optional<Reboots> reboots;
@@ -137,6 +141,7 @@ SwarmResult RunSeed(std::uint64_t seed, const SwarmOptions& options) {
   if (databases) faults.AimWith([&](HostIndex drawn) { return databases->Aim(drawn); });
   if (databases) databases->Schedule(safety_end);
   if (runs) runs->Schedule(safety_end);
+  if (fenced) fenced->Schedule(safety_end);
   if (reboots) reboots->Schedule(safety_end);
   // In a third of the seeds, by a generator of its own.
   Prng release_draws(Mix64(seed ^ 0x2e1eULL));
@@ -153,6 +158,7 @@ SwarmResult RunSeed(std::uint64_t seed, const SwarmOptions& options) {
   people.Settle(0);
   if (has_releases) releases.Settle(0);
   if (databases) databases->Settle(0);
+  if (fenced) fenced->Settle(0, options.converge_within);
   const Time healed = world.now();
   if (runs) runs->Settle(0, options.converge_within);
   world.RunUntilTrue(
@@ -165,6 +171,7 @@ SwarmResult RunSeed(std::uint64_t seed, const SwarmOptions& options) {
     result.violations.insert(result.violations.end(), more->begin(), more->end());
   if (databases) std::ranges::copy(databases->violations(), std::back_inserter(result.violations));
   if (reboots) std::ranges::copy(reboots->violations(), std::back_inserter(result.violations));
+  if (fenced) std::ranges::copy(fenced->violations(), std::back_inserter(result.violations));
   if (runs) std::ranges::copy(runs->violations(), std::back_inserter(result.violations));
   for (HostIndex i = 0; i < world.size(); ++i) {
     for (const std::string& loss : ledger.Missing(i))

@@ -49,6 +49,7 @@ class World {
   const Host& host(HostIndex index) const { return *hosts_[index]; }
   Host& host(HostIndex index) { return *hosts_[index]; }
   Network& network() { return network_; }
+  const Network& network() const { return network_; }
   const Tunables& tunables() const { return options_.tunables; }
   HostIndex IndexOf(NodeId id) const;
   // The box with this address; none: nobody lives there.

@@ -1,0 +1,53 @@
+// etcd in the simulator: what Raft promises, without its messages.
+//
+// Each generation has one state. A box reads and changes it while it reaches a majority of the voters, directly or by a detour.
+// A member runs while its box has power and its data.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <vector>
+
+#include "core/engines/fence.h"
+#include "core/engines/life_cycle_member.h"
+#include "sim/world.h"
+
+namespace hs::sim {
+
+class EtcdModel {
+ public:
+  explicit EtcdModel(const World& world) : world_(world), disks_(world.size()) {}
+
+  // Does the duty of the box, as runtime/engines/etcd_driver.h does.
+  EngineStatus Follow(HostIndex host, const EngineFacts& facts);
+  std::optional<EngineListing> List(HostIndex from, std::uint64_t generation) const;
+  void Change(HostIndex from, const EngineChange& change);
+  // A client's call for the one key. Nothing: no answer.
+  std::optional<FenceKey> Call(HostIndex from, std::uint64_t generation, const FenceLease::Ask& ask);
+
+  HeldSeat Held(HostIndex host) const;
+  void LoseData(HostIndex host) { disks_[host] = {}; }
+  // Generations that are open and have the data of a majority on some disks: each could decide if its boxes met.
+  std::size_t Deciders() const;
+
+ private:
+  struct MemberDisk {
+    NodeId box;  // a box with a new disk has another id
+    HeldSeat held;
+  };
+  struct Generation {
+    EngineListing listing;
+    FenceKey key;
+  };
+
+  std::vector<bool> Reached(HostIndex from) const;
+  bool HasMajority(const EngineListing& listing, const std::vector<bool>& among) const;
+  bool Holds(HostIndex host, const EngineListing& listing, const Seat& seat) const;
+
+  const World& world_;
+  std::vector<MemberDisk> disks_;
+  std::map<std::uint64_t, Generation> generations_;
+};
+
+}  // namespace hs::sim
