@@ -37,7 +37,7 @@ class Package(unittest.TestCase):
     def test_files_are_where_debian_looks_for_them(self) -> None:
         modes = {"usr/lib/homeostat/homeostat": 0o755, "usr/lib/homeostat/homeostat-shim": 0o755,
                  "usr/lib/homeostat/homeostat-bundle": 0o755, "usr/lib/homeostat/homeostat-resolver": 0o755,
-                 "usr/lib/homeostat/homeostat-task": 0o755,
+                 "usr/lib/homeostat/homeostat-task": 0o755, "usr/lib/homeostat/homeostat-tunnel": 0o755,
                  "usr/lib/homeostat/homeostat-data": 0o755,
                  "lib/systemd/system/homeostat.service": 0o644,
                  "lib/systemd/system/homeostat-shutdown.service": 0o644, "usr/lib/homeostat/at-shutdown": 0o755,

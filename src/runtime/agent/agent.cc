@@ -20,10 +20,12 @@
 #include "runtime/agent/key_follower.h"
 #include "runtime/agent/log.h"
 #include "runtime/agent/start_room.h"
+#include "runtime/agent/tunnel_program.h"
 #include "runtime/container/seeds.h"
 #include "runtime/crypto/primitives.h"
 #include "runtime/data/talk/stream.h"
 #include "runtime/haproxy/files.h"
+#include "runtime/tunnel/files/folder.h"
 #include "wire/codec.h"
 
 #ifndef HS_VERSION
@@ -65,6 +67,7 @@ Agent::~Agent() {
   // What calls back into us goes first.
   engines_.reset();
   data_.reset();
+  streams_.reset();
   http_.reset();
   links_.reset();
   own_lines_.reset();
@@ -328,8 +331,8 @@ Result<void> Agent::StartTransport() {
     http_->ServeTls(std::move(stream), peer);
   };
   handlers.join = [this](TlsStream&& stream) { joins_->Serve(std::move(stream)); };
-  handlers.data_server = kDataServer;
-  handlers.data = [this](int connection) { return data_->Pass(connection); };
+  handlers.passed[kDataServer] = [this](int connection) { return data_->Pass(connection); };
+  handlers.passed[tunnel::kServerName] = [this](int connection) { return streams_->Pass(connection); };
   LinkHostConfig config;
   config.tcp_fd = sockets_.tcp;
   config.listen = sockets_.endpoint;
@@ -337,6 +340,7 @@ Result<void> Agent::StartTransport() {
   if (!links) return std::unexpected(links.error());
   links_ = std::move(*links);
   StartData();
+  StartStreams();
   return http_->ListenUnix(directory_.PathOf("api.sock"));
 }
 

@@ -61,6 +61,8 @@
 namespace hs {
 
 class EngineHost;
+class TunnelProgram;
+class BusHost;
 
 class Agent : public ApiBackend {
  public:
@@ -192,6 +194,11 @@ class Agent : public ApiBackend {
   void StartData();
   void ReadWorldDocuments(const Now& now);
   DataWorld LookAtWorld();
+  // ---- streams of engines (agent_streams.cc)
+  void StartStreams();
+  // ---- the bus (agent_bus.cc)
+  void MakeBus();
+  void LookAtBus();
   // ---- copies of volumes (agent_copies.cc)
   CopyHands HandsForCopies();
   void LookAtCopies();
@@ -291,6 +298,8 @@ class Agent : public ApiBackend {
   std::optional<BundleStore> bundles_;
   std::unique_ptr<HttpServer> http_;
   std::unique_ptr<DataProgram> data_;
+  std::shared_ptr<TunnelProgram> streams_;
+  std::shared_ptr<BusHost> bus_;
   DataWorld world_;  // as it was told last
   std::uint64_t world_digest_ = 0;
   Time world_read_{};

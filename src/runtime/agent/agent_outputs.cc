@@ -10,6 +10,7 @@
 #include "runtime/agent/clock.h"
 #include "runtime/agent/disk_check.h"
 #include "runtime/agent/log.h"
+#include "runtime/agent/tunnel_program.h"
 #include "runtime/http/client.h"
 #include "wire/codec.h"
 
@@ -92,6 +93,7 @@ void Agent::Do(Reply& output) {
 void Agent::Do(EmitEvent& output) {
   LogDecision(output.event.kind, output.event.subject, output.event.cause);
   if (!output.event.kind.starts_with("member.")) return;
+  if (streams_) streams_->LookSoon();
   // Where others are is worth keeping whenever that changes; many change together.
   if (std::exchange(saves_peers_, true)) return;
   save_peers_.expires_after(kSavePeersPause);
@@ -164,6 +166,7 @@ void Agent::Do(Gone& output) {
     door_->Shutdown([this] {
       names_->Shutdown([this] {
         data_->Shutdown([this] {
+          streams_->Stop();
           links_->Leave([this] {
             if (outcome_) Log("this node has left the cluster; nothing of it runs any more");
             loop_.stop();

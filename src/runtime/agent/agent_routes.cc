@@ -7,6 +7,7 @@
 #include "runtime/agent/agent_impl.h"
 #include "runtime/agent/clock.h"
 #include "runtime/agent/log.h"
+#include "runtime/agent/tunnel_program.h"
 #include "runtime/crypto/secret_box.h"
 
 namespace hs {
@@ -91,6 +92,7 @@ void Agent::Do(UseDetours& output) {
   }
   detours_ = std::move(output.detours);
   tunnels_->Use(detours_);
+  if (streams_) streams_->LookSoon();
   ApplyDoorTable();
   for (const auto& [peer, by_tunnel] : changed) links_->Reroute(peer, by_tunnel);
   for (const NodeId& peer : dialing_out) links_->GiveUpDials(peer);

@@ -42,7 +42,7 @@ class LinkHost::Impl final : public LinkOwner, public std::enable_shared_from_th
   }
 
   Result<void> Open() {
-    if (handlers_.data) acceptor_->PassServer(handlers_.data_server, handlers_.data);
+    for (const auto& [server, pass] : handlers_.passed) acceptor_->PassServer(server, pass);
     const Result<void> started =
         acceptor_->Start(config_.tcp_fd, config_.listen, [weak = weak_from_this()](TlsStream&& stream) {
           if (const auto self = weak.lock()) self->Dispatch(std::move(stream));

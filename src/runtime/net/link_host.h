@@ -51,9 +51,8 @@ struct LinkHostHandlers {
   std::function<void(TlsStream&&, NodeId from)> line;
   // Optional: the message for a node that is not allowed, from which it can see why.
   std::function<std::string(NodeId node)> why_denied;
-  // TLS connections for the server `data_server`, before their handshake; without it they are served here.
-  TlsAcceptor::PassOn data;
-  std::string data_server;
+  // By the server that a TLS connection names: what takes it before its handshake. Others are served here.
+  std::map<std::string, TlsAcceptor::PassOn> passed;
   HttpHandler http;                       // without it, HTTP connections are closed
   std::function<void(TlsStream&&)> join;  // JoinServer::Serve; without it, joins are closed
 };

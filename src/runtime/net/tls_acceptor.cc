@@ -63,7 +63,7 @@ Result<void> TlsAcceptor::Start(int tcp_fd, const Endpoint& listen, Take take) {
 void TlsAcceptor::Close() {
   closed_ = true;
   take_ = nullptr;
-  pass_ = nullptr;
+  pass_.clear();
   ErrorCode ignored;
   acceptor_.close(ignored);
   retry_.cancel();
@@ -99,7 +99,7 @@ void TlsAcceptor::Greet(tcp::socket socket) {
   handshake->deadline.async_wait([weak = std::weak_ptr(handshake)](ErrorCode stopped) {
     if (const auto slow = stopped ? nullptr : weak.lock()) slow->GiveUp();
   });
-  if (!pass_) return ShakeHands(handshake);
+  if (pass_.empty()) return ShakeHands(handshake);
   handshake->stream.next_layer().async_wait(tcp::socket::wait_read, [handshake](ErrorCode failed) {
     if (failed || !handshake->place || handshake->owner->closed_) return;
     if (!handshake->owner->Pass(handshake->stream.next_layer().native_handle())) return ShakeHands(handshake);
@@ -108,18 +108,16 @@ void TlsAcceptor::Greet(tcp::socket socket) {
   });
 }
 
-void TlsAcceptor::PassServer(std::string name, PassOn pass) {
-  passed_name_ = std::move(name);
-  pass_ = std::move(pass);
-}
+void TlsAcceptor::PassServer(std::string name, PassOn pass) { pass_[std::move(name)] = std::move(pass); }
 
 // Our own clients send their first message in one piece, so one look is enough.
 bool TlsAcceptor::Pass(int socket) const {
   std::array<char, 2048> first{};
   const ssize_t got = ::recv(socket, first.data(), first.size(), MSG_PEEK | MSG_DONTWAIT);
-  if (got <= 0 || ServerNameIn({first.data(), static_cast<std::size_t>(got)}) != passed_name_) return false;
+  if (got <= 0) return false;
+  const auto pass = pass_.find(ServerNameIn({first.data(), static_cast<std::size_t>(got)}));
   // Without somebody to take it, the agent's own answer is better than none.
-  return pass_(socket);
+  return pass != pass_.end() && pass->second(socket);
 }
 
 void TlsAcceptor::ShakeHands(const std::shared_ptr<Handshake>& handshake) {

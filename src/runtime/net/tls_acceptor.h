@@ -67,8 +67,7 @@ class TlsAcceptor : public std::enable_shared_from_this<TlsAcceptor> {
   boost::asio::ip::tcp::acceptor acceptor_;
   boost::asio::steady_timer retry_;
   Take take_;
-  std::string passed_name_;
-  PassOn pass_;
+  std::map<std::string, PassOn, std::less<>> pass_;  // by the server's name
   Handshakes handshakes_;
   Counts counts_;
   bool closed_ = false;

@@ -17,6 +17,10 @@ inline constexpr const char* kLockFile = "lock";  // locked while the program ru
 inline constexpr const char* kStateFile =
     "state";  // a line for each reach: its name, then why it does not listen
 inline constexpr const char* kLogFile = "log";
+inline constexpr const char* kWorldFile = "world";              // world.h; without it the program ends
+inline constexpr const char* kSocketFile = "agent.sock";        // the agent passes connections to it
+inline constexpr const char* kServerName = "tunnel.homeostat";  // in TLS, by which the agent knows those
+inline constexpr std::size_t kGreetingMax = 100;
 inline constexpr std::string_view kOfferEnd = ".offer";
 inline constexpr std::string_view kReachEnd = ".reach";
 

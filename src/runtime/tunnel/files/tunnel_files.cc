@@ -31,6 +31,10 @@ Result<void> Check(const TunnelReach& reach) {
   if (auto named = CheckName(reach.name); !named) return named;
   if (auto named = CheckName(reach.offer); !named) return named;
   if (!reach.node) return BadInput("the reach " + reach.name + " names no node");
+  if ((reach.netns + reach.greeting + reach.greeting_shown).find('\n') != std::string::npos ||
+      reach.greeting.size() > tunnel::kGreetingMax)
+    return BadInput("the reach " + reach.name +
+                    " has a line break in a value, or a greeting that is too long");
   return tunnel::CheckLocalAddress(reach.listen);
 }
 
@@ -67,8 +71,11 @@ bool TakeLine(TunnelOffer& offer, const std::string& key, const std::string& val
 bool TakeLine(TunnelReach& reach, const std::string& key, const std::string& value) {
   if (key == "listen") return reach.listen = value, true;
   if (key == "offer") return reach.offer = value, true;
+  if (key == "netns") return reach.netns = value, true;
+  if (key == "greeting") return reach.greeting = value, true;
+  if (key == "shown") return reach.greeting_shown = value, true;
   const auto node = key == "node" ? NodeId::FromHex(value) : std::nullopt;
-  if (node) reach.node = *node;
+  if (node) (reach.node ? reach.others.emplace_back() : reach.node) = *node;
   return node.has_value();
 }
 
@@ -114,8 +121,12 @@ Result<void> WriteOffer(const std::string& data_dir, const TunnelOffer& offer) {
 
 Result<void> WriteReach(const std::string& data_dir, const TunnelReach& reach) {
   if (auto checked = Check(reach); !checked) return checked;
-  return Store(data_dir, reach.name + std::string(tunnel::kReachEnd),
-               "listen " + reach.listen + "\nnode " + reach.node.Hex() + "\noffer " + reach.offer + "\n");
+  std::string text = "listen " + reach.listen + "\nnode " + reach.node.Hex() + "\n";
+  for (const NodeId& node : reach.others) text += "node " + node.Hex() + "\n";
+  if (!reach.netns.empty()) text += "netns " + reach.netns + "\n";
+  if (!reach.greeting.empty())
+    text += "greeting " + reach.greeting + "\nshown " + reach.greeting_shown + "\n";
+  return Store(data_dir, reach.name + std::string(tunnel::kReachEnd), text + "offer " + reach.offer + "\n");
 }
 
 Result<void> RemoveOffer(const std::string& data_dir, std::string_view name) {

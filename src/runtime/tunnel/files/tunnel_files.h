@@ -4,13 +4,15 @@
 //
 // Any program of the box may add and remove files; each owner uses names with a prefix of its own. The files outlive
 // programs and reboots. The agent starts the tunnel within a second of the first file, and it ends after the last one.
-// The tunnel applies a change within milliseconds.
+// A change holds for new streams within milliseconds, and for open ones within half a second.
 //
 // 1. Each stream has a TCP connection of its own. Bytes, back-pressure and a half-close pass unchanged.
 // 2. A reach accepts at once. It closes the stream without a byte if the node is not reached, or refuses, within 3 s.
-// 3. A stream ends at both sides when the other box is silent for 5 s, when the path to it changes, when the node is
-//    removed, and when its file is removed or no longer allows it. A TCP side is then reset. Clients connect again.
+// 3. A stream ends when the other box is silent for 5 s, or for 1 s if the cluster misses it too or has another path to
+//    it. It ends when its detour is given up, its node is removed, or its file is removed or no longer allows it.
+//    A TCP side is then reset. Clients connect again.
 // 4. Streams last through a restart of either agent and through an upgrade. A new stream needs the other box's agent.
+//    A stream over a detour needs the agents on its way.
 // 5. Every local process can connect to a loopback address. Use a unix socket, or a password of the engine.
 //
 // The functions block on the disk without a sync, and are safe from any thread or process.
@@ -42,6 +44,12 @@ struct TunnelReach {
   std::string listen;  // local address; a unix socket gets mode 0666, so its folder decides on access
   NodeId node;
   std::string offer;
+  std::vector<NodeId> others = {};  // with the same offer; tried in this order after `node`
+  std::string netns = {};           // path of the network namespace in which it listens; empty: the box's own
+  // For a server that speaks first. A node counts as reached when its server has sent `greeting`, and the client gets
+  // `greeting_shown` in its place. The nodes are tried again and again for the 3 s. Each is part of one line.
+  std::string greeting = {};
+  std::string greeting_shown = {};
   friend bool operator==(const TunnelReach&, const TunnelReach&) = default;
 };
 
