@@ -10,6 +10,7 @@
 #include "api/data_trouble.h"
 #include "api/find.h"
 #include "core/data/emptying.h"
+#include "core/node/engine_facts.h"
 #include "core/placement/fleet.h"
 
 namespace hs {
@@ -102,6 +103,18 @@ void AddObjectsThere(const NodeView& view, const Member& box, bool alone, std::v
   }
 }
 
+void AddMembersThere(const NodeView& view, const Member& box, std::vector<StillThere>& left) {
+  const EngineFacts facts = FactsOf(Engine::kEtcd, view);
+  const EngineStanding etcd = StandingOf(kEtcdRules, facts);
+  if (IsSeatMoving(kEtcdRules, facts, box.id)) {
+    left.push_back({"its member of etcd moves to another box"});
+  } else if (etcd.needed && KeepsMajority(etcd, {}) && !KeepsMajority(etcd, {box.id})) {
+    left.push_back({"etcd has no majority without its member", true});
+  }
+  if (IsSeatMoving({.engine = Engine::kBus}, FactsOf(Engine::kBus, view), box.id))
+    left.push_back({"its member of the bus moves to another box"});
+}
+
 }  // namespace
 
 std::vector<StillThere> StillOn(const NodeView& view, const Member& box) {
@@ -115,6 +128,7 @@ std::vector<StillThere> StillOn(const NodeView& view, const Member& box) {
   std::vector<StillThere> left;
   AddWorkThere(view, box, *report, left);
   AddObjectsThere(view, box, alone, left);
+  AddMembersThere(view, box, left);
   for (const AddressStanding& standing : AddressStandings(view)) {
     if (std::ranges::count(standing.holders, box.id, &Member::id) == 0) continue;
     const bool stays = standing.holders.size() == 1;

@@ -242,6 +242,20 @@ class Life(OwnCluster):
         self.assert_never_two(runs=2)
 
     @long_only
+    def test_members_that_leave_one_after_the_other_hand_their_data_on(self):
+        self.begin(5, "127.35.36.1")
+        self.cluster.deploy(self.stack())
+        nodes = self.seated()
+        generation = self.generation(nodes[0])
+        for node in nodes[:2]:
+            node.cli("leave", timeout=PATIENCE)
+            node.process.wait(PATIENCE)
+            self.assertEqual(members_on(node), [])
+        self.assertEqual(self.generation(self.seated()[0]), generation)
+        self.runner()
+        self.assert_never_two(runs=1)
+
+    @long_only
     def test_the_replica_ends_without_its_agent_and_without_its_shim(self):
         self.begin(3, "127.35.35.1")
         self.cluster.deploy(self.stack())

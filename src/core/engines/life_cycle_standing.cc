@@ -127,6 +127,19 @@ EngineStanding StandingOf(const EngineRules& rules, const EngineFacts& facts) {
   return standing;
 }
 
+bool IsSeatMoving(const EngineRules& rules, const EngineFacts& facts, NodeId box) {
+  const Roster* open = OpenRoster(facts.rosters);
+  if (open == nullptr || SeatOf(*open, box) == nullptr) return false;
+  const EngineStanding standing = StandingOf(rules, facts);
+  const auto is_well = [](const EngineStanding::Place& place) { return place.serves || !place.votes; };
+  const auto could_take_it = [&](const EngineBox& other) {
+    return !other.leaving && !other.unfit && other.status && other.status->state == EngineState::kIdle;
+  };
+  if (!standing.needed || !standing.serves) return false;
+  return open->seats.size() > rules.members || !std::ranges::all_of(open->seats, &Seat::votes) ||
+         (std::ranges::all_of(standing.members, is_well) && std::ranges::any_of(facts.boxes, could_take_it));
+}
+
 bool KeepsMajority(const EngineStanding& standing, const std::vector<NodeId>& lost) {
   std::size_t voters = 0;
   std::size_t left = 0;

@@ -31,4 +31,7 @@ EngineStanding StandingOf(const EngineRules& rules, const EngineFacts& facts);
 // Whether an exclusive engine would still have its majority without these boxes.
 bool KeepsMajority(const EngineStanding& standing, const std::vector<NodeId>& lost);
 
+// Whether the member on a drained box is about to be replaced, so that the box should stay on for that.
+bool IsSeatMoving(const EngineRules& rules, const EngineFacts& facts, NodeId box);
+
 }  // namespace hs

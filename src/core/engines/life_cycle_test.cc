@@ -207,6 +207,20 @@ TEST(LifeCycle, WithThreeBoxesALostMemberGetsANewSeatAndADrainedOrAbsentOneStays
   EXPECT_EQ(scene.Standing().warning, "");
 }
 
+TEST(LifeCycle, ADrainedBoxIsToStayOnWhileAnotherOneTakesItsSeat) {
+  for (const int boxes : {3, 4}) {
+    EngineScene scene(boxes);
+    scene.Run(10s);
+    const NodeId box = scene.Seated(0);
+    scene.Box(box).leaving = true;
+    for (int step = 0; step < 20; ++step) {
+      const bool seated = SeatOf(scene.Newest(), box) != nullptr;
+      EXPECT_EQ(IsSeatMoving(scene.rules, scene.facts, box), boxes == 4 && seated) << boxes << " " << step;
+      scene.Run(500ms);
+    }
+  }
+}
+
 TEST(LifeCycle, ABoxInANewZoneTakesASeatFromACrowdedOne) {
   EngineScene scene(3);
   scene.facts.boxes[0].zone = "a";

@@ -105,6 +105,16 @@ EngineFacts FactsOf(Engine engine, const NodeView& view) {
   return facts;
 }
 
+// A node that leaves waits for the successors of its members, but not for one that fails again and again.
+bool Node::Impl::HandsSeatsOver() {
+  constexpr Duration kHandOverMax = 90s;
+  parting_since_ =
+      departure_.stage() == Departure::Stage::kDraining ? std::min(parting_since_, now_.mono) : kNever;
+  if (parting_since_ == kNever || now_.mono > parting_since_ + kHandOverMax) return false;
+  return IsSeatMoving(kEtcdRules, FactsOf(Engine::kEtcd), self_) ||
+         IsSeatMoving({.engine = Engine::kBus}, FactsOf(Engine::kBus), self_);
+}
+
 EngineFacts Node::FactsOf(Engine engine) const { return impl_->FactsOf(engine); }
 
 EngineFacts Node::Impl::FactsOf(Engine engine) const {

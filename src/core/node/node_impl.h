@@ -225,6 +225,7 @@ class Node::Impl {
   std::string WhyHeldBack(const ServiceSpec& spec) const;
   const std::string* DeviceMissedBy(const StartReplica& start) const;
   std::string WhyFenced(const StartReplica& start) const;
+  bool HandsSeatsOver();
   bool ActsAlone() const;
   bool KnowsPlaces() const;
 
@@ -316,6 +317,7 @@ class Node::Impl {
   LoadBook load_book_;
   TellPace load_told_;  // to our monitor
   Departure departure_;
+  Time parting_since_ = kNever;
   Shutdown shutdown_;
   SteadyView steady_view_;
   bool members_moved_ = true;  // since it was last told

@@ -443,11 +443,12 @@ void Node::Impl::SettleName() {
 void Node::Impl::SettleParting() {
   const bool removed = removed_.contains(self_);
   const auto here = supervisor_.statuses();
+  const bool hands_over = HandsSeatsOver();
   switch (departure_.Step({.now = now_.mono,
                            .removed = removed,
                            .drained = drained_.contains(self_),
-                           .idle = here.empty(),
-                           .ended = std::ranges::all_of(here, [](const ReplicaStatus& status) {
+                           .idle = here.empty() && !hands_over,
+                           .ended = !hands_over && std::ranges::all_of(here, [](const ReplicaStatus& status) {
                              return status.state == ReplicaState::kDone;
                            })})) {
     case Departure::Next::kNothing:
