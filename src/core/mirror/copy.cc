@@ -240,6 +240,7 @@ void CopyState::Report() {
   if (device_.out_of_sync_bytes != 0) status.behind_bytes = std::bit_ceil(device_.out_of_sync_bytes);
   status.compared_ms = local_.compared_ms;
   status.differed_bytes = local_.differed_bytes;
+  status.uncompared = local_.uncompared;
   status.copy = Content();
   status.generation = generation_;
   if (!save_failure_.error.empty())
@@ -312,7 +313,7 @@ std::string CopyState::Subject() const {
 }
 
 std::string CopyState::TakeoverCommand(NodeId box) const {
-  return fmt::format("homeostat volume takeover {} {}", Subject(), Name(box));
+  return fmt::format("homeostat volume takeover {} --to {}", Subject(), Name(box));
 }
 
 MirrorCopy CopyState::Content() const {

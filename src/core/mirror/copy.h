@@ -4,7 +4,7 @@
 //  1. Every box in the record's `in_step` has every acknowledged write, or knows that its copy is unusable.
 //  2. A box becomes primary only after a swap of its own has named it the writer, and that record is on its disk.
 //  3. A copy is overwritten only while the record does not name it and the writer reports that it writes.
-//  4. A copy that was opened anew may be from a snapshot. It writes only after the other one was heard, and follows only after a reset.
+//  4. A copy that was opened anew may be from a snapshot. It writes only after the other one was heard, and is compared when it follows.
 //  5. A copy that a forced takeover leaves behind is set aside, never overwritten.
 #pragma once
 
@@ -18,6 +18,9 @@ namespace hs::mirror {
 
 struct Settings {
   std::uint64_t size_min_bytes = std::uint64_t{1} << 30;  // of a new file system
+  // A copy of at most this size compares every block after it was opened anew, before it counts. A larger one would leave the
+  // volumes with one copy for too long. If its mark fits, it takes what changed, counts, and is compared afterwards.
+  std::uint64_t reset_max_bytes = std::uint64_t{2} << 30;
   Duration compare_interval = 7 * 24h;
 };
 

@@ -22,6 +22,7 @@ void CopyState::Follow() {
       report != nullptr && report->compared_ms > local_.compared_ms) {
     local_.compare_from_ms = local_.compared_ms = report->compared_ms;
     local_.differed_bytes = report->differed_bytes;
+    if (IsInRecord()) local_.uncompared = false;
   }
   if (!local_.trusted && !IsInRecord() && IsWriterWriting()) return Renew();
   if (device_.exists && !Open()) return;
@@ -51,7 +52,13 @@ void CopyState::Renew() {
     if (Close({})) Do(Work::kSetAside);
     return;
   }
-  local_.diverged = local_.unformatted = false;
+  if (device_.exists && device_.size_bytes > settings_.reset_max_bytes && local_.peer == record().writer &&
+      refusals_ < 2 && local_.mark + kMarksBehind >= std::max(record().left_mark, kFirstMark) &&
+      !failures_.contains(Work::kOpen)) {
+    if (Open() && !device_task_) local_.trusted = local_.uncompared = true;
+    return;
+  }
+  local_.diverged = local_.unformatted = local_.uncompared = false;
   local_.peer = record().writer;
   local_.mark = 0;
   if (!IsSaved()) return;

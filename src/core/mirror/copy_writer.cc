@@ -124,7 +124,9 @@ void CopyState::Compare() {
       local_.compare_from_ms = now_.wall_ms - interval_ms + interval_ms / 8;
       return;
     }
-    local_.compare_from_ms = local_.compared_ms = now_.wall_ms;
+    local_.compare_from_ms = now_.wall_ms;
+    local_.compared_ms = std::max(now_.wall_ms, local_.compared_ms + 1);
+    local_.uncompared = false;
     local_.differed_bytes = device_.out_of_sync_bytes;
     Tell(local_.differed_bytes == 0 ? "mirror.compared" : "mirror.differed",
          local_.differed_bytes == 0
@@ -134,8 +136,11 @@ void CopyState::Compare() {
                    "and the memory of both boxes",
                    Name(self()), Name(local_.peer), SizeText(local_.differed_bytes), Name(self())));
   }
+  const MirrorStatus* const report = ReportOf(local_.peer);
+  const bool asked = local_.uncompared ||
+                     (report != nullptr && report->uncompared && report->compared_ms >= local_.compared_ms);
   if (!comparing_ && FollowerOf(record()) && IsPeerEqual() && device_.link == Link::kConnected &&
-      now_.wall_ms - local_.compare_from_ms >= interval_ms)
+      (asked || now_.wall_ms - local_.compare_from_ms >= interval_ms))
     Do(Work::kVerify);
 }
 

@@ -29,6 +29,8 @@ inline NodeId FollowerOf(const MirrorRecord& record) {
 // The next epoch. Without a follower the writer is alone in step.
 inline MirrorRecord Successor(MirrorRecord record, NodeId writer, NodeId follower = {}) {
   ++record.epoch;
+  for (const NodeId box : record.in_step)
+    if (box != writer && box != follower) record.left_mark = record.mark;
   record.writer = writer;
   record.in_step = {writer};
   if (follower) record.in_step.push_back(follower);

@@ -19,6 +19,7 @@ void RecordFields(Record& record, Visit& visit) {
   visit("lineage", record.lineage);
   visit("reopened", record.reopened);
   visit("mark", record.mark);
+  visit("left_mark", record.left_mark);
   visit("ended", record.ended);
 }
 
@@ -32,6 +33,7 @@ void StateFields(State& state, Visit& visit) {
   visit("trusted", state.trusted);
   visit("unformatted", state.unformatted);
   visit("diverged", state.diverged);
+  visit("uncompared", state.uncompared);
   visit("imported", state.imported);
   visit("compare_from_ms", state.compare_from_ms);
   visit("compared_ms", state.compared_ms);

@@ -24,6 +24,7 @@ struct LocalState {
   bool diverged = false;     // it may have acknowledged writes that a forced takeover left behind
   std::vector<std::string>
       imported;                // volumes that are in the file system, and whose plain folders are still here
+  bool uncompared = false;     // as in MirrorStatus
   WallMs compare_from_ms = 0;  // the time until the next comparison counts from here
   WallMs compared_ms = 0;
   std::uint64_t differed_bytes = 0;

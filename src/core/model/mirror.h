@@ -38,7 +38,8 @@ struct MirrorRecord {
   std::uint64_t reopened = 0;  // the epoch at which a writer last began from a copy that it had opened anew
   std::uint64_t mark =
       0;  // counts up while the writer runs; a disk with a lower one is from a snapshot. 0 in reports, with etcd
-  bool ended = false;  // the volumes are plain ones on `writer` again
+  bool ended = false;           // the volumes are plain ones on `writer` again
+  std::uint64_t left_mark = 0;  // `mark` when a box last left `in_step`
   friend bool operator==(const MirrorRecord&, const MirrorRecord&) = default;
 };
 
@@ -83,6 +84,8 @@ struct MirrorStatus {
   std::string why;                   // it neither writes nor follows, or what else is wrong; with the remedy
   MirrorCopy copy = MirrorCopy::kNone;
   std::uint64_t generation = 0;  // of the newest etcd that has answered this box
+  bool uncompared =
+      false;  // it was opened anew and caught up by DRBD's bitmap alone: the writer shall compare
   friend bool operator==(const MirrorStatus&, const MirrorStatus&) = default;
 };
 
