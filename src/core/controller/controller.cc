@@ -6,7 +6,9 @@
 
 #include "core/control/asking.h"
 #include "core/controller/counts.h"
+#include "core/controller/mirror_pending.h"
 #include "core/controller/region_summary.h"
+#include "core/intent/mirror_notes.h"
 #include "core/intent/quota.h"
 
 namespace hs {
@@ -86,6 +88,8 @@ Controller::Outcome Controller::Plan(const Sight& sight, const Input& input, Con
 
   PlanDraft draft = Draft(sight, input, reports, memory, share, prng);
   draft.pending.insert(draft.pending.end(), divided.pending.begin(), divided.pending.end());
+  std::ranges::move(MirrorsPending(MirrorOrders(sight.documents), sight.Here(), reports),
+                    std::back_inserter(draft.pending));
   plan_at_ = std::min({plan_at_, divided.look_again_at, draft.look_again_at});
   VolumeReturn::Outcome back = returns_.Look(sight, reports, StandingOf(sight, memory).Majority());
   plan_at_ = std::min(plan_at_, back.look_again_at);

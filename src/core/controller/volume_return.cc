@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/intent/bonds.h"
+#include "core/intent/mirror_notes.h"
 #include "core/model/shutdown_label.h"
 #include "core/placement/fleet.h"
 #include "core/worker/lease.h"
@@ -48,6 +49,27 @@ std::string NameIn(const Sight& sight, NodeId box) {
   return sight.members.Find(box) == nullptr && node != nullptr && !node->name.empty()
              ? node->name
              : NameOf(sight.members, box);
+}
+
+// The mirrors that have one of these volumes.
+std::vector<MirrorOrder> MirrorsWith(const Sight& sight, const std::vector<const VolumeDoc*>& volumes) {
+  std::vector<MirrorOrder> orders = MirrorOrders(sight.documents);
+  std::erase_if(orders, [&](const MirrorOrder& order) {
+    return std::ranges::none_of(
+        volumes, [&](const VolumeDoc* volume) { return std::ranges::count(order.volumes, volume->name) > 0; });
+  });
+  return orders;
+}
+
+// Empty: people have removed every box with a copy.
+std::string WhyMirrorGoesFirst(const Sight& sight, const std::vector<MirrorOrder>& mirrors) {
+  std::string names;
+  for (const MirrorOrder& order : mirrors) {
+    for (const NodeId& box : order.boxes) {
+      if (!IsRemoved(sight, box)) names += (names.empty() ? "" : " and ") + NameIn(sight, box);
+    }
+  }
+  return names.empty() ? "" : "no backup is restored while its mirror has a copy on " + names;
 }
 
 }  // namespace
@@ -190,7 +212,10 @@ VolumeReturn::Outcome VolumeReturn::Look(const Sight& sight, const NodeReports& 
       for (const DesiredService* service : group.services) outcome.waits[service->spec.name] = words;
       outcome.look_again_at = std::min(outcome.look_again_at, until);
     };
-    if (const std::string none = WhyNoCopy(sight, group); !none.empty()) {
+    const std::vector<MirrorOrder> mirrors = MirrorsWith(sight, group.volumes);
+    std::string none = WhyMirrorGoesFirst(sight, mirrors);
+    if (none.empty()) none = WhyNoCopy(sight, group);
+    if (!none.empty()) {
       wait(none);
       continue;
     }
@@ -223,6 +248,7 @@ VolumeReturn::Outcome VolumeReturn::Look(const Sight& sight, const NodeReports& 
                                   VolumeDoc{lost.name, to, group.copies[i]->copy, group.copies[i]->copied_ms,
                                             VolumeState::kComing, before});
     }
+    for (const MirrorOrder& order : mirrors) outcome.writes.emplace_back(MirrorKey(order.id), std::monostate{});
     outcome.events.push_back({"volume.returns", group.services.front()->spec.name,
                               NameIn(sight, box) + " is lost (" + proof + "): it comes back on " +
                                   NameIn(sight, to) + " from " + copy + "; " + NameIn(sight, box) +

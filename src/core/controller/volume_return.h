@@ -9,6 +9,7 @@
 //     that it must have ended them itself by now (core/worker/lease.h).
 //  3. The box has been away for CopyPlan::after. One that restarts has what no copy has.
 //  4. Each volume that must be on one box with it has a copy, and another box has room.
+//  5. If it is mirrored, people have removed every box with a copy. The mirror's order then goes.
 //
 // Its outcome is a document for each volume (VolumeDoc). The box that it names fetches the copy, and no service starts with
 // the volume before. What the lost box has stays there: nothing is merged or deleted.

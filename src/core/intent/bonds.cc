@@ -4,6 +4,7 @@
 #include <map>
 #include <set>
 
+#include "core/intent/mirror_notes.h"
 #include "core/model/architecture.h"
 #include "core/model/devices.h"
 #include "core/model/host_paths.h"
@@ -53,6 +54,18 @@ std::set<std::string> DevicesOf(const ServiceSpec& spec) {
   if (!spec.container) return devices;
   for (const Device& device : spec.container->devices) devices.insert(device.host);
   return devices;
+}
+
+void MarkMirrors(const Documents& documents, std::map<std::string, Bond>& bonds) {
+  const std::vector<MirrorOrder> orders = MirrorOrders(documents);
+  for (auto& [name, bond] : bonds) {
+    bond.survives = bond.survives && name.starts_with('/');  // else it has no volume
+    const MirrorOrder* order = MirrorOfVolume(orders, bond.volume);
+    if (order == nullptr || order->ends) continue;
+    for (const NodeId& box : order->boxes) {
+      if (box != bond.box) bond.standby = box;
+    }
+  }
 }
 
 }  // namespace
@@ -115,6 +128,7 @@ void BindServices(const Documents& documents, std::vector<DesiredService>& servi
     architectures[name].merge(ArchitectureNeedsOf(service.spec));
     Bond& bond = bonds[name];
     bond.name = name;
+    bond.survives = bond.survives || service.spec.survive > 0;
     for (const std::string& volume : BindingVolumes(service.spec)) {
       const VolumeDoc* place = FindVolume(documents, volume);
       if (place == nullptr || (bond.box && bond.volume <= volume)) continue;
@@ -122,6 +136,7 @@ void BindServices(const Documents& documents, std::vector<DesiredService>& servi
       bond.volume = volume;
     }
   }
+  MarkMirrors(documents, bonds);
   for (DesiredService& service : services) {
     if (std::ranges::any_of(service.spec.mounts, IsOfTheBox))
       service.spec.constraints.push_back(

@@ -44,6 +44,7 @@ bool TakeMirrorLine(std::string_view line, MirrorOrder& order) {
   }
   order.forced = order.forced || key == "forced";
   order.ends = order.ends || key == "ends";
+  order.made = order.made || key == "made";
   return true;
 }
 
@@ -59,6 +60,7 @@ SecretDoc MirrorNote(const MirrorOrder& order) {
   if (order.writer_epoch != 0) text += "epoch " + std::to_string(order.writer_epoch) + "\n";
   if (order.forced) text += "forced\n";
   if (order.ends) text += "ends\n";
+  if (order.made) text += "made\n";
   return UnsealedMirrorNote(order.id, std::move(text));
 }
 
@@ -85,6 +87,15 @@ std::vector<MirrorOrder> MirrorOrders(const Documents& documents) {
     if (auto order = MirrorOrderIn(&document)) orders.push_back(*std::move(order));
   }
   return orders;
+}
+
+std::vector<std::string> RemovedMirrors(const Documents& documents) {
+  const std::string prefix = SecretKey(kMirrorNotes);
+  std::vector<std::string> ids;
+  for (const auto& [key, document] : DocumentsUnder(documents, prefix)) {
+    if (document.IsTombstone() && IsMirrorId(key.substr(prefix.size()))) ids.push_back(key.substr(prefix.size()));
+  }
+  return ids;
 }
 
 const MirrorOrder* MirrorOfVolume(const std::vector<MirrorOrder>& orders, std::string_view volume) {

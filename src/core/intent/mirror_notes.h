@@ -11,16 +11,12 @@
 #include <vector>
 
 #include "core/intent/notes.h"
-#include "core/model/member.h"
 #include "core/model/mirror.h"
+#include "core/model/mirror_label.h"
 
 namespace hs {
 
 inline constexpr std::string_view kMirrorNotes = ".mirror-";
-
-// A box has this label, with the value "yes", if it has all that a copy needs.
-inline constexpr const char* kMirrorLabel = "homeostat.mirror";
-inline bool CanMirror(const MemberMeta& meta) { return meta.labels.contains(kMirrorLabel); }
 
 std::string MirrorKey(std::string_view id);
 SecretDoc MirrorNote(const MirrorOrder& order);
@@ -38,6 +34,8 @@ std::vector<MirrorOrder> MirrorOrdersAmong(const Range& documents) {
   }
   return orders;
 }
+// Ids of the orders that have a tombstone; sorted.
+std::vector<std::string> RemovedMirrors(const Documents& documents);
 // Null: the volume is a plain one.
 const MirrorOrder* MirrorOfVolume(const std::vector<MirrorOrder>& orders, std::string_view volume);
 

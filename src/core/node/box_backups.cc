@@ -6,6 +6,7 @@
 
 #include "core/intent/bonds.h"
 #include "core/intent/keys.h"
+#include "core/intent/mirror_notes.h"
 
 namespace hs {
 namespace {
@@ -17,6 +18,11 @@ constexpr std::uint64_t kFirstStrays = 20;  // after a start the documents may b
 const VolumeDoc* VolumeAt(const Node& node, const std::string& name) {
   const Document* document = node.FindDocument(VolumeKey(name));
   return document == nullptr ? nullptr : std::get_if<VolumeDoc>(&document->body);
+}
+
+// Its mirror makes and removes its plain folder.
+bool IsMirrored(const Node& node, const std::string& volume) {
+  return MirrorOfVolume(node.MirrorOrders(), volume) != nullptr;
 }
 
 bool IsInUse(const BackupHost& host, const std::string& volume) {
@@ -68,7 +74,7 @@ void BoxBackups::Add(BackupOutputs outputs) { std::ranges::move(outputs, std::ba
 void BoxBackups::LookAtStrays(const Node& node, const BackupHost& host) {
   for (const std::string& name : host.Folders()) {
     const VolumeDoc* volume = VolumeAt(node, name);
-    if (volume == nullptr || volume->box == self_ || IsHold(name)) continue;
+    if (volume == nullptr || volume->box == self_ || IsHold(name) || IsMirrored(node, name)) continue;
     const auto has_own = [&](const DesiredService& service) {
       return service.spec.global && std::ranges::count(service.spec.mounts, name, &Mount::source) > 0;
     };
@@ -83,6 +89,7 @@ void BoxBackups::LookAtHomes(const Node& node, const BackupHost& host) {
     for (const std::string& name : BindingVolumes(service.spec)) {
       const VolumeDoc* volume = VolumeAt(node, name);
       if (volume == nullptr || volume->box != self_ || volume->state != VolumeState::kHere) continue;
+      if (IsMirrored(node, name)) continue;
       const Stamp stamp = node.FindDocument(VolumeKey(name))->stamp;
       outputs_.emplace_back(MarkVolumeHome{name, stamp});
       if (std::ranges::count(service.spec.copies, name, &CopyPlan::volume) == 0) continue;
@@ -102,7 +109,7 @@ void BoxBackups::LookAtReturns(Now now, const Node& node, const BackupHost& host
       if (volume == nullptr) continue;
       if (volume->box != self_) {
         // An agent that ended in the middle may have left it.
-        if (volume->before == self_ && host.HasContent(name)) outputs_.emplace_back(KeepFormerVolume{name});
+        if (volume->before == self_ && !IsMirrored(node, name) && host.HasContent(name)) outputs_.emplace_back(KeepFormerVolume{name});
         continue;
       }
       const auto same = [&](const ReturnDuty& other) { return other.volume.name == name; };

@@ -42,6 +42,8 @@ const Document* Node::FindDocument(const std::string& key) const { return impl_-
 Endpoint Node::AddressOf(NodeId node) const { return impl_->AddressOf(node); }
 Time Node::LeasedUntil(Now now) { return impl_->LeasedUntil(now); }
 std::uint64_t Node::DatagramsRelayed() const { return impl_->DatagramsRelayed(); }
+const std::vector<MirrorOrder>& Node::MirrorOrders() const { return impl_->MirrorOrders(); }
+std::string Node::WhyMirrorBars(const std::string& volume) const { return impl_->WhyMirrorBars(volume); }
 bool Node::InGreaterPart() const { return impl_->InGreaterPart(); }
 std::vector<ReplicaStatus> Node::OwnReplicas() const { return impl_->OwnReplicas(); }
 
@@ -109,6 +111,7 @@ std::vector<SecretDoc> Node::Impl::SecretsOf(const ServiceSpec& spec) const {
 // or the lease is renewed.
 std::string Node::Impl::WhyHeldBack(const ServiceSpec& spec) const {
   std::string why = WhyNotStart(intent_.documents(), self_, spec, HasHeardOthers());
+  if (why.empty()) why = VerdictOnService(OwnMirrors(), spec).why;
   if (!why.empty()) return why;
   if (!KnowsPlaces())
     return "its volume is new here, and may be on a box that this one has not heard since its start";
@@ -153,6 +156,7 @@ bool Node::Impl::HoldBackStarts() {
   const auto may_start = [&](const StartReplica& start) {
     if (!WhyFenced(start).empty()) return false;
     if (!BindingVolumes(*start.spec).empty() && has_rival(start)) return false;
+    if (VerdictOnService(OwnMirrors(), *start.spec).access != MirrorAccess::kOpen) return false;
     // While the lease had lapsed the volume may have come back elsewhere, and the shim would end the process too late.
     const auto has_copy = [&](const CopyPlan& plan) {
       return FindVolume(intent_.documents(), CopyNoteOf(plan.volume)) != nullptr;
@@ -236,6 +240,7 @@ Time Node::Impl::NextDeadline() const {
                    shelf_.NextDeadline(),
                    departure_.NextDeadline(),
                    std::min(NameDeadline(), notes_.NextDeadline()),
+                   mirrors_at_,
                    own_report_.NextDeadline(),
                    shutdown_.NextDeadline()});
 }

@@ -14,6 +14,10 @@
 
 namespace hs {
 
+namespace mirror {
+struct World;
+}
+
 // Whom a node follows: cheap to ask after every step.
 struct Following {
   NodeId controller;  // as its own view elects
@@ -69,6 +73,12 @@ class Node {
   std::vector<ReplicaStatus> OwnReplicas() const;
   // The apps' own numbers that the levels of services follow: of this node's healthy replicas, by replica.
   std::vector<MetricTarget> MetricTargets() const;
+  // Of all mirrors, sorted by id. Valid until the next Step.
+  const std::vector<MirrorOrder>& MirrorOrders() const;
+  // What the mirror program is told (core/mirror/world.h), but for `in_use`, which only the caller knows.
+  mirror::World MirrorWorld() const;
+  // Why nothing may use the volume on this box now, because of its mirror; empty: it may, or the volume is a plain one.
+  std::string WhyMirrorBars(const std::string& volume) const;
   // Null when there is none; a tombstone is a document. Valid until the next Step.
   const Document* FindDocument(const std::string& key) const;
   // Datagrams that it passed on for others since its start.

@@ -37,6 +37,8 @@
 #include "core/worker/format_watch.h"
 #include "core/worker/lease.h"
 #include "core/worker/metric_watch.h"
+#include "core/worker/mirror_gate.h"
+#include "core/worker/mirror_orders.h"
 #include "core/worker/orders.h"
 #include "core/worker/own_report.h"
 #include "core/worker/region_scope.h"
@@ -83,6 +85,11 @@ class Node::Impl {
   EngineFacts FactsOf(Engine engine) const;
   std::vector<std::string> FencedServices() const;
   bool SayFences(std::vector<FenceHold> holds);
+  const std::vector<MirrorOrder>& MirrorOrders() const { return mirror_orders_; }
+  mirror::World MirrorWorld() const;
+  std::string WhyMirrorBars(const std::string& volume) const {
+    return VerdictOnVolume(OwnMirrors(), volume).why;
+  }
   Following following() const { return {region_.controller, orders_.stamp()}; }
 
  private:
@@ -221,6 +228,16 @@ class Node::Impl {
   void StopAll(const std::string& cause);
   void SayGoodbye();
 
+  // ---- mirrored volumes (node_mirrors.cc)
+  MirrorFacts OwnMirrors() const;
+  template <typename Use>
+  auto WithMirrorCluster(Use use) const;
+  void SettleMirrors();
+  void WithdrawVolumes();
+  std::string WhyMirrorHides(const ServiceSpec& spec) const;
+  std::set<std::string> MirroredServicesToMove() const;
+  bool KeepsMirrorCopy() const;
+
   bool HoldBackStarts();
   std::string WhyHeldBack(const ServiceSpec& spec) const;
   const std::string* DeviceMissedBy(const StartReplica& start) const;
@@ -307,6 +324,11 @@ class Node::Impl {
   WorkNotes notes_;
   VolumeLease lease_;
   std::vector<FenceHold> fences_;
+  std::vector<MirrorOrder> mirror_orders_;
+  std::vector<MirrorStatus> mirrors_;  // of this box
+  MirrorOrderWriter mirror_writer_;
+  Time mirrors_at_ = kNever;
+  std::map<std::string, Time> hidden_from_;  // by mirror that holds its writes: when doors drop its services
   std::uint64_t controller_writes_ = 0;
   std::map<ReplicaId, StartReplica> held_back_;  // until their volumes are known to be here
   OwnReport own_report_;

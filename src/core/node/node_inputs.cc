@@ -216,6 +216,7 @@ void Node::Impl::Apply(const SiteTroubles& input) {
 }
 
 void Node::Impl::Apply(const MirrorsSeen& input) {
+  mirrors_ = input.mirrors;
   own_report_.SetMirrors(input.mirrors);
   dirty_.statuses = true;
 }

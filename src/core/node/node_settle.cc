@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "core/controller/counts.h"
+#include "core/intent/mirror_notes.h"
 #include "core/model/devices.h"
 #include "core/node/node_impl.h"
 #include "core/placement/fleet.h"
@@ -23,6 +24,7 @@ void Node::Impl::Settle() {
   // Each round can only dirty what comes later, save for leadership (our own metadata) and our own report.
   if (lead_at_ <= now) dirty_.members = true;
   if (own_report_.NextDeadline() <= now && own_report_.EndTroubles(now)) dirty_.statuses = true;
+  if (mirrors_at_ <= now) dirty_.statuses = true;
   for (int round = 0; dirty_.Any(); ++round) {
     HS_CHECK(round < 10);
     const Dirty dirty = std::exchange(dirty_, kClean);
@@ -40,6 +42,7 @@ void Node::Impl::Settle() {
     if (dirty.members || dirty.plans || dirty.reports) SettleKeepers();
     if (dirty.bundles || dirty.documents || dirty.statuses) SettleBundles();
     if (dirty.documents || dirty.statuses) SettleNotes();
+    if (dirty.documents || dirty.statuses || dirty.members || dirty.reports) SettleMirrors();
     if (dirty.names || dirty.documents) SettleName();
     if (dirty.members || dirty.documents || dirty.plans || dirty.statuses) SettleReport();
     const bool others = map_.Several() && dirty.plans;  // the word of another region
@@ -66,6 +69,7 @@ void Node::Impl::Settle() {
 void Node::Impl::SettleServices() {
   const Documents& documents = intent_.documents();
   const bool asked_anew = wanted_.Read(documents);
+  if (asked_anew) mirror_orders_ = hs::MirrorOrders(documents);
   if (controller_ && controller_->steward)
     controller_->steward->levels.DocumentsChanged(asked_anew ? &wanted_.asked() : nullptr);
   members_moved_ = true;  // whoever was removed is a document
@@ -290,8 +294,9 @@ void Node::Impl::SettleReport() {
       const std::string* device = DeviceMissedBy(held->second);
       status.last_error = device == nullptr ? WhyHeldBack(*spec) : std::string(kNoDevice) + *device;
     }
-    if (!IsServing(status)) continue;
+    if (!IsServing(status) && (mirror_orders_.empty() || !IsRoutable(status))) continue;
     std::string lacks = WhyNotReady(intent_.documents(), self_, *spec);
+    if (lacks.empty()) lacks = WhyMirrorHides(*spec);
     if (lacks.empty()) continue;
     status.state = ReplicaState::kStarting;
     status.health = Health::kUnknown;
@@ -302,6 +307,7 @@ void Node::Impl::SettleReport() {
   report.allotments = orders_.allotments();
   report.troubles.insert(report.troubles.end(), site_troubles_.begin(), site_troubles_.end());
   report.troubles.insert(report.troubles.end(), box_troubles_.begin(), box_troubles_.end());
+  for (const std::string& trouble : mirror_writer_.troubles()) report.troubles.push_back(trouble);
   if (disk_.fault() != DiskFault::kNone) report.troubles.push_back(disk_.Trouble());
   auto news = own_report_.Complete(std::move(report));
   if (!news) return;
@@ -450,7 +456,8 @@ void Node::Impl::SettleParting() {
                            .idle = here.empty() && !hands_over,
                            .ended = !hands_over && std::ranges::all_of(here, [](const ReplicaStatus& status) {
                              return status.state == ReplicaState::kDone;
-                           })})) {
+                           }),
+                           .keeps_copy = KeepsMirrorCopy()})) {
     case Departure::Next::kNothing:
       return;
     case Departure::Next::kStay:
@@ -467,6 +474,7 @@ void Node::Impl::SettleShutdown() {
   Shutdown::Input input{.now = now_.mono, .has_processes = supervisor_.HasProcesses()};
   if (shutdown_.stage() == Shutdown::Stage::kMoving) {
     input.moving = ServicesToMove(See(), supervisor_, Slice());
+    input.moving.merge(MirroredServicesToMove());
     input.shortages = steady_.shortages;
   }
   switch (shutdown_.Step(input)) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/placement/mirror_boxes.h"
 #include "core/placement/service_plan.h"
 
 namespace hs {
@@ -36,6 +37,21 @@ std::string WhyHoldStarts(const ReconcileInput& input, const Inventory& inventor
          (inventory.unreported.empty() ? " not been met yet" : " not reported yet");
 }
 
+// A former writer of a mirror writes nothing more, and may hang in the kernel for ever. Its successor does not wait for it.
+void StopFormerWriters(const DesiredService& service, const Fleet& fleet, ServicePieces& found,
+                       PlanDraft& draft) {
+  if (!service.bond.box || (!service.bond.survives && !service.bond.standby)) return;
+  std::erase_if(found.pieces, [&](const Piece& piece) {
+    const NodeId box = fleet.MemberOf(piece.box).id;
+    if (box == service.bond.box || piece.Ended()) return false;
+    const std::string cause = "its volume is on another box";
+    draft.nodes[box].push_back({piece.id, service.spec.name, piece.spec, piece.id, cause});
+    if (!piece.leaving) draft.decisions.push_back({"plan.stop", ReplicaName(service.spec.name, piece.id), cause});
+    draft.pending.push_back(service.spec.name + ": 1 replica stopping on " + BoxName(fleet.MemberOf(piece.box)));
+    return true;
+  });
+}
+
 }  // namespace
 
 std::map<std::string, std::uint32_t> CountStaying(const ReconcileInput& input) {
@@ -67,6 +83,7 @@ PlanDraft Reconcile(const ReconcileInput& input, Prng& prng) {
   for (auto& [name, found] : inventory.services) {
     const auto it = wanted.find(name);
     const DesiredService* service = it == wanted.end() ? nullptr : it->second;
+    if (service != nullptr && input.intent_known) StopFormerWriters(*service, fleet, found, draft);
     const auto stay = std::ranges::count(found.pieces, false, &Piece::leaving);
     // Where more are wanted by now, both stay.
     std::set<ReplicaId> replaced;
@@ -87,6 +104,7 @@ PlanDraft Reconcile(const ReconcileInput& input, Prng& prng) {
   for (BoxIndex box = 0; box < fleet.size(); ++box) {
     if (!inventory.box_lost[box]) draft.nodes[fleet.MemberOf(box).id];
   }
+  ReserveOnStandbys(input.services, fleet);
 
   const std::string hold = WhyHoldStarts(input, inventory);
   ServicePlan plan(input, fleet, prng, hold, moves_under_way, draft);

@@ -4,6 +4,7 @@
 #include "core/model/architecture.h"
 #include "core/model/devices.h"
 #include "core/model/members.h"
+#include "core/model/mirror_label.h"
 #include "core/placement/service_plan.h"
 
 namespace hs {
@@ -101,7 +102,11 @@ bool ServicePlan::Astray(const Piece& piece) const {
 ServiceSpec ServicePlan::InItsPlace(const ServiceSpec& spec) const {
   ServiceSpec bound = spec;
   if (const NodeId box = BoundTo()) bound.constraints.push_back({"node.id", box.Hex(), true});
-  return bound;
+  if (!service_->bond.survives || BoundTo()) return bound;
+  // A new volume with x-survive is made on a box that can mirror it, where there is one.
+  ServiceSpec able = bound;
+  able.constraints.push_back({std::string("node.labels.") + kMirrorLabel, kMirrorLabelValue, true});
+  return fleet_.AnyOpen(able) ? able : bound;
 }
 
 std::string ServicePlan::WhyNoPlace(Fleet::NoPlace& none) const {

@@ -36,7 +36,7 @@ Departure::Next Departure::StepDraining(const Input& input) {
     quiet_at_ = kNever;
     return Next::kStay;
   }
-  const bool quiet = (input.idle || input.ended) && input.drained;
+  const bool quiet = (input.idle || input.ended) && input.drained && !input.keeps_copy;
   if (!quiet) {
     quiet_at_ = kNever;
   } else if (quiet_at_ == kNever) {

@@ -13,7 +13,7 @@
 // Invariants:
 //  1. Nothing stops but by an explicit order, and only while its keeper is in the set of healthy replicas.
 //     A drain whose keeper falls ill, or whose order is withdrawn, is taken back; a signal once sent is not.
-//     The exception is a box that shuts down (supervisor_shutdown.cc).
+//     The exceptions are a box that shuts down (supervisor_shutdown.cc), and VolumesWithdrawn.
 //  2. A replica has at most one process: StartReplica goes out only when the last one's end (or failure)
 //     was told.
 //  3. Health follows from answers to probes, never from elapsed time; one probe is in flight per replica.
@@ -70,10 +70,20 @@ struct BoxShutsDown {
   bool stops_all = false;  // false: work is still moving away
 };
 
+// Replicas whose processes have to end, since their mirror takes a volume from them. Each then asks to start again.
+struct VolumesWithdrawn {
+  struct End {
+    ReplicaId id;
+    bool kill = false;  // at once, without the grace after the stop signal
+    std::string cause;
+  };
+  std::vector<End> ends;
+};
+
 // BundleReady is also handed in once for each bundle found on disk at the start.
 using SupervisorInput = std::variant<Tick, SliceReceived, KeeperHealth, OthersAway, ReplicaStarted,
                                      ReplicaStartFailed, ReplicaExited, ProbeResult, ReplicaIdle, ReplicaBusy,
-                                     BundleReady, BundleFailed, BundleDropped, BoxShutsDown>;
+                                     BundleReady, BundleFailed, BundleDropped, BoxShutsDown, VolumesWithdrawn>;
 
 // Fetch this bundle and answer with BundleReady or BundleFailed. Asked again, with back-off, after a failure.
 struct NeedBundle {
@@ -147,7 +157,7 @@ class Supervisor {
     // Where it uses the network of another service (supervisor_network.cc):
     std::set<ReplicaId> networks;  // the replicas of that service at its start; it is in the network of one
     bool awaits_network = false;   // there is none to start in
-    bool rejoins = false;          // it was told to end, since one of them is gone
+    bool rejoins = false;          // it was told to end, since one of them or a volume is gone
   };
 
   void Apply(Now, const Tick&) {}
@@ -164,6 +174,7 @@ class Supervisor {
   void Apply(Now now, const BundleFailed& input);
   void Apply(Now, const BundleDropped& input) { bundles_.erase(input.digest); }
   void Apply(Now, const BoxShutsDown& input) { shutdown_ = input; }
+  void Apply(Now now, const VolumesWithdrawn& input);
 
   Own* Find(ReplicaId id);
   Duration DrainWait(const Own& own) const;

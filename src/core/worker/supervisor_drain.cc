@@ -22,6 +22,20 @@ void Supervisor::Apply(Now, const ReplicaBusy& input) {
   own->signal_at += DrainWait(*own) - tunables_.drain_wait;
 }
 
+// There is no drain: doors have dropped it already, and another box may wait for the volume.
+void Supervisor::Apply(Now now, const VolumesWithdrawn& input) {
+  for (const VolumesWithdrawn::End& end : input.ends) {
+    Own* own = Find(end.id);
+    if (own == nullptr || own->process != Process::kAlive) continue;
+    if (!own->terminating) {
+      own->rejoins = true;
+      own->status.health = Health::kUnknown;
+      Terminate(now, *own, end.cause);
+    }
+    if (end.kill && own->kills == 0) own->kill_at = now.mono;
+  }
+}
+
 Duration Supervisor::DrainWait(const Own& own) const {
   return own.busy ? std::max(tunables_.drain_wait, own.spec.stop_grace) : tunables_.drain_wait;
 }

@@ -1,0 +1,48 @@
+#include "core/controller/mirror_pending.h"
+
+#include <algorithm>
+
+#include "core/worker/mirror_facts.h"
+
+namespace hs {
+namespace {
+
+std::string PendingOfMirror(const MirrorOrder& order, const MemberTable& members, const NodeReports& reports) {
+  const MirrorStatus* writer = nullptr;
+  NodeId other;  // present, and able to follow
+  for (const NodeId& box : order.boxes) {
+    const Member* member = members.Find(box);
+    if (member == nullptr || !IsPresent(member->state)) continue;
+    const auto seen = reports.find(box);
+    const MirrorStatus* status =
+        seen == reports.end() ? nullptr : FindMirrorStatus(seen->second.report->mirrors, order.id);
+    if (status == nullptr || status->state == MirrorState::kPreparing)
+      return BoxName(*member) + " prepares its copy";
+    if (status->state == MirrorState::kYielding) return BoxName(*member) + " stops writing it";
+    if (status->state == MirrorState::kEnded) return "its mirror ends";
+    if (status->state == MirrorState::kWriting) {
+      writer = status;
+    } else if (status->state != MirrorState::kUnable) {
+      other = box;
+    }
+  }
+  if (writer == nullptr) return {};
+  if (order.ends) return "its mirror ends";
+  if (other && std::ranges::count(writer->record.in_step, other) == 0)
+    return "its copy on " + NameOf(members, other) + " catches up";
+  return order.writer ? NameOf(members, order.writer) + " takes over" : "";
+}
+
+}  // namespace
+
+std::vector<std::string> MirrorsPending(const std::vector<MirrorOrder>& orders, const MemberTable& members,
+                                        const NodeReports& reports) {
+  std::vector<std::string> pending;
+  for (const MirrorOrder& order : orders) {
+    const std::string words = order.volumes.empty() ? "" : PendingOfMirror(order, members, reports);
+    if (!words.empty()) pending.push_back("volume " + order.volumes.front() + ": " + words);
+  }
+  return pending;
+}
+
+}  // namespace hs

@@ -1,0 +1,72 @@
+#include "core/worker/mirror_facts.h"
+
+#include <algorithm>
+#include <set>
+
+#include "core/intent/bonds.h"
+#include "core/intent/mirror_notes.h"
+
+namespace hs {
+namespace {
+
+bool MountsVolume(const DesiredService& service, const std::string& volume) {
+  return std::ranges::any_of(service.spec.mounts, [&](const Mount& mount) {
+    return mount.kind == MountKind::kVolume && mount.source == volume;
+  });
+}
+
+}  // namespace
+
+const MirrorStatus* FindMirrorStatus(const std::vector<MirrorStatus>& statuses, const std::string& id) {
+  const auto found = std::ranges::find(statuses, id, &MirrorStatus::id);
+  return found == statuses.end() ? nullptr : &*found;
+}
+
+NodeId OtherBoxOf(const MirrorOrder& order, NodeId box) {
+  const auto other = std::ranges::find_if(order.boxes, [box](NodeId each) { return each != box; });
+  return other == order.boxes.end() ? NodeId{} : *other;
+}
+
+bool IsMountedWriter(const MirrorStatus& status, NodeId box) {
+  const bool mounted = status.state == MirrorState::kWriting || status.state == MirrorState::kHeld ||
+                       status.state == MirrorState::kYielding;
+  return mounted && status.record.writer == box;
+}
+
+const MirrorStatus* MirrorFacts::StatusOf(const std::string& id) const {
+  return FindMirrorStatus(statuses, id);
+}
+
+NodeId MirrorFacts::PlaceOf(const std::string& volume) const {
+  const VolumeDoc* place = FindVolume(documents, volume);
+  return place == nullptr ? NodeId{} : place->box;
+}
+
+std::vector<const DesiredService*> MirrorFacts::ServicesOf(const MirrorOrder& order) const {
+  std::set<std::string> bonds;
+  for (const DesiredService& service : services) {
+    const auto mounts = [&](const std::string& volume) { return MountsVolume(service, volume); };
+    if (!service.bond.name.empty() && std::ranges::any_of(order.volumes, mounts)) bonds.insert(service.bond.name);
+  }
+  std::vector<const DesiredService*> bound;
+  for (const DesiredService& service : services) {
+    if (bonds.contains(service.bond.name)) bound.push_back(&service);
+  }
+  return bound;
+}
+
+bool MirrorFacts::IsWantedPlain(const std::string& volume) const {
+  return std::ranges::any_of(services, [&](const DesiredService& service) {
+    return !service.bond.survives && MountsVolume(service, volume);
+  });
+}
+
+bool MirrorFacts::IsToBeMirrored(const std::string& volume) const {
+  const VolumeDoc* place = able ? FindVolume(documents, volume) : nullptr;
+  if (place == nullptr || place->box != self || place->state != VolumeState::kHere) return false;
+  const auto mounts = [&](const DesiredService& service) { return MountsVolume(service, volume); };
+  return std::ranges::any_of(services, mounts) && !IsWantedPlain(volume) &&
+         MirrorOfVolume(orders, volume) == nullptr;
+}
+
+}  // namespace hs

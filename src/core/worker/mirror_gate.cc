@@ -1,0 +1,85 @@
+#include "core/worker/mirror_gate.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/intent/mirror_notes.h"
+
+namespace hs {
+namespace {
+
+bool HasFolder(const MirrorStatus& status, const std::string& volume) {
+  return std::ranges::count(status.volumes, volume) > 0;
+}
+
+// The words continue "its volume NAME".
+MirrorVerdict VerdictWithoutOrder(const MirrorFacts& facts, const std::string& volume) {
+  for (const MirrorStatus& status : facts.statuses) {
+    const bool ordered = std::ranges::count(facts.orders, status.id, &MirrorOrder::id) > 0;
+    if (!ordered && status.state != MirrorState::kEnded && HasFolder(status, volume))
+      return {MirrorAccess::kNoStart, "is still in a mirror on this box"};
+  }
+  if (facts.IsToBeMirrored(volume)) return {MirrorAccess::kNoStart, "is about to be mirrored"};
+  return {};
+}
+
+MirrorVerdict VerdictByStatus(NodeId self, const MirrorOrder& order, const MirrorStatus& status,
+                              const std::string& volume) {
+  const MirrorRecord& record = status.record;
+  const bool has_folder = HasFolder(status, volume);
+  if (status.state == MirrorState::kEnded) return {MirrorAccess::kStop, "becomes a plain volume again"};
+  if (record.writer && record.writer != self) return {MirrorAccess::kKill, "is written by another box"};
+  switch (status.state) {
+    case MirrorState::kWriting:
+      if (!has_folder) return {MirrorAccess::kStop, "is being copied into its mirror"};
+      if (order.ends) return {MirrorAccess::kNoStart, "becomes a plain volume again"};
+      if (!order.made) return {MirrorAccess::kNoStart, "waits until its mirror is ready"};
+      return {};
+    case MirrorState::kHeld:
+      return {MirrorAccess::kHeld, "holds its writes"};
+    case MirrorState::kYielding:
+      return {MirrorAccess::kStop, order.ends ? "becomes a plain volume again" : "is handed over to another box"};
+    case MirrorState::kUnable:
+      // Until the mirror is made, the plain folder is untouched, and what runs with it loses nothing.
+      return {has_folder || !order.made ? MirrorAccess::kNoStart : MirrorAccess::kStop,
+              "cannot be mirrored on this box"};
+    case MirrorState::kPreparing:
+      return {has_folder ? MirrorAccess::kNoStart : MirrorAccess::kStop, "waits until its mirror is ready"};
+    default:
+      return {MirrorAccess::kStop, "is not mounted on this box"};
+  }
+}
+
+MirrorVerdict VerdictByOrder(const MirrorFacts& facts, const MirrorOrder& order, const std::string& volume) {
+  const MirrorStatus* status = facts.StatusOf(order.id);
+  if (status == nullptr) {
+    const bool ours = std::ranges::count(order.boxes, facts.self) > 0 || facts.PlaceOf(volume) == facts.self;
+    if (ours) return {MirrorAccess::kNoStart, "waits until this box has looked at its mirror"};
+    return {MirrorAccess::kStop, "is mirrored on other boxes"};
+  }
+  MirrorVerdict verdict = VerdictByStatus(facts.self, order, *status, volume);
+  if (verdict.access != MirrorAccess::kOpen && !status->why.empty()) verdict.why += ": " + status->why;
+  return verdict;
+}
+
+}  // namespace
+
+MirrorVerdict VerdictOnVolume(const MirrorFacts& facts, const std::string& volume) {
+  const MirrorOrder* order = MirrorOfVolume(facts.orders, volume);
+  MirrorVerdict verdict =
+      order == nullptr ? VerdictWithoutOrder(facts, volume) : VerdictByOrder(facts, *order, volume);
+  if (verdict.access != MirrorAccess::kOpen) verdict.why = "its volume " + volume + " " + verdict.why;
+  return verdict;
+}
+
+MirrorVerdict VerdictOnService(const MirrorFacts& facts, const ServiceSpec& spec) {
+  MirrorVerdict strictest;
+  for (const Mount& mount : spec.mounts) {
+    if (mount.kind != MountKind::kVolume || mount.source.empty()) continue;
+    MirrorVerdict verdict = VerdictOnVolume(facts, mount.source);
+    if (verdict.access > strictest.access) strictest = std::move(verdict);
+  }
+  return strictest;
+}
+
+}  // namespace hs

@@ -1,0 +1,33 @@
+// Whether work on this box may use a volume, as far as its mirror decides. Pure functions.
+//
+//  1. Work starts with a mirrored volume only while this box's own copy is mounted, has the volume, and is the writer.
+//  2. Work goes on while this box knows nothing about its copy, as after a restart of the agent.
+//  3. Work stops in order when the volume changes its place. It is killed when another box has become the writer.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "core/worker/mirror_facts.h"
+
+namespace hs {
+
+// Each is stricter than the one before.
+enum class MirrorAccess : std::uint8_t {
+  kOpen = 0,
+  kNoStart = 1,
+  kHeld = 2,  // nothing starts, and what runs may answer with old data
+  kStop = 3,
+  kKill = 4,
+};
+
+struct MirrorVerdict {
+  MirrorAccess access = MirrorAccess::kOpen;
+  std::string why;  // empty: it is open
+};
+
+MirrorVerdict VerdictOnVolume(const MirrorFacts& facts, const std::string& volume);
+// The strictest of its volumes.
+MirrorVerdict VerdictOnService(const MirrorFacts& facts, const ServiceSpec& spec);
+
+}  // namespace hs

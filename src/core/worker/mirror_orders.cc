@@ -1,0 +1,388 @@
+#include "core/worker/mirror_orders.h"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "base/hash.h"
+#include "core/intent/bonds.h"
+#include "core/intent/mirror_notes.h"
+#include "core/model/shutdown_label.h"
+
+namespace hs {
+namespace {
+
+constexpr Duration kMirrorWriteAgainAfter = 2s;
+constexpr Duration kMirrorAvoidFor = 10min;
+constexpr Duration kMirrorSearchAgainAfter = 10s;  // a quarantine ends without news
+
+using MirrorServices = std::vector<const DesiredService*>;
+
+const Document* DocumentAt(const Documents& documents, const std::string& key) {
+  const auto found = documents.find(key);
+  return found == documents.end() ? nullptr : &found->second;
+}
+
+bool IsTombstoneAt(const Documents& documents, const std::string& key) {
+  const Document* document = DocumentAt(documents, key);
+  return document != nullptr && document->IsTombstone();
+}
+
+template <typename T>
+bool IsAmong(const std::vector<T>& all, const T& one) {
+  return std::ranges::find(all, one) != all.end();
+}
+
+std::vector<NodeId> BoxPair(NodeId writer, NodeId other) {
+  if (!other) return {writer};
+  return {std::min(writer, other), std::max(writer, other)};
+}
+
+// Null: the box is away, or has said nothing about this mirror.
+const MirrorStatus* StatusOn(const MirrorCluster& cluster, NodeId box, const std::string& id) {
+  const Member* member = cluster.members.Find(box);
+  const auto seen = cluster.reports.find(box);
+  if (member == nullptr || !IsPresent(member->state) || seen == cluster.reports.end()) return nullptr;
+  return FindMirrorStatus(seen->second.report->mirrors, id);
+}
+
+bool HasLaterWriter(const MirrorCluster& cluster, NodeId self, const MirrorStatus& own) {
+  return std::ranges::any_of(cluster.reports, [&](const auto& entry) {
+    const MirrorStatus* other = entry.first == self ? nullptr : StatusOn(cluster, entry.first, own.id);
+    if (other == nullptr || other->state != MirrorState::kWriting) return false;
+    return IsNewer(other->record, own.record) || (!IsNewer(own.record, other->record) && entry.first > self);
+  });
+}
+
+bool MayTakeOver(const MirrorCluster& cluster, const MirrorStatus& own, NodeId box,
+                 const MirrorServices& services) {
+  const Member* member = cluster.members.Find(box);
+  return member != nullptr && member->state == MemberState::kAlive && IsAmong(own.record.in_step, box) &&
+         member->meta->roles.disk == DiskFault::kNone &&
+         WhyUnfitForMirror(*member, cluster.closed, services).empty();
+}
+
+SecondBox FindSecondBox(const MirrorFacts& facts, const MirrorCluster& cluster, NodeId writer,
+                        const MirrorServices& services, const std::set<NodeId>& avoided) {
+  return ChooseSecondBox({cluster.now, writer, cluster.region, cluster.closed, avoided, services,
+                          facts.services, cluster.specs, cluster.reports});
+}
+
+// Equal as long as the first write is under way, and never that of an earlier mirror.
+std::string NewMirrorId(const MirrorFacts& facts, const DesiredService& service) {
+  for (int attempt = 0;; ++attempt) {
+    const std::uint64_t print =
+        Hash64(service.bond.name + " " + facts.self.Hex() + " " + std::to_string(service.revision.wall_ms) +
+               " " + std::to_string(attempt));
+    std::uint8_t bytes[8];
+    for (int i = 0; i < 8; ++i) bytes[i] = static_cast<std::uint8_t>(print >> (56 - 8 * i));
+    std::string id = HexOf(bytes, sizeof bytes);
+    if (!facts.documents.contains(MirrorKey(id)) && facts.StatusOf(id) == nullptr) return id;
+  }
+}
+
+std::set<std::string> VolumesOfAll(const MirrorServices& services) {
+  std::set<std::string> volumes;
+  for (const DesiredService* service : services) {
+    for (std::string& volume : BindingVolumes(service->spec)) volumes.insert(std::move(volume));
+  }
+  return volumes;
+}
+
+}  // namespace
+
+// One look at all mirrors of this box.
+class MirrorOrderWriter::Pass {
+ public:
+  Pass(MirrorOrderWriter& writer, const MirrorFacts& facts, const MirrorCluster& cluster)
+      : writer_(writer), facts_(facts), cluster_(cluster), doubts_(std::exchange(writer.doubts_, {})) {}
+
+  Outcome Run() {
+    for (const MirrorOrder& order : facts_.orders) {
+      const MirrorStatus* status = facts_.StatusOf(order.id);
+      if (status != nullptr && !order.volumes.empty() && !HasLaterWriter(cluster_, facts_.self, *status))
+        LookAt(order, *status);
+    }
+    if (!cluster_.informed) return std::move(outcome_);
+    std::set<std::string> bonds;
+    for (const DesiredService& service : facts_.services) {
+      if (service.bond.survives && bonds.insert(service.bond.name).second) Begin(service);
+    }
+    return std::move(outcome_);
+  }
+
+ private:
+  std::string Name(NodeId box) const { return NameOf(cluster_.members, box); }
+  void Tell(const char* kind, std::string words) {
+    outcome_.events.push_back({kind, next_.volumes.front(), std::move(words)});
+  }
+  void LookAgainAt(Time time) { writer_.look_at_ = std::min(writer_.look_at_, time); }
+  bool MayJoin(const std::string& volume) const {
+    return facts_.IsToBeMirrored(volume) && !IsHeld(facts_.documents, volume);
+  }
+
+  void Begin(const DesiredService& first) {
+    services_.clear();
+    for (const DesiredService& service : facts_.services) {
+      if (service.bond.name == first.bond.name) services_.push_back(&service);
+    }
+    next_ = {};
+    for (const std::string& volume : VolumesOfAll(services_)) {
+      if (MirrorOfVolume(facts_.orders, volume) != nullptr) return;
+      if (MayJoin(volume)) next_.volumes.push_back(volume);
+    }
+    if (next_.volumes.empty()) return;
+    next_.id = NewMirrorId(facts_, first);
+    next_.origin = facts_.self;
+    const NodeId other = Search().box;
+    next_.boxes = BoxPair(facts_.self, other);
+    Tell("mirror.begins",
+         "it is mirrored from " + Name(facts_.self) + (other ? " to " + Name(other) : ", without a second box yet"));
+    outcome_.writes.emplace_back(MirrorKey(next_.id), MirrorNote(next_));
+  }
+
+  void LookAt(const MirrorOrder& order, const MirrorStatus& status) {
+    next_ = order;
+    services_ = facts_.ServicesOf(order);
+    if (status.state == MirrorState::kEnded) return Finish(status);
+    const bool writes = status.state == MirrorState::kWriting && status.record.writer == facts_.self;
+    if (writes) ClaimVolumes(status.volumes);
+    if (!cluster_.informed) return;
+    next_.made = order.made || (writes && !status.volumes.empty());
+    const bool unmade = !next_.made && order.origin == facts_.self && status.volumes.empty() &&
+                        (!status.record.writer || status.record.writer == facts_.self);
+    if (IsMountedWriter(status, facts_.self)) WithdrawHandover(status);
+    if ((writes || unmade) && !next_.ends && !next_.writer) {
+      WeighEnd(status);
+      if (!next_.ends && !ChangeVolumes())
+        return void(outcome_.writes.emplace_back(MirrorKey(order.id), std::monostate{}));
+      if (!next_.ends) ChangeBoxes(status);
+    }
+    if (next_ != order) outcome_.writes.emplace_back(MirrorKey(order.id), MirrorNote(next_));
+  }
+
+  // A volume that a person removed stays removed.
+  void ClaimVolumes(const std::vector<std::string>& here) {
+    for (const std::string& volume : next_.volumes) {
+      const NodeId place = facts_.PlaceOf(volume);
+      if (!place || place == facts_.self || !IsAmong(here, volume)) continue;
+      outcome_.writes.emplace_back(VolumeKey(volume), VolumeDoc{volume, facts_.self});
+      outcome_.events.push_back(
+          {"mirror.writer", volume, Name(facts_.self) + " has taken over from " + Name(place)});
+    }
+  }
+
+  // The order goes after the documents name this box, so that nothing starts elsewhere with an empty folder.
+  void Finish(const MirrorStatus& status) {
+    if ((status.record.epoch == 0 ? next_.origin : status.record.writer) != facts_.self) return;
+    const std::size_t before = outcome_.writes.size();
+    if (next_.made) ClaimVolumes(next_.volumes);
+    if (outcome_.writes.size() > before) return;
+    outcome_.writes.emplace_back(MirrorKey(next_.id), std::monostate{});
+    if (AskedMove()) outcome_.writes.emplace_back(MirrorMoveKey(next_.id), std::monostate{});
+    Tell("mirror.ended", "it is a plain volume on " + Name(facts_.self) + " again");
+  }
+
+  // A person's takeover stays until its epoch is over.
+  void WithdrawHandover(const MirrorStatus& status) {
+    if (!next_.writer) return;
+    const bool spent = status.record.epoch != next_.writer_epoch;
+    if (!spent && (next_.forced || MayTakeOver(cluster_, status, next_.writer, services_))) return;
+    next_.writer = {};
+    next_.writer_epoch = 0;
+    next_.forced = false;
+  }
+
+  // Of two mirrors whose services have come to share a volume, the one with the lesser id takes in the other.
+  const MirrorOrder* Absorber(const std::string& volume) const {
+    const MirrorOrder* other = MirrorOfVolume(facts_.orders, volume);
+    return other != nullptr && other->id < next_.id && !other->ends ? other : nullptr;
+  }
+
+  void WeighEnd(const MirrorStatus& status) {
+    const auto plain = [&](const std::string& volume) { return facts_.IsWantedPlain(volume); };
+    const auto absorbs = [&](const std::string& volume) {
+      return Absorber(volume) != nullptr && facts_.PlaceOf(volume) == facts_.self;
+    };
+    const bool merges = std::ranges::any_of(VolumesOfAll(services_), absorbs);
+    if (!merges && std::ranges::none_of(next_.volumes, plain)) return;
+    Tell("mirror.ends", merges ? "it goes into the mirror of the volumes that its services share"
+                               : "x-survive is no longer asked for all volumes of its mirror");
+    next_.ends = true;
+    // One that never came into the file system is plain already, and may be on another box.
+    std::vector<std::string> inside = next_.volumes;
+    std::erase_if(inside, [&](const std::string& volume) { return !IsAmong(status.volumes, volume); });
+    if (!inside.empty()) next_.volumes = std::move(inside);
+  }
+
+  // False: people have removed all of them.
+  bool ChangeVolumes() {
+    std::vector<std::string> volumes = next_.volumes;
+    std::erase_if(volumes, [&](const std::string& name) { return IsTombstoneAt(facts_.documents, VolumeKey(name)); });
+    for (const std::string& volume : VolumesOfAll(services_)) {
+      if (MayJoin(volume) && joined_.insert(volume).second) volumes.push_back(volume);
+    }
+    std::ranges::sort(volumes);
+    next_.volumes = std::move(volumes);
+    return !next_.volumes.empty();
+  }
+
+  NodeId AskedMove() const { return MirrorMoveIn(DocumentAt(facts_.documents, MirrorMoveKey(next_.id))); }
+
+  // The box where a person wants it, or the one that has another volume of its services. Zero: this one is right.
+  NodeId WantedWriter(const MirrorStatus& status) {
+    if (const NodeId asked = AskedMove()) {
+      const std::string why = asked == facts_.self ? "" : WhyNoTarget(asked);
+      if (asked != facts_.self && why.empty()) return asked;
+      outcome_.writes.emplace_back(MirrorMoveKey(next_.id), std::monostate{});
+      if (!why.empty()) Tell("mirror.not-moved", "it stays on " + Name(facts_.self) + ": " + why);
+    }
+    for (const std::string& volume : VolumesOfAll(services_)) {
+      const NodeId place = facts_.PlaceOf(volume);
+      if (!place || place == facts_.self || IsAmong(status.volumes, volume)) continue;
+      const MirrorOrder* other = MirrorOfVolume(facts_.orders, volume);
+      if ((other == nullptr || other->id <= next_.id) && WhyNoTarget(place).empty()) return place;
+    }
+    return {};
+  }
+
+  std::string WhyNoTarget(NodeId box) const {
+    const Member* member = cluster_.members.Find(box);
+    if (member == nullptr || !IsPresent(member->state)) return Name(box) + " is away";
+    const MirrorStatus* there = StatusOn(cluster_, box, next_.id);
+    if (there != nullptr && there->state == MirrorState::kUnable) return Name(box) + ": " + there->why;
+    return WhyUnfitForMirror(*member, cluster_.closed, services_);
+  }
+
+  void ChangeBoxes(const MirrorStatus& status) {
+    NodeId other = OtherBoxOf(next_, facts_.self);
+    // An order that lacks the writer is an old one.
+    if (!IsAmong(next_.boxes, facts_.self)) {
+      for (const NodeId& box : status.record.in_step) other = box == facts_.self ? other : box;
+    }
+    const Member& own = cluster_.members.at(facts_.self);
+    const DiskFault disk = own.meta->roles.disk;
+    const bool disk_fails = disk == DiskFault::kFailing || disk == DiskFault::kReadOnly;
+    const bool made = next_.made;
+    const NodeId wanted = made ? WantedWriter(status) : NodeId{};
+    // The other copy may then be the only one that can be read.
+    const bool keeps = disk_fails && IsAmong(status.record.in_step, other);
+    if (wanted && wanted != other && !keeps) {
+      Tell("mirror.copy", Name(wanted) + " gets a copy, and then takes over");
+      other = wanted;
+    } else if (!keeps) {
+      other = KeepOrReplace(other);
+    }
+    next_.boxes = BoxPair(facts_.self, other);
+    std::string why = WhyUnfitForMirror(own, cluster_.closed, services_);
+    if (IsShuttingDown(*own.meta)) why = Name(facts_.self) + " shuts down";
+    if (disk_fails) why = "the disk of " + Name(facts_.self) + " is " + ToString(disk);
+    if (wanted && wanted == other) why = "the volume is wanted there";
+    if (!made || why.empty() || !MayTakeOver(cluster_, status, other, services_)) return;
+    next_.writer = other;
+    next_.writer_epoch = status.record.epoch;
+    Tell("mirror.handover", Name(other) + " takes over: " + why);
+  }
+
+  NodeId KeepOrReplace(NodeId other) {
+    const Member* member = cluster_.members.Find(other);
+    const bool gone = IsTombstoneAt(facts_.documents, NodeKey(other)) ||
+                      (member != nullptr && member->state == MemberState::kLeft);
+    const std::string why = !other ? "it had no second copy"
+                            : gone ? Name(other) + " is no longer a member"
+                                   : WhyReplace(other, member);
+    if (why.empty()) return other;
+    const SecondBox found = Search();
+    if (found.box && found.box != other) {
+      Tell("mirror.copy", Name(found.box) + " gets a copy: " + why);
+      return found.box;
+    }
+    LookAgainAt(cluster_.now + kMirrorSearchAgainAfter);
+    if (other && !gone) return other;
+    writer_.troubles_.push_back("the volume " + next_.volumes.front() + " has no second copy: " + found.why_not);
+    return {};
+  }
+
+  // Empty: the copy stays there.
+  std::string WhyReplace(NodeId box, const Member* member) {
+    const bool away = member == nullptr || !IsPresent(member->state);
+    const bool reboots = member != nullptr && IsShuttingDown(*member->meta);
+    const MirrorStatus* there = StatusOn(cluster_, box, next_.id);
+    if (!away && (there == nullptr || there->state != MirrorState::kUnable))
+      return reboots ? "" : WhyUnfitForMirror(*member, cluster_.closed, services_);
+    Doubt doubt{box, away, cluster_.now};
+    const auto known = doubts_.find(next_.id);
+    if (known != doubts_.end() && known->second.box == box && known->second.away == away) doubt = known->second;
+    writer_.doubts_[next_.id] = doubt;
+    const Duration patience = !away ? kMirrorUnableMax : reboots ? kMirrorRebootMax : kMirrorAwayMax;
+    if (cluster_.now < doubt.since + patience) {
+      LookAgainAt(doubt.since + patience);
+      return {};
+    }
+    if (away) return Name(box) + " has been away for " + std::to_string(patience / 1min) + " min";
+    writer_.avoided_[box] = cluster_.now + kMirrorAvoidFor;
+    return Name(box) + " cannot keep its copy: " + there->why;
+  }
+
+  SecondBox Search() const {
+    std::set<NodeId> avoided;
+    for (const auto& [box, until] : writer_.avoided_) avoided.insert(box);
+    for (const auto& [box, member] : cluster_.region) {
+      if (IsTombstoneAt(facts_.documents, NodeKey(box))) avoided.insert(box);
+    }
+    return FindSecondBox(facts_, cluster_, facts_.self, services_, avoided);
+  }
+
+  MirrorOrderWriter& writer_;
+  const MirrorFacts& facts_;
+  const MirrorCluster& cluster_;
+  const std::map<std::string, Doubt> doubts_;  // of the look before
+  std::set<std::string> joined_;               // a volume goes into one mirror
+  Outcome outcome_;
+  // Of the mirror at hand:
+  MirrorOrder next_;
+  MirrorServices services_;
+};
+
+MirrorOrderWriter::Outcome MirrorOrderWriter::Look(const MirrorFacts& facts, const MirrorCluster& cluster) {
+  std::erase_if(awaited_, [&](const auto& write) {
+    const Document* document = DocumentAt(facts.documents, write.first);
+    return document != nullptr && document->body == write.second;
+  });
+  look_at_ = awaited_until_;
+  if (!awaited_.empty() && cluster.now < awaited_until_) return {};
+  look_at_ = cluster.informed ? kNever : cluster.now + kMirrorWriteAgainAfter / 10;
+  troubles_.clear();
+  std::erase_if(avoided_, [&](const auto& entry) { return entry.second <= cluster.now; });
+  Outcome outcome = Pass(*this, facts, cluster).Run();
+  if (outcome.writes == awaited_) outcome.events.clear();  // told at the first attempt
+  awaited_ = outcome.writes;
+  awaited_until_ = cluster.now + kMirrorWriteAgainAfter;
+  if (!awaited_.empty()) look_at_ = std::min(look_at_, awaited_until_);
+  return outcome;
+}
+
+std::set<std::string> ServicesToHandOver(const MirrorFacts& facts, const MirrorCluster& cluster) {
+  std::set<std::string> names;
+  for (const MirrorOrder& order : facts.orders) {
+    const MirrorStatus* status = facts.StatusOf(order.id);
+    if (status == nullptr || !IsMountedWriter(*status, facts.self) || order.ends) continue;
+    const MirrorServices services = facts.ServicesOf(order);
+    if (!MayTakeOver(cluster, *status, OtherBoxOf(order, facts.self), services)) continue;
+    for (const DesiredService* service : services) names.insert(service->spec.name);
+  }
+  return names;
+}
+
+bool IsMirrorCopyNeeded(const MirrorFacts& facts, const MirrorCluster& cluster) {
+  return std::ranges::any_of(facts.orders, [&](const MirrorOrder& order) {
+    if (!IsAmong(order.boxes, facts.self)) return false;
+    const NodeId other = OtherBoxOf(order, facts.self);
+    const MirrorStatus* there = StatusOn(cluster, other, order.id);
+    if (other && (there == nullptr || there->state != MirrorState::kWriting)) return true;
+    const NodeId writer = other ? other : facts.self;
+    return static_cast<bool>(FindSecondBox(facts, cluster, writer, facts.ServicesOf(order), {facts.self}).box);
+  });
+}
+
+}  // namespace hs

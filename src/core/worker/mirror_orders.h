@@ -1,0 +1,72 @@
+// Writes the orders of the mirrors whose volumes this box has, and the documents that say where these volumes are.
+//
+// An order has one author: the box with the plain volumes, and later the writer that the record names. So the two sides of a
+// cut do not write rival orders, and the author's own copy, which is in step, is never dropped.
+//
+//  1. A plain volume whose services have x-survive goes into the mirror of its group, or into a new one.
+//  2. A mirror ends when one of its volumes is wanted plain. The others then go into a new one.
+//  3. The second copy goes to another box when its box is removed, drained or unfit, cannot keep it, or stays away.
+//  4. The writer hands over when it is drained, shuts down or is unfit, or when a person moves the volume.
+//  5. The writer corrects a volume's document that names another box, unless a writer with a newer record is in sight.
+#pragma once
+
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "core/model/event.h"
+#include "core/placement/mirror_boxes.h"
+#include "core/worker/mirror_facts.h"
+
+namespace hs {
+
+// A box that restarts is back within this time, and catches up on what changed. A new copy has to get all of the data.
+inline constexpr Duration kMirrorAwayMax = 5min;
+inline constexpr Duration kMirrorRebootMax = 30min;  // the same for a box that shut down in order
+inline constexpr Duration kMirrorUnableMax = 30s;
+
+struct MirrorCluster {
+  Time now;
+  const MemberTable& members;
+  const MemberTable& region;       // a second copy goes to one of these
+  const std::set<NodeId>& closed;  // drained, or barred from work
+  const std::map<SpecHash, ServiceSpec>& specs;
+  const NodeReports& reports;
+  bool informed = true;  // this box has compared its documents with the others'
+};
+
+class MirrorOrderWriter {
+ public:
+  struct Outcome {
+    Writes writes;
+    std::vector<Decision> events;
+  };
+  Outcome Look(const MirrorFacts& facts, const MirrorCluster& cluster);
+  Time NextDeadline() const { return look_at_; }
+  // Mirrors of this box that have no second box, and why.
+  const std::vector<std::string>& troubles() const { return troubles_; }
+
+ private:
+  class Pass;
+  // Since when the other box of a mirror is away, or cannot keep its copy.
+  struct Doubt {
+    NodeId box;
+    bool away = false;
+    Time since;
+  };
+
+  std::map<std::string, Doubt> doubts_;  // by mirror
+  std::map<NodeId, Time> avoided_;       // boxes that could not keep a copy, and until when they get none
+  Writes awaited_;                       // written, and not among the documents yet
+  Time awaited_until_{};
+  Time look_at_ = kNever;
+  std::vector<std::string> troubles_;
+};
+
+// Services that this box writes for, and whose other copy can take over now.
+std::set<std::string> ServicesToHandOver(const MirrorFacts& facts, const MirrorCluster& cluster);
+// Whether a drained box has a copy that still has to be handed over or replaced.
+bool IsMirrorCopyNeeded(const MirrorFacts& facts, const MirrorCluster& cluster);
+
+}  // namespace hs
