@@ -85,6 +85,10 @@ void Unpack(const pb::RecordVersion& in, RecordVersion& out, Check& check);
 void Pack(const Record& in, pb::Record& out);
 void Unpack(const pb::Record& in, Record& out, Check& check);
 
+// convert_mirror.cc
+void Pack(const MirrorStatus& in, pb::MirrorStatus& out);
+void Unpack(const pb::MirrorStatus& in, MirrorStatus& out, Check& check);
+
 // convert_load.cc
 void Pack(const LoadReport& in, pb::LoadReport& out);
 void Unpack(const pb::LoadReport& in, LoadReport& out, Check& check);

@@ -334,6 +334,7 @@ void Pack(const NodeReport& in, pb::NodeReport& out) {
   for (const EngineStatus& engine : in.engines) PackEngine(engine, *out.add_engines());
   for (const std::string& trouble : in.troubles) out.add_troubles(CleanText(trouble, kWordsMax));
   for (const RoleHeld& role : in.roles) Pack(role, *out.add_roles());
+  for (const MirrorStatus& mirror : in.mirrors) Pack(mirror, *out.add_mirrors());
 }
 
 void Unpack(const pb::NodeReport& in, NodeReport& out, Check& check) {
@@ -351,6 +352,7 @@ void Unpack(const pb::NodeReport& in, NodeReport& out, Check& check) {
   for (const auto& words : in.troubles())
     check.TakeText(words, kWordsMax, out.troubles.emplace_back(), "troubles");
   UnpackRoles(in, out.roles, check);
+  UnpackList(in.mirrors(), out.mirrors, kReplicasMax, "mirrors", check);
 }
 
 void Pack(const RecordKey& in, pb::RecordKey& out) {
