@@ -7,7 +7,8 @@
 namespace hs {
 namespace {
 
-std::string PendingOfMirror(const MirrorOrder& order, const MemberTable& members, const NodeReports& reports) {
+std::string PendingOfMirror(const MirrorOrder& order, const MemberTable& members,
+                            const NodeReports& reports) {
   const MirrorStatus* writer = nullptr;
   NodeId other;  // present, and able to follow
   for (const NodeId& box : order.boxes) {

@@ -55,8 +55,9 @@ std::string NameIn(const Sight& sight, NodeId box) {
 std::vector<MirrorOrder> MirrorsWith(const Sight& sight, const std::vector<const VolumeDoc*>& volumes) {
   std::vector<MirrorOrder> orders = MirrorOrders(sight.documents);
   std::erase_if(orders, [&](const MirrorOrder& order) {
-    return std::ranges::none_of(
-        volumes, [&](const VolumeDoc* volume) { return std::ranges::count(order.volumes, volume->name) > 0; });
+    return std::ranges::none_of(volumes, [&](const VolumeDoc* volume) {
+      return std::ranges::count(order.volumes, volume->name) > 0;
+    });
   });
   return orders;
 }
@@ -248,7 +249,8 @@ VolumeReturn::Outcome VolumeReturn::Look(const Sight& sight, const NodeReports& 
                                   VolumeDoc{lost.name, to, group.copies[i]->copy, group.copies[i]->copied_ms,
                                             VolumeState::kComing, before});
     }
-    for (const MirrorOrder& order : mirrors) outcome.writes.emplace_back(MirrorKey(order.id), std::monostate{});
+    for (const MirrorOrder& order : mirrors)
+      outcome.writes.emplace_back(MirrorKey(order.id), std::monostate{});
     outcome.events.push_back({"volume.returns", group.services.front()->spec.name,
                               NameIn(sight, box) + " is lost (" + proof + "): it comes back on " +
                                   NameIn(sight, to) + " from " + copy + "; " + NameIn(sight, box) +

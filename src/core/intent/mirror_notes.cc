@@ -93,7 +93,8 @@ std::vector<std::string> RemovedMirrors(const Documents& documents) {
   const std::string prefix = SecretKey(kMirrorNotes);
   std::vector<std::string> ids;
   for (const auto& [key, document] : DocumentsUnder(documents, prefix)) {
-    if (document.IsTombstone() && IsMirrorId(key.substr(prefix.size()))) ids.push_back(key.substr(prefix.size()));
+    if (document.IsTombstone() && IsMirrorId(key.substr(prefix.size())))
+      ids.push_back(key.substr(prefix.size()));
   }
   return ids;
 }

@@ -109,7 +109,8 @@ void BoxBackups::LookAtReturns(Now now, const Node& node, const BackupHost& host
       if (volume == nullptr) continue;
       if (volume->box != self_) {
         // An agent that ended in the middle may have left it.
-        if (volume->before == self_ && !IsMirrored(node, name) && host.HasContent(name)) outputs_.emplace_back(KeepFormerVolume{name});
+        if (volume->before == self_ && !IsMirrored(node, name) && host.HasContent(name))
+          outputs_.emplace_back(KeepFormerVolume{name});
         continue;
       }
       const auto same = [&](const ReturnDuty& other) { return other.volume.name == name; };

@@ -24,7 +24,8 @@ MirrorFacts Node::Impl::OwnMirrors() const {
 mirror::World Node::MirrorWorld() const { return impl_->MirrorWorld(); }
 
 mirror::World Node::Impl::MirrorWorld() const {
-  mirror::World world{.self = self_, .orders = mirror_orders_, .removed = RemovedMirrors(intent_.documents())};
+  mirror::World world{
+      .self = self_, .orders = mirror_orders_, .removed = RemovedMirrors(intent_.documents())};
   if (mirror_orders_.empty() && mirrors_.empty()) return world;
   std::set<NodeId> named{self_};
   for (const MirrorOrder& order : mirror_orders_) {
@@ -35,14 +36,17 @@ mirror::World Node::Impl::MirrorWorld() const {
     }
   }
   std::ranges::sort(world.placed_here);
-  for (const MirrorStatus& status : mirrors_) named.insert(status.record.in_step.begin(), status.record.in_step.end());
+  for (const MirrorStatus& status : mirrors_)
+    named.insert(status.record.in_step.begin(), status.record.in_step.end());
   for (const auto& [id, member] : membership_.members()) {
     std::shared_ptr<const RecordBody> report = board_.Report(id);
     const auto last = memory_.last_words.find(id);
     if (report == nullptr && last != memory_.last_words.end()) report = last->second.body;
     const NodeReport* said = report == nullptr ? nullptr : &std::get<NodeReport>(*report);
-    if (removed_.contains(id) || (!named.contains(id) && (said == nullptr || said->mirrors.empty()))) continue;
-    world.boxes.push_back({id, BoxName(member), member.state, drained_.contains(id) || IsShuttingDown(*member.meta),
+    if (removed_.contains(id) || (!named.contains(id) && (said == nullptr || said->mirrors.empty())))
+      continue;
+    world.boxes.push_back({id, BoxName(member), member.state,
+                           drained_.contains(id) || IsShuttingDown(*member.meta),
                            said == nullptr ? std::vector<MirrorStatus>() : said->mirrors});
   }
   return world;
@@ -63,10 +67,13 @@ void Node::Impl::SettleMirrors() {
   const auto is_here = [this](const DesiredService& service) {
     return service.bond.survives && service.bond.box == self_;
   };
-  if (!mirrors_.empty() || !mirror_writer_.troubles().empty() || std::ranges::any_of(wanted_.services(), is_here)) {
+  if (!mirrors_.empty() || !mirror_writer_.troubles().empty() ||
+      std::ranges::any_of(wanted_.services(), is_here)) {
     const std::vector<std::string> troubles = mirror_writer_.troubles();
-    MirrorOrderWriter::Outcome outcome = WithMirrorCluster(
-        [this](const MirrorFacts& facts, const MirrorCluster& cluster) { return mirror_writer_.Look(facts, cluster); });
+    MirrorOrderWriter::Outcome outcome =
+        WithMirrorCluster([this](const MirrorFacts& facts, const MirrorCluster& cluster) {
+          return mirror_writer_.Look(facts, cluster);
+        });
     mirrors_at_ = mirror_writer_.NextDeadline();
     if (troubles != mirror_writer_.troubles()) dirty_.statuses = true;
     EmitAll(std::move(outcome.events));
@@ -103,8 +110,9 @@ std::string Node::Impl::WhyMirrorHides(const ServiceSpec& spec) const {
     const auto from = order == nullptr ? hidden_from_.end() : hidden_from_.find(order->id);
     return from != hidden_from_.end() && from->second <= now_.mono;
   };
-  const bool hides = verdict.access >= MirrorAccess::kStop ||
-                     (verdict.access == MirrorAccess::kHeld && std::ranges::any_of(spec.mounts, held_for_long));
+  const bool hides =
+      verdict.access >= MirrorAccess::kStop ||
+      (verdict.access == MirrorAccess::kHeld && std::ranges::any_of(spec.mounts, held_for_long));
   return hides ? std::move(verdict.why) : std::string();
 }
 

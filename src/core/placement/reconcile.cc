@@ -46,8 +46,10 @@ void StopFormerWriters(const DesiredService& service, const Fleet& fleet, Servic
     if (box == service.bond.box || piece.Ended()) return false;
     const std::string cause = "its volume is on another box";
     draft.nodes[box].push_back({piece.id, service.spec.name, piece.spec, piece.id, cause});
-    if (!piece.leaving) draft.decisions.push_back({"plan.stop", ReplicaName(service.spec.name, piece.id), cause});
-    draft.pending.push_back(service.spec.name + ": 1 replica stopping on " + BoxName(fleet.MemberOf(piece.box)));
+    if (!piece.leaving)
+      draft.decisions.push_back({"plan.stop", ReplicaName(service.spec.name, piece.id), cause});
+    draft.pending.push_back(service.spec.name + ": 1 replica stopping on " +
+                            BoxName(fleet.MemberOf(piece.box)));
     return true;
   });
 }

@@ -19,10 +19,10 @@ class Departure {
   enum class Next : std::uint8_t { kNothing, kStay, kStopWork, kSayGoodbye };
   struct Input {
     Time now;
-    bool removed = false;  // by people: nobody listens to this node any more
-    bool drained = false;  // as the documents say
-    bool idle = false;     // nothing is here
-    bool ended = false;    // what is here ended by itself, and has nowhere to go
+    bool removed = false;     // by people: nobody listens to this node any more
+    bool drained = false;     // as the documents say
+    bool idle = false;        // nothing is here
+    bool ended = false;       // what is here ended by itself, and has nowhere to go
     bool keeps_copy = false;  // of a mirror, which another box still has to take
   };
 

@@ -46,7 +46,8 @@ std::vector<const DesiredService*> MirrorFacts::ServicesOf(const MirrorOrder& or
   std::set<std::string> bonds;
   for (const DesiredService& service : services) {
     const auto mounts = [&](const std::string& volume) { return MountsVolume(service, volume); };
-    if (!service.bond.name.empty() && std::ranges::any_of(order.volumes, mounts)) bonds.insert(service.bond.name);
+    if (!service.bond.name.empty() && std::ranges::any_of(order.volumes, mounts))
+      bonds.insert(service.bond.name);
   }
   std::vector<const DesiredService*> bound;
   for (const DesiredService& service : services) {

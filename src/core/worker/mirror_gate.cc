@@ -38,7 +38,8 @@ MirrorVerdict VerdictByStatus(NodeId self, const MirrorOrder& order, const Mirro
     case MirrorState::kHeld:
       return {MirrorAccess::kHeld, "holds its writes"};
     case MirrorState::kYielding:
-      return {MirrorAccess::kStop, order.ends ? "becomes a plain volume again" : "is handed over to another box"};
+      return {MirrorAccess::kStop,
+              order.ends ? "becomes a plain volume again" : "is handed over to another box"};
     case MirrorState::kUnable:
       // Until the mirror is made, the plain folder is untouched, and what runs with it loses nothing.
       return {has_folder || !order.made ? MirrorAccess::kNoStart : MirrorAccess::kStop,

@@ -136,8 +136,8 @@ class MirrorOrderWriter::Pass {
     next_.origin = facts_.self;
     const NodeId other = Search().box;
     next_.boxes = BoxPair(facts_.self, other);
-    Tell("mirror.begins",
-         "it is mirrored from " + Name(facts_.self) + (other ? " to " + Name(other) : ", without a second box yet"));
+    Tell("mirror.begins", "it is mirrored from " + Name(facts_.self) +
+                              (other ? " to " + Name(other) : ", without a second box yet"));
     outcome_.writes.emplace_back(MirrorKey(next_.id), MirrorNote(next_));
   }
 
@@ -218,7 +218,8 @@ class MirrorOrderWriter::Pass {
   // False: people have removed all of them.
   bool ChangeVolumes() {
     std::vector<std::string> volumes = next_.volumes;
-    std::erase_if(volumes, [&](const std::string& name) { return IsTombstoneAt(facts_.documents, VolumeKey(name)); });
+    std::erase_if(volumes,
+                  [&](const std::string& name) { return IsTombstoneAt(facts_.documents, VolumeKey(name)); });
     for (const std::string& volume : VolumesOfAll(services_)) {
       if (MayJoin(volume) && joined_.insert(volume).second) volumes.push_back(volume);
     }
@@ -299,7 +300,8 @@ class MirrorOrderWriter::Pass {
     }
     LookAgainAt(cluster_.now + kMirrorSearchAgainAfter);
     if (other && !gone) return other;
-    writer_.troubles_.push_back("the volume " + next_.volumes.front() + " has no second copy: " + found.why_not);
+    writer_.troubles_.push_back("the volume " + next_.volumes.front() +
+                                " has no second copy: " + found.why_not);
     return {};
   }
 
@@ -312,7 +314,8 @@ class MirrorOrderWriter::Pass {
       return reboots ? "" : WhyUnfitForMirror(*member, cluster_.closed, services_);
     Doubt doubt{box, away, cluster_.now};
     const auto known = doubts_.find(next_.id);
-    if (known != doubts_.end() && known->second.box == box && known->second.away == away) doubt = known->second;
+    if (known != doubts_.end() && known->second.box == box && known->second.away == away)
+      doubt = known->second;
     writer_.doubts_[next_.id] = doubt;
     const Duration patience = !away ? kMirrorUnableMax : reboots ? kMirrorRebootMax : kMirrorAwayMax;
     if (cluster_.now < doubt.since + patience) {
@@ -381,7 +384,8 @@ bool IsMirrorCopyNeeded(const MirrorFacts& facts, const MirrorCluster& cluster) 
     const MirrorStatus* there = StatusOn(cluster, other, order.id);
     if (other && (there == nullptr || there->state != MirrorState::kWriting)) return true;
     const NodeId writer = other ? other : facts.self;
-    return static_cast<bool>(FindSecondBox(facts, cluster, writer, facts.ServicesOf(order), {facts.self}).box);
+    return static_cast<bool>(
+        FindSecondBox(facts, cluster, writer, facts.ServicesOf(order), {facts.self}).box);
   });
 }
 

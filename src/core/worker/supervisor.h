@@ -81,9 +81,10 @@ struct VolumesWithdrawn {
 };
 
 // BundleReady is also handed in once for each bundle found on disk at the start.
-using SupervisorInput = std::variant<Tick, SliceReceived, KeeperHealth, OthersAway, ReplicaStarted,
-                                     ReplicaStartFailed, ReplicaExited, ProbeResult, ReplicaIdle, ReplicaBusy,
-                                     BundleReady, BundleFailed, BundleDropped, BoxShutsDown, VolumesWithdrawn>;
+using SupervisorInput =
+    std::variant<Tick, SliceReceived, KeeperHealth, OthersAway, ReplicaStarted, ReplicaStartFailed,
+                 ReplicaExited, ProbeResult, ReplicaIdle, ReplicaBusy, BundleReady, BundleFailed,
+                 BundleDropped, BoxShutsDown, VolumesWithdrawn>;
 
 // Fetch this bundle and answer with BundleReady or BundleFailed. Asked again, with back-off, after a failure.
 struct NeedBundle {
