@@ -225,6 +225,7 @@ json::object ScaleEntry(const ScaleSpec& scale) {
 void WriteOwnKeys(const ServiceSpec& spec, json::object& out) {
   if (spec.scale) out["x-scale"] = ScaleEntry(*spec.scale);
   if (spec.priority != kPriorityDefault) out["x-priority"] = spec.priority;
+  if (spec.survive != 0) out["x-survive"] = spec.survive;
   if (!spec.movable) out["x-move"] = "never";
   if (spec.singleton != Singleton::kNone) out["x-singleton"] = ToString(spec.singleton);
   if (!spec.cron) return;

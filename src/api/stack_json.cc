@@ -392,6 +392,8 @@ void ReadService(const json::value& value, const std::string& path, std::string&
   }
   reader.ReadLater(spec);  // the last: all other keys are known by now
   if (const std::string why = WhyNotFenced(spec); !why.empty()) reader.Wrong("singleton", why);
+  if (spec.survive > 1) reader.Wrong("survive", "must be 0 or 1");
+  if (spec.survive > 0 && spec.global) reader.Wrong("survive", "does not go with global");
 }
 
 }  // namespace

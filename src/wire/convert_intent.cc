@@ -299,6 +299,7 @@ void Unpack(const pb::ServiceSpec& in, ServiceSpec& out, Check& check) {
   check.Need(out.singleton == Singleton::kNone || (out.replicas == 1 && !out.scale), "singleton",
              "of a service that does not have exactly one replica");
   UnpackFields(in.more(), out, check);
+  check.Need(out.survive <= 1, "survive", "out of range");
   check.Need(std::ranges::all_of(out.ulimits, IsUlimitName, &Ulimit::name), "ulimits", "not a limit's name");
 }
 

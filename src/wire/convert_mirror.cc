@@ -57,7 +57,8 @@ void Unpack(const pb::MirrorStatus& in, MirrorStatus& out, Check& check) {
   out.state = known_state ? static_cast<MirrorState>(in.state()) : MirrorState::kWaiting;
   UnpackMirrorRecord(in.record(), out.record, check);
   if (!check.TakeCount(in.volumes_size(), kReplicasMax, "volumes")) return;
-  for (const auto& volume : in.volumes()) check.TakeText(volume, kNameMax, out.volumes.emplace_back(), "volumes");
+  for (const auto& volume : in.volumes())
+    check.TakeText(volume, kNameMax, out.volumes.emplace_back(), "volumes");
   out.size_bytes = in.size_bytes();
   out.used_bytes = in.used_bytes();
   out.behind_bytes = in.behind_bytes();

@@ -11,6 +11,7 @@
 #include "wire/compose/project_reader.h"
 #include "wire/compose/reader.h"
 #include "wire/compose/service_reader.h"
+#include "wire/compose/survive_reader.h"
 #include "wire/compose/yaml_tree.h"
 #include "wire/names.h"
 
@@ -84,6 +85,10 @@ class ProjectReader {
         {"networks", [&](const Spot& at) { networks_given_ = at; }},
         {"configs", [&](const Spot& at) { ReadFiles(reader_, at, project_.stack, project_.configs); }},
         {"secrets", [&](const Spot& at) { ReadFiles(reader_, at, project_.stack, project_.secrets); }},
+        {"x-survive",
+         [this](const Spot& at) {
+           if (compose::ReadSurvive(reader_, at) > 0) all_survive_ = at;
+         }},
         {"version",
          [this](const Spot& at) { reader_.Warn(at, "is obsolete, here as in Compose; it has no effect"); }},
     };
@@ -210,6 +215,7 @@ class ProjectReader {
     for (Draft& draft : drafts) compose::WarnOfOpenPorts(draft);
     compose::ConnectServices(project_, drafts);
     PlanCopies(drafts);
+    compose::FinishSurvive(drafts, all_survive_);
     for (const auto& [key, volume] : project_.volumes) {
       if (volume.external) file_.external_volumes.push_back(volume.source);
     }
@@ -304,6 +310,7 @@ class ProjectReader {
   Project project_;
   ComposeFile file_;
   std::optional<Spot> networks_given_;
+  std::optional<Spot> all_survive_;
 };
 
 }  // namespace

@@ -103,6 +103,7 @@ struct Draft {
   std::optional<Spot> nvidia;                              // `runtime`, where it asks for GPUs
   std::vector<std::pair<std::string, Spot>> dependencies;  // ServiceSpec::name of each
   std::optional<Spot> replicas;
+  std::optional<Spot> survive;
   bool restart_given = false;
   std::uint16_t exposed = 0;   // the first port of `expose`
   std::int64_t cpu_quota = 0;  // microseconds of each period; 0: no limit

@@ -35,7 +35,7 @@ constexpr Hint kHints[] = {
     {"credential_spec", "it belongs to Windows"},
     {"use_api_socket", "there is no Docker; homeostat's API tells what runs"},
     {"apiVersion", "this is a file for Kubernetes; a compose file has `services`"},
-    {"x-survive", "needs a later release"},
+    {"x-survive", "it belongs to a service, or at the top of the file"},
 };
 
 // Levenshtein, for short words.

@@ -11,6 +11,7 @@
 #include "wire/compose/job_reader.h"
 #include "wire/compose/scale_reader.h"
 #include "wire/compose/stored_reader.h"
+#include "wire/compose/survive_reader.h"
 #include "wire/compose/ulimit_reader.h"
 #include "wire/names.h"
 
@@ -102,6 +103,11 @@ class ServiceReader {
          [this](const Spot& at) {
            singleton_ = at;
            spec_.singleton = ReadSingleton(reader_, at);
+         }},
+        {"x-survive",
+         [this](const Spot& at) {
+           draft_.survive = at;
+           spec_.survive = ReadSurvive(reader_, at);
          }},
         {"x-priority", [this](const Spot& at) { Set(reader_.Integer(at, 0, kPriorityMax), spec_.priority); }},
     };
