@@ -8,6 +8,7 @@
 #include "api/find.h"
 #include "api/handlers.h"
 #include "api/json.h"
+#include "api/mirror_remarks.h"
 #include "api/revisions.h"
 #include "core/intent/desired.h"
 #include "core/leadership/roles.h"
@@ -228,10 +229,14 @@ ApiResponse PlanShown(const PlanCommand& command) {
     course.Tell(entry);
     services.push_back(std::move(entry));
   }
+  json::array mirrors;
+  for (const std::string& remark : MirrorRemarks(view, wanted.services, command.stack))
+    mirrors.push_back(JsonText(remark));
   return {200, json::serialize(json::object{{"stack", JsonText(command.stack)},
                                             {"changes", changes},
                                             {"services", std::move(services)},
                                             {"short", ShortagesJson(after.shortages)},
+                                            {"mirrors", std::move(mirrors)},
                                             {"settled", after.settled}})};
 }
 

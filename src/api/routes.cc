@@ -11,6 +11,7 @@
 #include "api/handlers.h"
 #include "api/json.h"
 #include "api/label_handlers.h"
+#include "api/mirror_commands.h"
 #include "api/stack_history.h"
 #include "api/stop_handlers.h"
 #include "api/web.h"
@@ -76,6 +77,7 @@ constexpr QueryRow kObjectsQuery[] = {{"prefix", "only names with this prefix"},
                                       {"after", "only names after this one, for the next page"},
                                       {"n", "the maximum number, default 100"}};
 constexpr QueryRow kRemoveQuery[] = {{"force", "1: also while it is here and runs work", true}};
+constexpr QueryRow kTakerQuery[] = {{"to", "the box that is to take over: its name, id or address"}};
 constexpr QueryRow kLeaveQuery[] = {{"now", "1: its work is stopped instead of moved", true},
                                     {"shutdown", "1: its box shuts down, and the node stays a member", true}};
 
@@ -318,6 +320,26 @@ constexpr RouteRow kRoutes[] = {
      "\"replace\": true or false, \"box\": NODE, \"to\": NODE}",
      false,
      true},
+    {"GET", "/v1/volumes/{volume}/writer", Access::kRead,
+     "of a mirrored volume: the box that writes it, and the one that is to take over", GetVolumeWriter,
+     kTakerQuery},
+    {"POST",
+     "/v1/volumes/{volume}/move",
+     Access::kAdmin,
+     "hand a mirrored volume over to another box",
+     PostVolumeMove,
+     {},
+     "{\"to\": NODE}"},
+    {"GET", "/v1/volumes/{volume}/takeover", Access::kAdmin,
+     "which box would take over a mirrored volume that no box writes, and what may be lost",
+     GetVolumeTakeover, kTakerQuery},
+    {"POST",
+     "/v1/volumes/{volume}/takeover",
+     Access::kAdmin,
+     "a box takes it over, whatever its copy lacks",
+     PostVolumeTakeover,
+     {},
+     "{\"to\": NODE}"},
     {"GET", "/v1/volumes/{volume}/backups", Access::kAdmin, "its backups, in the cluster and outside",
      GetBackups},
     {"POST", "/v1/volumes/{volume}/backups/test", Access::kAdmin, "begin a test of its newest backup",

@@ -9,6 +9,7 @@
 #include "api/addresses.h"
 #include "api/data_trouble.h"
 #include "api/find.h"
+#include "api/mirror_commands.h"
 #include "core/data/emptying.h"
 #include "core/node/engine_facts.h"
 #include "core/placement/fleet.h"
@@ -41,6 +42,8 @@ bool HoldsVolumeOf(const Member& box, const DesiredService& service) {
 // Why the service cannot go elsewhere; empty: it can.
 std::string WhyKept(const NodeView& view, const Fleet& fleet, const Member& box,
                     const DesiredService& service) {
+  if (HoldsVolumeOf(box, service) && IsVolumeMirrored(view, service.bond.volume))
+    return {};  // its copy tells
   if (HoldsVolumeOf(box, service))
     return fmt::format("its volume {0} is there, and 'homeostat volume move {0} NODE' takes both elsewhere",
                        service.bond.volume);
@@ -127,6 +130,7 @@ std::vector<StillThere> StillOn(const NodeView& view, const Member& box) {
   const bool alone = std::ranges::none_of(view.members, takes_over);
   std::vector<StillThere> left;
   AddWorkThere(view, box, *report, left);
+  AddMirrorsThere(view, box, left);
   AddObjectsThere(view, box, alone, left);
   AddMembersThere(view, box, left);
   for (const AddressStanding& standing : AddressStandings(view)) {

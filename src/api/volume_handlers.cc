@@ -9,6 +9,7 @@
 #include "api/find.h"
 #include "api/handlers.h"
 #include "api/json.h"
+#include "api/mirror_commands.h"
 #include "api/trials.h"
 #include "core/intent/bonds.h"
 #include "core/intent/keys.h"
@@ -149,6 +150,11 @@ Result<void> CheckMove(const NodeView& view, const std::string& to, CopyVolumeCo
     return BadInput(fmt::format("{} is on {} already", command.volumes.front(), box.meta->name));
   command.volumes = VolumesBeside(view.services, command.volumes.front());
   std::erase_if(command.volumes, [&](const std::string& name) { return FindVolume(view, name) == nullptr; });
+  for (const std::string& name : command.volumes) {
+    if (IsVolumeMirrored(view, name))
+      return BadInput(fmt::format(
+          "{0} is mirrored: move it with homeostat volume move {0} of version 0.3.0 or later", name));
+  }
   if (const std::string why = WhyNotOn(view, box, command.volumes); !why.empty()) return BadInput(why);
   for (const std::string& name : command.volumes) {
     const NodeId place = FindVolume(view, name)->box;
@@ -231,7 +237,8 @@ ApiResult DeleteVolume(const RouteCall& call) {
   const auto users = UsersOfVolume(call.view, name);
   // One whose box is gone for good may be given up while a service waits for it.
   const bool gone =
-      member == nullptr || member->state == MemberState::kDead || member->state == MemberState::kLeft;
+      (member == nullptr || member->state == MemberState::kDead || member->state == MemberState::kLeft) &&
+      !HasLivingCopy(call.view, name);
   if (!users.empty() && !gone) {
     return ErrorResponse(409, fmt::format("{} is used by {}: remove that first; nothing was changed", name,
                                           fmt::join(users, ", ")));
@@ -245,6 +252,8 @@ ApiResult DeleteVolume(const RouteCall& call) {
       command.documents.emplace_back(VolumeKey(note), std::monostate{});
   }
   command.note = fmt::format("{} is removed, with what is in it on {}", name, NodeName(call.view, box));
+  if (const auto out = RemoveFromMirror(call.view, name, command); !out)
+    return ErrorResponse(409, out.error().message);
   return command;
 }
 

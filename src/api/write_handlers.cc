@@ -9,6 +9,7 @@
 #include "api/handlers.h"
 #include "api/hidden.h"
 #include "api/json.h"
+#include "api/mirror_remarks.h"
 #include "api/partial_deploy.h"
 #include "api/progress.h"
 #include "api/revisions.h"
@@ -206,6 +207,8 @@ ApiResult DeployStack(const NodeView& view, const StackSpec& asked, std::vector<
       removed.push_back(old.name);
   }
   if (!removed.empty()) command.note += fmt::format("; removed: {}", fmt::join(removed, ", "));
+  for (const std::string& remark : MirrorRemarks(view, command.documents, stack.name))
+    command.note += "; " + remark;
   return command;
 }
 

@@ -78,6 +78,9 @@ void ShowPlan(CliContext& context, const ComposeSources& sources) {
                        Word(item, "reason"));
   for (const MountChange& change : stack.mount_changes)
     out += fmt::format("data: {}; deploy asks first, or needs --yes\n", ToString(change));
+  if (const auto* remarks = plan.as_object().if_contains("mirrors")) {
+    for (const auto& remark : remarks->as_array()) out += fmt::format("x-survive: {}\n", TextOf(remark));
+  }
   out += changes
              ? fmt::format("{}: {}. Nothing was done; homeostat deploy does it.\n", stack.name, Summary(plan))
              : fmt::format("{}: a deploy would change nothing.\n", stack.name);

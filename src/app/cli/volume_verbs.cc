@@ -14,6 +14,7 @@
 
 #include "app/cli/pack_program.h"
 #include "app/cli/verbs.h"
+#include "app/cli/volume_mirrors.h"
 #include "app/cli/volume_talk.h"
 #include "app/cli/words.h"
 #include "runtime/bundle/helper.h"
@@ -176,6 +177,7 @@ void CreateVolume(CliContext& context, const VolumeFlags& flags) {
 }
 
 void Move(CliContext& context, const VolumeFlags& flags) {
+  if (MoveMirroredVolume(context, flags.volume, flags.box, flags.yes)) return;
   Confirm(context, flags, true);
   VolumeTalk talk;
   talk.volume = flags.volume;
@@ -313,6 +315,12 @@ void AddVolumeVerb(CLI::App& app, CliContext& context) {
   move->add_option("BOX", flags->box, "name, id or address")->required();
   AddYes(*move, *flags);
   move->callback([&context, flags] { Move(context, *flags); });
+
+  auto* takeover =
+      verb("takeover", "Let a box write a mirrored volume whose writer is lost; says what may be lost");
+  takeover->add_option("--to", flags->box, "the box that takes over; without it, the one with the best copy");
+  takeover->add_flag("-y,--yes", flags->yes, "do not ask whether writes may be lost");
+  takeover->callback([&context, flags] { TakeOverVolume(context, flags->volume, flags->box, flags->yes); });
 }
 
 }  // namespace hs
