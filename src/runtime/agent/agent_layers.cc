@@ -9,7 +9,7 @@ namespace {
 
 constexpr std::chrono::seconds kUnpackWait{1};  // a deploy brings several
 
-// Runs only where its volume is, and is unpacked there when it starts.
+// Runs only where its volume is, and is unpacked there when it starts. The box with its mirror's other copy unpacks it before.
 bool IsBound(const ServiceSpec& spec) {
   return std::ranges::any_of(spec.mounts,
                              [](const Mount& mount) { return mount.kind == MountKind::kVolume; });
@@ -31,7 +31,8 @@ void Agent::UnpackImages() {
   const auto containers = processes_->containers();
   if (!containers->WhyNot().empty()) return;
   for (const DesiredService& service : View().services) {
-    if (!service.spec.container || IsBound(service.spec)) continue;
+    if (!service.spec.container || (IsBound(service.spec) && service.bond.standby != identity_.node))
+      continue;
     std::vector<Digest> layers = ContainerRunner::LayersOf(service.spec);
     // Up to the first that is missing, whose arrival calls again.
     layers.erase(std::ranges::find_if(layers, [&](const Digest& digest) { return !bundles_->Has(digest); }),

@@ -116,7 +116,13 @@ std::vector<DiskUser> SurveyDisk(const std::filesystem::path& data_dir, const st
     measure("the volume " + path.filename().string(), path);
   for (const std::filesystem::path& path : EntriesOf(data_dir)) {
     const std::string entry = path.filename();
-    if (entry != "replicas" && entry != "volumes") measure(UserInData(entry), path);
+    if (entry != "replicas" && entry != "volumes" && entry != "mirrors") measure(UserInData(entry), path);
+  }
+  // A look at a mirror's mount may block.
+  for (const std::filesystem::path& mirror : EntriesOf(data_dir / "mirrors")) {
+    for (const std::filesystem::path& path : EntriesOf(mirror)) {
+      if (path.filename() != "mount") measure("mirrored volumes", path);
+    }
   }
   std::vector<DiskUser> users{{"files outside the data directory", rest}};
   for (const auto& [name, used] : by_name) users.push_back({name, used});

@@ -22,6 +22,7 @@
 
 #include "core/volumes/paths.h"
 #include "core/volumes/trial.h"
+#include "runtime/container/volume_folder.h"
 #include "runtime/os/fd.h"
 
 namespace hs {
@@ -77,12 +78,12 @@ class Covers {
 };
 
 Result<void> FurnishTrialData(const TrialOrder& order, const fs::path& own, Covers& covers) {
-  std::vector<fs::path> seen{"bundles"};
+  std::map<fs::path, fs::path> seen{{"bundles", order.data_dir / "bundles"}};
   for (const std::string& name : VolumesReadInTrial(order.spec, order.volume))
-    seen.push_back(fs::path("volumes") / name);
+    seen.emplace(fs::path("volumes") / name, VolumeFolder(order.data_dir, name));
   std::error_code ignored;
-  for (const fs::path& name : seen) {
-    const Fd real = HoldPath(order.data_dir / name);
+  for (const auto& [name, path] : seen) {
+    const Fd real = HoldPath(path);
     if (!real) continue;
     fs::create_directories(own / name, ignored);
     if (!covers.Cover(real, own / name)) return SandboxError(name);

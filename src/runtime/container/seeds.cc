@@ -21,6 +21,7 @@
 #include "api/json.h"
 #include "core/volumes/seed_merge.h"
 #include "runtime/container/seed_files.h"
+#include "runtime/container/volume_folder.h"
 #include "runtime/os/fd.h"
 
 namespace hs {
@@ -70,7 +71,7 @@ Result<void> ReplaceFile(const fs::path& path, const std::string& text) {
 class SeedRecords {
  public:
   SeedRecords(const fs::path& data_dir, const std::string& volume)
-      : volume_(data_dir / "volumes" / volume), folder_(data_dir / "seeds" / volume) {}
+      : volume_(VolumeFolder(data_dir, volume)), folder_(data_dir / "seeds" / volume) {}
 
   const fs::path& volume() const { return volume_; }
   fs::path report() const { return folder_ / "report"; }
@@ -185,7 +186,7 @@ class SeedUpdate {
         seed_(SeedOf(mount)),
         records_(place.data_dir, mount.source),
         files_(records_.volume()),
-        draft_(place.data_dir / "volumes" / (kSeedDraft + mount.source)) {}
+        draft_(records_.volume().parent_path() / (kSeedDraft + mount.source)) {}
 
   Result<void> Run() {
     const auto lock = records_.Lock();
@@ -349,6 +350,7 @@ void AdoptSeededVolumes(const fs::path& data_dir, const std::vector<Document>& d
     }
   }
   for (const auto& [volume, known] : seeds) {
+    if (IsInMirror(data_dir, volume)) continue;
     const SeedRecords records(data_dir, volume);
     std::error_code ignored;
     // Without the record the next merge replaces nothing, and reports each difference.

@@ -18,6 +18,7 @@
 #include "runtime/container/config.h"
 #include "runtime/container/network_mounts.h"
 #include "runtime/container/seeds.h"
+#include "runtime/container/volume_folder.h"
 
 namespace hs {
 namespace {
@@ -106,9 +107,11 @@ Result<void> GiveTo(const std::optional<Owner>& owner, const fs::path& root) {
 Result<Bind> VolumeOf(const Mount& mount, const VolumePlace& place) {
   if (!IsVolumeName(mount.source))
     return BadInput(fmt::format("volume '{}': a name has no / and does not begin with a dot", mount.source));
-  const fs::path path = place.data_dir / "volumes" / mount.source;
+  const fs::path path = VolumeFolder(place.data_dir, mount.source);
   std::error_code error;
   const BusyNames::Hold own = place.filling.Take(mount.source);
+  if (const auto mounted = CheckMirrorMounted(place.data_dir, mount.source); !mounted)
+    return std::unexpected(mounted.error());
   // A volume that has received a seed is not new, even if the service has removed all files.
   const bool starts_empty =
       !fs::exists(path, error) || (fs::is_empty(path, error) && !HasSeedRecord(place.data_dir, mount.source));
@@ -131,6 +134,9 @@ Result<Bind> VolumeOf(const Mount& mount, const VolumePlace& place) {
     if (!seeded) return std::unexpected(seeded.error());
     const std::ofstream written(mark);
   }
+  // Again, since the mirror may have been unmounted meanwhile.
+  if (const auto mounted = CheckMirrorMounted(place.data_dir, mount.source); !mounted)
+    return std::unexpected(mounted.error());
   if (mount.file.empty()) return Bind{path, mount.target, mount.read_only};
   const auto folder = FolderIn(path, mount.file);
   if (!folder) return std::unexpected(folder.error());

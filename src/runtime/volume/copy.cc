@@ -113,9 +113,18 @@ class VolumeCopy final : public ByteSink, public std::enable_shared_from_this<Vo
       if (const auto self = weak.lock()) self->End();
     });
     Beat();
+    if (command_.work != VolumeWork::kReplace || command_.replace) return Begin();
     const std::string& name = command_.volumes.front();
-    if (command_.work == VolumeWork::kReplace && !command_.replace && HasContent(handler_->At(name)))
-      return Tell(fmt::format("{} has content: --replace puts the archive in its place", name));
+    OnDisk(
+        [name, folder = handler_->At(name)]() -> Result<void> {
+          if (!HasContent(folder)) return {};
+          return BadInput(fmt::format("{} has content: --replace puts the archive in its place", name));
+        },
+        [this] { Begin(); });
+  }
+
+  void Begin() {
+    const std::string& name = command_.volumes.front();
     if (command_.running) return Work();
     for (const std::string& volume : command_.volumes) {
       if (const auto users = handler_->hands.one_offs(volume); !users.empty())
@@ -224,8 +233,7 @@ class VolumeCopy final : public ByteSink, public std::enable_shared_from_this<Vo
   void RemoteEnded(const std::string& error);
 
   // Goes on unless it went wrong, or the person has left.
-  template <typename Then>
-  void OnDisk(std::function<Result<void>()> work, Then then) {
+  void OnDisk(std::function<Result<void>()> work, const std::function<void()>& then) {
     handler_->OnDisk(std::move(work), [self = shared_from_this(), then](const Result<void>& done) {
       if (!done || self->gone_) return self->GiveUp(done ? "" : done.error().message);
       then();
@@ -441,15 +449,19 @@ void VolumeCopy::Work() {
   }
   draft_ = handler_->NewDraft(name);
   const fs::path replaced = command_.work == VolumeWork::kReplace ? handler_->At(name) : fs::path();
-  OnDisk([draft = draft_, replaced] { return MakeDraft(draft, replaced); },
-         [this] {
-           std::vector<std::string> words{handler_->hands.helper.string(), "restore", draft_.string(), "-"};
-           if (command_.work == VolumeWork::kReceive) {
-             words = {handler_->hands.helper.string(), "receive", draft_.string(), command_.print};
-             words.insert(words.end(), command_.volumes.begin(), command_.volumes.end());
-           }
-           Run(std::move(words), out_);
-         });
+  OnDisk(
+      [draft = draft_, replaced, name, data_dir = handler_->hands.data_dir] {
+        const Result<void> mounted = CheckMirrorMounted(data_dir, name);
+        return mounted ? MakeDraft(draft, replaced) : mounted;
+      },
+      [this] {
+        std::vector<std::string> words{handler_->hands.helper.string(), "restore", draft_.string(), "-"};
+        if (command_.work == VolumeWork::kReceive) {
+          words = {handler_->hands.helper.string(), "receive", draft_.string(), command_.print};
+          words.insert(words.end(), command_.volumes.begin(), command_.volumes.end());
+        }
+        Run(std::move(words), out_);
+      });
 }
 
 std::vector<std::string> VolumeCopy::WordsToSend(const char* verb) const {

@@ -42,7 +42,7 @@ VolumeHandler::Impl::Impl(asio::io_context& io, VolumeHands the_hands, const std
 }
 
 fs::path VolumeHandler::Impl::NewDraft(const std::string& volume) {
-  return At(fmt::format("{}{}-{}-{}", kDraft, volume, getpid(), ++drafts_));
+  return At(volume).parent_path() / fmt::format("{}{}-{}-{}", kDraft, volume, getpid(), ++drafts_);
 }
 
 void VolumeHandler::Impl::OnDisk(std::function<Result<void>()> work, std::function<void(Result<void>)> then) {
@@ -58,7 +58,7 @@ void VolumeHandler::Impl::OnDisk(std::function<Result<void>()> work, std::functi
 // Under the name of a draft it goes at the next start at the latest.
 fs::path VolumeHandler::Impl::AsWaste(fs::path path) {
   if (path.filename().string().starts_with(kDraft)) return path;
-  fs::path waste = NewDraft("old");
+  fs::path waste = NewDraft(".old");
   std::error_code error;
   fs::rename(path, waste, error);
   return error ? path : waste;

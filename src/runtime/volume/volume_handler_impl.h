@@ -6,6 +6,7 @@
 #include <map>
 #include <set>
 
+#include "runtime/container/volume_folder.h"
 #include "runtime/volume/meter.h"
 #include "runtime/volume/volume_handler.h"
 
@@ -15,7 +16,7 @@ class VolumeHandler::Impl : public std::enable_shared_from_this<Impl> {
  public:
   Impl(boost::asio::io_context& io, VolumeHands the_hands, const std::vector<std::string>& holds);
 
-  std::filesystem::path At(const std::string& name) const { return hands.data_dir / "volumes" / name; }
+  std::filesystem::path At(const std::string& name) const { return VolumeFolder(hands.data_dir, name); }
   std::filesystem::path NewDraft(const std::string& volume);
 
   // `work` on the thread for files, then `then` with its result on the loop.
