@@ -18,7 +18,8 @@ MACHINES_MAX = 6
 BASE = ("systemd-sysv", "udev", "dbus", "kmod", "iproute2", "procps", "openssh-server", "sudo", "initramfs-tools", "zstd",
         "linux-image-cloud-amd64")
 NEEDED = ("haproxy", "curl", "nftables", "runc", "skopeo", "uacme")  # what the package depends on or recommends
-OFFERED = NEEDED + ("ufw", "docker.io")
+MIRRORING = ("drbd-utils", "e2fsprogs", "etcd-server")  # what x-survive needs
+OFFERED = NEEDED + MIRRORING + ("ufw", "docker.io")
 RELEASED = {"bookworm": ("libfmt9", "libarchive13", "libsqlite3-0")}  # what the package of 0.2 depends on as well
 # They only cost time on an emulated processor.
 MASKED = ("apt-daily.timer", "apt-daily-upgrade.timer", "dpkg-db-backup.timer", "e2scrub_all.timer", "e2scrub_reap.service",
