@@ -1,11 +1,30 @@
 // Gathers what the life cycle of a governed engine reads (core/engines/life_cycle.h) from a node's view. Pure functions.
 #pragma once
 
+#include <functional>
+#include <string>
+#include <vector>
+
 #include "core/engines/life_cycle.h"
 #include "core/engines/life_cycle_standing.h"
 #include "core/node/view.h"
 
 namespace hs {
+
+// What a view and a node both have.
+struct EngineSources {
+  std::function<const Document*(const std::string& key)> find;
+  std::function<const RecordBody*(NodeId)> report;
+  std::function<bool(NodeId)> counts;      // a box that is no member as far as this node knows
+  std::vector<const Document*> documents;  // at least those of nodes, rosters and mirrors
+  std::vector<const Member*> members;
+};
+
+// EngineFacts::need.
+std::string EngineNeed(Engine engine, const std::vector<DesiredService>& services,
+                       const std::vector<const Document*>& documents);
+// Adds the rosters and the boxes.
+void GatherEngineFacts(Engine engine, const EngineSources& sources, EngineFacts& facts);
 
 EngineFacts FactsOf(Engine engine, const NodeView& view);
 

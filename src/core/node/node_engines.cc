@@ -1,0 +1,53 @@
+// What a node knows of the governed engines (engine_facts.h).
+#include <algorithm>
+
+#include "core/intent/engine_notes.h"
+#include "core/intent/keys.h"
+#include "core/intent/mirror_notes.h"
+#include "core/node/engine_facts.h"
+#include "core/node/node_impl.h"
+
+namespace hs {
+
+// A node that leaves waits for the successors of its members, but not for one that fails again and again.
+bool Node::Impl::HandsSeatsOver() {
+  constexpr Duration kHandOverMax = 90s;
+  parting_since_ =
+      departure_.stage() == Departure::Stage::kDraining ? std::min(parting_since_, now_.mono) : kNever;
+  if (parting_since_ == kNever || now_.mono > parting_since_ + kHandOverMax) return false;
+  return IsSeatMoving(kEtcdRules, FactsOf(Engine::kEtcd), self_) ||
+         IsSeatMoving({.engine = Engine::kBus}, FactsOf(Engine::kBus), self_);
+}
+
+EngineFacts Node::FactsOf(Engine engine) const { return impl_->FactsOf(engine); }
+
+EngineFacts Node::Impl::FactsOf(Engine engine) const {
+  EngineSources sources;
+  const auto add = [&](const std::string& prefix) {
+    for (const auto& [key, document] : DocumentsUnder(intent_.documents(), prefix))
+      sources.documents.push_back(&document);
+  };
+  add(RosterKeys(engine));
+  add(SecretKey(kMirrorNotes));
+  EngineFacts facts{.need = EngineNeed(engine, wanted_.asked(), sources.documents),
+                    .decides = (map_.Several() ? Stewards() : Leads()) && intent_known_,
+                    .self = self_,
+                    .partial = map_.Several()};
+  const auto is_roster = [](const Document* document) { return ReadRoster(*document).has_value(); };
+  if (facts.need.empty() && std::ranges::none_of(sources.documents, is_roster)) return facts;
+  add("node/");
+  const auto reports = board_.Reports();
+  sources.find = [this](const std::string& key) { return FindDocument(key); };
+  sources.report = [&](NodeId id) {
+    const auto found = reports.find(id);
+    return found == reports.end() ? nullptr : found->second.get();
+  };
+  sources.counts = [this](NodeId id) {
+    return !membership_.members().contains(id) && steady_view_.Counts(id);
+  };
+  for (const auto& [id, member] : membership_.members()) sources.members.push_back(&member);
+  GatherEngineFacts(engine, sources, facts);
+  return facts;
+}
+
+}  // namespace hs
