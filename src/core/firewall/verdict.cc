@@ -122,18 +122,48 @@ void Descend(const Table& table, const Rule& rule, int depth, const Visit& visit
   for (const Rule& below : target->rules) Descend(table, below, depth + 1, visit);
 }
 
-std::vector<Range> ClosedSources(const Ruleset& rules, Packet packet, const std::set<std::uint32_t>& starts) {
+std::vector<Range> ClosedSources(const Ruleset& rules, Packet packet, const std::set<std::uint32_t>& starts,
+                                 Verdict least) {
   constexpr std::uint32_t kLast = ~std::uint32_t{0};
   std::vector<Range> closed;
   if (starts.size() > kBoundariesMax) {
-    if (Judge(rules, packet) == Verdict::kBlocked) closed.push_back({0, kLast});
+    if (Judge(rules, packet) >= least) closed.push_back({0, kLast});
     return closed;
   }
   for (auto start = starts.begin(); start != starts.end(); ++start) {
     packet.source = *start;
-    if (Judge(rules, packet) != Verdict::kBlocked) continue;
+    if (Judge(rules, packet) < least) continue;
     if (closed.empty() || closed.back().last + 1 != *start) closed.push_back({*start, 0});
     closed.back().last = std::next(start) == starts.end() ? kLast : *std::next(start) - 1;
+  }
+  return closed;
+}
+
+std::vector<ClosedPort> ClosedTo(const Ruleset& rules, Packet packet, Verdict least) {
+  std::set<std::string> interfaces = {"*"};
+  std::set<std::uint32_t> starts = {0};  // of address ranges that all rules treat alike
+  const auto collect = [&](const Rule& rule) {
+    if (Applies(rule, packet) == Holds::kNo) return false;
+    for (const Match& match : rule.matches) {
+      if (match.of == Match::Of::kIn) interfaces.insert(match.names.begin(), match.names.end());
+      if (match.of != Match::Of::kSource) continue;
+      for (const Range& range : match.ranges) starts.insert({range.first, range.last + 1});
+    }
+    return true;
+  };
+  for (const Table& table : rules) {
+    for (const Chain& chain : table.chains) {
+      if (chain.hook != Hook::kInput) continue;
+      for (const Rule& rule : chain.rules) Descend(table, rule, 0, collect);
+    }
+  }
+  std::vector<ClosedPort> closed;
+  for (const std::string& in : interfaces) {
+    packet.in = in;
+    ClosedPort one{packet.port, in, {}, ClosedSources(rules, packet, starts, least)};
+    std::ranges::copy_if(interfaces, std::back_inserter(one.except),
+                         [&](const std::string& other) { return other != in && Covers(in, other); });
+    if (!one.sources.empty()) closed.push_back(std::move(one));
   }
   return closed;
 }
@@ -174,33 +204,11 @@ bool CanDrop(const Table& table, const Rule& rule) {
 }
 
 std::vector<ClosedPort> ClosedUdp(const Ruleset& rules, std::uint16_t port) {
-  Packet packet{.protocol = "udp", .port = port};
-  std::set<std::string> interfaces = {"*"};
-  std::set<std::uint32_t> starts = {0};  // of address ranges that all rules treat alike
-  const auto collect = [&](const Rule& rule) {
-    if (Applies(rule, packet) == Holds::kNo) return false;
-    for (const Match& match : rule.matches) {
-      if (match.of == Match::Of::kIn) interfaces.insert(match.names.begin(), match.names.end());
-      if (match.of != Match::Of::kSource) continue;
-      for (const Range& range : match.ranges) starts.insert({range.first, range.last + 1});
-    }
-    return true;
-  };
-  for (const Table& table : rules) {
-    for (const Chain& chain : table.chains) {
-      if (chain.hook != Hook::kInput) continue;
-      for (const Rule& rule : chain.rules) Descend(table, rule, 0, collect);
-    }
-  }
-  std::vector<ClosedPort> closed;
-  for (const std::string& in : interfaces) {
-    packet.in = in;
-    ClosedPort one{port, in, {}, ClosedSources(rules, packet, starts)};
-    std::ranges::copy_if(interfaces, std::back_inserter(one.except),
-                         [&](const std::string& other) { return other != in && Covers(in, other); });
-    if (!one.sources.empty()) closed.push_back(std::move(one));
-  }
-  return closed;
+  return ClosedTo(rules, {.protocol = "udp", .port = port}, Verdict::kBlocked);
+}
+
+std::vector<ClosedPort> GuardedTcp(const Ruleset& rules, std::uint16_t port) {
+  return ClosedTo(rules, {.protocol = "tcp", .port = port}, Verdict::kUncertain);
 }
 
 }  // namespace hs::firewall

@@ -48,5 +48,7 @@ struct ClosedPort {
   friend bool operator==(const ClosedPort&, const ClosedPort&) = default;
 };
 std::vector<ClosedPort> ClosedUdp(const Ruleset& rules, std::uint16_t port);
+// Senders for which they close a TCP port, or may do so.
+std::vector<ClosedPort> GuardedTcp(const Ruleset& rules, std::uint16_t port);
 
 }  // namespace hs::firewall

@@ -160,6 +160,7 @@ Result<std::uint16_t> Agent::StartNames(const DoorConfig& door, const DoorPorts&
   network.dir = directory_.PathOf("network");
   network.node = identity_.node;
   network.resolver = options_.program_dir + "/homeostat-resolver";
+  names_->OnClash([this](ReplicaId id) { Renumber(id); });
   return names_->Prepare(std::move(network));
 }
 

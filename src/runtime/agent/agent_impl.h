@@ -170,6 +170,7 @@ class Agent : public ApiBackend {
   void StartRoutes();
   void GuardPorts();
   void TellWays();
+  void Renumber(ReplicaId id);
   void ApplyDoorTable();
   void StartSites();
   void StartNotify();

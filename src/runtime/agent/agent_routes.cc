@@ -182,6 +182,7 @@ void Agent::ApplyDoorTable() {
     }
   }
   SettleSites();
+  TellWays();
   names_->Apply(table);
   table = ForDoor(std::move(table), door_endpoint_.port);
   door_has_services_ = !table.services.empty();

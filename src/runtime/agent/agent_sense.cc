@@ -99,6 +99,7 @@ void Agent::ArmSense() {
     volumes_->Look();
     notify_->Look(ReadClocks().mono, node_->following().controller == identity_.node);
     GuardPorts();
+    TellWays();
     if (surveyor_.Look(ReadClocks().mono)) devices_seen_ = {};  // its trouble is told with theirs
     log_pruner_.Look(ReadClocks().mono);
     LookAtDevices();

@@ -32,6 +32,7 @@ Result<void> KeepAttached(const std::filesystem::path& dir, ReplicaId id, const 
     text += fmt::format(" {}{}", kPortWord, attached.resolver_port);
   if (!attached.asks.IsUnspecified()) text += fmt::format(" {}{}", kAsksWord, attached.asks.ToString());
   if (!attached.kept.IsUnspecified()) text += fmt::format(" {}{}", kKeptWord, attached.kept.ToString());
+  if (attached.ipv6) text += " ipv6";
   for (const std::string& server : attached.dns) text += " " + server;
   return WriteFile(FolderOf(dir, id) / "attached", text + "\n", false);
 }
@@ -60,6 +61,8 @@ std::map<ReplicaId, Attached> ReadAttached(const std::filesystem::path& dir) {
         one.asks = AddressBehind(word, kAsksWord);
       } else if (word.starts_with(kKeptWord)) {
         one.kept = AddressBehind(word, kKeptWord);
+      } else if (word == "ipv6") {
+        one.ipv6 = true;
       } else {
         one.dns.push_back(word);
       }

@@ -23,8 +23,9 @@ struct Attached {
   IpAddress kept;           // the address that its service has on all boxes (core/engines/peers.h)
   bool HasAddress() const { return place != 0 || !kept.IsUnspecified(); }
   std::string service;
-  ReplicaId host;  // whose namespace it uses (network_mode: service:NAME); zero: its own
-  IpAddress asks;  // of a plain process: where on the box's loopback its questions are answered
+  ReplicaId host;     // whose namespace it uses (network_mode: service:NAME); zero: its own
+  IpAddress asks;     // of a plain process: where on the box's loopback its questions are answered
+  bool ipv6 = false;  // it has a way out by IPv6 (ipv6.h)
   std::uint16_t resolver_port = kResolverPort;
   std::vector<std::string> dns;  // asked about names that are not the cluster's; none: the box's own servers
 };

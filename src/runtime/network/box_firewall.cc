@@ -53,6 +53,16 @@ Result<std::string> ListingBy(std::vector<std::string> words) {
 Result<std::string> NftListing() { return ListingBy({"nft", "-a", "-s", "-t", "list", "ruleset"}); }
 Result<std::string> LegacyListing() { return ListingBy({"iptables-legacy", "-w", "2", "-S"}); }
 
+bool DropsForwardedIpv6(const std::string& listing) {
+  for (std::size_t at = 0; (at = listing.find("table ip6 ", at)) != listing.npos; ++at) {
+    const std::string table = listing.substr(at, listing.find("\n}", at) - at);
+    if (table.find("name \"hs-") != table.npos) continue;
+    for (std::size_t hook = 0; (hook = table.find(" hook forward ", hook)) != table.npos; ++hook)
+      if (table.find("policy drop", hook) < table.find('\n', hook)) return true;
+  }
+  return false;
+}
+
 }  // namespace
 
 Result<firewall::Ruleset> ReadBoxRules() {
@@ -77,6 +87,8 @@ bool BoxFirewall::Read() {
   rules_ = firewall::ReadNft(*listing);
   if (!legacy_.empty()) rules_.push_back(firewall::ReadLegacy(legacy_));
   closed_.clear();
+  guarded_.clear();
+  drops_ipv6_ = DropsForwardedIpv6(*listing);
   return true;
 }
 
@@ -119,6 +131,12 @@ void BoxFirewall::Remove(const firewall::ContainerNet& net) {
 const std::vector<firewall::ClosedPort>& BoxFirewall::ClosedUdp(std::uint16_t port) {
   const auto [known, fresh] = closed_.try_emplace(port);
   if (fresh) known->second = firewall::ClosedUdp(rules_, port);
+  return known->second;
+}
+
+const std::vector<firewall::ClosedPort>& BoxFirewall::GuardedTcp(std::uint16_t port) {
+  const auto [known, fresh] = guarded_.try_emplace(port);
+  if (fresh) known->second = firewall::GuardedTcp(rules_, port);
   return known->second;
 }
 

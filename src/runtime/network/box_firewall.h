@@ -27,6 +27,9 @@ class BoxFirewall {
 
   // As of the last Keep.
   const std::vector<firewall::ClosedPort>& ClosedUdp(std::uint16_t port);
+  const std::vector<firewall::ClosedPort>& GuardedTcp(std::uint16_t port);
+  // A chain of ip6tables drops what is forwarded, and none of its table names an agent's bridge.
+  bool drops_ipv6() const { return drops_ipv6_; }
   const std::vector<std::string>& troubles() const { return troubles_; }
 
  private:
@@ -40,6 +43,8 @@ class BoxFirewall {
   std::string legacy_;                       // the listing of iptables-legacy
   std::chrono::steady_clock::time_point legacy_due_;
   std::map<std::uint16_t, std::vector<firewall::ClosedPort>> closed_;
+  std::map<std::uint16_t, std::vector<firewall::ClosedPort>> guarded_;
+  bool drops_ipv6_ = false;
   std::vector<std::string> troubles_;
 };
 

@@ -1,4 +1,5 @@
 // The containers' network among the box's other users: forwarding, and the firewalls of other programs.
+#include <algorithm>
 #include <mutex>
 #include <utility>
 
@@ -28,18 +29,38 @@ void NetworkHost::Impl::KeepForwarding() {
   rules.forwards_only_ours = old_version;
   if (!forwarding.off.empty() && LoadRules(RenderRestriction(rules))) ForwardForContainers(forwarding.off);
   forwards = ForwardAll(rules.bridge);
-  (void)ForwardAll(rules.carrier);  // it exists only while services keep addresses
+  (void)ForwardAll(rules.carrier);  // it exists only while there are packets to carry
+}
+
+void NetworkHost::Impl::KeepIpv6() {
+  const bool wanted = std::ranges::any_of(attached, [](const auto& one) { return one.second.ipv6; });
+  ipv6_problem.clear();
+  if (!wanted) return ipv6.Remove(rules.table);
+  if (const auto kept = ipv6.Keep(rules.table, rules.bridge, Ipv6Of(options.node, rules.plan.Gateway()));
+      !kept) {
+    ipv6_problem = kept.error().message;
+  } else if (box_firewall.drops_ipv6() && BoxHasIpv6()) {
+    ipv6_problem =
+        "its firewall forwards none. Allow it, as with: ip6tables -I FORWARD -i hs-+ -j ACCEPT; "
+        "ip6tables -I FORWARD -o hs-+ -j ACCEPT";
+  }
 }
 
 bool NetworkHost::Impl::KeepFirewall() {
   const bool read = box_firewall.Keep(NetForFirewall());
+  TellTroubles();
+  return read;
+}
+
+void NetworkHost::Impl::TellTroubles() {
   std::vector<std::string> found = box_firewall.troubles();
+  for (std::string& trouble : CarrierTroubles()) found.push_back(std::move(trouble));
+  if (!ipv6_problem.empty()) found.push_back("containers do not reach the outside by IPv6: " + ipv6_problem);
   if (!forwards)
     found.emplace_back(
         "containers do not reach the outside: forwarding cannot be turned on. Make /proc/sys writable");
   const std::lock_guard lock(troubles_mutex);
   troubles = std::move(found);
-  return read;
 }
 
 std::vector<std::string> NetworkHost::Troubles() const {

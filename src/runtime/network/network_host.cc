@@ -8,6 +8,7 @@
 #include "core/engines/names.h"
 #include "core/engines/peers.h"
 #include "core/model/container.h"
+#include "runtime/network/container_routes.h"
 #include "runtime/network/names_files.h"
 #include "runtime/network/network_impl.h"
 #include "runtime/network/range.h"
@@ -20,8 +21,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr std::uint32_t kFirstPlace = 2;
-constexpr std::uint32_t kPlaces = 1U << 14;  // of the open ones, and again of the closed ones
+constexpr int kIpv6MtuMin = 1280;
 constexpr int kRangeTries = 5;
 constexpr auto kPeersPatience = 2s;
 constexpr std::string_view kServiceMode = "service:";
@@ -46,8 +46,11 @@ int MtuOf(const ServiceSpec& spec) {
 }  // namespace
 
 Result<void> NetworkHost::Impl::TakeFreeRange(std::uint64_t seed) {
-  const Result<std::vector<UsedSubnet>> used = SubnetsInUse(rules.bridge);
+  Result<std::vector<UsedSubnet>> used = SubnetsInUse(rules.bridge);
   if (!used) return std::unexpected(used.error());
+  // The box may reach other members by its default route.
+  for (const CarrierBox& box : boxes)
+    if (box.address.ip.IsV4()) used->push_back({{NumberOf(box.address.ip), 32}, true});
   const std::optional<std::uint32_t> first = ChooseRange(*used, seed);
   if (!first) return Fail(Reaction::kRetryLater, "every private range of addresses is in use on this box");
   rules.plan.first = *first;
@@ -90,20 +93,14 @@ Result<void> NetworkHost::Impl::Prepare() {
   KeepForwarding();
   if (auto applied = inherited ? Result<void>{} : ApplyRules(rules); !applied) return applied;
   (void)KeepFirewall();
+  // Version 0.2 gave its containers no way to their neighbours.
+  for (const auto& [id, one] : attached) {
+    if (one.place != 0 && one.place % kPlacesInQuarter < kFirstClusterPlace && !one.host)
+      (void)RouteNeighboursByBox(NamespaceOf(id), rules.plan.Replicas(), rules.plan.Gateway());
+  }
   ReplaceOldResolver();
   prepared = true;
   return {};
-}
-
-Result<std::uint32_t> NetworkHost::Impl::FreePlace(bool closed) {
-  for (std::uint32_t i = 0; i < kPlaces; ++i) {
-    last_place =
-        last_place + 1 < kPlaces ? last_place + 1 : kFirstPlace;  // one that ended is not followed at once
-    const std::uint32_t place = last_place + (closed ? kPlaces : 0);
-    if (std::ranges::none_of(attached, [&](const auto& other) { return other.second.place == place; }))
-      return place;
-  }
-  return Fail(Reaction::kRetryLater, "every address for containers of this box is in use");
 }
 
 Result<Attached> NetworkHost::Impl::Place(ReplicaId id, const ServiceSpec& spec) {
@@ -125,12 +122,30 @@ Result<Attached> NetworkHost::Impl::Place(ReplicaId id, const ServiceSpec& spec)
     return fresh;
   }
   if (spec.network_mode == "none") return fresh;
+  fresh.ipv6 =
+      std::ranges::any_of(spec.networks, [](const NetworkUse& use) { return use.ipv6 && !use.internal; });
   if (!IsOneOff(id)) fresh.kept = TakeKept(spec.name);
   if (fresh.HasAddress()) return fresh;
-  const Result<std::uint32_t> place = FreePlace(IsClosed(spec));
+  const Result<std::uint32_t> place = FreePlace(id, IsClosed(spec));
   if (!place) return std::unexpected(place.error());
   fresh.place = *place;
   return fresh;
+}
+
+Result<void> NetworkHost::Impl::PlugInWire(ReplicaId id, const Attached& fresh, int mtu) {
+  Wire wire;
+  wire.netns = NamespaceOf(id);
+  wire.bridge = rules.bridge;
+  wire.outside = WireOf(id);
+  wire.address = AddressIn(fresh);
+  wire.bits = fresh.kept.IsUnspecified() ? rules.plan.Replicas().bits : 32;
+  wire.gateway = rules.plan.Gateway();
+  wire.mtu = mtu;
+  Result<void> done = PlugIn(wire);
+  if (done && wire.bits != 32) done = RouteNeighboursByBox(wire.netns, rules.plan.Replicas(), wire.gateway);
+  // A box on which IPv6 is turned off runs it without, and KeepIpv6 says so.
+  if (!done || !fresh.ipv6 || mtu < kIpv6MtuMin || !fs::exists("/proc/sys/net/ipv6")) return done;
+  return PlugInIpv6(wire.netns, Ipv6Of(options.node, wire.address), Ipv6Of(options.node, wire.gateway));
 }
 
 Result<void> NetworkHost::Impl::Connect(ReplicaId id, const Attached& fresh, int mtu) {
@@ -138,16 +153,29 @@ Result<void> NetworkHost::Impl::Connect(ReplicaId id, const Attached& fresh, int
   RemoveNamespace(netns);  // of a life of the box that ended before its replica did
   if (auto made = MakeNamespace(netns); !made) return made;
   if (!fresh.HasAddress()) return {};
-  Wire wire;
-  wire.netns = netns;
-  wire.bridge = rules.bridge;
-  wire.outside = WireOf(id);
-  wire.address = AddressIn(fresh);
-  wire.bits = fresh.kept.IsUnspecified() ? rules.plan.Replicas().bits : 32;
-  wire.gateway = rules.plan.Gateway();
-  wire.mtu = mtu;
-  if (auto plugged = PlugIn(wire); !plugged || fresh.resolver_port == kResolverPort) return plugged;
+  if (auto plugged = PlugInWire(id, fresh, mtu); !plugged || fresh.resolver_port == kResolverPort)
+    return plugged;
   return InNamespaceOf(netns, [&] { return LeadResolverTo(fresh.resolver_port); });
+}
+
+Result<void> NetworkHost::Impl::Renumber(ReplicaId id, const ServiceSpec& spec) {
+  Attached moved = attached.at(id);
+  const Result<std::uint32_t> place = FreePlace(id, IsClosed(spec));
+  if (!place) return std::unexpected(place.error());
+  RemoveLink(WireOf(id));
+  RemoveRoute(rules.bridge, AddressIn(moved));
+  moved.place = *place;
+  Result<void> done = PlugInWire(id, moved, MtuOf(spec));
+  for (auto& [other, one] : attached) {
+    if (other != id && one.host != id) continue;
+    one.place = *place;
+    if (done) done = KeepAttached(options.dir, other, one);
+  }
+  if (!done) RemoveNamespace(NamespaceOf(id));  // the next try starts afresh
+  clashes_told.erase(id);
+  books.clear();
+  Refresh();
+  return done;
 }
 
 void NetworkHost::Impl::Detach(ReplicaId id) {
@@ -163,7 +191,8 @@ void NetworkHost::Impl::Detach(ReplicaId id) {
   attached.erase(found);
   const auto has_it = [&](const auto& other) { return other.second.kept == kept; };
   if (!kept.IsUnspecified() && std::ranges::none_of(attached, has_it)) RemoveRoute(rules.bridge, kept);
-  RefreshRules();
+  clashes_told.erase(id);
+  Refresh();
   WakeResolver();
 }
 
@@ -182,8 +211,8 @@ Result<Attachment> NetworkHost::Impl::AttachProcess(ReplicaId id, const ServiceS
   if (kept) kept = KeepAttached(options.dir, id, fresh);
   if (!kept) return std::unexpected(kept.error());
   attached.insert_or_assign(id, fresh);
-  RefreshRules();
-  (void)BookOf(spec.name);
+  Refresh();
+  (void)BookOf(spec.name, IsOneOff(id));
   WakeResolver();
   return attachment;
 }
@@ -195,6 +224,10 @@ NetworkHost::Impl::Impl(NetworkOptions the_options)
   rules.bridge = "hs-" + tag;
   rules.carrier = rules.bridge + "t";
   lines = ServiceLines(ReadFile(options.dir / "lines").value_or(""));
+  // The carrier may be a relay, which this agent learns only when others ask it again.
+  if (const CarrierOrders before = ParseOrders(ReadFile(options.dir / "carrier").value_or(""));
+      !before.boxes.empty())
+    relays_until = std::chrono::steady_clock::now() + kRelayLinger;
 }
 
 NetworkHost::NetworkHost(NetworkOptions options) : impl_(std::make_unique<Impl>(std::move(options))) {}
@@ -237,8 +270,12 @@ Result<Attachment> NetworkHost::Attach(ReplicaId id, const ServiceSpec& spec, co
     }
     if (auto kept = KeepAttached(impl_->options.dir, id, *fresh); !kept) return std::unexpected(kept.error());
     known = impl_->attached.emplace(id, *fresh).first;
-    impl_->RefreshRules();
+    if (fresh->ipv6) impl_->KeepIpv6();
+    impl_->Refresh();
     impl_->WakeResolver();
+  } else if (std::ranges::any_of(impl_->addresses.lost,
+                                 [&](const AddressClash& clash) { return clash.replica.id == id; })) {
+    if (auto moved = impl_->Renumber(id, spec); !moved) return std::unexpected(moved.error());
   }
   const Attached& attached = known->second;
   if (attached.HasAddress()) attachment.address = impl_->AddressIn(attached);

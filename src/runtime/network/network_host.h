@@ -1,7 +1,7 @@
 // The network of this box's containers: a namespace, an address and names for each replica.
 //
-// Intuition: a switchboard. Each replica has a line of its own to the box and none to the others; what it
-// calls by name is put through by the box, to wherever the service runs.
+// Each replica is wired to its box alone. The box passes calls by name to the proxy, and routes packets for the address of
+// a replica on a common network, over the carrier (carrier/carrier.h) where that is on another box.
 //
 // Invariants:
 //  1. An address belongs to a replica from Attach to Detach, over restarts of the replica and of the agent. A
@@ -27,6 +27,7 @@
 #include "core/model/door.h"
 #include "core/model/workload.h"
 #include "runtime/haproxy/names_config.h"
+#include "runtime/network/carrier/files.h"
 
 namespace hs {
 
@@ -35,6 +36,8 @@ struct NetworkOptions {
   NodeId node;
   std::filesystem::path resolver;   // the program homeostat-resolver; empty: names are not looked up
   std::uint16_t outbound_port = 0;  // NamesConfig::outbound_port; 0: no service is reached by name
+  std::string proxy_config{};       // the file of the proxy between services
+  IpAddress published_at{};         // where it opens ports that name no address
 };
 
 struct Attachment {
@@ -51,7 +54,7 @@ class NetworkHost {
   NetworkHost(const NetworkHost&) = delete;
   NetworkHost& operator=(const NetworkHost&) = delete;
 
-  // Before each start of a container. Again for the same replica: the same namespace and address.
+  // Before each start of a container. Again for the same replica: the same namespace, and its address unless that clashes.
   // `hostname`: what the replica calls itself.
   Result<Attachment> Attach(ReplicaId id, const ServiceSpec& spec, const std::string& hostname);
   // When the replica is forgotten, not at each of its ends.
@@ -63,6 +66,10 @@ class NetworkHost {
   // what the proxy between services has to know. `problem`: why callers of this box do not reach it; empty:
   // they do, or there are none.
   NamesTable Name(const DoorTable& table, std::string& problem);
+  // All members, and the ways to them. `relayed`: the agent has passed datagrams on for others since the last call.
+  void See(std::vector<CarrierBox> boxes, bool relayed);
+  // Replicas whose address belongs to one on another box, each once. The next Attach gives them another one.
+  std::vector<ReplicaId> TakeClashing();
   // The proxy has these services now: callers get through. Until then they are refused, as where nobody
   // serves.
   void Open(const std::set<std::string>& services);

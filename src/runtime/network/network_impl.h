@@ -1,6 +1,7 @@
 // The inside of NetworkHost; for the files of this folder.
 #pragma once
 
+#include <chrono>
 #include <condition_variable>
 #include <map>
 #include <mutex>
@@ -8,8 +9,10 @@
 #include <string>
 #include <vector>
 
+#include "core/engines/replica_addresses.h"
 #include "runtime/network/attached.h"
 #include "runtime/network/box_firewall.h"
+#include "runtime/network/ipv6.h"
 #include "runtime/network/lines.h"
 #include "runtime/network/network_host.h"
 #include "runtime/network/rules.h"
@@ -18,6 +21,11 @@ namespace hs {
 
 // The box's end of a replica's wire.
 inline std::string WireOf(ReplicaId id) { return "hsv" + IdText(id).substr(0, 12); }
+
+inline bool Serves(const DoorServer& server) { return server.state == ServerState::kReady; }
+
+// For this long after the agent last relayed a datagram, the carrier relays packets.
+inline constexpr std::chrono::seconds kRelayLinger{60};
 
 struct NetworkHost::Impl {
   explicit Impl(NetworkOptions the_options);
@@ -32,8 +40,10 @@ struct NetworkHost::Impl {
   Result<void> Prepare();
   Result<void> TakeRange();
   Result<void> TakeFreeRange(std::uint64_t seed);
-  Result<std::uint32_t> FreePlace(bool closed);
   Result<void> Connect(ReplicaId id, const Attached& attached, int mtu);
+  Result<void> PlugInWire(ReplicaId id, const Attached& attached, int mtu);
+  // Gives it another address in the namespace that it has.
+  Result<void> Renumber(ReplicaId id, const ServiceSpec& spec);
   Result<Attached> Place(ReplicaId id, const ServiceSpec& spec);
   IpAddress TakeKept(const std::string& service);
   Result<Attachment> AttachProcess(ReplicaId id, const ServiceSpec& spec);
@@ -42,7 +52,12 @@ struct NetworkHost::Impl {
   // ---- names (network_names.cc)
   IpAddress AddressOfService(const std::string& service) const;
   // The services that it may call; writes down by which names.
-  const std::set<std::string>& BookOf(const std::string& service);
+  const std::set<std::string>& BookOf(const std::string& service, bool one_off);
+  // What `name`, which means `called`, gives to `caller`. `by_address`: the caller reaches the addresses of replicas.
+  std::string AddressesOfName(const DoorService& caller, const std::string& name, const DoorService& called,
+                              bool by_address) const;
+  void FindCallers();
+  void FindServers();
   // The kernel's rules: which replica may call which service.
   void RefreshRules();
   const DoorService* FindService(const std::string& name) const;
@@ -51,19 +66,38 @@ struct NetworkHost::Impl {
   IpAddress AddressFor(const DoorService& caller, const std::string& service) const;
   std::set<Reach> DirectPairs() const;
   std::map<IpAddress, IpAddress> Former() const;
-  // Tells the carrier who is where. Whether that is new.
-  bool InstructCarrier() const;
-  // Whether other boxes answer now than before.
+
+  // ---- addresses on other boxes (network_carrier.cc)
+  // After a change of the table, the boxes or the replicas here: brings carrier, rules and names up to date.
+  void Refresh();
+  Result<std::uint32_t> FreePlace(ReplicaId id, bool closed) const;
+  CarrierOrders OrdersForCarrier() const;
+  void InstructCarrier();
+  void KeepRoutingRule();
+  void RepairCarrier();
+  // Whether the carrier reports something else than before.
   bool ReadPaths();
   void AwaitPaths();
+  std::vector<std::string> CarrierTroubles() const;
+  std::string ClashText(const AddressClash& clash) const;
+  std::string NameOfBox(NodeId id) const;
+
+  // ---- published ports (network_ports.cc)
+  void PublishPorts();
+  void PublishHostPorts(const DoorService& service);
+  std::map<Endpoint, Endpoint> Ipv6UdpPorts() const;
 
   // ---- the box's other users (network_box.cc)
   firewall::ContainerNet NetForFirewall() const;
   void KeepForwarding();
+  void KeepIpv6();
+  void TellTroubles();
   // Whether the firewall may have changed.
   bool KeepFirewall();
 
   void ReplaceOldResolver();
+  // Returns when it has looked for changes. False: there is none.
+  bool KnockAtResolver() const;
   void WakeResolver();
 
   std::mutex mutex;
@@ -71,7 +105,6 @@ struct NetworkHost::Impl {
   std::string tag;
   bool prepared = false;
   Rules rules;
-  std::uint32_t last_place = 1;  // the gateway's
   std::map<ReplicaId, Attached> attached;
 
   DoorTable table;  // as last told
@@ -82,9 +115,20 @@ struct NetworkHost::Impl {
   ServiceLines lines;
   std::map<std::string, std::set<std::string>> books;  // by caller; of `table`
   std::condition_variable told_more;
-  std::set<Endpoint> paths;  // boxes whose carriers answer
-  std::set<Endpoint> asked;  // those that were waited for once
+  bool awaits_ports = false;  // the proxy does not hold a port with `mode: host` yet
 
+  std::vector<CarrierBox> boxes;  // all members
+  AddressMap addresses;
+  std::set<ReplicaId> clashes_told;
+  std::chrono::steady_clock::time_point relays_until;
+  bool carries = false;  // the carrier has work
+  std::map<Endpoint, Endpoint> ipv6_ports;
+  std::string routing_problem;
+  CarrierPaths paths;
+  std::set<NodeId> asked;  // boxes that were waited for once
+
+  Ipv6WayOut ipv6;
+  std::string ipv6_problem;
   BoxFirewall box_firewall;
   bool forwards = false;      // the bridge does
   std::mutex troubles_mutex;  // `mutex` is held while programs run

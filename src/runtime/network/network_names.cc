@@ -17,11 +17,15 @@
 
 #include "core/engines/names.h"
 #include "core/engines/peers.h"
+#include "runtime/network/container_routes.h"
+#include "runtime/network/flows.h"
 #include "runtime/network/forwarding.h"
 #include "runtime/network/network_impl.h"
 #include "runtime/network/resolv_files.h"
+#include "runtime/network/resolver/books.h"
 #include "runtime/os/fd.h"
 #include "runtime/os/run.h"
+#include "runtime/process/one_off_id.h"
 #include "runtime/process/replica_dir.h"
 
 namespace hs {
@@ -32,7 +36,6 @@ namespace fs = std::filesystem;
 constexpr timeval kResolverPatience{1, 0};
 constexpr int kResolverEndMaxMs = 1000;
 
-// Returns when the resolver has looked for changes. False: there is none.
 bool KnockAt(const std::string& path) {
   sockaddr_un address{};
   if (path.size() >= sizeof address.sun_path) return false;
@@ -45,27 +48,6 @@ bool KnockAt(const std::string& path) {
   (void)recv(opened.get(), &none, 1, 0);
   return true;
 }
-
-// What is in one and not in the other.
-template <typename Set, typename ToElement>
-std::vector<SetElement> Beyond(const Set& more, const Set& less, const ToElement& to_element) {
-  std::vector<typename Set::value_type> beyond;
-  std::ranges::set_difference(more, less, std::back_inserter(beyond));
-  std::vector<SetElement> elements;
-  for (const auto& one : beyond) elements.push_back(to_element(one));
-  return elements;
-}
-
-SetElement PairOf(const Reach& pair) { return {pair.first, pair.second}; }
-
-template <typename Set, typename ToElement>
-bool Change(const std::string& table, const std::string& name, const Set& have, const Set& want,
-            const ToElement& to_element) {
-  return ChangeSet(table, name, Beyond(have, want, to_element), false) &&
-         ChangeSet(table, name, Beyond(want, have, to_element), true);
-}
-
-bool Serves(const DoorServer& server) { return server.state == ServerState::kReady; }
 
 std::vector<DoorServer> OpenOnes(std::vector<DoorServer> servers) {
   for (DoorServer& server : servers) {
@@ -81,28 +63,13 @@ bool IsOpenToPeers(const DoorService& service) {
   return std::ranges::none_of(service.servers, Serves) && std::ranges::any_of(service.servers, IsStarting);
 }
 
-// UDP has no connections that a proxy could pass on: it goes straight to a replica of this box, and what was published
-// goes on to a box with a replica where this one has none.
-void AddService(const DoorService& service, const IpAddress& address, const IpAddress& kept, Rules& rules) {
-  if (std::ranges::any_of(service.servers, Serves)) {
-    rules.serving.insert(address);
-    if (!kept.IsUnspecified()) rules.serving.insert(kept);
-  }
-  const auto here = std::ranges::find_if(service.local, Serves);
-  if (!service.any_port) return;
-  const auto there = std::ranges::find_if(service.servers, [&](const DoorServer& server) {
-    return server.tls && Serves(server) && server.address.ip.IsV4() && !server.address.ip.IsLoopback();
-  });
-  if (here != service.local.end()) rules.datagrams.emplace(address, here->address.ip);
-  for (const PublishedPort& port : service.ports) {
-    const Result<IpAddress> at = IpAddress::Parse(port.address.empty() ? "0.0.0.0" : port.address);
-    if (!port.udp || !at || !at->IsV4()) continue;
-    if (here != service.local.end()) {
-      rules.udp.push_back({{*at, port.port}, {here->address.ip, port.target}});
-    } else if (there != service.servers.end() && at->IsUnspecified() && !port.on_host) {
-      rules.udp.push_back({{*at, port.port}, {there->address.ip, port.port}, true});
-    }
-  }
+// The addresses to which datagrams are translated.
+std::set<IpAddress> UdpTargetsOf(const Rules& rules) {
+  std::set<IpAddress> targets;
+  for (const PublishedUdp& port : rules.udp) targets.insert(port.to.ip);
+  for (const auto* map : {&rules.datagrams, &rules.far_datagrams})
+    for (const auto& [service, replica] : *map) targets.insert(replica);
+  return targets;
 }
 
 }  // namespace
@@ -111,29 +78,51 @@ IpAddress NetworkHost::Impl::AddressOfService(const std::string& service) const 
   return AddressOf(rules.plan.Services().first + lines.Of(service));
 }
 
-const std::set<std::string>& NetworkHost::Impl::BookOf(const std::string& service) {
-  const auto [book, fresh] = books.try_emplace(service);
-  const auto caller = std::ranges::find(table.services, service, &DoorService::name);
-  if (!fresh || caller == table.services.end()) return book->second;
+// Replicas whose addresses are not reached from here are behind the service's own.
+std::string NetworkHost::Impl::AddressesOfName(const DoorService& caller, const std::string& name,
+                                               const DoorService& called, bool by_address) const {
+  const std::string whole = " " + AddressFor(caller, called.name).ToString();
+  if (!by_address || !NamesReplicas(called, name)) return whole;
+  const ReplicaList list =
+      ListReplicas(addresses, called, &caller == &called || ArePeers(caller, called), paths.silent);
+  // A region whose controller has version 0.2 tells no addresses.
+  const bool untold = list.addresses.empty() && std::ranges::any_of(called.servers, Serves);
+  std::string text = list.partial || untold ? whole : "";
+  for (const std::uint32_t address : list.addresses) text += " " + AddressOf(address).ToString();
+  return text;
+}
+
+const std::set<std::string>& NetworkHost::Impl::BookOf(const std::string& service, bool one_off) {
+  const std::string file = one_off ? service + dns::kOneOffNames : service;
+  const auto [book, fresh] = books.try_emplace(file);
+  const DoorService* const caller = FindService(service);
+  if (!fresh || caller == nullptr) return book->second;
+  const bool by_address =
+      caller->any_port && !one_off && std::ranges::none_of(addresses.lost, [&](const AddressClash& clash) {
+        return clash.replica.service == service;
+      });
   std::string text;
   for (const auto& [name, services] : NamesFor(table, *caller)) {
-    std::string addresses;
-    for (const std::string& called : services)
-      if (lines.Of(called) != 0) addresses += " " + AddressFor(*caller, called).ToString();
-    if (!addresses.empty()) text += name + addresses + '\n';
+    std::optional<std::string> found;
+    for (const std::string& one : services) {
+      const DoorService* const called = FindService(one);
+      if (lines.Of(one) != 0 && called != nullptr)
+        found = found.value_or("") + AddressesOfName(*caller, name, *called, by_address);
+    }
+    if (found) text += name + (found->empty() ? " " : *found) + '\n';
     book->second.insert(services.begin(), services.end());
   }
-  const fs::path path = options.dir / "names" / service;
+  const fs::path path = options.dir / "names" / file;
   if (ReadFile(path).value_or("") != text) (void)WriteFile(path, text, false);
   return book->second;
 }
 
-void NetworkHost::Impl::RefreshRules() {
-  if (!prepared || !told) return;
-  std::set<Reach> reach;
-  std::set<Reach> open_to;
+void NetworkHost::Impl::FindCallers() {
+  rules.reach.clear();
+  rules.peers.clear();
   for (const auto& [id, replica] : attached) {
-    const std::set<std::string>& book = BookOf(replica.service);  // also where no rule follows from it
+    const std::set<std::string>& book =
+        BookOf(replica.service, IsOneOff(id));  // also where no rule follows from it
     if (!replica.HasAddress() || replica.host) continue;
     const DoorService* const caller = FindService(replica.service);
     for (const std::string& name : book) {
@@ -143,39 +132,56 @@ void NetworkHost::Impl::RefreshRules() {
                          (caller == service || ArePeers(*caller, *service));
       for (const IpAddress& address : {AddressOfService(name), KeptBy(*service)}) {
         if (address.IsUnspecified()) continue;
-        reach.emplace(AddressIn(replica), address);
-        if (early) open_to.emplace(AddressIn(replica), address);
+        rules.reach.emplace(AddressIn(replica), address);
+        if (early) rules.peers.emplace(AddressIn(replica), address);
       }
     }
   }
+}
+
+// UDP has no connections that a proxy could pass on. It goes straight to one replica, of this box where there is one.
+void NetworkHost::Impl::FindServers() {
+  rules.serving.clear();
+  rules.datagrams.clear();
+  const std::map<IpAddress, IpAddress> before = std::exchange(rules.far_datagrams, {});
+  for (const DoorService& service : table.services) {
+    if (lines.Of(service.name) == 0 || !open.contains(service.name)) continue;
+    const IpAddress address = AddressOfService(service.name);
+    if (std::ranges::any_of(service.servers, Serves)) {
+      rules.serving.insert(address);
+      if (!KeptBy(service).IsUnspecified()) rules.serving.insert(KeptBy(service));
+    }
+    if (!service.any_port) continue;
+    if (const auto here = std::ranges::find_if(service.local, Serves); here != service.local.end()) {
+      rules.datagrams.emplace(address, here->address.ip);
+      continue;
+    }
+    const std::vector<std::uint32_t> far = ListReplicas(addresses, service, false, paths.silent).addresses;
+    if (far.empty()) continue;
+    const auto last = before.find(address);
+    const bool stays = last != before.end() && std::ranges::binary_search(far, NumberOf(last->second));
+    rules.far_datagrams.emplace(address,
+                                stays ? last->second : AddressOf(far[options.node.Prefix64() % far.size()]));
+  }
+}
+
+void NetworkHost::Impl::RefreshRules() {
+  if (!prepared || !told) return;
   const Rules before = rules;
-  rules.reach = std::move(reach);
-  rules.peers = std::move(open_to);
+  FindCallers();
+  FindServers();
+  PublishPorts();
   rules.direct = DirectPairs();
   rules.former = Former();
-  rules.serving.clear();
-  rules.udp.clear();
-  rules.datagrams.clear();
-  for (const DoorService& service : table.services)
-    if (lines.Of(service.name) != 0 && open.contains(service.name))
-      AddService(service, AddressOfService(service.name), KeptBy(service), rules);
-  rules.closed_udp.clear();
-  for (const PublishedUdp& port : rules.udp)
-    std::ranges::copy(box_firewall.ClosedUdp(port.at.port), std::back_inserter(rules.closed_udp));
+  rules.networks = addresses.networks;
+  rules.far.clear();
+  for (const auto& [address, where] : addresses.far) rules.far.insert(rules.far.end(), address);
   if (rules == before && rules_known) return;
-  Rules only_sets = before;
-  only_sets.reach = rules.reach;
-  only_sets.peers = rules.peers;
-  only_sets.direct = rules.direct;
-  only_sets.serving = rules.serving;
-  const bool changed = rules_known && only_sets == rules &&
-                       Change(rules.table, "reach", before.reach, rules.reach, PairOf) &&
-                       Change(rules.table, "peers", before.peers, rules.peers, PairOf) &&
-                       Change(rules.table, "direct", before.direct, rules.direct, PairOf) &&
-                       Change(rules.table, "serving", before.serving, rules.serving,
-                              [](const IpAddress& address) { return SetElement{address}; });
   // Somebody may have removed them. Where that fails, Repair() tries again.
-  rules_known = changed || ApplyRules(rules).has_value();
+  rules_known = (rules_known && ChangeElements(before, rules)) || ApplyRules(rules).has_value();
+  std::set<IpAddress> gone = UdpTargetsOf(before);
+  for (const IpAddress& target : UdpTargetsOf(rules)) gone.erase(target);
+  ForgetUdpFlowsTo(gone);
 }
 
 // After an upgrade the resolver of the earlier version runs on, from a file that is gone or lies in another folder.
@@ -194,8 +200,10 @@ void NetworkHost::Impl::ReplaceOldResolver() {
   WakeResolver();
 }
 
+bool NetworkHost::Impl::KnockAtResolver() const { return KnockAt(options.dir / "dns.sock"); }
+
 void NetworkHost::Impl::WakeResolver() {
-  if (options.resolver.empty() || KnockAt(options.dir / "dns.sock")) return;
+  if (options.resolver.empty() || KnockAtResolver()) return;
   (void)Run({options.resolver, options.dir.string(), NamespacePrefix()});
 }
 
@@ -221,13 +229,10 @@ NamesTable NetworkHost::Name(const DoorTable& table, std::string& problem) {
   const Result<void> ready = geteuid() == 0 ? impl_->Prepare() : Result<void>{};
   if (!ready) problem = ready.error().message;
   if (!std::exchange(impl_->told, true) && impl_->inherited) impl_->open = services;
-  if (impl_->prepared) {
-    named.gateway = impl_->rules.plan.Gateway();
-    if (impl_->InstructCarrier()) impl_->WakeResolver();
-    (void)impl_->ReadPaths();
-    impl_->AwaitPaths();
-  }
-  impl_->RefreshRules();
+  if (impl_->prepared) named.gateway = impl_->rules.plan.Gateway();
+  impl_->Refresh();
+  if (problem.empty() && !impl_->addresses.lost.empty())
+    problem = impl_->ClashText(impl_->addresses.lost.front());
   for (const DoorService& service : table.services) {
     NamedService one{service.name, impl_->lines.Of(service.name)};
     if (one.line == 0) continue;
@@ -258,13 +263,17 @@ void NetworkHost::Clear() {
   const std::lock_guard lock(impl_->mutex);
   while (!impl_->attached.empty()) impl_->Detach(impl_->attached.begin()->first);
   std::error_code error;
+  impl_->told = false;
+  fs::remove(impl_->options.dir / "carrier", error);
   fs::remove_all(impl_->options.dir / "replicas", error);
   RemoveHostFolders(impl_->options.dir, {});
-  (void)KnockAt(impl_->options.dir / "dns.sock");  // it ends without that folder
+  (void)impl_->KnockAtResolver();  // it ends without that folder
   // Also what an earlier agent made.
   const bool made = if_nametoindex(impl_->rules.bridge.c_str()) != 0 || HasTable(impl_->rules.table);
   if (!impl_->prepared && !made) return;
   impl_->box_firewall.Remove(impl_->NetForFirewall());
+  (void)RouteFromBridge(impl_->rules.bridge, RouteTableOf(impl_->options.node), false);
+  impl_->ipv6.Remove(impl_->rules.table);
   RemoveLink(impl_->rules.bridge);
   StopForwarding();
   RemoveRules(impl_->rules.table);  // last: it restricts forwarding
@@ -276,11 +285,12 @@ void NetworkHost::Repair() {
   FollowBoxResolvConf(impl_->options.dir);
   for (const auto& [id, replica] : impl_->attached)
     if (!replica.asks.IsUnspecified()) RestoreResolvConfMount(impl_->options.dir, id);
+  impl_->RepairCarrier();
   if (!impl_->prepared) return;
-  if (!impl_->attached.empty()) impl_->WakeResolver();  // or start it, should it have ended
-  if (impl_->ReadPaths()) impl_->RefreshRules();
+  if (impl_->ReadPaths() || impl_->awaits_ports) impl_->RefreshRules();
   if (!HasTable(impl_->rules.table)) impl_->rules_known = false;
   impl_->KeepForwarding();
+  impl_->KeepIpv6();
   if (impl_->told && !impl_->rules_known) impl_->rules_known = ApplyRules(impl_->rules).has_value();
   if (impl_->KeepFirewall()) impl_->RefreshRules();
 }

@@ -11,8 +11,8 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
-#include <span>
 
+#include "base/hash.h"
 #include "core/engines/peers.h"
 #include "runtime/network/names_files.h"
 #include "runtime/network/netlink.h"
@@ -22,7 +22,6 @@ namespace hs {
 namespace {
 
 const Subnet kKept{kKeptFirst, kKeptBits};
-constexpr std::size_t kElementsAtOnce = 1000;  // an attribute has at most 64 KB
 
 template <typename Range, typename Text>
 std::string Elements(const Range& range, const Text& text) {
@@ -47,7 +46,7 @@ std::string UdpRules(const std::vector<PublishedUdp>& udp) {
 }
 
 // Without translation such a packet goes on to the box's firewall, which drops it.
-std::string ClosedUdpRules(const std::vector<firewall::ClosedPort>& closed) {
+std::string ClosedRules(const std::vector<firewall::ClosedPort>& closed, const char* protocol) {
   std::string lines;
   for (const firewall::ClosedPort& port : closed) {
     std::string where = port.in == "*" ? "" : fmt::format("iifname \"{}\" ", port.in);
@@ -56,10 +55,73 @@ std::string ClosedUdpRules(const std::vector<firewall::ClosedPort>& closed) {
     for (const auto& [first, last] : port.sources)
       sources.push_back(AddressOf(first).ToString() +
                         (first == last ? "" : "-" + AddressOf(last).ToString()));
-    lines += fmt::format("    {}ip saddr {{ {} }} udp dport {} accept\n", where, fmt::join(sources, ", "),
-                         port.port);
+    lines += fmt::format("    {}ip saddr {{ {} }} {} dport {} accept\n", where, fmt::join(sources, ", "),
+                         protocol, port.port);
   }
   return lines;
+}
+
+// Containers of this box go through the proxy: the bridge would not pass on what is translated to a neighbour.
+std::string HostPortRules(const std::vector<HostPort>& ports) {
+  std::string lines;
+  for (const HostPort& port : ports) {
+    const std::string where = port.at.ip.IsUnspecified() ? "" : "ip daddr " + port.at.ip.ToString() + " ";
+    for (std::size_t left = port.to.size(); left > 0; --left) {
+      lines += fmt::format("    iifname != \"hs-*\" {}tcp dport {} fib daddr type local {}dnat to {}\n",
+                           where, port.at.port, left > 1 ? fmt::format("numgen inc mod {} == 0 ", left) : "",
+                           port.to[left - 1].ToString());
+    }
+  }
+  return lines;
+}
+
+std::string NumberText(std::uint32_t address) { return AddressOf(address).ToString(); }
+
+std::string NetworkRules(const Rules& rules) {
+  std::string sets, lines;
+  for (const auto& [network, addresses] : rules.networks) {
+    const std::string set = SetOfNetwork(network);
+    sets += fmt::format("  set {} {{ type ipv4_addr; {} }}\n", set, Elements(addresses, NumberText));
+    lines += fmt::format("    ip saddr @{0} ip daddr @{0} accept\n", set);
+  }
+  return fmt::format("{}  chain together {{\n{}  }}\n", sets, lines);
+}
+
+// Packets between replicas never leave by another interface than the carrier: not while it is away, and not when their
+// replica is gone. All that containers send to the outside is translated.
+std::string ForwardRules(const Rules& rules) {
+  return fmt::format(
+      R"(  chain outward {{
+    ip daddr @far drop
+    ct status & (confirmed | snat | dnat) == confirmed drop
+    ct status dnat ct original ip daddr {services} drop
+  }}
+  chain through {{
+    type filter hook forward priority filter;
+    iifname != {{ "{bridge}", "{carrier}" }} oifname != {{ "{bridge}", "{carrier}" }} accept
+    iifname "{bridge}" ip daddr {kept} meta l4proto tcp ct state new ct status & dnat == 0 ip saddr . ip daddr != @direct reject with tcp reset
+    iifname "{bridge}" oifname != "hs-*" jump outward
+    tcp flags syn tcp option maxseg size set rt mtu
+    ct state established,related accept
+    iifname "hs-*" oifname "hs-*" jump together
+    iifname "{carrier}" drop
+    ip saddr . ip daddr @reach ip daddr {kept} meta l4proto udp accept
+    ip daddr {services} meta l4proto tcp reject with tcp reset
+    ip daddr {services} reject
+    ip saddr {{ {closed}, {kept_closed} }} reject
+    iifname "{bridge}" ct status dnat accept
+    iifname "{bridge}" oifname "hs-*" reject
+    iifname "{bridge}" ip daddr {kept} reject
+    iifname "{bridge}" accept
+    oifname "{bridge}" ct status dnat accept
+    oifname "{bridge}" drop
+  }}
+)",
+      fmt::arg("bridge", rules.bridge), fmt::arg("carrier", rules.carrier),
+      fmt::arg("kept", kKept.ToString()),
+      fmt::arg("kept_closed", Subnet{kKeptFirst + (1U << (31 - kKeptBits)), kKeptBits + 1}.ToString()),
+      fmt::arg("services", rules.plan.Services().ToString()),
+      fmt::arg("closed", rules.plan.Closed().ToString()));
 }
 
 // Answers come back by this box, whose address the client asked.
@@ -80,32 +142,6 @@ std::string OthersRules() {
   return lines + "\n    drop\n";
 }
 
-NetlinkMessage BatchEdge(std::uint16_t type) {
-  const nfgenmsg header{AF_UNSPEC, NFNETLINK_V0, htons(NFNL_SUBSYS_NFTABLES)};
-  return {type, 0, header};
-}
-
-NetlinkMessage SetChange(const std::string& table, const std::string& set,
-                         std::span<const SetElement> elements, bool add) {
-  const nfgenmsg header{NFPROTO_IPV4, NFNETLINK_V0, 0};
-  const auto type =
-      static_cast<std::uint16_t>(NFNL_SUBSYS_NFTABLES << 8 | (add ? NFT_MSG_NEWSETELEM : NFT_MSG_DELSETELEM));
-  NetlinkMessage change(type, static_cast<std::uint16_t>(NLM_F_ACK | (add ? NLM_F_CREATE : 0)), header);
-  change.PutText(NFTA_SET_ELEM_LIST_TABLE, table).PutText(NFTA_SET_ELEM_LIST_SET, set);
-  const std::size_t list = change.Open(NFTA_SET_ELEM_LIST_ELEMENTS | NLA_F_NESTED);
-  for (const SetElement& addresses : elements) {
-    std::vector<std::uint32_t> key;
-    for (const IpAddress& address : addresses) key.push_back(htonl(NumberOf(address)));
-    const std::size_t element = change.Open(NFTA_LIST_ELEM | NLA_F_NESTED);
-    const std::size_t outer = change.Open(NFTA_SET_ELEM_KEY | NLA_F_NESTED);
-    change.Put(NFTA_DATA_VALUE, key.data(), key.size() * sizeof key.front());
-    change.Close(outer);
-    change.Close(element);
-  }
-  change.Close(list);
-  return change;
-}
-
 Result<void> RunNft(std::vector<std::string> words, const std::string& input) {
   const std::string program = FindProgram("nft");
   if (program.empty())
@@ -116,6 +152,8 @@ Result<void> RunNft(std::vector<std::string> words, const std::string& input) {
 }
 
 }  // namespace
+
+std::string SetOfNetwork(const std::string& network) { return fmt::format("net_{:016x}", Hash64(network)); }
 
 std::string RenderRestriction(const Rules& rules) {
   std::string lines;
@@ -155,9 +193,11 @@ table ip {table} {{
   set peers {{ type ipv4_addr . ipv4_addr; {peers} }}
   set direct {{ type ipv4_addr . ipv4_addr; {direct} }}
   set serving {{ type ipv4_addr; {serving} }}
+  set far {{ type ipv4_addr; {far} }}
   map former {{ type ipv4_addr : ipv4_addr; {former} }}
   map datagrams {{ type ipv4_addr : ipv4_addr; {datagrams} }}
-  chain arriving {{
+  map far_datagrams {{ type ipv4_addr : ipv4_addr; {far_datagrams} }}
+{networks}  chain arriving {{
     type nat hook prerouting priority dstnat - 5;
     ip saddr . ip daddr @direct dnat to ip daddr map @former
     ip saddr . ip daddr @direct accept
@@ -165,7 +205,8 @@ table ip {table} {{
     ip saddr . ip daddr @peers {dnat}
     ip saddr . ip daddr @reach {ping}
     ip saddr . ip daddr @reach meta l4proto udp dnat to ip daddr map @datagrams
-{closed_udp}{udp}  }}
+    ip saddr . ip daddr @reach meta l4proto udp dnat to ip daddr map @far_datagrams
+{closed}{udp}{host_ports}  }}
   chain own {{
     type nat hook output priority -105;
     ip daddr {services} {to_proxy}
@@ -182,42 +223,29 @@ table ip {table} {{
   }}
   chain leaving {{
     type nat hook postrouting priority srcnat;
-    ip saddr {open} oifname != "{bridge}" masquerade
+    ip saddr {open} oifname != "hs-*" masquerade
     iifname "{bridge}" ip saddr {kept_open} oifname != "hs-*" masquerade
-    ip saddr {replicas} ip daddr {replicas} masquerade
+    iifname "{bridge}" oifname "{bridge}" ip saddr {replicas} ip daddr {replicas} ct status dnat masquerade
 {onward}  }}
-  chain through {{
-    type filter hook forward priority filter;
-    iifname != {{ "{bridge}", "{carrier}" }} oifname != {{ "{bridge}", "{carrier}" }} accept
-    tcp flags syn tcp option maxseg size set rt mtu
-    ct state established,related accept
-    ip saddr . ip daddr @direct accept
-    ip saddr . ip daddr @reach ip daddr {kept} meta l4proto udp accept
-    ip daddr {services} meta l4proto tcp reject with tcp reset
-    ip daddr {services} reject
-    ip saddr {{ {closed}, {kept_closed} }} reject
-    iifname "{bridge}" ip daddr {kept} ct status dnat accept
-    iifname "{bridge}" ip daddr {kept} meta l4proto tcp reject with tcp reset
-    iifname "{bridge}" ip daddr {kept} reject
-    iifname "{bridge}" accept
-    oifname "{bridge}" ct status dnat accept
-    oifname "{bridge}" drop
-  }}
-}}
+{forward}}}
 {others})",
       fmt::arg("table", rules.table), fmt::arg("reach", Elements(rules.reach, PairText)),
       fmt::arg("peers", Elements(rules.peers, PairText)),
       fmt::arg("direct", Elements(rules.direct, PairText)),
       fmt::arg("former", Elements(rules.former, EntryText)), fmt::arg("carrier", rules.carrier),
-      fmt::arg("kept", kKept.ToString()), fmt::arg("kept_open", Subnet{kKeptFirst, kKeptBits + 1}.ToString()),
-      fmt::arg("kept_closed", Subnet{kKeptFirst + (1U << (31 - kKeptBits)), kKeptBits + 1}.ToString()),
+      fmt::arg("kept_open", Subnet{kKeptFirst, kKeptBits + 1}.ToString()),
+      fmt::arg("far", Elements(rules.far, NumberText)),
+      fmt::arg("far_datagrams", Elements(rules.far_datagrams, EntryText)),
+      fmt::arg("networks", NetworkRules(rules)), fmt::arg("forward", ForwardRules(rules)),
+      fmt::arg("host_ports", HostPortRules(rules.host_ports)),
       fmt::arg("serving", Elements(rules.serving, [](const IpAddress& ip) { return ip.ToString(); })),
       fmt::arg("datagrams", Elements(rules.datagrams, EntryText)), fmt::arg("to_proxy", to_proxy),
       fmt::arg("dnat", dnat), fmt::arg("ping", ping), fmt::arg("udp", udp),
       fmt::arg("onward", OnwardRules(rules.udp)), fmt::arg("services", services),
       fmt::arg("open", rules.plan.Open().ToString()), fmt::arg("replicas", rules.plan.Replicas().ToString()),
-      fmt::arg("closed", rules.plan.Closed().ToString()), fmt::arg("bridge", rules.bridge),
-      fmt::arg("closed_udp", ClosedUdpRules(rules.closed_udp)), fmt::arg("others", RenderRestriction(rules)));
+      fmt::arg("bridge", rules.bridge),
+      fmt::arg("closed", ClosedRules(rules.closed_udp, "udp") + ClosedRules(rules.guarded_tcp, "tcp")),
+      fmt::arg("others", RenderRestriction(rules)));
 }
 
 Result<void> ApplyRules(const Rules& rules) { return RunNft({"-f", "-"}, RenderRules(rules)); }
@@ -236,20 +264,6 @@ Result<void> LeadResolverTo(std::uint16_t port) {
 }}
 )",
                                          kResolverAddress, port));
-}
-
-Result<void> ChangeSet(const std::string& table, const std::string& set,
-                       const std::vector<SetElement>& elements, bool add) {
-  if (elements.empty()) return {};
-  Result<Netlink> kernel = Netlink::Open(NETLINK_NETFILTER);
-  if (!kernel) return std::unexpected(kernel.error());
-  std::vector<NetlinkMessage> batch = {BatchEdge(NFNL_MSG_BATCH_BEGIN)};
-  for (std::size_t first = 0; first < elements.size(); first += kElementsAtOnce) {
-    const std::size_t end = std::min(elements.size(), first + kElementsAtOnce);
-    batch.push_back(SetChange(table, set, std::span(elements).subspan(first, end - first), add));
-  }
-  batch.push_back(BatchEdge(NFNL_MSG_BATCH_END));
-  return kernel->DoAll(batch, "the rules of the containers' network");
 }
 
 Result<void> LoadRules(const std::string& rules) { return RunNft({"-f", "-"}, rules); }

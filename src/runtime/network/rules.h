@@ -3,6 +3,8 @@
 // A connection to a service's virtual address goes to the proxy, whatever its port, if the caller may reach
 // the service and the service has a replica that serves. Otherwise it is refused at once, as by a box on
 // which nothing listens. Peers, which run the same image, need not wait until it serves.
+//
+// A packet to the address of a replica passes if both ends are in the set of one network. Both boxes check that.
 #pragma once
 
 #include <cstdint>
@@ -39,6 +41,13 @@ struct PublishedUdp {
   friend auto operator<=>(const PublishedUdp&, const PublishedUdp&) = default;
 };
 
+// A TCP port with `mode: host`.
+struct HostPort {
+  Endpoint at;               // of the box; no address: any of its own
+  std::vector<Endpoint> to;  // its replicas, which get connections in turns
+  friend bool operator==(const HostPort&, const HostPort&) = default;
+};
+
 using Reach = std::pair<IpAddress, IpAddress>;  // a replica and a service
 
 struct Rules {
@@ -54,12 +63,18 @@ struct Rules {
   std::set<Reach> direct;
   // Address that a service keeps -> its container here, which has another one.
   std::map<IpAddress, IpAddress> former;
-  std::string carrier;  // the interface to containers of other boxes
+  std::string carrier;                                      // the interface to containers of other boxes
+  std::map<std::string, std::set<std::uint32_t>> networks;  // as in AddressMap
+  std::set<std::uint32_t> far;                              // those of them on other boxes
   std::set<IpAddress> serving;
+  std::vector<HostPort> host_ports;
+  std::vector<firewall::ClosedPort>
+      guarded_tcp;  // these senders go to the proxy, through the box's input rules
   std::vector<PublishedUdp> udp;
   // Packets that are led to a container bypass the box's input rules, so those rules are applied here.
   std::vector<firewall::ClosedPort> closed_udp;
-  std::map<IpAddress, IpAddress> datagrams;  // service -> its replica here that gets UDP
+  std::map<IpAddress, IpAddress> datagrams;      // service -> its replica here that gets UDP
+  std::map<IpAddress, IpAddress> far_datagrams;  // without one: its replica on another box
   friend bool operator==(const Rules&, const Rules&) = default;
 };
 
@@ -74,11 +89,11 @@ void RemoveRules(const std::string& table);
 // In a container's namespace: questions to the resolver's usual port go to this one.
 Result<void> LeadResolverTo(std::uint16_t port);
 
-// One address, or a replica and a service.
-using SetElement = std::vector<IpAddress>;
-// Changes one set of the table in the kernel, without a program. Fails when the table is gone.
-Result<void> ChangeSet(const std::string& table, const std::string& set,
-                       const std::vector<SetElement>& elements, bool add);
+// Brings the kernel from `before` to `after` without a program, where they differ only in the elements of sets. False: they
+// differ in more, or the table is gone.
+bool ChangeElements(const Rules& before, const Rules& after);
+// The name of a network's set.
+std::string SetOfNetwork(const std::string& network);
 
 // Whether the kernel has the table: `nft flush ruleset` takes those of everybody.
 bool HasTable(const std::string& table, bool both_families = false);

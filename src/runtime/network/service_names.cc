@@ -29,6 +29,8 @@ Result<std::uint16_t> ServiceNames::Prepare(NetworkOptions network) {
   const Result<NamesConfig> config = proxy_.Prepare();
   if (!config) return std::unexpected(config.error());
   network.outbound_port = config->outbound_port;
+  network.proxy_config = ConfigPath(config->haproxy);
+  network.published_at = config->haproxy.door.ip;
   // For the carrier, which listens there for datagrams (carrier/carrier.h).
   std::error_code error;
   std::filesystem::create_directories(network.dir, error);
@@ -38,12 +40,25 @@ Result<std::uint16_t> ServiceNames::Prepare(NetworkOptions network) {
   return config->inbound_port;
 }
 
+void ServiceNames::Begin() {
+  if (thread_) return;
+  thread_.emplace(1);
+  Watch();
+}
+
+void ServiceNames::See(std::vector<CarrierBox> boxes, std::uint64_t relayed) {
+  const bool relays = std::exchange(relayed_, relayed) != relayed;
+  if (boxes == boxes_ && !relays) return;
+  boxes_ = boxes;
+  Begin();
+  boost::asio::post(*thread_, [network = network_, boxes = std::move(boxes), relays]() mutable {
+    network->See(std::move(boxes), relays);
+  });
+}
+
 void ServiceNames::Apply(DoorTable table) {
-  if (!thread_) {
-    if (!HasNames(table)) return;
-    thread_.emplace(1);
-    Watch();
-  }
+  if (!thread_ && !HasNames(table)) return;
+  Begin();
   next_ = std::move(table);
   if (!std::exchange(working_, true)) Work();
 }
@@ -57,13 +72,15 @@ void ServiceNames::Work() {
   boost::asio::post(*thread_, [this, live = live_, table = *std::exchange(next_, std::nullopt)] {
     std::string problem;
     NamesTable named = network_->Name(table, problem);
-    boost::asio::post(io_, [this, live, named = std::move(named), problem]() mutable {
-      if (!*live) return;
-      if (problem != problem_) on_problem_(problem_ = problem);
-      proxy_.Apply(std::move(named));
-      working_ = next_.has_value();
-      if (working_) Work();
-    });
+    boost::asio::post(
+        io_, [this, live, named = std::move(named), problem, clashing = network_->TakeClashing()]() mutable {
+          if (!*live) return;
+          for (const ReplicaId id : clashing) on_clash_(id);
+          if (problem != problem_) on_problem_(problem_ = problem);
+          proxy_.Apply(std::move(named));
+          working_ = next_.has_value();
+          if (working_) Work();
+        });
   });
 }
 

@@ -36,6 +36,12 @@ class ServiceNames {
   // The whole table each time.
   void Apply(DoorTable table);
 
+  // All members and the ways to them, before the first table and then whenever they may have changed. `relayed`: how many
+  // datagrams the agent has passed on for others.
+  void See(std::vector<CarrierBox> boxes, std::uint64_t relayed);
+  // Called for a replica that has to start again, because one on another box has its address.
+  void OnClash(std::function<void(ReplicaId)> restart) { on_clash_ = std::move(restart); }
+
   // See NamesProxy.
   void WhenIdle(std::string server, std::function<void()> done) {
     proxy_.WhenIdle(std::move(server), std::move(done));
@@ -47,12 +53,16 @@ class ServiceNames {
   void Shutdown(std::function<void()> done);
 
  private:
+  void Begin();
   void Work();
   void Open(const NamesTable& table);
   void Watch();
 
   boost::asio::io_context& io_;
   OnProblem on_problem_;
+  std::function<void(ReplicaId)> on_clash_ = [](ReplicaId) {};
+  std::vector<CarrierBox> boxes_;
+  std::uint64_t relayed_ = 0;
   std::string problem_;
   NamesProxy proxy_;
   std::shared_ptr<NetworkHost> network_;

@@ -166,11 +166,17 @@ class ServiceNamesTest : public NetworkFixture {
       for (DoorService& service : table.services) {
         const auto found = where.find(service.name);
         if (found == where.end()) continue;
+        service.replicas = {{boxes_[found->second.first]->id, {NumberOf(found->second.second)}}};
         const DoorServer replica{service.name, {found->second.second, 0}};
         if (found->second.first == here) service.local = service.servers = {replica};
         if (found->second.first != here) service.servers = {boxes_[found->second.first]->AsServer()};
       }
-      boost::asio::post(io_, [this, here, table] { boxes_[here]->names->Apply(table); });
+      boost::asio::post(io_, [this, here, table] {
+        std::vector<CarrierBox> members;
+        for (const auto& box : boxes_) members.push_back({box->id, {box->ip, box->port}});
+        boxes_[here]->names->See(std::move(members), 0);
+        boxes_[here]->names->Apply(table);
+      });
     }
   }
   static bool Soon(const std::function<bool()>& holds) {

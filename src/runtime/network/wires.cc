@@ -25,6 +25,7 @@
 #include <functional>
 #include <thread>
 
+#include "runtime/network/carrier/files.h"
 #include "runtime/network/netlink.h"
 #include "runtime/os/fd.h"
 
@@ -236,6 +237,7 @@ Result<std::vector<UsedSubnet>> SubnetsInUse(const std::string& except) {
   listed = kernel->List({RTM_GETROUTE, NLM_F_DUMP, routes}, [&](const nlmsghdr& message) {
     const auto* header = static_cast<const rtmsg*>(NLMSG_DATA(&message));
     const NetlinkAttributes found = AttributesOf(message, sizeof *header);
+    if (header->rtm_protocol == kCarrierRouteProtocol) return;
     if (header->rtm_dst_len <= 1 || found.size() <= RTA_DST || found[RTA_DST].size() != 4) return;
     unsigned out = 0;
     if (found.size() > RTA_OIF && found[RTA_OIF].size() == 4) std::memcpy(&out, found[RTA_OIF].data(), 4);
@@ -276,6 +278,9 @@ Result<bool> MakeBridge(const std::string& name, const IpAddress& address, int b
   if (missing) {
     NetlinkMessage message(RTM_NEWLINK, NLM_F_ACK | NLM_F_CREATE | NLM_F_EXCL, LinkHeader(0, true));
     message.PutText(IFLA_IFNAME, name);
+    // Without an address of its own a bridge takes that of a port, and containers lose their gateway when that port goes.
+    const std::array<unsigned char, 6> hardware{2, 67, address.bytes[12], address.bytes[13], 0, 1};
+    message.Put(IFLA_ADDRESS, hardware.data(), hardware.size());
     const std::size_t info = message.Open(IFLA_LINKINFO);
     message.PutText(IFLA_INFO_KIND, "bridge");
     message.Close(info);

@@ -1,282 +1,325 @@
 #include "runtime/network/carrier/carrier.h"
 
-#include <arpa/inet.h>
-#include <fcntl.h>
-#include <linux/if_tun.h>
-#include <net/if.h>
-#include <net/route.h>
-#include <netinet/in.h>
+#include <endian.h>
 #include <poll.h>
 #include <sys/eventfd.h>
-#include <sys/ioctl.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <chrono>
 #include <cstdio>
 #include <cstring>
 #include <fstream>
 #include <iterator>
-#include <map>
 #include <optional>
-#include <set>
-#include <sstream>
 #include <thread>
 
-#include "base/endpoint.h"
-#include "core/engines/peers.h"
 #include "runtime/net/gossip_seal.h"
-#include "runtime/os/fd.h"
+#include "runtime/network/carrier/box_socket.h"
+#include "runtime/network/carrier/segments.h"
+#include "runtime/network/carrier/tun_device.h"
+#include "runtime/network/carrier/udp_ports.h"
+#include "runtime/network/carrier/ways.h"
 
 namespace hs {
 namespace {
 
 using namespace std::chrono_literals;
 using Clock = std::chrono::steady_clock;
+using Key = CarrierWays::Key;
+using Relays = CarrierWays::Relays;
 
-// What is left of the usual 1500 bytes, and of the 1420 inside most VPNs.
-constexpr int kPacketMax = 1340;
+constexpr std::size_t kWayMax = 4;  // source, two relays, target
+// What is left of the usual 1500 bytes, and of the 1420 inside most VPNs, which a box may not know of.
+constexpr int kPacketUsual = 1340;
+constexpr int kPacketMax = 1500;  // where the paths have jumbo frames
 constexpr int kPacketMin = 576;
-constexpr int kWrappingBytes = 20 + 8 + GossipSeal::kOverheadBytes;  // IP, UDP and the seal
-constexpr auto kPingEvery = 1s;
-constexpr auto kPathPatience = 3500ms;
-constexpr int kAtOnce = 64;
+constexpr int kWrappingBytes = 8 + GossipSeal::kOverheadBytes + 2 + kWayMax * sizeof(Key);  // without IP
+constexpr auto kTickEvery = 1s;
+constexpr auto kMtuEvery = 5s;
+constexpr int kAtOnce = 16;  // reads of up to 64 KB in one direction, before the other gets its turn
+// Under one key AES-GCM then keeps an attacker's advantage below 2^-57, as TLS 1.3 does.
+constexpr std::uint64_t kSealsPerKey = 1U << 27;
 
 std::string ReadAll(const std::string& path) {
   std::ifstream file(path, std::ios::binary);
   return {std::istreambuf_iterator<char>(file), {}};
 }
 
-sockaddr_in SocketOf(const Endpoint& endpoint) {
-  sockaddr_in address{};
-  address.sin_family = AF_INET;
-  address.sin_port = htons(endpoint.port);
-  std::memcpy(&address.sin_addr, endpoint.ip.bytes.data() + 12, 4);
-  return address;
+// `told`: what the file has.
+void Tell(const std::string& path, std::string text, std::string& told) {
+  if (text == told) return;
+  std::ofstream file(path + ".new", std::ios::binary | std::ios::trunc);
+  file << text;
+  file.close();
+  if (file && std::rename((path + ".new").c_str(), path.c_str()) == 0) told = std::move(text);
 }
 
-// Of an address as it stands in a packet.
-bool IsKept(const char* raw) {
-  std::uint32_t number = 0;
-  std::memcpy(&number, raw, sizeof number);
-  return (ntohl(number) ^ kKeptFirst) >> (32 - kKeptBits) == 0;
+void AppendKey(std::string& bytes, Key key) {
+  const Key raw = htobe64(key);
+  bytes.append(reinterpret_cast<const char*>(&raw), sizeof raw);
 }
 
-struct Instructions {
-  Endpoint at;
-  std::string node;
-  std::string via;
-  std::map<std::string, Endpoint> to;  // address, as in a packet -> box
-};
+Key KeyAt(std::string_view bytes, std::size_t at) {
+  Key raw = 0;
+  std::memcpy(&raw, bytes.data() + at, sizeof raw);
+  return be64toh(raw);
+}
 
-Instructions ReadInstructions(const std::string& dir) {
-  Instructions read;
-  read.at = Endpoint::Parse(ReadAll(dir + "/inbound")).value_or(Endpoint{});
-  std::istringstream lines(ReadAll(dir + "/carrier"));
-  for (std::string line; std::getline(lines, line);) {
-    std::istringstream words(line);
-    std::string key;
-    std::string first;
-    std::string second;
-    words >> key >> first >> second;
-    if (key == "node") read.node = first;
-    if (key == "via") read.via = first;
-    if (key != "to") continue;
-    const auto address = IpAddress::Parse(first);
-    const auto box = Endpoint::Parse(second);
-    if (address && box) read.to[std::string(address->bytes.begin() + 12, address->bytes.end())] = *box;
-  }
-  return read;
+// It names both boxes, so that one which is replayed to a third box tells that box nothing.
+std::string PingOf(char kind, Key source, Key target) {
+  std::string ping(1, kind);
+  AppendKey(ping, source);
+  AppendKey(ping, target);
+  return ping;
 }
 
 }  // namespace
 
 struct PacketCarrier::Impl {
+  struct Bytes {
+    std::uint64_t sent = 0;
+    std::uint64_t received = 0;
+  };
+
   std::string dir;
-  int wake = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+  Fd wake{eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)};
+  Fd followed{eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)};
   std::thread thread;
 
-  int tun = -1;
-  int udp = -1;
-  Instructions known;
+  Clock::time_point now;
+  Clock::time_point next_mtu;
+  std::string orders_text;
+  CarrierOrders orders;
+  Key self = 0;
+  Endpoint at;
+  CarrierWays ways;
+  TunDevice tun;
+  BoxSocket udp;
+  UdpPorts ports;
+  SegmentSplitter splitter;
+  SegmentJoiner joiner{
+      [this](std::string_view frame) { (void)!write(tun.fd(), frame.data(), frame.size()); }};
   std::string secret;
-  std::optional<GossipSeal> seal;
-  std::map<Endpoint, Clock::time_point> answered;
+  std::optional<GossipSeal> sealer;
+  std::optional<GossipSeal> opener;
+  std::uint64_t seals = 0;
+  std::map<std::pair<std::uint32_t, std::uint32_t>, Bytes> carried;  // by the address here and the one there
+  std::vector<std::string> troubles;
   std::string paths_told = "?";  // what an earlier process wrote holds no more
-  std::string buffer;
-  std::string sealed;
+  std::string carried_told = "?";
+  std::string frame_read, wrapped, sealed, opened;
 
-  bool OpenTun() {
-    tun = open("/dev/net/tun", O_RDWR | O_CLOEXEC | O_NONBLOCK);
-    ifreq request{};
-    known.via.copy(request.ifr_name, IFNAMSIZ - 1);
-    request.ifr_flags = IFF_TUN | IFF_NO_PI;
-    if (tun < 0 || ioctl(tun, TUNSETIFF, &request) != 0) return false;
-    const int any = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-    request.ifr_mtu = kPacketMax;
-    ioctl(any, SIOCSIFMTU, &request);
-    request.ifr_flags = IFF_UP;
-    const bool up = ioctl(any, SIOCSIFFLAGS, &request) == 0;
-    close(any);
-    std::ofstream("/proc/sys/net/ipv4/conf/" + known.via + "/forwarding") << 1;
-    return up;
-  }
+  // ---- orders
 
   // A sealed packet has to fit the path to every box, since many networks drop fragments.
   void KeepMtu() {
-    int least = kPacketMax;
-    for (const auto& [kept, box] : known.to) {
-      const Fd path(socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0));
-      const sockaddr_in address = SocketOf(box);
-      int mtu = 0;
-      socklen_t size = sizeof mtu;
-      if (connect(path.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0 &&
-          getsockopt(path.get(), IPPROTO_IP, IP_MTU, &mtu, &size) == 0)
-        least = std::min(least, std::max(kPacketMin, mtu - kWrappingBytes));
+    next_mtu = now + kMtuEvery;
+    std::set<Key> hops;
+    for (const auto& [address, target] : orders.to) {
+      const CarrierWays::Box* const box = ways.Find(target.box.Prefix64());
+      if (box != nullptr) hops.insert(box->way.empty() ? target.box.Prefix64() : box->way.front());
     }
-    ifreq request{};
-    known.via.copy(request.ifr_name, IFNAMSIZ - 1);
-    request.ifr_mtu = least;
-    ioctl(udp, SIOCSIFMTU, &request);
-  }
-
-  // Another agent on this kernel may have it, and may end.
-  void KeepRoute() {
-    const int any = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-    rtentry route{};
-    const auto put = [](sockaddr& where, std::uint32_t number) {
-      sockaddr_in address{};
-      address.sin_family = AF_INET;
-      address.sin_addr.s_addr = htonl(number);
-      std::memcpy(&where, &address, sizeof address);
-    };
-    put(route.rt_dst, kKeptFirst);
-    put(route.rt_genmask, ~std::uint32_t{0} << (32 - kKeptBits));
-    route.rt_flags = RTF_UP;
-    route.rt_dev = known.via.data();
-    ioctl(any, SIOCADDRT, &route);
-    close(any);
-  }
-
-  void OpenUdp() {
-    if (udp >= 0) close(udp);
-    udp = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-    const int room = 4 << 20;
-    setsockopt(udp, SOL_SOCKET, SO_RCVBUF, &room, sizeof room);
-    setsockopt(udp, SOL_SOCKET, SO_SNDBUF, &room, sizeof room);
-    const sockaddr_in address = SocketOf(known.at);
-    if (bind(udp, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0) return;
-    close(udp);
-    udp = -1;
+    int least = hops.empty() ? kPacketUsual : kPacketMax;
+    for (const Key hop : hops) {
+      const CarrierWays::Box* const box = ways.Find(hop);
+      const int path = box == nullptr || !box->Address() ? 0 : PathMtuTo(box->Address());
+      const int room = path == 0 ? kPacketUsual : path - kWrappingBytes - (at.ip.IsV4() ? 20 : 40);
+      if (room < kPacketMax) least = std::min(least, std::clamp(room, kPacketMin, kPacketUsual));
+    }
+    tun.SetMtu(least);
   }
 
   // The cluster may have changed its keys.
   void ReadKey() {
-    std::string now = ReadAll(dir + "/../gossip.key");
-    const auto node = NodeId::FromHex(known.node);
-    if (now.empty() || !node || now == secret) return;
-    secret = now;
-    seal.emplace(std::move(now), *node, RandomBootId(), kCarrierPurpose);
-  }
-
-  void Follow() {
-    Instructions next = ReadInstructions(dir);
-    const bool moved = next.at != known.at;
-    known = std::move(next);
-    if (!known.at || known.via.empty()) return;
-    if (tun < 0 && !OpenTun()) {
-      if (tun >= 0) close(tun);
-      tun = -1;
-      return;
+    const std::string read = ReadAll(dir + "/../gossip.key");
+    if (read.empty() || self == 0) return;
+    if (read != secret) opener.emplace(read, orders.node, RandomBootId(), kCarrierPurpose);
+    if (read != secret || seals >= kSealsPerKey) {
+      sealer.emplace(read, orders.node, RandomBootId(), kCarrierPurpose);
+      seals = 0;
     }
-    if (moved || udp < 0) OpenUdp();
+    secret = read;
+  }
+
+  void Follow(bool changed) {
+    troubles = ports.Keep(now, orders.ports);
+    const std::string cut_off = "its containers do not reach the addresses of those on other boxes: ";
+    const int before = tun.fd();
+    if (const Result<void> kept = tun.Keep(orders, changed); !kept && !orders.to.empty())
+      troubles.push_back(cut_off + kept.error().message +
+                         ". Give the box a tun device, as with `modprobe tun`");
+    const Endpoint wanted = Endpoint::Parse(ReadAll(dir + "/inbound")).value_or(Endpoint{});
+    if (wanted && (wanted != at || udp.fd() < 0) && !udp.Open(at = wanted) && !orders.to.empty())
+      troubles.push_back(cut_off + "UDP port " + at.ToString() +
+                         " cannot be opened: " + std::strerror(errno));
     ReadKey();
+    if (changed || before != tun.fd() || now >= next_mtu) KeepMtu();
   }
 
-  void Send(const std::string& content, const Endpoint& to) {
-    if (!seal || udp < 0) return;
-    seal->Seal(content, sealed);
-    const sockaddr_in address = SocketOf(to);
-    sendto(udp, sealed.data(), sealed.size(), 0, reinterpret_cast<const sockaddr*>(&address), sizeof address);
-  }
-
-  // A ping says whom it is for, and the answer repeats it: it may come from another address.
-  void Ping() {
-    std::set<Endpoint> boxes;
-    for (const auto& [address, box] : known.to) boxes.insert(box);
-    std::erase_if(answered, [&](const auto& entry) { return !boxes.contains(entry.first); });
-    for (const Endpoint& box : boxes) Send(kCarrierPing + box.ToString(), box);
+  void ReadOrders() {
+    std::string text = ReadAll(dir + "/carrier");
+    if (text == orders_text) return;
+    orders_text = std::move(text);
+    orders = ParseOrders(orders_text);
+    self = orders.node.Prefix64();
+    ways.Follow(now, orders);
+    std::erase_if(carried, [&](const auto& entry) {
+      return !orders.here.contains(entry.first.first) || !orders.to.contains(entry.first.second);
+    });
+    Follow(true);
+    for (const CarrierBox& told : orders.boxes) {
+      const CarrierWays::Box* const box = ways.Find(told.id.Prefix64());
+      if (box != nullptr && told.watched && box->answered.empty()) Ping(*box);
+    }
+    TellPaths();
   }
 
   void TellPaths() {
-    std::string text;
-    for (const auto& [box, when] : answered)
-      if (Clock::now() - when < kPathPatience) text += box.ToString() + '\n';
-    if (text == paths_told) return;
-    const std::string path = dir + "/paths";
-    {
-      std::ofstream file(path + ".new", std::ios::binary | std::ios::trunc);
-      file << text;
+    CarrierPaths paths = ways.Paths(now);
+    paths.troubles = troubles;
+    Tell(dir + "/paths", RenderPaths(paths), paths_told);
+  }
+
+  void Tick() {
+    Follow(false);
+    for (const CarrierWays::Box* box : ways.Tick(now)) Ping(*box);
+    TellPaths();
+    std::vector<CarriedBytes> rows;
+    for (const auto& [pair, bytes] : carried) {
+      const CarrierTarget& target = orders.to.at(pair.second);
+      rows.push_back({pair.first, pair.second, target.service, target.box, bytes.sent, bytes.received});
     }
-    if (std::rename((path + ".new").c_str(), path.c_str()) == 0) paths_told = text;
+    Tell(dir + "/carried", RenderCarried(rows), carried_told);
+  }
+
+  // ---- sending
+
+  void SendTo(const Endpoint& to, std::string_view content) {
+    if (!sealer || !to || content.size() > GossipSeal::kContentMax) return;
+    sealer->Seal(content, sealed);
+    ++seals;
+    udp.Send(to, sealed);
+  }
+
+  void Send(const CarrierWays::Box& box, const Relays& relays, std::string_view content) {
+    if (relays.empty()) return SendTo(box.Address(), content);
+    const CarrierWays::Box* const first = ways.Find(relays.front());
+    if (first == nullptr) return;
+    wrapped.assign({kCarrierRelayed, static_cast<char>(relays.size() + 2)});
+    AppendKey(wrapped, self);
+    for (const Key relay : relays) AppendKey(wrapped, relay);
+    AppendKey(wrapped, box.told.id.Prefix64());
+    SendTo(first->Address(), wrapped.append(content));
+  }
+
+  void Ping(const CarrierWays::Box& box) {
+    for (const Relays& relays : box.Candidates())
+      Send(box, relays, PingOf(kCarrierPing, self, box.told.id.Prefix64()));
+  }
+
+  // Of a packet between `here` and `there`. Null: these addresses do not talk.
+  CarrierWays::Box* BoxBetween(std::uint32_t here, std::uint32_t there) {
+    const auto target = orders.to.find(there);
+    if (target == orders.to.end() || !orders.here.contains(here)) return nullptr;
+    return ways.Find(target->second.box.Prefix64());
   }
 
   void FromContainers() {
+    frame_read.resize(sizeof(OffloadHeader) + kIpPacketMax);
     for (int i = 0; i < kAtOnce; ++i) {
-      buffer.resize(GossipSeal::kContentMax);
-      const ssize_t got = read(tun, buffer.data(), buffer.size());
-      if (got < 20) return;
-      buffer.resize(static_cast<std::size_t>(got));
-      const auto box = known.to.find(buffer.substr(16, 4));
-      if (buffer[0] >> 4 == 4 && box != known.to.end()) Send(buffer, box->second);
+      const ssize_t got = read(tun.fd(), frame_read.data(), frame_read.size());
+      if (got < static_cast<ssize_t>(sizeof(OffloadHeader))) return;
+      const std::string_view frame(frame_read.data(), static_cast<std::size_t>(got));
+      const std::string_view packet = frame.substr(sizeof(OffloadHeader));
+      CarrierWays::Box* const box =
+          IsIpv4(packet) ? BoxBetween(SourceOf(packet), DestinationOf(packet)) : nullptr;
+      if (box == nullptr) continue;
+      if (CarrierWays::Use(now, *box)) Ping(*box);
+      std::uint64_t& sent = carried[{SourceOf(packet), DestinationOf(packet)}].sent;
+      splitter.Split(frame, [&](std::string_view piece) {
+        sent += piece.size();
+        Send(*box, box->way, piece);
+      });
     }
+  }
+
+  // ---- receiving
+
+  // `back`: the relays towards `source`.
+  void Take(Key source, const Relays& back, const Endpoint& from, std::string_view content) {
+    CarrierWays::Box* const box = ways.Find(source);
+    if (IsIpv4(content)) {
+      if (box == nullptr || BoxBetween(DestinationOf(content), SourceOf(content)) != box) return;
+      if (CarrierWays::Use(now, *box)) Ping(*box);
+      carried[{DestinationOf(content), SourceOf(content)}].received += content.size();
+      joiner.Add(content);
+    } else if (content.starts_with(kCarrierPing)) {
+      if (box != nullptr && content == PingOf(kCarrierPing, source, self))
+        CarrierWays::HearPing(now, *box, back, from);
+      // Version 0.2 and `homeostat doctor` ping too.
+      const std::string pong = kCarrierPong + std::string(content.substr(1));
+      if (back.empty()) SendTo(from, pong);
+      if (!back.empty() && box != nullptr) Send(*box, back, pong);
+    } else if (box != nullptr && content == PingOf(kCarrierPong, self, source)) {
+      const bool news = box->answered.empty();
+      CarrierWays::HearPong(now, *box, back);
+      if (news && box->told.watched) TellPaths();
+    }
+  }
+
+  void TakeRelayed(Key sender, const Endpoint& from, std::string_view content) {
+    const std::size_t count = content.size() < 2 ? 0 : static_cast<std::uint8_t>(content[1]);
+    const std::size_t header = 2 + count * sizeof(Key);
+    if (count < 3 || count > kWayMax || content.size() <= header || ways.Find(sender) == nullptr) return;
+    const auto hop = [&](std::size_t i) { return KeyAt(content, 2 + i * sizeof(Key)); };
+    std::size_t own = 0;  // its first place, so that no datagram goes round
+    while (own < count && hop(own) != self) ++own;
+    if (own == 0 || own == count || hop(own - 1) != sender) return;
+    if (own + 1 < count) {
+      if (const CarrierWays::Box* const next = ways.Find(hop(own + 1))) SendTo(next->Address(), content);
+      return;
+    }
+    Relays back;
+    for (std::size_t i = own - 1; i > 0; --i) back.push_back(hop(i));
+    Take(hop(0), back, from, content.substr(header));
   }
 
   void FromBoxes() {
-    std::string datagram;
-    for (int i = 0; i < kAtOnce; ++i) {
-      datagram.resize(GossipSeal::kContentMax + GossipSeal::kOverheadBytes);
-      sockaddr_in from{};
-      socklen_t size = sizeof from;
-      const ssize_t got =
-          recvfrom(udp, datagram.data(), datagram.size(), 0, reinterpret_cast<sockaddr*>(&from), &size);
-      if (got <= 0) return;
-      datagram.resize(static_cast<std::size_t>(got));
-      if (!seal || !seal->Open(datagram, buffer) || buffer.empty()) continue;
-      if (buffer[0] == kCarrierPing) {
-        buffer[0] = kCarrierPong;
-        seal->Seal(buffer, sealed);
-        sendto(udp, sealed.data(), sealed.size(), 0, reinterpret_cast<const sockaddr*>(&from), size);
-      } else if (buffer[0] == kCarrierPong) {
-        if (const auto box = Endpoint::Parse(buffer.substr(1))) answered[*box] = Clock::now();
-        TellPaths();
-      } else if (buffer[0] >> 4 == 4 && buffer.size() >= 20 && IsKept(&buffer[12]) && IsKept(&buffer[16])) {
-        (void)!write(tun, buffer.data(), buffer.size());
-      }
+    const std::function<void(const Endpoint&, std::string_view)> take = [this](const Endpoint& from,
+                                                                               std::string_view datagram) {
+      const std::optional<NodeId> sender = opener ? opener->Open(datagram, opened) : std::nullopt;
+      if (!sender) return;
+      if (opened.starts_with(kCarrierRelayed)) return TakeRelayed(sender->Prefix64(), from, opened);
+      Take(sender->Prefix64(), {}, from, opened);
+    };
+    for (int i = 0; i < kAtOnce && udp.Receive(take); ++i) {
     }
+    joiner.Flush();
   }
 
   [[noreturn]] void Run() {
-    Clock::time_point next_ping{};
+    Clock::time_point next_tick = Clock::now() + kTickEvery;
     while (true) {
-      if (Clock::now() >= next_ping) {
-        next_ping = Clock::now() + kPingEvery;
-        if (tun < 0 || udp < 0) Follow();
-        if (tun >= 0) KeepRoute();
-        if (tun >= 0 && udp >= 0) KeepMtu();
-        ReadKey();
-        Ping();
-        TellPaths();
-      }
-      pollfd waits[] = {{wake, POLLIN, 0}, {tun, POLLIN, 0}, {udp, POLLIN, 0}};
-      poll(waits, std::size(waits), static_cast<int>(std::chrono::milliseconds(kPingEvery).count()));
-      std::uint64_t count = 0;
-      if (read(wake, &count, sizeof count) > 0) {
-        Follow();
-        next_ping = {};
-      }
+      pollfd waits[] = {
+          {wake.get(), POLLIN, 0}, {tun.fd(), POLLIN, 0}, {udp.fd(), POLLIN, 0}, {ports.fd(), POLLIN, 0}};
+      const auto left = std::chrono::ceil<std::chrono::milliseconds>(next_tick - Clock::now());
+      poll(waits, std::size(waits), static_cast<int>(std::max(left, 0ms).count()));
+      now = Clock::now();
+      if ((waits[1].revents & POLLERR) != 0) tun.Close();  // somebody removed the interface
       if ((waits[1].revents & POLLIN) != 0) FromContainers();
-      if ((waits[2].revents & POLLIN) != 0) FromBoxes();
+      if (waits[2].revents != 0) FromBoxes();
+      if (waits[3].revents != 0) ports.Serve(now);
+      if (eventfd_t count = 0; waits[0].revents != 0 && eventfd_read(wake.get(), &count) == 0) {
+        ReadOrders();
+        eventfd_write(followed.get(), 1);
+      }
+      if (now >= next_tick) {
+        next_tick = now + kTickEvery;
+        Tick();
+      }
+      udp.Flush();
     }
   }
 };
@@ -289,12 +332,16 @@ PacketCarrier::~PacketCarrier() {
 }
 
 void PacketCarrier::Look() {
+  constexpr int kPatienceMs = 500;
   if (!impl_->thread.joinable()) {
     if (access((impl_->dir + "/carrier").c_str(), R_OK) != 0) return;
     impl_->thread = std::thread([impl = impl_.get()] { impl->Run(); });
   }
-  const std::uint64_t one = 1;
-  (void)!write(impl_->wake, &one, sizeof one);
+  eventfd_t earlier = 0;
+  eventfd_read(impl_->followed.get(), &earlier);
+  eventfd_write(impl_->wake.get(), 1);
+  pollfd done{impl_->followed.get(), POLLIN, 0};
+  poll(&done, 1, kPatienceMs);
 }
 
 }  // namespace hs

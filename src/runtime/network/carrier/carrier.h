@@ -1,17 +1,20 @@
-// Carries packets between containers of different boxes that know each other by address (core/engines/peers.h).
+// Carries packets between the containers of different boxes, and passes those of other boxes on where it is their relay.
 //
-// Picture a postman with a list of houses. The kernel hands him every packet for an address on no bridge of this box. He
-// seals it, sends it to the box that has the address, and lays what comes from there into the kernel's hands. The rules of
-// the box (runtime/network/rules.h) say who may write to whom.
+// The kernel hands over each packet from a container to an address on another box. The rules of both boxes
+// (runtime/network/rules.h) say who may send to whom. The content of a datagram between boxes is one of:
+//
+//   an IPv4 packet
+//   kCarrierPing or kCarrierPong | anything, which the pong repeats
+//   kCarrierRelayed | count | that many node ids, 8 bytes each: source, relays, target | one of the above
 //
 // Invariants:
-//  1. All it knows is on disk, so it may end and start again at any time: DIR/inbound says where this box listens,
-//     DIR/carrier which box has which address, and DIR/../gossip.key is the cluster's secret.
-//  2. DIR/paths lists the boxes that answered within the last seconds. To others no packets are led, and names reach them
-//     over the proxy.
-//  3. Packets are sealed as gossip is, with keys of their own, and taken at most once.
+//  1. All it knows is on disk (files.h), so it works without the agent, and may end and start again at any time. DIR/inbound
+//     says where this box listens, and DIR/../gossip.key is the cluster's secret.
+//  2. Datagrams are sealed as gossip is, with keys of their own, and taken at most once. A relay opens and seals them again.
+//  3. A packet is taken only from the box that has its source address, and only for an address of this box.
+//  4. A relay passes datagrams on only between members, and only along the way that the source named.
 //
-// One thread, from the first look at DIR/carrier that finds something.
+// One thread, from the first look that finds DIR/carrier.
 #pragma once
 
 #include <memory>
@@ -23,6 +26,7 @@ inline constexpr const char* kCarrierPurpose = "homeostat packets 1";  // of its
 // The first byte of what is no packet: those begin with the version of IP.
 inline constexpr char kCarrierPing = 0;
 inline constexpr char kCarrierPong = 1;
+inline constexpr char kCarrierRelayed = 2;
 
 class PacketCarrier {
  public:
@@ -31,7 +35,7 @@ class PacketCarrier {
   PacketCarrier(const PacketCarrier&) = delete;
   PacketCarrier& operator=(const PacketCarrier&) = delete;
 
-  // DIR/carrier may have changed. From any thread.
+  // DIR/carrier may have changed. Returns when the carrier follows it, or after half a second.
   void Look();
 
  private:

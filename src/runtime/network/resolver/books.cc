@@ -7,6 +7,8 @@
 #include <fstream>
 #include <sstream>
 
+#include "runtime/process/one_off_id.h"
+
 namespace hs::dns {
 
 std::optional<Client> ReadClient(const std::string& dir, const std::string& replica) {
@@ -26,10 +28,11 @@ std::optional<Client> ReadClient(const std::string& dir, const std::string& repl
       client.on_box = true;
     } else if (word.starts_with("kept=")) {
       keeps_address = true;
-    } else {
+    } else if (word != "ipv6") {
       client.servers.push_back(word);
     }
   }
+  if (IsOneOff(ReplicaId{std::strtoull(replica.c_str(), nullptr, 16)})) client.service += kOneOffNames;
   const bool has_own = host.find_first_not_of('0') == std::string::npos;
   const bool has_network = has_own && (place != 0 || keeps_address);
   if (!client.on_box && !has_network) return std::nullopt;

@@ -1,8 +1,9 @@
 // What the agent writes down for the resolver, below DATA/network:
 //
-//   replicas/ID/attached   PLACE HOST SERVICE [port=PORT] [asks=ADDRESS] [DNS...]; see attached.h
+//   replicas/ID/attached   PLACE HOST SERVICE [port=PORT] [asks=ADDRESS] [ipv6] [DNS...]; see attached.h
 //   replicas/ID/dns        its `dns_search` and `dns_opt` in the syntax of resolv.conf; see names_files.h
-//   names/SERVICE          what replicas of that service call others by: NAME ADDRESS [ADDRESS...]
+//   names/SERVICE          what replicas of that service call others by: NAME [ADDRESS...]
+//   names/SERVICE+         the same for its one-off commands
 //
 // Read afresh for each question: a change counts from the next one on, and nothing has to be told.
 #pragma once
@@ -16,8 +17,10 @@
 
 namespace hs::dns {
 
+inline constexpr char kOneOffNames = '+';
+
 struct Client {
-  std::string service;
+  std::string service;  // its file in names/
   std::string asks = "127.0.0.11";
   bool on_box = false;               // a plain process: `asks` is in the box's own network
   int port = 53;                     // where its questions come

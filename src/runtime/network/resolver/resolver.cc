@@ -9,10 +9,12 @@
 #include <algorithm>
 #include <array>
 #include <filesystem>
+#include <random>
 #include <system_error>
 #include <thread>
 #include <vector>
 
+#include "base/prng.h"
 #include "runtime/network/resolver/books.h"
 #include "runtime/network/resolver/search.h"
 #include "runtime/os/fd.h"
@@ -114,8 +116,11 @@ void Resolver::Resolve(const std::shared_ptr<Replica>& replica, const std::strin
   const auto client = ReadClient(dir_, replica->id);
   if (!client) return respond(Failure(message, question));
   const std::string name = WithoutDomain(question.name, kBoxDomains).value_or(question.name);
-  if (const auto addresses = Find(dir_, client->service, name)) {
-    if (question.type == kTypeAaaa) NoteEmptyAnswer(*replica, question);
+  if (auto addresses = Find(dir_, client->service, name)) {
+    if (question.type == kTypeAaaa || addresses->empty()) NoteEmptyAnswer(*replica, question);
+    // Most clients take the first address.
+    if (question.type == kTypeA && addresses->size() > 1)
+      std::ranges::shuffle(*addresses, std::minstd_rand(static_cast<std::uint32_t>(Mix64(++answers_) >> 33)));
     return respond(Answer(message, question, *addresses));
   }
   OwnSettings own = ReadOwnSettings(dir_, replica->id);

@@ -69,6 +69,7 @@ class Resolver {
   std::map<std::string, std::shared_ptr<Replica>> replicas_;
   Upstream upstream_;
   std::atomic<int> lookups_ = 0;
+  std::atomic<std::uint64_t> answers_ = 0;  // with several addresses
   std::mutex box_mutex_;
   std::string box_text_;  // the box's resolv.conf when it last had content
   Clock::time_point box_read_;
