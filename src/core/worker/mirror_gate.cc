@@ -42,7 +42,8 @@ MirrorVerdict VerdictByStatus(NodeId self, const MirrorOrder& order, const Mirro
               order.ends ? "becomes a plain volume again" : "is handed over to another box"};
     case MirrorState::kUnable:
       // Until the mirror is made, the plain folder is untouched, and what runs with it loses nothing.
-      return {has_folder || !order.made ? MirrorAccess::kNoStart : MirrorAccess::kStop,
+      // Without a record the mirror program itself fails, and the mount may be whole.
+      return {has_folder || !order.made || record.epoch == 0 ? MirrorAccess::kNoStart : MirrorAccess::kStop,
               "cannot be mirrored on this box"};
     case MirrorState::kPreparing:
       return {has_folder ? MirrorAccess::kNoStart : MirrorAccess::kStop, "waits until its mirror is ready"};

@@ -342,6 +342,7 @@ Result<void> Agent::StartTransport() {
   links_ = std::move(*links);
   StartData();
   StartStreams();
+  StartMirrors();
   return http_->ListenUnix(directory_.PathOf("api.sock"));
 }
 

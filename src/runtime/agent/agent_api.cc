@@ -7,6 +7,7 @@
 #include "runtime/agent/agent_impl.h"
 #include "runtime/agent/clock.h"
 #include "runtime/crypto/secret_box.h"
+#include "runtime/exec/exec_session.h"
 #include "runtime/http/client.h"
 #include "runtime/http/holders.h"
 #include "runtime/logs/log_sender.h"
@@ -252,6 +253,11 @@ std::shared_ptr<ByteSink> Agent::CopyVolume(const CopyVolumeCommand& command, st
         return StartTrial(service.spec, found, std::move(out));
     }
     return copies_->ShowOutside(command, found, std::move(out));
+  }
+  if (command.box == identity_.node && command.work != VolumeWork::kReceive) {
+    if (const std::string why = WhyMirrorBars(command.volumes.front()); !why.empty())
+      return StartExec(loop_, BadInput(why.starts_with("its ") ? "the " + why.substr(4) : why), std::nullopt,
+                       std::move(out));
   }
   if (command.box == identity_.node) return volumes_->Copy(command, std::move(out));
   return Converse(command.box, "/v1/volumes/" + command.volumes.front() + "/copy", CopyVolumeText(command),

@@ -98,6 +98,8 @@ std::unique_ptr<OneOffs> Agent::MakeOneOffs(const MemberMeta& meta) {
       return Fail(Reaction::kRetryLater, std::move(why));
     for (const std::string& volume : BindingVolumes(spec)) {
       if (auto here = ClaimVolume(spec, volume); !here) return std::unexpected(here.error());
+      if (std::string why = WhyMirrorBars(volume); !why.empty())
+        return Fail(Reaction::kRetryLater, std::move(why));
     }
     if (std::string why = barred(spec); !why.empty()) return BadInput(std::move(why));
     const Documents documents = DocumentMap(View());
@@ -148,6 +150,7 @@ void Agent::LookAtOneOffs() {
       const VolumeDoc* place = PlaceOfVolume(*node_, volume);
       if (place == nullptr || place->box != identity_.node || place->state != VolumeState::kHere)
         return fmt::format("its volume {} is no longer on its box", volume);
+      if (std::string why = WhyMirrorEnds(volume); !why.empty()) return why;
     }
     return {};
   });

@@ -8,6 +8,7 @@
 #include "core/intent/box_labels.h"
 #include "core/intent/closed_ports.h"
 #include "core/intent/keys.h"
+#include "core/intent/mirror_notes.h"
 #include "core/model/architecture.h"
 #include "core/model/devices.h"
 #include "core/model/host_paths.h"
@@ -28,6 +29,7 @@ constexpr Duration kDevicesSeen = 5s;  // a stick that was plugged in, a driver 
 // One that was on this box and is not on its disk any more. It must not begin empty.
 std::string GoneVolumeOf(const Node& node, const ServiceSpec& spec, const std::filesystem::path& data_dir) {
   for (const std::string& name : BindingVolumes(spec)) {
+    if (MirrorOfVolume(node.MirrorOrders(), name) != nullptr) continue;
     const Document* document = node.FindDocument(VolumeKey(name));
     if (document != nullptr && IsGone(data_dir, name, document->stamp)) return name;
   }
@@ -50,6 +52,8 @@ Labels Agent::OwnLabels() {
   labels[kArchitectureLabel] = OwnArchitecture();
   labels.merge(devices_.Look(asked));
   if (options_.allow_host_paths) labels[kHostPathsLabel] = kHostPathsAllowed;
+  labels.erase(kMirrorLabel);
+  if (CanKeepMirrors()) labels[kMirrorLabel] = kMirrorLabelValue;
   if (!floating_->label().empty()) labels[kAddressLabel] = floating_->label();
   if (node_ == nullptr) return labels;
   return WithGivenLabels(std::move(labels), LabelsOfNote(node_->FindDocument(LabelNoteKey(identity_.node))));
@@ -70,6 +74,7 @@ void Agent::TellBox() {
   troubles.insert(troubles.end(), devices_.problems().begin(), devices_.problems().end());
   if (!surveyor_.trouble().empty()) troubles.push_back(surveyor_.trouble());
   troubles.insert(troubles.end(), floating_->troubles().begin(), floating_->troubles().end());
+  std::ranges::move(MirrorTroubles(), std::back_inserter(troubles));
   if (node_->SayBox(std::move(labels), std::move(troubles))) Feed(Tick{});
 }
 
@@ -98,6 +103,10 @@ ProcessHostOptions Agent::HostingOf(const MemberMeta& meta) {
   };
   hosting.unpack = unpacking(&BundleStore::Unpack);
   hosting.barred = [this](const ServiceSpec& spec) {
+    for (const Mount& mount : spec.mounts) {
+      if (mount.kind != MountKind::kVolume) continue;
+      if (std::string why = WhyMirrorBars(mount.source); !why.empty()) return why;
+    }
     const std::string gone = GoneVolumeOf(*node_, spec, directory_.path());
     return gone.empty() ? volumes_->WhyBarred(spec) : fmt::format(kVolumeGone, gone);
   };

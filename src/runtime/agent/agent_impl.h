@@ -206,6 +206,19 @@ class Agent : public ApiBackend {
   void StepBackups(const BoxBackups::Input& input);
   void KeepFormer(const std::string& volume);
   void RenewLeases();
+  // ---- mirrored volumes (agent_mirrors.cc)
+  struct Mirrors;
+  Mirrors& OwnMirrors();
+  void StartMirrors();
+  void StopMirrors(std::function<void()> done);
+  void LookAtMirrors();
+  bool CanKeepMirrors();
+  std::vector<std::string> MirrorTroubles();
+  bool IsVolumeInUse(const std::string& volume) const;
+  Result<void> LinkMirrors();
+  // Why nothing may begin to use the volume here, and why what uses it has to end; empty: there is no reason.
+  std::string WhyMirrorBars(const std::string& volume);
+  std::string WhyMirrorEnds(const std::string& volume);
   // ---- tests of backups (agent_trials.cc)
   std::shared_ptr<ByteSink> StartTrial(const ServiceSpec& spec, const CopyPlan& plan,
                                        std::shared_ptr<ByteSink> out);
@@ -301,6 +314,7 @@ class Agent : public ApiBackend {
   std::unique_ptr<DataProgram> data_;
   std::shared_ptr<TunnelProgram> streams_;
   std::shared_ptr<BusHost> bus_;
+  std::shared_ptr<Mirrors> mirrors_;
   DataWorld world_;  // as it was told last
   std::uint64_t world_digest_ = 0;
   Time world_read_{};

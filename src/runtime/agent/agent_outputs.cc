@@ -151,7 +151,7 @@ void Agent::EndWithBox() {
 void Agent::Do(Gone& output) {
   floating_->Close();
   if (output.error.empty() && IsShuttingDown(*node_->Members().at(identity_.node).meta)) {
-    boost::asio::post(loop_, [this] { EndWithBox(); });
+    boost::asio::post(loop_, [this] { StopMirrors([this] { EndWithBox(); }); });
     return;
   }
   if (!output.error.empty()) {
@@ -160,7 +160,7 @@ void Agent::Do(Gone& output) {
                                              "; to use this box again, start it with another data directory "
                                              "(or empty this one) and --join TOKEN");
   }
-  boost::asio::post(loop_, [this] {
+  const auto end = [this] {
     CloseEngines();
     guard_->Remove();
     door_->Shutdown([this] {
@@ -174,7 +174,8 @@ void Agent::Do(Gone& output) {
         });
       });
     });
-  });
+  };
+  boost::asio::post(loop_, [this, end] { StopMirrors(end); });
 }
 
 void Agent::Do(AskLan&) {
@@ -226,6 +227,7 @@ class BundleSink : public ByteSink {
 
 // At once, since a fetch of the same bundle may follow.
 void Agent::Do(DropVolume& output) {
+  if (output.erase) LookAtMirrors();
   const Document* document = node_->FindDocument(VolumeKey(output.name));
   const auto* volume = document == nullptr ? nullptr : std::get_if<VolumeDoc>(&document->body);
   const bool moves = volumes_->IsCopied(output.name);

@@ -104,6 +104,7 @@ void Agent::ArmSense() {
     log_pruner_.Look(ReadClocks().mono);
     LookAtDevices();
     LookAtCopies();
+    LookAtMirrors();
     LookAtOneOffs();
     LookAtTrials();
     KeepSocket();

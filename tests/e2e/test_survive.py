@@ -1,0 +1,62 @@
+"""x-survive where boxes cannot mirror: what is refused, what is warned of, and the remedy. tests/uml and tests/vm have real mirrors."""
+
+import json
+import os
+import unittest
+
+from support import PATIENCE, ClusterCase, run
+
+STORE = """
+name: keep
+services:
+  store:
+    command: sh -c "echo start >> /mnt/log; exec sleep 1000" {arguments}
+    healthcheck: {{test: "test -s /mnt/log"}}
+    volumes: ["data:/mnt"]
+    {line}
+volumes: {{data: {{}}}}
+"""
+
+
+@unittest.skipIf(os.geteuid() != 0, "only root can mount")
+class WithoutDrbd(ClusterCase):
+    SIZE, FIRST = 2, "127.35.61.1"
+
+    def store(self, line="", arguments=""):
+        return self.write_compose(STORE.format(line=line, arguments=arguments))
+
+    def say(self, *words):
+        done = run(self.cluster, "--data", self.cluster.any_node().data, *words, timeout=120)
+        return done.returncode, done.stdout + done.stderr
+
+    def test_more_than_one_box_is_refused_in_a_file(self):
+        code, said = self.say("deploy", "-f", self.store("x-survive: 2"))
+        self.assertEqual(code, 1, said)
+        self.assertIn("services.store.x-survive: must be 0 or 1", said)
+        self.assertEqual(self.stacks(), [])
+
+    def test_the_service_keeps_its_data_and_the_box_is_named_with_the_remedy(self):
+        if "homeostat.mirror" in json.dumps(self.cluster.any_node().get("/v1/nodes")):
+            self.skipTest("this machine can mirror")
+        self.cluster.deploy(self.store())
+        home = self.cluster.any_node().get("/v1/volumes")[0]["node"]
+        mirrored = self.store("x-survive: 1", "--synchronous_commit=off")
+        for verb, wanted in (("plan", 2), ("deploy", 0)):
+            code, said = self.say(verb, "-f", mirrored)
+            self.assertEqual(code, wanted, said)
+            self.assertIn(f"store is not mirrored: {home} cannot mirror (it needs the package drbd-utils", said)
+            self.assertIn("a third small box would make that automatic", said)
+            self.assertIn("store may lose its last writes with its box: with synchronous_commit off", said)
+        self.cluster.wait(lambda: "keep_data has x-survive and is not mirrored" in self.say("status")[1], PATIENCE, "status tells")
+        self.assertEqual(self.say("exec", "store", "cat", "/mnt/log"), (0, "start\n" * 2))
+        self.assertIn("x-survive: 1", self.say("config", "--deployed", "keep")[1])
+
+        code, said = self.say("volume", "takeover", "keep_data", "--yes")
+        self.assertEqual(code, 1, said)
+        self.assertIn("no mirrored volume 'keep_data'", said)
+        self.cluster.deploy(self.store())
+        self.cluster.wait(lambda: "not mirrored" not in self.say("status")[1], PATIENCE, "the trouble ends with the line")
+
+
+if __name__ == "__main__":
+    unittest.main()
