@@ -1,6 +1,7 @@
 add_subdirectory(shim)
 add_subdirectory(task)
 add_subdirectory(data)
+add_subdirectory(mirror)
 add_subdirectory(tunnel)
 add_subdirectory(cli)
 add_subdirectory(crew)
@@ -10,4 +11,5 @@ add_executable(homeostat main.cc up_verb.cc sim_verb.cc scale_verb.cc rehearse.c
 hs_precompiled(homeostat)
 target_link_libraries(homeostat PRIVATE hs_agent hs_cli hs_crew hs_install_verbs hs_sim hs_stage)
 add_dependencies(homeostat homeostat-tunnel homeostat-shim homeostat-bundle homeostat-resolver homeostat-task homeostat-data)
+add_dependencies(homeostat homeostat-mirror homeostat-fence)
 set_source_files_properties(up_verb.cc PROPERTIES COMPILE_DEFINITIONS HS_VERSION="${PROJECT_VERSION}")

@@ -1,0 +1,204 @@
+#include "runtime/mirror/drbd.h"
+
+#include <fmt/format.h>
+#include <sys/sysmacros.h>
+
+#include <algorithm>
+#include <cstdlib>
+#include <mutex>
+#include <thread>
+
+#include "runtime/crypto/primitives.h"
+#include "runtime/mirror/agent/mirror_paths.h"
+#include "runtime/mirror/copy_files.h"
+#include "runtime/mirror/drbd_status.h"
+#include "runtime/mirror/fence/small_files.h"
+#include "runtime/tunnel/files/tunnel_files.h"
+
+namespace hs::mirror {
+namespace {
+
+constexpr int kDrbdMajor = 147;
+// People number their resources from 0, and LINSTOR from 1000.
+constexpr int kMinorFirst = 20000;
+constexpr int kMinorLast = 20999;
+
+// Only root can listen on these ports. Each minor has an address of its own.
+std::string OwnAddress(int minor) { return fmt::format("127.147.{}.{}:788", minor / 256, minor % 256); }
+std::string PeerAddress(int minor) { return fmt::format("127.147.{}.{}:789", minor / 256, minor % 256); }
+
+// Waits up to 5 s: DRBD finishes some changes after drbdsetup has ended.
+template <typename Holds>
+bool Settles(const Drbd& drbd, const Holds& holds) {
+  for (int look = 0; look < 250; ++look) {
+    if (holds(drbd.Status())) return true;
+    std::this_thread::sleep_for(20ms);
+  }
+  return false;
+}
+
+std::uint64_t DeviceBytes(int minor) {
+  const std::string sectors = ReadSmallFile(fmt::format("/sys/block/drbd{}/size", minor)).value_or("");
+  return std::strtoull(sectors.c_str(), nullptr, 10) * 512;
+}
+
+// Both boxes derive it from the cluster's key. While that changes, a new connection fails until both have the new one.
+Result<std::string> SecretOf(const Place& place) {
+  const auto key = ReadSmallFile(place.data_dir + "/gossip.key");
+  if (!key || key->empty()) return SystemFault(place.data_dir + "/gossip.key");
+  return Base64UrlOf(HkdfSha256(*key, place.id, "homeostat mirror", 30));
+}
+
+}  // namespace
+
+std::optional<int> Drbd::Minor() const {
+  const auto found = FindRegistration(place_.Resource());
+  return found && ReadDrbdStatus(found->minor).up ? std::optional(found->minor) : std::nullopt;
+}
+
+Device Drbd::Status() const {
+  const auto found = FindRegistration(place_.Resource());
+  return found ? ReadDrbdStatus(found->minor) : Device{};
+}
+
+std::string Drbd::PathOf(int minor) { return fmt::format("/dev/drbd{}", minor); }
+dev_t Drbd::NumberOf(int minor) { return makedev(kDrbdMajor, static_cast<unsigned>(minor)); }
+
+// drbdsetup would start the program for 8.4 itself, which costs a process.
+Result<void> Drbd::Setup(std::vector<std::string> words) const {
+  const std::string direct = FindProgram("/lib/drbd/drbdsetup-84");
+  words.insert(words.begin(), direct.empty() ? "drbdsetup" : direct);
+  return tools_.Do(std::move(words));
+}
+
+Result<void> Drbd::SetupMinor(const char* verb, std::vector<std::string> options) const {
+  const auto minor = Minor();
+  if (!minor) return Fail(Reaction::kRetryLater, "DRBD has no resource " + place_.Resource());
+  options.insert(options.begin(), {verb, std::to_string(*minor)});
+  return Setup(std::move(options));
+}
+
+Result<int> Drbd::MakeResource() const {
+  static std::mutex one_at_a_time;
+  const std::lock_guard lock(one_at_a_time);
+  if (const auto minor = Minor()) return *minor;
+  // A task that was killed may have left a resource that is not registered. Without one, `down` does nothing.
+  (void)Setup({"down", place_.Resource()});
+  if (auto made = Setup({"new-resource", place_.Resource(), "--on-no-data-accessible=io-error"}); !made)
+    return std::unexpected(made.error());
+  const std::vector<Registration> taken = Registrations();
+  for (int minor = kMinorFirst; minor <= kMinorLast; ++minor) {
+    if (std::ranges::count(taken, minor, &Registration::minor) > 0 || ReadDrbdStatus(minor).up) continue;
+    Result<void> made = Setup({"new-minor", place_.Resource(), std::to_string(minor), "0"});
+    if (made) made = Register({place_, minor});
+    if (!made) return std::unexpected(made.error());
+    return minor;
+  }
+  return BadInput("a box has at most 1000 mirrors");
+}
+
+Result<void> Drbd::Open() const {
+  if (const std::string why = WhyCannotMirror(); !why.empty()) return BadInput(why);
+  if (::access("/proc/drbd", F_OK) != 0 || ::access("/dev/loop-control", F_OK) != 0) {
+    if (auto loaded = tools_.Do({"modprobe", "-a", "drbd", "loop"}); !loaded) return loaded;
+  }
+  const Result<int> minor = MakeResource();
+  if (!minor) return std::unexpected(minor.error());
+  if (auto installed = InstallHelper(tools_.Program("homeostat-fence")); !installed) return installed;
+  if (Status().disk != Disk::kDiskless) return {};
+  const Result<LoopDevice> data = AttachLoop(place_.File("data"));
+  if (!data) return std::unexpected(data.error());
+  const Result<LoopDevice> meta = AttachLoop(place_.File("meta"));
+  if (!meta) return std::unexpected(meta.error());
+  // After a crash, this marks the ranges that were being written as different.
+  if (auto applied = tools_.Do({"drbdmeta", "-", "v08", meta->path, "flex-external", "apply-al"}); !applied)
+    return applied;
+  // A catch-up keeps 0.2 s of data under way, whatever the network carries. It sends no blocks of zeros.
+  return SetupMinor("attach", {data->path, meta->path, "flexible", "--fencing=resource-and-stonith",
+                               "--on-io-error=detach", "--al-extents=3389", "--resync-rate=100M",
+                               "--c-plan-ahead=10", "--c-fill-target=0", "--c-delay-target=2",
+                               "--c-max-rate=1000M", "--c-min-rate=20M", "--rs-discard-granularity=1048576"});
+}
+
+Result<void> Drbd::Connect(const NodeId& peer) const {
+  const auto minor = Minor();
+  if (!minor) return Fail(Reaction::kRetryLater, "DRBD has no resource " + place_.Resource());
+  const Result<std::string> secret = SecretOf(place_);
+  if (!secret) return std::unexpected(secret.error());
+  const std::string name = "mirror." + place_.id;
+  Result<void> done = Disconnect();
+  if (done) {
+    done = SetTunnels(place_.data_dir, name, {{.name = name, .target = OwnAddress(*minor), .nodes = {peer}}},
+                      {{.name = name, .listen = PeerAddress(*minor), .node = peer, .offer = name}});
+  }
+  if (done) done = StartTunnel(place_.data_dir, tools_.programs());
+  if (!done) return done;
+  // A copy that began empty gains nothing from checksums.
+  const bool blank = ::access(place_.File("blank").c_str(), F_OK) == 0;
+  // A silent box is given up after 1 s + 0.5 s. One that answers and does not write is given up after 4 x 3 s.
+  return Setup({"connect", place_.Resource(), "ipv4:" + OwnAddress(*minor), "ipv4:" + PeerAddress(*minor),
+                "--protocol=C", "--cram-hmac-alg=sha256", "--shared-secret=" + *secret, "--ping-int=1",
+                "--ping-timeout=5", "--timeout=30", "--ko-count=4", "--connect-int=1", "--max-buffers=8192",
+                "--verify-alg=sha256", "--csums-alg=sha256",
+                blank ? "--csums-after-crash-only=yes" : "--csums-after-crash-only=no"});
+}
+
+Result<void> Drbd::Disconnect() const {
+  const auto alone = [](const Device& device) { return device.link == Link::kStandAlone; };
+  const auto minor = Minor();
+  if (!minor || alone(Status())) return {};
+  const Result<void> done =
+      Setup({"disconnect", "ipv4:" + OwnAddress(*minor), "ipv4:" + PeerAddress(*minor), "--force"});
+  // It fails when DRBD has just given the connection up by itself.
+  if (Settles(*this, alone)) return {};
+  return done ? Fail(Reaction::kRetryLater, "DRBD does not give up its connection") : done;
+}
+
+Result<void> Drbd::Promote(bool force) const {
+  if (auto installed = InstallHelper(tools_.Program("homeostat-fence")); !installed) return installed;
+  SetForcing(place_, force);
+  Result<void> done = force ? SetupMinor("primary", {"--force"}) : SetupMinor("primary");
+  SetForcing(place_, false);
+  return done;
+}
+
+Result<void> Drbd::Demote() const { return Status().primary ? SetupMinor("secondary") : Result<void>(); }
+
+Result<void> Drbd::Resume() const { return SetupMinor("resume-io"); }
+
+Result<void> Drbd::FailWrites() const {
+  if (!Minor()) return {};
+  if (auto alone = Disconnect(); !alone) return alone;
+  if (Status().disk != Disk::kDiskless) {
+    if (auto detached = SetupMinor("detach", {"--force"}); !detached) return detached;
+  }
+  if (!Settles(*this, [](const Device& device) { return device.disk == Disk::kDiskless; }))
+    return Fail(Reaction::kRetryLater, "DRBD does not give up its disk");
+  return Resume();
+}
+
+Result<void> Drbd::Verify() const { return SetupMinor("verify", {"--start=0"}); }
+
+Result<void> Drbd::Grow(std::uint64_t bytes) const {
+  const auto minor = Minor();
+  if (minor && DeviceBytes(*minor) >= bytes) return {};
+  const Link link = Status().link;
+  const bool alone = link == Link::kStandAlone || link == Link::kConnecting;
+  if (auto resized = SetupMinor("resize", {alone ? "--assume-peer-has-space" : "--assume-clean"}); !resized)
+    return resized;
+  if (minor && Settles(*this, [&](const Device&) { return DeviceBytes(*minor) >= bytes; })) return {};
+  return Fail(Reaction::kRetryLater, "the other copy has not reserved the room yet");
+}
+
+Result<void> Drbd::Close() const {
+  if (Minor()) {
+    if (auto alone = Disconnect(); !alone) return alone;
+    if (auto down = Setup({"down", place_.Resource()}); !down) return down;
+  }
+  if (FindRegistration(place_.Resource())) Unregister(place_);
+  return CloseTunnel();
+}
+
+Result<void> Drbd::CloseTunnel() const { return SetTunnels(place_.data_dir, "mirror." + place_.id, {}, {}); }
+
+}  // namespace hs::mirror

@@ -1,0 +1,71 @@
+#include "runtime/mirror/drbd_status.h"
+
+#include <charconv>
+#include <sstream>
+#include <string>
+
+#include "runtime/mirror/fence/small_files.h"
+
+namespace hs::mirror {
+namespace {
+
+Disk DiskNamed(std::string_view name) {
+  if (name == "UpToDate") return Disk::kUpToDate;
+  if (name == "Consistent") return Disk::kConsistent;
+  if (name == "Outdated") return Disk::kOutdated;
+  if (name == "Inconsistent") return Disk::kInconsistent;
+  if (name == "Diskless" || name == "Failed") return Disk::kDiskless;
+  return Disk::kUnknown;
+}
+
+Link LinkNamed(std::string_view name) {
+  if (name == "StandAlone" || name == "Unconfigured") return Link::kStandAlone;
+  if (name == "Connected") return Link::kConnected;
+  if (name.starts_with("Verify")) return Link::kVerifying;
+  if (name.find("Sync") != std::string_view::npos || name.starts_with("WFBitMap")) return Link::kSyncing;
+  return Link::kConnecting;
+}
+
+// A word of "cs:Connected ro:Primary/Secondary ds:UpToDate/UpToDate C r-----", or of the counters below that.
+void TakeStatusWord(std::string_view word, Device& device) {
+  const std::string_view value = word.substr(word.find(':') + 1);
+  const std::string_view own = value.substr(0, value.find('/'));
+  const std::string_view peers = value.substr(value.find('/') + 1);
+  if (word.starts_with("cs:")) {
+    device.link = LinkNamed(value);
+  } else if (word.starts_with("ro:")) {
+    device.primary = own == "Primary";
+    device.peer_primary = peers == "Primary";
+  } else if (word.starts_with("ds:")) {
+    device.disk = DiskNamed(own);
+    device.peer_disk = DiskNamed(peers);
+  } else if (word.starts_with("oos:")) {
+    std::from_chars(value.data(), value.data() + value.size(), device.out_of_sync_bytes);
+    device.out_of_sync_bytes *= 1024;
+  } else if (value == word && word.size() == 6 && word[0] == 's') {
+    device.held = true;
+  }
+}
+
+}  // namespace
+
+Device ParseDrbdStatus(std::string_view text, int minor) {
+  Device device;
+  std::istringstream lines{std::string(text)};
+  for (std::string line; std::getline(lines, line);) {
+    std::istringstream words(line);
+    std::string word;
+    words >> word;
+    if (device.up ? !word.starts_with("ns:") : word != std::to_string(minor) + ":") {
+      if (device.up) break;
+      continue;
+    }
+    device.up = true;
+    while (words >> word) TakeStatusWord(word, device);
+  }
+  return device;
+}
+
+Device ReadDrbdStatus(int minor) { return ParseDrbdStatus(ReadSmallFile("/proc/drbd").value_or(""), minor); }
+
+}  // namespace hs::mirror

@@ -1,0 +1,173 @@
+#include "runtime/mirror/tasks.h"
+
+#include <csignal>
+#include <cstdio>
+#include <cstdlib>
+#include <set>
+
+#include "runtime/mirror/copy_files.h"
+#include "runtime/mirror/drbd.h"
+#include "runtime/mirror/plain_volumes.h"
+
+namespace hs::mirror {
+namespace {
+
+// A killed process that waits for a held write never returns from the kernel, so it tells no client of a success.
+// The agent is spared: it acknowledges nothing that it writes there.
+void KillUsers(int minor) {
+  std::set<pid_t> killed;
+  for (bool found = true; found;) {
+    found = false;
+    for (const Holder& holder : HoldersOf(Drbd::NumberOf(minor))) {
+      if (holder.name == "homeostat" || !killed.insert(holder.pid).second) continue;
+      ::kill(holder.pid, SIGKILL);
+      found = true;
+    }
+  }
+}
+
+Result<void> Abort(const Tools& tools, const Place& place) {
+  const Drbd drbd(tools, place);
+  const auto minor = drbd.Minor();
+  if (!minor) return {};
+  KillUsers(*minor);
+  // The shutdown takes effect, and then waits for a held write itself.
+  if (IsMounted(*minor)) (void)tools.Do(FilesCommand(tools, place, "shut-down"), 1s);
+  KillUsers(*minor);
+  return drbd.FailWrites();
+}
+
+Result<void> WorkOnDevice(const Tools& tools, const Place& place, const Task& task, std::string& text) {
+  const Drbd drbd(tools, place);
+  const bool needs_closed =
+      task.work == Work::kSetAside || task.work == Work::kRemove || task.work == Work::kForget;
+  if (needs_closed && drbd.Minor()) return Fail(Reaction::kRetryLater, "DRBD still uses the copy");
+  switch (task.work) {
+    case Work::kCreate:
+      return CreateCopy(tools, place, task.bytes);
+    case Work::kOpen:
+      return drbd.Open();
+    case Work::kReset:
+      if (auto closed = drbd.Close(); !closed) return closed;
+      if (::access("/dev/loop-control", F_OK) != 0) (void)tools.Do({"modprobe", "loop"});
+      if (auto renewed = RenewMetadata(tools, place); !renewed) return renewed;
+      return drbd.Open();
+    case Work::kConnect:
+      return drbd.Connect(task.peer);
+    case Work::kDisconnect:
+      return drbd.Disconnect();
+    case Work::kPromote:
+      return drbd.Promote(task.force);
+    case Work::kResume:
+      return drbd.Resume();
+    case Work::kAbort:
+      return Abort(tools, place);
+    case Work::kDemote:
+      return drbd.Demote();
+    case Work::kClose:
+      return drbd.Close();
+    case Work::kReserve:
+      return EnlargeCopy(place, task.bytes);
+    case Work::kVerify:
+      return drbd.Verify();
+    case Work::kSetAside: {
+      const Result<std::string> path = SetCopyAside(place);
+      if (!path) return std::unexpected(path.error());
+      text = *path;
+      return {};
+    }
+    case Work::kRemove:
+      return RemoveCopy(place);
+    case Work::kForget:
+      if (auto closed = drbd.Close(); !closed) return closed;
+      return ForgetCopy(place);
+    default:
+      return {};
+  }
+}
+
+// In the child.
+Result<void> WorkOnFiles(const Tools& tools, const Place& place, const std::string& work, const Task& task,
+                         FilesLook& look) {
+  const auto is = [&](Work other) { return work == ToString(other); };
+  const Drbd drbd(tools, place);
+  const auto minor = drbd.Minor();
+  const std::string volume = task.volumes.empty() ? "" : task.volumes[0];
+  if (is(Work::kMeasure)) {
+    const Result<std::uint64_t> bytes = MeasurePlain(place, task.volumes);
+    if (!bytes) return std::unexpected(bytes.error());
+    look.bytes = *bytes;
+    return {};
+  }
+  if (is(Work::kDropPlain) && !volume.empty()) return DropPlain(place, volume);
+  if (is(Work::kUnmount)) return minor ? Unmount(place, *minor) : Result<void>();
+  if (!minor) return Fail(Reaction::kRetryLater, "the copy is not open");
+  if (is(Work::kFormat)) return Format(tools, place, *minor);
+  if (is(Work::kMount)) return Mount(tools, place, *minor);
+  if (!IsMounted(*minor)) return Fail(Reaction::kRetryLater, "the copy is not mounted");
+  if (is(Work::kImport) && !volume.empty()) return ImportPlain(tools, place, volume);
+  if (is(Work::kExport) && !volume.empty()) return ExportPlain(tools, place, volume);
+  if (is(Work::kGrow)) {
+    if (auto grown = drbd.Grow(task.bytes); !grown) return grown;
+    return GrowFiles(place, task.bytes);
+  }
+  if (work == "shut-down") return ShutFilesDown(place);
+  if (work != "sync") return BadInput("'" + work + "' is not a task");
+  SyncForEver(place);
+  return {};
+}
+
+}  // namespace
+
+TaskResult CarryOut(const Tools& tools, const Place& place, const Task& task) {
+  TaskResult result;
+  if (!UsesFiles(task.work)) {
+    if (const auto done = WorkOnDevice(tools, place, task, result.text); !done)
+      result.error = done.error().message;
+    return result;
+  }
+  const Result<std::string> out = tools.Output(FilesCommand(tools, place, ToString(task.work), task), {});
+  if (out) result.files = ParseFilesLook(*out);
+  if (!result.files) result.error = out ? "the task gave no result" : out.error().message;
+  return result;
+}
+
+// /proc/self/exe is this release also after an upgrade has replaced the file.
+std::vector<std::string> FilesCommand(const Tools& tools, const Place& place, const std::string& work,
+                                      const Task& task) {
+  std::vector<std::string> words{"/proc/self/exe", "files", tools.programs(),          place.data_dir,
+                                 place.id,         work,    std::to_string(task.bytes)};
+  words.insert(words.end(), task.volumes.begin(), task.volumes.end());
+  return words;
+}
+
+int RunFilesCommand(const std::vector<std::string>& words) {
+  if (words.size() < 5) return 2;
+  const Place place{words[1], words[2]};
+  const Tools tools(place.data_dir, words[0]);
+  const Task task{.bytes = std::strtoull(words[4].c_str(), nullptr, 10),
+                  .volumes = {words.begin() + 5, words.end()}};
+  FilesLook result;
+  if (const auto done = WorkOnFiles(tools, place, words[3], task, result); !done) {
+    std::fprintf(stderr, "%s\n", done.error().message.c_str());
+    return 1;
+  }
+  const auto minor = Drbd(tools, place).Minor();
+  FilesLook look = minor && IsMounted(*minor) ? LookAtFiles(place) : FilesLook{};
+  look.bytes = result.bytes;
+  std::fputs(TextOf(look).c_str(), stdout);
+  return 0;
+}
+
+Result<void> TakeDown(const Tools& tools, const Place& place) {
+  const Drbd drbd(tools, place);
+  const auto unmount = [&] { return tools.Do(FilesCommand(tools, place, ToString(Work::kUnmount)), 10s); };
+  if (drbd.Status().primary && (drbd.Status().held || !unmount())) {
+    if (auto aborted = Abort(tools, place); !aborted) return aborted;
+    if (auto unmounted = unmount(); !unmounted) return unmounted;
+  }
+  if (auto demoted = drbd.Demote(); !demoted) return demoted;
+  return drbd.Close();
+}
+
+}  // namespace hs::mirror
