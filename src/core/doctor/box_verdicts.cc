@@ -139,6 +139,16 @@ void JudgeKernel(const BoxFacts& box, Findings& out) {
   }
 }
 
+// Two other boxes may be enough for the cluster, so it is wrong only where a copy depends on it.
+void JudgeMirrors(const MirrorFacts& mirrors, Findings& out) {
+  if (mirrors.why_unable.empty() || (!mirrors.has_copies && !mirrors.wanted)) return;
+  const std::size_t end = std::min(mirrors.why_unable.find(". "), mirrors.why_unable.size());
+  out.push_back(
+      {mirrors.has_copies ? Severity::kWrong : Severity::kNote, "kernel", "drbd",
+       "this box cannot keep a copy of a volume with x-survive: " + mirrors.why_unable.substr(0, end),
+       mirrors.why_unable.substr(std::min(end + 2, mirrors.why_unable.size()))});
+}
+
 void JudgeDisk(const BoxFacts& box, Findings& out) {
   const DiskFacts& disk = box.disk;
   const auto add = [&](const std::string& problem, std::string remedy, Severity severity = Severity::kWrong) {
@@ -242,6 +252,7 @@ Findings JudgeBox(const BoxFacts& box) {
   Findings out;
   JudgePrograms(box, out);
   JudgeKernel(box, out);
+  if (box.root) JudgeMirrors(box.mirrors, out);
   JudgeDisk(box, out);
   for (const BindFault& fault : box.ports) out.push_back(JudgeBind(box, fault));
   JudgeFirewall(box, out);

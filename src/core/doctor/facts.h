@@ -101,6 +101,12 @@ struct FirewallFacts {
   std::vector<UsedPort> uncertain;  // the verdict depends on conditions that are not evaluated
 };
 
+struct MirrorFacts {
+  std::string why_unable;  // with the remedy; empty: the box can keep copies
+  bool has_copies = false;
+  bool wanted = false;  // the cluster has a volume with x-survive
+};
+
 struct BoxFacts {
   bool root = true;
   bool foreign_node = false;  // a node may run here that this user cannot ask
@@ -109,6 +115,7 @@ struct BoxFacts {
   DiskFacts disk;
   std::vector<BindFault> ports;
   FirewallFacts firewall;
+  MirrorFacts mirrors;
 };
 
 // ---- paths to other boxes

@@ -42,6 +42,18 @@ void Expect(const Facts& healthy, Findings (*judge)(const Facts&), const std::ve
   }
 }
 
+TEST(Doctor, ABoxThatCannotMirrorIsNamedOnlyWhereThatMatters) {
+  const BoxFacts unable{
+      .mirrors = {.why_unable = "drbd-utils is not installed. Run: apt install drbd-utils"}};
+  Expect<BoxFacts>(
+      unable, JudgeBox,
+      {{"the cluster has a mirror",
+        [](BoxFacts& box) { box.mirrors.wanted = true; },
+        {"^note kernel: .*drbd-utils is not installed . Run: apt install drbd-utils$"},
+        0},
+       {"it has a copy", [](BoxFacts& box) { box.mirrors.has_copies = true; }, {"^wrong kernel"}}});
+}
+
 TEST(Doctor, JudgesABox) {
   BoxFacts healthy;
   healthy.programs = {{"haproxy", true, "HAProxy version 2.6.12-1+deb12u1 2023/12/16"}, {"nft", true, ""}};

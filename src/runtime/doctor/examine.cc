@@ -19,6 +19,7 @@
 #include "runtime/doctor/kernel_facts.h"
 #include "runtime/doctor/probes.h"
 #include "runtime/doctor/roster.h"
+#include "runtime/mirror/agent/mirror_paths.h"
 #include "runtime/net/lan_socket.h"
 #include "runtime/net/sockets.h"
 
@@ -90,6 +91,7 @@ BoxFacts LookAtBox(const Setup& setup, const std::stop_token& stop) {
   BoxFacts box{.root = ::geteuid() == 0};
   box.programs = LookForPrograms(stop);
   if (box.root) box.kernel = LookAtKernel();
+  box.mirrors = {.why_unable = WhyCannotMirror(), .has_copies = !MirrorsOnDisk(setup.data_dir).empty()};
   box.disk = LookAtDataDisk(setup.data_dir);
   if (const auto fault = setup.door ? TryBind(PortUse::kDoor, setup.door, setup.data_dir) : std::nullopt)
     box.ports.push_back(*fault);
@@ -162,6 +164,7 @@ Result<Examination> Examine(const Setup& given, const HttpTarget& node,
   }
 
   BoxFacts box = LookAtBox(setup, {});
+  box.mirrors.wanted = local && roster->has_mirrors;
   box.foreign_node = foreign || (local && !box.root);
   for (BindFault& fault : box.ports) {
     if (local && !own_directory && fault.detail.starts_with("haproxy "))

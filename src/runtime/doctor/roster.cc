@@ -69,9 +69,10 @@ void NoteDetours(const json::array& links, Roster& roster) {
 
 Result<Roster> AskForRoster(const HttpTarget& target, const std::stop_token& stop) {
   try {
-    const std::string own_name = TextAt(Fetch(target, "/v1/status", stop), "node");
+    const json::value status = Fetch(target, "/v1/status", stop);
+    const std::string own_name = TextAt(status, "node");
     const json::value nodes = Fetch(target, "/v1/nodes", stop), links = Fetch(target, "/v1/links", stop);
-    Roster roster;
+    Roster roster{.has_mirrors = status.as_object().contains("mirrors")};
     for (const json::value& row : nodes.as_array()) {
       if (row.at("state") == "left") continue;
       ListedBox box = ReadBox(row);

@@ -20,6 +20,7 @@ struct ListedBox {
 struct Roster {
   ListedBox asked;
   std::vector<ListedBox> others;  // without those that have left
+  bool has_mirrors = false;       // a volume has x-survive
 };
 
 Result<Roster> AskForRoster(const HttpTarget& target, const std::stop_token& stop);
