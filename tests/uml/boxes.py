@@ -131,6 +131,7 @@ class Boxes:
             raise OSError(ctypes.get_errno(), "unshare")
         STARTER = ThreadPoolExecutor(1)
         self.folder = Path(tempfile.mkdtemp(prefix="homeostat-uml-"))
+        self.folder.chmod(0o755)
         host("ip", "link", "set", "lo", "up")
         host("ip", "link", "add", "br0", "address", "02:00:00:00:77:fe", "up", "type", "bridge")
         host("ip", "address", "add", f"{NET}.1/24", "dev", "br0")
