@@ -17,6 +17,7 @@ void PackMirrorRecord(const MirrorRecord& in, pb::MirrorRecord& out) {
   out.set_reopened(in.reopened);
   out.set_mark(in.mark);
   out.set_ended(in.ended);
+  out.set_left_mark(in.left_mark);
 }
 
 void UnpackMirrorRecord(const pb::MirrorRecord& in, MirrorRecord& out, Check& check) {
@@ -30,6 +31,7 @@ void UnpackMirrorRecord(const pb::MirrorRecord& in, MirrorRecord& out, Check& ch
   out.reopened = in.reopened();
   out.mark = in.mark();
   out.ended = in.ended();
+  out.left_mark = in.left_mark();
 }
 
 }  // namespace
@@ -47,6 +49,7 @@ void Pack(const MirrorStatus& in, pb::MirrorStatus& out) {
   out.set_differed_bytes(in.differed_bytes);
   out.set_why(CleanText(in.why, kWordsMax));
   out.set_copy(static_cast<std::uint32_t>(in.copy));
+  out.set_uncompared(in.uncompared);
   out.set_generation(in.generation);
 }
 
@@ -67,6 +70,7 @@ void Unpack(const pb::MirrorStatus& in, MirrorStatus& out, Check& check) {
   check.TakeText(in.why(), kWordsMax, out.why, "why");
   const bool known_copy = in.copy() <= static_cast<std::uint32_t>(MirrorCopy::kOpen);
   out.copy = known_copy ? static_cast<MirrorCopy>(in.copy()) : MirrorCopy::kNone;
+  out.uncompared = in.uncompared();
   out.generation = in.generation();
 }
 

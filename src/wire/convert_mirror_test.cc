@@ -12,7 +12,7 @@ TEST(WireMirrors, AReportKeepsEveryFieldOfAStatusAndALaterStatePromisesNothing) 
   NodeReport report;
   report.mirrors = {{"0123456789abcdef",
                      MirrorState::kWriting,
-                     {1, a, {a, b}, 2, 3, 4, 5, true},
+                     {1, a, {a, b}, 2, 3, 4, 5, true, 12},
                      {"data"},
                      6,
                      7,
@@ -21,7 +21,8 @@ TEST(WireMirrors, AReportKeepsEveryFieldOfAStatusAndALaterStatePromisesNothing) 
                      10,
                      "words",
                      MirrorCopy::kOpen,
-                     11}};
+                     11,
+                     true}};
   homeostat::wire::NodeReport packed;
   wire::Pack(report, packed);
   const auto read = [&] {

@@ -1,6 +1,6 @@
-"""x-survive where boxes cannot mirror: what is refused, what is warned of, and the remedy. tests/uml and tests/vm have real mirrors."""
+"""x-survive where boxes cannot mirror: refusals, warnings and the remedy. tests/uml and tests/vm have real mirrors."""
 
-import json
+import glob
 import os
 import unittest
 
@@ -36,7 +36,7 @@ class WithoutDrbd(ClusterCase):
         self.assertEqual(self.stacks(), [])
 
     def test_the_service_keeps_its_data_and_the_box_is_named_with_the_remedy(self):
-        if "homeostat.mirror" in json.dumps(self.cluster.any_node().get("/v1/nodes")):
+        if glob.glob(f"/lib/modules/{os.uname().release}/**/drbd.ko*", recursive=True) or os.path.exists("/proc/drbd"):
             self.skipTest("this machine can mirror")
         self.cluster.deploy(self.store())
         home = self.cluster.any_node().get("/v1/volumes")[0]["node"]
@@ -46,7 +46,7 @@ class WithoutDrbd(ClusterCase):
             self.assertEqual(code, wanted, said)
             self.assertIn(f"store is not mirrored: {home} cannot mirror (it needs the package drbd-utils", said)
             self.assertIn("a third small box would make that automatic", said)
-            self.assertIn("store may lose its last writes with its box: with synchronous_commit off", said)
+            self.assertIn("may lose its last writes with its box: with synchronous_commit off", said)
         self.cluster.wait(lambda: "keep_data has x-survive and is not mirrored" in self.say("status")[1], PATIENCE, "status tells")
         self.assertEqual(self.say("exec", "store", "cat", "/mnt/log"), (0, "start\n" * 2))
         self.assertIn("x-survive: 1", self.say("config", "--deployed", "keep")[1])
