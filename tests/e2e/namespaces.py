@@ -25,6 +25,13 @@ def _ip(*words):
     subprocess.run(["ip", *words], check=True, capture_output=True, text=True)
 
 
+def isolate():
+    """Moves this thread, and all that it starts from now on, into a network namespace that has only loopback."""
+    if ctypes.CDLL(None, use_errno=True).unshare(CLONE_NEWNET) != 0:
+        raise OSError(ctypes.get_errno(), "cannot make a network namespace")
+    _ip("link", "set", "lo", "up")
+
+
 class Net:
     """`size` namespaces with one interface each, 10.77.0.1 and up, on a bridge in a namespace of its own.
 

@@ -6,11 +6,18 @@ import subprocess
 import unittest
 
 from cluster import ROOT
+from namespaces import isolate
 from support import PATIENCE, ClusterCase, run
 
 PLAYWRIGHT = os.path.join(ROOT, "web", "node_modules", "playwright-core")
 CHROMIUM = shutil.which("chromium")
 READY = CHROMIUM is not None and os.path.isdir(PLAYWRIGHT)
+
+
+def setUpModule():
+    """Chromium aborts its requests when an interface gets or loses an address, as those of other files' containers do."""
+    if os.geteuid() == 0:
+        isolate()
 
 
 class Dashboard(ClusterCase):

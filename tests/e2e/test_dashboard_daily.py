@@ -11,7 +11,7 @@ import unittest
 from cluster import UnixConnection
 from registry import missing
 from support import HERE, PATIENCE, ClusterCase, long_only, run
-from test_dashboard import CHROMIUM, READY
+from test_dashboard import CHROMIUM, READY, setUpModule  # noqa: F401
 from test_https import make_certificate
 
 SHOP = """
