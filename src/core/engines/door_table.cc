@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/engines/peers.h"
+#include "core/model/zone.h"
 
 namespace hs {
 namespace {
@@ -111,11 +112,13 @@ void AddServers(const DoorInput& input, const std::vector<Found>& found,
   const auto by_name = [](const DoorServer& a, const DoorServer& b) { return a.name < b.name; };
   std::sort(service.local.begin(), service.local.end(), by_name);
   service.servers = service.local;
+  const Member* const self = input.members.Find(input.self);
   for (const auto& [of, reachable, ready] : elsewhere) {
     const Member& member = *of;
     if (member.meta->inbound_http == 0 && member.meta->inbound_tcp == 0) continue;
     const bool asked = reachable || (deserted && member.state == MemberState::kUnreachable);
     service.servers.push_back(Remote(member, ready, asked));
+    service.servers.back().other_zone = self != nullptr && ZoneOf(member) != ZoneOf(*self);
   }
 }
 

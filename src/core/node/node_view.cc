@@ -114,6 +114,7 @@ NodeView Node::Impl::View(Now now, DocumentsSeen* seen) const {
   view.intent_digest = intent_.digest();
   view.links = LinksOf(sight, routing_);
   LoadReport load = load_book_.Sum(now.mono);
+  view.calls = std::move(load.calls);
   for (NodeLoad& node : load.nodes) view.loads.emplace(node.node, node);
   for (ServiceLoad& service : load.services) {
     std::string name = service.service;

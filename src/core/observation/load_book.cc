@@ -4,6 +4,8 @@
 #include <set>
 #include <utility>
 
+#include "core/observation/call_tracker.h"
+
 namespace hs {
 namespace {
 
@@ -53,6 +55,7 @@ bool IsIdle(const LoadReport& report) {
 void AddTo(LoadReport& sum, const LoadReport& part) {
   sum.nodes.insert(sum.nodes.end(), part.nodes.begin(), part.nodes.end());
   std::ranges::sort(sum.nodes, {}, &NodeLoad::node);
+  AddCalls(sum.calls, part.calls);
   for (const ServiceLoad& service : part.services) {
     const auto at = std::ranges::lower_bound(sum.services, service.service, {}, &ServiceLoad::service);
     if (at != sum.services.end() && at->service == service.service) {

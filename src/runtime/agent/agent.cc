@@ -81,6 +81,7 @@ Agent::~Agent() {
   sites_.reset();
   door_.reset();
   one_offs_.reset();
+  calls_.reset();
   names_.reset();
   processes_.reset();
   unpacking_.stop();  // what waits is left to the next agent

@@ -40,6 +40,7 @@ NodeView Agent::View() {
   NodeView view = node_->View(ReadClocks(), &documents_);
   view.local_load = load_;
   view.door_totals = door_totals_;
+  view.call_totals = call_totals_;
   view.has_text = [keys = SecretsOf(identity_)](const SecretDoc& secret, std::string_view text) {
     const auto opened = OpenSecret(keys, secret);
     return opened && *opened == text;

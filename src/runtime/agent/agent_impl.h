@@ -63,6 +63,7 @@ namespace hs {
 class EngineHost;
 class TunnelProgram;
 class BusHost;
+class CallTelemetry;
 
 class Agent : public ApiBackend {
  public:
@@ -137,6 +138,8 @@ class Agent : public ApiBackend {
   void MeasureLoad(Time due);
   void CheckDisk(bool test);
   void DoubtDisk(const std::string& reason);
+  void LookAtCalls(Time now);
+  void AddCallsTo(LoadReport& own, Time now) const;
   void TakeLoad(const std::vector<ServiceLoad>& doors, const MetricReader::Round& metrics);
 
   // ---- outputs (agent_outputs.cc)
@@ -307,6 +310,8 @@ class Agent : public ApiBackend {
   std::unique_ptr<SiteKeeper> sites_;
   std::vector<std::string> site_problems_;
   std::unique_ptr<ServiceNames> names_;
+  std::shared_ptr<CallTelemetry> calls_;
+  std::shared_ptr<const CallTotalsByPair> call_totals_;
   Pacer idle_{loop_, 8, 5ms};  // drained replicas that have nothing left to do
   std::unique_ptr<DoorTelemetry> telemetry_;
   std::optional<BundleStore> bundles_;

@@ -145,6 +145,7 @@ void Agent::MeasureLoad(Time due) {
   }
   const bool has_rates = load.interval_s > 0;
   load_ = std::make_shared<const LocalLoad>(std::move(load));
+  LookAtCalls(now);
   // A door that does not tell makes the whole node silent: its traffic must not look as if it had ended.
   auto take = [this, has_rates, metrics = metrics_.Next(node_->MetricTargets())](
                   const std::optional<std::vector<ServiceLoad>>& doors) {
@@ -187,6 +188,7 @@ void Agent::TakeLoad(const std::vector<ServiceLoad>& doors, const MetricReader::
   LoadReport own{{ToNodeLoad(identity_.node, *load_)}, ToServiceLoads(*load_)};
   AddTo(own, LoadReport{{}, doors});
   AddTo(own, LoadReport{{}, metrics.loads});
+  AddCallsTo(own, ReadClocks().mono);
   Feed(LoadMeasured{own, metrics.problems});
   // Of all nodes on the controller; elsewhere of those that report to this one, or of itself.
   const LoadReport known = node_->Loads(ReadClocks());

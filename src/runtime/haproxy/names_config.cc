@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <bit>
 
+#include "core/engines/near_replicas.h"
+
 namespace hs {
 namespace {
 
@@ -69,10 +71,39 @@ void RenderInnerPorts(std::string& out, const NamedService& service) {
                        port.target, service.address.ToString(), port.port);
 }
 
+// The first group with room gives the server, by chance among its replicas. The table `near` counts the open connections
+// that each group got so. `contstats` counts the bytes of an open connection every 5 s.
+std::string RenderCallers(const NamesConfig& config) {
+  std::string out = fmt::format(R"(  option contstats
+  tcp-request content set-var(txn.line) dst,map_ip({},0)
+  tcp-request content track-sc0 src,concat(/,txn.line) table {}
+)",
+                                EscapeWord(LinesPath(config)), kCallsTable);
+  for (const char* group : {"box", "zone"}) {
+    out += fmt::format(R"(  tcp-request content set-var(txn.group) str({0}),concat(/,txn.line) if !{{ var(txn.pick) -m found }}
+  tcp-request content set-var(txn.count) var(txn.group),map({1},0),add(0)
+  tcp-request content set-var(txn.pick) rand(65536),mod(txn.count) if {{ var(txn.count) -m int gt 0 }} {{ var(txn.group),table_conn_cur(near),div({2}),sub(txn.count) -m int lt 0 }}
+)",
+                       group, EscapeWord(NearPath(config)), kNearConnections);
+  }
+  return out + fmt::format(R"(  tcp-request content set-var(txn.near) var(txn.group),concat(/,txn.pick),map({}) if {{ var(txn.pick) -m found }}
+  tcp-request content track-sc1 var(txn.group) table near if {{ var(txn.near) -m found }}
+  use_backend c_%[var(txn.line)]
+
+backend {}
+  stick-table type string len 64 size 64k expire 1m store conn_cnt,conn_cur,bytes_in_cnt,bytes_out_cnt
+backend near
+  stick-table type string len 16 size 64k expire 1m store conn_cur
+
+)",
+                           EscapeWord(NearPath(config)), kCallsTable);
+}
+
 void RenderBoth(std::string& out, std::uint32_t line, const Backends& backends, const NamesConfig& config) {
   for (const char* prefix : {"c_", "s_"}) {
     const std::string name = fmt::format("{}{}", prefix, line);
     out += fmt::format("backend {}\n  balance leastconn\n", name);
+    if (name.starts_with("c_")) out += "  use-server %[var(txn.near)] if { var(txn.near) -m found }\n";
     const auto found = backends.find(name);
     if (found == backends.end()) continue;
     for (const auto& [server, run] : found->second) {
@@ -86,6 +117,29 @@ void RenderBoth(std::string& out, std::uint32_t line, const Backends& backends, 
 
 std::string LinesPath(const NamesConfig& config) { return config.haproxy.dir + "/lines.map"; }
 std::string ServicesPath(const NamesConfig& config) { return config.haproxy.dir + "/services.map"; }
+
+std::string NearPath(const NamesConfig& config) { return config.haproxy.dir + "/near.map"; }
+
+// That of another box says which service is meant there: a line that changes hands gets another server.
+std::string CalledServerName(const NamedService& service, const DoorServer& server) {
+  return server.tls ? LabelOf(service.name) + "." + server.name : server.name;
+}
+
+Routes NearOf(const NamesTable& table) {
+  Routes near;
+  for (const NamedService& service : table.services) {
+    if (!IsSafeName(service.name) || table.busy.contains(service.name)) continue;
+    const auto put = [&](const char* name, const std::vector<const DoorServer*>& group) {
+      if (!group.empty()) near.emplace(fmt::format("{}/{}", name, service.line), std::to_string(group.size()));
+      for (std::size_t i = 0; i < group.size(); ++i)
+        near.emplace(fmt::format("{}/{}/{}", name, service.line, i), CalledServerName(service, *group[i]));
+    };
+    const NearReplicas groups = NearAmong(service.servers);
+    put("box", groups.box);
+    put("zone", groups.zone);
+  }
+  return near;
+}
 
 bool IsServed(const NamedService& service) { return std::ranges::any_of(service.servers, IsReady); }
 
@@ -120,8 +174,7 @@ Backends NamedBackendsOf(const NamesTable& table) {
       if (!server.tls) {
         PutLocal(callers, service, server);
       } else if (server.names_port != 0) {
-        // Its name says which service is meant there: a line that changes hands gets another server.
-        callers.emplace(LabelOf(service.name) + "." + server.name, RunOf(server, server.names_port));
+        callers.emplace(CalledServerName(service, server), RunOf(server, server.names_port));
       }
     }
     // Other boxes may not have heard yet that what runs here is on its way out: it serves them until it goes.
@@ -202,7 +255,7 @@ frontend inbound
     out += fmt::format("frontend callers\n  bind ipv4@{}\n",
                        Endpoint{table.gateway, config.outbound_port}.ToString());
     for (const NamedService& service : table.services) RenderInnerPorts(out, service);
-    out += fmt::format("  use_backend c_%[dst,map_ip({},0)]\n\n", EscapeWord(LinesPath(config)));
+    out += RenderCallers(config);
   }
   std::set<Endpoint> bound = taken;
   for (const NamedService& service : table.services) RenderPorts(out, service, config, bound);

@@ -15,6 +15,9 @@
 //     and an old worker stays until its last connection has ended.
 //  4. Published TCP ports of containers lead to the same lines, so no deploy cuts their connections either.
 //  5. No idle connection is cut. Keepalive finds out when the other end is gone.
+//  6. A caller's connection goes to a near replica while that has room (core/engines/near_replicas.h). If it fails there, it
+//     is tried on any other. Published ports prefer none.
+//  7. The table kCallsTable counts connections and bytes under ADDRESS/LINE, with the caller's address.
 //
 // A HAProxy of its own, beside the door's: reloads of the door cut nothing here, and a crowd at the door
 // leaves room for calls between services.
@@ -29,6 +32,8 @@
 #include "runtime/haproxy/config.h"
 
 namespace hs {
+
+inline constexpr const char* kCallsTable = "calls";
 
 struct NamesConfig {
   // `certificate_pem` is for the names below this node's id too, and for calls to others: servers that are
@@ -55,11 +60,15 @@ struct NamesTable {
   IpAddress gateway;  // where callers of this box arrive; none: there are none
   std::vector<NamedService> services;
   std::vector<NodeId> refused;  // removed nodes
+  std::set<std::string> busy{};  // services of which no replica is preferred
   friend bool operator==(const NamesTable&, const NamesTable&) = default;
 };
 
 std::string LinesPath(const NamesConfig& config);     // virtual address -> line
 std::string ServicesPath(const NamesConfig& config);  // service, as in a server name -> line
+// box/LINE and zone/LINE -> how many replicas that group has; GROUP/LINE/K -> the server of the one with number K
+std::string NearPath(const NamesConfig& config);
+Routes NearOf(const NamesTable& table);
 Routes LinesOf(const NamesTable& table);
 Routes ServicesOf(const NamesTable& table);
 Routes RefusedOf(const NamesTable& table);
@@ -73,6 +82,8 @@ std::string RenderNames(const NamesTable& table, const NamesConfig& config, std:
                         const std::set<Endpoint>& taken = {});
 std::uint32_t LinesIn(const std::string& rendered);
 
+// The name of a server among those that callers of `service` are sent to.
+std::string CalledServerName(const NamedService& service, const DoorServer& server);
 Backends NamedBackendsOf(const NamesTable& table);
 std::string NamedServerWords(const std::string& name, const ServerRun& server, const NamesConfig& config);
 

@@ -48,7 +48,7 @@ TEST(NamesConfig, AServiceMayHaveAnotherPortForANumber) {
   table.services.front().inner_ports = {{80, 8080}};
   EXPECT_THAT(RenderNames(table, ConfigOfNames(), 0),
               HasSubstr("frontend callers\n  bind ipv4@10.77.0.1:7704\n  tcp-request content set-dst-port "
-                        "int(8080) if { dst 10.77.128.3 } { dst_port 80 }\n  use_backend"));
+                        "int(8080) if { dst 10.77.128.3 } { dst_port 80 }\n"));
 }
 
 TEST(NamesConfig, AProcessIsAskedWhereItListens) {

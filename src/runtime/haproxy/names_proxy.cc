@@ -107,7 +107,17 @@ Result<NamesConfig> NamesProxy::Prepare() {
   return config;
 }
 
+const NamesTable& NamesProxy::table() const { return impl_->want; }
+
+void NamesProxy::SetBusy(std::set<std::string> services) {
+  if (services == impl_->want.busy) return;
+  impl_->want.busy = std::move(services);
+  ++impl_->generation;
+  impl_->wake.cancel();
+}
+
 void NamesProxy::Apply(NamesTable table) {
+  table.busy = impl_->want.busy;
   if (impl_->started && table == impl_->want) return;
   impl_->want = std::move(table);
   ++impl_->generation;
@@ -192,6 +202,7 @@ awaitable<NamesProxy::Impl::Next> NamesProxy::Impl::Converge(const NamesTable& t
   const Next next = co_await AdjustServers(table);
   Result<void> mapped = co_await AdjustMap(RemovedPath(config.haproxy), RefusedOf(table));
   if (mapped) mapped = co_await AdjustMap(ServicesPath(config), ServicesOf(table));
+  if (mapped && !table.gateway.IsUnspecified()) mapped = co_await AdjustMap(NearPath(config), NearOf(table));
   if (mapped && !table.gateway.IsUnspecified())
     mapped = co_await AdjustMap(LinesPath(config), LinesOf(table));
   if (!mapped) co_return std::unexpected(mapped.error());
@@ -238,6 +249,7 @@ awaitable<void> NamesProxy::Impl::Watch(pid_t master) {
 Result<void> NamesProxy::Impl::WriteFiles(const NamesTable& table, const std::string& rendered) {
   Result<void> written = WriteText(RemovedPath(config.haproxy), RenderRoutes(RefusedOf(table)));
   if (written) written = WriteText(ServicesPath(config), RenderRoutes(ServicesOf(table)));
+  if (written) written = WriteText(NearPath(config), RenderRoutes(NearOf(table)));
   if (written) written = WriteText(LinesPath(config), RenderRoutes(LinesOf(table)));
   if (written) written = WriteText(ConfigPath(config.haproxy), rendered);
   return written;

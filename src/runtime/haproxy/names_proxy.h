@@ -38,6 +38,10 @@ class NamesProxy {
 
   // The whole table each time.
   void Apply(NamesTable table);
+  // Sets NamesTable::busy, for this table and those that follow.
+  void SetBusy(std::set<std::string> services);
+  // The newest one. Valid until the next Apply.
+  const NamesTable& table() const;
 
   // Calls `done` once no connection is on this replica any more, or it is no longer in the table. At once
   // where there is none.

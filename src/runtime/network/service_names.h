@@ -41,6 +41,7 @@ class ServiceNames {
   void See(std::vector<CarrierBox> boxes, std::uint64_t relayed);
   // Called for a replica that has to start again, because one on another box has its address.
   void OnClash(std::function<void(ReplicaId)> restart) { on_clash_ = std::move(restart); }
+  NamesProxy& proxy() { return proxy_; }
 
   // See NamesProxy.
   void WhenIdle(std::string server, std::function<void()> done) {

@@ -1,0 +1,37 @@
+// Which replicas a call by name prefers: those on the caller's box, then those in its zone, while they have room.
+//
+// Room has two limits:
+//  1. A box gives the replicas of each of the two groups at most kNearConnections open connections each by preference. Every
+//     further connection goes to the replica with the fewest, wherever it runs. So a large pool is spread evenly.
+//  2. A service is preferred nowhere while its replicas on this box are busy, since a few connections can fill a replica.
+//
+// A box does not know how busy the replicas of other boxes are. Pure.
+#pragma once
+
+#include <cstdint>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "core/model/door.h"
+#include "core/model/document.h"
+#include "core/model/load.h"
+
+namespace hs {
+
+inline constexpr std::uint32_t kNearConnections = 4;
+
+// Each server stands once for each replica behind it. A group is empty where no ready replica is farther away.
+struct NearReplicas {
+  std::vector<const DoorServer*> box;
+  std::vector<const DoorServer*> zone;  // on other boxes
+};
+NearReplicas NearAmong(const std::vector<DoorServer>& servers);
+
+// The services whose replicas on this box are busy: they use 70 % of a core each, or of their CPU limit if that is less. They
+// stay busy until they would use less than half with the work of all replicas, so that the preference does not flap.
+// `before`: the last answer. `here`: what this box's replicas use. `services`: sorted by name.
+std::set<std::string> BusyServices(const std::set<std::string>& before, const std::vector<ServiceLoad>& here,
+                                   const std::vector<DesiredService>& services);
+
+}  // namespace hs

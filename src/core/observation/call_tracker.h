@@ -1,0 +1,49 @@
+// Calls between services: the totals and rates of one box, and the sum of several boxes' rates.
+//
+// Invariants:
+//  1. Every list is bounded. What does not fit is added up in the pair with two empty names, so the sum of all bytes holds.
+//  2. A rate is the mean of the last kCallWindow or a little more. A proxy counts an open connection only every 5 s.
+//  3. A pair without traffic has no rate, and after an hour no totals.
+#pragma once
+
+#include <cstddef>
+#include <deque>
+#include <map>
+#include <vector>
+
+#include "base/time.h"
+#include "core/model/call_totals.h"
+#include "core/model/load.h"
+
+namespace hs {
+
+inline constexpr Duration kCallWindow = 20s;
+inline constexpr std::size_t kCallsOfBoxMax = 1024;
+inline constexpr std::size_t kCallsOfSumMax = 8192;
+
+// Both and the result are sorted as LoadReport has it. Beyond kCallsOfSumMax the pairs with the fewest bytes are left out.
+void AddCalls(std::vector<CallLoad>& sum, const std::vector<CallLoad>& part);
+
+class CallTracker {
+ public:
+  // `news`: what was counted in the `span` before `now`; `open` is the present number.
+  void Take(Time now, Duration span, const CallTotalsByPair& news);
+
+  const CallTotalsByPair& totals() const { return totals_; }
+  const std::vector<CallLoad>& rates() const { return rates_; }
+
+ private:
+  struct Round {
+    Duration span{};
+    CallTotalsByPair news;
+  };
+  void MakeRates();
+
+  CallTotalsByPair totals_;
+  std::map<CallPair, Time> used_at_;  // the same keys
+  std::deque<Round> rounds_;          // oldest first
+  Duration covered_{};                // by them
+  std::vector<CallLoad> rates_;
+};
+
+}  // namespace hs
