@@ -2,12 +2,14 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <variant>
 #include <vector>
 
 #include "base/ids.h"
 #include "base/time.h"
+#include "core/model/pull.h"
 #include "core/model/workload.h"
 
 namespace hs {
@@ -170,7 +172,8 @@ struct DesiredService {
   // Services that earlier revisions had and the newest has not, whose route or port this one takes over. What is left
   // of them serves until this one does.
   std::vector<std::string> succeeds;
-  WallMs scheduled_ms = 0;  // spec.cron: times of the schedule up to here are dealt with
+  WallMs scheduled_ms = 0;     // spec.cron: times of the schedule up to here are dealt with
+  std::optional<Pull> pull{};  // core/intent/pull_notes.h
   friend bool operator==(const DesiredService&, const DesiredService&) = default;
 };
 

@@ -1,0 +1,12 @@
+#include "core/model/pull.h"
+
+#include "base/size_text.h"
+
+namespace hs {
+
+std::string TrafficInWords(const Pull& pull) {
+  return std::to_string(pull.percent) + " % of its " + SizeText(pull.bytes_s) + "/s of calls are with " +
+         pull.toward;
+}
+
+}  // namespace hs

@@ -1,0 +1,25 @@
+// A pull: most of a service's traffic is with a service that is bound to a box, so its replicas gather near that box.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "base/ids.h"
+
+namespace hs {
+
+struct Pull {
+  std::string toward;      // the service that is bound
+  NodeId box;              // that runs it
+  std::string zone;        // where the replicas gather; empty: on `box`
+  std::uint32_t most = 0;  // replicas for which that place has CPU and memory
+  // As measured when it was decided:
+  std::uint64_t bytes_s = 0;  // all calls from and to the service
+  std::uint32_t percent = 0;  // of these, those with `toward`
+  friend bool operator==(const Pull&, const Pull&) = default;
+};
+
+// "92 % of its 4 MiB/s of calls are with db"
+std::string TrafficInWords(const Pull& pull);
+
+}  // namespace hs
