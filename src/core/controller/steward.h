@@ -6,12 +6,14 @@
 
 #include "core/controller/divider.h"
 #include "core/controller/level_keeper.h"
+#include "core/controller/pull_writer.h"
 
 namespace hs {
 
 struct Steward {
   LevelKeeper levels;
   Divider divider;  // at work while there are several regions
+  PullWriter pulls{};
 };
 
 }  // namespace hs

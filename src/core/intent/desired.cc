@@ -10,6 +10,7 @@
 #include "core/intent/command_notes.h"
 #include "core/intent/pushed_images.h"
 #include "core/intent/schedule.h"
+#include "core/intent/pull_notes.h"
 #include "core/intent/versions.h"
 #include "core/model/mounts.h"
 #include "core/model/ports.h"
@@ -254,6 +255,7 @@ std::vector<DesiredService> ServicesOf(std::vector<Stack> stacks, const Document
                        scale != nullptr || !spec.scale};
       if (specs != nullptr) specs->try_emplace(entry->second.hash, spec);
       entry->second.number = newest.number;
+      entry->second.pull = PullOf(documents, stack.name, spec.name);
       if (spec.global) KeepOffAllBoxesIfStopped(documents, entry->second);
       // Under a new name it takes over from what it was called before. Not where both would write the same data or
       // need the same port of a box.

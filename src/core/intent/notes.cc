@@ -1,11 +1,13 @@
 #include "core/intent/notes.h"
 
 #include <charconv>
+#include <sstream>
 
 #include "base/hash.h"
 #include "core/intent/command_notes.h"
 #include "core/intent/desired.h"
 #include "core/intent/keys.h"
+#include "core/intent/pull_notes.h"
 
 namespace hs {
 namespace {
@@ -52,6 +54,10 @@ const std::string* TextOfNote(const SecretDoc* note) { return note == nullptr ? 
 
 std::string StopName(std::string_view stack, std::string_view service) {
   return NoteName(stack) + "stop-" + std::string(service);
+}
+
+std::string PullName(std::string_view stack, std::string_view service) {
+  return NoteName(stack) + "pull-" + std::string(service);
 }
 
 const std::string* TextOfNote(const Document* note) {
@@ -147,6 +153,30 @@ std::optional<StoppedService> StopIn(const Document* scale, const Document* note
   if (std::from_chars(text->data(), text->data() + text->size(), level).ec != std::errc{})
     return StoppedService{};
   return StoppedService{level};
+}
+
+std::string PullKey(std::string_view stack, std::string_view service) { return SecretKey(PullName(stack, service)); }
+
+// One line of words, then the zone, which may hold anything.
+SecretDoc PullNote(std::string_view stack, std::string_view service, const Pull& pull) {
+  return OpenNote(PullName(stack, service), pull.toward + " " + pull.box.Hex() + " " + std::to_string(pull.most) + " " +
+                                                std::to_string(pull.bytes_s) + " " + std::to_string(pull.percent) +
+                                                "\n" + pull.zone);
+}
+
+std::optional<Pull> PullOf(const Documents& documents, std::string_view stack, std::string_view service) {
+  const std::string* text = TextOfNote(FindSecret(documents, PullName(stack, service)));
+  const std::size_t end = text == nullptr ? std::string::npos : text->find('\n');
+  if (end == std::string::npos) return std::nullopt;
+  Pull pull;
+  std::string box;
+  std::istringstream words(text->substr(0, end));
+  words >> pull.toward >> box >> pull.most >> pull.bytes_s >> pull.percent;
+  const auto id = NodeId::FromHex(box);
+  if (!words || !id) return std::nullopt;
+  pull.box = *id;
+  pull.zone = text->substr(end + 1);
+  return pull;
 }
 
 }  // namespace hs

@@ -148,6 +148,7 @@ class Node::Impl {
   void Gather(NodeId from, const LoadReport& report);
   void PassOn(bool own_moment);
   void MoveLevels();
+  void WriteAsController(Writes writes);
   void SendLoad(NodeId to, const LoadReport& report);
 
   // ---- what the mechanisms are told (node_words.cc)

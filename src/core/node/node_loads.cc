@@ -63,8 +63,12 @@ void Node::Impl::PassOn(bool own_moment) {
 }
 
 void Node::Impl::MoveLevels() {
-  EmitAll(controller_->steward->levels.Step(See(), load_book_.Sum(now_.mono), memory_.starts));
+  const LoadReport load = load_book_.Sum(now_.mono);
+  EmitAll(controller_->steward->levels.Step(See(), load, memory_.starts));
   if (ApplyLevels()) PlanNow();
+  PullWriter::Outcome pulls = controller_->steward->pulls.Step(See(), load);
+  EmitAll(std::move(pulls.events));
+  WriteAsController(std::move(pulls.writes));
 }
 
 void Node::Impl::SendLoad(NodeId to, const LoadReport& report) {

@@ -366,8 +366,11 @@ void Node::Impl::Plan() {
     Publish(RecordKind::kPlanSlice, sub, std::move(slice));
   }
   if (outcome.report) Publish(RecordKind::kRegionReport, 0, std::move(*outcome.report));
-  if (!outcome.writes.empty())
-    Intend(ClientWrite{RequestId{kControllerRequests + ++controller_writes_}, std::move(outcome.writes)});
+  WriteAsController(std::move(outcome.writes));
+}
+
+void Node::Impl::WriteAsController(Writes writes) {
+  if (!writes.empty()) Intend(ClientWrite{RequestId{kControllerRequests + ++controller_writes_}, std::move(writes)});
 }
 
 void Node::Impl::WatchEvidence() {

@@ -259,8 +259,14 @@ bool Fleet::IsShort(const Box& box) {
   return box.member->meta->roles.strained || box.LoadPermille() >= kShortPermille;
 }
 
+bool Fleet::HasRoomToSpare(BoxIndex box, const ServiceSpec& spec) const {
+  const Box& b = boxes_[box];
+  return b.open && b.Fits(spec.reserve) && !IsShort(b) && b.LoadPermille(spec.reserve) < kShortPermille &&
+         Matches(*b.member, spec) && Lacks(box, spec) == nullptr;
+}
+
 std::optional<Fleet::Move> Fleet::FindMove(const ServiceSpec& spec, const Spread& spread, Time settled,
-                                           bool runs_elsewhere) const {
+                                           bool runs_elsewhere, const std::vector<bool>& held) const {
   const auto better = [&](BoxIndex a, BoxIndex b) {
     return b == kNoBox || Crowding(spread, a) < Crowding(spread, b);
   };
@@ -303,7 +309,7 @@ std::optional<Fleet::Move> Fleet::FindMove(const ServiceSpec& spec, const Spread
   std::optional<Move> found;
   Gain best_gain;
   const auto consider = [&](BoxIndex from, BoxIndex to) {
-    if (to == kNoBox || to == from) return;
+    if (to == kNoBox || to == from || (!held.empty() && held[from] && !held[to])) return;
     const auto gain = gain_of(from, to);
     if (!gain) return;
     // The widest domain first, there the most uneven.

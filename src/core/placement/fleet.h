@@ -75,6 +75,8 @@ class Fleet {
   // The best box for one more replica, or kNoBox. One whose disk takes no writes only where no other may take
   // it, full or not. One that lacks a device only where no other has room.
   BoxIndex Place(const ServiceSpec& spec, const Spread& spread) const;
+  // The box may take one more replica, and is not short of CPU or memory with it.
+  bool HasRoomToSpare(BoxIndex box, const ServiceSpec& spec) const;
   // Whether `a` holds more than `b` in the widest domain in which they differ, or by itself.
   bool Fuller(const Spread& spread, BoxIndex a, BoxIndex b) const;
 
@@ -86,13 +88,15 @@ class Fleet {
   // where it goes to; where they are alike, the boxes' loads or replicas in all do so. Each move lowers the
   // sum of the squares, so moves come to an end. Boxes that came after `settled` get none. The only replica of a
   // service moves only off a box that is short of CPU or memory. `runs_elsewhere`: another region has a replica too.
+  // `held`, by box: a replica on such a box moves only to another such box.
   struct Move {
     BoxIndex from = kNoBox;
     BoxIndex to = kNoBox;
     std::string why;
+    bool for_traffic = false;  // gathering.h
   };
   std::optional<Move> FindMove(const ServiceSpec& spec, const Spread& spread, Time settled,
-                               bool runs_elsewhere = false) const;
+                               bool runs_elsewhere = false, const std::vector<bool>& held = {}) const;
   // Why Place found none, with the numbers.
   struct NoPlace {
     ShortOf of = ShortOf::kRoom;

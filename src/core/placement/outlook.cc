@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/placement/fleet.h"
+#include "core/placement/gathering.h"
 
 namespace hs {
 namespace {
@@ -42,14 +43,18 @@ class Map {
         for (std::uint32_t i = 0; i < count; ++i, ++total) fleet_.Add(spread, box);
       }
     }
+    // Replicas do not leave their region for a single box: that region would end up with all of them.
+    const Pull* const pull = PullInForce(service);
+    const Gathering gathering(fleet_, service, pull != nullptr && !pull->zone.empty() ? pull : nullptr);
     for (; total > service.replicas; --total) Take(spec, spread, MostCrowded(spread));
     for (; total < service.replicas; ++total) {
-      const BoxIndex box = fleet_.Place(spec, spread);
+      BoxIndex box = gathering.PlaceNear(spec, spread);
+      if (box == kNoBox) box = fleet_.Place(spec, spread);
       if (box == kNoBox) break;
       Put(spec, spread, box);
     }
     for (std::uint32_t moves = 0; MayMove(spec) && moves < service.replicas; ++moves) {
-      const auto move = fleet_.FindMove(spec, spread, input_.settled);
+      const auto move = gathering.FindMove(spec, spread, input_.settled);
       if (!move) break;
       Take(spec, spread, move->from);
       Put(spec, spread, move->to);

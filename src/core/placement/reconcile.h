@@ -20,7 +20,7 @@
 //  7. A move for balance starts before it stops: the newcomer's assignment names whom it replaces, and that
 //     one stops once the newcomer is healthy. It begins only where all of the service is well, makes the
 //     spread strictly more even (fleet.h, FindMove), and is not begun again soon when it failed
-//     (move_book.h).
+//     (move_book.h). A move toward a service's pull (gathering.h) takes the same steps.
 #pragma once
 
 #include <map>

@@ -58,7 +58,7 @@ void ServicePlan::FinishMoves() {
   }
 }
 
-// One replica moves to where the spread gets more even, when all of the service is well.
+// One replica moves toward its pull or to where the spread gets more even, when all of the service is well.
 void ServicePlan::BeginMove() {
   const ServiceSpec& spec = service_->spec;
   const Counts counts = Count();
@@ -71,7 +71,7 @@ void ServicePlan::BeginMove() {
   if (!input_.faults.IsEmpty() || faulty_ != kNoBox) narrower = WhereItMayRun(spec, service_->hash);
   const auto keeper = input_.keepers_elsewhere.find(spec.name);
   const bool runs_elsewhere = keeper != input_.keepers_elsewhere.end() && keeper->second;
-  const auto move = fleet_.FindMove(narrower ? *narrower : spec, spread_,
+  const auto move = GatheringOf(PullInForce(*service_)).FindMove(narrower ? *narrower : spec, spread_,
                                     input_.now - input_.tunables.move_settle, runs_elsewhere);
   if (!move) return;
   const Time not_before = input_.moves.NotBefore(service_->hash);
@@ -101,7 +101,7 @@ void ServicePlan::BeginMove() {
       .replica = {}, .service = spec.name, .spec = service_->hash, .stop_keeper = {}, .cause = {}};
   assignment.replaces = moved->id;
   assignment.cause =
-      "moved here from " + BoxName(fleet_.MemberOf(move->from)) + " to spread the work: " + move->why;
+      "moved here from " + BoxName(fleet_.MemberOf(move->from)) + (move->for_traffic ? " to be " : " to spread the work: ") + move->why;
   // One whose stop was just taken back has been told of already.
   if (!moved->going) fleet_.MarkGoing(moved->box, spec.reserve);
   ++moves_under_way_;

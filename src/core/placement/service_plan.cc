@@ -132,9 +132,12 @@ void ServicePlan::Start(const ServiceSpec& spec, SpecHash hash, std::uint32_t co
     return;
   }
   const ServiceSpec place = WhereItMayRun(spec, hash);
-  const char* const peers = SpreadFellows() ? " and its peers" : "";
+  const bool has_fellows = SpreadFellows();
+  const char* const peers = has_fellows ? " and its peers" : "";
+  const Gathering gathering = GatheringOf(has_fellows ? nullptr : PullInForce(*service_));
   for (; count > 0; --count) {
-    const BoxIndex box = fleet_.Place(place, spread_);
+    const BoxIndex near = gathering.PlaceNear(place, spread_);
+    const BoxIndex box = near != kNoBox ? near : fleet_.Place(place, spread_);
     if (box == kNoBox) {
       const Counts counts = Count();
       if (counts.old > 0 && counts.stay + counts.leaving + started_ > service_->replicas)
@@ -152,6 +155,7 @@ void ServicePlan::Start(const ServiceSpec& spec, SpecHash hash, std::uint32_t co
     assignment.cause = std::string(what) + "fewest replicas of " + spec.name + peers + " in its zone (" +
                        std::to_string(crowding[0]) + ") and on it (" + std::to_string(crowding[3]) +
                        "); it runs " + Plural(crowding[5], "replica") + " in all";
+    if (near != kNoBox) assignment.cause = what + gathering.Words();
     Put(box, spec, std::move(assignment));
   }
 }

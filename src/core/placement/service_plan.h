@@ -7,6 +7,7 @@
 
 #include <algorithm>
 
+#include "core/placement/gathering.h"
 #include "core/placement/inventory.h"
 
 namespace hs {
@@ -167,6 +168,9 @@ class ServicePlan {
   bool WorthWaitingFor(const Piece& piece) const;
   void FinishMoves();
   void BeginMove();
+  Gathering GatheringOf(const Pull* pull) const {
+    return {fleet_, *service_, pull, input_.keepers_elsewhere.contains(service_->spec.name)};
+  }
   std::set<ReplicaId> Twins() const;
   Piece* NextVictim(const Counts& counts, const std::set<ReplicaId>& twins);
   bool HasKeeper(const Piece& victim) const;

@@ -1,0 +1,54 @@
+// Where the replicas of a service with a pull (core/model/pull.h) go: as many as may, near the box that it calls most.
+//
+// Invariants:
+//  1. Survival goes first. One replica stays outside the zone. Where there are no zones, at most half run on the box. Inside
+//     and outside, replicas are spread as always (fleet.h).
+//  2. A replica comes only to a box that meets its constraints, has room for it, and is not short of CPU or memory.
+//  3. The only replica of a service does not move for its traffic. It starts near when it is replaced anyway.
+//  4. A move for balance takes no replica away that the pull would bring back, so moves come to an end.
+//
+// For a service without a pull it answers as the fleet does.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/model/document.h"
+#include "core/placement/fleet.h"
+
+namespace hs {
+
+// Its place does not follow from its load: it has a volume, may not move, or its constraints name a box.
+bool IsBoundToBox(const DesiredService& service);
+// A service that may be pulled never pulls, so no two services chase each other.
+bool MayBePulled(const DesiredService& service);
+
+class Gathering {
+ public:
+  // `pull`: null for none. `in_regions`: `service.replicas` is only this region's share.
+  Gathering(const Fleet& fleet, const DesiredService& service, const Pull* pull, bool in_regions = false);
+
+  // The box for one more replica, if the pull asks for one and has room for it; else kNoBox.
+  BoxIndex PlaceNear(const ServiceSpec& spec, const Spread& spread, Time settled = kNever) const;
+  // A move toward the pull, else one for balance. The arguments are those of Fleet::FindMove.
+  std::optional<Fleet::Move> FindMove(const ServiceSpec& spec, const Spread& spread, Time settled,
+                                      bool runs_elsewhere = false) const;
+  // "near db in zone a: 92 % of ..."; only with a pull.
+  std::string Words() const;
+
+ private:
+  std::uint32_t CountNear(const Spread& spread) const;
+
+  const Fleet& fleet_;
+  const Pull* pull_ = nullptr;
+  std::vector<bool> near_;    // by box; empty without a pull
+  std::uint32_t wanted_ = 0;  // replicas on those boxes
+};
+
+// The service's pull, if it may have one.
+inline const Pull* PullInForce(const DesiredService& service) {
+  return service.pull && MayBePulled(service) ? &*service.pull : nullptr;
+}
+
+}  // namespace hs

@@ -1,0 +1,45 @@
+// The means of one minute of load reports, as far as pulls need them.
+//
+// A report counts only if nine in ten of the present boxes have their calls in it. A minute with fewer than half of its
+// reports has no means: traffic that was not counted must not look as if it had ended.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+
+#include "base/time.h"
+#include "core/model/call_totals.h"
+#include "core/model/member.h"
+#include "core/model/messages.h"
+
+namespace hs {
+
+struct LoadMeans {
+  struct Use {
+    double cores = 0;
+    double memory_bytes = 0;
+  };
+  struct Box {
+    Use used, all;
+  };
+  std::map<CallPair, double> bytes_s;
+  std::map<NodeId, Box> boxes;
+  std::map<std::string, Use> per_replica;  // by service
+};
+
+class LoadMinute {
+ public:
+  // To be called at least every 5 s. Answers once a minute.
+  std::optional<LoadMeans> Step(Time now, const MemberTable& members, const LoadReport& load);
+
+ private:
+  void Add(const LoadReport& load);
+
+  Time began_{};
+  Time sampled_{};
+  int samples_ = 0;
+  LoadMeans sums_;
+};
+
+}  // namespace hs

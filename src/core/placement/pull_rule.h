@@ -1,0 +1,63 @@
+// Decides once a minute which services are pulled toward which box (core/model/pull.h).
+//
+// Rules, for each new pattern of a service's traffic (traffic_pattern.h):
+//  1. A pull begins when more than 60 % of at least 100 KiB/s are with one service that is bound to one box.
+//  2. It ends below 40 %. It stays while the service is idle, since moving back would gain nothing.
+//  3. It brings as many replicas as keep the place below 70 % of its CPU and 80 % of its memory, by measured use.
+//  4. A pull that changed three times waits twice as long before each further change, up to 96 minutes.
+// Between patterns:
+//  5. A pull follows the bound service to another box, and ends when that service is gone or free.
+//  6. A place above 90 % of its CPU for three minutes gives up one replica, which comes back only with a new pattern.
+//
+// A new steward leaves a pull as it is if the first pattern that it sees agrees. Pure.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/model/event.h"
+#include "core/placement/load_minute.h"
+#include "core/placement/outlook.h"
+#include "core/placement/traffic_pattern.h"
+
+namespace hs {
+
+struct PullInput {
+  Time now;
+  const MemberTable& members;
+  const std::vector<DesiredService>& services;         // sorted by name; with their present pulls
+  const std::map<std::string, CountByNode>& occupied;  // by service
+};
+
+struct PullChange {
+  std::string stack;
+  std::optional<Pull> pull;  // none: it ends
+  Decision decision;         // its subject is the service
+};
+
+class PullRule {
+ public:
+  std::vector<PullChange> Step(const PullInput& input, LoadMeans means);
+
+ private:
+  struct Followed {
+    std::string stack;
+    PatternWatch watch;
+    bool judged = false;
+    std::string toward;  // as the documents should have it; empty: no pull
+    int changes = 0;     // without two quiet hours between them
+    Time changed_at{};
+    int hot_minutes = 0;
+  };
+  // Each answers the change, if there is one.
+  static std::optional<PullChange> Judge(const PullInput& input, const DesiredService& service,
+                                         const TrafficPattern& pattern, Followed& followed, LoadMeans& means);
+  static std::optional<PullChange> Maintain(const PullInput& input, const DesiredService& service, Followed& followed,
+                                            LoadMeans& means);
+
+  std::map<std::string, Followed> services_;
+};
+
+}  // namespace hs
