@@ -1,7 +1,7 @@
 // Which services of a stack call which others, as far as its compose file shows it.
 //
-// No traffic between services is measured: a call is a route, a published port, a `depends_on`, or a variable that holds the
-// address of another service. Pure functions.
+// A call is a route, a published port, a `depends_on`, or a variable that holds the address of another service. What the
+// boxes count is in measured_calls.h. Pure functions.
 #pragma once
 
 #include <cstdint>

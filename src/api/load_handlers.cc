@@ -9,6 +9,7 @@
 #include "api/handlers.h"
 #include "api/json.h"
 #include "api/loads.h"
+#include "api/measured_calls.h"
 #include "core/observation/history.h"
 
 namespace hs {
@@ -166,10 +167,12 @@ json::object TopJson(const NodeView& view) {
   }
   const auto service_loads = ServiceLoadsOf(view);
   for (const auto& service : view.services) services.push_back(ServiceTop(view, service, service_loads));
-  return {{"by", SafeText(NodeName(view, view.self))},
-          {"cluster", ClusterTop(view, loads)},
-          {"nodes", std::move(nodes)},
-          {"services", std::move(services)}};
+  json::object top{{"by", SafeText(NodeName(view, view.self))},
+                   {"cluster", ClusterTop(view, loads)},
+                   {"nodes", std::move(nodes)},
+                   {"services", std::move(services)}};
+  AddCallsToTop(view, top);
+  return top;
 }
 
 std::optional<std::int64_t> QuerySeconds(const RouteCall& call, const char* key, std::int64_t otherwise) {

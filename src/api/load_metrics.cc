@@ -4,6 +4,7 @@
 
 #include "api/find.h"
 #include "api/loads.h"
+#include "api/measured_calls.h"
 
 namespace hs {
 namespace {
@@ -193,6 +194,7 @@ void LoadMetrics(const NodeView& view, Exposition& out) {
     LocalReplicaMetrics(*view.local_load, out);
   }
   if (view.door_totals != nullptr && !view.door_totals->empty()) DoorMetrics(*view.door_totals, out);
+  if (view.call_totals != nullptr) CallMetrics(*view.call_totals, out);
   ServiceMetrics(view, out);
 }
 

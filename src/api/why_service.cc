@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/measured_calls.h"
 #include "api/outage.h"
 #include "api/shortage_advice.h"
 #include "api/why_parts.h"
@@ -330,6 +331,7 @@ Why WhyService(const NodeView& view, const DesiredService& service) {
   }
   if (std::string foreign = ForeignBoxWords(view, service.spec); !foreign.empty())
     why.advice.push_back(std::move(foreign));
+  for (std::string& line : TrafficWords(view, service)) why.advice.push_back(std::move(line));
   AddEvents(view, {name}, why);
   return why;
 }

@@ -21,6 +21,7 @@ namespace {
 
 struct SimWords {
   std::string scenario;
+  std::string calls;
   std::uint64_t seed = 1;
   std::uint64_t seeds = 10;
   std::size_t nodes_min = 5;
@@ -113,6 +114,12 @@ void AddSimVerb(CLI::App& app, int& exit_code) {
                   "membership alone with so many nodes (10,100,1000): joins, losses, cuts; prints a table")
       ->delimiter(',')
       ->check(CLI::Range(2, 1 << 24));
+  sim->add_option(
+         "--calls", words->calls,
+         "services that call each other: 'constant' counts moves in an hour, 'switch' bytes between zones")
+      ->check([](const std::string& word) {
+        return word == "constant" || word == "switch" ? "" : "'" + word + "' is not one of constant, switch";
+      });
   auto stage = std::make_shared<StageWords>();
   auto* serve = sim->add_option("--serve", stage->address,
                                 "a simulated cluster with the web page and the API at ADDR:PORT "
@@ -148,6 +155,10 @@ void AddSimVerb(CLI::App& app, int& exit_code) {
       rehearse->nodes = words->nodes_min;
       rehearse->seed = words->seed;
       exit_code = Rehearse(*rehearse);
+      return;
+    }
+    if (!words->calls.empty()) {
+      exit_code = RunCallsFigure(words->calls == "constant", words->seed, words->seeds);
       return;
     }
     if (!words->scale.empty()) {

@@ -3,15 +3,12 @@
 #include <algorithm>
 #include <map>
 
+#include "sim/measurements.h"
+
 namespace hs::sim {
 namespace {
 
 using CountByBox = std::map<HostIndex, std::size_t>;
-
-std::string ZoneOf(const Host& host) {
-  const auto zone = host.meta.labels.find("zone");
-  return zone == host.meta.labels.end() ? std::string() : zone->second;
-}
 
 // Those that may take work. Who is in quarantine only the controller knows, and whose disk is bad it was
 // told.
@@ -49,7 +46,7 @@ bool IsFree(const DesiredService& service, const NodeView& view) {
   const bool is_short = std::ranges::any_of(view.steady.shortages, [&](const Shortage& shortage) {
     return shortage.service == service.spec.name && shortage.missing > 0;
   });
-  return service.spec.movable && service.spec.constraints.empty() && !is_short &&
+  return service.spec.movable && !service.pull && service.spec.constraints.empty() && !is_short &&
          service.spec.reserve == Resources{} && !MoveFailed(service.spec.name, view);
 }
 

@@ -9,7 +9,7 @@
 
 namespace hs::sim {
 
-// Of each service that nothing ties to places (constraints, reservations, x-move, a shortage, a move that
+// Of each service that nothing ties to places (constraints, reservations, x-move, a pull, a shortage, a move that
 // failed): zones within one replica of each other, and so are the boxes of one zone. Where there are no
 // zones, boxes are also within one over all services, but for those of one replica, which stay where they are. Boxes that are drained, or in quarantine as the
 // controller sees it, take nothing and do not count. What is not so, in words.

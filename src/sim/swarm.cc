@@ -5,6 +5,7 @@
 #include <memory>
 #include <optional>
 
+#include "sim/callers.h"
 #include "sim/checkers.h"
 #include "sim/databases.h"
 #include "sim/faults.h"
@@ -82,6 +83,34 @@ std::vector<std::unique_ptr<Traffic>> DrawTraffic(World& world, Prng& prng, cons
   return all;
 }
 
+// What agents measure in a seed without requests: an idle box, and in one such seed of ten calls between services.
+class Quiet {
+ public:
+  Quiet(World& world, Ledger& ledger, std::uint64_t seed, bool measures, bool may_call) {
+    Prng prng(Mix64(seed ^ 0xca115ULL));
+    if (!measures) return;
+    if (!may_call || seed % 5 != 0) {
+      idle_.emplace(world, prng, 1s);
+      return;
+    }
+    const auto replicas = static_cast<std::uint32_t>(2 + prng.Below(5));
+    callers_.emplace(world, ledger, prng.Fork(), replicas, false).Begin();
+    if (prng.Chance(0.5)) callers_->Switch();
+  }
+
+  void Finish(SwarmResult& result) {
+    if (!callers_) return;
+    callers_->AwaitFollowing();
+    callers_->HoldStill(4min);
+    ++result.volume_counts["services that followed their calls"];
+    std::ranges::copy(callers_->violations(), std::back_inserter(result.violations));
+  }
+
+ private:
+  std::optional<Measurements> idle_;
+  std::optional<Callers> callers_;
+};
+
 // The injector loses a disk only while it knows that enough boxes hold each write, and it does not know of reboots.
 std::vector<Fault> WithReboots(std::vector<Fault> faults, bool reboots) {
   if (reboots) std::erase(faults, Fault::kNewDisk);
@@ -127,6 +156,7 @@ SwarmResult RunSeed(std::uint64_t seed, const SwarmOptions& options) {
   if (seed % 6 == 5 && !garbage && FencedService::Suits(world))
     fenced.emplace(world, ledger, Prng(Mix64(seed ^ 0xe7cdULL)), result.volume_counts);
   std::vector<std::unique_ptr<Traffic>> traffic = DrawTraffic(world, prng, options);
+  Quiet quiet(world, ledger, seed, traffic.empty(), !garbage && !databases && !runs);
 
   std::optional<Reboots> reboots;
   if (seed % 5 == 3 && !garbage)
@@ -166,7 +196,8 @@ SwarmResult RunSeed(std::uint64_t seed, const SwarmOptions& options) {
   result.converged_after = world.now() - healed;
   result.not_converged = NotConverged(world);
 
-  result.violations = safety.violations();
+  quiet.Finish(result);
+  std::ranges::copy(safety.violations(), std::back_inserter(result.violations));
   for (const auto* more : {&allotments.violations(), &singletons.violations(), &second_deploys.violations()})
     result.violations.insert(result.violations.end(), more->begin(), more->end());
   if (databases) std::ranges::copy(databases->violations(), std::back_inserter(result.violations));

@@ -4,9 +4,9 @@ import { Count } from './cluster.tsx'
 import { type Edge, NODE, type Point, layOut } from './layout.ts'
 import { serviceLink } from './links.ts'
 import { Unanswered } from './parts.tsx'
-import { toneOf } from './state.ts'
+import { type CallTop, toneOf } from './state.ts'
 import { useAnswer, useStore } from './store.ts'
-import { short } from './words.ts'
+import { bytes, short } from './words.ts'
 
 interface Call extends Edge { kind: 'route' | 'port' | 'depends_on' | 'variable'; detail: string }
 interface Line extends Edge { calls: Call[] }
@@ -15,17 +15,40 @@ const CLIENTS = '' // as the API names callers outside the cluster
 const DRAWN_MAX = 150 // lines
 const REASONS = { route: 'route', port: 'port', depends_on: 'depends_on', variable: 'address in' }
 
-function linesOf(calls: Call[]): Line[] {
+type Rates = Map<string, CallTop>
+const keyOf = ({ from, to }: Edge): string => `${from} ${to}`
+
+// `measured`: keys of pairs, which get a line also where the file shows none.
+function linesOf(calls: Call[], measured: string[]): Line[] {
   const lines = new Map<string, Line>()
+  for (const key of measured) {
+    const [from = '', to = ''] = key.split(' ')
+    lines.set(key, { from, to, calls: [] })
+  }
   for (const call of calls) {
-    const key = `${call.from} ${call.to}`
+    const key = keyOf(call)
     lines.set(key, { from: call.from, to: call.to, calls: [...(lines.get(key)?.calls ?? []), call] })
   }
   return [...lines.values()]
 }
 
-const inWords = ({ from, to, calls }: Line): string =>
-  `${from === CLIENTS ? 'Clients' : from} → ${to}: ${calls.map(({ kind, detail }) => `${REASONS[kind]} ${detail}`.trim()).join(', ')}`
+function rateInWords(rate: CallTop): string {
+  const share = (part: number): number => (rate.bytes_s > 0 ? Math.round((100 * part) / rate.bytes_s) : 0)
+  return `${bytes(rate.bytes_s)}/s, ${rate.open} open, ${share(rate.other_box_bytes_s)} % leave the box, ${share(rate.other_zone_bytes_s)} % the zone`
+}
+
+function inWords(line: Line, rates: Rates): string {
+  const rate = rates.get(keyOf(line))
+  const reasons = line.calls.map(({ kind, detail }) => `${REASONS[kind]} ${detail}`.trim())
+  return `${line.from === CLIENTS ? 'Clients' : line.from} → ${line.to}: ${[...reasons, ...(rate ? [rateInWords(rate)] : [])].join(', ')}`
+}
+
+// Halfway along the line's first stretch.
+function Rate({ points, rate }: { points: Point[]; rate: CallTop | undefined }) {
+  const [first, second] = points
+  if (!rate || !first || !second) return null
+  return <span class="rate" style={{ left: `${(first.x + second.x) / 2}rem`, top: `${(first.y + second.y) / 2}rem` }}>{bytes(rate.bytes_s)}/s</span>
+}
 
 // Upright at each point.
 const curve = (points: Point[]): string => points.map(({ x, y }, at) => {
@@ -41,22 +64,29 @@ function arrowhead(points: Point[]): string {
 // `revision`: the picture is asked for again when it changes.
 export function Calls({ stack, revision }: { stack: string; revision: number }) {
   const { answer, failure } = useAnswer<Call[]>(`/v1/stacks/${encodeURIComponent(stack)}/calls`, revision)
-  const lines = useMemo(() => linesOf(answer ?? []), [answer])
+  const { state } = useStore()
+  const isOwn = (name: string): boolean => state.services.get(name)?.stack === stack
+  const rates: Rates = new Map((state.top.calls ?? [])
+    .filter(({ from, to }) => from !== '' && from !== to && (isOwn(from) || isOwn(to))).map((rate) => [keyOf(rate), rate]))
+  const measured = [...rates.keys()].sort().join('\n') // new rates of the same pairs need no new layout
+  const lines = useMemo(() => linesOf(answer ?? [], measured === '' ? [] : measured.split('\n')), [answer, measured])
+  const missing = state.top.calls_missing ?? []
   if (!answer) return <Unanswered failure={failure} />
-  if (lines.length === 0) return <p class="faint">The file has no routes, ports, depends_on or variables that name another service.</p>
+  if (lines.length === 0) return <p class="faint">The file has no routes, ports, depends_on or variables that name another service, and no calls were counted.</p>
   return (
     <>
-      {lines.length <= DRAWN_MAX ? <Picture lines={lines} /> : <p>{lines.length} lines are too many to draw.</p>}
+      {lines.length <= DRAWN_MAX ? <Picture lines={lines} rates={rates} /> : <p>{lines.length} lines are too many to draw.</p>}
       <p class="faint">
-        The lines come from the compose file; traffic between services is not measured. A solid line is a route, a published port, or an address in a
-        variable. A dashed line is only a depends_on. A red line leads to a service without a healthy replica. Rates count requests through the doors.
+        A solid line is a counted call, a route, a published port, or an address in a variable. A dashed line is only a depends_on. A red line leads to a
+        service without a healthy replica. Rates on lines are bytes of calls by name; those of services count requests through the doors.
+        {missing.length > 0 && ` The calls made on ${missing.slice(0, 5).join(', ')}${missing.length > 5 ? ` and ${missing.length - 5} more` : ''} are not counted.`}
       </p>
-      <details><summary>The lines in words</summary><ul class="plain">{lines.map((line) => <li key={`${line.from} ${line.to}`}>{inWords(line)}</li>)}</ul></details>
+      <details><summary>The lines in words</summary><ul class="plain">{lines.map((line) => <li key={keyOf(line)}>{inWords(line, rates)}</li>)}</ul></details>
     </>
   )
 }
 
-function Picture({ lines }: { lines: Line[] }) {
+function Picture({ lines, rates }: { lines: Line[]; rates: Rates }) {
   const { state } = useStore()
   const layout = useMemo(() => layOut([...new Set(lines.flatMap(({ from, to }) => [from, to]))].sort(), lines), [lines])
   const isDown = (name: string): boolean => {
@@ -69,13 +99,14 @@ function Picture({ lines }: { lines: Line[] }) {
       <div style={{ width: `${layout.width}rem`, height: `${layout.height}rem` }}>
         <svg viewBox={`0 0 ${layout.width} ${layout.height}`} aria-hidden="true">
           {layout.lines.map(({ edge, points }) => (
-            <g key={`${edge.from} ${edge.to}`} class={isDown(edge.to) ? 'bad' : 'faint'}>
-              <title>{inWords(edge)}</title>
-              <path d={curve(points)} class={edge.calls.every(({ kind }) => kind === 'depends_on') ? 'line dashed' : 'line'} />
+            <g key={keyOf(edge)} class={isDown(edge.to) ? 'bad' : 'faint'}>
+              <title>{inWords(edge, rates)}</title>
+              <path d={curve(points)} class={!rates.has(keyOf(edge)) && edge.calls.every(({ kind }) => kind === 'depends_on') ? 'line dashed' : 'line'} />
               <path d={arrowhead(points)} />
             </g>
           ))}
         </svg>
+        {layout.lines.map(({ edge, points }) => <Rate key={keyOf(edge)} points={points} rate={rates.get(keyOf(edge))} />)}
         {places.map(([name, at]) => <Node key={name} name={name} at={at} />)}
       </div>
     </div>

@@ -96,7 +96,8 @@ export interface ServiceTop {
   memory_bytes?: number
 }
 // Loads in the last second.
-export interface Top { nodes: NodeTop[]; services: ServiceTop[] }
+export interface CallTop { from: string; to: string; bytes_s: number; other_box_bytes_s: number; other_zone_bytes_s: number; open: number }
+export interface Top { nodes: NodeTop[]; services: ServiceTop[]; calls?: CallTop[]; calls_missing?: string[] }
 
 type Rows<T> = Record<string, T | null>
 

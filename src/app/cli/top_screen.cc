@@ -16,6 +16,7 @@ constexpr const char* kGreen = "\033[32m";
 constexpr const char* kReverse = "\033[7m";
 constexpr const char* kPlain = "\033[0m";
 constexpr std::size_t kJobsShown = 5;
+constexpr std::size_t kCallsShown = 5;  // on a screen
 constexpr std::string_view kConnectionsHint =
     "conn: TCP connections. For requests and p99, give the port app_protocol: http";
 
@@ -187,6 +188,25 @@ const std::vector<LoadColumn>& JobColumns() {
   return columns;
 }
 
+Cell CallName(const json::value& row) {
+  const std::string from = Word(row, "from"), to = Word(row, "to");
+  return {to.empty() ? "(all other pairs)" : (from.empty() ? "(unnamed)" : from) + " > " + to};
+}
+
+const std::vector<LoadColumn>& CallColumns() {
+  static const std::vector<LoadColumn> columns = {
+      {"CALLS", 100, true, CallName},
+      {"BYTES/s", 99, false, [](const json::value& row) { return CellOf(row, "bytes_s", ShortBytes); }},
+      {"OFF BOX", 90, false,
+       [](const json::value& row) { return ShareOf(row, "other_box_bytes_s", "bytes_s", 2); }},
+      {"OFF ZONE", 95, false,
+       [](const json::value& row) { return ShareOf(row, "other_zone_bytes_s", "bytes_s", 2); }},
+      {"OPEN", 85, false, [](const json::value& row) { return CellOf(row, "open", ShortNumber); }},
+      {"CONN/s", 80, false, [](const json::value& row) { return CellOf(row, "connections_s", ShortNumber); }},
+  };
+  return columns;
+}
+
 std::string Fit(const std::string& text, std::size_t width, bool left) {
   // Bytes of a character beyond ASCII are counted as one each; such names are only padded too little.
   if (text.size() > width) return width == 0 ? "" : text.substr(0, width - 1) + "~";
@@ -340,6 +360,23 @@ std::vector<json::value> ServicesOf(const json::value& top, const TopPage& page)
   return services;
 }
 
+// With a blank line before them; none where nothing calls.
+std::vector<std::string> CallLines(const json::value& top, const TopPage& page) {
+  auto calls = RowsOf(top, "calls");
+  std::erase_if(calls, [&](const json::value& row) { return !CallName(row).text.contains(page.filter); });
+  if (calls.empty()) return {};
+  std::vector<std::string> lines(1);
+  const std::size_t shown = page.rows ? std::min({calls.size(), kCallsShown, *page.rows / 6}) : calls.size();
+  if (shown == 0) return {};
+  Table(CallColumns(), calls).Write(lines, page, shown + 1, calls.size());
+  std::string missing;
+  for (const json::value& box : RowsOf(top, "calls_missing"))
+    missing += (missing.empty() ? "" : ", ") + TextOf(box);
+  if (!missing.empty()) missing = "without the calls made on " + missing;
+  if (!missing.empty()) lines.push_back(Fit(missing, std::min(missing.size(), page.columns), true));
+  return lines;
+}
+
 const json::value& Field(const json::value& object, const char* key) {
   static const json::value kNothing;
   const auto* fields = object.if_object();
@@ -456,7 +493,8 @@ std::vector<std::string> TopScreen(const json::value& top, const TopPage& page) 
   // Below all else, with a blank line before it.
   const std::size_t for_jobs = jobs.empty() ? 0 : std::min(jobs.size(), kJobsShown) + 1;
   const bool explains = std::ranges::any_of(services, CountsConnections);
-  const std::size_t below = (for_jobs == 0 ? 0 : for_jobs + 1) + (explains ? 1 : 0);
+  const std::vector<std::string> calls = CallLines(top, page);
+  const std::size_t below = (for_jobs == 0 ? 0 : for_jobs + 1) + (explains ? 1 : 0) + calls.size();
   // Two tables and a blank line between them share what is left; one that needs less leaves it to the other.
   std::size_t for_nodes = nodes.size() + 1;
   std::size_t for_services = services.size() + 1;
@@ -470,6 +508,7 @@ std::vector<std::string> TopScreen(const json::value& top, const TopPage& page) 
   if (for_services > 0) out.emplace_back();
   Table(ServiceColumns(), services).Write(out, page, for_services, chosen(services, "service", true));
   if (explains) out.emplace_back(kConnectionsHint.substr(0, page.columns));
+  out.insert(out.end(), calls.begin(), calls.end());
   if (for_jobs > 0) out.emplace_back();
   Table(JobColumns(), jobs).Write(out, page, for_jobs, jobs.size());
   if (page.rows && out.size() > *page.rows) out.resize(*page.rows);

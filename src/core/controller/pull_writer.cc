@@ -35,7 +35,8 @@ PullWriter::Outcome PullWriter::Step(const Sight& sight, const LoadReport& load)
   if (!means || !sight.intent_known || !sight.steady_view.StandingOf(sight.members).Majority()) return {};
   const auto running = RunningByService(sight);
   Outcome outcome;
-  for (PullChange& change : rule_.Step({sight.now, sight.members, sight.wanted.services(), running}, *std::move(means))) {
+  for (PullChange& change :
+       rule_.Step({sight.now, sight.members, sight.wanted.services(), running}, *std::move(means))) {
     const std::string& service = change.decision.subject;
     std::string key = PullKey(change.stack, service);
     const auto note = sight.documents.find(key);

@@ -13,8 +13,8 @@
 #include <string>
 #include <vector>
 
-#include "core/model/door.h"
 #include "core/model/document.h"
+#include "core/model/door.h"
 #include "core/model/load.h"
 
 namespace hs {

@@ -8,9 +8,9 @@
 
 #include "core/intent/bonds.h"
 #include "core/intent/command_notes.h"
+#include "core/intent/pull_notes.h"
 #include "core/intent/pushed_images.h"
 #include "core/intent/schedule.h"
-#include "core/intent/pull_notes.h"
 #include "core/intent/versions.h"
 #include "core/model/mounts.h"
 #include "core/model/ports.h"

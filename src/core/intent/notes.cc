@@ -155,13 +155,15 @@ std::optional<StoppedService> StopIn(const Document* scale, const Document* note
   return StoppedService{level};
 }
 
-std::string PullKey(std::string_view stack, std::string_view service) { return SecretKey(PullName(stack, service)); }
+std::string PullKey(std::string_view stack, std::string_view service) {
+  return SecretKey(PullName(stack, service));
+}
 
 // One line of words, then the zone, which may hold anything.
 SecretDoc PullNote(std::string_view stack, std::string_view service, const Pull& pull) {
-  return OpenNote(PullName(stack, service), pull.toward + " " + pull.box.Hex() + " " + std::to_string(pull.most) + " " +
-                                                std::to_string(pull.bytes_s) + " " + std::to_string(pull.percent) +
-                                                "\n" + pull.zone);
+  return OpenNote(PullName(stack, service),
+                  pull.toward + " " + pull.box.Hex() + " " + std::to_string(pull.most) + " " +
+                      std::to_string(pull.bytes_s) + " " + std::to_string(pull.percent) + "\n" + pull.zone);
 }
 
 std::optional<Pull> PullOf(const Documents& documents, std::string_view stack, std::string_view service) {

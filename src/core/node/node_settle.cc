@@ -370,7 +370,8 @@ void Node::Impl::Plan() {
 }
 
 void Node::Impl::WriteAsController(Writes writes) {
-  if (!writes.empty()) Intend(ClientWrite{RequestId{kControllerRequests + ++controller_writes_}, std::move(writes)});
+  if (!writes.empty())
+    Intend(ClientWrite{RequestId{kControllerRequests + ++controller_writes_}, std::move(writes)});
 }
 
 void Node::Impl::WatchEvidence() {

@@ -10,14 +10,8 @@ namespace {
 
 constexpr Duration kCallsForgotten = 1h;
 
-bool IsEarlierPair(const CallLoad& a, const CallLoad& b) { return std::tie(a.from, a.to) < std::tie(b.from, b.to); }
-
-void AddRates(CallLoad& sum, const CallLoad& part) {
-  sum.bytes_s += part.bytes_s;
-  sum.other_box_bytes_s += part.other_box_bytes_s;
-  sum.other_zone_bytes_s += part.other_zone_bytes_s;
-  sum.connections_s += part.connections_s;
-  sum.open += part.open;
+bool IsEarlierPair(const CallLoad& a, const CallLoad& b) {
+  return std::tie(a.from, a.to) < std::tie(b.from, b.to);
 }
 
 void AddCallTotals(CallTotals& sum, const CallTotals& part) {
@@ -38,6 +32,14 @@ void KeepHeaviest(std::vector<CallLoad>& calls) {
 }
 
 }  // namespace
+
+void AddRates(CallLoad& sum, const CallLoad& part) {
+  sum.bytes_s += part.bytes_s;
+  sum.other_box_bytes_s += part.other_box_bytes_s;
+  sum.other_zone_bytes_s += part.other_zone_bytes_s;
+  sum.connections_s += part.connections_s;
+  sum.open += part.open;
+}
 
 void AddCalls(std::vector<CallLoad>& sum, const std::vector<CallLoad>& part) {
   const auto known = static_cast<std::ptrdiff_t>(sum.size());
@@ -83,8 +85,8 @@ void CallTracker::MakeRates() {
   };
   for (const auto& [pair, sum] : sums) {
     const auto totals = totals_.find(pair);
-    rates_.push_back({pair.first, pair.second, rate(sum.sent_bytes + sum.received_bytes), rate(sum.other_box_bytes),
-                      rate(sum.other_zone_bytes), rate(sum.connections),
+    rates_.push_back({pair.first, pair.second, rate(sum.sent_bytes + sum.received_bytes),
+                      rate(sum.other_box_bytes), rate(sum.other_zone_bytes), rate(sum.connections),
                       totals == totals_.end() ? 0 : static_cast<float>(totals->second.open)});
   }
 }

@@ -21,6 +21,8 @@ inline constexpr Duration kCallWindow = 20s;
 inline constexpr std::size_t kCallsOfBoxMax = 1024;
 inline constexpr std::size_t kCallsOfSumMax = 8192;
 
+void AddRates(CallLoad& sum, const CallLoad& part);
+
 // Both and the result are sorted as LoadReport has it. Beyond kCallsOfSumMax the pairs with the fewest bytes are left out.
 void AddCalls(std::vector<CallLoad>& sum, const std::vector<CallLoad>& part);
 

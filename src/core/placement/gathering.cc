@@ -29,7 +29,9 @@ Gathering::Gathering(const Fleet& fleet, const DesiredService& service, const Pu
     near_[box] = pull->zone.empty() ? member.id == pull->box : ZoneOf(member) == pull->zone;
   }
   // A region cannot tell whether its replica is the one that stays outside.
-  wanted_ = service.replicas == 1 && !in_regions ? 1 : pull->zone.empty() ? service.replicas / 2 : service.replicas - 1;
+  wanted_ = service.replicas == 1 && !in_regions ? 1
+            : pull->zone.empty()                 ? service.replicas / 2
+                                                 : service.replicas - 1;
   wanted_ = std::min(wanted_, pull->most);
 }
 
@@ -43,7 +45,8 @@ BoxIndex Gathering::PlaceNear(const ServiceSpec& spec, const Spread& spread, Tim
   if (CountNear(spread) >= wanted_) return kNoBox;
   BoxIndex best = kNoBox;
   for (BoxIndex box = 0; box < near_.size(); ++box) {
-    if (!near_[box] || !fleet_.HasRoomToSpare(box, spec) || fleet_.MemberOf(box).alive_since > settled) continue;
+    if (!near_[box] || !fleet_.HasRoomToSpare(box, spec) || fleet_.MemberOf(box).alive_since > settled)
+      continue;
     if (best == kNoBox || fleet_.Crowding(spread, box) < fleet_.Crowding(spread, best)) best = box;
   }
   return best;
@@ -52,7 +55,8 @@ BoxIndex Gathering::PlaceNear(const ServiceSpec& spec, const Spread& spread, Tim
 std::optional<Fleet::Move> Gathering::FindMove(const ServiceSpec& spec, const Spread& spread, Time settled,
                                                bool runs_elsewhere) const {
   const bool single = std::accumulate(spread.boxes.begin(), spread.boxes.end(), 0U) == 1;
-  if (single || wanted_ == 0 || CountNear(spread) > wanted_) return fleet_.FindMove(spec, spread, settled, runs_elsewhere);
+  if (single || wanted_ == 0 || CountNear(spread) > wanted_)
+    return fleet_.FindMove(spec, spread, settled, runs_elsewhere);
   if (const BoxIndex to = PlaceNear(spec, spread, settled); to != kNoBox) {
     Spread after = spread;
     fleet_.Add(after, to);
@@ -67,8 +71,8 @@ std::optional<Fleet::Move> Gathering::FindMove(const ServiceSpec& spec, const Sp
 }
 
 std::string Gathering::Words() const {
-  return "near " + pull_->toward + (pull_->zone.empty() ? ", on its box" : ", in zone " + pull_->zone) + ": " +
-         TrafficInWords(*pull_);
+  return "near " + pull_->toward + (pull_->zone.empty() ? ", on its box" : ", in zone " + pull_->zone) +
+         ": " + TrafficInWords(*pull_);
 }
 
 }  // namespace hs

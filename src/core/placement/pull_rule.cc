@@ -54,7 +54,8 @@ bool Locate(const PullInput& input, const DesiredService& service, Pull& pull) {
   if (member == nullptr) return false;
   const bool has_zones = std::ranges::any_of(input.members, [&](const auto& entry) {
     const Member& other = entry.second;
-    return other.state != MemberState::kLeft && ZoneOf(other) != ZoneOf(*member) && Fleet::Matches(other, service.spec);
+    return other.state != MemberState::kLeft && ZoneOf(other) != ZoneOf(*member) &&
+           Fleet::Matches(other, service.spec);
   });
   pull.box = box;
   pull.zone = has_zones ? ZoneOf(*member) : "";
@@ -68,7 +69,8 @@ struct NearPlace {
   LoadMeans::Box* first = nullptr;
 };
 
-NearPlace PlaceOfPull(const PullInput& input, const DesiredService& service, const Pull& pull, LoadMeans& means) {
+NearPlace PlaceOfPull(const PullInput& input, const DesiredService& service, const Pull& pull,
+                      LoadMeans& means) {
   NearPlace place;
   const auto runs = input.occupied.find(service.spec.name);
   for (const auto& [id, member] : input.members) {
@@ -89,10 +91,12 @@ NearPlace PlaceOfPull(const PullInput& input, const DesiredService& service, con
 void TakeRoom(const PullInput& input, const DesiredService& service, Pull& pull, LoadMeans& means) {
   const NearPlace place = PlaceOfPull(input, service, pull, means);
   const LoadMeans::Use each = means.per_replica[service.spec.name];
-  const auto fit = [](double free, double use) { return use > 0 ? std::floor(free / use) : free < 0 ? 0 : kGatheredMax; };
-  const double more =
-      std::min(fit(kGatherCpuMax * place.load.all.cores - place.load.used.cores, each.cores),
-               fit(kGatherMemoryMax * place.load.all.memory_bytes - place.load.used.memory_bytes, each.memory_bytes));
+  const auto fit = [](double free, double use) {
+    return use > 0 ? std::floor(free / use) : free < 0 ? 0 : kGatheredMax;
+  };
+  const double more = std::min(
+      fit(kGatherCpuMax * place.load.all.cores - place.load.used.cores, each.cores),
+      fit(kGatherMemoryMax * place.load.all.memory_bytes - place.load.used.memory_bytes, each.memory_bytes));
   pull.most = static_cast<std::uint32_t>(std::clamp(place.replicas + more, 0.0, kGatheredMax));
   const std::uint32_t there = std::min(pull.most, service.replicas);
   if (place.first == nullptr || there <= place.replicas) return;
@@ -106,8 +110,8 @@ std::string PlaceInWords(const PullInput& input, const Pull& pull) {
 }
 
 PullChange Pulled(const PullInput& input, const DesiredService& service, const Pull& pull) {
-  std::string cause = TrafficInWords(pull) + ", so its replicas gather " + (pull.zone.empty() ? "on " : "in ") +
-                      PlaceInWords(input, pull);
+  std::string cause = TrafficInWords(pull) + ", so its replicas gather " +
+                      (pull.zone.empty() ? "on " : "in ") + PlaceInWords(input, pull);
   if (pull.most < service.replicas) cause += ", which has room for " + std::to_string(pull.most);
   return {service.stack, pull, {"traffic.pull", service.spec.name, std::move(cause)}};
 }
@@ -121,7 +125,8 @@ std::uint32_t PercentOf(double share) { return static_cast<std::uint32_t>(std::l
 }  // namespace
 
 std::optional<PullChange> PullRule::Judge(const PullInput& input, const DesiredService& service,
-                                          const TrafficPattern& pattern, Followed& followed, LoadMeans& means) {
+                                          const TrafficPattern& pattern, Followed& followed,
+                                          LoadMeans& means) {
   const bool first = !std::exchange(followed.judged, true);
   if (pattern.bytes_s < kPullBytesMinS) return std::nullopt;
   const auto count_change = [&] {
@@ -140,7 +145,8 @@ std::optional<PullChange> PullRule::Judge(const PullInput& input, const DesiredS
   pull.percent = PercentOf(pattern.ShareOf(pull.toward));
   if (Locate(input, service, pull)) {
     TakeRoom(input, service, pull, means);
-    const bool alike = same && std::min(pull.most, service.replicas) == std::min(before->most, service.replicas);
+    const bool alike =
+        same && std::min(pull.most, service.replicas) == std::min(before->most, service.replicas);
     if (!alike) count_change();
     // The numbers alone are not worth a write.
     if (alike && before->box == pull.box && pull.most <= 2 * before->most && before->most <= 2 * pull.most)
@@ -152,15 +158,17 @@ std::optional<PullChange> PullRule::Judge(const PullInput& input, const DesiredS
   if (!before || same) return std::nullopt;
   count_change();
   return Released(service.stack, service.spec.name,
-                  std::to_string(PercentOf(pattern.ShareOf(before->toward))) + " % of its " + SizeText(pull.bytes_s) +
-                      "/s of calls are with " + before->toward + ", so its replicas spread evenly again");
+                  std::to_string(PercentOf(pattern.ShareOf(before->toward))) + " % of its " +
+                      SizeText(pull.bytes_s) + "/s of calls are with " + before->toward +
+                      ", so its replicas spread evenly again");
 }
 
-std::optional<PullChange> PullRule::Maintain(const PullInput& input, const DesiredService& service, Followed& followed,
-                                             LoadMeans& means) {
+std::optional<PullChange> PullRule::Maintain(const PullInput& input, const DesiredService& service,
+                                             Followed& followed, LoadMeans& means) {
   if (!service.pull) return std::nullopt;
   Pull pull = *service.pull;
-  if (!MayBePulled(service)) return Released(service.stack, service.spec.name, "it may not be moved any more");
+  if (!MayBePulled(service))
+    return Released(service.stack, service.spec.name, "it may not be moved any more");
   if (!CanPull(ServiceNamed(input, pull.toward)))
     return Released(service.stack, service.spec.name, pull.toward + " is not bound to a box any more");
   if (!Locate(input, service, pull)) return std::nullopt;
@@ -172,7 +180,8 @@ std::optional<PullChange> PullRule::Maintain(const PullInput& input, const Desir
   const bool hot = place.load.used.cores > kPlaceIsHot * place.load.all.cores;
   followed.hot_minutes = hot ? followed.hot_minutes + 1 : 0;
   // With more than `most` there, the others are there to spread the work.
-  if (followed.hot_minutes < kPatternMinutes || place.replicas == 0 || place.replicas > pull.most) return std::nullopt;
+  if (followed.hot_minutes < kPatternMinutes || place.replicas == 0 || place.replicas > pull.most)
+    return std::nullopt;
   followed.hot_minutes = 0;
   pull.most = place.replicas - 1;
   PullChange change = Pulled(input, service, pull);
@@ -185,13 +194,15 @@ std::vector<PullChange> PullRule::Step(const PullInput& input, LoadMeans means) 
   std::vector<PullChange> changes;
   std::erase_if(services_, [&](const auto& entry) {
     if (ServiceNamed(input, entry.first) != nullptr) return false;
-    if (!entry.second.toward.empty()) changes.push_back(Released(entry.second.stack, entry.first, "it was removed"));
+    if (!entry.second.toward.empty())
+      changes.push_back(Released(entry.second.stack, entry.first, "it was removed"));
     return true;
   });
   std::map<std::string, TrafficPattern> patterns = PatternsOf(input, means);
   for (const DesiredService& service : input.services) {
     const std::string& name = service.spec.name;
-    if (!service.pull && (!MayBePulled(service) || !patterns.contains(name)) && !services_.contains(name)) continue;
+    if (!service.pull && (!MayBePulled(service) || !patterns.contains(name)) && !services_.contains(name))
+      continue;
     Followed& followed = services_[name];
     followed.stack = service.stack;
     // A write was lost, or the steward of another part wrote later.

@@ -54,8 +54,8 @@ class PullRule {
   // Each answers the change, if there is one.
   static std::optional<PullChange> Judge(const PullInput& input, const DesiredService& service,
                                          const TrafficPattern& pattern, Followed& followed, LoadMeans& means);
-  static std::optional<PullChange> Maintain(const PullInput& input, const DesiredService& service, Followed& followed,
-                                            LoadMeans& means);
+  static std::optional<PullChange> Maintain(const PullInput& input, const DesiredService& service,
+                                            Followed& followed, LoadMeans& means);
 
   std::map<std::string, Followed> services_;
 };

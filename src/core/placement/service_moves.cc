@@ -71,8 +71,9 @@ void ServicePlan::BeginMove() {
   if (!input_.faults.IsEmpty() || faulty_ != kNoBox) narrower = WhereItMayRun(spec, service_->hash);
   const auto keeper = input_.keepers_elsewhere.find(spec.name);
   const bool runs_elsewhere = keeper != input_.keepers_elsewhere.end() && keeper->second;
-  const auto move = GatheringOf(PullInForce(*service_)).FindMove(narrower ? *narrower : spec, spread_,
-                                    input_.now - input_.tunables.move_settle, runs_elsewhere);
+  const auto move = GatheringOf(PullInForce(*service_))
+                        .FindMove(narrower ? *narrower : spec, spread_,
+                                  input_.now - input_.tunables.move_settle, runs_elsewhere);
   if (!move) return;
   const Time not_before = input_.moves.NotBefore(service_->hash);
   if (input_.now < not_before && not_before - input_.now > input_.tunables.move_pause) return;  // one failed
@@ -100,8 +101,8 @@ void ServicePlan::BeginMove() {
   Assignment assignment{
       .replica = {}, .service = spec.name, .spec = service_->hash, .stop_keeper = {}, .cause = {}};
   assignment.replaces = moved->id;
-  assignment.cause =
-      "moved here from " + BoxName(fleet_.MemberOf(move->from)) + (move->for_traffic ? " to be " : " to spread the work: ") + move->why;
+  assignment.cause = "moved here from " + BoxName(fleet_.MemberOf(move->from)) +
+                     (move->for_traffic ? " to be " : " to spread the work: ") + move->why;
   // One whose stop was just taken back has been told of already.
   if (!moved->going) fleet_.MarkGoing(moved->box, spec.reserve);
   ++moves_under_way_;

@@ -23,7 +23,8 @@ bool DifferClearly(const TrafficPattern& a, const TrafficPattern& b) {
   const auto differs = [&](const auto& entry) {
     return std::abs(a.ShareOf(entry.first) - b.ShareOf(entry.first)) > kShareChange;
   };
-  return more > 2 * less || std::ranges::any_of(a.bound_s, differs) || std::ranges::any_of(b.bound_s, differs);
+  return more > 2 * less || std::ranges::any_of(a.bound_s, differs) ||
+         std::ranges::any_of(b.bound_s, differs);
 }
 
 std::optional<TrafficPattern> PatternWatch::Step(const TrafficPattern& minute, int minutes) {

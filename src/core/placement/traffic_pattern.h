@@ -14,7 +14,7 @@ namespace hs {
 inline constexpr double kPullBytesMinS = 100 * 1024;
 
 struct TrafficPattern {
-  double bytes_s = 0;                    // all calls from and to the service
+  double bytes_s = 0;                     // all calls from and to the service
   std::map<std::string, double> bound_s;  // of these, those with each service that is bound to a box
 
   double ShareOf(const std::string& service) const;  // 0 to 1

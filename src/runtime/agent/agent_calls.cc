@@ -11,8 +11,8 @@ namespace {
 
 // A container calls from its own address. Plain processes all call from the gateway's, which names a service only where
 // this box runs one such service.
-CallerNames CallersAmong(const std::vector<ReplicaStatus>& replicas, const std::vector<DesiredService>& services,
-                         const IpAddress& gateway) {
+CallerNames CallersAmong(const std::vector<ReplicaStatus>& replicas,
+                         const std::vector<DesiredService>& services, const IpAddress& gateway) {
   CallerNames callers;
   std::set<std::string> plain;
   for (const ReplicaStatus& replica : replicas) {

@@ -45,7 +45,8 @@ std::map<std::uint32_t, const NamedService*> ByLine(const NamesTable& table) {
 
 ByDistance ReplicasByDistance(const NamedService& service) {
   ByDistance replicas{};
-  for (const DoorServer& server : service.servers) replicas[DistanceOf(server)] += std::max(server.weight, 1U);
+  for (const DoorServer& server : service.servers)
+    replicas[DistanceOf(server)] += std::max(server.weight, 1U);
   return replicas;
 }
 
@@ -53,13 +54,17 @@ ByDistance ReplicasByDistance(const NamedService& service) {
 ByDistance BytesByDistance(const NamedService& service, const std::map<std::string, std::uint64_t>& now,
                            const std::map<std::string, std::uint64_t>& before) {
   std::map<std::string, std::size_t> distances;
-  for (const DoorServer& server : service.servers) distances[CalledServerName(service, server)] = DistanceOf(server);
+  for (const DoorServer& server : service.servers)
+    distances[CalledServerName(service, server)] = DistanceOf(server);
   ByDistance bytes{};
   for (const auto& [name, count] : now) {
     const auto known = distances.find(name);
     const auto earlier = before.find(name);
-    const std::uint64_t fresh = earlier == before.end() || earlier->second > count ? count : count - earlier->second;
-    bytes[known != distances.end() ? known->second : name.contains('.') ? 1 : 0] += static_cast<double>(fresh);
+    const std::uint64_t fresh =
+        earlier == before.end() || earlier->second > count ? count : count - earlier->second;
+    bytes[known != distances.end() ? known->second
+          : name.contains('.')     ? 1
+                                   : 0] += static_cast<double>(fresh);
   }
   return bytes;
 }
@@ -70,7 +75,8 @@ Result<CallEntries> ParseCallEntries(std::string_view text) {
   CallEntries entries;
   if (text.starts_with("No such table")) return entries;
   if (!text.starts_with("# table:"))
-    return Fail(Reaction::kRetryLater, fmt::format("HAProxy did not answer with its counts of calls: {:.100}", text));
+    return Fail(Reaction::kRetryLater,
+                fmt::format("HAProxy did not answer with its counts of calls: {:.100}", text));
   while (!text.empty()) {
     const std::string_view line = CutAt(text, '\n');
     if (line.empty() || line.starts_with('#')) continue;
@@ -99,7 +105,8 @@ Result<ServerBytes> ParseServerBytes(std::string_view text) {
     std::uint32_t number = 0;
     std::uint64_t in = 0, out = 0;
     if (!ReadWhole(fields[0].substr(2), number) || !ReadWhole(fields[8], in) || !ReadWhole(fields[9], out))
-      return Fail(Reaction::kRetryLater, fmt::format("the bytes of server {:.100} cannot be read", fields[1]));
+      return Fail(Reaction::kRetryLater,
+                  fmt::format("the bytes of server {:.100} cannot be read", fields[1]));
     bytes[number][std::string(fields[1])] = in + out;
   }
   return bytes;

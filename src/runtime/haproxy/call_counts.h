@@ -44,8 +44,8 @@ class WorkerCalls {
   static std::vector<std::uint32_t> MixedLines(const CallEntries& news, const NamesTable& table);
 
   // Adds `news` to `pairs`, under the names of their services.
-  void Name(const CallEntries& news, const ServerBytes& servers, const NamesTable& table, const CallerNames& callers,
-            CallTotalsByPair& pairs);
+  void Name(const CallEntries& news, const ServerBytes& servers, const NamesTable& table,
+            const CallerNames& callers, CallTotalsByPair& pairs);
 
  private:
   CallEntries entries_;

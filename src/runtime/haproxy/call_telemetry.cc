@@ -50,7 +50,7 @@ struct CallTelemetry::Impl : std::enable_shared_from_this<Impl> {
   std::shared_ptr<const CallTotalsByPair> totals;
   Time asked_at{};
   std::optional<Time> counted_at;  // none: what the workers have may be older than this agent
-  Time answered_at{};  // by all workers
+  Time answered_at{};              // by all workers
   bool asking = false;
   bool closed = false;
 };
@@ -68,7 +68,8 @@ const std::vector<CallLoad>* CallTelemetry::Rates(Time now) const {
 
 void CallTelemetry::Look(Time now) {
   Impl& impl = *impl_;
-  if (impl.asking || now - impl.asked_at < (impl.tracker.rates().empty() ? kCallsLookIdle : kCallsLookBusy)) return;
+  if (impl.asking || now - impl.asked_at < (impl.tracker.rates().empty() ? kCallsLookIdle : kCallsLookBusy))
+    return;
   impl.asked_at = now;
   if (RunningMaster(impl.config) == 0) {
     impl.workers.clear();

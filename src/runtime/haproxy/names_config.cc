@@ -80,13 +80,16 @@ std::string RenderCallers(const NamesConfig& config) {
 )",
                                 EscapeWord(LinesPath(config)), kCallsTable);
   for (const char* group : {"box", "zone"}) {
-    out += fmt::format(R"(  tcp-request content set-var(txn.group) str({0}),concat(/,txn.line) if !{{ var(txn.pick) -m found }}
+    out += fmt::format(
+        R"(  tcp-request content set-var(txn.group) str({0}),concat(/,txn.line) if !{{ var(txn.pick) -m found }}
   tcp-request content set-var(txn.count) var(txn.group),map({1},0),add(0)
   tcp-request content set-var(txn.pick) rand(65536),mod(txn.count) if {{ var(txn.count) -m int gt 0 }} {{ var(txn.group),table_conn_cur(near),div({2}),sub(txn.count) -m int lt 0 }}
 )",
-                       group, EscapeWord(NearPath(config)), kNearConnections);
+        group, EscapeWord(NearPath(config)), kNearConnections);
   }
-  return out + fmt::format(R"(  tcp-request content set-var(txn.near) var(txn.group),concat(/,txn.pick),map({}) if {{ var(txn.pick) -m found }}
+  return out +
+         fmt::format(
+             R"(  tcp-request content set-var(txn.near) var(txn.group),concat(/,txn.pick),map({}) if {{ var(txn.pick) -m found }}
   tcp-request content track-sc1 var(txn.group) table near if {{ var(txn.near) -m found }}
   use_backend c_%[var(txn.line)]
 
@@ -96,7 +99,7 @@ backend near
   stick-table type string len 16 size 64k expire 1m store conn_cur
 
 )",
-                           EscapeWord(NearPath(config)), kCallsTable);
+             EscapeWord(NearPath(config)), kCallsTable);
 }
 
 void RenderBoth(std::string& out, std::uint32_t line, const Backends& backends, const NamesConfig& config) {
@@ -130,7 +133,8 @@ Routes NearOf(const NamesTable& table) {
   for (const NamedService& service : table.services) {
     if (!IsSafeName(service.name) || table.busy.contains(service.name)) continue;
     const auto put = [&](const char* name, const std::vector<const DoorServer*>& group) {
-      if (!group.empty()) near.emplace(fmt::format("{}/{}", name, service.line), std::to_string(group.size()));
+      if (!group.empty())
+        near.emplace(fmt::format("{}/{}", name, service.line), std::to_string(group.size()));
       for (std::size_t i = 0; i < group.size(); ++i)
         near.emplace(fmt::format("{}/{}/{}", name, service.line, i), CalledServerName(service, *group[i]));
     };

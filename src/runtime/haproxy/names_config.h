@@ -59,7 +59,7 @@ struct NamedService {
 struct NamesTable {
   IpAddress gateway;  // where callers of this box arrive; none: there are none
   std::vector<NamedService> services;
-  std::vector<NodeId> refused;  // removed nodes
+  std::vector<NodeId> refused;   // removed nodes
   std::set<std::string> busy{};  // services of which no replica is preferred
   friend bool operator==(const NamesTable&, const NamesTable&) = default;
 };
