@@ -16,7 +16,7 @@ from boxes import HERE, until
 VOLUME = "/var/lib/shop"
 POSTGRES = max(glob.glob("/usr/lib/postgresql/*/bin"), default="")
 TABLE = "create table t (id bigint primary key)"
-MARIADB = ["--no-defaults", "--innodb-log-file-size=8M", "--innodb-buffer-pool-size=16M", "--innodb-doublewrite=1"]
+MARIADB = ["--no-defaults", "--innodb-log-file-size=8M", "--innodb-buffer-pool-size=16M", "--loose-innodb-buffer-pool-size-max=16M"]
 
 
 def as_postgres(*words, text=None):
@@ -57,7 +57,7 @@ class Mariadb(Postgres):
 
     @staticmethod
     def prepare(folder):
-        as_postgres("mariadb-install-db", *MARIADB, "--datadir=" + folder, "--skip-test-db", "--log-error=" + folder + ".log")
+        as_postgres("mkdir", folder)
         as_postgres("/usr/sbin/mariadbd", *MARIADB, "--datadir=" + folder, "--bootstrap", "--log-error=" + folder + ".log",
                     text=f"create database shop;\nuse shop;\n{TABLE} engine=InnoDB;\n")
 

@@ -52,7 +52,7 @@ class Shop:
 
     def start_agent(self, box, words=""):
         self.agents[box] = box.start(f"env {self.environment} {PROGRAM} up --data {DATA} --listen {box.address}:7700 "
-                                     f"--door {box.address}:8080 {words}", "/data/agent.log")
+                                     f"--door {box.address}:8080 --name {box.name} {words}", "/data/agent.log")
         self.until(f"the agent of {box.name} answers", lambda: box.attempt(f"{PROGRAM} nodes --data {DATA}")[0] == 0, pause=1)
 
     def stop_agent(self, box, signal="TERM"):
