@@ -28,6 +28,8 @@ Settings SettingsFromEnvironment() {
     settings.size_min_bytes = mb << 20;
   if (const auto seconds = NumberInEnvironment("HOMEOSTAT_MIRROR_COMPARE_S"))
     settings.compare_interval = seconds * 1s;
+  if (const std::uint64_t mb = NumberInEnvironment("HOMEOSTAT_MIRROR_RESET_MB"))
+    settings.reset_max_bytes = mb << 20;
   return settings;
 }
 

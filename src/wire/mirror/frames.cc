@@ -19,11 +19,11 @@ void VisitFields(Value& value, Visit& visit) {
     auto& [a, b, c, d, e, f, g, h, i] = value;
     visit(a, b, c, d, e, f, g, h, i);
   } else if constexpr (std::is_same_v<Type, MirrorRecord>) {
-    auto& [a, b, c, d, e, f, g, h] = value;
-    visit(a, b, c, d, e, f, g, h);
+    auto& [a, b, c, d, e, f, g, h, i] = value;
+    visit(a, b, c, d, e, f, g, h, i);
   } else if constexpr (std::is_same_v<Type, MirrorStatus>) {
-    auto& [a, b, c, d, e, f, g, h, i, j, k, l] = value;
-    visit(a, b, c, d, e, f, g, h, i, j, k, l);
+    auto& [a, b, c, d, e, f, g, h, i, j, k, l, m] = value;
+    visit(a, b, c, d, e, f, g, h, i, j, k, l, m);
   } else if constexpr (std::is_same_v<Type, Box>) {
     auto& [a, b, c, d, e] = value;
     visit(a, b, c, d, e);
