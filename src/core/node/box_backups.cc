@@ -74,7 +74,11 @@ void BoxBackups::Add(BackupOutputs outputs) { std::ranges::move(outputs, std::ba
 void BoxBackups::LookAtStrays(const Node& node, const BackupHost& host) {
   for (const std::string& name : host.Folders()) {
     const VolumeDoc* volume = VolumeAt(node, name);
-    if (volume == nullptr || volume->box == self_ || IsHold(name) || IsMirrored(node, name)) continue;
+    if (volume == nullptr || volume->box == self_ || IsHold(name)) continue;
+    const auto is_made_plain = [&](const MirrorOrder& order) {
+      return order.ends && std::ranges::count(order.volumes, name) > 0;
+    };
+    if (std::ranges::any_of(node.MirrorOrders(), is_made_plain)) continue;
     const auto has_own = [&](const DesiredService& service) {
       return service.spec.global && std::ranges::count(service.spec.mounts, name, &Mount::source) > 0;
     };

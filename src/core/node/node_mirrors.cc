@@ -58,7 +58,7 @@ auto Node::Impl::WithMirrorCluster(Use use) const {
   const std::set<NodeId> closed = sight.NotForWork();
   const NodeReports reports = sight.Reports();
   return use(OwnMirrors(), MirrorCluster{now_.mono, sight.members, sight.Here(), closed, wanted_.specs(),
-                                         reports, KnowsPlaces()});
+                                         reports, KnowsPlaces(), sight.wall_ms});
 }
 
 void Node::Impl::SettleMirrors() {
@@ -106,7 +106,7 @@ std::string Node::Impl::WhyMirrorHides(const ServiceSpec& spec) const {
   if (mirror_orders_.empty()) return {};
   MirrorVerdict verdict = VerdictOnService(OwnMirrors(), spec);
   const auto held_for_long = [this](const Mount& mount) {
-    const MirrorOrder* order = MirrorOfVolume(mirror_orders_, mount.source);
+    const MirrorOrder* order = OwnMirrors().OrderOf(mount.source);
     const auto from = order == nullptr ? hidden_from_.end() : hidden_from_.find(order->id);
     return from != hidden_from_.end() && from->second <= now_.mono;
   };

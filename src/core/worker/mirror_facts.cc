@@ -37,6 +37,15 @@ const MirrorStatus* MirrorFacts::StatusOf(const std::string& id) const {
   return FindMirrorStatus(statuses, id);
 }
 
+const MirrorOrder* MirrorFacts::OrderOf(const std::string& volume) const {
+  for (const MirrorOrder& order : orders) {
+    const MirrorStatus* status = StatusOf(order.id);
+    if (status != nullptr && IsMountedWriter(*status, self) && std::ranges::count(order.volumes, volume) > 0)
+      return &order;
+  }
+  return MirrorOfVolume(orders, volume);
+}
+
 NodeId MirrorFacts::PlaceOf(const std::string& volume) const {
   const VolumeDoc* place = FindVolume(documents, volume);
   return place == nullptr ? NodeId{} : place->box;

@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/intent/mirror_notes.h"
-
 namespace hs {
 namespace {
 
@@ -67,7 +65,7 @@ MirrorVerdict VerdictByOrder(const MirrorFacts& facts, const MirrorOrder& order,
 }  // namespace
 
 MirrorVerdict VerdictOnVolume(const MirrorFacts& facts, const std::string& volume) {
-  const MirrorOrder* order = MirrorOfVolume(facts.orders, volume);
+  const MirrorOrder* order = facts.OrderOf(volume);
   MirrorVerdict verdict =
       order == nullptr ? VerdictWithoutOrder(facts, volume) : VerdictByOrder(facts, *order, volume);
   if (verdict.access != MirrorAccess::kOpen) verdict.why = "its volume " + volume + " " + verdict.why;

@@ -16,8 +16,6 @@ constexpr Duration kMirrorWriteAgainAfter = 2s;
 constexpr Duration kMirrorAvoidFor = 10min;
 constexpr Duration kMirrorSearchAgainAfter = 10s;  // a quarantine ends without news
 
-using MirrorServices = std::vector<const DesiredService*>;
-
 const Document* DocumentAt(const Documents& documents, const std::string& key) {
   const auto found = documents.find(key);
   return found == documents.end() ? nullptr : &found->second;
@@ -38,47 +36,14 @@ std::vector<NodeId> BoxPair(NodeId writer, NodeId other) {
   return {std::min(writer, other), std::max(writer, other)};
 }
 
-// Null: the box is away, or has said nothing about this mirror.
-const MirrorStatus* StatusOn(const MirrorCluster& cluster, NodeId box, const std::string& id) {
-  const Member* member = cluster.members.Find(box);
-  const auto seen = cluster.reports.find(box);
-  if (member == nullptr || !IsPresent(member->state) || seen == cluster.reports.end()) return nullptr;
-  return FindMirrorStatus(seen->second.report->mirrors, id);
-}
-
-bool HasLaterWriter(const MirrorCluster& cluster, NodeId self, const MirrorStatus& own) {
-  return std::ranges::any_of(cluster.reports, [&](const auto& entry) {
-    const MirrorStatus* other = entry.first == self ? nullptr : StatusOn(cluster, entry.first, own.id);
-    if (other == nullptr || other->state != MirrorState::kWriting) return false;
-    return IsNewer(other->record, own.record) || (!IsNewer(own.record, other->record) && entry.first > self);
-  });
-}
-
-bool MayTakeOver(const MirrorCluster& cluster, const MirrorStatus& own, NodeId box,
-                 const MirrorServices& services) {
-  const Member* member = cluster.members.Find(box);
-  return member != nullptr && member->state == MemberState::kAlive && IsAmong(own.record.in_step, box) &&
-         member->meta->roles.disk == DiskFault::kNone &&
-         WhyUnfitForMirror(*member, cluster.closed, services).empty();
-}
-
-SecondBox FindSecondBox(const MirrorFacts& facts, const MirrorCluster& cluster, NodeId writer,
-                        const MirrorServices& services, const std::set<NodeId>& avoided) {
-  return ChooseSecondBox({cluster.now, writer, cluster.region, cluster.closed, avoided, services,
-                          facts.services, cluster.specs, cluster.reports});
-}
-
-// Equal as long as the first write is under way, and never that of an earlier mirror.
-std::string NewMirrorId(const MirrorFacts& facts, const DesiredService& service) {
-  for (int attempt = 0;; ++attempt) {
-    const std::uint64_t print =
-        Hash64(service.bond.name + " " + facts.self.Hex() + " " + std::to_string(service.revision.wall_ms) +
-               " " + std::to_string(attempt));
-    std::uint8_t bytes[8];
-    for (int i = 0; i < 8; ++i) bytes[i] = static_cast<std::uint8_t>(print >> (56 - 8 * i));
-    std::string id = HexOf(bytes, sizeof bytes);
-    if (!facts.documents.contains(MirrorKey(id)) && facts.StatusOf(id) == nullptr) return id;
-  }
+// Of two mirrors, the older one has the lesser id.
+std::string NewMirrorId(WallMs wall_ms, const std::string& salt) {
+  constexpr int kSaltBits = 20;
+  const std::uint64_t number =
+      static_cast<std::uint64_t>(wall_ms) << kSaltBits | Hash64(salt) >> (64 - kSaltBits);
+  std::uint8_t bytes[8];
+  for (int i = 0; i < 8; ++i) bytes[i] = static_cast<std::uint8_t>(number >> (56 - 8 * i));
+  return HexOf(bytes, sizeof bytes);
 }
 
 std::set<std::string> VolumesOfAll(const MirrorServices& services) {
@@ -132,7 +97,11 @@ class MirrorOrderWriter::Pass {
       if (MayJoin(volume)) next_.volumes.push_back(volume);
     }
     if (next_.volumes.empty()) return;
-    next_.id = NewMirrorId(facts_, first);
+    // A write that is repeated has the same id.
+    std::string& id = writer_.ids_[first.bond.name];
+    for (WallMs at_ms = cluster_.wall_ms; id.empty() || facts_.documents.contains(MirrorKey(id)); ++at_ms)
+      id = NewMirrorId(at_ms, first.bond.name + facts_.self.Hex());
+    next_.id = id;
     next_.origin = facts_.self;
     const NodeId other = Search().box;
     next_.boxes = BoxPair(facts_.self, other);
@@ -146,7 +115,7 @@ class MirrorOrderWriter::Pass {
     services_ = facts_.ServicesOf(order);
     if (status.state == MirrorState::kEnded) return Finish(status);
     const bool writes = status.state == MirrorState::kWriting && status.record.writer == facts_.self;
-    if (writes) ClaimVolumes(status.volumes);
+    if (writes && !HasOlderRival()) ClaimVolumes(status.volumes);
     if (!cluster_.informed) return;
     next_.made = order.made || (writes && !status.volumes.empty());
     const bool unmade = !next_.made && order.origin == facts_.self && status.volumes.empty() &&
@@ -159,6 +128,19 @@ class MirrorOrderWriter::Pass {
       if (!next_.ends) ChangeBoxes(status);
     }
     if (next_ != order) outcome_.writes.emplace_back(MirrorKey(order.id), MirrorNote(next_));
+  }
+
+  // Both sides of a cut may have made a volume of one name, and a mirror for it.
+  bool HasOlderRival() const {
+    return std::ranges::any_of(facts_.orders, [&](const MirrorOrder& other) {
+      const auto is_shared = [&](const std::string& volume) { return IsAmong(next_.volumes, volume); };
+      const auto writes = [&](NodeId box) {
+        const MirrorStatus* status = StatusOn(cluster_, box, other.id);
+        return status != nullptr && status->state == MirrorState::kWriting;
+      };
+      return other.id < next_.id && !other.ends && std::ranges::any_of(other.volumes, is_shared) &&
+             std::ranges::any_of(other.boxes, writes);
+    });
   }
 
   // A volume that a person removed stays removed.
@@ -176,7 +158,12 @@ class MirrorOrderWriter::Pass {
   void Finish(const MirrorStatus& status) {
     if ((status.record.epoch == 0 ? next_.origin : status.record.writer) != facts_.self) return;
     const std::size_t before = outcome_.writes.size();
-    if (next_.made) ClaimVolumes(next_.volumes);
+    std::vector<std::string> own = next_.volumes;
+    for (const MirrorOrder& other : facts_.orders) {
+      if (other.id != next_.id && !other.ends)
+        std::erase_if(own, [&](const std::string& volume) { return IsAmong(other.volumes, volume); });
+    }
+    if (next_.made) ClaimVolumes(own);
     if (outcome_.writes.size() > before) return;
     outcome_.writes.emplace_back(MirrorKey(next_.id), std::monostate{});
     if (AskedMove()) outcome_.writes.emplace_back(MirrorMoveKey(next_.id), std::monostate{});
@@ -202,12 +189,18 @@ class MirrorOrderWriter::Pass {
   void WeighEnd(const MirrorStatus& status) {
     const auto plain = [&](const std::string& volume) { return facts_.IsWantedPlain(volume); };
     const auto absorbs = [&](const std::string& volume) {
-      return Absorber(volume) != nullptr && facts_.PlaceOf(volume) == facts_.self;
+      return Absorber(volume) != nullptr && !IsAmong(next_.volumes, volume) &&
+             facts_.PlaceOf(volume) == facts_.self;
     };
-    const bool merges = std::ranges::any_of(VolumesOfAll(services_), absorbs);
-    if (!merges && std::ranges::none_of(next_.volumes, plain)) return;
-    Tell("mirror.ends", merges ? "it goes into the mirror of the volumes that its services share"
-                               : "x-survive is no longer asked for all volumes of its mirror");
+    std::string why;
+    if (std::ranges::any_of(next_.volumes, plain))
+      why = "x-survive is no longer asked for all volumes of its mirror";
+    if (std::ranges::any_of(VolumesOfAll(services_), absorbs))
+      why = "it goes into the mirror of the volumes that its services share";
+    if (HasOlderRival())
+      why = "an older mirror has a volume of this name; " + Name(facts_.self) + " keeps what it has";
+    if (why.empty()) return;
+    Tell("mirror.ends", std::move(why));
     next_.ends = true;
     // One that never came into the file system is plain already, and may be on another box.
     std::vector<std::string> inside = next_.volumes;
@@ -352,6 +345,7 @@ MirrorOrderWriter::Outcome MirrorOrderWriter::Look(const MirrorFacts& facts, con
     const Document* document = DocumentAt(facts.documents, write.first);
     return document != nullptr && document->body == write.second;
   });
+  std::erase_if(ids_, [&](const auto& entry) { return facts.documents.contains(MirrorKey(entry.second)); });
   look_at_ = awaited_until_;
   if (!awaited_.empty() && cluster.now < awaited_until_) return {};
   look_at_ = cluster.informed ? kNever : cluster.now + kMirrorWriteAgainAfter / 10;
@@ -363,30 +357,6 @@ MirrorOrderWriter::Outcome MirrorOrderWriter::Look(const MirrorFacts& facts, con
   awaited_until_ = cluster.now + kMirrorWriteAgainAfter;
   if (!awaited_.empty()) look_at_ = std::min(look_at_, awaited_until_);
   return outcome;
-}
-
-std::set<std::string> ServicesToHandOver(const MirrorFacts& facts, const MirrorCluster& cluster) {
-  std::set<std::string> names;
-  for (const MirrorOrder& order : facts.orders) {
-    const MirrorStatus* status = facts.StatusOf(order.id);
-    if (status == nullptr || !IsMountedWriter(*status, facts.self) || order.ends) continue;
-    const MirrorServices services = facts.ServicesOf(order);
-    if (!MayTakeOver(cluster, *status, OtherBoxOf(order, facts.self), services)) continue;
-    for (const DesiredService* service : services) names.insert(service->spec.name);
-  }
-  return names;
-}
-
-bool IsMirrorCopyNeeded(const MirrorFacts& facts, const MirrorCluster& cluster) {
-  return std::ranges::any_of(facts.orders, [&](const MirrorOrder& order) {
-    if (!IsAmong(order.boxes, facts.self)) return false;
-    const NodeId other = OtherBoxOf(order, facts.self);
-    const MirrorStatus* there = StatusOn(cluster, other, order.id);
-    if (other && (there == nullptr || there->state != MirrorState::kWriting)) return true;
-    const NodeId writer = other ? other : facts.self;
-    return static_cast<bool>(
-        FindSecondBox(facts, cluster, writer, facts.ServicesOf(order), {facts.self}).box);
-  });
 }
 
 }  // namespace hs

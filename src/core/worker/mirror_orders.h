@@ -8,16 +8,15 @@
 //  3. The second copy goes to another box when its box is removed, drained or unfit, cannot keep it, or stays away.
 //  4. The writer hands over when it is drained, shuts down or is unfit, or when a person moves the volume.
 //  5. The writer corrects a volume's document that names another box, unless a writer with a newer record is in sight.
+//  6. Of two mirrors with a volume of one name, the younger ends. Its box keeps the content under another name.
 #pragma once
 
 #include <map>
-#include <set>
 #include <string>
 #include <vector>
 
 #include "core/model/event.h"
-#include "core/placement/mirror_boxes.h"
-#include "core/worker/mirror_facts.h"
+#include "core/worker/mirror_cluster.h"
 
 namespace hs {
 
@@ -25,16 +24,6 @@ namespace hs {
 inline constexpr Duration kMirrorAwayMax = 5min;
 inline constexpr Duration kMirrorRebootMax = 30min;  // the same for a box that shut down in order
 inline constexpr Duration kMirrorUnableMax = 30s;
-
-struct MirrorCluster {
-  Time now;
-  const MemberTable& members;
-  const MemberTable& region;       // a second copy goes to one of these
-  const std::set<NodeId>& closed;  // drained, or barred from work
-  const std::map<SpecHash, ServiceSpec>& specs;
-  const NodeReports& reports;
-  bool informed = true;  // this box has compared its documents with the others'
-};
 
 class MirrorOrderWriter {
  public:
@@ -57,16 +46,13 @@ class MirrorOrderWriter {
   };
 
   std::map<std::string, Doubt> doubts_;  // by mirror
-  std::map<NodeId, Time> avoided_;       // boxes that could not keep a copy, and until when they get none
-  Writes awaited_;                       // written, and not among the documents yet
+  std::map<std::string, std::string>
+      ids_;                         // by bond: of a new mirror, until its order is among the documents
+  std::map<NodeId, Time> avoided_;  // boxes that could not keep a copy, and until when they get none
+  Writes awaited_;                  // written, and not among the documents yet
   Time awaited_until_{};
   Time look_at_ = kNever;
   std::vector<std::string> troubles_;
 };
-
-// Services that this box writes for, and whose other copy can take over now.
-std::set<std::string> ServicesToHandOver(const MirrorFacts& facts, const MirrorCluster& cluster);
-// Whether a drained box has a copy that still has to be handed over or replaced.
-bool IsMirrorCopyNeeded(const MirrorFacts& facts, const MirrorCluster& cluster);
 
 }  // namespace hs

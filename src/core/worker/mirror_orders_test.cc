@@ -227,5 +227,22 @@ TEST_F(MirrorOrdering, OfTwoMirrorsWhoseServicesComeToShareAVolumeOneEnds) {
   EXPECT_EQ(std::pair(orders_[0].ends, orders_[1].ends), std::pair(false, true));
 }
 
+TEST_F(MirrorOrdering, TheYoungerOfTwoMirrorsOfOneVolumeEndsAndClaimsNothing) {
+  const std::string older = "0000000000000011";
+  Mirror();
+  Put(MirrorKey(older),
+      MirrorNote({.id = older, .volumes = {"data"}, .origin = Id(3), .boxes = Boxes(3, 4)}));
+  EXPECT_EQ(Look(), 0) << "an order that no box writes may be one that has ended long ago";
+  EXPECT_EQ(VerdictOnVolume(Facts(), "data").access, MirrorAccess::kOpen);
+  reports_[Id(3)].mirrors = {{older, MirrorState::kWriting}};
+  Place("data", 3);
+  Look();
+  EXPECT_TRUE(orders_.at(1).ends);
+  statuses_[0].state = MirrorState::kEnded;
+  Look();
+  EXPECT_EQ(orders_.size(), 1);
+  EXPECT_EQ(Facts().PlaceOf("data"), Id(3));
+}
+
 }  // namespace
 }  // namespace hs

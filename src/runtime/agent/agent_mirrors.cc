@@ -99,25 +99,22 @@ bool Agent::IsVolumeInUse(const std::string& volume) const {
 Result<void> Agent::LinkMirrors() {
   Mirrors& mirrors = OwnMirrors();
   const std::string data_dir = std::filesystem::absolute(directory_.path());
-  std::map<std::string, std::string> links;
+  std::map<std::string, std::string> links, mounted;
   for (const MirrorOrder& order : node_->MirrorOrders()) {
     const MirrorStatus* status = FindMirrorStatus(mirrors.statuses, order.id);
-    if (status == nullptr) continue;
-    for (const std::string& volume : order.volumes) {
-      if (status->state == MirrorState::kFollowing || std::ranges::count(status->volumes, volume) > 0)
-        links[volume] = MirrorMount(data_dir, order.id);
-    }
-  }
-  // A link stays as long as the order has its volume.
-  for (const MirrorOrder& order : node_->MirrorOrders()) {
     const std::filesystem::path mount = MirrorMount(data_dir, order.id);
     for (const std::string& volume : order.volumes) {
+      // A link stays as long as the order has its volume.
       const bool linked = mirrors.links
                               ? mirrors.links->contains(volume) && mirrors.links->at(volume) == mount
                               : VolumeFolder(data_dir, volume) == mount / volume;
-      if (linked) links[volume] = mount;
+      if (linked || (status != nullptr && status->state == MirrorState::kFollowing))
+        links.try_emplace(volume, mount);
+      if (status != nullptr && std::ranges::count(status->volumes, volume) > 0)
+        mounted.try_emplace(volume, mount);
     }
   }
+  for (auto& [volume, mount] : mounted) links[volume] = std::move(mount);
   if (mirrors.links == links) return {};
   Result<void> done = LinkMirroredVolumes(data_dir, links);
   mirrors.links = done ? std::optional(std::move(links)) : std::nullopt;
