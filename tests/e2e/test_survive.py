@@ -47,7 +47,7 @@ class WithoutDrbd(ClusterCase):
             self.assertIn(f"store is not mirrored: {home} cannot mirror (it needs the package drbd-utils", said)
             self.assertIn("a third small box would make that automatic", said)
             self.assertIn("may lose its last writes with its box: with synchronous_commit off", said)
-        self.cluster.wait(lambda: "keep_data has x-survive and is not mirrored" in self.say("status")[1], PATIENCE, "status tells")
+        self.cluster.wait(lambda: "keep_data has x-survive and is not mirrored" in self.say("status")[1], PATIENCE, "it is told")
         self.assertEqual(self.say("exec", "store", "cat", "/mnt/log"), (0, "start\n" * 2))
         self.assertIn("x-survive: 1", self.say("config", "--deployed", "keep")[1])
 
