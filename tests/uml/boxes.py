@@ -1,7 +1,7 @@
 """Boxes of Debian's user-mode-linux: real kernels with DRBD, on a bridge in a network namespace of their own.
 
-A box sees the host's programs, and has one disk, at /data. Pulling its plug kills its kernel, so that all it had only in memory is
-lost. What the kernel had already written to the disk stays, flushed or not. Cuts part the boxes; the host always reaches all of them.
+A box sees the host's programs, and has one disk, at /data. Pulling its plug kills its kernel, so that all it had only in memory
+is lost. What the kernel had already written to the disk stays, flushed or not. Cuts part the boxes; the host reaches all of them.
 """
 import ctypes
 import os
@@ -63,7 +63,7 @@ class Box:
     def empty_disk(self):
         assert not self.kernel
         self.disk.unlink(missing_ok=True)
-        host("mke2fs", "-qF", "-t", "ext4", "-b", "4096", "-E", "lazy_itable_init=0,nodiscard", str(self.disk), f"{self.disk_mb}M")
+        host("mke2fs", "-qFt", "ext4", "-b4096", "-E", "assume_storage_prezeroed=1", str(self.disk), f"{self.disk_mb}M")
 
     def snapshot(self):
         """A copy of the disk of a box that is off."""
@@ -85,7 +85,8 @@ class Box:
         with open(self.console, "ab") as console:
             self.kernel = STARTER.submit(
                 subprocess.Popen, words, stdin=subprocess.DEVNULL, stdout=console, stderr=console, start_new_session=True,
-                env={**os.environ, "TMPDIR": "/dev/shm"}, preexec_fn=lambda: LIBC.prctl(PR_SET_PDEATHSIG, signal.SIGKILL)).result()
+                env={**os.environ, "TMPDIR": "/dev/shm"},
+                preexec_fn=lambda: LIBC.prctl(PR_SET_PDEATHSIG, signal.SIGKILL)).result()
         until(lambda: f"{self.name} boots: {self.console.read_text(errors='replace')[-2000:]}", self.answers)
 
     def answers(self):

@@ -1,4 +1,4 @@
-"""PostgreSQL, MariaDB and SQLite as plain processes on one volume, and clients on the host that remember what was acknowledged."""
+"""PostgreSQL, MariaDB and SQLite as plain processes on one volume, and clients that remember what was acknowledged."""
 import contextlib
 import glob
 import itertools
@@ -15,8 +15,11 @@ from boxes import HERE, until
 
 VOLUME = "/var/lib/shop"
 POSTGRES = max(glob.glob("/usr/lib/postgresql/*/bin"), default="")
+POSTGRES_SETTINGS = "-k /tmp -c shared_buffers=32MB -c autovacuum=off -c recovery_init_sync_method=syncfs"
+POSTGRES_BY_HAND = "-h 0.0.0.0 " + POSTGRES_SETTINGS
 TABLE = "create table t (id bigint primary key)"
-MARIADB = ["--no-defaults", "--innodb-log-file-size=8M", "--innodb-buffer-pool-size=16M", "--loose-innodb-buffer-pool-size-max=16M"]
+MARIADB = ["--no-defaults", "--innodb-log-file-size=8M", "--innodb-buffer-pool-size=16M",
+           "--loose-innodb-buffer-pool-size-max=16M"]
 
 
 def as_postgres(*words, text=None):
@@ -26,8 +29,7 @@ def as_postgres(*words, text=None):
 class Postgres:
     name, port = "postgres", 5432
     # The pid in a lock file of another box means nothing here.
-    command = (f"rm -f postgres/postmaster.pid; exec {POSTGRES}/postgres -D postgres -h ${{HOST}} -p ${{PORT}} -k '' "
-               "-c shared_buffers=32MB -c autovacuum=off -c recovery_init_sync_method=syncfs")
+    command = f"rm -f postgres/postmaster.pid; exec {POSTGRES}/postgres -D postgres -h ${{HOST}} -p ${{PORT}} {POSTGRES_SETTINGS}"
 
     @staticmethod
     def prepare(folder):
@@ -52,8 +54,9 @@ class Postgres:
 
 class Mariadb(Postgres):
     name, port = "mariadb", 3306
-    command = (f"exec /usr/sbin/mariadbd {' '.join(MARIADB)} --datadir={VOLUME}/mariadb --port=${{PORT}} --bind-address=${{HOST}} "
-               "--socket=/tmp/mariadb.sock --skip-grant-tables --skip-name-resolve --innodb-use-native-aio=0 --max-connect-errors=999999")
+    command = (f"exec /usr/sbin/mariadbd {' '.join(MARIADB)} --datadir={VOLUME}/mariadb --port=${{PORT}} "
+               "--bind-address=${HOST} --socket=/tmp/mariadb.sock --skip-grant-tables --skip-name-resolve "
+               "--innodb-use-native-aio=0 --max-connect-errors=999999")
 
     @staticmethod
     def prepare(folder):
@@ -104,8 +107,8 @@ def start_script(kind, templates):
         shutil.chown(templates, "postgres")
         kind.prepare(str(folder))
     name = kind.name
-    return (f"test -d {name} || {{ rm -rf {name}.new && cp -a {folder} {name}.new && sync -f . && mv {name}.new {name} && sync -f .; }} "
-            f"|| exit; {kind.command}")
+    return (f"test -d {name} || {{ rm -rf {name}.new && cp -a {folder} {name}.new && sync -f . && "
+            f"mv {name}.new {name} && sync -f .; }} || exit; {kind.command}")
 
 
 class Writers:

@@ -1,4 +1,4 @@
-"""Faults for a Shop whose mirror survives a loss. Each begins with `writer` and `follower` in step, and ends with all boxes running.
+"""Faults for a Shop whose mirror survives a loss. Each begins with both copies in step, and ends with all boxes running.
 
 After a single fault, writes must resume while it lasts. After two, they must resume when all is mended.
 """
@@ -78,4 +78,5 @@ def during_catch_up(shop, writer, follower, chance):
     shop.boot(victim)
 
 
-FAULTS = [plug_of_writer, plug_of_follower, cut_writer, cut_follower, cut_pair, cut_one_way, short_cut, both_in_turn, during_catch_up]
+FAULTS = [plug_of_writer, plug_of_follower, cut_writer, cut_follower, cut_pair, cut_one_way, short_cut, both_in_turn,
+          during_catch_up]

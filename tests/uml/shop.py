@@ -14,7 +14,8 @@ from boxes import HERE, Boxes, each, until
 from databases import DATABASES, VOLUME, Writers, start_script
 
 DATA = "/data/homeostat"
-PROGRAM = os.environ.get("HOMEOSTAT_BIN") or str(HERE.parents[1] / "build" / os.environ.get("HOMEOSTAT_PRESET", "release") / "bin/homeostat")
+BUILD = HERE.parents[1] / "build" / os.environ.get("HOMEOSTAT_PRESET", "release")
+PROGRAM = os.environ.get("HOMEOSTAT_BIN") or str(BUILD / "bin/homeostat")
 PATIENCE = 300
 
 
@@ -110,7 +111,8 @@ class Shop:
     def deploy(self, survive=True):
         services = {kind.name: {
             "command": ["sh", "-c", start_script(kind, self.folder / "templates")], "user": "postgres", "working_dir": VOLUME,
-            "volumes": ["data:" + VOLUME], "ports": [f"{kind.port}:{kind.port}"], "stop_signal": "SIGINT" if kind.name == "postgres" else "SIGTERM",
+            "volumes": ["data:" + VOLUME], "ports": [f"{kind.port}:{kind.port}"],
+            "stop_signal": "SIGINT" if kind.name == "postgres" else "SIGTERM",
             "x-health": {"tcp": True, "start_period": "5m", "timeout": "10s", "retries": 10},
             **({"x-survive": 1} if survive else {})} for kind in self.kinds}
         (self.folder / "compose.yaml").write_text(json.dumps({"name": "shop", "services": services, "volumes": {"data": {}}}))

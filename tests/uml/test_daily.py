@@ -8,7 +8,8 @@ SERVER = "pgrep -f '^/usr/bin/python3 -IS .*sqlite_server'"
 MIRROR = "pgrep -f 'homeostat-mirro[r] serve'"
 ODD_FILES = """mkdir odd; cd odd; echo a >file; ln file hard; ln -s /etc/passwd soft; mkfifo pipe; truncate -s 1G holes
 chown 12:34 file; chmod 4750 file; touch -d 2001-02-03 file; python3 -IS -c 'import os; os.setxattr("file", "user.a", b"b")'"""
-LISTING = """stat -c '%U %a' .; cd odd; stat -c '%N %F %h %u %g %a %s %Y' *; python3 -IS -c 'import os; print(os.getxattr("file", "user.a"))'"""
+LISTING = """stat -c '%U %a' .; cd odd; stat -c '%N %F %h %u %g %a %s %Y' *
+python3 -IS -c 'import os; print(os.getxattr("file", "user.a"))'"""
 
 
 class Daily(ShopCase):
@@ -27,7 +28,7 @@ class Daily(ShopCase):
 
     def test_an_upgrade_replaces_the_program_and_keeps_the_mount(self):
         server, program = self.writer.run(SERVER), self.writer.run(MIRROR)
-        self.writer.run(f"cp {PROGRAM}-mirror {PROGRAM}-mirror.new; mv {PROGRAM}-mirror.new {PROGRAM}-mirror")  # in this box alone
+        self.writer.run(f"cp {PROGRAM}-mirror {PROGRAM}-mirror.new; mv {PROGRAM}-mirror.new {PROGRAM}-mirror")
         self.shop.stop_agent(self.writer)
         self.shop.start_agent(self.writer)
         self.shop.until("the new program runs", lambda: self.writer.attempt(MIRROR)[1] not in ("", program))
@@ -93,7 +94,7 @@ class Daily(ShopCase):
         self.writer.run(f"cd {volume_on(self.writer)}; {ODD_FILES}")
         listing = self.writer.run(f"cd {volume_on(self.writer)}; {LISTING}")
         self.shop.deploy(survive=False)
-        self.shop.until("no copy is left", lambda: all(box.attempt(f"ls {DATA}/mirrors/*/data")[0] != 0 for box in self.shop.boxes))
+        self.shop.until("no copy is left", lambda: all(box.attempt(f"ls {DATA}/mirrors/*/data")[0] for box in self.shop.boxes))
         self.assert_nothing_lost()
         self.assertEqual(self.writer.run(f"cd {DATA}/volumes/shop_data; {LISTING}"), listing)
         self.shop.deploy()
@@ -112,14 +113,16 @@ class Daily(ShopCase):
             drbdmeta --force 0 v08 $disk internal create-md; drbdsetup new-resource own; drbdsetup new-minor own 0 0
             drbdsetup attach 0 $disk $disk internal; drbdsetup primary 0 --force; drbdsetup secondary 0
             drbdsetup down own; drbdmeta --force 0 v08 $disk internal set-gi 1:0:0:0:1:1:0:0:0:0
-            drbdsetup new-resource own; drbdsetup new-minor own 0 0; drbdsetup attach 0 $disk $disk internal --fencing=resource-only
+            drbdsetup new-resource own; drbdsetup new-minor own 0 0
+            drbdsetup attach 0 $disk $disk internal --fencing=resource-only
             drbdsetup primary 0; drbdsetup down own; losetup -d $disk""")
         self.assertEqual(self.writer.run("cat /run/called"), "fence-peer own\n")
 
     def test_doctor_names_a_box_without_the_tools(self):
         self.addCleanup(self.follower.run, "mv /usr/sbin/drbdmeta.away /usr/sbin/drbdmeta")
         self.follower.run("mv /usr/sbin/drbdmeta /usr/sbin/drbdmeta.away")
-        self.assertIn("apt install --no-install-recommends drbd-utils", self.follower.attempt(f"{PROGRAM} doctor --data {DATA}")[1])
+        said = self.follower.attempt(f"{PROGRAM} doctor --data {DATA}")[1]
+        self.assertIn("apt install --no-install-recommends drbd-utils", said)
 
 
 class TwoBoxes(ShopCase):

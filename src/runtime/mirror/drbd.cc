@@ -4,6 +4,7 @@
 #include <sys/sysmacros.h>
 
 #include <algorithm>
+#include <atomic>
 #include <cstdlib>
 #include <mutex>
 #include <thread>
@@ -12,6 +13,7 @@
 #include "runtime/mirror/agent/mirror_paths.h"
 #include "runtime/mirror/copy_files.h"
 #include "runtime/mirror/drbd_status.h"
+#include "runtime/mirror/fence/record_store.h"
 #include "runtime/mirror/fence/small_files.h"
 #include "runtime/tunnel/files/tunnel_files.h"
 
@@ -47,6 +49,20 @@ Result<std::string> SecretOf(const Place& place) {
   const auto key = ReadSmallFile(place.data_dir + "/gossip.key");
   if (!key || key->empty()) return SystemFault(place.data_dir + "/gossip.key");
   return Base64UrlOf(HkdfSha256(*key, place.id, "homeostat mirror", 30));
+}
+
+// The secret alone is not enough: it is on drbdsetup's command line for a moment, and a process could relay the handshake.
+// The kernel's own sockets have no user, and so pass.
+void KeepOtherUsersOut(const Tools& tools, const Place& place) {
+  const Result<void> loaded = tools.Do(
+      {"nft",
+       "add table ip homeostat_mirror; "
+       "add chain ip homeostat_mirror output { type filter hook output priority 0; }; "
+       "flush chain ip homeostat_mirror output; "
+       "add rule ip homeostat_mirror output ip daddr 127.147.0.0/16 tcp dport 788-789 meta skuid != 0 drop"});
+  static std::atomic_flag told;
+  if (!loaded && !told.test_and_set())
+    LogAbout(place, "only the shared secret keeps local users from DRBD's ports: " + loaded.error().message);
 }
 
 }  // namespace
@@ -106,6 +122,7 @@ Result<void> Drbd::Open() const {
   if (!minor) return std::unexpected(minor.error());
   if (auto installed = InstallHelper(tools_.Program("homeostat-fence")); !installed) return installed;
   if (Status().disk != Disk::kDiskless) return {};
+  KeepOtherUsersOut(tools_, place_);
   const Result<LoopDevice> data = AttachLoop(place_.File("data"));
   if (!data) return std::unexpected(data.error());
   const Result<LoopDevice> meta = AttachLoop(place_.File("meta"));
