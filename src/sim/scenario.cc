@@ -5,6 +5,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <sstream>
 #include <vector>
@@ -13,6 +14,7 @@
 #include "sim/checkers.h"
 #include "sim/fragment_checkers.h"
 #include "sim/garbage.h"
+#include "sim/measurements.h"
 #include "sim/scenario_words.h"
 #include "sim/traffic.h"
 #include "sim/world.h"
@@ -106,6 +108,7 @@ class Runner {
   std::unique_ptr<AllotmentChecker> allotments_;
   std::unique_ptr<SingletonChecker> singletons_;
   std::vector<std::unique_ptr<Traffic>> traffic_;
+  std::optional<Measurements> measurements_;
   Chronicle chronicle_;
   std::map<std::string, Command> commands_;
   std::string transcript_;
@@ -122,6 +125,10 @@ Runner::Runner() {
     const auto span = ParseNanoseconds(words.size() == 2 ? words[1] : "");
     if (!span) return std::unexpected(span.error());
     world_->RunFor(Duration(*span));
+    return {};
+  };
+  commands_["measure"] = [this](const Words&) -> Result<void> {
+    if (!measurements_) measurements_.emplace(*world_, Prng(options_.seed), 1s);
     return {};
   };
   commands_["converge"] = [this](const Words& words) { return Converge(words); };
