@@ -109,7 +109,7 @@ class Adder {
     // Until this box's node runs, the members are unknown.
     if (starts_here_ && box.cluster == cluster.id) box.node.clear();
     if (!box.active && files_.all().empty()) files_.RepackInstalled();
-    return PlanAdd(box, target, cluster, files_.all(), here_ ? here_->tunables : std::vector<std::string>());
+    return PlanAdd(box, target, cluster, files_.all(), here_.value_or(BoxFacts()));
   }
 
   void StartHere(const ClusterSeen& cluster) {

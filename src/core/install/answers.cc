@@ -105,6 +105,7 @@ Result<BoxFacts> ReadBox(const Answer& answer) {
   box.data = ValueOf(answer, "data");
   box.name = ValueOf(answer, "name");
   box.tunables = ValuesOf(answer, "set");
+  box.doors = ValuesOf(answer, "door");
   box.labels = ValuesOf(answer, "label");
   if (answer.contains("identity") && !ReadIdentity(ValueOf(answer, "identity"), box))
     return BadInput(box.data + "/identity is damaged. Move that directory away, and add the box again");

@@ -50,6 +50,7 @@ struct BoxFacts {
   std::string name;
   std::vector<std::string> tunables;  // NAME=VALUE
   std::vector<std::string> labels;    // KEY=VALUE
+  std::vector<std::string> doors;     // [IP]:PORT, or none
 };
 Result<BoxFacts> ReadBox(const Answer& answer);
 

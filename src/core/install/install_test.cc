@@ -132,15 +132,33 @@ TEST(PlanAdd, InstalledProgramsStayUnlessTheyAreOlderOrIncomplete) {
 
 TEST(PlanAdd, ABoxGetsANameItsTargetAndTheClusterTunablesUnlessItHasThem) {
   BoxFacts box = Bare();
-  const auto settings = [&] {
-    return PlanAdd(box, "u@h", Three(), kPackages, {"probe_interval=900", "events_kept=500"})->settings;
-  };
+  BoxFacts here;
+  here.tunables = {"probe_interval=900", "events_kept=500"};
+  const auto settings = [&] { return PlanAdd(box, "u@h", Three(), kPackages, here)->settings; };
   EXPECT_EQ(settings(), "name = box9\nlabel = ssh=u@h\nset = probe_interval=900\n");
   box.labels = {"ssh=other"};
   box.tunables = {"probe_interval=800"};
   for (const char* unfit : {"box2", "localhost", "a b"}) {
     box.hostname = unfit;
     EXPECT_EQ(settings(), "");
+  }
+}
+
+TEST(PlanAdd, ABoxWithoutADoorSettingGetsThePortsOfThisBox) {
+  const struct {
+    std::vector<std::string> here, own;
+    const char* lines;
+  } rows[] = {{{":80", "[::]:4443"}, {}, "door = :80\ndoor = [::]:4443\n"},
+              {{"0.0.0.0:80"}, {"none"}, ""},
+              {{":80", "192.0.2.7:443"}, {}, ""},
+              {{"none"}, {}, ""}};
+  for (const auto& row : rows) {
+    BoxFacts box = Bare(), here;
+    box.name = "box9";
+    box.labels = {"ssh=t"};
+    box.doors = row.own;
+    here.doors = row.here;
+    EXPECT_EQ(PlanAdd(box, "t", Three(), kPackages, here)->settings, row.lines) << row.here.back();
   }
 }
 

@@ -53,13 +53,20 @@ bool IsFreeName(const std::string& name, const ClusterSeen& cluster) {
          std::ranges::find(cluster.nodes, name, &NodeSeen::name) == cluster.nodes.end();
 }
 
+bool IsOnAllAddresses(const std::string& door) {
+  return door.starts_with(':') || door.starts_with("0.0.0.0:") || door.starts_with("[::]:");
+}
+
 // What the box's own file says stays.
 std::string SettingsFor(const BoxFacts& box, std::string_view target, const ClusterSeen& cluster,
-                        const std::vector<std::string>& tunables) {
+                        const BoxFacts& here) {
   std::string lines = NameSetting(box, cluster);
   if (!HasKey(box.labels, kSshLabel)) lines += fmt::format("label = {}={}\n", kSshLabel, target);
+  if (box.doors.empty() && std::ranges::all_of(here.doors, IsOnAllAddresses)) {
+    for (const std::string& door : here.doors) lines += fmt::format("door = {}\n", door);
+  }
   const auto table = TunableTable();
-  for (const std::string& tunable : tunables) {
+  for (const std::string& tunable : here.tunables) {
     const auto row = std::ranges::find(table, KeyOf(tunable), &TunableRow::name);
     if (row != table.end() && row->scope == TunableScope::kCluster && !HasKey(box.tunables, row->name))
       lines += fmt::format("set = {}\n", tunable);
@@ -86,7 +93,7 @@ std::string NameSetting(const BoxFacts& box, const ClusterSeen& cluster) {
 }
 
 Result<AddPlan> PlanAdd(const BoxFacts& box, std::string_view target, const ClusterSeen& cluster,
-                        std::span<const Package> packages, const std::vector<std::string>& tunables) {
+                        std::span<const Package> packages, const BoxFacts& here) {
   if (const auto member = CheckMembership(box, cluster); !member) return std::unexpected(member.error());
   if (!box.node.empty()) {
     if (box.active) return AddPlan{.enables = !box.enabled};
@@ -100,7 +107,7 @@ Result<AddPlan> PlanAdd(const BoxFacts& box, std::string_view target, const Clus
         "/etc/homeostat/homeostat.conf on that node, and restart it",
         cluster.nodes.front().name, cluster.nodes.front().address));
   }
-  AddPlan plan{.starts = true, .enables = true, .settings = SettingsFor(box, target, cluster, tunables)};
+  AddPlan plan{.starts = true, .enables = true, .settings = SettingsFor(box, target, cluster, here)};
   const auto package = ChoosePackage(box, packages);
   if (!box.version.empty() && (!package || !IsOlder(box.version, (*package)->version))) return plan;
   if (!package) return std::unexpected(package.error());

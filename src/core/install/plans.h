@@ -22,9 +22,10 @@ struct AddPlan {
 // The line that calls a new node by its host name. Empty where it has a name, or another node has that one.
 std::string NameSetting(const BoxFacts& box, const ClusterSeen& cluster);
 
-// `tunables`: NAME=VALUE as a member has them. A box joins only with the same cluster tunables, so it gets those.
+// `here`: a member, or a default value. A box joins only with the same cluster tunables, so it gets those of that member.
+// It gets its door too, unless that names an address.
 Result<AddPlan> PlanAdd(const BoxFacts& box, std::string_view target, const ClusterSeen& cluster,
-                        std::span<const Package> packages, const std::vector<std::string>& tunables);
+                        std::span<const Package> packages, const BoxFacts& here);
 
 // The package to install on the box of this node; none where its agent runs that package already.
 Result<const Package*> PlanUpgrade(const BoxFacts& box, std::string_view node_id,
