@@ -440,7 +440,8 @@ struct Launch {
 static void ChildFail(struct Launch* launch, const char* at) {
   launch->error = errno;
   launch->at = at;
-  if (launch->err == STDERR_FILENO) dprintf(launch->err, "%s: %s\n", at, strerror(errno));  // --exec
+  const char* what = at == launch->work_dir ? "cannot enter the working directory " : "";
+  if (launch->err == STDERR_FILENO) dprintf(launch->err, "%s%s: %s\n", what, at, strerror(errno));  // --exec
   _exit(127);
 }
 

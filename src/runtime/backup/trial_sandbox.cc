@@ -160,6 +160,7 @@ Result<void> EnterTrialSandbox(const TrialOrder& order) {
   const Fd own = HoldPath(folder / "data");
   if (error || !own) return SandboxError(order.data_dir);
   if (auto covered = CoverTheBox(data_dir, covers); !covered) return covered;
+  fs::create_directories(data_dir, error);  // under /dev/shm, which is empty now
   if (mount(HeldPath(own).c_str(), data_dir.c_str(), nullptr, MS_BIND | MS_REC, nullptr) != 0)
     return SandboxError(data_dir);
   if (!MakeMountReadOnly("/")) return SandboxError("/");  // last: a bind mount inherits that

@@ -2,7 +2,9 @@
 #include <archive_entry.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/magic.h>
 #include <sys/stat.h>
+#include <sys/vfs.h>
 #include <sys/xattr.h>
 #include <unistd.h>
 
@@ -41,6 +43,15 @@ class TreeFile {
  private:
   int fd_;
 };
+
+// Its size says nothing about its content.
+bool IsMadeByKernel(int fd) {
+  struct statfs system {};
+  if (fstatfs(fd, &system) != 0) return false;
+  const auto kind = system.f_type;
+  return kind == PROC_SUPER_MAGIC || kind == SYSFS_MAGIC || kind == CGROUP_SUPER_MAGIC ||
+         kind == CGROUP2_SUPER_MAGIC;
+}
 
 // Calls `take` for each piece of the file. One without data is not read.
 template <typename Take>
@@ -138,6 +149,9 @@ class TreeSaver {
     if (S_ISSOCK(info.st_mode)) return {};
     const std::unique_ptr<TreeFile> file = S_ISREG(info.st_mode) ? std::make_unique<TreeFile>(path) : nullptr;
     if (file && file->get() < 0) return AboutTree(path, std::strerror(errno));
+    if (file && IsMadeByKernel(file->get()))
+      return AboutTree(
+          path, "the kernel makes this file while it is read, so it cannot be copied. Read it with cat");
     archive_entry* entry = archive_entry_new();
     archive_entry_copy_sourcepath(entry, path.c_str());
     archive_entry_copy_pathname(entry, name.c_str());
