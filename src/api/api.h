@@ -65,6 +65,8 @@ struct WriteCommand {
   std::vector<std::pair<std::string, DocumentBody>> documents;
   std::vector<Digest> bundles;
   std::string note;  // one sentence for the person
+  bool conditional =
+      false;  // its revision must follow the one in the view, with no other write of the stack between
 };
 
 // Say what writing these documents would do: PlanShown(), once the secrets among them are sealed. Nothing is written.
@@ -306,6 +308,12 @@ ApiResponse NotifyTested(const std::vector<std::pair<std::string, std::string>>&
 
 // What would start, stop, restart and move. Takes some milliseconds, on any thread.
 ApiResponse PlanShown(const PlanCommand& command);
+
+// The stack of which the command writes a revision; empty: none.
+std::string StackWrittenBy(const WriteCommand& command);
+// After a conditional write: the refusal, where another box took a deploy at the same moment and that one holds.
+std::optional<ApiResponse> RefuseIfReplaced(const NodeView& view, const WriteCommand& command,
+                                            const Stamp& stamp);
 
 // The answer to a WriteCommand that was made durable, and to the two token commands.
 ApiResponse WriteDone(const WriteCommand& command, const Stamp& stamp);

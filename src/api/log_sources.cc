@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <limits>
 #include <set>
 #include <string_view>
 #include <utility>
@@ -10,12 +11,15 @@
 
 #include "api/ended_runs.h"
 #include "api/find.h"
+#include "api/stack_history.h"
+#include "core/intent/keys.h"
 #include "core/model/format.h"
 
 namespace hs {
 namespace {
 
 constexpr std::size_t kLogNamesBytesMax = 12'000;  // they travel in a request's header
+constexpr WallMs kRemovedLogsEndMs = 120'000;      // after `rm`, replicas write for as long as they stop
 constexpr Format kFormatWithLogParts = 3;
 
 std::vector<std::string> CommaParts(const std::string& words) {
@@ -79,6 +83,24 @@ bool AddLogNames(const NodeView& view, const std::string& word, ReadLogsCommand&
   return true;
 }
 
+// Boxes keep logs by the name of the service, which a removed stack may have had. This is a time after that stack's lines and before
+// those of the stack that `word` means. 0: no other stack was removed before this one was first deployed, or that is not known.
+WallMs OwnLogsBegin(const NodeView& view, const std::string& word) {
+  const DesiredService* service = FindService(view, ServiceMeant(view, word));
+  const std::string stack = service != nullptr ? service->stack : word.substr(0, word.find('/'));
+  const Document* first = DocumentAt(view, AuthorKey({stack, 1}));
+  if (first == nullptr || FindStack(view, stack) == nullptr) return 0;
+  const WallMs deployed_ms = (first->IsTombstone() ? first->seen : first->stamp).wall_ms;
+  WallMs begin_ms = 0;
+  for (const Document& document : view.documents) {
+    if (!document.IsTombstone() || document.stamp.wall_ms > deployed_ms) continue;
+    const auto key = ParseKey(document.key);
+    if (key && key->kind == KeyKind::kStack && key->name != stack)
+      begin_ms = std::max(begin_ms, std::min(deployed_ms, document.stamp.wall_ms + kRemovedLogsEndMs));
+  }
+  return begin_ms;
+}
+
 void ChooseLogBoxes(const NodeView& view, ReadLogsCommand& command) {
   std::set<NodeId> named;
   std::set<std::string> replicas;
@@ -114,13 +136,17 @@ ApiResponse NoSuchLogs(const std::string& word) {
 }
 
 ApiResult FindLogSources(const NodeView& view, const std::string& words, ReadLogsCommand command) {
+  WallMs begin_ms = command.part ? 0 : std::numeric_limits<WallMs>::max();
   for (const std::string& word : CommaParts(words)) {
     if (command.part) {
       command.names.push_back(word);  // the box that asks may know a service that has not arrived here
-    } else if (!AddLogNames(view, word, command)) {
+    } else if (AddLogNames(view, word, command)) {
+      begin_ms = std::min(begin_ms, OwnLogsBegin(view, word));
+    } else {
       return NoSuchLogs(word);
     }
   }
+  command.since_ms = std::max(command.since_ms, begin_ms);
   std::ranges::sort(command.names);
   command.names.erase(std::unique(command.names.begin(), command.names.end()), command.names.end());
   std::size_t bytes = 0;

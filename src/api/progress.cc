@@ -7,6 +7,8 @@
 
 #include "api/find.h"
 #include "api/json.h"
+#include "api/stack_history.h"
+#include "api/stop_handlers.h"
 #include "api/why_parts.h"
 #include "core/engines/door_errors.h"
 #include "core/intent/keys.h"
@@ -262,7 +264,25 @@ void LookAtDoors(const NodeView& view, std::string_view stack, Progress& progres
   if (doors == 0) progress.warnings.push_back("no node has a door: all were started with --door none");
 }
 
+std::string WhyNotRunning(const NodeView& view, const DesiredService& service) {
+  const std::string& name = service.spec.name;
+  if (!service.fallback.empty()) return name + " went back to the version before";
+  if (service.done || service.replicas == 0) return {};
+  const Level level = LevelOf(view, service, service.revision);
+  const std::string trouble = level.trouble.empty() ? "" : ": " + level.trouble;
+  if (WaitsForTheEndOf(view, service) != nullptr) return name + " did not complete" + trouble;
+  const bool replaces = level.lasting > 0 && level.healthy < service.replicas;
+  if (replaces || (level.healthy == 0 && level.starting > 0))
+    return name + " did not become healthy" + trouble;
+  return {};
+}
+
 }  // namespace
+
+bool IsAmong(const ServiceSpec& spec, const std::set<std::string>& only) {
+  return only.empty() || only.contains(spec.name) ||
+         (!spec.short_name.empty() && only.contains(spec.short_name));
+}
 
 Progress DeployProgress(const NodeView& view, std::string_view stack, const Stamp& stamp,
                         const ProgressScope& scope) {
@@ -297,10 +317,8 @@ Progress DeployProgress(const NodeView& view, std::string_view stack, const Stam
       unfinished.insert(service.spec.name);
   }
   for (const auto& service : view.services) {
-    if (service.stack != stack) continue;
-    const std::string& in_file =
-        service.spec.short_name.empty() ? service.spec.name : service.spec.short_name;
-    if (!only.empty() && !only.contains(service.spec.name) && !only.contains(in_file)) continue;
+    if (service.stack != stack || !IsAmong(service.spec, only)) continue;
+    progress.all_stopped = (progress.all_stopped || progress.lines.empty()) && IsStopped(view, service);
     subjects.push_back(service.spec.name);
     reachable = reachable || service.spec.http || !service.spec.ports.empty();
     const bool fell_back = FellBackSince(view, service, scope.levels ? stamp : document->stamp);
@@ -400,8 +418,9 @@ std::vector<FailedRollout> FailedRollouts(const NodeView& view) {
   return failed;
 }
 
-bool IsRollingOut(const NodeView& view, std::string_view stack) {
+bool IsRollingOut(const NodeView& view, std::string_view stack, const std::set<std::string>& only) {
   return std::ranges::any_of(view.services, [&](const DesiredService& service) {
+    if (!IsAmong(service.spec, only)) return false;
     if (service.stack != stack || service.done || service.spec.cron || service.replicas == 0) return false;
     const Level level = LevelOf(view, service, service.revision);
     return level.lasting > 0 || level.healthy == 0;
@@ -409,17 +428,14 @@ bool IsRollingOut(const NodeView& view, std::string_view stack) {
 }
 
 std::string WhyNotRolledOut(const NodeView& view, std::string_view stack) {
-  for (const DesiredService& service : view.services) {
-    if (service.stack != stack || service.spec.cron) continue;
-    const std::string& name = service.spec.name;
-    if (!service.fallback.empty()) return name + " went back to the version before";
-    if (service.done || service.replicas == 0) continue;
-    const Level level = LevelOf(view, service, service.revision);
-    const std::string trouble = level.trouble.empty() ? "" : ": " + level.trouble;
-    if (WaitsForTheEndOf(view, service) != nullptr) return name + " did not complete" + trouble;
-    const bool replaces = level.lasting > 0 && level.healthy < service.replicas;
-    if (replaces || (level.healthy == 0 && level.starting > 0))
-      return name + " did not become healthy" + trouble;
+  const Document* newest = FindStack(view, stack);
+  if (newest == nullptr) return {};
+  const std::set<std::string> meant = ServicesMeantBy(view, {std::string(stack), RevisionOf(*newest)});
+  for (const bool first : {true, false}) {
+    for (const DesiredService& service : view.services) {
+      if (service.stack != stack || service.spec.cron || IsAmong(service.spec, meant) != first) continue;
+      if (std::string why = WhyNotRunning(view, service); !why.empty()) return why;
+    }
   }
   return {};
 }
@@ -446,7 +462,8 @@ std::string ProgressJson(const Progress& progress) {
                                       {"doorless", progress.doorless},
                                       {"warnings", std::move(warnings)},
                                       {"lines", std::move(lines)},
-                                      {"ailing", std::move(ailing)}});
+                                      {"ailing", std::move(ailing)},
+                                      {"all_stopped", progress.all_stopped}});
 }
 
 }  // namespace hs

@@ -34,6 +34,16 @@ std::string PersonOf(const RouteCall& call) {
   return fmt::format("{} ({})", claimed->second.substr(0, kClaimedNameMax), proven);
 }
 
+std::set<std::string> WordsBetweenCommas(const std::string& text) {
+  std::set<std::string> words;
+  for (std::size_t begin = 0; begin <= text.size();) {
+    const std::size_t end = std::min(text.find(',', begin), text.size());
+    words.insert(text.substr(begin, end - begin));
+    begin = end + 1;
+  }
+  return words;
+}
+
 struct RevisionOutcome {
   const char* word;
   std::string cause{};
@@ -41,12 +51,25 @@ struct RevisionOutcome {
 
 RevisionOutcome OutcomeOfNewest(const NodeView& view, const Revision& newest) {
   const std::string& stack = newest.spec().name;
+  const std::set<std::string> meant = ServicesMeantBy(view, newest.id());
   std::vector<std::string> causes;
   for (const FailedRollout& failed : FailedRollouts(view)) {
-    if (failed.service->stack == stack) causes.push_back(failed.service->spec.name + ": " + failed.cause);
+    if (failed.service->stack == stack && IsAmong(failed.service->spec, meant))
+      causes.push_back(failed.service->spec.name + ": " + failed.cause);
   }
   if (!causes.empty()) return {"failed", fmt::format("{}", fmt::join(causes, "; "))};
-  return {IsRollingOut(view, stack) ? "rolling out" : "running"};
+  return {IsRollingOut(view, stack, meant) ? "rolling out" : "running"};
+}
+
+// A revision for other services carries a failed version along, so `rollback` skips it. It has not failed itself.
+RevisionOutcome OutcomeOfFormer(const NodeView& view, const Documents& documents, const Revision& revision) {
+  const std::string* cause = FailureOf(documents, revision.id());
+  if (cause == nullptr) return {"replaced"};
+  const std::set<std::string> meant = ServicesMeantBy(view, revision.id());
+  const bool carried = std::ranges::any_of(revision.spec().services, [&](const ServiceSpec& spec) {
+    return cause->starts_with(spec.name + " ") && !IsAmong(spec, meant);
+  });
+  return carried ? RevisionOutcome{"replaced"} : RevisionOutcome{"failed", *cause};
 }
 
 // A deploy of the text takes passwords and secrets from the present revision.
@@ -95,6 +118,12 @@ WallMs DeployedAt(const NodeView& view, const Document& stack) {
   return note == nullptr || note->IsTombstone() ? stack.stamp.wall_ms : note->stamp.wall_ms;
 }
 
+std::set<std::string> ServicesMeantBy(const NodeView& view, const RevisionId& revision) {
+  const std::string action = AuthorIn(DocumentAt(view, AuthorKey(revision))).action;
+  if (!action.starts_with("deploy ") && !action.starts_with("restart ")) return {};
+  return WordsBetweenCommas(action.substr(action.find(' ') + 1));
+}
+
 void NoteAuthor(const RouteCall& call, const std::string& action, ApiResult& result) {
   auto* command = std::get_if<WriteCommand>(&result);
   if (command == nullptr || !AllKeepNotes(call.view, DocumentMap(call.view))) return;
@@ -128,17 +157,27 @@ std::optional<ApiResponse> RefuseIfDeployedMeanwhile(const RouteCall& call, cons
                                         stack, number, person.empty() ? "" : ", by " + person, *expected));
 }
 
+std::optional<ApiResponse> RefuseIfReplaced(const NodeView& view, const WriteCommand& command,
+                                            const Stamp& stamp) {
+  const auto& [key, body] = command.documents.back();
+  const Document* held = DocumentAt(view, key);
+  if (!command.conditional || held == nullptr || held->stamp <= stamp || held->body == body)
+    return std::nullopt;
+  return ErrorResponse(
+      409, fmt::format("{0} was deployed meanwhile through another box, and that deploy has replaced "
+                       "this change. homeostat history {0} shows it",
+                       StackWrittenBy(command)));
+}
+
+std::string StackWrittenBy(const WriteCommand& command) {
+  const auto* stack =
+      command.documents.empty() ? nullptr : std::get_if<StackSpec>(&command.documents.back().second);
+  return stack == nullptr ? "" : stack->name;
+}
+
 std::set<std::string> OnlyAskedFor(const RouteCall& call) {
-  std::set<std::string> words;
   const auto given = call.query.find("only");
-  if (given == call.query.end()) return words;
-  const std::string& text = given->second;
-  for (std::size_t begin = 0; begin <= text.size();) {
-    const std::size_t end = std::min(text.find(',', begin), text.size());
-    words.insert(text.substr(begin, end - begin));
-    begin = end + 1;
-  }
-  return words;
+  return given == call.query.end() ? std::set<std::string>() : WordsBetweenCommas(given->second);
 }
 
 ApiResponse NoStack(const NodeView& view, const std::string& name) {
@@ -155,12 +194,8 @@ ApiResult GetRevisions(const RouteCall& call) {
   json::array out;
   for (const Revision& revision : revisions) {
     const bool current = &revision == &revisions.front();
-    RevisionOutcome outcome{"replaced"};
-    if (current) {
-      outcome = OutcomeOfNewest(call.view, revision);
-    } else if (const std::string* cause = FailureOf(documents, revision.id())) {
-      outcome = {"failed", *cause};
-    }
+    const RevisionOutcome outcome =
+        current ? OutcomeOfNewest(call.view, revision) : OutcomeOfFormer(call.view, documents, revision);
     json::object images;
     for (const ServiceSpec& spec : revision.spec().services) {
       if (spec.container) images[SafeText(spec.name)] = SafeText(spec.container->image);

@@ -19,6 +19,9 @@ std::uint64_t RevisionOf(const Document& stack);
 // When it was first written: a deploy that changes nothing stamps the document anew.
 WallMs DeployedAt(const NodeView& view, const Document& stack);
 
+// The services that `deploy SERVICE` or `restart SERVICE` named when it made the revision; empty: it is for all.
+std::set<std::string> ServicesMeantBy(const NodeView& view, const RevisionId& revision);
+
 // Notes the caller and `action` for each new revision that `result` writes.
 void NoteAuthor(const RouteCall& call, const std::string& action, ApiResult& result);
 

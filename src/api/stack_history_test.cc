@@ -73,6 +73,21 @@ TEST_F(StackDay, AConditionalDeployIsRefusedAfterAnotherOneAndAfterARemoval) {
   EXPECT_THAT(Deploy("?if_revision=0"), testing::HasSubstr("accepted"));
 }
 
+TEST_F(StackDay, AConditionalDeployThatLostAgainstOneOnAnotherBoxIsRefused) {
+  stack_.services[1].replicas = 3;
+  const auto own =
+      std::get<WriteCommand>(Ask(view_, "PUT", "/v1/stacks/shop?if_revision=1", StackToJson(stack_)));
+  stack_.services[1].replicas = 4;
+  const auto other =
+      std::get<WriteCommand>(Ask(view_, "PUT", "/v1/stacks/shop?if_revision=1", StackToJson(stack_)));
+  Write(own.documents);
+  const Stamp stamp{clock_ms_, 0, TestNode(1)};
+  EXPECT_FALSE(RefuseIfReplaced(view_, own, stamp));
+  Write(other.documents);
+  EXPECT_TRUE(RefuseIfReplaced(view_, own, stamp));
+  EXPECT_FALSE(RefuseIfReplaced(view_, other, {clock_ms_, 0, TestNode(1)}));
+}
+
 TEST_F(StackDay, TheTextOfAnEarlierRevisionSaysThatItsPasswordIsNotInIt) {
   for (const char* password : {"hunter2-one", "hunter2-two"}) {
     stack_.services[1].environment = {{"DB_PASSWORD", password}, {"MODE", "fast"}};
@@ -184,8 +199,13 @@ TEST_F(StackDay, AFallbackShowsAsFailedThroughADeployOfAnotherServiceUntilARollb
   ASSERT_EQ(failed.as_array().size(), 1u);
   EXPECT_EQ(failed.at(0).at("replica"), "web-0000000b");
   EXPECT_EQ(failed.at(0).at("serving"), true);
-  EXPECT_EQ(Get("/v1/stacks/shop/revisions").at(0).at("outcome"), "failed");
+  const auto outcome = [&](std::size_t row) {
+    return Get("/v1/stacks/shop/revisions").at(row).at("outcome");
+  };
+  EXPECT_EQ(outcome(0), "running") << "it was for api alone";
+  EXPECT_EQ(outcome(1), "failed");
   Do("POST", "/v1/stacks/shop/rollback");
+  EXPECT_EQ(outcome(1), "replaced");
   EXPECT_TRUE(FailedRollouts(view_).empty());
 }
 

@@ -51,18 +51,19 @@ std::optional<Finding> LosesRequests(const NodeView& view, const DesiredService&
   const auto found = loads.find(service.spec.name);
   if (found == loads.end()) return std::nullopt;
   const ServiceLoad& load = found->second;
-  const auto many = [&](double lost) { return lost >= std::max(kLostLeast, kLostShare * load.arrivals_s); };
+  // A request is counted when it arrives, and may fail in a later second.
+  const double asked_s = std::max({load.arrivals_s, load.refused_s, load.errors_s});
+  const auto many = [&](double lost) { return lost >= std::max(kLostLeast, kLostShare * asked_s); };
   if (many(load.refused_s)) {
-    return Finding{
-        .cause = fmt::format("{} refuses {:.1f} of {:.1f} requests/s: that is more than its {} can answer",
-                             service.spec.name, load.refused_s, load.arrivals_s,
-                             CountText(service.replicas, "replica")),
-        .advice = RoomAdvice(view, service)};
+    return Finding{.cause = fmt::format(
+                       "{} refuses {:.1f} of {:.1f} requests/s: that is more than its {} can answer",
+                       service.spec.name, load.refused_s, asked_s, CountText(service.replicas, "replica")),
+                   .advice = RoomAdvice(view, service)};
   }
   if (many(load.errors_s)) {
     return Finding{.cause = fmt::format("{:.1f} of {:.1f} requests/s to {} fail: its replicas answer with a "
                                         "status of 500 or more, or drop the connection",
-                                        load.errors_s, load.arrivals_s, service.spec.name),
+                                        load.errors_s, asked_s, service.spec.name),
                    .advice = {"homeostat logs " + service.spec.name + "  shows its logs"}};
   }
   return std::nullopt;

@@ -119,6 +119,8 @@ TEST(Why, AServiceThatLosesRequestsIsNotAsAsked) {
   load.refused_s = 0;
   load.errors_s = 30;
   EXPECT_EQ(CauseOf(view, "web").find("30.0 of 120.0 requests/s to web fail"), 0U) << CauseOf(view, "web");
+  load.arrivals_s = 0;
+  EXPECT_EQ(CauseOf(view, "web").find("30.0 of 30.0 requests/s"), 0U) << "they arrived a second earlier";
 }
 
 TEST(Why, AReplicaThatEndsAgainAndAgainIsToldWhileItIsHealthyInBetween) {

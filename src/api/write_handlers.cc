@@ -131,6 +131,7 @@ ApiResult PutStack(const RouteCall& call) {
   ApiResult result = DeployStack(call.view, *stack, std::move(secrets), 0, untouched);
   NoteAuthor(call, only.empty() ? "deploy" : fmt::format("deploy {}", fmt::join(only, ",")), result);
   if (auto* command = std::get_if<WriteCommand>(&result)) {
+    command->conditional = call.query.contains("if_revision");
     if (const auto same = CheckUntouched(call.view, untouched, *command); !same)
       return ErrorResponse(409, same.error().message);
     if (!untouched.empty()) KeepFallbacks(call.view, RevisionOf(*present), untouched, *command);

@@ -54,6 +54,7 @@ struct Ending {
   int exit_code = 0;
   std::string reason;
   std::vector<std::string> warnings{};
+  bool all_stopped = false;
 };
 
 // `ailing`: the replicas in trouble, as last seen.
@@ -77,6 +78,7 @@ Ending AwaitHealthy(CliContext& context, const std::string& stack, const std::st
       }
       awaited = Word(progress, "awaited");
       const bool healthy = progress.at("done").as_bool();
+      if (healthy && Word(progress, "all_stopped") == "true") return {.all_stopped = true};
       healthy_since = healthy ? std::min(healthy_since, now) : std::chrono::steady_clock::time_point::max();
       if (healthy && (now - healthy_since >= HoldOf(progress) || now > deadline)) {
         Ending ending;
@@ -125,6 +127,7 @@ void AwaitStack(CliContext& context, const Awaited& awaited, const std::string& 
                 std::optional<std::int64_t> timeout_s) {
   const auto written = ParseBody(answer);
   if (!context.options.json) PrintError(fmt::format("{}\n", Word(written, "note")));
+  bool all_stopped = false;
   if (timeout_s) {
     std::vector<std::string> ailing;
     const Ending ending = AwaitHealthy(context, awaited.stack,
@@ -135,14 +138,17 @@ void AwaitStack(CliContext& context, const Awaited& awaited, const std::string& 
     for (const auto& warning : ending.warnings) PrintError(fmt::format("homeostat: {}\n", warning));
     if (ending.exit_code != 0) PrintError(fmt::format("homeostat: {}\n", ending.reason));
     if (!ailing.empty()) TellNextCommand(context, awaited.stack, ailing.front());
-    if (ending.exit_code == 0 && !context.options.json) TellUrls(context, awaited.stack, awaited.only);
+    all_stopped = ending.all_stopped;
+    if (ending.exit_code == 0 && !all_stopped && !context.options.json)
+      TellUrls(context, awaited.stack, awaited.only);
   }
   if (context.options.json) PrintLine(answer);
   if (context.options.json || context.exit_code != 0 || !timeout_s) return;
   const auto& only = awaited.only;
+  const char* const state = all_stopped ? "stopped" : "healthy";
   PrintLine(only.empty()
-                ? awaited.stack + " is healthy"
-                : fmt::format("{} {} healthy", fmt::join(only, ", "), only.size() == 1 ? "is" : "are"));
+                ? fmt::format("{} is {}", awaited.stack, state)
+                : fmt::format("{} {} {}", fmt::join(only, ", "), only.size() == 1 ? "is" : "are", state));
 }
 
 }  // namespace hs

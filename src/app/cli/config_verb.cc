@@ -197,11 +197,13 @@ void AddConfigVerb(CLI::App& app, CliContext& context) {
   auto stack = std::make_shared<std::string>();
   auto* deployed =
       config->add_option("--deployed", *stack, "print a deployed stack as a compose file, without passwords")
-          ->type_name("STACK");
+          ->type_name("STACK")
+          ->expected(0, 1);
   for (const char* other : {"--file", "--profile", "--env-file", "--show-secrets"}) deployed->excludes(other);
   config->callback([&context, sources, secrets, stack, deployed] {
     if (deployed->count() == 0) return Config(context, *sources, *secrets);
-    if (stack->empty()) throw CliError("--deployed is empty: is a variable of your script not set?");
+    if (stack->empty()) *stack = sources->name;
+    if (stack->empty()) throw CliError("--deployed names no stack: write --deployed STACK, or add -p STACK");
     if (!sources->name.empty() && sources->name != *stack)
       throw CliError(fmt::format("two stacks are named, {} and {}: leave one out", sources->name, *stack));
     ShowDeployedFile(context, *stack);

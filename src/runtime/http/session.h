@@ -296,11 +296,24 @@ class Session {
           409,
           "bundle " + digest.Hex() + " is on no node; PUT it to /v1/bundles/" + digest.Hex() + " first"));
     }
+    std::erase_if(shared_.deploying, [](const auto& entry) { return entry.second.expired(); });
+    const std::string stack = StackWrittenBy(command);
+    std::shared_ptr<void> under_way = shared_.deploying[stack].lock();
+    if (under_way && command.conditional) {
+      const std::string words =
+          stack + " is being deployed meanwhile by another request. Nothing was changed";
+      co_return co_await Send(ErrorResponse(409, words));
+    }
+    if (!under_way) shared_.deploying[stack] = under_way = std::make_shared<char>();
     Pending<Result<Stamp>> done(stream_.get_executor());
     backend_.Write(command.documents, std::move(author), done.Setter());
     auto stamp = co_await done.Wait(limits_.write_wait, "the cluster did not acknowledge the write in time");
+    under_way.reset();
     if (!stamp) co_return co_await Send(ErrorResponse(stamp.error()));
     if (!*stamp) co_return co_await Send(ErrorResponse(stamp->error()));
+    std::optional<ApiResponse> replaced;
+    if (command.conditional) replaced = RefuseIfReplaced(backend_.View(), command, **stamp);
+    if (replaced) co_return co_await Send(*std::move(replaced));
     co_return co_await Send(WriteDone(command, **stamp));
   }
 
