@@ -209,6 +209,22 @@ std::optional<Why> WhyAddress(const NodeView& view, std::string_view subject) {
   return why;
 }
 
+void AddressMetrics(const NodeView& view, Exposition& out) {
+  const std::vector<AddressStanding> standings = AddressStandings(view);
+  if (standings.empty()) return;
+  out.Gauge("homeostat_address_state", "1 for the state of a floating address, 0 for the others.");
+  for (const AddressStanding& standing : standings) {
+    const std::string ip = standing.address.ip.ToString();
+    for (const char* state : {"held", "telling", "contested", "unattended", "in-use", "pending", "unheld"})
+      out.Sample({{"address", ip}, {"state", state}}, standing.state == state ? 1 : 0);
+  }
+  out.Gauge("homeostat_address_held_here", "1 on the node that holds a floating address.");
+  for (const AddressStanding& standing : standings) {
+    const bool here = std::ranges::count(standing.holders, view.self, &Member::id) > 0;
+    out.Sample({{"address", standing.address.ip.ToString()}}, here ? 1 : 0);
+  }
+}
+
 ApiResult GetAddresses(const RouteCall& call) {
   json::array rows;
   for (const AddressStanding& standing : AddressStandings(call.view)) {

@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "api/exposition.h"
 #include "api/find.h"
 #include "api/routes.h"
 #include "api/why.h"
@@ -30,6 +31,7 @@ std::vector<AddressStanding> AddressStandings(const NodeView& view);
 std::vector<NodesSaying> AddressTroubles(const NodeView& view);
 // Nothing where `subject` is no floating address.
 std::optional<Why> WhyAddress(const NodeView& view, std::string_view subject);
+void AddressMetrics(const NodeView& view, Exposition& out);
 
 ApiResult GetAddresses(const RouteCall& call);
 ApiResult PostAddress(const RouteCall& call);

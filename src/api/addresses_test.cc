@@ -7,6 +7,7 @@
 
 #include "api/alerts.h"
 #include "api/call_test.h"
+#include "api/metrics.h"
 #include "core/address/address_claim.h"
 #include "core/intent/keys.h"
 
@@ -48,7 +49,11 @@ TEST_F(Addresses, HeldIsSaidOnlyOfAPresentHolderWhoseCommandHasSucceeded) {
   EXPECT_EQ(Standing(), "telling: held by n2; its command has not succeeded yet");
   Say(1, ClaimState::kHolding);
   EXPECT_EQ(CauseOf(view_, "192.0.2.10"), "192.0.2.10/24: held by n2");
+  view_.self = TestNode(2);
+  EXPECT_THAT(MetricsText(view_),
+              testing::HasSubstr("homeostat_address_held_here{address=\"192.0.2.10\"} 1\n"));
   view_.members[1].state = MemberState::kAgentDown;
+  EXPECT_THAT(MetricsText(view_), testing::HasSubstr("{address=\"192.0.2.10\",state=\"held\"} 0\n"));
   EXPECT_THAT(Standing(), testing::StartsWith("unattended: n2 held it, and is agent-down"));
 }
 

@@ -7,7 +7,9 @@
 #include "api/addresses.h"
 #include "api/backing_trouble.h"
 #include "api/data_trouble.h"
+#include "api/engine_views.h"
 #include "api/find.h"
+#include "api/mirror_views.h"
 #include "api/outage.h"
 #include "api/trials.h"
 #include "api/why.h"
@@ -257,6 +259,8 @@ std::vector<Alert> FindAlerts(const NodeView& view, const std::vector<ToldAlert>
   AddRuns(view, told, alerts);
   AddCopies(view, told, alerts);
   AddTrials(view, alerts);
+  AddMirrorAlerts(view, alerts);
+  AddEngineAlerts(view, alerts);
   AddBoxes(view, told, alerts);
   AddDisks(view, alerts);
   AddCertificates(view, alerts);

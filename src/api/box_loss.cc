@@ -9,12 +9,12 @@
 #include <string_view>
 
 #include "api/find.h"
+#include "api/free_room.h"
 #include "api/json.h"
 #include "api/revisions.h"
 #include "api/trials.h"
-#include "core/control/asking.h"
 #include "core/intent/bonds.h"
-#include "core/placement/fleet.h"
+#include "core/node/engine_facts.h"
 #include "core/volumes/backup_delivery.h"
 #include "core/volumes/backups.h"
 
@@ -32,25 +32,21 @@ bool IsSystemPath(std::string_view path) {
   return path == "/etc/localtime" || path == "/etc/timezone";
 }
 
+bool HasCopies(const MirrorStanding* mirror) { return mirror != nullptr && !mirror->copies.empty(); }
+
 class LossSurvey {
  public:
-  explicit LossSurvey(const NodeView& view) : view_(view), documents_(DocumentMap(view)) {
-    MemberTable members;
-    std::set<NodeId> drained;
+  LossSurvey(const NodeView& view, const std::vector<MirrorStanding>& mirrors, const EngineStanding& etcd)
+      : view_(view), mirrors_(mirrors), etcd_(etcd), documents_(DocumentMap(view)), free_(view) {
     for (const Member& member : view.members) {
-      members.emplace(member.id, member);
       if (!IsPresent(member.state)) continue;
       ++present_;
       if (member.meta->door.port != 0) ++doors_;
     }
     for (const Document& document : view.documents) {
-      if (const auto* drain = std::get_if<DrainOrder>(&document.body)) drained.insert(drain->node);
       const auto* volume = std::get_if<VolumeDoc>(&document.body);
-      if (volume != nullptr && !IsHold(volume->name)) volumes_[volume->box].push_back(volume);
-    }
-    for (const NamedBox& box : BoxesOf(view.now, members, drained)) {
-      const Member* member = FindMember(view, box.id);
-      if (member->meta->roles.worker) free_[box.id] = {member, box.room};
+      if (volume != nullptr && !IsHold(volume->name) && !HasCopies(StandingOfVolume(mirrors, volume->name)))
+        volumes_[volume->box].push_back(volume);
     }
     for (const DesiredService& service : view.services) {
       for (const CopyPlan& plan : service.spec.copies) plans_[plan.volume] = &plan;
@@ -68,30 +64,24 @@ class LossSurvey {
     if (const auto volumes = volumes_.find(box.id); volumes != volumes_.end()) {
       for (const VolumeDoc* volume : volumes->second) losses.push_back(OfVolume(volume->name));
     }
-    AddServices(box.id, losses);
+    FreeRoom rooms = free_;
+    for (const MirrorStanding& mirror : mirrors_) AddMirror(mirror, box.id, rooms, losses);
+    AddServices(box.id, rooms, losses);
     if (present_ > 1 && routed_ && doors_ == 1 && box.meta->door.port != 0)
       losses.push_back({LossKind::kOutage, "", "", "It has the only door: no request gets in."});
     std::ranges::stable_sort(losses, {}, &Loss::kind);
     return losses;
   }
 
- private:
-  struct FreeRoom {
-    const Member* member = nullptr;
-    BoxRoom room;
-  };
-  using Rooms = std::map<NodeId, FreeRoom>;
-
-  static void Take(BoxRoom& room, const Resources& reserve) {
-    room.cpu_millicores -= std::min<std::uint64_t>(room.cpu_millicores, reserve.cpu_millicores);
-    room.memory_bytes -= std::min(room.memory_bytes, reserve.memory_bytes);
+  bool HasBackup(const std::string& volume) const {
+    WallMs made_ms = 0;
+    return WhyNoBackup(volume, made_ms).empty();
   }
 
+ private:
   void Count(const ReplicaRow& row) {
     const DesiredService* service = FindService(view_, row.status->service);
-    if (service == nullptr || row.unreachable || row.status->state >= ReplicaState::kDraining) return;
-    if (const auto box = free_.find(row.node); box != free_.end())
-      Take(box->second.room, service->spec.reserve);
+    if (service == nullptr || !OccupiesRoom(row)) return;
     // One that is not healthy counts for its files and its room, and not as a replica that answers.
     std::uint32_t& here = serving_on_[row.node][service->spec.name];
     if (!IsServing(*row.status)) return;
@@ -127,25 +117,30 @@ class LossSurvey {
         fmt::format("What was written to the volume {} since its backup of {}.", volume, WhenText(made_ms))};
   }
 
-  // Reserves room for one replica on another box. `lost` is left out, and so is the constraint that binds the service to it.
-  static bool Replace(const DesiredService& service, NodeId lost, Rooms& rooms) {
-    ServiceSpec wish;
-    wish.container = service.spec.container;
-    wish.constraints = service.spec.constraints;
-    if (service.bond.box && !wish.constraints.empty()) wish.constraints.pop_back();
-    const Resources& reserve = service.spec.reserve;
-    for (auto& [id, box] : rooms) {
-      const bool fits =
-          box.room.cpu_millicores >= reserve.cpu_millicores && box.room.memory_bytes >= reserve.memory_bytes;
-      if (id == lost || !fits || !Fleet::Matches(*box.member, wish)) continue;
-      Take(box.room, reserve);
-      return true;
+  void AddMirror(const MirrorStanding& mirror, NodeId box, FreeRoom& rooms, std::vector<Loss>& losses) const {
+    const CopyStanding* copy = mirror.CopyOn(box);
+    if (copy == nullptr) return;
+    for (const std::string& volume : mirror.volumes) {
+      if (!copy->loses_data) break;
+      losses.push_back(OfVolume(volume));
+      losses.back().text += " Its mirror has no other copy that is known to be equal.";
     }
-    return false;
+    for (const DesiredService* service : mirror.services) {
+      if (copy->cost.empty() || service->replicas == 0) continue;
+      const std::string& name = service->spec.name;
+      const bool by_itself = copy->survival == Survival::kByItself;
+      losses.push_back({by_itself ? LossKind::kInterruption : LossKind::kOutage, "", name,
+                        fmt::format("{} {}.", name, copy->cost), copy->survival == Survival::kByCommand});
+      if (copy != &mirror.copies.front() || copy->survival == Survival::kNot) continue;
+      for (const CopyStanding& next : mirror.copies) {
+        for (std::uint32_t i = 0; &next != copy && next.recorded && i < service->replicas; ++i)
+          rooms.TakeOn(next.box, *service);
+      }
+    }
   }
 
   // The conditions are those of core/controller/volume_return.h.
-  Loss OfBound(const DesiredService& service, NodeId box, Rooms& rooms) const {
+  Loss OfBound(const DesiredService& service, NodeId box, FreeRoom& rooms) const {
     const std::string& name = service.spec.name;
     const auto stays = [&](const std::string& why) {
       return Loss{LossKind::kOutage, "", name, fmt::format("{} stops until you act: {}.", name, why)};
@@ -163,7 +158,7 @@ class LossSurvey {
       }
     }
     if (present_ < 3) return stays("a backup is restored automatically only with three boxes or more");
-    if (!Replace(service, box, rooms)) return stays("no other box can run it");
+    if (!rooms.TakeElsewhere(box, service)) return stays("no other box can run it");
     if (!StopsInCut(service.spec))
       return stays("it starts from its backup on another box once you remove the dead one");
     return {LossKind::kInterruption, "", name,
@@ -182,7 +177,7 @@ class LossSurvey {
     }
   }
 
-  void AddReplicas(const DesiredService& service, std::uint32_t here, NodeId box, Rooms& rooms,
+  void AddReplicas(const DesiredService& service, std::uint32_t here, NodeId box, FreeRoom& rooms,
                    std::vector<Loss>& losses) const {
     const std::string& name = service.spec.name;
     const auto add = [&](LossKind kind, const std::string& text) {
@@ -193,9 +188,10 @@ class LossSurvey {
       if (elsewhere == 0) add(LossKind::kOutage, " stops: it runs on no other box.");
       return;
     }
+    if (HasCopies(StandingOfService(mirrors_, service))) return;
     if (service.bond.box) return losses.push_back(OfBound(service, box, rooms));
     std::uint32_t replaced = 0;
-    while (replaced < here && Replace(service, box, rooms)) ++replaced;
+    while (replaced < here && rooms.TakeElsewhere(box, service)) ++replaced;
     if (elsewhere + replaced == 0)
       return add(LossKind::kOutage, " stops until you act: no other box can run it.");
     if (elsewhere == 0) return add(LossKind::kInterruption, " stops until it has started on another box.");
@@ -206,16 +202,20 @@ class LossSurvey {
     }
   }
 
-  void AddServices(NodeId box, std::vector<Loss>& losses) const {
+  void AddServices(NodeId box, FreeRoom& rooms, std::vector<Loss>& losses) const {
     // Half of the boxes are no majority, wherever the replica runs.
     std::set<std::string> paused;
     for (const DesiredService& service : view_.services) {
       const std::string& name = service.spec.name;
-      if (present_ != 2 || service.spec.singleton != Singleton::kPause || !serving_.contains(name)) continue;
+      const Singleton singleton = service.spec.singleton;
+      const char* needs = nullptr;
+      if (singleton == Singleton::kPause && present_ == 2) needs = "pause needs more than half of the boxes";
+      if (singleton == Singleton::kFence && !KeepsMajority(etcd_, {box}))
+        needs = "fence needs a majority of etcd";
+      if (needs == nullptr || !serving_.contains(name)) continue;
       paused.insert(name);
-      losses.push_back(
-          {LossKind::kOutage, "", name,
-           name + " stops until you act: x-singleton: pause needs more than half of the boxes."});
+      losses.push_back({LossKind::kOutage, "", name,
+                        fmt::format("{} stops until you act: x-singleton: {}.", name, needs)});
     }
     const auto here = serving_on_.find(box);
     if (here == serving_on_.end()) return;
@@ -224,7 +224,6 @@ class LossSurvey {
     std::ranges::stable_sort(services, [](const DesiredService* a, const DesiredService* b) {
       return a->spec.priority > b->spec.priority;
     });
-    Rooms rooms = free_;
     for (const DesiredService* service : services) {
       AddFolders(service->spec, losses);
       const std::uint32_t count = here->second.at(service->spec.name);
@@ -234,24 +233,50 @@ class LossSurvey {
   }
 
   const NodeView& view_;
+  const std::vector<MirrorStanding>& mirrors_;
+  const EngineStanding& etcd_;
   const Documents documents_;
+  const FreeRoom free_;
   std::size_t present_ = 0;
   std::size_t doors_ = 0;
   bool routed_ = false;  // some service takes requests from outside
-  Rooms free_;           // of boxes that take work, less what their replicas reserve
   std::map<NodeId, std::vector<const VolumeDoc*>> volumes_;
   std::map<std::string, const CopyPlan*> plans_;                       // by volume
   std::map<std::string, std::uint32_t> serving_;                       // healthy replicas, by service
   std::map<NodeId, std::map<std::string, std::uint32_t>> serving_on_;  // the same, by box
 };
 
+bool OneCommandEndsAll(const std::vector<BoxLoss>& boxes) {
+  return std::ranges::all_of(boxes, [](const BoxLoss& box) {
+    return std::ranges::all_of(
+        box.losses, [](const Loss& loss) { return loss.kind != LossKind::kOutage || loss.by_command; });
+  });
+}
+
 }  // namespace
 
+std::set<std::string> WithBackups(const NodeView& view, const std::vector<std::string>& volumes) {
+  const std::vector<MirrorStanding> no_mirrors;
+  const EngineStanding no_etcd;
+  const LossSurvey survey(view, no_mirrors, no_etcd);
+  std::set<std::string> backed_up;
+  for (const std::string& volume : volumes) {
+    if (survey.HasBackup(volume)) backed_up.insert(volume);
+  }
+  return backed_up;
+}
+
 std::vector<BoxLoss> LossesOf(const NodeView& view) {
-  const LossSurvey survey(view);
+  const EngineStanding etcd = EtcdStanding(view);
+  return LossesOf(view, MirrorStandings(view, etcd), etcd);
+}
+
+std::vector<BoxLoss> LossesOf(const NodeView& view, const std::vector<MirrorStanding>& mirrors,
+                              const EngineStanding& etcd, const std::set<NodeId>* only) {
+  const LossSurvey survey(view, mirrors, etcd);
   std::vector<BoxLoss> boxes;
   for (const Member& member : view.members) {
-    if (!IsPresent(member.state)) continue;
+    if (!IsPresent(member.state) || (only != nullptr && !only->contains(member.id))) continue;
     std::vector<Loss> losses = survey.Of(member);
     if (!losses.empty()) boxes.push_back({member.meta->name, std::move(losses)});
   }
@@ -278,7 +303,8 @@ std::string LossSummary(const std::vector<BoxLoss>& boxes) {
     case LossKind::kWrites:
       return fmt::format("The writes since the last backup, if {} died.", which);
     case LossKind::kOutage:
-      return fmt::format("No data. A service would stay down if {} died.", which);
+      return fmt::format("No data. A service would {} if {} died.",
+                         OneCommandEndsAll(boxes) ? "wait for your command" : "stay down", which);
     case LossKind::kInterruption:
       break;
   }

@@ -13,6 +13,7 @@
 #include "api/addresses.h"
 #include "api/backing_trouble.h"
 #include "api/data_trouble.h"
+#include "api/mirror_views.h"
 #include "api/notify_state.h"
 #include "api/outage.h"
 #include "core/intent/bonds.h"
@@ -216,7 +217,8 @@ namespace {
 std::vector<NodesSaying> HeldByVolumes(const NodeView& view) {
   std::vector<NodesSaying> held;
   for (const DesiredService& service : view.services) {
-    const auto& [name, box, volume] = service.bond;
+    const NodeId box = service.bond.box;
+    const std::string& volume = service.bond.volume;
     const NodeReport* report = box ? ReportOf(view, box) : nullptr;
     if (report == nullptr || !IsDrained(view, box)) continue;
     if (std::ranges::find(report->replicas, service.spec.name, &ReplicaStatus::service) ==
@@ -251,6 +253,7 @@ std::vector<NodesSaying> ReportedTroubles(const NodeView& view) {
 std::vector<NodesSaying> AllTroubles(const NodeView& view) {
   auto troubles = DoorTroubles(view);
   std::ranges::move(AddressTroubles(view), std::back_inserter(troubles));
+  std::ranges::move(MirrorTroubles(view), std::back_inserter(troubles));
   std::ranges::move(BackingTroubles(view), std::back_inserter(troubles));
   std::ranges::move(DataTroubles(view), std::back_inserter(troubles));
   std::ranges::move(HeldByVolumes(view), std::back_inserter(troubles));

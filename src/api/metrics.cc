@@ -4,9 +4,12 @@
 #include <limits>
 #include <map>
 
+#include "api/addresses.h"
+#include "api/engine_views.h"
 #include "api/exposition.h"
 #include "api/find.h"
 #include "api/load_metrics.h"
+#include "api/mirror_views.h"
 #include "api/trials.h"
 #include "core/volumes/backups.h"
 
@@ -111,6 +114,9 @@ std::string MetricsText(const NodeView& view) {
   ControlMetrics(view, out);
   BackupMetrics(view, out);
   TrialMetrics(view, out);
+  MirrorMetrics(view, out);
+  EngineMetrics(view, out);
+  AddressMetrics(view, out);
   LoadMetrics(view, out);
   return out.Take();
 }

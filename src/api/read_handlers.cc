@@ -7,12 +7,14 @@
 #include <map>
 
 #include "api/addresses.h"
+#include "api/engine_views.h"
 #include "api/find.h"
 #include "api/handlers.h"
 #include "api/hidden.h"
 #include "api/json.h"
 #include "api/log_sources.h"
 #include "api/metrics.h"
+#include "api/mirror_views.h"
 #include "api/outage.h"
 #include "api/progress.h"
 #include "api/service_facts.h"
@@ -20,6 +22,7 @@
 #include "api/stack_json.h"
 #include "api/still_there.h"
 #include "core/address/address_claim.h"
+#include "core/intent/mirror_notes.h"
 #include "core/model/architecture.h"
 
 namespace hs {
@@ -85,7 +88,8 @@ json::object DrainJson(const NodeView& view, const Member& member) {
 json::object NodeJson(const NodeView& view, const Member& member) {
   json::object labels;
   for (const auto& [key, value] : member.meta->labels) {
-    if (key != kArchitectureLabel && key != kAddressLabel) labels[SafeText(key)] = SafeText(value);
+    if (key != kArchitectureLabel && key != kAddressLabel && key != kMirrorLabel)
+      labels[SafeText(key)] = SafeText(value);
   }
   json::array roles;
   json::object since;
@@ -285,27 +289,29 @@ ApiResult GetStatus(const RouteCall& call) {
     if (!IsPresent(member.state) && member.state != MemberState::kLeft && !IsRemoved(view, member.id))
       away.push_back(SafeText(fmt::format("{} ({})", NodeName(view, member.id), ToString(member.state))));
   }
-  std::string body = json::serialize(
-      json::object{{"cluster", JsonText(view.cluster.Hex())},
-                   {"node", SafeText(NodeName(view, view.self))},
-                   {"door", self == nullptr ? "" : EndpointText(self->meta->door)},
-                   {"nodes", present},
-                   {"drained", std::move(drained)},
-                   {"away", std::move(away)},
-                   {"services", view.services.size()},
-                   {"down", OutagesJson(view)},
-                   {"steady", view.steady.steady},
-                   {"pending", std::move(pending)},
-                   {"short", ShortagesJson(view.steady.shortages)},
-                   {"trouble", SayingsJson(AllTroubles(view))},
-                   {"notes", SayingsJson(ContainmentNotes(view))},
-                   {"controller", view.controller ? json::value(SafeText(NodeName(view, view.controller)))
-                                                  : json::value(nullptr)},
-                   {"term", view.term},
-                   {"regions", std::max<std::size_t>(1, view.regions.size())},
-                   {"roles", RolesJson(view)},
-                   {"conflicts", view.conflicts.size()},
-                   {"failed", FailedRolloutsJson(view)}});
+  json::object status{{"cluster", JsonText(view.cluster.Hex())},
+                      {"node", SafeText(NodeName(view, view.self))},
+                      {"door", self == nullptr ? "" : EndpointText(self->meta->door)},
+                      {"nodes", present},
+                      {"drained", std::move(drained)},
+                      {"away", std::move(away)},
+                      {"services", view.services.size()},
+                      {"down", OutagesJson(view)},
+                      {"steady", view.steady.steady},
+                      {"pending", std::move(pending)},
+                      {"short", ShortagesJson(view.steady.shortages)},
+                      {"trouble", SayingsJson(AllTroubles(view))},
+                      {"notes", SayingsJson(ContainmentNotes(view))},
+                      {"controller", view.controller ? json::value(SafeText(NodeName(view, view.controller)))
+                                                     : json::value(nullptr)},
+                      {"term", view.term},
+                      {"regions", std::max<std::size_t>(1, view.regions.size())},
+                      {"roles", RolesJson(view)},
+                      {"conflicts", view.conflicts.size()},
+                      {"failed", FailedRolloutsJson(view)}};
+  AddMirrorsJson(view, status);
+  AddEnginesJson(view, status);
+  std::string body = json::serialize(status);
   // Boost.JSON writes each double with an exponent, which shells cannot compare.
   const bool held = view.steady.steady && view.steady.since < view.now;
   body.pop_back();

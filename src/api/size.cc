@@ -4,9 +4,11 @@
 #include <algorithm>
 #include <cmath>
 
+#include "api/engine_views.h"
 #include "api/handlers.h"
 #include "api/json.h"
 #include "api/loads.h"
+#include "api/mirror_views.h"
 #include "api/size_by_load.h"
 #include "core/control/asking.h"
 #include "core/intent/quota.h"
@@ -56,6 +58,29 @@ void NoteWhatIsWhere(const NodeView& view, const MemberTable& members, const std
   }
 }
 
+// Two copies, and a third box for etcd's majority.
+constexpr std::int64_t kBoxesForFailover = 3;
+
+// Returns whether a service needs those three.
+bool KeepCopiesAndMembers(const NodeView& view, std::vector<NamedBox>& boxes) {
+  std::vector<NodeId> kept = BoxesOfEngines(view);
+  for (const MirrorStanding& mirror : MirrorStandings(view)) {
+    for (const CopyStanding& copy : mirror.copies) kept.push_back(copy.box);
+  }
+  for (NamedBox& box : boxes) box.irreplaceable = box.irreplaceable || std::ranges::count(kept, box.id) > 0;
+  return std::ranges::any_of(view.services, [](const DesiredService& service) {
+    return service.bond.survives || service.spec.singleton == Singleton::kFence;
+  });
+}
+
+void RaiseForFailover(Sizes& sizes, std::int64_t boxes) {
+  if (sizes.minimum > 0) sizes.minimum = std::max(sizes.minimum, kBoxesForFailover);
+  if (sizes.maximum > 0) sizes.maximum = std::max(sizes.maximum, kBoxesForFailover);
+  sizes.short_by = std::max(sizes.short_by, kBoxesForFailover - boxes);
+  const auto spare = static_cast<std::size_t>(std::max<std::int64_t>(0, boxes - kBoxesForFailover));
+  sizes.unplug.resize(std::min(sizes.unplug.size(), spare));
+}
+
 json::array Names(const std::vector<std::string>& names) {
   json::array out;
   for (const std::string& name : names) out.push_back(SafeText(name));
@@ -83,7 +108,9 @@ ApiResult GetSize(const RouteCall& call) {
     requests.push_back({.service = kDoor, .min = 1, .demand = 1, .max = 1});
   NoteWhatIsWhere(view, members, drained, boxes);
   const CpuUse use = CpuUseOf(boxes, NodeLoadsOf(view));
-  const Sizes sizes = WithCpuUse(ComputeSizes(requests, boxes), boxes, use);
+  const bool fails_over = KeepCopiesAndMembers(view, boxes);
+  Sizes sizes = WithCpuUse(ComputeSizes(requests, boxes), boxes, use);
+  if (fails_over) RaiseForFailover(sizes, static_cast<std::int64_t>(boxes.size()));
 
   std::uint64_t cpu = 0, memory = 0;
   for (const ShareRequest& request : requests) {
@@ -97,18 +124,18 @@ ApiResult GetSize(const RouteCall& call) {
     cpu_room += box.room.cpu_millicores;
     memory_room += box.room.memory_bytes;
   }
-  const json::object out{
-      {"boxes", boxes.size()},
-      {"minimum", sizes.minimum},
-      {"demand", sizes.demand},
-      {"maximum", sizes.maximum},
-      {"short_by", sizes.short_by},
-      {"unplug", Names(sizes.unplug)},
-      {"short", ShortagesJson(view.steady.shortages)},
-      {"cpu_millicores", json::object{{"wanted", cpu}, {"there", cpu_room}}},
-      {"memory_bytes", json::object{{"wanted", memory}, {"there", memory_room}}},
-      {"measured", json::object{{"boxes", use.measured}, {"cpu_millicores", use.millicores}}},
-      {"summary", SafeText(SizeSummary(sizes, boxes.size(), use))}};
+  json::object out{{"boxes", boxes.size()},
+                   {"minimum", sizes.minimum},
+                   {"demand", sizes.demand},
+                   {"maximum", sizes.maximum},
+                   {"short_by", sizes.short_by},
+                   {"unplug", Names(sizes.unplug)},
+                   {"short", ShortagesJson(view.steady.shortages)},
+                   {"cpu_millicores", json::object{{"wanted", cpu}, {"there", cpu_room}}},
+                   {"memory_bytes", json::object{{"wanted", memory}, {"there", memory_room}}},
+                   {"measured", json::object{{"boxes", use.measured}, {"cpu_millicores", use.millicores}}},
+                   {"summary", SafeText(SizeSummary(sizes, boxes.size(), use))}};
+  AddMirrorsJson(view, out);
   ApiResponse own{200, json::serialize(out), "application/json"};
   // Only the controller hears of all loads.
   const auto knows = HearsAll(view);

@@ -6,10 +6,12 @@
 #include <map>
 #include <set>
 
+#include "api/box_loss.h"
 #include "api/find.h"
 #include "api/handlers.h"
 #include "api/json.h"
 #include "api/mirror_commands.h"
+#include "api/mirror_views.h"
 #include "api/trials.h"
 #include "core/intent/bonds.h"
 #include "core/intent/keys.h"
@@ -172,6 +174,12 @@ ApiResult GetVolumes(const RouteCall& call) {
   command.self = call.view.self;
   json::array out;
   std::set<NodeId> boxes;
+  const std::vector<MirrorStanding> mirrors = MirrorStandings(call.view);
+  std::vector<std::string> mirrored;
+  for (const MirrorStanding& mirror : mirrors)
+    mirrored.insert(mirrored.end(), mirror.volumes.begin(), mirror.volumes.end());
+  const std::set<std::string> backed_up =
+      mirrors.empty() ? std::set<std::string>() : WithBackups(call.view, mirrored);
   for (const Document& document : call.view.documents) {
     const auto* volume = std::get_if<VolumeDoc>(&document.body);
     if (volume == nullptr || IsHold(volume->name)) continue;
@@ -183,6 +191,13 @@ ApiResult GetVolumes(const RouteCall& call) {
                                {"services", std::move(users)}});
     if (const auto trial = LastTrial(call.view, volume->name))
       out.back().as_object()["last_test"] = json::parse(TrialJson(volume->name, *trial));
+    if (const MirrorStanding* mirror = StandingOfVolume(mirrors, volume->name)) {
+      out.back().as_object()["mirror"] = MirrorJson(*mirror);
+      out.back().as_object()["has_backup"] = backed_up.contains(volume->name);
+      // No box walks a mirror's file system, because that blocks while writes are held.
+      if (mirror->has_writer && mirror->volumes.size() == 1)
+        out.back().as_object()["bytes"] = mirror->used_bytes;
+    }
     command.places.emplace_back(volume->name, volume->box);
     if (volume->box != call.view.self && CanBeAsked(call.view, volume->box)) boxes.insert(volume->box);
   }

@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "api/addresses.h"
+#include "api/mirror_views.h"
 #include "api/why_parts.h"
 
 namespace hs {
@@ -79,9 +80,11 @@ Result<Why> Explain(const NodeView& view, std::string_view subject) {
   if (!subject.empty() && !ReplicasOf(view, std::string(subject)).empty())
     return WhyUnasked(view, std::string(subject));
   if (const auto role = RoleNamed(subject)) return WhyRole(view, *role);
+  if (auto volume = WhyVolume(view, subject)) return *std::move(volume);
   if (auto gone = WhyReplica(view, subject)) return *std::move(gone);
   return BadInput(fmt::format(
-      "nothing here is called '{}': name a service, replica, node, stack or role, or 'cluster'", subject));
+      "nothing here is called '{}': name a service, replica, node, stack, volume or role, or 'cluster'",
+      subject));
 }
 
 }  // namespace hs

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "api/measured_calls.h"
+#include "api/mirror_views.h"
 #include "api/outage.h"
 #include "api/shortage_advice.h"
 #include "api/why_parts.h"
@@ -317,6 +318,7 @@ Why WhyService(const NodeView& view, const DesiredService& service) {
   const std::string& name = service.spec.name;
   Finding found = Find(view, service);
   Why why{.subject = name, .cause = std::move(found.cause), .advice = std::move(found.advice), .events = {}};
+  AddMirrorToWhy(view, service, why);
   if (!service.fixed) {
     why.advice.push_back(LevelWords(view, service));
     const std::string held = MetricWords(view, service);
@@ -371,6 +373,7 @@ Why WhyStack(const NodeView& view, const std::string& stack) {
     why.advice.push_back(fmt::format("homeostat why NAME  for the others: {}",
                                      fmt::join(troubled.begin() + 1, troubled.end(), ", ")));
   }
+  AddSurvivalToWhy(view, stack, why);
   AddEvents(view, subjects, why);
   return why;
 }

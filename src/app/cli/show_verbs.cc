@@ -161,6 +161,24 @@ std::string DrainLines(CliContext& context) {
   return out;
 }
 
+// Floating addresses, mirrors, what stacks survive, and engines. A key without rows is left out.
+std::string StandingLines(const json::value& status) {
+  const auto rows = [&](const char* key) {
+    const auto* list = status.as_object().if_contains(key);
+    return list == nullptr ? json::array() : list->as_array();
+  };
+  std::string out;
+  for (const auto& row : rows("addresses"))
+    out += fmt::format("address   {}: {}\n", Word(row, "address"), Word(row, "says"));
+  for (const auto& row : rows("mirrors"))
+    out += fmt::format("mirror    {}: {}\n", Word(row, "volumes"), Word(row, "says"));
+  for (const auto& row : rows("survival"))
+    out += fmt::format("losses    {} {}\n", Word(row, "stack"), Word(row, "says"));
+  for (const auto& row : rows("engines"))
+    out += fmt::format("{:<8}  {}\n", Word(row, "engine"), Word(row, "says"));
+  return out;
+}
+
 void ShowStatus(CliContext& context, bool check) {
   const std::string body = context.Get("/v1/status");
   const auto status = ParseBody(body);
@@ -176,10 +194,7 @@ void ShowStatus(CliContext& context, bool check) {
                      Word(status, "door").empty() ? "none" : Word(status, "door"), Word(status, "nodes"),
                      drained.empty() ? "" : ", drained: " + drained, away.empty() ? "" : ", away: " + away,
                      Word(status, "services"));
-  if (const auto* addresses = status.as_object().if_contains("addresses")) {
-    for (const auto& row : addresses->as_array())
-      out += fmt::format("address   {}: {}\n", Word(row, "address"), Word(row, "says"));
-  }
+  out += StandingLines(status);
   if (!drained.empty()) out += DrainLines(context);
   out += fmt::format("control   {}\n",
                      Word(status, "controller").empty() ? "no controller known" : Word(status, "controller"));
@@ -289,8 +304,8 @@ void AddShowVerbs(CLI::App& app, CliContext& context) {
   status->add_flag("--check", *check,
                    "exit with 1 while a service has fewer healthy replicas than it should");
   status->callback([&context, check] { ShowStatus(context, *check); });
-  auto* why =
-      app.add_subcommand("why", "Why a service, replica, node, stack, job, object or role is as it is");
+  auto* why = app.add_subcommand(
+      "why", "Why a service, replica, node, stack, volume, job, object or role is as it is");
   auto subject = std::make_shared<std::string>();
   why->add_option("SUBJECT", *subject, "its name; without one, the cluster as a whole");
   auto at = std::make_shared<std::string>();

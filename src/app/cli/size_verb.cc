@@ -41,6 +41,10 @@ void PrintSize(CliContext& context) {
   for (const auto& name : size.at("unplug").as_array())
     names += (names.empty() ? "" : ", ") + std::string(name.as_string());
   PrintLine("can be unplugged " + (names.empty() ? std::string("none") : names));
+  if (const auto* stacks = size.as_object().if_contains("survival")) {
+    for (const auto& row : stacks->as_array())
+      PrintLine(fmt::format("losses          {} {}", Word(row, "stack"), Word(row, "says")));
+  }
   if (size.as_object().contains("summary")) PrintLine(Word(size, "summary"));
 }
 

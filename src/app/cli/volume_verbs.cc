@@ -8,15 +8,19 @@
 #include <unistd.h>
 
 #include <CLI/CLI.hpp>
+#include <algorithm>
 #include <filesystem>
+#include <iterator>
 #include <memory>
 #include <set>
 
+#include "api/find.h"
 #include "app/cli/pack_program.h"
 #include "app/cli/verbs.h"
 #include "app/cli/volume_mirrors.h"
 #include "app/cli/volume_talk.h"
 #include "app/cli/words.h"
+#include "base/size_text.h"
 #include "runtime/bundle/helper.h"
 #include "runtime/os/fd.h"
 
@@ -49,19 +53,38 @@ std::vector<std::string> UsersIn(const json::value& row) {
   return users;
 }
 
+// The cells MIRROR, COPIES and COMPARED.
+std::vector<std::string> MirrorCells(const json::value& row) {
+  const json::value* mirror = row.as_object().if_contains("mirror");
+  if (mirror == nullptr) return {"-", "-", "-"};
+  std::string state = Word(*mirror, "state");
+  if (state == "catching-up")
+    state += ", lacks at most " + SizeText(mirror->at("behind_bytes").to_number<std::uint64_t>());
+  std::vector<std::string> boxes;
+  for (const auto& copy : mirror->at("copies").as_array()) boxes.push_back(Word(copy, "node"));
+  const json::value* compared = mirror->as_object().if_contains("compared_ms");
+  return {state, boxes.empty() ? "-" : fmt::format("{}", fmt::join(boxes, ",")),
+          compared == nullptr ? "-" : WhenText(compared->to_number<WallMs>())};
+}
+
 void PrintVolumes(CliContext& context) {
   const std::string body = context.Get("/v1/volumes");
   if (context.options.json) return PrintLine(body);
   std::vector<std::vector<std::string>> rows;
   const auto volumes = ParseBody(body);
+  const bool mirrors = std::ranges::any_of(
+      volumes.as_array(), [](const json::value& item) { return item.as_object().contains("mirror"); });
   for (const auto& item : volumes.as_array()) {
     const auto users = UsersIn(item);
     const std::string device = Word(item, "device");  // boxes mount it from elsewhere
     rows.push_back({Word(item, "volume"), device.empty() ? Word(item, "node") : "-",
                     device.empty() ? Word(item, "state") : device, VolumeSizeText(item),
                     users.empty() ? "-" : fmt::format("{}", fmt::join(users, ", "))});
+    if (mirrors) std::ranges::move(MirrorCells(item), std::back_inserter(rows.back()));
   }
-  PrintLine(FormatTable({"VOLUME", "NODE", "STATE", "SIZE", "USED_BY"}, rows));
+  std::vector<std::string> header{"VOLUME", "NODE", "STATE", "SIZE", "USED_BY"};
+  if (mirrors) header.insert(header.end(), {"MIRROR", "COPIES", "COMPARED"});
+  PrintLine(FormatTable(header, rows));
 }
 
 // Services that stand still while it is copied. `together`: with all that must move with it.
