@@ -5,6 +5,7 @@
 #include <memory>
 #include <optional>
 
+#include "sim/addresses.h"
 #include "sim/callers.h"
 #include "sim/checkers.h"
 #include "sim/databases.h"
@@ -146,6 +147,10 @@ SwarmResult RunSeed(std::uint64_t seed, const SwarmOptions& options) {
   Boot(world, prng);
   if (garbage) TellStalePlans(world, prng);
   // By the seed's number, and with generators of their own.
+  std::optional<Addresses> addresses;
+  if (seed % 4 == 0 && !garbage)
+    addresses.emplace(world, ledger, Prng(Mix64(seed ^ 0xadd2ULL)), seed % 8 == 0, result.volume_counts)
+        .Drill();
   std::optional<Databases> databases;
   if (seed % 3 == 1 && !garbage)
     databases.emplace(world, ledger, Prng(Mix64(seed ^ 0xda7aULL)), result.volume_counts).Begin();
@@ -173,6 +178,7 @@ SwarmResult RunSeed(std::uint64_t seed, const SwarmOptions& options) {
   if (runs) runs->Schedule(safety_end);
   if (fenced) fenced->Schedule(safety_end);
   if (reboots) reboots->Schedule(safety_end);
+  if (addresses) addresses->Schedule(safety_end);
   // In a third of the seeds, by a generator of its own.
   Prng release_draws(Mix64(seed ^ 0x2e1eULL));
   const bool has_releases = release_draws.Below(3) == 0;
@@ -195,6 +201,7 @@ SwarmResult RunSeed(std::uint64_t seed, const SwarmOptions& options) {
       options.converge_within, [&] { return Converged(world); }, 500ms);
   result.converged_after = world.now() - healed;
   result.not_converged = NotConverged(world);
+  if (addresses) addresses->Settle();
 
   quiet.Finish(result);
   std::ranges::copy(safety.violations(), std::back_inserter(result.violations));
@@ -203,6 +210,7 @@ SwarmResult RunSeed(std::uint64_t seed, const SwarmOptions& options) {
   if (databases) std::ranges::copy(databases->violations(), std::back_inserter(result.violations));
   if (reboots) std::ranges::copy(reboots->violations(), std::back_inserter(result.violations));
   if (fenced) std::ranges::copy(fenced->violations(), std::back_inserter(result.violations));
+  if (addresses) std::ranges::copy(addresses->violations(), std::back_inserter(result.violations));
   if (runs) std::ranges::copy(runs->violations(), std::back_inserter(result.violations));
   for (HostIndex i = 0; i < world.size(); ++i) {
     for (const std::string& loss : ledger.Missing(i))
