@@ -1,66 +1,13 @@
 // node daily.mjs CHROMIUM LINK: a day's work on the web page by keyboard alone, for test_dashboard_daily.py.
 // With HS_SCREENSHOTS=FOLDER it saves each page there: light, dark and narrow.
 import assert from 'node:assert/strict'
-import { chromium } from '../../web/node_modules/playwright-core/index.mjs'
-import { cluster, outside } from './browser.mjs'
+import { WIDE, cluster, keyboardPage, outside } from './browser.mjs'
 
 const [executablePath, link] = process.argv.slice(2)
-const WIDE = { width: 1280, height: 800 }
 const NARROW = { width: 390, height: 844 }
-const TABS_MAX = 150
 
-const browser = await chromium.launch({ executablePath, args: ['--disable-background-networking', '--disable-component-update', '--disable-sync'] })
-const context = await browser.newContext({ ignoreHTTPSErrors: true, viewport: WIDE, reducedMotion: 'reduce' })
-context.setDefaultTimeout(60_000)
-const page = await context.newPage()
-const problems = []
-page.on('pageerror', (error) => problems.push(error.message))
-process.once('uncaughtException', async (error) => {
-  console.error(error)
-  console.error('The page said:', await page.locator('body').innerText({ timeout: 5000 }).catch(() => 'nothing'))
-  process.exit(1) // ends the browser too
-})
-
-const role = (kind, name, within = page) => within.getByRole(kind, { name, exact: typeof name === 'string' })
-const sees = (text, within = page) => within.getByText(text).first().waitFor()
-
-// With Tab, or with Shift+Tab where it stands before the focus.
-async function reach(target) {
-  for (let tabs = 0; tabs < TABS_MAX; tabs += 1) {
-    const key = await target.evaluate((element) => element !== document.activeElement
-      && (element.compareDocumentPosition(document.activeElement) & Node.DOCUMENT_POSITION_FOLLOWING ? 'Shift+Tab' : 'Tab'))
-    if (!key) return
-    await page.keyboard.press(key)
-  }
-  assert.fail(`the Tab key does not reach ${target}`)
-}
-
-async function press(target) {
-  await reach(target)
-  await page.keyboard.press('Enter')
-}
-
-async function write(target, text) {
-  await reach(target)
-  await page.keyboard.press('Control+A')
-  await (text === '' ? page.keyboard.press('Delete') : page.keyboard.insertText(text))
-}
-
-async function follow(target, heading) {
-  await press(target)
-  await page.getByRole('heading', { level: 1, name: heading }).waitFor()
-  await page.locator('main:focus').waitFor()
-}
-const go = (name, heading = name) => follow(role('link', name, page.getByRole('navigation')), heading)
+const { page, role, sees, reach, press, write, follow, go, confirm, end } = await keyboardPage(executablePath)
 const summary = (text) => page.locator('summary', { hasText: text }).first()
-
-async function confirm(button, fill = async () => {}) {
-  await press(button)
-  await page.getByRole('dialog').waitFor()
-  await fill()
-  await press(page.getByRole('dialog').getByRole('button').last())
-  await page.getByRole('dialog').waitFor({ state: 'detached' })
-}
 
 // The page fits a phone, and shows no password.
 async function look(name) {
@@ -212,6 +159,4 @@ await follow(role('link', 'shop'), 'shop')
 await confirm(role('button', 'Remove'))
 await sees('No stack has this name now.')
 
-assert.deepEqual(problems, [])
-await browser.close()
-process.exit(0)
+await end()

@@ -6,6 +6,7 @@ import { messageOf } from './words.ts'
 
 export interface Action {
   name: string // on the button: Restart
+  slot?: string // actions that replace each other have one button, which keeps the focus
   needs: Role // the least that the person's token must have
   ask: string // Restart web?
   tells: string // what will happen
@@ -25,8 +26,8 @@ const part = encodeURIComponent
 export function drainAction(box: Box): Action {
   const path = `/v1/nodes/${part(box.id)}/drain`
   if (box.drained)
-    return { name: 'Give it work again', needs: 'admin', ask: `Give ${box.name} work again?`, tells: 'New replicas may start on it. Nothing moves at once.', method: 'DELETE', path }
-  return { name: 'Drain', needs: 'admin', ask: `Drain ${box.name}?`, tells: 'Its replicas start on other boxes first and stop here then. It gets no work until you undo this.', method: 'PUT', path }
+    return { name: 'Give it work again', slot: 'drain', needs: 'admin', ask: `Give ${box.name} work again?`, tells: 'New replicas may start on it. Nothing moves at once.', method: 'DELETE', path }
+  return { name: 'Drain', slot: 'drain', needs: 'admin', ask: `Drain ${box.name}?`, tells: 'Its replicas start on other boxes first and stop here then. It gets no work until you undo this.', method: 'PUT', path }
 }
 
 export function removeBoxAction(box: Box): Action {
@@ -36,18 +37,19 @@ export function removeBoxAction(box: Box): Action {
 export function serviceActions(service: Service): Action[] {
   const { service: name } = service
   const of = `/v1/services/${part(name)}`
+  const restart: Action = { name: 'Restart', needs: 'deploy', ask: `Restart ${name}?`, tells: 'Its replicas are replaced one after the other. A service with several replicas goes on answering.', method: 'POST', path: `${of}/restart` }
   return [
     { name: 'Scale', needs: 'deploy', ask: `How many replicas of ${name}?`, tells: 'The number stays until you change it or give it back to the compose file.', number: { label: 'Replicas', value: service.desired }, method: 'PUT', path: `${of}/scale`, body: ({ number }) => ({ replicas: number }) },
     { name: 'Scale automatically', needs: 'deploy', ask: `Let the cluster choose how many replicas of ${name} run?`, tells: 'The compose file and the load decide again.', method: 'DELETE', path: `${of}/scale` },
-    { name: 'Restart', needs: 'deploy', ask: `Restart ${name}?`, tells: 'Its replicas are replaced one after the other. A service with several replicas goes on answering.', method: 'POST', path: `${of}/restart` },
+    ...(service.stopped ? [] : [restart]),
     stopOrStart(name, of, service.stopped ?? false),
   ]
 }
 
 // `of`: the path of a service or a stack.
 function stopOrStart(name: string, of: string, stopped: boolean): Action {
-  if (stopped) return { name: 'Start', needs: 'deploy', ask: `Start ${name}?`, tells: 'Its replicas start again.', method: 'POST', path: `${of}/start` }
-  return { name: 'Stop', needs: 'deploy', ask: `Stop ${name}?`, tells: 'All its replicas stop until you start it again. Volumes stay.', method: 'POST', path: `${of}/stop` }
+  if (stopped) return { name: 'Start', slot: 'run', needs: 'deploy', ask: `Start ${name}?`, tells: 'Its replicas start again.', method: 'POST', path: `${of}/start` }
+  return { name: 'Stop', slot: 'run', needs: 'deploy', ask: `Stop ${name}?`, tells: 'All its replicas stop until you start it again. Volumes stay.', method: 'POST', path: `${of}/stop` }
 }
 
 export function rollBackAction(stack: string, revision?: number): Action {
@@ -59,9 +61,14 @@ export function rollBackAction(stack: string, revision?: number): Action {
 
 export function stackActions(stack: string, services: Service[], hasEarlier: boolean): Action[] {
   const of = `/v1/stacks/${part(stack)}`
+  const resting = services.filter(({ stopped }) => stopped).map(({ service }) => service)
+  const all = resting.length === services.length
+  const restart: Action = { name: 'Restart', needs: 'deploy', ask: `Restart the stack ${stack}?`, tells: 'The replicas of each service are replaced one after the other.', method: 'POST', path: `${of}/restart` }
+  const startRest: Action = { name: 'Start the rest', needs: 'deploy', ask: `Start ${resting.join(', ')}?`, tells: 'The other services go on as they are.', method: 'POST', path: `${of}/start` }
   return [
-    { name: 'Restart', needs: 'deploy', ask: `Restart the stack ${stack}?`, tells: 'The replicas of each service are replaced one after the other.', method: 'POST', path: `${of}/restart` },
-    stopOrStart(`the stack ${stack}`, of, services.every(({ stopped }) => stopped)),
+    ...(all ? [] : [restart]),
+    stopOrStart(`the stack ${stack}`, of, all),
+    ...(resting.length > 0 && !all ? [startRest] : []),
     { name: 'Remove', needs: 'deploy', ask: `Remove the stack ${stack}?`, tells: `All services of ${stack} stop. Volumes and secrets stay.`, danger: true, method: 'DELETE', path: of },
     ...(hasEarlier ? [rollBackAction(stack)] : []),
   ]
@@ -75,8 +82,8 @@ export function Actions({ label, actions: all }: { label: string; actions: Actio
   if (store.moment !== undefined || actions.length === 0) return null // the past does not change
   return (
     <div class="actions" role="group" aria-label={label}>
-      {actions.map((action, at) => (
-        <button key={at} class={action.danger ? 'danger' : ''} onClick={() => { setDone(''); setAsked(action) }}>{action.name}</button>
+      {actions.map((action) => (
+        <button key={action.slot ?? action.name} class={action.danger ? 'danger' : ''} onClick={() => { setDone(''); setAsked(action) }}>{action.name}</button>
       ))}
       <span role="status" class="faint">{done}</span>
       {asked && <Confirm action={asked} onEnd={(note) => { setDone(note); setAsked(undefined) }} />}
@@ -91,11 +98,13 @@ function Confirm({ action, onEnd }: { action: Action; onEnd: (note: string) => v
   const [name, setName] = useState('')
   const [text, setText] = useState('')
   const [failure, setFailure] = useState('')
-  const [busy, setBusy] = useState(false)
+  const [busy, setBusy] = useState(false) // the request cannot be taken back; a disabled button would lose the focus
   const note = useRef('')
   useEffect(() => { dialog.current?.showModal() }, [])
   const go = async (): Promise<void> => {
+    if (busy) return
     setBusy(true)
+    setFailure('')
     try {
       const entered = { number, name, text }
       const path = typeof action.path === 'string' ? action.path : action.path(entered)
@@ -108,7 +117,7 @@ function Confirm({ action, onEnd }: { action: Action; onEnd: (note: string) => v
     }
   }
   return (
-    <dialog ref={dialog} aria-labelledby="ask" onClose={() => { onEnd(note.current) }}>
+    <dialog ref={dialog} aria-labelledby="ask" onCancel={(event) => { if (busy) event.preventDefault() }} onClose={() => { onEnd(note.current) }}>
       <form onSubmit={(event) => { event.preventDefault(); void go() }}>
         <h2 id="ask">{action.ask}</h2>
         {action.number && (
@@ -124,8 +133,8 @@ function Confirm({ action, onEnd }: { action: Action; onEnd: (note: string) => v
         <p>{action.tells}</p>
         {failure && <p class="bad" role="alert">{failure}</p>}
         <div class="row">
-          <button type="button" onClick={() => dialog.current?.close()}>Cancel</button>
-          <button class={action.danger ? 'danger' : 'main'} disabled={busy}>{action.name}</button>
+          <button type="button" aria-disabled={busy} onClick={() => { if (!busy) dialog.current?.close() }}>Cancel</button>
+          <button class={action.danger ? 'danger' : 'main'} aria-disabled={busy}>{action.name}</button>
         </div>
       </form>
     </dialog>

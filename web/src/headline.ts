@@ -50,6 +50,13 @@ export function headline(state: State, now: number, silentSince?: number): Headl
     busy.push({ text: `${box.name} ${TROUBLED[box.state] ?? `is ${box.state}`}`, link: boxLink(box.name) })
   }
   for (const { nodes, what } of status.trouble) bad.push({ text: `${nodes.join(', ')}: ${what}` })
+  for (const { stack, survives, says } of status.survival ?? []) {
+    // The cause changes with each step of a catch-up, and the title is read out whenever it changes.
+    if (survives === 'none') busy.push({ text: `${stack} would not survive the loss of a box`, cause: says.slice(says.indexOf(': ') + 2), link: stackLink(stack) })
+  }
+  for (const { engine, needed, serves, members, says } of status.engines ?? []) {
+    if (needed && !serves && members.length > 0) busy.push({ text: `${engine === 'bus' ? 'The bus' : engine} does not serve`, cause: says })
+  }
   const [first, ...rest] = [...bad, ...busy]
   const asides = asidesOf(state)
   if (first) return { ...first, tone: bad.length > 0 ? 'bad' : 'busy', title: first.text, lines: rest, asides }

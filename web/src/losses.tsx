@@ -1,6 +1,7 @@
 // What would be lost if a box died now. The cluster decides that (api/box_loss.h); this shows it.
 import { useState } from 'preact/hooks'
 import { boxLink, serviceLink, volumeLink } from './links.ts'
+import { Survivals } from './mirrors.tsx'
 import { Unanswered } from './parts.tsx'
 import { useAnswer, useStore, useTick } from './store.ts'
 import { localTimes } from './words.ts'
@@ -17,7 +18,9 @@ const ASKED_ALONE_MAX = 64 // boxes, beyond which the question is dear and a per
 export function useLosses(): { answer?: Losses; failure?: string } {
   const { state } = useStore()
   const tick = useTick(LOOK_PAUSE)
-  return useAnswer<Losses>('/v1/losses', state.nodes.size > ASKED_ALONE_MAX ? 0 : `${tick} ${state.status?.steady ?? ''} ${state.services.size}`)
+  const { steady = '', mirrors = [], survival = [] } = state.status ?? {}
+  const copies = [...mirrors.map((mirror) => `${mirror.state} ${mirror.copies[0]?.node ?? ''}`), ...survival.map(({ survives }) => survives)].join()
+  return useAnswer<Losses>('/v1/losses', state.nodes.size > ASKED_ALONE_MAX ? 0 : `${tick} ${steady} ${state.services.size} ${copies}`)
 }
 
 export function LossSection() {
@@ -27,6 +30,7 @@ export function LossSection() {
     <section aria-labelledby="losses">
       <h2 id="losses">What would I lose if a box died now?</h2>
       {asked || state.nodes.size <= ASKED_ALONE_MAX ? <Answer /> : <button onClick={() => { setAsked(true) }}>Find out</button>}
+      <Survivals />
     </section>
   )
 }

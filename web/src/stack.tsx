@@ -5,6 +5,7 @@ import { Calls } from './calls.tsx'
 import { ServiceTable } from './cluster.tsx'
 import { StackFile } from './edit.tsx'
 import { serviceLink, stackLink } from './links.ts'
+import { Survivals } from './mirrors.tsx'
 import { Rows, Unanswered } from './parts.tsx'
 import { type Revision, Revisions } from './revisions.tsx'
 import { type FailedRollout, type Service, byStack, toneOf } from './state.ts'
@@ -70,6 +71,7 @@ export function StackPage({ name }: { name: string }) {
       <section>
         <h1>{name}</h1>
         {exists ? <p>Stack · <Health services={services} /></p> : <p>{state.status ? 'No stack has this name now.' : 'Asking ...'} <a href="#/stacks">All stacks</a></p>}
+        <Survivals only={name} />
         {failed.map((each) => <RolloutFailed key={each.service} failed={each} onStack />)}
         {exists && <Actions label={`Actions for the stack ${name}`} actions={stackActions(name, services, (revisions?.length ?? 0) > 1)} />}
       </section>

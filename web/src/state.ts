@@ -9,6 +9,23 @@ export interface Outage { service: string; healthy: number; wanted: number; sinc
 // It stays until a person deploys, rolls back or stops. `serving`: an earlier version still does.
 export interface FailedRollout { stack: string; service: string; revision: number; at_ms: number; cause: string; serving: boolean }
 
+// The volumes that fail over together. The figures are there while a box has them mounted.
+export interface Mirror {
+  volumes: string[]
+  state: string
+  copies: { node: string; state: string }[] // the writer's first
+  says: string
+  advice: string[]
+  size_bytes?: number
+  used_bytes?: number
+  behind_bytes?: number
+  compared_ms?: number
+  differed_bytes?: number
+}
+// Which losses of one box a stack with x-survive would survive now.
+export interface Survival { stack: string; survives: string; says: string }
+export interface Engine { engine: string; needed: boolean; serves: boolean; members: { node: string; serves: boolean }[]; says: string }
+
 export interface Status {
   node: string
   steady: boolean
@@ -20,6 +37,11 @@ export interface Status {
   trouble: Saying[]
   notes: Saying[]
   controller: string | null
+  // Each is there only with rows.
+  addresses?: { address: string; state: string; says: string }[]
+  mirrors?: Mirror[]
+  survival?: Survival[]
+  engines?: Engine[]
 }
 
 export interface Box {

@@ -1,14 +1,16 @@
-// Volumes: where they are, what the death of that box would cost, and their backups.
+// Volumes: where they are, their mirrors, what the death of their box would cost, and their backups.
 import { useEffect, useState } from 'preact/hooks'
 import { type Action, Actions } from './act.tsx'
 import { boxLink, volumeLink } from './links.ts'
 import { LOSS_TONES, type Loss, useLosses } from './losses.tsx'
+import { MirrorFacts, MirrorState } from './mirrors.tsx'
 import { Rows, ServiceLinks, Unanswered } from './parts.tsx'
+import { type Mirror } from './state.ts'
 import { useAnswer, useStore, useTick } from './store.ts'
 import { bytes, clock, exactClock, localTimes } from './words.ts'
 
 interface Trial { result: string; at_ms: number; text: string }
-interface Volume { volume: string; node: string; state: string; services: string[]; bytes?: number; device?: string; last_test?: Trial }
+interface Volume { volume: string; node: string; state: string; services: string[]; bytes?: number; device?: string; last_test?: Trial; mirror?: Mirror; has_backup?: boolean }
 interface Backup { name: string; at_ms: number; size: number; copies: number }
 interface Work { state: 'none' | 'running' | 'done' | 'failed'; work?: 'test' | 'restore'; began_ms?: number; text?: string }
 
@@ -28,31 +30,42 @@ function useLossOf(): (volume: Volume) => Loss | undefined {
   return ({ volume }) => byVolume.get(volume)
 }
 
+// Asked again when a mirror changes its state or its writer.
+function useVolumes(when: unknown = ''): { answer?: Volume[]; failure?: string } {
+  const mirrors = useStore().state.status?.mirrors ?? []
+  const states = mirrors.map(({ state, copies }) => `${state} ${copies[0]?.node ?? ''}`).join()
+  return useAnswer<Volume[]>('/v1/volumes', `${useTick(LOOK_PAUSE)} ${states} ${String(when)}`)
+}
+
 export function VolumesPage() {
-  const { answer: volumes, failure } = useAnswer<Volume[]>('/v1/volumes', useTick(LOOK_PAUSE))
+  const { answer: volumes, failure } = useVolumes()
+  const mirrors = volumes?.some(({ mirror }) => mirror) ?? false
   const lossOf = useLossOf()
   return (
     <section>
       <h1>Volumes</h1>
       {!volumes ? <Unanswered failure={failure} /> : volumes.length === 0 ? <p class="faint">No service has a volume.</p> : (
         <table>
-          <thead><tr><th>Volume</th><th>Box</th><th class="wide">Used by</th><th class="number wide">Size</th><th>Backup</th><th class="wide">Last test</th></tr></thead>
-          <Rows items={volumes} columns={6} draw={(volume) => {
+          <thead><tr><th>Volume</th><th>Box</th>{mirrors && <th>Mirror</th>}<th class="wide">Used by</th><th class="number wide">Size</th><th>Backup</th><th class="wide">Last test</th></tr></thead>
+          <Rows items={volumes} columns={mirrors ? 7 : 6} draw={(volume) => {
             const loss = lossOf(volume)
+            const backedUp = volume.has_backup ?? (loss && loss.kind !== 'data')
+            const others = volume.mirror?.copies.filter(({ node }) => node !== volume.node) ?? []
             return (
               <tr key={volume.volume}>
                 <th scope="row"><a href={volumeLink(volume.volume)}>{volume.volume}</a></th>
                 <td><Place volume={volume} /></td>
+                {mirrors && <td>{volume.mirror ? <MirrorState mirror={volume.mirror} /> : '-'}{others.map(({ node }) => <div key={node} class="faint breaks">with {node}</div>)}</td>}
                 <td class="wide"><ServiceLinks names={volume.services} /></td>
                 <td class="number wide">{volume.bytes === undefined ? '-' : bytes(volume.bytes)}</td>
-                <td>{!loss ? '-' : loss.kind === 'data' ? <span class="bad">none to rely on</span> : <span class="good">yes</span>}</td>
+                <td>{backedUp === undefined ? '-' : backedUp ? <span class="good">yes</span> : <span class="bad">none to rely on</span>}</td>
                 <td class={`wide ${TRIAL_TONES[volume.last_test?.result ?? ''] ?? 'faint'}`}>{volume.last_test?.result ?? '-'}</td>
               </tr>
             )
           }} />
         </table>
       )}
-      <p class="faint">A volume lives on one box. Its backups are the only copies of it.</p>
+      <p class="faint">A volume lives on one box, or with <code>x-survive</code> on two. A mirror copies mistakes too, so it does not replace backups.</p>
     </section>
   )
 }
@@ -60,7 +73,7 @@ export function VolumesPage() {
 export function VolumePage({ name }: { name: string }) {
   const store = useStore()
   const [ended, setEnded] = useState(0) // when the last test or restore began that has ended
-  const { answer: volumes, failure } = useAnswer<Volume[]>('/v1/volumes', `${useTick(LOOK_PAUSE)} ${ended}`)
+  const { answer: volumes, failure } = useVolumes(ended)
   const lossOf = useLossOf()
   const volume = volumes?.find((each) => each.volume === name)
   const loss = volume && lossOf(volume)
@@ -74,6 +87,7 @@ export function VolumePage({ name }: { name: string }) {
             <dt>{volume.state === 'outside' ? 'Mounted from' : 'Box'}</dt><dd><Place volume={volume} /></dd>
             <dt>Used by</dt><dd><ServiceLinks names={volume.services} /></dd>
             <dt>Size</dt><dd>{volume.bytes === undefined ? 'not known' : bytes(volume.bytes)}</dd>
+            {volume.mirror && <MirrorFacts mirror={volume.mirror} />}
             {loss && <><dt>Lost with its box</dt><dd class={LOSS_TONES[loss.kind]}>{localTimes(loss.text, now)}</dd></>}
             <dt>Last test</dt>
             <dd class={TRIAL_TONES[volume.last_test?.result ?? ''] ?? ''}>{volume.last_test ? `${clock(volume.last_test.at_ms, now)}: ${volume.last_test.text}` : 'never'}</dd>
