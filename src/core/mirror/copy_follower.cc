@@ -41,7 +41,8 @@ void CopyState::Follow() {
 bool CopyState::IsWriterWriting() const {
   const MirrorStatus* const report = ReportOf(record().writer);
   return IsHere(record().writer) && report != nullptr && report->state == MirrorState::kWriting &&
-         IsSameEpoch(report->record, record()) && order_ && !IsForcedHere();
+         IsSameEpoch(report->record, record()) && order_ &&
+         (!IsForcedHere() || Content() == MirrorCopy::kUnusable);
 }
 
 void CopyState::Renew() {

@@ -91,8 +91,12 @@ std::string CopyState::WhyNotFromReopened() {
   if (agent_since_ == kNever || !order_ || !answer_)
     return "the agent has not told the order of this mirror yet";
   if (local_.unformatted) return {};
-  if (order_->forced && order_->writer != self() && record().epoch <= order_->writer_epoch)
-    return fmt::format("a person has asked {} to take over", Name(order_->writer));
+  if (order_->forced && order_->writer != self() && record().epoch <= order_->writer_epoch) {
+    const MirrorStatus* const report = ReportOf(order_->writer);
+    if (report == nullptr || report->copy != MirrorCopy::kUnusable)
+      return fmt::format("a person has asked {} to take over. Bring it back, or choose this copy: {}",
+                         Name(order_->writer), TakeoverCommand(self()));
+  }
   if (record().generation == 0 && record().lineage == 0 && answer_->kind == Answer::Kind::kFailed)
     return fmt::format("etcd does not answer, and may know a newer copy. Bring its boxes back, or: {}",
                        TakeoverCommand(self()));

@@ -1,0 +1,1 @@
+hs_library(hs_sim_mirror DEPS hs_mirror_rules)

@@ -1,0 +1,120 @@
+// One mirror on simulated boxes: each box runs the real Copy and the real Fence, over a model of DRBD and of etcd.
+//
+// This class is to them what runtime/mirror is on a real box, and decides nothing.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/mirror/copy.h"
+#include "core/mirror/fence.h"
+#include "sim/mirror/drbd.h"
+
+namespace hs::sim {
+
+// Shares of the calls, tasks and observations.
+struct MirrorFaults {
+  double lost_answer = 0;  // etcd carries the call out, and the caller learns nothing
+  double late_call = 0;    // it arrives up to 8 s later, when the caller has given up
+  double slow = 0;  // a task, a write of the state, an observation or the handler's start takes seconds
+  double failed_task = 0;  // before or after its effect
+};
+
+// What a snapshot of a box has of the mirror.
+struct MirrorDisk {
+  DrbdImage image;
+  std::string stored;
+};
+
+class MirrorHosts {
+ public:
+  MirrorHosts(std::string id, std::size_t boxes, mirror::Settings settings, Surroundings& around,
+              MirrorChecker& checker, Prng prng);
+
+  void SetFaults(const MirrorFaults& faults) { faults_ = faults; }
+  // Starts the box's program if none runs, as its agent would.
+  void Tell(std::size_t box, const mirror::World& world);
+  void LoseAgent(std::size_t box);
+  void KillProgram(std::size_t box);
+  void LosePower(std::size_t box);
+  void SetDiskFull(std::size_t box, bool full) { boxes_.at(box).disk_full = full; }
+  void SetUsedBytes(std::uint64_t bytes) { used_bytes_ = bytes; }
+  MirrorDisk Snapshot(std::size_t box) const;
+  // Only while the box has no power.
+  void Restore(std::size_t box, const MirrorDisk& disk);
+
+  // A service on the box has the mounted volume open, or no longer has. False: there is no such folder.
+  bool Open(std::size_t box, const std::string& volume);
+  void Close(std::size_t box, const std::string& volume);
+  // The service reads the volume and writes one row, unless its last write is still under way.
+  void WriteRow(std::size_t box, const std::string& volume);
+
+  Drbd& drbd() { return drbd_; }
+  const MirrorFaults& faults() const { return faults_; }
+  mirror::Device DeviceOf(std::size_t box) const;
+  const MirrorRecord& etcd_record() const { return record_; }
+  std::uint64_t LineageOf(std::size_t box) const { return boxes_.at(box).lineage; }
+
+ private:
+  struct Box {
+    std::optional<mirror::Copy> copy;
+    std::uint64_t life = 0;   // of the program
+    std::uint64_t boots = 0;  // of the box
+    std::string stored;
+    std::uint64_t lineage = 0;  // of `stored`
+    Time tick_at = kNever;
+    Time seen_until{};  // observations arrive in order
+    bool disk_full = false;
+    bool mounted = false;
+    bool broken = false;
+    bool writing = false;
+    std::vector<std::string> open;  // volumes, once for each user
+  };
+  using Finish = std::function<void(std::string error)>;
+
+  // mirror_hosts.cc
+  void Advance();
+  void Step(std::size_t box, const mirror::Input& input);
+  void Later(std::size_t box, Duration delay, std::function<void()> action);
+  void Observe(std::size_t box, mirror::Input input);
+  void Store(std::size_t box, const mirror::LocalState& state);
+  void CallEtcd(std::size_t box, const mirror::Call& call, std::function<void(const mirror::Answer&)> done);
+  mirror::Answer Decide(const mirror::Call& call);
+  void RunHandler(std::size_t box, std::function<void(bool)> done);
+  struct Handler;
+  void Continue(const std::shared_ptr<Handler>& handler, const mirror::Fence::Next& next);
+  Duration Delay(Duration usual);
+  void Trace(std::size_t box, const std::string& line) const;
+
+  // mirror_tasks.cc
+  void Begin(std::size_t box, const mirror::Task& task);
+  std::string RunOnDevice(std::size_t box, const mirror::Task& task);
+  std::string RunOnImage(std::size_t box, const mirror::Task& task);
+  void RunOnFiles(std::size_t box, const mirror::Task& task, const Finish& finish);
+  void WriteBlocks(std::size_t box, std::vector<std::pair<std::size_t, std::uint32_t>> blocks,
+                   const Finish& finish);
+  // The block that says whether the volume is there; its slots follow.
+  std::size_t FolderBlock(const std::string& volume);
+  Slots SlotsOf(std::size_t box, const std::string& volume);
+
+  const std::string id_;
+  const mirror::Settings settings_;
+  Surroundings& around_;
+  MirrorChecker& checker_;
+  Prng prng_;
+  MirrorFaults faults_;
+  Drbd drbd_;
+  std::vector<Box> boxes_;
+  std::vector<std::string> volumes_;  // in the order of their blocks
+  std::uint64_t used_bytes_ = 0;
+  std::uint64_t rounds_ = 0;
+  bool removed_ = false;          // its order has a tombstone
+  std::uint64_t generation_ = 0;  // of the etcd that has `record_`
+  MirrorRecord record_;
+};
+
+}  // namespace hs::sim
