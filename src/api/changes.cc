@@ -40,6 +40,8 @@ constexpr Name kNames[] = {{"working_dir", "working directory"},
                            {"tls", "HTTPS"},
                            {"route_rules", "access rules of its routes"},
                            {"inner_ports", "x-inner-ports"},
+                           {"bus", "x-bus"},
+                           {"bus_events", "x-bus.events"},
                            {"cron", "x-cron"},
                            {"copies", "x-copies"},
                            {"survive", "x-survive"},
@@ -130,6 +132,7 @@ std::vector<std::string> DifferencesOf(const ServiceSpec& before, const ServiceS
   for (const auto* each : {&old, &fresh}) {
     for (const auto& [key, value] : each->as_object()) keys.insert(Text(key));
   }
+  if (before.bus != after.bus) keys.erase("follows");  // it has the mark of the bus's secret
   for (const std::string& key : keys) {
     const json::value* was = old.as_object().if_contains(key);
     const json::value* is = fresh.as_object().if_contains(key);

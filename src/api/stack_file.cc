@@ -215,6 +215,9 @@ json::object ScaleEntry(const ScaleSpec& scale) {
     PutText(target, "metric", scale.metric);
     PutText(target, "value", value);
     if (scale.metric_path != ScaleSpec{}.metric_path) PutText(target, "path", scale.metric_path);
+  } else if (scale.target == ScaleTarget::kSubject) {
+    PutText(target, "subject", scale.metric);
+    PutText(target, "value", value);
   } else if (scale.target != ScaleTarget::kAutomatic) {
     PutText(target, ToString(scale.target), value);
   }
@@ -226,6 +229,8 @@ void WriteOwnKeys(const ServiceSpec& spec, json::object& out) {
   if (spec.scale) out["x-scale"] = ScaleEntry(*spec.scale);
   if (spec.priority != kPriorityDefault) out["x-priority"] = spec.priority;
   if (spec.survive != 0) out["x-survive"] = spec.survive;
+  if (spec.bus)
+    out["x-bus"] = spec.bus_events ? json::value(json::object{{"events", true}}) : json::value(true);
   if (!spec.movable) out["x-move"] = "never";
   if (spec.singleton != Singleton::kNone) out["x-singleton"] = ToString(spec.singleton);
   if (!spec.cron) return;

@@ -7,6 +7,7 @@
 #include <set>
 
 #include "api/json.h"
+#include "core/model/bus_subject.h"
 #include "core/model/fenced.h"
 #include "core/model/fields.h"
 
@@ -43,7 +44,7 @@ json::object HealthToJson(const HealthCheck& health) {
 constexpr Singleton kSingletons[] = {Singleton::kNone, Singleton::kRunBoth, Singleton::kPause,
                                      Singleton::kFence};
 constexpr ScaleTarget kTargets[] = {ScaleTarget::kAutomatic, ScaleTarget::kInFlight, ScaleTarget::kCpu,
-                                    ScaleTarget::kMetric};
+                                    ScaleTarget::kMetric, ScaleTarget::kSubject};
 
 json::object ScaleToJson(const ScaleSpec& scale) {
   return {{"min", scale.min},
@@ -289,11 +290,13 @@ void ReadScale(const json::value& value, std::string path, std::string& error, S
   for (const auto option : kTargets) {
     if (target == ToString(option)) out.target = option, known = true;
   }
-  if (!known) reader.Wrong("target", "must be automatic, in-flight, cpu or metric");
+  if (!known) reader.Wrong("target", "must be automatic, in-flight, cpu, metric or subject");
   reader.Read("value", out.value);
   if (out.target != ScaleTarget::kAutomatic && !(out.value > 0)) reader.Wrong("value", "must be above 0");
   reader.Read("metric", out.metric);
   if (out.target == ScaleTarget::kMetric && out.metric.empty()) reader.Wrong("metric", "must not be empty");
+  if (out.target == ScaleTarget::kSubject && !IsSubject(out.metric))
+    reader.Wrong("metric", "must be a subject");
   reader.Read("metric_path", out.metric_path);
   if (!out.metric_path.starts_with('/')) reader.Wrong("metric_path", "must start with /");
   reader.Read("strict", out.strict);

@@ -13,10 +13,12 @@
 #include "api/outage.h"
 #include "api/shortage_advice.h"
 #include "api/why_parts.h"
+#include "core/engines/bus.h"
 #include "core/engines/door_errors.h"
 #include "core/intent/keys.h"
 #include "core/intent/schedule.h"
 #include "core/model/architecture.h"
+#include "core/node/engine_facts.h"
 
 namespace hs {
 namespace {
@@ -161,6 +163,11 @@ std::string LevelWords(const NodeView& view, const DesiredService& service) {
 // The number of the app's own that its level should follow does not come; empty when it does.
 std::string MetricWords(const NodeView& view, const DesiredService& service) {
   const ScaleSpec& scale = *service.spec.scale;
+  if (scale.target == ScaleTarget::kSubject) {
+    const std::string why = StandingOf(kBusRules, FactsOf(Engine::kBus, view)).why;
+    return why.empty() ? ""
+                       : fmt::format("scaling is paused, because {} is not counted: {}", scale.metric, why);
+  }
   if (scale.target != ScaleTarget::kMetric) return "";
   const std::string head = fmt::format("scaling is paused, because {} is not reported", scale.metric);
   const Event* event = NewestEvent(view, {service.spec.name}, "metric.");

@@ -2,6 +2,7 @@
 #include <cmath>
 #include <type_traits>
 
+#include "core/model/bus_subject.h"
 #include "core/model/fields.h"
 #include "core/model/format.h"
 #include "wire/codec.h"
@@ -87,11 +88,15 @@ void Unpack(const pb::ScaleSpec& in, ScaleSpec& out, Check& check) {
   check.TakeNumber(in.min(), kReplicasWantedMax, out.min, "min");
   check.TakeNumber(in.max(), kReplicasWantedMax, out.max, "max");
   check.Need(in.min() >= 1 && in.min() <= in.max(), "min", "not from 1 to max");
-  check.TakeNumber(in.target(), static_cast<std::uint64_t>(ScaleTarget::kMetric), out.target, "target");
+  check.TakeNumber(in.target(), static_cast<std::uint64_t>(ScaleTarget::kSubject), out.target, "target");
   check.Need(std::isfinite(in.value()) && in.value() >= 0 && (in.target() == 0 || in.value() > 0), "value",
              "not a number above 0");
   out.value = in.value();
-  check.Need(in.metric().empty() || IsWord(in.metric(), "_:", kNameMax), "metric", "not a metric's name");
+  if (out.target == ScaleTarget::kSubject) {
+    check.Need(IsSubject(in.metric()), "metric", "not a subject");
+  } else {
+    check.Need(in.metric().empty() || IsWord(in.metric(), "_:", kNameMax), "metric", "not a metric's name");
+  }
   out.metric = in.metric();
   check.Need(in.metric_path().starts_with('/') && IsLine(in.metric_path(), kPathMax) &&
                  in.metric_path().find(' ') == std::string::npos,

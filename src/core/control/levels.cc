@@ -28,6 +28,9 @@ ScaleGoal GoalOf(const ScaleSpec& spec) {
     case ScaleTarget::kMetric:
       goal.target = ScaleGoal::Target::kAppMetric;
       break;
+    case ScaleTarget::kSubject:
+      goal.target = ScaleGoal::Target::kMessages;
+      break;
   }
   return goal;
 }
@@ -93,6 +96,9 @@ std::optional<ScaleSample> SampleOf(const DesiredService& service, const LevelsI
   if (ScalesByWork(service.spec)) sample.in_flight = WorkInFlight(*load, sample);
   // A metric that some replicas do not give would be read as a falling queue.
   if (load->metric_replicas > 0 && load->metric_replicas >= counts.healthy) sample.app_metric = load->metric;
+  // Each box that counts a subject sees all its messages. Two do so for a moment when one takes over.
+  if (load->metric_replicas > 0 && service.spec.scale && service.spec.scale->target == ScaleTarget::kSubject)
+    sample.app_metric = load->metric / static_cast<float>(load->metric_replicas);
   return sample;
 }
 

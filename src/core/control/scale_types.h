@@ -19,6 +19,7 @@ struct ScaleGoal {
     kInFlight,   // requests in flight per replica
     kCpuShare,   // CPU used, as a share of what one replica may use
     kAppMetric,  // a number read from the app (a queue's length), per replica
+    kMessages,   // messages a second on a subject of the bus, per replica; sampled as `app_metric`
   };
   std::int64_t min = 1;  // at least 1
   std::int64_t max = 1;  // at least min

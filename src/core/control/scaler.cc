@@ -88,6 +88,7 @@ double Scaler::Load(const ScaleSample& sample) const {
     case ScaleGoal::Target::kCpuShare:
       return sample.cpu_share.value_or(0) * static_cast<double>(sample.healthy) * offered;
     case ScaleGoal::Target::kAppMetric:
+    case ScaleGoal::Target::kMessages:
       return sample.app_metric.value_or(0);
   }
   HS_CHECK(false);
@@ -180,6 +181,10 @@ std::string Scaler::Numbers(const ScaleSample& sample) const {
       words = fmt::format("each uses {:.0f} % of its CPU{}, and the target is {:.0f} %",
                           sample.cpu_share.value_or(0) * 100, rising, *capacity * 100);
       break;
+    case ScaleGoal::Target::kMessages:
+      words = fmt::format("the subject has {} messages/s for each{}, and the target is {}",
+                          Rounded(sample.app_metric.value_or(0) / replicas), rising, Rounded(*capacity));
+      break;
     case ScaleGoal::Target::kAppMetric:
       words = fmt::format("the metric is {} for each{}, and the target is {}",
                           Rounded(sample.app_metric.value_or(0) / replicas), rising, Rounded(*capacity));
@@ -245,7 +250,7 @@ ScaleDecision Scaler::Step(Time now, const std::optional<ScaleSample>& sample) {
   ScaleDecision decision = Bounded();
   const bool metric_missing =
       sample && ((goal_.target == ScaleGoal::Target::kCpuShare && !sample->cpu_share) ||
-                 (goal_.target == ScaleGoal::Target::kAppMetric && !sample->app_metric));
+                 (goal_.target >= ScaleGoal::Target::kAppMetric && !sample->app_metric));
   if (!sample || metric_missing || sample->coverage < 0.5) {
     blind_ = now;
     return decision;

@@ -4,6 +4,7 @@
 #include <sstream>
 
 #include "base/hash.h"
+#include "core/intent/bus_notes.h"
 #include "core/intent/command_notes.h"
 #include "core/intent/desired.h"
 #include "core/intent/keys.h"
@@ -114,6 +115,8 @@ SecretDoc FailureNote(const RevisionId& revision, std::string_view cause) {
 const std::string* FailureOf(const Documents& documents, const RevisionId& revision) {
   return TextOfNote(NoteAfter(documents, revision, NoteName(revision) + "failed"));
 }
+
+std::string BusSecretOf(std::string_view stack) { return NoteName(stack) + "bus"; }
 
 SecretDoc OriginNote(std::string_view stack, std::string_view text) {
   return OpenNote(NoteName(stack) + "origin", text);

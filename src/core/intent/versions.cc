@@ -5,6 +5,7 @@
 
 #include "base/hash.h"
 #include "core/intent/bonds.h"
+#include "core/intent/bus_notes.h"
 
 namespace hs {
 namespace {
@@ -25,7 +26,8 @@ class Settler {
     begun_[index] = true;
     ServiceSpec& spec = specs_[index];
     MarkSecrets(documents_, spec, revision_);
-    spec.follows = 0;
+    const SecretDoc* passwords = spec.bus ? FindSecret(documents_, BusSecretOf(revision_.stack)) : nullptr;
+    spec.follows = passwords == nullptr ? 0 : passwords->mark.Prefix64();
     const RunDoc* run = spec.cron ? RunOf(documents_, spec.name) : nullptr;
     spec.run = run == nullptr ? 0 : static_cast<std::uint64_t>(run->due_ms);
     for (const Dependency& dependency : spec.depends_on) {

@@ -204,6 +204,7 @@ Result<void> Agent::StartNode(Entry entry, StoreContent content) {
   sense_.emplace(directory_.path());
   for (const std::string& words : sense_->Missing()) Log("load: {}", words);
 
+  MakeBus();
   StartAddresses(content.documents);
   MemberMeta meta = MakeMeta(*ports);
   // From the first message on: work that needs such a label would leave a box without it.
@@ -425,6 +426,7 @@ Result<void> Agent::Run() {
   OnSignal();
   boost::asio::post(loop_, [this] {
     Feed(Tick{});
+    LookAtBus();
     SettleFormat();
     for (std::string& words : std::exchange(unreadable_, {}))
       Feed(Unreadable{identity_.node, std::move(words)});

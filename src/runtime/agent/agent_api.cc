@@ -6,6 +6,7 @@
 #include "core/intent/keys.h"
 #include "runtime/agent/agent_impl.h"
 #include "runtime/agent/clock.h"
+#include "runtime/bus/bus_host.h"
 #include "runtime/crypto/secret_box.h"
 #include "runtime/exec/exec_session.h"
 #include "runtime/http/client.h"
@@ -71,6 +72,7 @@ NodeView Agent::Glance() {
 
 void Agent::Write(std::vector<std::pair<std::string, DocumentBody>> documents, std::string author,
                   std::function<void(Result<Stamp>)> done) {
+  bus_->AddSecrets(documents);
   // A deploy brings all secrets of its file as text. One with the same text is not written again: `secret ls` says when it
   // changed. What comes sealed is written always: after a change of keys only the seal is another one.
   std::set<std::string> same;

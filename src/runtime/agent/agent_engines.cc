@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "runtime/agent/agent_impl.h"
+#include "runtime/bus/bus_host.h"
 #include "runtime/engines/engine_host.h"
 #include "runtime/engines/etcd_driver.h"
 
@@ -16,7 +17,11 @@ constexpr Duration kEngineNewsPause = 200ms;
 
 void Agent::StartEngines() {
   EngineHost::Hands hands;
-  hands.facts = [this](Engine engine) { return node_->FactsOf(engine); };
+  hands.facts = [this](Engine engine) {
+    EngineFacts facts = node_->FactsOf(engine);
+    if (engine == Engine::kBus && facts.need.empty()) facts.need = bus_->Need();
+    return facts;
+  };
   hands.now = [this] {
     const Now now = ReadClocks();
     return Now{now.mono, node_->MedianWall(now)};
@@ -34,6 +39,7 @@ void Agent::StartEngines() {
   engines_ =
       std::make_shared<EngineHost>(std::move(hands), FenceHost(data, identity_.node, identity_.boot_id));
   engines_->Add(kEtcdRules, std::make_unique<EtcdDriver>(data));
+  engines_->Add(kBusRules, bus_->MakeDriver());
 }
 
 // A node without engines is looked at only when its documents have changed.

@@ -87,7 +87,8 @@ std::shared_ptr<ByteSink> Agent::Exec(const ExecCommand& command, std::shared_pt
 
 std::unique_ptr<OneOffs> Agent::MakeOneOffs(const MemberMeta& meta) {
   OneOffHost host{HostingOf(meta), processes_->containers(), processes_->binds(), nullptr};
-  host.admit = [this, barred = host.hosting.barred](const std::string& name) -> Result<StartReplica> {
+  host.admit = [this, barred = host.hosting.barred,
+                admits = host.hosting.admits](const std::string& name) -> Result<StartReplica> {
     const DesiredService* service = ServiceCalled(*node_, name);
     if (service == nullptr) return BadInput("the service was removed");
     StartReplica order{{}, std::make_shared<const ServiceSpec>(service->spec)};
@@ -101,6 +102,7 @@ std::unique_ptr<OneOffs> Agent::MakeOneOffs(const MemberMeta& meta) {
       if (std::string why = WhyMirrorBars(volume); !why.empty())
         return Fail(Reaction::kRetryLater, std::move(why));
     }
+    if (auto admitted = admits(spec); !admitted) return std::unexpected(admitted.error());
     if (std::string why = barred(spec); !why.empty()) return BadInput(std::move(why));
     const Documents documents = DocumentMap(View());
     for (const Mount& mount : spec.mounts) {

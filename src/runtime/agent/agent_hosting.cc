@@ -13,6 +13,7 @@
 #include "core/model/devices.h"
 #include "core/model/host_paths.h"
 #include "runtime/agent/agent_impl.h"
+#include "runtime/bus/bus_host.h"
 #include "runtime/container/config.h"
 #include "runtime/crypto/secret_box.h"
 #include "runtime/volume/home_marks.h"
@@ -72,6 +73,7 @@ void Agent::TellBox() {
   Labels labels = OwnLabels();
   std::vector<std::string> troubles = names_->network()->Troubles();
   troubles.insert(troubles.end(), devices_.problems().begin(), devices_.problems().end());
+  if (!bus_->trouble().empty()) troubles.push_back(bus_->trouble());
   if (!surveyor_.trouble().empty()) troubles.push_back(surveyor_.trouble());
   troubles.insert(troubles.end(), floating_->troubles().begin(), floating_->troubles().end());
   std::ranges::move(MirrorTroubles(), std::back_inserter(troubles));
@@ -117,10 +119,15 @@ ProcessHostOptions Agent::HostingOf(const MemberMeta& meta) {
   hosting.unpack_layer = unpacking(&BundleStore::UnpackLayer);
   hosting.detach = [network = names_->network()](ReplicaId id) { network->Detach(id); };
   hosting.reachable = [this](const std::string& service) { return door_->Serves(service); };
-  hosting.attach = [network = names_->network()](ReplicaId id, const ServiceSpec& spec,
-                                                 const std::string& hostname) -> Result<ContainerNetwork> {
+  hosting.admits = [this](const ServiceSpec& spec) { return bus_->Admits(ReadClocks().mono, spec); };
+  hosting.variables = [this](const ServiceSpec& spec) { return bus_->VariablesOf(spec); };
+  hosting.attach = [network = names_->network(), open_bus = bus_->FrontOpener()](
+                       ReplicaId id, const ServiceSpec& spec,
+                       const std::string& hostname) -> Result<ContainerNetwork> {
     const Result<Attachment> attached = network->Attach(id, spec, hostname);
     if (!attached) return std::unexpected(attached.error());
+    if (const auto open = spec.bus ? open_bus(attached->netns) : Result<void>(); !open)
+      return std::unexpected(open.error());
     return ContainerNetwork{attached->netns, attached->address, attached->hosts, attached->resolv_conf};
   };
   return hosting;

@@ -11,6 +11,7 @@
 #include "runtime/agent/disk_check.h"
 #include "runtime/agent/log.h"
 #include "runtime/agent/start_room.h"
+#include "runtime/bus/bus_host.h"
 
 namespace hs {
 namespace {
@@ -189,6 +190,7 @@ void Agent::TakeLoad(const std::vector<ServiceLoad>& doors, const MetricReader::
   AddTo(own, LoadReport{{}, doors});
   AddTo(own, LoadReport{{}, metrics.loads});
   AddCallsTo(own, ReadClocks().mono);
+  AddTo(own, LoadReport{{}, bus_->TakeLoads()});
   Feed(LoadMeasured{own, metrics.problems});
   // Of all nodes on the controller; elsewhere of those that report to this one, or of itself.
   const LoadReport known = node_->Loads(ReadClocks());

@@ -42,6 +42,10 @@ void TunnelProgram::LookSoon() {
   if (!stopped_ && timer_.expiry() > std::chrono::steady_clock::now() + kTunnelLookSoon) Arm(kTunnelLookSoon);
 }
 
+void TunnelProgram::LookUnlessRunning() {
+  if (!tunnel::ProgramRuns(data_dir_)) LookSoon();
+}
+
 void TunnelProgram::Stop() {
   stopped_ = true;
   ::unlink((folder_ + "/" + tunnel::kWorldFile).c_str());

@@ -24,6 +24,8 @@ class TunnelProgram {
   bool Pass(int connection) const;
   // Members, paths or files have changed. It looks once a second anyway.
   void LookSoon();
+  // A file may be new, and the program starts without the wait for the next look.
+  void LookUnlessRunning();
   // Ends the program and its streams for good.
   void Stop();
 

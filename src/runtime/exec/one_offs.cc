@@ -65,7 +65,8 @@ Result<SpawnRequest> OneOffRequest(const OneOffHost& host, const StartReplica& o
   const ReplicaDir dir(options.data_dir, order.id);
   if (spec.container) {
     prepared.container.place.terminal = command.tty;
-    auto launch = host.containers->LaunchOf(dir.path(), order.id, spec, std::move(prepared.container));
+    auto launch = host.containers->LaunchOf(
+        dir.path(), order.id, WithVariables(spec, options.variables(spec)), std::move(prepared.container));
     if (!launch) return std::unexpected(launch.error());
     std::erase(launch->argv, "--detach");
     return SpawnRequest{std::move(launch->argv), std::move(launch->environment)};
@@ -76,7 +77,11 @@ Result<SpawnRequest> OneOffRequest(const OneOffHost& host, const StartReplica& o
       .run_as = prepared.run_as,
       .cgroup = IsGrouped(spec) ? host.containers->CgroupOf(order.id) : std::filesystem::path(),
       .open_files = options.open_files,
-      .facts = {order.id, {IpAddress::V4(127, 0, 0, 1), 0}, options.door_url, options.node_name},
+      .facts = {order.id,
+                {IpAddress::V4(127, 0, 0, 1), 0},
+                options.door_url,
+                options.node_name,
+                options.variables(spec)},
       .secrets = SecretsRootOf(options.node),
       .group = GroupOf(options.node, order.id)};
   Result<SpawnRequest> request = ReplicaRequest(spec, place, prepared.names, prepared.binds);

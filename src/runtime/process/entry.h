@@ -100,7 +100,7 @@ inline LaunchPlace PlaceOf(const ProcessHostOptions& options, ReplicaId id, cons
           entry.run_as,
           entry.cgroup,
           options.open_files,
-          {id, entry.address, options.door_url, options.node_name},
+          {id, entry.address, options.door_url, options.node_name, options.variables(entry.spec)},
           SecretsRootOf(options.node),
           GroupOf(options.node, id),
           entry.pids.shim.pid};

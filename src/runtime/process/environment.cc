@@ -5,15 +5,15 @@
 namespace hs {
 namespace {
 
-using Variables = std::map<std::string, std::string>;
-
 Variables VariablesOf(const ServiceSpec& spec, const ReplicaFacts& facts) {
-  return {{"PORT", std::to_string(facts.address.port)},
-          {"HOST", facts.address.ip.ToString()},
-          {"HOMEOSTAT_DOOR", facts.door_url},
-          {"HOMEOSTAT_SERVICE", spec.name},
-          {"HOMEOSTAT_REPLICA", ReplicaName(spec.name, facts.id)},
-          {"HOMEOSTAT_NODE", facts.node_name}};
+  Variables variables{{"PORT", std::to_string(facts.address.port)},
+                      {"HOST", facts.address.ip.ToString()},
+                      {"HOMEOSTAT_DOOR", facts.door_url},
+                      {"HOMEOSTAT_SERVICE", spec.name},
+                      {"HOMEOSTAT_REPLICA", ReplicaName(spec.name, facts.id)},
+                      {"HOMEOSTAT_NODE", facts.node_name}};
+  variables.insert(facts.further.begin(), facts.further.end());
+  return variables;
 }
 
 std::string Substitute(const std::string& text, const Variables& variables) {
@@ -45,6 +45,14 @@ std::vector<std::string> EnvironmentOf(const ServiceSpec& spec, const ReplicaFac
   std::vector<std::string> result;
   for (const auto& [name, value] : all) result.push_back(name + "=" + value);
   return result;
+}
+
+ServiceSpec WithVariables(ServiceSpec spec, const Variables& variables) {
+  if (variables.empty()) return spec;
+  Variables all = variables;
+  for (const auto& [name, value] : spec.environment) all.try_emplace(name, Substitute(value, variables));
+  spec.environment.assign(all.begin(), all.end());
+  return spec;
 }
 
 std::string ReplicaVariable(const ServiceSpec& spec, ReplicaId id) {

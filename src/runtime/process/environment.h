@@ -8,6 +8,7 @@
 // those names are replaced. Every other $ is left alone, so a shell's own variables work as written.
 #pragma once
 
+#include <map>
 #include <string>
 #include <utility>
 #include <vector>
@@ -16,14 +17,19 @@
 
 namespace hs {
 
+using Variables = std::map<std::string, std::string>;
+
 struct ReplicaFacts {
   ReplicaId id;
   Endpoint address;
   std::string door_url;
   std::string node_name;
+  Variables further = {};  // treated like the others
 };
 
 std::vector<std::string> EnvironmentOf(const ServiceSpec& spec, const ReplicaFacts& facts);  // NAME=value
+// For a container: its environment has `variables`, and they replace ${NAME} in its other values.
+ServiceSpec WithVariables(ServiceSpec spec, const Variables& variables);
 // The NAME=value of it that tells one replica from all others.
 std::string ReplicaVariable(const ServiceSpec& spec, ReplicaId id);
 // Where it starts: relative to its own directory, or absolute.

@@ -10,6 +10,7 @@
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/posix/stream_descriptor.hpp>
 #include <boost/asio/post.hpp>
+#include <boost/asio/steady_timer.hpp>
 #include <boost/asio/thread_pool.hpp>
 #include <chrono>
 #include <future>
@@ -42,6 +43,7 @@ using boost::system::error_code;
 constexpr std::chrono::seconds kReachableWait{5};
 constexpr std::size_t kEndsAtOnce = 8;  // processes that are told to end between two pauses
 constexpr Duration kEndsPause = 5ms;
+constexpr Duration kAdmitPause = 50ms;
 constexpr std::size_t kPreparedAtOnce = 4;  // each with a time limit (BundleStore)
 
 }  // namespace
@@ -101,6 +103,24 @@ class ProcessHost::Impl : public std::enable_shared_from_this<Impl> {
     entry->spec = *order.spec;
     entry->restarts = order.restarts;
     entry->health_s.reset();
+    Prepare(order, asked);
+  }
+
+  void Prepare(const StartReplica& order, const std::shared_ptr<const ServiceSpec>& asked) {
+    ReplicaEntry* entry = Find(order.id);
+    if (entry == nullptr) return;
+    if (const Result<void> admitted = options_.admits(*order.spec); !admitted) {
+      auto timer = std::make_shared<asio::steady_timer>(io_, kAdmitPause);
+      return timer->async_wait(
+          [self = weak_from_this(), timer, order, asked, why = admitted.error()](error_code) {
+            const auto host = self.lock();
+            ReplicaEntry* waiting = host && !host->closed_ ? host->Find(order.id) : nullptr;
+            if (waiting == nullptr) return;
+            if (waiting->forget || why.reaction != Reaction::kRetryLater)
+              return host->NotStarted(order.id, *waiting, why.message);
+            host->Prepare(order, asked);
+          });
+    }
     const auto prepare = [self = weak_from_this(), &io = io_, &syncing = syncing_, dir = entry->dir, order,
                           binds = binds_, containers = containers_, encoded = options_.encode_spec(*asked),
                           user = UserOf(*order.spec), detaching = detaching_] {
@@ -412,7 +432,9 @@ class ProcessHost::Impl : public std::enable_shared_from_this<Impl> {
     entry.dir.WriteCgroup(entry.cgroup);
     if (!entry.spec.container)
       return ReplicaRequest(entry.spec, PlaceOf(options_, id, entry), prepared.names, prepared.binds);
-    auto launch = containers_->LaunchOf(entry.dir.path(), id, entry.spec, std::move(prepared.container));
+    auto launch =
+        containers_->LaunchOf(entry.dir.path(), id, WithVariables(entry.spec, options_.variables(entry.spec)),
+                              std::move(prepared.container));
     if (!launch) return std::unexpected(launch.error());
     return SpawnRequest{std::move(launch->argv), std::move(launch->environment)};
   }

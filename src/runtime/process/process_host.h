@@ -28,6 +28,7 @@
 #include "core/contract.h"
 #include "runtime/container/containers.h"
 #include "runtime/os/spawn.h"
+#include "runtime/process/environment.h"
 #include "runtime/process/replica_dir.h"
 
 namespace boost::asio {
@@ -56,6 +57,10 @@ struct ProcessHostOptions {
   std::function<void(ReplicaId)> detach = [](ReplicaId) {};
   // Why no replica of it may start here now; empty: it may.
   std::function<std::string(const ServiceSpec&)> barred = [](const ServiceSpec&) { return std::string(); };
+  // Whether a replica of it may start. kRetryLater: it waits, and this is asked again. Another error fails the start.
+  std::function<Result<void>(const ServiceSpec&)> admits = [](const ServiceSpec&) { return Result<void>(); };
+  // Further variables for its replicas. They are not kept with the spec.
+  std::function<Variables(const ServiceSpec&)> variables = [](const ServiceSpec&) { return Variables(); };
   bool allow_host_paths = false;  // containers may mount paths of this box
   std::string work_user{};        // of plain processes whose service names none; empty: the agent's
   bool use_cgroups = true;

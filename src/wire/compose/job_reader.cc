@@ -71,6 +71,7 @@ void FinishJob(Draft& draft, const Spot& spot, std::vector<std::string> words) {
   const std::pair<bool, const char*> others[] = {
       {spec.scale || spec.global || spec.replicas != 1, "x-scale, replicas and mode: global"},
       {!spec.mounts.empty(), "volumes, configs and secrets"},
+      {spec.bus, "x-bus"},
       {spec.http || !spec.ports.empty(), "ports and routes"},
       {draft.health && spec.health.kind != HealthKind::kNone, "a health check"},
       // With x-stored.image it is the user that the image names.

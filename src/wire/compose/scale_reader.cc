@@ -5,6 +5,7 @@
 #include <charconv>
 #include <cmath>
 
+#include "core/model/bus_subject.h"
 #include "core/model/fenced.h"
 #include "wire/names.h"
 
@@ -69,14 +70,22 @@ class ScaleReader {
     scale_.value = percent ? number / 100 : number;
   }
 
+  void Subject(const Spot& spot) {
+    scale_.target = ScaleTarget::kSubject;
+    scale_.metric = reader_.NonEmpty(spot).value_or("");
+    if (!IsSubject(scale_.metric)) return Wrong(spot, fmt::format("is not a subject: {}", kSubjectRule));
+    if (scale_.metric.starts_with(kEventSubjects))
+      Wrong(spot, "names the cluster's events, which are not counted");
+  }
+
   void Target(const Spot& spot) {
     if (spot.node->kind != YamlNode::Kind::kMap) {
       const auto text = reader_.NonEmpty(spot);
       if (!text) {
         good_ = false;
       } else if (*text != "automatic") {
-        Wrong(spot, fmt::format("\"{}\" is not a target; use automatic, {{in-flight: N}}, {{cpu: N%}} or "
-                                "{{metric: NAME, value: N}}",
+        Wrong(spot, fmt::format("\"{}\" is not a target; use automatic, {{in-flight: N}}, {{cpu: N%}}, "
+                                "{{metric: NAME, value: N}} or {{subject: NAME, value: N}}",
                                 *text));
       }
       return;
@@ -102,6 +111,7 @@ class ScaleReader {
              return Wrong(at, "is not the name of a metric in Prometheus' text format");
            scale_.metric = *name;
          }},
+        {"subject", [&](const Spot& at) { ++kinds, Subject(at); }},
         {"value",
          [&](const Spot& at) {
            value_given = true;
@@ -117,7 +127,12 @@ class ScaleReader {
          }},
     };
     reader_.Keys(spot, handlers);
-    if (kinds != 1) return Wrong(spot, "needs one of in-flight, cpu or metric");
+    if (kinds != 1) return Wrong(spot, "needs one of in-flight, cpu, metric or subject");
+    if (scale_.target == ScaleTarget::kSubject) {
+      if (!value_given) Wrong(spot, "needs a value: how many messages a second one replica takes");
+      if (path_given) Wrong(spot, "path belongs to a metric");
+      return;
+    }
     const bool metric = scale_.target == ScaleTarget::kMetric;
     if (metric && !value_given) return Wrong(spot, "needs a value: how much of the metric one replica takes");
     if (!metric && (value_given || path_given)) return Wrong(spot, "value and path belong to a metric");

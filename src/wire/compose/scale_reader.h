@@ -11,7 +11,7 @@ namespace hs::compose {
 // Of one service.
 inline constexpr std::int64_t kServiceReplicasMax = 100'000;
 
-// { min: 2, max: 20 } and, where not automatic, one target: { in-flight: 8 }, { cpu: 60% } or
+// { min: 2, max: 20 } and, where not automatic, one target: { in-flight: 8 }, { cpu: 60% }, { subject: NAME, value: N } or
 // { metric: NAME, value: N, path: /metrics }. Nothing when there was a problem, which is noted.
 std::optional<ScaleSpec> ReadScale(Reader& reader, const Spot& spot);
 

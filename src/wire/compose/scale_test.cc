@@ -77,7 +77,7 @@ TEST(ComposeScale, SaysWhereAndWhatIsWrong) {
       {"x-scale: {min: one, max: 2}", "services.a.x-scale.min"},
       {"x-scale: {max: 2, target: cpu}", "\"cpu\" is not a target"},
       {"x-scale: {max: 2, target: {latency: 5}}", "services.a.x-scale.target.latency"},
-      {"x-scale: {max: 2, target: {cpu: 70%, in-flight: 3}}", "needs one of in-flight, cpu or metric"},
+      {"x-scale: {max: 2, target: {cpu: 70%, in-flight: 3}}", "needs one of in-flight, cpu, metric or subject"},
       {"x-scale: {max: 2, target: {cpu: lots}}", "\"lots\" is not a number above 0"},
       {"x-scale: {max: 2, target: {cpu: -1}}", "\"-1\" is not a number above 0"},
       {"x-scale: {max: 2, target: {cpu: nan}}", "\"nan\" is not a number above 0"},

@@ -7,6 +7,7 @@
 #include <iterator>
 
 #include "core/model/replica_text.h"
+#include "wire/compose/bus_reader.h"
 #include "wire/compose/cron_reader.h"
 #include "wire/compose/job_reader.h"
 #include "wire/compose/scale_reader.h"
@@ -98,6 +99,7 @@ class ServiceReader {
            job_words_ = ReadJob(draft_, at);
          }},
         {"x-stored", [this](const Spot& at) { ReadStoredService(draft_, at); }},
+        {"x-bus", [this](const Spot& at) { ReadBus(reader_, at, spec_); }},
         {"x-move", [this](const Spot& at) { Move(at); }},
         {"x-singleton",
          [this](const Spot& at) {
@@ -124,6 +126,8 @@ class ServiceReader {
     if (!draft_.container && !command_ && spot.node->kind == YamlNode::Kind::kMap)
       reader_.Problem(spot, "has no image and no command; give one of them");
     CheckScale();
+    if (spec_.scale && spec_.scale->target == ScaleTarget::kSubject && !spec_.bus)
+      reader_.Problem(*scale_, "follows a subject of the bus, so the service needs x-bus: true");
     if (cron_) FinishCron(draft_, *cron_);
     if (singleton_) CheckSingleton(reader_, *singleton_, spec_, draft_.replicas.has_value());
     if (spec_.global && spec_.scale) reader_.Problem(*scale_, "does not go with deploy.mode: global");

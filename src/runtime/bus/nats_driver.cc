@@ -1,0 +1,139 @@
+#include "runtime/bus/nats_driver.h"
+
+#include <algorithm>
+
+#include "runtime/os/spawn.h"
+#include "runtime/tunnel/files/tunnel_files.h"
+
+namespace hs {
+namespace {
+
+constexpr std::string_view kServerNames = "bus.server.";
+constexpr const char* kRouteOffer = "bus.server.routes";
+constexpr Duration kNatsHungAfter = 8s;  // a server that has not answered for so long is started again
+
+Time SteadyNow() {
+  return Time(std::chrono::duration_cast<Duration>(tunnel::Clock::now().time_since_epoch()));
+}
+
+bool IsOffered(const std::string& data_dir) {
+  const auto files = ReadTunnelFiles(data_dir);
+  return files && std::ranges::count(files->offers, kBusClientOffer, &TunnelOffer::name) > 0;
+}
+
+}  // namespace
+
+NatsDriver::NatsDriver(std::string data_dir, NodeId self, std::shared_ptr<BusShared> shared)
+    : data_dir_(std::move(data_dir)),
+      self_(self),
+      shared_(std::move(shared)),
+      server_(data_dir_ + "/bus", self),
+      offered_(IsOffered(data_dir_)),
+      judge_(offered_) {}
+
+EngineDriver::Seen NatsDriver::Follow(const EngineFacts& facts, const std::optional<EngineChange>&) {
+  Seen seen;
+  // A front that cannot be written keeps the one before, and the next look tries again.
+  (void)(IsAtWork(facts) ? shared_->fronts.Follow(BusServersFor(facts)) : shared_->fronts.RemoveAll());
+  const Roster* live = LiveRoster(facts.rosters);
+  const Seat* seat = live == nullptr ? nullptr : SeatOf(*live, self_);
+  if (seat == nullptr) {
+    Remove();
+    seen.status.state = EngineState::kIdle;
+    if (FindProgram("nats-server").empty())
+      seen.status = {.state = EngineState::kUnable, .why = kNatsMissing};
+    return seen;
+  }
+  std::vector<NodeId> peers;
+  for (const Seat& other : live->seats) {
+    if (other.box != self_) peers.push_back(other.box);
+  }
+  seen.status = {.generation = live->generation, .state = EngineState::kUnable, .seat = seat->number};
+  Result<void> carried = KeepTunnels(peers);
+  Keep(facts, peers, seen);
+  if (carried) carried = KeepTunnels(peers);
+  if (!carried) {
+    seen.status.state = EngineState::kUnable;
+    seen.status.why = carried.error().message;
+  }
+  return seen;
+}
+
+Result<void> NatsDriver::KeepTunnels(const std::vector<NodeId>& peers) const {
+  const BusAddresses addresses = BusAddressesOf(self_);
+  std::vector<TunnelOffer> offers;
+  if (offered_) offers.push_back({kBusClientOffer, addresses.clients, {}});
+  std::vector<NodeId> allowed = peers;
+  allowed.push_back(self_);  // an empty list would allow all
+  offers.push_back({kRouteOffer, addresses.routes, std::move(allowed)});
+  std::vector<TunnelReach> reaches;
+  for (const NodeId& peer : peers)
+    reaches.push_back(
+        {std::string(kServerNames) + peer.Hex(), BusRouteAddress(self_, peer), peer, kRouteOffer});
+  return SetTunnels(data_dir_, kServerNames, offers, reaches);
+}
+
+Result<void> NatsDriver::KeepRunning(Time now, const BusSettings& settings,
+                                     const std::vector<NodeId>& peers) {
+  if (server_.Runs()) return ran_ = true, Result<void>();
+  if (std::exchange(ran_, false)) failure_ = "nats-server ended: " + server_.LastWords();
+  offered_ = false;
+  judge_ = BusRouteJudge();
+  failing_since_ = kNever;
+  const std::string program = FindProgram("nats-server");
+  if (program.empty()) return BadInput(kNatsMissing);
+  if (now < next_start_) return Fail(Reaction::kRetryLater, failure_);
+  next_start_ = now + restarts_.Next();
+  Result<void> started = KeepTunnels(peers);
+  if (started) started = server_.Start(program, settings, peers);
+  if (!started) failure_ = "nats-server does not start: " + started.error().message;
+  ran_ = started.has_value();
+  return started;
+}
+
+void NatsDriver::Keep(const EngineFacts& facts, const std::vector<NodeId>& peers, Seen& seen) {
+  EngineStatus& status = seen.status;
+  const std::optional<BusSettings> settings = (std::lock_guard(shared_->mutex), shared_->settings);
+  if (!settings) {
+    status.state = EngineState::kStarting;
+    status.why = "the secret of the bus has not arrived on this box";
+    return;
+  }
+  const Time now = SteadyNow();
+  if (auto running = KeepRunning(now, *settings, peers); !running) {
+    status.why = running.error().message;
+    return;
+  }
+  const Result<std::size_t> routed = server_.Follow(*settings, peers);
+  if (routed) {
+    failing_since_ = kNever;
+    if (now > next_start_ + kNatsHungAfter) restarts_.Reset();
+    status.state = judge_.Step(now, facts, *routed);
+    offered_ = status.state == EngineState::kServing;
+    if (!offered_) status.why = "nats-server has no route to the other server";
+    return;
+  }
+  status.why =
+      server_.Runs() ? "nats-server: " + routed.error().message : "nats-server ended: " + server_.LastWords();
+  failing_since_ = std::min(failing_since_, now);
+  if (!server_.Runs() ||
+      (routed.error().reaction != Reaction::kReconnect && now - failing_since_ < kNatsHungAfter))
+    return;
+  seen.decisions.push_back(
+      {"engine.restarted", ToString(Engine::kBus), status.why + "; it is started again"});
+  server_.Stop();
+}
+
+void NatsDriver::Remove() {
+  (void)SetTunnels(data_dir_, kServerNames, {}, {});
+  server_.Remove();
+  offered_ = ran_ = false;
+  restarts_.Reset();
+}
+
+void NatsDriver::Leave() {
+  Remove();
+  (void)shared_->fronts.RemoveAll();
+}
+
+}  // namespace hs
