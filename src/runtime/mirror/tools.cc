@@ -27,6 +27,8 @@ std::vector<std::string> PathsIn(const std::string& folder) {
 std::string OneLine(std::string text) {
   text.erase(text.find_last_not_of("\n ") + 1);
   std::ranges::replace(text, '\n', ' ');
+  const auto blanks = std::ranges::unique(text, [](char a, char b) { return a == ' ' && b == ' '; });
+  text.erase(blanks.begin(), blanks.end());
   return text;
 }
 
