@@ -173,6 +173,8 @@ def remove_network_of(data):
     if os.path.exists(f"/sys/class/net/hs-{node}"):
         subprocess.run(["ip", "link", "delete", f"hs-{node}"], check=False)
         subprocess.run(["nft", "delete", "table", "ip", f"hs_{node}"], check=False)
+        for words in (["nft", "delete", "table", "inet", f"hs_{node}"], ["ip", "rule", "delete", "iif", f"hs-{node}"]):
+            subprocess.run(words, stderr=subprocess.DEVNULL, check=False)
 
 
 class UnixConnection(http.client.HTTPConnection):
