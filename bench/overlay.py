@@ -48,9 +48,10 @@ def wireguard(cleanups: contextlib.ExitStack, net: Net, cluster: NetCluster, ker
             cluster.wait(lambda: os.path.exists(f"/run/wireguard/{link}.sock"), 30, "wireguard-go runs")
         public = subprocess.check_output(["wg", "pubkey"], input=keys[1 - i]).decode().strip()
         subprocess.run([*net.prefix(i), "wg", "set", link, "listen-port", "51820", "private-key", "/dev/stdin", "peer", public,
-                        "endpoint", f"{net.address(1 - i)}:51820", "allowed-ips", f"10.200.{1 - i}.0/24"], input=keys[i], check=True)
+                        "endpoint", f"{net.address(1 - i)}:51820", "allowed-ips", f"10.200.{1 - i}.0/24"],
+                       input=keys[i], check=True)
         subprocess.run(["ip", "netns", "add", link], check=True)
-        cleanups.callback(subprocess.run, ["ip", "netns", "del", link], check=False)
+        cleanups.callback(subprocess.call, ["ip", "netns", "del", link])
         end = Place(f"/run/netns/{link}")
         for place, words in (
                 (box, f"link set {link} mtu 1420 up"), (box, f"route add 10.200.{1 - i}.0/24 dev {link}"),

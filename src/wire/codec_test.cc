@@ -401,6 +401,19 @@ TEST(Codec, FreeTextOfAnyContentTravelsClippedAndClean) {
   EXPECT_TRUE(back->door_error.starts_with("ok ???xxx"));
 }
 
+TEST(Codec, ARegionsSummaryCarriesTheAddressesOfContainers) {
+  NodeId node;
+  node.bytes[0] = 1;
+  RegionReport summary;
+  summary.services = {
+      {.service = "web", .nodes = {{.node = node, .addresses = {{0x0a4d1001, AddressUse::kAils}}}}}};
+  const Record record{
+      {RecordKind::kRegionReport, node, 0}, {1, 1}, std::make_shared<const RecordBody>(summary)};
+  const auto back = DecodeLink(EncodeLinkMessage(RecordPush{{record}, true}));
+  ASSERT_TRUE(back) << back.error().message;
+  EXPECT_EQ(std::get<RegionReport>(*std::get<RecordPush>(*back).records.at(0).body), summary);
+}
+
 TEST(Codec, AnAbsurdClockCostsNobodyItsMembership) {
   for (const WallMs wall :
        {std::numeric_limits<WallMs>::min(), WallMs{-1}, std::numeric_limits<WallMs>::max()}) {

@@ -141,7 +141,8 @@ class OneCluster(Boxes):
         self.all_reach_each_other([*self.other, self.edge], "on back")
         pairs = [(a, b) for one in self.web for other in self.other for a, b in ((one, other), (other, one))]
         with concurrent.futures.ThreadPoolExecutor(2 * len(pairs)) as pool:
-            asked = [pool.submit(a.seen_as, b.address, kind) for a, b in pairs for kind in (socket.SOCK_STREAM, socket.SOCK_DGRAM)]
+            asked = [pool.submit(a.seen_as, b.address, kind) for a, b in pairs
+                     for kind in (socket.SOCK_STREAM, socket.SOCK_DGRAM)]
         self.assertEqual({answer.result() for answer in asked}, {""})
 
     def test_a_range_that_a_box_uses_stays_its_own(self) -> None:
@@ -206,7 +207,9 @@ class OneCluster(Boxes):
     def test_prometheus_finds_and_scrapes_every_replica(self) -> None:
         configuration = """
             scrape_configs:
-              - {job_name: web, scrape_interval: 1s, dns_sd_configs: [{names: [tasks.web], type: A, port: 9100, refresh_interval: 1s}]}
+              - job_name: web
+                scrape_interval: 1s
+                dns_sd_configs: [{names: [tasks.web], type: A, port: 9100, refresh_interval: 1s}]
             """
         self.deploy(service("prometheus", PROGRAMS.replace("[", "[./scrape.yml:/scrape.yml:ro, "), "networks: [front]",
                             command="[/usr/bin/prometheus, --config.file=/scrape.yml, --storage.tsdb.path=/data]"),
@@ -294,6 +297,7 @@ class Troubles(Boxes):
     def test_a_closed_port_is_named_and_names_lead_through_the_proxy(self) -> None:
         self.deploy(service("web", GLOBAL))
         first, second = self.mirrors("web", 2)
+        self.addCleanup(self.net.mend)
         self.net.run(1, "nft", "add rule inet cuts input udp dport 7703 drop")
         self.assertEqual(first.seen_as(second.address), "")
         self.soon(lambda: "UDP port 7703 gets no answer" in self.cluster.cli("status", check=False), True, "status")
@@ -391,8 +395,9 @@ class Dask(Boxes):
                     files={"shuffle.py": SHUFFLE})
         self.assertEqual(len({row["node"] for row in self.cluster.healthy("worker")}), 3)
         for seconds in (0, 2):
-            words = [self.cluster.binary, "--data", nodes[0].data, "exec", "scheduler", "/usr/bin/python3", "/shuffle.py", str(seconds)]
-            with subprocess.Popen(["timeout", str(10 * PATIENCE), *words], stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True) as client:
+            words = ["timeout", str(10 * PATIENCE), self.cluster.binary, "--data", nodes[0].data, "exec", "scheduler",
+                     "/usr/bin/python3", "/shuffle.py", str(seconds)]
+            with subprocess.Popen(words, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True) as client:
                 assert client.stdout
                 line = client.stdout.readline()
                 self.assertIn("pairs 6", line, "each worker has fetched from both others")

@@ -56,6 +56,25 @@ struct Cluster {
   DoorService Web() const { return Table().services.at(0); }
 };
 
+TEST(DoorTable, ListsTheAddressOfEachContainerAlsoOfOtherRegions) {
+  Cluster c;
+  c.services[0].spec.container.emplace();
+  c.services[0].spec.networks = {{"shop_default", {}}};
+  c.Run(1, 1).address = {IpAddress::V4(10, 77, 16, 1), 0};
+  c.Run(2, 2, ReplicaState::kStopping).address = {IpAddress::V4(10, 77, 16, 2), 0};
+  c.Run(2, 3, ReplicaState::kPreparing).address = {};
+  c.members[Id(2)].state = MemberState::kUnreachable;
+  const ServiceAtNode summed{.node = Id(3), .addresses = {{0x0a4d1003, AddressUse::kStarts}}};
+  DoorReports seen;
+  for (const int n : {1, 2}) seen[Id(n)] = &c.reports[Id(n)];
+  const DoorTable table =
+      BuildDoorTable({Id(1), c.members, c.services, seen, {{"web", {{c.members.Find(Id(3)), &summed}}}}});
+  EXPECT_THAT(table.services.at(0).replicas,
+              testing::ElementsAre(DoorReplica{Id(1), {0x0a4d1001}},
+                                   DoorReplica{Id(2), {0x0a4d1002, AddressUse::kRests}, false},
+                                   DoorReplica{Id(3), summed.addresses[0]}));
+}
+
 // Out of the table, nobody could tell when the last request is gone.
 TEST(DoorTable, WhatIsNoLongerAskedForGetsNothingNewAndStaysUntilItHasStopped) {
   Cluster c;

@@ -85,5 +85,11 @@ TEST(Firewall, APublishedUdpPortIsClosedToTheSendersThatTheFirewallDrops) {
   EXPECT_THAT(ClosedUdp(rules, 54), IsEmpty());
 }
 
+TEST(Firewall, ATcpPortIsGuardedAlsoWhereARuleOnlyMayDrop) {
+  const Ruleset rules = Listed("input", "accept", {"ip saddr @banned tcp dport 80 drop"});
+  EXPECT_THAT(GuardedTcp(rules, 80), ElementsAre(ClosedPort{80, "*", {}, {{0, 0xffffffff}}}));
+  EXPECT_THAT(GuardedTcp(rules, 81), IsEmpty());
+}
+
 }  // namespace
 }  // namespace hs::firewall

@@ -319,6 +319,21 @@ networks: {inner: {internal: true}, far: {external: true}}
   EXPECT_THAT(ServiceOf(file, "host").networks, IsEmpty());
 }
 
+TEST(ComposeContainer, EndpointModeAndIpv6AreTakenOver) {
+  const ComposeFile file = TestProject().Read({R"(
+services:
+  each: {image: x, deploy: {endpoint_mode: dnsrr}}
+  whole: {image: x, deploy: {endpoint_mode: vip}, networks: [four]}
+networks: {default: {enable_ipv6: true}, four: {enable_ipv6: false}}
+)"});
+  EXPECT_TRUE(ServiceOf(file, "each").dnsrr);
+  EXPECT_TRUE(ServiceOf(file, "each").networks.at(0).ipv6);
+  EXPECT_FALSE(ServiceOf(file, "whole").dnsrr);
+  EXPECT_FALSE(ServiceOf(file, "whole").networks.at(0).ipv6);
+  EXPECT_THAT(TestProject().Why("services: {a: {image: x, deploy: {endpoint_mode: dns}}}"),
+              testing::HasSubstr("use vip or dnsrr"));
+}
+
 TEST(ComposeContainer, WhatChangesNothingIsToldOnceForAll) {
   const ComposeFile file = TestProject().Read(
       {"services:\n  a: {image: x, container_name: q}\n  b: {image: x, container_name: r}\n"});

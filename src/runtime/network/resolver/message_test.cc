@@ -68,6 +68,15 @@ TEST(DnsMessage, AnAnswerAboutAnotherNameStandsBehindAnAlias) {
   EXPECT_FALSE(AnswerByAlias(kDb, question, reply)) << "a pointer to itself";
 }
 
+TEST(DnsMessage, ManyReplicasAreAllAnsweredAndADatagramSaysThatItLacksSome) {
+  const Question question = *ReadQuestion(kDb);
+  const std::string whole = Answer(kDb, question, std::vector<std::uint32_t>(1000, 1));
+  EXPECT_EQ(whole.size(), kDb.size() + 16000);
+  const std::string cut = FitDatagram(kDb, question, whole);
+  EXPECT_LE(cut.size(), 512U);
+  EXPECT_NE(cut[2] & 2, 0);
+}
+
 TEST(DnsMessage, AnAnswerIsCutToTheClientsDatagram) {
   const Question question = *ReadQuestion(kDb);
   const std::string other = *Reworded(kDb, question, std::string(60, 'x'), kTypeA);
