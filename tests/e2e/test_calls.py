@@ -134,7 +134,7 @@ class Nearness(CallsCase):
             """)
 
         def one_by_one(target):
-            return self.inside("app", f"for i in $(seq 9); do nc {target} </dev/null; done")
+            return self.inside("app", f"for i in $(seq 9); do echo | nc {target}; done")
 
         def pool():
             """Twelve connections that are open together."""
