@@ -39,7 +39,7 @@ class Place:
     def run(self, *words: str) -> str:
         return subprocess.run(["nsenter", f"--net={self.netns}", *words], check=True, capture_output=True, text=True).stdout
 
-    def socket(self, kind: int = socket.SOCK_STREAM, family: int = socket.AF_INET, timeout: float | None = 1) -> Any:
+    def open(self, kind: int = socket.SOCK_STREAM, family: int = socket.AF_INET, timeout: float | None = 1) -> Any:
         with inside(self.netns):
             made = socket.socket(family, kind)
         made.settimeout(timeout)
@@ -47,7 +47,7 @@ class Place:
 
     def seen_as(self, address: str, kind: int = socket.SOCK_STREAM, port: int = PORT) -> str:
         """From which address the Mirror there sees it come. Empty: no answer."""
-        with self.socket(kind, socket.AF_INET6 if ":" in address else socket.AF_INET) as asking:
+        with self.open(kind, socket.AF_INET6 if ":" in address else socket.AF_INET) as asking:
             try:
                 asking.connect((address, port))
                 if kind == socket.SOCK_DGRAM:
@@ -78,7 +78,7 @@ class Place:
                 listener.shutdown(socket.SHUT_RDWR)
 
         for kind in (socket.SOCK_STREAM, socket.SOCK_DGRAM):
-            listener = self.socket(kind, family, None)
+            listener = self.open(kind, family, None)
             listener.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
             listener.bind(("", PORT))
             if kind == socket.SOCK_STREAM:
@@ -101,7 +101,7 @@ class Container(Place):
         """All IPv4 addresses of a name, asked over TCP."""
         labels = b"".join(bytes([len(label)]) + label.encode() for label in name.split("."))
         question = struct.pack("!6H", 1, 0x100, 1, 0, 0, 0) + labels + struct.pack("!B2H", 0, 1, 1)
-        with self.socket(timeout=10) as asking:
+        with self.open(timeout=10) as asking:
             asking.connect(("127.0.0.11", 53))
             asking.sendall(struct.pack("!H", len(question)) + question)
             with asking.makefile("rb") as answers:

@@ -99,7 +99,7 @@ class Boxes(unittest.TestCase):
 
     def connect(self, a: Container, b: Container) -> Any:
         self.soon(lambda: a.seen_as(b.address), a.address, "it is reached")
-        connection = self.enterContext(a.socket(timeout=2 * PATIENCE))
+        connection = self.enterContext(a.open(timeout=2 * PATIENCE))
         connection.connect((b.address, PORT))
         self.assertEqual(connection.recv(100), f"{a.address}\n".encode())
         return connection
@@ -219,7 +219,7 @@ class OneCluster(Boxes):
         (prometheus,) = containers(self.cluster, "prometheus")
 
         def scraped() -> list[str]:
-            with prometheus.socket(timeout=10) as asking:
+            with prometheus.open(timeout=10) as asking:
                 asking.connect(("127.0.0.1", 9090))
                 asking.sendall(b"GET /api/v1/query?query=hits HTTP/1.0\r\n\r\n")
                 with asking.makefile("rb") as answer:
@@ -315,7 +315,7 @@ class Troubles(Boxes):
             self.soon(lambda: len(self.cluster.replicas("statsd")), 1, "only one version runs")
             self.mirrors("statsd", 1)
             if sender is None:
-                sender = self.enterContext(app.socket(socket.SOCK_DGRAM))
+                sender = self.enterContext(app.open(socket.SOCK_DGRAM))
                 sender.connect((app.look_up("statsd")[0], PORT))
             self.soon(lambda: sender.send(b"?") and sender.recv(100).decode(), app.address, f"version {version} answers")
 
