@@ -84,13 +84,14 @@ std::vector<std::unique_ptr<Traffic>> DrawTraffic(World& world, Prng& prng, cons
   return all;
 }
 
-// What agents measure in a seed without requests: an idle box, and in one such seed of ten calls between services.
+// What agents measure in a seed without requests: an idle box, and in a few calls between services. Those run for
+// a quarter of an hour, so their numbers are ones that no other workload takes.
 class Quiet {
  public:
   Quiet(World& world, Ledger& ledger, std::uint64_t seed, bool measures, bool may_call) {
     Prng prng(Mix64(seed ^ 0xca115ULL));
     if (!measures) return;
-    if (!may_call || seed % 5 != 0) {
+    if (!may_call || seed % 12 != 3 || seed % 5 == 3) {
       idle_.emplace(world, prng, 1s);
       return;
     }
@@ -161,7 +162,7 @@ SwarmResult RunSeed(std::uint64_t seed, const SwarmOptions& options) {
   if (seed % 6 == 5 && !garbage && FencedService::Suits(world))
     fenced.emplace(world, ledger, Prng(Mix64(seed ^ 0xe7cdULL)), result.volume_counts);
   std::vector<std::unique_ptr<Traffic>> traffic = DrawTraffic(world, prng, options);
-  Quiet quiet(world, ledger, seed, traffic.empty(), !garbage && !databases && !runs);
+  Quiet quiet(world, ledger, seed, traffic.empty(), !garbage);
 
   std::optional<Reboots> reboots;
   if (seed % 5 == 3 && !garbage)
