@@ -78,7 +78,10 @@ class Box:
 
     def boot(self):
         assert not self.kernel
-        words = ["linux.uml", f"mem={self.memory_mb}M", "rootfstype=hostfs", "rootflags=/", "ro", f"init={HERE}/init", "quiet",
+        # A system call passes between two processes of the host. On one core that takes an eighth of the time.
+        cores = sorted(os.sched_getaffinity(0))
+        words = ["taskset", "-c", str(cores[self.number % len(cores)]),
+                 "linux.uml", f"mem={self.memory_mb}M", "rootfstype=hostfs", "rootflags=/", "ro", f"init={HERE}/init", "quiet",
                  f"ubda={self.disk}", f"uml_dir={self.folder}", "con=null", "ssl=null", "con0=null,fd:1",
                  f"vec0:transport=tap,gro=1,ifname={self.tap},mac=02:00:00:00:77:{self.number:02x}",
                  f"hs_name={self.name}", f"hs_address={self.address}", f"hs_folder={HERE}"]

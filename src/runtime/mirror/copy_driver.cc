@@ -104,6 +104,8 @@ const Device& CopyDriver::ReadDevice(Depth depth) {
     device.used_bytes = files_.used_bytes;
     device.volumes = files_.volumes;
   }
+  if (device.disk == Disk::kUpToDate && device_.disk != Disk::kUpToDate)
+    ::unlink(place_.File("blank").c_str());
   if (Describe(device) != Describe(device_)) LogAbout(place_, "device: " + Describe(device));
   device_ = std::move(device);
   return device_;

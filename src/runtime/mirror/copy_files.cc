@@ -115,7 +115,6 @@ Result<void> CreateCopy(const Tools& tools, const Place& place, std::uint64_t by
 Result<void> RenewMetadata(const Tools& tools, const Place& place) {
   const auto bytes = SizeOfCopy(place);
   if (!bytes) return BadInput(place.File("data") + " is missing");
-  ::unlink(place.File("blank").c_str());
   return WriteMetadata(tools, place, *bytes);
 }
 

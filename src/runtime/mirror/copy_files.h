@@ -1,6 +1,7 @@
 // The files of a copy on the box's own disk, and their loop devices. Every call blocks on that disk, and none on a mount.
 //
 // A copy exists when `data` and `meta` are both there. `data` never shrinks, and a new range of it reads as zeros.
+// The file `blank` is there until the copy has been whole once.
 #pragma once
 
 #include <cstdint>
