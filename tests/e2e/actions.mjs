@@ -7,6 +7,8 @@ const { page, role, sees, press, write, follow, go, confirm, end } = await keybo
 const dialog = page.getByRole('dialog')
 const hasFocus = (button) => button.and(page.locator(':focus')).waitFor()
 
+// The first question for the token's role is lost. The buttons come all the same.
+await page.route('**/v1/version', (route) => route.abort(), { times: 1 })
 await page.goto(process.argv[3])
 await follow(role('link', 'web'), 'web')
 

@@ -39,7 +39,7 @@ export class Store {
         if (link.kind === 'refused') onEnd(link.why)
         if (link.kind === 'live') {
           void this.readClock()
-          void this.readRole()
+          this.readRole().catch(() => undefined) // check() asks again
         }
         this.tell()
       },
@@ -97,8 +97,9 @@ export class Store {
 
   // A box of an earlier release tells none: there each token may do everything.
   private async readRole(): Promise<void> {
-    const { role } = await this.connection.ask<{ role?: Role }>('/v1/version').catch(() => ({ role: this.role }))
-    this.role = role ?? 'admin'
+    const { role = 'admin' } = await this.connection.ask<{ role?: Role }>('/v1/version')
+    if (role === this.role) return
+    this.role = role
     this.tell()
   }
 
@@ -117,7 +118,7 @@ export class Store {
     while (!this.ended) {
       await new Promise((done) => setTimeout(done, CHECK_PAUSE))
       if (this.link.kind !== 'live' || document.visibilityState === 'hidden') continue
-      await this.connection.ask('/v1/version').catch((failure: unknown) => {
+      await this.readRole().catch((failure: unknown) => {
         if (!(failure instanceof ApiError) || failure.status === 401) this.connection.doubt()
       })
     }
