@@ -36,7 +36,6 @@ bool AddressBoxes::DoorAnswers(HostIndex index) const {
   return host.powered && !WasKilledWhole(host) && world_.now() >= boxes_[index].door_down_until;
 }
 
-// The node's first word claims what the last agent held.
 void AddressBoxes::OnStarted(Time, const Host& host) { StepAgent(host.index, true); }
 
 void AddressBoxes::Tick(HostIndex index) {
@@ -46,9 +45,18 @@ void AddressBoxes::Tick(HostIndex index) {
   } else {
     StepKernel(index);
   }
+  NoteFirstWord(index);
   const Box& box = boxes_[index];
   const bool busy = host.Thinking() && box.election && box.election->IsBusy();
   world_.At(world_.now() + (busy ? kAddressBusyStep : kAddressQuietStep), [this, index] { Tick(index); });
+}
+
+// The next agent begins with this metadata, so its first word claims what the kernel has.
+void AddressBoxes::NoteFirstWord(HostIndex index) {
+  const Box& box = boxes_[index];
+  const AddressClaim claim{.state = box.term ? ClaimState::kHolding : ClaimState::kStarting,
+                           .term = box.term.value_or(0)};
+  AppendClaim(world_.host(index).meta.labels[kAddressLabel] = "", ip_, claim);
 }
 
 void AddressBoxes::StepKernel(HostIndex index) {
@@ -109,7 +117,7 @@ void AddressBoxes::StepAgent(HostIndex index, bool first) {
   box.renewed = world_.now();
   CarryOut(index, *address, actions);
   Labels labels = host.meta.labels;
-  AppendClaim(labels[kAddressLabel], ip_, claim);
+  AppendClaim(labels[kAddressLabel] = "", ip_, claim);
   if (host.node->SayBox(std::move(labels), {}) && !first) world_.Feed(index, hs::Tick{});
   for (const Decision& decision : actions.decisions) {
     if (decision.kind == "address.taken") hooks_.takes(index, decision.cause);

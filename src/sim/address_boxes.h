@@ -51,6 +51,7 @@ class AddressBoxes : public Watcher {
   void Tick(HostIndex index);
   void StepAgent(HostIndex index, bool first);
   void StepKernel(HostIndex index);
+  void NoteFirstWord(HostIndex index);
   AddressElection::Input InputOf(HostIndex index, const FloatingAddress& address, bool first);
   void CarryOut(HostIndex index, const FloatingAddress& address, const AddressElection::Actions& actions);
   // Another box that has the address, and answers this one.
