@@ -11,6 +11,7 @@
 #include "api/find.h"
 #include "api/mirror_commands.h"
 #include "core/data/emptying.h"
+#include "core/engines/bus.h"
 #include "core/node/engine_facts.h"
 #include "core/placement/fleet.h"
 
@@ -114,7 +115,7 @@ void AddMembersThere(const NodeView& view, const Member& box, std::vector<StillT
   } else if (etcd.needed && KeepsMajority(etcd, {}) && !KeepsMajority(etcd, {box.id})) {
     left.push_back({"etcd has no majority without its member", true});
   }
-  if (IsSeatMoving({.engine = Engine::kBus}, FactsOf(Engine::kBus, view), box.id))
+  if (IsSeatMoving(kBusRules, FactsOf(Engine::kBus, view), box.id))
     left.push_back({"its member of the bus moves to another box"});
 }
 

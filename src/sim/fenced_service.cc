@@ -14,6 +14,7 @@ namespace {
 constexpr const char* kFencedStack = "ledger";
 constexpr const char* kFencedName = "ledger-writer";
 constexpr Duration kFencedLook = 250ms;
+constexpr Duration kFencedWriteTime = 5s;  // until a write is in force on all boxes
 constexpr std::uint64_t kLooksPerRound = 2;
 
 }  // namespace
@@ -172,6 +173,7 @@ void FencedService::Settle(HostIndex host, Duration limit) {
   Write(host, true);
   for (HostIndex i = 0; i < world_.size(); ++i) ids_.erase(world_.host(i).disk.node);
   for (const NodeId gone : ids_) ledger_.Write(host, {{NodeKey(gone), std::monostate{}}});
+  world_.RunFor(kFencedWriteTime);
   if (!world_.RunUntilTrue(
           limit, [&] { return WhyUnwell(host).empty(); }, 500ms))
     Report("after the faults " + WhyUnwell(host));

@@ -188,7 +188,7 @@ bool LifeCycle::Round::EndLost() {
     }
   }
   if (listed_ != nullptr || (rules_.exclusive ? left * 2 > voters : left > 0)) return false;
-  if (IsGreaterPart(facts_))
+  if (!rules_.exclusive || IsGreaterPart(facts_))
     Enter(*live_, RosterPhase::kEnding, "it cannot serve again, and its data is given up: " + causes);
   return true;
 }

@@ -26,7 +26,7 @@ struct EngineRules {
   std::uint32_t members = 3;      // where there are boxes for them
   std::uint32_t members_min = 1;  // with fewer able boxes, none is seeded
   // It agrees by majority, and two generations must never both serve. The caller gives `listed`, and carries out `change`.
-  // Otherwise the roster is the list of members, and a generation whose members are all lost is followed by a new one at once.
+  // Otherwise the roster is the list of members, each part of a cut changes it, and lost members are followed by new ones at once.
   bool exclusive = false;
   Duration replace_after = 60s;  // a member's box is away, or its member does not serve while the others do
   Duration linger = 10s;         // from the last need to the end

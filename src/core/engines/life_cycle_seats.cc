@@ -129,7 +129,7 @@ void LifeCycle::Round::Change(EngineChange::Kind kind, const Seat& seat, std::st
 
 // Returns false when the roster is known to be right, and this node may change it.
 bool LifeCycle::Round::FollowListing() {
-  if (!rules_.exclusive) return !IsGreaterPart(facts_);
+  if (!rules_.exclusive) return false;
   if (listed_ == nullptr) return true;
   if (listed_->gate == EngineListing::Gate::kNew) {
     actions_.change = EngineChange{EngineChange::Kind::kOpen, live_->generation, {}};

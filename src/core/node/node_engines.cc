@@ -1,6 +1,7 @@
 // What a node knows of the governed engines (engine_facts.h).
 #include <algorithm>
 
+#include "core/engines/bus.h"
 #include "core/intent/engine_notes.h"
 #include "core/intent/keys.h"
 #include "core/intent/mirror_notes.h"
@@ -16,7 +17,7 @@ bool Node::Impl::HandsSeatsOver() {
       departure_.stage() == Departure::Stage::kDraining ? std::min(parting_since_, now_.mono) : kNever;
   if (parting_since_ == kNever || now_.mono > parting_since_ + kHandOverMax) return false;
   return IsSeatMoving(kEtcdRules, FactsOf(Engine::kEtcd), self_) ||
-         IsSeatMoving({.engine = Engine::kBus}, FactsOf(Engine::kBus), self_);
+         IsSeatMoving(kBusRules, FactsOf(Engine::kBus), self_);
 }
 
 EngineFacts Node::FactsOf(Engine engine) const { return impl_->FactsOf(engine); }

@@ -10,7 +10,8 @@
 namespace hs {
 namespace {
 
-constexpr Duration kAdminTimeout = 1s;
+constexpr Duration kAdminTimeout = 3s;
+constexpr Duration kAdminAskAgain = 750ms;
 constexpr std::string_view kPeerUrlStart = "unix://peer-";
 
 std::optional<Seat> SeatOfPeerUrl(std::string_view url) {
@@ -60,8 +61,8 @@ Result<EngineListing::Gate> ReadEtcdGate(const std::string& folder, const std::s
 
 // etcd 3.4 lists members from its own memory. After a linearizable read that is up to date.
 Result<EtcdList> ListEtcd(const std::string& folder, const Roster& roster, NodeId self) {
-  const auto read =
-      etcd::Post(folder, EtcdClientSockets(roster, self), "/v3/kv/range", GateRequest(), kAdminTimeout);
+  const auto read = etcd::Post(folder, EtcdClientSockets(roster, self), "/v3/kv/range", GateRequest(),
+                               kAdminTimeout, kAdminAskAgain);
   const auto gate = GateIn(read, roster.generation);
   if (!gate) return std::unexpected(gate.error());
   const auto reply = etcd::PostOnce(folder, read->socket, "/v3/cluster/member/list", "{}", kAdminTimeout);
@@ -88,7 +89,7 @@ Result<EtcdList> ListEtcd(const std::string& folder, const Roster& roster, NodeI
 
 Result<void> ChangeEtcd(const std::string& folder, const EtcdList& list, const EngineChange& change) {
   const auto post = [&](std::string_view path, const std::string& body) -> Result<void> {
-    const auto reply = etcd::PostOnce(folder, list.socket, path, body, 2 * kAdminTimeout);
+    const auto reply = etcd::PostOnce(folder, list.socket, path, body, kAdminTimeout);
     if (!reply) return std::unexpected(reply.error());
     return {};
   };

@@ -1,4 +1,4 @@
-// Reads and changes the members of a running etcd, through its gateway. The calls block for up to two seconds.
+// Reads and changes the members of a running etcd, through its gateway. Each request blocks for up to 3 s.
 //
 // A member listens on two unix sockets in DATA/etcd/, named after its seat. On every other box the tunnel listens under the
 // same names. So one URL is right on all boxes, and tells whose seat it is.

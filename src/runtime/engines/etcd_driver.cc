@@ -116,7 +116,12 @@ Result<void> EtcdDriver::Erase() {
 void EtcdDriver::Leave() {
   (void)SetTunnels(data_directory_, kEtcdTunnels, {}, {});
   std::error_code ignored;
-  if (Erase()) fs::remove_all(folder_, ignored);
+  if (!Erase()) return;
+  // The tunnel removes its sockets meanwhile, and a file that vanishes would end the walk.
+  const std::string former = folder_ + ".old";
+  fs::remove_all(former, ignored);
+  fs::rename(folder_, former, ignored);
+  fs::remove_all(former, ignored);
 }
 
 // The name of an offer has the generation, so a box with an old roster reaches no member of a new one.

@@ -14,7 +14,7 @@
 namespace hs {
 namespace {
 
-constexpr Duration kFenceCallTimeout = 2s;
+constexpr Duration kFenceCallTimeout = 4s;
 
 std::optional<FenceKey> CallForFence(EtcdClient& client, const std::string& service,
                                      const FenceLease::Ask& ask) {

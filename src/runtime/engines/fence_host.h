@@ -25,7 +25,7 @@ class FenceHost {
  private:
   struct Entry {
     Entry(const std::string& data_directory, NodeId self, BootId boot)
-        : lease(self, boot), client(data_directory) {}
+        : lease(self, boot), client(data_directory, 750ms) {}
     FenceLease lease;
     EtcdClient client;
     SideCall<std::optional<FenceKey>> call;  // after `client`, which it uses

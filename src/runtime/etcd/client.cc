@@ -58,7 +58,7 @@ EtcdAnswer EtcdClient::Call(const Request& request, Duration timeout) {
       writes ? etcd::Transaction(etcd::ValueIs(etcd::kGateKey, gate) + "," + request.condition,
                                  write + "," + reads, reads)
              : etcd::Transaction("", reads, "");
-  const auto reply = etcd::Post(folder, members.sockets, "/v3/kv/txn", body, timeout);
+  const auto reply = etcd::Post(folder, members.sockets, "/v3/kv/txn", body, timeout, ask_again_);
   if (!reply) return without(EtcdOutcome::kUnknown, "etcd: " + reply.error().message);
   answered_last_ = reply->socket;
   const int first = writes && reply->json.Text("succeeded") == "true" ? 1 : 0;

@@ -19,7 +19,7 @@ enum class EtcdOutcome : std::uint8_t {
   kWon,      // the key has the value that was to be written, or is deleted
   kLost,     // the condition does not hold; `value` and `revision` are the key's present ones
   kUnknown,  // no answer in time. A write may have happened, or may still happen while its condition holds
-  kNoEtcd,   // nothing was sent: this box knows no open generation, or only another than the one that was asked for
+  kNoEtcd,  // nothing was sent: this box knows no open generation, or only another than the one that was asked for
 };
 
 struct EtcdAnswer {
@@ -32,7 +32,9 @@ struct EtcdAnswer {
 
 class EtcdClient {
  public:
-  explicit EtcdClient(std::string data_directory) : data_directory_(std::move(data_directory)) {}
+  // After `ask_again` without an answer, the next member is asked too.
+  explicit EtcdClient(std::string data_directory, Duration ask_again = 150ms)
+      : data_directory_(std::move(data_directory)), ask_again_(ask_again) {}
 
   // A generation below `generation_min` is not asked, nor one below any that has answered this object.
   EtcdAnswer Get(std::string_view key, Duration timeout, std::uint64_t generation_min = 0);
@@ -52,6 +54,7 @@ class EtcdClient {
   EtcdAnswer Call(const Request& request, Duration timeout);
 
   std::string data_directory_;
+  Duration ask_again_;
   std::uint64_t generation_seen_ = 0;
   std::string answered_last_;  // the member's socket
 };

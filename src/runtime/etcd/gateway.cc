@@ -18,8 +18,9 @@ namespace {
 
 using Clock = std::chrono::steady_clock;
 
-constexpr Duration kAskAgain = 150ms;
-constexpr Duration kAskAfterError = 50ms;  // once every member has had its turn
+// After an election's time the members are slow rather than lost, and each request costs their boxes a TLS handshake.
+constexpr Duration kHurryTime = 1500ms;
+constexpr Duration kAskAgainLater = 1s;
 constexpr std::size_t kOpenCallsMax = 12;
 constexpr std::size_t kAnswerMax = 4 << 20;
 
@@ -70,22 +71,24 @@ Result<Reply> ReplyOf(const OpenCall& call) {
 }
 
 Result<Reply> Exchange(const std::string& folder_path, const std::vector<std::string>& sockets,
-                       const std::string& request, Duration timeout, bool once) {
+                       const std::string& request, Duration timeout, std::optional<Duration> ask_again) {
+  const bool once = !ask_again;
   const Fd folder(::open(folder_path.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
   if (!folder || sockets.empty()) return Fail(Reaction::kRetryLater, "this box knows no member");
   const Clock::time_point deadline = Clock::now() + timeout;
   Clock::time_point next = Clock::now();
+  const Clock::time_point hurry_end = next + kHurryTime;
   std::vector<OpenCall> calls;
   std::size_t turn = 0;
   Error last{Reaction::kRetryLater, "no member answered"};
   const auto failed = [&](Error error) {
     last = std::move(error);
-    next = std::min(next, Clock::now() + (turn < sockets.size() ? 0ms : kAskAfterError));
+    next = std::min(next, Clock::now() + (turn < sockets.size() ? 0ms : ask_again.value_or(0ms)));
   };
   while (Clock::now() < deadline) {
     if (Clock::now() >= next && (!once || turn == 0)) {
       const std::string& socket = sockets[turn++ % sockets.size()];
-      next = once ? deadline : Clock::now() + kAskAgain;
+      next = once ? deadline : Clock::now() + (Clock::now() < hurry_end ? *ask_again : kAskAgainLater);
       // The first ones stay: on a slow box they are the next to be answered.
       if (calls.size() == kOpenCallsMax) calls.erase(calls.begin() + kOpenCallsMax / 2);
       if (auto fd = Connect(folder, socket)) {
@@ -136,13 +139,13 @@ Members ReadMembers(const std::string& folder) {
 }
 
 Result<Reply> Post(const std::string& folder, const std::vector<std::string>& sockets, std::string_view path,
-                   std::string_view body, Duration timeout) {
-  return Exchange(folder, sockets, RequestText(path, body), timeout, false);
+                   std::string_view body, Duration timeout, Duration ask_again) {
+  return Exchange(folder, sockets, RequestText(path, body), timeout, ask_again);
 }
 
 Result<Reply> PostOnce(const std::string& folder, const std::string& socket, std::string_view path,
                        std::string_view body, Duration timeout) {
-  return Exchange(folder, {socket}, RequestText(path, body), timeout, true);
+  return Exchange(folder, {socket}, RequestText(path, body), timeout, std::nullopt);
 }
 
 std::string ValueIs(std::string_view key, std::string_view value) {

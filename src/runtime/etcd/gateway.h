@@ -37,7 +37,7 @@ struct Reply {
 };
 // The first answer with status 200. Else the last error at the deadline.
 Result<Reply> Post(const std::string& folder, const std::vector<std::string>& sockets, std::string_view path,
-                   std::string_view body, Duration timeout);
+                   std::string_view body, Duration timeout, Duration ask_again);
 // The same, sent once: an error of the member ends the call.
 Result<Reply> PostOnce(const std::string& folder, const std::string& socket, std::string_view path,
                        std::string_view body, Duration timeout);
