@@ -189,6 +189,8 @@ Result<void> EtcdDriver::Start(const EngineFacts& facts, const MemberDuty& duty,
 #if defined(__aarch64__)
   environment.emplace_back("ETCD_UNSUPPORTED_ARCH=arm64");
 #endif
+  // A member that was killed leaves this socket, and etcd does not start while it is there.
+  ::unlink((folder_ + "/" + EtcdClientSocket(own)).c_str());
   return process_.Start(argv, std::move(environment));
 }
 
