@@ -118,7 +118,7 @@ class Shop:
         (self.folder / "compose.yaml").write_text(json.dumps({"name": "shop", "services": services, "volumes": {"data": {}}}))
         return self.command("deploy", "-f", "compose.yaml").stdout
 
-    def start_writers(self, pause=0.1):
+    def start_writers(self, pause=0.2):
         self.writers = [Writers(kind, [box.address for box in self.boxes], pause) for kind in self.kinds]
         self.await_writes()
 
