@@ -149,8 +149,6 @@ class MirrorOrderWriter::Pass {
       const NodeId place = facts_.PlaceOf(volume);
       if (!place || place == facts_.self || !IsAmong(here, volume)) continue;
       outcome_.writes.emplace_back(VolumeKey(volume), VolumeDoc{volume, facts_.self});
-      outcome_.events.push_back(
-          {"mirror.writer", volume, Name(facts_.self) + " has taken over from " + Name(place)});
     }
   }
 
