@@ -1,4 +1,4 @@
-hs_library(hs_sim DEPS hs_node hs_address_rules hs_wire hs_data_rules hs_jobs SHARDS 3)
+hs_library(hs_sim DEPS hs_node hs_sim_mirror hs_address_rules hs_wire hs_data_rules hs_jobs SHARDS 3)
 if(TARGET hs_sim_test)
   target_compile_definitions(hs_sim_test PRIVATE HS_SOURCE_DIR="${CMAKE_SOURCE_DIR}")
 endif()

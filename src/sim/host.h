@@ -65,6 +65,7 @@ struct Host {
 
   Time born{};  // the last start of its agent
   bool powered = true;
+  std::uint32_t power_losses = 0;
   bool paused = false;
   std::unique_ptr<Node> node;  // null: no agent runs
   std::uint32_t life = 0;   // raised when the agent starts or ends: what was meant for an earlier one is void

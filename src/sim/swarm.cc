@@ -13,6 +13,7 @@
 #include "sim/fenced_service.h"
 #include "sim/fragment_checkers.h"
 #include "sim/garbage.h"
+#include "sim/mirrored_service.h"
 #include "sim/object_users.h"
 #include "sim/reboots.h"
 #include "sim/releases.h"
@@ -113,7 +114,7 @@ class Quiet {
   std::optional<Callers> callers_;
 };
 
-// The injector loses a disk only while it knows that enough boxes hold each write, and it does not know of reboots.
+// The injector loses a disk only while it knows that enough boxes hold each write, and it knows neither reboots nor mirrors.
 std::vector<Fault> WithReboots(std::vector<Fault> faults, bool reboots) {
   if (reboots) std::erase(faults, Fault::kNewDisk);
   return faults;
@@ -161,6 +162,9 @@ SwarmResult RunSeed(std::uint64_t seed, const SwarmOptions& options) {
   std::optional<FencedService> fenced;
   if (seed % 6 == 5 && !garbage && FencedService::Suits(world))
     fenced.emplace(world, ledger, Prng(Mix64(seed ^ 0xe7cdULL)), result.volume_counts);
+  std::optional<MirroredService> mirrored;
+  if (seed % 6 == 3 && !garbage && FencedService::Suits(world))
+    mirrored.emplace(world, ledger, Prng(Mix64(seed ^ 0xd2bdULL)), result.volume_counts);
   std::vector<std::unique_ptr<Traffic>> traffic = DrawTraffic(world, prng, options);
   Quiet quiet(world, ledger, seed, traffic.empty(), !garbage);
 
@@ -168,7 +172,7 @@ SwarmResult RunSeed(std::uint64_t seed, const SwarmOptions& options) {
   if (seed % 5 == 3 && !garbage)
     reboots.emplace(world, ledger, Prng(Mix64(seed ^ 0xb007ULL)), result.volume_counts);
 
-  FaultInjector faults(world, WithReboots(FaultInjector::RandomSubset(prng), reboots.has_value()),
+  FaultInjector faults(world, WithReboots(FaultInjector::RandomSubset(prng), reboots || mirrored),
                        options.fault_gap, prng.Fork());
   Workload people(world, ledger, prng.Fork());
   const Time safety_end = world.now() + options.faults_for;
@@ -176,6 +180,8 @@ SwarmResult RunSeed(std::uint64_t seed, const SwarmOptions& options) {
   people.Schedule(safety_end, options.write_gap);
   if (databases) faults.AimWith([&](HostIndex drawn) { return databases->Aim(drawn); });
   if (databases) databases->Schedule(safety_end);
+  if (mirrored) faults.AimWith([&](HostIndex drawn) { return mirrored->Aim(drawn); });
+  if (mirrored) mirrored->Schedule(safety_end);
   if (runs) runs->Schedule(safety_end);
   if (fenced) fenced->Schedule(safety_end);
   if (reboots) reboots->Schedule(safety_end);
@@ -196,6 +202,7 @@ SwarmResult RunSeed(std::uint64_t seed, const SwarmOptions& options) {
   if (has_releases) releases.Settle(0);
   if (databases) databases->Settle(0);
   if (fenced) fenced->Settle(0, options.converge_within);
+  if (mirrored) mirrored->Settle(0, options.converge_within);
   const Time healed = world.now();
   if (runs) runs->Settle(0, options.converge_within);
   world.RunUntilTrue(
@@ -209,6 +216,7 @@ SwarmResult RunSeed(std::uint64_t seed, const SwarmOptions& options) {
   for (const auto* more : {&allotments.violations(), &singletons.violations(), &second_deploys.violations()})
     result.violations.insert(result.violations.end(), more->begin(), more->end());
   if (databases) std::ranges::copy(databases->violations(), std::back_inserter(result.violations));
+  if (mirrored) std::ranges::copy(mirrored->violations(), std::back_inserter(result.violations));
   if (reboots) std::ranges::copy(reboots->violations(), std::back_inserter(result.violations));
   if (fenced) std::ranges::copy(fenced->violations(), std::back_inserter(result.violations));
   if (addresses) std::ranges::copy(addresses->violations(), std::back_inserter(result.violations));

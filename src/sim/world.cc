@@ -243,6 +243,7 @@ void World::PowerOff(HostIndex index) {
   if (!host.powered) return;
   EndAgent(host, false);
   host.powered = false;
+  ++host.power_losses;
   for (auto& [id, process] : host.processes) {
     process.alive = false;
     process.term_signal = 9;

@@ -114,6 +114,7 @@ void CopyState::On(const TaskDone& input) {
     const bool copies = task.work == Work::kImport || task.work == Work::kExport;
     failure.retry = now_.mono + BackoffDelay(copies ? 2000ms : 100ms, copies ? 60s : 5s, failure.count++);
     if (task.work == Work::kImport) measured_.clear();
+    if (task.work == Work::kAbort && input.device.disk != Disk::kDiskless) aborted_ = false;
   }
   if (task.work == Work::kPromote) claimed_ = false;
   On(Seen{input.device});

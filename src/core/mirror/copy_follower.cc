@@ -123,6 +123,9 @@ std::string CopyState::WhyWaiting() const {
   const MirrorStatus* const report = ReportOf(record().writer);
   if (IsHere(record().writer) && report != nullptr && report->state == MirrorState::kWriting)
     return fmt::format("{} is not connected to {}. If that lasts, run homeostat doctor on both", me, writer);
+  if (IsHere(record().writer) && (report == nullptr || report->state == MirrorState::kPreparing) &&
+      !IsInRecord())
+    return fmt::format("{} waits until {} has opened its copy", me, writer);
   const MirrorCopy content = Content();
   if (content == MirrorCopy::kUnusable || content == MirrorCopy::kNone)
     return fmt::format("{} has no whole copy, and {} does not write. Bring {} back", me, writer, writer);

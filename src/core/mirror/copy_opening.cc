@@ -63,16 +63,7 @@ void CopyState::BecomeWriter() {
   const MirrorCopy content = Content();
   if (content == MirrorCopy::kUnusable || content == MirrorCopy::kOld) {
     if (device_.link != Link::kStandAlone) return Do(Work::kDisconnect);
-    const NodeId other = FollowerOf(record()) ? FollowerOf(record()) : local_.peer;
-    return Say(
-        MirrorState::kWaiting,
-        content == MirrorCopy::kOld
-            ? fmt::format("the copy on {} lacks writes: its disk is from a snapshot, or has failed. Choose "
-                          "the copy to go on from, for example: {}",
-                          Name(self()), TakeoverCommand(other ? other : self()))
-            : fmt::format("the copy on {} is missing or damaged. {}", Name(self()),
-                          other ? "Go on from the other one: " + TakeoverCommand(other)
-                                : "Put its disk back, or restore a backup"));
+    return Say(MirrorState::kWaiting, WhyUnfit(content));
   }
   if (const NodeId target = HandoverTarget(); target && !claimed_) return HandOver(target);
   if (content == MirrorCopy::kReopened && !claimed_)
@@ -85,6 +76,20 @@ void CopyState::BecomeWriter() {
   if (!claimed_) return Claim();
   if (IsSaved())
     Do({.work = Work::kPromote, .force = !FollowerOf(record()) && device_.disk != Disk::kUpToDate});
+}
+
+std::string CopyState::WhyUnfit(MirrorCopy content) const {
+  const NodeId other = FollowerOf(record()) ? FollowerOf(record()) : local_.peer;
+  const std::string from_other =
+      other ? fmt::format(" To go on from the copy on {}: {}.", Name(other), TakeoverCommand(other)) : "";
+  if (content == MirrorCopy::kUnusable)
+    return fmt::format(
+        "the copy on {} is missing or damaged.{} Otherwise put its disk back, or restore a backup",
+        Name(self()), from_other);
+  return fmt::format(
+      "the copy on {} may lack writes: its disk is from a snapshot, or has failed.{} To go on from this one: "
+      "{}",
+      Name(self()), from_other, TakeoverCommand(self()));
 }
 
 std::string CopyState::WhyNotFromReopened() {

@@ -97,6 +97,7 @@ class CopyState {
   void MakeFirstCopy();
   bool Open();
   void BecomeWriter();
+  std::string WhyUnfit(MirrorCopy content) const;
   std::string WhyNotFromReopened();
   void Claim();
   bool TakeOverByForce();
@@ -167,6 +168,7 @@ class CopyState {
   MirrorRecord known_at_call_;
   std::optional<Answer> answer_;  // the last one
   Time answered_{};
+  Time swappable_{};  // when CanSwap last held
   std::uint64_t generation_ = 0;
   bool etcd_lacks_record_ = false;
 

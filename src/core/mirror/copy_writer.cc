@@ -24,7 +24,9 @@ void CopyState::Write() {
   Compare();
   Mark();
   if (why_.empty()) why_ = unrecorded;
-  if (why_.empty() && !CanSwap() && answer_)
+  // One lost answer is no news.
+  if (CanSwap() || swappable_ == Time{}) swappable_ = now_.mono;
+  if (why_.empty() && now_.mono > swappable_ + 5s)
     why_ = WhyNoSwap() + ". Writes go on, and are held if a box is lost. Bring the boxes of etcd back";
   KeepFiles();
 }

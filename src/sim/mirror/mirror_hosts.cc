@@ -48,8 +48,7 @@ void MirrorHosts::Tell(std::size_t box, const mirror::World& world) {
   removed_ = removed_ || mirror::Has(world.removed, id_);
   if (!host.copy) {
     const auto order = std::ranges::find(world.orders, id_, &MirrorOrder::id);
-    const bool named =
-        order != world.orders.end() && (mirror::Has(order->boxes, world.self) || order->origin == world.self);
+    const bool named = order != world.orders.end() && mirror::Has(order->boxes, world.self);
     if (!named && host.stored.empty()) return;
     host.copy.emplace(id_, settings_);
     Step(box, mirror::Started{mirror::DecodeLocalState(host.stored), DeviceOf(box)});
@@ -168,7 +167,7 @@ void MirrorHosts::Store(std::size_t box, const mirror::LocalState& state) {
     const bool fails = prng_.Chance(faults_.failed_task);
     if (!fails || prng_.Chance(0.5)) {
       host.stored = Encode(state);
-      host.lineage = state.record.lineage;
+      if (state.record.writer == state.self) host.lineage = state.record.lineage;
     }
     Later(box, Delay(2ms),
           [this, box, fails] { Step(box, mirror::Persisted{fails ? "Input/output error" : ""}); });

@@ -65,7 +65,7 @@ class MirrorHosts {
     std::uint64_t life = 0;   // of the program
     std::uint64_t boots = 0;  // of the box
     std::string stored;
-    std::uint64_t lineage = 0;  // of `stored`
+    std::uint64_t lineage = 0;  // of the last stored record that named it the writer
     Time tick_at = kNever;
     Time seen_until{};  // observations arrive in order
     bool disk_full = false;

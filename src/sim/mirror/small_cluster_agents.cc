@@ -50,8 +50,10 @@ void SmallCluster::Listen(std::size_t box) {
     seen.mirrors.assign(peer.status ? 1 : 0, peer.status.value_or(MirrorStatus{}));
     host.told = false;
   }
-  // `made` is written by the origin's own agent.
-  if (host.order_version == order_version_ || !(hears_order || (box == 0 && !order_.forced))) return;
+  // A person gives the order on the box that is to take over; the origin writes the others.
+  if (host.order_version == order_version_ ||
+      !(hears_order || IdOf(box) == (order_.forced ? order_.writer : order_.origin)))
+    return;
   host.order_version = order_version_;
   host.world.orders.assign(removed_ ? 0 : 1, order_);
   host.world.removed.assign(removed_ ? 1 : 0, "m");
