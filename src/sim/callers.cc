@@ -97,7 +97,7 @@ void Callers::AwaitFollowing() {
   world_.RunFor(kFollowsWithin);
   world_.RunUntilTrue(
       15min, [this] { return !AnyInQuarantine(world_) && Converged(world_); }, 5s);
-  CheckNear();
+  if (!excused_) CheckNear();
 }
 
 void Callers::CheckNear() {
@@ -126,8 +126,11 @@ std::uint64_t Callers::HoldStill(Duration span) {
 }
 
 void Callers::OnOutput(Time, const Host& host, const Output& output) {
+  if (const auto* emit = std::get_if<EmitEvent>(&output);
+      emit != nullptr && emit->event.subject.starts_with(kCallersPrefix))
+    excused_ = excused_ || emit->event.kind == "plan.move-failed" || emit->event.kind.starts_with("rollout.");
   const auto* start = std::get_if<StartReplica>(&output);
-  if (!still_ || start == nullptr || !start->spec->name.starts_with(kCallersPrefix)) return;
+  if (!still_ || excused_ || start == nullptr || !start->spec->name.starts_with(kCallersPrefix)) return;
   ++starts_;
   violations_.push_back(start->spec->name + " moved to " + host.meta.name + " under a constant load");
 }

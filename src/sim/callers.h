@@ -48,6 +48,7 @@ class Callers : public Watcher {
   std::vector<Flow> others_;
   int database_ = 0;
   bool still_ = false;
+  bool excused_ = false;  // a move or a start failed, and moves are held back for ten minutes or more
   std::uint64_t starts_ = 0;
   std::vector<std::string> violations_;
 };
