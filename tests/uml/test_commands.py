@@ -14,7 +14,7 @@ class DailyCase(unittest.TestCase):
 
     @classmethod
     def setUpClass(cls):
-        cls.shop = cls.enterClassContext(Shop(cls.SIZE, ("sqlite",), size_mb=32, disk_mb=2048))
+        cls.shop = cls.enterClassContext(Shop(cls.SIZE, ("sqlite",), size_mb=64))
         cls.shop.deploy(survive=False)
         cls.shop.start_writers(pause=0.5)
 

@@ -44,6 +44,18 @@ TEST(Bonds, ServicesThatShareAVolumeStartOnOneBox) {
   EXPECT_EQ(BoxOf(w, "web"), BoxOf(w, "worker"));
 }
 
+TEST(Bonds, AMirroredServiceStartsOnItsNewWriterAlsoDuringAQuarantine) {
+  World w(3);
+  w.members[Box(2)].quarantined_until = w.now + 1h;
+  w.Want(WithVolume(w, "db"), 1);
+  Bond(w, "db", 2);
+  w.Settle();
+  EXPECT_EQ(BoxOf(w, "db"), 0);
+  w.services[0].bond.standby = Box(1);
+  w.Settle();
+  EXPECT_EQ(BoxOf(w, "db"), 2);
+}
+
 TEST(Bonds, AServiceWaitsForTheBoxThatHasItsVolumeAndNeverStartsEmptyElsewhere) {
   World w(3);
   w.Want(WithVolume(w, "db"), 1);

@@ -18,6 +18,14 @@ bool CannotRun(const Piece& piece) {
   return never_started || piece.Troubled();
 }
 
+// A quarantine keeps work off a box that has flapped. It must not delay a failover: no other box can run the service.
+BoxIndex QuarantinedWriter(Time now, const Fleet& fleet, const Bond& bond, const ServiceSpec& spec) {
+  const BoxIndex box = bond.standby ? fleet.Find(bond.box) : kNoBox;
+  if (box == kNoBox || fleet.Drained(box) || !fleet.Fits(box, spec)) return kNoBox;
+  const Member& member = fleet.MemberOf(box);
+  return member.state == MemberState::kAlive && member.quarantined_until > now ? box : kNoBox;
+}
+
 }  // namespace
 
 std::string Plural(std::uint32_t count, const char* noun) {
@@ -137,7 +145,8 @@ void ServicePlan::Start(const ServiceSpec& spec, SpecHash hash, std::uint32_t co
   const Gathering gathering = GatheringOf(has_fellows ? nullptr : PullInForce(*service_));
   for (; count > 0; --count) {
     const BoxIndex near = gathering.PlaceNear(place, spread_);
-    const BoxIndex box = near != kNoBox ? near : fleet_.Place(place, spread_);
+    BoxIndex box = near != kNoBox ? near : fleet_.Place(place, spread_);
+    if (box == kNoBox) box = QuarantinedWriter(input_.now, fleet_, service_->bond, place);
     if (box == kNoBox) {
       const Counts counts = Count();
       if (counts.old > 0 && counts.stay + counts.leaving + started_ > service_->replicas)
