@@ -264,7 +264,7 @@ class Mending(Boxes):
     SIZE = 2
 
     def test_an_address_that_both_sides_of_a_cut_gave_out_becomes_unique(self) -> None:
-        self.deploy(service("web", GLOBAL, "restart: always"))
+        self.deploy(service("web", GLOBAL, "restart: always", f"expose: [{PORT}]", "healthcheck: {test: 'true', interval: 1s}"))
         first, second = containers(self.cluster, "web")
         # Two boxes choose the same address once in 12,000 times, so the second one is given it.
         second.node.kill_box()
@@ -276,17 +276,18 @@ class Mending(Boxes):
             file.seek(0)
             file.write(f"{place} {rest}")
             file.truncate()
-        second.run("ip", "address", "add", f"{first.address}/32", "dev", "eth0")
-        second.run("ip", "address", "del", f"{second.address}/17", "dev", "eth0")
+        second.run("ip", "address", "flush", "dev", "eth0")
+        second.run("ip", "address", "add", f"{first.address}/17", "dev", "eth0")
+        second.run("ip", "route", "add", "10.80.0.0/18", "via", "10.80.0.1")
         second.node.start()
         self.soon(lambda: [row["address"].partition(":")[0] for row in self.cluster.healthy("web", second.node)
                            if row["node"] == second.node.name], [first.address], "it runs with the same address")
         self.net.mend()
-        self.soon(lambda: len({row["address"] for row in self.cluster.healthy("web")}), 2, "different addresses")
+        self.soon(lambda: len({row["address"].partition(":")[0] for row in self.cluster.healthy("web")} - {second.address}), 2,
+                  "different addresses")
         web = self.mirrors("web", 2)
         self.assertEqual(sum(one.address == first.address for one in web), 1, "only one of them yields")
-        if web[1].address != first.address:  # else its routes are the test's
-            self.all_reach_each_other(web, "after the clash")
+        self.all_reach_each_other(web, "after the clash")
         self.assertIn("has the same address", "".join(node.log(1000) for node in self.cluster.nodes))
 
 
@@ -350,7 +351,8 @@ class Upgrade(Boxes):
             self.cluster.wait_steady(PATIENCE)
             self.all_reach_each_other(members, f"after the upgrade of {node.name}")
             self.assert_comes_back(connection, os.urandom(1 << 20))
-            self.soon(lambda: all(web[2].seen_as(address) for address in web[2].look_up("tasks.web")), True, "tasks.web")
+            self.soon(lambda: [address for address in web[2].look_up("tasks.web") if not web[2].seen_as(address)], [],
+                      f"addresses of tasks.web that do not answer after the upgrade of {node.name}")
             self.assertEqual(web[2].look_up("web"), virtual)
         self.soon(lambda: web[2].seen_as(web[0].address), web[2].address, "an address of 0.2 is reached")
         self.soon(lambda: members[2].seen_as(web[2].address), members[2].address, "on its own box too")
