@@ -16,6 +16,7 @@ constexpr double kPullUntilShare = 0.4;
 constexpr double kGatherCpuMax = 0.7;
 constexpr double kGatherMemoryMax = 0.8;
 constexpr double kPlaceIsHot = 0.9;
+constexpr double kPlaceIsEmptier = 0.3;
 constexpr int kPatternMinutes = 3;
 constexpr int kPullDoublingsMax = 5;
 constexpr Duration kPullChangesForgotten = 2h;
@@ -67,6 +68,13 @@ struct NearPlace {
   std::uint32_t replicas = 0;  // of the service
   LoadMeans::Box load;
   LoadMeans::Box* first = nullptr;
+
+  // Of its CPU or its memory, whichever is scarcer.
+  double Fullness() const {
+    const auto share = [](double used, double all) { return all > 0 ? used / all : 0; };
+    return std::max(share(load.used.cores, load.all.cores),
+                    share(load.used.memory_bytes, load.all.memory_bytes));
+  }
 };
 
 NearPlace PlaceOfPull(const PullInput& input, const DesiredService& service, const Pull& pull,
@@ -88,7 +96,8 @@ NearPlace PlaceOfPull(const PullInput& input, const DesiredService& service, con
 }
 
 // Sets `most`. What the replicas will use there is taken, so that the next service of this minute does not count on it.
-void TakeRoom(const PullInput& input, const DesiredService& service, Pull& pull, LoadMeans& means) {
+// Answers how full the place is without them.
+double TakeRoom(const PullInput& input, const DesiredService& service, Pull& pull, LoadMeans& means) {
   const NearPlace place = PlaceOfPull(input, service, pull, means);
   const LoadMeans::Use each = means.per_replica[service.spec.name];
   const auto fit = [](double free, double use) {
@@ -99,9 +108,10 @@ void TakeRoom(const PullInput& input, const DesiredService& service, Pull& pull,
       fit(kGatherMemoryMax * place.load.all.memory_bytes - place.load.used.memory_bytes, each.memory_bytes));
   pull.most = static_cast<std::uint32_t>(std::clamp(place.replicas + more, 0.0, kGatheredMax));
   const std::uint32_t there = std::min(pull.most, service.replicas);
-  if (place.first == nullptr || there <= place.replicas) return;
+  if (place.first == nullptr || there <= place.replicas) return place.Fullness();
   place.first->used.cores += each.cores * (there - place.replicas);
   place.first->used.memory_bytes += each.memory_bytes * (there - place.replicas);
+  return place.Fullness();
 }
 
 std::string PlaceInWords(const PullInput& input, const Pull& pull) {
@@ -119,6 +129,9 @@ PullChange Pulled(const PullInput& input, const DesiredService& service, const P
 PullChange Released(const std::string& stack, const std::string& service, const std::string& cause) {
   return {stack, std::nullopt, {"traffic.release", service, cause}};
 }
+
+// How long a change has to last, after so many changes.
+int MinutesAfter(int changes) { return kPatternMinutes << std::clamp(changes - 2, 0, kPullDoublingsMax); }
 
 std::uint32_t PercentOf(double share) { return static_cast<std::uint32_t>(std::lround(share * 100)); }
 
@@ -144,7 +157,7 @@ std::optional<PullChange> PullRule::Judge(const PullInput& input, const DesiredS
   pull.bytes_s = static_cast<std::uint64_t>(pattern.bytes_s);
   pull.percent = PercentOf(pattern.ShareOf(pull.toward));
   if (Locate(input, service, pull)) {
-    TakeRoom(input, service, pull, means);
+    followed.fullness = TakeRoom(input, service, pull, means);
     const bool alike =
         same && std::min(pull.most, service.replicas) == std::min(before->most, service.replicas);
     if (!alike) count_change();
@@ -173,7 +186,7 @@ std::optional<PullChange> PullRule::Maintain(const PullInput& input, const Desir
     return Released(service.stack, service.spec.name, pull.toward + " is not bound to a box any more");
   if (!Locate(input, service, pull)) return std::nullopt;
   if (pull.zone != service.pull->zone || (pull.zone.empty() && pull.box != service.pull->box)) {
-    TakeRoom(input, service, pull, means);
+    followed.fullness = TakeRoom(input, service, pull, means);
     return Pulled(input, service, pull);
   }
   const NearPlace place = PlaceOfPull(input, service, pull, means);
@@ -183,11 +196,28 @@ std::optional<PullChange> PullRule::Maintain(const PullInput& input, const Desir
   if (followed.hot_minutes < kPatternMinutes || place.replicas == 0 || place.replicas > pull.most)
     return std::nullopt;
   followed.hot_minutes = 0;
+  followed.fullness = place.Fullness();
   pull.most = place.replicas - 1;
   PullChange change = Pulled(input, service, pull);
   change.decision.cause += ": " + std::to_string(PercentOf(place.load.used.cores / place.load.all.cores)) +
                            " % of its CPU were in use";
   return change;
+}
+
+std::optional<PullChange> PullRule::UseFreedRoom(const PullInput& input, const DesiredService& service,
+                                                 Followed& followed, LoadMeans& means) {
+  if (!service.pull || service.pull->most >= service.replicas) return std::nullopt;
+  Pull pull = *service.pull;
+  const NearPlace place = PlaceOfPull(input, service, pull, means);
+  const bool emptier = place.first != nullptr && place.Fullness() < followed.fullness - kPlaceIsEmptier;
+  followed.emptier_minutes = emptier ? followed.emptier_minutes + 1 : 0;
+  if (followed.emptier_minutes < MinutesAfter(followed.changes)) return std::nullopt;
+  followed.emptier_minutes = 0;
+  followed.fullness = TakeRoom(input, service, pull, means);
+  if (pull.most <= service.pull->most) return std::nullopt;
+  ++followed.changes;
+  followed.changed_at = input.now;
+  return Pulled(input, service, pull);
 }
 
 std::vector<PullChange> PullRule::Step(const PullInput& input, LoadMeans means) {
@@ -209,14 +239,14 @@ std::vector<PullChange> PullRule::Step(const PullInput& input, LoadMeans means) 
     const std::string toward = service.pull ? service.pull->toward : "";
     if (std::exchange(followed.toward, toward) != toward) followed.watch = {};
     if (input.now - followed.changed_at > kPullChangesForgotten) followed.changes = 0;
-    const int minutes = kPatternMinutes << std::clamp(followed.changes - 2, 0, kPullDoublingsMax);
     std::optional<PullChange> change;
     if (!MayBePulled(service)) {
       followed.watch = {};
-    } else if (const auto pattern = followed.watch.Step(patterns[name], minutes)) {
+    } else if (const auto pattern = followed.watch.Step(patterns[name], MinutesAfter(followed.changes))) {
       change = Judge(input, service, *pattern, followed, means);
     }
     if (!change) change = Maintain(input, service, followed, means);
+    if (!change) change = UseFreedRoom(input, service, followed, means);
     if (!change) continue;
     followed.toward = change->pull ? change->pull->toward : "";
     changes.push_back(*std::move(change));

@@ -7,7 +7,8 @@
 //  4. A pull that changed three times waits twice as long before each further change, up to 96 minutes.
 // Between patterns:
 //  5. A pull follows the bound service to another box, and ends when that service is gone or free.
-//  6. A place above 90 % of its CPU for three minutes gives up one replica, which comes back only with a new pattern.
+//  6. A place above 90 % of its CPU for three minutes gives up one replica.
+//  7. A place that lacked room gets more replicas when its use has been 30 points lower for three minutes.
 //
 // A new steward leaves a pull as it is if the first pattern that it sees agrees. Pure.
 #pragma once
@@ -50,12 +51,17 @@ class PullRule {
     int changes = 0;     // without two quiet hours between them
     Time changed_at{};
     int hot_minutes = 0;
+    double fullness = 1;  // of the place, when its room was last decided
+    int emptier_minutes = 0;
   };
   // Each answers the change, if there is one.
   static std::optional<PullChange> Judge(const PullInput& input, const DesiredService& service,
                                          const TrafficPattern& pattern, Followed& followed, LoadMeans& means);
   static std::optional<PullChange> Maintain(const PullInput& input, const DesiredService& service,
                                             Followed& followed, LoadMeans& means);
+
+  static std::optional<PullChange> UseFreedRoom(const PullInput& input, const DesiredService& service,
+                                                Followed& followed, LoadMeans& means);
 
   std::map<std::string, Followed> services_;
 };

@@ -138,8 +138,11 @@ TEST_F(PullRuleTest, BringsWhatTheCpuCarriesAndGivesUpOneWhenItIsHot) {
   EXPECT_EQ(Minutes(3), 1);
   EXPECT_EQ(pull()->most, 1u);
   occupied["web"] = {{Box(1), 1}, {Box(2), 2}};
-  means.boxes[Box(1)].used.cores = 0.5;
-  EXPECT_EQ(Minutes(30), 0) << "it does not come back by itself";
+  means.boxes[Box(1)].used.cores = 2.9;
+  EXPECT_EQ(Minutes(30), 0) << "it does not come back to the room that it left";
+  means.boxes[Box(1)].used.cores = 1;
+  EXPECT_EQ(Minutes(30), 1) << "other work there has ended";
+  EXPECT_EQ(pull()->most, 2u);
 }
 
 TEST(LoadMinute, HasNoMeansWhileABoxDoesNotCount) {
