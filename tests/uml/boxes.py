@@ -17,10 +17,7 @@ from pathlib import Path
 HERE = Path(__file__).resolve().parent
 NET = "10.77.0"
 CLONE_NEWNET = 0x40000000
-PR_SET_PDEATHSIG = 1
 LIBC = ctypes.CDLL(None, use_errno=True)
-# A kernel ends with the thread that started it, so that none outlives a killed test. This thread lasts as long as the process.
-STARTER = ThreadPoolExecutor(1)
 
 
 def missing():
@@ -55,7 +52,7 @@ class Box:
         self.number, self.disk_mb, self.memory_mb = number, disk_mb, memory_mb
         self.folder = folder
         self.disk, self.console = folder / f"{self.name}.img", folder / f"{self.name}.console"
-        self.kernel = None
+        self.kernel = self.guard = None
         host("ip", "tuntap", "add", self.tap, "mode", "tap", "vnet_hdr")
         host("ip", "link", "set", self.tap, "master", "br0", "up")
         self.empty_disk()
@@ -86,10 +83,11 @@ class Box:
                  f"vec0:transport=tap,gro=1,ifname={self.tap},mac=02:00:00:00:77:{self.number:02x}",
                  f"hs_name={self.name}", f"hs_address={self.address}", f"hs_folder={HERE}"]
         with open(self.console, "ab") as console:
-            self.kernel = STARTER.submit(
-                subprocess.Popen, words, stdin=subprocess.DEVNULL, stdout=console, stderr=console, start_new_session=True,
-                env={**os.environ, "TMPDIR": "/dev/shm"},
-                preexec_fn=lambda: LIBC.prctl(PR_SET_PDEATHSIG, signal.SIGKILL)).result()
+            self.kernel = subprocess.Popen(words, stdin=subprocess.DEVNULL, stdout=console, stderr=console,
+                                           start_new_session=True, env={**os.environ, "TMPDIR": "/dev/shm"})
+        # It pulls the plug when this process is killed.
+        self.guard = subprocess.Popen(["bash", "-c", f"read; kill -KILL -- -{self.kernel.pid}"], stdin=subprocess.PIPE,
+                                      start_new_session=True)
         until(lambda: f"{self.name} boots: {self.console.read_text(errors='replace')[-2000:]}", self.answers)
 
     def answers(self):
@@ -104,6 +102,8 @@ class Box:
     def pull_plug(self):
         if self.kernel:
             os.killpg(self.kernel.pid, signal.SIGKILL)
+            self.guard.kill()
+            self.guard.communicate()
             self.kernel.wait()
             self.kernel = None
 
@@ -130,10 +130,8 @@ class Boxes:
     """Moves this process into a new network namespace: make it before any thread that talks to the boxes."""
 
     def __init__(self, count, disk_mb=4096, memory_mb=768):
-        global STARTER
         if LIBC.unshare(CLONE_NEWNET) != 0:
             raise OSError(ctypes.get_errno(), "unshare")
-        STARTER = ThreadPoolExecutor(1)
         self.folder = Path(tempfile.mkdtemp(prefix="homeostat-uml-"))
         self.folder.chmod(0o755)
         host("ip", "link", "set", "lo", "up")
