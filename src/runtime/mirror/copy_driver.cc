@@ -124,7 +124,7 @@ void CopyDriver::KeepRoomAndHelper() {
   if (!device_.up || std::exchange(keeping_, true)) return;
   Post(room_worker_, [this, place = place_, &tools = host_.tools]() -> Job {
     Result<void> kept = FillHoles(place);
-    if (kept && FindRegistration(place.Resource())) kept = InstallHelper(tools.Program("homeostat-fence"));
+    if (auto installed = InstallHelper(tools.Program("homeostat-fence")); !installed) kept = installed;
     return [this, fault = kept ? "" : kept.error().message] {
       keeping_ = false;
       if (std::exchange(keeping_fault_, fault) != fault && !fault.empty()) LogAbout(place_, fault);

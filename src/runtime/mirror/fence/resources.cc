@@ -79,6 +79,7 @@ std::vector<Registration> Registrations() {
 
 Result<void> InstallHelper(const std::string& program) {
   const Fd lock = LockRunFolder();
+  if (Registrations().empty()) return {};
   std::error_code ignored;
   if (std::filesystem::read_symlink(kHelperLink, ignored) != program) {
     if (::access(program.c_str(), X_OK) != 0) return SystemFault(program);

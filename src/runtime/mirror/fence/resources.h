@@ -36,7 +36,7 @@ void Unregister(const Place& place);
 std::optional<Registration> FindRegistration(const std::string& resource);
 std::vector<Registration> Registrations();
 
-// Makes `program` DRBD's helper. Call it again now and then: a script of drbd-utils may have set another.
+// Makes `program` DRBD's helper, if a resource is registered. Call it again now and then: a script may have set another.
 Result<void> InstallHelper(const std::string& program);
 std::string FormerHelper();
 
