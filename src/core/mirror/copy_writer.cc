@@ -9,6 +9,7 @@ namespace hs::mirror {
 void CopyState::Write() {
   // Only a claim leads here, unless the stored state was lost or replaced under a running DRBD.
   if (local_.mark >= record().mark) local_.trusted = true;
+  if (!local_.peer) local_.peer = FollowerOf(record());
   Say(MirrorState::kWriting);
   const std::string unrecorded = MoveRecordToEtcd();
   if (device_.held) {

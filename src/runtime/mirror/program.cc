@@ -137,8 +137,7 @@ class MirrorLoop {
   bool IsOrdered(const std::string& id) const {
     return std::ranges::any_of(world_->orders, [&](const MirrorOrder& order) {
       const NodeId& self = world_->self;
-      return order.id == id &&
-             (order.origin == self || order.writer == self || std::ranges::count(order.boxes, self) > 0);
+      return order.id == id && std::ranges::count(order.boxes, self) > 0;
     });
   }
 

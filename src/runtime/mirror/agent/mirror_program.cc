@@ -31,7 +31,7 @@ constexpr Duration kRunsWell = 10s;  // a program that stayed this long is start
 constexpr int kStartsBeforeReport = 3;
 
 bool NamesBox(const MirrorOrder& order, const NodeId& box) {
-  return order.origin == box || order.writer == box || std::ranges::count(order.boxes, box) > 0;
+  return std::ranges::count(order.boxes, box) > 0;
 }
 
 }  // namespace
