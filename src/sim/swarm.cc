@@ -6,6 +6,7 @@
 #include <optional>
 
 #include "sim/addresses.h"
+#include "sim/bus_service.h"
 #include "sim/callers.h"
 #include "sim/checkers.h"
 #include "sim/databases.h"
@@ -165,6 +166,9 @@ SwarmResult RunSeed(std::uint64_t seed, const SwarmOptions& options) {
   std::optional<MirroredService> mirrored;
   if (seed % 6 == 3 && !garbage && FencedService::Suits(world))
     mirrored.emplace(world, ledger, Prng(Mix64(seed ^ 0xd2bdULL)), result.volume_counts);
+  std::optional<BusService> bus;
+  if (seed % 12 == 8 && !garbage && std::cmp_less(world.size(), world.tunables().region_max))
+    bus.emplace(world, ledger, Prng(Mix64(seed ^ 0xb05ULL)), result.volume_counts);
   std::vector<std::unique_ptr<Traffic>> traffic = DrawTraffic(world, prng, options);
   Quiet quiet(world, ledger, seed, traffic.empty(), !garbage);
 
@@ -184,6 +188,7 @@ SwarmResult RunSeed(std::uint64_t seed, const SwarmOptions& options) {
   if (mirrored) mirrored->Schedule(safety_end);
   if (runs) runs->Schedule(safety_end);
   if (fenced) fenced->Schedule(safety_end);
+  if (bus) bus->Schedule(safety_end);
   if (reboots) reboots->Schedule(safety_end);
   if (addresses) addresses->Schedule(safety_end);
   // In a third of the seeds, by a generator of its own.
@@ -203,6 +208,7 @@ SwarmResult RunSeed(std::uint64_t seed, const SwarmOptions& options) {
   if (databases) databases->Settle(0);
   if (fenced) fenced->Settle(0, options.converge_within);
   if (mirrored) mirrored->Settle(0, options.converge_within);
+  if (bus) bus->Settle(0, options.converge_within);
   const Time healed = world.now();
   if (runs) runs->Settle(0, options.converge_within);
   world.RunUntilTrue(
@@ -219,6 +225,7 @@ SwarmResult RunSeed(std::uint64_t seed, const SwarmOptions& options) {
   if (mirrored) std::ranges::copy(mirrored->violations(), std::back_inserter(result.violations));
   if (reboots) std::ranges::copy(reboots->violations(), std::back_inserter(result.violations));
   if (fenced) std::ranges::copy(fenced->violations(), std::back_inserter(result.violations));
+  if (bus) std::ranges::copy(bus->violations(), std::back_inserter(result.violations));
   if (addresses) std::ranges::copy(addresses->violations(), std::back_inserter(result.violations));
   if (runs) std::ranges::copy(runs->violations(), std::back_inserter(result.violations));
   for (HostIndex i = 0; i < world.size(); ++i) {

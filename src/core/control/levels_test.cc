@@ -148,6 +148,18 @@ TEST(Levels, AMetricThatNotAllReplicasGiveIsNoMetric) {
   EXPECT_EQ(SampleOf(desk.services[0], desk.Input())->app_metric, 50);
 }
 
+TEST(Levels, ASubjectThatTwoBoxesCountIsCountedOnce) {
+  Desk desk;
+  desk.services[0].spec.scale = ScaleSpec{.min = 1, .max = 20, .target = ScaleTarget::kSubject, .value = 50};
+  desk.counts["web"].healthy = 8;
+  for (int i = 0; i < 300; ++i) desk.Second();
+  EXPECT_EQ(desk.Level(), 8u) << "no count is not a count of 0";
+  desk.loads = {{.service = "web", .metric = 2 * 480, .metric_replicas = 2}};
+  EXPECT_EQ(SampleOf(desk.services[0], desk.Input())->app_metric, 480);
+  for (int i = 0; i < 10; ++i) desk.Second();
+  EXPECT_NEAR(desk.Level(), 11, 1);
+}
+
 TEST(Levels, CpuIsAShareOfWhatIsReserved) {
   Desk desk;
   desk.Load(1);
