@@ -18,8 +18,8 @@ void Agent::StartStreams() {
     };
     for (const auto& [id, member] : node_->Members()) {
       const Endpoint detour = id == identity_.node ? Endpoint{} : tunnels_->For(id, TunnelService::kAgent);
-      // The tunnel of a box goes on while its agent restarts.
-      const bool missed = !IsPresent(member.state) && member.state != MemberState::kAgentDown;
+      // A box without work counts as dead while its agent restarts, and its tunnel goes on.
+      const bool missed = member.state == MemberState::kUnreachable;
       add(id, {{}, detour ? detour : member.meta->address, static_cast<bool>(detour), missed});
     }
     // Streams go on to boxes that this agent has not met since its start.

@@ -16,7 +16,7 @@ struct Peer {
   Digest key;           // of its node document; no other key is accepted
   Endpoint address;     // where this box reaches its agent's port; port 0: not known
   bool detour = false;  // `address` is a port of this box's agent
-  bool missed = false;  // the cluster does not count it as present
+  bool missed = false;  // the cluster counts it as unreachable
   friend bool operator==(const Peer&, const Peer&) = default;
 };
 
