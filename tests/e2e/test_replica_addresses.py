@@ -367,8 +367,8 @@ SHUFFLE = """
     import dask.bag
     from distributed import Client
 
-    def slowly(numbers):
-        time.sleep(float(sys.argv[1]))
+    def slowly(numbers, seconds=float(sys.argv[1])):
+        time.sleep(seconds)
         return numbers
 
     with Client("tcp://127.0.0.1:8786") as client:
