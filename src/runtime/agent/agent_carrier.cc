@@ -3,6 +3,7 @@
 
 #include "core/engines/names.h"
 #include "runtime/agent/agent_impl.h"
+#include "runtime/agent/clock.h"
 #include "runtime/agent/log.h"
 
 namespace hs {
@@ -10,18 +11,22 @@ namespace hs {
 // With each table, and each second.
 void Agent::TellWays() {
   if (!HasNames(door_table_)) return;
+  constexpr Duration kLostAfter = 20s;  // connections outlast a shorter cut
+  const Time now = ReadClocks().mono;
   const Member* const self = node_->Members().Find(identity_.node);
   std::vector<CarrierBox> boxes;
   for (const auto& [id, member] : node_->Members()) {
     if (member.state == MemberState::kLeft) continue;
     const MemberMeta& meta = *member.meta;
-    CarrierBox box{.id = id,
-                   .address = {meta.address.ip, meta.inbound_names},
-                   .old = FormatOfVersion(meta.version) <= kFormatSecond,
-                   .dials_out = meta.dials_out,
-                   // A box behind NAT pings its relays, so that they know where it is.
-                   .watched = self != nullptr && std::ranges::binary_search(self->meta->relays, id),
-                   .name = BoxName(member)};
+    CarrierBox box{
+        .id = id,
+        .address = {meta.address.ip, meta.inbound_names},
+        .old = FormatOfVersion(meta.version) <= kFormatSecond,
+        .dials_out = meta.dials_out,
+        // A box behind NAT pings its relays, so that they know where it is.
+        .watched = self != nullptr && std::ranges::binary_search(self->meta->relays, id),
+        .name = BoxName(member),
+        .lost = member.state == MemberState::kUnreachable && now - member.state_since >= kLostAfter};
     const auto detour = std::ranges::lower_bound(detours_, box.id, {}, &Detour::peer);
     if (detour != detours_.end() && detour->peer == id) {
       for (const auto& relay : detour->relays) box.detour.push_back(relay.first);

@@ -1,8 +1,11 @@
 #include "runtime/network/flows.h"
 
 #include <arpa/inet.h>
+#include <linux/inet_diag.h>
 #include <linux/netfilter/nfnetlink.h>
 #include <linux/netfilter/nfnetlink_conntrack.h>
+#include <linux/sock_diag.h>
+#include <netinet/tcp.h>
 
 #include <string>
 #include <vector>
@@ -63,6 +66,29 @@ void ForgetUdpFlowsTo(const std::set<IpAddress>& targets) {
   for (const std::string& asked : stale) {
     NetlinkMessage removal(NFNL_SUBSYS_CTNETLINK << 8 | IPCTNL_MSG_CT_DELETE, NLM_F_ACK, header);
     (void)kernel->Do(removal.Put(CTA_TUPLE_ORIG | NLA_F_NESTED, asked.data(), asked.size()), "a flow");
+  }
+}
+
+void EndConnectionsFrom(const std::set<IpAddress>& sources, std::uint16_t port) {
+  if (sources.empty()) return;
+  Result<Netlink> kernel = Netlink::Open(NETLINK_SOCK_DIAG);
+  if (!kernel) return;
+  for (const int family : {AF_INET, AF_INET6}) {
+    inet_diag_req_v2 request{};
+    request.sdiag_family = static_cast<std::uint8_t>(family);
+    request.sdiag_protocol = IPPROTO_TCP;
+    request.idiag_states = 1U << TCP_ESTABLISHED | 1U << TCP_CLOSE_WAIT;
+    std::vector<inet_diag_sockid> found;
+    (void)kernel->List({SOCK_DIAG_BY_FAMILY, NLM_F_DUMP, request}, [&](const nlmsghdr& message) {
+      const inet_diag_sockid& id = static_cast<const inet_diag_msg*>(NLMSG_DATA(&message))->id;
+      IpAddress source = AddressOf(ntohl(id.idiag_dst[0]));
+      if (family == AF_INET6) std::memcpy(source.bytes.data(), id.idiag_dst, source.bytes.size());
+      if (ntohs(id.idiag_sport) == port && sources.contains(source)) found.push_back(id);
+    });
+    for (const inet_diag_sockid& id : found) {
+      request.id = id;
+      (void)kernel->Do({SOCK_DESTROY, NLM_F_ACK, request}, "a connection");
+    }
   }
 }
 

@@ -6,6 +6,7 @@
 
 #include "core/engines/peers.h"
 #include "runtime/network/container_routes.h"
+#include "runtime/network/flows.h"
 #include "runtime/network/network_impl.h"
 #include "runtime/process/one_off_id.h"
 #include "runtime/process/replica_dir.h"
@@ -24,6 +25,20 @@ std::vector<Subnet> SubnetsOfOtherAgents(const std::string& bridge) {
 }
 
 bool KeepsAddress(const DoorService& service) { return KeptNumberOf(service) != 0; }
+
+// A server then learns that its clients there are gone, and frees their locks and their work.
+void EndCallsOfLostBoxes(NodeId self, const std::vector<CarrierBox>& before,
+                         const std::vector<CarrierBox>& boxes) {
+  std::set<IpAddress> lost;
+  for (const CarrierBox& box : boxes)
+    if (box.lost) lost.insert(box.address.ip);
+  for (const CarrierBox& box : boxes)
+    if (!box.lost) lost.erase(box.address.ip);  // boxes may share an address
+  for (const CarrierBox& box : before)
+    if (box.lost) lost.erase(box.address.ip);
+  const auto own = std::ranges::find(boxes, self, &CarrierBox::id);
+  if (own != boxes.end()) EndConnectionsFrom(lost, own->address.port);
+}
 
 }  // namespace
 
@@ -183,6 +198,7 @@ void NetworkHost::See(std::vector<CarrierBox> boxes, bool relayed) {
   const auto now = std::chrono::steady_clock::now();
   const bool begins = relayed && now >= impl_->relays_until;
   if (relayed) impl_->relays_until = now + kRelayLinger;
+  EndCallsOfLostBoxes(impl_->options.node, impl_->boxes, boxes);
   if (std::exchange(impl_->boxes, std::move(boxes)) == impl_->boxes && !begins) return;
   impl_->books.clear();
   impl_->Refresh();

@@ -25,7 +25,9 @@ struct CarrierBox {
   bool dials_out = false;        // `address` is behind NAT: packets go to where its pings come from
   bool watched = false;          // it is pinged also while nothing is sent to it
   std::vector<NodeId> detour{};  // the relays that the agent uses, nearest first
-  std::string name{};            // for messages; not in the file
+  // Not in the file:
+  std::string name{};
+  bool lost = false;  // it has been unreachable for so long that its calls are ended
   friend bool operator==(const CarrierBox&, const CarrierBox&) = default;
 };
 
