@@ -200,7 +200,7 @@ class Life(OwnCluster):
         self.assert_never_two(runs=3)
 
     @long_only
-    def test_a_member_with_an_old_disk_and_one_that_stays_away_are_replaced(self):
+    def test_no_write_is_lost_with_an_old_disk_and_a_member_that_stays_away(self):
         self.begin(4, "127.35.33.1")
         self.cluster.deploy(self.stack())
         nodes = self.seated()
