@@ -44,6 +44,7 @@ void Agent::StartEngines() {
 
 // A node without engines is looked at only when its documents have changed.
 void Agent::ArmEngines() {
+  if (!engines_) return;  // the agent starts or ends
   if (std::exchange(engines_digest_, node_->IntentDigest()) != node_->IntentDigest() ||
       engines_->NextDeadline() != kNever)
     SetEngineTimer(ReadClocks().mono + kEngineNewsPause);

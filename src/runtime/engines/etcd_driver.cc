@@ -10,6 +10,7 @@
 #include <filesystem>
 #include <fstream>
 #include <iterator>
+#include <sstream>
 #include <utility>
 
 #include "runtime/agent/clock.h"
@@ -93,10 +94,15 @@ EtcdDriver::EtcdDriver(std::string data_directory)
 
 // A member that has lost its log has forgotten its votes, so the file `seat` alone does not count.
 // A log that cannot be looked at is not known to be lost.
-HeldSeat EtcdDriver::Held() {
+Result<HeldSeat> EtcdDriver::Held() {
+  const std::string path = folder_ + "/data/seat";
+  const Fd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  if (!file && errno == ENOENT) return HeldSeat{};
+  char text[64] = {};
+  if (!file || ::read(file.get(), text, sizeof text - 1) < 0)
+    return Fail(Reaction::kRetryLater, fmt::format("{} cannot be read: {}", path, std::strerror(errno)));
   HeldSeat held;
-  std::ifstream file(folder_ + "/data/seat");
-  if (!(file >> held.generation >> held.number)) return {};
+  if (!(std::istringstream(text) >> held.generation >> held.number)) return HeldSeat{};
   std::error_code error;
   return fs::exists(folder_ + "/data/member/wal", error) || error || process_.Pid() != 0 ? held : HeldSeat{};
 }
@@ -282,7 +288,17 @@ void EtcdDriver::Govern(const EngineFacts& facts, const std::optional<EngineChan
 
 EngineDriver::Seen EtcdDriver::Follow(const EngineFacts& facts, const std::optional<EngineChange>& change) {
   Seen seen;
-  HeldSeat held = Held();
+  const Result<HeldSeat> found = Held();
+  if (!found) {
+    // It may have data of any generation, so it confirms no end.
+    const auto oldest = std::ranges::find_if(
+        facts.rosters, [](const Roster& roster) { return roster.phase != RosterPhase::kOver; });
+    seen.status = {.generation = oldest == facts.rosters.end() ? 0 : oldest->generation,
+                   .why = found.error().message};
+    Govern(facts, change, seen);
+    return seen;
+  }
+  HeldSeat held = *found;
   MemberDuty duty = DutyOf(facts.self, facts.rosters, held);
   Result<void> ready;
   if (duty.kind == MemberDuty::Kind::kErase && (ready = Erase())) {

@@ -24,7 +24,7 @@ class EtcdDriver : public EngineDriver {
   void Leave() override;
 
  private:
-  HeldSeat Held();
+  Result<HeldSeat> Held();
   Result<void> Erase();
   Result<void> KeepWays(const EngineFacts& facts, HeldSeat held);
   EngineStatus Keep(const EngineFacts& facts, const MemberDuty& duty, std::vector<Decision>& decisions);

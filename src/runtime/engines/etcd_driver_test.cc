@@ -117,6 +117,13 @@ TEST_F(RealEtcd, ASilentMemberIsPassedOverAndAMemberWithoutItsLogIsNotStarted) {
   EXPECT_EQ(EtcdClient(data_).Get("k", kEtcdPatience).outcome, EtcdOutcome::kAbsent);
 
   ASSERT_TRUE(MemberProcess(data_ + "/etcd").Stop(0s));
+  const std::string seat = data_ + "/etcd/data/seat";
+  std::filesystem::rename(seat, seat + ".aside");
+  std::filesystem::create_directory(seat);
+  facts_.decides = false;
+  EXPECT_EQ(driver_->Follow(facts_, {}).status.state, EngineState::kUnable) << "unreadable is not lost";
+  std::filesystem::remove(seat);
+  std::filesystem::rename(seat + ".aside", seat);
   std::filesystem::remove_all(data_ + "/etcd/data/member");
   EXPECT_TRUE(FollowUntil([](const auto& seen) { return seen.status.state == EngineState::kLost; }));
   EXPECT_EQ(MemberProcess(data_ + "/etcd").Pid(), 0);
