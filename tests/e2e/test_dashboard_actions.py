@@ -5,7 +5,7 @@ import subprocess
 import unittest
 
 from support import HERE, PATIENCE, ClusterCase, get
-from test_dashboard import CHROMIUM, READY
+from test_dashboard import CHROMIUM, READY, setUpModule  # noqa: F401
 
 SERVER = """
 import http.server, os

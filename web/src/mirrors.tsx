@@ -41,7 +41,7 @@ export function MirrorFacts({ mirror }: { mirror: Mirror }) {
           <dt>Compared</dt><dd class={differed ? 'bad' : ''}>{compared === undefined ? 'never' : `${clock(compared, now)}: ${differed ? `${bytes(differed)} differed` : 'no difference'}`}</dd>
         </>
       )}
-      {advice.length > 0 && <><dt>Good to know</dt><dd>{advice.map((line) => <div key={line}>{line}</div>)}</dd></>}
+      {advice.length > 0 && <><dt>Notes</dt><dd>{advice.map((line) => <div key={line}>{line}</div>)}</dd></>}
     </>
   )
 }
