@@ -110,9 +110,7 @@ class Daily(ShopCase):
         self.shop.until("ours is back", lambda: "homeostat" in self.writer.run("cat /sys/module/drbd/parameters/usermode_helper"))
         self.addCleanup(self.writer.run, "printf /sbin/drbdadm >/sys/module/drbd/parameters/usermode_helper")
         self.writer.run("""truncate -s 16M /data/own; disk=$(losetup -f --show /data/own)
-            drbdmeta --force 0 v08 $disk internal create-md; drbdsetup new-resource own; drbdsetup new-minor own 0 0
-            drbdsetup attach 0 $disk $disk internal; drbdsetup primary 0 --force; drbdsetup secondary 0
-            drbdsetup down own; drbdmeta --force 0 v08 $disk internal set-gi 1:0:0:0:1:1:0:0:0:0
+            for verb in create-md 'set-gi 2:0:0:0:1:1:0:0:0:0' apply-al; do drbdmeta --force 0 v08 $disk internal $verb; done
             drbdsetup new-resource own; drbdsetup new-minor own 0 0
             drbdsetup attach 0 $disk $disk internal --fencing=resource-only
             drbdsetup primary 0; drbdsetup down own; losetup -d $disk""")
