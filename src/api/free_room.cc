@@ -19,13 +19,17 @@ void TakeReserve(BoxRoom& room, const Resources& reserve) {
 FreeRoom::FreeRoom(const NodeView& view) {
   MemberTable members;
   std::set<NodeId> drained;
-  for (const Member& member : view.members) members.emplace(member.id, member);
+  // A quarantine does not keep a service from the box that has its mirror.
+  for (Member member : view.members) {
+    member.quarantined_until = {};
+    members.emplace(member.id, member);
+  }
   for (const Document& document : view.documents) {
     if (const auto* drain = std::get_if<DrainOrder>(&document.body)) drained.insert(drain->node);
   }
   for (const NamedBox& box : BoxesOf(view.now, members, drained)) {
     const Member* member = FindMember(view, box.id);
-    if (member->meta->roles.worker) boxes_[box.id] = {member, box.room};
+    if (member->meta->roles.worker) boxes_[box.id] = {member, box.room, member->quarantined_until > view.now};
   }
   for (const ReplicaRow& row : ReplicasOf(view)) {
     const DesiredService* service = FindService(view, row.status->service);
@@ -51,8 +55,9 @@ bool FreeRoom::TakeOn(NodeId box, const DesiredService& service) {
 }
 
 bool FreeRoom::TakeElsewhere(NodeId lost, const DesiredService& service) {
-  return std::ranges::any_of(
-      boxes_, [&](const auto& box) { return box.first != lost && TakeOn(box.first, service); });
+  return std::ranges::any_of(boxes_, [&](const auto& box) {
+    return box.first != lost && !box.second.quarantined && TakeOn(box.first, service);
+  });
 }
 
 }  // namespace hs

@@ -16,13 +16,14 @@ class FreeRoom {
   // Reserves room for one replica on this box. False: it lacks the room, or the service may not run there. The constraint that binds
   // a service to the box of its volume does not count.
   bool TakeOn(NodeId box, const DesiredService& service);
-  // The same on any box but `lost`.
+  // The same on any box but `lost` and those in quarantine.
   bool TakeElsewhere(NodeId lost, const DesiredService& service);
 
  private:
   struct Box {
     const Member* member = nullptr;
     BoxRoom room;
+    bool quarantined = false;
   };
   std::map<NodeId, Box> boxes_;
 };
