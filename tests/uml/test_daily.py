@@ -46,7 +46,7 @@ class Daily(ShopCase):
 
     def test_a_drained_writer_hands_over_and_gives_its_copy_away(self):
         third = self.shop.third(self.writer, self.follower)
-        self.addCleanup(self.shop.command, "undrain", self.writer.name)
+        self.addCleanup(self.shop.command, "drain", self.writer.name, "--undo")
         self.shop.command("drain", self.writer.name)
         self.shop.until("the third box follows", lambda: self.shop.await_protected() == (self.follower, third))
         self.shop.until("the old copy is gone", lambda: self.writer.attempt(f"ls {DATA}/mirrors/*/data")[0] != 0)
@@ -133,7 +133,7 @@ class TwoBoxes(ShopCase):
 
     def test_a_person_takes_over(self):
         self.writer.pull_plug()
-        self.await_words("volume takeover")
+        self.await_words(f"{self.writer.name} may still write")
         self.assertFalse(volume_on(self.follower))
         self.shop.command("volume", "takeover", "shop_data", "--yes")
         self.assert_nothing_lost()

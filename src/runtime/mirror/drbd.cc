@@ -148,8 +148,10 @@ Result<void> Drbd::Connect(const NodeId& peer) const {
     done = SetTunnels(place_.data_dir, name, {{.name = name, .target = OwnAddress(*minor), .nodes = {peer}}},
                       {{.name = name, .listen = PeerAddress(*minor), .node = peer, .offer = name}});
   }
-  if (done) done = StartTunnel(place_.data_dir, tools_.programs());
   if (!done) return done;
+  // A box's first tunnel needs the agent, which starts it within a second. DRBD tries again meanwhile.
+  if (const auto started = StartTunnel(place_.data_dir, tools_.programs()); !started)
+    LogAbout(place_, started.error().message);
   // A copy that began empty gains nothing from checksums.
   const bool blank = ::access(place_.File("blank").c_str(), F_OK) == 0;
   // A silent box is given up after 1 s + 0.5 s. One that answers and does not write is given up after 4 x 3 s.
