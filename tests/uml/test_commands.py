@@ -117,6 +117,7 @@ class ThreeBoxes(DailyCase):
         def deploy(shares):
             stack["volumes"]["more"] = {}
             stack["services"]["side"] = {"command": ["sh", "-c", "echo start >> /mnt/log; sync /mnt/log; exec sleep 9999"],
+                                         "healthcheck": {"test": "test -s /mnt/log"},
                                          "volumes": ["more:/mnt"] + (["data:/srv:ro"] if shares else [])}
             file.write_text(json.dumps(stack))
             shop.command("deploy", "--yes")
