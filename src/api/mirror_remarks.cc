@@ -66,9 +66,14 @@ std::string StopRemark(const NodeView& view, const RemarkedGroup& group,
   const char* where = out.empty()     ? "into a mirror"
                       : bond.survives ? "into a new mirror"
                                       : "out of its mirror";
-  return fmt::format("{} {} once while {} is copied {}, and the data is kept", fmt::join(group.names, ", "),
-                     group.names.size() == 1 ? "stops" : "stop", fmt::join(out.empty() ? in : out, ", "),
-                     where);
+  const std::vector<std::string>& copied = out.empty() ? in : out;
+  std::vector<std::string> names;
+  for (const DesiredService* service : group.services) {
+    const std::vector<std::string> mounted = BindingVolumes(service->spec);
+    if (std::ranges::find_first_of(mounted, copied) != mounted.end()) names.push_back(service->spec.name);
+  }
+  return fmt::format("{} {} once while {} is copied {}, and the data is kept", fmt::join(names, ", "),
+                     names.size() == 1 ? "stops" : "stop", fmt::join(copied, ", "), where);
 }
 
 // Empty: two boxes can have its copies.
