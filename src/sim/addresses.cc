@@ -71,7 +71,10 @@ void Addresses::CheckTake(HostIndex taker, const std::string& cause) {
     if (holder == taker || unfit_at_[holder] > calm_since ||
         cut_at_[taker * world_.size() + holder] > calm_since)
       continue;
-    if (!boxes_.DoorAnswers(holder) || !world_.network().OpenBothWays(taker, holder)) continue;
+    // What has changed since the last look.
+    if (boxes_.box(holder).leaving || !boxes_.DoorAnswers(holder) ||
+        !world_.network().OpenBothWays(taker, holder))
+      continue;
     Violate(world_.host(taker).meta.name + " takes it from " + world_.host(holder).meta.name +
             ", whose door answers: " + cause);
   }
