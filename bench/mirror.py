@@ -56,8 +56,11 @@ def pgbench(shop: Any, table: Any, runs: int, seconds: int) -> None:
     control = f"setpriv --reuid postgres --regid postgres --clear-groups {programs}/pg_ctl -s -l /dev/null -t 300"
 
     def run(port: int, *words: str) -> str:
-        return subprocess.run([programs + "/pgbench", "-h", writer.address, "-p", str(port), "-U", "postgres", *words],
-                              check=True, capture_output=True, text=True).stdout
+        done = subprocess.run([programs + "/pgbench", "-h", writer.address, "-p", str(port), "-U", "postgres", *words],
+                              check=False, capture_output=True, text=True)
+        if done.returncode != 0:
+            sys.exit(f"pgbench failed: {done.stderr}")
+        return done.stdout
 
     for port, folder in enumerate(folders.values(), 6001):
         writer.run(f"cp -a {shop.folder}/templates/postgres {folder}/bench; cd /\n"
