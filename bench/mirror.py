@@ -56,7 +56,8 @@ def pgbench(shop: Any, table: Any, runs: int, seconds: int) -> None:
     control = f"setpriv --reuid postgres --regid postgres --clear-groups {programs}/pg_ctl -s -l /dev/null -t 300"
 
     def run(port: int, *words: str) -> str:
-        done = subprocess.run([programs + "/pgbench", "-h", writer.address, "-p", str(port), "-U", "postgres", *words],
+        done = subprocess.run([programs + "/pgbench", "-h", writer.address, "-p", str(port), "-U", "postgres", *words,
+                               "postgres"],
                               check=False, capture_output=True, text=True)
         if done.returncode != 0:
             sys.exit(f"pgbench failed: {done.stderr}")
