@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <variant>
 
+#include "core/intent/bonds.h"
 #include "core/model/shutdown_label.h"
 #include "sim/spread_checker.h"
 
@@ -80,7 +81,7 @@ void SafetyChecker::CheckStop(Time now, const Host& host, ReplicaId id) {
   const auto process = host.processes.find(id);
   if (process == host.processes.end() || !process->second.Answers(now)) return;
   if (IsShuttingDown(*host.node->Members().at(host.disk.node).meta)) return;  // Reboots judges it
-  if (!process->second.spec.mounts.empty() && !host.node->MirrorOrders().empty())
+  if (!BindingVolumes(process->second.spec).empty() && !host.node->MirrorOrders().empty())
     return;  // its mirror may stop it without an order: MirroredService judges it
   if (!sightings_.contains({id, host.index}))
     return;  // nobody has ever found it healthy: nothing is lost with it
@@ -102,7 +103,8 @@ void SafetyChecker::CheckStop(Time now, const Host& host, ReplicaId id) {
                std::to_string(ToMs(kKnowledgeAge) / 1000) + " s");
     return;
   }
-  if (!process->second.spec.mounts.empty()) return;  // a database stops first: its own checker judges it
+  if (!BindingVolumes(process->second.spec).empty())
+    return;  // a database stops first: its own checker judges it
   const NodeView view = host.node->View({now, 0});
   const auto service = std::find_if(view.services.begin(), view.services.end(), [&](const DesiredService& s) {
     return s.spec.name == process->second.spec.name;
