@@ -96,7 +96,7 @@ class Peers(NetCase):
         with concurrent.futures.ThreadPoolExecutor() as pool:
             deploy = pool.submit(self.deploy_members, 2, 2, False)
             while not deploy.done():
-                fewest = min(fewest, sum(len(self.cluster.healthy(name)) for name in NAMES))
+                fewest = min(fewest, len(self.cluster.healthy(None)))  # one look: the next stops as soon as one is healthy
                 time.sleep(0.05)
             deploy.result()
         self.assertEqual(fewest, 2)

@@ -188,9 +188,10 @@ class OneCluster(Boxes):
         self.net.run(1, "nft", "add rule inet cuts input tcp dport 7100 drop")
         self.soon(lambda: self.client.seen_as(box, port=7100), "", "the port is closed")
 
-    def test_a_published_udp_port_answers_over_ipv6_at_every_box(self) -> None:
+    def test_a_published_udp_port_answers_over_ipv4_and_ipv6_at_every_box(self) -> None:
         for i in range(self.SIZE):
-            self.soon(lambda at=i: bool(self.client.seen_as(f"2001:db8::{at + 1}", socket.SOCK_DGRAM, 7200)), True, f"box {i}")
+            for box in (self.net.address(i), f"2001:db8::{i + 1}"):
+                self.soon(lambda at=box: bool(self.client.seen_as(at, socket.SOCK_DGRAM, 7200)), True, f"{box} answers")
 
     def test_enable_ipv6_gives_a_way_out_and_makes_no_router_of_the_box(self) -> None:
         self.soon(lambda: self.edge.seen_as("2001:db8::254"), "2001:db8::2", "it leaves with its box's address")

@@ -14,6 +14,13 @@ bool OnOneNetwork(const DoorService& a, const DoorService& b) {
   });
 }
 
+// While it does not, connections are refused at once, and none waits for a container that is gone.
+bool RunsElsewhere(const DoorService& service) {
+  return std::ranges::any_of(service.servers, [](const DoorServer& server) {
+    return server.tls && (server.state != ServerState::kDown || IsStarting(server));
+  });
+}
+
 }  // namespace
 
 const DoorService* NetworkHost::Impl::FindService(const std::string& name) const {
@@ -54,7 +61,8 @@ std::set<Reach> NetworkHost::Impl::DirectPairs() const {
     const bool is_here = addresses.here.contains(kept);
     const auto far = addresses.far.find(kept);
     if (is_here) here.push_back(&service);
-    if (is_here || (far != addresses.far.end() && paths.answering.contains(far->second.box)))
+    if (is_here ||
+        (far != addresses.far.end() && RunsElsewhere(service) && paths.answering.contains(far->second.box)))
       all.push_back(&service);
   }
   std::set<Reach> pairs;
