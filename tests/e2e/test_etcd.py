@@ -12,6 +12,7 @@ import unittest
 
 from cluster import Cluster, is_running, processes_of
 from netcase import NetCase
+from registry import Registry
 from support import ClusterCase, long_only, run
 
 PATIENCE = 120  # a lease that has to run out takes 15 s
@@ -270,6 +271,28 @@ class Life(OwnCluster):
         self.runner(but=node)
         self.assertFalse(is_running(pid))
         self.assert_never_two(runs=2)
+
+    @long_only
+    @unittest.skipUnless(os.geteuid() == 0, "containers need root")
+    def test_a_container_ends_when_no_agent_renews_its_lease(self):
+        registry = Registry("127.35.37.100:5000").__enter__()
+        self.addCleanup(registry.close)
+        registry.push("busybox")
+        image = f"{registry.address}/busybox:1"
+        self.begin(3, "127.35.37.1")
+        self.cluster.deploy(self.write_compose(f"""
+            name: test
+            services:
+              one: {{image: "{image}", command: [sleep, "600"], healthcheck: {{disable: true}}, x-singleton: fence}}
+            """))
+        pid = self.cluster.healthy("one")[0]["pid"]
+        for node in self.cluster.nodes:
+            node.kill_agent()
+        self.assertTrue(is_running(pid))
+        self.wait(lambda: not is_running(pid), "the container has ended")
+        for node in self.cluster.nodes:
+            node.start()
+        self.wait(lambda: any(is_running(row["pid"]) for row in self.cluster.healthy("one")), "it runs again")
 
 
 @needs_etcd
