@@ -144,7 +144,13 @@ void Addresses::CutHolderOff(HostIndex holder) {
   };
   if (!world_.RunUntilTrue(kAddressSettleMax, greater_has_it))
     Violate("the greater part of a cut does not take it");
-  // By now the lesser part has noticed the cut too. Its door fails, so that it has a reason to run the command.
+  // No box knows of a cut at once. Afterwards the holder's door fails, so that its part has a reason to run the command.
+  const auto noticed = [&] {
+    return std::ranges::none_of(lesser,
+                                [&](HostIndex index) { return world_.host(index).node->InGreaterPart(); });
+  };
+  if (!world_.RunUntilTrue(kAddressSettleMax, noticed))
+    Violate("the lesser part of a cut takes itself for the greater one");
   lesser_ = lesser;
   boxes_.FailDoor(holder, world_.now() + 1s);
   world_.RunFor(kAddressStaysFor);

@@ -1,7 +1,7 @@
 // A floating address (address_boxes.h) under faults, and its checker. With a provider's command or without.
 //
 //  1. The address is not taken from a box whose door answers, that stays, and that the taker reaches.
-//  2. In a cut, the greater part gets the address, and the command does not run in the other part.
+//  2. In a cut, the greater part gets the address, and the command does not run in the other part once that has noticed.
 //  3. After the faults exactly one box has it, its door answers, and the provider was last told of that box.
 #pragma once
 
