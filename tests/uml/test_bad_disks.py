@@ -22,6 +22,17 @@ class BadDisks(ShopCase):
         self.shop.start_agent(self.writer)
         self.assertEqual(self.assert_whole_again()[0], self.follower)
 
+    def test_the_disk_under_each_copy_fills_and_writes_go_on(self):
+        for box in (self.writer, self.follower):
+            self.addCleanup(box.run, "rm -f /data/filler")
+            box.attempt("fallocate -l 1T /data/filler")
+            self.assertIn("No space left", box.attempt("dd if=/dev/zero bs=4k >>/data/filler")[1])
+            self.writer.run(f"cd {volume_on(self.writer)}; dd if=/dev/urandom of=new bs=1M count=16 conv=fsync; rm new")
+            self.assert_nothing_lost()
+            self.assertIn("ds:UpToDate/UpToDate", drbd_of(self.writer))
+            box.run("rm /data/filler")
+            self.assertEqual(self.assert_whole_again(), (self.writer, self.follower))
+
     def test_both_boxes_are_lost_and_the_writer_returns_from_an_old_snapshot(self):
         writer, follower = self.writer, self.follower
         follower.pull_plug()

@@ -44,6 +44,16 @@ class Daily(ShopCase):
         self.shop.start_agent(self.writer)
         self.assert_whole_again()
 
+    def test_a_program_that_starts_on_a_held_mount_ends_the_hold(self):
+        self.shop.net.cut(self.writer)
+        self.shop.until("the follower has the volume", lambda: volume_on(self.follower))
+        program = self.writer.run(MIRROR)
+        self.writer.run(f"kill -KILL {program}")
+        self.shop.until("the program runs again", lambda: self.writer.attempt(MIRROR)[1] not in ("", program))
+        self.await_words("held", self.writer)
+        self.shop.net.heal()
+        self.assertEqual(self.assert_whole_again(), (self.follower, self.writer))
+
     def test_a_drained_writer_hands_over_and_gives_its_copy_away(self):
         third = self.shop.third(self.writer, self.follower)
         self.addCleanup(self.shop.command, "drain", self.writer.name, "--undo")
