@@ -458,9 +458,11 @@ void Node::Impl::SettleParting() {
                            .removed = removed,
                            .drained = drained_.contains(self_),
                            .idle = here.empty() && !hands_over,
-                           .ended = !hands_over && std::ranges::all_of(here, [](const ReplicaStatus& status) {
-                             return status.state == ReplicaState::kDone;
-                           }),
+                           .ended = !hands_over && std::ranges::all_of(here,
+                                                                       [](const ReplicaStatus& status) {
+                                                                         return status.state ==
+                                                                                ReplicaState::kDone;
+                                                                       }),
                            .keeps_copy = KeepsMirrorCopy()})) {
     case Departure::Next::kNothing:
       return;
