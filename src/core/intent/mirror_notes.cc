@@ -11,6 +11,7 @@ namespace {
 
 constexpr std::size_t kMirrorIdDigits = 16;
 constexpr std::string_view kMirrorMove = ".to";
+constexpr std::string_view kMirrorEnded = "ended ";  // core/model/format.cc knows it too
 
 // The id becomes a part of paths and of DRBD's names.
 bool IsMirrorId(std::string_view id) {
@@ -26,6 +27,12 @@ SecretDoc UnsealedMirrorNote(std::string_view name, std::string text) {
 bool TakeMirrorBox(std::string_view hex, NodeId& box) {
   box = NodeId::FromHex(hex).value_or(NodeId{});
   return static_cast<bool>(box);
+}
+
+// Null: it is something else.
+const std::string* EndNoteText(const Document& document) {
+  const auto* note = std::get_if<SecretDoc>(&document.body);
+  return note != nullptr && note->sealed.starts_with(kMirrorEnded) ? &note->sealed : nullptr;
 }
 
 // Keys of later versions are passed over.
@@ -89,11 +96,29 @@ std::vector<MirrorOrder> MirrorOrders(const Documents& documents) {
   return orders;
 }
 
+SecretDoc MirrorEndNote(std::string_view id, NodeId box, const std::vector<std::string>& volumes) {
+  std::string text = std::string(kMirrorEnded) + box.Hex() + "\n";
+  for (const std::string& volume : volumes) text += "volume " + volume + "\n";
+  return UnsealedMirrorNote(id, std::move(text));
+}
+
+bool IsPlaceOutdated(const Documents& documents, const std::string& volume, NodeId box) {
+  const auto place = documents.find(VolumeKey(volume));
+  const auto* body = place == documents.end() ? nullptr : std::get_if<VolumeDoc>(&place->second.body);
+  if (body == nullptr || body->box != box) return false;
+  return std::ranges::any_of(DocumentsUnder(documents, SecretKey(kMirrorNotes)), [&](const auto& entry) {
+    const std::string* text = EndNoteText(entry.second);
+    return text != nullptr && entry.second.stamp > place->second.stamp &&
+           !text->starts_with(std::string(kMirrorEnded) + box.Hex()) &&
+           text->contains("\nvolume " + volume + "\n");
+  });
+}
+
 std::vector<std::string> RemovedMirrors(const Documents& documents) {
   const std::string prefix = SecretKey(kMirrorNotes);
   std::vector<std::string> ids;
   for (const auto& [key, document] : DocumentsUnder(documents, prefix)) {
-    if (document.IsTombstone() && IsMirrorId(key.substr(prefix.size())))
+    if ((document.IsTombstone() || EndNoteText(document) != nullptr) && IsMirrorId(key.substr(prefix.size())))
       ids.push_back(key.substr(prefix.size()));
   }
   return ids;

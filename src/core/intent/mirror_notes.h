@@ -34,7 +34,12 @@ std::vector<MirrorOrder> MirrorOrdersAmong(const Range& documents) {
   }
   return orders;
 }
-// Ids of the orders that have a tombstone; sorted.
+// Takes the place of the order when `box` has made plain volumes of the mirror. Unlike a tombstone it says where they are, to a
+// box that gets it before their new documents. It has format 2.
+SecretDoc MirrorEndNote(std::string_view id, NodeId box, const std::vector<std::string>& volumes);
+// The volume's document names `box`, and a mirror with that volume has ended on another box since.
+bool IsPlaceOutdated(const Documents& documents, const std::string& volume, NodeId box);
+// Ids of the mirrors that have ended or have a tombstone; sorted.
 std::vector<std::string> RemovedMirrors(const Documents& documents);
 // Null: the volume is a plain one.
 const MirrorOrder* MirrorOfVolume(const std::vector<MirrorOrder>& orders, std::string_view volume);

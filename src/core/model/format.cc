@@ -114,7 +114,8 @@ Format FormatOf(const DocumentBody& body) {
 std::string WhatNeeds(const DocumentBody& body, Format format) {
   if (format == kFormatLatest) {
     const auto* note = std::get_if<SecretDoc>(&body);  // core/intent/mirror_notes.h
-    if (note != nullptr && note->name.starts_with(".mirror-")) return "a volume is mirrored";
+    if (note != nullptr && note->name.starts_with(".mirror-") && !note->sealed.starts_with("ended "))
+      return "a volume is mirrored";
     return FirstUse(body, FirstFieldOfFormat3);
   }
   if (format != kFormatSecond) return {};

@@ -76,7 +76,7 @@ bool MirrorFacts::IsToBeMirrored(const std::string& volume) const {
   if (place == nullptr || place->box != self || place->state != VolumeState::kHere) return false;
   const auto mounts = [&](const DesiredService& service) { return MountsVolume(service, volume); };
   return std::ranges::any_of(services, mounts) && !IsWantedPlain(volume) &&
-         MirrorOfVolume(orders, volume) == nullptr;
+         MirrorOfVolume(orders, volume) == nullptr && !IsPlaceOutdated(documents, volume, self);
 }
 
 }  // namespace hs

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/intent/mirror_notes.h"
+
 namespace hs {
 namespace {
 
@@ -12,6 +14,8 @@ bool HasFolder(const MirrorStatus& status, const std::string& volume) {
 
 // The words continue "its volume NAME".
 MirrorVerdict VerdictWithoutOrder(const MirrorFacts& facts, const std::string& volume) {
+  if (IsPlaceOutdated(facts.documents, volume, facts.self))
+    return {MirrorAccess::kKill, "is a plain volume on another box"};
   for (const MirrorStatus& status : facts.statuses) {
     const bool ordered = std::ranges::count(facts.orders, status.id, &MirrorOrder::id) > 0;
     if (!ordered && status.state != MirrorState::kEnded && HasFolder(status, volume))

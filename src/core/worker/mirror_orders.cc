@@ -163,7 +163,8 @@ class MirrorOrderWriter::Pass {
     }
     if (next_.made) ClaimVolumes(own);
     if (outcome_.writes.size() > before) return;
-    outcome_.writes.emplace_back(MirrorKey(next_.id), std::monostate{});
+    std::erase_if(own, [&](const std::string& volume) { return facts_.PlaceOf(volume) != facts_.self; });
+    outcome_.writes.emplace_back(MirrorKey(next_.id), MirrorEndNote(next_.id, facts_.self, own));
     if (AskedMove()) outcome_.writes.emplace_back(MirrorMoveKey(next_.id), std::monostate{});
     Tell("mirror.ended", "it is a plain volume on " + Name(facts_.self) + " again");
   }

@@ -207,6 +207,17 @@ TEST_F(MirrorOrdering, AVolumeLeavesByTheEndOfItsMirrorAndTheOthersGetANewOne) {
   EXPECT_NE(order().id, statuses_[0].id);
 }
 
+TEST_F(MirrorOrdering, AFormerWriterThatHearsOfTheEndBeforeTheNewPlaceMakesNoEmptyVolume) {
+  const std::string id = "00000000000000aa";
+  Put(MirrorKey(id), MirrorEndNote(id, Id(2), {"data"}));
+  EXPECT_EQ(RemovedMirrors(documents_), VolumeNames{id});
+  EXPECT_EQ(Look(), 0);
+  Deploy({Db("db", {"data"}, 0)});
+  EXPECT_EQ(VerdictOnVolume(Facts(), "data").access, MirrorAccess::kKill);
+  Place("data", 1);
+  EXPECT_EQ(VerdictOnVolume(Facts(), "data").access, MirrorAccess::kOpen) << "it was moved back";
+}
+
 TEST_F(MirrorOrdering, ARollbackEndsAMirrorThatCouldNotBeMade) {
   Look();
   statuses_ = {{.id = order().id, .state = MirrorState::kUnable}};
