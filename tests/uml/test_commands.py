@@ -46,6 +46,27 @@ class ThreeBoxes(DailyCase):
         self.shop.boot(self.writer)
         self.assertEqual(self.protected(), (self.follower, self.writer))
 
+    def test_a_volume_whose_folder_is_gone_does_not_begin_empty_in_a_mirror(self):
+        shop, file = self.shop, self.shop.folder / "gone.yaml"
+        service = {"command": ["sleep", "9999"], "healthcheck": {"test": "true"}, "volumes": ["data:/mnt"]}
+
+        def deploy(*words):
+            file.write_text(json.dumps({"name": "gone", "services": {"gone": service}, "volumes": {"data": {}}}))
+            shop.command("deploy", "-f", file.name, *words)
+
+        deploy()
+        box = shop.named(next(row["node"] for row in shop.ask("volume", "ls") if row["volume"] == "gone_data"))
+        shop.until("its box has noted it", lambda: box.attempt(f"test -s {DATA}/homes/gone_data")[0] == 0)
+        box.run(f"echo old > {DATA}/volumes/gone_data/note; mv {DATA}/volumes/gone_data /data/away")
+        service["x-survive"] = 1
+        deploy("--no-wait")
+        shop.until("status says why", lambda: "gone_data has no folder on this box" in str(shop.ask("status")))
+        box.run(f"mv /data/away {DATA}/volumes/gone_data")
+        shop.until("its data is mirrored", lambda: box.attempt(f"cat {DATA}/mirrors/*/mount/gone_data/note")[1] == "old\n")
+        shop.command("rm", "gone")
+        shop.until("it is removed", lambda: shop.command("volume", "rm", "gone_data", check=False).returncode == 0)
+        shop.until("one mirror is left", lambda: len((shop.ask("status") or {}).get("mirrors", [])) == 1)
+
     def test_backups_and_copies(self):
         shop, file = self.shop, self.shop.folder / "compose.yaml"
         stack = json.loads(file.read_text())

@@ -13,6 +13,7 @@
 #include "runtime/container/volume_folder.h"
 #include "runtime/mirror/agent/mirror_paths.h"
 #include "runtime/mirror/agent/mirror_program.h"
+#include "runtime/volume/home_marks.h"
 #include "runtime/volume/mirror_sweep.h"
 
 namespace hs {
@@ -29,6 +30,14 @@ struct Agent::Mirrors {
 namespace {
 
 constexpr Duration kMirrorLackSeen = 10s;  // a package that was installed
+
+// Its plain folder was on this box, and is neither there nor in the mirror. It must not begin empty.
+bool IsGoneBeforeMirror(const Node& node, const std::filesystem::path& data_dir, const MirrorStatus* status,
+                        const std::string& volume) {
+  if (status != nullptr && std::ranges::count(status->volumes, volume) > 0) return false;
+  const Document* place = node.FindDocument(VolumeKey(volume));
+  return place != nullptr && IsGone(data_dir, volume, place->stamp);
+}
 
 }  // namespace
 
@@ -61,6 +70,16 @@ std::vector<std::string> Agent::MirrorTroubles() {
       troubles.insert("the volume " + bond.volume +
                       " has x-survive and is not mirrored: " + OwnMirrors().lack);
   }
+  for (const MirrorOrder& order : node_->MirrorOrders()) {
+    const MirrorStatus* status = FindMirrorStatus(OwnMirrors().statuses, order.id);
+    if (status == nullptr || status->state != MirrorState::kWriting) continue;
+    for (const std::string& volume : order.volumes) {
+      if (IsGoneBeforeMirror(*node_, directory_.path(), status, volume))
+        troubles.insert("the volume " + volume +
+                        " has no folder on this box any more: mount its disk, or remove x-survive and put a "
+                        "backup there");
+    }
+  }
   return {troubles.begin(), troubles.end()};
 }
 
@@ -69,8 +88,11 @@ void Agent::StartMirrors() {
   calls.look = [this] {
     mirror::World world = node_->MirrorWorld();
     for (const MirrorOrder& order : world.orders) {
+      const MirrorStatus* status = FindMirrorStatus(OwnMirrors().statuses, order.id);
       for (const std::string& volume : order.volumes) {
         if (IsVolumeInUse(volume)) world.in_use.push_back(volume);
+        if (IsGoneBeforeMirror(*node_, directory_.path(), status, volume))
+          std::erase(world.placed_here, volume);
       }
     }
     std::ranges::sort(world.in_use);
