@@ -17,6 +17,11 @@ std::map<SpecHash, std::string> FormerBusVersions(const NodeView& view) {
       if (spec.bus) stacks[spec.name] = revision->name;
     }
   }
+  // Earlier revisions of another stack may have had the name, and NATS refuses a user that is in two accounts.
+  for (const DesiredService& service : view.services) {
+    if (const auto known = stacks.find(service.spec.name); known != stacks.end())
+      known->second = service.stack;
+  }
   std::map<SpecHash, std::string> versions;
   for (const auto& [node, report] : view.reports) {
     for (const ReplicaStatus& replica : std::get<NodeReport>(*report).replicas) {

@@ -32,7 +32,7 @@ struct BusCluster {
   void KeepSecret(std::uint8_t mark) {
     Write({{SecretKey(BusSecretOf("shop")), SecretDoc{BusSecretOf("shop"), "sealed", Digest{{mark}}}}});
   }
-  std::vector<BusUser> Users() const {
+  std::vector<BusStack> Stacks() const {
     NodeView view;
     std::vector<Document> list;
     for (const auto& [key, document] : documents) list.push_back(document);
@@ -41,7 +41,10 @@ struct BusCluster {
     NodeReport report;
     report.replicas = replicas;
     view.reports[NodeId{{1}}] = std::make_shared<const RecordBody>(report);
-    const std::vector<BusStack> stacks = BusStacksOf(view);
+    return BusStacksOf(view);
+  }
+  std::vector<BusUser> Users() const {
+    const std::vector<BusStack> stacks = Stacks();
     return stacks.empty() ? std::vector<BusUser>{} : stacks.front().users;
   }
 };
@@ -56,6 +59,20 @@ TEST(BusFacts, AnEarlierVersionKeepsItsRightsOnlyWhileItRuns) {
   EXPECT_THAT(cluster.Users(), testing::ElementsAre(BusUser{"web", false}));
   cluster.replicas.clear();
   EXPECT_THAT(cluster.Users(), testing::IsEmpty());
+}
+
+TEST(BusFacts, ANameThatAnotherStackHadBeforeIsInOneStack) {
+  BusCluster cluster;
+  cluster.Deploy(true, false);
+  cluster.Write(DeployWrites(cluster.documents, {"shop", {{.name = "db", .command = {"run"}}}}, 5));
+  ServiceSpec spec{.name = "web", .command = {"first"}};
+  spec.bus = true;
+  cluster.Write(DeployWrites(cluster.documents, {"blog", {spec}}, 5));
+  for (const DesiredService& service : DesiredServices(cluster.documents))
+    cluster.replicas.push_back({.service = service.spec.name, .spec = service.hash});
+  spec.command = {"second"};
+  cluster.Write(DeployWrites(cluster.documents, {"blog", {spec}}, 5));
+  EXPECT_THAT(cluster.Stacks(), testing::ElementsAre(testing::Field(&BusStack::name, "blog")));
 }
 
 TEST(BusFacts, AnotherSecretIsAnotherVersionAndGoesWithTheStack) {
