@@ -36,10 +36,12 @@ std::string UserLine(const BusLogin& login, const std::string& permissions = {})
                      permissions.empty() ? "" : ", permissions: {" + permissions + "}");
 }
 
+// NATS filters a subscription with wildcards only where it covers a whole denied subject. So `*.*.*.*` needs the second
+// one, and only accounts with a listener get the events at all.
 std::string StackAccounts(const BusSettings& settings, const std::set<std::string>& closed) {
-  const std::string no_events = fmt::format("{{deny: \"{}>\"}}", kEventSubjects);
+  const std::string no_events = fmt::format(R"({{deny: ["{0}>", "{0}*.*"]}})", kEventSubjects);
   const std::map<std::string, std::string> accounts = BusAccounts(settings.stacks);
-  std::map<std::string, std::string> users;
+  std::map<std::string, std::string> users, imports;
   for (const BusStack& stack : settings.stacks) {
     const std::string& account = accounts.at(stack.name);
     if (closed.contains(account)) continue;
@@ -47,14 +49,14 @@ std::string StackAccounts(const BusSettings& settings, const std::set<std::strin
     for (const BusUser& user : stack.users) {
       users[account] += UserLine(LoginOfService(stack, user.service),
                                  "publish: " + no_events + (user.events ? "" : ", subscribe: " + no_events));
+      if (user.events)
+        imports[account] = fmt::format(R"({{stream: {{account: EVENTS, subject: "{}>"}}}})", kEventSubjects);
     }
   }
   std::string text;
   for (const BusStack& stack : settings.stacks) {
-    text += fmt::format(
-        "{0}{1}\n  \"{1}\": {{imports: [{{stream: {{account: EVENTS, subject: \"{2}>\"}}}}], users: [\n{3}  "
-        "]}}\n",
-        kAccountLine, stack.name, kEventSubjects, users[stack.name]);
+    text += fmt::format("{0}{1}\n  \"{1}\": {{imports: [{2}], users: [\n{3}  ]}}\n", kAccountLine, stack.name,
+                        imports[stack.name], users[stack.name]);
   }
   return text;
 }
