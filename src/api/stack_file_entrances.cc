@@ -70,7 +70,7 @@ void WriteRoutes(const ServiceSpec& spec, json::object& out) {
   if (spec.container) Put(first, "port", spec.container->port);
   Put(first, "tls", TlsEntry(spec.tls));
   if (spec.http_protocol == HttpProtocol::kH2c) first["protocol"] = "h2c";
-  PutText(first, "sticky", spec.sticky);
+  if (!spec.sticky.empty()) first["sticky"] = json::object{{"cookie", JsonText(spec.sticky)}};
   out["x-http"] = routes.size() == 1 ? json::value(first) : json::value(routes);
 }
 

@@ -59,6 +59,7 @@ class DoorApps(ClusterCase):
 
     def test_a_cookie_leads_to_its_replica_from_every_door_until_that_is_gone(self):
         self.deploy_echo(replicas=5, more="x-http: {path: /, sticky: {cookie: lb}}\n")
+        self.assertRegex(self.cluster.cli("config", "--deployed", "test"), r"sticky:\s+cookie: lb")
         cookies = {}
         for node in self.cluster.nodes:
             seen = {}
