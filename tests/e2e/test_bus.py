@@ -1,5 +1,6 @@
 """x-bus. The judge is Debian's NATS client, with the NATS_URL that a replica got."""
 
+import contextlib
 import glob
 import json
 import os
@@ -31,6 +32,17 @@ def idler(name, bus="true", more=""):
     x-bus: {bus}
     {more}
 """
+
+
+def verdict_on(url):
+    """Raises OSError where no server has answered, as after the library's 2 s."""
+    try:
+        Client(url).close()
+    except OSError as error:
+        if "Auth" not in str(error):
+            raise
+        return "refused"
+    return "accepted"
 
 
 @needs_nats
@@ -125,13 +137,13 @@ class Subjects(BusCase):
 
         variables = self.variables("orders", third)
         password = variables["NATS_PASSWORD"]
-        with self.assertRaisesRegex(OSError, "Auth"):
-            Client(variables["NATS_URL"].replace("orders:", "watcher:"))
+        self.assertEqual(self.wait(lambda: verdict_on(variables["NATS_URL"].replace("orders:", "watcher:")), "a server answers"),
+                         "refused")
         shown = third.cli("inspect", "orders") + third.cli("secret", "ls") + json.dumps(third.get("/v1/stacks"))
         self.assertNotIn(password, shown)
         self.assertNotIn("bus", third.cli("secret", "ls"))
         for path in glob.glob(third.data + "/state.db*") + glob.glob(third.data + "/replicas/*/spec"):
-            with open(path, "rb") as file:
+            with contextlib.suppress(FileNotFoundError), open(path, "rb") as file:  # a replaced replica's folder goes
                 self.assertNotIn(password.encode(), file.read(), path)
 
         front = glob.glob(third.data + "/tunnel/bus.front.*.reach")[0]

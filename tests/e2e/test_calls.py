@@ -1,6 +1,7 @@
 """Calls between services: what the boxes count of them, which replica gets them, and replicas that follow them."""
 
 import os
+import pathlib
 import re
 import subprocess
 import textwrap
@@ -8,7 +9,7 @@ import unittest
 
 from cluster import Cluster, UnixConnection
 from registry import Registry, missing
-from support import long_only
+from support import long_only, settle
 
 PATIENCE = 90
 REGISTRY = "127.36.61.1:5000"
@@ -86,10 +87,17 @@ class Counts(CallsCase):
               depends_on: [db]
               deploy: {{placement: {{constraints: [node.hostname == {self.here}]}}}}
             """)
+
+        # Connections from before `db` listened end at once and count too. Nothing is sent until one has stayed.
+        def stays():
+            before = self.counted()
+            settle(6)
+            return before["open_connections"] == 1 and self.counted() == before and before["connections_total"]
+        made = self.wait(stays, "the pool has its connection")
         self.inside("app", "head -c 3000000 /dev/zero >/pool")
-        self.expect(3_000_000, connections=1, still_open=1)
-        row = self.wait(lambda: self.pair("app", "db"), "another box shows the pair")
-        self.assertEqual((row["open"], row["other_zone_bytes_s"]), (1, row["bytes_s"]))
+        self.expect(3_000_000, connections=made, still_open=1)
+        row = self.wait(lambda: (row := self.pair("app", "db"))["open"] == 1 and row, "another box shows the pair")
+        self.assertEqual(row["other_zone_bytes_s"], row["bytes_s"])
         self.wait(lambda: re.search(r"app > db +\S+ +\S+ +\S+ +1 ", self.cluster.cli("top", "--once")), "top has it")
         self.wait(lambda: "it calls db: " in self.cluster.cli("why", "app"), "why has it")
 
@@ -100,10 +108,10 @@ class Counts(CallsCase):
               command: nc -ll -p 7000 -e cat
               ports: ["17000:7000"]
             """)
-        with open(os.path.join(self.cluster.nodes[0].data, "names", "haproxy.cfg"), encoding="utf-8") as file:
-            self.assertIn(":17000", file.read())
+        config = pathlib.Path(self.cluster.nodes[0].data, "names", "haproxy.cfg")
+        self.wait(lambda: ":17000" in config.read_text(encoding="utf-8"), "the caller's box publishes the port")
         self.inside("app", "head -c 500000 /dev/zero >/pool; head -c 70000 /dev/zero | nc db 7000 >/got2")
-        self.expect(3_570_000, connections=2, still_open=1)
+        self.expect(3_570_000, connections=made + 1, still_open=1)
 
         self.wait(lambda: self.cluster.nodes[1].get("/v1/top")["calls_missing"] == [], "all boxes count")
         self.cluster.nodes[0].kill_agent()
@@ -146,7 +154,7 @@ class Nearness(CallsCase):
         self.wait(lambda: pool() == even, "a pool is spread over all replicas")
         self.wait(lambda: one_by_one("each 7000") == [self.here] * 9, "single calls stay on the box")
         self.wait(lambda: one_by_one("others 7000") == [self.beside] * 9, "without a replica here they stay in the zone")
-        self.assertEqual(len(one_by_one("each 7001")), 9, "what the near replica refuses is answered elsewhere")
+        self.wait(lambda: len(one_by_one("each 7001")) == 9, "what the near replica refuses is answered elsewhere")
 
 
 @long_only

@@ -99,7 +99,8 @@ class DoorApps(ClusterCase):
     def test_a_wildcard_stands_for_one_label_and_an_exact_host_goes_first(self):
         certificate, key = make_certificate(self.cluster.directory, "wild", "DNS:*.shop.test")
         self.cluster.deploy(self.compose(
-            self.echo_service("any", 1, more=f"x-http: {{host: '*.shop.test', tls: {{cert: {certificate}, key: {key}, hsts: 1h}}}}\n"),
+            self.echo_service("any", 1,
+                              more=f"x-http: {{host: '*.shop.test', tls: {{cert: {certificate}, key: {key}, hsts: 1h}}}}\n"),
             self.echo_service("exact", 1, more="x-http: {host: www.shop.test}\n")))
         node = self.cluster.nodes[1]
         self.cluster.wait(lambda: ask(node, "a.shop.test", trust=certificate)[0] == 200, PATIENCE, "HTTPS")

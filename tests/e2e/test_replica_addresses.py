@@ -127,7 +127,7 @@ class OneCluster(Boxes):
             cls.net.run(i, "sh", "-c", "echo 1 >/proc/sys/net/ipv4/conf/all/rp_filter")
         cls.client.serve(cls.cleanups, socket.AF_INET6)  # and IPv4
         cls.deploy(
-            service("web", "deploy: {replicas: 4}", "networks: [front]", "expose: [9100]",
+            service("web", "deploy: {replicas: 4}", "x-move: never", "networks: [front]", "expose: [9100]",
                     command="[sh, -c, 'mkdir /www; echo hits 1 >/www/metrics; exec httpd -f -p 9100 -h /www']"),
             service("other", "deploy: {mode: global, endpoint_mode: dnsrr}", "networks: [back]"),
             service("edge", on(cls.cluster.nodes[1]), "networks: [front, back, six]", "healthcheck: {test: 'true', interval: 1s}",
