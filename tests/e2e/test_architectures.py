@@ -120,7 +120,8 @@ class Architectures(unittest.TestCase):
         self.cluster.wait(self.first.start().answers, PATIENCE, "the first box answers")
         subprocess.run(["skopeo", "--override-arch=386", "copy", "--src-tls-verify=false", f"docker://{REGISTRY}/both:1",
                         f"docker-archive:{self.folder}/saved.tar:{REGISTRY}/both:1"], check=True, capture_output=True)
-        self.assertEqual(self.cli("image", "push", f"{self.folder}/saved.tar").returncode, 0)
+        done = self.cli("image", "push", f"{self.folder}/saved.tar")
+        self.assertEqual(done.returncode, 0, done.stderr)
         self.assertIn("as it was pushed, is not used: it is for 386, and the boxes are amd64",
                       self.deploy(self.file(web=("both", ""))))
         self.await_running("web", "amd64 word same")

@@ -32,12 +32,33 @@ bool IsInstalled(const std::string& program) {
   return false;
 }
 
-fs::path PodmanStorePath() {
-  if (geteuid() == 0) return "/var/lib/containers/storage";
-  if (const char* data = std::getenv("XDG_DATA_HOME"); data != nullptr && *data != '\0')
-    return fs::path(data) / "containers/storage";
+// The folder that the variable names, else `usual` in the user's home.
+fs::path UserFolder(const char* variable, const char* usual) {
+  if (const char* named = std::getenv(variable); named != nullptr && *named != '\0') return named;
   const char* home = std::getenv("HOME");
-  return fs::path(home != nullptr ? home : "") / ".local/share/containers/storage";
+  return fs::path(home != nullptr ? home : "") / usual;
+}
+
+// `graphroot` of containers-storage.conf(5); empty: it names none, or one with variables.
+std::string ConfiguredPodmanStore() {
+  fs::path path = "/etc/containers/storage.conf";
+  if (geteuid() != 0) path = UserFolder("XDG_CONFIG_HOME", ".config") / "containers/storage.conf";
+  if (const char* named = std::getenv("CONTAINERS_STORAGE_CONF")) path = named;
+  std::ifstream file(path);
+  for (std::string line; std::getline(file, line);) {
+    line.erase(0, line.find_first_not_of(" \t"));
+    const std::size_t quote = line.find_first_of("\"'");
+    if (!line.starts_with("graphroot") || quote == std::string::npos) continue;
+    const std::string root = line.substr(quote + 1, line.find(line[quote], quote + 1) - quote - 1);
+    return root.contains('$') ? "" : root;
+  }
+  return {};
+}
+
+fs::path PodmanStorePath() {
+  if (const std::string configured = ConfiguredPodmanStore(); !configured.empty()) return configured;
+  if (geteuid() == 0) return "/var/lib/containers/storage";
+  return UserFolder("XDG_DATA_HOME", ".local/share") / "containers/storage";
 }
 
 Result<bool> PathExists(const fs::path& path) {
