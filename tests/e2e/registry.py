@@ -19,6 +19,11 @@ def missing() -> str:
     return f"needs {', '.join(needs)}" if needs else ""
 
 
+def build(*names: str) -> None:
+    """Makes images ahead of a push from a namespace that does not reach Debian's archive."""
+    subprocess.run([MAKE, *names], check=True, capture_output=True, timeout=10 * PATIENCE)
+
+
 class Registry:
     """`with Registry("127.2.22.1:5000") as registry:` serves until the block ends."""
 

@@ -4,7 +4,7 @@ import subprocess
 import unittest
 
 from netcase import NetCase
-from registry import Registry, missing
+from registry import Registry, build, missing
 from support import PATIENCE
 
 ECHO = "import socket; s = socket.socket(type=socket.SOCK_DGRAM); s.bind(('0.0.0.0', 514)); " \
@@ -23,6 +23,7 @@ class Datagrams(NetCase):
         return done.stdout.strip()
 
     def test_every_box_passes_on_what_another_one_answers(self):
+        build("python")
         self.net.add_client()
         with self.net.inside(0), Registry("127.0.0.1:5000") as registry:
             registry.push("python")
