@@ -20,10 +20,10 @@ namespace hs {
 namespace {
 
 std::string_view CopyStateWord(MirrorState state) {
-  constexpr std::string_view kWords[] = {"unable",  "preparing", "writing",  "following", "catching-up",
-                                         "waiting", "held",      "yielding", "ended"};
+  constexpr std::string_view kMirrorWords[] = {"unable",  "preparing", "writing",  "following", "catching-up",
+                                               "waiting", "held",      "yielding", "ended"};
   const auto index = static_cast<std::size_t>(state);
-  return index < std::size(kWords) ? kWords[index] : "unknown";
+  return index < std::size(kMirrorWords) ? kWords[index] : "unknown";
 }
 
 bool IsIn(const CopyStanding& copy, MirrorState state) {
@@ -288,10 +288,10 @@ MirrorStanding PlainStanding(const NodeView& view, const std::vector<const Desir
 }  // namespace
 
 std::string_view ToString(MirrorCondition condition) {
-  constexpr std::string_view kWords[] = {"equal",     "catching-up", "alone",    "differed", "held",
-                                         "no-writer", "preparing",   "changing", "plain",    "unknown"};
-  static_assert(std::size(kWords) == static_cast<std::size_t>(MirrorCondition::kUnknown) + 1);
-  return kWords[static_cast<std::size_t>(condition)];
+  constexpr std::string_view kMirrorWords[] = {"equal",     "catching-up", "alone",    "differed", "held",
+                                               "no-writer", "preparing",   "changing", "plain",    "unknown"};
+  static_assert(std::size(kMirrorWords) == static_cast<std::size_t>(MirrorCondition::kUnknown) + 1);
+  return kMirrorWords[static_cast<std::size_t>(condition)];
 }
 
 const CopyStanding* MirrorStanding::CopyOn(NodeId box) const {

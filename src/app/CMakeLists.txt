@@ -1,6 +1,7 @@
 add_subdirectory(shim)
 add_subdirectory(task)
 add_subdirectory(data)
+add_subdirectory(fence)
 add_subdirectory(mirror)
 add_subdirectory(tunnel)
 add_subdirectory(cli)

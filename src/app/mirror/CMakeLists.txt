@@ -2,6 +2,3 @@
 add_executable(homeostat-mirror main.cc)
 hs_precompiled(homeostat-mirror)
 target_link_libraries(homeostat-mirror PRIVATE hs_mirror_host)
-add_executable(homeostat-fence fence_main.cc)
-hs_precompiled(homeostat-fence)
-target_link_libraries(homeostat-fence PRIVATE hs_mirror_fence)
