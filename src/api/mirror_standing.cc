@@ -23,7 +23,7 @@ std::string_view CopyStateWord(MirrorState state) {
   constexpr std::string_view kMirrorWords[] = {"unable",  "preparing", "writing",  "following", "catching-up",
                                                "waiting", "held",      "yielding", "ended"};
   const auto index = static_cast<std::size_t>(state);
-  return index < std::size(kMirrorWords) ? kWords[index] : "unknown";
+  return index < std::size(kMirrorWords) ? kMirrorWords[index] : "unknown";
 }
 
 bool IsIn(const CopyStanding& copy, MirrorState state) {

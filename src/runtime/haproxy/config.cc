@@ -98,13 +98,13 @@ void RenderUrgencyAtDoor(std::string& out) {
 // Of a frontend of HTTP: what an app reads of the client is what the door saw. Only proxies that were named may
 // pass on what they saw.
 void RenderClient(std::string& out, const DoorConfig& config, std::string_view scheme = "http") {
+  out += RenderRequestLimit();
   std::string_view strangers, unknown;
   if (!config.trusted_proxies.empty()) {
     out += fmt::format("  acl proxy src {}\n", fmt::join(config.trusted_proxies, " "));
     strangers = " unless proxy";
     unknown = " unless { req.hdr(X-Forwarded-Proto) -m found }";
   }
-  out += RenderRequestLimit();
   out += fmt::format(R"(  http-request del-header X-Forwarded- -m beg{0}
   http-request del-header Forwarded{0}
   http-request set-header X-Real-IP %[src]{0}
