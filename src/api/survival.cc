@@ -60,8 +60,8 @@ void AddLossesTo(StackSurvival& survival, const NodeView& view, const BoxLoss& b
 }  // namespace
 
 std::string_view ToString(Survives survives) {
-  constexpr std::string_view kSurvivalWords[] = {"any", "by-command", "some", "unknown", "none"};
-  return kSurvivalWords[static_cast<std::size_t>(survives)];
+  constexpr std::string_view kLossAnswerWords[] = {"any", "by-command", "some", "unknown", "none"};
+  return kLossAnswerWords[static_cast<std::size_t>(survives)];
 }
 
 std::vector<StackSurvival> SurvivalOf(const NodeView& view, const std::vector<MirrorStanding>& mirrors,
