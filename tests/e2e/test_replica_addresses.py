@@ -261,6 +261,7 @@ class Detours(Boxes):
         self.all_reach_each_other(web, "with new agents")
 
 
+@long_only
 class Mending(Boxes):
     SIZE = 2
 
