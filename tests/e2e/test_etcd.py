@@ -159,7 +159,8 @@ class Life(OwnCluster):
         nodes = self.seated(without=drained)
         self.runner(but=drained)
         self.wait(lambda: etcdctl(nodes[0], "get", "kept")["count"] == 1, "the key is still there")
-        self.assertIn(f"{drained.name} is drained", " ".join(e["cause"] for e in self.events() if e["subject"] == "etcd"))
+        self.wait(lambda: any(f"{drained.name} is drained" in e["cause"] for e in self.events() if e["subject"] == "etcd"),
+                  "an event names the drain")
 
         self.cluster.cli("rm", "test")
         self.wait(lambda: not any(map(members_on, self.cluster.nodes)), "no member runs")

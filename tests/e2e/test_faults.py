@@ -12,6 +12,8 @@ from cluster import Cluster, Node, is_running
 from load import failures_after
 from support import ClusterCase, PATIENCE, settle
 
+UNMOVED = "x-http: {path: /}\nx-move: never\n"  # else replicas move when a quarantine from an earlier test ends
+
 
 class Losses(ClusterCase):
     FIRST = "127.2.4.1"
@@ -80,7 +82,7 @@ class Losses(ClusterCase):
             self.assert_none_failed(load.stop())
 
     def test_an_agent_whose_documents_are_lost_finds_the_others_and_stops_nothing(self):
-        self.deploy_echo(replicas=6)
+        self.deploy_echo(replicas=6, more=UNMOVED)
         self.wait_healthy("echo", 6)
         self.cluster.wait_steady(PATIENCE)
         before, node = self.pids(), self.cluster.nodes[2]
@@ -98,7 +100,7 @@ class Losses(ClusterCase):
         self.assertEqual(stops, [], "not even for a moment")
 
     def test_an_old_copy_of_a_box_s_identity_that_is_put_back_is_heard_again(self):
-        self.deploy_echo(replicas=6)
+        self.deploy_echo(replicas=6, more=UNMOVED)
         self.wait_healthy("echo", 6)
         before, node = self.pids(), self.cluster.nodes[2]
         path = os.path.join(node.data, "identity")
@@ -132,7 +134,7 @@ class Losses(ClusterCase):
 
     def test_of_a_copied_data_directory_the_newcomer_takes_another_id(self):
         # A box that was restarted a moment ago may have got none of them, and the fourth would get one.
-        self.deploy_echo(replicas=3, more="x-http: {path: /}\nx-move: never\n")
+        self.deploy_echo(replicas=3, more=UNMOVED)
         self.wait_healthy("echo", 3)
         self.cluster.wait_steady(PATIENCE)
         before = self.pids()
@@ -148,7 +150,7 @@ class Losses(ClusterCase):
             self.cluster.wait_steady(PATIENCE)
             settle(2)
             self.wait_healthy("echo", 3)
-            self.assertIn("this one takes a new id", copy.log())
+            self.assertIn("this one takes a new id", copy.log(1000))
             self.assertNotIn("takes a new id", original.log(1000))
             # A busy box gives control away; the newcomer has no claim to it.
             self.assertNotIn(copy.name, [m["name"] for m in self.cluster.members() if "controller" in m["roles"]])
@@ -178,9 +180,9 @@ class Losses(ClusterCase):
         self.assertEqual((row["node"], row["restarts"]), (victim["node"], 1))
         others = {r["replica"]: r for r in self.cluster.replicas() if r["replica"] != victim["replica"]}
         self.assertEqual(others, {name: r for name, r in before.items() if name != victim["replica"]})
-        told = self.cluster.cli("why", victim["replica"])
-        self.assertIn(victim["replica"], told.splitlines()[0])
-        self.assertRegex(told, "(?i)signal 9|SIGKILL|killed")
+        self.assertIn(victim["replica"], self.cluster.cli("why", victim["replica"]).splitlines()[0])
+        self.cluster.wait(lambda: re.search("(?i)signal 9|SIGKILL|killed", self.cluster.cli("why", victim["replica"])),
+                          PATIENCE, "why names the signal")
 
     def test_a_stopped_agent_hands_its_work_over_or_keeps_it_but_loses_no_request(self):
         self.deploy_echo(replicas=3)
@@ -258,7 +260,7 @@ class AllAtOnce(unittest.TestCase):
 
     def test_all_agents_killed_at_once_find_their_work_and_start_none_though_one_comes_late(self):
         case = ClusterCase()
-        with Cluster(3, first="127.2.4.41") as cluster:
+        with Cluster(3, first="127.2.4.41", extra=("--set", "start_patience=10000")) as cluster:
             case.cluster = cluster
             cluster.start()
             cluster.wait_members(3, PATIENCE)

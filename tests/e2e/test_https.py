@@ -4,6 +4,7 @@ import http.client
 import json
 import os
 import shutil
+import signal
 import socket
 import ssl
 import subprocess
@@ -49,8 +50,9 @@ class OwnCertificate(ClusterCase):
         certificate, _ = make_certificate(directory, "shop.test")
         self.cluster.deploy(path)
         for node in self.cluster.nodes:
-            status, headers, body, _ = self.cluster.wait(lambda n=node: ask(n, "shop.test", trust=certificate), PATIENCE,
-                                                         "HTTPS answers")
+            self.cluster.wait(lambda n=node: ask(n, "shop.test", trust=certificate)[0] == 200, PATIENCE, "HTTPS answers")
+            self.wait_door(node, host="shop.test", status=308)
+            status, headers, body, _ = ask(node, "shop.test", trust=certificate)
             self.assertEqual(status, 200)
             self.assertEqual(json.loads(body)["headers"]["x-forwarded-proto"], "https")
             self.assertEqual(headers["strict-transport-security"], "max-age=86400")
@@ -97,25 +99,28 @@ class ByAcme(unittest.TestCase):
                                        env={**os.environ, "PEBBLE_VA_NOSLEEP": "1"})
             self.addCleanup(process.wait)
             self.addCleanup(process.kill)
-        return certificate
+        return certificate, process
 
     def test_one_order_gives_every_door_a_certificate(self):
         with Cluster(3, first="127.2.28.1", extra=("--acme", "https://127.0.0.1:14000/dir")) as cluster:
             directory = tempfile.mkdtemp(prefix="acme-", dir=cluster.directory)
-            trusted = self.start_authority(directory, cluster.nodes[2].door)
+            trusted, pebble = self.start_authority(directory, cluster.nodes[2].door)
             trust = f"mount --bind {trusted} /etc/ssl/certs/ca-certificates.crt && exec \"$@\""
             for node in cluster.nodes:
                 node.prefix = ["unshare", "--mount", "sh", "-c", trust, "sh"]
             cluster.start()
-            cluster.wait_members(3)
+            cluster.wait_members(3, PATIENCE)
             os.mkdir(os.path.join(directory, "app"))
             path = os.path.join(directory, "compose.yaml")
             with open(path, "w", encoding="utf-8") as file:
                 file.write("name: shop\nservices:\n  web:\n"
                            "    x-process: {bundle: app, command: [sh, -c, 'exec python3 -m http.server --bind $HOST $PORT']}\n"
                            "    x-http: {host: shop.test, tls: auto}\n")
+            pebble.send_signal(signal.SIGSTOP)
             cluster.deploy(path)
-            self.assertEqual(get(cluster.nodes[0].door, "/", "shop.test")[0], 200, "plain HTTP until there is a certificate")
+            cluster.wait(lambda: get(cluster.nodes[0].door, "/", "shop.test")[0] == 200, PATIENCE,
+                         "plain HTTP until there is a certificate")
+            pebble.send_signal(signal.SIGCONT)
             issued = set()
             for node in cluster.nodes:
                 def certificate(to=node):
@@ -125,7 +130,8 @@ class ByAcme(unittest.TestCase):
                         with context.wrap_socket(plain, server_hostname="shop.test") as secure:
                             return secure.getpeercert(binary_form=True)
                 issued.add(cluster.wait(certificate, 120, f"{node.name} has a certificate"))
-                self.assertEqual(get(node.door, "/", "shop.test")[1]["location"], f"https://shop.test:{HTTPS}/")
+                location = cluster.wait(lambda to=node: get(to.door, "/", "shop.test")[1].get("location"), PATIENCE, "a redirect")
+                self.assertEqual(location, f"https://shop.test:{HTTPS}/")
             self.assertEqual(len(issued), 1, "one order for the whole cluster")
             names = run(cluster, "secret", "ls", "--data", cluster.nodes[0].data).stdout
             self.assertIn("acme.shop.test", names)

@@ -12,6 +12,7 @@ import unittest
 
 from cluster import Cluster, CommandFailed, is_running
 from registry import Registry, missing
+from support import PATIENCE
 
 REGISTRY = "127.2.22.1:5000"
 MOCK = ("127.2.22.2", 5000)
@@ -84,6 +85,9 @@ class Images(unittest.TestCase):
         cls.addClassCleanup(cls.cluster.close)
         cls.cluster.start()
 
+    def setUp(self) -> None:
+        self.cluster.wait_members(2, PATIENCE)
+
     def deploy(self, name: str, services: str, *words: str) -> None:
         path = os.path.join(self.cluster.directory, f"{name}.yaml")
         with open(path, "w", encoding="utf-8") as file:
@@ -115,7 +119,9 @@ class Images(unittest.TestCase):
                 image: BUSYBOX
                 command: sh -c 'echo hello; trap "exit 0" TERM; while sleep 0.1; do :; done'
             """)
-        self.assertIn("hello", self.cluster.cli("logs", "talk"))
+        self.cluster.wait(lambda: "hello" in self.cluster.cli("logs", "talk"), PATIENCE, "its output is there")
+        self.cluster.wait(lambda: all(self.cluster.healthy("talk", node) for node in self.cluster.nodes), PATIENCE,
+                          "every box knows it")
         before = self.only("talk")
         for node in self.cluster.nodes:  # from any box into any box
             self.assertEqual(self.run_in("talk", "hostname", node=node).strip(), before["replica"])
@@ -124,10 +130,12 @@ class Images(unittest.TestCase):
         home = next(node for node in self.cluster.nodes if node.name == before["node"])
         home.kill_agent()
         home.start()
-        self.cluster.wait(lambda: self.cluster.healthy("talk"), 30, "the next agent has it")
+        self.cluster.wait(lambda: self.cluster.healthy("talk", home), PATIENCE, "the next agent has it")
+        self.cluster.wait_members(2, PATIENCE)
+        self.cluster.wait(lambda: self.cluster.healthy("talk"), PATIENCE, "the first box knows that")
         self.assertEqual(self.only("talk")["pid"], before["pid"], "it was adopted, not started again")
         os.kill(int(str(before["pid"])), 9)
-        self.cluster.wait(lambda: self.only("talk")["restarts"] == 1 and self.cluster.healthy("talk"), 30,
+        self.cluster.wait(lambda: [row["restarts"] for row in self.cluster.healthy("talk")] == [1], PATIENCE,
                           "it was started again")
         pid = int(str(self.only("talk")["pid"]))
         self.cluster.cli("rm", "life")
@@ -142,7 +150,8 @@ class Images(unittest.TestCase):
                 command: sh -c 'sh -c "sleep 0.1 &"; while sleep 0.1; do :; done'
             """)
         self.assertIn("homeostat-init", self.run_in("first", "cat", "/proc/1/cmdline"))
-        self.assertEqual(self.run_in("first", "sh", "-c", "grep -l 'State:.Z' /proc/[0-9]*/status"), "")
+        zombies = "grep -l 'State:.Z' /proc/[0-9]*/status; echo end"  # each sleep of the loop is one for a moment
+        self.cluster.wait(lambda: self.run_in("first", "sh", "-c", zombies) == "end\n", PATIENCE, "no zombie stays")
         self.cluster.cli("rm", "first")
 
     def test_who_needs_too_much_memory_is_told_so(self) -> None:
@@ -197,8 +206,9 @@ class Images(unittest.TestCase):
             volumes: {data: }
             """
         services = services.replace("HOME", self.cluster.nodes[1].name)
-        self.deploy("keep", services.replace("NUMBER", "first"))
-        self.deploy("keep", services.replace("NUMBER", "second"))
+        for word in ("first", "second"):
+            self.deploy("keep", services.replace("NUMBER", word))
+            self.cluster.wait(lambda: word in self.run_in("keeper", "cat", "/data/log"), PATIENCE, "it has written")
         self.assertEqual(self.run_in("keeper", "cat", "/data/log").split(), ["first", "second"])
         self.cluster.cli("rm", "keep")
 

@@ -16,7 +16,9 @@ from support import PATIENCE, ClusterCase, run
 
 class RerunCase(ClusterCase):
     def setUp(self) -> None:
-        self.cluster.wait(lambda: self.homeostat("data", "ls").returncode == 0, PATIENCE, "objects are served")
+        for node in self.cluster.nodes:
+            self.cluster.wait(lambda: run(self.cluster, "--data", node.data, "data", "ls").returncode == 0, PATIENCE,
+                              "objects are served")
 
     def homeostat(self, *words: str) -> subprocess.CompletedProcess[str]:
         done: subprocess.CompletedProcess[str] = run(self.cluster, "--data", self.cluster.any_node().data, *words, timeout=120)

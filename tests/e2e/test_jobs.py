@@ -15,8 +15,17 @@ class JobCase(ClusterCase):
         """--data leads: what follows -- is the job's own command."""
         return run(self.cluster, "--data", self.cluster.any_node().data, *words, timeout=timeout)
 
+    def wait_served(self):
+        for node in self.cluster.nodes:
+            self.cluster.wait(lambda: run(self.cluster, "--data", node.data, "data", "ls").returncode == 0, PATIENCE,
+                              f"{node.name} serves objects")
+
+    def says(self, text, *words):
+        self.cluster.wait(lambda: text in self.homeostat(*words).stdout, PATIENCE, f"{' '.join(words)} says '{text}'")
+
     def put_logs(self, count):
         """Files that have as many lines as their name says, as objects below logs/."""
+        self.wait_served()
         with tempfile.TemporaryDirectory(dir=self.cluster.directory) as folder:
             for number in range(count):
                 with open(os.path.join(folder, f"{number:03}.txt"), "w", encoding="utf-8") as file:
@@ -60,16 +69,20 @@ class Parts(JobCase):
     SIZE, FIRST = 3, "127.2.80.1"
 
     def test_keys_are_reduced_on_several_boxes_and_a_lost_one_changes_nothing(self):
-        self.cluster.wait(lambda: self.homeostat("data", "ls").returncode == 0, PATIENCE, "objects are served")
+        self.wait_served()
+        gate = self.enterContext(tempfile.TemporaryDirectory(prefix="hs-gate-", dir="/tmp"))
+        os.chmod(gate, 0o755)
+        reduce = f"until [ -e {gate}/open ]; do sleep 0.1; done; cut -f 1 | uniq -c"
         records = 'seq -f "%.0f\t$TASK$(printf %060000d)" 1 220'  # 13 MB each
         job = self.homeostat("run", "--detach", "--tasks", "6", "--to", "seen", "--by-key", "--parts", "4", "--reduce",
-                             "sleep 1; cut -f 1 | uniq -c", "--", "sh", "-c", records).stdout.strip()
+                             reduce, "--", "sh", "-c", records).stdout.strip()
 
         def show():
             rows = json.loads(self.homeostat("jobs", "--json").stdout or "[]")
             return next((row for row in rows if row["job"] == job), {"tasks": 0, "running": 0})
         self.cluster.wait(lambda: show()["tasks"] == 6 + 4 and show()["running"] > 0, 3 * PATIENCE, "parts are reduced")
         self.cluster.nodes[2].kill_box()
+        os.mkdir(f"{gate}/open")
         done = self.homeostat("jobs", "wait", job)
         self.assertIn("10 of 10 tasks done", done.stdout, done.stderr)
         expected = [["6", key] for key in sorted(str(number) for number in range(1, 221))]
@@ -179,14 +192,15 @@ class JobServices(JobCase):
         text = lambda name: self.homeostat("data", "get", name, "-").stdout  # noqa: E731
         self.cluster.wait(lambda: text("top/reduced") == "12\n", PATIENCE, "the second job is done")
         self.assertEqual(text("lines/reduced").split(), ["6", "line", "seen"])
+        self.cluster.wait(lambda: [row["state"] for row in self.jobs_of("top")] == ["done"], PATIENCE, "it has ended")
         jobs = {row["service"]: row for row in json.loads(self.homeostat("jobs", "--json").stdout)}
         self.assertEqual([jobs[name]["state"] for name in ("lines", "top")], ["done", "done"])
         self.assertEqual(jobs["lines"]["done"], 4)
         self.cluster.wait(lambda: {row["state"] for row in self.cluster.replicas()} <= {"done"}, PATIENCE, "both are done")
-        self.assertIn("all 4 tasks of", self.homeostat("why", "lines").stdout)
-        self.assertIn("4 of 4 tasks done", self.homeostat("logs", "lines").stdout)
-        self.assertIn("job.done", self.homeostat("events", "lines").stdout)
-        self.assertIn("has 2 copies, as asked for", self.homeostat("why", "lines/reduced").stdout)
+        self.says("all 4 tasks of", "why", "lines")
+        self.says("4 of 4 tasks done", "logs", "lines")
+        self.says("job.done", "events", "lines")
+        self.says("has 2 copies, as asked for", "why", "lines/reduced")
         self.homeostat("restart", "lines")
         self.cluster.wait(lambda: len(self.jobs_of("lines")) == 2, PATIENCE, "it runs again")
 
@@ -208,11 +222,11 @@ class JobServices(JobCase):
         self.cluster.wait(lambda: states("check") == ["done"], PATIENCE, "its replica gives up")
         self.assertEqual(states("next"), [])
         job = self.jobs_of("check")[0]["job"]
-        self.assertIn(f"homeostat jobs retry {job}", self.homeostat("why", "check").stdout)
+        self.says(f"homeostat jobs retry {job}", "why", "check")
         self.put_line("000.txt")
         self.assertEqual(self.homeostat("jobs", "retry", job).returncode, 0)
         self.cluster.wait(lambda: states("next") == ["running"], PATIENCE, "what waited for it runs")
-        self.assertIn("ran to its end and succeeded", self.homeostat("why", "check").stdout)
+        self.says("ran to its end and succeeded", "why", "check")
 
     def test_a_job_ends_with_its_service(self):
         path = self.write_compose("""
@@ -221,6 +235,7 @@ class JobServices(JobCase):
               slow: {x-process: {command: [sleep, "600"]}, x-job: {tasks: 3}}
         """)
         self.cluster.deploy(path)
+        self.cluster.wait(lambda: self.jobs_of("slow"), PATIENCE, "it has a job")
         slow = lambda: self.jobs_of("slow")[0]  # noqa: E731
         self.cluster.wait(lambda: slow()["running"] > 0, PATIENCE, "its tasks run")
         self.assertIn(slow()["job"], self.homeostat("top", "--once").stdout)
@@ -234,7 +249,7 @@ class JobServices(JobCase):
             script = "[ -e /usr ] || echo bare; id -u; ls /tmp | wc -l; touch /tmp/left; pwd >&2; echo $A$TASK"
             words = ("run", "--image", "127.2.50.200:5000/busybox:1", "-e", "A=b", "--tasks", "8", "--to", "boxed", "--",
                      "sh", "-c", script)
-            self.cluster.wait(lambda: self.homeostat("data", "ls").returncode == 0, PATIENCE, "objects are served")
+            self.wait_served()
             done = self.homeostat(*words)
             self.assertEqual(done.returncode, 0, done.stderr)
             self.assertEqual(self.results("boxed/"), {f"boxed/{n}": f"bare\n65534\n0\nb{n}\n" for n in range(8)})

@@ -54,7 +54,11 @@ class Keys(unittest.TestCase):
                 cluster.cli("notify", "add", f"http://{first.ip}:9/{path}", node=first)
             away.kill_box()
             stolen.kill_box()
-            cluster.wait(lambda: len(cluster.healthy("echo")) == 3, PATIENCE, "the others took their work")
+            for node in (first, second):
+                cluster.wait(lambda: {row["name"] for row in cluster.members(node) if row["state"] in ("dead", "unreachable")}
+                             == {away.name, stolen.name}, PATIENCE, "they are missed")
+            cluster.wait(lambda: sum(row["node"] in (first.name, second.name) for row in cluster.healthy("echo")) == 3,
+                         PATIENCE, "the others took their work")
             self.assertTrue(shakes_hands(away, first), "it is a member, and its certificate is good")
             case.wait_door(first)
             with case.load(first) as load:

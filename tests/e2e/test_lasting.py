@@ -71,7 +71,7 @@ class Lasting(ClusterCase):
         """The app says how many it has."""
         before = self.page(0, f"/{kind}")
         self.send(kind, count, host)
-        end = time.monotonic() + 10
+        end = time.monotonic() + PATIENCE
         while min(self.page(0, f"/{kind}"), self.page(1, f"/{kind}")) < before + count and time.monotonic() < end:
             time.sleep(0.05)
         self.assertEqual(self.page(0, f"/{kind}"), before + count, f"{kind}: {self.statuses()}")

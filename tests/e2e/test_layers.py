@@ -156,8 +156,8 @@ class Layers(ClusterCase):
             self.push(name, [LOWER, whole], [packed(LOWER), blob])
         self.deploy(*bad)
         for name, (_, cause) in bad.items():
-            self.cluster.wait(lambda: cause in self.cluster.cli("why", name, check=False), PATIENCE, f"{name}: {cause}")
-            said = self.cluster.cli("why", name, check=False)
+            said = self.cluster.wait(lambda: cause in (why := self.cluster.cli("why", name, check=False)) and why, PATIENCE,
+                                     f"{name}: {cause}")
             self.assertIn(f"image {REGISTRY}/layers:{name}: layer ", said)
             self.assertIn(self.cluster.nodes[0].name, said)
         self.cluster.cli("rm", "it")

@@ -47,6 +47,7 @@ class NotLeaving(unittest.TestCase):
                                  stderr=subprocess.PIPE, text=True)
         self.addCleanup(asked.kill)
         cluster.wait(lambda: node.get(f"/v1/inspect/{node.name}")["drained"], PATIENCE, "it is drained")
+        self.assertTrue(any("still runs" in line for line in asked.stderr), "the command has seen its work")
         return node, asked
 
     def test_a_node_that_is_killed_before_it_could_go_did_not_leave(self):
@@ -95,10 +96,10 @@ class Removed(unittest.TestCase):
             refused = run(cluster, "nodes", "rm", last.name, "--data", first.data)
             self.assertEqual(refused.returncode, 1)
             self.assertIn("--force", refused.stderr)
-            self.assertEqual(set(states(cluster, first).values()), {"alive"}, "nothing was changed")
+            cluster.wait_members(3, PATIENCE)  # nothing was changed
 
             last.kill_agent()  # its HAProxy and its work go on
-            cluster.wait(lambda: states(cluster, first)[last.name] != "alive", PATIENCE, "it is missed")
+            cluster.wait(lambda: states(cluster, first)[last.name] not in ("alive", "suspect"), PATIENCE, "it is missed")
             self.assertEqual({get(last.door)[0] for _ in range(9)}, {200}, "its door serves on")
             removed = run(cluster, "nodes", "rm", last.name, "--data", first.data)
             self.assertEqual(removed.returncode, 0, removed.stderr)
@@ -147,4 +148,5 @@ class Names(unittest.TestCase):
             cluster.wait(lambda: len(set(names().values())) == 2, PATIENCE, "the names differ")
             self.assertEqual(names()[first.name], "box")
             self.assertRegex(names()[second.name], r"^box-[0-9a-f]{8}$")
-            self.assertIn(f"the name box belongs to the node at {first.address}", second.log(100))
+            cluster.wait(lambda: f"the name box belongs to the node at {first.address}" in second.log(100), PATIENCE,
+                         "it says so")

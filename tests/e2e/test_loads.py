@@ -92,7 +92,8 @@ class Loads(ClusterCase):
                 return top["cluster"]["measured"] == 2 and row.get("cpu", 0) > 0.05
             self.cluster.wait(seen, PATIENCE, f"{node.name} shows the load of both nodes and of the service")
         series = f"replica.{replica['replica']}.cpu_cores"
-        self.assertIn(series, home.get("/v1/history")["series"])
+        self.cluster.wait(lambda: series in home.get("/v1/history")["series"], PATIENCE, "it has a history")
+
         def past():
             return home.get(f"/v1/history?series={series},node.cpu_cores&since=60&step=1")["series"]
         self.cluster.wait(lambda: len(past()[1]["points"]) > 1, PATIENCE, "two seconds of history")
@@ -131,10 +132,13 @@ class Loads(ClusterCase):
         screen.resize(30, 8)
         screen.process.send_signal(signal.SIGWINCH)
         screen.wait(r"\x1b\[J")  # of the page under way
-        page = screen.wait(r"\x1b\[H(.*?)\x1b\[J").group(1)
-        lines = re.sub(r"\x1b\[[0-9]*[mK]", "", page).replace("\r", "").split("\n")
+
+        def narrow():
+            page = screen.wait(r"\x1b\[H(.*?)\x1b\[J").group(1)
+            lines = re.sub(r"\x1b\[[0-9]*[mK]", "", page).replace("\r", "").split("\n")
+            return max(map(len, lines)) <= 30 and lines
+        lines = self.cluster.wait(narrow, PATIENCE, "a page of 30 columns")  # wide ones may still be unread
         self.assertLessEqual(len(lines), 8)
-        self.assertLessEqual(max(map(len, lines)), 30)
         self.assertIn("2/2 nodes", lines[0])
 
     def test_top_asleep_gives_the_terminal_back_and_wakes_on_its_page(self):
@@ -142,6 +146,7 @@ class Loads(ClusterCase):
         screen.process.send_signal(signal.SIGTSTP)
         screen.wait(r"\x1b\[\?1049l")
         self.cluster.wait(screen.is_as_before, PATIENCE, "the terminal is the shell's")
+        self.cluster.wait(lambda: os.waitid(os.P_PID, screen.process.pid, os.WSTOPPED | os.WNOHANG), PATIENCE, "it sleeps")
         screen.process.send_signal(signal.SIGCONT)
         screen.wait(r"\x1b\[\?1049h.*NODE ")
         screen.press("q")

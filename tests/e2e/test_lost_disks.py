@@ -36,6 +36,7 @@ class LostDisks(ClusterCase):
     def deploy(self, words: str, copies: str = "") -> None:
         text = STACK.format(name=self.volume.removesuffix("_data"), seen=self.seen, words=words, copies=copies)
         self.cluster.deploy(self.write_compose(text))
+        self.cluster.wait(self.text, PATIENCE, "the volume has a text")
 
     def text(self) -> str:
         return str(run(self.cluster, "--data", self.box.data, "exec", "db", "cat", f"{self.seen}/text").stdout).strip()

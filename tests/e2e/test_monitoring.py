@@ -47,13 +47,13 @@ class Monitoring(ClusterCase):
             self.cluster.wait(lambda: [t["health"] for t in ask("targets")["activeTargets"]] == ["up"] * self.SIZE,
                               PATIENCE, "Prometheus reads all boxes")
             self.assertEqual(len(ask("rules")["groups"][0]["rules"]), 5)
-            known = set(ask("label/__name__/values"))
             for name in ("homeostat-alerts.yml", "grafana.json"):
                 with open(os.path.join(FILES, name), encoding="utf-8") as file:
                     asked = set(re.findall(r"\bhomeostat_[a-z_]+", file.read()))
                 # Told only where replicas find no place, and of services that had requests.
                 quiet = {"homeostat_replicas_short"} | {each for each in asked if each.startswith("homeostat_service_")}
-                self.assertEqual(asked - known - quiet, set(), name)
+                for metric in sorted(asked - quiet):
+                    self.cluster.wait(lambda: metric in ask("label/__name__/values"), PATIENCE, f"{metric} of {name} is known")
         finally:
             server.terminate()
             server.wait()

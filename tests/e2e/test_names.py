@@ -89,6 +89,15 @@ class Names(unittest.TestCase):
         cls.addClassCleanup(cls.cluster.close)
         cls.cluster.start()
 
+    def setUp(self) -> None:
+        self.cluster.wait_members(2, PATIENCE)
+
+    def page(self, url: str) -> str:
+        """The first page that a published port gives."""
+        curl = ["curl", "-sf", "-m", "5", url]
+        return str(self.cluster.wait(lambda: subprocess.run(curl, capture_output=True, text=True, check=False).stdout,
+                                     PATIENCE, f"{url} answers"))
+
     def deploy(self, name: str, services: str) -> None:
         path = os.path.join(self.cluster.directory, f"{name}.yaml")
         with open(path, "w", encoding="utf-8") as file:
@@ -122,9 +131,7 @@ class Names(unittest.TestCase):
         self.cluster.wait(lambda: self.last_line("web") == "five six six me", PATIENCE,
                           "web reaches db, its alias, that on another port, and itself")
         for box in self.cluster.nodes:
-            page = subprocess.run(["curl", "-sS", "-m", "5", f"http://{box.ip}:18080/"], capture_output=True,
-                                  text=True, check=False)
-            self.assertEqual(page.stdout, "me\n", page.stderr)
+            self.assertEqual(self.page(f"http://{box.ip}:18080/"), "me\n")
 
     def test_manifests_of_kubernetes_run_once_they_are_converted(self) -> None:
         manifests = os.path.join(self.cluster.directory, "manifests.yaml")
@@ -146,8 +153,7 @@ class Names(unittest.TestCase):
               ports: ["15000:5000"]
             """)
         box = self.cluster.nodes[0]
-        page = subprocess.run(["curl", "-sS", "-m", "5", f"http://{box.ip}:15000/"], capture_output=True, text=True, check=False)
-        self.assertIn(page.stdout.strip(), [node.name for node in self.cluster.nodes], page.stderr)
+        self.assertIn(self.page(f"http://{box.ip}:15000/").strip(), [node.name for node in self.cluster.nodes])
 
     def test_a_deploy_and_the_agents_end_cut_no_connection(self) -> None:
         there = self.cluster.nodes[1]

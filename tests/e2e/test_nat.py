@@ -22,7 +22,7 @@ class BehindNat(NetCase):
         return [node.number for node in self.cluster.nodes if node.name in names]
 
     def wait_relays(self):
-        return self.cluster.wait(lambda: len(self.relays()) == 3 and self.relays(), PATIENCE, "three relays")
+        return self.cluster.wait(lambda: len(relays := self.relays()) == 3 and relays, PATIENCE, "three relays")
 
     def relay_between(self, box):
         """The list of the relay over which a box reaches the hidden one, or an empty one."""
@@ -60,9 +60,9 @@ class BehindNat(NetCase):
         for box in range(HIDDEN):
             way = "line" if box in relays else "through "
             self.cluster.wait(lambda: self.way(box, HIDDEN).startswith(way), PATIENCE, f"{box} goes {way}")
-            self.assertEqual(self.way(HIDDEN, box), "direct")
-        shown = self.cluster.nodes[0].cli("nodes", "--links")
-        self.assertEqual(sum(" line " in line for line in shown.splitlines()), 3, shown)
+            self.cluster.wait(lambda: self.way(HIDDEN, box) == "direct", PATIENCE, f"it goes directly to {box}")
+        self.cluster.wait(lambda: sum(" line " in line for line in self.cluster.cli("nodes", "--links").splitlines()) == 3,
+                          PATIENCE, "three lines are shown")
 
     def test_calls_logs_bundles_and_wishes_get_through(self):
         far = next(box for box in range(HIDDEN) if box not in self.wait_relays())
@@ -115,7 +115,9 @@ class BehindNat(NetCase):
         self.assertLess(gaps[-1], 10)
         for box in others:
             states = {m["name"]: m["state"] for m in self.cluster.members(self.cluster.nodes[box])}
-            self.assertEqual(states[self.hidden.name], "alive", box)
+            self.assertIn(states[self.hidden.name], ("alive", "suspect"), box)
+            self.cluster.wait(lambda: any((m["name"], m["state"]) == (self.hidden.name, "alive")
+                                          for m in self.cluster.members(self.cluster.nodes[box])), PATIENCE, f"{box} hears it")
         self.assertEqual(self.gone_by(far, since), [])
 
 

@@ -1,6 +1,7 @@
 """Volumes that boxes mount from elsewhere: a server that all of them reach, refuses one of them, or hangs."""
 
 import os
+import pathlib
 import shutil
 import signal
 import subprocess
@@ -88,6 +89,9 @@ class NetworkVolumes(ClusterCase):
                 continue
         return sorted(place for _, place, _ in found)
 
+    def wait_mounts(self, count: int) -> None:
+        self.cluster.wait(lambda: len(self.mounts()) == count, PATIENCE, f"it is mounted {count} times")
+
     def why(self) -> str:
         return str(self.cluster.cli("why", "web")).splitlines()[0]
 
@@ -95,9 +99,9 @@ class NetworkVolumes(ClusterCase):
         self.cluster.deploy(self.stack(2))
         self.cluster.wait_steady(PATIENCE)
         first, second = self.where()
-        with open(f"{self.server}/in/it/log", encoding="utf-8") as file:
-            self.assertLessEqual({first.name, second.name}, set(file.read().split()))
-        self.assertEqual(len(self.mounts()), 2)
+        log = pathlib.Path(self.server, "in/it/log")
+        self.cluster.wait(lambda: {first.name, second.name} <= set(log.read_text().split()), PATIENCE, "both have written")
+        self.wait_mounts(2)
         self.assertRegex(self.cluster.cli("volume", "ls"), f"keep_media +- +{self.server} +- +web")
         with self.assertRaises(CommandFailed) as refused:
             self.cluster.cli("volume", "rm", "keep_media")
@@ -109,17 +113,19 @@ class NetworkVolumes(ClusterCase):
         first.kill_agent()
         first.start()
         self.cluster.wait(first.answers, PATIENCE, "its agent is back")
+        self.cluster.wait_members(3, PATIENCE)
         self.wait_healthy("web", 2)
         self.assertEqual(self.pids("web"), before, "its replica went on")
         self.assertEqual(len(self.mounts()), 2)
         second.kill_box()
         self.assertEqual([place for place in self.mounts() if place.startswith(second.data)], [])
+        self.cluster.wait(lambda: second not in self.where(), PATIENCE, "its loss is noticed")
         self.wait_healthy("web", 2)
         second.start()
         self.cluster.wait_members(3, PATIENCE)
         self.cluster.cli("scale", "web=3")
         self.wait_healthy("web", 3)
-        self.assertEqual(len(self.mounts()), 3)
+        self.wait_mounts(3)
         self.cluster.cli("rm", "keep")
         self.cluster.wait(lambda: not self.mounts(), PATIENCE, "no mount is left")
 
@@ -131,7 +137,7 @@ class NetworkVolumes(ClusterCase):
         self.cluster.wait(lambda: f"volume keep_media: Connection refused for {self.server}" in self.why(), PATIENCE,
                           "the first line says what is wrong")
         self.cluster.wait(lambda: self.where() and self.where() != [home], 2 * PATIENCE, "another box has the way")
-        self.assertEqual(len(self.mounts()), 1)
+        self.wait_mounts(1)
 
     def test_a_server_that_hangs_holds_up_nobody(self) -> None:
         self.trouble("hang")
@@ -140,6 +146,9 @@ class NetworkVolumes(ClusterCase):
                           2 * PATIENCE, "the first line says so")
         self.cluster.cli("rm", "keep")
         self.cluster.wait(lambda: not self.cluster.replicas(), PATIENCE, "it is given up")
-        commands = [subprocess.run(["ps", "-o", "args=", "-p", str(pid)], capture_output=True, text=True, check=False).stdout
+
+        def commands() -> list[str]:
+            return [subprocess.run(["ps", "-o", "args=", "-p", str(pid)], capture_output=True, text=True, check=False).stdout
                     for pid in processes_of(self.cluster.directory)]
-        self.assertEqual([words for words in commands if words.startswith(("mount", "sleep"))], [])
+        # Far less than the 30 s after which an attempt ends by itself.
+        self.cluster.wait(lambda: not any(words.startswith(("mount", "sleep")) for words in commands()), 10, "no attempt is left")

@@ -5,7 +5,7 @@ import json
 import unicodedata
 from urllib.parse import quote
 
-from support import ClusterCase, get
+from support import PATIENCE, ClusterCase, get
 
 ODD = ["/café", "/новости", "/it's", '/a"b', "/a#b", "/a$b", "/a\\b", "/100%", "/caf%C3%A8", "/a?b", "/" + "long" * 900]
 SECRET = "{SHA}5en6G6MezRroT3XKqkdPOmY/BfQ="  # of the password "secret"
@@ -80,6 +80,7 @@ class OddRoutes(ClusterCase):
         bad = self.stack("bad", {"host": "bad.test", "users": [f"ann:{SECRET}"], "ask_headers": ["x" + "-" * 2500]})
         done = self.deploy_fails(bad)
         self.assertRegex(done.stdout + done.stderr, "service bad is not served: HAProxy refuses .*del-header")
+        self.cluster.wait(lambda: self.status("/", "bad.test") != 404, PATIENCE, "the door knows the host")
         self.assertEqual(self.status("/", "bad.test"), 403)
         self.cluster.deploy(self.stack("later", {"host": "later.test"}))
         self.wait_door(node, "/", "later.test")

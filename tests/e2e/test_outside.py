@@ -47,8 +47,11 @@ class Outside(ClusterCase):
         self.cluster.cli("backup", "restore", "keep_data", first, "--yes", node=self.cluster.nodes[1])
         with open(text, encoding="utf-8") as file:
             self.assertEqual(file.read(), "first\n")
-        self.cluster.wait(lambda: first not in [row["name"] for row in self.outside(place)], PATIENCE, "the oldest one goes")
-        self.assertEqual(len(self.outside(place)), 2)
+
+        def without_the_first() -> list[str]:
+            names = [row["name"] for row in self.outside(place)]
+            return [] if first in names else names
+        self.assertEqual(len(self.cluster.wait(without_the_first, PATIENCE, "the oldest one goes")), 2)
 
     def test_in_a_folder(self) -> None:
         folder = os.path.join(self.cluster.directory, "disk")
