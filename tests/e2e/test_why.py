@@ -1,6 +1,9 @@
 """The first line of `why` and of `status`, for what keeps a service from running: it is the true cause, and the present one."""
 
 import os
+import pathlib
+import re
+import tempfile
 import unittest
 
 from support import ClusterCase, PATIENCE, free_of, run
@@ -30,8 +33,18 @@ class Causes(ClusterCase):
         """Within a moment the first line of `why NAME` has all of these words."""
         def told():
             line = self.first_line(name)
-            return all(word in line for word in words) and line
-        return self.cluster.wait(told, PATIENCE, f"why {name} says {words}, not: {self.first_line(name)}")
+            if not all(word in line for word in words):
+                raise ValueError(line)  # a wait asks again, and tells the last one
+            return line
+        return self.cluster.wait(told, PATIENCE, f"why {name} says {words}")
+
+    def assert_status_becomes(self, node, pattern):
+        def told():
+            text = node.cli("status")
+            if not re.search(pattern, text):
+                raise ValueError(text)
+            return text
+        self.cluster.wait(told, PATIENCE, f"status at {node.name} says {pattern}", every=0.2)
 
     def member(self, box):
         return next(row for row in self.cluster.nodes[0].get("/v1/nodes") if row["name"] == box.name)
@@ -62,11 +75,17 @@ class Causes(ClusterCase):
     def test_a_rollout_and_its_repair_are_told_as_they_are_now(self):
         self.deploy(plain("web", replicas=2, more=WELL))
         self.wait_healthy("web", 2)
-        self.assertIn("web is as asked", self.first_line("web"))
+        self.assert_becomes("web", "web is as asked")
         self.deploy(plain("web", "sh -c 'exit 4'", replicas=2))
         self.assert_becomes("web", "the redeploy stopped", "code 4", "the old version keeps running")
-        self.deploy(plain("web", "sleep 1001", replicas=2, more="    healthcheck: {test: sleep 1, interval: 100ms}\n"))
+        # The check of the second new replica ends only when the test has seen the first one alone.
+        gate = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="hs-gate-")))
+        gate.chmod(0o777)
+        check = (f"cd {gate}; ln -s $$HOMEOSTAT_REPLICA first; "
+                 "until [ -e open ] || [ $$(readlink first) = $$HOMEOSTAT_REPLICA ]; do sleep 0.2; done")
+        self.deploy(plain("web", "sleep 1001", replicas=2, more=f"    healthcheck: {{test: '{check}', timeout: 50s}}\n"))
         self.assert_becomes("web", "a new version of web is being rolled out: 1 of 2")
+        (gate / "open").touch()
         self.assert_becomes("web", "web is as asked")
 
     def test_a_port_that_is_taken_is_told_before_all_is_said_to_be_well(self):
@@ -81,7 +100,7 @@ class Causes(ClusterCase):
         self.addCleanup(load.stop)
         self.assert_becomes("web", "requests/s to web fail")
         for node in self.cluster.nodes:  # one of them hears of all loads
-            self.assertRegex(node.cli("status"), "^losing +.* requests/s to web fail")
+            self.assert_status_becomes(node, "^losing +.* requests/s to web fail")
 
     def test_a_priority_that_leaves_no_room_is_named(self):
         cores = os.cpu_count()
@@ -95,23 +114,25 @@ class Causes(ClusterCase):
         box = self.cluster.nodes[2]
         for _ in range(2):
             box.kill_box()
-            self.cluster.wait(lambda: self.member(box)["state"] != "alive", PATIENCE, "the others miss it")
+            self.cluster.wait(lambda: self.member(box)["state"] not in ("alive", "suspect"), PATIENCE, "the others miss it")
             box.start()
             self.cluster.wait(lambda: self.member(box)["state"] == "alive", PATIENCE, "it is back")
         self.assert_becomes(box.name, "in quarantine for another", "because it disconnected too often")
 
     def test_status_says_first_what_does_not_run_and_since_when(self):
-        self.deploy(plain("web", more=WELL), plain("crashes", "sh -c 'exit 3'"))
+        # A version that no other test has: the controller remembers on which boxes one has failed.
+        self.deploy(plain("web", more=WELL), plain("crashes", "sh -c 'exit 5'"))
         self.wait_healthy("web", 1)
         node = self.cluster.nodes[1]
-        first = self.cluster.cli("status").splitlines()[0]
-        self.assertRegex(first, r"^down +crashes, since \d{4}-\d\d-\d\d \d\d:\d\d:\d\d UTC: 0 of 1 replicas of crashes")
+        down = r"^down +crashes, since \d{4}-\d\d-\d\d \d\d:\d\d:\d\d UTC: 0 of 1 replicas of crashes"
+        for asked in (self.cluster.nodes[0], node):
+            self.assert_status_becomes(asked, down)
         self.assertEqual(run(self.cluster, "status", "--check", "--data", node.data).returncode, 1)
         self.assertEqual(run(self.cluster, "status", "--data", node.data).returncode, 0)
         self.deploy(plain("web", more=WELL))
         self.cluster.wait(lambda: run(self.cluster, "status", "--check", "--data", node.data).returncode == 0, PATIENCE,
                           "all runs")
-        self.assertRegex(self.cluster.cli("status"), r"^cluster ")
+        self.assert_status_becomes(self.cluster.nodes[0], r"^cluster ")
 
 
 if __name__ == "__main__":
