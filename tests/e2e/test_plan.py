@@ -13,6 +13,7 @@ class Plans(ClusterCase):
 
     def test_a_plan_says_what_the_deploy_then_does(self):
         self.cluster.deploy(self.compose(self.echo_service()))
+        self.cluster.wait_steady()
         same = self.plan(self.compose(self.echo_service()))
         self.assertEqual(same.returncode, 0, same.stdout + same.stderr)
         self.assertIn("test: a deploy would change nothing", same.stdout)

@@ -23,9 +23,10 @@ class Ports(NetCase):
         replica = self.cluster.replicas("echo")[0]["address"]
         self.cluster.wait(lambda: not self.reaches(stranger, replica), PATIENCE, "its port is closed")
         self.assertTrue(self.reaches(self.net.prefix(1), replica), "controllers ask it when its agent is dead")
-        self.assertTrue(self.reaches(stranger, self.cluster.nodes[0].door))
-        tables = self.net.run(0, "nft", "list", "tables").split()
-        self.net.run(0, "nft", "delete", "table", "inet", next(name for name in tables if name.startswith("hsp_")))
+        self.cluster.wait(lambda: self.reaches(stranger, self.cluster.nodes[0].door), PATIENCE, "the door is open")
+        tables = self.cluster.wait(lambda: [name for name in self.net.run(0, "nft", "list", "tables").split()
+                                            if name.startswith("hsp_")], PATIENCE, "its rules are there")
+        self.net.run(0, "nft", "delete", "table", "inet", tables[0])
         self.cluster.wait(lambda: not self.reaches(stranger, replica), PATIENCE, "it is closed again")
 
 

@@ -180,6 +180,7 @@ class PowerCuts(unittest.TestCase):
             second.start(join=cluster.token)
             cluster.wait_members(2, PATIENCE)
             second.stop_agent()
+            second.kill_box()  # its other programs would change files during the copy
             shutil.copytree(second.data, copy.data, ignore=shutil.ignore_patterns("*.sock"))
             second.start()
             cluster.wait_members(2, PATIENCE)

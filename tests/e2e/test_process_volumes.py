@@ -50,10 +50,14 @@ class ProcessVolumes(ClusterCase):
         self.assertEqual(os.listdir(os.path.join(self.seen, "data")), [], "the box itself sees nothing of it")
         self.assertFalse(os.path.exists("/run/secrets/key"))
         self.deploy("second")
+        # The log of the start before passes the health check.
+        self.cluster.wait(lambda: self.inside("log").count("start") >= 2, PATIENCE, "the new version has written")
         self.assertEqual((self.inside("read"), self.inside("log")), ("s3cretsecond", "start\n" * 2))
         other = next(node.name for node in self.cluster.nodes if node.name != self.home())
         self.cluster.cli("volume", "move", "keep_data", other, "--yes")
-        self.cluster.wait(lambda: self.cluster.healthy("keeper"), PATIENCE, "it runs on the other box")
+        self.cluster.wait(lambda: [row["node"] for row in self.cluster.healthy("keeper")] == [other], PATIENCE,
+                          "it runs on the other box")
+        self.cluster.wait(lambda: self.inside("log").count("start") >= 3, PATIENCE, "it has written there")
         self.assertEqual((self.home(), self.inside("log")), (other, "start\n" * 3))
 
 

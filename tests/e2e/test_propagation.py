@@ -52,7 +52,7 @@ class SharedMounts(ClusterCase):
     def mounts(self):
         """Mount points of the box, but for the agent's networks and the folders of other tests, whose mounts go when they end."""
         points = [line.split()[4] for line in self.on_box("cat /proc/self/mountinfo").splitlines()]
-        others = ("/run/netns", "/run/homeostat", "/tmp/", "/var/tmp/", "/dev/shm/")
+        others = ("/run/netns", "/run/homeostat", "/tmp/", "/var/tmp/", "/dev/shm/", "/var/lib/containers/", "/run/containers/")
         return sorted(point for point in points if point.startswith(self.cluster.directory) or not point.startswith(others))
 
     def stack(self, **volumes):

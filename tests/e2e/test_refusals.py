@@ -126,7 +126,7 @@ class Refusals(unittest.TestCase):
         done = self.up(data=node.data)
         self.assert_refused(done, "in use")
         self.assertIn(str(node.process.pid), done.stderr)
-        self.assertTrue(node.answers())
+        self.cluster.wait(node.answers, PATIENCE, "the first one answers as before")
 
     def test_a_data_directory_that_is_a_file_is_refused(self):
         path = os.path.join(self.data, "file")

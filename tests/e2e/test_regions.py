@@ -17,12 +17,14 @@ class Regions(unittest.TestCase):
             first, last = cluster.nodes[0], cluster.nodes[-1]
             cluster.wait(lambda: all(cluster.status(n)["regions"] > 1 and cluster.status(n)["steady"]
                                      for n in cluster.nodes), PATIENCE, "several regions, all steady")
-            controllers = [m["name"] for m in cluster.members(first) if "controller" in m["roles"]]
-            self.assertEqual(len(controllers), cluster.status(first)["regions"], "one controller for each region")
+            cluster.wait(lambda: sum("controller" in m["roles"] for m in cluster.members(first)) ==
+                         cluster.status(first)["regions"], PATIENCE, "one controller for each region")
 
             for node in (first, last):
-                rows = cluster.replicas("echo", node)
-                self.assertEqual({r["node"] for r in rows}, {n.name for n in cluster.nodes}, "ps, from any node")
+                def one_on_each(node=node):
+                    rows = cluster.replicas("echo", node)
+                    return sorted(r["node"] for r in rows) == sorted(n.name for n in cluster.nodes) and rows
+                rows = cluster.wait(one_on_each, PATIENCE, "ps, from any node")
                 self.assertIn("6", node.cli("ls"))
                 for row in rows:
                     self.assertTrue(node.cli("why", row["replica"]).strip())

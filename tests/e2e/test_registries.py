@@ -95,9 +95,10 @@ class Registries(ClusterCase):
             if shutil.which("buildah"):
                 subprocess.run(["buildah", "rmi", "pushed.test/shop:7"], capture_output=True, check=False)
         self.assertIn("pushed.test/shop:7", self.cluster.cli("image", "ls"))
+        self.cluster.wait(lambda: "pushed.test/shop:7" in self.cluster.nodes[1].cli("image", "ls"), PATIENCE, "both know it")
         path = self.write_compose("name: pushed\nservices: {pushed: {image: 'pushed.test/shop:7', command: sleep 1000}}\n")
         self.cluster.cli("deploy", "-f", path, node=self.cluster.nodes[1], timeout=2 * PATIENCE)
-        self.assertTrue(self.cluster.healthy("pushed"))
+        self.wait_healthy("pushed", 1)
 
     def ask(self, method: str, target: str, body: str) -> typing.Any:
         """As the web page does."""

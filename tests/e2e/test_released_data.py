@@ -70,8 +70,14 @@ class ReleasedData(unittest.TestCase):
 
     def assert_as_expected(self, name: str, *words: str) -> None:
         keys = DIFFERS.get(name, set())
-        self.assertEqual(as_far_as(without(self.expect[name], keys), without(self.says(*words), keys)),
-                         without(self.expect[name], keys))
+        expected = without(self.expect[name], keys)
+
+        def rows() -> Any:
+            return as_far_as(expected, without(self.says(*words), keys))
+        try:
+            self.cluster.wait(lambda: rows() == expected, PATIENCE, name)  # reports of other boxes may be on their way
+        except Timeout:
+            self.assertEqual(rows(), expected)
 
     def assert_every_document_was_read(self) -> None:
         for node in self.cluster.nodes:
@@ -99,6 +105,7 @@ class Version01(ReleasedData):
 
     def test_replicas_are_the_same_ones_on_the_same_boxes(self) -> None:
         self.assert_as_expected("inspect-web", "inspect", "web")
+        self.cluster.wait(lambda: get(self.cluster.nodes[2].door, host="web.test")[0] == 200, PATIENCE, "the door serves")
         status, _, body = get(self.cluster.nodes[2].door, host="web.test")
         self.assertEqual((status, body), (200, b"hello from 2264ecf"))
 

@@ -2,6 +2,7 @@
 
 import json
 import os
+import pathlib
 import shutil
 import tempfile
 import unittest
@@ -61,11 +62,11 @@ class Upgrade(ClusterCase):
                 for node in nodes:
                     step = f"{node.name} runs {binary}"
                     self.change(node, binary)
+                    self.cluster.wait(lambda: set(pids) <= set(self.pids()), PATIENCE, f"all boxes have reported: {step}")
                     self.assertEqual(self.pids(), pids, step)
                     # Each version writes while the other is there, and all keep the same.
                     node.cli("scale", "echo=3")
-                    documents = self.documents(node)
-                    self.cluster.wait(lambda: all(self.documents(other) == documents for other in nodes), PATIENCE,
+                    self.cluster.wait(lambda: all(self.documents(other) == self.documents(node) for other in nodes), PATIENCE,
                                       f"the same documents everywhere: {step}")
                     self.after_change(node)
                     self.assertEqual(self.pids(), pids, step)
@@ -193,6 +194,15 @@ class Formats(ClusterCase):
         node.binary = binary
         node.start()
         self.cluster.wait_members(self.SIZE, PATIENCE)
+        first = self.cluster.nodes[0]
+        self.cluster.wait(lambda: (first.get("/v1/inspect/" + node.name)["version"] == V0_1.version) == (binary is not None),
+                          PATIENCE, "its version is known")
+
+    def wait_format(self, node: Node, raised: bool) -> None:
+        """A write is acknowledged without a box that is slow."""
+        identity = pathlib.Path(node.data, "identity")
+        self.cluster.wait(lambda: ("or newer opens it" in identity.read_text(encoding="utf-8")) == raised, PATIENCE,
+                          f"{node.name} has noted the format")
 
     def up_fails(self, data: str, *words: str) -> str:
         """What the released `up` says when it does not start."""
@@ -222,6 +232,7 @@ class Formats(ClusterCase):
                 self.assertRegex(file.read(), r"Max open files +100 +200 ")
 
         with self.subTest("the released version neither opens the directory nor joins, also after a restart of today's"):
+            self.wait_format(last, raised=True)
             last.stop_agent()
             self.restart(last, None)
             last.stop_agent()
@@ -245,6 +256,7 @@ class Formats(ClusterCase):
         with self.subTest("when nothing new is used any more, the released version opens the directory"):
             self.cluster.cli("rm", "test")
             self.cluster.wait(lambda: not self.cluster.replicas(), PATIENCE, "everything is stopped")
+            self.wait_format(last, raised=False)
             last.stop_agent()
             self.restart(last, self.released)
             self.cluster.wait_steady(PATIENCE)

@@ -1,6 +1,7 @@
 """Volumes whose box is lost come back on another box, from their copies."""
 
 import os
+import time
 import typing
 import unittest
 
@@ -40,32 +41,36 @@ class Returns(ClusterCase):
         with open(os.path.join(node.data, "volumes", *names), encoding="utf-8") as file:
             return file.read().strip()
 
-    def newest(self, volume: str) -> str:
-        copies = self.cluster.cli("backup", "ls", volume, parse=True)
-        return str(copies[-1]["name"]) if copies else ""
+    @staticmethod
+    def newest(node: typing.Any, volume: str) -> str:
+        """The file name of the last copy that `node` knows to be complete. It begins with the time at which the copy began."""
+        causes = [event["cause"] for event in node.cli("events", "-n", "1000", parse=True) if event["kind"] == "copy.made"]
+        return max((str(cause.split(f"/{volume}/")[1]) for cause in causes if f"/{volume}/" in cause), default="")
 
     def test_a_lost_box(self) -> None:
         self.cluster.deploy(self.write_compose(STACK.format(registry=REGISTRY)))
         before = self.home()
-        self.cluster.wait(lambda: self.newest("keep_files"), PATIENCE, "the files were copied")
+        other = next(node for node in self.cluster.nodes if node is not before)
+        self.cluster.wait(lambda: self.newest(other, "keep_files"), PATIENCE, "the files were copied")
         born = self.text(before, "keep_files", "born")
         with open(os.path.join(before.data, "volumes", "keep_data", "text"), "w", encoding="utf-8") as file:
             file.write("precious")
-        older = self.newest("keep_data")
-        self.cluster.wait(lambda: self.newest("keep_data") != older, PATIENCE, "what was written is copied")
+        later = time.strftime("%Y-%m-%dT%H-%M-%S", time.gmtime(time.time() + 1))
+        self.cluster.wait(lambda: self.newest(other, "keep_data") > later, PATIENCE, "what was written is copied", every=0.3)
+        self.cluster.wait_steady(PATIENCE)
 
         before.kill_box()
         self.cluster.wait(lambda: self.home() not in (None, before), PATIENCE, "another box has the volume")
         self.wait_healthy("db", 1)
         after = self.home()
-        self.assertEqual(self.text(after, "keep_data", "text"), "precious")
+        self.cluster.wait(lambda: self.text(after, "keep_data", "text") == "precious", PATIENCE, "the service has read it back")
         self.assertEqual(self.text(after, "keep_files", "born"), born)
-        self.assertIn("from a copy made", str(self.cluster.cli("events", "db")))
+        self.cluster.wait(lambda: "from a copy made" in self.cluster.cli("events", "db"), PATIENCE, "it is told")
 
         before.start()
         kept = lambda: [name for name in self.volumes() if name.startswith("keep_data.kept-")]  # noqa: E731
         self.cluster.wait(kept, PATIENCE, "what the old box had is a volume of its own")
-        self.assertEqual(self.text(before, kept()[0], "text"), "precious")
+        self.cluster.wait(lambda: any(self.text(before, name, "text") == "precious" for name in kept()), PATIENCE, "it is whole")
         self.cluster.wait_steady(PATIENCE)
         self.assertEqual(self.home(), after)
-        self.assertEqual([row["node"] for row in self.cluster.healthy("db")], [after.name])
+        self.cluster.wait(lambda: [row["node"] for row in self.cluster.healthy("db")] == [after.name], PATIENCE, "it stays there")

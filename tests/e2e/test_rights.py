@@ -42,7 +42,8 @@ class Rights(ClusterCase):
         self.assertEqual(run(self.cluster, "logs", "echo", env=deployer).returncode, 0)
         self.assertEqual(run(self.cluster, "scale", "echo=2", env=deployer).returncode, 0)
         self.wait_healthy("echo", 2)
-        causes = [e["cause"] for e in self.cluster.nodes[0].cli("events", parse=True) if e["kind"] == "intent.scale"]
+        causes = self.cluster.wait(lambda: [e["cause"] for e in self.events() if e["kind"] == "intent.scale"], PATIENCE,
+                                   "the other box has heard of it")
         self.assertEqual(causes[-1:], [f"asked for 2 replicas, by token {name}"])
         for words in (["token", "create"], ["exec", "echo", "true"], ["drain", "127.2.52.2"], ["leave"]):
             self.assert_refused(deployer, *words)
@@ -92,8 +93,8 @@ class JoinTokens(ClusterCase):
 
     def test_it_stands_in_no_journal_and_no_command_line_and_can_be_forgotten(self):
         first, second = self.cluster.nodes
-        self.assertIn("homeostat token show", first.log())
-        self.assertNotIn("hs1.", first.log())
+        self.cluster.wait(lambda: "homeostat token show" in first.log(1000), PATIENCE, "the log says how to get it")
+        self.assertNotIn("hs1.", first.log(1000))
         path = os.path.join(self.cluster.directory, "token")
         with open(path, "w", encoding="utf-8") as file:
             file.write(self.cluster.token + "\n")

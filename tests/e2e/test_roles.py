@@ -46,6 +46,8 @@ class Roles(unittest.TestCase):
             lost.kill_agent()
             cluster.wait(lambda: (holder("controller", second) or {}).get("name") == standby["name"], PATIENCE,
                          "the stand-by controls")
+            cluster.wait(lambda: "; controller since" in second.cli("why", standby["name"]).splitlines()[0], PATIENCE,
+                         "its report has come")
             why = second.cli("why", standby["name"]).splitlines()[0]
             self.assertIn(f"was standing by; {controller['name']}, which had it, is agent-down", why)
             cluster.wait(lambda: "first plan of term" in second.cli("events", standby["name"]), PATIENCE, "it has planned")

@@ -48,6 +48,7 @@ class PartialCuts(NetCase):
         shown = self.cluster.nodes[0].cli("nodes", "--links")
         self.assertIn(f"through {third}", shown)
         self.assertEqual(len(shown.splitlines()), 1 + 6, shown)
+        self.cluster.wait_steady(PATIENCE)
         since, pids = self.newest_event(), self.pids()
         self.net.mend()
         self.cluster.wait(lambda: self.way(0, 1) == "direct" and self.way(1, 0) == "direct", PATIENCE, "direct again")
@@ -62,12 +63,14 @@ class PartialCuts(NetCase):
 
         def status(source, host, path="/", door=1):
             with self.net.inside(source):
-                connection = http.client.HTTPConnection(*self.cluster.nodes[door].door.split(":"), timeout=2)
+                connection = http.client.HTTPConnection(*self.cluster.nodes[door].door.split(":"), timeout=PATIENCE)
                 connection.connect()
             with contextlib.closing(connection):
                 connection.request("GET", path, headers={"Host": host})
                 return connection.getresponse().status
 
+        for box in (1, 2):
+            self.cluster.wait(lambda box=box: self.ask(box), PATIENCE, f"the door of {box} serves")
         self.assertEqual(status(1, "echo.internal"), 200)
         self.assertEqual(status(2, "echo.internal", door=2), 200, "its own, though it has no work yet")
         # A box without work is a stranger to this door, as a client anywhere is.

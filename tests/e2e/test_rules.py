@@ -56,11 +56,14 @@ class Rules(ClusterCase):
         login = WITH_LOGIN.format(program=os.path.join(HERE, "apps", "login", "login.py"))
         self.cluster.deploy(self.compose(self.echo_service(replicas=1, more=asks), login))
         self.wait_healthy("login", 1)
+        self.wait_healthy("echo", 1)
         for node in self.cluster.nodes:
             form = self.cluster.wait(lambda node=node: get(node.door, "/diary", "b.test")[2].startswith(b"<a href=") and
                                      get(node.door, "/diary", "b.test"), PATIENCE, "the form of the log-in service")
             self.assertEqual((form[0], len(form[2]) > 50_000), (403, True))
             cookie = get(node.door, "/login/ann", "b.test")[1]["set-cookie"].partition(";")[0]
+            self.cluster.wait(lambda node=node, cookie=cookie: self.echo(node, "/diary", "b.test", {"Cookie": cookie}), PATIENCE,
+                              "this door has the app too")
             status, headers, _ = get(node.door, "/diary", "b.test", headers={"Cookie": cookie})
             self.assertEqual((status, headers["set-cookie"]), (200, "name=ann; Path=/; Max-Age=60"))
             seen = self.echo(node, "/diary", "b.test", {"Cookie": cookie, "Remote-User": "root"})["headers"]

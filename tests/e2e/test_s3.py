@@ -202,7 +202,8 @@ class Idle(test_data.DataCase):
         for _ in range(35 if LONG else 4):  # a change of members, or 30 s, would start a round of lists
             settle(1)
             self.assertEqual(self.cluster.wait(lambda: [self.connections()], PATIENCE, "they are counted"), [0])
-        threads = [len(os.listdir(f"/proc/{self.programs(node)[0]}/task")) for node in self.cluster.up_nodes()]
+        threads = self.cluster.wait(lambda: [len(os.listdir(f"/proc/{self.programs(node)[0]}/task"))
+                                             for node in self.cluster.up_nodes()], PATIENCE, "they are counted")
         self.assertLessEqual(max(threads), 8, "only the program's own threads")
 
 

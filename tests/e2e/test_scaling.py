@@ -140,7 +140,8 @@ class Scaling(ScalingCase):
             if words:
                 self.cluster.wait(lambda name=name, words=words: any(words in cause for cause in missing(name)), PATIENCE,
                                   f"{words} is named in events")
-                self.assertIn("scaling is paused, because jobs is not reported", self.cluster.cli("why", name).splitlines()[0])
+                self.cluster.wait(lambda name=name: "scaling is paused, because jobs is not reported" in
+                                  self.cluster.cli("why", name).splitlines()[0], PATIENCE, f"why {name} says so first")
         # The one whose number is good falls, so there was time for the others to fall as well.
         self.cluster.wait(lambda: self.levels(wrong)["good"] == 1, 90, "a small number that is told lowers the level")
         settle(2)
@@ -173,12 +174,12 @@ class Scaling(ScalingCase):
             self.tell("jobs 90\n")
             self.wait_level(lambda level: level == 9, UP, "nine are wanted")
             self.wait_healthy("web", 3)
-            why = self.cluster.wait(lambda: "homeostat quota set services" in self.cluster.cli("why", "web")
-                                    and self.cluster.cli("why", "web"), PATIENCE, "why names the quota")
+            why = self.cluster.wait(lambda: "homeostat quota set services" in (told := self.cluster.cli("why", "web")) and told,
+                                    PATIENCE, "why names the quota")
             self.assertIn("the quota of 3 replicas", why.splitlines()[0])
             self.assertNotIn("homeostat scale", why)
-            row = next(s for s in self.cluster.any_node().cli("top", parse=True)["services"])
-            self.assertEqual((row["desired"], row["granted"]), (9, 3))
+            self.cluster.wait(lambda: (9, 3) in [(row["desired"], row["granted"]) for row in
+                                                 self.cluster.cli("top", parse=True)["services"]], PATIENCE, "3 of 9 are granted")
         finally:
             self.cluster.cli("quota", "rm", "services")
 

@@ -4,6 +4,7 @@ The judges are what the door serves and what the services themselves wrote down.
 """
 
 import os
+import pathlib
 import shutil
 import signal
 import subprocess
@@ -275,7 +276,8 @@ class Containers(Case):
 
     def test_a_renamed_service_waits_until_the_old_one_has_left_the_volume(self):
         folder = self.folder()
-        for name in ("db", "postgres"):
+        log = pathlib.Path(self.cluster.nodes[0].data, "volumes", "store_data", "log")
+        for count, name in enumerate(("db", "postgres"), 1):
             self.succeeds("deploy", "-f", self.write(folder, "compose.yaml", f"""
                 name: store
                 services:
@@ -286,8 +288,8 @@ class Containers(Case):
                     volumes: [data:/data]
                 volumes: {{data: {{}}}}
                 """))
-        with open(os.path.join(self.cluster.nodes[0].data, "volumes", "store_data", "log"), encoding="utf-8") as file:
-            self.assertEqual(file.read().split(), ["begin", "end", "begin"])
+            self.cluster.wait(lambda count=count: log.read_text().count("begin") >= count, PATIENCE, f"{name} has begun")
+        self.assertEqual(log.read_text().split(), ["begin", "end", "begin"])
 
 
 if __name__ == "__main__":

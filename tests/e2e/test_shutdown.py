@@ -8,7 +8,7 @@ import subprocess
 import tempfile
 import unittest
 
-from cluster import processes_of
+from cluster import is_running, processes_of
 from support import ClusterCase, PATIENCE, long_only, run
 
 
@@ -84,7 +84,7 @@ class OneBox(ShutdownCase):
     def reboot(self):
         self.shut_down(self.node)
         self.assertEqual(self.noted("ended"), ["web", "api", "db"])
-        self.assertEqual([pid for pid in self.running if os.path.exists(f"/proc/{pid}")], [])
+        self.assertEqual([pid for pid in self.running if is_running(pid)], [])
         os.remove(os.path.join(self.folder, "ended"))
         self.node.kill_box()
         self.node.start()

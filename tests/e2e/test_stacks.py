@@ -8,6 +8,7 @@ import unittest
 
 from cluster import Cluster
 from registry import Registry, map_registries, missing
+from support import PATIENCE
 from survivors import Survivors, images_of
 
 REGISTRY = "127.2.41.200:5000"
@@ -24,7 +25,7 @@ class Stacks(unittest.TestCase):
             map_registries(cluster.directory, {"docker.io/library": REGISTRY})
             cluster.cli_env = {"HOME": cluster.directory}
             cluster.start()
-            cluster.wait_members(3)
+            cluster.wait_members(3, PATIENCE)
             stacks = Survivors(cluster, NAMES)
             stacks.deploy()
             for node in cluster.nodes:

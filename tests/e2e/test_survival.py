@@ -6,6 +6,7 @@ import random
 import shutil
 import signal
 import sqlite3
+import time
 import unittest
 
 from cluster import Cluster
@@ -33,6 +34,7 @@ class Balance(ClusterCase):
         self.cluster.wait(lambda: counts(self.cluster, "echo")[empty.name] == 0, PATIENCE, "the box is empty")
         self.wait_healthy("echo", 6)
         self.wait_door(asked)
+        since = int(time.time() * 1000)
         with self.load(asked) as load:
             self.cluster.cli("drain", "--undo", empty.name)
             self.cluster.wait(lambda: set(counts(self.cluster, "echo").values()) == {2} and
@@ -40,7 +42,11 @@ class Balance(ClusterCase):
             self.cluster.wait_steady()
             result = load.stop()
         self.assert_none_failed(result)
-        moves = [e for e in self.events() if e["kind"] == "plan.move"]
+
+        def told():
+            moves = [e for e in self.events() if e["kind"] == "plan.move" and e["at_ms"] >= since]
+            return len(moves) >= 2 and moves
+        moves = self.cluster.wait(told, PATIENCE, "both moves are told")
         self.assertEqual(len(moves), 2, moves)
         for move in moves:
             self.assertIn("moved here from", move["cause"])
@@ -139,7 +145,7 @@ class PowerCycle(unittest.TestCase):
                 cluster.wait_members(4, PATIENCE)
                 helper.wait_healthy("echo", 4)
                 cluster.wait_steady()
-            self.assertEqual(set(counts(cluster, "echo").values()), {1})
+            cluster.wait(lambda: set(counts(cluster, "echo").values()) == {1}, PATIENCE, "one replica on each box")
 
 
 class Skewed(unittest.TestCase):
@@ -164,6 +170,8 @@ class Skewed(unittest.TestCase):
             for node, count in ((ahead, 3), (good[0], 2), (behind, 4), (good[1], 1), (behind, 2), (ahead, 1), (good[0], 3)):
                 cluster.cli("scale", f"echo={count}", node=node)
                 helper.wait_healthy("echo", count)
+                cluster.wait(lambda count=count: all([row["desired"] for row in each.get("/v1/services")] == [count]
+                                                     for each in cluster.nodes), PATIENCE, "every box has heard the word")
             self.assertEqual(cluster.cli("inspect", "echo", parse=True).get("conflicts", []), [])
 
 
@@ -235,10 +243,10 @@ class LongAway(unittest.TestCase):
                          "it forgets what was removed")
             cluster.wait_steady(PATIENCE)
             helper.wait_healthy("echo", 2)
-            self.assertEqual(cluster.replicas("gone"), [])
+            cluster.wait(lambda: not cluster.replicas("gone"), PATIENCE, "what was removed does not run")
             for node in cluster.nodes:
                 self.assertEqual({s["stack"] for s in node.get("/v1/stacks")}, {"test"})
-                self.assertEqual(helper.echo(node)["version"], "2")
+                self.assertEqual(cluster.wait(lambda node=node: helper.echo(node), PATIENCE, "its door serves")["version"], "2")
 
 
 class WiredTogether(unittest.TestCase):
@@ -265,8 +273,8 @@ class WiredTogether(unittest.TestCase):
             for cluster, nodes, name in ((ours, ours.nodes[:1], "ours"), (theirs, theirs.nodes, "theirs")):
                 for node in nodes:
                     self.assertEqual([s["stack"] for s in node.get("/v1/stacks")], [name])
-                    alive = {m["address"] for m in cluster.members(node) if m["state"] == "alive"}
-                    self.assertEqual(alive, {n.address for n in nodes})
+                    cluster.wait(lambda: {m["address"] for m in cluster.members(node) if m["state"] == "alive"} ==
+                                 {n.address for n in nodes}, PATIENCE, f"{node.name} sees its own boxes and no others")
             self.assertNotEqual(ours.status(ours.nodes[0])["cluster"], theirs.status(stranger)["cluster"])
 
 

@@ -48,6 +48,9 @@ class WithoutDrbd(ClusterCase):
             self.assertIn("a third small box would make that automatic", said)
             self.assertIn("may lose its last writes with its box: with synchronous_commit off", said)
         self.cluster.wait(lambda: "keep_data has x-survive and is not mirrored" in self.say("status")[1], PATIENCE, "it is told")
+        # The log of the start before passes the health check.
+        self.cluster.wait(lambda: self.say("exec", "store", "cat", "/mnt/log")[1].count("start\n") >= 2, PATIENCE,
+                          "it has written")
         self.assertEqual(self.say("exec", "store", "cat", "/mnt/log"), (0, "start\n" * 2))
         self.assertIn("x-survive: 1", self.say("config", "--deployed", "keep")[1])
 

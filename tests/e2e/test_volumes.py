@@ -1,5 +1,6 @@
 """Volumes in the hands of a person: their sizes, copies out and in, single files, another box. And what ends midway."""
 
+import glob
 import os
 import signal
 import subprocess
@@ -34,6 +35,7 @@ class Volumes(ClusterCase):
     def setUp(self) -> None:
         super().setUp()
         self.cluster.deploy(self.write_compose(KEEPER.format(registry=REGISTRY)))
+        self.cluster.wait_steady(PATIENCE)  # every box knows of the volume
 
     def volume(self) -> dict[str, typing.Any]:
         rows = self.cluster.any_node().get("/v1/volumes")
@@ -52,6 +54,10 @@ class Volumes(ClusterCase):
         with open(self.path(self.home(), "log"), encoding="utf-8") as file:
             return len(file.readlines())
 
+    @staticmethod
+    def drafts(node: typing.Any) -> list[str]:
+        return glob.glob(os.path.join(node.data, "volumes", ".copy*"))
+
     def wait_keeper(self) -> None:
         self.cluster.wait(lambda: self.cluster.healthy("keeper"), PATIENCE, "its service runs again")
 
@@ -60,8 +66,9 @@ class Volumes(ClusterCase):
                                 stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, **more)
 
     def test_an_archive_from_any_box_makes_the_volume_again(self) -> None:
-        self.assertGreater(self.volume()["bytes"], 0, "its box says how much it takes")
-        self.assertIn("MB", self.cluster.cli("volume", "ls", node=self.other()))
+        self.cluster.wait(lambda: os.stat(self.path(self.home(), "own")).st_mode & 0o777 == 0o600, PATIENCE, "it has written")
+        self.cluster.wait(lambda: self.volume()["bytes"] > 0, PATIENCE, "its box says how much it takes")
+        self.cluster.wait(lambda: "MB" in self.cluster.cli("volume", "ls", node=self.other()), PATIENCE, "another box says so")
         archive = os.path.join(self.cluster.directory, "data.tar.gz")
         with self.assertRaises(CommandFailed) as asked:
             self.cluster.cli("volume", "export", "keep_data", "-o", archive)
@@ -120,10 +127,12 @@ class Volumes(ClusterCase):
                 file.write(os.urandom(1 << 20))
         for who in ("person", "sender", "receiver"):
             with self.subTest(who):
-                before = self.starts()
+                self.cluster.wait_members(self.SIZE, PATIENCE)
+                self.cluster.wait_steady(PATIENCE)
+                before, left = self.starts(), set(self.drafts(new))
                 move = self.begin(home if who == "receiver" else new, "move", "keep_data", new.name, "--yes")
-                self.cluster.wait(lambda: [name for name in os.listdir(os.path.join(new.data, "volumes"))
-                                           if name.startswith(".copy")], PATIENCE, "the copy is under way")
+                self.cluster.wait(lambda: set(self.drafts(new)) - left or move.poll() == 0, PATIENCE,
+                                  "the copy is under way, or was faster than this look")
                 if who == "person":
                     move.send_signal(signal.SIGINT)
                 else:
