@@ -18,7 +18,8 @@ namespace hs {
 
 namespace {
 
-constexpr Duration kSavePeersPause = 500ms;
+// Short: after a power cut, only a box that was kept is missed in a list of objects.
+constexpr Duration kSavePeersPause = 100ms;
 
 }  // namespace
 
@@ -101,9 +102,9 @@ void Agent::Do(EmitEvent& output) {
     saves_peers_ = false;
     if (failure) return;
     std::vector<std::pair<NodeId, Endpoint>> peers;
-    for (const Member& member : node_->View(ReadClocks()).members) {
-      if (member.id != identity_.node && member.state != MemberState::kLeft)
-        peers.emplace_back(member.id, member.meta->address);
+    for (const auto& [id, member] : node_->Members()) {
+      if (id != identity_.node && member.state != MemberState::kLeft)
+        peers.emplace_back(id, member.meta->address);
     }
     // Whom it has not met since its start may still be somewhere.
     for (const auto& [id, address] : former_peers_) {

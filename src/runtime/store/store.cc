@@ -14,7 +14,6 @@
 namespace hs {
 namespace {
 
-constexpr auto kPeersLazy = std::chrono::seconds(2);
 constexpr int kReadTries = 5;
 constexpr auto kReadPause = std::chrono::milliseconds(100);
 
@@ -94,13 +93,10 @@ class Store::Impl {
     std::unique_lock lock(mutex_);
     while (!stopping_ || !jobs_.empty() || peers_) {
       wake_.wait(lock, [this] { return stopping_ || !jobs_.empty() || peers_; });
-      // Peers alone are in no hurry.
-      if (jobs_.empty() && peers_) {
-        wake_.wait_for(lock, kPeersLazy, [this] { return stopping_ || !jobs_.empty(); });
-      }
       std::vector<Job> jobs = std::exchange(jobs_, {});
-      const auto peers = std::exchange(peers_, std::nullopt);
+      auto peers = std::exchange(peers_, std::nullopt);
       lock.unlock();
+      if (peers == written_peers_) peers.reset();
       if (!jobs.empty() || peers) WriteTogether(jobs, peers);
       lock.lock();
     }
@@ -113,6 +109,7 @@ class Store::Impl {
     std::vector<const Job*> all;
     for (const Job& job : jobs) all.push_back(&job);
     if (Write(all, peers)) {
+      if (peers) written_peers_ = peers;
       for (Job& job : jobs) Answer(job, {});
       return;
     }
@@ -144,8 +141,9 @@ class Store::Impl {
 
   boost::asio::io_context& loop_;
   StoreCodec codec_;
-  Database database_;            // the thread's own
-  std::shared_ptr<bool> alive_;  // the loop's own
+  Database database_;                                                      // the thread's own
+  std::shared_ptr<bool> alive_;                                            // the loop's own
+  std::optional<std::vector<std::pair<NodeId, Endpoint>>> written_peers_;  // the thread's own
   std::mutex mutex_;
   std::condition_variable wake_;
   std::vector<Job> jobs_;                                          // guarded by mutex_

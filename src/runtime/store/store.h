@@ -47,7 +47,7 @@ class Store {
 
   // All of the documents or none. One without a stamp is deleted.
   void Persist(std::vector<Document> documents, std::function<void(Result<void>)> done);
-  // The whole list, replacing the former one. Written when there is something else to write, or soon.
+  // The whole list, replacing the former one. Written at once, unless it is what was written last.
   void SavePeers(std::vector<std::pair<NodeId, Endpoint>> peers);
 
  private:
