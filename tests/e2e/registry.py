@@ -28,7 +28,7 @@ class Registry:
     """`with Registry("127.2.22.1:5000") as registry:` serves until the block ends."""
 
     def __init__(self, address: str, cache: str | os.PathLike[str] | None = None) -> None:
-        """`cache`: a folder of its own for what is pushed; without it, the one that all tests share."""
+        """`cache`: a folder of its own for what is pushed; without it, the one that belongs to its address."""
         self.address = address
         own = ["--cache", cache] if cache else []
         self.process = subprocess.Popen([MAKE, "--serve", address, *own], stdout=subprocess.DEVNULL,
