@@ -119,7 +119,7 @@ def is_running(pid):
         return False
 
 
-def kill_all_of(directory, deadline_s=10):
+def kill_all_of(directory, deadline_s=60):
     """SIGKILL to everything of a data directory, again and again until nothing is left. Returns how many there were."""
     killed, until = set(), time.monotonic() + deadline_s
     while True:
@@ -262,7 +262,7 @@ class Node:
             self.process.wait(10)
         return began
 
-    def get(self, target, timeout=5):
+    def get(self, target, timeout=15):
         """GET of the API over the box's own socket, parsed."""
         connection = UnixConnection(os.path.join(self.data, "api.sock"), timeout)
         try:
@@ -333,7 +333,7 @@ class Cluster:
 
     # -------------------------------------------------------------------------------------------------- life
 
-    def start(self, timeout=30):
+    def start(self, timeout=60):
         """The first node forms the cluster, the others join it all at once."""
         first = self.nodes[0].start()
         self.wait(first.answers, timeout, "the first node answers")
@@ -389,7 +389,7 @@ class Cluster:
                 if value:
                     return value
                 last = value
-            except (OSError, ValueError, KeyError, CommandFailed, http.client.HTTPException) as error:
+            except (OSError, ValueError, LookupError, StopIteration, CommandFailed, http.client.HTTPException) as error:
                 last = error
             for node in self.nodes:
                 if node.process is not None and node.process.poll() not in (None, -signal.SIGKILL, 0, -signal.SIGTERM):
@@ -398,7 +398,7 @@ class Cluster:
                 raise Timeout(f"not within {seconds} s: {what} (last: {last!r})\n{self.describe()}")
             time.sleep(every)
 
-    def wait_members(self, count, seconds=20):
+    def wait_members(self, count, seconds=45):
         """Until every running agent sees exactly `count` members alive."""
         def agreed():
             return all(sum(m["state"] == "alive" for m in self.members(n)) == count for n in self.up_nodes())

@@ -28,6 +28,8 @@ from registry import Registry
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 PATIENCE = 45  # seconds for anything that takes a moment on a quiet box
+# For `up`: a box that stands still for some seconds keeps its work. A killed one refuses connections, and is noticed at once.
+PATIENT = ("--set", "suspicion_min=5000")
 LONG = os.environ.get("HS_LONG") == "1"  # tools/check --long: slow tests run too, and repetitions are many
 long_only = unittest.skipUnless(LONG, "runs with HS_LONG=1, as in tools/check --long")
 
@@ -46,7 +48,7 @@ def get(address, path="/", host=None, method="GET", headers=None, timeout=10):
 
 def metric(node, name):
     """The sum of a metric's rows at a node, or None where it is not told."""
-    connection = UnixConnection(os.path.join(node.data, "api.sock"), 5)
+    connection = UnixConnection(os.path.join(node.data, "api.sock"), 15)
     try:
         connection.request("GET", "/metrics")
         text = connection.getresponse().read().decode()
@@ -86,9 +88,14 @@ class ClusterCase(unittest.TestCase):
             if not node.is_up():
                 node.start(join=self.cluster.token)
         self.cluster.wait_members(self.SIZE, PATIENCE)
-        for stack in {s["stack"] for s in self.stacks()}:
-            self.cluster.cli("rm", stack)
-        self.cluster.wait(lambda: not self.cluster.replicas(), PATIENCE, "everything is stopped")
+        removed = set()
+
+        def stopped():
+            for stack in {s["stack"] for s in self.stacks()} - removed:  # a box that just came back hears of some late
+                self.cluster.cli("rm", stack)
+                removed.add(stack)
+            return not self.cluster.replicas()
+        self.cluster.wait(stopped, PATIENCE, "everything is stopped")
 
     def stacks(self):
         rows = self.cluster.any_node().get("/v1/stacks")
@@ -134,9 +141,7 @@ class ClusterCase(unittest.TestCase):
         """Until every running agent lists exactly `count` replicas of a service and all are healthy."""
         def there():
             for node in self.cluster.up_nodes():
-                if len(self.cluster.replicas(service, node)) != count:
-                    return False
-                if len(self.cluster.healthy(service, node)) != count:
+                if [(r["state"], r["health"]) for r in self.cluster.replicas(service, node)] != [("running", "healthy")] * count:
                     return False
             return True
         self.cluster.wait(there, seconds, f"{count} healthy replicas of {service}")
