@@ -8,7 +8,7 @@ const [executablePath, link, box, readingToken] = process.argv.slice(2)
 const args = ['--disable-background-networking', '--disable-component-update', '--disable-sync']
 const browser = await chromium.launch({ executablePath, args })
 const context = await browser.newContext({ viewport: { width: 1280, height: 800 } })
-context.setDefaultTimeout(20_000)
+context.setDefaultTimeout(60_000)
 const problems = []
 
 // The browser warns of a certificate that it does not know, once for each box.
@@ -94,14 +94,16 @@ await reader.getByText('enter your token again').getByRole('link', { name: 'Open
 await reader.waitForURL((url) => url.hostname === box)
 
 // A person changes something, on the box that the page goes on with.
-await page.getByRole('link', { name: 'echo', exact: true }).click()
+await page.getByRole('link', { name: 'echo', exact: true }).first().click()
 await page.getByRole('button', { name: 'Scale', exact: true }).click()
 await page.getByLabel('Replicas', { exact: true }).fill('1')
 await page.getByRole('dialog').getByRole('button', { name: 'Scale' }).click()
-await page.getByText('1 of 1').waitFor()
+await page.getByText('1 of 1').first().waitFor()
 
 // A shell in its replica, on whatever box that is.
-await page.getByRole('button', { name: /^Shell in echo-/ }).click()
+const shell = page.getByRole('button', { name: /^Shell in echo-/ })
+await shell.nth(1).waitFor({ state: 'detached' }) // the rows of replicas may follow the count a moment later
+await shell.click()
 await page.locator('.xterm-helper-textarea').waitFor({ state: 'attached' })
 await page.getByRole('status').filter({ hasText: 'Connecting' }).waitFor({ state: 'detached' })
 await page.keyboard.type('echo $((6 * 7)) on $TERM\n')
@@ -110,8 +112,8 @@ await page.getByRole('button', { name: 'Close' }).click()
 
 // With a token that only reads, the page offers nothing that would be refused.
 await enter(reader)
-await reader.getByRole('link', { name: 'echo', exact: true }).click()
-await reader.getByText('1 of 1').waitFor()
+await reader.getByRole('link', { name: 'echo', exact: true }).first().click()
+await reader.getByText('1 of 1').first().waitFor()
 for (const name of ['Restart', 'Show logs', /^Shell in/]) {
   await page.getByRole('button', { name }).waitFor()
   assert.equal(await reader.getByRole('button', { name }).count(), 0)

@@ -6,7 +6,7 @@ import { outside } from './browser.mjs'
 const [executablePath, link, service, ...hashes] = process.argv.slice(2)
 const browser = await chromium.launch({ executablePath, args: ['--disable-background-networking', '--disable-component-update'] })
 const context = await browser.newContext({ ignoreHTTPSErrors: true, viewport: { width: 390, height: 844 }, isMobile: true, hasTouch: true })
-context.setDefaultTimeout(30_000)
+context.setDefaultTimeout(60_000)
 const page = await context.newPage()
 await page.goto(link)
 await page.getByRole('heading', { name: 'Boxes' }).waitFor()

@@ -18,7 +18,7 @@ LIFETIME = 3  # seconds after which a kernel drops an address that nobody renews
 @unittest.skipUnless(os.geteuid() == 0, "network namespaces need root")
 class AddressCase(ClusterCase):
     SIZE, DOOR = 3, "[::]:8080"
-    EXTRA = (*ClusterCase.EXTRA, "--set", "suspicion_min=1000")  # a busy machine must not move the address
+    EXTRA = (*ClusterCase.EXTRA, "--set", "suspicion_min=3000")  # a busy machine must not move the address
 
     @classmethod
     def setUpClass(cls):
@@ -86,6 +86,7 @@ class Address(AddressCase):
         until = time.monotonic() + LIFETIME + 1.5
         self.wait(lambda: time.monotonic() > until and self.net.holders(V4) == [holder.number], "it outlasts its lifetime")
         holder.start()
+        self.cluster.wait_members(self.SIZE, PATIENCE)
         self.assertIs(self.holder(V4), holder)
         self.assertEqual({m["address"] for m in self.cluster.members(holder)}, {n.address for n in self.cluster.nodes})
         self.assertNotIn("address.taken", holder.log(1000).rpartition("listens on")[2])

@@ -9,7 +9,7 @@ import unittest
 from cluster import Cluster
 from image_index import push_index
 from registry import Registry, missing
-from support import PATIENCE, long_only, run
+from support import PATIENCE, PATIENT, long_only, run
 
 REGISTRY = "127.34.101.200:5000"
 OTHER = ["setarch", "i686"]
@@ -30,7 +30,7 @@ class Architectures(unittest.TestCase):
         cache = tempfile.TemporaryDirectory()
         self.addCleanup(cache.cleanup)
         self.addCleanup(Registry(REGISTRY, cache.name).__enter__().close)
-        self.cluster = Cluster(2, first="127.34.101.1", extra=("--set", "drain_wait=300"))
+        self.cluster = Cluster(2, first="127.34.101.1", extra=("--set", "drain_wait=300", *PATIENT))
         self.addCleanup(self.cluster.close)
         self.first, self.second = self.cluster.nodes
         self.second.prefix = OTHER
@@ -104,7 +104,7 @@ class Architectures(unittest.TestCase):
         self.second.start(join=self.first.cli("token", "show").strip())
         self.cluster.wait(self.second.answers, PATIENCE, "the second box answers")
         self.cluster.wait_members(2, PATIENCE)
-        self.assertIn("A deploy adds the variants", self.cli("why", "each").stdout)
+        self.cluster.wait(lambda: "A deploy adds the variants" in self.cli("why", "each").stdout, PATIENCE, "why says it")
         self.assertIn("for amd64 -> for 386 and amd64", self.cli("plan", "-f", path).stdout)
         self.deploy(path)
         self.await_running("each", "386 word same", "amd64 word same")

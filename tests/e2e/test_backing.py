@@ -1,5 +1,6 @@
 """A store behind the cluster (`data backing`): SeaweedFS has everything, and small boxes have what is used."""
 
+import contextlib
 import hashlib
 import json
 import os
@@ -9,7 +10,7 @@ import unittest
 
 import weed
 from cluster import Cluster
-from support import PATIENCE, run
+from support import PATIENCE, PATIENT, run
 from test_data import DataCase
 
 LARGE = 3_000_000
@@ -51,11 +52,15 @@ class StoreCase(DataCase):
 @unittest.skipIf(weed.missing(), weed.missing())
 class Backing(StoreCase):
     SIZE, FIRST, STORE = 3, "127.2.66.1", "127.2.66.200"
-    EXTRA = (*DataCase.EXTRA, "--data-quota", str(QUOTA))
+    EXTRA = (*DataCase.EXTRA, *PATIENT, "--data-quota", str(QUOTA))
 
     def used(self, node: typing.Any) -> int:
-        files = os.path.join(node.data, "data", "files")
-        return sum(os.path.getsize(os.path.join(folder, name)) for folder, _, names in os.walk(files) for name in names)
+        total = 0
+        for folder, _, names in os.walk(os.path.join(node.data, "data", "files")):
+            for name in names:
+                with contextlib.suppress(FileNotFoundError):  # it made room meanwhile
+                    total += os.path.getsize(os.path.join(folder, name))
+        return total
 
     def test_the_store_has_all_and_the_boxes_what_fits(self) -> None:
         wrong = self.store.keys_text().replace(weed.KEYS["secretKey"], "wrong")
@@ -134,6 +139,7 @@ class Backing(StoreCase):
 @unittest.skipIf(weed.missing(), weed.missing())
 class LargeBoxes(StoreCase):
     SIZE, FIRST, STORE = 3, "127.2.79.1", "127.2.79.200"
+    EXTRA = (*DataCase.EXTRA, *PATIENT)
 
     def test_parts_that_nobody_completed_go(self) -> None:
         """What a crash left of an upload, and nothing that is in use or that others have in the bucket."""
@@ -174,10 +180,12 @@ class LargeBoxes(StoreCase):
             node.kill_box()
             node.start()
         self.cluster.wait_members(3, PATIENCE)
-        for number, node in enumerate(self.cluster.nodes):
+        for node in self.cluster.nodes:
             self.cluster.wait(lambda node=node: self.data("get", "old", "-", node=node).stdout == "before", PATIENCE, "it reads")
+        for number, node in enumerate(self.cluster.nodes):
             for name in range(5):  # each box is the first for some
                 self.done("put", "-", "--to", f"new{number}/{name}", text="after", node=node)
         self.cluster.wait(lambda: [self.keys_of(f"new{number}") for number in range(3)] == [5] * 3, SLOW,
                           "what is new gets there")
-        self.assertEqual([(row["answers"], row["error"]) for row in self.state()["boxes"]], [(True, "")] * 3)
+        self.cluster.wait(lambda: [(row["answers"], row["error"]) for row in self.state()["boxes"]] == [(True, "")] * 3, SLOW,
+                          "no box has an error")

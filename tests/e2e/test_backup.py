@@ -5,7 +5,7 @@ import typing
 import unittest
 
 from registry import missing
-from support import PATIENCE, ClusterCase
+from support import PATIENCE, PATIENT, ClusterCase
 
 REGISTRY = "127.2.59.200:5000"
 # `dumped` writes its copy itself, `packed` stands still for one.
@@ -16,11 +16,13 @@ services:
     image: {registry}/busybox:1
     command: sh -c 'test -e /data/text || echo first >/data/text; exec sleep 1000'
     stop_grace_period: 0s
+    healthcheck: {{test: test -s /data/text, interval: 1s}}
     volumes: [dumped:/data]
   packed:
     image: {registry}/busybox:1
     command: sh -c 'test -e /data/text || echo first >/data/text; exec sleep 1000'
     stop_grace_period: 0s
+    healthcheck: {{test: test -s /data/text, interval: 1s}}
     volumes: [packed:/data]
 volumes:
   dumped: {{x-copies: {{every: 10s, keep: 2, by: cat /data/text, back: cat >/data/text}}}}
@@ -31,6 +33,7 @@ volumes:
 @unittest.skipIf(missing(), missing())
 class Backup(ClusterCase):
     SIZE, FIRST = 2, "127.2.59.1"
+    EXTRA = (*ClusterCase.EXTRA, *PATIENT)
     IMAGES_AT = REGISTRY
 
     def copies(self, volume: str) -> list[typing.Any]:
@@ -50,6 +53,7 @@ class Backup(ClusterCase):
         self.cluster.deploy(self.write_compose(STACK.format(registry=REGISTRY)))
         for volume in ("keep_dumped", "keep_packed"):
             self.cluster.wait(lambda v=volume: self.copies(v), PATIENCE, f"{volume} was copied")
+            self.wait_healthy(volume.removeprefix("keep_"), 1)
             first = self.copies(volume)[0]["name"]
             self.text(volume, "spoilt")
             self.cluster.cli("backup", "restore", volume, first, "--yes", node=self.cluster.nodes[1])

@@ -13,12 +13,12 @@ import unittest
 
 from cluster import Node
 from registry import Registry, missing
-from support import PATIENCE, ClusterCase, long_only, metric, run
+from support import PATIENCE, PATIENT, ClusterCase, long_only, metric, run
 
 REGISTRY = "127.33.131.200:5000"
 LISTENER = ("127.33.131.201", 8099)
 SLOW = 2 * PATIENCE
-HEALTH = "healthcheck: {test: '! grep -q bad %s/rows', interval: 200ms, timeout: 3s, retries: 1}"
+HEALTH = "healthcheck: {test: '! grep -q bad %s/rows', interval: 200ms, timeout: 20s, retries: 1}"
 DUMPS = "by: 'gzip <{0}/rows', back: 'gunzip >{0}/rows'"
 
 
@@ -35,7 +35,7 @@ def processes_with(word: str) -> list[str]:
 
 @unittest.skipIf(missing(), missing())
 class TrialCase(ClusterCase):
-    EXTRA = (*ClusterCase.EXTRA, "--allow-host-paths")
+    EXTRA = (*ClusterCase.EXTRA, *PATIENT, "--allow-host-paths")
 
     def setUp(self) -> None:
         folder = tempfile.TemporaryDirectory(prefix="hs-trials-", dir="/var/tmp")

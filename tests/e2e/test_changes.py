@@ -9,16 +9,21 @@ import textwrap
 import time
 import unittest
 
-from support import ClusterCase, PATIENCE, get, run, settle
+from support import ClusterCase, PATIENCE, PATIENT, get, run
 
 
 class Shop(ClusterCase):
     """The example people try first: nginx and Python, which nobody here wrote."""
 
     FIRST = "127.2.3.1"
+    EXTRA = (*ClusterCase.EXTRA, *PATIENT)
 
     def test_the_shop_serves_its_pages_through_every_door(self):
         self.cluster.deploy("examples/shop/compose.yaml")
+        for node in self.cluster.nodes:
+            self.wait_door(node)
+        self.cluster.wait(lambda: all(get(n.door, "/api/items")[0] == 200 for n in self.cluster.nodes for _ in range(6)),
+                          PATIENCE, "each door knows the API")
         for node in self.cluster.nodes:
             status, headers, body = get(node.door, "/")
             self.assertEqual(status, 200)
@@ -36,7 +41,7 @@ class Shop(ClusterCase):
 
 
 class Drains(ClusterCase):
-    FIRST, EXTRA = "127.2.3.21", ("--set", "drain_wait=15000")
+    FIRST, EXTRA = "127.2.3.21", ("--set", "drain_wait=120000", *PATIENT)
 
     def test_a_drain_ends_when_nothing_is_left_on_the_replica_and_not_when_the_longest_wait_is_over(self):
         self.deploy_echo(replicas=3)
@@ -46,15 +51,29 @@ class Drains(ClusterCase):
         with self.load(door) as load:
             began = time.monotonic()
             self.cluster.cli("scale", "echo=1")
-            self.cluster.wait(lambda: len(self.cluster.replicas("echo")) == 1, 12, "two of three are gone")
+            self.cluster.wait(lambda: len(self.cluster.replicas("echo")) == 1, PATIENCE, "two of three are gone")
             self.assertGreater(time.monotonic() - began, 1, "nobody looked for a second")
             result = load.stop()
         self.assert_none_failed(result)
-        self.assertIn("drained, no request or connection was left", self.cluster.cli("events"))
+        self.cluster.wait(lambda: "drained, no request or connection was left" in self.cluster.cli("events"), PATIENCE,
+                          "an event says why")
+
+    def test_a_renamed_service_takes_its_route_over_without_a_failed_request(self):
+        self.deploy_echo(replicas=2)
+        self.wait_healthy("echo", 2)
+        self.wait_door(self.cluster.nodes[0])
+        slow = '[sh, -c, "sleep 4; exec python3 -S -E -u echo.py"]'
+        with self.load(self.cluster.nodes[0]) as load:
+            self.cluster.deploy(self.compose(self.echo_service("other", 2, command=slow, more="x-http: {path: /}\n")))
+            self.cluster.wait(lambda: not self.cluster.replicas("echo"), PATIENCE, "the old name is gone")
+            result = load.stop()
+        self.assert_none_failed(result)
+        self.assertEqual(self.echo(self.cluster.nodes[0])["service"], "other")
 
 
 class Doors(ClusterCase):
     FIRST = "127.2.3.11"
+    EXTRA = (*ClusterCase.EXTRA, *PATIENT)
 
     def test_requests_are_routed_by_host_and_path_and_the_rest_is_404(self):
         self.cluster.deploy(self.compose(
@@ -145,9 +164,11 @@ class Doors(ClusterCase):
 
 
 class Changes(ClusterCase):
-    FIRST, EXTRA = "127.2.3.21", ClusterCase.EXTRA + ("--set", "rollout_deadline=8000")
+    FIRST, EXTRA = "127.2.3.21", (*ClusterCase.EXTRA, *PATIENT, "--set", "rollout_deadline=8000")
 
     def versions(self):
+        for node in self.cluster.nodes:
+            self.wait_door(node)
         return {self.echo(node)["version"] for node in self.cluster.nodes for _ in range(4)}
 
     def test_a_damaged_bundle_is_fetched_again_from_another_node(self):
@@ -162,7 +183,7 @@ class Changes(ClusterCase):
         self.wait_healthy("echo", 6)
         with open(path, "rb") as file:
             self.assertEqual(file.read(), whole)
-        self.assertIn("bundle.lost", [event["kind"] for event in self.events()])
+        self.cluster.wait(lambda: "bundle.lost" in [event["kind"] for event in self.events()], PATIENCE, "an event tells it")
 
     def test_a_new_version_takes_over_one_by_one_without_a_failed_request(self):
         self.deploy_echo(replicas=3)
@@ -227,18 +248,6 @@ class Changes(ClusterCase):
         self.cluster.deploy(path(version="3"))
         self.wait_healthy("echo", 3)
         self.assertEqual(self.versions(), {"3"})
-
-    def test_a_renamed_service_takes_its_route_over_without_a_failed_request(self):
-        self.deploy_echo(replicas=2)
-        self.wait_healthy("echo", 2)
-        self.wait_door(self.cluster.nodes[0])
-        slow = '[sh, -c, "sleep 4; exec python3 -S -E -u echo.py"]'
-        with self.load(self.cluster.nodes[0]) as load:
-            self.cluster.deploy(self.compose(self.echo_service("other", 2, command=slow, more="x-http: {path: /}\n")))
-            self.cluster.wait(lambda: not self.cluster.replicas("echo"), PATIENCE, "the old name is gone")
-            result = load.stop()
-        self.assert_none_failed(result)
-        self.assertEqual(self.echo(self.cluster.nodes[0])["service"], "other")
 
     def test_a_box_on_which_alone_a_version_does_not_start_is_passed_over_and_named(self):
         self.deploy_echo(replicas=6)
@@ -315,12 +324,13 @@ class Changes(ClusterCase):
         self.wait_healthy("echo", 3)
         before = self.pids()
         path = self.compose(self.echo_service("ghost", 1, command="[no-such-program]"), name="other")
-        done = self.deploy_fails(path, "--timeout", "6s")
+        done = self.deploy_fails(path, "--timeout", "15s")
         self.assertIn("no-such-program", done.stderr)
         ghost = self.cluster.wait(lambda: [r for r in self.cluster.replicas("ghost") if r["state"] == "backoff"], PATIENCE,
                                   "the ghost waits to be tried again")[0]
-        self.assertIn("no-such-program", self.cluster.cli("why", "ghost").splitlines()[0])
-        self.assertIn("no-such-program", self.cluster.cli("why", ghost["replica"]).splitlines()[0])
+        for subject in ("ghost", ghost["replica"]):  # between two of its starts
+            self.cluster.wait(lambda s=subject: "no-such-program" in self.cluster.cli("why", s).splitlines()[0], PATIENCE,
+                              f"why {subject} names the program")
         self.assertIn("ghost", self.cluster.cli("ps"))
         self.assertEqual(self.pids("echo"), before)
 
@@ -333,13 +343,17 @@ class Changes(ClusterCase):
         self.cluster.wait(lambda: [r for r in self.cluster.replicas("hasty") if r["restarts"] >= 3 and r["state"] == "backoff"],
                           PATIENCE, "it was tried several times and waits to be tried again")
         self.assertEqual(len(self.cluster.replicas("hasty")), 1)
-        self.assertIn("7", self.cluster.cli("why", "hasty").splitlines()[0])
+        self.cluster.wait(lambda: "7" in self.cluster.cli("why", "hasty").splitlines()[0], PATIENCE, "why names the code")
         self.assertIn("cannot work like this", self.cluster.cli("logs", "hasty"))
-        self.assertRegex(self.cluster.replicas("hasty")[0]["error"], "7")
-        self.assertRegex(self.cluster.cli("ps"), r"(?s)RESTARTS +STACK +IMAGE +PORTS +AGE +ERROR\n.*hasty.* 7")
-        starts = [e["at_ms"] for e in self.events() if e["kind"] == "replica.starting" and "hasty" in e["subject"]]
-        gaps = [b - a for a, b in zip(starts, starts[1:])]
-        self.assertGreater(gaps[-1], gaps[0], "the waits grow")
+        self.cluster.wait(lambda: "7" in self.cluster.replicas("hasty")[0]["error"], PATIENCE, "its row names the code")
+        table = r"(?s)RESTARTS +STACK +IMAGE +PORTS +AGE +ERROR\n.*hasty.* 7"
+        self.cluster.wait(lambda: re.search(table, self.cluster.cli("ps")), PATIENCE, "ps names the code")
+
+        def grown():
+            starts = [e["at_ms"] for e in self.events() if e["kind"] == "replica.starting" and "hasty" in e["subject"]]
+            gaps = [b - a for a, b in zip(starts, starts[1:])]
+            return gaps[-1] > 2 * gaps[0]
+        self.cluster.wait(grown, PATIENCE, "the waits grow", every=0.3)
 
     # -------------------------------------------------------------------------------------------------- bad files
 

@@ -15,7 +15,7 @@ import unittest
 from collections.abc import Iterator
 
 from cluster import Cluster, binary_path
-from support import PATIENCE, ClusterCase, run
+from support import PATIENCE, PATIENT, ClusterCase, run
 
 Done = subprocess.CompletedProcess[str]
 
@@ -181,6 +181,7 @@ def answer_loser(address: str, to: str) -> Iterator[int]:
 
 class Contexts(ClusterCase):
     SIZE, FIRST = 2, "127.37.67.1"
+    EXTRA = (*ClusterCase.EXTRA, *PATIENT)
 
     def setUp(self) -> None:
         self.home = tempfile.mkdtemp(dir=self.cluster.directory)
@@ -267,6 +268,7 @@ class Contexts(ClusterCase):
 
 class Labels(ClusterCase):
     SIZE, FIRST = 2, "127.37.69.1"
+    EXTRA = (*ClusterCase.EXTRA, *PATIENT)
 
     def test_a_label_places_work_outlives_a_restart_and_is_removed(self) -> None:
         first, second = self.cluster.nodes

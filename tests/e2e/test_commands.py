@@ -7,7 +7,7 @@ import re
 import subprocess
 import unittest
 
-from support import ClusterCase, PATIENCE, get, run
+from support import ClusterCase, PATIENCE, PATIENT, get, run
 
 NODE_KEYS = {"id": str, "name": str, "address": str, "state": str, "roles": list, "labels": dict,
              "drained": bool}
@@ -22,6 +22,8 @@ STATUS_KEYS = {"cluster": str, "node": str, "door": str, "nodes": int, "services
 
 class TwoNodes(ClusterCase):
     SIZE, FIRST = 2, "127.2.1.1"
+    # The tests read `alive` and `steady`, which a suspicion of a moment changes.
+    EXTRA = (*ClusterCase.EXTRA, *PATIENT, "--set", "probe_interval=3000", "--set", "probe_timeout=2500")
 
     def assert_shape(self, row, shape):
         self.assertEqual(list(row), list(shape))
@@ -34,6 +36,7 @@ class TwoNodes(ClusterCase):
         return done
 
     def test_nodes_json_is_an_array_of_exactly_the_promised_keys(self):
+        self.cluster.wait_steady(PATIENCE)
         for node in self.cluster.nodes:
             rows = node.cli("nodes", parse=True)
             self.assertEqual([r["name"] for r in rows], ["127.2.1.1", "127.2.1.2"])
@@ -169,8 +172,8 @@ class TwoNodes(ClusterCase):
         self.assertIsNotNone(printed, "times say their zone")
         since = run(self.cluster, "events", "echo", "--since", printed.group(), "--data", node.data, env={"TZ": "Asia/Tokyo"})
         self.assertIn(since.stdout.splitlines()[0], node.cli("events", "echo").splitlines()[:2], "it can be typed as printed")
-        kinds = {e["kind"] for e in self.events()}
-        self.assertLessEqual({"intent.deploy", "plan.start", "replica.starting", "replica.running"}, kinds)
+        kinds = {"intent.deploy", "plan.start", "replica.starting", "replica.running"}
+        self.cluster.wait(lambda: kinds <= {e["kind"] for e in self.events()}, PATIENCE, f"there are events of {kinds}")
         self.assertTrue(all(e["cause"] for e in self.events()), "every decision has a cause")
         self.assertTrue(all(names[0] in json.dumps(e) for e in self.events(names[0])))
         for subject, words in (("echo", "all 2 replicas are healthy"), (names[0], "runs and is healthy"),

@@ -10,7 +10,7 @@ import time
 import unittest
 
 from cluster import ROOT
-from support import PATIENCE, ClusterCase, get
+from support import PATIENCE, PATIENT, ClusterCase, get
 
 IMAGES = os.path.join(ROOT, "tests", "images", "make")
 REGISTRY = "127.2.40.200:5000"
@@ -61,6 +61,7 @@ def why_not() -> str:
 @unittest.skipIf(why_not(), why_not())
 class Containers(ClusterCase):
     SIZE, FIRST = 3, "127.2.40.1"
+    EXTRA = (*ClusterCase.EXTRA, *PATIENT)
 
     @classmethod
     def setUpClass(cls) -> None:
@@ -82,15 +83,16 @@ class Containers(ClusterCase):
         self.cluster.deploy(path)
 
     def hit(self, node, port: int) -> int:
-        status, _, body = get(f"{node.address.partition(':')[0]}:{port}", "/cgi-bin/hit", timeout=5)
+        status, _, body = get(f"{node.address.partition(':')[0]}:{port}", "/cgi-bin/hit", timeout=10)
         self.assertEqual(status, 200, body)
         return int(body)
 
-    def hits(self, node, port: int) -> bool:
+    def hits(self, node, port: int) -> int:
+        """The count; 0 for a failure."""
         try:
-            return self.hit(node, port) > 0
+            return self.hit(node, port)
         except (OSError, AssertionError, ValueError):
-            return False
+            return 0
 
     def box_of(self, service: str):
         rows = self.cluster.healthy(service)
@@ -99,6 +101,9 @@ class Containers(ClusterCase):
     def test_a_stack_goes_on_when_a_box_dies_and_its_data_is_where_the_file_keeps_it(self) -> None:
         self.deploy_shop("shop", 9040)
         nodes = self.cluster.nodes
+        self.wait_healthy("db", 1)
+        self.wait_healthy("web", 2)
+        self.cluster.wait(lambda: all(self.hits(node, 9040) for node in nodes * 2), PATIENCE, "every door answers")
         first = self.hit(nodes[0], 9040)
         self.assertEqual([self.hit(node, 9040) for node in nodes], [first + 1, first + 2, first + 3])
 
@@ -117,7 +122,8 @@ class Containers(ClusterCase):
         self.assertEqual(elsewhere, [], "it does not start empty elsewhere")
         home.start()
         self.cluster.wait(lambda: all(self.hits(asked, 9040) for _ in range(5)), PATIENCE, "it answers when that box is back")
-        self.assertGreater(self.hit(asked, 9040), first + 4, "the count went on")
+        count = self.cluster.wait(lambda: self.hits(asked, 9040), PATIENCE, "it answers once more")
+        self.assertGreater(count, first + 4, "the count went on")
 
     def test_a_secret_is_a_file_in_memory_and_a_changed_one_starts_its_users_again(self) -> None:
         path = self.write_compose(f"""

@@ -12,7 +12,7 @@ import unittest
 from cluster import UnixConnection
 from image_index import push_index
 from registry import missing
-from support import PATIENCE, ClusterCase, get, run
+from support import PATIENCE, PATIENT, ClusterCase, get, run
 
 CRASH = '[sh, -c, "echo pid $$$$; echo cannot reach the database >&2; exit 1"]'
 
@@ -52,6 +52,7 @@ class StackCase(ClusterCase):
 
 class Processes(StackCase):
     FIRST = "127.37.46.11"
+    EXTRA = (*ClusterCase.EXTRA, *PATIENT)
 
     def test_a_deploy_tells_its_url_and_tables_and_history_tell_what_runs(self):
         path = self.compose(self.echo_service(replicas=2, more="x-http: {path: /}\nports: ['9301']\n"))

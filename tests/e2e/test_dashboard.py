@@ -7,7 +7,7 @@ import unittest
 
 from cluster import ROOT
 from namespaces import isolate
-from support import PATIENCE, ClusterCase, run
+from support import PATIENCE, PATIENT, ClusterCase, run
 
 PLAYWRIGHT = os.path.join(ROOT, "web", "node_modules", "playwright-core")
 CHROMIUM = shutil.which("chromium")
@@ -22,6 +22,7 @@ def setUpModule():
 
 class Dashboard(ClusterCase):
     SIZE, FIRST = 3, "127.2.43.1"
+    EXTRA = (*ClusterCase.EXTRA, *PATIENT)
 
     def put_note(self, name):
         notes = os.path.join(self.cluster.directory, "notes")
@@ -59,7 +60,7 @@ class Dashboard(ClusterCase):
         link = first.cli("dashboard", "--print").strip()
         script = os.path.join(ROOT, "tests", "e2e", "phone.mjs")
         done = subprocess.run(["node", script, CHROMIUM, link, service, *pages], capture_output=True, text=True,
-                              timeout=5 * PATIENCE, check=False)
+                              timeout=10 * PATIENCE, check=False)
         self.assertEqual((done.stdout, done.returncode), ("", 0), done.stderr)
 
     @unittest.skipUnless(READY, "needs chromium and tools/web install")

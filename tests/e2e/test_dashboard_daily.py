@@ -10,7 +10,7 @@ import unittest
 
 from cluster import UnixConnection
 from registry import missing
-from support import HERE, PATIENCE, ClusterCase, long_only, run
+from support import HERE, PATIENCE, PATIENT, ClusterCase, long_only, run
 from test_dashboard import CHROMIUM, READY, setUpModule  # noqa: F401
 from test_https import make_certificate
 
@@ -50,6 +50,7 @@ exec sleep 1000
 @unittest.skipIf(missing(), missing())
 class ShopCase(ClusterCase):
     SIZE, COPIES = 2, ""
+    EXTRA = (*ClusterCase.EXTRA, *PATIENT)
 
     def setUp(self) -> None:
         self.shop = SHOP.replace("REGISTRY", self.IMAGES_AT).replace("COPIES", self.COPIES)

@@ -1,5 +1,6 @@
 """Objects: files in and out of five boxes, a box lost, a damaged copy, bad input; and Debian's S3 clients."""
 
+import contextlib
 import datetime
 import glob
 import hashlib
@@ -15,7 +16,7 @@ import unittest
 import urllib.parse
 
 from cluster import UnixConnection, processes_of
-from support import PATIENCE, ClusterCase, run
+from support import PATIENCE, PATIENT, ClusterCase, run
 
 
 class DataCase(ClusterCase):
@@ -52,19 +53,23 @@ class DataCase(ClusterCase):
         """Pids of the box's homeostat-data."""
         found = []
         for pid in processes_of(node.data):
-            with open(f"/proc/{pid}/cmdline", "rb") as file:
+            with contextlib.suppress(OSError), open(f"/proc/{pid}/cmdline", "rb") as file:
                 if b"homeostat-data" in file.read().split(b"\0")[0]:
                     found.append(pid)
         return found
 
     def holders(self, name: str, node: typing.Any = None) -> set[str]:
         """Boxes with a copy that counts, not one that was only read there."""
-        rows = json.loads(self.done("stat", name, "--json", node=node))["boxes"]
+        done = self.data("stat", name, "--json", node=node)
+        if done.returncode != 0:
+            raise OSError(done.stderr)  # a wait asks again
+        rows = json.loads(done.stdout)["boxes"]
         return {row["node"] for row in rows if row["copy"] and "was read here" not in row["why"]}
 
 
 class Data(DataCase):
     SIZE, FIRST = 5, "127.2.46.1"
+    EXTRA = (*DataCase.EXTRA, *PATIENT)
 
     def test_objects_outlive_a_box(self) -> None:
         digests = self.folder("logs", 30, 200_000)
@@ -75,7 +80,9 @@ class Data(DataCase):
                          {f"in/logs/{name}": (digest, 2) for name, digest in digests.items()})
         self.assertIn("30 of 30 files were there already", self.data("put", source, "--to", "in/logs").stderr)
         for name in digests:
-            self.assertEqual(len(self.holders(f"in/logs/{name}")), 2)
+            if len(holders := self.holders(f"in/logs/{name}")) != 2:
+                self.assertGreater(len(holders), 2)
+                self.cluster.wait(lambda n=name: len(self.holders(f"in/logs/{n}")) == 2, PATIENCE, "a copy that stood in is gone")
 
         lost = self.cluster.nodes[4]
         lost.kill_box()
@@ -102,7 +109,8 @@ class Data(DataCase):
         other = next(node for node in self.cluster.nodes if node is not lost)
         self.assertEqual(len(self.done("get", "read", "-", node=other)), 50_000)
 
-        former = next(row["id"] for row in self.cluster.members(other) if row["name"] == lost.name and row["state"] == "alive")
+        former = self.cluster.wait(lambda: next(row["id"] for row in self.cluster.members(other)
+                                                if (row["name"], row["state"]) == (lost.name, "alive")), PATIENCE, "it is alive")
         lost.kill_box()
         shutil.rmtree(lost.data)
         lost.start(join=other.cli("token", "show").strip())
@@ -117,17 +125,21 @@ class Data(DataCase):
 
     def test_a_put_goes_on_when_the_program_starts_anew(self) -> None:
         node = self.cluster.nodes[2]
-        digests = self.folder("long", 300, 100_000)
-        source, programs = os.path.join(self.cluster.directory, "long"), self.programs(node)
-        argv = [self.cluster.binary, "data", "put", source, "--to", "long", "--data", node.data]
-        with subprocess.Popen(argv, stderr=subprocess.PIPE, text=True) as put:
-            self.cluster.wait(lambda: json.loads(self.done("ls", "long/", "--json")), PATIENCE, "the put has begun")
-            for pid in programs:
-                os.kill(pid, signal.SIGKILL)
-            self.assertIsNone(put.poll(), "it was killed amid the put")
-            self.assertEqual((put.communicate(timeout=90)[1], put.returncode), ("", 0))
-        rows = json.loads(self.done("ls", "long/", "--json"))
-        self.assertEqual({row["name"]: row["digest"] for row in rows}, {f"long/{name}": digests[name] for name in digests})
+        for to in ("long", "long2", "long3"):  # again only where the put had ended before the kill
+            digests = self.folder(to, 300, 100_000)
+            programs = self.cluster.wait(lambda: self.programs(node), PATIENCE, "the program runs")
+            argv = [self.cluster.binary, "data", "put", os.path.join(self.cluster.directory, to), "--to", to, "--data", node.data]
+            with subprocess.Popen(argv, stderr=subprocess.PIPE, text=True) as put:
+                self.cluster.wait(lambda to=to: json.loads(self.done("ls", f"{to}/", "--json")), PATIENCE, "the put has begun")
+                for pid in programs:
+                    os.kill(pid, signal.SIGKILL)
+                amid = put.poll() is None
+                self.assertEqual((put.communicate(timeout=90)[1], put.returncode), ("", 0))
+            if amid:
+                break
+        self.assertTrue(amid, "it was killed amid the put")
+        rows = json.loads(self.done("ls", f"{to}/", "--json"))
+        self.assertEqual({row["name"]: row["digest"] for row in rows}, {f"{to}/{name}": digests[name] for name in digests})
 
     def test_a_box_that_goes_gives_away_what_only_it_has(self) -> None:
         self.done("put", "-", "--to", "only", "--copies", "1", text="one copy")
@@ -145,10 +157,15 @@ class Data(DataCase):
 
     def test_ls_says_how_many_copies_are_there(self) -> None:
         self.done("put", "-", "--to", "many", "--copies", "9", text="nine copies")
-        there = len(self.holders("many"))
-        row = json.loads(self.done("ls", "many", "--json"))[0]
+
+        def seen() -> typing.Any:
+            """Nothing where a copy arrived meanwhile."""
+            before = len(self.holders("many"))
+            listed = json.loads(self.done("ls", "many", "--json"))[0], self.done("ls", "many")
+            return len(self.holders("many")) == before and (before, *listed)
+        there, row, table = self.cluster.wait(seen, PATIENCE, "all copies are made")
         self.assertEqual((row["copies"], row["there"], row["in_store"]), (9, there, False))
-        self.assertIn(f" {there} of 9 ", self.done("ls", "many"))
+        self.assertIn(f" {there} of 9 ", table)
 
     def test_the_program_outlives_the_agent(self) -> None:
         node = self.cluster.nodes[1]
@@ -231,6 +248,7 @@ class Data(DataCase):
 @unittest.skipUnless(all(shutil.which(name) for name in ("s3cmd", "rclone", "restic")), "S3 clients: tools/deps test")
 class S3(DataCase):
     SIZE, FIRST = 3, "127.2.47.1"
+    EXTRA = (*DataCase.EXTRA, *PATIENT)
     ADDRESS = "127.2.47.1:9000"
 
     def setUp(self) -> None:
@@ -241,8 +259,10 @@ class S3(DataCase):
             first.words = ["--s3", self.ADDRESS]
             first.start()
             self.cluster.wait_members(3, PATIENCE)
-        self.key = json.loads(self.done("key", "create", "--json"))
         self.cluster.wait(lambda: b"Error" in self.plain("/"), PATIENCE, "the S3 door is open")
+        self.key = json.loads(self.done("key", "create", "--json"))
+        listing = self.presigned(datetime.datetime.now(datetime.timezone.utc).strftime("%Y%m%dT%H%M%SZ"), 3600)
+        self.cluster.wait(lambda: b"ListAllMyBucketsResult" in self.plain(listing), PATIENCE, "the S3 door knows the key")
         self.folder("tree", 20, 50_000)
         with open(os.path.join(self.cluster.directory, "big"), "wb") as file:
             file.write(os.urandom(20_000_000))

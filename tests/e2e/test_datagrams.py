@@ -5,7 +5,7 @@ import unittest
 
 from netcase import NetCase
 from registry import Registry, build, missing
-from support import PATIENCE
+from support import PATIENCE, PATIENT
 
 ECHO = "import socket; s = socket.socket(type=socket.SOCK_DGRAM); s.bind(('0.0.0.0', 514)); " \
        "[s.sendto(*s.recvfrom(9)) for _ in iter(int, 1)]"
@@ -13,7 +13,7 @@ ECHO = "import socket; s = socket.socket(type=socket.SOCK_DGRAM); s.bind(('0.0.0
 
 @unittest.skipIf(missing(), missing())
 class Datagrams(NetCase):
-    SIZE = 2
+    SIZE, EXTRA = 2, (*NetCase.EXTRA, *PATIENT)
 
     def answer(self, prefix, box):
         """What comes back for a word sent to the port at a box."""
@@ -37,7 +37,7 @@ class Datagrams(NetCase):
         for box in (1, 0):
             self.cluster.wait(lambda at=box: self.answer(self.net.client_prefix(), at) == "hello", PATIENCE,
                               f"box {box} answers")
-        self.assertEqual(self.answer(self.net.prefix(0), 0), "hello", "a process of the box itself asks")
+        self.cluster.wait(lambda: self.answer(self.net.prefix(0), 0) == "hello", PATIENCE, "a process of the box itself asks")
 
 
 if __name__ == "__main__":

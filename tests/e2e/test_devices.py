@@ -6,7 +6,7 @@ import unittest
 
 from cluster import Cluster
 from registry import Registry, missing
-from support import PATIENCE, ClusterCase
+from support import PATIENCE, PATIENT, ClusterCase
 
 REGISTRY = "127.2.73.200:5000"
 CDI = "/run/cdi"
@@ -46,6 +46,7 @@ RADIO = """
 @unittest.skipIf(missing(), missing())
 class Devices(ClusterCase):
     SIZE, FIRST = 2, "127.2.73.1"
+    EXTRA = (*ClusterCase.EXTRA, *PATIENT)
 
     @classmethod
     def setUpClass(cls) -> None:
@@ -86,7 +87,7 @@ class Devices(ClusterCase):
         self.write(second, "cdi/nvidia.yaml", GPU.format(folder=self.folder(second)))
         self.wait_healthy("model", 1)
         self.assertEqual(self.cluster.healthy("model")[0]["node"], second.name)
-        self.assertIn("there library 3", self.cluster.cli("logs", "model"))
+        self.cluster.wait(lambda: "there library 3" in self.cluster.cli("logs", "model"), PATIENCE, "it has printed its line")
         self.assertTrue(os.path.exists(os.path.join(self.folder(second), "hooked")), "the driver's hook ran")
         self.assertIn("nvidia.com/gpu=0,all", self.cluster.cli("nodes"))
         self.cluster.wait(lambda: "/var/run/cdi/broken.yaml:2" in self.cluster.cli("why").splitlines()[0], PATIENCE,

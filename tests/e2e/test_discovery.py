@@ -92,6 +92,7 @@ class Discovery(unittest.TestCase):
         revoked = self.cluster.nodes[0].cli("token", "create", parse=True)
         self.cluster.nodes[0].cli("token", "revoke", revoked["id"])
         gone = self.cluster.nodes[3].start(join=rewritten(revoked["token"], address="10.77.0.200"))
+        ear.settimeout(PATIENCE)
         self.assertTrue(ear.recv(2048), "somebody asks")
         settle(4)
         for box in (wrong, gone):
@@ -105,9 +106,9 @@ class Discovery(unittest.TestCase):
         settle(3)
         self.assertFalse(quiet.answers())
         quiet.kill_agent()
-        ear = self.capture(2)
         self.cluster.nodes[2].start(join=self.token)
         self.cluster.wait_members(2, PATIENCE)
+        ear = self.capture(2)  # a join that is slow does ask
         with self.assertRaises(TimeoutError):
             ear.recv(2048)  # a cluster that is whole says nothing
 

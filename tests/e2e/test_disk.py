@@ -8,7 +8,7 @@ import subprocess
 import unittest
 
 from cluster import Cluster
-from support import ClusterCase, PATIENCE, run
+from support import ClusterCase, PATIENCE, PATIENT, run
 
 
 @contextlib.contextmanager
@@ -62,7 +62,7 @@ class FullDisk(unittest.TestCase):
                 self.assertIn("state.db: database or disk is full", node.log())
                 os.remove(ballast)
                 cluster.start()
-                self.assertIn("A new cluster", node.log())
+                self.assertIn("A new cluster", node.log(1000))
                 self.assertTrue(node.cli("token", "show").startswith("hs1."))
                 self.assertIn("intent.node-admitted", node.cli("events"))
 
@@ -74,6 +74,7 @@ class FullDisk(unittest.TestCase):
             token = first.cli("token", "show").strip()
             with small_disk(self, joiner, "2m"):
                 ballast = fill(joiner, but=24 * 1024)
+                cluster.wait_steady(PATIENCE)
                 before = first.get("/v1/documents")
                 for _ in range(2):
                     joiner.start(join=token)
@@ -119,7 +120,7 @@ class FullDiskAmongOthers(unittest.TestCase):
     """Four boxes: what three keep is acknowledged."""
 
     def test_the_controller_with_a_full_disk_gives_way_and_governs_by_what_it_cannot_keep(self):
-        with Cluster(4, first="127.2.5.41", extra=("--set", "drain_wait=300")) as cluster:
+        with Cluster(4, first="127.2.5.41", extra=("--set", "drain_wait=300", *PATIENT)) as cluster:
             with small_disk(self, cluster.nodes[0], "24m"):
                 self.case = ClusterCase()
                 self.case.cluster = cluster.start()
@@ -161,7 +162,7 @@ class FullDiskAmongOthers(unittest.TestCase):
 
         os.remove(ballast)
         cluster.wait(lambda: "trouble" not in seen(other), PATIENCE, "there is room again")
-        self.assertIn("takes writes again", other.cli("events", full.name))
+        cluster.wait(lambda: "takes writes again" in other.cli("events", full.name), PATIENCE, "an event says so")
         full.kill_box()
         for node in cluster.nodes[1:]:
             node.stop_agent()
@@ -182,7 +183,7 @@ class FullDiskAmongOthers(unittest.TestCase):
                                     last.address.split(":")[0]], capture_output=True, text=True, check=True)
             return f"pid={full.process.pid}," in shown.stdout
 
-        self.assertTrue(linked(), "the controller has links to all")
+        cluster.wait(linked, PATIENCE, "the controller has links to all")
         last.signal_agent(signal.SIGSTOP)  # so that it does not end them itself
         fill(full)
         cluster.cli("nodes", "rm", "--force", last.name, node=other)

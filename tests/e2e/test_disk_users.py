@@ -129,7 +129,7 @@ class DiskUsers(unittest.TestCase):
         subprocess.run(["rm", "-rf", f"{self.node.data}/reserve"], check=True)
         ballast = fill(self.node)
         self.node.start()
-        self.cluster.wait(lambda: re.search("cannot start: .*No space left.* MiB in other files", self.node.log()), PATIENCE,
+        self.cluster.wait(lambda: re.search("cannot start: .*No space left.* MiB in other files", self.node.log(99)), PATIENCE,
                           "it says why")
         os.remove(ballast)
         self.wait_running()

@@ -11,7 +11,7 @@ import unittest
 
 import authority
 from cluster import Cluster
-from support import HERE, PATIENCE, ClusterCase, get, run
+from support import HERE, PATIENCE, PATIENT, ClusterCase, get, run
 from test_https import HTTPS, ask, make_certificate
 
 DEBIANS_PYTHON = "/usr/bin/python3"
@@ -21,6 +21,7 @@ HAS_GRPC = os.path.isdir("/usr/lib/python3/dist-packages/grpc")
 
 class DoorApps(ClusterCase):
     SIZE, FIRST = 3, "127.36.100.1"
+    EXTRA = (*ClusterCase.EXTRA, *PATIENT)
 
     def deploy_app(self, app, command, route):
         """One replica, so that two of the three doors pass requests on to another box."""
@@ -155,7 +156,8 @@ class ByDns(unittest.TestCase):
         threading.Thread(target=provider.serve_forever, daemon=True).start()
         self.addCleanup(provider.server_close)
         self.addCleanup(provider.shutdown)
-        with Cluster(2, first="127.36.101.1") as cluster, authority.Authority(cluster, self.IP, lifetime=86400) as issuer:
+        with Cluster(2, first="127.36.101.1", extra=PATIENT) as cluster, \
+                authority.Authority(cluster, self.IP, lifetime=86400) as issuer:
             issuer.find_hosts_at(issuer)
             cluster.start()
             cluster.wait_members(2, PATIENCE)

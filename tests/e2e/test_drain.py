@@ -2,12 +2,13 @@
 
 import subprocess
 
-from support import PATIENCE, run
+from support import PATIENCE, PATIENT, run
 from test_data import DataCase
 
 
 class Drain(DataCase):
     SIZE, FIRST = 3, "127.2.93.1"
+    EXTRA = (*DataCase.EXTRA, *PATIENT)
 
     def drain(self, box) -> subprocess.CompletedProcess[str]:
         asked = next(node for node in self.cluster.nodes if node is not box)
@@ -24,8 +25,8 @@ class Drain(DataCase):
         self.assertEqual(drained.returncode, 0, drained.stderr)
         self.assertIn(f"{box.name} may be switched off", drained.stdout)
         self.assertIn(f"{box.name} must stay on: echo moves to another box", drained.stderr)
-        self.assertIn(f"{box.name} may be switched off", self.cluster.cli("status"))
-        self.assertIn("may be switched off", self.cluster.cli("why", box.name).splitlines()[0])
+        self.cluster.wait(lambda: f"{box.name} may be switched off" in self.cluster.cli("status"), PATIENCE, "status says it")
+        self.cluster.wait(lambda: "may be switched off" in self.cluster.cli("why", box.name).splitlines()[0], PATIENCE, "why too")
         box.kill_box()
         other = next(node for node in self.cluster.nodes if node is not box)
         self.assertEqual(len(self.cluster.healthy("echo", other)), 3, "nothing stopped")
