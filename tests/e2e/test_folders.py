@@ -14,7 +14,7 @@ import unittest
 import released
 from cluster import Node
 from registry import missing
-from support import PATIENCE, ClusterCase, long_only, run
+from support import PATIENCE, PATIENT, ClusterCase, long_only, run
 
 REGISTRY = "127.32.20.200:5000"
 IMAGE = f"{REGISTRY}/busybox:1"
@@ -70,6 +70,7 @@ class FolderCase(ClusterCase):
 
 class Changes(FolderCase):
     SIZE, FIRST, IMAGES_AT = 2, "127.32.20.1", REGISTRY
+    EXTRA = (*ClusterCase.EXTRA, *PATIENT)
 
     def elsewhere(self, name: str) -> Node:
         return next(node for node in self.cluster.nodes if node.name != self.cluster.healthy(name)[0]["node"])

@@ -9,11 +9,12 @@ import time
 import unittest
 
 from cluster import UnixConnection
-from support import ClusterCase, PATIENCE, get
+from support import ClusterCase, PATIENCE, PATIENT, get
 
 
 class Garbage(ClusterCase):
     SIZE, FIRST = 3, "127.2.5.1"
+    EXTRA = (*ClusterCase.EXTRA, *PATIENT)
 
     def setUp(self):
         self.deploy_echo(replicas=3)

@@ -12,7 +12,7 @@ import tempfile
 import unittest
 
 from cluster import Cluster
-from support import ClusterCase, PATIENCE, get, run
+from support import ClusterCase, PATIENCE, PATIENT, get, run
 
 HTTPS = 8443
 
@@ -40,6 +40,7 @@ def ask(node, host, path="/", trust=None, port=HTTPS):
 
 class OwnCertificate(ClusterCase):
     SIZE, FIRST = 2, "127.2.27.1"
+    EXTRA = (*ClusterCase.EXTRA, *PATIENT)
 
     def stack(self, tls, host="shop.test"):
         path = self.compose(self.echo_service(replicas=1, more=f"x-http: {{host: {host}, tls: {tls}}}\n"))

@@ -12,7 +12,7 @@ import unittest
 
 from cluster import Cluster, CommandFailed, is_running
 from registry import Registry, missing
-from support import PATIENCE
+from support import PATIENCE, PATIENT
 
 REGISTRY = "127.2.22.1:5000"
 MOCK = ("127.2.22.2", 5000)
@@ -81,7 +81,7 @@ class Images(unittest.TestCase):
         mock.daemon_threads = True
         threading.Thread(target=mock.serve_forever, daemon=True).start()
         cls.addClassCleanup(mock.shutdown)
-        cls.cluster = Cluster(2, first="127.2.22.11").__enter__()
+        cls.cluster = Cluster(2, first="127.2.22.11", extra=PATIENT).__enter__()
         cls.addClassCleanup(cls.cluster.close)
         cls.cluster.start()
 

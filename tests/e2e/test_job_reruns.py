@@ -11,7 +11,7 @@ import tempfile
 import unittest
 from typing import Any
 
-from support import PATIENCE, ClusterCase, run
+from support import PATIENCE, PATIENT, ClusterCase, run
 
 
 class RerunCase(ClusterCase):
@@ -52,6 +52,7 @@ class RerunCase(ClusterCase):
 
 class Results(RerunCase):
     SIZE, FIRST = 2, "127.32.50.1"
+    EXTRA = (*ClusterCase.EXTRA, *PATIENT)
 
     def test_pieces_of_an_earlier_run_go(self) -> None:
         self.put("text/notes", b"mine\n")

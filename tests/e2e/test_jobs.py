@@ -7,7 +7,7 @@ import tempfile
 import unittest
 
 from registry import Registry, missing
-from support import PATIENCE, ClusterCase, run
+from support import PATIENCE, PATIENT, ClusterCase, run
 
 
 class JobCase(ClusterCase):
@@ -170,6 +170,7 @@ class OneBox(JobCase):
 
 class JobServices(JobCase):
     SIZE, FIRST = 2, "127.2.50.11"
+    EXTRA = (*ClusterCase.EXTRA, *PATIENT)
 
     def jobs_of(self, service):
         return [row for row in json.loads(self.homeostat("jobs", "--json").stdout) if row["service"] == service]

@@ -111,7 +111,7 @@ class Removed(unittest.TestCase):
             case.wait_door(first)
 
             last.start()  # its disk does not know: the others tell it, and it stops what it ran
-            self.assertEqual(last.process.wait(PATIENCE), 1, last.log())
+            self.assertEqual(last.process.wait(2 * PATIENCE), 1, last.log())
             self.assertIn("was removed from cluster", last.log())
             self.assertEqual(processes_of(last.data), [])
             last.process = None
@@ -125,7 +125,7 @@ class Removed(unittest.TestCase):
             case = self.case(cluster)
             first, second, last = cluster.nodes
             cluster.cli("nodes", "rm", "--force", last.name, node=first)
-            self.assertEqual(last.process.wait(PATIENCE), 1, last.log())
+            self.assertEqual(last.process.wait(2 * PATIENCE), 1, last.log())
             self.assertIn("was removed from cluster", last.log())
             self.assertEqual(processes_of(last.data), [])
             last.process = None

@@ -11,7 +11,7 @@ import unittest
 
 from cluster import Cluster, UnixConnection
 from released import V0_2
-from support import PATIENCE, ClusterCase, long_only, run
+from support import PATIENCE, PATIENT, ClusterCase, long_only, run
 from test_disk import small_disk
 
 
@@ -68,6 +68,7 @@ class LogsCase(ClusterCase):
 
 class Logs(LogsCase):
     FIRST = "127.37.31.1"
+    EXTRA = (*ClusterCase.EXTRA, *PATIENT)
 
     def test_a_stack_and_several_services_are_merged_by_time(self) -> None:
         count = "for i in $(seq 20); do echo {0} $i; sleep 0.01; done"
@@ -119,6 +120,7 @@ class Logs(LogsCase):
 
 class AcrossDeploys(LogsCase):
     FIRST = "127.37.31.11"
+    EXTRA = (*ClusterCase.EXTRA, *PATIENT)
 
     def test_every_line_stays_across_deploys_a_scale_to_0_and_restarts_of_agents(self) -> None:
         expected = []

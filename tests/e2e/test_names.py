@@ -9,6 +9,7 @@ import time
 import unittest
 
 from cluster import ROOT, Cluster
+from support import PATIENT
 
 PATIENCE = 60
 REGISTRY = "127.2.21.1:5000"
@@ -85,7 +86,7 @@ class Names(unittest.TestCase):
         while not answers(REGISTRY) and time.monotonic() < until:
             time.sleep(0.1)
         subprocess.run([MAKE, "--push", REGISTRY, "busybox"], check=True, capture_output=True, timeout=PATIENCE)
-        cls.cluster = Cluster(2, first="127.2.21.11").__enter__()
+        cls.cluster = Cluster(2, first="127.2.21.11", extra=PATIENT).__enter__()
         cls.addClassCleanup(cls.cluster.close)
         cls.cluster.start()
 

@@ -5,7 +5,7 @@ import json
 import threading
 import time
 
-from support import PATIENCE, ClusterCase, run, settle
+from support import PATIENCE, PATIENT, ClusterCase, run, settle
 
 
 class Hook:
@@ -40,6 +40,7 @@ class Hook:
 
 class Notify(ClusterCase):
     FIRST = "127.2.56.1"
+    EXTRA = (*ClusterCase.EXTRA, *PATIENT)
 
     def setUp(self):
         self.hooks = [Hook((f"127.2.56.{last}", 0)) for last in (101, 102)]

@@ -19,7 +19,7 @@ from concurrent.futures import ThreadPoolExecutor
 from cluster import Cluster, processes_of
 from registry import missing
 from released import V0_2
-from support import PATIENCE, ClusterCase
+from support import PATIENCE, PATIENT, ClusterCase
 
 ONE_OFF = "0ff00ff0"  # how the id of a one-off command ends
 STACK = """
@@ -95,6 +95,7 @@ class Commands(ClusterCase):
 @unittest.skipIf(missing(), missing())
 class Reaching(Commands):
     SIZE, FIRST, IMAGES_AT = 2, "127.37.11.1", "127.37.11.200:5000"
+    EXTRA = (*ClusterCase.EXTRA, *PATIENT)
     deployed = False
 
     def setUp(self) -> None:
