@@ -17,7 +17,7 @@ namespace hs {
 namespace {
 
 constexpr std::chrono::seconds kShortHolds{2};  // two of the longest pauses between plans
-// Doors serve another port, or say why not, some 200 ms after the deploy. None says that it is about to.
+// The node that is asked answers when its own door has the table. The other doors take some 200 ms, and do not say when.
 constexpr std::chrono::seconds kDoorsSettle{1};
 constexpr std::chrono::seconds kDoorsHold{2};  // what doors said of the revision before is on its way out
 constexpr std::size_t kReplicasQuoted = 3;
@@ -117,7 +117,8 @@ Ending AwaitHealthy(CliContext& context, const std::string& stack, const std::st
       return {1, fmt::format("{} is not healthy after {} s; it is tried further: homeostat why {}", stack,
                              timeout_s, stack)};
     }
-    std::this_thread::sleep_for(std::chrono::milliseconds(150));
+    // A service that failed to complete shows that only until its next attempt, 100 ms later.
+    std::this_thread::sleep_for(std::chrono::milliseconds(awaited.empty() ? 150 : 70));
   }
 }
 

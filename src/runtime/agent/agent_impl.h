@@ -77,6 +77,7 @@ class Agent : public ApiBackend {
   // ---- ApiBackend (agent_api.cc)
   NodeView View() override;
   NodeView Glance() override;
+  void AwaitDoor(std::function<void()> done) override;
   void Write(std::vector<std::pair<std::string, DocumentBody>> documents, std::string author,
              std::function<void(Result<Stamp>)> done) override;
   void TestNotify(std::function<void(ApiResponse)> done) override {

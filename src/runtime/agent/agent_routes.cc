@@ -163,6 +163,8 @@ void Agent::Do(ApplyDoor& output) {
   ApplyDoorTable();
 }
 
+void Agent::AwaitDoor(std::function<void()> done) { door_->AwaitStatus(std::move(done)); }
+
 void Agent::ApplyDoorTable() {
   DoorTable table = door_table_;
   for (DoorService& service : table.services) {

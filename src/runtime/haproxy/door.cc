@@ -14,6 +14,7 @@
 #include <boost/asio/use_awaitable.hpp>
 #include <map>
 #include <optional>
+#include <utility>
 
 #include "base/backoff.h"
 #include "core/engines/door_errors.h"
@@ -140,6 +141,8 @@ struct HaproxyDoor::Impl : std::enable_shared_from_this<Impl> {
   pid_t watched = 0;
   std::optional<std::string> reported;
   std::set<std::string> served;  // backends it had when its status was told last
+  std::uint64_t told_generation = 0;
+  std::vector<std::function<void()>> awaiting_status;
 };
 
 HaproxyDoor::HaproxyDoor(asio::io_context& io, DoorConfig config, OnStatus on_status, OnDrain on_idle,
@@ -201,6 +204,11 @@ bool HaproxyDoor::Serves(const std::string& service) const {
          impl_->served.contains("in_" + service);
 }
 
+void HaproxyDoor::AwaitStatus(std::function<void()> done) {
+  if (!impl_->started || impl_->closed || impl_->told_generation == impl_->generation) return done();
+  impl_->awaiting_status.push_back(std::move(done));
+}
+
 void HaproxyDoor::LookAtLimits() { impl_->limited->Look(); }
 
 void HaproxyDoor::Shutdown(std::function<void()> done) {
@@ -237,9 +245,12 @@ void HaproxyDoor::Impl::Report(const Round& round) {
   const std::string error = fmt::format("{}", fmt::join(round.errors, "; "));
   if (round.undecided) return;
   served = BackendNamesOf(loaded);
-  if (reported == error || !on_status) return;
-  reported = error;
-  on_status(error);
+  told_generation = generation;
+  if (reported != error && on_status) {
+    reported = error;
+    on_status(error);
+  }
+  for (const auto& done : std::exchange(awaiting_status, {})) done();
 }
 
 awaitable<void> HaproxyDoor::Impl::Sleep(Duration duration) {

@@ -62,6 +62,9 @@ class HaproxyDoor {
   // told elsewhere, nobody need wait for it: true.
   bool Serves(const std::string& service) const;
 
+  // `done` is called once the status is that of the newest table; at once if it is already.
+  void AwaitStatus(std::function<void()> done);
+
   // Requests come to replicas here (again): their limits are looked at now, not at the next pause's end.
   void LookAtLimits();
 

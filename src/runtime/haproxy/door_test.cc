@@ -2,6 +2,8 @@
 
 #include <gmock/gmock.h>
 
+#include <atomic>
+
 #include "runtime/haproxy/door_fixture_test.h"
 #include "runtime/haproxy/limiter.h"
 
@@ -35,6 +37,21 @@ TEST_F(DoorWorld, AClientThatEndsItsSideAtOnceIsAnswered) {
   for (const Endpoint& at : {near.config.door, Endpoint{Ip(1), 9000}, Endpoint{Ip(2), 9000}}) {
     for (int i = 0; i < 20; ++i)
       EXPECT_EQ(Ask(at, "/x", "any", "GET", "", true).status, 200) << at.ToString() << ", request " << i;
+  }
+}
+
+TEST_F(DoorWorld, WhoAwaitsTheStatusFindsTheTableServed) {
+  Box& box = MakeBox(1);
+  const DoorServer replica = StartReplica("r1", 1, 20001);
+  for (const std::uint16_t port : {std::uint16_t{9000}, std::uint16_t{9001}}) {  // a start, then a reload
+    const auto told = std::make_shared<std::atomic<bool>>(false);
+    OnLoop([&] {
+      box.door->Apply(Web({replica}, {replica}, {{port, true}}));
+      box.door->AwaitStatus([told] { *told = true; });
+      EXPECT_FALSE(*told);
+    });
+    ASSERT_TRUE(Eventually([&] { return told->load(); }));
+    EXPECT_EQ(Ask({Ip(1), port}, "/").status, 200) << StatusOf(box);
   }
 }
 

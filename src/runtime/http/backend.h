@@ -48,6 +48,8 @@ class ApiBackend {
   // What anybody may know without proof, at next to no cost: the controller, and the members, which a
   // browser may ask.
   virtual NodeView Glance() = 0;
+  // `done` is called when this box's door serves its newest table, or has said why not.
+  virtual void AwaitDoor(std::function<void()> done) { done(); }
   // `author`: who asks, for the events.
   virtual void Write(std::vector<std::pair<std::string, DocumentBody>> documents, std::string author,
                      std::function<void(Result<Stamp>)> done) = 0;

@@ -33,6 +33,7 @@ struct HttpLimits {
   Duration header_wait = 30s;      // from the last answer to the end of the next request's header
   Duration progress_wait = 30s;    // for any progress in sending or receiving a body
   Duration write_wait = 15s;       // for the cluster to acknowledge a write
+  Duration door_wait = 5s;         // for this box's door, before the progress of a deploy is told
   Duration log_wait = 5s;          // for the next sign of life of a node that sends logs
   Duration ask_wait = 1s;          // for another node that knows better
   Duration heartbeat = 15s;        // on a silent stream

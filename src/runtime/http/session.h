@@ -94,7 +94,15 @@ class Session {
     if (HasStreamedBody(request.method, request.path)) co_return co_await Upload(parser, request);
     const bool whole = co_await ReadBody(parser, request);
     if (!whole) co_return false;
+    if (request.path.ends_with("/progress")) co_await AwaitDoor();
     co_return co_await Answer(request, Handle(request, backend_.View()));
+  }
+
+  // So that a deploy is not judged by what the door said of the revision before.
+  Task<void> AwaitDoor() {
+    Pending<bool> done(stream_.get_executor());
+    backend_.AwaitDoor([set = done.Setter()] { set(true); });
+    (void)co_await done.Wait(limits_.door_wait, {});
   }
 
   void SayWho(const std::string& authorization, ApiRequest& request) {
