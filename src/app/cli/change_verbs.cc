@@ -205,6 +205,8 @@ std::optional<Leaving> AskLeaving(CliContext& context, const std::string& node) 
 // Waits until the node that was asked is gone, saying what keeps it.
 void Leave(CliContext& context, bool now) {
   const std::string node = Word(ParseBody(context.Get("/v1/status")), "node");
+  // It may die before it is asked again.
+  std::string ran = AskLeaving(context, node).value_or(Leaving{}).runs;
   PrintNote(context, context.Call("POST", now ? "/v1/leave?now=1" : "/v1/leave", ""));
   Leaving last;
   int undrained = 0;
@@ -218,11 +220,12 @@ void Leave(CliContext& context, bool now) {
                              leaving->pending.empty() ? "" : "; 'homeostat leave --now' stops it"));
     }
     last = *leaving;
+    ran = last.runs;
     std::this_thread::sleep_for(kLook);
   }
-  if (!last.runs.empty() && !now) {
+  if (!ran.empty() && !now) {
     throw CliError(
-        node + " exited, or stopped answering, while it still ran " + last.runs +
+        node + " exited, or stopped answering, while it still ran " + ran +
         ": it has not left the cluster; start it and ask again, or 'homeostat nodes rm' it elsewhere");
   }
   if (!context.options.json) PrintLine(node + " has left the cluster");
