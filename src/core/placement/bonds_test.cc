@@ -199,6 +199,29 @@ TEST(Bonds, AGlobalServiceRunsOnEachBoxThatTheConstraintsAllow) {
   EXPECT_EQ(least, 2) << "one box after the other";
 }
 
+TEST(Bonds, ABoxThatComesBackKeepsItsReplicaOfAGlobalService) {
+  World w(2);
+  ServiceSpec spec = w.Spec("agent", "1");
+  spec.global = true;
+  w.Want(spec, 1);
+  w.Settle();
+  const NodeReport report = w.reports.extract(Box(2)).mapped();
+  w.SetState(2, MemberState::kDead);
+  w.Settle();
+  w.SetState(2, MemberState::kAlive);
+  w.Plan();
+  EXPECT_EQ(w.Decided("plan.start"), 0) << "it has not said what it runs";
+
+  ReplicaStatus starting = report.replicas.at(0);
+  starting.id = ReplicaId{1};
+  starting.state = ReplicaState::kStarting;
+  starting.health = Health::kUnknown;
+  w.reports[Box(2)].replicas = {starting, report.replicas[0]};
+  w.Settle();
+  ASSERT_EQ(w.On(2, "agent"), 1);
+  EXPECT_EQ(w.reports[Box(2)].replicas[0].id, report.replicas[0].id) << "of two the healthy one stays";
+}
+
 TEST(Bonds, AServiceWaitsForWhatItDependsOn) {
   World w(2);
   ServiceSpec web = w.Spec("web", "1");

@@ -108,18 +108,19 @@ void ServicePlan::DecideOnEach() {
     return there[box] == 0 && fleet_.Open(box) && fleet_.Fits(box, spec) && !fleet_.LeavesOut(box, spec);
   };
   for (BoxIndex box = 0; box < fleet_.size(); ++box) changing += lacks(box);
-  std::set<BoxIndex> has_good;
+  std::map<BoxIndex, const Piece*> stays;  // of those with the wanted version, a healthy one first
   for (const Piece& piece : found_->pieces) {
-    if (!piece.leaving && Good(piece)) has_good.insert(piece.box);
+    if (piece.leaving || !Good(piece)) continue;
+    const Piece*& best = stays[piece.box];
+    if (best == nullptr || (piece.Healthy() && !best->Healthy())) best = &piece;
   }
   if (Count().old > 0 || IsOnTrial()) FindFailedRollout();
-  std::set<BoxIndex> kept;
   for (Piece& piece : found_->pieces) {
     if (piece.leaving || !input_.intent_known) continue;
     const bool bare = IsIllEquipped(piece, spec);
     const bool unwanted = bare || fleet_.Drained(piece.box) || !fleet_.Fits(piece.box, spec);
-    const bool second =
-        !unwanted && Good(piece) ? !kept.insert(piece.box).second : has_good.contains(piece.box);
+    const auto best = stays.find(piece.box);
+    const bool second = best != stays.end() && best->second != &piece;
     if (unwanted || second) {
       Leave(piece, second ? "one is enough on a box"
                    : bare ? WhyStranded(piece)
@@ -133,7 +134,8 @@ void ServicePlan::DecideOnEach() {
   const ServiceSpec* const starts = wait_.words.empty() ? &spec : StandIn();
   if (!hold_starts_.empty() || starts == nullptr) return;
   for (BoxIndex box = 0; box < fleet_.size(); ++box) {
-    if (!lacks(box)) continue;
+    // A box that has just come back may still run one.
+    if (!lacks(box) || !HasReported(fleet_.MemberOf(box).id)) continue;
     Assignment assignment{.replica = {},
                           .service = spec.name,
                           .spec = starts == &spec ? service_->hash : HashOf(*starts),
