@@ -90,7 +90,7 @@ def main() -> None:
         with open(path, "w", encoding="utf-8") as file:
             file.write(COMPOSE)
         cluster.deploy(path)
-        ours, theirs = containers(cluster, "end"), wireguard(cleanups, net, cluster, options.kernel)
+        ours, theirs = containers(cluster, "end", 2), wireguard(cleanups, net, cluster, options.kernel)
         for server in (ours[1], theirs[1]):
             background(cleanups, server, "iperf3", "--server")
             cluster.wait(lambda: server.run("ss", "-Hltn", "sport = 5201"), 30, "iperf3 listens")

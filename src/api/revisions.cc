@@ -8,19 +8,33 @@
 #include "core/intent/format_check.h"
 #include "core/intent/keys.h"
 #include "core/intent/origin.h"
+#include "core/intent/own_addresses_note.h"
 #include "core/intent/versions.h"
+#include "core/model/members.h"
 
 namespace hs {
 namespace {
 
 constexpr std::size_t kOriginBytesMax = 8192;
 
+bool AllKnowFormatOf(const DocumentBody& body, const NodeView& view, const Documents& documents) {
+  MemberTable members;
+  for (const Member& member : view.members) members.emplace(member.id, member);
+  return CheckFormats({{"", body}}, documents, members).has_value();
+}
+
+// With any number of replicas, since `scale` changes that without a revision.
+bool MayKeepAddresses(const StackSpec& stack) {
+  std::set<std::uint64_t> images;
+  return std::ranges::any_of(stack.services, [&](const ServiceSpec& spec) {
+    return spec.container && CanKeepAddress(spec, 1) && !images.insert(ImageOf(*spec.container)).second;
+  });
+}
+
 }  // namespace
 
 bool AllKeepNotes(const NodeView& view, const Documents& documents) {
-  MemberTable members;
-  for (const Member& member : view.members) members.emplace(member.id, member);
-  return CheckFormats({{"", SecretDoc{}}}, documents, members).has_value();
+  return AllKnowFormatOf(SecretDoc{}, view, documents);
 }
 
 Documents DocumentMap(const NodeView& view) {
@@ -143,6 +157,20 @@ Result<void> NoteOrigin(const RouteCall& call, const StackSpec& stack, WriteComm
   const SecretDoc note = OriginNote(stack.name, text);
   command.documents.emplace(command.documents.begin(), SecretKey(note.name), note);
   return {};
+}
+
+void NoteOwnAddresses(const NodeView& view, WriteCommand& command) {
+  const StackSpec& stack = std::get<StackSpec>(command.documents.back().second);
+  if (!MayKeepAddresses(stack)) return;
+  const Documents documents = DocumentMap(view);
+  auto stacks = RevisionsOf(documents);
+  for (const Revision& revision : stacks[stack.name])
+    if (MayKeepAddresses(revision.spec())) return;
+  StackSpec third_format;
+  third_format.services.emplace_back().dnsrr = true;
+  if (!AllKnowFormatOf(third_format, view, documents)) return;
+  const SecretDoc note = OwnAddressesNote(stack.name);
+  command.documents.emplace(command.documents.begin(), SecretKey(note.name), note);
 }
 
 }  // namespace hs

@@ -135,6 +135,7 @@ ApiResult PutStack(const RouteCall& call) {
     if (const auto same = CheckUntouched(call.view, untouched, *command); !same)
       return ErrorResponse(409, same.error().message);
     if (!untouched.empty()) KeepFallbacks(call.view, RevisionOf(*present), untouched, *command);
+    NoteOwnAddresses(call.view, *command);
     if (const auto own = NoteOrigin(call, *stack, *command); !own)
       return ErrorResponse(409, own.error().message);
     if (present != nullptr && !call.HasFlag("confirm")) {

@@ -13,6 +13,7 @@ from typing import Any, Iterator
 
 from cluster import Cluster
 from namespaces import CLONE_NEWNET
+from support import PATIENCE
 
 PORT = 7000
 
@@ -105,13 +106,16 @@ class Container(Place):
             asking.connect(("127.0.0.11", 53))
             asking.sendall(struct.pack("!H", len(question)) + question)
             with asking.makefile("rb") as answers:
-                records = answers.read(struct.unpack("!H", answers.read(2))[0])[len(question):]
+                if len(length := answers.read(2)) < 2:
+                    raise ConnectionError("the resolver ended without an answer")
+                records = answers.read(int.from_bytes(length, "big"))[len(question):]
         return sorted(socket.inet_ntoa(records[end - 4:end]) for end in range(16, len(records) + 1, 16))
 
 
-def containers(cluster: Cluster, service: str) -> list[Container]:
-    """The healthy replicas, in the order of their boxes."""
-    return sorted((Container(cluster, row) for row in cluster.healthy(service)), key=lambda one: (one.node.number, one.name))
+def containers(cluster: Cluster, service: str, count: int = 1) -> list[Container]:
+    """Waits until so many replicas are healthy. Returns them in the order of their boxes."""
+    rows = cluster.wait(lambda: len(found := cluster.healthy(service)) == count and found, PATIENCE, f"{count} of {service} run")
+    return sorted((Container(cluster, row) for row in rows), key=lambda one: (one.node.number, one.name))
 
 
 def unreached(group: list[Container]) -> list[str]:

@@ -7,13 +7,14 @@ import time
 import typing
 import unittest
 
+from container_sockets import Container
 from netcase import NetCase
 from registry import Registry, missing
 from support import PATIENCE
 
 REGISTRY = "127.2.76.200:5000"
 NAMES = ("one", "two", "three")
-# Each tells who asks it. A member is well when enough of the three know it under its own address.
+# Each tells who asks it. A member is well when enough of the three give the answer that it expects.
 MEMBER = """
   {name}:
     image: {registry}/busybox:1
@@ -24,18 +25,19 @@ MEMBER = """
         mkdir -p /www/cgi-bin
         printf '#!/bin/sh\\necho\\necho $$REMOTE_ADDR\\n' >/www/cgi-bin/who
         busybox chmod 755 /www/cgi-bin/who
-        [ ! -d /data ] || hostname -i >>/data/addresses
-        : joins tcp://one:7000
         exec httpd -f -p 0.0.0.0:7000 -h /www
     healthcheck:
       test: >
         n=0; for peer in one two three; do
-        [ "$$(wget -qO- http://$$peer:7000/cgi-bin/who)" != "$$(hostname -i)" ] || n=$$((n + 1)); done; [ $$n -ge {least} ]
+        [ "$$(wget -qO- http://$$peer:7000/cgi-bin/who)" {differs} ] || n=$$((n + 1)); done; [ $$n -ge {least} ]
       interval: 1s
     volumes: [{volume}]
+    deploy: {deploy}
     stop_grace_period: 0s
     environment: [VERSION={version}]
 """
+BY_ADDRESS = {"differs": '!= "$$(hostname -i)"', "least": 3, "deploy": "{endpoint_mode: dnsrr}", "volume": "NAME:/data"}
+BY_NAME = {"differs": '= ""', "least": 2, "deploy": "{update_config: {order: stop-first}}", "volume": ""}
 
 
 @unittest.skipIf(missing(), missing())
@@ -49,58 +51,45 @@ class Peers(NetCase):
         registry.push("busybox")
         super().setUpClass()
 
-    def deploy_members(self, version: int, least: int = 3, volumes_too: bool = True) -> None:
-        members = "".join(MEMBER.format(name=name, registry=REGISTRY, version=version, least=least,
-                                        volume=f"{name}:/data" if volumes_too else "") for name in NAMES)
+    def deploy_members(self, version: int, kind: dict[str, typing.Any]) -> None:
+        members = "".join(MEMBER.format(name=name, registry=REGISTRY, version=version, **kind).replace("NAME", name)
+                          for name in NAMES)
         volumes = "volumes: {one: {}, two: {}, three: {}}\n"
         self.cluster.deploy(self.write_compose("name: trio\nservices:" + members + volumes))
 
     def homes(self) -> dict[str, typing.Any]:
         return {row["service"]: row["node"] for row in self.cluster.replicas()}
 
-    def addresses(self, service: str) -> set[str]:
-        """That it had at its starts, as it wrote them into its volume."""
-        found: set[str] = set()
-        for node in self.cluster.nodes:
-            path = os.path.join(node.data, "volumes", f"trio_{service}", "addresses")
-            if os.path.exists(path):
-                with open(path, encoding="utf-8") as file:
-                    found |= set(file.read().split())
-        return found
+    def wait_healthy(self) -> list[Container]:
+        rows = self.cluster.wait(lambda: len(found := self.cluster.healthy(None)) == len(NAMES) and found, PATIENCE,
+                                 "all three know each other")
+        return [Container(self.cluster, row) for row in sorted(rows, key=lambda row: row["service"])]
 
-    def wait_healthy(self) -> None:
-        self.cluster.wait(lambda: all(self.cluster.healthy(name) for name in NAMES), PATIENCE,
-                          "all three know each other")
-
-    def test_members_find_each_other_and_keep_their_addresses(self) -> None:
-        self.deploy_members(1)
+    def test_members_know_each_other_by_addresses_that_outlast_a_loss_of_power(self) -> None:
+        self.deploy_members(1, BY_ADDRESS)
         self.assertEqual(len(set(self.homes().values())), 3, "one on each box")
-        self.deploy_members(2)
+        self.deploy_members(2, BY_ADDRESS)
+        before = self.wait_healthy()
+        self.assertEqual([one.address for one in before if one.address.startswith("10.62.")], [])
         for node in self.cluster.nodes:
             node.kill_box()
+        for one in before:
+            subprocess.run(["ip", "netns", "del", os.path.basename(one.netns)], check=True)
         for node in self.cluster.nodes:
             node.start()
-        self.wait_healthy()
-        known = [self.addresses(name) for name in NAMES]
-        self.assertEqual([len(addresses) for addresses in known], [1, 1, 1], "over a new version and the loss of all boxes")
-        self.assertEqual(len(set.union(*known)), 3)
+        self.assertEqual([one.address for one in self.wait_healthy()], [one.address for one in before])
 
     def test_a_new_version_leaves_a_majority_also_without_volumes(self) -> None:
-        def addresses() -> list[str]:
-            ask = [self.cluster.binary, "--data", self.cluster.any_node().data, "exec"]
-            return [subprocess.check_output([*ask, name, "hostname", "-i"], text=True, timeout=PATIENCE) for name in NAMES]
-
-        self.deploy_members(1, 2, False)
+        self.deploy_members(1, BY_NAME)
         self.assertEqual(len(set(self.homes().values())), 3, "one on each box")
-        before, fewest = addresses(), len(NAMES)
+        fewest = len(NAMES)
         with concurrent.futures.ThreadPoolExecutor() as pool:
-            deploy = pool.submit(self.deploy_members, 2, 2, False)
+            deploy = pool.submit(self.deploy_members, 2, BY_NAME)
             while not deploy.done():
                 fewest = min(fewest, len(self.cluster.healthy(None)))  # one look: the next stops as soon as one is healthy
                 time.sleep(0.05)
             deploy.result()
         self.assertEqual(fewest, 2)
-        self.assertEqual(addresses(), before)
 
 
 if __name__ == "__main__":

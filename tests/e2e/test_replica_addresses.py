@@ -81,8 +81,7 @@ class Boxes(unittest.TestCase):
 
     @classmethod
     def mirrors(cls, name: str, count: int) -> list[Container]:
-        cls.cluster.wait(lambda: len(cls.cluster.healthy(name)) == count, PATIENCE, f"{count} of {name} run")
-        found = containers(cls.cluster, name)
+        found = containers(cls.cluster, name, count)
         for one in found:
             one.serve(cls.cleanups)
         return found
@@ -172,7 +171,7 @@ class OneCluster(Boxes):
         self.soon(lambda: self.edge.look_up("tasks.web"), web, "tasks.web")
         self.soon(lambda: self.web[0].look_up("tasks.test_web"), web, "tasks.test_web")
         self.soon(lambda: self.edge.look_up("other"), other, "a name with dnsrr")
-        (virtual,) = self.edge.look_up("web")
+        (virtual,) = self.cluster.wait(lambda: self.edge.look_up("web"), PATIENCE, "the name has an address")
         self.assertNotIn(virtual, web)
         self.assertEqual(self.other[0].look_up("tasks.web"), [], "they have no common network")
 
@@ -261,13 +260,12 @@ class Detours(Boxes):
         self.all_reach_each_other(web, "with new agents")
 
 
-@long_only
 class Mending(Boxes):
     SIZE = 2
 
     def test_an_address_that_both_sides_of_a_cut_gave_out_becomes_unique(self) -> None:
         self.deploy(service("web", GLOBAL, "restart: always", f"expose: [{PORT}]", "healthcheck: {test: 'true', interval: 1s}"))
-        first, second = containers(self.cluster, "web")
+        first, second = containers(self.cluster, "web", 2)
         # Two boxes choose the same address once in 12,000 times, so the second one is given it.
         second.node.kill_box()
         self.net.unplug(1)
@@ -285,9 +283,15 @@ class Mending(Boxes):
         self.soon(lambda: [row["address"].partition(":")[0] for row in self.cluster.healthy("web", second.node)
                            if row["node"] == second.node.name], [first.address], "it runs with the same address")
         self.net.mend()
-        self.soon(lambda: len({row["address"].partition(":")[0] for row in self.cluster.healthy("web")} - {second.address}), 2,
-                  "different addresses")
+
+        def addresses() -> set[str]:
+            """The first box may still hold what the second one reported before it was killed."""
+            return {row["address"].partition(":")[0] for node in self.cluster.nodes
+                    for row in self.cluster.healthy("web", node) if row["node"] == node.name}
+
+        self.soon(lambda: len(addresses()), 2, "different addresses")
         web = self.mirrors("web", 2)
+        self.assertEqual([one.name for one in web], [first.name, second.name], "no replica is replaced")
         self.assertEqual(sum(one.address == first.address for one in web), 1, "only one of them yields")
         self.all_reach_each_other(web, "after the clash")
         self.assertIn("has the same address", "".join(node.log(1000) for node in self.cluster.nodes))
@@ -329,39 +333,56 @@ class Upgrade(Boxes):
 
     @classmethod
     def before_start(cls) -> None:
-        released = V0_2.program(os.path.join(cls.cluster.directory, "released"))
+        cls.cluster.binary = V0_2.program(os.path.join(cls.cluster.directory, "released"))
         for node in cls.cluster.nodes:
-            node.binary = released
+            node.binary = cls.cluster.binary
 
     def test_addresses_stay_and_nothing_restarts(self) -> None:
         nodes = self.cluster.nodes
         with open(os.path.join(nodes[2].data, "network", "range"), "w", encoding="utf-8") as file:
             file.write("10.81.0.0")
-        names = ("one", "two", "three")
-        self.deploy(*(service(name, on(node), f"volumes: [{name}:/data]") for name, node in zip(names, nodes)),
-                    service("web", GLOBAL, "restart: always"), more="volumes: {one: {}, two: {}, three: {}}\n")
+        names, watchers = ("one", "two", "three"), ("a", "b", "c")
+        well = "healthcheck: {test: 'true', interval: 1s}"
+
+        def deploy(*more: str) -> None:
+            """Version 0.2 takes the last three for members because their command leads to one of them."""
+            self.deploy(*(service(name, on(node), f"volumes: [{name}:/data]", well, *more) for name, node in zip(names, nodes)),
+                        *(service(name, well, *more, command="[sh, -c, 'exec sleep 9999', 'nats://a:1']") for name in watchers),
+                        service("web", GLOBAL, "restart: always"), more="volumes: {one: {}, two: {}, three: {}}\n")
+
+        def kept() -> list[str]:
+            return [containers(self.cluster, name)[0].address for name in names + watchers]
+
+        def running() -> set[tuple[str, int, str]]:
+            return {(row["replica"], row["pid"], row["address"]) for row in self.cluster.replicas()}
+
+        deploy()
         members, web = [self.mirrors(name, 1)[0] for name in names], self.mirrors("web", 3)
         self.assertEqual(web[0].address, web[1].address)
-        before = {(row["replica"], row["pid"], row["address"]) for row in self.cluster.replicas()}
-        virtual = web[2].look_up("web")
+        given, before = kept(), running()
+        self.assertEqual({address[:6] for address in given}, {"10.62."})
+        virtual = self.cluster.wait(lambda: web[2].look_up("web"), PATIENCE, "the name has an address")
         connection = self.connect(members[0], members[2])
         for node in reversed(nodes):
             node.stop_agent()
-            node.binary = binary_path()
+            node.binary = self.cluster.binary = binary_path()
             node.start()
             self.cluster.wait_members(self.SIZE, PATIENCE)
             self.cluster.wait_steady(PATIENCE)
+            deploy()
             self.all_reach_each_other(members, f"after the upgrade of {node.name}")
             self.assert_comes_back(connection, os.urandom(1 << 20))
             self.soon(lambda: [address for address in web[2].look_up("tasks.web") if not web[2].seen_as(address)], [],
                       f"addresses of tasks.web that do not answer after the upgrade of {node.name}")
-            self.assertEqual(web[2].look_up("web"), virtual)
+            self.assertEqual(self.cluster.wait(lambda: web[2].look_up("web"), PATIENCE, "the resolver answers"), virtual)
         self.soon(lambda: web[2].seen_as(web[0].address), web[2].address, "an address of 0.2 is reached")
         self.soon(lambda: members[2].seen_as(web[2].address), members[2].address, "on its own box too")
-        self.assertEqual({(row["replica"], row["pid"], row["address"]) for row in self.cluster.replicas()}, before)
+        self.assertEqual(running(), before)
         self.cluster.cli("restart", "web", timeout=4 * PATIENCE)
         self.soon(lambda: len(self.cluster.replicas("web")), 3, "the old ones are gone")
         self.all_reach_each_other(self.mirrors("web", 3), "after a restart")
+        deploy("environment: [VERSION=2]")
+        self.assertEqual(kept(), given, "in a new version")
 
 
 SHUFFLE = """

@@ -6,6 +6,8 @@
 #include <functional>
 #include <set>
 
+#include "core/engines/kept_addresses.h"
+
 namespace hs {
 namespace {
 
@@ -21,7 +23,8 @@ DesiredService PeerNamed(const std::string& name) {
 }
 
 // As a door's table has them.
-std::vector<DoorService> Connected(const std::vector<DesiredService>& wanted) {
+std::vector<DoorService> Connected(std::vector<DesiredService> wanted, bool keeps = true) {
+  std::ranges::sort(wanted, {}, [](const DesiredService& one) { return one.spec.name; });
   std::vector<DoorService> services;
   for (const DesiredService& one : wanted) {
     DoorService service;
@@ -30,6 +33,8 @@ std::vector<DoorService> Connected(const std::vector<DesiredService>& wanted) {
     services.push_back(service);
   }
   ConnectPeers(wanted, services);
+  GiveKeptAddresses(
+      wanted, [&](const std::string&) { return keeps; }, services);
   return services;
 }
 
@@ -66,21 +71,18 @@ TEST(Peers, WhoIsOneAndWhoKeepsAnAddress) {
     EXPECT_EQ(ArePeers(services[0], services[1]), row.peers);
     EXPECT_EQ(!KeptBy(services[0]).IsUnspecified(), row.keeps);
     EXPECT_EQ(!KeptBy(services[1]).IsUnspecified(), row.keeps);
+    const std::vector<DoorService> later = Connected(wanted, false);
+    EXPECT_EQ(ArePeers(later[0], later[1]), row.peers);
+    EXPECT_EQ(KeptNumberOf(later[0]) + KeptNumberOf(later[1]), 0U);
   }
 }
 
-TEST(Peers, AllBoxesComeToTheSameAddressesAndNoTwoShareOne) {
+TEST(Peers, NoTwoShareAnAddress) {
   constexpr int kMany = 2000;
   std::vector<DesiredService> wanted;
   for (int i = 0; i < kMany; ++i) wanted.push_back(PeerNamed("m" + std::to_string(i)));
-  const std::vector<DoorService> services = Connected(wanted);
-  std::ranges::reverse(wanted);
-  const std::vector<DoorService> reversed = Connected(wanted);
   std::set<IpAddress> seen;
-  for (int i = 0; i < kMany; ++i) {
-    EXPECT_TRUE(seen.insert(KeptBy(services[i])).second) << i;
-    EXPECT_EQ(KeptBy(services[i]), KeptBy(reversed[kMany - 1 - i]));
-  }
+  for (const DoorService& service : Connected(wanted)) EXPECT_TRUE(seen.insert(KeptBy(service)).second);
 }
 
 TEST(Peers, ThoseWithoutAWayOutHaveAddressesOfTheirOwnRange) {
@@ -91,62 +93,38 @@ TEST(Peers, ThoseWithoutAWayOutHaveAddressesOfTheirOwnRange) {
   EXPECT_TRUE(KeptBy(Connected(wanted)[1]).ToString().starts_with("10.62."));
 }
 
-void WithoutData(std::vector<ServiceSpec>& all, const std::string& argument) {
-  for (ServiceSpec& spec : all) spec.container->image = "an/image";
-  all.back().command = {"run", argument};
-}
-
-TEST(Peers, MembersWithoutAVolumeStopFirst) {
+TEST(Peers, TheSameFileKeepsThePolicyThatTheLastVersionAdded) {
   struct Row {
     const char* why;
-    std::function<void(std::vector<ServiceSpec>&)> change;
-    UpdateOrder order;  // of the last one
+    std::function<void(ServiceSpec&, StackSpec&)> change;
+    UpdateOrder order;
+    Duration monitor;
   };
   const Row rows[] = {
-      {"three of an image that keeps data", [](auto&) {}, UpdateOrder::kStopFirst},
-      {"two caches", [](auto& all) { all.erase(all.begin()); }, UpdateOrder::kAutomatic},
-      {"the file says it", [](auto& all) { all.back().update.order = UpdateOrder::kStartFirst; },
-       UpdateOrder::kStartFirst},
-      {"requests of users reach it", [](auto& all) { all.back().http.emplace(); }, UpdateOrder::kAutomatic},
-      {"an image without data", [](auto& all) { WithoutData(all, "celery worker"); },
-       UpdateOrder::kAutomatic},
-      {"a URL leads to a member",
-       [](auto& all) { WithoutData(all, "--routes=nats://me:secret@sentinel-1:6222,nats://x:6222"); },
-       UpdateOrder::kStopFirst},
-      {"HTTP leads to a web server", [](auto& all) { WithoutData(all, "--api=http://sentinel-1:8000"); },
-       UpdateOrder::kAutomatic},
+      {"the same file", [](auto&, auto&) {}, UpdateOrder::kStopFirst, 30s},
+      {"a first deploy", [](auto&, auto& stack) { stack = {}; }, UpdateOrder::kAutomatic, 0s},
+      {"two caches", [](auto&, auto& stack) { stack.services.pop_back(); }, UpdateOrder::kAutomatic, 0s},
+      {"more replicas", [](auto& spec, auto&) { spec.replicas = 2; }, UpdateOrder::kAutomatic, 0s},
+      {"the file names an order", [](auto& spec, auto&) { spec.update.order = UpdateOrder::kStartFirst; },
+       UpdateOrder::kStartFirst, 30s},
+      {"it gets a health check", [](auto& spec, auto&) { spec.health.kind = HealthKind::kCommand; },
+       UpdateOrder::kStopFirst, 0s},
   };
   for (const Row& row : rows) {
     SCOPED_TRACE(row.why);
-    std::vector<ServiceSpec> specs;
-    for (const char* name : {"sentinel-1", "sentinel-2", "sentinel-3"}) {
-      specs.push_back(PeerNamed(name).spec);
-      specs.back().replicas = 1;
-      specs.back().mounts.clear();
+    StackSpec deployed;
+    for (const char* name : {"a", "b", "c"}) {
+      ServiceSpec& member = deployed.services.emplace_back(PeerNamed(std::string("rc-") + name).spec);
+      member.short_name = name;
+      member.update = {.order = UpdateOrder::kStopFirst, .monitor = 30s};
     }
-    row.change(specs);
-    std::set<std::string> keeping;
-    for (const ServiceSpec& spec : specs)
-      if (spec.container->image != "an/image") keeping.insert(spec.name);
-    StopMembersFirst(specs, keeping);
-    EXPECT_EQ(specs.back().update.order, row.order);
+    ServiceSpec spec = PeerNamed("a").spec;
+    spec.health.kind = HealthKind::kNone;
+    row.change(spec, deployed);
+    EXPECT_EQ(KeepUpdatePolicy(spec, deployed).empty(), row.order == UpdateOrder::kAutomatic);
+    EXPECT_EQ(spec.update.order, row.order);
+    EXPECT_EQ(spec.update.monitor, row.monitor);
   }
-}
-
-TEST(Peers, AMemberWithoutAHealthCheckHasTimeToJoin) {
-  std::vector<ServiceSpec> specs;
-  for (const char* name : {"checked", "plain", "timed", "empty"}) specs.push_back(PeerNamed(name).spec);
-  for (ServiceSpec& spec : specs) spec.replicas = 1;
-  specs[0].health.kind = HealthKind::kCommand;
-  specs[1].health.kind = specs[2].health.kind = HealthKind::kNone;
-  specs[2].update.delay = 1min;
-  specs[3].health.kind = HealthKind::kNone;
-  specs[3].mounts.clear();
-  StopMembersFirst(specs, {"checked", "plain", "timed", "empty"});
-  EXPECT_EQ(specs[0].update.monitor, 0s);
-  EXPECT_EQ(specs[1].update.monitor, 10s);
-  EXPECT_EQ(specs[2].update.monitor, 0s);
-  EXPECT_EQ(specs[3].update.monitor, 30s);
 }
 
 }  // namespace

@@ -2,8 +2,10 @@
 
 #include <algorithm>
 #include <tuple>
+#include <utility>
 
 #include "base/prng.h"
+#include "core/engines/kept_addresses.h"
 #include "core/engines/peers.h"
 
 namespace hs {
@@ -50,11 +52,16 @@ using AddressOwners = std::map<std::uint32_t, AddressClaim>;
 void AddOwn(const DoorTable& table, const OwnReplica& replica, AddressOwners& owners, AddressMap& map) {
   const AddressClaim claim{false, 0, map.self};
   AddressClaim& owner = owners.try_emplace(replica.address, claim).first->second;
+  const DoorService* const service = ServiceNamed(table, replica.service);
   if (owner.Beats(claim)) {
-    map.lost.push_back({replica, owner.box, replica.address % kPlacesInQuarter >= kFirstClusterPlace});
+    const bool runs =
+        service != nullptr && std::ranges::any_of(service->replicas, [&](const DoorReplica& one) {
+          return one.node == map.self && one.address.number == replica.address &&
+                 one.address.use != AddressUse::kRests;
+        });
+    map.lost.push_back({replica, owner.box, replica.address % kPlacesInQuarter >= kFirstClusterPlace, runs});
     return;
   }
-  const DoorService* const service = ServiceNamed(table, replica.service);
   for (const std::uint32_t address : {replica.address, service == nullptr ? 0 : KeptNumberOf(*service)}) {
     if (address == 0) continue;
     owners[address] = claim;
@@ -109,6 +116,17 @@ AddressMap MapAddresses(NodeId self, const DoorTable& table, const std::vector<O
     }
   }
   return map;
+}
+
+std::vector<ReplicaId> TakeDueClashes(const AddressMap& map, std::set<ReplicaId>& told) {
+  const std::set<ReplicaId> before = std::exchange(told, {});
+  std::vector<ReplicaId> due;
+  for (const AddressClash& clash : map.lost) {
+    if (!clash.mends || !clash.runs) continue;
+    told.insert(clash.replica.id);
+    if (!before.contains(clash.replica.id)) due.push_back(clash.replica.id);
+  }
+  return due;
 }
 
 ReplicaList ListReplicas(const AddressMap& map, const DoorService& service, bool early,

@@ -6,7 +6,7 @@
 //  1. Boxes that know the same members choose from disjoint places. No box chooses an address that it knows to be in use.
 //  2. Where boxes have given out one address twice, all agree on its owner: a reachable box, and of those the least id.
 //     The other replica is on no network until it has another address.
-//  3. An address that a service keeps (peers.h) is no clash. It belongs to this box if a replica here has it.
+//  3. An address that a service keeps (kept_addresses.h) is no clash. It belongs to this box if a replica here has it.
 //  4. Version 0.2 carries only addresses that services keep. Its places are below kFirstClusterPlace.
 //  5. Pure functions. Their cost is linear in the number of replicas.
 #pragma once
@@ -52,6 +52,7 @@ struct AddressClash {
   OwnReplica replica;
   NodeId owner;
   bool mends = false;  // its next start gives it another address, and is brought forward
+  bool runs = false;   // with this address, as the table has it
 };
 
 struct AddressMap {
@@ -65,6 +66,10 @@ struct AddressMap {
 // `own`: the containers of this box, which the table may not have yet. `old_boxes` run version 0.2 or earlier.
 AddressMap MapAddresses(NodeId self, const DoorTable& table, const std::vector<OwnReplica>& own,
                         const std::set<NodeId>& old_boxes);
+
+// The replicas to restart now: each once for every time that it runs with an address that it has lost.
+// `told`: those of the earlier calls, brought up to date.
+std::vector<ReplicaId> TakeDueClashes(const AddressMap& map, std::set<ReplicaId>& told);
 
 struct ReplicaList {
   std::vector<std::uint32_t> addresses;  // sorted

@@ -4,7 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "base/prng.h"
-#include "core/engines/peers.h"
+#include "core/engines/kept_addresses.h"
 
 namespace hs {
 namespace replica_addresses_test {
@@ -73,6 +73,19 @@ TEST(ReplicaAddresses, AnAddressThatTwoBoxesGaveOutJoinsNoNetworksAndOneOfThemYi
   const AddressMap third = MapAddresses(Box(3), table, {{ReplicaId{3}, "c", kNew + 1}}, {});
   EXPECT_THAT(third.far, IsEmpty()) << "its owner is on another network";
   EXPECT_TRUE(ListReplicas(third, table.services[1], false, {}).partial);
+}
+
+TEST(ReplicaAddresses, AReplicaIsRestartedEachTimeThatItRunsWithALostAddress) {
+  std::set<ReplicaId> told;
+  const auto due = [&](AddressUse own, bool owner_answers) {
+    const DoorTable table{{On("a", "one", {{Box(1), {kNew}, owner_answers}, {Box(2), {kNew, own}}})}};
+    return TakeDueClashes(MapAddresses(Box(2), table, {{ReplicaId{2}, "a", kNew}}, {}), told).size();
+  };
+  EXPECT_EQ(due(AddressUse::kRests, true), 0U) << "it has no process yet, or drains";
+  EXPECT_EQ(due(AddressUse::kStarts, true), 1U);
+  EXPECT_EQ(due(AddressUse::kServes, true), 0U) << "it is being killed";
+  EXPECT_EQ(due(AddressUse::kStarts, false), 0U) << "it started again while the owner was silent";
+  EXPECT_EQ(due(AddressUse::kServes, true), 1U);
 }
 
 TEST(ReplicaAddresses, NothingIsRestartedForASilentBoxOrForAnAddressOfTheLastVersion) {

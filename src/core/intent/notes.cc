@@ -8,6 +8,7 @@
 #include "core/intent/command_notes.h"
 #include "core/intent/desired.h"
 #include "core/intent/keys.h"
+#include "core/intent/own_addresses_note.h"
 #include "core/intent/pull_notes.h"
 
 namespace hs {
@@ -124,6 +125,12 @@ SecretDoc OriginNote(std::string_view stack, std::string_view text) {
 
 const std::string* OriginOf(const Documents& documents, std::string_view stack) {
   return TextOfNote(FindSecret(documents, NoteName(stack) + "origin"));
+}
+
+SecretDoc OwnAddressesNote(std::string_view stack) { return OpenNote(NoteName(stack) + "addresses", "own"); }
+
+bool HasOwnAddresses(const Documents& documents, std::string_view stack) {
+  return FindSecret(documents, NoteName(stack) + "addresses") != nullptr;
 }
 
 SecretDoc AuthorNote(const RevisionId& revision, const RevisionAuthor& author) {

@@ -5,6 +5,8 @@
 #include <utility>
 
 #include "core/engines/door_table.h"
+#include "core/engines/kept_addresses.h"
+#include "core/intent/own_addresses_note.h"
 
 namespace hs {
 namespace {
@@ -56,6 +58,8 @@ DoorTable DoorTableOf(const Sight& sight, const std::set<NodeId>& removed) {
                                     .services = sight.wanted.services(),
                                     .reports = reports,
                                     .summed = ServingElsewhere(sight, reports)});
+  const auto keeps = [&](const std::string& stack) { return !HasOwnAddresses(sight.documents, stack); };
+  GiveKeptAddresses(sight.wanted.services(), keeps, table.services);
   table.refused.assign(removed.begin(), removed.end());
   return table;
 }

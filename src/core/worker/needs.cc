@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/engines/peers.h"
+#include "core/model/members.h"
 
 namespace hs {
 namespace {
@@ -26,11 +27,17 @@ bool IsAway(const std::string& name, const std::vector<DesiredService>& wanted, 
   return service != nullptr && !HasRunningReplica(*service);
 }
 
-bool LacksMember(const DoorService& member, const DoorTable& table) {
-  if (KeptBy(member).IsUnspecified()) return false;
-  return std::ranges::any_of(table.services, [&](const DoorService& other) {
-    return ArePeers(member, other) && !KeptBy(other).IsUnspecified() && !HasRunningReplica(other);
-  });
+// Whether it is one of several members of a cluster, of which one has no running replica.
+bool LacksMember(const DoorService& own, const std::vector<DesiredService>& wanted, const DoorTable& table) {
+  bool is_member = false, has_others = false, lacks = false;
+  for (const DesiredService& one : wanted) {
+    const DoorService* member =
+        CanKeepAddress(one.spec, one.replicas) ? FindInDoor(table, one.spec.name) : nullptr;
+    if (member == nullptr || !ArePeers(own, *member)) continue;
+    (member == &own ? is_member : has_others) = true;
+    lacks = lacks || !HasRunningReplica(*member);
+  }
+  return is_member && has_others && lacks;
 }
 
 }  // namespace
@@ -45,7 +52,8 @@ OthersAway WhoNeedsOthers(const Supervisor& here, const std::vector<DesiredServi
     const bool needs = std::ranges::any_of(spec->depends_on, [&](const Dependency& on) {
       return on.condition != DependencyCondition::kCompleted && IsAway(on.service, wanted, table);
     });
-    if (needs || (service != nullptr && LacksMember(*service, table))) away.needed_by.insert(spec->name);
+    if (needs || (service != nullptr && LacksMember(*service, wanted, table)))
+      away.needed_by.insert(spec->name);
   }
   return away;
 }

@@ -2,9 +2,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <thread>
 
-#include "core/engines/peers.h"
+#include "core/engines/kept_addresses.h"
 #include "runtime/network/container_routes.h"
 #include "runtime/network/flows.h"
 #include "runtime/network/network_impl.h"
@@ -13,8 +12,6 @@
 
 namespace hs {
 namespace {
-
-constexpr int kPathTries = 25;
 
 // Bridges of other agents on this kernel, and the addresses that services keep there.
 std::vector<Subnet> SubnetsOfOtherAgents(const std::string& bridge) {
@@ -124,22 +121,6 @@ void NetworkHost::Impl::InstructCarrier() {
   WakeResolver();
 }
 
-// Members tell each other their addresses in the first moments, so the way between them should be known by then.
-void NetworkHost::Impl::AwaitPaths() {
-  std::set<NodeId> wanted;
-  if (std::ranges::any_of(addresses.here, IsKeptAddress)) {
-    for (const auto& [address, far] : addresses.far)
-      if (IsKeptAddress(address)) wanted.insert(far.box);
-  }
-  const bool fresh = !std::ranges::includes(asked, wanted);
-  asked.insert(wanted.begin(), wanted.end());
-  (void)ReadPaths();
-  for (int i = 0; fresh && i < kPathTries && !std::ranges::includes(paths.answering, wanted); ++i) {
-    std::this_thread::sleep_for(10ms);
-    (void)ReadPaths();
-  }
-}
-
 bool NetworkHost::Impl::ReadPaths() {
   CarrierPaths found = carries ? ParsePaths(ReadFile(options.dir / "paths").value_or("")) : CarrierPaths{};
   if (found.silent != paths.silent) books.clear();
@@ -207,9 +188,7 @@ void NetworkHost::See(std::vector<CarrierBox> boxes, bool relayed) {
 std::vector<ReplicaId> NetworkHost::TakeClashing() {
   const std::lock_guard lock(impl_->mutex);
   std::vector<ReplicaId> fresh;
-  for (const AddressClash& clash : impl_->addresses.lost) {
-    const ReplicaId id = clash.replica.id;
-    if (!clash.mends || !impl_->clashes_told.insert(id).second) continue;
+  for (const ReplicaId id : TakeDueClashes(impl_->addresses, impl_->clashes_told)) {
     for (const auto& [other, one] : impl_->attached)
       if (other == id || (one.host == id && !IsOneOff(other))) fresh.push_back(other);
   }

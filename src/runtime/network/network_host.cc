@@ -5,9 +5,10 @@
 #include <optional>
 
 #include "base/prng.h"
+#include "core/engines/kept_addresses.h"
 #include "core/engines/names.h"
-#include "core/engines/peers.h"
 #include "core/model/container.h"
+#include "core/model/members.h"
 #include "runtime/network/container_routes.h"
 #include "runtime/network/names_files.h"
 #include "runtime/network/network_impl.h"
@@ -23,7 +24,7 @@ namespace fs = std::filesystem;
 
 constexpr int kIpv6MtuMin = 1280;
 constexpr int kRangeTries = 5;
-constexpr auto kPeersPatience = 2s;
+constexpr auto kTablePatience = 2s;
 constexpr std::string_view kServiceMode = "service:";
 
 bool IsClosed(const ServiceSpec& spec) {
@@ -103,7 +104,7 @@ Result<void> NetworkHost::Impl::Prepare() {
   return {};
 }
 
-Result<Attached> NetworkHost::Impl::Place(ReplicaId id, const ServiceSpec& spec) {
+Result<Attached> NetworkHost::Impl::Place(ReplicaId id, const ServiceSpec& spec, std::uint32_t before) {
   Attached fresh;
   fresh.service = spec.name;
   if (spec.container) fresh.dns = spec.container->dns;
@@ -125,6 +126,8 @@ Result<Attached> NetworkHost::Impl::Place(ReplicaId id, const ServiceSpec& spec)
   fresh.ipv6 =
       std::ranges::any_of(spec.networks, [](const NetworkUse& use) { return use.ipv6 && !use.internal; });
   if (!IsOneOff(id)) fresh.kept = TakeKept(spec.name);
+  // Version 0.2 gave out the lower places on every box.
+  if (!fresh.HasAddress() && before % kPlacesInQuarter >= kFirstClusterPlace) fresh.place = before;
   if (fresh.HasAddress()) return fresh;
   const Result<std::uint32_t> place = FreePlace(id, IsClosed(spec));
   if (!place) return std::unexpected(place.error());
@@ -235,9 +238,9 @@ NetworkHost::~NetworkHost() = default;
 
 Result<Attachment> NetworkHost::Attach(ReplicaId id, const ServiceSpec& spec, const std::string& hostname) {
   std::unique_lock lock(impl_->mutex);
-  // Which of its stack are peers is known as soon as the node has the stack, so about now.
+  // Whether its service keeps an address is known as soon as the node has the stack, so about now.
   if (CanKeepAddress(spec, 1) && !impl_->attached.contains(id))
-    impl_->told_more.wait_for(lock, kPeersPatience, [&] { return impl_->FindService(spec.name) != nullptr; });
+    impl_->told_more.wait_for(lock, kTablePatience, [&] { return impl_->FindService(spec.name) != nullptr; });
   const fs::path folder = (spec.network_mode == "host" ? HostFolderOf : FolderOf)(impl_->options.dir, id);
   Attachment attachment{{}, {}, folder / "hosts", folder / "resolv.conf"};
   if (!spec.container) return impl_->AttachProcess(id, spec);
@@ -253,6 +256,9 @@ Result<Attachment> NetworkHost::Attach(ReplicaId id, const ServiceSpec& spec, co
   }
   if (auto ready = impl_->Prepare(); !ready) return std::unexpected(ready.error());
   auto known = impl_->attached.find(id);
+  const bool lost = std::ranges::any_of(impl_->addresses.lost,
+                                        [&](const AddressClash& clash) { return clash.replica.id == id; });
+  const std::uint32_t place = known == impl_->attached.end() || lost ? 0 : known->second.place;
   // A namespace goes with the box's power, and with the replica that it belongs to.
   if (known != impl_->attached.end() &&
       !IsNamespace(impl_->NamespaceOf(known->second.host ? known->second.host : id))) {
@@ -260,7 +266,7 @@ Result<Attachment> NetworkHost::Attach(ReplicaId id, const ServiceSpec& spec, co
     known = impl_->attached.end();
   }
   if (known == impl_->attached.end()) {
-    const Result<Attached> fresh = impl_->Place(id, spec);
+    const Result<Attached> fresh = impl_->Place(id, spec, place);
     if (!fresh) return std::unexpected(fresh.error());
     if (!fresh->host) {
       if (auto connected = impl_->Connect(id, *fresh, MtuOf(spec)); !connected) {
@@ -273,8 +279,7 @@ Result<Attachment> NetworkHost::Attach(ReplicaId id, const ServiceSpec& spec, co
     if (fresh->ipv6) impl_->KeepIpv6();
     impl_->Refresh();
     impl_->WakeResolver();
-  } else if (std::ranges::any_of(impl_->addresses.lost,
-                                 [&](const AddressClash& clash) { return clash.replica.id == id; })) {
+  } else if (lost) {
     if (auto moved = impl_->Renumber(id, spec); !moved) return std::unexpected(moved.error());
   }
   const Attached& attached = known->second;

@@ -44,7 +44,8 @@ struct NetworkHost::Impl {
   Result<void> PlugInWire(ReplicaId id, const Attached& attached, int mtu);
   // Gives it another address in the namespace that it has.
   Result<void> Renumber(ReplicaId id, const ServiceSpec& spec);
-  Result<Attached> Place(ReplicaId id, const ServiceSpec& spec);
+  // `before`: the place that it had until the box lost power; 0: none.
+  Result<Attached> Place(ReplicaId id, const ServiceSpec& spec, std::uint32_t before);
   IpAddress TakeKept(const std::string& service);
   Result<Attachment> AttachProcess(ReplicaId id, const ServiceSpec& spec);
   void Detach(ReplicaId id);
@@ -61,11 +62,12 @@ struct NetworkHost::Impl {
   // The kernel's rules: which replica may call which service.
   void RefreshRules();
   const DoorService* FindService(const std::string& name) const;
-  // ---- addresses that services keep (network_peers.cc)
+  // ---- addresses of version 0.2 (network_kept.cc)
   // As `caller` has to know it.
   IpAddress AddressFor(const DoorService& caller, const std::string& service) const;
   std::set<Reach> DirectPairs() const;
   std::map<IpAddress, IpAddress> Former() const;
+  void AwaitPaths();
 
   // ---- addresses on other boxes (network_carrier.cc)
   // After a change of the table, the boxes or the replicas here: brings carrier, rules and names up to date.
@@ -77,7 +79,6 @@ struct NetworkHost::Impl {
   void RepairCarrier();
   // Whether the carrier reports something else than before.
   bool ReadPaths();
-  void AwaitPaths();
   std::vector<std::string> CarrierTroubles() const;
   std::string ClashText(const AddressClash& clash) const;
   std::string NameOfBox(NodeId id) const;

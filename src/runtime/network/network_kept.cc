@@ -1,12 +1,17 @@
-// Addresses that services keep, on this box: who has one, and who reaches it by TCP without the proxy.
+// The addresses of version 0.2 (core/engines/kept_addresses.h) on this box: who has one, and who reaches it by TCP without
+// the proxy.
 #include <algorithm>
+#include <thread>
 
+#include "core/engines/kept_addresses.h"
 #include "core/engines/peers.h"
 #include "runtime/network/network_impl.h"
 #include "runtime/process/one_off_id.h"
 
 namespace hs {
 namespace {
+
+constexpr int kPathTries = 25;
 
 bool OnOneNetwork(const DoorService& a, const DoorService& b) {
   return std::ranges::any_of(a.networks, [&](const NetworkUse& use) {
@@ -22,11 +27,6 @@ bool RunsElsewhere(const DoorService& service) {
 }
 
 }  // namespace
-
-const DoorService* NetworkHost::Impl::FindService(const std::string& name) const {
-  const auto found = std::ranges::lower_bound(table.services, name, {}, &DoorService::name);
-  return found != table.services.end() && found->name == name ? &*found : nullptr;
-}
 
 // Containers write addresses down and tell them to others: Sentinels on different boxes have to know one master by one
 // address. Plain processes have that of this box, which leads to wherever the service runs.
@@ -88,6 +88,22 @@ std::map<IpAddress, IpAddress> NetworkHost::Impl::Former() const {
       former.emplace(kept, AddressIn(one));
   }
   return former;
+}
+
+// Members tell each other their addresses in the first moments, so the way between them should be known by then.
+void NetworkHost::Impl::AwaitPaths() {
+  std::set<NodeId> wanted;
+  if (std::ranges::any_of(addresses.here, IsKeptAddress)) {
+    for (const auto& [address, far] : addresses.far)
+      if (IsKeptAddress(address)) wanted.insert(far.box);
+  }
+  const bool fresh = !std::ranges::includes(asked, wanted);
+  asked.insert(wanted.begin(), wanted.end());
+  (void)ReadPaths();
+  for (int i = 0; fresh && i < kPathTries && !std::ranges::includes(paths.answering, wanted); ++i) {
+    std::this_thread::sleep_for(10ms);
+    (void)ReadPaths();
+  }
 }
 
 }  // namespace hs

@@ -15,6 +15,7 @@
 #include <iterator>
 #include <utility>
 
+#include "core/engines/kept_addresses.h"
 #include "core/engines/names.h"
 #include "core/engines/peers.h"
 #include "runtime/network/container_routes.h"
@@ -73,6 +74,11 @@ std::set<IpAddress> UdpTargetsOf(const Rules& rules) {
 }
 
 }  // namespace
+
+const DoorService* NetworkHost::Impl::FindService(const std::string& name) const {
+  const auto found = std::ranges::lower_bound(table.services, name, {}, &DoorService::name);
+  return found != table.services.end() && found->name == name ? &*found : nullptr;
+}
 
 IpAddress NetworkHost::Impl::AddressOfService(const std::string& service) const {
   return AddressOf(rules.plan.Services().first + lines.Of(service));

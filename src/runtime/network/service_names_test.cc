@@ -12,6 +12,7 @@
 #include <future>
 #include <thread>
 
+#include "core/engines/kept_addresses.h"
 #include "core/engines/peers.h"
 #include "runtime/crypto/certificates.h"
 #include "runtime/haproxy/files.h"
@@ -342,7 +343,7 @@ class Mirror {
   std::thread thread_;
 };
 
-TEST_F(ServiceNamesTest, MembersOfAClusterSeeEachOthersAddresses) {
+TEST_F(ServiceNamesTest, MembersWithKeptAddressesSeeEachOthersAddresses) {
   std::vector<DesiredService> wanted(3);
   std::vector<DoorService> services = {Named("one"), Named("two"), Named("web")};
   for (std::size_t i = 0; i < wanted.size(); ++i) {
@@ -352,6 +353,8 @@ TEST_F(ServiceNamesTest, MembersOfAClusterSeeEachOthersAddresses) {
     wanted[i].replicas = 1;
   }
   ConnectPeers(wanted, services);
+  GiveKeptAddresses(
+      wanted, [](const std::string&) { return true; }, services);
   for (int number = 1; number <= 2; ++number)
     (void)WriteFile(dir_ / std::to_string(number) / "gossip.key", std::string(32, 'k'), false);
   Tell(services, {});

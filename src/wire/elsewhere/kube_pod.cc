@@ -364,6 +364,7 @@ class PodReader {
     if (!waits_.empty()) line("depends_on", fmt::format("{{{}}}", fmt::join(waits_, ", ")));
     if (member_ >= 0) {
       line("hostname", Quoted(name_));
+      service.deploy.emplace_back("endpoint_mode", "dnsrr");  // the name of a pod gives its address
     } else if (const std::string host = pod_["hostname"].Text(); !host.empty()) {
       line("hostname", Quoted(host));
     }

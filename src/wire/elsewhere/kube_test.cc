@@ -108,6 +108,7 @@ spec: {clusterIP: None, selector: {app: web}, ports: [{port: 2379}]}
   EXPECT_THAT(last.command, ElementsAre("--name", "web-2"));
   EXPECT_EQ(last.mounts[0].source, "shop_web-data-2");
   EXPECT_THAT(last.networks[0].aliases, ElementsAre("db", "web-2.db"));
+  EXPECT_TRUE(last.dnsrr);
 }
 
 TEST(Kube, APodOfSeveralContainersStaysTogether) {

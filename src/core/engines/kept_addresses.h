@@ -1,0 +1,41 @@
+// The addresses that version 0.2 gave to members of a database's cluster, for the stacks that have them.
+//
+// Members have written these addresses into their data, and boxes with 0.2 compute them from the documents alone. So these
+// rules cannot change (docs/decisions/members-keep-addresses.md). No other stack gets such an address.
+//
+// Invariants:
+//  1. A service keeps an address if it has one replica, and two never run at once, and so has one of its peers (peers.h).
+//     In the door's table the address is its alias on the networks of its peers.
+//  2. The address follows from the service's name. Where two names lead to one address, the second takes the next free one.
+//  3. These addresses are from 10.62.0.0/15. The upper half is for services that reach nothing outside.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "core/model/document.h"
+#include "core/model/door.h"
+
+namespace hs {
+
+inline constexpr std::uint32_t kKeptFirst = 10U << 24 | 62U << 16;
+inline constexpr int kKeptBits = 15;
+
+inline bool IsKeptAddress(std::uint32_t number) { return (number ^ kKeptFirst) >> (32 - kKeptBits) == 0; }
+
+// `services`: sorted by name, after ConnectPeers. `keeps`: whether a stack has such addresses.
+void GiveKeptAddresses(const std::vector<DesiredService>& wanted,
+                       const std::function<bool(const std::string&)>& keeps,
+                       std::vector<DoorService>& services);
+
+// None: it keeps no address.
+IpAddress KeptBy(const DoorService& service);
+std::uint32_t KeptNumberOf(const DoorService& service);  // in host byte order; 0: none
+
+// Before a deploy. Version 0.2 added `order: stop-first` and a `monitor` to three or more services of one image, and their
+// addresses depend on that order. Both stay while the file does not name them. Returns a remark; empty: nothing was kept.
+std::string KeepUpdatePolicy(ServiceSpec& spec, const StackSpec& deployed);
+
+}  // namespace hs
