@@ -18,6 +18,7 @@
 #include "sim/object_users.h"
 #include "sim/reboots.h"
 #include "sim/releases.h"
+#include "sim/replica_addresses.h"
 #include "sim/timed_runs.h"
 #include "sim/traffic.h"
 #include "sim/world.h"
@@ -169,6 +170,9 @@ SwarmResult RunSeed(std::uint64_t seed, const SwarmOptions& options) {
   std::optional<BusService> bus;
   if (seed % 12 == 8 && !garbage && std::cmp_less(world.size(), world.tunables().region_max))
     bus.emplace(world, ledger, Prng(Mix64(seed ^ 0xb05ULL)), result.volume_counts);
+  std::optional<ReplicaAddresses> containers;
+  if (seed % 6 == 0 && !garbage)
+    containers.emplace(world, ledger, Prng(Mix64(seed ^ 0xc1a5ULL)), result.volume_counts);
   std::vector<std::unique_ptr<Traffic>> traffic = DrawTraffic(world, prng, options);
   Quiet quiet(world, ledger, seed, traffic.empty(), !garbage);
 
@@ -189,6 +193,7 @@ SwarmResult RunSeed(std::uint64_t seed, const SwarmOptions& options) {
   if (runs) runs->Schedule(safety_end);
   if (fenced) fenced->Schedule(safety_end);
   if (bus) bus->Schedule(safety_end);
+  if (containers) containers->Schedule(safety_end);
   if (reboots) reboots->Schedule(safety_end);
   if (addresses) addresses->Schedule(safety_end);
   // In a third of the seeds, by a generator of its own.
@@ -209,6 +214,7 @@ SwarmResult RunSeed(std::uint64_t seed, const SwarmOptions& options) {
   if (fenced) fenced->Settle(0, options.converge_within);
   if (mirrored) mirrored->Settle(0, options.converge_within);
   if (bus) bus->Settle(0, options.converge_within);
+  if (containers) containers->Settle(options.converge_within);
   const Time healed = world.now();
   if (runs) runs->Settle(0, options.converge_within);
   world.RunUntilTrue(
@@ -226,6 +232,7 @@ SwarmResult RunSeed(std::uint64_t seed, const SwarmOptions& options) {
   if (reboots) std::ranges::copy(reboots->violations(), std::back_inserter(result.violations));
   if (fenced) std::ranges::copy(fenced->violations(), std::back_inserter(result.violations));
   if (bus) std::ranges::copy(bus->violations(), std::back_inserter(result.violations));
+  if (containers) std::ranges::copy(containers->violations(), std::back_inserter(result.violations));
   if (addresses) std::ranges::copy(addresses->violations(), std::back_inserter(result.violations));
   if (runs) std::ranges::copy(runs->violations(), std::back_inserter(result.violations));
   for (HostIndex i = 0; i < world.size(); ++i) {
