@@ -78,11 +78,6 @@ std::string PingOf(char kind, Key source, Key target) {
 }  // namespace
 
 struct PacketCarrier::Impl {
-  struct Bytes {
-    std::uint64_t sent = 0;
-    std::uint64_t received = 0;
-  };
-
   std::string dir;
   Fd wake{eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)};
   Fd followed{eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)};
@@ -105,10 +100,8 @@ struct PacketCarrier::Impl {
   std::optional<GossipSeal> sealer;
   std::optional<GossipSeal> opener;
   std::uint64_t seals = 0;
-  std::map<std::pair<std::uint32_t, std::uint32_t>, Bytes> carried;  // by the address here and the one there
   std::vector<std::string> troubles;
   std::string paths_told = "?";  // what an earlier process wrote holds no more
-  std::string carried_told = "?";
   std::string frame_read, wrapped, sealed, opened;
 
   // ---- orders
@@ -165,9 +158,6 @@ struct PacketCarrier::Impl {
     orders = ParseOrders(orders_text);
     self = orders.node.Prefix64();
     ways.Follow(now, orders);
-    std::erase_if(carried, [&](const auto& entry) {
-      return !orders.here.contains(entry.first.first) || !orders.to.contains(entry.first.second);
-    });
     Follow(true);
     for (const CarrierBox& told : orders.boxes) {
       const CarrierWays::Box* const box = ways.Find(told.id.Prefix64());
@@ -186,12 +176,6 @@ struct PacketCarrier::Impl {
     Follow(false);
     for (const CarrierWays::Box* box : ways.Tick(now)) Ping(*box);
     TellPaths();
-    std::vector<CarriedBytes> rows;
-    for (const auto& [pair, bytes] : carried) {
-      const CarrierTarget& target = orders.to.at(pair.second);
-      rows.push_back({pair.first, pair.second, target.service, target.box, bytes.sent, bytes.received});
-    }
-    Tell(dir + "/carried", RenderCarried(rows), carried_told);
   }
 
   // ---- sending
@@ -237,11 +221,7 @@ struct PacketCarrier::Impl {
           IsIpv4(packet) ? BoxBetween(SourceOf(packet), DestinationOf(packet)) : nullptr;
       if (box == nullptr) continue;
       if (CarrierWays::Use(now, *box)) Ping(*box);
-      std::uint64_t& sent = carried[{SourceOf(packet), DestinationOf(packet)}].sent;
-      splitter.Split(frame, [&](std::string_view piece) {
-        sent += piece.size();
-        Send(*box, box->way, piece);
-      });
+      splitter.Split(frame, [&](std::string_view piece) { Send(*box, box->way, piece); });
     }
   }
 
@@ -253,7 +233,6 @@ struct PacketCarrier::Impl {
     if (IsIpv4(content)) {
       if (box == nullptr || BoxBetween(DestinationOf(content), SourceOf(content)) != box) return;
       if (CarrierWays::Use(now, *box)) Ping(*box);
-      carried[{DestinationOf(content), SourceOf(content)}].received += content.size();
       joiner.Add(content);
     } else if (content.starts_with(kCarrierPing)) {
       if (box != nullptr && content == PingOf(kCarrierPing, source, self))

@@ -41,8 +41,6 @@ TEST(CarrierFiles, AreReadAsTheyWereWritten) {
   EXPECT_EQ(ParseOrders(RenderOrders(orders)), orders);
   const CarrierPaths paths{{Box(2)}, {Box(3)}, {"a port is taken"}};
   EXPECT_EQ(ParsePaths(RenderPaths(paths)), paths);
-  const std::vector<CarriedBytes> rows{{0x0a4d1001, 0x0a4e1001, "web", Box(2), 1ULL << 40, 7}};
-  EXPECT_EQ(ParseCarried(RenderCarried(rows)), rows);
   EXPECT_THAT(ParseOrders("to 10.62.0.1 192.0.2.2:7703\nfar\n").to, IsEmpty()) << "as version 0.2 wrote it";
 }
 

@@ -110,22 +110,4 @@ CarrierPaths ParsePaths(const std::string& text) {
   return paths;
 }
 
-std::string RenderCarried(const std::vector<CarriedBytes>& rows) {
-  std::string text;
-  for (const CarriedBytes& row : rows) {
-    text += "bytes " + DottedText(row.here) + ' ' + DottedText(row.there) + ' ' + row.service + ' ' +
-            row.box.Hex() + ' ' + std::to_string(row.sent) + ' ' + std::to_string(row.received) + '\n';
-  }
-  return text;
-}
-
-std::vector<CarriedBytes> ParseCarried(const std::string& text) {
-  std::vector<CarriedBytes> rows;
-  ForEachKey(text, [&](const std::string& key, std::istream& words) {
-    CarriedBytes row{NextAddress(words), NextAddress(words), NextWord(words), NextNode(words)};
-    if (key == "bytes" && words >> row.sent >> row.received) rows.push_back(std::move(row));
-  });
-  return rows;
-}
-
 }  // namespace hs

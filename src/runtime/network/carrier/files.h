@@ -2,7 +2,6 @@
 //
 //   carrier   the agent's orders
 //   paths     which boxes answer, and what the carrier cannot do
-//   carried   bytes between replicas of this box and replicas of others
 //
 // Addresses of containers are IPv4 in host byte order.
 #pragma once
@@ -59,19 +58,6 @@ struct CarrierPaths {
 };
 std::string RenderPaths(const CarrierPaths& paths);
 CarrierPaths ParsePaths(const std::string& text);
-
-// Of IP packets, since the carrier started. The row goes when either replica does.
-struct CarriedBytes {
-  std::uint32_t here = 0;
-  std::uint32_t there = 0;
-  std::string service;  // of `there`
-  NodeId box;
-  std::uint64_t sent = 0;
-  std::uint64_t received = 0;
-  friend bool operator==(const CarriedBytes&, const CarriedBytes&) = default;
-};
-std::string RenderCarried(const std::vector<CarriedBytes>& rows);
-std::vector<CarriedBytes> ParseCarried(const std::string& text);
 
 // The routing table with the addresses on other boxes. Only packets from the agent's bridge use it.
 inline std::uint32_t RouteTableOf(NodeId node) {
