@@ -37,7 +37,11 @@ std::set<std::string> ServicesToHandOver(const MirrorFacts& facts, const MirrorC
   std::set<std::string> names;
   for (const MirrorOrder& order : facts.orders) {
     const MirrorStatus* status = facts.StatusOf(order.id);
-    if (status == nullptr || !IsMountedWriter(*status, facts.self) || order.ends) continue;
+    if (status == nullptr || order.ends) continue;
+    // After the unmount it still has to swap the record. Without that the other box must first find this one lost.
+    const bool unmounted = status->state == MirrorState::kWaiting && status->copy == MirrorCopy::kOpen &&
+                           status->record.writer == facts.self;
+    if (!unmounted && !IsMountedWriter(*status, facts.self)) continue;
     const MirrorServices services = facts.ServicesOf(order);
     if (!MayTakeOver(cluster, *status, OtherBoxOf(order, facts.self), services)) continue;
     for (const DesiredService* service : services) names.insert(service->spec.name);

@@ -120,6 +120,20 @@ TEST_F(MirrorOrdering, ADrainedWriterHandsOverToACopyInStepAndAsksAgainInANewEpo
   EXPECT_FALSE(order().writer) << "its heir is lost";
 }
 
+TEST_F(MirrorOrdering, AHandoverLastsUntilTheRecordNamesTheOtherBox) {
+  Mirror();
+  closed_ = {Id(1)};
+  MirrorStatus& status = statuses_[0];
+  status.state = MirrorState::kWaiting;
+  status.copy = MirrorCopy::kOpen;
+  EXPECT_EQ(With(ServicesToHandOver), std::set<std::string>{"db"}) << "unmounted, and the swap is under way";
+  status.copy = MirrorCopy::kReopened;
+  EXPECT_TRUE(With(ServicesToHandOver).empty()) << "it has restarted, and has nothing to hand over";
+  status.copy = MirrorCopy::kOpen;
+  status.record.writer = Id(2);
+  EXPECT_TRUE(With(ServicesToHandOver).empty());
+}
+
 TEST_F(MirrorOrdering, AFollowerMayLeaveOnceItIsReplacedOrNoBoxCanReplaceIt) {
   Mirror();
   statuses_[0].state = MirrorState::kFollowing;
