@@ -17,6 +17,7 @@
 #include "core/volumes/shared_mounts.h"
 #include "runtime/container/config.h"
 #include "runtime/container/network_mounts.h"
+#include "runtime/container/seed_files.h"
 #include "runtime/container/seeds.h"
 #include "runtime/container/volume_folder.h"
 
@@ -123,7 +124,9 @@ Result<Bind> VolumeOf(const Mount& mount, const VolumePlace& place) {
       } else if (!mount.no_copy && place.copy_image) {
         filled = place.copy_image(mount.target, draft);
       }
-      return filled ? GiveTo(place.owner, draft) : filled;
+      if (filled) filled = GiveTo(place.owner, draft);
+      // Otherwise the other box may take over files that have their names and no content, and never fill them again.
+      return filled && IsInMirror(place.data_dir, mount.source) ? SeedFiles(draft).Sync() : filled;
     });
     if (!made) return std::unexpected(made.error());
   }
