@@ -4,7 +4,10 @@
 Three boxes on loopback addresses, and libnats as the client. See bench/README.md."""
 
 import argparse
+import collections
+import contextlib
 import os
+import resource
 import statistics
 import subprocess
 import sys
@@ -20,6 +23,7 @@ import nats_client  # noqa: E402
 FLEET: Any = fleet  # these have no types
 CLUSTERS: Any = clusters
 NATS: Any = nats_client
+PROGRAMS = ("bus_client", "nats-server", "homeostat-tunnel")
 STACK = """name: bench
 services:
   idle: {command: [sleep, "100000"], healthcheck: {disable: true}, deploy: {mode: global}, x-bus: true}
@@ -54,6 +58,26 @@ def server_boxes(cluster: Any) -> list[Any]:
     return two()
 
 
+def cpu_seconds(cluster: Any) -> dict[tuple[str, int], float]:
+    """By program and pid, with the threads that have ended. Linux has a clock for each process: clock_getcpuclockid(3)."""
+    children = resource.getrusage(resource.RUSAGE_CHILDREN)
+    used = {("bus_client", 0): children.ru_utime + children.ru_stime}
+    for pid in CLUSTERS.processes_of(cluster.directory):
+        with contextlib.suppress(OSError):
+            used[os.path.basename(os.readlink(f"/proc/{pid}/exe")), pid] = time.clock_gettime(~pid << 3 | 2)
+    return used
+
+
+def run_client(cluster: Any, words: list[str]) -> tuple[float, dict[str, float]]:
+    """Its figure, and the CPU seconds of each program meanwhile."""
+    before = cpu_seconds(cluster)
+    figure = float(subprocess.check_output(words))
+    used: dict[str, float] = collections.defaultdict(float)
+    for process, seconds in cpu_seconds(cluster).items():
+        used[process[0] if process[0] in PROGRAMS else "others"] += seconds - before.get(process, 0)
+    return figure, used
+
+
 def compare(table: Any, cluster: Any, runs: int, messages: int) -> None:
     client = cluster.directory + "/bus_client"
     subprocess.run(["cc", "-O2", "-o", client, os.path.join(HERE, "bus_client.c"), "-lnats"], check=True)
@@ -62,14 +86,23 @@ def compare(table: Any, cluster: Any, runs: int, messages: int) -> None:
     for mode, count, what, unit in (("rate", messages, "messages of 128 bytes", "1/s"),
                                     ("round", max(messages // 1000, 1), "request and reply", "us")):
         found: dict[str, list[float]] = {way: [] for way in ways}
+        used: dict[str, list[dict[str, float]]] = {way: [] for way in ways}
         for _ in range(runs):
             for way, urls in ways.items():
-                found[way].append(float(subprocess.check_output([client, mode, *urls, str(count)])))
+                figure, seconds = run_client(cluster, [client, mode, *urls, str(count)])
+                found[way].append(figure)
+                used[way].append(seconds)
         for way, values in found.items():
             table.row(f"{what}: {way}", round(statistics.median(values)), unit, least=min(values), most=max(values))
-        for way in ("by hand", "by hand with TLS") if mode == "rate" else ():
+        if mode != "rate":
+            continue
+        for way in ("by hand", "by hand with TLS"):
             ratio = statistics.median(ours / theirs for ours, theirs in zip(found["the bus"], found[way]))
             table.row(f"the bus / {way}", round(ratio, 2), "", "0.9")
+        for way, profiles in used.items():
+            each = {name: round(statistics.median(one[name] for one in profiles) * 1e6 / count, 3)
+                    for name in (*PROGRAMS, "others")}
+            table.row(f"CPU for a million messages: {way}", round(sum(each.values()), 3), "s", **each)
 
 
 def pause_after_kill(cluster: Any, which: int) -> float:

@@ -88,6 +88,28 @@ class Tunnel(Streams, unittest.TestCase):
         self.cluster.wait_members(size, PATIENCE)
         return self.cluster.nodes
 
+    def test_a_large_stream_within_a_box_passes_whole_and_ends_with_its_reader(self):
+        [node] = self.begin(1, "127.36.29.1")
+        server = self.offer(node)
+        self.reach(node, node)
+        near, far = self.open(node, server)
+        payload = os.urandom(1_000_003) * 8
+        for sender, receiver in ((near, far), (far, near)):
+            writer = threading.Thread(target=lambda to=sender: (to.sendall(payload), to.shutdown(socket.SHUT_WR)))
+            writer.start()
+            settle(0.3)  # all buffers on the way fill
+            self.assertEqual(hashlib.sha256(read_all(receiver)).digest(), hashlib.sha256(payload).digest())
+            writer.join()
+
+        sender, receiver = self.open(node, server)
+        reader = threading.Thread(target=lambda: ([receiver.recv(1 << 16) for _ in range(30)], receiver.close()))
+        reader.start()
+        with self.assertRaises(ConnectionError):
+            for _ in range(100):
+                sender.sendall(payload)
+        reader.join()
+        self.assert_carries(*self.open(node, server))
+
     def test_streams_pass_whole_outlive_agents_and_end_with_their_right(self):
         first, second, third = self.begin(3, "127.36.20.1")
         server = self.offer(second, only=first)

@@ -1,11 +1,13 @@
 #include "runtime/tunnel/pump.h"
 
+#include <fcntl.h>
 #include <poll.h>
 
 #include <algorithm>
 #include <array>
 #include <cstring>
 #include <memory>
+#include <optional>
 
 namespace hs::tunnel {
 namespace {
@@ -14,6 +16,7 @@ enum FrameKind : char { kData = 'd', kEnd = 'e', kLifeSign = 'l' };
 
 constexpr std::size_t kHead = 4;
 constexpr std::size_t kBufferBytes = 128 << 10;
+constexpr std::size_t kBulkBytes = 16 << 10;  // in one read
 
 // Its pages stay untouched until a stream needs them.
 struct Buffer {
@@ -162,31 +165,67 @@ class LinkPump {
 };
 
 // One direction between two sockets of this box.
-struct Direction {
-  int from = -1;
-  int to = -1;
-  Buffer buffer = {};
-  bool ended = false;
-  bool deaf = false;  // `to` takes nothing any more
+//
+// After a read of kBulkBytes its bytes pass a pipe, through which splice(2) moves them without a copy. Other streams spare
+// the pipe's two descriptors.
+class Direction {
+ public:
+  Direction(int from, int to) : from_(from), to_(to) {}
 
-  bool reads() const { return !ended && buffer.size() == 0; }
+  bool holds() const { return piped_ > 0 || buffer_.size() > 0; }
+  bool reads() const { return !ended_ && !holds(); }
+  bool ended() const { return ended_; }
+  bool deaf() const { return deaf_; }
 
   // False: `from` was reset.
   bool Carry(bool readable) {
-    if (readable) {
-      const ssize_t got = ::recv(from, buffer.bytes.get(), kBufferBytes, 0);
-      if (got < 0) return MustWait();
-      buffer.begin = 0;
-      buffer.end = static_cast<std::size_t>(got);
-      ended = got == 0;
-      if (ended) ::shutdown(to, SHUT_WR);
-    }
-    if (buffer.size() == 0) return true;
-    const ssize_t sent = ::send(to, buffer.front(), buffer.size(), MSG_NOSIGNAL);
-    deaf = sent < 0 && !MustWait();
-    buffer.begin += deaf ? buffer.size() : static_cast<std::size_t>(std::max<ssize_t>(sent, 0));
+    if (readable && !Take()) return false;
+    if (holds()) Give();
     return true;
   }
+
+ private:
+  bool Take() {
+    if (pipe_) {
+      const ssize_t got =
+          ::splice(from_, nullptr, pipe_->write.get(), nullptr, kBufferBytes, SPLICE_F_NONBLOCK);
+      if (got > 0) return piped_ = static_cast<std::size_t>(got), true;
+      if (got < 0 && !MustWait()) return false;
+      // splice stops at TCP's urgent mark as it does at the end. recv tells them apart.
+    }
+    const ssize_t got = ::recv(from_, buffer_.bytes.get(), kBufferBytes, 0);
+    if (got < 0) return MustWait();
+    buffer_.begin = 0;
+    buffer_.end = static_cast<std::size_t>(got);
+    if (!pipe_ && !deaf_ && buffer_.size() >= kBulkBytes) pipe_ = MakePipe();
+    ended_ = got == 0;
+    if (ended_) ::shutdown(to_, SHUT_WR);
+    return true;
+  }
+
+  void Give() {
+    const ssize_t sent = piped_ > 0
+                             ? ::splice(pipe_->read.get(), nullptr, to_, nullptr, piped_, SPLICE_F_NONBLOCK)
+                             : ::send(to_, buffer_.front(), buffer_.size(), MSG_NOSIGNAL);
+    deaf_ = sent < 0 && !MustWait();
+    if (deaf_) {
+      pipe_.reset();
+      piped_ = 0;
+      buffer_.begin = buffer_.end;
+    } else if (sent > 0 && piped_ > 0) {
+      piped_ -= static_cast<std::size_t>(sent);
+    } else if (sent > 0) {
+      buffer_.begin += static_cast<std::size_t>(sent);
+    }
+  }
+
+  const int from_;
+  const int to_;
+  Buffer buffer_;
+  std::optional<PipeEnds> pipe_;
+  std::size_t piped_ = 0;  // bytes in the pipe; the buffer is empty then
+  bool ended_ = false;
+  bool deaf_ = false;  // `to` takes nothing any more
 };
 
 }  // namespace
@@ -196,18 +235,18 @@ Result<void> Pump(Fd local, SecureLink& link, const Patience& patience) {
 }
 
 Result<void> PumpLocally(Fd client, Fd server, const Patience& patience) {
-  Direction up{client.get(), server.get()}, down{server.get(), client.get()};
+  Direction up(client.get(), server.get()), down(server.get(), client.get());
   Result<void> outcome;
-  for (Deadline next_look = Clock::now(); !up.ended || !down.ended;) {
-    std::array watched{Watch(client.get(), up.reads(), down.buffer.size() > 0),
-                       Watch(server.get(), down.reads(), up.buffer.size() > 0)};
+  for (Deadline next_look = Clock::now(); !up.ended() || !down.ended();) {
+    std::array watched{Watch(client.get(), up.reads(), down.holds()),
+                       Watch(server.get(), down.reads(), up.holds())};
     ::poll(watched.data(), watched.size(), static_cast<int>(kLifeSignInterval / 1ms));
     if (const Deadline now = Clock::now(); now >= next_look) {
       next_look = now + kLifeSignInterval;
       if (const auto allowed = patience(); !allowed) outcome = std::unexpected(allowed.error());
     }
     if (outcome && up.Carry(CanRead(watched[0])) && down.Carry(CanRead(watched[1])) &&
-        !(up.deaf && down.ended) && !(down.deaf && up.ended))
+        !(up.deaf() && down.ended()) && !(down.deaf() && up.ended()))
       continue;
     ResetAtClose(client.get());
     ResetAtClose(server.get());

@@ -22,6 +22,7 @@ inline constexpr Duration kLifeSignInterval = 500ms;
 using Patience = std::function<Result<Duration>()>;
 
 // Both block. An error says why the tunnel ended the stream; an end that either program caused is none.
+// The process must ignore SIGPIPE.
 Result<void> Pump(Fd local, SecureLink& link, const Patience& patience);
 Result<void> PumpLocally(Fd client, Fd server, const Patience& patience);
 
