@@ -74,8 +74,8 @@ class BusCase(ClusterCase):
         return self.wait(lambda: next((environment_of(row["pid"]) for row in self.cluster.healthy(service, node)
                                        if row["node"] == node.name), None), f"{service} runs on {node.name}")
 
-    def client(self, service, node, **more):
-        client = self.wait(lambda: Client(self.variables(service, node)["NATS_URL"], **more), f"{service} connects")
+    def client(self, service, node, url="NATS_URL", **more):
+        client = self.wait(lambda: Client(self.variables(service, node)[url], **more), f"{service} connects")
         self.addCleanup(client.close)
         return client
 
@@ -106,7 +106,12 @@ class Subjects(BusCase):
         third = next(node for node in self.cluster.nodes if node not in (first, second))
         self.assertNotIn("NATS_URL", self.variables("plain", third))
         sender, receiver = self.client("orders", first), self.client("orders", second)
-        watcher = self.client("watcher", third)
+        watcher = self.client("watcher", third, "NATS_EVENTS_URL")
+        self.assertNotIn("NATS_EVENTS_URL", self.variables("orders", third))
+        # NATS filters for a whole connection once it has subscribed to `>`, so this one is apart.
+        neighbour = self.client("orders", third)
+        wildcards = [neighbour.subscribe(subject) for subject in ("*.*.replica.*", "*.events.replica.>")]
+        marks = neighbour.subscribe("orders.mark")
         everything, watched = receiver.subscribe(">"), watcher.subscribe(">")
         self.flows(sender, receiver, everything)
 
@@ -116,6 +121,7 @@ class Subjects(BusCase):
         sender.publish("orders.new", "of the shop")
         author.publish("orders.new", "of the blog")
         sender.publish("homeostat.events.forged", "by a service")
+        watcher.publish("homeostat.events.forged", "by a listener")
         sender.flush()
         author.flush()
         self.assertLessEqual(set(self.flows(sender, receiver, everything)), {("orders.new", "of the shop")})
@@ -134,6 +140,8 @@ class Subjects(BusCase):
         self.wait(hears_of_the_blog, "an event arrives")
         self.assertNotIn("homeostat.events.forged", dict(events))
         self.assertEqual(self.flows(sender, receiver, everything), [])
+        self.flows(sender, neighbour, marks)
+        self.assertEqual([neighbour.take(subscription) for subscription in wildcards], [[], []])
 
         variables = self.variables("orders", third)
         password = variables["NATS_PASSWORD"]
@@ -175,6 +183,23 @@ class Subjects(BusCase):
         sender.publish("orders.new", "apart")
         self.wait(lambda: ("orders.new", "apart") in own.take(heard), "it arrives in its own stack")
         self.assertEqual(self.flows(self.client("orders", second), receiver, everything), [])
+
+    @long_only
+    def test_the_right_to_events_comes_goes_and_comes_again(self):
+        self.begin(2, "127.36.10.1")
+        self.deploy("shop", idler("watcher"), idler("plain", "false"))
+
+        def hears_on(node):
+            watcher = self.client("watcher", node, "NATS_EVENTS_URL")
+            watched = watcher.subscribe("homeostat.events.replica.>")
+            self.cluster.cli("restart", "plain", timeout=PATIENCE)
+            return watcher.take(watched, 3000)
+        for node in self.cluster.nodes:
+            self.deploy("shop", idler("watcher", "{events: true}"), idler("plain", "false"))
+            self.wait(lambda on=node: hears_on(on), "an event arrives")
+            url = self.variables("watcher", node)["NATS_EVENTS_URL"]
+            self.deploy("shop", idler("watcher"), idler("plain", "false"))
+            self.wait(lambda old=url: verdict_on(old) == "refused", "the login for events ends")
 
     @long_only
     def test_a_client_that_never_reads_is_dropped_and_the_others_go_on(self):

@@ -125,16 +125,19 @@ std::string BusHost::Need() const {
   return settings_.stacks.empty() ? "" : settings_.stacks.front().users.front().service + " uses the bus";
 }
 
-std::optional<BusLogin> BusHost::LoginOf(const std::string& service) const {
+std::optional<BusLogin> BusHost::LoginOf(const std::string& service, bool listener) const {
   for (const BusStack& stack : settings_.stacks) {
-    if (std::ranges::count(stack.users, service, &BusUser::service) > 0)
-      return LoginOfService(stack, service);
+    const auto user = std::ranges::find(stack.users, service, &BusUser::service);
+    if (user == stack.users.end()) continue;
+    if (!listener) return LoginOfService(stack, service);
+    if (user->events) return LoginOfListener(stack, service);
   }
   return std::nullopt;
 }
 
 bool BusHost::Prove(Time now, const std::string& service, Admission& admission) {
-  const std::optional<BusLogin> login = LoginOf(service);
+  std::optional<BusLogin> login = LoginOf(service, true);
+  if (!login) login = LoginOf(service);
   if (const auto outcome = admission.call.Take()) {
     admission.next_try = now + kLoginPause;
     if (*outcome) admission.good_until = now + kLoginGood;
@@ -175,12 +178,17 @@ Result<void> BusHost::Admits(Time now, const ServiceSpec& spec) {
 }
 
 std::map<std::string, std::string> BusHost::VariablesOf(const ServiceSpec& spec) const {
-  const std::optional<BusLogin> login = spec.bus ? LoginOf(spec.name) : std::nullopt;
-  if (!login) return {};
-  return {
-      {"NATS_URL", fmt::format("nats://{}:{}@{}", login->user, login->password, BusAddressesOf(self_).front)},
-      {"NATS_USER", login->user},
-      {"NATS_PASSWORD", login->password}};
+  std::map<std::string, std::string> variables;
+  const auto add = [&](const std::string& prefix, const std::optional<BusLogin>& login) {
+    if (!login) return;
+    variables[prefix + "URL"] =
+        fmt::format("nats://{}:{}@{}", login->user, login->password, BusAddressesOf(self_).front);
+    variables[prefix + "USER"] = login->user;
+    variables[prefix + "PASSWORD"] = login->password;
+  };
+  if (spec.bus) add("NATS_", LoginOf(spec.name));
+  if (spec.bus && spec.bus_events) add("NATS_EVENTS_", LoginOf(spec.name, true));
+  return variables;
 }
 
 std::function<Result<void>(const std::filesystem::path&)> BusHost::FrontOpener() const {

@@ -44,7 +44,7 @@ class BusHost {
   // Whether a replica may start. kRetryLater: not yet, and the caller asks again within a second. Success comes when a
   // server has accepted the service's login, or after a wait where a bus that was open does not answer.
   Result<void> Admits(Time now, const ServiceSpec& spec);
-  // NATS_URL, NATS_USER and NATS_PASSWORD; nothing for a service without the bus.
+  // NATS_URL, NATS_USER and NATS_PASSWORD, and for a listener the same with NATS_EVENTS_; nothing for a service without the bus.
   std::map<std::string, std::string> VariablesOf(const ServiceSpec& spec) const;
   // Blocks until the container with this network namespace reaches the bus. May be copied to any thread.
   std::function<Result<void>(const std::filesystem::path& netns)> FrontOpener() const;
@@ -69,7 +69,8 @@ class BusHost {
   const SecretDoc* FindNote(const std::string& name) const;
   void AddMissing(const std::string& stack, Writes& writes) const;
   void ReadSettings(Time now, const NodeView& view, bool decides);
-  std::optional<BusLogin> LoginOf(const std::string& service) const;
+  // `listener`: its login for the events, if it has that right.
+  std::optional<BusLogin> LoginOf(const std::string& service, bool listener = false) const;
   bool Prove(Time now, const std::string& service, Admission& admission);
 
   const std::string data_dir_;

@@ -19,6 +19,7 @@ constexpr int kRoutePort = 7745;
 constexpr int kPeerPort = 7746;
 
 constexpr std::string_view kAccountLine = "  # stack ";
+constexpr const char* kOnlyListens = R"(publish: {deny: ">"})";
 
 std::string LoopbackAt(std::uint64_t draw, int port) {
   return fmt::format("127.{}.{}.{}:{}", 128 + draw % 127, draw >> 8 & 0xff, 1 + (draw >> 16) % 254, port);
@@ -36,29 +37,37 @@ std::string UserLine(const BusLogin& login, const std::string& permissions = {})
                      permissions.empty() ? "" : ", permissions: {" + permissions + "}");
 }
 
-// NATS filters a subscription with wildcards only where it covers a whole denied subject. So `*.*.*.*` needs the second
-// one, and only accounts with a listener get the events at all.
+// Events never enter these accounts: NATS 2.9 applies a denied subject only to some of the wildcards that match it. The
+// denial tells a listener that it uses the wrong login. A rule for publishing would cost time for each message.
 std::string StackAccounts(const BusSettings& settings, const std::set<std::string>& closed) {
-  const std::string no_events = fmt::format(R"({{deny: ["{0}>", "{0}*.*"]}})", kEventSubjects);
+  const std::string no_events = fmt::format(R"(subscribe: {{deny: "{}>"}})", kEventSubjects);
   const std::map<std::string, std::string> accounts = BusAccounts(settings.stacks);
-  std::map<std::string, std::string> users, imports;
+  std::map<std::string, std::string> users;
   for (const BusStack& stack : settings.stacks) {
     const std::string& account = accounts.at(stack.name);
     if (closed.contains(account)) continue;
-    users[account] += UserLine(LoginOfCounter(stack), "publish: {deny: \">\"}, subscribe: " + no_events);
-    for (const BusUser& user : stack.users) {
-      users[account] += UserLine(LoginOfService(stack, user.service),
-                                 "publish: " + no_events + (user.events ? "" : ", subscribe: " + no_events));
-      if (user.events)
-        imports[account] = fmt::format(R"({{stream: {{account: EVENTS, subject: "{}>"}}}})", kEventSubjects);
-    }
+    users[account] += UserLine(LoginOfCounter(stack), kOnlyListens);
+    for (const BusUser& user : stack.users)
+      users[account] += UserLine(LoginOfService(stack, user.service), no_events);
   }
   std::string text;
-  for (const BusStack& stack : settings.stacks) {
-    text += fmt::format("{0}{1}\n  \"{1}\": {{imports: [{2}], users: [\n{3}  ]}}\n", kAccountLine, stack.name,
-                        imports[stack.name], users[stack.name]);
-  }
+  for (const BusStack& stack : settings.stacks)
+    text +=
+        fmt::format("{0}{1}\n  \"{1}\": {{users: [\n{2}  ]}}\n", kAccountLine, stack.name, users[stack.name]);
   return text;
+}
+
+// A server that accepts a listener also accepts the service's other login.
+std::string EventUsers(const BusSettings& settings, const std::set<std::string>& closed) {
+  const std::map<std::string, std::string> accounts = BusAccounts(settings.stacks);
+  std::string users = UserLine(LoginOfReporter(settings));
+  for (const BusStack& stack : settings.stacks) {
+    if (closed.contains(accounts.at(stack.name))) continue;
+    for (const BusUser& user : stack.users) {
+      if (user.events) users += UserLine(LoginOfListener(stack, user.service), kOnlyListens);
+    }
+  }
+  return users;
 }
 
 }  // namespace
@@ -75,6 +84,9 @@ std::string BusRouteAddress(NodeId self, NodeId peer) {
 
 BusLogin LoginOfService(const BusStack& stack, const std::string& service) {
   return LoginFrom(stack.secret, service);
+}
+BusLogin LoginOfListener(const BusStack& stack, const std::string& service) {
+  return LoginFrom(stack.secret, "events." + service);
 }
 BusLogin LoginOfCounter(const BusStack& stack) { return LoginFrom(stack.secret, "counter." + stack.name); }
 BusLogin LoginOfReporter(const BusSettings& settings) {
@@ -105,11 +117,11 @@ cluster {{
 }}
 system_account: SYSTEM
 accounts {{
-{}  EVENTS: {{exports: [{{stream: "{}>"}}], users: [
+{}  EVENTS: {{users: [
 {}  ]}}
 )",
       addresses.clients, addresses.routes, LoopbackAt(self.Prefix64(), 1), route.user, route.password, routes,
-      StackAccounts(settings, closed), kEventSubjects, UserLine(LoginOfReporter(settings)));
+      StackAccounts(settings, closed), EventUsers(settings, closed));
   BusLogin system = LoginFrom(settings.secret, "homeostat." + Sha256(text).Hex().substr(0, 16));
   text += "  SYSTEM: {users: [\n" + UserLine(system) + "  ]}\n}\n";
   return {std::move(text), std::move(system)};

@@ -30,6 +30,8 @@ struct BusSettings {
 };
 
 BusLogin LoginOfService(const BusStack& stack, const std::string& service);
+// May subscribe to the cluster's events, which are in an account of their own, and do nothing else.
+BusLogin LoginOfListener(const BusStack& stack, const std::string& service);
 // May subscribe to the stack's subjects.
 BusLogin LoginOfCounter(const BusStack& stack);
 // May publish the cluster's events.

@@ -5,14 +5,16 @@
 namespace hs {
 namespace {
 
-TEST(NatsConfig, OnlyAnAccountWithAListenerImportsTheEvents) {
+TEST(NatsConfig, OnlyListenersOfOpenAccountsAreInTheAccountOfTheEvents) {
   const BusSettings settings{"s",
                              {{"audit", {"edge"}, {{"watcher", true}}, "3"},
-                              {"blog", {}, {{"posts"}}, "2"},
+                              {"blog", {}, {{"posts", true}}, "2"},
                               {"shop", {"edge"}, {{"orders"}}, "1"}}};
-  const std::string text = RenderNatsConfig(settings, NodeId{{1}}, {}).text;
-  EXPECT_THAT(text, testing::HasSubstr(R"("blog": {imports: [],)"));
-  EXPECT_THAT(text, testing::HasSubstr(R"("shop": {imports: [{stream)"));
+  const std::string text = RenderNatsConfig(settings, NodeId{{1}}, {}, {"blog"}).text;
+  const std::string events = text.substr(text.find("EVENTS:"));
+  EXPECT_THAT(events, testing::HasSubstr(R"("events.watcher")"));
+  EXPECT_THAT(events, testing::Not(testing::ContainsRegex("orders|posts")));
+  EXPECT_THAT(text, testing::Not(testing::HasSubstr("import")));
 }
 
 }  // namespace
