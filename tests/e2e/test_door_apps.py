@@ -150,6 +150,12 @@ class ByDns(unittest.TestCase):
                        f"HOMEOSTAT_DNS_RESOLVERS={self.IP}:{authority.DNS}\r\nHOMEOSTAT_DNS_CHECK=no\r\n")
         cluster.cli("secret", "create", "dns", path)
 
+    def write_stack(self, path, provider):
+        with open(path, "w", encoding="utf-8") as file:
+            file.write("name: shop\nservices:\n  web:\n"
+                       "    x-process: {command: [sh, -c, 'exec python3 -m http.server --bind $HOST $PORT']}\n"
+                       f"    x-http: {{host: [inner.test, '*.shop.test'], tls: {{auto: true, dns: {provider}, keys: dns}}}}\n")
+
     def test_a_wildcard_is_issued_although_the_authority_reaches_no_door(self):
         provider = http.server.ThreadingHTTPServer((self.IP, 8056), Provider)
         provider.calls = []
@@ -162,11 +168,12 @@ class ByDns(unittest.TestCase):
             cluster.start()
             cluster.wait_members(2, PATIENCE)
             path = os.path.join(cluster.directory, "compose.yaml")
-            with open(path, "w", encoding="utf-8") as file:
-                file.write("name: shop\nservices:\n  web:\n"
-                           "    x-process: {command: [sh, -c, 'exec python3 -m http.server --bind $HOST $PORT']}\n"
-                           "    x-http: {host: [inner.test, '*.shop.test'], tls: {auto: true, dns: httpreq, keys: dns}}\n")
             data = cluster.nodes[0].data
+            self.write_stack(path, "httpreg")
+            for verb in ("plan", "deploy"):
+                done = run(cluster, verb, "-f", path, "--data", data)
+                self.assertEqual((done.returncode, "does not know the provider httpreg" in done.stderr), (1, True), done.stderr)
+            self.write_stack(path, "httpreq")
             self.assertIn("the secret dns, which is not there", run(cluster, "deploy", "-f", path, "--data", data).stderr)
             self.keep_keys(cluster, "wrong-password")
             cluster.deploy(path)
@@ -179,6 +186,16 @@ class ByDns(unittest.TestCase):
                 self.assertEqual(len(serials), 1)
             for name in ("_acme-challenge.shop.test.", "_acme-challenge.inner.test."):
                 self.assertIn(("/cleanup", name), provider.calls)
+
+            # Debian's lego has help for this provider, and lacks it. No order is due, and the certificates are still served.
+            self.write_stack(path, "cloudflare")
+            cluster.deploy(path)
+            words = "inner.test: the certificate cannot be renewed: the box's lego does not know the provider cloudflare"
+            cluster.wait(lambda: words in run(cluster, "status", "--data", data).stdout, 120, "status names the provider", 0.5)
+            self.write_stack(path, "httpreq")
+            cluster.deploy(path)
+            cluster.wait(lambda: (text := run(cluster, "status", "--data", data).stdout) and "lego" not in text, 120,
+                         "status names it no more", 0.5)
 
 
 if __name__ == "__main__":

@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <fstream>
 #include <iterator>
+#include <set>
 
 #include "api/stack_json.h"
 #include "app/cli/deploy_bundles.h"
@@ -17,6 +18,7 @@
 #include "app/cli/stack_verbs.h"
 #include "app/cli/words.h"
 #include "core/model/format.h"
+#include "runtime/acme/lego.h"
 #include "runtime/crypto/site_certificate.h"
 #include "wire/compose/compose.h"
 
@@ -67,6 +69,17 @@ void CheckVersion(const std::string& version, const StackSpec& stack) {
                              WhatNeeds(stack, needed), VersionOf(needed), version));
 }
 
+// Only the lego of a box counts. For a command from another machine, `status` tells the same after the deploy.
+void CheckDnsProviders(CliContext& context, const StackSpec& stack) {
+  std::set<std::string> checked;
+  for (const ServiceSpec& service : stack.services) {
+    if (service.tls.dns.empty() || !checked.insert(service.tls.dns).second) continue;
+    if (!std::holds_alternative<UnixTarget>(context.Target())) return;
+    if (const std::string wrong = CheckProviderName(service.tls.dns); !wrong.empty())
+      throw CliError(fmt::format("{}: x-http.tls.dns: {}", service.name, wrong));
+  }
+}
+
 }  // namespace
 
 ReadyStack MakeReady(CliContext& context, const ComposeSources& sources, bool uploads) {
@@ -82,6 +95,7 @@ ReadyStack MakeReady(CliContext& context, const ComposeSources& sources, bool up
                    version);
   if (!only.empty()) KeepOnly(only, volumes.Present(compose.stack.name), compose);
   CheckVersion(version, compose.stack);
+  CheckDnsProviders(context, compose.stack);
   volumes.Check(compose);
   // Everything is packed before anything is sent, so that what is missing changes nothing.
   const ScratchDir scratch;

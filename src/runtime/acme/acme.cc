@@ -147,6 +147,27 @@ OrderFailure FailureOfAcme(const std::string& output) {
   return {words, closed ? Kind::kAccountClosed : Kind::kRefused};
 }
 
+boost::asio::awaitable<std::string> CheckDnsProvider(AcmeOrder order) {
+  const Result<std::string> folder = LayOut(order);
+  if (!folder) co_return folder.error().message;
+  Result<std::vector<std::string>> renewal = PrepareLego(order, *folder);
+  std::string why = renewal ? "" : renewal.error().message;
+  std::vector<std::vector<std::string>> commands;
+  if (renewal) {
+    // lego loads the provider, and then ends because the folder has no certificate to renew.
+    renewal->back() = "renew";
+    commands = {HelpOfLego(order.dns_provider), *renewal};
+  }
+  for (const std::vector<std::string>& command : commands) {
+    const Result<ProgramEnd> end = co_await RunAsync(command, kAcmeTimeout);
+    if (end) why = UnknownProviderIn(end->out, order.dns_provider);
+    if (!why.empty()) break;
+  }
+  std::error_code ignored;
+  fs::remove_all(*folder, ignored);
+  co_return why;
+}
+
 boost::asio::awaitable<std::expected<std::string, OrderFailure>> OrderCertificate(AcmeOrder order) {
   const std::string uacme = FindProgram("uacme");
   Result<std::string> folder =

@@ -25,6 +25,10 @@ struct AcmeOrder {
 // The certificate, those above it, and its key: PEM text. An account that the authority does not know is made.
 boost::asio::awaitable<std::expected<std::string, OrderFailure>> OrderCertificate(AcmeOrder order);
 
+// Why this box could not make the order with its provider of DNS: lego is missing, or lacks the provider. Empty: no such
+// cause shows. It orders nothing, and changes no record.
+boost::asio::awaitable<std::string> CheckDnsProvider(AcmeOrder order);
+
 // Why a run of uacme failed, from what it printed with -vvv: uacme ends with 2 whatever went wrong.
 OrderFailure FailureOfAcme(const std::string& output);
 

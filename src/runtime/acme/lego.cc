@@ -8,6 +8,7 @@
 #include "core/model/hosts.h"
 #include "runtime/crypto/site_certificate.h"
 #include "runtime/haproxy/files.h"
+#include "runtime/os/run.h"
 
 namespace hs {
 namespace {
@@ -95,6 +96,27 @@ Result<DnsSettings> ReadDnsSettings(std::string_view text) {
   return settings;
 }
 
+std::vector<std::string> HelpOfLego(const std::string& provider) {
+  return {FindProgram("lego"), "dnshelp", "--code=" + provider};
+}
+
+std::string UnknownProviderIn(const std::string& output, const std::string& provider) {
+  if (!output.contains("unrecognized DNS provider") &&
+      !output.contains('"' + provider + "\" is not yet supported"))
+    return {};
+  return fmt::format(
+      "the box's lego does not know the provider {}. Check the name with `lego dnshelp`; "
+      "Debian's build lacks some of those, and lego's own release has all",
+      provider);
+}
+
+std::string CheckProviderName(const std::string& provider) {
+  const std::vector<std::string> help = HelpOfLego(provider);
+  if (help.front().empty()) return {};
+  const Result<ProgramEnd> end = Run(help, {.timeout = 30s});
+  return end ? UnknownProviderIn(end->out + end->error, provider) : "";
+}
+
 Result<std::vector<std::string>> PrepareLego(const AcmeOrder& order, const std::string& folder) {
   const std::string lego = FindProgram("lego");
   if (lego.empty())
@@ -137,11 +159,8 @@ OrderFailure FailureOfLego(const std::string& output, const AcmeOrder& order) {
       words.replace(at, value.size(), hidden);
   }
   words.resize(std::min(words.size(), kFailureBytesMax));
-  if (words.contains("unrecognized DNS provider"))
-    return {fmt::format("the box's lego does not know the provider {}. Check the name with `lego dnshelp`; "
-                        "Debian's build lacks some of those, and lego's own release has all",
-                        order.dns_provider),
-            Kind::kUnavailable};
+  if (std::string unknown = UnknownProviderIn(words, order.dns_provider); !unknown.empty())
+    return {std::move(unknown), Kind::kUnavailable};
   if (closed) return {words, Kind::kAccountClosed};
   return {words, of_authority && !passes ? Kind::kRefused : Kind::kUnavailable};
 }

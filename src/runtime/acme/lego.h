@@ -16,7 +16,16 @@ using DnsSettings = std::vector<std::pair<std::string, std::string>>;
 // Lines of NAME=VALUE, as in an env file. An error names the line and never its text.
 Result<DnsSettings> ReadDnsSettings(std::string_view text);
 
-// Writes account and settings into `folder`, and returns the command. The settings are in no process's arguments.
+// What is wrong where this box's lego has no help for the provider. Empty: it has, or lego is missing or does not answer.
+// Blocks for a moment. Debian's lego also has help for providers that it lacks: only a run shows those.
+std::string CheckProviderName(const std::string& provider);
+// The command that prints that help.
+std::vector<std::string> HelpOfLego(const std::string& provider);
+// From the output of any run of lego. Empty: it does not say that it lacks the provider.
+std::string UnknownProviderIn(const std::string& output, const std::string& provider);
+
+// Writes account and settings into `folder`, and returns the command, whose last word is lego's verb. The settings are in no
+// process's arguments.
 Result<std::vector<std::string>> PrepareLego(const AcmeOrder& order, const std::string& folder);
 // The certificate, those above it, and its key.
 std::string CertificateOfLego(const AcmeOrder& order, const std::string& folder);

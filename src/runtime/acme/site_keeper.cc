@@ -16,6 +16,8 @@ namespace {
 constexpr const char* kAccountSecret = "acme.account";
 constexpr Duration kAccountAgain = 30s;
 constexpr Duration kDoorsHear = 5s;
+constexpr Duration kGoodProviderAgain = 1h;
+constexpr Duration kBadProviderAgain = 1min;
 
 std::string SecretOf(const DoorService& service, const std::string& host) {
   return service.tls.certificate == kCertificateAuto ? IssuedSecretOf(host) : service.tls.certificate;
@@ -111,6 +113,12 @@ void SiteKeeper::Step(Time now, WallMs wall_ms, const DoorTable& table, bool ord
   if (orders && !by_acme.empty()) {
     BeginOrders(now, wall_ms, table, held);
     for (std::string& trouble : clerk_.Troubles(by_acme)) sites.problems.push_back(std::move(trouble));
+    // A host with a certificate has no order for weeks, which would show that its new provider is unknown.
+    for (const auto& [host, service] : routed) {
+      if (service->tls.dns.empty() || !held.contains(host) || !clerk_.Troubles({host}).empty()) continue;
+      if (const std::string& failure = CheckProvider(now, host, service->tls.dns); !failure.empty())
+        sites.problems.push_back(host + ": the certificate cannot be renewed: " + failure);
+    }
   }
   apply_(std::move(sites));
 }
@@ -140,6 +148,23 @@ void SiteKeeper::BeginOrders(Time now, WallMs wall_ms, const DoorTable& table,
   const std::vector<Site> sites = SitesOf(table);
   while (const auto host = clerk_.Next(now, wall_ms, hosts, held))
     Order(*host, std::ranges::find(sites, *host, &Site::host)->service->tls);
+}
+
+const std::string& SiteKeeper::CheckProvider(Time now, const std::string& host, const std::string& provider) {
+  ProviderCheck& check = providers_[provider];
+  if (now < check.next || thumbprint_.empty()) return check.failure;
+  check.next = kNever;
+  boost::asio::co_spawn(
+      io_,
+      [this, alive = alive_, now, provider,
+       order =
+           AcmeOrder{directory_, server_, account_key_, host, provider}]() -> boost::asio::awaitable<void> {
+        const std::string failure = co_await CheckDnsProvider(order);
+        if (*alive)
+          providers_[provider] = {now + (failure.empty() ? kGoodProviderAgain : kBadProviderAgain), failure};
+      },
+      boost::asio::detached);
+  return check.failure;
 }
 
 void SiteKeeper::Order(const std::string& host, const RouteTls& tls) {

@@ -46,10 +46,16 @@ class SiteKeeper {
     CertificateSpan span;
     std::string error;
   };
+  struct ProviderCheck {
+    Time next{};  // kNever: it runs
+    std::string failure;
+  };
   const Known* Look(const std::string& secret, const std::string& host);
   void LookAtAccount(Time now);
   void BeginOrders(Time now, WallMs wall_ms, const DoorTable& table,
                    const std::map<std::string, CertificateClerk::Span>& held);
+  // The failure that the last check found. Begins the next one when it is due.
+  const std::string& CheckProvider(Time now, const std::string& host, const std::string& provider);
   void Order(const std::string& host, const RouteTls& tls);
 
   boost::asio::io_context& io_;
@@ -66,6 +72,7 @@ class SiteKeeper {
   std::string closed_key_;                                   // of an account that the authority has closed
   std::map<std::string, Time> wanted_since_;                 // hosts with tls: auto
   std::vector<std::pair<std::string, OrderFailure>> ended_;  // orders, by host, since the last step
+  std::map<std::string, ProviderCheck> providers_;           // of DNS, by name
   CertificateClerk clerk_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
