@@ -23,11 +23,11 @@ function linesOf(calls: Call[], measured: string[]): Line[] {
   const lines = new Map<string, Line>()
   for (const key of measured) {
     const [from = '', to = ''] = key.split(' ')
-    lines.set(key, { from, to, calls: [] })
+    lines.set(key, { from, to, labelled: true, calls: [] })
   }
   for (const call of calls) {
     const key = keyOf(call)
-    lines.set(key, { from: call.from, to: call.to, calls: [...(lines.get(key)?.calls ?? []), call] })
+    lines.set(key, { ...lines.get(key), from: call.from, to: call.to, calls: [...(lines.get(key)?.calls ?? []), call] })
   }
   return [...lines.values()]
 }
@@ -43,11 +43,9 @@ function inWords(line: Line, rates: Rates): string {
   return `${line.from === CLIENTS ? 'Clients' : line.from} → ${line.to}: ${[...reasons, ...(rate ? [rateInWords(rate)] : [])].join(', ')}`
 }
 
-// Halfway along the line's first stretch.
-function Rate({ points, rate }: { points: Point[]; rate: CallTop | undefined }) {
-  const [first, second] = points
-  if (!rate || !first || !second) return null
-  return <span class="rate" style={{ left: `${(first.x + second.x) / 2}rem`, top: `${(first.y + second.y) / 2}rem` }}>{bytes(rate.bytes_s)}/s</span>
+function Rate({ at, rate }: { at: Point | undefined; rate: CallTop | undefined }) {
+  if (!rate || !at) return null
+  return <span class="rate" style={{ left: `${at.x}rem`, top: `${at.y}rem` }}>{bytes(rate.bytes_s)}/s</span>
 }
 
 // Upright at each point.
@@ -106,7 +104,7 @@ function Picture({ lines, rates }: { lines: Line[]; rates: Rates }) {
             </g>
           ))}
         </svg>
-        {layout.lines.map(({ edge, points }) => <Rate key={keyOf(edge)} points={points} rate={rates.get(keyOf(edge))} />)}
+        {layout.lines.map(({ edge, label }) => <Rate key={keyOf(edge)} at={label} rate={rates.get(keyOf(edge))} />)}
         {places.map(([name, at]) => <Node key={name} name={name} at={at} />)}
       </div>
     </div>

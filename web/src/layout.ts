@@ -2,14 +2,17 @@
 //
 // A line that skips a row gets a lane of its own in it, so that no line passes behind a service.
 
-export interface Edge { from: string; to: string }
+export interface Edge { from: string; to: string; labelled?: boolean }
 export interface Point { x: number; y: number }
-export interface Layout<E> { width: number; height: number; places: Map<string, Point>; lines: { edge: E; points: Point[] }[] }
+export interface Drawn<E> { edge: E; points: Point[]; label?: Point } // `label`: its centre
+export interface Layout<E> { width: number; height: number; places: Map<string, Point>; lines: Drawn<E>[] }
 
 export const NODE = { width: 15.6, height: 6.4 }
-const GAP = { x: 1.6, y: 4.4 }
+export const LABEL = { width: 6.2, height: 1.4 }
+const GAP = { x: 1.6, y: 6.4 }
+const LABEL_STOPS = [0.5, 0.2, 0.8] // of a curve between two rows: at a half, a quarter and three quarters of its height
 const LANE_WIDTH = 0.4
-const FAN = 0.6 // of a service's width, over which its lines are spread
+const FAN = 0.8 // of a service's width, over which its lines are spread
 
 // The edges that close a circle are drawn upwards.
 function closingCircles<E extends Edge>(names: string[], edges: E[]): Set<E> {
@@ -42,14 +45,15 @@ function rowsOf(names: string[], down: Edge[]): Map<string, number> {
   return rows
 }
 
-interface Slot { name?: string; above: Slot[]; below: Slot[]; x: number; y: number } // without a name: a lane
+interface Slot { name?: string; above: Step[]; below: Step[]; x: number; y: number } // without a name: a lane
+interface Step { upper: Slot; lower: Slot } // of a line, from one row to the next
 
 const widthOf = (slot: Slot): number => (slot.name === undefined ? LANE_WIDTH : NODE.width)
 const rowWidth = (row: Slot[]): number => row.reduce((sum, slot) => sum + widthOf(slot) + GAP.x, -GAP.x)
 
 // Each row is centred, in the order of what stands above its slots.
 function place(rows: Slot[][], width: number): void {
-  const pull = ({ above }: Slot): number => (above.length === 0 ? width : above.reduce((sum, { x }) => sum + x, 0) / above.length)
+  const pull = ({ above }: Slot): number => (above.length === 0 ? width : above.reduce((sum, { upper }) => sum + upper.x, 0) / above.length)
   rows.forEach((row, at) => {
     let left = (width - rowWidth(row)) / 2
     for (const slot of row.sort((a, b) => pull(a) - pull(b))) {
@@ -60,10 +64,40 @@ function place(rows: Slot[][], width: number): void {
   })
 }
 
-// Where the line to `other` meets the slot: lines leave side by side, in the order of their other ends.
-function meeting(slot: Slot, others: Slot[], other: Slot): number {
-  const at = others.filter(({ x }) => x < other.x).length
-  return slot.x + widthOf(slot) * FAN * ((at + 0.5) / others.length - 0.5)
+// Where a step meets the slot: those of one side lie beside each other, in the order of their other ends.
+function meeting(slot: Slot, side: Step[], step: Step): number {
+  const at = [...side].sort((a, b) => a.upper.x - b.upper.x || a.lower.x - b.lower.x).indexOf(step)
+  return slot.x + widthOf(slot) * FAN * ((at + 0.5) / side.length - 0.5)
+}
+
+// Points on a line's curves between the rows. Each curve is a cubic that is upright at both ends.
+const stopsOf = (points: Point[]): Point[] => points.flatMap((from, at) => {
+  const to = points[at + 1]
+  return at % 2 === 1 || !to ? [] : LABEL_STOPS.map((t) => ({
+    x: from.x + (to.x - from.x) * t * t * (3 - 2 * t), y: from.y + (to.y - from.y) * t * (1.5 - 1.5 * t + t * t) }))
+})
+
+// A label lies on its own line, where it covers no other label and the fewest other lines. One without such a place is left out.
+function withLabels<E extends Edge>(lines: Drawn<E>[], width: number): Drawn<E>[] {
+  const all = lines.flatMap(({ points }) => stopsOf(points))
+  const near = (others: Point[], { x, y }: Point, reach: number): number =>
+    others.filter((other) => Math.abs(other.y - y) < LABEL.height && Math.abs(other.x - x) < reach).length
+  const taken: Point[] = []
+  const labels = new Map<Drawn<E>, Point>()
+  // Short lines have the fewest places.
+  for (const line of lines.filter(({ edge }) => edge.labelled).sort((a, b) => a.points.length - b.points.length)) {
+    const [best] = stopsOf(line.points)
+      .map(({ x, y }) => ({ x: Math.min(Math.max(x, LABEL.width / 2), width - LABEL.width / 2), y }))
+      .filter((stop) => near(taken, stop, LABEL.width) === 0)
+      .map((stop) => ({ stop, covered: near(all, stop, LABEL.width / 2) })).sort((a, b) => a.covered - b.covered)
+    if (!best) continue
+    taken.push(best.stop)
+    labels.set(line, best.stop)
+  }
+  return lines.map((line) => {
+    const label = labels.get(line)
+    return label ? { ...line, label } : line
+  })
 }
 
 // `names`: both ends of every edge. `places` are upper left corners; `points` run from the caller to the called.
@@ -84,19 +118,20 @@ export function layOut<E extends Edge>(names: string[], edges: E[]): Layout<E> {
     const lanes = Array.from({ length: bottom - top - 1 }, (_, at) => add(top + 1 + at))
     const chain = [slots.get(from), ...lanes, slots.get(to)].filter((slot) => slot !== undefined)
     const steps = chain.flatMap((upper, at) => chain.slice(at + 1, at + 2).map((lower) => ({ upper, lower })))
-    for (const { upper, lower } of steps) {
-      upper.below.push(lower)
-      lower.above.push(upper)
+    for (const step of steps) {
+      step.upper.below.push(step)
+      step.lower.above.push(step)
     }
     return { edge, steps }
   })
   const width = Math.max(...rows.map(rowWidth))
   place(rows, width)
   const lines = chains.map(({ edge, steps }) => {
-    const points = steps.flatMap(({ upper, lower }) => [
-      { x: meeting(upper, upper.below, lower), y: upper.y + NODE.height }, { x: meeting(lower, lower.above, upper), y: lower.y }])
+    const points = steps.flatMap((step) => [
+      { x: meeting(step.upper, step.upper.below, step), y: step.upper.y + NODE.height },
+      { x: meeting(step.lower, step.lower.above, step), y: step.lower.y }])
     return { edge, points: back.has(edge) ? points.reverse() : points }
   })
   const places = new Map([...slots].map(([name, { x, y }]) => [name, { x: x - NODE.width / 2, y }]))
-  return { width, height: rows.length * (NODE.height + GAP.y) - GAP.y, places, lines }
+  return { width, height: rows.length * (NODE.height + GAP.y) - GAP.y, places, lines: withLabels(lines, width) }
 }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { differences } from './diff.ts'
-import { NODE, layOut } from './layout.ts'
+import { LABEL, NODE, layOut } from './layout.ts'
 
 const SIGNS = { same: ' ', added: '+', removed: '-', gap: '@' }
 const told = (before: string, after: string): string[] => differences(before, after).map(({ kind, text }) => SIGNS[kind] + text)
@@ -55,5 +55,17 @@ void test('whoever calls whom, also in circles, no services overlap and no line 
       assert.ok(at.x > -0.01 && at.x + NODE.width < width + 0.01)
     }
     for (const { edge, points } of lines) assert.deepEqual(points.flatMap(under), [edge.from, edge.to], JSON.stringify(edges))
+  }
+})
+
+void test('lines in both directions lie apart, and each rate has a place of its own', () => {
+  const edges = ['ab', 'ac', 'ad', 'bc', 'cb', 'cd'].map(([from = '', to = '']) => ({ from, to, labelled: true }))
+  const { lines } = layOut(['a', 'b', 'c', 'd'], edges)
+  const ends = lines.flatMap(({ points }) => points.map(({ x, y }) => `${x} ${y}`))
+  assert.equal(new Set(ends).size, ends.length)
+  const labels = lines.flatMap(({ label }) => label ?? [])
+  assert.equal(labels.length, edges.length)
+  for (const one of labels) {
+    assert.deepEqual(labels.filter(({ x, y }) => Math.abs(x - one.x) < LABEL.width && Math.abs(y - one.y) < LABEL.height), [one])
   }
 })
