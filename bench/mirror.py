@@ -50,7 +50,8 @@ def pgbench(shop: Any, table: Any, runs: int, seconds: int) -> None:
     """The same PostgreSQL, started by hand on each kind of folder of the writer's box, in turns."""
     writer, follower = shop.await_protected()
     mirror_peers.drbd_by_hand(writer, follower, 256)
-    folders = {"plain": "/data/plain", "by hand": "/hand", "mirror": "/mirror"}
+    mirror_peers.encrypted_drbd_by_hand(writer, follower, 256)
+    folders = {"plain": "/data/plain", "by hand, unencrypted": "/hand", "by hand, through stunnel": "/tls", "mirror": "/mirror"}
     writer.run(f"mkdir /data/plain /mirror; mount --bind {SHOP.volume_on(writer)} /mirror")
     programs = DATABASES.POSTGRES
     control = f"setpriv --reuid postgres --regid postgres --clear-groups {programs}/pg_ctl -s -l /dev/null -t 300"
@@ -73,13 +74,15 @@ def pgbench(shop: Any, table: Any, runs: int, seconds: int) -> None:
             rates[name].append(float(re.findall(r"tps = ([\d.]+)", run(port, "-c", "4", "-N", "-T", str(seconds)))[0]))
     for folder in folders.values():
         writer.run(f"cd /; {control} -D {folder}/bench -m immediate stop; rm -r {folder}/bench")
-    writer.run("umount /mirror /hand; drbdadm down hand")
-    follower.run("drbdadm down hand")
+    writer.run("umount /mirror /hand /tls")
+    for box in (writer, follower):
+        box.run("drbdadm down hand; drbdsetup down tls; kill $(cat /run/tls.pid)")
     medians = {name: statistics.median(values) for name, values in rates.items()}
     for name, rate in medians.items():
         table.row(f"pgbench -N, 4 clients: {name}", round(rate, 1), "tps", runs=runs)
     table.row("pgbench: mirror / plain", round(medians["mirror"] / medians["plain"], 2), "", "0.6")
-    table.row("pgbench: mirror / DRBD by hand", round(medians["mirror"] / medians["by hand"], 2), "", "0.95")
+    for name in ("by hand, unencrypted", "by hand, through stunnel"):
+        table.row(f"pgbench: mirror / DRBD {name}", round(medians["mirror"] / medians[name], 2), "", "0.95")
 
 
 def stall(shop: Any) -> float:

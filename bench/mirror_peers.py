@@ -1,11 +1,25 @@
 """What bench/mirror.py compares with: DRBD set up by hand, and Pacemaker on top of it, both at their defaults."""
 
+import secrets
 from typing import Any
 
 DISK = """modprobe -a drbd loop; fallocate -l {megabytes}M /data/hand; losetup --direct-io=on /dev/loop7 /data/hand
 printf '%s\\n' 'resource hand {{ device /dev/drbd0; disk /dev/loop7; meta-disk internal;' \\
   'on {a.name} {{ address {a.address}:7788; }} on {b.name} {{ address {b.address}:7788; }} }}' >/etc/drbd.conf
 drbdadm create-md --force hand; drbdadm up hand; mkdir -p /hand"""
+
+# The same through stunnel, with TLS 1.3 and the cipher of Homeostat's tunnel.
+TLS_DISK = """fallocate -l {megabytes}M /data/tls; losetup --direct-io=on /dev/loop6 /data/tls; mkdir -p /tls
+drbdmeta --force 1 v08 /dev/loop6 internal create-md; drbdmeta 1 v08 /dev/loop6 internal apply-al
+drbdsetup new-resource tls; drbdsetup new-minor tls 1 0; drbdsetup attach 1 /dev/loop6 /dev/loop6 internal
+umask 077; echo bench:{key} >/run/tls.key
+printf '%s\\n' 'pid = /run/tls.pid' 'syslog = no' 'PSKsecrets = /run/tls.key' 'ciphersuites = TLS_AES_128_GCM_SHA256' \\
+  'socket = l:TCP_NODELAY=1' 'socket = r:TCP_NODELAY=1' '[in]' 'accept = 7790' 'connect = 127.0.0.1:7791' \\
+  '[out]' 'client = yes' 'accept = 127.0.0.1:7792' 'connect = {peer.address}:7790' >/run/tls.conf
+stunnel4 /run/tls.conf >/dev/null 2>&1
+drbdsetup connect tls ipv4:127.0.0.1:7791 ipv4:127.0.0.1:7792 --protocol=C --connect-int=1"""
+
+FORMAT = "mke2fs -q -t ext4 -b 4096 -E nodiscard,lazy_journal_init=1 {device}; mount -o noinit_itable {device} {folder}"
 
 COROSYNC = """totem {{\n version: 2\n cluster_name: bench\n}}
 quorum {{\n provider: corosync_votequorum\n}}
@@ -56,8 +70,18 @@ def drbd_by_hand(first: Any, second: Any, megabytes: int) -> None:
     """Mounts it at /hand of `first`. It lies on a loop device too, since a box has one disk."""
     for box in (first, second):
         box.run(DISK.format(megabytes=megabytes, a=first, b=second))
-    first.run("""drbdadm wait-connect hand; drbdadm new-current-uuid --clear-bitmap hand/0; drbdadm primary hand
-        mke2fs -q -t ext4 -b 4096 -E nodiscard,lazy_journal_init=1 /dev/drbd0; mount -o noinit_itable /dev/drbd0 /hand""")
+    first.run("drbdadm wait-connect hand; drbdadm new-current-uuid --clear-bitmap hand/0; drbdadm primary hand\n"
+              + FORMAT.format(device="/dev/drbd0", folder="/hand"))
+
+
+def encrypted_drbd_by_hand(first: Any, second: Any, megabytes: int) -> None:
+    """Mounts it at /tls of `first`."""
+    key = secrets.token_hex(16)
+    for box, peer in ((first, second), (second, first)):
+        box.run(TLS_DISK.format(megabytes=megabytes, key=key, peer=peer))
+    first.run("until grep -q ' 1: cs:Connected' /proc/drbd; do sleep 0.5; done\n"
+              "drbdsetup new-current-uuid 1 --clear-bitmap; drbdsetup primary 1\n"
+              + FORMAT.format(device="/dev/drbd1", folder="/tls"), 60)
 
 
 def start_pacemaker(boxes: list[Any], postgres_programs: str, postgres_options: str) -> None:
