@@ -11,6 +11,7 @@
 #include <memory>
 
 #include "runtime/bundle/archive/across_mounts.h"
+#include "runtime/bundle/archive/growth_wait.h"
 #include "runtime/bundle/archive/tree.h"
 #include "wire/names.h"
 
@@ -41,7 +42,7 @@ void MakeRelative(archive_entry* entry) {
   }
 }
 
-Result<void> CopyBlocks(archive* reader, archive* writer, const std::string& name) {
+Result<void> CopyBlocks(archive* reader, archive* writer, const std::string& name, GrowthWait& growth) {
   const void* data = nullptr;
   std::size_t size = 0;
   la_int64_t offset = 0;
@@ -50,6 +51,7 @@ Result<void> CopyBlocks(archive* reader, archive* writer, const std::string& nam
     if (status == ARCHIVE_EOF) return {};
     if (status < ARCHIVE_WARN)
       return BadInput("the archive is damaged: " + std::string(archive_error_string(reader)));
+    growth.BeforeWrite(size);
     // libarchive reports a failed write(2) as a warning.
     if (archive_write_data_block(writer, data, size, offset) < ARCHIVE_OK) {
       const int error = archive_errno(writer);
@@ -145,6 +147,7 @@ Result<void> RestoreTree(int archive_fd, std::optional<TreeOwner> owner) {
   if (!ready) return TreeError("the archive", "cannot be read here");
   if (archive_read_open_fd(reader.get(), archive_fd, 256 << 10) != ARCHIVE_OK)
     return BadInput(std::string("this is no tar archive: ") + archive_error_string(reader.get()));
+  GrowthWait growth;
   for (;;) {
     archive_entry* entry = nullptr;
     const int status = archive_read_next_header(reader.get(), &entry);
@@ -157,10 +160,11 @@ Result<void> RestoreTree(int archive_fd, std::optional<TreeOwner> owner) {
       archive_entry_set_gid(entry, owner->gid);
     }
     const std::string name = archive_entry_pathname(entry) != nullptr ? archive_entry_pathname(entry) : "";
+    growth.BeforeEntry();
     if (HasFailed(writer.get(), archive_write_header(writer.get(), entry)))
       return TreeError(name, archive_error_string(writer.get()));
     if (archive_entry_size(entry) > 0) {
-      if (auto copied = CopyBlocks(reader.get(), writer.get(), name); !copied) return copied;
+      if (auto copied = CopyBlocks(reader.get(), writer.get(), name, growth); !copied) return copied;
     }
     if (HasFailed(writer.get(), archive_write_finish_entry(writer.get())))
       return TreeError(name, archive_error_string(writer.get()));
