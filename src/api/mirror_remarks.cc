@@ -13,6 +13,7 @@
 #include "api/stack_history.h"
 #include "core/intent/bonds.h"
 #include "core/intent/mirror_notes.h"
+#include "core/node/engine_facts.h"
 
 namespace hs {
 namespace {
@@ -94,6 +95,33 @@ std::string LackRemark(const NodeView& view, const RemarkedGroup& group, const s
   return second.box ? "" : fmt::format("{} gets no second copy yet: {}", names, second.why_not);
 }
 
+// What needs etcd, in a cluster that gets none.
+void AddEtcdRemarks(const NodeView& view, bool survives, const std::vector<std::string>& fenced,
+                    std::vector<std::string>& remarks) {
+  const auto boxes = std::ranges::count_if(view.members, [&](const Member& box) {
+    return box.state != MemberState::kLeft && !IsRemoved(view, box.id);
+  });
+  const bool has_etcd = (survives || !fenced.empty()) && EtcdStanding(view).generation != 0;
+  const bool too_large = !view.regions.empty() && !has_etcd;
+  constexpr const char* kNoEtcd = "a cluster with regions, above 64 boxes, starts no etcd";
+  if (survives && too_large)
+    remarks.push_back(
+        fmt::format("{}, so a person takes over when a box is lost (homeostat volume takeover)", kNoEtcd));
+  if (survives && boxes == 2)
+    remarks.emplace_back(
+        "with two boxes a person takes over (homeostat volume takeover), and a third small box would make "
+        "that automatic");
+  if (fenced.empty() || has_etcd) return;
+  const std::string waits = fmt::format("{} will not start", fmt::join(fenced, ", "));
+  if (too_large) {
+    remarks.push_back(fmt::format("x-singleton: fence needs etcd, and {}: {}", kNoEtcd, waits));
+  } else if (boxes < 3) {
+    remarks.push_back(fmt::format(
+        "x-singleton: fence needs three boxes with etcd, and the cluster has {}: {} until more join", boxes,
+        waits));
+  }
+}
+
 }  // namespace
 
 std::vector<std::string> MirrorRemarks(const NodeView& view, const std::vector<DesiredService>& after,
@@ -109,14 +137,12 @@ std::vector<std::string> MirrorRemarks(const NodeView& view, const std::vector<D
     survives = true;
     remarks.push_back(LackRemark(view, group, plain));
   }
-  const auto counts = [&](const Member& box) {
-    return box.state != MemberState::kLeft && !IsRemoved(view, box.id);
-  };
-  if (survives && std::ranges::count_if(view.members, counts) == 2)
-    remarks.emplace_back(
-        "with two boxes a person takes over (homeostat volume takeover), and a third small box would make "
-        "that "
-        "automatic");
+  std::vector<std::string> fenced;
+  for (const DesiredService& service : after) {
+    if (service.stack == stack && service.spec.singleton == Singleton::kFence)
+      fenced.push_back(service.spec.name);
+  }
+  AddEtcdRemarks(view, survives, fenced, remarks);
   std::erase(remarks, "");
   return remarks;
 }
@@ -124,7 +150,9 @@ std::vector<std::string> MirrorRemarks(const NodeView& view, const std::vector<D
 std::vector<std::string> MirrorRemarks(const NodeView& view, const Writes& writes, std::string_view stack) {
   const auto asks = [](const DocumentBody& body) {
     const auto* spec = std::get_if<StackSpec>(&body);
-    return spec != nullptr && std::ranges::count(spec->services, 1U, &ServiceSpec::survive) > 0;
+    return spec != nullptr &&
+           (std::ranges::count(spec->services, 1U, &ServiceSpec::survive) > 0 ||
+            std::ranges::count(spec->services, Singleton::kFence, &ServiceSpec::singleton) > 0);
   };
   if (std::ranges::none_of(writes, asks, &Writes::value_type::second) &&
       std::ranges::none_of(view.documents, asks, &Document::body) &&

@@ -1,4 +1,4 @@
-// What `plan` and `deploy` say about x-survive: which services stop once, and what the cluster lacks to keep its promise.
+// What `plan` and `deploy` say about x-survive and x-singleton: fence: which services stop once, and what the cluster lacks to keep their promises.
 #pragma once
 
 #include <string>

@@ -79,7 +79,10 @@ void ShowPlan(CliContext& context, const ComposeSources& sources) {
   for (const MountChange& change : stack.mount_changes)
     out += fmt::format("data: {}; deploy asks first, or needs --yes\n", ToString(change));
   if (const auto* remarks = plan.as_object().if_contains("mirrors")) {
-    for (const auto& remark : remarks->as_array()) out += fmt::format("x-survive: {}\n", TextOf(remark));
+    for (const auto& remark : remarks->as_array()) {
+      const std::string text = TextOf(remark);
+      out += fmt::format("{}{}\n", text.starts_with("x-singleton") ? "" : "x-survive: ", text);
+    }
   }
   out += changes
              ? fmt::format("{}: {}. Nothing was done; homeostat deploy does it.\n", stack.name, Summary(plan))

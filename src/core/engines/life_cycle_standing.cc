@@ -73,7 +73,9 @@ std::string WhyNoneIsOpen(const EngineRules& rules, const EngineFacts& facts) {
   if (rules.exclusive && !IsGreaterPart(facts) && !away.empty())
     return name + " starts only with more than half of the boxes: " + AwayRemedy(away);
   if (rules.exclusive && facts.partial)
-    return name + " does not start in a cluster with regions, which has more than 64 boxes";
+    return name +
+           " does not start in a cluster with regions, which has more than 64 boxes: no mirror fails over by "
+           "itself, and no service with x-singleton: fence runs";
   const std::vector<std::string> unable = UnableBoxes(facts);
   const std::string causes = unable.empty() ? "" : "; " + FewOf(unable, "; ");
   const std::size_t able = facts.boxes.size() - away.size() - unable.size();

@@ -93,6 +93,8 @@ EngineFacts FactsOf(Engine engine, const NodeView& view) {
                     .self = view.self,
                     .partial = !view.regions.empty() && !view.joined};
   GatherEngineFacts(engine, sources, facts);
+  // The node that would open it has the reports of one region, also where this view has all.
+  if (engine == Engine::kEtcd && OpenRoster(facts.rosters) == nullptr) facts.partial = !view.regions.empty();
   return facts;
 }
 
