@@ -8,6 +8,7 @@
 
 #include "api/find.h"
 #include "api/json.h"
+#include "api/mirror_standing.h"
 #include "api/stack_history.h"
 #include "core/intent/bonds.h"
 #include "core/intent/mirror_notes.h"
@@ -116,6 +117,11 @@ Result<NodeId> TakerOf(const NodeView& view, const CommandedMirror& mirror, cons
                     "it without loss",
                     NodeName(view, writer), volume));
   }
+  // DRBD would not let the other copy write.
+  const std::vector<MirrorStanding> standings = MirrorStandings(view);
+  if (const MirrorStanding* standing = StandingOfVolume(standings, volume);
+      standing != nullptr && standing->condition == MirrorCondition::kUnattended)
+    return BadInput(standing->says);
   if (asked.empty()) return BestCopyOf(view, mirror);
   const auto found = FindNode(view, asked);
   if (!found) return std::unexpected(found.error());

@@ -7,6 +7,7 @@
 #include "api/mirror_remarks.h"
 #include "api/revisions.h"
 #include "core/intent/mirror_notes.h"
+#include "core/node/engine_facts.h"
 
 namespace hs {
 namespace {
@@ -71,7 +72,10 @@ class MirrorCommands : public ::testing::Test {
 TEST_F(MirrorCommands, ATakeoverIsForALostWriterAndSaysWhatMayBeLost) {
   EXPECT_THAT(Told("POST", "/takeover", R"({"to": "n2"})"),
               Says("n1 writes data, so nothing has to take over"));
+  view_.members[0].state = MemberState::kAgentDown;
+  EXPECT_THAT(Told("POST", "/takeover", R"({"to": "n2"})"), Says("Start the agent, or switch n1 off"));
   view_.members[0].state = MemberState::kUnreachable;
+  Say(2, MirrorState::kWaiting);
   EXPECT_THAT(Told("GET", "/takeover"), Says("Whatever n1 has written since it lost touch with n2 is lost"));
   EXPECT_THAT(Told("GET", "/takeover?to=n3"), Says("n3 has no whole copy"));
   EXPECT_THAT(Told("POST", "/takeover", "{}"), Says("must name the box"));
@@ -123,6 +127,24 @@ TEST_F(MirrorCommands, ADeploySaysWhoStopsAndWhatTheClusterLacks) {
   EXPECT_THAT(Remarks(1), Says("a third small box would make that automatic"));
   view_.members[1].meta.Edit().labels.clear();
   EXPECT_THAT(Remarks(1), Says("db gets no second copy yet: n2 cannot mirror"));
+}
+
+TEST_F(MirrorCommands, ADeploySaysWhenTheClusterGetsNoEtcd) {
+  StackSpec fenced{"ledger", {TestService("billing", 1)}};
+  fenced.services[0].singleton = Singleton::kFence;
+  const auto remarks = [&] {
+    return MirrorRemarks(view_, Writes{{StackKey("ledger", 1), fenced}}, "ledger");
+  };
+  EXPECT_THAT(remarks(), ::testing::IsEmpty());
+  view_.regions.resize(2);
+  view_.joined = true;
+  EXPECT_THAT(remarks(), ::testing::ElementsAre(Says("starts no etcd: billing will not start")));
+  EXPECT_THAT(Remarks(1), Says("starts no etcd, so a person takes over"));
+  for (Member& member : view_.members) member.meta.Edit().version = "0.3.0";
+  EXPECT_THAT(EtcdStanding(view_).why, Says("does not start in a cluster with regions"));
+  view_.regions.clear();
+  view_.members.pop_back();
+  EXPECT_THAT(remarks(), ::testing::ElementsAre(Says("needs three boxes with etcd, and the cluster has 2")));
 }
 
 }  // namespace

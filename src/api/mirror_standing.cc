@@ -14,6 +14,7 @@
 #include "core/intent/bonds.h"
 #include "core/intent/keys.h"
 #include "core/intent/mirror_notes.h"
+#include "core/model/mirror_postponed.h"
 #include "core/node/engine_facts.h"
 
 namespace hs {
@@ -108,7 +109,9 @@ MirrorRecord FindCopies(const NodeView& view, const MirrorOrder& order, MirrorSt
 
 // Null: there is none.
 const CopyStanding* EqualCopy(const MirrorStanding& standing) {
-  if (!standing.has_writer || !IsIn(standing.copies.front(), MirrorState::kWriting)) return nullptr;
+  const bool writes = standing.has_writer && IsIn(standing.copies.front(), MirrorState::kWriting);
+  if (standing.condition == MirrorCondition::kPlain) return nullptr;
+  if (!writes && standing.condition != MirrorCondition::kUnattended) return nullptr;
   const auto found = std::ranges::find_if(standing.copies, [](const CopyStanding& copy) {
     return copy.recorded && IsIn(copy, MirrorState::kFollowing);
   });
@@ -131,6 +134,7 @@ void TakeFigures(MirrorStanding& standing) {
 
 // While the first copy is written.
 void DescribeSecondCopy(MirrorStanding& standing) {
+  standing.condition = MirrorCondition::kAlone;
   const CopyStanding& writer = standing.copies.front();
   const auto behind = std::ranges::find_if(
       standing.copies, [](const CopyStanding& copy) { return IsIn(copy, MirrorState::kCatchingUp); });
@@ -151,7 +155,6 @@ void DescribeSecondCopy(MirrorStanding& standing) {
     second = fmt::format("the copy on {} catches up, and lacks at most {} of {}", behind->name,
                          SizeText(standing.behind_bytes), SizeText(standing.size_bytes));
   } else {
-    standing.condition = MirrorCondition::kAlone;
     second = AllCopiesInWords(standing, 1);
   }
   standing.says = fmt::format("{} writes; {}", writer.name, second);
@@ -159,7 +162,18 @@ void DescribeSecondCopy(MirrorStanding& standing) {
   standing.why_not = second;
 }
 
-void DescribeMirror(const MirrorOrder& order, const MirrorRecord& record, MirrorStanding& standing) {
+// A follower reports a lost connection within seconds, so its word shows that the kernel of a silent writer runs.
+bool IsUnattended(const NodeView& view, const MirrorStanding& standing) {
+  const Member* writer = FindMember(view, standing.copies.front().box);
+  if (writer == nullptr || IsPresent(writer->state)) return false;
+  if (writer->state == MemberState::kUnreachable && view.now - writer->state_since < 10s) return false;
+  return std::ranges::any_of(standing.copies, [](const CopyStanding& copy) {
+    return copy.recorded && IsIn(copy, MirrorState::kFollowing);
+  });
+}
+
+void DescribeMirror(const NodeView& view, const MirrorOrder& order, const MirrorRecord& record,
+                    MirrorStanding& standing) {
   const CopyStanding& first = standing.copies.front();
   standing.has_writer = IsIn(first, MirrorState::kWriting) || IsIn(first, MirrorState::kHeld) ||
                         IsIn(first, MirrorState::kYielding);
@@ -174,6 +188,20 @@ void DescribeMirror(const MirrorOrder& order, const MirrorRecord& record, Mirror
     standing.condition = MirrorCondition::kHeld;
     standing.says =
         fmt::format("writes are held on {}{}; {}", first.name, why, AllCopiesInWords(standing, 1));
+  } else if (IsUnattended(view, standing)) {
+    standing.condition = MirrorCondition::kUnattended;
+    standing.says = fmt::format(
+        "{0} still has the volume, and its agent does not answer; the copy on {1} is connected and equal. "
+        "What runs on "
+        "{0} goes on writing, and nothing restarts it or takes over. Start the agent, or switch {0} off",
+        first.name, EqualCopy(standing)->name);
+  } else if (first.status != nullptr && StaysPlain(*first.status)) {
+    standing.condition = MirrorCondition::kPlain;
+    standing.says = first.status->why;
+    standing.postponed = true;
+  } else if (first.status != nullptr && StaysMirrored(*first.status)) {
+    standing.postponed = true;
+    return DescribeSecondCopy(standing);
   } else if (order.ends && (standing.has_writer || IsIn(first, MirrorState::kEnded))) {
     standing.condition = MirrorCondition::kChanging;
     standing.says = fmt::format("the mirror ends, and {} keeps plain volumes{}", first.name, why);
@@ -288,8 +316,9 @@ MirrorStanding PlainStanding(const NodeView& view, const std::vector<const Desir
 }  // namespace
 
 std::string_view ToString(MirrorCondition condition) {
-  constexpr std::string_view kMirrorWords[] = {"equal",     "catching-up", "alone",    "differed", "held",
-                                               "no-writer", "preparing",   "changing", "plain",    "unknown"};
+  constexpr std::string_view kMirrorWords[] = {"equal", "catching-up", "alone",     "differed",
+                                               "held",  "no-writer",   "preparing", "changing",
+                                               "plain", "unattended",  "unknown"};
   static_assert(std::size(kMirrorWords) == static_cast<std::size_t>(MirrorCondition::kUnknown) + 1);
   return kMirrorWords[static_cast<std::size_t>(condition)];
 }
@@ -322,7 +351,7 @@ std::vector<MirrorStanding> MirrorStandings(const NodeView& view, const EngineSt
     }
     const MirrorRecord record = FindCopies(view, order, standing);
     if (standing.copies.empty()) continue;
-    DescribeMirror(order, record, standing);
+    DescribeMirror(view, order, record, standing);
     AddRemediesOf(view, standing.copies.front().box, standing);
     if (!free) free.emplace(view);
     JudgeLosses(view, etcd, record,

@@ -1,6 +1,6 @@
 // How each mirrored volume stands, and what the loss of each of its boxes would cost right now. Pure.
 //
-// 1. Only the report of a box that is alive is evidence. A silent box has no copy that counts.
+// 1. Only the report of a box that is alive is evidence. A silent box has no copy that counts, unless a follower is still connected to it.
 // 2. A copy is equal if its box follows, the newest record has it, and the box that the record names writes.
 // 3. The services survive their box if another copy is equal, its box has room for them, and etcd keeps its majority.
 // 4. They survive the other box if etcd keeps its majority, because writes are held until etcd has dropped that copy.
@@ -23,14 +23,15 @@ namespace hs {
 enum class MirrorCondition : std::uint8_t {
   kEqual,
   kCatchingUp,
-  kAlone,      // one box writes, and no other copy is connected
-  kDiffers,    // the last comparison found a difference, which is copied again
-  kHeld,       // writes wait for etcd or a person
-  kNoWriter,   // no box that answers has it mounted
-  kPreparing,  // the mirror is being made
-  kChanging,   // its services stop for a handover, or because the mirror ends
-  kPlain,      // x-survive asks for a mirror, and there is none
-  kUnknown,    // a box of it is in another region, which was not asked
+  kAlone,       // one box writes, and no other copy is connected
+  kDiffers,     // the last comparison found a difference, which is copied again
+  kHeld,        // writes wait for etcd or a person
+  kNoWriter,    // no box that answers has it mounted
+  kPreparing,   // the mirror is being made
+  kChanging,    // its services stop for a handover, or because the mirror ends
+  kPlain,       // x-survive asks for a mirror, and a volume is in none
+  kUnattended,  // the writer's agent does not answer, and the other copy is still connected to it
+  kUnknown,     // a box of it is in another region, which was not asked
 };
 std::string_view ToString(MirrorCondition condition);  // equal, catching-up, ...
 
@@ -57,7 +58,8 @@ struct MirrorStanding {
   MirrorCondition condition = MirrorCondition::kPlain;
   std::vector<CopyStanding> copies{};  // the writer's first
   bool has_writer = false;
-  std::string says{};  // "box1 writes; the copy on box2 is equal, not compared yet"
+  bool postponed = false;  // the change into or out of the mirror lacks room
+  std::string says{};      // "box1 writes; the copy on box2 is equal, not compared yet"
   std::vector<std::string> advice{};
 
   // The writer's word; all 0 without one.

@@ -13,6 +13,7 @@
 #include "core/intent/engine_notes.h"
 #include "core/intent/keys.h"
 #include "core/intent/mirror_notes.h"
+#include "core/model/mirror_postponed.h"
 
 namespace hs {
 namespace {
@@ -37,6 +38,10 @@ struct MirrorScene {
 
   void DropFollower() {
     writer.record = {.epoch = 3, .writer = TestNode(1), .in_step = {TestNode(1)}, .generation = kGeneration};
+  }
+  void LoseWriter() {
+    states[0] = MemberState::kUnreachable;
+    follower.state = MirrorState::kWaiting;
   }
   void WithTwoBoxes() {
     states.pop_back();
@@ -132,8 +137,25 @@ TEST(MirrorStanding, SaysHowTheCopiesStandAndWhichLossesAreSurvived) {
        "by-command", "does not have the mirror's record yet"},
       {"the last word of a silent follower", [](MirrorScene& s) { s.states[1] = MemberState::kSuspect; },
        "alone", "none", "the loss of n1: data: n2 does not answer"},
-      {"the last word of a silent writer", [](MirrorScene& s) { s.states[0] = MemberState::kUnreachable; },
-       "no-writer", "none", "no box writes; n1 is unreachable"},
+      {"the last word of a silent writer", [](MirrorScene& s) { s.LoseWriter(); }, "no-writer", "none",
+       "no box writes; n1 is unreachable"},
+      {"only the writer's agent is gone", [](MirrorScene& s) { s.states[0] = MemberState::kAgentDown; },
+       "unattended", "by-command", "What runs on n1 goes on writing"},
+      {"no room for the mirror",
+       [](MirrorScene& s) {
+         s.writer.state = MirrorState::kUnable;
+         s.writer.why = std::string(kStaysPlain) + "no room";
+       },
+       "plain", "none", "stays in its plain folder for now: no room"},
+      {"no room for a further volume",
+       [](MirrorScene& s) { s.writer.why = std::string(kStaysPlain) + "no room"; }, "plain", "none",
+       "stays in its plain folder"},
+      {"no room for its end",
+       [](MirrorScene& s) {
+         s.order.ends = true;
+         s.writer.why = std::string(kStaysMirrored) + "no room";
+       },
+       "equal", "any", "stays in the mirror for now: no room"},
       {"the follower has not heard that it was dropped", [](MirrorScene& s) { s.DropFollower(); }, "alone",
        "none", "not confirmed"},
       {"a catch-up",
@@ -222,7 +244,8 @@ TEST(MirrorStanding, TheLossOfABoxCostsDataOnlyWithoutAnEqualCopy) {
   EXPECT_THAT(losses(), HasSubstr("homeostat volume takeover data --to n2"));
   scene.states[1] = MemberState::kUnreachable;
   EXPECT_THAT(losses(), HasSubstr("All of the volume data"));
-  scene.states = {MemberState::kUnreachable, MemberState::kAlive};
+  scene.states[1] = MemberState::kAlive;
+  scene.LoseWriter();
   EXPECT_THAT(losses(), HasSubstr("All of the volume data")) << "n2 has the last copy that answers";
 }
 
@@ -256,7 +279,9 @@ TEST(MirrorStanding, WhySizeAndMetricsTellTheSame) {
                      HasSubstr("homeostat_mirror_copy{volume=\"data\",node=\"n2\",state=\"following\"} 1\n"),
                      HasSubstr("homeostat_mirror_compare_age_seconds{volume=\"data\"} +Inf\n"),
                      HasSubstr("homeostat_engine_member_serves{engine=\"etcd\",node=\"n3\"} 1\n")));
-  scene.states[0] = MemberState::kUnreachable;
+  scene.states[0] = MemberState::kAgentDown;
+  EXPECT_THAT(CauseOf(scene.View(), "db"), HasSubstr("Start the agent, or switch n1 off"));
+  scene.LoseWriter();
   EXPECT_THAT(CauseOf(scene.View(), "db"), HasSubstr("db waits for its volume data: no box writes"));
   EXPECT_THAT(MetricsText(scene.View()), testing::Not(HasSubstr("homeostat_mirror_behind_bytes{")))
       << "it is not known";

@@ -181,6 +181,9 @@ void AddMirrorAlerts(const NodeView& view, std::vector<Alert>& alerts) {
     if (mirror.condition == MirrorCondition::kHeld)
       add("mirror-held", fmt::format("writes to the volume {} are held", volume), mirror.says, since_ms,
           kHeldPatience);
+    if (mirror.condition == MirrorCondition::kUnattended)
+      add("mirror-unattended", fmt::format("the box that writes the volume {} runs no agent", volume),
+          mirror.says, since_ms, kUnprotectedPatience);
     if (mirror.differed_bytes > 0) {
       add("mirror-differs", fmt::format("the copies of the volume {} differed", volume), mirror.says,
           mirror.compared_ms, 0s);
@@ -197,7 +200,8 @@ std::vector<NodesSaying> MirrorTroubles(const NodeView& view) {
   for (const MirrorStanding& mirror : MirrorStandings(view)) {
     const bool differed = mirror.condition == MirrorCondition::kDiffers &&
                           view.wall_ms - mirror.compared_ms < ToMs(kDifferenceTroubles);
-    if (mirror.condition == MirrorCondition::kHeld || differed)
+    if (mirror.condition == MirrorCondition::kHeld || mirror.condition == MirrorCondition::kUnattended ||
+        mirror.postponed || differed)
       troubles.push_back({mirror.says, {"volume " + VolumesInWords(mirror)}});
   }
   return troubles;
@@ -242,6 +246,9 @@ void AddMirrorToWhy(const NodeView& view, const DesiredService& service, Why& wh
   if (stops && service.replicas > 0 && !service.done) {
     // What the plan advises for a plain volume on a lost box does not hold.
     why.cause = fmt::format("{} waits for its {}", service.spec.name, words);
+    why.advice.clear();
+  } else if (condition == MirrorCondition::kUnattended) {
+    why.cause = fmt::format("{} stays with its {}", service.spec.name, words);
     why.advice.clear();
   } else {
     why.advice.push_back("its " + words);

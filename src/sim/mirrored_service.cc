@@ -9,6 +9,7 @@
 #include "core/intent/keys.h"
 #include "core/intent/mirror_notes.h"
 #include "core/model/mirror_label.h"
+#include "core/model/mirror_postponed.h"
 
 namespace hs::sim {
 namespace {
@@ -122,9 +123,9 @@ void MirroredService::FindUsers(HostIndex host) {
     } else if (at.Running()) {
       const MirrorOrder* const order = MirrorOfVolume(at.node->MirrorOrders(), kMirroredVolume);
       const auto status = order == nullptr ? box.statuses.end() : box.statuses.find(order->id);
-      MirrorHosts* const mirror = status == box.statuses.end() || status->second.state == MirrorState::kEnded
-                                      ? nullptr
-                                      : mirrors_.at(order->id).get();
+      const bool plain = status == box.statuses.end() || status->second.state == MirrorState::kEnded ||
+                         std::ranges::any_of(box.heard, StaysPlain);
+      MirrorHosts* const mirror = plain ? nullptr : mirrors_.at(order->id).get();
       if (mirror == nullptr || mirror->Open(host, kMirroredVolume)) box.users[process.pid] = mirror;
     }
   }

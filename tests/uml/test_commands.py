@@ -67,6 +67,41 @@ class ThreeBoxes(DailyCase):
         shop.until("it is removed", lambda: shop.command("volume", "rm", "gone_data", check=False).returncode == 0)
         shop.until("one mirror is left", lambda: len((shop.ask("status") or {}).get("mirrors", [])) == 1)
 
+    def test_a_copy_that_is_larger_than_the_mirror_waits_for_its_growth(self):
+        shop = self.shop
+        with open(shop.folder / "large", "wb") as file:
+            file.write(b"large" * (shop.mirror()["size_bytes"] // 3))
+        shop.command("volume", "cp", "large", "shop_data:large", "--yes")
+        size = self.writer.run(f"cd {volume_on(self.writer)}; stat -c %s large; rm large")
+        self.assertEqual(int(size), (shop.folder / "large").stat().st_size)
+        self.assert_whole("a large file was copied in", self.writer)
+
+    def test_a_disk_without_room_postpones_the_change_and_the_service_runs(self):
+        shop, box = self.shop, self.writer
+        fill = "fallocate -l $(($(stat -fc '%a * %S' /data) - (100 << 20))) /data/filler"
+        self.addCleanup(box.run, "rm -f /data/filler")
+
+        def postponed(words):
+            shop.until("status says what is lacking", lambda: words in (says := shop.mirror().get("says", ""))
+                       and "has no room for" in says)
+            self.assertIn(words, shop.command("why", "sqlite", check=False).stdout)
+            self.assert_whole(words)
+
+        box.run(fill)
+        shop.deploy(survive=False)
+        postponed("stays in the mirror")
+        shop.command("rollback", "shop")
+        shop.until("the end is withdrawn", lambda: "mirror.stays" in shop.command("events").stdout)
+        box.run("rm /data/filler")
+        shop.deploy(survive=False)
+        self.await_no_copy(*shop.boxes)
+        box.run(fill)
+        shop.deploy()
+        postponed("stays in its plain folder")
+        box.run("rm /data/filler")
+        self.protected()
+        self.assert_whole("there is room again", box)
+
     def test_backups_and_copies(self):
         shop, file = self.shop, self.shop.folder / "compose.yaml"
         stack = json.loads(file.read_text())

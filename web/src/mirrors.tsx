@@ -14,6 +14,7 @@ const MIRROR_WORDS: Record<string, [words: string, tone: string]> = {
   preparing: ['is being made', 'busy'],
   changing: ['is changing', 'busy'],
   plain: ['not mirrored', 'bad'],
+  unattended: ['its writer runs no agent', 'bad'],
 }
 const COPY_WORDS: Record<string, string> = {
   writing: 'writes', following: 'follows', 'catching-up': 'catches up', held: 'holds its writes', waiting: 'waits', yielding: 'stops writing',

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/model/mirror_postponed.h"
 #include "core/worker/mirror_facts.h"
 
 namespace hs {
@@ -28,7 +29,7 @@ std::string PendingOfMirror(const MirrorOrder& order, const MemberTable& members
     }
   }
   if (writer == nullptr) return {};
-  if (order.ends) return "its mirror ends";
+  if (order.ends && !StaysMirrored(*writer)) return "its mirror ends";
   if (other && std::ranges::count(writer->record.in_step, other) == 0)
     return "its copy on " + NameOf(members, other) + " catches up";
   return order.writer ? NameOf(members, order.writer) + " takes over" : "";

@@ -5,6 +5,7 @@
 
 #include "core/intent/desired.h"
 #include "core/intent/keys.h"
+#include "core/intent/mirror_ends.h"
 
 namespace hs {
 namespace {
@@ -89,9 +90,11 @@ std::optional<MirrorOrder> MirrorOrderIn(const Document* note) {
 }
 
 std::vector<MirrorOrder> MirrorOrders(const Documents& documents) {
+  const auto ends = MirrorEnds(documents);
   std::vector<MirrorOrder> orders;
   for (const auto& [key, document] : DocumentsUnder(documents, SecretKey(kMirrorNotes))) {
-    if (auto order = MirrorOrderIn(&document)) orders.push_back(*std::move(order));
+    auto order = MirrorOrderIn(&document);
+    if (order && !ends.contains(order->id)) orders.push_back(*std::move(order));
   }
   return orders;
 }
@@ -106,9 +109,16 @@ bool IsPlaceOutdated(const Documents& documents, const std::string& volume, Node
   const auto place = documents.find(VolumeKey(volume));
   const auto* body = place == documents.end() ? nullptr : std::get_if<VolumeDoc>(&place->second.body);
   if (body == nullptr || body->box != box) return false;
-  return std::ranges::any_of(DocumentsUnder(documents, SecretKey(kMirrorNotes)), [&](const auto& entry) {
+  const std::string prefix = SecretKey(kMirrorNotes);
+  const auto ends = MirrorEnds(documents);
+  return std::ranges::any_of(DocumentsUnder(documents, prefix), [&](const auto& entry) {
     const std::string* text = EndNoteText(entry.second);
-    return text != nullptr && entry.second.stamp > place->second.stamp &&
+    const std::string id = entry.first.substr(prefix.size(), kMirrorIdDigits);
+    const auto end = ends.find(id);
+    if (text == nullptr || (end != ends.end() && end->second.note != &entry.second)) return false;
+    // A box that has not heard of the end may claim the volume after it.
+    const bool claimed = body->copied_ms != 0 && *body == MirrorClaim(id, volume, box);
+    return (claimed || entry.second.stamp > place->second.stamp) &&
            !text->starts_with(std::string(kMirrorEnded) + box.Hex()) &&
            text->contains("\nvolume " + volume + "\n");
   });
@@ -118,8 +128,9 @@ std::vector<std::string> RemovedMirrors(const Documents& documents) {
   const std::string prefix = SecretKey(kMirrorNotes);
   std::vector<std::string> ids;
   for (const auto& [key, document] : DocumentsUnder(documents, prefix)) {
-    if ((document.IsTombstone() || EndNoteText(document) != nullptr) && IsMirrorId(key.substr(prefix.size())))
-      ids.push_back(key.substr(prefix.size()));
+    std::string id = key.substr(prefix.size(), document.IsTombstone() ? std::string::npos : kMirrorIdDigits);
+    const bool over = document.IsTombstone() || EndNoteText(document) != nullptr;
+    if (over && IsMirrorId(id) && (ids.empty() || ids.back() != id)) ids.push_back(std::move(id));
   }
   return ids;
 }

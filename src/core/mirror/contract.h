@@ -70,12 +70,13 @@ enum class Work : std::uint8_t {
   kDemote,
   kClose,     // disconnects by force, takes the resource down, frees the loop device
   kReserve,   // enlarges the file to `bytes`, while DRBD runs or not
+  kFindRoom,  // fails unless plain folders of `bytes` would fit on this box
   kVerify,    // starts DRBD's online comparison
   kSetAside,  // renames the closed copy so that it no longer `exists`; TaskDone::text is its path
   kRemove,    // removes the closed copy, and no stored state
   kForget,    // removes the stored state too. Destroy the Copy when it has succeeded
   // These use files:
-  kMeasure,  // TaskDone::bytes is the size of the plain folders of `volumes`; a missing one has none
+  kMeasure,  // TaskDone::bytes is the size of the plain folders of `volumes`; a missing one has none. Lists Device::volumes anew
   kFormat,   // mkfs
   kMount,
   kUnmount,  // succeeds only when DRBD's device is free

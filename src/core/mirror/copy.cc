@@ -23,10 +23,10 @@ bool ProvidesCopy(Work work) {
 }  // namespace
 
 const char* ToString(Work work) {
-  constexpr std::array kNames = {"look",    "create",    "open",   "reset",  "connect",    "disconnect",
-                                 "promote", "resume",    "abort",  "demote", "close",      "reserve",
-                                 "verify",  "set-aside", "remove", "forget", "measure",    "format",
-                                 "mount",   "unmount",   "grow",   "import", "drop-plain", "export"};
+  constexpr std::array kNames = {
+      "look",   "create", "open",    "reset",     "connect", "disconnect", "promote", "resume", "abort",
+      "demote", "close",  "reserve", "find-room", "verify",  "set-aside",  "remove",  "forget", "measure",
+      "format", "mount",  "unmount", "grow",      "import",  "drop-plain", "export"};
   static_assert(kNames.size() == static_cast<std::size_t>(Work::kExport) + 1);
   return kNames.at(static_cast<std::size_t>(work));
 }
@@ -110,9 +110,11 @@ void CopyState::On(const TaskDone& input) {
       Tell("mirror.failed",
            fmt::format("'{}' failed on {}: {}", ToString(task.work), Name(self()), input.error));
     failure.error = input.error;
-    // Copying volumes again is costly.
+    // Copying volumes again is costly, and each export stops the services.
     const bool copies = task.work == Work::kImport || task.work == Work::kExport;
-    failure.retry = now_.mono + BackoffDelay(copies ? 2000ms : 100ms, copies ? 60s : 5s, failure.count++);
+    const Duration longest = task.work == Work::kExport ? 3600s : copies ? 60s : 5s;
+    failure.retry = now_.mono + BackoffDelay(copies ? 2000ms : 100ms, longest, failure.count++);
+    if (task.work == Work::kExport) room_to_end_ = false;
     if (task.work == Work::kImport) measured_.clear();
     if (task.work == Work::kAbort && input.device.disk != Disk::kDiskless) aborted_ = false;
   }
@@ -131,6 +133,9 @@ void CopyState::Succeeded(const Task& task, const TaskDone& input) {
       break;
     case Work::kConnect:
       connects_ = true;
+      break;
+    case Work::kFindRoom:
+      room_to_end_ = true;
       break;
     case Work::kVerify:
       comparing_ = true;

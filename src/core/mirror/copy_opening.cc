@@ -3,6 +3,7 @@
 
 #include "base/size_text.h"
 #include "core/mirror/copy_state.h"
+#include "core/model/mirror_postponed.h"
 
 namespace hs::mirror {
 
@@ -32,9 +33,10 @@ void CopyState::MakeFirstCopy() {
       Tell("mirror.created", fmt::format("{} has reserved {}", Name(self()), SizeText(device_.size_bytes)));
     return;
   }
-  const auto measured = measured_.find(order_->volumes);
-  if (measured == measured_.end()) return Do({.work = Work::kMeasure, .volumes = order_->volumes});
-  if (IsSaved()) Do({.work = Work::kCreate, .bytes = SizeFor(measured->second)});
+  if (const auto bytes = MeasureInUse(order_->volumes); bytes && IsSaved())
+    Do({.work = Work::kCreate, .bytes = SizeFor(*bytes)});
+  if (const auto failed = failures_.find(Work::kCreate); failed != failures_.end())
+    Say(MirrorState::kUnable, fmt::format("{}on {}, {}", kStaysPlain, Name(self()), failed->second.error));
 }
 
 bool CopyState::Open() {

@@ -6,6 +6,7 @@
 //   copy_opening.cc   the first copy; who becomes the writer; stepping down; the end
 //   copy_writer.cc    a primary: held writes, its follower, comparisons
 //   copy_files.cc     a primary: the file system, its volumes and its size
+//   copy_room.cc      a primary: a change between plain and mirrored that lacks room
 //   copy_follower.cc  the other copy
 #pragma once
 
@@ -30,6 +31,8 @@ inline constexpr std::uint64_t kFirstMark = 10;
 inline constexpr Duration kWriterPatience = 10s;
 // An agent that has started hears the other boxes within this time.
 inline constexpr Duration kHearingPatience = 15s;
+// Both boxes reserve room and grow within this time, if they can.
+inline constexpr Duration kGrowthPatience = 20s;
 
 class CopyState {
  public:
@@ -128,6 +131,14 @@ class CopyState {
   std::vector<std::string> MissingVolumes(bool placed_here) const;
   std::uint64_t SizeFor(std::uint64_t content_bytes) const;
 
+  // copy_room.cc
+  // The size of plain folders that services may be writing to. Nothing: it is being measured.
+  std::optional<std::uint64_t> MeasureInUse(const std::vector<std::string>& volumes);
+  // Each says why not, and seeks the room.
+  bool HasRoomToImport(const std::string& volume);
+  bool HasRoomToEnd();
+  void GiveUpExports();
+
   // copy_follower.cc
   void Follow();
   bool TakeOver();
@@ -194,7 +205,12 @@ class CopyState {
   // Of the file system.
   std::uint64_t spanned_bytes_ = 0;  // 0: not known
   std::map<std::vector<std::string>, std::uint64_t> measured_;
+  Time measure_due_{};
+  Time growing_since_ = kNever;  // for an import, whose services are stopped
+  bool stays_plain_ = false;
   std::vector<std::string> exported_;
+  bool room_to_end_ = false;
+  std::string end_lacks_;  // not empty: services may start, although the order ends the mirror
 };
 
 }  // namespace hs::mirror

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/intent/mirror_ends.h"
 #include "core/intent/mirror_notes.h"
 #include "core/mirror/world.h"
 #include "core/model/shutdown_label.h"
@@ -15,6 +16,19 @@ constexpr std::uint64_t kMirrorRequests = (std::uint64_t{3} << 62) + (std::uint6
 // A writer whose other copy is lost holds its writes for 2 s at most. After that it may be the one that is cut off.
 constexpr Duration kHeldServesFor = 3s;
 
+// After a mirror's end no box reports its record. A copy that a forced takeover left behind needs it, or it would be erased.
+mirror::World WithForcedEnds(mirror::World world, const Documents& documents) {
+  for (const auto& [id, end] : MirrorEnds(documents)) {
+    if (end.lineage == 0 || end.box == world.self) continue;
+    auto box = std::ranges::find(world.boxes, end.box, &mirror::Box::id);
+    if (box == world.boxes.end()) box = world.boxes.insert(box, {.id = end.box, .state = MemberState::kDead});
+    const MirrorRecord record{
+        .epoch = 1, .writer = end.box, .in_step = {end.box}, .lineage = end.lineage, .ended = true};
+    box->mirrors.push_back({.id = id, .state = MirrorState::kEnded, .record = record});
+  }
+  return world;
+}
+
 }  // namespace
 
 MirrorFacts Node::Impl::OwnMirrors() const {
@@ -26,7 +40,8 @@ mirror::World Node::MirrorWorld() const { return impl_->MirrorWorld(); }
 mirror::World Node::Impl::MirrorWorld() const {
   mirror::World world{
       .self = self_, .orders = mirror_orders_, .removed = RemovedMirrors(intent_.documents())};
-  if (mirror_orders_.empty() && mirrors_.empty()) return world;
+  if (mirror_orders_.empty() && mirrors_.empty())
+    return WithForcedEnds(std::move(world), intent_.documents());
   std::set<NodeId> named{self_};
   for (const MirrorOrder& order : mirror_orders_) {
     named.insert(order.boxes.begin(), order.boxes.end());
@@ -49,7 +64,7 @@ mirror::World Node::Impl::MirrorWorld() const {
                            drained_.contains(id) || IsShuttingDown(*member.meta),
                            said == nullptr ? std::vector<MirrorStatus>() : said->mirrors});
   }
-  return world;
+  return WithForcedEnds(std::move(world), intent_.documents());
 }
 
 template <typename Use>
@@ -68,7 +83,7 @@ void Node::Impl::SettleMirrors() {
     return service.bond.survives && service.bond.box == self_;
   };
   if (!mirrors_.empty() || !mirror_writer_.troubles().empty() ||
-      std::ranges::any_of(wanted_.services(), is_here)) {
+      std::ranges::any_of(wanted_.services(), is_here) || !VoidOrderWrites(intent_.documents()).empty()) {
     const std::vector<std::string> troubles = mirror_writer_.troubles();
     MirrorOrderWriter::Outcome outcome =
         WithMirrorCluster([this](const MirrorFacts& facts, const MirrorCluster& cluster) {

@@ -107,6 +107,33 @@ TEST_F(NodeMirrors, WithoutTheLineTheServiceStartsOnlyWhenItsVolumeIsPlainAgain)
   EXPECT_EQ(node(follower_).MirrorWorld().removed, std::vector{id});
 }
 
+TEST_F(NodeMirrors, AWriterThatMissedAForcedTakeoverAndTheEndLeavesTheVolumeAndLearnsTheLineage) {
+  ASSERT_NO_FATAL_FAILURE(Begin());
+  const MirrorOrder stale = order();
+  Hand(writer_, MirrorsSeen{});
+  ServiceSpec plain = Mirrored();
+  plain.survive = 0;
+  Deploy(0, {plain}, 2);
+  Run(1s);
+  const MirrorRecord forced{
+      .epoch = 3, .writer = IdOf(follower_), .in_step = {IdOf(follower_)}, .lineage = 7, .ended = true};
+  Hand(follower_, MirrorsSeen{{{stale.id, MirrorState::kEnded, forced}}});
+  ASSERT_TRUE(RunUntil([&] { return node(0).MirrorOrders().empty(); }, 10s));
+  Run(1s);
+  Hand(follower_, MirrorsSeen{});
+  Write(writer_, MirrorKey(stale.id), MirrorNote(stale));
+  Hand(writer_,
+       MirrorsSeen{{{stale.id, MirrorState::kWriting, {2, IdOf(writer_), {IdOf(writer_)}}, {"data"}}}});
+  Run(20s);
+  EXPECT_EQ(std::get<VolumeDoc>(node(0).FindDocument(VolumeKey("data"))->body).box, IdOf(follower_));
+  EXPECT_EQ(RunningOn(follower_), 1);
+  const mirror::World world = node(writer_).MirrorWorld();
+  EXPECT_EQ(world.removed, std::vector{stale.id});
+  const auto heir = std::ranges::find(world.boxes, IdOf(follower_), &mirror::Box::id);
+  ASSERT_TRUE(heir != world.boxes.end() && heir->mirrors.size() == 1);
+  EXPECT_EQ(heir->mirrors[0].record.lineage, 7U) << "so its copy is set aside";
+}
+
 TEST_F(NodeMirrors, TheRoomOfTheServiceIsKeptOnTheOtherBox) {
   ServiceSpec db = Mirrored();
   db.reserve.cpu_millicores = 3000;

@@ -14,6 +14,8 @@ const MirrorStatus* StatusOn(const MirrorCluster& cluster, NodeId box, const std
 bool HasLaterWriter(const MirrorCluster& cluster, NodeId self, const MirrorStatus& own) {
   return std::ranges::any_of(cluster.reports, [&](const auto& entry) {
     const MirrorStatus* other = entry.first == self ? nullptr : StatusOn(cluster, entry.first, own.id);
+    if (other != nullptr && other->record.ended && !own.record.ended)
+      return IsNewer(other->record, own.record);
     if (other == nullptr || other->state != MirrorState::kWriting) return false;
     return IsNewer(other->record, own.record) || (!IsNewer(own.record, other->record) && entry.first > self);
   });

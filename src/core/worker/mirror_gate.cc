@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/intent/mirror_notes.h"
+#include "core/model/mirror_postponed.h"
 
 namespace hs {
 namespace {
@@ -34,7 +35,8 @@ MirrorVerdict VerdictByStatus(NodeId self, const MirrorOrder& order, const Mirro
   switch (status.state) {
     case MirrorState::kWriting:
       if (!has_folder) return {MirrorAccess::kStop, "is being copied into its mirror"};
-      if (order.ends) return {MirrorAccess::kNoStart, "becomes a plain volume again"};
+      if (order.ends && !StaysMirrored(status))
+        return {MirrorAccess::kNoStart, "becomes a plain volume again"};
       if (!order.made) return {MirrorAccess::kNoStart, "waits until its mirror is ready"};
       return {};
     case MirrorState::kHeld:
@@ -48,7 +50,9 @@ MirrorVerdict VerdictByStatus(NodeId self, const MirrorOrder& order, const Mirro
       return {has_folder || !order.made || record.epoch == 0 ? MirrorAccess::kNoStart : MirrorAccess::kStop,
               "cannot be mirrored on this box"};
     case MirrorState::kPreparing:
-      return {has_folder ? MirrorAccess::kNoStart : MirrorAccess::kStop, "waits until its mirror is ready"};
+      // The first record is made when the room is reserved.
+      return {has_folder || (!order.made && record.epoch == 0) ? MirrorAccess::kNoStart : MirrorAccess::kStop,
+              "waits until its mirror is ready"};
     default:
       return {MirrorAccess::kStop, "is not mounted on this box"};
   }
@@ -61,6 +65,7 @@ MirrorVerdict VerdictByOrder(const MirrorFacts& facts, const MirrorOrder& order,
     if (ours) return {MirrorAccess::kNoStart, "waits until this box has looked at its mirror"};
     return {MirrorAccess::kStop, "is mirrored on other boxes"};
   }
+  if (StaysPlain(*status) && !HasFolder(*status, volume) && facts.PlaceOf(volume) == facts.self) return {};
   MirrorVerdict verdict = VerdictByStatus(facts.self, order, *status, volume);
   if (verdict.access != MirrorAccess::kOpen && !status->why.empty()) verdict.why += ": " + status->why;
   return verdict;

@@ -6,7 +6,9 @@
 
 #include "base/hash.h"
 #include "core/intent/bonds.h"
+#include "core/intent/mirror_ends.h"
 #include "core/intent/mirror_notes.h"
+#include "core/model/mirror_postponed.h"
 #include "core/model/shutdown_label.h"
 
 namespace hs {
@@ -63,6 +65,7 @@ class MirrorOrderWriter::Pass {
       : writer_(writer), facts_(facts), cluster_(cluster), doubts_(std::exchange(writer.doubts_, {})) {}
 
   Outcome Run() {
+    outcome_.writes = VoidOrderWrites(facts_.documents);
     for (const MirrorOrder& order : facts_.orders) {
       const MirrorStatus* status = facts_.StatusOf(order.id);
       if (status != nullptr && !order.volumes.empty() && !HasLaterWriter(cluster_, facts_.self, *status))
@@ -121,6 +124,10 @@ class MirrorOrderWriter::Pass {
     const bool unmade = !next_.made && order.origin == facts_.self && status.volumes.empty() &&
                         (!status.record.writer || status.record.writer == facts_.self);
     if (IsMountedWriter(status, facts_.self)) WithdrawHandover(status);
+    if (writes && next_.ends && StaysMirrored(status) && WhyEnd().empty()) {
+      next_.ends = false;
+      Tell("mirror.stays", "its end had not begun, and is no longer asked for");
+    }
     if ((writes || unmade) && !next_.ends && !next_.writer) {
       WeighEnd(status);
       if (!next_.ends && !ChangeVolumes())
@@ -148,7 +155,7 @@ class MirrorOrderWriter::Pass {
     for (const std::string& volume : next_.volumes) {
       const NodeId place = facts_.PlaceOf(volume);
       if (!place || place == facts_.self || !IsAmong(here, volume)) continue;
-      outcome_.writes.emplace_back(VolumeKey(volume), VolumeDoc{volume, facts_.self});
+      outcome_.writes.emplace_back(VolumeKey(volume), MirrorClaim(next_.id, volume, facts_.self));
     }
   }
 
@@ -164,7 +171,8 @@ class MirrorOrderWriter::Pass {
     if (next_.made) ClaimVolumes(own);
     if (outcome_.writes.size() > before) return;
     std::erase_if(own, [&](const std::string& volume) { return facts_.PlaceOf(volume) != facts_.self; });
-    outcome_.writes.emplace_back(MirrorKey(next_.id), MirrorEndNote(next_.id, facts_.self, own));
+    std::ranges::move(MirrorEndWrites(next_.id, facts_.self, own, status.record.lineage),
+                      std::back_inserter(outcome_.writes));
     if (AskedMove()) outcome_.writes.emplace_back(MirrorMoveKey(next_.id), std::monostate{});
     Tell("mirror.ended", "it is a plain volume on " + Name(facts_.self) + " again");
   }
@@ -185,7 +193,8 @@ class MirrorOrderWriter::Pass {
     return other != nullptr && other->id < next_.id && !other->ends ? other : nullptr;
   }
 
-  void WeighEnd(const MirrorStatus& status) {
+  // Empty: the mirror is to stay.
+  std::string WhyEnd() const {
     const auto plain = [&](const std::string& volume) { return facts_.IsWantedPlain(volume); };
     const auto absorbs = [&](const std::string& volume) {
       return Absorber(volume) != nullptr && !IsAmong(next_.volumes, volume) &&
@@ -198,6 +207,11 @@ class MirrorOrderWriter::Pass {
       why = "it goes into the mirror of the volumes that its services share";
     if (HasOlderRival())
       why = "an older mirror has a volume of this name; " + Name(facts_.self) + " keeps what it has";
+    return why;
+  }
+
+  void WeighEnd(const MirrorStatus& status) {
+    std::string why = WhyEnd();
     if (why.empty()) return;
     Tell("mirror.ends", std::move(why));
     next_.ends = true;

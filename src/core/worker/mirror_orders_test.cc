@@ -1,3 +1,5 @@
+#include "core/intent/mirror_ends.h"
+#include "core/model/mirror_postponed.h"
 #include "core/model/shutdown_label.h"
 #include "core/worker/mirror_world_test.h"
 
@@ -166,6 +168,9 @@ TEST_F(MirrorOrdering, TheWriterCorrectsDocumentsUnlessANewerWriterIsInSight) {
   reports_[Id(2)].mirrors = {
       {order().id, MirrorState::kWriting, {.epoch = 2, .writer = Id(2), .lineage = 1}}};
   EXPECT_EQ(Look(), 0);
+  reports_[Id(2)].mirrors[0].state = MirrorState::kEnded;
+  reports_[Id(2)].mirrors[0].record.ended = true;
+  EXPECT_EQ(Look(), 0) << "the note of its end may be on the way";
   reports_[Id(2)].mirrors[0].record.lineage = 0;
   Put(MirrorKey(order().id),
       MirrorNote({.id = order().id, .volumes = {"data"}, .origin = Id(1), .boxes = Boxes(3, 4)}));
@@ -209,7 +214,7 @@ TEST_F(MirrorOrdering, AVolumeLeavesByTheEndOfItsMirrorAndTheOthersGetANewOne) {
   Look();
   EXPECT_TRUE(order().ends);
   Deploy({Db(), Db("other", {"more"}, 1)});
-  EXPECT_EQ(Look(), 0) << "an end is not taken back";
+  EXPECT_EQ(Look(), 0) << "an end that may have begun is not taken back";
   Deploy({Db(), Db("other", {"more"}, 0)});
   statuses_[0] = {order().id, MirrorState::kEnded, {6, Id(2), {Id(2)}}};
   EXPECT_EQ(Look(), 0) << "the plain volumes are on the other box";
@@ -230,6 +235,49 @@ TEST_F(MirrorOrdering, AFormerWriterThatHearsOfTheEndBeforeTheNewPlaceMakesNoEmp
   EXPECT_EQ(VerdictOnVolume(Facts(), "data").access, MirrorAccess::kKill);
   Place("data", 1);
   EXPECT_EQ(VerdictOnVolume(Facts(), "data").access, MirrorAccess::kOpen) << "it was moved back";
+}
+
+// Box 2 took over by force and ended the mirror. This box was cut off, and has written the order since.
+TEST_F(MirrorOrdering, AWriterThatLivedThroughAForcedTakeoverClaimsNothingAfterTheEnd) {
+  const std::string id = "0190000000000aaa";
+  Place("data", 2);
+  for (const auto& [key, body] : MirrorEndWrites(id, Id(2), {"data"}, 1 << 16)) Put(key, body);
+  Mirror({"data"}, id);
+  EXPECT_EQ(RemovedMirrors(documents_), VolumeNames{id});
+  Look();
+  EXPECT_EQ(Facts().PlaceOf("data"), Id(2));
+  EXPECT_FALSE(MirrorOrderIn(&documents_.at(MirrorKey(id))));
+  for (const auto& [key, body] : MirrorEndWrites(id, Id(1), {"data"}, 0)) Put(key, body);
+  EXPECT_FALSE(IsPlaceOutdated(documents_, "data", Id(2))) << "an end on the wrong side does not count";
+  Put(VolumeKey("data"), MirrorClaim(id, "data", Id(1)));
+  statuses_.clear();
+  EXPECT_EQ(VerdictOnVolume(Facts(), "data").access, MirrorAccess::kKill) << "nor does a late claim";
+  Place("data", 1);
+  EXPECT_FALSE(IsPlaceOutdated(documents_, "data", Id(1))) << "a person moved it back";
+}
+
+TEST_F(MirrorOrdering, AnEndThatLacksRoomLetsTheServiceRunAndARollbackWithdrawsIt) {
+  Mirror();
+  Deploy({Db("db", {"data"}, 0)});
+  Look();
+  EXPECT_EQ(VerdictOnVolume(Facts(), "data").access, MirrorAccess::kNoStart);
+  statuses_[0].why = std::string(kStaysMirrored) + "no room";
+  EXPECT_EQ(VerdictOnVolume(Facts(), "data").access, MirrorAccess::kOpen);
+  EXPECT_EQ(Look(), 0);
+  Deploy({Db()});
+  Look();
+  EXPECT_FALSE(order().ends);
+}
+
+TEST_F(MirrorOrdering, TheServiceStopsForANewMirrorOnlyWhenItsRoomIsReserved) {
+  Look();
+  statuses_ = {{.id = order().id, .state = MirrorState::kPreparing}};
+  EXPECT_EQ(VerdictOnVolume(Facts(), "data").access, MirrorAccess::kNoStart);
+  statuses_[0].state = MirrorState::kUnable;
+  statuses_[0].why = std::string(kStaysPlain) + "no room";
+  EXPECT_EQ(VerdictOnVolume(Facts(), "data").access, MirrorAccess::kOpen);
+  statuses_ = {{order().id, MirrorState::kPreparing, {1, Id(1), {Id(1)}}}};
+  EXPECT_EQ(VerdictOnVolume(Facts(), "data").access, MirrorAccess::kStop);
 }
 
 TEST_F(MirrorOrdering, ARollbackEndsAMirrorThatCouldNotBeMade) {

@@ -8,6 +8,7 @@
 #include "core/intent/keys.h"
 #include "core/intent/mirror_notes.h"
 #include "core/mirror/world.h"
+#include "core/model/mirror_postponed.h"
 #include "core/worker/mirror_facts.h"
 #include "runtime/agent/agent_impl.h"
 #include "runtime/container/volume_folder.h"
@@ -37,6 +38,15 @@ bool IsGoneBeforeMirror(const Node& node, const std::filesystem::path& data_dir,
   if (status != nullptr && std::ranges::count(status->volumes, volume) > 0) return false;
   const Document* place = node.FindDocument(VolumeKey(volume));
   return place != nullptr && IsGone(data_dir, volume, place->stamp);
+}
+
+bool IsUsedPlain(const MirrorStatus* status, const std::string& volume) {
+  return status != nullptr && StaysPlain(*status) && std::ranges::count(status->volumes, volume) == 0;
+}
+
+std::string GoneBeforeMirror(const std::string& volume) {
+  return "the volume " + volume +
+         " has no folder on this box any more: mount its disk, or remove x-survive and put a backup there";
 }
 
 }  // namespace
@@ -75,9 +85,7 @@ std::vector<std::string> Agent::MirrorTroubles() {
     if (status == nullptr || status->state != MirrorState::kWriting) continue;
     for (const std::string& volume : order.volumes) {
       if (IsGoneBeforeMirror(*node_, directory_.path(), status, volume))
-        troubles.insert("the volume " + volume +
-                        " has no folder on this box any more: mount its disk, or remove x-survive and put a "
-                        "backup there");
+        troubles.insert(GoneBeforeMirror(volume));
     }
   }
   return {troubles.begin(), troubles.end()};
@@ -126,6 +134,7 @@ Result<void> Agent::LinkMirrors() {
     const MirrorStatus* status = FindMirrorStatus(mirrors.statuses, order.id);
     const std::filesystem::path mount = MirrorMount(data_dir, order.id);
     for (const std::string& volume : order.volumes) {
+      if (IsUsedPlain(status, volume)) continue;
       // A link stays as long as the order has its volume.
       const bool linked = mirrors.links
                               ? mirrors.links->contains(volume) && mirrors.links->at(volume) == mount
@@ -146,8 +155,12 @@ Result<void> Agent::LinkMirrors() {
 std::string Agent::WhyMirrorBars(const std::string& volume) {
   if (std::string why = node_->WhyMirrorBars(volume); !why.empty()) return why;
   const Result<void> linked = LinkMirrors();
-  const bool concerned =
-      MirrorOfVolume(node_->MirrorOrders(), volume) != nullptr || IsInMirror(directory_.path(), volume);
+  const MirrorOrder* order = MirrorOfVolume(node_->MirrorOrders(), volume);
+  const MirrorStatus* status =
+      order == nullptr ? nullptr : FindMirrorStatus(OwnMirrors().statuses, order->id);
+  if (IsUsedPlain(status, volume) && IsGoneBeforeMirror(*node_, directory_.path(), status, volume))
+    return GoneBeforeMirror(volume);
+  const bool concerned = order != nullptr || IsInMirror(directory_.path(), volume);
   return linked || !concerned ? "" : linked.error().message;
 }
 

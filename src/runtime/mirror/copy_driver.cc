@@ -164,8 +164,8 @@ void CopyDriver::Finish(const Task& task, const TaskResult& result) {
     LogAbout(place_, fmt::format("task {} failed: {}", ToString(task.work), result.error));
   if (task.work == Work::kMount) mounting_ = false;
   if (task.work == Work::kUnmount) unmounting_ = false;
-  const bool changes_files =
-      task.work == Work::kMount || task.work == Work::kImport || task.work == Work::kGrow;
+  const bool changes_files = task.work == Work::kMount || task.work == Work::kImport ||
+                             task.work == Work::kGrow || (task.work == Work::kMeasure && device_.mounted);
   if (changes_files && result.files) {
     syncer_.reset();  // its reports may be older than this one
     TakeFiles(*result.files);

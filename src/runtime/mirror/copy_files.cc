@@ -23,6 +23,16 @@ constexpr std::uint64_t kBytesPerBitmapByte = 32 << 10;
 constexpr std::uint64_t kMetaHeadBytes = 1 << 20;
 constexpr off_t kMetaFileBytes = 513 << 20;
 constexpr std::uint64_t kLeftFreeBytes = 128 << 20;  // for the box's own work
+constexpr std::uint64_t kSaidStepBytes = 64 << 20;
+
+Result<void> CheckRoom(const struct statvfs& disk, std::uint64_t bytes) {
+  if (bytes + kLeftFreeBytes <= std::uint64_t{disk.f_bavail} * disk.f_frsize) return {};
+  // Rounded, since each new text is an event.
+  const std::uint64_t said = (bytes + kLeftFreeBytes - 1) / kSaidStepBytes * kSaidStepBytes + kSaidStepBytes;
+  return Fail(
+      Reaction::kRetryLater,
+      fmt::format("the disk has no room for {} more. Free space or enlarge the disk", SizeText(said)));
+}
 
 Result<void> Reserve(const std::string& path, std::uint64_t bytes) {
   const Fd file(::open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
@@ -32,12 +42,7 @@ Result<void> Reserve(const std::string& path, std::uint64_t bytes) {
     return SystemFault(path);
   const auto size = static_cast<std::uint64_t>(about.st_size);
   if (size >= bytes) return {};
-  const std::uint64_t free = std::uint64_t{disk.f_bavail} * disk.f_frsize;
-  if (bytes - size + kLeftFreeBytes > free) {
-    return Fail(Reaction::kRetryLater,
-                fmt::format("the disk has no room for {} more. Free space or enlarge the disk",
-                            SizeText(bytes - size + kLeftFreeBytes)));
-  }
+  if (auto room = CheckRoom(disk, bytes - size); !room) return room;
   // The size changes last, so that it never promises room that is not there.
   if (::fallocate(file.get(), FALLOC_FL_KEEP_SIZE, 0, static_cast<off_t>(bytes)) != 0) {
     const auto fault = errno == EOPNOTSUPP
@@ -132,6 +137,14 @@ Result<void> EnlargeCopy(const Place& place, std::uint64_t bytes) {
     if (!loop || ::ioctl(loop.get(), LOOP_SET_CAPACITY, 0) != 0) return SystemFault(path);
   }
   return {};
+}
+
+Result<void> FindRoomForPlain(const Place& place, std::uint64_t bytes) {
+  struct statvfs disk {};
+  if (::statvfs((place.data_dir + "/volumes").c_str(), &disk) != 0 &&
+      ::statvfs(place.data_dir.c_str(), &disk) != 0)
+    return SystemFault(place.data_dir);
+  return CheckRoom(disk, bytes);
 }
 
 Result<void> FillHoles(const Place& place) {

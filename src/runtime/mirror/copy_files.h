@@ -21,6 +21,8 @@ Result<void> CreateCopy(const Tools& tools, const Place& place, std::uint64_t by
 Result<void> RenewMetadata(const Tools& tools, const Place& place);
 // Also the loop device grows.
 Result<void> EnlargeCopy(const Place& place, std::uint64_t bytes);
+// Fails unless plain volumes of that size fit, with room left for the box's own work.
+Result<void> FindRoomForPlain(const Place& place, std::uint64_t bytes);
 // A discard, as from fstrim or a catch-up, makes holes in the file. This reserves their room again.
 Result<void> FillHoles(const Place& place);
 

@@ -68,6 +68,8 @@ Result<void> WorkOnDevice(const Tools& tools, const Place& place, const Task& ta
       return drbd.Close();
     case Work::kReserve:
       return EnlargeCopy(place, task.bytes);
+    case Work::kFindRoom:
+      return FindRoomForPlain(place, task.bytes);
     case Work::kVerify:
       return drbd.Verify();
     case Work::kSetAside: {

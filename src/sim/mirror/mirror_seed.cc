@@ -31,6 +31,7 @@ class MirrorSeed {
     cluster_.hosts().SetFaults({share(0.3), share(0.3), share(0.05), share(0.05)});
     // A snapshot shows only against a record that etcd kept.
     special_ = static_cast<Special>(prng_.Below(8));
+    cluster_.hosts().SetDiskFull(0, prng_.Chance(0.05));
     cluster_.AddVolume("a", 0);
     cluster_.SetBoxes(0, 1);
     if (prng_.Chance(0.8)) cluster_.RunUntil(30s, [&] { return cluster_.IsProtected(); });

@@ -55,6 +55,8 @@ std::string MirrorHosts::RunOnDevice(std::size_t box, const mirror::Task& task) 
       if (host.mounted) return "Device is held open by someone";
       drbd_.Demote(box);
       return {};
+    case Work::kFindRoom:
+      return host.disk_full ? kNoRoom : "";
     case Work::kVerify:
       return drbd_.Verify(box) ? "" : "Need a connection to start verify";
     case Work::kForget:

@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include "core/mirror/records.h"
+#include "core/model/mirror_postponed.h"
 #include "sim/mirror/small_cluster.h"
 
 namespace hs::sim {
@@ -73,7 +74,8 @@ void SmallCluster::RunServices(std::size_t box) {
     const bool mounted = status != nullptr && mirror::Has(status->volumes, volume);
     const bool writes = mounted && (status->state == MirrorState::kWriting ||
                                     (status->state == MirrorState::kHeld && host.services.contains(volume)));
-    RunService(box, volume, ended ? host.plain.contains(volume) || volume == "a" : placed == box && !ordered,
+    const bool plain = !ordered || (status != nullptr && !mounted && StaysPlain(*status));
+    RunService(box, volume, ended ? host.plain.contains(volume) || volume == "a" : placed == box && plain,
                writes);
   }
 }

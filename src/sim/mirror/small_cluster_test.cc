@@ -77,6 +77,51 @@ TEST_F(Mirror, AnEndBeforeThereIsRoomLeavesThePlainFolder) {
   EXPECT_TRUE(WritesGoOn());
 }
 
+TEST_F(Mirror, WithoutRoomForAMirrorTheServiceRunsOnItsPlainFolder) {
+  cluster_.emplace(SmallClusterOptions{});
+  c().hosts().SetDiskFull(0, true);
+  c().AddVolume("a", 0);
+  c().SetBoxes(0, 1);
+  EXPECT_TRUE(WritesGoOn());
+  c().Heal();
+  Protected();
+}
+
+TEST_F(Mirror, AVolumeThatCannotJoinForLackOfRoomOnEitherBoxIsUsedPlain) {
+  for (const std::size_t full : {0U, 1U}) {
+    Begin();
+    c().hosts().SetUsedBytes(c().StatusOf(0).size_bytes / 10 * 7);
+    c().hosts().SetDiskFull(full, true);
+    c().RunFor(2s);
+    c().AddVolume("b", 0);
+    c().RunFor(30s);
+    const Slots before = c().PlainVolumes(0).at("b");
+    c().RunFor(5s);
+    EXPECT_NE(c().PlainVolumes(0).at("b"), before) << c().Describe();
+    EXPECT_THAT(c().StatusOf(0).why, HasSubstr(full == 0 ? "No space" : "until box1 has reserved"));
+    c().Heal();
+    c().RunFor(20s);
+    EXPECT_THAT(c().StatusOf(0).volumes, testing::ElementsAre("a", "b"));
+    EXPECT_THAT(c().checker().violations(), testing::IsEmpty());
+  }
+}
+
+TEST_F(Mirror, WithoutRoomForPlainVolumesTheServiceRunsOnInTheMirror) {
+  Begin();
+  c().hosts().SetDiskFull(0, true);
+  c().ChangeOrder([](MirrorOrder& order) { order.ends = true; });
+  EXPECT_FALSE(Becomes(0, kYielding));
+  EXPECT_TRUE(WritesGoOn());
+  EXPECT_THAT(c().StatusOf(0).why, HasSubstr("stays in the mirror for now: on box0, No space"));
+  c().Heal();
+  ASSERT_TRUE(Becomes(0, kYielding));
+  c().hosts().SetDiskFull(0, true);
+  EXPECT_TRUE(WritesGoOn()) << "the disk filled during the copy";
+  c().Heal();
+  EXPECT_TRUE(Becomes(0, kEnded));
+  EXPECT_TRUE(WritesGoOn());
+}
+
 TEST_F(Mirror, TheFollowerHasItMountedWithinThreeSecondsOfSilence) {
   Begin();
   c().PowerOff(0);
