@@ -92,8 +92,8 @@ def deploy(cluster, replicas, more=""):
     settled(cluster, replicas)
 
 
-def settled(cluster, replicas):
-    cluster.wait(lambda: all(len(cluster.healthy("echo", n)) == replicas == len(cluster.replicas("echo", n))
+def settled(cluster, replicas, service="echo"):
+    cluster.wait(lambda: all(len(cluster.healthy(service, n)) == replicas == len(cluster.replicas(service, n))
                              for n in cluster.up_nodes()), 60, f"{replicas} healthy replicas everywhere")
     cluster.wait_steady()
 
@@ -181,6 +181,37 @@ class Heal:
         self.cluster.cli("rm", "bench")
         self.cluster.wait(lambda: not self.cluster.replicas(), 30, "everything is stopped")
 
+    def workers(self, replicas=5):
+        """A box is killed that runs only workers without a port. Each worker makes a file as its first act."""
+        directory = tempfile.mkdtemp(prefix="workers-", dir="/tmp")
+        os.chmod(directory, 0o777)
+        path = os.path.join(self.cluster.directory, "workers.yaml")
+        with open(path, "w", encoding="utf-8") as file:
+            file.write("name: bench\nservices:\n  worker:\n"
+                       f"    command: [sh, -c, ': >{directory}/$$$$; exec sleep 100000']\n"
+                       f"    healthcheck: {{disable: true}}\n    deploy: {{replicas: {replicas}}}\n")
+        times = {False: [], True: []}
+        try:
+            self.cluster.deploy(path)
+            for run in range(self.options.runs):
+                settled(self.cluster, replicas, "worker")
+                _, victim, led = self.choose(run)
+                wanted = len(os.listdir(directory)) + sum(row["node"] == victim.name for row in self.cluster.replicas())
+                moment = victim.kill_box()
+                self.cluster.wait(lambda: len(os.listdir(directory)) >= wanted, 60, "the replacements run", every=0.002)
+                times[led].append(time.monotonic() - moment)
+                victim.start()
+                self.cluster.wait_members(len(self.cluster.nodes), 60)
+            self.cluster.cli("rm", "bench")
+            self.cluster.wait(lambda: not self.cluster.replicas(), 30, "everything is stopped")
+        finally:
+            shutil.rmtree(directory)
+        for led, taken in times.items():
+            if taken:
+                whole = summary(taken)
+                self.table.row(f"box killed: workers without a port run, {'controller' if led else 'other'} box, median",
+                               whole["median"], "s", "<=0.5", max=whole["max"], runs=whole["n"])
+
     def agent(self, replicas=50):
         """The agent of a box with many replicas dies and comes again; the work must not notice."""
         box, asked = self.cluster.nodes[-1], self.cluster.nodes[1]
@@ -194,6 +225,7 @@ class Heal:
                 time.sleep(0.5)
                 began = time.monotonic()
                 box.start()
+
                 def all_there():
                     rows = self.cluster.healthy("echo", box)
                     return {r["replica"]: r["pid"] for r in rows} == before
@@ -234,7 +266,7 @@ def main():
     parser = argparse.ArgumentParser(description="a box dies, is cut off, or loses its agent, under load")
     parser.add_argument("--runs", type=int, default=6, help="of each; every second one harms the controller's box")
     parser.add_argument("--rate", type=float, default=500, help="requests per second")
-    parser.add_argument("--only", choices=("killed", "cut", "agent"))
+    parser.add_argument("--only", choices=("killed", "workers", "cut", "agent"))
     parser.add_argument("--verbose", action="store_true", help="each run on stderr")
     parser.add_argument("--json", action="store_true", help="one object per row")
     options = parser.parse_args()
@@ -252,6 +284,8 @@ def main():
             table.row("the app's own start, median", heal.start_s, "s")
             if options.only in (None, "killed"):
                 heal.boxes("killed", 0.3)
+            if options.only in (None, "workers"):
+                heal.workers()
             if options.only in (None, "cut"):
                 heal.boxes("cut", 2.5)
             if options.only in (None, "agent"):

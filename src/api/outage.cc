@@ -9,9 +9,21 @@
 namespace hs {
 namespace {
 
+constexpr std::string_view kShimsRefuse = "the port of its shims refuses";  // core/placement/inventory.cc
+
 bool IsLoss(std::string_view kind) {
   return kind == "replica.backoff" || kind == "replica.unhealthy" || kind == "replica.done" ||
          kind == "plan.lost";
+}
+
+// The box stays agent-down after that, and its last report still lists the replica.
+bool EndedWithItsShim(const NodeView& view, const ReplicaStatus& status) {
+  const std::string name = ReplicaName(status.service, status.id);
+  return std::ranges::any_of(view.events, [&](const auto& body) {
+    const auto* event = body == nullptr ? nullptr : std::get_if<Event>(body.get());
+    return event != nullptr && event->kind == "plan.lost" && event->subject == name &&
+           event->cause.ends_with(kShimsRefuse) && event->at_ms >= status.since_ms;
+  });
 }
 
 // Zero: there is none.
@@ -93,6 +105,7 @@ std::optional<Unattended> UnattendedOf(const NodeView& view, const DesiredServic
       ++others;
       continue;
     }
+    if (EndedWithItsShim(view, *row.status)) continue;
     const ServiceSpec* spec = row.status->spec == service.hash ? &service.spec : nullptr;
     const bool known = HasPortToAsk(*row.status, spec, *row.member->meta);
     if (!found || !known) found = {row.member, known};

@@ -16,6 +16,7 @@
 #include "sim/garbage.h"
 #include "sim/mirrored_service.h"
 #include "sim/object_users.h"
+#include "sim/portless_workers.h"
 #include "sim/reboots.h"
 #include "sim/releases.h"
 #include "sim/replica_addresses.h"
@@ -151,6 +152,9 @@ SwarmResult RunSeed(std::uint64_t seed, const SwarmOptions& options) {
   Boot(world, prng);
   if (garbage) TellStalePlans(world, prng);
   // By the seed's number, and with generators of their own.
+  std::optional<PortlessWorkers> workers;
+  if (seed % 12 == 6 && !garbage)
+    workers.emplace(world, ledger, Prng(Mix64(seed ^ 0x5417ULL)), result.volume_counts).Drill();
   std::optional<Addresses> addresses;
   if (seed % 4 == 0 && !garbage)
     addresses.emplace(world, ledger, Prng(Mix64(seed ^ 0xadd2ULL)), seed % 8 == 0, result.volume_counts)
@@ -210,6 +214,7 @@ SwarmResult RunSeed(std::uint64_t seed, const SwarmOptions& options) {
   world.RunFor(30s);  // what was held up arrives; clocks are believed again
   people.Settle(0);
   if (has_releases) releases.Settle(0);
+  if (workers) workers->Settle(0);
   if (databases) databases->Settle(0);
   if (fenced) fenced->Settle(0, options.converge_within);
   if (mirrored) mirrored->Settle(0, options.converge_within);
@@ -234,6 +239,7 @@ SwarmResult RunSeed(std::uint64_t seed, const SwarmOptions& options) {
   if (bus) std::ranges::copy(bus->violations(), std::back_inserter(result.violations));
   if (containers) std::ranges::copy(containers->violations(), std::back_inserter(result.violations));
   if (addresses) std::ranges::copy(addresses->violations(), std::back_inserter(result.violations));
+  if (workers) std::ranges::copy(workers->violations(), std::back_inserter(result.violations));
   if (runs) std::ranges::copy(runs->violations(), std::back_inserter(result.violations));
   for (HostIndex i = 0; i < world.size(); ++i) {
     for (const std::string& loss : ledger.Missing(i))

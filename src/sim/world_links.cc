@@ -3,6 +3,8 @@
 #include <utility>
 
 #include "base/check.h"
+#include "core/model/shim_port.h"
+#include "sim/portless_workers.h"
 #include "sim/world.h"
 
 namespace hs::sim {
@@ -246,11 +248,17 @@ ConnectResult World::Knock(HostIndex from, const Endpoint& address) const {
   // A stopped process still has its connections accepted by the kernel.
   if (address.port == target.address.port)
     return target.node ? ConnectResult::kAccepted : ConnectResult::kRefused;
+  const bool has_shim_port = ShimPortOf(target.meta) != 0;
   bool work = false;
+  bool shims = false;
   for (const auto& [id, process] : target.processes) {
     if (process.address.port == address.port && process.Answers(now_)) return ConnectResult::kAccepted;
-    work = work || process.alive;
+    // HAProxy need not run for the workers that hold the shim port.
+    bool& kind = has_shim_port && HoldsShimPort(process.spec) ? shims : work;
+    kind = kind || process.alive;
   }
+  if (has_shim_port && address.port == kOpenShimPort && (shims || target.node))
+    return ConnectResult::kAccepted;
   // The box's HAProxy lives and dies with the work here.
   const bool inbound = address.port == target.meta.inbound_http || address.port == target.meta.inbound_tcp;
   return inbound && (work || target.node) ? ConnectResult::kAccepted : ConnectResult::kRefused;

@@ -52,7 +52,8 @@
 // what it is, number of the resource, soft, hard. DIR is absolute. Inherited: fd 3, a pipe on which the
 // outcome of the start is told once ("pid N" or "exec WORDS"); fd 4, DIR/lock with an flock on it, which
 // therefore lasts exactly as long as this process. It is started as the leader of a session: should it be
-// killed, what it held is found by that.
+// killed, what it held is found by that. Its standard input may be the socket of the box's shim port, which must stay
+// open until the end and is never read (runtime/process/shim_socket.h).
 //
 // Files in DIR:
 //   pid   "CHILD CHILD_START SHIM SHIM_START", once the exec succeeded (starts as in /proc/PID/stat)

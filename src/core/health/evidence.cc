@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/model/shim_port.h"
+
 namespace hs {
 
 std::vector<EvidenceOutput> WorkEvidence::Step(Time now, const EvidenceInput& input) {
@@ -10,13 +12,15 @@ std::vector<EvidenceOutput> WorkEvidence::Step(Time now, const EvidenceInput& in
   if (const auto* watch = std::get_if<EvidenceWatch>(&input)) {
     Watch(now, *watch, outputs);
   } else {
+    checks_.Take(now, std::get<ConnectOutcome>(input));
     Outcome(std::get<ConnectOutcome>(input), outputs);
+    for (auto& [node, box] : boxes_) JudgeShims(box, outputs);
   }
   return outputs;
 }
 
 Time WorkEvidence::NextDeadline() const {
-  Time next = kNever;
+  Time next = checks_.NextDeadline();
   for (const auto& [node, box] : boxes_) next = std::min(next, box.proven ? kNever : box.next_round);
   return next;
 }
@@ -68,6 +72,29 @@ std::vector<WorkEvidence::Target> WorkEvidence::TargetsOf(const Member& member, 
   return targets;
 }
 
+WorkEvidence::Shims WorkEvidence::ShimsOf(const Member& member, const ObservedReport& seen,
+                                          const std::map<SpecHash, ServiceSpec>& specs) const {
+  Shims shims{checks_.TrustedPortOf(member), {}};
+  // The label and the report must come from one start of the agent.
+  if (shims.address.port == 0 || seen.boot != member.incarnation.boot) return {};
+  for (const ReplicaStatus& status : seen.report->replicas) {
+    const ServiceSpec* spec = Find(specs, status.spec);
+    const bool runs = status.state == ReplicaState::kStarting || status.state == ReplicaState::kRunning;
+    if (runs && spec != nullptr && IsJudgedByShimPort(*spec)) shims.replicas.push_back(status.id);
+  }
+  return shims;
+}
+
+void WorkEvidence::JudgeShims(Box& box, std::vector<EvidenceOutput>& outputs) {
+  // A firewall that is newer than the last check would have to close the other ports too.
+  const auto refuses = [](const Target& t) { return t.verdict == WorkVerdict::kRefused; };
+  const bool gone = box.shims.refusals == kShimRefusals && std::ranges::all_of(box.targets, refuses);
+  if (std::exchange(box.shims.gone, gone) == gone) return;
+  for (const ReplicaId id : box.shims.replicas)
+    verdicts_[id] = gone ? WorkVerdict::kRefused : WorkVerdict::kUnknown;
+  outputs.push_back(VerdictChanged{});
+}
+
 bool WorkEvidence::Tells(const Box& box, const MemberMeta& meta, const NodeReport* report,
                          const std::map<SpecHash, ServiceSpec>& specs) {
   // Where HAProxy was not there to begin with, the inbound port refuses all the time.
@@ -97,9 +124,11 @@ void WorkEvidence::Watch(Time now, const EvidenceWatch& watch, std::vector<Evide
       continue;
     }
     for (const Target& target : it->second.targets) verdicts_.erase(target.replica);
+    for (const ReplicaId id : it->second.shims.replicas) verdicts_.erase(id);
     it = boxes_.erase(it);
   }
-  if (!watch.enabled) return;
+  if (!watch.enabled) return checks_.Clear();
+  for (const TryConnect& check : checks_.Watch(now, *watch.members, watch.self)) outputs.push_back(check);
   for (const auto& [node, member] : *watch.members) {
     if (member.state != MemberState::kAgentDown) continue;
     const auto [it, fresh] = boxes_.try_emplace(node);
@@ -111,6 +140,7 @@ void WorkEvidence::Watch(Time now, const EvidenceWatch& watch, std::vector<Evide
       const NodeReport* report = seen == watch.reports->end() ? nullptr : seen->second.report;
       box.targets = TargetsOf(member, report, *watch.specs);
       box.tells = Tells(box, *member.meta, report, *watch.specs);
+      if (report != nullptr) box.shims = ShimsOf(member, seen->second, *watch.specs);
     }
     if (!box.proven && now >= box.next_round) Round(now, box, outputs);
   }
@@ -123,10 +153,19 @@ void WorkEvidence::Round(Time now, Box& box, std::vector<EvidenceOutput>& output
     target.attempt = kAttemptBit | ++attempts_;
     outputs.push_back(TryConnect{target.attempt, target.address, kPatience});
   }
+  if (box.shims.replicas.empty() || box.shims.attempt != 0) return;
+  box.shims.attempt = kAttemptBit | ++attempts_;
+  outputs.push_back(TryConnect{box.shims.attempt, box.shims.address, kPatience});
 }
 
 void WorkEvidence::Outcome(const ConnectOutcome& outcome, std::vector<EvidenceOutput>& outputs) {
   for (auto& [node, box] : boxes_) {
+    if (Shims& shims = box.shims; shims.attempt == outcome.attempt) {
+      shims.attempt = 0;
+      shims.refusals =
+          outcome.result == ConnectResult::kRefused ? std::min(shims.refusals + 1, kShimRefusals) : 0;
+      return;
+    }
     const auto target = std::find_if(box.targets.begin(), box.targets.end(),
                                      [&](const Target& t) { return t.attempt == outcome.attempt; });
     if (target == box.targets.end()) continue;

@@ -15,6 +15,8 @@
 //  4. Nor is one asked whose port nobody has a use for (no route, no port, no check that connects): such work
 //     need not listen, and a port that nothing listens on refuses while the work goes on.
 //  5. For a container speaks the port by which other boxes reach it (MemberMeta::inbound_names).
+//  6. For workers without a port speaks the shim port (core/model/shim_port.h), if ShimChecks trusts it. They count as
+//     refused while it and every other port asked refuse. It proves no box dead, and its silence says nothing.
 //
 // It decides nothing about replicas: Reconcile reads verdicts().
 #pragma once
@@ -24,6 +26,7 @@
 #include <vector>
 
 #include "core/contract.h"
+#include "core/health/shim_checks.h"
 #include "core/model/report.h"
 
 namespace hs {
@@ -34,6 +37,7 @@ struct EvidenceWatch {
   const MemberTable* members = nullptr;
   const NodeReports* reports = nullptr;
   const std::map<SpecHash, ServiceSpec>* specs = nullptr;  // what is not among them is taken to listen
+  NodeId self{};
 };
 using EvidenceInput = std::variant<EvidenceWatch, ConnectOutcome>;
 
@@ -58,10 +62,11 @@ class WorkEvidence {
   static constexpr Duration kInterval = 200ms;
   static constexpr Duration kPatience = 350ms;  // longer than any way round the world
   static constexpr int kSilentAfter = 4;        // counted, so that a sleep of this node is no silence
+  static constexpr int kShimRefusals = 2;       // in a row: all workers of a box hang on this one port
 
   std::vector<EvidenceOutput> Step(Time now, const EvidenceInput& input);
   Time NextDeadline() const;
-  bool IsIdle() const { return boxes_.empty(); }  // nobody is asked
+  bool IsIdle() const { return boxes_.empty(); }  // no agent is known to be down
   const std::map<ReplicaId, WorkVerdict>& verdicts() const { return verdicts_; }
 
  private:
@@ -72,10 +77,18 @@ class WorkEvidence {
     WorkVerdict verdict = WorkVerdict::kUnknown;
     int unanswered = 0;  // time-outs on end
   };
+  struct Shims {
+    Endpoint address;
+    std::vector<ReplicaId> replicas;  // for which it speaks; none: it is not asked
+    std::uint64_t attempt = 0;
+    int refusals = 0;  // in a row, up to kShimRefusals
+    bool gone = false;
+  };
   struct Box {
     Time since;  // of agent-down: another time is another case
     Time next_round;
     std::vector<Target> targets;
+    Shims shims;
     bool tells = false;  // refusals of all targets prove it dead
     bool proven = false;
     bool silent = false;
@@ -84,11 +97,15 @@ class WorkEvidence {
   void Watch(Time now, const EvidenceWatch& watch, std::vector<EvidenceOutput>& outputs);
   void Round(Time now, Box& box, std::vector<EvidenceOutput>& outputs);
   void Outcome(const ConnectOutcome& outcome, std::vector<EvidenceOutput>& outputs);
+  void JudgeShims(Box& box, std::vector<EvidenceOutput>& outputs);
+  Shims ShimsOf(const Member& member, const ObservedReport& seen,
+                const std::map<SpecHash, ServiceSpec>& specs) const;
   static std::vector<Target> TargetsOf(const Member& member, const NodeReport* report,
                                        const std::map<SpecHash, ServiceSpec>& specs);
   static bool Tells(const Box& box, const MemberMeta& meta, const NodeReport* report,
                     const std::map<SpecHash, ServiceSpec>& specs);
 
+  ShimChecks checks_;
   std::map<NodeId, Box> boxes_;
   std::map<ReplicaId, WorkVerdict> verdicts_;
   std::uint64_t attempts_ = 0;

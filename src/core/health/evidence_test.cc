@@ -5,6 +5,8 @@
 
 #include <functional>
 
+#include "core/model/shim_port.h"
+
 namespace hs {
 namespace {
 
@@ -321,6 +323,115 @@ TEST(WorkEvidence, ForAContainerSpeaksThePortBetweenServices) {
   with.Run(1, IpAddress::V4(10, 77, 0, 2));
   EXPECT_THAT(with.Look(), ElementsAre(7701, 7703));
   EXPECT_THAT(with.End({kRefused, kRefused}), ElementsAre(with.node));
+}
+
+// A box with one worker and a shim port, whose agent still lives.
+struct WorkerScene : Scene {
+  WorkerScene() {
+    member().state = MemberState::kAlive;
+    member().meta.Edit().labels[kShimPortLabel] = "12000";
+    Run(1, kOwn);
+    spec().health.kind = HealthKind::kNone;
+  }
+  Member& member() { return members[node]; }
+  ServiceSpec& spec() { return specs[SpecHash{}]; }
+  void Check(ConnectResult result, Duration then) {
+    Look();
+    for (const auto& output : outputs)
+      evidence.Step(now, ConnectOutcome{std::get<TryConnect>(output).attempt, result});
+    now += then;
+  }
+  void GoDown() {
+    member().state = MemberState::kAgentDown;
+    member().state_since = now;
+  }
+  // Whether the worker counts as gone after one more round.
+  bool IsGoneAfter(ConnectResult inbound, ConnectResult shims) {
+    Look();
+    EXPECT_TRUE(End({inbound, shims}).empty()) << "the shim port proves no box dead";
+    now += WorkEvidence::kInterval;
+    const auto verdict = evidence.verdicts().find(ReplicaId{1});
+    return verdict != evidence.verdicts().end() && verdict->second == WorkVerdict::kRefused;
+  }
+};
+
+TEST(WorkEvidence, AWorkerIsGoneWhileTheShimPortRefusesTwiceAndNoOtherPortAnswers) {
+  WorkerScene s;
+  s.Check(kAccepted, 1s);
+  s.GoDown();
+  EXPECT_FALSE(s.IsGoneAfter(kRefused, kAccepted));
+  EXPECT_FALSE(s.IsGoneAfter(kRefused, kRefused));
+  EXPECT_FALSE(s.IsGoneAfter(kRefused, kTimeout));
+  EXPECT_FALSE(s.IsGoneAfter(kAccepted, kRefused));
+  EXPECT_FALSE(s.IsGoneAfter(kAccepted, kRefused)) << "HAProxy lives: a new firewall may refuse";
+  EXPECT_TRUE(s.IsGoneAfter(kRefused, kRefused));
+  EXPECT_FALSE(s.IsGoneAfter(kRefused, kAccepted));
+  s.member().state = MemberState::kAlive;
+  s.Look();
+  EXPECT_TRUE(s.evidence.verdicts().empty());
+}
+
+TEST(WorkEvidence, TheShimPortCountsOnlyWhereNothingElseExplainsItsRefusal) {
+  using S = WorkerScene;
+  struct Row {
+    const char* why;
+    ConnectResult first_check;
+    std::function<void(S&)> then;
+    bool gone;
+  };
+  const Row rows[] = {
+      {"it accepted a moment ago", kAccepted, [](S&) {}, true},
+      {"a command checks its health", kAccepted, [](S& s) { s.spec().health.kind = HealthKind::kCommand; },
+       true},
+      {"a check met the killed box", kAccepted, [](S& s) { s.Check(kRefused, 20ms); }, true},
+      {"one check was lost", kAccepted, [](S& s) { s.Check(kTimeout, 4s); }, true},
+      {"a firewall was opened", kRefused, [](S& s) { s.Check(kAccepted, 4s); }, true},
+      {"a firewall has always refused", kRefused, [](S&) {}, false},
+      {"a firewall has always dropped", kTimeout, [](S&) {}, false},
+      {"a firewall began to refuse", kAccepted, [](S& s) { s.Check(kRefused, 2s); }, false},
+      {"this node slept since its check", kAccepted, [](S& s) { s.now += 11s; }, false},
+      {"this node had no role meanwhile", kAccepted, [](S& s) { s.Look(false); }, false},
+      {"the box names no port any more", kAccepted, [](S& s) { s.member().meta.Edit().labels.clear(); },
+       false},
+      {"it names another port", kAccepted,
+       [](S& s) { s.member().meta.Edit().labels[kShimPortLabel] = "12001"; }, false},
+      {"it has another address", kAccepted,
+       [](S& s) { s.member().meta.Edit().address.ip = IpAddress::V4(127, 0, 0, 13); }, false},
+      {"another agent was checked", kAccepted, [](S& s) { s.member().boot_id = BootId{7}; }, false},
+      {"the report is of an earlier agent", kAccepted, [](S& s) { ++s.member().incarnation.boot; }, false},
+      {"it was told to end", kAccepted, [](S& s) { s.report.replicas[0].state = ReplicaState::kStopping; },
+       false},
+      {"it may have ended well", kAccepted, [](S& s) { s.spec().restart.when = RestartWhen::kOnFailure; },
+       false},
+      {"a container outlives its shim", kAccepted, [](S& s) { s.spec().container.emplace(); }, false},
+      {"two would be worse than none", kAccepted, [](S& s) { s.spec().singleton = Singleton::kPause; },
+       false},
+  };
+  for (const Row& row : rows) {
+    SCOPED_TRACE(row.why);
+    WorkerScene s;
+    s.Check(row.first_check, ShimChecks::kInterval);
+    row.then(s);
+    s.GoDown();
+    EXPECT_FALSE(s.IsGoneAfter(kRefused, kRefused));
+    EXPECT_EQ(s.IsGoneAfter(kRefused, kRefused), row.gone);
+  }
+}
+
+TEST(WorkEvidence, AShimPortIsCheckedAtOnceAndThenEveryFiveSeconds) {
+  WorkerScene s;
+  s.Check(kAccepted, 4s);
+  EXPECT_EQ(s.outputs.size(), 1U);
+  EXPECT_TRUE(s.Look().empty());
+  EXPECT_EQ(s.evidence.NextDeadline(), s.now + 1s);
+  s.now += 1s;
+  EXPECT_THAT(s.Look(), ElementsAre(12000));
+  for (const char* label : {"", "0", "70000", "12x", "-1"}) {
+    s.member().meta.Edit().labels[kShimPortLabel] = label;
+    s.now += 5s;
+    EXPECT_TRUE(s.Look().empty()) << label;
+    EXPECT_EQ(s.evidence.NextDeadline(), kNever);
+  }
 }
 
 }  // namespace

@@ -379,9 +379,9 @@ void Node::Impl::WatchEvidence() {
   if (!std::exchange(evidence_watched_, watch) && !watch) return;
   const Sight sight = See();
   const auto is_down = [](const auto& entry) { return entry.second.state == MemberState::kAgentDown; };
-  if (evidence_.IsIdle() && std::ranges::none_of(sight.Here(), is_down)) return;
-  const auto reports = sight.Reports();
-  Weigh(EvidenceWatch{watch, &sight.Here(), &reports, &wanted_.specs()});
+  const bool calm = evidence_.IsIdle() && std::ranges::none_of(sight.Here(), is_down);
+  const NodeReports reports = calm ? NodeReports{} : sight.Reports();
+  Weigh(EvidenceWatch{watch, &sight.Here(), &reports, &wanted_.specs(), self_});
 }
 
 // ------------------------------------------------------------------------------------------------ ways to others

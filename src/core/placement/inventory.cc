@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "core/model/shim_port.h"
+
 namespace hs {
 namespace {
 
@@ -60,6 +62,12 @@ SpecHash SpecOf(const Entry& entry) {
   return entry.status != nullptr ? entry.status->spec : entry.prior->spec;
 }
 
+std::string_view RefusalWords(const ReconcileInput& input, const Entry& entry) {
+  const auto spec = input.specs.find(SpecOf(entry));
+  return spec != input.specs.end() && IsJudgedByShimPort(spec->second) ? " and the port of its shims refuses"
+                                                                       : " and the replica's port refuses";
+}
+
 }  // namespace
 
 Inventory TakeInventory(const ReconcileInput& input, const Fleet& fleet) {
@@ -98,7 +106,7 @@ Inventory TakeInventory(const ReconcileInput& input, const Fleet& fleet) {
         // An agent that said all it runs, and not this, went before it was told.
         if (report != nullptr && entry.status == nullptr && !pause) gone_by = ", and had not heard of it";
         if (verdict == WorkVerdict::kSilent && !pause) gone_by = " and all its ports are silent";
-        if (verdict == WorkVerdict::kRefused) gone_by = " and the replica's port refuses";
+        if (verdict == WorkVerdict::kRefused) gone_by = RefusalWords(input, entry);
       }
       const bool lost = (belief == Belief::kLost && !left_alone) || !gone_by.empty();
       if (lost && !stop && entry.status != nullptr && HasSucceeded(*entry.status)) {

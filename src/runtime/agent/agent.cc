@@ -14,6 +14,7 @@
 #include "core/intent/closed_ports.h"
 #include "core/intent/keys.h"
 #include "core/leadership/roles.h"
+#include "core/model/shim_port.h"
 #include "runtime/agent/agent_impl.h"
 #include "runtime/agent/clock.h"
 #include "runtime/agent/footprint.h"
@@ -217,6 +218,8 @@ Result<void> Agent::StartNode(Entry entry, StoreContent content) {
     const auto* failed = std::get_if<ReplicaStartFailed>(&input);
     if (failed != nullptr) DoubtDisk(failed->reason);
     const bool runs = std::holds_alternative<ReplicaStarted>(input);
+    if (runs && processes_->ShimPort().port != ShimPortOf(*node_->Members().at(identity_.node).meta))
+      TellBox();
     Feed(std::move(input));
     if (runs) GuardPorts();
   });
@@ -236,6 +239,8 @@ Result<void> Agent::StartNode(Entry entry, StoreContent content) {
   std::vector<std::string> problems;
   boot.replicas = processes_->Scan(&problems);
   for (const std::string& problem : problems) Log("replicas: {}", problem);
+  if (const Endpoint shims = processes_->ShimPort(); shims.port != 0 && shims.ip == advertised_.ip)
+    boot.meta.labels[kShimPortLabel] = std::to_string(shims.port);
   std::set<ReplicaId> living;
   for (const AdoptedReplica& replica : boot.replicas) living.insert(replica.id);
   names_->network()->Scan(living);

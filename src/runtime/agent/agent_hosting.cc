@@ -12,6 +12,7 @@
 #include "core/model/architecture.h"
 #include "core/model/devices.h"
 #include "core/model/host_paths.h"
+#include "core/model/shim_port.h"
 #include "runtime/agent/agent_impl.h"
 #include "runtime/bus/bus_host.h"
 #include "runtime/container/config.h"
@@ -56,6 +57,10 @@ Labels Agent::OwnLabels() {
   labels.erase(kMirrorLabel);
   if (CanKeepMirrors()) labels[kMirrorLabel] = kMirrorLabelValue;
   if (!floating_->label().empty()) labels[kAddressLabel] = floating_->label();
+  labels.erase(kShimPortLabel);
+  if (const Endpoint shims = processes_ ? processes_->ShimPort() : Endpoint{};
+      shims.port != 0 && shims.ip == advertised_.ip)
+    labels[kShimPortLabel] = std::to_string(shims.port);
   if (node_ == nullptr) return labels;
   return WithGivenLabels(std::move(labels), LabelsOfNote(node_->FindDocument(LabelNoteKey(identity_.node))));
 }
@@ -145,6 +150,7 @@ void Agent::GuardPorts() {
                                          [](const DesiredService& service) { return service.spec.name; });
     if (asked != services.end() && IsClosed(*asked, mark)) closed.insert(replica.address.port);
   }
+  if (const Endpoint shims = processes_->ShimPort(); shims.port != 0) closed.insert(shims.port);
   guard_->Apply(ReadClocks().mono, std::move(members), std::move(closed));
 }
 

@@ -45,6 +45,8 @@ struct ReplicaEntry {
   bool started = false;      // ReplicaStarted was told, now or by an earlier agent
   bool told_to_end = false;  // in this run
   bool forget = false;
+  bool needs_shim_port = false;     // HoldsShimPort() of the spec that was asked for
+  bool lacks_shim_port = false;     // it needs that, and its last shim does not hold it
   std::function<void()> end_check;  // its last health check, should that still run
   std::unique_ptr<Pipe> shim_end;   // the shim's pidfd
   std::unique_ptr<Pipe> status;     // what the shim says of the start

@@ -18,6 +18,7 @@
 #include <set>
 
 #include "core/model/mounts.h"
+#include "core/model/shim_port.h"
 #include "runtime/container/network_mounts.h"
 #include "runtime/engines/fence_file.h"
 #include "runtime/os/fd.h"
@@ -33,6 +34,7 @@
 #include "runtime/process/replica_end.h"
 #include "runtime/process/run_as.h"
 #include "runtime/process/shim_copy.h"
+#include "runtime/process/shim_socket.h"
 
 namespace hs {
 namespace {
@@ -101,6 +103,7 @@ class ProcessHost::Impl : public std::enable_shared_from_this<Impl> {
     entry->busy = true;
     entry->started = entry->told_to_end = false;
     entry->spec = *order.spec;
+    entry->needs_shim_port = HoldsShimPort(*asked);
     entry->restarts = order.restarts;
     entry->health_s.reset();
     Prepare(order, asked);
@@ -288,6 +291,10 @@ class ProcessHost::Impl : public std::enable_shared_from_this<Impl> {
   }
 
   std::vector<RunningReplica> Running() const { return RunningIn(entries_); }
+  Endpoint ShimPort() const {
+    const auto lacks = [](const auto& entry) { return entry.second->busy && entry.second->lacks_shim_port; };
+    return std::ranges::any_of(entries_, lacks) ? Endpoint{} : shim_socket_.address();
+  }
   void SetDoorUrl(std::string url) { options_.door_url = std::move(url); }
   std::string Containment() const { return cgroups_.Describe(); }
   std::string WeakContainment() const { return cgroups_.Works() ? "" : cgroups_.Describe(); }
@@ -347,6 +354,8 @@ class ProcessHost::Impl : public std::enable_shared_from_this<Impl> {
     adopted.alive = entry->started = entry->busy;
     if (adopted.alive) {
       adopted.pid = static_cast<std::uint32_t>(entry->pids.child.pid);
+      entry->lacks_shim_port =
+          HoldsShimPort(*spec) && !shim_socket_.Adopt(entry->pids.shim.pid, HostAddress());
       // An agent that ended just after the start left the sign there, and the next boot would take work/ for torn.
       asio::post(syncing_, [own = entry->dir] { own.Settle(); });
     } else {
@@ -412,6 +421,8 @@ class ProcessHost::Impl : public std::enable_shared_from_this<Impl> {
       const auto file = FenceFile(std::filesystem::absolute(options_.data_dir), entry->spec.name);
       request->environment.insert(request->environment.begin(), "HOMEOSTAT_FENCE=" + file.string());
     }
+    if (entry->needs_shim_port) request->standard[0] = OpenShimSocket();
+    entry->lacks_shim_port = entry->needs_shim_port && request->standard[0] < 0;
     Result<ShimStart> shim = StartShim(*std::move(request), std::move(prepared.lock));
     if (!shim) return NotStarted(id, *entry, shim.error().message);
     entry->pids = {{}, {shim->pid, StartTimeOf(shim->pid)}};
@@ -448,6 +459,16 @@ class ProcessHost::Impl : public std::enable_shared_from_this<Impl> {
   IpAddress HostAddress() const {
     if (IsBindable(options_.advertised) && !options_.advertised.IsUnspecified()) return options_.advertised;
     return IpAddress::V4(127, 0, 0, 1);
+  }
+
+  // -1: there is none.
+  int OpenShimSocket() {
+    if (shim_socket_.fd() >= 0) return shim_socket_.fd();
+    std::set<std::uint16_t> taken;
+    for (const auto& [id, entry] : entries_) taken.insert(entry->address.port);
+    const IpAddress host = HostAddress();
+    shim_socket_.Open({host, ports_.Take(host, 0, taken)});
+    return shim_socket_.fd();
   }
 
   bool GiveAddress(ReplicaEntry& entry, const ContainerNetwork& network) {
@@ -550,6 +571,7 @@ class ProcessHost::Impl : public std::enable_shared_from_this<Impl> {
   Pacer ends_{io_, kEndsAtOnce, kEndsPause};
   bool closed_ = false;
   Fd shim_copy_;
+  ShimSocket shim_socket_;
   std::shared_ptr<ContainerRunner> containers_;
   std::shared_ptr<ProcessBinds> binds_;
   std::vector<std::shared_future<void>> detaching_;  // of replicas that were forgotten
@@ -588,6 +610,7 @@ std::vector<std::string> ProcessHost::UsersOf(const std::string& volume) const {
 }
 void ProcessHost::Probe(const ProbeReplica& order) { impl_->Probe(order); }
 std::vector<RunningReplica> ProcessHost::Running() const { return impl_->Running(); }
+Endpoint ProcessHost::ShimPort() const { return impl_->ShimPort(); }
 void ProcessHost::SetDoorUrl(std::string url) { impl_->SetDoorUrl(std::move(url)); }
 std::string ProcessHost::Containment() const { return impl_->Containment(); }
 std::string ProcessHost::WeakContainment() const { return impl_->WeakContainment(); }

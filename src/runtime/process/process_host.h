@@ -124,6 +124,9 @@ class ProcessHost {
   // Sorted by id.
   std::vector<RunningReplica> Running() const;
 
+  // The address of core/model/shim_port.h. Zero: no replica has needed it yet, or a shim runs that lacks it.
+  Endpoint ShimPort() const;
+
   void SetDoorUrl(std::string url);  // for later starts
 
   // How whole trees are killed here, in words, for `status`.

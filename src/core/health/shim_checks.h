@@ -1,0 +1,47 @@
+// Checks that this node can connect to the shim port (core/model/shim_port.h) of each box, while that box's agent lives.
+//
+// A firewall may refuse in the name of a port. So a refusal is evidence only for a node that the same port accepted, in the same
+// start of the agent, shortly before the agent went down.
+#pragma once
+
+#include <map>
+#include <vector>
+
+#include "core/contract.h"
+
+namespace hs {
+
+class ShimChecks {
+ public:
+  static constexpr std::uint64_t kAttemptBit = std::uint64_t{1} << 60;
+  static constexpr Duration kInterval = 5s;
+  static constexpr Duration kTimeout = 2s;
+  static constexpr Duration kValidFor = 15s;  // an accepted connection: two checks may stay unanswered
+  static constexpr Duration kNewsDelay = 1s;  // a check may meet a killed box this long before agent-down
+
+  // A port is checked when it is new, and then every kInterval.
+  std::vector<TryConnect> Watch(Time now, const MemberTable& members, NodeId self);
+  void Take(Time now, const ConnectOutcome& outcome);
+  void Clear();
+  Time NextDeadline() const { return next_round_; }
+
+  // Of a member whose agent is down: the port whose refusal is evidence. Zero: there is none.
+  Endpoint TrustedPortOf(const Member& member) const;
+
+ private:
+  struct Check {
+    Endpoint address;
+    BootId boot_id;
+    std::uint64_t attempt = 0;  // under way; 0: none
+    Time accepted_at = kNever;  // the last time
+    Time refused_at = kNever;   // the first time since then
+
+    bool IsOf(const Member& member) const;
+  };
+
+  std::map<NodeId, Check> checks_;
+  Time next_round_ = kNever;
+  std::uint64_t attempts_ = 0;
+};
+
+}  // namespace hs

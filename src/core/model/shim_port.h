@@ -1,0 +1,41 @@
+// The port that speaks for workers without a port of their own.
+//
+// A box has one listening socket for this, and the shim of each such worker holds it. The port therefore refuses only when all
+// of these shims have ended. The node names the port in a label, and only while no such shim on the box lacks the socket.
+#pragma once
+
+#include <charconv>
+#include <cstdint>
+#include <string>
+
+#include "core/model/member.h"
+#include "core/model/workload.h"
+
+namespace hs {
+
+inline constexpr const char* kShimPortLabel = "homeostat.shims";
+
+// 0: the node names none.
+inline std::uint16_t ShimPortOf(const MemberMeta& meta) {
+  const auto label = meta.labels.find(kShimPortLabel);
+  if (label == meta.labels.end()) return 0;
+  const std::string& text = label->second;
+  std::uint16_t port = 0;
+  const auto [end, failure] = std::from_chars(text.data(), text.data() + text.size(), port);
+  return failure == std::errc() && end == text.data() + text.size() ? port : 0;
+}
+
+// Whether the shims of its replicas hold the socket. Box and controller must agree on that: so it reads only fields of HashOf(),
+// and another rule needs another label. A container outlives a killed shim. Work that may stay ended has not failed by ending.
+inline bool HoldsShimPort(const ServiceSpec& spec) {
+  const bool connects = spec.health.kind == HealthKind::kHttp || spec.health.kind == HealthKind::kTcp;
+  return !spec.container && !connects && spec.restart.when == RestartWhen::kAlways &&
+         spec.restart.max_attempts == 0;
+}
+
+// Whether a refusal of that port counts against its replicas. Not where two would be worse than none.
+inline bool IsJudgedByShimPort(const ServiceSpec& spec) {
+  return HoldsShimPort(spec) && !spec.http && spec.ports.empty() && !spec.cron && !StopsInCut(spec);
+}
+
+}  // namespace hs
