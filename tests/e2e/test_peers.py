@@ -10,11 +10,11 @@ import unittest
 from container_sockets import Container
 from netcase import NetCase
 from registry import Registry, missing
-from support import PATIENCE
+from support import PATIENCE, PATIENT
 
 REGISTRY = "127.2.76.200:5000"
 NAMES = ("one", "two", "three")
-# Each tells who asks it. A member is well when enough of the three give the answer that it expects.
+# Each tells who asks it. A member is well when enough of the three know it under its own address.
 MEMBER = """
   {name}:
     image: {registry}/busybox:1
@@ -25,24 +25,23 @@ MEMBER = """
         mkdir -p /www/cgi-bin
         printf '#!/bin/sh\\necho\\necho $$REMOTE_ADDR\\n' >/www/cgi-bin/who
         busybox chmod 755 /www/cgi-bin/who
+        : joins tcp://one:7000
         exec httpd -f -p 0.0.0.0:7000 -h /www
     healthcheck:
       test: >
         n=0; for peer in one two three; do
-        [ "$$(wget -qO- http://$$peer:7000/cgi-bin/who)" {differs} ] || n=$$((n + 1)); done; [ $$n -ge {least} ]
+        [ "$$(wget -qO- http://$$peer:7000/cgi-bin/who)" != "$$(hostname -i)" ] || n=$$((n + 1)); done; [ $$n -ge {least} ]
       interval: 1s
     volumes: [{volume}]
-    deploy: {deploy}
     stop_grace_period: 0s
     environment: [VERSION={version}]
 """
-BY_ADDRESS = {"differs": '!= "$$(hostname -i)"', "least": 3, "deploy": "{endpoint_mode: dnsrr}", "volume": "NAME:/data"}
-BY_NAME = {"differs": '= ""', "least": 2, "deploy": "{update_config: {order: stop-first}}", "volume": ""}
 
 
 @unittest.skipIf(missing(), missing())
 class Peers(NetCase):
     SIZE = 3
+    EXTRA = (*NetCase.EXTRA, *PATIENT)
 
     @classmethod
     def setUpClass(cls) -> None:
@@ -51,9 +50,9 @@ class Peers(NetCase):
         registry.push("busybox")
         super().setUpClass()
 
-    def deploy_members(self, version: int, kind: dict[str, typing.Any]) -> None:
-        members = "".join(MEMBER.format(name=name, registry=REGISTRY, version=version, **kind).replace("NAME", name)
-                          for name in NAMES)
+    def deploy_members(self, version: int, least: int = 3, volumes_too: bool = True) -> None:
+        members = "".join(MEMBER.format(name=name, registry=REGISTRY, version=version, least=least,
+                                        volume=f"{name}:/data" if volumes_too else "") for name in NAMES)
         volumes = "volumes: {one: {}, two: {}, three: {}}\n"
         self.cluster.deploy(self.write_compose("name: trio\nservices:" + members + volumes))
 
@@ -66,9 +65,9 @@ class Peers(NetCase):
         return [Container(self.cluster, row) for row in sorted(rows, key=lambda row: row["service"])]
 
     def test_members_know_each_other_by_addresses_that_outlast_a_loss_of_power(self) -> None:
-        self.deploy_members(1, BY_ADDRESS)
+        self.deploy_members(1)
         self.assertEqual(len(set(self.homes().values())), 3, "one on each box")
-        self.deploy_members(2, BY_ADDRESS)
+        self.deploy_members(2)
         before = self.wait_healthy()
         self.assertEqual([one.address for one in before if one.address.startswith("10.62.")], [])
         for node in self.cluster.nodes:
@@ -80,11 +79,11 @@ class Peers(NetCase):
         self.assertEqual([one.address for one in self.wait_healthy()], [one.address for one in before])
 
     def test_a_new_version_leaves_a_majority_also_without_volumes(self) -> None:
-        self.deploy_members(1, BY_NAME)
+        self.deploy_members(1, 2, False)
         self.assertEqual(len(set(self.homes().values())), 3, "one on each box")
         fewest = len(NAMES)
         with concurrent.futures.ThreadPoolExecutor() as pool:
-            deploy = pool.submit(self.deploy_members, 2, BY_NAME)
+            deploy = pool.submit(self.deploy_members, 2, 2, False)
             while not deploy.done():
                 fewest = min(fewest, len(self.cluster.healthy(None)))  # one look: the next stops as soon as one is healthy
                 time.sleep(0.05)

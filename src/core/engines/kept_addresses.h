@@ -4,8 +4,7 @@
 // rules cannot change (docs/decisions/members-keep-addresses.md). No other stack gets such an address.
 //
 // Invariants:
-//  1. A service keeps an address if it has one replica, and two never run at once, and so has one of its peers (peers.h).
-//     In the door's table the address is its alias on the networks of its peers.
+//  1. In the door's table the address is the member's alias on the networks of its peers (peers.h).
 //  2. The address follows from the service's name. Where two names lead to one address, the second takes the next free one.
 //  3. These addresses are from 10.62.0.0/15. The upper half is for services that reach nothing outside.
 #pragma once
@@ -15,7 +14,6 @@
 #include <string>
 #include <vector>
 
-#include "core/model/document.h"
 #include "core/model/door.h"
 
 namespace hs {
@@ -26,16 +24,11 @@ inline constexpr int kKeptBits = 15;
 inline bool IsKeptAddress(std::uint32_t number) { return (number ^ kKeptFirst) >> (32 - kKeptBits) == 0; }
 
 // `services`: sorted by name, after ConnectPeers. `keeps`: whether a stack has such addresses.
-void GiveKeptAddresses(const std::vector<DesiredService>& wanted,
-                       const std::function<bool(const std::string&)>& keeps,
+void GiveKeptAddresses(const std::function<bool(const std::string&)>& keeps,
                        std::vector<DoorService>& services);
 
 // None: it keeps no address.
 IpAddress KeptBy(const DoorService& service);
 std::uint32_t KeptNumberOf(const DoorService& service);  // in host byte order; 0: none
-
-// Before a deploy. Version 0.2 added `order: stop-first` and a `monitor` to three or more services of one image, and their
-// addresses depend on that order. Both stay while the file does not name them. Returns a remark; empty: nothing was kept.
-std::string KeepUpdatePolicy(ServiceSpec& spec, const StackSpec& deployed);
 
 }  // namespace hs

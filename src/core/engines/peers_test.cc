@@ -33,8 +33,7 @@ std::vector<DoorService> Connected(std::vector<DesiredService> wanted, bool keep
     services.push_back(service);
   }
   ConnectPeers(wanted, services);
-  GiveKeptAddresses(
-      wanted, [&](const std::string&) { return keeps; }, services);
+  GiveKeptAddresses([&](const std::string&) { return keeps; }, services);
   return services;
 }
 
@@ -73,6 +72,7 @@ TEST(Peers, WhoIsOneAndWhoKeepsAnAddress) {
     EXPECT_EQ(!KeptBy(services[1]).IsUnspecified(), row.keeps);
     const std::vector<DoorService> later = Connected(wanted, false);
     EXPECT_EQ(ArePeers(later[0], later[1]), row.peers);
+    EXPECT_EQ(IsClusterMember(later[0]) && IsClusterMember(later[1]), row.keeps);
     EXPECT_EQ(KeptNumberOf(later[0]) + KeptNumberOf(later[1]), 0U);
   }
 }
@@ -93,38 +93,62 @@ TEST(Peers, ThoseWithoutAWayOutHaveAddressesOfTheirOwnRange) {
   EXPECT_TRUE(KeptBy(Connected(wanted)[1]).ToString().starts_with("10.62."));
 }
 
-TEST(Peers, TheSameFileKeepsThePolicyThatTheLastVersionAdded) {
+void WithoutData(std::vector<ServiceSpec>& all, const std::string& argument) {
+  for (ServiceSpec& spec : all) spec.container->image = "an/image";
+  all.back().command = {"run", argument};
+}
+
+TEST(Peers, MembersWithoutAVolumeStopFirst) {
   struct Row {
     const char* why;
-    std::function<void(ServiceSpec&, StackSpec&)> change;
-    UpdateOrder order;
-    Duration monitor;
+    std::function<void(std::vector<ServiceSpec>&)> change;
+    UpdateOrder order;  // of the last one
   };
   const Row rows[] = {
-      {"the same file", [](auto&, auto&) {}, UpdateOrder::kStopFirst, 30s},
-      {"a first deploy", [](auto&, auto& stack) { stack = {}; }, UpdateOrder::kAutomatic, 0s},
-      {"two caches", [](auto&, auto& stack) { stack.services.pop_back(); }, UpdateOrder::kAutomatic, 0s},
-      {"more replicas", [](auto& spec, auto&) { spec.replicas = 2; }, UpdateOrder::kAutomatic, 0s},
-      {"the file names an order", [](auto& spec, auto&) { spec.update.order = UpdateOrder::kStartFirst; },
-       UpdateOrder::kStartFirst, 30s},
-      {"it gets a health check", [](auto& spec, auto&) { spec.health.kind = HealthKind::kCommand; },
-       UpdateOrder::kStopFirst, 0s},
+      {"three of an image that keeps data", [](auto&) {}, UpdateOrder::kStopFirst},
+      {"two caches", [](auto& all) { all.erase(all.begin()); }, UpdateOrder::kAutomatic},
+      {"the file says it", [](auto& all) { all.back().update.order = UpdateOrder::kStartFirst; },
+       UpdateOrder::kStartFirst},
+      {"requests of users reach it", [](auto& all) { all.back().http.emplace(); }, UpdateOrder::kAutomatic},
+      {"an image without data", [](auto& all) { WithoutData(all, "celery worker"); },
+       UpdateOrder::kAutomatic},
+      {"a URL leads to a member",
+       [](auto& all) { WithoutData(all, "--routes=nats://me:secret@sentinel-1:6222,nats://x:6222"); },
+       UpdateOrder::kStopFirst},
+      {"HTTP leads to a web server", [](auto& all) { WithoutData(all, "--api=http://sentinel-1:8000"); },
+       UpdateOrder::kAutomatic},
   };
   for (const Row& row : rows) {
     SCOPED_TRACE(row.why);
-    StackSpec deployed;
-    for (const char* name : {"a", "b", "c"}) {
-      ServiceSpec& member = deployed.services.emplace_back(PeerNamed(std::string("rc-") + name).spec);
-      member.short_name = name;
-      member.update = {.order = UpdateOrder::kStopFirst, .monitor = 30s};
+    std::vector<ServiceSpec> specs;
+    for (const char* name : {"sentinel-1", "sentinel-2", "sentinel-3"}) {
+      specs.push_back(PeerNamed(name).spec);
+      specs.back().replicas = 1;
+      specs.back().mounts.clear();
     }
-    ServiceSpec spec = PeerNamed("a").spec;
-    spec.health.kind = HealthKind::kNone;
-    row.change(spec, deployed);
-    EXPECT_EQ(KeepUpdatePolicy(spec, deployed).empty(), row.order == UpdateOrder::kAutomatic);
-    EXPECT_EQ(spec.update.order, row.order);
-    EXPECT_EQ(spec.update.monitor, row.monitor);
+    row.change(specs);
+    std::set<std::string> keeping;
+    for (const ServiceSpec& spec : specs)
+      if (spec.container->image != "an/image") keeping.insert(spec.name);
+    StopMembersFirst(specs, keeping);
+    EXPECT_EQ(specs.back().update.order, row.order);
   }
+}
+
+TEST(Peers, AMemberWithoutAHealthCheckHasTimeToJoin) {
+  std::vector<ServiceSpec> specs;
+  for (const char* name : {"checked", "plain", "timed", "empty"}) specs.push_back(PeerNamed(name).spec);
+  for (ServiceSpec& spec : specs) spec.replicas = 1;
+  specs[0].health.kind = HealthKind::kCommand;
+  specs[1].health.kind = specs[2].health.kind = HealthKind::kNone;
+  specs[2].update.delay = 1min;
+  specs[3].health.kind = HealthKind::kNone;
+  specs[3].mounts.clear();
+  StopMembersFirst(specs, {"checked", "plain", "timed", "empty"});
+  EXPECT_EQ(specs[0].update.monitor, 0s);
+  EXPECT_EQ(specs[1].update.monitor, 10s);
+  EXPECT_EQ(specs[2].update.monitor, 0s);
+  EXPECT_EQ(specs[3].update.monitor, 30s);
 }
 
 }  // namespace

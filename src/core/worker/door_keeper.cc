@@ -59,7 +59,7 @@ DoorTable DoorTableOf(const Sight& sight, const std::set<NodeId>& removed) {
                                     .reports = reports,
                                     .summed = ServingElsewhere(sight, reports)});
   const auto keeps = [&](const std::string& stack) { return !HasOwnAddresses(sight.documents, stack); };
-  GiveKeptAddresses(sight.wanted.services(), keeps, table.services);
+  GiveKeptAddresses(keeps, table.services);
   table.refused.assign(removed.begin(), removed.end());
   return table;
 }

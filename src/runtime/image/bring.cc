@@ -10,7 +10,7 @@
 #include <tuple>
 #include <utility>
 
-#include "core/engines/kept_addresses.h"
+#include "core/engines/peers.h"
 #include "core/jobs/job.h"
 #include "core/model/architecture.h"
 #include "core/placement/variants.h"
@@ -96,6 +96,8 @@ class Carrier {
       if (const auto built = Bring(service, source->second, *wanted); !built)
         return std::unexpected(built.error());
     }
+    std::set<std::string> keeping;
+    std::map<ServiceSpec*, UpdatePolicy> as_written;  // of those with a stored image, whose file says all
     for (ServiceSpec& service : compose_.stack.services) {
       const auto source = compose_.images.find(service.name);
       if (source == compose_.images.end()) continue;
@@ -103,6 +105,7 @@ class Carrier {
       if (stored == nullptr) stored = FindStoredImage(shelf_.earlier, service);
       if (stored != nullptr && AsksForStoredImage(*stored, source->second, service)) {
         TakeStoredImage(*stored, service);
+        as_written.emplace(&service, service.update);
         continue;
       }
       const auto wanted = Want(service, source->second);
@@ -112,9 +115,10 @@ class Carrier {
       LeaveStoredImage(stored, **image, *wanted, source->second, service);
       if (const auto done = Complete(service, source->second, **image, *wanted); !done)
         return std::unexpected(Placed(source->second, done.error()));
-      if (std::string remark = KeepUpdatePolicy(service, shelf_.deployed); !remark.empty())
-        told_.push_back(std::move(remark));
+      if (!source->second.volumes.empty()) keeping.insert(service.name);
     }
+    StopMembersFirst(compose_.stack.services, keeping);
+    for (const auto& [service, update] : as_written) service->update = update;
     return told_;
   }
 

@@ -88,7 +88,8 @@ IpAddress NetworkHost::Impl::AddressOfService(const std::string& service) const 
 std::string NetworkHost::Impl::AddressesOfName(const DoorService& caller, const std::string& name,
                                                const DoorService& called, bool by_address) const {
   const std::string whole = " " + AddressFor(caller, called.name).ToString();
-  if (!by_address || !NamesReplicas(called, name)) return whole;
+  const bool among_members = IsClusterMember(called) && KeptNumberOf(called) == 0 && ArePeers(caller, called);
+  if (!by_address || !(among_members || NamesReplicas(called, name))) return whole;
   const ReplicaList list =
       ListReplicas(addresses, called, &caller == &called || ArePeers(caller, called), paths.silent);
   // A region whose controller has version 0.2 tells no addresses.

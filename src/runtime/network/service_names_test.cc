@@ -353,8 +353,7 @@ TEST_F(ServiceNamesTest, MembersWithKeptAddressesSeeEachOthersAddresses) {
     wanted[i].replicas = 1;
   }
   ConnectPeers(wanted, services);
-  GiveKeptAddresses(
-      wanted, [](const std::string&) { return true; }, services);
+  GiveKeptAddresses([](const std::string&) { return true; }, services);
   for (int number = 1; number <= 2; ++number)
     (void)WriteFile(dir_ / std::to_string(number) / "gossip.key", std::string(32, 'k'), false);
   Tell(services, {});
