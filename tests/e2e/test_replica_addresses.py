@@ -19,7 +19,7 @@ from container_sockets import PORT, Container, Place, containers, unreached
 from namespaces import Net, NetCluster
 from registry import Registry, missing
 from released import V0_2
-from support import PATIENCE, long_only
+from support import PATIENCE, PATIENT, long_only
 
 REGISTRY = "127.36.31.200:5000"
 # A small image with this machine's programs.
@@ -57,7 +57,7 @@ class Boxes(unittest.TestCase):
         cls.cleanups = contextlib.ExitStack()
         cls.addClassCleanup(cls.cleanups.close)
         cls.net = cls.cleanups.enter_context(Net(cls.SIZE, nat=cls.NAT))
-        cls.cluster = NetCluster(cls.net, extra=("--set", "drain_wait=300", "--allow-host-paths"))
+        cls.cluster = NetCluster(cls.net, extra=("--set", "drain_wait=300", "--allow-host-paths", *PATIENT))
         cls.cleanups.callback(cls.cluster.close)
         cls.before_start()
         cls.cluster.start()
