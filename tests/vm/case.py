@@ -13,6 +13,7 @@ import os
 import sys
 import textwrap
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 
 import disks
 from machines import HOST, Machines, wait
@@ -64,11 +65,12 @@ class MachinesCase(unittest.TestCase):
 
     SIZE, INSTALLED = 1, disks.NEEDED
     IMAGES = ("busybox",)  # folders of tests/images, which REGISTRY serves
+    SLOWDOWN = 1  # of the machines' clocks
     boxes = []
 
     @classmethod
     def setUpClass(cls):
-        machines = Machines(cls.SIZE, SUITE, cls.INSTALLED)
+        machines = Machines(cls.SIZE, SUITE, cls.INSTALLED, cls.SLOWDOWN)
         cls.boxes = machines.__enter__()
         cls.addClassCleanup(machines.__exit__)
         if cls.IMAGES:
@@ -84,8 +86,9 @@ class MachinesCase(unittest.TestCase):
     @classmethod
     def form_cluster(cls):
         token = ""
+        with ThreadPoolExecutor() as pool:
+            list(pool.map(functools.partial(install, file=package()), cls.boxes))
         for box in cls.boxes:
-            install(box)
             start_node(box, token)
             token = token or box.run("homeostat token show").split()[-1]
         cls.wait_until_well()

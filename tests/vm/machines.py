@@ -9,6 +9,7 @@ the first boot of each machine is kept beside its disk, and later runs resume fr
 """
 import contextlib
 import ctypes
+import glob
 import os
 import shlex
 import shutil
@@ -35,7 +36,31 @@ def wait(condition, what, seconds=PATIENCE):
     return value
 
 
+class Clock:
+    """The time of the machines: one of its seconds lasts `slowdown` real ones.
+
+    QEMU gets it from libfaketime. So every time limit and every interval on the machines grows alike, also in their kernels.
+    """
+
+    def __init__(self, slowdown=1):
+        self.slowdown, self.began = slowdown, time.time()
+
+    def now(self):
+        return self.began + (time.time() - self.began) / self.slowdown
+
+    def prefix(self):
+        if self.slowdown == 1:
+            return []
+        library = glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")
+        if not library:
+            raise RuntimeError("libfaketime is not installed. Run: tools/deps vm")
+        return ["env", "LD_PRELOAD=" + library[0], f"FAKETIME={self.now() - time.time():+.0f} x{1 / self.slowdown}",
+                "FAKETIME_DONT_FAKE_MONOTONIC=0", "FAKETIME_CACHE_DURATION=1000000"]
+
+
 class Machine:
+    clock = Clock()
+
     def __init__(self, number, image, folder):
         self.name, self.ip, self.number = f"box{number}", f"{disks.NETWORK}.{number}", number
         self.image, self.files, self.tap = image, os.path.join(folder, self.name), f"tap{number}"
@@ -63,11 +88,11 @@ class Machine:
              f"{self.name} has its memory")
         self.monitor("cont")
         self.wait_for_boot()
-        self.run("read now; date -s @$now", f"{time.time()}\n".encode())
+        self.run("read now; date -s @$now", f"{self.clock.now()}\n".encode())
 
     def print(self):
-        """Saved memory fits only the same emulator with the same hardware."""
-        return disks.print_of(self.hardware(), DEVICES, disks.run(self.hardware()[0], "--version"))
+        """Saved memory fits only the same emulator with the same hardware and speed of the clock."""
+        return disks.print_of(self.hardware(), DEVICES, self.clock.slowdown, disks.run(self.hardware()[0], "--version"))
 
     def monitor(self, command):
         """The answer of QEMU's monitor."""
@@ -84,18 +109,22 @@ class Machine:
         return ["qemu-system-x86_64", "-cpu", "qemu64,+ssse3,+sse4.1,+sse4.2,+popcnt", "-append", self.kernel_words("ttyS0")]
 
     def kernel_words(self, console):
-        return f"root=/dev/vda rw console={console} quiet net.ifnames=0 mitigations=off systemd.hostname={self.name}"
+        return f"root=/dev/vda rw console={console} quiet net.ifnames=0 mitigations=off no_timer_check " \
+               f"systemd.hostname={self.name}"
 
     def power_on(self, *more):
         disks.run("ip", "link", "set", self.tap, "up")
+        if self.clock.slowdown != 1:
+            more += ("-no-reboot",)  # it can hang after a reset, so a new QEMU boots it
         self.qemu = subprocess.Popen(
             ["setpriv", "--pdeathsig", "KILL",  # no machine outlives a test that is killed
-             *self.hardware(), *DEVICES, *more, "-monitor", f"unix:{self.files}.monitor,server,nowait",
+             *self.clock.prefix(), *self.hardware(), *DEVICES, *more,
+             "-monitor", f"unix:{self.files}.monitor,server,nowait",
              "-serial", f"file:{self.files}.console", "-kernel", self.image + "/vmlinuz", "-initrd", self.image + "/initrd.img",
              "-drive", f"file={self.files}.disk,if=virtio",
              "-netdev", f"tap,id=wire,ifname={self.tap},script=no,downscript=no",
              "-device", f"virtio-net-pci,netdev=wire,romfile=,mac={disks.hardware_address(self.number)}"],
-            stdin=subprocess.DEVNULL)
+            stdin=subprocess.DEVNULL, start_new_session=True)  # Linux shares a busy processor between sessions
 
     def pull_plug(self):
         """The box is silent at once, and what its kernel had not written is lost."""
@@ -155,19 +184,24 @@ class Machine:
         before = self.wait_for_boot()
         self.attempt("systemctl reboot")
         self.hang_up()
+        if self.clock.slowdown != 1:
+            self.qemu.wait(PATIENCE)
+            self.pull_plug()
+            self.power_on()
         self.wait_for_boot(after=before)
 
 
 class Machines:
     """`installed`: what of disks.OFFERED is on the disks already. By default that is what the package needs."""
 
-    def __init__(self, count, suite="bookworm", installed=disks.NEEDED):
-        self.count, self.image = count, disks.disk(suite, installed)
+    def __init__(self, count, suite="bookworm", installed=disks.NEEDED, slowdown=1):
+        self.count, self.image, self.clock = count, disks.disk(suite, installed), Clock(slowdown)
         self.all, self.folder = [], ""
 
     def add(self, image=None, kind=Machine):
         """One more machine, ready for commands."""
         machine = kind(len(self.all) + 1, image or self.image, self.folder)
+        machine.clock = self.clock
         self.all.append(machine)
         machine.start()
         return machine

@@ -17,8 +17,7 @@ CONFIG = {"User": "postgres", "Env": [f"PATH={BIN}", f"PGDATA={DATA}", "PGHOST=1
           "Cmd": ["postgres", *("--" + setting for setting in SETTINGS)], "Volumes": {DATA: {}}}
 
 
-def push(registry):
-    """As small-postgres:1."""
+def make_layer(registry):
     registry.push("postgres")
     with tempfile.TemporaryDirectory() as folder:
         root = folder + "/whole/rootfs"
@@ -34,5 +33,14 @@ def push(registry):
         disks.run("chroot", root, "tar", "-chf", "/small.tar", "--hard-dereference", "--exclude=*.so", "--exclude=bitcode",
                   *programs, *sorted(libraries), "/etc/passwd", "/etc/group", "/usr/lib/postgresql/15/lib",
                   "/usr/share/postgresql/15/timezonesets", DATA)
-        push_index(registry.address, "small-postgres", {"amd64": (pathlib.Path("/bin/busybox").read_bytes(), CONFIG)},
-                   [pathlib.Path(root + "/small.tar").read_bytes()])
+        return pathlib.Path(root + "/small.tar").read_bytes()
+
+
+def push(registry):
+    """As small-postgres:1. Its layer is made once for each version of this file."""
+    with disks.making("small-postgres-" + disks.print_of(pathlib.Path(__file__).read_bytes())) as (folder, missing):
+        layer = pathlib.Path(folder, "layer.tar")
+        if missing:
+            layer.write_bytes(make_layer(registry))
+    push_index(registry.address, "small-postgres", {"amd64": (pathlib.Path("/bin/busybox").read_bytes(), CONFIG)},
+               [layer.read_bytes()])
