@@ -18,6 +18,8 @@ using Peer = AddressElection::Peer;
 constexpr Duration kCalmTime = 5s;
 // A door without an agent gets no new routes, so it does not keep the address for ever.
 constexpr Duration kUnattendedMax = 60s;
+// A majority that takes the address without proof skips terms: the other part of a cut may hand it on meanwhile.
+constexpr std::uint32_t kTermsAhead = 16;
 constexpr Duration kDoorAskPause = 50ms;
 constexpr Duration kDoorPatience = 1500ms;       // a lost SYN is repeated after 1 s
 constexpr Duration kSilentDoorPatience = 250ms;  // membership has waited already
@@ -136,7 +138,7 @@ void AddressElection::StepHolding(Time now, const Input& input, const Peer* riva
   const Peer* former = PeerWithId(input, holder_);
   const bool former_silent = former != nullptr && former->state == MemberState::kUnreachable;
   if (former_silent && !input.greater_part && now - taken_at_ < kCalmTime) claim_.term = 0;
-  if (claim_.term == 0 && IsCalm(now) && rival == nullptr) claim_.term = ++term_max_;
+  if (claim_.term == 0 && IsCalm(now) && rival == nullptr) claim_.term = term_max_ += kTermsAhead;
   Defend(now, input, rival != nullptr, actions);
   // Another holder may have told the provider of itself.
   const bool returned = former != nullptr && IsPresent(former->state) && former->state_since > taken_at_;
@@ -338,7 +340,8 @@ void AddressElection::Take(Time now, const Input& input, const Vacancy& vacancy,
   StopTaking();
   actions.ask_door = {};
   claim_.state = ClaimState::kHolding;
-  claim_.term = vacancy.proven || IsCalm(now) ? ++term_max_ : 0;
+  claim_.term = 0;
+  if (vacancy.proven || IsCalm(now)) claim_.term = term_max_ += vacancy.proven ? 1 : kTermsAhead;
   claim_.untold = input.address.has_command;
   released_at_ = {};
   taken_at_ = announce_from_ = command_at_ = now;

@@ -205,6 +205,25 @@ TEST(AddressElection, AfterACutTheHolderOfTheGreaterPartKeepsItAndAnnouncesIt) {
   }
 }
 
+TEST(AddressElection, AHandoverWithinTheLesserPartDoesNotOutrankTheGreaterOne) {
+  Lan lan(5);
+  const std::size_t first = lan.Settle();
+  const std::size_t second = (first + 1) % 5;
+  lan.boxes[first].side = lan.boxes[second].side = 1;
+  lan.Run(20s);
+  for (const std::size_t failing : {first, second}) {
+    lan.boxes[failing].ability = ClaimState::kDoorDown;
+    lan.Run(2s);
+    lan.boxes[failing].ability = ClaimState::kReady;
+    lan.Run(5s);
+  }
+  auto holders = lan.Holders();
+  ASSERT_EQ(holders.size(), 2u);
+  std::erase(holders, first);
+  lan.boxes[first].side = lan.boxes[second].side = 0;
+  EXPECT_THAT(holders, ElementsAre(lan.Settle()));
+}
+
 TEST(AddressElection, ADrainedBoxKeepsItUntilAnotherOneHasIt) {
   Lan lan(2);
   const std::size_t first = lan.Settle();
