@@ -16,6 +16,7 @@ import unittest
 import urllib.parse
 
 from cluster import UnixConnection, processes_of
+from data_boxes import wait_all_known
 from support import PATIENCE, PATIENT, ClusterCase, run
 
 
@@ -26,6 +27,7 @@ class DataCase(ClusterCase):
         super().setUp()
         self.cluster.wait(lambda: all(self.data("ls", node=n).returncode == 0 for n in self.cluster.up_nodes()),
                           PATIENCE, "homeostat-data serves on every box")
+        wait_all_known(self.cluster)
 
     def data(self, *words: str, node: typing.Any = None, text: str = "") -> subprocess.CompletedProcess[str]:
         """`text`: for its standard input."""

@@ -11,6 +11,7 @@ import tempfile
 import unittest
 from typing import Any
 
+from data_boxes import wait_all_known
 from support import PATIENCE, PATIENT, ClusterCase, run
 
 
@@ -19,6 +20,7 @@ class RerunCase(ClusterCase):
         for node in self.cluster.nodes:
             self.cluster.wait(lambda: run(self.cluster, "--data", node.data, "data", "ls").returncode == 0, PATIENCE,
                               "objects are served")
+        wait_all_known(self.cluster)
 
     def homeostat(self, *words: str) -> subprocess.CompletedProcess[str]:
         done: subprocess.CompletedProcess[str] = run(self.cluster, "--data", self.cluster.any_node().data, *words, timeout=120)

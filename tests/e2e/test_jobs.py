@@ -7,6 +7,7 @@ import tempfile
 import unittest
 
 from registry import Registry, missing
+from data_boxes import wait_all_known
 from support import PATIENCE, PATIENT, ClusterCase, run
 
 
@@ -19,6 +20,7 @@ class JobCase(ClusterCase):
         for node in self.cluster.nodes:
             self.cluster.wait(lambda: run(self.cluster, "--data", node.data, "data", "ls").returncode == 0, PATIENCE,
                               f"{node.name} serves objects")
+        wait_all_known(self.cluster)
 
     def says(self, text, *words):
         self.cluster.wait(lambda: text in self.homeostat(*words).stdout, PATIENCE, f"{' '.join(words)} says '{text}'")
