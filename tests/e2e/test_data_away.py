@@ -11,6 +11,7 @@ class LastBox(test_job_reruns.RerunCase):
         a.cli("data", "put", self.file("k", b"v1"), "--to", "mixed", "--copies", "3")
         a.cli("data", "put", self.file("other", b"v1"), "--to", "mixed", "--copies", "2")
         a.stop_agent()
+        a.kill_box()  # its data program outlives the agent, and would answer on open connections
         b.cli("data", "put", self.file("k", b"v2"), "--to", "mixed", "--copies", "2")
         for _ in range(2):
             with self.assertRaisesRegex(Exception, "first object with fewer than 3 copies"):
