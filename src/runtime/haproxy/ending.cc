@@ -34,7 +34,10 @@ awaitable<void> While(std::function<bool()> holds, Duration longest) {
 
 awaitable<void> StopHaproxy(const DoorConfig& config) {
   const pid_t master = RunningMaster(config);
-  if (master == 0) co_return;
+  if (master == 0) {
+    co_await KillHaproxy(config);  // one that has just started serves before it has written its pid file
+    co_return;
+  }
   kill(master, SIGTERM);
   co_await While([&] { return RunningMaster(config) == master; }, 5s);
 }
