@@ -1,9 +1,5 @@
 // The level of every service of a region: a Scaler for each, kept over deploys and changes of control.
 //
-// Intuition: one head waiter per restaurant, and the owner who remembers their names. A waiter who is
-// replaced tells the next how many a colleague can serve; a new owner asks the floor how many are standing
-// there and starts from that, never from the menu.
-//
 // Invariants:
 //  1. A service with a fixed number has that number and no Scaler.
 //  2. A level outlives deploys: only its service's removal ends it.
@@ -73,6 +69,8 @@ class Levels {
     std::string cause;  // of the present level
     double capacity_told = 0;
     bool traffic_seen = false;  // doors told of a request at least once
+    ScaleDecision::BySafety by_safety = ScaleDecision::BySafety::kSame;  // as last told
+    Time by_safety_told{};
   };
   Entry& EntryOf(Time now, const DesiredService& service, const LevelsInput& input);
 

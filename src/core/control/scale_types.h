@@ -24,7 +24,8 @@ struct ScaleGoal {
   std::int64_t min = 1;  // at least 1
   std::int64_t max = 1;  // at least min
   Target target = Target::kAutomatic;
-  double target_value = 0;  // > 0 per replica; not read when automatic
+  double target_value = 0;    // > 0 per replica; not read when automatic
+  std::uint32_t safety = 50;  // from 1, the cheapest, to 100, the safest (safety.h)
 
   friend bool operator==(const ScaleGoal&, const ScaleGoal&) = default;
 };
@@ -59,10 +60,13 @@ struct ScaleDecision {
     kBounds,     // min or max moved past the level
     kUncertain,  // would go down, but somebody is silent
   };
+  // How the level differs from that of the default safety.
+  enum class BySafety : std::uint8_t { kSame, kMore, kFewer };
   std::int64_t level = 1;  // replicas that should exist, those that are starting included
   Cause cause = Cause::kHold;
   bool changed = false;  // against the decision before
   bool capped = false;   // the need is above max
+  BySafety by_safety = BySafety::kSame;
   // For people, with the numbers read; set when `changed`.
   std::string reason;
 };

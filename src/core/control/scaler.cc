@@ -7,13 +7,13 @@
 #include <utility>
 
 #include "base/check.h"
+#include "core/control/safety.h"
 #include "core/control/staffing.h"
 
 namespace hs {
 namespace {
 
-// docs/CONTROL.md argues for each of these. They are the only parameters of the law.
-constexpr double kSpread = 1.6;     // standard deviations that are kept free: enough in 19 of 20 seconds
+// docs/CONTROL.md argues for each of these. The others are in safety.h.
 constexpr double kPatience = 10;    // waits, in mean service times, that 99 % should stay below
 constexpr double kBandNoise = 0.6;  // dead band in standard deviations of one second
 constexpr double kBandMin = 0.1;    // and at least this many replicas
@@ -30,8 +30,6 @@ constexpr double kGapHeld = 28;         // longest gap, in dead times, over whic
 constexpr double kGapWindows = 4;       // the window then, in mean gaps
 constexpr double kStaysMin = 0.01;      // seconds: the least a request is taken to stay
 constexpr double kStaysNews = 0.1;      // share of the newest second in that
-constexpr Duration kStepDown = 10s;     // between two falls
-constexpr double kStepShare = 0.34;     // of the surplus that leaves with one fall
 constexpr double kCoverageMin = 0.999;  // below, somebody is silent
 constexpr double kGrowthTold = 1.05;    // a forecast this far above the present load is told as one
 
@@ -94,22 +92,22 @@ double Scaler::Load(const ScaleSample& sample) const {
   HS_CHECK(false);
 }
 
-double Scaler::Margin(double load, double capacity) const {
-  const double spread = kSpread * demand_.Now().spread / capacity;
+double Scaler::Margin(double load, double capacity, const SafetyRule& rule) const {
+  const double spread = rule.spread * demand_.Now().spread / capacity;
   if (goal_.target != ScaleGoal::Target::kAutomatic) return 0;  // the target value already leaves room
   return std::max(spread, QueueMargin(load / capacity, kPatience, 1 + capacity_.ServiceVariability()));
 }
 
-double Scaler::ComputeNeed(const ScaleSample& sample, double capacity) const {
+double Scaler::ComputeNeed(const ScaleSample& sample, double capacity, const SafetyRule& rule) const {
   const double dead_time = ToSeconds(sample.start_up + kSensing);
-  const double load = demand_.Now().Forecast(dead_time);
+  const double load = demand_.Now().Forecast(dead_time * rule.ahead);
   double owed = 0;
   // A few requests are always on their way; owed is what the present level would not clear within a second.
   if (goal_.target == ScaleGoal::Target::kAutomatic && sample.backlog > static_cast<double>(sample.healthy)) {
     owed = sample.backlog / (capacity * (kCatchUp + ToSeconds(sample.start_up)));
   }
   // The margin clears backlog too while chance does not need it: the greater of the two, not the sum.
-  return load / capacity + std::max(Margin(load, capacity), owed);
+  return load / capacity + std::max(Margin(load, capacity, rule), owed * rule.owed);
 }
 
 // Variance over mean of a second's load by nothing but chance. Independent requests: 1. Requests inside at
@@ -136,10 +134,10 @@ void Scaler::Judge(double load, double dead_time, double chance) {
   forecasts_.push_back(demand_.Now().Forecast(dead_time));
 }
 
-void Scaler::Remember(Time now, double need) {
-  while (!highest_.empty() && highest_.back().replicas <= need) highest_.pop_back();
-  highest_.push_back({now, need});
-  while (highest_.front().at + down_window_ < now) highest_.pop_front();
+void Scaler::Remember(std::deque<Need>& highest, const Need& need, Duration window) {
+  while (!highest.empty() && highest.back().replicas <= need.replicas) highest.pop_back();
+  highest.push_back(need);
+  while (highest.front().at + window < need.at) highest.pop_front();
 }
 
 ScaleDecision Scaler::Bounded() {
@@ -231,10 +229,11 @@ void Scaler::Jumped(Time now, double dead_time) {
   flap_checked_ = now;
 }
 
-ScaleDecision Scaler::Lower(Time now, double band) {
+ScaleDecision Scaler::Lower(Time now, double band, const SafetyRule& rule) {
   const std::int64_t needed = Whole(highest_.front().replicas + band / 2);
   const std::int64_t floor = std::max(goal_.min, needed);
-  const auto part = static_cast<std::int64_t>(std::ceil(kStepShare * static_cast<double>(level_ - floor)));
+  const auto part =
+      static_cast<std::int64_t>(std::ceil(rule.step_share * static_cast<double>(level_ - floor)));
   const std::int64_t before = level_;
   level_ -= std::max<std::int64_t>(1, part);
   lowered_ = now;
@@ -266,12 +265,13 @@ ScaleDecision Scaler::Step(Time now, const std::optional<ScaleSample>& sample) {
   }
   // So far there was too little to learn from. A request keeps at most one replica busy, so there are never
   // more needed than requests in flight; a trickle needs one.
-  need_ = capacity ? ComputeNeed(*sample, *capacity) : std::max(1.0, sample->in_flight);
+  const SafetyRule rule;
+  need_ = capacity ? ComputeNeed(*sample, *capacity, rule) : std::max(1.0, sample->in_flight);
   if (now - flap_checked_ > down_window_ * 2 && down_window_ > kWindowMin) {
     down_window_ = std::max(down_window_ / 2, kWindowMin);
     flap_checked_ = now;
   }
-  Remember(now, need_);
+  Remember(highest_, {now, need_}, down_window_);
 
   const double band = capacity ? std::max(kBandMin, kBandNoise * demand_.Now().noise / *capacity) : kBandMin;
   decision.capped = Whole(need_ - band / 2) > goal_.max;
@@ -281,8 +281,8 @@ ScaleDecision Scaler::Step(Time now, const std::optional<ScaleSample>& sample) {
     decision.cause = ScaleDecision::Cause::kUncertain;
     return decision;
   }
-  if (now - lowered_ < kStepDown) return decision;
-  return Lower(now, band);
+  if (now - lowered_ < rule.step_down) return decision;
+  return Lower(now, band, rule);
 }
 
 }  // namespace hs

@@ -1,9 +1,5 @@
 // How many replicas one service should have, second by second.
 //
-// Like a good head waiter: he calls another waiter the moment the tables need one, counting those who are
-// already on their way; he sends one home only when the busiest moment of the last while would have been
-// served without him; and when he cannot see a part of the room he sends nobody home.
-//
 // The law, one term a line (docs/CONTROL.md argues for each):
 //   need = forecast(level, trend; dead time) / capacity     what will be asked when a start made now serves
 //        + the greatest of: queue margin                    room for chance within a second,
@@ -11,11 +7,12 @@
 //                           backlog / (capacity * catch-up) and for what is owed already
 //   up    at once to ceil(need), when need minus the dead band is above the level
 //   down  by a part of the surplus, when the highest need of the down window is below the level
+// That is the law of the default safety. Another safety changes its parameters (safety.h).
 //
 // Invariants:
 //  1. min <= level <= max, always.
 //  2. The level falls only when every second of the down window was seen with full coverage (or max fell).
-//  3. Two falls are at least `kStepDown` apart.
+//  3. Two falls are at least the step of its safety apart.
 //  4. Same samples, same decisions.
 // It knows nothing of other services, boxes or quotas: that is ShareOut. A new controller makes a new Scaler
 // with the level it finds; it has then no history and lowers nothing for a whole down window. A deploy keeps
@@ -32,6 +29,8 @@
 #include "core/control/scale_types.h"
 
 namespace hs {
+
+struct SafetyRule;
 
 class Scaler {
  public:
@@ -53,7 +52,7 @@ class Scaler {
   const DemandEstimate& demand() const { return demand_.Now(); }
   // Replicas needed as of the last sample, not rounded.
   double need() const { return need_; }
-  Duration down_window() const { return down_window_; }
+  Duration down_window() const { return down_window_; }  // of the default safety
 
  private:
   struct Need {
@@ -62,15 +61,18 @@ class Scaler {
   };
 
   double Load(const ScaleSample& sample) const;
-  double ComputeNeed(const ScaleSample& sample, double capacity) const;
-  double Margin(double load, double capacity) const;
+  double ComputeNeed(const ScaleSample& sample, double capacity, const SafetyRule& rule) const;
+  double CheapNeed(const ScaleSample& sample, double capacity, const SafetyRule& rule);
+  double Margin(double load, double capacity, const SafetyRule& rule) const;
   double Chance(const ScaleSample& sample);
   void Judge(double load, double dead_time, double chance);
-  void Remember(Time now, double need);
+  static void Remember(std::deque<Need>& highest, const Need& need, Duration window);
+  ScaleDecision Decide(Time now, const ScaleSample& sample, double band, const SafetyRule& rule);
+  ScaleDecision::BySafety Compare(double band) const;
   ScaleDecision Bounded();
   ScaleDecision Raise(Time now, const ScaleSample& sample);
   void Jumped(Time now, double dead_time);
-  ScaleDecision Lower(Time now, double band);
+  ScaleDecision Lower(Time now, double band, const SafetyRule& rule);
   std::string Numbers(const ScaleSample& sample) const;
 
   ScaleGoal goal_;
@@ -82,6 +84,12 @@ class Scaler {
   std::deque<double> forecasts_;  // one a second, not yet come true; the front is due first
   // Highest needs of the down window, falling: the front is the highest.
   std::deque<Need> highest_;
+  // `need_` and `highest_` as the default safety has them.
+  double usual_need_ = 0;
+  std::deque<Need> usual_highest_;
+  // Only below the default safety: one a second, the newest last.
+  std::deque<double> loads_;
+  std::deque<double> needs_;
   Duration down_window_;
   Time blind_;           // the last moment not everything was seen
   Time lowered_;         // the last fall

@@ -242,6 +242,7 @@ void Describe(T& it, Visit&& visit) {
   visit("dnsrr", it.dnsrr);
   visit("http_protocol", it.http_protocol);
   visit("sticky", it.sticky);
+  if (it.scale) visit("scale_safety", it.scale->safety);
 }
 
 template <typename Enum>
@@ -471,6 +472,9 @@ Result<void> Check(const ServiceSpec& spec) {
   if (!spec.container && std::ranges::any_of(spec.mounts, of_image))
     return wrong("mounts: a plain process has volumes, configs and secrets alone");
   if (spec.global && spec.scale) return wrong("global: has no scale");
+  if (spec.scale && spec.scale->safety > kSafetyMax)
+    return wrong("scale_safety: must be from " + std::to_string(kSafetyMin) + " to " +
+                 std::to_string(kSafetyMax));
   for (const HttpRoute& route : spec.more_routes) {
     if (!spec.http || !route.path.starts_with('/') || route.path.find_first_of(" \n") != std::string::npos)
       return wrong("more_routes: '" + route.host + route.path + "' is not a route beside `http`");

@@ -112,6 +112,11 @@ enum class ScaleTarget : std::uint8_t {
   kSubject = 4,    // `value`: messages a second on the bus's subject `metric`, for each replica; format 3
 };
 
+// The ends of x-scale's `safety`, and what holds where it is not given.
+inline constexpr std::uint32_t kSafetyMin = 1;
+inline constexpr std::uint32_t kSafetyDefault = 50;
+inline constexpr std::uint32_t kSafetyMax = 100;
+
 // x-scale. Without it a service has a fixed number of replicas.
 struct ScaleSpec {
   std::uint32_t min = 1;  // at least 1
@@ -122,6 +127,7 @@ struct ScaleSpec {
   double value = 0;                      // above 0 unless automatic
   std::string metric;                    // kMetric: its name in Prometheus' text format
   std::string metric_path = "/metrics";  // kMetric: where the app shows it
+  std::uint32_t safety = 0;  // kSafetyMin (cheapest) to kSafetyMax (safest); 0: not given; format 3
   friend bool operator==(const ScaleSpec&, const ScaleSpec&) = default;
 };
 
