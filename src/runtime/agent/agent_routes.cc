@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "api/certificates.h"
+#include "core/engines/door_need.h"
 #include "core/engines/names.h"
 #include "core/intent/keys.h"
 #include "runtime/agent/agent_impl.h"
@@ -93,6 +94,7 @@ void Agent::Do(UseDetours& output) {
   detours_ = std::move(output.detours);
   tunnels_->Use(detours_);
   if (streams_) streams_->LookSoon();
+  if (data_) data_->LookSoon();
   ApplyDoorTable();
   for (const auto& [peer, by_tunnel] : changed) links_->Reroute(peer, by_tunnel);
   for (const NodeId& peer : dialing_out) links_->GiveUpDials(peer);
@@ -188,7 +190,8 @@ void Agent::ApplyDoorTable() {
   names_->Apply(table);
   table = ForDoor(std::move(table), door_endpoint_.port);
   door_has_services_ = !table.services.empty();
-  door_->Apply(std::move(table));
+  const bool needed = NeedsHaproxy(node_->Services(), table, static_cast<bool>(door_endpoint_));
+  door_->Apply(std::move(table), needed);
 }
 
 }  // namespace hs

@@ -54,6 +54,19 @@ bool IsHaproxyOf(const std::string& holder, const std::string& data_dir) {
   return false;
 }
 
+// The agent listens at the door until HAProxy starts. It has the lock of the data directory open.
+bool IsAgentOf(const std::string& holder, const std::string& data_dir) {
+  constexpr std::string_view kPid = " (pid ";
+  const std::size_t at = holder.rfind(kPid);
+  if (at == std::string::npos) return false;
+  const std::string pid = holder.substr(at + kPid.size(), holder.size() - at - kPid.size() - 1);
+  std::error_code ended, other;
+  for (fs::directory_iterator it("/proc/" + pid + "/fd", ended), end; !ended && it != end;
+       it.increment(ended))
+    if (fs::equivalent(it->path(), data_dir + "/lock", other)) return true;
+  return false;
+}
+
 }  // namespace
 
 std::vector<ProgramFact> LookForPrograms(const std::stop_token& stop) {
@@ -107,7 +120,8 @@ std::optional<BindFault> TryBind(PortUse use, const Endpoint& at, const std::str
   if (error != EADDRINUSE)
     return BindFault{use, at, BindFault::Cause::kUnknown, std::generic_category().message(error)};
   const std::string holder = HolderOf(at);
-  if (use == PortUse::kDoor && IsHaproxyOf(holder, data_dir)) return std::nullopt;
+  if (use == PortUse::kDoor && (IsHaproxyOf(holder, data_dir) || IsAgentOf(holder, data_dir)))
+    return std::nullopt;
   return BindFault{use, at, BindFault::Cause::kTaken, holder};
 }
 

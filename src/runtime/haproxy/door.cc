@@ -24,6 +24,7 @@
 #include "runtime/haproxy/drains.h"
 #include "runtime/haproxy/ending.h"
 #include "runtime/haproxy/files.h"
+#include "runtime/haproxy/held_ports.h"
 #include "runtime/haproxy/limits.h"
 #include "runtime/haproxy/processes.h"
 #include "runtime/haproxy/refusals.h"
@@ -103,6 +104,8 @@ struct HaproxyDoor::Impl : std::enable_shared_from_this<Impl> {
   }
   std::set<Endpoint> TakenPorts(const DoorTable& table, bool running, Round& round) const;
   void AwaitAnswer(Round& round);
+  bool HoldsPortsInstead();
+  void Close();
   // Its pid file is not written yet.
   bool IsStarting() const {
     return WallTimer::now() < started_at + kReloadTimeout && !ProcessesOf(config).empty();
@@ -118,6 +121,12 @@ struct HaproxyDoor::Impl : std::enable_shared_from_this<Impl> {
 
   std::shared_ptr<LimitedServices> limited = std::make_shared<LimitedServices>();
   std::shared_ptr<Drains> drains = std::make_shared<Drains>();
+  bool needed = false;  // once true, it stays so
+  HeldPorts held{io, [this] {
+                   needed = true;
+                   drains->unused = false;
+                   Wake();
+                 }};
   DoorTable want;
   DoorSites want_sites;
   DoorSites sites;  // of this round, without those of refused services
@@ -153,11 +162,16 @@ HaproxyDoor::HaproxyDoor(asio::io_context& io, DoorConfig config, OnStatus on_st
 }
 
 HaproxyDoor::~HaproxyDoor() {
-  impl_->closed = true;
-  impl_->limited->Close();
-  impl_->drains->closed = true;
   impl_->on_status = nullptr;
-  impl_->Wake();
+  impl_->Close();
+}
+
+void HaproxyDoor::Impl::Close() {
+  closed = true;
+  limited->Close();
+  drains->closed = true;
+  held.Release();
+  Wake();
 }
 
 Result<DoorPorts> HaproxyDoor::Prepare() {
@@ -173,10 +187,11 @@ Result<DoorPorts> HaproxyDoor::Prepare() {
   return ports;
 }
 
-void HaproxyDoor::Apply(DoorTable table) {
+void HaproxyDoor::Apply(DoorTable table, bool needed) {
+  impl_->needed = impl_->needed || (needed && !table.services.empty());
   impl_->want = std::move(table);
   ++impl_->generation;
-  impl_->limited->names = WithReplicasHere(impl_->want);
+  if (!impl_->drains->unused) impl_->limited->names = WithReplicasHere(impl_->want);
   impl_->drains->watch.Take(impl_->want);
   if (impl_->drains->on_idle && !impl_->drains->watch.empty() && !impl_->drains->looking) {
     impl_->drains->looking = true;
@@ -212,10 +227,7 @@ void HaproxyDoor::AwaitStatus(std::function<void()> done) {
 void HaproxyDoor::LookAtLimits() { impl_->limited->Look(); }
 
 void HaproxyDoor::Shutdown(std::function<void()> done) {
-  impl_->closed = true;
-  impl_->limited->Close();
-  impl_->drains->closed = true;
-  impl_->Wake();
+  impl_->Close();
   asio::co_spawn(
       impl_->io, [impl = impl_, call = std::move(done)]() mutable { return impl->End(std::move(call)); },
       asio::detached);
@@ -245,6 +257,9 @@ void HaproxyDoor::Impl::Report(const Round& round) {
   const std::string error = fmt::format("{}", fmt::join(round.errors, "; "));
   if (round.undecided) return;
   served = BackendNamesOf(loaded);
+  if (drains->unused) {
+    for (const DoorService& service : want.services) served.insert("in_" + service.name);
+  }
   told_generation = generation;
   if (reported != error && on_status) {
     reported = error;
@@ -282,18 +297,37 @@ awaitable<void> HaproxyDoor::Impl::Watch(pid_t master) {
 std::set<Endpoint> HaproxyDoor::Impl::TakenPorts(const DoorTable& table, bool running, Round& round) const {
   std::vector<std::string> problems;
   std::set<Endpoint> taken =
-      PortsOfOthers(DoorBinds(table, config), running ? BindsOf(loaded) : std::set<Endpoint>{}, problems);
+      PortsOfOthers(DoorBinds(table, config), running ? BindsOf(loaded) : held.endpoints(), problems);
   for (std::string& problem : problems) round.Failed(std::move(problem), kRetryRefused);
   return taken;
 }
 
+// True: HAProxy need not run yet. Whatever is amiss makes it start, since that names the cause.
+bool HaproxyDoor::Impl::HoldsPortsInstead() {
+  if (!needed && loaded.empty() && !(want.services.empty() && held.empty())) {
+    const bool first = held.empty();
+    needed = (first && (RunningMaster(config) != 0 || FindProgram(config.binary).empty())) ||
+             !held.Hold(want, config, ports);
+    if (needed && first) held.Release();
+  }
+  drains->unused = !needed && !held.empty();
+  if (drains->unused) {
+    limited->names.clear();
+  } else if (!held.empty()) {
+    limited->names = WithReplicasHere(want);
+  }
+  return drains->unused;
+}
+
 awaitable<void> HaproxyDoor::Impl::Converge(Round& round) {
+  if (HoldsPortsInstead()) co_return;
   DoorTable table = want;
   sites = want_sites;
   const std::vector<std::string> not_served = refused_services.TakeOut(table, sites);
   config.sites_mark = config.tls_door ? MarkOf(sites) : "";
   std::optional<HaproxyProcesses> processes = co_await AskProcesses(config, kAskTimeout);
-  if (!processes && table.services.empty() && not_served.empty() && loaded.empty()) {  // nothing to do yet
+  if (!processes && table.services.empty() && not_served.empty() && loaded.empty() && held.empty()) {
+    // Nothing to do yet.
     if (FindProgram(config.binary).empty()) round.Failed(kHaproxyMissing, kRetryRefused);
     if (RunningMaster(config) == 0) (void)TakenPorts(table, false, round);  // said in `round`
     co_return;
@@ -302,6 +336,7 @@ awaitable<void> HaproxyDoor::Impl::Converge(Round& round) {
   if (!processes && !may_answer) co_await KillHaproxy(config);
   round.errors = Problems(table, config);
   round.errors.insert(round.errors.end(), not_served.begin(), not_served.end());
+  if (processes) held.Release();  // it has the sockets, or its own beside them
   if (processes && loaded.empty()) loaded = ReadText(ConfigPath(config));  // taken over from an earlier agent
   const std::set<Endpoint> taken = TakenPorts(table, processes.has_value(), round);
   secure_open = config.tls_door && !taken.contains(config.tls_door);
@@ -366,13 +401,16 @@ awaitable<void> HaproxyDoor::Impl::Start(const DoorTable& table, const std::stri
   Result<void> written = WriteMaps(table);
   if (written) written = WriteText(ConfigPath(config), wanted);
   if (!written) {
+    held.Release();
     round.Failed(written.error().message, wait);
     co_return;
   }
-  if (const Result<void> ran = co_await StartHaproxy(config); !ran) {
+  const Result<void> ran = co_await StartHaproxy(config, held.Offer(config));
+  if (!ran) {
     refusal = ran.error().message;
     const bool blamed = co_await BlameServices(table, round);
     if (blamed) start_not_before = {};
+    if (!blamed) held.Release();  // a refusal is better than a wait without an end
     round.Failed(refusal, wait);
     co_return;
   }
@@ -383,6 +421,7 @@ awaitable<void> HaproxyDoor::Impl::Start(const DoorTable& table, const std::stri
   // A start that lasts resets the back-off: the next round finds it running.
   for (Duration waited{}; waited < kAskTimeout; waited += kPoll) {
     if (co_await AskProcesses(config, kPollTimeout)) {
+      held.Release();
       round.Retry(0ms);
       co_return;
     }

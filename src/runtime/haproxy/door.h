@@ -11,7 +11,8 @@
 //     Services that cause the refusal are closed and named in the status, and the rest is served (refusals.h).
 //  3. A port held by some other program is left out, named in the status, and tried again; the rest is
 //     served.
-//  4. Starts with the first service; stays from then on.
+//  4. With the first service the ports listen. HAProxy starts when it is needed or at the first connection, and stays
+//     from then on.
 //
 // Single-threaded: everything, callbacks included, on the io_context. Does not decide what is in the table.
 #pragma once
@@ -53,7 +54,8 @@ class HaproxyDoor {
   Result<DoorPorts> Prepare();
 
   // The whole table each time; a newer one overtakes an older one that is still being carried out.
-  void Apply(DoorTable table);
+  // `needed`: as NeedsHaproxy() says (core/engines/door_need.h).
+  void Apply(DoorTable table, bool needed = true);
 
   // Certificates, and what goes with them; may be called at any time.
   void Secure(DoorSites sites);

@@ -118,6 +118,14 @@ DrainWatch::News DrainWatch::Step(Time now, const std::vector<ServerCount>& coun
   return news;
 }
 
+std::vector<ServerCount> DrainWatch::NothingInside() const {
+  std::vector<ServerCount> counts;
+  for (const auto& [replica, quiet] : watched_) {
+    for (const char* prefix : {"in_", "int_"}) counts.push_back({prefix + replica.first, "BACKEND"});
+  }
+  return counts;
+}
+
 void DrainWatch::Missed() {
   for (auto& [replica, quiet] : watched_) quiet.since = kNever;
 }
@@ -126,7 +134,12 @@ awaitable<void> WatchDrains(DoorConfig config, std::shared_ptr<Drains> drains) {
   const std::string socket = MasterSocketPath(config);
   asio::steady_timer timer(co_await asio::this_coro::executor);
   while (!drains->closed && !drains->watch.empty()) {
-    const auto counts = co_await AskCounts(socket, drains->watch);
+    std::optional<std::vector<ServerCount>> counts;
+    if (drains->unused) {
+      counts = drains->watch.NothingInside();
+    } else {
+      counts = co_await AskCounts(socket, drains->watch);
+    }
     if (drains->closed) break;
     if (counts) {
       const Time now{

@@ -44,6 +44,8 @@ class DrainWatch {
   };
   // The counts of all that was asked for. Each is told once as busy, and once as idle.
   News Step(Time now, const std::vector<ServerCount>& counts);
+  // As Step() takes them, where no HAProxy has ever run.
+  std::vector<ServerCount> NothingInside() const;
   // Nothing is known of this moment.
   void Missed();
 
@@ -67,6 +69,7 @@ struct Drains {
   std::function<void(const std::string& server)> on_idle;
   std::function<void(const std::string& server)> on_busy;
   bool looking = false;  // WatchDrains runs, or is about to
+  bool unused = false;   // HAProxy has not started, and no connection waits for it
   bool closed = false;
 };
 

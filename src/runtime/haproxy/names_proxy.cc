@@ -258,7 +258,7 @@ Result<void> NamesProxy::Impl::WriteFiles(const NamesTable& table, const std::st
 awaitable<NamesProxy::Impl::Next> NamesProxy::Impl::Start(const NamesTable& table) {
   const std::string wanted = RenderNames(table, config, 0, TakenPorts(table, false));
   Result<void> done = WriteFiles(table, wanted);
-  if (done) done = co_await StartHaproxy(config.haproxy);
+  if (done) done = co_await StartHaproxy(config.haproxy, std::string());
   if (!done) co_return std::unexpected(done.error());
   loaded = wanted;
   co_return kNamesPoll;

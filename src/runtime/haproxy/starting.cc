@@ -29,18 +29,22 @@ awaitable<std::optional<HaproxyProcesses>> AskProcesses(const DoorConfig& config
   co_return ParseProcesses(*answer);
 }
 
-awaitable<Result<void>> StartHaproxy(const DoorConfig& config) {
+awaitable<Result<void>> StartHaproxy(const DoorConfig& config, std::string sockets_at) {
   const std::string binary = FindProgram(config.binary);
   if (binary.empty()) co_return Fail(Reaction::kRetryLater, kHaproxyMissing);
-  const std::vector<std::string> argv = {binary,
-                                         "-W",
-                                         "-D",
-                                         "-S",
-                                         MasterSocketPath(config) + ",mode,600,level,admin",
-                                         "-p",
-                                         PidPath(config),
-                                         "-f",
-                                         ConfigPath(config)};
+  std::vector<std::string> argv = {binary,
+                                   "-W",
+                                   "-D",
+                                   "-S",
+                                   MasterSocketPath(config) + ",mode,600,level,admin",
+                                   "-p",
+                                   PidPath(config),
+                                   "-f",
+                                   ConfigPath(config)};
+  if (!sockets_at.empty()) {
+    argv.emplace_back("-x");
+    argv.push_back(std::move(sockets_at));
+  }
   const Result<ProgramEnd> end = co_await RunAsync(argv, kHaproxyStart);
   if (!end) co_return std::unexpected(end.error());
   if (end->exit_code != 0)

@@ -5,6 +5,7 @@
 #include <boost/asio/awaitable.hpp>
 #include <cstdint>
 #include <optional>
+#include <string>
 
 #include "base/result.h"
 #include "base/time.h"
@@ -18,7 +19,8 @@ boost::asio::awaitable<std::optional<HaproxyProcesses>> AskProcesses(const DoorC
                                                                      Duration timeout);
 
 // With the configuration at ConfigPath(). Returns when it has read that, or with its words.
-boost::asio::awaitable<Result<void>> StartHaproxy(const DoorConfig& config);
+// `sockets_at`: as HeldPorts::Offer() gives it.
+boost::asio::awaitable<Result<void>> StartHaproxy(const DoorConfig& config, std::string sockets_at);
 
 // `reloads_before`: as AskProcesses() told it.
 boost::asio::awaitable<Result<void>> ReloadHaproxy(const DoorConfig& config, std::uint32_t reloads_before);
