@@ -1,4 +1,5 @@
 // homeostat-data DIR: objects of the box whose data directory is DIR. Its agent starts it; it goes on without one.
+// It ends when the box has no objects and nothing asks it.
 #include <fcntl.h>
 #include <malloc.h>
 #include <sys/file.h>
@@ -85,12 +86,22 @@ void WatchDrain(const WorldBoard& board, LocalStore& local_store, JobHandler& jo
   }
 }
 
+// The process before this one may have handed its sockets back and not have ended yet.
+bool TakeLock(const Fd& lock) {
+  constexpr int kTries = 500;
+  for (int tried = 0; tried < kTries; ++tried) {
+    if (::flock(lock.get(), LOCK_EX | LOCK_NB) == 0) return true;
+    std::this_thread::sleep_for(10ms);
+  }
+  return false;
+}
+
 int Serve(const std::string& dir) {
   const std::string own = dir + "/data";
   ::mkdir(own.c_str(), 0700);
   // Held until this process ends, however it ends.
   const Fd lock(::open((own + "/lock").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
-  if (!lock || ::flock(lock.get(), LOCK_EX | LOCK_NB) != 0) return 0;  // another one serves already
+  if (!lock || !TakeLock(lock)) return 0;  // another one serves already
   const std::string own_keys = MarkOfKeys(dir);
   const auto tls = MakeTlsContext(ReadIdentity(dir));
   if (!tls) return Complain(tls.error());
@@ -109,6 +120,7 @@ int Serve(const std::string& dir) {
   Repairer repairer(objects, **local_store, world);
   repairer.tell = TellerOf(own);
   server.on_leave = [&repairer] { repairer.Leave(); };
+  server.is_needed = [&] { return !objects.HoldsNothing() || !jobs.IsIdle(); };
   server.on_world = [&local_store, &dir, &own_keys](const DataWorld& now) {
     (*local_store)->SetLimits(now.quota);
     if (MarkOfKeys(dir) != own_keys) ::kill(::getpid(), SIGTERM);

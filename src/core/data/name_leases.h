@@ -1,6 +1,7 @@
 // Short leases on names, which put conditional writes of one name in a row. The first present holder of a name grants them.
 #pragma once
 
+#include <algorithm>
 #include <map>
 #include <string>
 
@@ -20,6 +21,9 @@ class NameLeases {
   void Release(const std::string& name, const std::string& token) {
     const auto found = leases_.find(name);
     if (found != leases_.end() && found->second.token == token) leases_.erase(found);
+  }
+  bool AnyHeld(Time now) const {
+    return std::ranges::any_of(leases_, [&](const auto& entry) { return entry.second.until > now; });
   }
 
  private:

@@ -21,6 +21,11 @@ bool IsAddressTaken(const MemberTable& members, const Endpoint& address) {
   });
 }
 
+bool NeedsDataProgram(const DataWorld& world) {
+  const WorldBox* self = FindBox(world, world.self);
+  return NeedsDataProgram(world.s3, world.backing, self != nullptr && self->drained);
+}
+
 std::size_t CountSilent(const DataWorld& world) {
   return static_cast<std::size_t>(
       std::ranges::count_if(world.boxes, [](const WorldBox& box) { return !box.present && !box.left; }));

@@ -59,6 +59,13 @@ bool IsReplaced(const MemberTable& members, const Member& silent);
 // A present member has this address.
 bool IsAddressTaken(const MemberTable& members, const Endpoint& address);
 
+// Whether homeostat-data has work also on a box without objects: it has an S3 port or a store to look after, or has to
+// report that a drained box is empty.
+inline bool NeedsDataProgram(const Endpoint& s3, const StoreAccess& backing, bool drained) {
+  return s3.port != 0 || !backing.place.empty() || drained;
+}
+bool NeedsDataProgram(const DataWorld& world);
+
 // Silent, and expected back.
 std::size_t CountSilent(const DataWorld& world);
 const WorldBox* FindBox(const DataWorld& world, NodeId id);

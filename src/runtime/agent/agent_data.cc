@@ -23,6 +23,17 @@ StoreAccess ReadBacking(const std::string& text) {
   return {text.substr(0, line), text.substr(std::min(line + 1, text.size()))};
 }
 
+// Changes when a member comes, goes, restarts or is reached another way. Other changes are told within 5 s.
+std::uint64_t MarkOfMembers(const MemberTable& members, const std::vector<Detour>& detours, NodeId self) {
+  constexpr std::uint64_t kOdd = 0x9e3779b97f4a7c15;
+  std::uint64_t mark = ReadClocks().mono - members.at(self).state_since < kMeetWithin ? 1 : 0;
+  for (const auto& [id, member] : members)
+    mark = (mark * kOdd + id.Prefix64() + member.incarnation.boot) * kOdd +
+           static_cast<std::uint64_t>(member.state);
+  for (const Detour& detour : detours) mark = mark * kOdd + detour.peer.Prefix64();
+  return mark;
+}
+
 }  // namespace
 
 void Agent::StartData() {
@@ -30,13 +41,26 @@ void Agent::StartData() {
   world_.cluster = identity_.cluster;
   world_.s3 = options_.s3.value_or(Endpoint{});
   world_.quota = options_.data_quota;
-  data_ = std::make_unique<DataProgram>(
-      loop_, directory_.path(), options_.program_dir + "/homeostat-data", [this] { return LookAtWorld(); },
-      [this](Decision news) {
-        auto done = news.kind == "job.done" ? DoneByJob(View(), news) : std::nullopt;
-        Feed(Happened{std::move(news)});
-        if (done) Write({*std::move(done)}, "", [](const Result<Stamp>&) {});
-      });
+  DataProgram::Cluster cluster;
+  cluster.glance = [this] {
+    const auto has = [this](const std::string& key) {
+      const Document* document = node_->FindDocument(key);
+      return document != nullptr && !document->IsTombstone();
+    };
+    if (has(SecretKey(std::string(kBackingSecret))) || !world_.backing.place.empty())
+      ReadWorldDocuments(ReadClocks());
+    return DataProgram::Glance{
+        NeedsDataProgram(world_.s3, world_.backing, has(DrainKey(identity_.node))),
+        node_->IntentDigest() + MarkOfMembers(node_->Members(), detours_, identity_.node)};
+  };
+  cluster.look = [this] { return LookAtWorld(); };
+  cluster.tell = [this](Decision news) {
+    auto done = news.kind == "job.done" ? DoneByJob(View(), news) : std::nullopt;
+    Feed(Happened{std::move(news)});
+    if (done) Write({*std::move(done)}, "", [](const Result<Stamp>&) {});
+  };
+  data_ = std::make_unique<DataProgram>(loop_, directory_.path(), options_.program_dir + "/homeostat-data",
+                                        std::move(cluster));
 }
 
 void Agent::AskData(AskDataCommand command, std::function<void(ApiResponse)> done) {

@@ -95,6 +95,7 @@ void Agent::Do(EmitEvent& output) {
   LogDecision(output.event.kind, output.event.subject, output.event.cause);
   if (!output.event.kind.starts_with("member.")) return;
   if (streams_) streams_->LookSoon();
+  if (data_) data_->LookSoon();
   // Where others are is worth keeping whenever that changes; many change together.
   if (std::exchange(saves_peers_, true)) return;
   save_peers_.expires_after(kSavePeersPause);

@@ -4,15 +4,22 @@
 #include <signal.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
-#include <sys/un.h>
 #include <sys/wait.h>
 
 #include <algorithm>
+#include <array>
+#include <boost/asio/posix/stream_descriptor.hpp>
+#include <boost/asio/steady_timer.hpp>
+#include <cerrno>
 #include <cstdlib>
+#include <deque>
 #include <utility>
 
+#include "base/backoff.h"
+#include "runtime/agent/clock.h"
 #include "runtime/agent/log.h"
 #include "runtime/data/talk/hand_over.h"
+#include "runtime/net/sockets.h"
 #include "runtime/os/spawn.h"
 #include "wire/data/world_codec.h"
 
@@ -20,92 +27,287 @@ namespace hs {
 namespace {
 
 constexpr Duration kLook = 1s;
+constexpr Duration kDataLookSoon = 5ms;
+constexpr Duration kDataPausePerBox = 500us;  // between two looks, each of which reads all members
+constexpr Duration kDataWaitMax = 30s;        // connections wait so long for it
+constexpr std::size_t kDataWaitingMax = 256;
 constexpr Duration kTellAll = 5s;
 constexpr Duration kEndLook = 100ms;
 constexpr int kEndLooks = 200;
-constexpr int kNewsAtOnce = 20;  // between two looks
+constexpr int kNewsAtOnce = 20;  // in a second
 
-}  // namespace
-
-DataProgram::DataProgram(boost::asio::io_context& loop, std::string dir, std::string program,
-                         std::function<DataWorld()> look, std::function<void(Decision)> tell)
-    : loop_(loop),
-      dir_(std::move(dir)),
-      socket_path_(dir_ + "/data/" + kAgentSocket),
-      program_(std::move(program)),
-      look_(std::move(look)),
-      tell_(std::move(tell)),
-      socket_(::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0)),
-      timer_(loop),
-      news_(loop) {
-  if (ProgramMark(program_).empty()) {
-    Log("objects are not served here: {} is missing", program_);
-  } else {
-    ::mkdir((dir_ + "/data").c_str(), 0700);
-    OpenNews();
-    Tick();
-  }
-}
-
-void DataProgram::OpenNews() {
-  const std::string path = dir_ + "/data/" + kNewsSocket;
-  if (path.size() >= sizeof(sockaddr_un::sun_path)) return;  // the program cannot have its own there either
-  ::unlink(path.c_str());
-  boost::system::error_code error;
-  news_.open({}, error);
-  if (!error) news_.bind(path, error);
-  if (error) return Log("events of jobs and objects cannot be received: {}: {}", path, error.message());
-  HearNews();
-}
-
-void DataProgram::HearNews() {
-  news_.async_receive(boost::asio::buffer(heard_),
-                      [this](const boost::system::error_code& error, std::size_t size) {
-                        if (error) return;
-                        auto news = DecodeNews({heard_.data(), size});
-                        if (news && ++heard_now_ <= kNewsAtOnce) tell_(*std::move(news));
-                        HearNews();
-                      });
-}
-
-bool DataProgram::Tell(char word, const std::string& bytes) const {
-  const Fd memory = MemoryOf(bytes);
-  return memory && PassFile(socket_.get(), socket_path_, word, memory.get());
-}
-
-bool DataProgram::Pass(int connection) const {
-  return PassFile(socket_.get(), socket_path_, kConnectionWord, connection);
-}
-
-void DataProgram::Tick() {
-  DataWorld world = look_();
-  world.program = ProgramMark(program_);
-  std::string bytes = EncodeWorld(world);
-  since_told_ += kLook;
-  heard_now_ = 0;
-  pause_ -= std::min<Duration>(pause_, kLook);
-  if (child_ != 0 && ::waitpid(child_, nullptr, WNOHANG) != 0) child_ = 0;
-  if (bytes != told_ || since_told_ >= kTellAll) {
-    if (Tell(kWorldWord, bytes)) {
-      told_ = std::move(bytes);
-      since_told_ = 0s;
-      if (pause_ == 0s) restarts_.Reset();
-    } else if (child_ == 0 && pause_ == 0s) {
-      Launch();
-    }
-  }
-  timer_.expires_after(kLook);
-  timer_.async_wait([this](const boost::system::error_code& cancelled) {
-    if (!cancelled) Tick();
+// Any doubt counts as a store: the program looks into it.
+bool MayHaveStore(const std::string& folder) {
+  return std::ranges::any_of(std::array{"/index.db", "/files"}, [&](const char* name) {
+    return ::access((folder + name).c_str(), F_OK) == 0 || errno != ENOENT;
   });
 }
 
-void DataProgram::Launch() {
-  pause_ = restarts_.Next();
-  told_.clear();
-  const Fd log(::open((dir_ + "/data/log").c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600));
+}  // namespace
+
+struct DataProgram::Impl : std::enable_shared_from_this<Impl> {
+  using Watched = boost::asio::posix::stream_descriptor;
+
+  Impl(boost::asio::io_context& loop, std::string node_dir, std::string path, Cluster hands)
+      : dir(std::move(node_dir)),
+        folder(dir + "/data"),
+        program(std::move(path)),
+        cluster(std::move(hands)),
+        timer(loop),
+        news(loop),
+        people(loop) {}
+
+  void Begin();
+  void Close();
+  void WhenReadable(Watched& watched, void (Impl::*act)());
+  void HearNews();
+  bool Rest();
+  void HearPeople();
+  void TakeWaitingAt(int listening);
+  void TakePassedTo(int socket_of_program);
+  bool Take(char word, int connection);
+  void Wake();
+  void Arm(Duration wait);
+  void Tick();
+  void TellWorld(Time now, std::uint64_t mark);
+  void PassWaiting(Time now);
+  bool Send(char word, int file) const {
+    return PassFile(socket.get(), folder + "/" + kAgentSocket, word, file);
+  }
+  bool Tell(char word, const std::string& bytes) const;
+  void Launch(Time now);
+  void AwaitEnd(int looks_left, std::function<void()> done);
+
+  const std::string dir;
+  const std::string folder;
+  const std::string program;
+  Cluster cluster;
+  Fd socket{::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0)};
+  boost::asio::steady_timer timer;
+  Watched news;
+  Watched people;  // has the name of the program's socket while that rests
+  std::deque<std::pair<char, Fd>> waiting;
+  bool closed = true;
+  bool rests = false;
+  Time waits_until{};     // connections wait up to then; zero once it has taken all
+  bool launched = false;  // since it was last woken
+  int heard = 0;          // a flood is not passed on
+  Time heard_since{};
+  std::string told;
+  std::uint64_t told_mark = 0;
+  Time told_at{};
+  Time looked_at{};
+  std::size_t boxes = 0;
+  Time next_start{};
+  Backoff restarts{1s, 60s};
+  pid_t child = 0;
+};
+
+DataProgram::DataProgram(boost::asio::io_context& loop, std::string dir, std::string program, Cluster cluster)
+    : impl_(std::make_shared<Impl>(loop, std::move(dir), std::move(program), std::move(cluster))) {
+  impl_->Begin();
+}
+
+DataProgram::~DataProgram() { impl_->Close(); }
+
+bool DataProgram::Pass(int connection) {
+  // A box that leaves is still asked for what it has.
+  return impl_->closed ? impl_->Send(kConnectionWord, connection) : impl_->Take(kConnectionWord, connection);
+}
+
+void DataProgram::LookSoon() {
+  if (impl_->closed || impl_->rests) return;
+  const Time now = ReadClocks().mono;
+  const Time due = std::max(now + kDataLookSoon,
+                            impl_->looked_at + kDataPausePerBox * static_cast<std::int64_t>(impl_->boxes));
+  if (impl_->timer.expiry() > ToSteady(due)) impl_->Arm(due - now);
+}
+
+void DataProgram::Shutdown(std::function<void()> done) {
+  impl_->Close();
+  impl_->AwaitEnd(kEndLooks, std::move(done));
+}
+
+void DataProgram::Stop() {
+  impl_->Close();
+  if (!impl_->Tell(kEndNowWord, {}) && impl_->child != 0) ::kill(impl_->child, SIGTERM);
+}
+
+void DataProgram::Impl::Begin() {
+  if (ProgramMark(program).empty()) return Log("objects are not served here: {} is missing", program);
+  closed = false;
+  ::mkdir(folder.c_str(), 0700);
+  if (auto bound = BindInPlace(folder + "/" + kNewsSocket, SOCK_DGRAM)) {
+    news.assign(bound->Release());
+    WhenReadable(news, &Impl::HearNews);
+  } else {
+    Log("events of jobs and objects cannot be received: {}", bound.error().message);
+  }
+  if (MayHaveStore(folder) || !Rest()) Wake();
+  Tick();
+}
+
+void DataProgram::Impl::Close() {
+  closed = true;
+  timer.cancel();
+  boost::system::error_code ignored;
+  news.close(ignored);
+  people.close(ignored);
+  waiting.clear();
+}
+
+void DataProgram::Impl::WhenReadable(Watched& watched, void (Impl::*act)()) {
+  watched.async_wait(Watched::wait_read,
+                     [self = shared_from_this(), act](const boost::system::error_code& error) {
+                       if (!error && !self->closed) ((*self).*act)();
+                     });
+}
+
+void DataProgram::Impl::HearNews() {
+  std::array<char, 4096> bytes;
+  Fd passed;
+  const std::size_t size = ReceiveNow(news.native_handle(), bytes, passed);
+  WhenReadable(news, &Impl::HearNews);
+  if (size == 0) return;
+  if (passed && bytes[0] == kRestWord) {
+    if (!Rest()) Wake();
+    return TakePassedTo(passed.get());
+  }
+  if (passed) return TakeWaitingAt(passed.get());
+  const Time now = ReadClocks().mono;
+  if (now - heard_since >= kLook) heard = 0, heard_since = now;
+  auto decision = DecodeNews({bytes.data(), size});
+  if (decision && ++heard <= kNewsAtOnce) cluster.tell(*std::move(decision));
+}
+
+// False: nothing could start the program for a person, so it has to run.
+bool DataProgram::Impl::Rest() {
+  auto bound = BindInPlace(folder + "/" + kPeopleSocket, SOCK_STREAM);
+  if (!bound) return false;
+  rests = true;
+  restarts.Reset();
+  next_start = {};
+  if (people.is_open()) TakeWaitingAt(people.native_handle());
+  boost::system::error_code ignored;
+  people.close(ignored);
+  people.assign(bound->Release());
+  WhenReadable(people, &Impl::HearPeople);
+  if (!waiting.empty()) Wake();
+  return true;
+}
+
+void DataProgram::Impl::HearPeople() {
+  if (!people.is_open()) return;
+  TakeWaitingAt(people.native_handle());
+  if (errno == EAGAIN) return WhenReadable(people, &Impl::HearPeople);
+  // Out of descriptors. The program takes the socket's name when it starts.
+  Wake();
+}
+
+void DataProgram::Impl::TakeWaitingAt(int listening) {
+  while (true) {
+    const Fd connection(::accept4(listening, nullptr, nullptr, SOCK_CLOEXEC));
+    if (!connection) return;
+    (void)Take(kPersonWord, connection.get());
+  }
+}
+
+// What was sent to the program after its last look. Nothing more arrives there: the program has ended or is about to.
+void DataProgram::Impl::TakePassedTo(int socket_of_program) {
+  ::shutdown(socket_of_program, SHUT_RD);
+  std::array<char, 1> word{};
+  for (Fd passed; ReceiveNow(socket_of_program, word, passed) != 0; passed.Close()) {
+    if (passed && (word[0] == kConnectionWord || word[0] == kPersonWord)) (void)Take(word[0], passed.get());
+  }
+}
+
+bool DataProgram::Impl::Take(char word, int connection) {
+  if (rests) Wake();
+  if (waits_until == Time{}) {
+    if (Send(word, connection)) return true;
+    if (errno != EAGAIN) return false;
+    // Its socket queues as few as 10, and many boxes may ask at once.
+    waits_until = ReadClocks().mono + kDataWaitMax;
+    Arm(kDataLookSoon);
+  }
+  if (waiting.size() >= kDataWaitingMax) return false;
+  Fd own(::fcntl(connection, F_DUPFD_CLOEXEC, 0));
+  if (!own) return false;
+  waiting.emplace_back(word, std::move(own));
+  return true;
+}
+
+void DataProgram::Impl::Wake() {
+  rests = false;
+  launched = false;
+  waits_until = ReadClocks().mono + kDataWaitMax;
+  told.clear();
+  Arm(0s);
+}
+
+void DataProgram::Impl::Arm(Duration wait) {
+  timer.expires_after(wait);
+  timer.async_wait([self = shared_from_this()](const boost::system::error_code& cancelled) {
+    if (!cancelled && !self->closed) self->Tick();
+  });
+}
+
+void DataProgram::Impl::Tick() {
+  const Time now = ReadClocks().mono;
+  if (child != 0 && ::waitpid(child, nullptr, WNOHANG) != 0) child = 0;
+  const Glance glance = cluster.glance();
+  if (rests) return glance.needed ? Wake() : Arm(kLook);
+  if (told.empty() || glance.mark != told_mark || now - told_at >= kTellAll) TellWorld(now, glance.mark);
+  if (waits_until != Time{}) PassWaiting(now);
+  if (waits_until == Time{}) return Arm(kLook);
+  // A start takes 10 ms. One on a busy box is asked for less often.
+  Arm(std::clamp<Duration>((now - (waits_until - kDataWaitMax)) / 4, kDataLookSoon, kEndLook));
+}
+
+void DataProgram::Impl::TellWorld(Time now, std::uint64_t mark) {
+  // The program ignores this word. It shows whether the world is worth making.
+  if (told.empty() && !Tell(kThereWord, {})) return errno == EAGAIN ? void() : Launch(now);
+  DataWorld world = cluster.look();
+  world.program = ProgramMark(program);
+  looked_at = now;
+  boxes = world.boxes.size();
+  std::string bytes = EncodeWorld(world);
+  if (bytes != told || now - told_at >= kTellAll) {
+    if (!Tell(kWorldWord, bytes)) return errno == EAGAIN ? void() : Launch(now);
+    told = std::move(bytes);
+    told_at = now;
+    if (now >= next_start) restarts.Reset();
+  }
+  told_mark = mark;
+}
+
+void DataProgram::Impl::PassWaiting(Time now) {
+  while (!told.empty() && !waiting.empty() && Send(waiting.front().first, waiting.front().second.get()))
+    waiting.pop_front();
+  const bool failed = told.empty() && launched && child == 0;
+  if (failed) {
+    // People are refused from now on, as by any program that has ended.
+    boost::system::error_code ignored;
+    people.close(ignored);
+  }
+  if (failed || now >= waits_until) waiting.clear();
+  if (failed || now >= waits_until || (!told.empty() && waiting.empty())) waits_until = {};
+}
+
+bool DataProgram::Impl::Tell(char word, const std::string& bytes) const {
+  const Fd memory = MemoryOf(bytes);
+  return memory && Send(word, memory.get());
+}
+
+void DataProgram::Impl::Launch(Time now) {
+  told.clear();
+  if (child != 0 || now < next_start) return;
+  next_start = now + restarts.Next();
+  launched = true;
+  waits_until = now + kDataWaitMax;
+  const Fd log(::open((folder + "/log").c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600));
   SpawnRequest request;
-  request.argv = {program_, dir_};
+  request.argv = {program, dir};
   // What somebody loads into the agent is meant for the whole box. Nothing else of its environment is.
   if (const char* library = std::getenv("LD_PRELOAD"))
     request.environment = {std::string("LD_PRELOAD=") + library};
@@ -113,36 +315,20 @@ void DataProgram::Launch() {
   request.standard = {-1, log.get(), log.get()};
   const auto started = SpawnProgram(request);
   if (!started) return Log("homeostat-data does not start: {}", started.error().message);
-  child_ = *started;
+  child = *started;
 }
 
-void DataProgram::Shutdown(std::function<void()> done) {
-  timer_.cancel();
-  boost::system::error_code ignored;
-  news_.close(ignored);
-  if (!Tell(kEndWord, {})) {
-    // One that was launched just now does not listen yet, and would stay.
-    if (child_ != 0) ::kill(child_, SIGTERM);
-    return done();
-  }
-  AwaitEnd(kEndLooks, std::move(done));
-}
-
-void DataProgram::Stop() {
-  timer_.cancel();
-  if (!Tell(kEndNowWord, {}) && child_ != 0) ::kill(child_, SIGTERM);
-}
-
-void DataProgram::AwaitEnd(int looks_left, std::function<void()> done) {
+void DataProgram::Impl::AwaitEnd(int looks_left, std::function<void()> done) {
+  if (child != 0 && ::waitpid(child, nullptr, WNOHANG) != 0) child = 0;
   // Its socket goes with it. The word is repeated, and means nothing more then.
-  if (looks_left == 0) (void)Tell(kEndNowWord, {});
-  if (looks_left == 0 || !Tell(kEndWord, {})) {
-    if (child_ != 0) ::waitpid(std::exchange(child_, 0), nullptr, WNOHANG);
-    return done();
-  }
-  timer_.expires_after(kEndLook);
-  timer_.async_wait([this, looks_left, done = std::move(done)](const boost::system::error_code&) mutable {
-    AwaitEnd(looks_left - 1, std::move(done));
+  const bool listens = Tell(looks_left == 0 ? kEndNowWord : kEndWord, {}) || errno == EAGAIN;
+  // One that was launched just now does not listen yet, and would stay.
+  if (!listens && child != 0) ::kill(child, SIGTERM);
+  if (looks_left == 0 || (!listens && child == 0)) return done();
+  timer.expires_after(kEndLook);
+  timer.async_wait([self = shared_from_this(), looks_left,
+                    done = std::move(done)](const boost::system::error_code& cancelled) mutable {
+    if (!cancelled) self->AwaitEnd(looks_left - 1, std::move(done));
   });
 }
 

@@ -240,6 +240,12 @@ bool ObjectStore::IsInUse(std::string_view prefix) {
   return true;
 }
 
+bool ObjectStore::HoldsNothing() {
+  if (local_store_.bytes() != 0 || !local_store_.All("", 1).empty()) return false;
+  const std::lock_guard lock(mutex_);
+  return !leases_.AnyHeld(SteadyNow());
+}
+
 Result<NameLease> ObjectStore::Lease(const std::string& name) {
   const auto world = world_.Get();
   const std::vector<NodeId> present = PresentBoxes(*world);

@@ -124,6 +124,8 @@ class ObjectStore : public Objects {
   Result<void> Send(const ObjectRecord& record, std::uint64_t from, std::uint64_t size,
                     const BytesTaker& take);
   Result<std::string> Answer(NodeId from, std::string_view path, std::string_view body);
+  // This box has no record of any kind, and has granted no lease.
+  bool HoldsNothing();
 
   // ---- For the repairer (repairer.h)
   // Since the last call a box that should have taken a copy did not.

@@ -1,12 +1,12 @@
 #include "runtime/data/server.h"
 
 #include <fcntl.h>
+#include <poll.h>
 #include <signal.h>
 #include <sys/socket.h>
-#include <sys/stat.h>
-#include <sys/un.h>
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
@@ -24,21 +24,8 @@ namespace {
 constexpr std::size_t kBodyMax = 96u << 20;
 constexpr Duration kFirstWord = 10s;
 constexpr Duration kFirstSight = 5s;
+constexpr int kRestLookMs = 5000;
 constexpr auto kAcceptRest = std::chrono::milliseconds(100);  // out of descriptors: others must finish first
-
-Result<Fd> BindUnix(const std::string& path, int type) {
-  sockaddr_un address{.sun_family = AF_UNIX, .sun_path = {}};
-  if (path.size() >= sizeof address.sun_path) return BadInput(path + " is too long for a socket's path");
-  path.copy(address.sun_path, path.size());
-  ::unlink(path.c_str());
-  Fd socket(::socket(AF_UNIX, type | SOCK_CLOEXEC, 0));
-  const mode_t mask = ::umask(0177);
-  const int bound = ::bind(socket.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address);
-  ::umask(mask);
-  if (bound != 0 || (type == SOCK_STREAM && ::listen(socket.get(), 128) != 0))
-    return BadInput(path + ": " + std::strerror(errno));
-  return socket;
-}
 
 const char* WordFor(DataRight right) {
   constexpr const char* kWords[] = {"none", "read", "deploy", "admin"};
@@ -73,9 +60,9 @@ DataServer::DataServer(std::string dir, ObjectStore& objects, S3Keys& keys, Loca
       certificate_(ProgramMark(dir_ + "/../node.crt")) {}
 
 Result<void> DataServer::Listen() {
-  auto people = BindUnix(dir_ + "/" + kPeopleSocket, SOCK_STREAM);
+  auto people = BindInPlace(dir_ + "/" + kPeopleSocket, SOCK_STREAM);
   if (!people) return std::unexpected(people.error());
-  auto agent = BindUnix(dir_ + "/" + kAgentSocket, SOCK_DGRAM);
+  auto agent = BindInPlace(dir_ + "/" + kAgentSocket, SOCK_DGRAM);
   if (!agent) return std::unexpected(agent.error());
   people_ = std::move(*people);
   agent_ = std::move(*agent);
@@ -83,8 +70,7 @@ Result<void> DataServer::Listen() {
 }
 
 void DataServer::Run() {
-  std::thread([this] { TakeFromAgent(); }).detach();
-  std::thread([this] { AcceptPeople(); }).detach();
+  std::thread([this] { TakeCalls(); }).detach();
   sigset_t ends;
   sigemptyset(&ends);
   sigaddset(&ends, SIGTERM);
@@ -120,43 +106,79 @@ void DataServer::Start(Fd socket, std::function<void(Fd)> serve) {
   }).detach();
 }
 
-void DataServer::AcceptPeople() {
+// One thread takes all connections but those of S3, so none begins between the last look and the end.
+void DataServer::TakeCalls() {
+  auto needed_at = std::chrono::steady_clock::now();
   while (true) {
-    Fd socket(::accept4(people_.get(), nullptr, nullptr, SOCK_CLOEXEC));
-    if (!socket) {
-      std::this_thread::sleep_for(kAcceptRest);
-      continue;
-    }
-    Start(std::move(socket), [this](Fd own) {
-      HttpConnection http(PlainStream(std::move(own)));
-      Serve(http, true);
-    });
+    std::array<pollfd, 2> ready{{{agent_.get(), POLLIN, 0}, {people_.get(), POLLIN, 0}}};
+    (void)::poll(ready.data(), ready.size(), kRestLookMs);
+    const bool passed = ready[0].revents != 0 && TakeFromAgent();
+    if (ready[1].revents != 0) AcceptPerson();
+    const bool called = passed || ready[1].revents != 0;
+    const auto now = std::chrono::steady_clock::now();
+    if (called || connections_ > 0 || leaving_ || NeedsDataProgram(*world_.Get()) || is_needed())
+      needed_at = now;
+    if (now - needed_at >= kRestAfter && HandSocketsBack()) break;
+  }
+  ::kill(::getpid(), SIGTERM);
+}
+
+// False: no agent runs, so nothing would start this program again.
+bool DataServer::HandSocketsBack() {
+  const Fd own(::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0));
+  const std::string path = dir_ + "/" + kNewsSocket;
+  if (!PassFile(own.get(), path, kRestWord, agent_.get())) return false;
+  (void)PassFile(own.get(), path, kListenerWord, people_.get());
+  return true;
+}
+
+void DataServer::AcceptPerson() {
+  Fd socket(::accept4(people_.get(), nullptr, nullptr, SOCK_CLOEXEC));
+  if (socket) {
+    ServePerson(std::move(socket));
+  } else if (errno != EAGAIN) {
+    std::this_thread::sleep_for(kAcceptRest);
   }
 }
 
-void DataServer::TakeFromAgent() {
-  while (true) {
-    Fd passed;
-    const char kind = ReceiveFile(agent_.get(), passed);
-    if (!passed) continue;
-    if (kind == kConnectionWord) {
-      Start(std::move(passed), [this](Fd socket) { ServeTls(std::move(socket)); });
-      continue;
-    }
-    if (kind == kEndNowWord) ::kill(::getpid(), SIGTERM);
-    if (kind == kEndWord && !std::exchange(leaving_, true) && on_leave) on_leave();
-    if (kind != kWorldWord) continue;
-    const auto world = DecodeWorld(ReadMemory(passed.get()));
-    if (!world || world->program != ProgramMark("/proc/self/exe") ||
-        certificate_ != ProgramMark(dir_ + "/../node.crt")) {
-      // Another release, or this box has another id by now: the agent starts anew as soon as this is gone.
-      ::kill(::getpid(), SIGTERM);
-      continue;
-    }
-    if (*world_.Get() != *world) world_.Set(*world);
-    if (on_world) on_world(*world);
-    KeepS3(world->s3);
+void DataServer::ServePerson(Fd socket) {
+  Start(std::move(socket), [this](Fd own) {
+    HttpConnection http(PlainStream(std::move(own)));
+    Serve(http, true);
+  });
+}
+
+// True: it passed on a connection.
+bool DataServer::TakeFromAgent() {
+  Fd passed;
+  std::array<char, 1> word{};
+  if (ReceiveNow(agent_.get(), word, passed) == 0 || !passed) return false;
+  const char kind = word[0];
+  if (kind == kConnectionWord) {
+    Start(std::move(passed), [this](Fd socket) { ServeTls(std::move(socket)); });
+    return true;
   }
+  if (kind == kPersonWord) {
+    ServePerson(std::move(passed));
+    return true;
+  }
+  if (kind == kEndNowWord) ::kill(::getpid(), SIGTERM);
+  if (kind == kEndWord && !std::exchange(leaving_, true) && on_leave) on_leave();
+  if (kind == kWorldWord) TakeWorld(ReadMemory(passed.get()));
+  return false;
+}
+
+void DataServer::TakeWorld(const std::string& bytes) {
+  const auto world = DecodeWorld(bytes);
+  if (!world || world->program != ProgramMark("/proc/self/exe") ||
+      certificate_ != ProgramMark(dir_ + "/../node.crt")) {
+    // Another release, or this box has another id by now: the agent starts anew as soon as this is gone.
+    ::kill(::getpid(), SIGTERM);
+    return;
+  }
+  if (*world_.Get() != *world) world_.Set(*world);
+  if (on_world) on_world(*world);
+  KeepS3(world->s3);
 }
 
 void DataServer::KeepS3(const Endpoint& wanted) {

@@ -21,6 +21,7 @@ namespace hs {
 
 inline constexpr int kConnectionsMax = 1024;
 inline constexpr int kConnectionsPerIpMax = 256;
+inline constexpr Duration kRestAfter = 10s;
 
 // What a person may do: the roles of tokens (docs/SECURITY.md). Each may also do what those before it may.
 enum class DataRight : std::uint8_t { kNone, kRead, kDeploy, kAdmin };
@@ -46,12 +47,19 @@ class DataServer {
   // Called on the thread that takes the agent's words: for each about the world, and when the node leaves.
   std::function<void(const DataWorld&)> on_world;
   std::function<void()> on_leave;
-  // Blocks. Returns when the program is to end: a signal, or the agent asks for another release.
+  // Whether the box has objects or work. Called on the same thread, while no connection is open.
+  std::function<bool()> is_needed = [] { return true; };
+  // Blocks. Returns when the program is to end: a signal, the agent asks for another release, or it was not needed for
+  // kRestAfter and the agent has taken over its sockets.
   void Run();
 
  private:
-  void AcceptPeople();
-  void TakeFromAgent();
+  void TakeCalls();
+  void AcceptPerson();
+  void ServePerson(Fd socket);
+  bool TakeFromAgent();
+  void TakeWorld(const std::string& bytes);
+  bool HandSocketsBack();
   void KeepS3(const Endpoint& wanted);
   void AcceptS3(int listening);
   void Start(Fd socket, std::function<void(Fd)> serve);

@@ -177,6 +177,22 @@ std::uint32_t JobHandler::CountTasks() {
   return tasks;
 }
 
+bool JobHandler::IsIdle() {
+  const std::unique_lock taking(taking_, std::try_to_lock);
+  if (!taking) return false;
+  {
+    const std::lock_guard lock(mutex_);
+    if (!runners_.empty() || !driven_.empty()) return false;
+  }
+  // Only Sweep() removes the layers of images. The folder `empty` stays for good.
+  std::error_code ended;
+  for (std::filesystem::directory_iterator it(options_.dir.parent_path() / "layers", ended), end;
+       !ended && it != end; it.increment(ended)) {
+    if (it->path().filename() != "empty") return false;
+  }
+  return true;
+}
+
 // ------------------------------------------------------------------------------------------------- what goes on
 
 void JobHandler::Keep() {

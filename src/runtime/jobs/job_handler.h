@@ -37,6 +37,8 @@ class JobHandler {
   JobHandler& operator=(const JobHandler&) = delete;
   // That are on this box.
   std::uint32_t CountTasks();
+  // This box runs and drives no job, and has no files of one.
+  bool IsIdle();
 
  private:
   Result<std::string> Answer(NodeId from, std::string_view path, std::string_view body);

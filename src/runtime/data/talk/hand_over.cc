@@ -5,9 +5,56 @@
 #include <sys/stat.h>
 #include <sys/un.h>
 
+#include <cerrno>
+#include <cstdio>
 #include <cstring>
 
 namespace hs {
+namespace {
+
+Result<Fd> BindAt(const std::string& path, int type) {
+  sockaddr_un address{.sun_family = AF_UNIX, .sun_path = {}};
+  if (path.size() >= sizeof address.sun_path) return BadInput(path + " is too long for a socket's path");
+  path.copy(address.sun_path, path.size());
+  ::unlink(path.c_str());
+  Fd socket(::socket(AF_UNIX, type | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
+  // Linux gives the file the mode of the socket.
+  if (!socket || ::fchmod(socket.get(), 0600) != 0 ||
+      ::bind(socket.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0 ||
+      (type == SOCK_STREAM && ::listen(socket.get(), 128) != 0))
+    return BadInput(path + ": " + std::strerror(errno));
+  return socket;
+}
+
+std::size_t ReceiveWith(int flags, int socket, std::span<char> bytes, Fd& passed) {
+  alignas(cmsghdr) char control[CMSG_SPACE(sizeof(int))] = {};
+  iovec room{bytes.data(), bytes.size()};
+  msghdr message{};
+  message.msg_iov = &room;
+  message.msg_iovlen = 1;
+  message.msg_control = control;
+  message.msg_controllen = sizeof control;
+  const ssize_t size = ::recvmsg(socket, &message, MSG_CMSG_CLOEXEC | flags);
+  if (size <= 0) return 0;
+  const cmsghdr* own = CMSG_FIRSTHDR(&message);
+  if (own != nullptr && own->cmsg_type == SCM_RIGHTS) {
+    int file = -1;
+    std::memcpy(&file, CMSG_DATA(own), sizeof file);
+    passed = Fd(file);
+  }
+  return static_cast<std::size_t>(size);
+}
+
+}  // namespace
+
+Result<Fd> BindInPlace(const std::string& path, int type) {
+  std::string draft = path;
+  draft.back() = '~';
+  Result<Fd> socket = BindAt(draft, type);
+  if (socket && ::rename(draft.c_str(), path.c_str()) == 0) return socket;
+  ::unlink(draft.c_str());
+  return BindAt(path, type);  // a full disk may have room for only one name
+}
 
 std::string ProgramMark(const std::string& path) {
   struct stat file {};
@@ -39,20 +86,11 @@ bool PassFile(int socket, const std::string& path, char word, int file) {
 
 char ReceiveFile(int socket, Fd& passed) {
   char word = 0;
-  alignas(cmsghdr) char control[CMSG_SPACE(sizeof(int))] = {};
-  iovec bytes{&word, 1};
-  msghdr message{};
-  message.msg_iov = &bytes;
-  message.msg_iovlen = 1;
-  message.msg_control = control;
-  message.msg_controllen = sizeof control;
-  if (::recvmsg(socket, &message, MSG_CMSG_CLOEXEC) != 1) return 0;
-  const cmsghdr* own = CMSG_FIRSTHDR(&message);
-  if (own == nullptr || own->cmsg_type != SCM_RIGHTS) return 0;
-  int file = -1;
-  std::memcpy(&file, CMSG_DATA(own), sizeof file);
-  passed = Fd(file);
-  return word;
+  return ReceiveWith(0, socket, {&word, 1}, passed) == 1 && passed ? word : '\0';
+}
+
+std::size_t ReceiveNow(int socket, std::span<char> bytes, Fd& passed) {
+  return ReceiveWith(MSG_DONTWAIT, socket, bytes, passed);
 }
 
 void SendNews(const std::string& path, std::string_view bytes) {

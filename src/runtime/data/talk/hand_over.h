@@ -4,9 +4,11 @@
 // which is how the agent sees that the program does not run.
 #pragma once
 
+#include <span>
 #include <string>
 #include <string_view>
 
+#include "base/result.h"
 #include "runtime/os/fd.h"
 
 namespace hs {
@@ -20,6 +22,12 @@ inline constexpr char kWorldWord = 'w';       // a file in memory: EncodeWorld()
 inline constexpr char kConnectionWord = 'c';  // a TCP connection before its TLS handshake
 inline constexpr char kEndWord = 'e';  // the node leaves: end when no copy is here that is nowhere else
 inline constexpr char kEndNowWord = 'n';
+inline constexpr char kPersonWord = 'p';  // a connection that came to kPeopleSocket while the agent had it
+inline constexpr char kThereWord = 't';   // means nothing
+
+// To kNewsSocket, in this order, by a program that ends because it is not needed. No connection that waits is lost so.
+inline constexpr char kRestWord = 'r';      // its kAgentSocket
+inline constexpr char kListenerWord = 'l';  // its kPeopleSocket
 
 // Which file a program is: changes with each installation. Empty: there is none.
 std::string ProgramMark(const std::string& path);
@@ -28,6 +36,12 @@ std::string ProgramMark(const std::string& path);
 bool PassFile(int socket, const std::string& path, char word, int file);
 // Blocks until something comes.
 char ReceiveFile(int socket, Fd& passed);
+// The size of the next datagram, with its file if it has one. 0: none waits.
+std::size_t ReceiveNow(int socket, std::span<char> bytes, Fd& passed);
+
+// A socket that does not block, for this user alone. It takes the place of the one at `path` in one step, so that no
+// client finds none. A stream socket listens.
+Result<Fd> BindInPlace(const std::string& path, int type);
 
 // To the agent: lost where none listens.
 void SendNews(const std::string& path, std::string_view bytes);
