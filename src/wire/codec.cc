@@ -1,13 +1,32 @@
 #include "wire/codec.h"
 
+#include <google/protobuf/arena.h>
+
+#include <array>
+#include <cstddef>
+
 #include "wire/convert.h"
 
 namespace hs {
 namespace {
 
+// Holds one message. Most fit into its own bytes, so their parts cost no allocation each.
+class Scratch {
+ public:
+  template <typename Pb>
+  Pb& Make() {
+    return *google::protobuf::Arena::CreateMessage<Pb>(&arena_);
+  }
+
+ private:
+  alignas(std::max_align_t) std::array<char, 4096> first_;
+  google::protobuf::Arena arena_{first_.data(), first_.size()};
+};
+
 template <typename Pb, typename T>
 std::string Encode(const T& value) {
-  Pb message;
+  Scratch scratch;
+  Pb& message = scratch.Make<Pb>();
   wire::Pack(value, message);
   return message.SerializeAsString();
 }
@@ -19,7 +38,8 @@ Result<T> Decode(std::string_view bytes, std::size_t size_max, std::string_view 
     return BadInput(std::string(name) + ": " + std::to_string(bytes.size()) + " bytes, at most " +
                     std::to_string(size_max));
   }
-  Pb message;
+  Scratch scratch;
+  Pb& message = scratch.Make<Pb>();
   if (!message.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
     return BadInput(std::string(name) + ": not a whole message of " + std::to_string(bytes.size()) +
                     " bytes");

@@ -73,6 +73,8 @@ std::span<const std::string_view> UlimitNames() {
 bool IsUlimitName(std::string_view text) { return std::ranges::binary_search(UlimitNames(), text); }
 
 std::string CleanText(std::string_view text, std::size_t size_max) {
+  const auto is_plain = [](char c) { return c != '\0' && static_cast<unsigned char>(c) < 0x80; };
+  if (std::ranges::all_of(text, is_plain)) return std::string(text.substr(0, size_max));
   std::string clean;
   clean.reserve(std::min(text.size(), size_max));
   while (!text.empty()) {

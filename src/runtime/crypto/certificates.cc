@@ -32,9 +32,11 @@ std::string PemOfPrivate(EVP_PKEY* key) {
   return BytesOf(bio.get());
 }
 
-Digest DigestOfKey(EVP_PKEY* key) {
+// `encode` writes the key as a SubjectPublicKeyInfo.
+template <typename Key>
+Digest DigestOfKey(const Key* key, int (*encode)(const Key*, unsigned char**)) {
   unsigned char* der = nullptr;
-  const int size = i2d_PUBKEY(key, &der);
+  const int size = encode(key, &der);
   HS_CHECK(size > 0);
   const Digest digest = Sha256({reinterpret_cast<char*>(der), static_cast<std::size_t>(size)});
   OPENSSL_free(der);
@@ -146,7 +148,12 @@ Result<NodeCertificate> ReadNodeCertificate(std::string_view certificate_pem) {
   ErrorQueueGuard guard;
   CertHandle certificate = ReadCertificate(certificate_pem);
   if (!certificate) return BadInput("not a certificate in PEM form");
-  const auto uri = UriOf(certificate.get());
+  return ReadNodeCertificate(*certificate);
+}
+
+Result<NodeCertificate> ReadNodeCertificate(X509& certificate) {
+  ErrorQueueGuard guard;
+  const auto uri = UriOf(&certificate);
   if (!uri) return BadInput("the certificate is not a homeostat node's: it has no homeostat:// name");
   const std::string_view names = std::string_view(*uri).substr(kScheme.size());
   const auto slash = names.find('/');
@@ -154,7 +161,7 @@ Result<NodeCertificate> ReadNodeCertificate(std::string_view certificate_pem) {
   const auto cluster = ClusterId::FromHex(names.substr(0, slash));
   const auto node = NodeId::FromHex(names.substr(slash + 1));
   if (!cluster || !node || !*node) return BadInput("the certificate's name '" + *uri + "' cannot be read");
-  return NodeCertificate{*cluster, *node, DigestOfKey(X509_get0_pubkey(certificate.get()))};
+  return NodeCertificate{*cluster, *node, DigestOfKey(X509_get_X509_PUBKEY(&certificate), i2d_X509_PUBKEY)};
 }
 
 bool VerifyCertificate(std::string_view ca_certificate_pem, std::string_view certificate_pem) {
@@ -183,7 +190,7 @@ Result<Digest> PublicKeyDigest(std::string_view public_key_pem) {
   ErrorQueueGuard guard;
   KeyHandle key = ReadPublicKey(public_key_pem);
   if (!key) return BadInput("not a public key in PEM form");
-  return DigestOfKey(key.get());
+  return DigestOfKey(key.get(), i2d_PUBKEY);
 }
 
 }  // namespace hs

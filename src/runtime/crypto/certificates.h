@@ -16,6 +16,8 @@
 #include "base/ids.h"
 #include "base/result.h"
 
+struct x509_st;
+
 namespace hs {
 
 struct Authority {
@@ -39,6 +41,8 @@ struct NodeCertificate {
 };
 // What the certificate says of its bearer; no signature is checked.
 Result<NodeCertificate> ReadNodeCertificate(std::string_view certificate_pem);
+// The same of one that OpenSSL has parsed: parsing a key takes longer than checking a signature.
+Result<NodeCertificate> ReadNodeCertificate(x509_st& certificate);
 // Signed by this authority? Dates are ignored.
 bool VerifyCertificate(std::string_view ca_certificate_pem, std::string_view certificate_pem);
 

@@ -17,13 +17,20 @@ std::string PemOf(X509* certificate) {
   return BytesOf(bio.get());
 }
 
+// Members have the CA's certificate. Parsing it would be a quarter of the cost of their handshake.
+void SendNoAuthority(SSL* ssl) {
+  SSL_clear_chain_certs(ssl);
+  SSL_set_mode(ssl, SSL_MODE_NO_AUTO_CHAIN);
+}
+
 // Chooses the client's first protocol that is one of ours. A client that offers only others is refused.
-int SelectAlpn(SSL*, const unsigned char** out, unsigned char* out_size, const unsigned char* offered,
+int SelectAlpn(SSL* ssl, const unsigned char** out, unsigned char* out_size, const unsigned char* offered,
                unsigned size, void*) {
   for (unsigned at = 0; at < size && at + offered[at] < size; at += 1u + offered[at]) {
     const std::string_view protocol(reinterpret_cast<const char*>(offered + at + 1), offered[at]);
     constexpr std::array kOurs{kAlpnLink, kAlpnJoinAs, kAlpnJoin, kAlpnHttp, kAlpnRelay, kAlpnLine};
     if (std::ranges::find(kOurs, protocol) == kOurs.end()) continue;
+    if (protocol == kAlpnLink) SendNoAuthority(ssl);
     *out = offered + at + 1;
     *out_size = offered[at];
     return SSL_TLSEXT_ERR_OK;
@@ -87,6 +94,7 @@ void OfferAlpn(SSL* ssl, std::initializer_list<std::string_view> protocols) {
   for (const std::string_view protocol : protocols) {
     wire += static_cast<char>(protocol.size());
     wire += protocol;
+    if (protocol == kAlpnLink) SendNoAuthority(ssl);
   }
   SSL_set_alpn_protos(ssl, reinterpret_cast<const unsigned char*>(wire.data()),
                       static_cast<unsigned>(wire.size()));
@@ -106,7 +114,7 @@ std::optional<NodeCertificate> PeerOf(TlsStream& stream, ClusterId cluster) {
 std::optional<NodeCertificate> PeerOf(SSL* ssl, ClusterId cluster) {
   CertHandle certificate(SSL_get1_peer_certificate(ssl));
   if (!certificate || SSL_get_verify_result(ssl) != X509_V_OK) return std::nullopt;
-  const auto read = ReadNodeCertificate(PemOf(certificate.get()));
+  const auto read = ReadNodeCertificate(*certificate);
   if (!read || read->cluster != cluster) return std::nullopt;
   return *read;
 }
