@@ -127,8 +127,9 @@ void WorkEvidence::Watch(Time now, const EvidenceWatch& watch, std::vector<Evide
     for (const ReplicaId id : it->second.shims.replicas) verdicts_.erase(id);
     it = boxes_.erase(it);
   }
-  if (!watch.enabled) return checks_.Clear();
+  if (!watch.enabled && !watch.prepares) return checks_.Clear();
   for (const TryConnect& check : checks_.Watch(now, *watch.members, watch.self)) outputs.push_back(check);
+  if (!watch.enabled) return;
   for (const auto& [node, member] : *watch.members) {
     if (member.state != MemberState::kAgentDown) continue;
     const auto [it, fresh] = boxes_.try_emplace(node);

@@ -38,6 +38,7 @@ struct EvidenceWatch {
   const NodeReports* reports = nullptr;
   const std::map<SpecHash, ServiceSpec>* specs = nullptr;  // what is not among them is taken to listen
   NodeId self{};
+  bool prepares = false;  // a monitor: it checks shim ports, since it may be the next controller
 };
 using EvidenceInput = std::variant<EvidenceWatch, ConnectOutcome>;
 

@@ -375,13 +375,14 @@ void Node::Impl::WriteAsController(Writes writes) {
 }
 
 void Node::Impl::WatchEvidence() {
-  const bool watch = Leads() || region_.standby == self_;
+  const bool judges = Leads() || region_.standby == self_;
+  const bool watch = judges || monitor_.has_value();
   if (!std::exchange(evidence_watched_, watch) && !watch) return;
   const Sight sight = See();
   const auto is_down = [](const auto& entry) { return entry.second.state == MemberState::kAgentDown; };
-  const bool calm = evidence_.IsIdle() && std::ranges::none_of(sight.Here(), is_down);
+  const bool calm = !judges || (evidence_.IsIdle() && std::ranges::none_of(sight.Here(), is_down));
   const NodeReports reports = calm ? NodeReports{} : sight.Reports();
-  Weigh(EvidenceWatch{watch, &sight.Here(), &reports, &wanted_.specs(), self_});
+  Weigh(EvidenceWatch{judges, &sight.Here(), &reports, &wanted_.specs(), self_, monitor_.has_value()});
 }
 
 // ------------------------------------------------------------------------------------------------ ways to others
