@@ -18,9 +18,6 @@ constexpr Duration kLeaveWait = 200ms;
 constexpr Duration kHoldPause = 150ms;
 constexpr Duration kLateExchange = 5s;
 constexpr std::uint32_t kSequencesApart = 1 << 24;
-constexpr Duration kLatenessWindow = 5s;
-// Any box is so late now and then; the usual waits allow for it.
-constexpr Duration kLateUsual = 20ms;
 // A laptop's wireless network is there again 2 to 4 s after it was opened.
 constexpr Duration kNetworkReturns = 5s;
 
@@ -43,7 +40,7 @@ Membership::Membership(const Tunables& tunables, MembershipSelf self, Prng prng,
       prng_(prng),
       now_{start, 0},
       present_(prng_.Fork()),
-      late_window_(start),
+      lateness_(tunables, start),
       grace_until_(start) {
   HS_CHECK(self.id);
   // Elsewhere in each life, so that an answer to a former life's question answers none of this one's.
@@ -69,18 +66,8 @@ void Membership::Wake(Now now) {
   const Time due = NextDeadline();
   now_ = now;
   const Duration late = due == kNever ? Duration{} : std::max(Duration{}, now.mono - due);
-  // A long sleep says nothing of how late this box is while it is awake.
-  NoteLateness(Slept(late) ? Duration{} : std::clamp(late - kLateUsual, Duration{}, tunables_.late_wake));
+  lateness_.Woke(now.mono, late);
   if (late > tunables_.late_wake) OnLateWake(late);
-}
-
-void Membership::NoteLateness(Duration late) {
-  if (now_.mono - late_window_ >= kLatenessWindow) {
-    late_before_ = now_.mono - late_window_ < 2 * kLatenessWindow ? late_ : Duration{};
-    late_ = {};
-    late_window_ = now_.mono;
-  }
-  late_ = std::max(late_, late);
 }
 
 std::vector<Membership::Output> Membership::Step(Now now, const Input& input) {
@@ -190,6 +177,9 @@ void Membership::Fire(const Timer& timer) {
       return OnAge();
     case TimerKind::kGoAbove:
       return GoAbove();
+    case TimerKind::kTellUrgent:
+      urgent_armed_ = false;  // the end of this step tells
+      return;
     case TimerKind::kLeaveAgain:
       return Spread(UpdateOf(self()), true);
     case TimerKind::kLeaveDone:
@@ -243,6 +233,7 @@ void Membership::Forget(NodeId id) {
   CancelRetry(slot);
   peers_.Forget(slot);
   queue_.Erase(id);
+  urgent_.erase(id);
   refusals_.Forget(id);
   members_.erase(id);
 }
@@ -253,7 +244,8 @@ void Membership::OnLateWake(Duration late) {
   ForgetProbes();
   relays_.clear();
   AddHealth(late > tunables_.probe_interval ? 2 : 1);
-  grace_until_ = now_.mono + (Slept(late) ? tunables_.probe_interval : Scaled(tunables_.probe_interval));
+  grace_until_ =
+      now_.mono + (lateness_.IsSleep(late) ? tunables_.probe_interval : Scaled(tunables_.probe_interval));
   for (const auto& [id, member] : members_) {
     const Slot slot = SlotOf(id);
     peers_.CardOf(slot).differs_since = {};
@@ -269,8 +261,9 @@ void Membership::OnLateWake(Duration late) {
       ArmSuspicion(id);
     }
   }
-  if (!Slept(late)) return;  // on a box without CPU this comes again and again
+  if (!lateness_.IsSleep(late)) return;  // on a box without CPU this comes again and again
   listens_since_ = now_.mono;
+  if (lateness_.starved()) return;  // it could not read the answers
   // Much may have happened meanwhile, and the box may be cut off: then it is to know soon.
   if (now_.mono >= sweep_next_) {
     sweep_next_ = now_.mono + Scaled(kSweepPause);
@@ -409,7 +402,9 @@ void Membership::HoldRing() {
   HoldLinks hold;
   if (!leaving_) {
     const auto neighbours = static_cast<std::size_t>(tunables_.ring_neighbours);
-    std::vector<NodeId> ids = PresentRing().Holds(self_, neighbours);
+    std::vector<NodeId> ids = region_.size() < kLargeRegion
+                                  ? PresentRing().Holds(self_, neighbours)
+                                  : PresentRing().Nearest(self_, kLinksBesideRegion, true);
     const Ring region(members_, [this](const Member& member) { return region_.contains(member.id); });
     if (!region_.empty()) {
       for (const NodeId& id : region.Holds(self_, neighbours)) {

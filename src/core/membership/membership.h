@@ -49,6 +49,7 @@
 #include "base/tunables.h"
 #include "core/contract.h"
 #include "core/membership/gossip_queue.h"
+#include "core/membership/lateness.h"
 #include "core/membership/peer_book.h"
 #include "core/membership/probe_order.h"
 #include "core/membership/refusals.h"
@@ -163,6 +164,9 @@ class Membership {
   // sends as much of them, and that a digest heard so long ago counts for nothing.
   static constexpr std::size_t kSmallCluster = 64;
   static constexpr Duration kDigestLife = 10s;  // except in a storm of changes
+  // A node of a region this large keeps most of its links within it, and few on the ring of all members.
+  static constexpr std::size_t kLargeRegion = 16;
+  static constexpr std::size_t kLinksBesideRegion = 2;
   // Above this size a table is so large that not all may exchange theirs at once.
   static constexpr std::size_t kExchangersMax = 256;
   // No node starts or refutes as often. Whoever went above a number near the end would begin at zero again,
@@ -183,9 +187,8 @@ class Membership {
   std::vector<NodeId> PresentIds() const;  // sorted; includes self unless it left
   std::size_t PresentCount() const { return present_.size() + 1; }
   int health_score() const { return health_; }  // 0: all well; Lifeguard's local health
-  // The longest that this node woke after it should have, of the last 10 s or so, up to late_wake. Others, or
-  // what lies on the way to them, may be as late.
-  Duration lateness() const { return std::max(late_, late_before_); }
+  // How late each wake on the way of an answer may be.
+  Duration lateness() const { return lateness_.value(); }
   // Equal on two nodes that see the same present members in the same incarnations.
   std::uint32_t MembersDigest() const;
 
@@ -205,6 +208,7 @@ class Membership {
     kPushPull,
     kAge,
     kGoAbove,
+    kTellUrgent,
     kLeaveAgain,
     kLeaveDone
   };
@@ -269,10 +273,6 @@ class Membership {
   void Wake(Now now);
   std::vector<Output> Finish();
   void Fire(const Timer& timer);
-  void NoteLateness(Duration late);
-  bool Slept(Duration late) const {
-    return late > std::max<Duration>(tunables_.late_wake, 2 * tunables_.probe_interval);
-  }
   void OnLateWake(Duration late);
   void OnBoxSlept();
   Time AgesAt(const Member& member) const;
@@ -310,6 +310,7 @@ class Membership {
   void SendTo(NodeId to, GossipBody body, std::vector<MemberUpdate> first = {});
   void Spread(const MemberUpdate& update, bool origin, NodeId heard_from = {});
   void FlushUrgent();
+  void TellUrgent();
   void SendPushPull(NodeId to, Endpoint address, bool reply_wanted);
   std::vector<MemberUpdate> Table() const;
 
@@ -435,6 +436,8 @@ class Membership {
     Witnesses accusers;  // whom a member refuted
   };
   std::map<NodeId, Urgent> urgent_;
+  Time urgent_next_{};  // a late node of a large cluster collects news until then
+  bool urgent_armed_ = false;
   // Eager packets are a luxury, since piggy-backing carries the same news: a burst for the largest cluster
   // told directly, several times over, and a pace that a storm of news cannot exceed.
   TokenBucket eager_{512, 128};
@@ -449,9 +452,7 @@ class Membership {
   std::uint32_t next_sequence_ = 1;
   std::uint64_t next_attempt_ = 1;
   int health_ = 0;
-  Duration late_{};  // longest of this window
-  Duration late_before_{};
-  Time late_window_;
+  Lateness lateness_;
   std::size_t push_pulls_skipped_ = 0;
   Time grace_until_;        // woke late: before, only a roll that it calls accuses
   Time network_by_{};       // the box has woken up: before, or until somebody answers, nobody is accused

@@ -91,7 +91,7 @@ void Membership::CallRoll(const std::vector<Slot>& except) {
 void Membership::ForgetProbes() {
   std::vector<NodeId> called;
   for (const auto& [sequence, probe] : probes_) {
-    if (probe.kind == ProbeKind::kSweep) called.push_back(probe.target);
+    if (probe.kind == ProbeKind::kSweep && !lateness_.starved()) called.push_back(probe.target);
   }
   probes_.clear();
   for (const NodeId& id : called) {
@@ -105,6 +105,7 @@ void Membership::OnProbeTimeout(std::uint32_t sequence) {
   Probe& probe = it->second;
   probe.timeout = {};
   if (!Present(probe.target)) return;
+  lateness_.Overdue(sequence, probe.target, probe.sent);
   FolderOf(probe.target).failed_at = now_.mono;
   out_.emplace_back(PingMissed{probe.target});
   if (probe.kind == ProbeKind::kConfirm) {
@@ -292,6 +293,7 @@ void Membership::OnAck(const DatagramReceived& datagram, std::uint32_t sequence)
     relays_.erase(relay);
     return;
   }
+  lateness_.Answered(now_.mono, datagram.from, sequence);
   const auto it = probes_.find(sequence);
   if (it == probes_.end()) return;
   Probe& probe = it->second;

@@ -11,6 +11,7 @@ namespace {
 
 // Of those who had accused a member that refutes it, each hearer tells so many: they may be cut off from it.
 constexpr std::size_t kAccusersTold = 2;
+constexpr std::size_t kCollectedDatagrams = 4;
 // Body, stamps and digests around the updates.
 constexpr std::size_t kHeaderBytes = 90;
 constexpr std::size_t kRegionBytes = 10;  // its digest, while there are several
@@ -60,31 +61,46 @@ void Membership::Spread(const MemberUpdate& update, bool origin, NodeId heard_fr
   urgent.heard_from = heard_from;
 }
 
-// All urgent news of one step goes out together: a datagram to each of those to be told.
+// A late node of a large cluster collects news of others for as long as it is late. A datagram for each piece
+// would make all nodes later still.
 void Membership::FlushUrgent() {
   if (urgent_.empty()) return;
-  const auto urgent = std::exchange(urgent_, {});
+  if (now_.mono < urgent_next_ && !urgent_.contains(self_)) {
+    if (!std::exchange(urgent_armed_, true)) Arm(urgent_next_, TimerKind::kTellUrgent);
+    return;
+  }
+  const bool collected = PresentCount() > kSmallCluster && lateness() > Duration{};
+  for (std::size_t sent = 0; !urgent_.empty() && sent < (collected ? kCollectedDatagrams : 1); ++sent)
+    TellUrgent();
+  urgent_.clear();  // the rest is piggy-backed
+  if (collected) urgent_next_ = now_.mono + lateness();
+}
+
+// Takes the urgent news that fits into one datagram, and sends that to each of those to be told.
+void Membership::TellUrgent() {
+  const bool single = urgent_.size() == 1;
   bool origin = false;
   std::vector<MemberUpdate> news;
   std::vector<NodeId> except;
   std::vector<NodeId> suspects;
   std::vector<NodeId> accusers;
   std::size_t bytes = kHeaderBytes;
-  for (const auto& [id, how] : urgent) {
+  for (const auto& [id, how] : urgent_) {
     if (bytes + kUpdateBytesMin > kDatagramBytes) break;
     MemberUpdate update = UpdateOf(At(id));
     const std::size_t size = EncodedBytes(update);
-    if (bytes + size > kDatagramBytes) continue;  // the rest is piggy-backed
+    if (bytes + size > kDatagramBytes) continue;
     bytes += size;
     origin = origin || how.origin;
-    if (how.heard_from && urgent.size() == 1) except.push_back(how.heard_from);
+    if (how.heard_from && single) except.push_back(how.heard_from);
     if (update.state == MemberState::kSuspect && how.origin) suspects.push_back(id);
-    if (update.state != MemberState::kSuspect && urgent.size() == 1) except.push_back(id);
+    if (update.state != MemberState::kSuspect && single) except.push_back(id);
     for (const NodeId& accuser : *how.accusers) {
       if (accuser != how.heard_from && accuser != self_ && Present(accuser)) accusers.push_back(accuser);
     }
     news.push_back(std::move(update));
   }
+  for (const MemberUpdate& update : news) urgent_.erase(update.id);
 
   std::size_t fanout = static_cast<std::size_t>(tunables_.eager_fanout);
   // Where the origin told all, one more packet per hearer covers losses.

@@ -1,0 +1,63 @@
+// Measures how late things run around this node, so that it waits longer for answers instead of accusing.
+//
+// Three things count, each for 5 to 10 s:
+//  - a timer of this node that fires late, up to late_wake;
+//  - answers of three different members that come after their timeout, up to late_wake. A cut delays no
+//    answer, and one slow member must not hide the loss of others;
+//  - a sleep that follows another one, up to kStarvedMax. A single sleep says nothing about the time after it.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <vector>
+
+#include "base/ids.h"
+#include "base/time.h"
+#include "base/tunables.h"
+
+namespace hs {
+
+class Lateness {
+ public:
+  // Ten times this passes before a starved node calls a silent member unreachable.
+  static constexpr Duration kStarvedMax = 2s;
+
+  Lateness(const Tunables& tunables, Time start);
+
+  // With every step of the node: how long after its deadline that came.
+  void Woke(Time now, Duration late);
+  // A ping has timed out. Its answer may still come.
+  void Overdue(std::uint32_t sequence, NodeId target, Time sent);
+  void Answered(Time now, NodeId from, std::uint32_t sequence);
+
+  Duration value() const { return std::max(late_, late_before_); }
+  // A wake this late is a stop of the process, not a delay.
+  bool IsSleep(Duration late) const { return late > sleep_; }
+  bool starved() const { return IsSleep(value()); }
+
+ private:
+  struct Question {
+    std::uint32_t sequence;
+    NodeId target;
+    Time sent;
+  };
+  struct Answer {
+    NodeId from;
+    Time at;
+    Duration round_trip;
+  };
+
+  void Note(Time now, Duration late);
+
+  Duration late_wake_;
+  Duration sleep_;
+  Duration late_{};  // longest of this window
+  Duration late_before_{};
+  Time window_;
+  Duration slept_{};  // the last sleep, and its end
+  Time woke_{};
+  std::vector<Question> overdue_;  // oldest first
+  std::vector<Answer> slow_;       // one for each member, oldest first
+};
+
+}  // namespace hs
