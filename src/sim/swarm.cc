@@ -20,6 +20,7 @@
 #include "sim/reboots.h"
 #include "sim/releases.h"
 #include "sim/replica_addresses.h"
+#include "sim/starvation.h"
 #include "sim/timed_runs.h"
 #include "sim/traffic.h"
 #include "sim/world.h"
@@ -152,6 +153,8 @@ SwarmResult RunSeed(std::uint64_t seed, const SwarmOptions& options) {
   Boot(world, prng);
   if (garbage) TellStalePlans(world, prng);
   // By the seed's number, and with generators of their own.
+  Starvation starvation(world, ledger, Prng(Mix64(seed ^ 0x57a2ULL)), result.volume_counts);
+  if (seed % 12 == 7 && !garbage) starvation.Drill();
   std::optional<PortlessWorkers> workers;
   if (seed % 12 == 6 && !garbage)
     workers.emplace(world, ledger, Prng(Mix64(seed ^ 0x5417ULL)), result.volume_counts).Drill();
@@ -241,6 +244,7 @@ SwarmResult RunSeed(std::uint64_t seed, const SwarmOptions& options) {
   if (addresses) std::ranges::copy(addresses->violations(), std::back_inserter(result.violations));
   if (workers) std::ranges::copy(workers->violations(), std::back_inserter(result.violations));
   if (runs) std::ranges::copy(runs->violations(), std::back_inserter(result.violations));
+  std::ranges::copy(starvation.violations(), std::back_inserter(result.violations));
   for (HostIndex i = 0; i < world.size(); ++i) {
     for (const std::string& loss : ledger.Missing(i))
       result.violations.push_back(world.host(i).meta.name + " " + loss);
