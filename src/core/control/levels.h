@@ -48,9 +48,17 @@ struct LevelChange {
   std::string reason;
 };
 
+// The service's safety has begun or ceased to make its level differ from that of the default.
+struct SafetyNews {
+  std::string service;
+  ScaleDecision::BySafety by_safety = ScaleDecision::BySafety::kSame;
+  std::string reason;
+};
+
 struct LevelsOutcome {
   std::vector<ServiceLevel> levels;  // sorted by service; `granted` is still what is wanted
   std::vector<LevelChange> changes;  // for events
+  std::vector<SafetyNews> safety;    // for events
 };
 
 class Levels {
@@ -68,11 +76,13 @@ class Levels {
     Scaler scaler;
     std::string cause;  // of the present level
     double capacity_told = 0;
-    bool traffic_seen = false;  // doors told of a request at least once
-    ScaleDecision::BySafety by_safety = ScaleDecision::BySafety::kSame;  // as last told
+    bool traffic_seen = false;                           // doors told of a request at least once
+    std::optional<ScaleDecision::BySafety> by_safety{};  // as last told
     Time by_safety_told{};
   };
   Entry& EntryOf(Time now, const DesiredService& service, const LevelsInput& input);
+  static std::optional<SafetyNews> NewsOfSafety(Time now, const DesiredService& service,
+                                                const ScaleDecision& decision, Entry& entry);
 
   std::map<std::string, Entry> scalers_;
 };

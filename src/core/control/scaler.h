@@ -11,7 +11,7 @@
 //
 // Invariants:
 //  1. min <= level <= max, always.
-//  2. The level falls only when every second of the down window was seen with full coverage (or max fell).
+//  2. The level falls only when every second of the default down window was seen with full coverage (or max fell).
 //  3. Two falls are at least the step of its safety apart.
 //  4. Same samples, same decisions.
 // It knows nothing of other services, boxes or quotas: that is ShareOut. A new controller makes a new Scaler
@@ -52,6 +52,8 @@ class Scaler {
   const DemandEstimate& demand() const { return demand_.Now(); }
   // Replicas needed as of the last sample, not rounded.
   double need() const { return need_; }
+  // The same as the default safety has it.
+  double usual_need() const { return usual_need_; }
   Duration down_window() const { return down_window_; }  // of the default safety
 
  private:
