@@ -371,6 +371,20 @@ TEST(WorkEvidence, AWorkerIsGoneWhileTheShimPortRefusesTwiceAndNoOtherPortAnswer
   EXPECT_TRUE(s.evidence.verdicts().empty());
 }
 
+TEST(WorkEvidence, AMonitorThatBecomesControllerTrustsTheShimPortsThatItChecked) {
+  WorkerScene s;
+  const auto as_monitor = [&] {
+    return s.evidence.Step(s.now, EvidenceWatch{false, &s.members, &s.reports, &s.specs, {}, true});
+  };
+  const auto checks = as_monitor();
+  ASSERT_EQ(checks.size(), 1U);
+  s.evidence.Step(s.now, ConnectOutcome{std::get<TryConnect>(checks[0]).attempt, kAccepted});
+  s.GoDown();
+  EXPECT_TRUE(as_monitor().empty()) << "a monitor judges no work";
+  EXPECT_FALSE(s.IsGoneAfter(kRefused, kRefused));
+  EXPECT_TRUE(s.IsGoneAfter(kRefused, kRefused));
+}
+
 TEST(WorkEvidence, TheShimPortCountsOnlyWhereNothingElseExplainsItsRefusal) {
   using S = WorkerScene;
   struct Row {

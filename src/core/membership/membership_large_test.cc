@@ -6,6 +6,7 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <tuple>
 #include <vector>
 
 #include "core/membership/mini_network.h"
@@ -68,6 +69,9 @@ class OneOfMany {
     return node_.Hear(NowAt(at), MiniNetwork::IdOf(from), table);
   }
   std::vector<Membership::Output> Tick(Duration at) { return node_.Step(NowAt(at), hs::Tick{}); }
+  std::vector<Membership::Output> Step(Duration at, const Membership::Input& input) {
+    return node_.Step(NowAt(at), input);
+  }
   const Membership& node() const { return node_; }
 
   // Tables among what it says, to anybody or to one.
@@ -216,6 +220,49 @@ TEST(MembershipLarge, OneRelayMoreIsAskedWhereThereAreTenTimesAsManyMembers) {
   EXPECT_EQ(RelaysOf(300), 3U);
   EXPECT_EQ(RelaysOf(700), 4U);
   EXPECT_EQ(RelaysOf(6500), 5U);
+}
+
+// The members of which eager datagrams tell.
+std::set<NodeId> ToldOf(const std::vector<Membership::Output>& outputs) {
+  std::set<NodeId> told;
+  for (const auto& output : outputs) {
+    const auto* send = std::get_if<SendDatagram>(&output);
+    if (send == nullptr || !std::holds_alternative<News>(send->message.body)) continue;
+    for (const MemberUpdate& update : send->message.updates) told.insert(update.id);
+  }
+  return told;
+}
+
+TEST(MembershipLarge, ALateNodeCollectsNewsOfOthersAndRefutesAtOnce) {
+  OneOfMany one(100);
+  const Duration late = one.node().NextDeadline() - kLargeStart + 120ms;
+  one.Tick(late);
+  ASSERT_EQ(one.node().lateness(), 100ms);
+  EXPECT_EQ(ToldOf(one.Hear(late, 1, News{}, 0, {WordOf(2, 1)})).size(), 1U)
+      << "the first after a quiet time";
+  for (int i = 3; i < 33; ++i)
+    EXPECT_TRUE(ToldOf(one.Hear(late + 1ms, 1, News{}, 0, {WordOf(i, 1)})).empty());
+  EXPECT_LE(one.node().NextDeadline(), kLargeStart + late + 100ms);
+  EXPECT_EQ(ToldOf(one.Tick(late + 100ms)).size(), 30U);
+
+  MemberUpdate suspicion = EndOf(kSelf, MemberState::kSuspect);
+  suspicion.boot_id = BootId{1};
+  EXPECT_TRUE(ToldOf(one.Hear(late + 101ms, 1, News{}, 0, {suspicion})).contains(MiniNetwork::IdOf(kSelf)));
+}
+
+TEST(MembershipLarge, ANodeOfALargeRegionHoldsTwoLinksBesideThoseOfItsRegion) {
+  for (const auto& [size, least, most] : {std::tuple{50, 5U, 7U}, std::tuple{8, 8U, 10U}}) {
+    OneOfMany one(200);
+    Membership::SetRegion region{{MiniNetwork::IdOf(kSelf)}};
+    for (int i = 1; i < size; ++i) region.members.insert(MiniNetwork::IdOf(i));
+    one.Step({}, region);
+    std::size_t held = 0;
+    for (const auto& output : one.Tick(160ms)) {
+      if (const auto* hold = std::get_if<HoldLinks>(&output)) held = hold->peers.size();
+    }
+    EXPECT_GE(held, least) << size;
+    EXPECT_LE(held, most) << size;
+  }
 }
 
 // Of whom it asks within a second of hearing that one of many silent ones is back.
