@@ -52,6 +52,7 @@ constexpr Duration kPollTimeout = 100ms;
 constexpr Duration kRetry = 1s;         // something HAProxy could not do now, such as deleting a busy server
 constexpr Duration kRetryRefused = 5s;  // a refused configuration or a port in use
 constexpr Duration kLook = 5s;          // whether it still answers, when nothing else is asked of it
+constexpr Duration kLookAtAll = 60s;    // all its servers, when nothing has changed
 constexpr Duration kBackoffFirst = 200ms;
 constexpr Duration kBackoffMax = 10s;
 constexpr std::size_t kOldWorkersMax = 16;  // each has the connections between two reloads, and takes 14 MB
@@ -105,6 +106,7 @@ struct HaproxyDoor::Impl : std::enable_shared_from_this<Impl> {
   std::set<Endpoint> TakenPorts(const DoorTable& table, bool running, Round& round) const;
   void AwaitAnswer(Round& round);
   bool HoldsPortsInstead();
+  awaitable<bool> LookBriefly(Round& round);
   void Close();
   // Its pid file is not written yet.
   bool IsStarting() const {
@@ -148,6 +150,12 @@ struct HaproxyDoor::Impl : std::enable_shared_from_this<Impl> {
   std::optional<WallTimer::time_point> silent_since;  // the master
   std::optional<WallTimer::time_point> stuck_since;   // the worker, though its master answers
   pid_t watched = 0;
+  // The last whole round, if it left nothing to do.
+  struct Settled {
+    std::uint64_t generation = 0;
+    pid_t worker = 0;
+    WallTimer::time_point until{};
+  } settled;
   std::optional<std::string> reported;
   std::set<std::string> served;  // backends it had when its status was told last
   std::uint64_t told_generation = 0;
@@ -319,8 +327,27 @@ bool HaproxyDoor::Impl::HoldsPortsInstead() {
   return drains->unused;
 }
 
+// A whole round costs as much as there are boxes behind the door. While nothing changes, an answer of the same worker is
+// enough. False: a whole round is due.
+awaitable<bool> HaproxyDoor::Impl::LookBriefly(Round& round) {
+  const Settled last = std::exchange(settled, {});
+  if (last.generation != generation || WallTimer::now() >= last.until || watched == 0) co_return false;
+  const Result<pid_t> worker = co_await AskWhichWorker(config, kAskTimeout);
+  if (!worker && worker.error().reaction == Reaction::kRetryLater) {
+    stuck_since = WallTimer::now();
+    round.Failed("HAProxy's worker does not answer: " + worker.error().message, kRetry);
+    co_return true;
+  }
+  if (!worker || *worker != last.worker) co_return false;
+  settled = last;
+  co_return true;
+}
+
 awaitable<void> HaproxyDoor::Impl::Converge(Round& round) {
   if (HoldsPortsInstead()) co_return;
+  const bool enough = co_await LookBriefly(round);
+  if (enough) co_return;
+  const std::uint64_t seen = generation;
   DoorTable table = want;
   sites = want_sites;
   const std::vector<std::string> not_served = refused_services.TakeOut(table, sites);
@@ -360,6 +387,8 @@ awaitable<void> HaproxyDoor::Impl::Converge(Round& round) {
   const bool reloads = ShapeOf(wanted) != ShapeOf(loaded);
   // Before a reload too: the worker that gives way must cut what hangs on dead servers.
   co_await Adjust(table, *processes, reloads, round);
+  if (!reloads && round.errors.empty() && !round.again)
+    settled = {seen, processes->worker, WallTimer::now() + kLookAtAll};
   if (!reloads) co_return refused.clear();
   if (co_await Reload(table, wanted, *processes, round)) {
     round.Retry(0ms);  // servers that changed meanwhile, and what the new worker says it has

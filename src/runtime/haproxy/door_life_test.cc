@@ -59,6 +59,22 @@ TEST_F(DoorWorld, ARouteThatChangesHandsAlwaysLeadsToSomebody) {
   EXPECT_EQ(failed, 0);
 }
 
+TEST_F(DoorWorld, HaproxyThatIsNotNeededStartsWithTheFirstConnectionAndServesIt) {
+  Box& near = MakeBox(1);
+  Box& far = MakeBox(2);
+  const DoorServer one = StartReplica("r1", 2, 20001);
+  OnLoop([&] {
+    far.door->Apply(Web({one}, {one}), false);
+    near.door->Apply(Web({Inbound(far)}, {}), false);
+  });
+  ASSERT_TRUE(Eventually([&] { return StatusOf(near).empty() && StatusOf(far).empty(); }));
+  EXPECT_TRUE(ProcessesOf(near.config).empty() && ProcessesOf(far.config).empty());
+  OnLoop([&] { EXPECT_TRUE(far.door->Serves("web")); });
+  EXPECT_EQ(Ask(near.config.door, "/").status, 200);
+  // TearDown() finds them by their pid files.
+  EXPECT_TRUE(Eventually([&] { return MasterOf(near) != 0 && MasterOf(far) != 0; }));
+}
+
 TEST_F(DoorWorld, ANodeThatLeavesTakesItsHaproxyAlong) {
   Box& box = MakeBox(1);
   const DoorServer one = StartReplica("r1", 1, 20001);

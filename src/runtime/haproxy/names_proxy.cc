@@ -36,7 +36,8 @@ constexpr Duration kNamesAsk = 2s;
 constexpr Duration kNamesSilence = 10s;  // a start or a reload takes less; it is stuck
 constexpr Duration kNamesPoll = 10ms;
 constexpr Duration kNamesRetry = 1s;
-constexpr Duration kNamesLook = 5s;  // whether it still runs
+constexpr Duration kNamesLook = 5s;        // whether it still runs
+constexpr Duration kNamesLookAtAll = 60s;  // all its servers, when nothing has changed
 constexpr Duration kNamesIdleLook = 250ms;
 
 }  // namespace
@@ -54,6 +55,8 @@ struct NamesProxy::Impl : std::enable_shared_from_this<Impl> {
   // Each of these answers when to look again; the error is what people have to know.
   using Next = Result<Duration>;
   awaitable<void> Run();
+  awaitable<bool> IsSettled();
+  awaitable<Duration> WholeRound();
   awaitable<Next> Converge(const NamesTable& table);
   awaitable<Next> Start(const NamesTable& table);
   // Published ports that some other program has; `problems` names them.
@@ -84,6 +87,10 @@ struct NamesProxy::Impl : std::enable_shared_from_this<Impl> {
   std::string reported = "?";  // the last word to on_status
   std::optional<Wall::time_point> silent_since;
   pid_t watched = 0;
+  pid_t worker = 0;                  // of the last round
+  bool deletes = false;              // a server waits for the end of its last connection
+  bool awaits_address = false;       // a port is published on an address that this box may get
+  Wall::time_point settled_until{};  // up to then an answer of that worker is enough, while the table stays
 };
 
 NamesProxy::NamesProxy(asio::io_context& io, NamesConfig config, OnStatus on_status, OnServed on_served)
@@ -162,17 +169,36 @@ awaitable<void> NamesProxy::Impl::Run() {
   const auto self = shared_from_this();
   while (!closed) {
     const std::uint64_t seen = generation;
-    const NamesTable table = want;
-    const Next next = co_await Converge(table);
-    if (closed) co_return;
-    const std::string error = next ? problems : next.error().message;
-    if (on_status && !silent_since && error != reported) on_status(reported = error);
-    if (next && *next == kNamesLook && std::exchange(served, seen) != seen && on_served) on_served(table);
+    Duration pause = kNamesLook;
+    const bool settled = co_await IsSettled();
+    if (!settled && !closed && seen == generation) pause = co_await WholeRound();
     if (seen != generation || closed) continue;
-    wake.expires_after(next.value_or(kNamesRetry));
+    wake.expires_after(pause);
     boost::system::error_code cancelled;
     co_await wake.async_wait(asio::redirect_error(asio::use_awaitable, cancelled));
   }
+}
+
+// A whole round costs as much as there are boxes with replicas.
+awaitable<bool> NamesProxy::Impl::IsSettled() {
+  if (served != generation || Wall::now() >= settled_until || watched == 0) co_return false;
+  const Result<pid_t> answered = co_await AskWhichWorker(config.haproxy, kNamesAsk);
+  co_return answered.value_or(0) == worker;
+}
+
+// The answer: when to look again.
+awaitable<Duration> NamesProxy::Impl::WholeRound() {
+  const std::uint64_t seen = generation;
+  const NamesTable table = want;
+  const Next next = co_await Converge(table);
+  if (closed) co_return kNamesLook;
+  const std::string error = next ? problems : next.error().message;
+  const bool whole = next && *next == kNamesLook;
+  settled_until = whole && error.empty() && !deletes && !awaits_address ? Wall::now() + kNamesLookAtAll
+                                                                        : Wall::time_point{};
+  if (on_status && !silent_since && error != reported) on_status(reported = error);
+  if (whole && std::exchange(served, seen) != seen && on_served) on_served(table);
+  co_return next.value_or(kNamesRetry);
 }
 
 awaitable<NamesProxy::Impl::Next> NamesProxy::Impl::Converge(const NamesTable& table) {
@@ -190,6 +216,7 @@ awaitable<NamesProxy::Impl::Next> NamesProxy::Impl::Converge(const NamesTable& t
     co_return co_await Start(table);
   }
   silent_since.reset();
+  worker = processes->worker;
   if (std::exchange(watched, processes->master) != processes->master)
     asio::co_spawn(io, Watch(watched), asio::detached);
   if (loaded.empty()) loaded = ReadText(ConfigPath(config.haproxy));  // of an earlier agent
@@ -214,6 +241,7 @@ std::set<Endpoint> NamesProxy::Impl::TakenPorts(const NamesTable& table, bool ru
   std::set<Endpoint> taken;
   std::set<Endpoint> seen;
   problems.clear();
+  awaits_address = false;
   for (const DoorBind& bind : NamedBinds(table, config)) {
     if (const auto other = OtherFamily(bind.endpoint);
         other && !ours.contains(*other) && !WhyNotBindable(*other).empty())
@@ -225,7 +253,10 @@ std::set<Endpoint> NamesProxy::Impl::TakenPorts(const NamesTable& table, bool ru
     std::string reason = WhyNotBindable(bind.endpoint, beside_door);
     if (reason.empty()) continue;
     taken.insert(bind.endpoint);
-    if (reason == std::strerror(EADDRNOTAVAIL)) continue;  // another box has that address
+    if (reason == std::strerror(EADDRNOTAVAIL)) {  // another box has that address
+      awaits_address = true;
+      continue;
+    }
     if (const std::string holder = HolderOf(bind.endpoint); !holder.empty()) reason = holder + " has it";
     problems += fmt::format("{}{} cannot listen on {}: {}", problems.empty() ? "" : "; ", bind.owner,
                             bind.endpoint.ToString(), reason);
@@ -289,12 +320,16 @@ awaitable<NamesProxy::Impl::Next> NamesProxy::Impl::AdjustServers(const NamesTab
     return NamedServerWords(name, server, config);
   };
   Duration next = kNamesLook;
+  deletes = false;
   for (const std::string& command : RuntimeCommands(*have, wanted, words)) {
     const Result<std::string> done = co_await AskWorker(command);
     if (!done) co_return std::unexpected(done.error());
     if (IsAccepted(command, *done)) continue;
     // One that is left out goes when its last connection has ended, however long that takes.
-    if (command.starts_with("del server")) continue;
+    if (command.starts_with("del server")) {
+      deletes = true;
+      continue;
+    }
     co_return Fail(Reaction::kRetryLater,
                    fmt::format("HAProxy refuses '{}': {}", command, done->substr(0, 200)));
   }

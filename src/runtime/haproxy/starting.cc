@@ -5,6 +5,7 @@
 #include <boost/asio/this_coro.hpp>
 #include <boost/asio/use_awaitable.hpp>
 #include <chrono>
+#include <cstdlib>
 
 #include "runtime/haproxy/control.h"
 #include "runtime/os/run_async.h"
@@ -27,6 +28,15 @@ awaitable<std::optional<HaproxyProcesses>> AskProcesses(const DoorConfig& config
   const Result<std::string> answer = co_await AskHaproxy(MasterSocketPath(config), "show proc", timeout);
   if (!answer) co_return std::nullopt;
   co_return ParseProcesses(*answer);
+}
+
+awaitable<Result<pid_t>> AskWhichWorker(const DoorConfig& config, Duration timeout) {
+  constexpr std::string_view kPid = "\nPid: ";
+  const Result<std::string> answer = co_await AskHaproxy(MasterSocketPath(config), "@1 show info", timeout);
+  if (!answer) co_return std::unexpected(answer.error());
+  const std::size_t at = answer->find(kPid);
+  if (at == std::string::npos) co_return Fail(Reaction::kReconnect, "HAProxy has no worker");
+  co_return static_cast<pid_t>(std::strtol(answer->c_str() + at + kPid.size(), nullptr, 10));
 }
 
 awaitable<Result<void>> StartHaproxy(const DoorConfig& config, std::string sockets_at) {

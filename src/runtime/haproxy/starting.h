@@ -18,6 +18,9 @@ namespace hs {
 boost::asio::awaitable<std::optional<HaproxyProcesses>> AskProcesses(const DoorConfig& config,
                                                                      Duration timeout);
 
+// The pid of the newest worker, as it tells itself. kRetryLater: no answer in time. kReconnect: none runs.
+boost::asio::awaitable<Result<pid_t>> AskWhichWorker(const DoorConfig& config, Duration timeout);
+
 // With the configuration at ConfigPath(). Returns when it has read that, or with its words.
 // `sockets_at`: as HeldPorts::Offer() gives it.
 boost::asio::awaitable<Result<void>> StartHaproxy(const DoorConfig& config, std::string sockets_at);
