@@ -25,6 +25,31 @@ AdoptionPlan PlanAdoption(const std::vector<std::string>& jobs,
   return plan;
 }
 
+std::vector<std::string> KnownEnds::Unknown(const std::map<std::string, std::uint64_t>& held) {
+  std::erase_if(jobs_, [&](const auto& entry) { return !held.contains(entry.first); });
+  std::vector<std::string> unknown;
+  for (const auto& [id, defined_us] : held) {
+    Times& times = jobs_[id];
+    if (times.defined_us != defined_us) times = {defined_us, 0};  // another job with that id
+    if (times.end_us == 0) unknown.push_back(id);
+  }
+  return unknown;
+}
+
+void KnownEnds::Note(const std::string& id, std::uint64_t end_us) {
+  if (const auto job = jobs_.find(id); job != jobs_.end()) job->second.end_us = end_us;
+}
+
+void KnownEnds::Doubt() { jobs_.clear(); }
+
+std::vector<std::string> KnownEnds::Due(std::uint64_t now_us) const {
+  std::vector<std::string> due;
+  for (const auto& [id, times] : jobs_) {
+    if (times.end_us == 0 || times.end_us + kJobKeptMicros < now_us) due.push_back(id);
+  }
+  return due;
+}
+
 Result<TaskSet> PlanRetry(const JobSpec& job, const TaskSet& finished, const OutputReview& output) {
   if (!output.later_job.empty())
     return BadInput("job " + job.id + " cannot go on: " + OverwrittenText(job, output) + ". Run it again");

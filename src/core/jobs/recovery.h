@@ -23,6 +23,26 @@ AdoptionPlan PlanAdoption(const std::vector<std::string>& jobs,
                           const std::map<std::string, std::uint64_t>& ends,
                           const std::vector<NodeId>& present, NodeId self, std::uint64_t now_us);
 
+// The ends of the jobs whose definitions a box holds. With them a box of a cluster at rest asks no other one.
+// Nothing is driven or forgotten on their word: they only say whose coordinator has to look at whole lists.
+class KnownEnds {
+ public:
+  // `held`: by id, when the definition was put. The answer: the jobs whose end has to be looked for.
+  std::vector<std::string> Unknown(const std::map<std::string, std::uint64_t>& held);
+  void Note(const std::string& id, std::uint64_t end_us);
+  // A retry removes an end, and tells nobody.
+  void Doubt();
+  // The jobs without a known end, and those that ended more than kJobKeptMicros ago.
+  std::vector<std::string> Due(std::uint64_t now_us) const;
+
+ private:
+  struct Times {
+    std::uint64_t defined_us = 0;
+    std::uint64_t end_us = 0;  // 0: not known
+  };
+  std::map<std::string, Times> jobs_;
+};
+
 // The tasks that a retry does not run: those that were `finished` and whose results are still there.
 // kFixInput: a later job has written over the results, and a retry would mix the two.
 Result<TaskSet> PlanRetry(const JobSpec& job, const TaskSet& finished, const OutputReview& output);

@@ -22,6 +22,21 @@ TEST(JobRecovery, ExactlyOneBoxDrivesAJobWithoutAnEndAndForgetsAnOldOne) {
   EXPECT_THAT(all.forget, testing::ElementsAre("old"));
 }
 
+TEST(JobRecovery, ABoxAsksForAnEndUntilItKnowsItAndAgainWhenItMayBeGone) {
+  using testing::ElementsAre;
+  KnownEnds ends;
+  EXPECT_THAT(ends.Unknown({{"ended", 1}, {"open", 1}}), ElementsAre("ended", "open"));
+  ends.Note("ended", 5);
+  EXPECT_THAT(ends.Unknown({{"ended", 1}, {"open", 1}}), ElementsAre("open"));
+  EXPECT_THAT(ends.Due(kJobKeptMicros + 5), ElementsAre("open"));
+  EXPECT_THAT(ends.Due(kJobKeptMicros + 6), ElementsAre("ended", "open"));
+  EXPECT_THAT(ends.Unknown({{"ended", 9}}), ElementsAre("ended")) << "a new job has the id";
+  EXPECT_THAT(ends.Due(10), ElementsAre("ended")) << "the other definition has gone";
+  ends.Note("ended", 10);
+  ends.Doubt();
+  EXPECT_THAT(ends.Unknown({{"ended", 9}}), ElementsAre("ended"));
+}
+
 TEST(JobRecovery, ARetryRunsAFinishedTaskAgainWhenItsResultIsGone) {
   EXPECT_EQ(PlanRetry({}, TasksOfText("0-3"), {.present = TasksOfText("0,2-4")}).value().Text(), "0,2-3");
 }

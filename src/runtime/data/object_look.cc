@@ -11,7 +11,6 @@ namespace hs {
 namespace {
 
 constexpr std::size_t kListMax = 10'000;
-constexpr Duration kInUseFor = 120s;
 
 Time SteadyNow() {
   return Time(std::chrono::duration_cast<Duration>(std::chrono::steady_clock::now().time_since_epoch()));
@@ -227,17 +226,26 @@ Result<std::vector<ObjectInfo>> ObjectStore::List(std::string_view prefix, std::
   return infos;
 }
 
-bool ObjectStore::IsInUse(std::string_view prefix) {
-  if (local_store_.List(prefix, "", 1).empty()) {
-    const std::lock_guard lock(mutex_);
-    const auto told = in_use_.find(prefix);
-    return told != in_use_.end() && SteadyNow() - told->second < kInUseFor;
+std::vector<ObjectInfo> ObjectStore::Held(std::string_view prefix) {
+  std::vector<ObjectInfo> infos;
+  for (std::string after; true;) {
+    std::vector<HeldCopy> batch = local_store_.List(prefix, after, kListMax);
+    if (batch.empty()) return infos;
+    after = batch.back().record.name;
+    for (HeldCopy& copy : batch) {
+      if (copy.record.kind != ObjectKind::kRemoved && !copy.IsCached())
+        infos.push_back(InfoOf({std::move(copy.record), {}, {}, {}}));
+    }
   }
-  std::map<NodeId, bool> others;
-  for (const NodeId& node : PresentBoxes(*world_.Get())) others[node];
-  others.erase(Self());
-  AtEachNode(others, [&](NodeId node, bool) { (void)peers_.Ask(node, kInUsePath, prefix); });
-  return true;
+}
+
+std::vector<std::optional<ObjectInfo>> ObjectStore::Peek(const std::vector<std::string>& names) {
+  std::vector<std::optional<ObjectInfo>> infos;
+  for (const auto& seen : LookAll(names)) {
+    const bool there = seen && seen->record.kind != ObjectKind::kRemoved;
+    infos.push_back(there ? std::optional(InfoOf(*seen)) : std::nullopt);
+  }
+  return infos;
 }
 
 bool ObjectStore::HoldsNothing() {
@@ -293,11 +301,6 @@ Result<std::string> ObjectStore::Answer(NodeId from, std::string_view path, std:
   }
   if (!from) return BadInput("there is no page " + std::string(path));
   if (path == kLeasePath || path == kReleasePath) return AnswerLease(path, body);
-  if (path == kInUsePath) {
-    const std::lock_guard lock(mutex_);
-    in_use_[std::string(body)] = SteadyNow();
-    return "";
-  }
   if (path == kLookPath) {
     const auto names = DecodeNames(body);
     if (!names) return std::unexpected(names.error());

@@ -80,7 +80,8 @@ class ObjectStore : public Objects {
   // ---- Objects
   Result<std::vector<ObjectInfo>> List(std::string_view prefix, std::string_view after,
                                        std::size_t limit) override;
-  bool IsInUse(std::string_view prefix) override;
+  std::vector<ObjectInfo> Held(std::string_view prefix) override;
+  std::vector<std::optional<ObjectInfo>> Peek(const std::vector<std::string>& names) override;
   Result<ObjectInfo> Stat(std::string_view name) override;
   Result<std::unique_ptr<OpenObject>> Open(std::string_view name, Digest version) override;
   Result<std::unique_ptr<OpenObject>> OpenLines(std::string_view name, Digest version, std::uint64_t from,
@@ -186,10 +187,9 @@ class ObjectStore : public Objects {
   const WorldBoard& world_;
   Peers& peers_;
   std::atomic<bool> refused_ = false;
-  std::mutex mutex_;  // of the next three
+  std::mutex mutex_;  // of the next two
   std::set<std::string> marked_;
   NameLeases leases_;
-  std::map<std::string, Time, std::less<>> in_use_;          // when another box last told of a prefix
   std::map<std::string, Handler, std::greater<>> handlers_;  // the longest of two that fit first
 };
 

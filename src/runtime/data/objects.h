@@ -11,6 +11,7 @@
 #include <filesystem>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -75,9 +76,10 @@ class Objects {
   // begin with `.` list the program's own. kRetryLater: boxes that do not answer may hide some (core/data/coverage.h).
   virtual Result<std::vector<ObjectInfo>> List(std::string_view prefix, std::string_view after,
                                                std::size_t limit) = 0;
-  // Whether a list below `prefix` can find anything, judged without asking a box: this one has records there, or was told
-  // so lately by one that has. A box that has some tells all others with each call, so call it at least once a minute.
-  virtual bool IsInUse(std::string_view /*prefix*/) { return true; }
+  // The objects below `prefix` of which this box has a copy that belongs here. No other box is asked, so some may be stale.
+  virtual std::vector<ObjectInfo> Held(std::string_view prefix) = 0;
+  // As Stat() for many names, with one question to each box. Nothing for a name proves no absence.
+  virtual std::vector<std::optional<ObjectInfo>> Peek(const std::vector<std::string>& names) = 0;
   // kFixInput: there is no such object. kRetryLater: no box that has it is present.
   virtual Result<ObjectInfo> Stat(std::string_view name) = 0;
   // Fetches it first where this box has no copy. With a digest: exactly that version, without asking other boxes where

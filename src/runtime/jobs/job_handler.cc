@@ -5,6 +5,7 @@
 #include <fstream>
 #include <iterator>
 #include <set>
+#include <utility>
 
 #include "core/jobs/job.h"
 #include "core/jobs/recovery.h"
@@ -16,7 +17,10 @@ namespace hs {
 namespace {
 
 constexpr Duration kKeepEvery = 500ms;
-constexpr Duration kAdoptEvery = 30s;  // beside each change of members
+constexpr Duration kRemindEvery = 30s;   // beside each change of members
+constexpr Duration kRemindAgain = 3s;    // after a coordinator did not answer
+constexpr Duration kRemindedFor = 120s;  // the coordinator may hear of a change of members after the reminder
+constexpr Duration kEndsKnownFor = 1h;
 constexpr std::size_t kLogsMax = 4 << 20;
 
 // One that somebody typed: it becomes part of a name.
@@ -76,6 +80,7 @@ Result<std::string> JobHandler::Answer(NodeId from, std::string_view path, std::
   if (path == "/jobs/list" || path == "/jobs/running") return List(path == "/jobs/running");
   const auto id = IdOf(body);
   if (!id) return id;
+  if (path == "/jobs/adopt" && from) return TakeReminder(*id);
   if (path == "/jobs/join") return Join(*id);
   if (path == "/jobs/drive") {
     const auto job = Drive(*id);
@@ -180,24 +185,15 @@ std::uint32_t JobHandler::CountTasks() {
 bool JobHandler::IsIdle() {
   const std::unique_lock taking(taking_, std::try_to_lock);
   if (!taking) return false;
-  {
-    const std::lock_guard lock(mutex_);
-    if (!runners_.empty() || !driven_.empty()) return false;
-  }
-  // Only Sweep() removes the layers of images. The folder `empty` stays for good.
-  std::error_code ended;
-  for (std::filesystem::directory_iterator it(options_.dir.parent_path() / "layers", ended), end;
-       !ended && it != end; it.increment(ended)) {
-    if (it->path().filename() != "empty") return false;
-  }
-  return true;
+  const std::lock_guard lock(mutex_);
+  return runners_.empty() && driven_.empty() && !reminded_ && !HasLayers();  // only Sweep() removes layers
 }
 
 // ------------------------------------------------------------------------------------------------- what goes on
 
 void JobHandler::Keep() {
   std::vector<NodeId> before;
-  auto adopted = std::chrono::steady_clock::time_point();
+  std::chrono::steady_clock::time_point remind_at, doubt_at;
   while (true) {
     std::vector<std::unique_ptr<Runner>> over;
     std::vector<std::shared_ptr<Coordination>> given_up;
@@ -224,13 +220,54 @@ void JobHandler::Keep() {
     }
     const auto now = std::chrono::steady_clock::now();
     if (present.empty()) continue;  // the agent has not told of any box yet
-    if (present == before && now - adopted < kAdoptEvery) continue;
-    if (!objects_.IsInUse(".jobs/")) continue;  // a cluster without jobs asks nobody
-    before = std::move(present);
-    adopted = now;
-    Adopt(before);
-    Sweep();
+    const bool changed = std::exchange(before, present) != present;
+    if (changed || now >= doubt_at) {
+      known_ends_.Doubt();
+      doubt_at = now + kEndsKnownFor;
+    }
+    if (changed || now >= remind_at) {
+      remind_at = now + (RemindCoordinators() ? kRemindEvery : kRemindAgain);
+      Sweep();
+    }
+    std::unique_lock lock(mutex_);
+    const bool adopts = std::exchange(reminded_, false) || (changed && now < reminded_until_);
+    lock.unlock();
+    if (adopts) Adopt(present);
   }
+}
+
+// Lists ask every box. So only a coordinator makes them, and only for a job that needs one.
+bool JobHandler::RemindCoordinators() {
+  const std::string prefix = JobObject("def", "");
+  std::map<std::string, std::uint64_t> held;
+  for (const ObjectInfo& row : objects_.Held(prefix)) held.emplace(row.name.substr(prefix.size()), row.stamp);
+  const std::vector<std::string> unknown = known_ends_.Unknown(held);
+  std::vector<std::string> names;
+  for (const std::string& id : unknown) names.push_back(JobObject("end", id));
+  const auto ends = objects_.Peek(names);
+  for (std::size_t i = 0; i < ends.size(); ++i) {
+    if (ends[i]) known_ends_.Note(unknown[i], ends[i]->stamp);
+  }
+  const auto now = static_cast<std::uint64_t>(std::chrono::system_clock::now().time_since_epoch() / 1us);
+  std::set<NodeId> silent;
+  for (const std::string& id : known_ends_.Due(now)) {
+    known_ends_.Note(id, 0);  // one that seems expired may have been retried
+    const NodeId coordinator = CoordinatorNow(id);
+    if (silent.contains(coordinator)) continue;
+    // An older release has no such page, and looks by itself.
+    const auto answer = objects_.Call(coordinator, "/jobs/adopt", id);
+    if (!answer && answer.error().reaction != Reaction::kFixInput) silent.insert(coordinator);
+  }
+  return silent.empty();
+}
+
+std::string JobHandler::TakeReminder(const std::string& id) {
+  const std::lock_guard lock(mutex_);
+  const auto job = driven_.find(id);
+  if (job != driven_.end() && !job->second->ended()) return {};
+  reminded_ = true;
+  reminded_until_ = std::chrono::steady_clock::now() + kRemindedFor;
+  return {};
 }
 
 // Jobs whose coordinator is gone, or that nobody drives since all boxes were off.

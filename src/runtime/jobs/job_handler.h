@@ -10,6 +10,7 @@
 //   /jobs/stop     ID
 //   /jobs/retry    ID -> the job as it goes on with what is not done; as it ended, where all is done
 //   /jobs/drive    ID: the box is its coordinator now
+//   /jobs/adopt    ID: it seems to run or to have expired, so the box looks for jobs that it has to drive or forget
 //   /jobs/join     ID: there is work for the box
 //   /jobs/ask      JobReport -> JobOrder
 //   /jobs/keys     places in results -> the keys there
@@ -23,6 +24,7 @@
 #include <string>
 #include <thread>
 
+#include "core/jobs/recovery.h"
 #include "runtime/jobs/coordination.h"
 #include "runtime/jobs/cores.h"
 #include "runtime/jobs/runner.h"
@@ -61,9 +63,13 @@ class JobHandler {
   Result<ShownJob> Look(const std::string& id);
   std::uint32_t WorkersFor(const std::string& id);
   void Keep();  // ends what is over, and takes over jobs without a coordinator
+  // Tells the coordinators of the jobs whose definitions this box holds. False: one did not answer.
+  bool RemindCoordinators();
+  std::string TakeReminder(const std::string& id);
   void Adopt(const std::vector<NodeId>& present);
   void Forget(const std::string& id);
 
+  bool HasLayers() const;
   // Removes files that came with jobs which are forgotten.
   void Sweep();
 
@@ -80,6 +86,9 @@ class JobHandler {
   std::mutex taking_;    // one job is taken over at a time
   std::mutex retrying_;  // and one is tried again; locked before `taking_`
   std::chrono::steady_clock::time_point swept_ = std::chrono::steady_clock::now();
+  std::chrono::steady_clock::time_point reminded_until_{};  // up to then a change of members starts Adopt()
+  bool reminded_ = false;                                   // since the last Adopt()
+  KnownEnds known_ends_;                                    // of the thread of Keep()
   std::thread keep_;
 };
 

@@ -66,6 +66,17 @@ class MemoryObjects : public Objects {
     }
     return rows;
   }
+  std::vector<ObjectInfo> Held(std::string_view prefix) override {
+    return List(prefix, "", 100'000).value_or(std::vector<ObjectInfo>());
+  }
+  std::vector<std::optional<ObjectInfo>> Peek(const std::vector<std::string>& names) override {
+    std::vector<std::optional<ObjectInfo>> infos;
+    for (const std::string& name : names) {
+      const auto info = Stat(name);
+      infos.push_back(info ? std::optional(*info) : std::nullopt);
+    }
+    return infos;
+  }
   Result<ObjectInfo> Stat(std::string_view name) override {
     const std::lock_guard lock(cloud_.mutex);
     const auto at = cloud_.entries.find(name);

@@ -34,10 +34,24 @@ std::optional<std::set<Digest>> FilesOfJobs(Objects& objects) {
 
 }  // namespace
 
+// The folder `empty` stays for good.
+bool JobHandler::HasLayers() const {
+  std::error_code ended;
+  for (std::filesystem::directory_iterator it(options_.dir.parent_path() / "layers", ended), end;
+       !ended && it != end; it.increment(ended)) {
+    if (it->path().filename() != "empty") return true;
+  }
+  return false;
+}
+
 void JobHandler::Sweep() {
   const auto now = std::chrono::steady_clock::now();
   if (now - swept_ < kSweepEvery) return;
   swept_ = now;
+  const std::string prefix = JobObject("bundle", "");
+  std::set<std::string> held;  // each is removed by its holders
+  for (const ObjectInfo& row : objects_.Held(prefix)) held.insert(row.name);
+  if (held.empty() && !HasLayers()) return;
   layers_.Settle();
   auto wanted = FilesOfJobs(objects_);
   if (!wanted) return;
@@ -46,14 +60,13 @@ void JobHandler::Sweep() {
     for (const auto& [id, runner] : runners_) AddFiles(runner->spec(), *wanted);
   }
   layers_.KeepOnly([&] { return std::vector<Digest>(wanted->begin(), wanted->end()); });
-  const std::string prefix = JobObject("bundle", "");
-  if (CoordinatorNow(prefix) != objects_.Self()) return;  // one box removes them for all
+  if (held.empty()) return;
   const auto rows = objects_.List(prefix, "", kJobRowsMax);
   const auto micros = static_cast<std::uint64_t>(std::chrono::system_clock::now().time_since_epoch() / 1us);
   for (std::size_t i = 0; rows && i < rows->size(); ++i) {
     const ObjectInfo& row = (*rows)[i];
     const auto digest = Digest::FromHex(row.name.substr(prefix.size()));
-    if (digest && !wanted->contains(*digest) && row.stamp + kUnusedMicros < micros)
+    if (digest && held.contains(row.name) && !wanted->contains(*digest) && row.stamp + kUnusedMicros < micros)
       (void)objects_.Remove(row.name);
   }
 }

@@ -26,7 +26,6 @@ inline constexpr std::string_view kRoomPath =
 // As names: an object's name and a token. The answer is empty unless another token has the lease.
 inline constexpr std::string_view kLeasePath = "/node/lease";
 inline constexpr std::string_view kReleasePath = "/node/release";
-inline constexpr std::string_view kInUsePath = "/node/in-use";  // I have records below this prefix
 
 inline constexpr std::string_view kStoreStatePath = "/store/state";  // a StoreState
 inline constexpr std::string_view kStoreTryPath =
