@@ -121,7 +121,8 @@ int Serve(const std::string& dir) {
   repairer.tell = TellerOf(own);
   server.on_leave = [&repairer] { repairer.Leave(); };
   server.is_needed = [&] { return !objects.HoldsNothing() || !jobs.IsIdle(); };
-  server.on_world = [&local_store, &dir, &own_keys](const DataWorld& now) {
+  server.on_world = [&local_store, &objects, &dir, &own_keys](const DataWorld& now) {
+    objects.CloseIdle();  // an open connection keeps the other box's program running
     (*local_store)->SetLimits(now.quota);
     if (MarkOfKeys(dir) != own_keys) ::kill(::getpid(), SIGTERM);
   };
