@@ -210,6 +210,7 @@ void WriteDeploy(const ServiceSpec& spec, json::object& out) {
 json::object ScaleEntry(const ScaleSpec& scale) {
   json::object out{{"min", scale.min}, {"max", scale.max}}, target;
   Put(out, "strict", scale.strict);
+  if (scale.safety != 0) out["safety"] = scale.safety;
   const std::string value = fmt::format("{}", scale.value);  // the shortest text of the same number
   if (scale.target == ScaleTarget::kMetric) {
     PutText(target, "metric", scale.metric);

@@ -32,9 +32,17 @@ std::optional<Finding> EndsAgain(const NodeView& view, const std::string& servic
   return std::nullopt;
 }
 
+// It may have more replicas, and its safety orders them later than the default does.
+bool IsHeldBack(const DesiredService& service) {
+  if (service.fixed || service.replicas >= service.spec.scale->max) return false;
+  return service.spec.scale->safety != 0 && service.spec.scale->safety < kSafetyDefault;
+}
+
 // What gives it more room.
 std::vector<std::string> RoomAdvice(const NodeView& view, const DesiredService& service) {
   const std::string& name = service.spec.name;
+  if (IsHeldBack(service))
+    return {"raise safety in its x-scale: homeostat sim --curve shows what each value costs"};
   if (!service.fixed) {
     if (service.replicas < service.spec.scale->max)
       return {"nothing: it will get more replicas as soon as they are measured to be needed"};
@@ -55,10 +63,13 @@ std::optional<Finding> LosesRequests(const NodeView& view, const DesiredService&
   const double asked_s = std::max({load.arrivals_s, load.refused_s, load.errors_s});
   const auto many = [&](double lost) { return lost >= std::max(kLostLeast, kLostShare * asked_s); };
   if (many(load.refused_s)) {
-    return Finding{.cause = fmt::format(
-                       "{} refuses {:.1f} of {:.1f} requests/s: that is more than its {} can answer",
-                       service.spec.name, load.refused_s, asked_s, CountText(service.replicas, "replica")),
-                   .advice = RoomAdvice(view, service)};
+    std::string cause =
+        fmt::format("{} refuses {:.1f} of {:.1f} requests/s: that is more than its {} can answer",
+                    service.spec.name, load.refused_s, asked_s, CountText(service.replicas, "replica"));
+    if (IsHeldBack(service))
+      cause += fmt::format("; safety {} in x-scale adds replicas only for load that lasts",
+                           service.spec.scale->safety);
+    return Finding{.cause = std::move(cause), .advice = RoomAdvice(view, service)};
   }
   if (many(load.errors_s)) {
     return Finding{.cause = fmt::format("{:.1f} of {:.1f} requests/s to {} fail: its replicas answer with a "

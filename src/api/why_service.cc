@@ -160,6 +160,17 @@ std::string LevelWords(const NodeView& view, const DesiredService& service) {
              : bounds + fmt::format("; last change, {}: {}", WhenText(event->at_ms), event->cause);
 }
 
+// Its safety makes the level differ from that of the default; empty when it does not.
+std::string SafetyWords(const NodeView& view, const DesiredService& service) {
+  const std::uint32_t safety = service.spec.scale->safety;
+  const Event* event = NewestEvent(view, {service.spec.name}, "safety.");
+  if (safety == 0 || safety == kSafetyDefault || event == nullptr) return "";
+  const bool more = safety > kSafetyDefault;
+  if (event->kind != (more ? "safety.more" : "safety.fewer")) return "";
+  return fmt::format("safety {} in x-scale runs {} replicas than the default of {} would", safety,
+                     more ? "more" : "fewer", kSafetyDefault);
+}
+
 // The number of the app's own that its level should follow does not come; empty when it does.
 std::string MetricWords(const NodeView& view, const DesiredService& service) {
   const ScaleSpec& scale = *service.spec.scale;
@@ -328,6 +339,10 @@ Why WhyService(const NodeView& view, const DesiredService& service) {
   AddMirrorToWhy(view, service, why);
   if (!service.fixed) {
     why.advice.push_back(LevelWords(view, service));
+    if (const std::string safety = SafetyWords(view, service); !safety.empty()) {
+      if (found.well) why.cause += "; " + safety;
+      if (!found.well) why.advice.push_back(safety);
+    }
     const std::string held = MetricWords(view, service);
     if (found.well && !held.empty()) {
       why.cause += "; but " + held;

@@ -24,6 +24,27 @@ TEST(Why, AScaledServiceSaysWhatMovedItLast) {
             "1 to 2 replicas: 14 requests/s come in");
 }
 
+TEST(Why, ItNamesTheSafetyOnlyWhileThatChangesTheLevel) {
+  auto view = TestView();
+  view.services[1].fixed = false;
+  ScaleSpec& scale = view.services[1].spec.scale.emplace(ScaleSpec{.min = 1, .max = 9, .safety = 80});
+  const auto named = [&] { return CauseOf(view, "web").find("safety") != std::string::npos; };
+  EXPECT_FALSE(named());
+  view.events.push_back(TestEvent("safety.more", "web", ""));
+  EXPECT_TRUE(CauseOf(view, "web")
+                  .ends_with("; safety 80 in x-scale runs more replicas than the default of 50 would"));
+  scale.safety = 0;
+  EXPECT_FALSE(named()) << "the key was removed since";
+  scale.safety = 5;
+  EXPECT_FALSE(named()) << "the event is of another value";
+  view.service_loads["web"].arrivals_s = 120;
+  view.service_loads["web"].refused_s = 40;
+  EXPECT_TRUE(CauseOf(view, "web").ends_with("; safety 5 in x-scale adds replicas only for load that lasts"));
+  EXPECT_TRUE(Explain(view, "web")->advice.at(0).starts_with("raise safety"));
+  scale.max = 2;
+  EXPECT_FALSE(named()) << "the maximum is the cause";
+}
+
 TEST(Why, AHealthyServiceIsAsAskedSinceATime) {
   EXPECT_EQ(CauseOf(TestView(), "web"),
             "web is as asked: all 2 replicas are healthy, since 2023-11-14 22:13:20 UTC");

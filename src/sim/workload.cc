@@ -17,13 +17,19 @@ ServiceSpec MakeService(const std::string& name, std::uint32_t replicas, std::ui
   return service;
 }
 
+// None in a third of the deploys. It draws from a copy, so that the other draws of a seed do not depend on it.
+std::uint32_t DrawSafety(Prng prng) {
+  Prng own = prng.Fork();
+  return own.Below(3) == 0 ? 0 : kSafetyMin + static_cast<std::uint32_t>(own.Below(kSafetyMax));
+}
+
 // What a service is like follows from its name, so that a checker knows its maximum: the second of each stack
 // scales, the third is a singleton.
 void GiveNature(ServiceSpec& service, Prng& prng) {
   const bool shop = service.name.starts_with("shop");
   if (service.name.ends_with('1')) {
     const auto min = static_cast<std::uint32_t>(1 + prng.Below(2));
-    service.scale = ScaleSpec{.min = min, .max = shop ? 6u : 9u, .strict = !shop};
+    service.scale = ScaleSpec{.min = min, .max = shop ? 6u : 9u, .strict = !shop, .safety = DrawSafety(prng)};
     service.replicas = min;
   } else if (service.name.ends_with('2')) {
     service.singleton = shop ? Singleton::kPause : Singleton::kRunBoth;
@@ -123,7 +129,7 @@ void Workload::Settle(HostIndex host) {
     StackSpec spec{stack, {MakeService(std::string(stack) + "0", 4, version_, false)}};
     // One that scales and one that pauses in the end as well.
     spec.services.push_back(MakeService(std::string(stack) + (shop ? "1" : "2"), 1, version_, false));
-    if (shop) spec.services.back().scale = ScaleSpec{.min = 1, .max = 6};
+    if (shop) spec.services.back().scale = ScaleSpec{.min = 1, .max = 6, .safety = DrawSafety(prng_)};
     if (!shop) spec.services.back().singleton = Singleton::kRunBoth;
     Send(host, DeployWrites(AsMap(view), spec, world_.tunables().revisions_kept));
   }

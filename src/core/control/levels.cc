@@ -1,5 +1,7 @@
 #include "core/control/levels.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <cmath>
 
@@ -12,9 +14,11 @@ constexpr double kCapacityNews = 0.2;     // share by which a learned capacity m
 constexpr Duration kStartUpUnknown = 2s;  // assumed until one start was seen
 constexpr double kWorkSecondsMax = 10;    // a request that takes longer was held open
 constexpr double kCpuOfWork = 0.5;        // share of their CPU from which replicas work on what they hold
+constexpr Duration kSafetyNewsGap = 10s;  // between two events about the safety of one service
 
 ScaleGoal GoalOf(const ScaleSpec& spec) {
   ScaleGoal goal{.min = spec.min, .max = spec.max, .target_value = spec.value};
+  goal.safety = spec.safety == 0 ? kSafetyDefault : spec.safety;
   switch (spec.target) {
     case ScaleTarget::kAutomatic:
       goal.target = ScaleGoal::Target::kAutomatic;
@@ -121,6 +125,26 @@ Levels::Entry& Levels::EntryOf(Time now, const DesiredService& service, const Le
   return scalers_.emplace(service.spec.name, std::move(entry)).first->second;
 }
 
+std::optional<SafetyNews> Levels::NewsOfSafety(Time now, const DesiredService& service,
+                                               const ScaleDecision& decision, Entry& entry) {
+  const std::uint32_t safety = GoalOf(*service.spec.scale).safety;
+  if (safety == kSafetyDefault) {
+    entry.by_safety.reset();
+    return std::nullopt;
+  }
+  if (entry.by_safety &&
+      (entry.by_safety == decision.by_safety || now - entry.by_safety_told < kSafetyNewsGap))
+    return std::nullopt;
+  entry.by_safety = decision.by_safety;
+  entry.by_safety_told = now;
+  const char* runs = "about as many replicas as";
+  if (decision.by_safety == ScaleDecision::BySafety::kMore) runs = "more replicas than";
+  if (decision.by_safety == ScaleDecision::BySafety::kFewer) runs = "fewer replicas than";
+  return SafetyNews{service.spec.name, decision.by_safety,
+                    fmt::format("safety {} runs {} the default of {} would: {} now", safety, runs,
+                                kSafetyDefault, decision.level)};
+}
+
 void Levels::Keep(const std::vector<DesiredService>& services) {
   std::erase_if(scalers_, [&](const auto& entry) {
     const auto found = std::ranges::lower_bound(services, entry.first, {},
@@ -148,6 +172,7 @@ LevelsOutcome Levels::Step(Time now, const LevelsInput& input) {
       entry.cause = decision.reason;
       outcome.changes.push_back({service.spec.name, before, after, after > before, decision.reason});
     }
+    if (auto news = NewsOfSafety(now, service, decision, entry)) outcome.safety.push_back(std::move(*news));
     // Told anew only when it has really moved: every telling goes to all nodes.
     const double capacity = entry.scaler.capacity().value_or(0);
     if (decision.changed || std::abs(capacity - entry.capacity_told) > kCapacityNews * entry.capacity_told)

@@ -45,6 +45,30 @@ TEST(Levels, AFixedServiceHasNone) {
   EXPECT_TRUE(desk.Second().levels.empty());
 }
 
+TEST(Levels, ASafetyThatIsDeployedHoldsAtOnceAndIsToldWhenItMatters) {
+  Desk desk;
+  std::vector<std::string> told;
+  const auto run = [&](int seconds, float in_flight) {
+    desk.Load(in_flight);
+    for (int i = 0; i < seconds; ++i) {
+      for (const SafetyNews& news : desk.Second().safety) told.push_back(news.reason);
+    }
+    return desk.Level();
+  };
+  EXPECT_EQ(run(20, 38), 10u);
+  EXPECT_EQ(run(200, 1), 1u);
+  EXPECT_TRUE(told.empty()) << "without the key there is nothing to tell";
+  desk.services[0].spec.scale->safety = 90;
+  EXPECT_EQ(run(20, 38), 10u);
+  EXPECT_EQ(run(400, 1), 10u);
+  EXPECT_EQ(told, (std::vector<std::string>{
+                      "safety 90 runs about as many replicas as the default of 50 would: 10 now",
+                      "safety 90 runs more replicas than the default of 50 would: 10 now"}));
+  desk.services[0].spec.scale->safety = 0;
+  EXPECT_EQ(run(100, 1), 1u) << "the key was removed";
+  EXPECT_EQ(told.size(), 2u);
+}
+
 TEST(Levels, IdleConnectionsGetReplicasOnlyWhereRequestsInFlightAreTheTarget) {
   const auto level = [](ScaleTarget target, float cpu) {
     Desk desk;

@@ -1,5 +1,12 @@
-// The parameters of the scaling law that `safety` of x-scale changes.
+// The parameters of the scaling law that `safety` of x-scale changes. docs/CONTROL.md has a table of them.
+//
+// Above the default, more is kept free and replicas stay longer. Below it, replicas follow only load that lasts and leave
+// soon after it. A reserve that moves slowly takes the place of the long down window.
 #pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
 
 #include "base/time.h"
 
@@ -12,6 +19,27 @@ struct SafetyRule {
   double owed = 1;           // share of the backlog that replicas are ordered for
   Duration step_down = 10s;  // between two falls
   double step_share = 0.34;  // of the surplus that leaves with one fall
+  Duration window_min = 0s;  // the down window is at least so long
+
+  struct Cheap {
+    Duration window{};           // the down window, whatever the load does
+    double lasts_s = 0;          // a need raises the level when it has lasted so long,
+    double lasts_start_ups = 0;  // and so many start-up times more
+    double reserve_mean = 0;     // the reserve: this share of the mean load,
+    double reserve_spread = 0;   // and so many of its standard deviations
+
+    // Seconds for which a need must have lasted.
+    double Lasts(Duration start_up, double persistence) const {
+      return lasts_s + lasts_start_ups * ToSeconds(start_up) * (1 - persistence);
+    }
+  };
+  std::optional<Cheap> cheap;  // only below the default safety
+
+  // The down window, where the default safety has `usual`.
+  Duration Window(Duration usual) const { return cheap ? cheap->window : std::max(usual, window_min); }
 };
+
+// `safety`: from kSafetyMin to kSafetyMax. Each parameter moves in one direction with it.
+SafetyRule RuleOfSafety(std::uint32_t safety);
 
 }  // namespace hs

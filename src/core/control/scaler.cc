@@ -7,8 +7,10 @@
 #include <utility>
 
 #include "base/check.h"
+#include "core/control/past_load.h"
 #include "core/control/safety.h"
 #include "core/control/staffing.h"
+#include "core/model/workload.h"
 
 namespace hs {
 namespace {
@@ -32,8 +34,15 @@ constexpr double kStaysMin = 0.01;      // seconds: the least a request is taken
 constexpr double kStaysNews = 0.1;      // share of the newest second in that
 constexpr double kCoverageMin = 0.999;  // below, somebody is silent
 constexpr double kGrowthTold = 1.05;    // a forecast this far above the present load is told as one
+constexpr double kAboveSeen = 1.25;     // a low safety needs at most so many times the highest load seen
 
 std::int64_t Whole(double need) { return static_cast<std::int64_t>(std::ceil(need - 1e-9)); }
+
+// Keeps the newest `most` numbers.
+void Push(std::deque<double>& numbers, double number, std::size_t most) {
+  numbers.push_back(number);
+  while (numbers.size() > most) numbers.pop_front();
+}
 
 // 0.4, 3, 1330
 std::string Rounded(double number) {
@@ -53,6 +62,8 @@ Scaler::Scaler(Time now, const ScaleGoal& goal, std::int64_t level)
       flap_checked_(now),
       jumped_(now - kWindowMax * 2) {
   HS_CHECK(goal.min >= 1 && goal.max >= goal.min);
+  // The controller before may have kept this level for a need that is older than the default window.
+  if (goal.safety > kSafetyDefault) highest_.push_back({now, static_cast<double>(level) - 0.5});
 }
 
 void Scaler::SetGoal(const ScaleGoal& goal) {
@@ -61,6 +72,8 @@ void Scaler::SetGoal(const ScaleGoal& goal) {
     demand_ = Demand();
     forecasts_.clear();
   }
+  if (goal.target != goal_.target || goal.safety != goal_.safety) needs_.clear();
+  if (goal.target != goal_.target || goal.safety >= kSafetyDefault) loads_.clear();
   goal_ = goal;
 }
 
@@ -108,6 +121,28 @@ double Scaler::ComputeNeed(const ScaleSample& sample, double capacity, const Saf
   }
   // The margin clears backlog too while chance does not need it: the greater of the two, not the sum.
   return load / capacity + std::max(Margin(load, capacity, rule), owed * rule.owed);
+}
+
+// Below the default safety: what has lasted, and at least the reserve.
+double Scaler::CheapNeed(const ScaleSample& sample, double capacity, const SafetyRule& rule) {
+  const SafetyRule::Cheap& cheap = *rule.cheap;
+  const double dead_time = std::min(ToSeconds(sample.start_up + kSensing), kDeadTimeMax);
+  const PastLoad past = DescribePast(loads_, static_cast<std::size_t>(dead_time));
+  // The forecast from a burst's first seconds is far above any load that was seen.
+  double most = kAboveSeen * past.highest / capacity;
+  if (goal_.target == ScaleGoal::Target::kAutomatic) most += QueueMargin(most, kPatience, 2);
+  const double need = std::min(ComputeNeed(sample, capacity, rule), most);
+  Push(needs_, need, static_cast<std::size_t>(kDeadTimeMax) + 1);
+  const auto lasts =
+      1 + static_cast<std::ptrdiff_t>(std::min(cheap.Lasts(sample.start_up, past.persistence), kDeadTimeMax));
+  const double lasted =
+      std::ssize(needs_) < lasts ? 0 : *std::min_element(needs_.end() - lasts, needs_.end());
+  // A need that has not lasted keeps the replicas that are there, and orders none.
+  const double lasting = std::max(lasted, std::min(need, static_cast<double>(level_) - 0.5));
+  const double reserve = (cheap.reserve_mean * past.mean + cheap.reserve_spread * past.deviation) / capacity;
+  // A load that does not come back leaves no reserve behind: the default safety keeps none for it either.
+  return std::max(
+      lasting, std::min(reserve, std::max(past.highest_lately / capacity, usual_highest_.front().replicas)));
 }
 
 // Variance over mean of a second's load by nothing but chance. Independent requests: 1. Requests inside at
@@ -161,7 +196,8 @@ std::string Scaler::Numbers(const ScaleSample& sample) const {
     return fmt::format("{} requests are in flight, and the capacity of one replica is not known yet",
                        Rounded(sample.in_flight));
   const DemandEstimate& demand = demand_.Now();
-  const double load = demand.Forecast(ToSeconds(sample.start_up + kSensing));
+  const double load =
+      demand.Forecast(ToSeconds(sample.start_up + kSensing) * RuleOfSafety(goal_.safety).ahead);
   const bool grows = load > std::max(demand.level, demand.surge) * kGrowthTold;
   const auto replicas = static_cast<double>(std::max<std::int64_t>(sample.healthy, 1));
   const char* rising = grows ? " and rising" : "";
@@ -242,7 +278,29 @@ ScaleDecision Scaler::Lower(Time now, double band, const SafetyRule& rule) {
           .cause = ScaleDecision::Cause::kDown,
           .changed = true,
           .reason = fmt::format("{} to {} replicas: in the last {:.0f} s its load needed {} at most", before,
-                                level_, ToSeconds(down_window_), needed)};
+                                level_, ToSeconds(rule.Window(down_window_)), needed)};
+}
+
+ScaleDecision Scaler::Decide(Time now, const ScaleSample& sample, double band, const SafetyRule& rule) {
+  ScaleDecision hold{.level = level_, .capped = Whole(need_ - band / 2) > goal_.max};
+  if (Whole(need_ - band / 2) > level_ && level_ < goal_.max) return Raise(now, sample);
+  if (Whole(highest_.front().replicas + band / 2) >= level_ || level_ <= goal_.min) return hold;
+  if (now - blind_ < down_window_) {
+    hold.cause = ScaleDecision::Cause::kUncertain;
+    return hold;
+  }
+  return now - lowered_ < rule.step_down ? hold : Lower(now, band, rule);
+}
+
+// The default safety keeps the level between its present need and the highest of its window.
+ScaleDecision::BySafety Scaler::Compare(double band) const {
+  const auto bounded = [this](double need) { return std::clamp(Whole(need), goal_.min, goal_.max); };
+  if (goal_.safety < kSafetyDefault && level_ < bounded(usual_need_ - band / 2))
+    return ScaleDecision::BySafety::kFewer;
+  const std::int64_t kept = std::min(level_, bounded(highest_.front().replicas + band / 2));
+  if (goal_.safety > kSafetyDefault && kept > bounded(usual_highest_.front().replicas + band / 2))
+    return ScaleDecision::BySafety::kMore;
+  return ScaleDecision::BySafety::kSame;
 }
 
 ScaleDecision Scaler::Step(Time now, const std::optional<ScaleSample>& sample) {
@@ -257,7 +315,9 @@ ScaleDecision Scaler::Step(Time now, const std::optional<ScaleSample>& sample) {
   if (sample->coverage < kCoverageMin) blind_ = now;
   capacity_.Observe(*sample);
   // What the silent ones carry is taken to be like what the others carry.
-  Judge(Load(*sample) / sample->coverage, ToSeconds(sample->start_up + kSensing), Chance(*sample));
+  const double load = Load(*sample) / sample->coverage;
+  Judge(load, ToSeconds(sample->start_up + kSensing), Chance(*sample));
+  if (goal_.safety < kSafetyDefault) Push(loads_, load, kPastSeconds);
   const auto capacity = this->capacity();
   if (!capacity && (sample->queued > 0 || sample->refused > 0)) {
     blind_ = now;
@@ -265,24 +325,29 @@ ScaleDecision Scaler::Step(Time now, const std::optional<ScaleSample>& sample) {
   }
   // So far there was too little to learn from. A request keeps at most one replica busy, so there are never
   // more needed than requests in flight; a trickle needs one.
-  const SafetyRule rule;
-  need_ = capacity ? ComputeNeed(*sample, *capacity, rule) : std::max(1.0, sample->in_flight);
+  const SafetyRule rule = RuleOfSafety(goal_.safety);
+  usual_need_ = capacity ? ComputeNeed(*sample, *capacity, {}) : std::max(1.0, sample->in_flight);
   if (now - flap_checked_ > down_window_ * 2 && down_window_ > kWindowMin) {
     down_window_ = std::max(down_window_ / 2, kWindowMin);
     flap_checked_ = now;
   }
-  Remember(highest_, {now, need_}, down_window_);
+  Remember(usual_highest_, {now, usual_need_}, down_window_);
+  need_ = rule.cheap ? sample->in_flight : usual_need_;
+  if (capacity && goal_.safety != kSafetyDefault)
+    need_ = rule.cheap ? CheapNeed(*sample, *capacity, rule) : ComputeNeed(*sample, *capacity, rule);
+  Remember(highest_, {now, need_}, rule.Window(down_window_));
 
   const double band = capacity ? std::max(kBandMin, kBandNoise * demand_.Now().noise / *capacity) : kBandMin;
-  decision.capped = Whole(need_ - band / 2) > goal_.max;
-  if (Whole(need_ - band / 2) > level_ && level_ < goal_.max) return Raise(now, *sample);
-  if (Whole(highest_.front().replicas + band / 2) >= level_ || level_ <= goal_.min) return decision;
-  if (now - blind_ < down_window_) {
-    decision.cause = ScaleDecision::Cause::kUncertain;
-    return decision;
+  ScaleDecision moved = Decide(now, *sample, band, rule);
+  if (moved.changed) {
+    decision = std::move(moved);
+    if (goal_.safety != kSafetyDefault) decision.reason += fmt::format("; safety is {}", goal_.safety);
+  } else {
+    decision.capped = moved.capped;
+    if (moved.cause == ScaleDecision::Cause::kUncertain) decision.cause = moved.cause;
   }
-  if (now - lowered_ < rule.step_down) return decision;
-  return Lower(now, band, rule);
+  decision.by_safety = Compare(band);
+  return decision;
 }
 
 }  // namespace hs

@@ -7,6 +7,7 @@
 #include <cmath>
 
 #include "base/prng.h"
+#include "core/control/scaled_service_test.h"
 
 namespace hs {
 namespace {
@@ -19,70 +20,9 @@ double Gaussian(Prng& prng) {
   return sum;
 }
 
-// A service whose replicas serve 100 requests a second each, driven by a Scaler.
-class World {
- public:
-  explicit World(ScaleGoal goal = {.min = 1, .max = 50}, std::int64_t level = 1, Duration start_up = 2s)
-      : scaler_(Time{}, goal, level), start_up_(start_up), ready_(level) {}
-
-  // One second at `rate`. Requests wait at most a second; the rest is refused.
-  ScaleDecision Second(double rate, double coverage = 1) {
-    now_ += 1s;
-    while (!starting_.empty() && starting_.front() <= now_) {
-      starting_.erase(starting_.begin());
-      ++ready_;
-    }
-    const double most = 100.0 * static_cast<double>(ready_);
-    ScaleSample sample{.arrivals = rate, .healthy = ready_, .coverage = coverage, .start_up = start_up_};
-    sample.completions = std::min(rate + backlog_, most);
-    const double left = rate + backlog_ - sample.completions;
-    backlog_ = std::min(left, most);
-    sample.refused = left - backlog_;
-    sample.backlog = sample.queued = backlog_;
-    sample.in_flight = backlog_ + sample.completions / 100;
-    sample.cpu_share = sample.completions / most;
-    sample.starting = static_cast<std::int64_t>(starting_.size());
-    if (goal_metric_ >= 0) sample.app_metric = goal_metric_;
-    return Follow(scaler_.Step(now_, sample));
-  }
-  ScaleDecision Silence() {
-    now_ += 1s;
-    return Follow(scaler_.Step(now_, std::nullopt));
-  }
-  // Changes within the seconds given.
-  template <typename Rate>
-  int Run(int seconds, Rate rate) {
-    int changes = 0;
-    for (int t = 0; t < seconds; ++t) changes += Second(rate(t)).changed ? 1 : 0;
-    return changes;
-  }
-  Scaler& scaler() { return scaler_; }
-  std::int64_t level() const { return scaler_.level(); }
-  std::int64_t ready() const { return ready_; }
-  void SetMetric(double metric) { goal_metric_ = metric; }
-  Time now() const { return now_; }
-
- private:
-  ScaleDecision Follow(ScaleDecision decision) {
-    const auto all = [&] { return ready_ + static_cast<std::int64_t>(starting_.size()); };
-    while (all() < decision.level) starting_.push_back(now_ + start_up_);
-    while (all() > decision.level && !starting_.empty()) starting_.pop_back();
-    ready_ = std::min(ready_, decision.level);
-    return decision;
-  }
-
-  Time now_{};
-  Scaler scaler_;
-  Duration start_up_;
-  std::int64_t ready_;
-  std::vector<Time> starting_;
-  double backlog_ = 0;
-  double goal_metric_ = -1;
-};
-
 TEST(Scaler, ConstantLoadMovesNothingForAnHour) {
   for (const double rate : {30.0, 99.0, 100.0, 450.0, 1333.0, 3000.0}) {
-    World world;
+    ScaledService world;
     world.Run(600, [&](int) { return rate; });
     EXPECT_EQ(world.Run(3600, [&](int) { return rate; }), 0) << rate;
     EXPECT_LE(static_cast<double>(world.level()), rate / 100 * 1.05 + 2) << "and not by having too many";
@@ -92,7 +32,7 @@ TEST(Scaler, ConstantLoadMovesNothingForAnHour) {
 TEST(Scaler, TwentyPercentOfNoiseMovesAtMostTwiceAnHour) {
   for (std::uint64_t seed = 1; seed <= 10; ++seed) {
     Prng prng(seed);
-    World world({.min = 1, .max = 100});
+    ScaledService world({.min = 1, .max = 100});
     const auto rate = [&](int) { return std::max(0.0, 2000 * (1 + 0.2 * Gaussian(prng))); };
     world.Run(900, rate);
     EXPECT_LE(world.Run(3600, rate), 2) << seed;
@@ -100,7 +40,7 @@ TEST(Scaler, TwentyPercentOfNoiseMovesAtMostTwiceAnHour) {
 }
 
 TEST(Scaler, AStepOfTenIsAnsweredInOneMoveAndUndoneWithinThreeMinutes) {
-  World world({.min = 1, .max = 50}, 1, 100ms);
+  ScaledService world({.min = 1, .max = 50}, 1, 100ms);
   world.Run(300, [](int) { return 50.0; });
   EXPECT_EQ(world.level(), 1);
   const auto up = world.Second(500);
@@ -120,7 +60,7 @@ TEST(Scaler, AStepOfTenIsAnsweredInOneMoveAndUndoneWithinThreeMinutes) {
 }
 
 TEST(Scaler, AJumpIsSeenInPartsAndStillIsOne) {
-  World world({.min = 1, .max = 50}, 1, 200ms);
+  ScaledService world({.min = 1, .max = 50}, 1, 200ms);
   for (int run = 0; run < 3; ++run) {
     world.Run(20, [](int) { return 0.0; });
     world.Run(45, [](int) { return 140.0; });  // which is a jump as well
@@ -140,12 +80,12 @@ TEST(Scaler, AJumpIsSeenInPartsAndStillIsOne) {
 TEST(Scaler, JumpsThatKeepComingAreWaitedFor) {
   // Ten seconds of much each minute and a half: what the last jump needed stays.
   const auto jumps = [](int t) { return t % 90 < 10 ? 1000.0 : 100.0; };
-  World world({.min = 1, .max = 50});
+  ScaledService world({.min = 1, .max = 50});
   world.Run(360, jumps);
   EXPECT_LE(world.Run(450, jumps), 2);
   EXPECT_GE(world.level(), 10);
   // An hour apart each is one of its own.
-  World seldom({.min = 1, .max = 50});
+  ScaledService seldom({.min = 1, .max = 50});
   seldom.Run(3600, [](int t) { return t % 1200 < 10 ? 1000.0 : 100.0; });
   EXPECT_LE(seldom.level(), 2);
   EXPECT_LE(seldom.scaler().down_window(), 60s);
@@ -185,14 +125,14 @@ TEST(Scaler, ATrickleNeedsNoSecondReplica) {
 }
 
 TEST(Scaler, UnknownCapacityConvergesUnderLoad) {
-  World world;  // one replica, nothing known, load for twelve
+  ScaledService world;  // one replica, nothing known, load for twelve
   for (int t = 0; t < 8; ++t) world.Second(1200);
   EXPECT_GE(world.level(), 12);
   EXPECT_LE(world.level(), 18);
 }
 
 TEST(Scaler, GrowthIsForecastOverTheStartUp) {
-  World quick({.min = 1, .max = 100}, 5, 200ms), slow({.min = 1, .max = 100}, 5, 20s);
+  ScaledService quick({.min = 1, .max = 100}, 5, 200ms), slow({.min = 1, .max = 100}, 5, 20s);
   const auto ramp = [](int t) { return 500 + 5.0 * t; };
   quick.Run(300, ramp);
   slow.Run(300, ramp);
@@ -201,7 +141,7 @@ TEST(Scaler, GrowthIsForecastOverTheStartUp) {
 }
 
 TEST(Scaler, WhatIsStartingCounts) {
-  World world({.min = 1, .max = 50}, 2, 20s);
+  ScaledService world({.min = 1, .max = 50}, 2, 20s);
   world.Run(120, [](int) { return 150.0; });
   const auto up = world.Second(1500);
   EXPECT_TRUE(up.changed);
@@ -212,7 +152,7 @@ TEST(Scaler, WhatIsStartingCounts) {
 }
 
 TEST(Scaler, NeverDownWithoutData) {
-  World world;
+  ScaledService world;
   world.Run(300, [](int) { return 1000.0; });
   const auto level = world.level();
   for (int t = 0; t < 600; ++t) EXPECT_EQ(world.Silence().level, level);
@@ -228,7 +168,7 @@ TEST(Scaler, NeverDownWithoutData) {
 }
 
 TEST(Scaler, ANewControllerLowersNothingBeforeItHasSeenAWindow) {
-  World world({.min = 1, .max = 50}, 20);
+  ScaledService world({.min = 1, .max = 50}, 20);
   for (int t = 0; t < 28; ++t) ASSERT_EQ(world.Second(100).level, 20);
   world.Run(200, [](int) { return 100.0; });
   EXPECT_LT(world.level(), 5);
@@ -236,14 +176,14 @@ TEST(Scaler, ANewControllerLowersNothingBeforeItHasSeenAWindow) {
 
 TEST(Scaler, AnIdleServiceFallsToItsMinimumThoughNothingCanBeLearned) {
   for (const double rate : {0.0, 2.0}) {
-    World world({.min = 1, .max = 50}, 20);
+    ScaledService world({.min = 1, .max = 50}, 20);
     world.Run(200, [&](int) { return rate; });
     EXPECT_LE(world.level(), 2) << rate;
   }
 }
 
 TEST(Scaler, ADeployKeepsTheLevelAndNewBoundsHoldAtOnce) {
-  World world;
+  ScaledService world;
   world.Run(300, [](int) { return 1000.0; });
   const auto level = world.level();
   world.scaler().SetGoal({.min = 2, .max = 60});
@@ -273,7 +213,7 @@ TEST(Scaler, OtherTargetsTable) {
       {"an app metric that nobody answers moves nothing", {1, 50, kAppMetric, 100}, 10, -1, 3},
   };
   for (const Case& c : cases) {
-    World world(c.goal, 3);
+    ScaledService world(c.goal, 3);
     world.SetMetric(c.metric);
     world.Run(400, [&](int) { return c.rate; });
     EXPECT_NEAR(static_cast<double>(world.level()), static_cast<double>(c.level), c.level > 5 ? 1 : 0)
@@ -305,7 +245,7 @@ TEST(Scaler, EachChangeIsASentenceWithItsNumbers) {
        "1 to 7 replicas: the metric is 700 for each, and the target is 100; .* refused"},
   };
   for (const auto& each : cases) {
-    World world(each.goal);
+    ScaledService world(each.goal);
     const auto next_change = [&](double rate) {
       ScaleDecision decision;
       for (int i = 0; i < 400 && !decision.changed; ++i) decision = world.Second(rate);
@@ -327,7 +267,7 @@ TEST(Scaler, PropertiesOfRandomLoads) {
     Prng prng(seed);
     const auto min = static_cast<std::int64_t>(1 + prng.Below(5));
     const ScaleGoal goal{.min = min, .max = min + static_cast<std::int64_t>(prng.Below(40))};
-    World one(goal, min), two(goal, min);
+    ScaledService one(goal, min), two(goal, min);
     double rate = 100;
     int seen_for = 0, fell = -100;
     for (int t = 0; t < 1500; ++t) {
@@ -361,7 +301,7 @@ TEST(Scaler, MoreLoadNeverMeansFewerReplicas) {
   for (const double base : {50.0, 500.0, 2500.0}) {
     std::int64_t before = 0;
     for (const double factor : {1.0, 1.1, 1.5, 2.0, 4.0}) {
-      World world({.min = 1, .max = 200});
+      ScaledService world({.min = 1, .max = 200});
       world.Run(300, [&](int) { return base * factor; });
       EXPECT_GE(world.level(), before) << base << " x " << factor;
       before = world.level();

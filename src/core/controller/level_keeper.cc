@@ -31,6 +31,11 @@ ShortOf ShortBy(ShareGrant::Limit limit) {
   return ShortOf::kRoom;
 }
 
+const char* EventOfSafety(ScaleDecision::BySafety by_safety) {
+  if (by_safety == ScaleDecision::BySafety::kSame) return "safety.same";
+  return by_safety == ScaleDecision::BySafety::kMore ? "safety.more" : "safety.fewer";
+}
+
 // Share of the present members whose measurements are in the sums.
 double CoverageOf(const Sight& sight, const LoadReport& load) {
   std::size_t present = 0;
@@ -81,6 +86,8 @@ std::vector<Decision> LevelKeeper::Step(const Sight& sight, const LoadReport& lo
   std::vector<Decision> news;
   for (LevelChange& change : outcome.changes)
     news.push_back({change.up ? "scale.up" : "scale.down", change.service, std::move(change.reason)});
+  for (SafetyNews& safety : outcome.safety)
+    news.push_back({EventOfSafety(safety.by_safety), safety.service, std::move(safety.reason)});
   for (Decision& decision : Grant(sight, outcome.levels)) news.push_back(std::move(decision));
   told_ = std::move(outcome.levels);
   return news;

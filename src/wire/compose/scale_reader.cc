@@ -27,6 +27,7 @@ class ScaleReader {
            max = Whole(at);
          }},
         {"target", [&](const Spot& at) { Target(at); }},
+        {"safety", [&](const Spot& at) { Safety(at); }},
         {"strict",
          [&](const Spot& at) {
            if (const auto strict = reader_.Bool(at)) scale_.strict = *strict;
@@ -52,6 +53,21 @@ class ScaleReader {
     const auto value = reader_.Integer(spot, 1, kServiceReplicasMax);
     if (!value) good_ = false;
     return value;
+  }
+
+  void Safety(const Spot& spot) {
+    const auto text = reader_.NonEmpty(spot);
+    if (!text) {
+      good_ = false;
+      return;
+    }
+    const char* const end = text->data() + text->size();
+    const auto [last, failure] = std::from_chars(text->data(), end, scale_.safety);
+    if (failure == std::errc() && last == end && scale_.safety >= kSafetyMin && scale_.safety <= kSafetyMax)
+      return;
+    Wrong(spot,
+          fmt::format("\"{}\" is not a whole number from {} (cheapest) to {} (safest); the default is {}",
+                      *text, kSafetyMin, kSafetyMax, kSafetyDefault));
   }
 
   // 8, 0.5 or 60%.

@@ -3,6 +3,8 @@
 
 #include <sstream>
 
+#include "core/model/fields.h"
+#include "core/model/format.h"
 #include "wire/compose/compose.h"
 
 namespace hs {
@@ -65,6 +67,22 @@ TEST(ComposeScale, ReadsWhatAPartOfACutClusterMayDo) {
   EXPECT_EQ(ParseScale("x-move: never")->stack.services.at(0).singleton, Singleton::kNone);
 }
 
+TEST(ComposeScale, SafetyIsOfFormat3AndRestartsNothing) {
+  const StackSpec plain = ParseScale("x-scale: {max: 5}")->stack;
+  const StackSpec safe = ParseScale("x-scale: {max: 5, safety: 80}")->stack;
+  EXPECT_EQ(safe.services.at(0).scale->safety, 80u);
+  EXPECT_EQ(HashOf(safe.services[0]), HashOf(plain.services.at(0)));
+  EXPECT_EQ(WhatNeeds(safe, kFormatLatest), safe.services[0].name + " uses x-scale.safety");
+  EXPECT_EQ(WhatNeeds(plain, kFormatLatest), "");
+
+  ServiceSpec stored = plain.services[0];
+  ASSERT_TRUE(SetLaterFields(LaterFields(safe.services[0]), stored));
+  EXPECT_EQ(stored, safe.services[0]);
+  EXPECT_FALSE(SetLaterFields({{.name = "scale_safety", .number = 101}}, stored));
+  stored.scale.reset();
+  EXPECT_FALSE(SetLaterFields({{.name = "scale_safety", .number = 80}}, stored));
+}
+
 TEST(ComposeScale, SaysWhereAndWhatIsWrong) {
   const struct {
     const char* lines;
@@ -89,6 +107,12 @@ TEST(ComposeScale, SaysWhereAndWhatIsWrong) {
       {"x-scale: {max: 2, target: {metric: q, value: 1, path: m}}", "must be a path"},
       {"x-scale: {min: 2, max: 4}\ndeploy: {replicas: 7}",
        "runs from 2 to 4 replicas, but deploy.replicas is 7"},
+      {"x-scale: {max: 2, safety: 0}",
+       "x-scale.safety: \"0\" is not a whole number from 1 (cheapest) to 100 (safest)"},
+      {"x-scale: {max: 2, safety: 101}", "\"101\" is not a whole number"},
+      {"x-scale: {max: 2, safety: 2.5}", "\"2.5\" is not a whole number"},
+      {"x-scale: {max: 2, safety: high}", "\"high\" is not a whole number"},
+      {"x-scale: {max: 2, safety: [1]}", "services.a.x-scale.safety"},
       {"x-priority: 1001", "services.a.x-priority"},
       {"x-priority: high", "services.a.x-priority"},
       {"x-move: sometimes", "must be never, or left out"},
