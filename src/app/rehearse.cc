@@ -3,9 +3,11 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <cmath>
 #include <fstream>
 
 #include "app/cli/compose_file.h"
+#include "app/curve_text.h"
 #include "core/model/latency.h"
 #include "sim/rehearsal.h"
 #include "sim/trace.h"
@@ -98,6 +100,8 @@ Result<void> WriteCsv(const std::string& path, const sim::Rehearsal& rehearsal, 
 }
 
 Result<sim::RehearsalOptions> OptionsOf(const RehearseWords& words) {
+  if (!std::isfinite(words.per_replica) || !std::isfinite(words.scale_peak))
+    return BadInput("--per-replica and --peak need a number above 0");
   sim::RehearsalOptions options;
   const auto compose = ReadComposeFile(words.compose);
   if (!compose) return std::unexpected(compose.error());
@@ -108,6 +112,10 @@ Result<sim::RehearsalOptions> OptionsOf(const RehearseWords& words) {
   const auto trace = sim::ReadTrace(words.trace, {words.fill_gaps, words.column});
   if (!trace) return std::unexpected(trace.error());
   options.traffic = {.service = *service, .rate = trace->rate, .per_replica_s = words.per_replica};
+  for (const ServiceSpec& spec : options.stack.services) {
+    if (spec.name == *service && spec.reserve.cpu_millicores > 0)
+      options.traffic.cores = spec.reserve.cpu_millicores / 1000.0;
+  }
   if (words.scale_peak > 0) {
     const double peak = *std::ranges::max_element(options.traffic.rate);
     for (double& rate : options.traffic.rate) rate *= words.scale_peak / peak;
@@ -136,6 +144,12 @@ int Rehearse(const RehearseWords& words) {
   };
   const auto options = OptionsOf(words);
   if (!options) return fail(options.error());
+  if (words.curve) {
+    const auto curve = sim::MeasureSafetyCurve(*options);
+    if (!curve) return fail(curve.error());
+    fmt::print("{}", (words.json ? CurveJson : CurveText)(*options, *curve));
+    return 0;
+  }
   fmt::print("{} on {} nodes, {:g} requests/s a replica, start-up {}\n", options->traffic.service,
              options->nodes, words.per_replica, words.start_up);
   const auto rehearsal = sim::Rehearse(*options);

@@ -21,9 +21,11 @@ struct RehearseWords {
   std::size_t nodes = 3;
   std::uint64_t seed = 1;
   bool fill_gaps = false;
+  bool curve = false;  // one run for each safety of x-scale, without boxes
+  bool json = false;   // of the curve
 };
 
-// Prints the table; the exit code.
+// Prints the table or the curve; the exit code.
 int Rehearse(const RehearseWords& words);
 
 }  // namespace hs

@@ -94,6 +94,30 @@ int RunSeeds(const SimWords& words) {
   return failed == 0 ? 0 : 1;
 }
 
+void AddRehearseOptions(CLI::App* sim, RehearseWords* rehearse) {
+  sim->add_option("--compose", rehearse->compose, "rehearse this compose file against --trace");
+  sim->add_option("--trace", rehearse->trace, "CSV of a time and requests per second");
+  sim->add_option("--column", rehearse->column, "the trace's column that counts, where several have numbers");
+  sim->add_option("--service", rehearse->service, "which service takes the load");
+  sim->add_option("--kill", rehearse->kills, "power a node off: n2@10m; may be given again");
+  sim->add_option("--return", rehearse->returns, "power it on again: n2@20m");
+  sim->add_option("--csv", rehearse->csv, "write the whole course, second by second, to this file");
+  sim->add_option("--startup", rehearse->start_up, "from start to first answer of a replica (default 2s)");
+  sim->add_option("--per-replica", rehearse->per_replica,
+                  "requests a second one replica answers (default 100)")
+      ->check(CLI::PositiveNumber);
+  sim->add_option("--peak", rehearse->scale_peak,
+                  "scale the trace so that its peak is this many requests a second")
+      ->check(CLI::PositiveNumber);
+  sim->add_flag("--fill-gaps", rehearse->fill_gaps, "interpolate rows that the trace lacks");
+  auto* curve =
+      sim->add_flag("--curve", rehearse->curve,
+                    "draw cost against missing replicas for each safety of x-scale, beside Kubernetes' HPA");
+  curve->needs("--compose", "--trace");
+  // The curve is computed without boxes, and has no single course.
+  curve->excludes("--nodes", "--kill", "--return", "--csv", "--serve", "--scenario");
+}
+
 }  // namespace
 
 void AddSimVerb(CLI::App& app, int& exit_code) {
@@ -128,22 +152,8 @@ void AddSimVerb(CLI::App& app, int& exit_code) {
   sim->add_option("--boxes", stage->boxes, "of --serve (default 1000)")->check(CLI::Range(3, 4000));
   sim->add_option("--services", stage->services, "of --serve (default 2000)")->check(CLI::Range(0, 10000));
   auto rehearse = std::make_shared<RehearseWords>();
-  sim->add_option("--compose", rehearse->compose, "rehearse this compose file against --trace");
-  sim->add_option("--trace", rehearse->trace, "CSV of a time and requests per second");
-  sim->add_option("--column", rehearse->column, "the trace's column that counts, where several have numbers");
-  sim->add_option("--service", rehearse->service, "which service takes the load");
-  sim->add_option("--kill", rehearse->kills, "power a node off: n2@10m; may be given again");
-  sim->add_option("--return", rehearse->returns, "power it on again: n2@20m");
-  sim->add_option("--csv", rehearse->csv, "write the whole course, second by second, to this file");
-  sim->add_option("--startup", rehearse->start_up, "from start to first answer of a replica (default 2s)");
-  sim->add_option("--per-replica", rehearse->per_replica,
-                  "requests a second one replica answers (default 100)")
-      ->check(CLI::PositiveNumber);
-  sim->add_option("--peak", rehearse->scale_peak,
-                  "scale the trace so that its peak is this many requests a second")
-      ->check(CLI::PositiveNumber);
-  sim->add_flag("--fill-gaps", rehearse->fill_gaps, "interpolate rows that the trace lacks");
-  sim->callback([words, rehearse, stage, serve, &exit_code] {
+  AddRehearseOptions(sim, rehearse.get());
+  sim->callback([words, rehearse, stage, serve, &app, &exit_code] {
     if (serve->count() > 0) {
       stage->seed = words->seed;
       exit_code = ServeStage(*stage);
@@ -154,6 +164,7 @@ void AddSimVerb(CLI::App& app, int& exit_code) {
     if (!rehearse->compose.empty()) {
       rehearse->nodes = words->nodes_min;
       rehearse->seed = words->seed;
+      rehearse->json = app.count("--json") > 0;
       exit_code = Rehearse(*rehearse);
       return;
     }

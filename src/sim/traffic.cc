@@ -10,32 +10,16 @@
 namespace hs::sim {
 namespace {
 
-constexpr int kTicks = 10;   // a second
 constexpr int kSlices = 20;  // equally likely response times a tick is spread over
 
 }  // namespace
 
 Traffic::Traffic(World& world, Prng prng, TrafficOptions options)
-    : world_(world), prng_(prng), options_(std::move(options)) {}
+    : world_(world), options_(std::move(options)), queue_(prng, options_.deadline_s) {}
 
 void Traffic::Start() {
   const auto whole = std::chrono::ceil<std::chrono::seconds>(world_.now().time_since_epoch());
   world_.At(Time(whole) + 1s, [this] { Second(); });
-}
-
-// Knuth's product of uniforms for few, a normal approximation (twelve uniforms) for many.
-double Traffic::Poisson(double mean) {
-  if (mean <= 0) return 0;
-  if (mean < 30) {
-    const double floor = std::exp(-mean);
-    double product = prng_.Unit();
-    int count = 0;
-    for (; product > floor; ++count) product *= prng_.Unit();
-    return count;
-  }
-  double normal = -6;
-  for (int i = 0; i < 12; ++i) normal += prng_.Unit();
-  return std::max(0.0, std::round(mean + normal * std::sqrt(mean)));
 }
 
 std::uint32_t Traffic::Ready(std::vector<std::uint32_t>& by_host) const {
@@ -74,21 +58,15 @@ void Traffic::Second() {
   TrafficSecond second;
   std::vector<std::uint32_t> by_host;
   const std::uint32_t ready = Ready(by_host);
-  const double capacity = ready * options_.per_replica_s / kTicks;
-  for (int tick = 0; tick < kTicks; ++tick) {
-    const double arrivals = Poisson(rate / kTicks);
-    second.arrivals += arrivals;
-    const double wait_s = capacity > 0 ? backlog_ / capacity / kTicks : 0;
-    const double room = std::max(0.0, capacity * kTicks * options_.deadline_s + capacity - backlog_);
-    const double taken = std::min(arrivals, room);
-    second.refused += arrivals - taken;
-    const double done = std::min(backlog_ + taken, capacity);
-    backlog_ += taken - done;
-    second.completions += done;
-    if (taken > 0 && ready > 0)
-      CountLatency(second, taken, wait_s, taken * kTicks / options_.per_replica_s, ready);
+  for (int tick = 0; tick < RequestQueue::kTicks; ++tick) {
+    const RequestQueue::Passed passed = queue_.Tick(rate, ready * options_.per_replica_s);
+    second.arrivals += passed.arrivals;
+    second.refused += passed.arrivals - passed.taken;
+    second.completions += passed.done;
+    const double load = passed.taken * RequestQueue::kTicks / options_.per_replica_s;
+    if (passed.taken > 0 && ready > 0) CountLatency(second, passed.taken, passed.wait_s, load, ready);
   }
-  second.backlog = backlog_;
+  second.backlog = queue_.backlog();
   second.ready = ready;
   Tell(second, by_host);
   past_.push_back(std::move(second));
@@ -110,7 +88,7 @@ void Traffic::Tell(const TrafficSecond& second, const std::vector<std::uint32_t>
     load.queued = static_cast<float>(second.backlog) * door;
     load.completions_s = static_cast<float>(second.completions) * door;
     load.in_flight = static_cast<float>(second.backlog + second.completions / options_.per_replica_s) * door;
-    load.cpu = static_cast<float>(second.completions / options_.per_replica_s) * work;
+    load.cpu = static_cast<float>(second.completions / options_.per_replica_s * options_.cores) * work;
     load.replicas = by_host[i];
     if (load.arrivals_s > 0) load.latency = second.latency;
     LoadReport report;

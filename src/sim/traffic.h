@@ -14,6 +14,7 @@
 
 #include "base/prng.h"
 #include "core/model/load.h"
+#include "sim/request_queue.h"
 #include "sim/world.h"
 
 namespace hs::sim {
@@ -23,6 +24,7 @@ struct TrafficOptions {
   std::vector<double> rate;    // requests a second, by second
   double per_replica_s = 100;  // requests one replica answers in a second
   double deadline_s = 1;       // a request waits no longer
+  double cores = 1;            // that a replica uses at its capacity
 };
 
 // One second as it was. Rates are per second.
@@ -47,15 +49,13 @@ class Traffic {
 
  private:
   void Second();
-  double Poisson(double mean);
   std::uint32_t Ready(std::vector<std::uint32_t>& by_host) const;
   void CountLatency(TrafficSecond& second, double requests, double wait_s, double load, std::uint32_t ready);
   void Tell(const TrafficSecond& second, const std::vector<std::uint32_t>& by_host);
 
   World& world_;
-  Prng prng_;
   const TrafficOptions options_;
-  double backlog_ = 0;
+  RequestQueue queue_;
   std::vector<TrafficSecond> past_;
 };
 

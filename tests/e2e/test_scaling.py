@@ -1,6 +1,7 @@
 """Levels that follow what is measured, on real processes: by the door's counts, by requests in flight, by the app's own
 number with everything that can be wrong with it; and the wishes that are refused."""
 
+import json
 import os
 import shutil
 import tempfile
@@ -215,6 +216,43 @@ class Rehearsals(unittest.TestCase):
             self.assertEqual(told[0], told[1], "a spreadsheet's file is the same load")
             done = run(binary_path(), "sim", "--compose", compose, "--trace", trace + ".none", "--nodes", "2")
             self.assertEqual((done.returncode, "cannot be read" in done.stderr), (1, True))
+
+    def curve(self, scale, *words, seconds=900):
+        """`sim --curve` on bursts of 12 s with pauses of 80 s and more."""
+        with tempfile.TemporaryDirectory(prefix="hs-rehearse-", dir="/tmp") as directory:
+            compose, trace = os.path.join(directory, "compose.yaml"), os.path.join(directory, "load.csv")
+            with open(compose, "w", encoding="utf-8") as file:
+                file.write(self.COMPOSE.replace("{min: 1, max: 4}", scale))
+            with open(trace, "w", encoding="utf-8") as file:
+                file.write("second,requests_per_second\n")
+                file.writelines(f"{t},{1500 if t % 210 in range(80, 92) or t % 210 >= 198 else 20}\n" for t in range(seconds))
+            return run(binary_path(), "sim", "--compose", compose, "--trace", trace, "--curve", *words)
+
+    def test_the_curve_of_safety_is_drawn_and_given_as_data(self):
+        data = self.curve("{max: 40, safety: 33}", "--json")
+        self.assertEqual(data.returncode, 0, data.stderr)
+        curve = json.loads(data.stdout)
+        points = {point["safety"]: point for point in curve["points"]}
+        self.assertEqual(curve["safety"], 33)
+        self.assertLess(points[1]["replicas"] * 5, points[100]["replicas"])
+        self.assertGreater(points[1]["missing_percent"], 5 * points[100]["missing_percent"])
+        self.assertLessEqual(curve["at_hpa_cost"]["replicas"], curve["hpa"]["replicas"])
+        self.assertLess(curve["at_hpa_cost"]["missing_percent"], curve["hpa"]["missing_percent"])
+        text = self.curve("{max: 40, safety: 33}").stdout
+        self.assertRegex(text, rf"\n +33 .* {points[33]['starts']}  as in the file\n")
+        self.assertRegex(text, r"\|.*H")
+
+    def test_a_curve_that_would_say_nothing_is_refused(self):
+        for scale, words, seconds, cause in (
+                ("{max: 9, safety: high}", (), 900, "is not a whole number from 1 (cheapest) to 100 (safest)"),
+                ("{min: 3, max: 3}", (), 900, "the same min and max"),
+                ("{max: 9, target: {metric: jobs, value: 5}}", (), 900, "scales by jobs"),
+                ("{max: 9}", (), 30, "needs at least 60 s"),
+                ("{max: 9}", ("--per-replica", "0.001"), 900, "check --per-replica"),
+                ("{max: 9}", ("--kill", "n0@1m"), 900, "--kill")):
+            done = self.curve(scale, *words, seconds=seconds)
+            self.assertEqual((done.returncode, done.stdout), (1, ""), cause)
+            self.assertIn(cause, done.stderr)
 
 
 class MonitorsLost(ScalingCase):
