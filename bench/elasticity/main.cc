@@ -5,11 +5,14 @@
 #include <CLI/Config.hpp>
 #include <CLI/Formatter.hpp>
 #include <algorithm>
+#include <cmath>
 #include <filesystem>
+#include <map>
 
 #include "bench/elasticity/cost.h"
 #include "bench/elasticity/trace.h"
 #include "bench/elasticity/world.h"
+#include "sim/hpa.h"
 
 namespace hs::elasticity {
 namespace {
@@ -20,7 +23,8 @@ struct Words {
   std::vector<std::string> policies = {"homeostat", "hpa", "kpa", "optimum"};
   std::string demand = "rate";
   std::uint64_t seed = 1;
-  bool json = false, fill_gaps = false, held_out = false, cost = false;
+  std::uint32_t safety = kSafetyDefault;
+  bool json = false, fill_gaps = false, held_out = false, cost = false, at_hpa_cost = false;
 };
 
 constexpr const char* kDefinitions = R"(
@@ -79,7 +83,7 @@ Result<std::vector<Trace>> LoadTraces(const Words& words) {
 }
 
 Score RunPolicy(const std::string& policy, const Arrivals& arrivals, const ServiceTime& service,
-                double startup_s) {
+                double startup_s, std::uint32_t safety) {
   const int level = arrivals.demand.front();
   Plan plan = Optimum(arrivals.demand, startup_s);
   const double optimum = plan.replica_seconds;
@@ -90,7 +94,9 @@ Score RunPolicy(const std::string& policy, const Arrivals& arrivals, const Servi
     score = Run(arrivals, service, 0, *follower, level);
     score.replica_seconds = optimum;
   } else {
-    auto made = policy == "hpa" ? MakeHpa() : policy == "kpa" ? MakeKpa() : MakeHomeostat(startup_s, level);
+    auto made = policy == "hpa"   ? MakeHpa()
+                : policy == "kpa" ? MakeKpa()
+                                  : MakeHomeostat(startup_s, level, safety);
     score = Run(arrivals, service, startup_s, *made, level);
   }
   score.optimum_replica_seconds = optimum;
@@ -124,6 +130,49 @@ std::string Plain(std::string name) {
   return name;
 }
 
+// The safety that costs at most as much as HPA, beside HPA. Where there is none, the lowest safety is shown.
+// Returns the verdict on theta_u.
+std::string PrintAtHpaCost(const std::string& trace, const Arrivals& arrivals, const ServiceTime& service,
+                           double startup_s, bool json) {
+  const Score hpa = RunPolicy("hpa", arrivals, service, startup_s, kSafetyDefault);
+  std::map<std::uint32_t, Score> scores;
+  const auto found = sim::SafetyAtCost(hpa.replica_seconds, [&](std::uint32_t safety) {
+    scores[safety] = RunPolicy("homeostat", arrivals, service, startup_s, safety);
+    return scores[safety].replica_seconds;
+  });
+  const std::uint32_t safety = found.value_or(kSafetyMin);
+  const Score& ours = scores.at(safety);
+  std::string verdict = ours.theta_u < hpa.theta_u ? "less" : "more";
+  if (std::abs(ours.theta_u - hpa.theta_u) < 0.0005) verdict = "same";  // as they are printed
+  if (!found) verdict = "dearer";
+  const auto refused = [](const Score& of) { return of.requests > 0 ? 100 * of.refused / of.requests : 0.0; };
+  const double cost = ours.replica_seconds / hpa.replica_seconds;
+  if (json) {
+    fmt::print(
+        R"({{"trace":"{}","startup_s":{},"safety":{},"cost_of_hpa":{:.4f},"theta_u":{:.4f},"hpa_theta_u":{:.4f},)"
+        R"("refused_percent":{:.4f},"hpa_refused_percent":{:.4f},"verdict":"{}"}})"
+        "\n",
+        trace, startup_s, safety, cost, ours.theta_u, hpa.theta_u, refused(ours), refused(hpa), verdict);
+  } else {
+    fmt::print("{:<31} {:>5} {:>6} {:>8.3f} {:>8.3f} {:>8.3f} {:>9.2f} {:>8.2f}  {}\n", trace, startup_s,
+               safety, cost, ours.theta_u, hpa.theta_u, refused(ours), refused(hpa), verdict);
+  }
+  std::fflush(stdout);
+  return verdict;
+}
+
+void PrintHead(const Words& words) {
+  fmt::print("{}\n", kDefinitions + 1);
+  if (words.at_hpa_cost) {
+    fmt::print("{:<31} {:>5} {:>6} {:>8} {:>8} {:>8} {:>9} {:>8}  {}\n", "trace", "start", "safety",
+               "cost/HPA", "theta_u", "of HPA", "refused %", "of HPA", "theta_u is");
+    return;
+  }
+  fmt::print("{:<29} {:>5} {:<10} {:>8} {:>8} {:>7} {:>7} {:>7} {:>6} {:>9} {:>7} {:>6} {:>7}\n", "trace",
+             "start", "policy", "theta_u", "theta_o", "tau_u", "tau_o", "instab", "cost", "refused", "%",
+             "p99", "changes");
+}
+
 int Main(const Words& words) {
   if (words.cost) return PrintCost();
   auto traces = LoadTraces(words);
@@ -133,22 +182,29 @@ int Main(const Words& words) {
   }
   const ServiceTime service;
   const DemandTable table(service);
-  if (!words.json) {
-    fmt::print("{}\n{:<29} {:>5} {:<10} {:>8} {:>8} {:>7} {:>7} {:>7} {:>6} {:>9} {:>7} {:>6} {:>7}\n",
-               kDefinitions + 1, "trace", "start", "policy", "theta_u", "theta_o", "tau_u", "tau_o", "instab",
-               "cost", "refused", "%", "p99", "changes");
-  }
+  if (!words.json) PrintHead(words);
+  std::map<std::string, int> verdicts;
   for (Trace& trace : *traces) {
     ScalePeak(trace, table.RateMax(kPeakReplicas));
     const auto of = words.demand == "rate" ? DemandOf::kRate : DemandOf::kCount;
     const Arrivals arrivals = DrawArrivals(trace, service, table, of, words.seed);
     for (const double startup_s : words.startups) {
+      if (words.at_hpa_cost) {
+        ++verdicts[PrintAtHpaCost(Plain(trace.name), arrivals, service, startup_s, words.json)];
+        continue;
+      }
       for (const std::string& policy : words.policies) {
-        const Score score = RunPolicy(policy, arrivals, service, startup_s);
+        const Score score = RunPolicy(policy, arrivals, service, startup_s, words.safety);
         (words.json ? PrintJson : PrintRow)(Plain(trace.name), startup_s, policy, score);
         std::fflush(stdout);
       }
     }
+  }
+  if (words.at_hpa_cost && !words.json) {
+    fmt::print(
+        "within HPA's cost, theta_u is less in {} runs, the same in {} and more in {}; every safety is "
+        "dearer in {}\n",
+        verdicts["less"], verdicts["same"], verdicts["more"], verdicts["dearer"]);
   }
   return 0;
 }
@@ -170,6 +226,11 @@ int main(int argc, char** argv) {
          "what demand is computed from: the trace's rate, or the count of arrivals drawn for the second")
       ->check(CLI::IsMember({"rate", "count"}));
   app.add_option("--seed", words.seed, "of arrivals and service times");
+  app.add_option("--safety", words.safety, "of x-scale, for the policy homeostat; default 50")
+      ->check(CLI::Range(hs::kSafetyMin, hs::kSafetyMax));
+  app.add_flag("--at-hpa-cost", words.at_hpa_cost,
+               "find the safety that costs at most as much as HPA, and compare the two")
+      ->excludes("--safety", "--policy");
   app.add_flag("--fill-gaps", words.fill_gaps, "interpolate rows that a trace lacks");
   app.add_flag("--held-out", words.held_out,
                "loads made from the seed instead: other days, bursts, mirrored traces");

@@ -4,6 +4,7 @@
 
 #include "bench/elasticity/world.h"
 #include "core/control/scaler.h"
+#include "sim/hpa.h"
 
 namespace hs::elasticity {
 namespace {
@@ -14,33 +15,15 @@ double Mean(const std::vector<Second>& past, std::size_t from, std::size_t to, d
   return to > from ? sum / static_cast<double>(to - from) : 0;
 }
 
-// Kubernetes HorizontalPodAutoscaler, autoscaling/v2 defaults (kubernetes.io, "Horizontal Pod Autoscaling"):
-// sync 15 s, tolerance 10 %, CPU target 70 %, up at most max(100 %, 4 pods) per 15 s, down to the highest
-// recommendation of 300 s. Metrics: the mean CPU of a 15 s window that ended 5 s before the sync, so 12.5 s
-// old on average. Pods that are not ready count as using nothing when it would grow.
-class Hpa : public Policy {
+class HpaPolicy : public Policy {
  public:
   int Decide(const std::vector<Second>& past, int level) override {
-    const auto now = past.size();
-    if (now % 15 != 0 || now < 20) return level;
-    const double use = Mean(past, now - 20, now - 5, &Second::cpu);
-    const int ready = past.back().ready_now, all = ready + past.back().starting_now;
-    double ratio = use / 0.7;
-    int wanted = level;
-    if (ratio > 1 && all > ready) {
-      ratio = ratio * ready / all;
-      if (ratio > 1.1) wanted = static_cast<int>(std::ceil(ratio * all - 1e-9));
-    } else if (std::abs(ratio - 1) > 0.1) {
-      wanted = static_cast<int>(std::ceil(ratio * ready - 1e-9));
-    }
-    recommended_.push_back(wanted);
-    if (recommended_.size() > 300 / 15) recommended_.erase(recommended_.begin());
-    if (wanted > level) return std::min(wanted, std::max(2 * level, level + 4));
-    return std::min(level, *std::max_element(recommended_.begin(), recommended_.end()));
+    if (past.empty()) return level;
+    return hpa_.Step(past.back().cpu, past.back().ready_now, past.back().starting_now, level);
   }
 
  private:
-  std::vector<int> recommended_;
+  sim::Hpa hpa_;
 };
 
 // Knative Pod Autoscaler (knative.dev, config-autoscaler defaults): tick 2 s, concurrency averaged over 60 s
@@ -87,9 +70,9 @@ class Follower : public Policy {
 
 class Homeostat : public Policy {
  public:
-  Homeostat(double startup_s, int level)
+  Homeostat(double startup_s, int level, std::uint32_t safety)
       : startup_(Duration(static_cast<std::int64_t>(startup_s * 1e9))),
-        scaler_(Time{}, ScaleGoal{.min = 1, .max = kReplicasMax}, level) {}
+        scaler_(Time{}, ScaleGoal{.min = 1, .max = kReplicasMax, .safety = safety}, level) {}
   double Lag() const override { return 0.5; }
   int Decide(const std::vector<Second>& past, int level) override {
     if (past.empty()) return level;
@@ -144,10 +127,10 @@ Plan Optimum(const std::vector<int>& demand, double startup_s) {
   return plan;
 }
 
-std::unique_ptr<Policy> MakeHomeostat(double startup_s, int level) {
-  return std::make_unique<Homeostat>(startup_s, level);
+std::unique_ptr<Policy> MakeHomeostat(double startup_s, int level, std::uint32_t safety) {
+  return std::make_unique<Homeostat>(startup_s, level, safety);
 }
-std::unique_ptr<Policy> MakeHpa() { return std::make_unique<Hpa>(); }
+std::unique_ptr<Policy> MakeHpa() { return std::make_unique<HpaPolicy>(); }
 std::unique_ptr<Policy> MakeKpa() { return std::make_unique<Kpa>(); }
 std::unique_ptr<Policy> MakeFollower(Plan plan) { return std::make_unique<Follower>(std::move(plan)); }
 

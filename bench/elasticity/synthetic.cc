@@ -25,6 +25,14 @@ double Normal(Prng& prng) {
 
 double Exponential(Prng& prng, double mean) { return -mean * std::log(1 - prng.Unit()); }
 
+// Counts of few, heavy arrivals around a mean.
+double Count(Prng& prng, double mean) {
+  double count = 0;
+  double at = Exponential(prng, 1);
+  for (; at < mean; ++count) at += Exponential(prng, 1);
+  return count;
+}
+
 // A day of many visitors: a slow wave, matches that draw a crowd within minutes, and its leaving.
 Trace Day(std::string name, std::uint64_t seed) {
   Prng prng(seed);
@@ -59,10 +67,64 @@ Trace Bursts(std::string name, std::uint64_t seed, double mean_stay_s, double pe
       level = 0.4 + 1.4 * prng.Unit() * prng.Unit();
       until = t + Exponential(prng, mean_stay_s);
     }
-    // A Poisson count by its gaps.
-    double count = 0;
-    for (double at = Exponential(prng, 1); at < per_second * level; at += Exponential(prng, 1)) ++count;
+    return Count(prng, per_second * level);
+  });
+}
+
+// Pauses and bursts of exponential lengths. `grain`: arrivals a second at the highest level; 0: a smooth rate.
+Trace Pauses(std::uint64_t seed, int pause_s, int burst_s, double base, double grain) {
+  Prng prng(Mix64(seed));
+  double until = Exponential(prng, pause_s) / 2, level = base;
+  bool bursts = false;
+  return Make("pause-" + std::to_string(pause_s) + "s-burst-" + std::to_string(burst_s) + "s", kHour,
+              [&](int t) {
+                if (t >= until) {
+                  bursts = !bursts;
+                  until = t + 1 + Exponential(prng, bursts ? burst_s : pause_s);
+                  level = bursts ? 0.2 + 0.8 * prng.Unit() : base;
+                }
+                return grain > 0 ? Count(prng, grain * level) : level;
+              });
+}
+
+// Each arrival brings 0.9 others within some seconds (Hawkes 1971): clusters of all sizes, and silence between.
+Trace Clusters(std::uint64_t seed) {
+  Prng prng(seed);
+  double excited = 0;
+  return Make("clusters", kHour, [&](int) {
+    const double count = Count(prng, 0.05 + excited);
+    excited = 0.6 * excited + 0.4 * 0.9 * count;
     return count;
+  });
+}
+
+// Pauses and bursts with heavy tails (Pareto, shape 1.5), and a small load between.
+Trace HeavyTails(std::uint64_t seed) {
+  Prng prng(seed);
+  const auto pareto = [&](double least) { return least / std::pow(1 - prng.Unit(), 1 / 1.5); };
+  double until = 0, level = 0;
+  bool bursts = true;
+  return Make("heavy-tails", kHour, [&](int t) {
+    if (t >= until) {
+      bursts = !bursts;
+      until = t + pareto(bursts ? 4 : 40);
+      level = bursts ? 10 + 30 * prng.Unit() : 0.3;
+    }
+    return Count(prng, level);
+  });
+}
+
+// A crowd every 4 minutes or so, which comes at once and leaves within half a minute.
+Trace Crowds(std::uint64_t seed) {
+  Prng prng(seed);
+  double level = 0, next = 100;
+  return Make("crowds", kHour, [&](int t) {
+    level *= 0.92;
+    if (t >= next) {
+      level += 20 + 40 * prng.Unit();
+      next = t + 120 + 240 * prng.Unit();
+    }
+    return Count(prng, level);
   });
 }
 
@@ -78,6 +140,11 @@ std::vector<Trace> SyntheticTraces() {
   traces.push_back(Make("sawtooth", kHour, [](int t) { return 0.2 + 0.8 * (t % 600) / 600.0; }));
   traces.push_back(Make("noise", kHour, [&](int) { return 1 + 0.2 * Normal(noise); }));
   traces.push_back(Make("constant", kHour, [](int) { return 1.0; }));
+  traces.push_back(Pauses(1, 120, 5, 0, 20));
+  traces.push_back(Pauses(11, 60, 15, 0, 8));
+  traces.push_back(Pauses(21, 300, 30, 0.02, 0));
+  traces.push_back(Pauses(31, 30, 3, 0.01, 20));
+  traces.push_back(Pauses(41, 400, 3, 0, 0));
   return traces;
 }
 
@@ -87,6 +154,12 @@ std::vector<Trace> HeldOutTraces(std::uint64_t seed, const std::vector<Trace>& r
   traces.push_back(Bursts("bursts-fast", Mix64(seed + 10), 8, 6));
   traces.push_back(Bursts("bursts-slow", Mix64(seed + 11), 120, 6));
   traces.push_back(Bursts("bursts-fine", Mix64(seed + 12), 40, 40));
+  traces.push_back(Pauses(Mix64(seed + 20), 180, 20, 0, 30));
+  traces.push_back(Pauses(Mix64(seed + 21), 90, 8, 0.05, 12));
+  traces.push_back(Clusters(Mix64(seed + 22)));
+  traces.push_back(HeavyTails(Mix64(seed + 23)));
+  traces.push_back(Crowds(Mix64(seed + 24)));
+  traces.push_back(Make("every-5-minutes", kHour, [](int t) { return t % 300 >= 290 ? 1.0 : 0.01; }));
   for (const Trace& trace : real) {
     // Another hour first, and the day mirrored: falls become rises.
     Trace other{trace.name + "-mirrored", trace.rate};

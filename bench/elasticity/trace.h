@@ -20,11 +20,11 @@ struct Trace {
 // interpolated when `fill_gaps`. Errors name file and line.
 Result<Trace> ReadTrace(const std::string& path, bool fill_gaps);
 
-// step, ramp, spike, sawtooth, noise, constant: one hour each, peaks near 1.
+// step, ramp, spike, sawtooth, noise, constant, and five of pauses and bursts: one hour each.
 std::vector<Trace> SyntheticTraces();
 
 // Loads that nothing here was tuned on, made from `seed`: other shapes of days, bursts by a Markov-modulated
-// process, and perturbed copies (shifted in time, mixed) of `real`.
+// process, six kinds of pauses and bursts, and perturbed copies (shifted in time, mixed) of `real`.
 std::vector<Trace> HeldOutTraces(std::uint64_t seed, const std::vector<Trace>& real);
 
 // Scales so that the highest second is `peak`.

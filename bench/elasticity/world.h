@@ -12,6 +12,7 @@
 
 #include "bench/elasticity/service.h"
 #include "bench/elasticity/trace.h"
+#include "core/model/workload.h"
 
 namespace hs::elasticity {
 
@@ -67,7 +68,7 @@ struct Plan {
 };
 Plan Optimum(const std::vector<int>& demand, double startup_s);
 
-std::unique_ptr<Policy> MakeHomeostat(double startup_s, int level);
+std::unique_ptr<Policy> MakeHomeostat(double startup_s, int level, std::uint32_t safety = kSafetyDefault);
 std::unique_ptr<Policy> MakeHpa();
 std::unique_ptr<Policy> MakeKpa();
 // Follows the plan: starts are made in time.
