@@ -3,6 +3,8 @@
 
 Two boxes on loopback addresses. `wrk` asks with 64 connections, and the ways take turns in short runs, so that whatever else
 the machine does meets all of them. Where the replica is on another box, the bare way is two HAProxies with TLS between them.
+
+With --rules, copies of the door's HAProxy take turns instead. Each leaves one group of rules out, which shows what it costs.
 """
 
 import argparse
@@ -15,6 +17,7 @@ import tempfile
 import typing
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+from door_rules import variants  # noqa: E402
 from fleet import Table, alone  # noqa: E402
 from cluster import Cluster, binary_path  # noqa: E402
 
@@ -129,13 +132,17 @@ def deploy(cluster: Cluster) -> None:
     cluster.wait_steady()
 
 
+def await_answer(cluster: Cluster, address: str, host: str) -> None:
+    argv = ["curl", "-sf", "-H", f"Host: {host}", f"http://{address}/"]
+    cluster.wait(lambda: subprocess.run(argv, capture_output=True, check=False).returncode == 0, 20, f"{address} answers")
+
+
 def compare(cluster: Cluster, table: typing.Any, place: str, threads: int, seconds: int, rounds: int) -> float:
     """The door's CPU for a request."""
     near = place == "same box"
     host = "near.test" if near else "far.test"
     bare = f"{cluster.nodes[0].ip}:{6001 if near else 6002}"
-    cluster.wait(lambda: subprocess.run(["curl", "-sf", f"http://{bare}/"], capture_output=True,
-                                        check=False).returncode == 0, 20, "the bare way answers")
+    await_answer(cluster, bare, host)
     ours: list[Run] = []
     theirs: list[Run] = []
     for _ in range(rounds):
@@ -171,15 +178,63 @@ def measure(table: typing.Any, threads: int, seconds: int, rounds: int) -> dict[
                 process.wait()
 
 
+def start_variants(cluster: Cluster, started: "list[subprocess.Popen[bytes]]") -> dict[str, tuple[str, str]]:
+    """Name -> its address, and the file of its configuration."""
+    box = cluster.nodes[0]
+    with open(os.path.join(box.data, "door", "haproxy.pid"), encoding="ascii") as file:
+        master = file.read().split()[0]
+    with open(f"/proc/{master}/cmdline", encoding="utf-8") as file:
+        flags = [word for word in file.read().split("\0") if word.startswith("-dM")]
+    with open(os.path.join(box.data, "door", "haproxy.cfg"), encoding="utf-8") as file:
+        config = file.read()
+    replica = next(row["address"] for row in cluster.replicas() if row["service"] == "near")
+    ways = {}
+    for port, variant in enumerate(variants(config, flags, "near", replica), 6100):
+        address, path = f"{box.ip}:{port}", os.path.join(cluster.directory, f"variant-{port}.cfg")
+        with open(path, "w", encoding="utf-8") as file:
+            file.write(variant.config.replace("BIND", address))
+        started.append(subprocess.Popen(["haproxy", "-db", *variant.flags, "-f", path], start_new_session=True))
+        ways[variant.name] = (address, path)
+    return ways
+
+
+def measure_rules(table: typing.Any, seconds: int, rounds: int) -> None:
+    with Cluster(2, binary=binary_path(), extra=["--door-threads", "1"]) as cluster:
+        cluster.start()
+        deploy(cluster)
+        await_answer(cluster, cluster.nodes[0].door, "near.test")
+        started = start_bare(cluster, 1)
+        try:
+            ways = start_variants(cluster, started)
+            ways["bare"] = (f"{cluster.nodes[0].ip}:6001", f"{cluster.directory}/bare.cfg")
+            for address, _ in ways.values():
+                await_answer(cluster, address, "near.test")
+            turns = [{name: ask(address, "near.test", seconds, path) for name, (address, path) in ways.items()}
+                     for _ in range(rounds)]
+        finally:
+            for process in started:
+                process.terminate()
+                process.wait()
+    for name in ways:
+        saved = statistics.median(turn["the whole door"].cpu_us - turn[name].cpu_us for turn in turns)
+        share = statistics.median(turn[name].requests_s / turn["bare"].requests_s for turn in turns)
+        table.row(name, round(statistics.median(turn[name].cpu_us for turn in turns), 1), "us", saved_us=round(saved, 1),
+                  of_bare=round(share, 2), refused=sum(turn[name].refused for turn in turns))
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--seconds", type=int, default=3, help="of each run")
     parser.add_argument("--rounds", type=int, default=7)
+    parser.add_argument("--rules", action="store_true", help="CPU for a request without each group of rules")
     parser.add_argument("--json", action="store_true")
     options = parser.parse_args()
     alone()  # type: ignore[no-untyped-call]
     os.sched_setscheduler(0, os.SCHED_OTHER, os.sched_param(0))
     table: typing.Any = Table(options.json)  # type: ignore[no-untyped-call]
+    if options.rules:
+        measure_rules(table, options.seconds, options.rounds)
+        return
     one = measure(table, 1, options.seconds, options.rounds)
     two = measure(table, 2, options.seconds, options.rounds)
     for place, cpu_us in one.items():

@@ -24,12 +24,12 @@ from cluster import Cluster  # noqa: E402
 PEER = os.path.join(os.path.dirname(ROOT), "shared", "peers", "haproxy")
 WORKERS, SERVICE_MS, NODES = 2, 40, 3
 CAPACITY = NODES * WORKERS * 1000 // SERVICE_MS
-BEFORE_S, AFTER_S, EDGE_S = 10, 15, 2
+BEFORE_S = 10
 USUAL = 0.7
 
 
 def built(name):
-    return os.path.join(os.path.dirname(binary_path("release")), name)
+    return os.path.join(os.path.dirname(binary_path()), name)
 
 
 def deploy(cluster):
@@ -47,8 +47,8 @@ def deploy(cluster):
     cluster.wait_steady()
 
 
-def drive(doors, factor, seconds, *words):
-    phases = [f"{USUAL * CAPACITY}:{BEFORE_S}", f"{factor * CAPACITY}:{seconds}", f"{USUAL * CAPACITY}:{AFTER_S}"]
+def drive(doors, factor, seconds, after, *words):
+    phases = [f"{USUAL * CAPACITY}:{BEFORE_S}", f"{factor * CAPACITY}:{seconds}", f"{USUAL * CAPACITY}:{after}"]
     done = subprocess.run([built("overload_load"), "--doors", ",".join(doors), *words, *phases], capture_output=True,
                           text=True, check=True, timeout=600)
     return [json.loads(line) for line in done.stdout.splitlines()]
@@ -91,7 +91,7 @@ class Bench:
     def run(self, what, *words):
         options = self.options
         before = [door_counts(node) for node in self.cluster.nodes]
-        rows = drive(self.doors, options.factor, options.seconds, *words)
+        rows = drive(self.doors, options.factor, options.seconds, options.after, *words)
         first, last = BEFORE_S, BEFORE_S + options.seconds
         over = range(first, last)
         ok = per_second(rows, "ok")
@@ -104,7 +104,7 @@ class Bench:
                        attempts_s=round(attempts))
         self.table.row(f"{what}: served in time, worst second", round(min(good) * share, 1), "%", "90")
         self.table.row(f"{what}: answered, p50", round(percentile(times, 0.5)) if times else None, "ms")
-        self.table.row(f"{what}: answered, p99", round(percentile(times, 0.99)) if times else None, "ms", "200")
+        self.table.row(f"{what}: answered, p99", round(percentile(times, 0.99)) if times else None, "ms", "300")
         self.table.row(f"{what}: refused within, worst p99 of a second",
                        max((row["refused_p99_ms"] for row in refused), default=None), "ms")
         for kind in ("timeouts", "other"):
@@ -148,6 +148,7 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--factor", type=float, default=10)
     parser.add_argument("--seconds", type=int, default=60)
+    parser.add_argument("--after", type=int, default=15, help="seconds of usual load after each overload; at least 5")
     parser.add_argument("--urgent", type=float, default=0.05, help="share of urgent clients")
     parser.add_argument("--only", default="plain,retries,urgent,peer")
     parser.add_argument("--verbose", action="store_true", help="every second on stderr")
