@@ -98,10 +98,9 @@ class HoldingReplica {
     begun_ = 0;
     const LastingShare share = lasting_.Step(at, tick);
     const double work = std::round(share.work);
-    places_ =
-        std::round(share.places) + limit_.Step(at, {share.completed, work, tick.waiting && !share.admitting});
-    room_.Step(
-        at, {share.completed, work, share.admitting ? 0 : static_cast<double>(queue_.size()), limit_.open()});
+    const double queued = share.admitting ? 0 : static_cast<double>(queue_.size());
+    places_ = std::round(share.places) + limit_.Step(at, {share.completed, work, queued > 0, queued});
+    room_.Step(at, {share.completed, work, queued, limit_.open()});
   }
 
   Prng random_{1};

@@ -87,10 +87,12 @@ bool ConcurrencyLimit::Crowded(Time now, double seconds, const ReplicaTick& tick
   if (!tick.waiting || tick.inside < limit_ || full_ || residence_ == 0) return false;
   if (!std::exchange(crowded_, true)) {
     fullness_.Begin();
+    surge_ = {};
     held_ = 0;
   }
   held_ += seconds;
   const Fullness::Word word = fullness_.Judge(seconds, residence_);
+  if (Surged(now, seconds, tick)) return true;
   const bool late = fullness_.Late(residence_);
   if (word == Fullness::Word::kFull || (late && trials_ == kTrials)) {
     const double done = fullness_.Completed();
@@ -102,6 +104,18 @@ bool ConcurrencyLimit::Crowded(Time now, double seconds, const ReplicaTick& tick
     Set(Bounded(2.0 * limit_));
   }
   return true;
+}
+
+bool ConcurrencyLimit::Surged(Time now, double seconds, const ReplicaTick& tick) {
+  const auto limit = static_cast<double>(limit_);
+  const Surge::Verdict verdict = surge_.Step({seconds, tick.completed, tick.queued, limit, residence_});
+  if (verdict == Surge::Verdict::kFull) TestFull(now, {limit, surge_.completed(), surge_.seconds()});
+  if (verdict == Surge::Verdict::kDouble) {
+    fullness_.Begin();
+    held_ = 0;
+    Set(Bounded(2 * limit));
+  }
+  return verdict != Surge::Verdict::kNone;
 }
 
 void ConcurrencyLimit::TestFull(Time now, const Measure& seen) {
@@ -271,7 +285,9 @@ void ConcurrencyLimit::BeginProbe(Time now, Probe probe, std::uint32_t limit) {
 void ConcurrencyLimit::JudgeProbe(Time now) {
   const double factor = std::max(now_.limit, reference_.limit) / std::min(now_.limit, reference_.limit);
   if (factor == 1) return EndProbe(now, false, before_probe_);
-  if (now_.done < std::max(Needed(factor), kJudged)) return;
+  // Answers that stay away count too: at a limit far too low, few come.
+  const double evidence = std::max(now_.done, reference_.Rate() * now_.seconds);
+  if (evidence < std::max(Needed(factor), kJudged)) return;
   const bool followed = Followed(now_.Rate(), now_.limit, reference_.Rate(), reference_.limit) > 0.5;
   const double before = residence_;
   if (probe_ == Probe::kUp) {

@@ -23,9 +23,9 @@
 //  3. A limit that never binds is at most raised to 1.5 times what was seen inside, and comes down to that
 //     only after seconds of calm.
 //  4. No completions at all prove nothing: the limit grows slowly (long polls), it never falls.
-//  5. When it binds after calm it doubles with each look, until the replica looks full (fullness.h): many requests at once are no
-//     overload. That it is full is then tested as below. As long as nothing is known of the residence time, kLimitAtFirst may go
-//     in.
+//  5. When it binds after calm it doubles with each look, until the replica looks full (surge.h, fullness.h): many requests at
+//     once are no overload. That it is full is then tested as below. As long as nothing is known of the residence time,
+//     kLimitAtFirst may go in.
 //  6. The limit is never below what the replica completes in 25 ms: that little may wait inside. Where something
 //     else is short, as the door's own CPU under a few fast clients, nobody queues for the replica.
 //
@@ -36,6 +36,7 @@
 
 #include "base/time.h"
 #include "core/control/fullness.h"
+#include "core/control/surge.h"
 
 namespace hs {
 
@@ -47,6 +48,7 @@ struct ReplicaTick {
   double completed = 0;  // answers
   double inside = 0;     // requests it has now
   bool waiting = false;  // somebody waits for it now
+  double queued = 0;     // its share of those
 };
 
 class ConcurrencyLimit {
@@ -73,6 +75,8 @@ class ConcurrencyLimit {
 
   // Raises the limit until the replica looks full. Whether the look is dealt with.
   bool Crowded(Time now, double seconds, const ReplicaTick& tick);
+  // Follows the verdict of surge_. Whether there is one.
+  bool Surged(Time now, double seconds, const ReplicaTick& tick);
   // It looks full: a lower limit shows whether it is.
   void TestFull(Time now, const Measure& seen);
   void Calm(Time now, double seconds, const ReplicaTick& tick);
@@ -103,6 +107,7 @@ class ConcurrencyLimit {
   bool waiting_before_ = false;
 
   Fullness fullness_;
+  Surge surge_;
   bool crowded_ = false;  // fullness_ is asked
   double held_ = 0;       // seconds at the present limit
   int trials_ = 0;        // times that the limit was raised although requests took long, since it was calm

@@ -32,6 +32,7 @@ class Kitchen {
   struct Seen {
     double served = 0;  // a second
     double wait_p95 = 0;
+    double slow = 0;  // answers that took more than 0.3 s
     double refused = 0;
     double late = 0;  // waited longer than the deadline
     std::uint32_t limit_min = kLimitMax, limit_max = 0;
@@ -57,6 +58,8 @@ class Kitchen {
         Arrive(seen);
       } else {
         waits.push_back(now_ - leaving_.top().second);
+        seen.slow += waits.back() > 0.3;
+        if (recent_ > 0 && !queue_.empty()) --recent_;
         leaving_.pop();
         --busy_;
         ++done_;
@@ -93,20 +96,23 @@ class Kitchen {
     next_tick_ += kTick;
     const Time at{std::chrono::duration_cast<Duration>(std::chrono::duration<double>(now_ + 1))};
     const double inside = static_cast<double>(inside_.size()) + busy_;
-    limit.Step(at, {.completed = done_, .inside = inside, .waiting = !queue_.empty()});
-    room.Step(at, {.completed = done_,
-                   .inside = inside,
-                   .queued = static_cast<double>(queue_.size()),
-                   .open = limit.open()});
+    const auto queued = static_cast<double>(queue_.size());
+    limit.Step(at, {.completed = done_, .inside = inside, .waiting = queued > 0, .queued = queued});
+    room.Step(at, {.completed = done_, .inside = inside, .queued = queued, .open = limit.open()});
     done_ = 0;
   }
 
   void Arrive(Seen& seen) {
     next_arrival_ = now_ + (arrivals > 0 ? Draw(1 / arrivals) : 0.01);
     if (arrivals <= 0) return;
-    if (queue_.size() >= room.room()) {
+    // As runtime/haproxy/admission.cc counts.
+    const bool is_short = room.room() < kRoomAtFirst;
+    const std::size_t ahead =
+        is_short && queue_.size() >= room.room() ? std::min(recent_, queue_.size()) : queue_.size();
+    if (ahead >= room.room()) {
       seen.refused += 1;
     } else {
+      recent_ = is_short ? ahead + 1 : 0;
       queue_.push_back(now_);
     }
   }
@@ -128,6 +134,7 @@ class Kitchen {
   Prng random_;
   double now_ = 0, next_tick_ = kTick, next_arrival_ = 0, done_ = 0, late_ = 0;
   int busy_ = 0;
+  std::size_t recent_ = 0;
   std::deque<double> queue_, inside_;
   std::priority_queue<Leaving, std::vector<Leaving>, std::greater<>> leaving_;
 };
@@ -201,6 +208,20 @@ TEST(ConcurrencyLimit, WaitsAreShortWhileTheOverloadLasts) {
     kitchen.arrivals = 500;
     EXPECT_LT(kitchen.Run(60).wait_p95, 0.5);
   }
+}
+
+TEST(ConcurrencyLimit, TheFirstSecondsOfAnOverloadHaveFewSlowAnswers) {
+  constexpr std::uint64_t kSeeds = 20;
+  double slow = 0;
+  for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
+    Kitchen kitchen(seed);
+    kitchen.service = 0.04;
+    kitchen.arrivals = 35;
+    kitchen.Run(10);
+    kitchen.arrivals = 500;
+    slow += kitchen.Run(5).slow / kSeeds;
+  }
+  EXPECT_LT(slow, 12) << "15 are a hundredth of the answers of 30 s";
 }
 
 TEST(ConcurrencyLimit, ASlowDownOfTheAppIsFollowed) {
@@ -345,8 +366,6 @@ TEST(QueueRoom, AQueueThatNeverEmptiesIsKeptShortAndOneThatDoesIsNot) {
   run(1, {.completed = 10, .inside = 3, .queued = 40});
   EXPECT_EQ(room.room(), kRoomAtFirst) << "a burst";
   run(3, {.completed = 10, .inside = 3, .queued = 40});
-  EXPECT_EQ(room.room(), 40U) << "who stands there already takes no place of the others";
-  run(20, {.completed = 10, .inside = 3, .queued = 10});
   EXPECT_EQ(room.room(), 5U) << "100 a second, 50 ms";
   run(1, {.completed = 10, .inside = 3, .queued = 0});
   EXPECT_EQ(room.room(), 5U) << "seen empty once";

@@ -18,7 +18,6 @@ std::uint32_t QueueRoom::Step(Time now, const QueueTick& tick) {
   const double seconds = seen_ ? ToSeconds(now - last_) : 0;
   const bool waits = tick.queued > 0;
   if (!seen_ || waits == stands_) other_since_ = now;
-  if (!seen_ || !waits) waits_since_ = now;
   if (now - other_since_ >= kLastsLongEnough) {
     stands_ = waits;
     other_since_ = now;
@@ -35,17 +34,8 @@ std::uint32_t QueueRoom::Step(Time now, const QueueTick& tick) {
   const double patience = std::min(kWaitMax, std::max(kWaitMin, residence / 2));
   const double room = std::ceil(done_ / seconds_ * patience - 0.01);  // a hair is nobody
   const bool unknown = done_ < 1 && now - answered_at_ < kHope;
-  const bool is_short = stands_ && !unknown && (short_ || !tick.open);
-  const double wanted = std::clamp<double>(room, is_short ? kRoomMin : kRoomAtFirst, kRoomMax);
-  if (is_short && !short_) {
-    late_ = std::max(0.0, tick.queued - wanted);
-    came_within_ = ToSeconds(now - waits_since_);
-    late_until_ = now + kQueueDeadline;
-  }
-  short_ = is_short;
-  const double left =
-      came_within_ > 0 ? std::clamp(ToSeconds(late_until_ - now) / came_within_, 0.0, 1.0) : 0;
-  room_ = static_cast<std::uint32_t>(wanted + late_ * left);
+  short_ = stands_ && !unknown && (short_ || !tick.open);
+  room_ = static_cast<std::uint32_t>(std::clamp<double>(room, short_ ? kRoomMin : kRoomAtFirst, kRoomMax));
   return room_;
 }
 

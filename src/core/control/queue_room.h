@@ -14,6 +14,7 @@
 //   first answers may not be due yet.
 // - Never below kRoomMin: a service that answers nothing for a while must find somebody waiting when it wakes.
 // - HAProxy serves the newest first. Requests that came before the room shrank wait until the deadline, behind all others.
+//   They take none of the room: HAProxy counts those that came later (runtime/haproxy/admission.h).
 #pragma once
 
 #include <cstdint>
@@ -50,9 +51,6 @@ class QueueRoom {
   Time answered_at_{};  // the last answer; or nothing was asked of it
   double seconds_ = 0, done_ = 0, inside_ = 0;  // fading sums: time, completions, requests inside x time
   bool short_ = false;                          // the room is
-  double late_ = 0;                             // who stood there when it became so
-  Time waits_since_{}, late_until_{};
-  double came_within_ = 0;  // seconds, all of them
   std::uint32_t room_ = kRoomAtFirst;
 };
 

@@ -9,6 +9,12 @@
 namespace hs {
 namespace {
 
+constexpr int kUncountedClass = 3;  // below 10 ms
+constexpr int kUncountedMicroseconds = 10'000;
+constexpr int kUncountedBytes = 16 << 10;  // sent at once, so it does not last
+
+double SecondsOfClass(int digits) { return std::pow(kAnswerClassRatio, digits) / 1000; }
+
 // What follows `name` in a row, up to the next blank.
 std::string_view ValueInRow(std::string_view row, std::string_view name) {
   const std::size_t at = row.find(name);
@@ -29,6 +35,15 @@ std::string RenderAnswersTable() {
   return fmt::format(
       "backend {}\n  stick-table type string len 256 size 100k expire 1m store conn_cnt,conn_cur\n\n",
       kAnswersTable);
+}
+
+// An interim answer (100, 103) is left out too: its request is not answered yet. A length of 0 may belong to a 101.
+std::string RenderUncountedAnswers() {
+  return fmt::format(
+      R"(  http-response allow if !crowded {{ date(0,us),sub(txn.begin) lt {} }} {{ res.hdr_val(content-length) 1:{} }}
+  http-response allow if {{ status 100 102:199 }}
+)",
+      kUncountedMicroseconds, kUncountedBytes);
 }
 
 // The class of a time is the number of digits of its cube, in milliseconds: HAProxy has no logarithm.
@@ -75,10 +90,22 @@ LastingTick AnswersSince(const ReplicaAnswers& before, const ReplicaAnswers& now
     const std::uint64_t was = known == before.end() || known->second.all > count.all ? 0 : known->second.all;
     const auto answers = static_cast<double>(count.all - was);
     if (answers == 0) continue;
-    tick.answers.push_back({std::pow(kAnswerClassRatio, digits) / 1000, answers});
+    tick.answers.push_back({SecondsOfClass(digits), answers});
     if (open_ended) tick.open_ended_begun += answers;
   }
   return tick;
+}
+
+// Only the table counts a 101, so what it had early is made up for at the next look and no later.
+void UncountedAnswers::AddTo(LastingTick& tick, double answered) {
+  double counted = 0;
+  for (const TimedAnswers& answers : tick.answers) counted += answers.count;
+  const double uncounted = answered - counted - early_;
+  early_ = std::clamp(-uncounted, 0.0, counted);
+  if (uncounted <= 0) return;
+  const double seconds = SecondsOfClass(kUncountedClass);
+  tick.answers.insert(std::ranges::lower_bound(tick.answers, seconds, {}, &TimedAnswers::seconds_max),
+                      {seconds, uncounted});
 }
 
 }  // namespace hs

@@ -1,7 +1,10 @@
 // How quickly each replica of this box answers, and which of its answers are still on their way.
 //
 // HAProxy counts answers in one stick table, by replica, kind and time until the headers came. The lines that fill
-// the table and the reader of `show table` are both here. Pure.
+// the table and the reader of `show table` are both here.
+//
+// A small answer that takes less than 10 ms while no request waits is left out, since the table costs a tenth of such a
+// request. The number of these is the difference between the replica's count of all answers and the table's. Pure.
 #pragma once
 
 #include <cstdint>
@@ -18,7 +21,10 @@ namespace hs {
 inline constexpr std::string_view kAnswersTable = "answers";
 
 std::string RenderAnswersTable();
-// Lines of a backend of replicas.
+// A line of each frontend of HTTP: txn.begin is when the request came, in microseconds.
+inline constexpr std::string_view kBeginRule = "  http-request set-var(txn.begin) date(0,us)\n";
+// Lines of a backend of replicas, behind RenderAdmission. Answers that the first ones leave out skip its later response rules.
+std::string RenderUncountedAnswers();
 std::string RenderAnswerCounting();
 
 struct AnswerCount {
@@ -33,5 +39,15 @@ Result<std::map<std::string, ReplicaAnswers>> ParseAnswers(std::string_view text
 
 // What happened between two looks, as far as the table tells.
 LastingTick AnswersSince(const ReplicaAnswers& before, const ReplicaAnswers& now);
+
+// Adds the answers of one replica that the table leaves out.
+class UncountedAnswers {
+ public:
+  // `answered`: all since the last look, by `show stat`, which was asked before the table.
+  void AddTo(LastingTick& tick, double answered);
+
+ private:
+  double early_ = 0;  // answers that the table had at the last look, and `show stat` not yet
+};
 
 }  // namespace hs

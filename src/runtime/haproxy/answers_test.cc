@@ -21,6 +21,21 @@ TEST(Answers, RowsTellWhatIsOpenAndHowQuicklyItWasAnswered) {
   EXPECT_EQ(tick.answers[0].count, 10);
 }
 
+TEST(Answers, ThoseThatTheTableLeavesOutWereQuick) {
+  UncountedAnswers uncounted;
+  const auto quick = [&](double counted, double answered) {
+    LastingTick tick{.answers = {{0.1, counted}}};
+    uncounted.AddTo(tick, answered);
+    return tick.answers.front().seconds_max < 0.011 ? tick.answers.front().count : 0;
+  };
+  EXPECT_EQ(quick(5, 105), 100);
+  EXPECT_EQ(quick(5, 4), 0) << "one came between the two questions";
+  EXPECT_EQ(quick(5, 6), 0) << "that one was slow";
+  EXPECT_EQ(quick(900, 0), 0) << "web sockets";
+  (void)quick(0, 3);
+  EXPECT_EQ(quick(0, 3), 3) << "they hide later answers for one look only";
+}
+
 TEST(Answers, HalfATableIsRefused) {
   EXPECT_FALSE(ParseAnswers("# table: answers\n0x1: key=in_web/r1/3s use=1 exp=0 conn_cnt=5 conn_cur=2\n"));
   EXPECT_FALSE(ParseAnswers("# table: answers\n0x1: key=in_web/r1/3s use=1 exp=0 conn_cnt=5\n\n"));

@@ -8,6 +8,7 @@
 #include <sstream>
 
 #include "core/control/queue_room.h"
+#include "runtime/haproxy/admission.h"
 #include "runtime/haproxy/answers.h"
 #include "runtime/haproxy/commands.h"
 #include "runtime/haproxy/header_limit.h"
@@ -119,16 +120,18 @@ void RenderClient(std::string& out, const DoorConfig& config, std::string_view s
 void RenderWay(std::string& out, const DoorConfig& config) {
   out += fmt::format(R"(  http-request track-sc0 var(txn.way) table {0}
   http-request set-var(txn.rate) sc0_http_req_rate({0})
-  log {1} len 512 format raw local0
+{3}  log {1} len 512 format raw local0
 {2}  acl refused status 425
   acl refused_by_us res.hdr(X-Homeostat-Refused) -m found
-  http-after-response set-var(txn.refused) int(1) if refused refused_by_us
-  http-after-response set-status 503 reason "Service Unavailable" if refused refused_by_us
-  http-after-response del-header X-Homeostat-Refused if {{ var(txn.refused) -m found }}
+  http-after-response allow unless refused refused_by_us
+  http-after-response set-var(txn.refused) int(1)
+  http-after-response set-status 503 reason "Service Unavailable"
+  http-after-response del-header X-Homeostat-Refused
   use_backend %[var(txn.way)]
 
 )",
-                     kBudgetTable, EscapeWord(SeenByWorker(config, RequestLogPath(config))), LogFormat());
+                     kBudgetTable, EscapeWord(SeenByWorker(config, RequestLogPath(config))), LogFormat(),
+                     kBeginRule);
 }
 
 // `secure`: the one that speaks HTTPS.
@@ -153,14 +156,12 @@ void RenderDoor(std::string& out, const DoorTable& table, const DoorConfig& conf
 )",
       RenderPath(table));
   out += RenderSites(table, config, secure);
-  out += fmt::format(R"(  http-request set-var(txn.key) var(txn.host),concat(,txn.path,/)
-  http-request set-var(txn.way) var(txn.key),map_beg({})
+  out += fmt::format(R"(  http-request set-var(txn.way) var(txn.host),concat(,txn.path,/),map_beg({})
   acl internal var(txn.host) -m end .internal
   http-request set-var(txn.to) dst,concat() if internal
   http-request return status 404 content-type "text/plain" string "names under .internal are for processes on the boxes\n" if internal !inside
   acl settled var(txn.way) -m found
-  http-request set-var(txn.key) str(*),concat(,txn.path,/) unless settled or internal
-  http-request set-var(txn.way) var(txn.key),map_beg({}) unless settled or internal
+  http-request set-var(txn.way) str(*),concat(,txn.path,/),map_beg({}) unless settled or internal
   http-request return status 404 content-type "text/plain" string "no service is reached by this host and path\n" unless settled
 )",
                      routes, routes);
@@ -235,8 +236,8 @@ void RenderInbound(std::string& out, const std::vector<const DoorService*>& serv
     // (yet).
     out += fmt::format(
         "  http-request return status 503 errorfile {} unless {{ ssl_fc_alpn -m found }}\n"
-        "  http-request del-header X-Homeostat-Service\n  use_backend in_%[ssl_fc_alpn]\n\n",
-        EscapeWord(RefusalPath(config)));
+        "{}  http-request del-header X-Homeostat-Service\n  use_backend in_%[ssl_fc_alpn]\n\n",
+        EscapeWord(RefusalPath(config)), kBeginRule);
   }
 }
 
@@ -244,12 +245,12 @@ void RenderInbound(std::string& out, const std::vector<const DoorService*>& serv
 void RenderOwn(std::string& out, const DoorConfig& config) {
   out += fmt::format(R"(frontend own
   bind unix@{}{}
-  http-request set-var(txn.service) req.hdr(x-homeostat-service)
+{}  http-request set-var(txn.service) req.hdr(x-homeostat-service)
   http-request del-header X-Homeostat-Service
   use_backend in_%[var(txn.service)]
 
 )",
-                     EscapeWord(OwnSocketPath(config)), WorkersOnly(config));
+                     EscapeWord(OwnSocketPath(config)), WorkersOnly(config), kBeginRule);
 }
 
 // Requests of each service (stats.h), and how many of them met a full replica in the last second (gpc0): one table for all.
@@ -296,35 +297,23 @@ void RenderUpper(std::string& out, const std::string& name, bool http2) {
                      name, kBudgetTable, http2 ? "safe" : "always");
 }
 
-// The floor of the replicas. A request that finds no room in the queue is refused at once, before any replica hears
-// of it: a less urgent one when the queue is half full, a more urgent one only at eight times the room. Among requests of the
-// same urgency the newest is served first, since its client still waits. For that, HAProxy orders them by the time of arrival
-// plus an offset, which falls twice as fast as time passes and must stay above -524 s. Requests whose client has left take no
-// place. Doors of other floors (theirs is no txn.rate) hear that others wait.
-void RenderLower(std::string& out, const std::string& name, const DoorConfig& config) {
-  const std::string refusal = EscapeWord(RefusalPath(config));
+// The floor of the replicas. The rules of overload control come last, since most requests and answers skip them.
+void RenderLower(std::string& out, const DoorService& service, const DoorConfig& config) {
   out += fmt::format(R"(
-backend in_{0}
+backend in_{}
   balance leastconn
   option abortonclose
   retry-on conn-failure empty-response junk-response
   http-request disable-l7-retry unless {{ method GET HEAD OPTIONS PUT DELETE TRACE }}
-  acl urgent req.hdr(priority) -m found
-  acl crowded queue(in_{0}) gt 0
-  http-request set-var(txn.urgency) int(3) if urgent
-  http-request set-var(txn.urgency) 'req.fhdr(priority),regsub("^.*u=([0-7]).*$","\1")' if urgent {{ req.fhdr(priority) -m reg u=[0-7] }}
-  http-request set-priority-class var(txn.urgency),sub(3) if urgent
-  http-request set-var(txn.room) str({0}),map_str_int({1},{2}) if crowded
-  http-request set-var(txn.room) var(txn.room),mul(8) if crowded {{ var(txn.urgency) -m int lt 3 }}
-  http-request set-var(txn.room) var(txn.room),add(1),div(2) if crowded {{ var(txn.urgency) -m int gt 3 }}
-  http-request return status 503 errorfile {3} if crowded {{ queue(in_{0}),sub(txn.room) ge 0 }}
-  http-request set-priority-offset date(0,ms),mod(250000),mul(-2) if crowded
-  http-response set-header X-Homeostat-Full 1 if {{ queue(in_{0}) gt 0 }} !{{ var(txn.rate) -m found }}
-  errorfile 503 {3}
+  errorfile 503 {}
 )",
-                     name, EscapeWord(RoomsPath(config)), kRoomAtFirst, refusal);
-  out += RenderAnswerCounting();
+                     service.name, EscapeWord(RefusalPath(config)));
   out += RenderAnswerLimit(config);
+  out += RenderStickyReplica(service, config);
+  out += RenderAdmission(service.name, config);
+  out += RenderUncountedAnswers();
+  out += RenderDeparture(service.name);
+  out += RenderAnswerCounting();
 }
 
 void RenderBackends(std::string& out, const DoorService& service, const Backends& backends,
@@ -333,8 +322,7 @@ void RenderBackends(std::string& out, const DoorService& service, const Backends
   RenderUpper(out, name, words.SpeaksHttp2("b_" + name));
   out += RenderStickyBox(service, config);
   RenderServers(out, backends, "b_" + name, std::cref(words));
-  RenderLower(out, name, config);
-  out += RenderStickyReplica(service, config);
+  RenderLower(out, service, config);
   // Lines of servers are no part of the shape, and another protocol needs a reload.
   if (words.SpeaksHttp2("in_" + name)) out += "  # h2c\n";
   RenderServers(out, backends, "in_" + name, std::cref(words));

@@ -44,10 +44,10 @@ constexpr std::array<std::string_view, 9> kColumns = {
 constexpr std::size_t kGivenUpColumn = 8;
 
 // Where these are, as the head line says.
-struct Columns {
+struct CountColumns {
   std::array<std::size_t, kColumns.size()> at;
 
-  Columns() { at.fill(std::string_view::npos); }
+  CountColumns() { at.fill(std::string_view::npos); }
   void Find(std::string_view head) {
     const std::vector<std::string_view> names = Fields(head);
     for (std::size_t i = 0; i < kColumns.size(); ++i) {
@@ -65,7 +65,7 @@ struct Columns {
 
 Result<std::vector<ServerCount>> ParseCounts(const std::string& text) {
   std::vector<ServerCount> counts;
-  Columns columns;
+  CountColumns columns;
   for (std::string_view rest = text; !rest.empty();) {
     const std::string_view line = Take(rest, '\n');
     if (line.empty()) continue;
@@ -110,6 +110,7 @@ LastingShare Limiter::Replica::Look(Time now, const ServerCount& count, const Re
   if (answers_now != nullptr) {
     if (fresh) lasting = {};
     LastingTick tick = AnswersSince(fresh ? *answers_now : answers, *answers_now);
+    uncounted.AddTo(tick, share.completed);
     tick.inside = inside;
     tick.waiting = waiting;
     tick.given_up = fresh ? 0 : static_cast<double>(count.given_up - given_up);
@@ -130,12 +131,13 @@ Result<std::vector<std::string>> Limiter::Step(Time now, const std::string& answ
   if (!counts) return std::unexpected(counts.error());
   auto answers = ParseAnswers(has_table ? std::string_view(answer).substr(table_at) : "\n\n");
   if (!answers) return std::unexpected(answers.error());
-  std::map<std::string, std::uint32_t> queued;
+  std::map<std::string, std::uint32_t> queued, working;  // by backend: requests; replicas that have some
   std::set<std::string> told;
   for (const ServerCount& count : *counts) {
     if (count.backend.size() <= kPrefix) continue;
     told.insert(count.backend);
     if (count.server == kBackend) queued[count.backend] = count.queued;
+    if (count.server != kBackend && count.inside > 0) ++working[count.backend];
   }
   std::vector<std::string> commands;
   std::map<std::string, QueueTick> sums;
@@ -152,10 +154,12 @@ Result<std::vector<std::string>> Limiter::Step(Time now, const std::string& answ
     const LastingShare share = replica.Look(
         now, count, has_table ? &(*answers)[count.backend + "/" + count.server] : nullptr, waiting, fresh);
     const double work = std::round(share.work);
+    const ReplicaTick tick{.completed = share.completed,
+                           .inside = work,
+                           .waiting = waiting && !share.admitting,
+                           .queued = queued[count.backend] / std::max<double>(1, working[count.backend])};
     const std::uint32_t limit =
-        static_cast<std::uint32_t>(std::round(share.places)) +
-        replica.limit.Step(
-            now, {.completed = share.completed, .inside = work, .waiting = waiting && !share.admitting});
+        static_cast<std::uint32_t>(std::round(share.places)) + replica.limit.Step(now, tick);
     if (share.admitting) admitting.insert(count.backend);
     if (count.limit != limit)
       commands.push_back(fmt::format("set maxconn server {}/{} {}", count.backend, count.server, limit));

@@ -57,6 +57,7 @@ class Limiter {
     ConcurrencyLimit limit;
     LastingCount lasting;
     ReplicaAnswers answers;
+    UncountedAnswers uncounted;
     std::uint64_t answered = 0;
     std::uint64_t given_up = 0;
     Time seen{};

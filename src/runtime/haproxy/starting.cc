@@ -51,6 +51,8 @@ awaitable<Result<void>> StartHaproxy(const DoorConfig& config, std::string socke
                                    PidPath(config),
                                    "-f",
                                    ConfigPath(config)};
+  // A thread's own cache holds only six buffers of a door. Without a shared one, each request calls malloc for most of its parts.
+  argv.emplace_back("-dMglobal");
   if (!sockets_at.empty()) {
     argv.emplace_back("-x");
     argv.push_back(std::move(sockets_at));

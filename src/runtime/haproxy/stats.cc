@@ -127,8 +127,7 @@ Result<std::vector<BackendStats>> ParsePublished(std::string_view text) {
 
 std::string LogFormat() {
   return fmt::format(
-      "  http-request set-var(txn.begin) date(0,us) if {{ rand(1000),mul(txn.rate) lt {} }}\n"
-      "  http-request set-log-level silent unless {{ var(txn.begin) -m found }}\n"
+      "  http-request set-log-level silent unless {{ rand(1000),mul(txn.rate) lt {} }}\n"
       "  log-format \"%b %ST %[date(0,us),sub(txn.begin)] %ts %[var(txn.refused)]\"\n",
       kLinesPerSecond * 1000);
 }
