@@ -1,4 +1,4 @@
-"""The data program of a box hears of new members up to a second after its agent. Until then it makes too few copies."""
+"""The data program of a box hears of new members a moment after its agent. Until then it makes too few copies."""
 
 import contextlib
 import json

@@ -60,6 +60,10 @@ class DataCase(ClusterCase):
                     found.append(pid)
         return found
 
+    def keep_running(self, node: typing.Any) -> None:
+        """Gives every box an object: the program of a box without one ends."""
+        self.done("put", "-", "--to", "anchor/all", "--copies", str(len(self.cluster.nodes)), text="x", node=node)
+
     def holders(self, name: str, node: typing.Any = None) -> set[str]:
         """Boxes with a copy that counts, not one that was only read there."""
         done = self.data("stat", name, "--json", node=node)
@@ -129,6 +133,7 @@ class Data(DataCase):
         node = self.cluster.nodes[2]
         for to in ("long", "long2", "long3"):  # again only where the put had ended before the kill
             digests = self.folder(to, 300, 100_000)
+            self.keep_running(node)
             programs = self.cluster.wait(lambda: self.programs(node), PATIENCE, "the program runs")
             argv = [self.cluster.binary, "data", "put", os.path.join(self.cluster.directory, to), "--to", to, "--data", node.data]
             with subprocess.Popen(argv, stderr=subprocess.PIPE, text=True) as put:
@@ -171,6 +176,7 @@ class Data(DataCase):
 
     def test_the_program_outlives_the_agent(self) -> None:
         node = self.cluster.nodes[1]
+        self.keep_running(node)
         before = self.programs(node)
         self.assertEqual(len(before), 1)
         node.kill_agent()

@@ -186,7 +186,11 @@ class Idle(test_data.DataCase):
     SIZE, FIRST = 4, "127.32.42.1"
 
     def setUp(self) -> None:
-        """Asks for nothing: a list would connect the boxes."""
+        """An open connection keeps each program running. It asks for nothing: a list would connect the boxes."""
+        for node in self.cluster.nodes:
+            connection = UnixConnection(os.path.join(node.data, "data", "data.sock"), PATIENCE)
+            self.addCleanup(connection.close)
+            connection.connect()
 
     def connections(self) -> int:
         """TCP sockets of all data programs."""
