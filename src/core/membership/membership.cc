@@ -382,6 +382,7 @@ void Membership::Replace(Member after, std::string cause, bool first_hand) {
       if (Folder* folder = peers_.Find(slot)) folder->retry_wait = {};
     } else if (!is_present && was_present) {
       present_.Erase(slot);
+      stalls_.Forget(after.id);
     }
     if (Folder* folder = peers_.Find(slot)) {
       if (after.state != MemberState::kSuspect) folder->suspicion.reset();
@@ -433,6 +434,7 @@ Membership::Slot Membership::SlotOf(NodeId id) const {
 // Whatever of our own attempts failed, it is there.
 void Membership::HeardWell(Slot slot) {
   if (Folder* folder = peers_.Find(slot)) folder->failed_at = {};
+  stalls_.Forget(members_.Of(slot).id);
 }
 
 // Zero: never.

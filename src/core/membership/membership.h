@@ -26,7 +26,8 @@
 //     suspect to alive where this node dropped a suspicion of its own.
 //  2. A present member becomes unreachable, agent-down or dead on two witnesses, or on this node's own
 //     evidence after the longest wait, or where no other member could witness or be heard.
-//  3. A node that slept accuses nobody of what happened while it slept.
+//  3. A node that slept accuses nobody of what happened while it slept. One that runs late accuses no member
+//     that is stalled together with many others (stalls.h).
 //  4. Every datagram stays under kDatagramBytes; traffic per node depends on the size of the cluster only by
 //  how much happens in it.
 //  5. Same history in, same outputs out.
@@ -54,6 +55,7 @@
 #include "core/membership/probe_order.h"
 #include "core/membership/refusals.h"
 #include "core/membership/ring.h"
+#include "core/membership/stalls.h"
 #include "core/model/member.h"
 #include "core/model/messages.h"
 
@@ -335,8 +337,10 @@ class Membership {
   void OnPeerDigest(NodeId from, std::uint32_t digest);
   bool MayExchange(Duration pause);
   bool MyTurn();
+  NodeId ExchangePartner(NodeId wanted);
   void Suspect(NodeId target, const std::vector<NodeId>& witnesses, Source source, NodeId heard_from,
                const Witnesses& heard = {});
+  bool MayBeStarved(NodeId id) const;
   void OnSuspicionEnd(NodeId target);
   void WithdrawSuspicion(NodeId target, NodeId witness, std::string cause);
   void ArmSuspicion(NodeId target);
@@ -453,6 +457,7 @@ class Membership {
   std::uint64_t next_attempt_ = 1;
   int health_ = 0;
   Lateness lateness_;
+  Stalls stalls_;
   std::size_t push_pulls_skipped_ = 0;
   Time grace_until_;        // woke late: before, only a roll that it calls accuses
   Time network_by_{};       // the box has woken up: before, or until somebody answers, nobody is accused

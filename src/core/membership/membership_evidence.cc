@@ -61,6 +61,8 @@ void Membership::OnConnect(const ConnectOutcome& outcome) {
   attempts_.erase(it);
   const Member* member = Find(attempt.target);
   if (leaving_ || member == nullptr || !IsPresent(member->state)) return;
+  if (member->state == MemberState::kSuspect || FolderOf(attempt.target).failed_at != Time{})
+    stalls_.Checked(now_.mono, attempt.target, outcome.result == ConnectResult::kAccepted);
   if (outcome.result == ConnectResult::kAccepted) {
     Connected(attempt.target);
     if (attempt.broke && attempt.tries < kDyingTries) {

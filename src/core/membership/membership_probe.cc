@@ -23,6 +23,7 @@ constexpr std::size_t kSweepMax = 32;
 constexpr int kWakesDirect = 2;
 constexpr int kWakesRelayed = 4;
 constexpr int kWakesRefuted = 4;
+constexpr Duration kStallCheckPause = 3s;
 
 }  // namespace
 
@@ -162,6 +163,7 @@ void Membership::OnProbeEnd(std::uint32_t sequence) {
   if ((regular && now_.mono < grace_until_) || now_.mono < network_by_) return;
   // Whom it asked with all others it has heard since: a cut has healed, and all would accuse all.
   if (!regular && CardOf(probe.target).heard_at >= probe.sent + tunables_.probe_timeout) return;
+  if (MayBeStarved(probe.target)) return;
   std::vector<NodeId> witnesses = probe.nacked;
   witnesses.push_back(self_);
   Suspect(probe.target, witnesses, Source::kGossip, {});
@@ -241,7 +243,15 @@ void Membership::OnPeerDigest(NodeId from, std::uint32_t digest) {
     return;
   if (!MyTurn() || !MayExchange(kDifferenceLasts)) return;
   exchange_turn_ = {};
-  SendPushPull(from, At(from).meta->address, true);
+  const NodeId with = ExchangePartner(from);
+  SendPushPull(with, At(with).meta->address, true);
+}
+
+// A handshake costs as much as ten tables. While a late node hears much news, a linked member's table will do.
+NodeId Membership::ExchangePartner(NodeId wanted) {
+  if (lateness() == Duration{} || now_.mono >= storm_until_ || held_.empty()) return wanted;
+  const NodeId linked = held_[prng_.Below(held_.size())].first;
+  return Present(linked) ? linked : wanted;
 }
 
 // All of a large cluster find at about the same moment that they differ, and their tables, of ten thousand
@@ -417,6 +427,11 @@ Time Membership::DeadlineOf(const Suspicion& suspicion) const {
   return suspicion.LongestDeadline() - (asks ? tunables_.probe_timeout : Duration(0)) + refuted;
 }
 
+// A node that runs on time does not wait: only its datagrams may be cut, and then it has to notice that.
+bool Membership::MayBeStarved(NodeId id) const {
+  return lateness() > Duration{} && !At(id).meta->dials_out && stalls_.MayExplain(now_.mono, id);
+}
+
 void Membership::OnSuspicionEnd(NodeId target) {
   const Member* member = Find(target);
   if (member == nullptr || member->state != MemberState::kSuspect) return;
@@ -431,6 +446,13 @@ void Membership::OnSuspicionEnd(NodeId target) {
   if (now_.mono < grace_until_) {
     ArmForGood(grace_until_, TimerKind::kSuspicion, target);
     return;
+  }
+  if (MayBeStarved(target)) {
+    if (now_.mono < suspicion.stall_check_at) return;  // an earlier timer
+    Connect(target, false, 0);
+    StartProbe(target, member->meta->address, ProbeKind::kConfirm);
+    suspicion.stall_check_at = now_.mono + kStallCheckPause;
+    return ArmForGood(suspicion.stall_check_at, TimerKind::kSuspicion, target);
   }
   const bool tried = suspicion.HasWitness(self_);
   // Nobody is judged on one word alone without being asked once more: the wire may just have come back, and

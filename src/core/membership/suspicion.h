@@ -68,6 +68,7 @@ class Suspicion {
   // For what its holder last set an alarm; the deadline is asked for far more often than it moves.
   Time armed = kNever;
   Time judged_at{};  // by its holder alone, who has asked the suspect once more for this; zero: not asked yet
+  Time stall_check_at{};  // while many members are stalled: when its holder tries the suspect again
 
   static constexpr std::size_t kWitnessesMax = 8;
 

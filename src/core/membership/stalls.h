@@ -1,0 +1,40 @@
+// Tracks members that answer no ping while their kernel accepts connections.
+//
+// One such box hangs, and its work has to be replaced. Ten at once have a common cause, such as a host without CPU to
+// spare. Their work probably runs on, and replacing it would add to that cause. A cut stalls no member: it also drops
+// connections.
+#pragma once
+
+#include <cstddef>
+#include <map>
+
+#include "base/ids.h"
+#include "base/time.h"
+
+namespace hs {
+
+class Stalls {
+ public:
+  static constexpr std::size_t kMany = 10;
+  static constexpr Duration kCheckLife = 30s;
+  static constexpr Duration kLongest = 5min;  // then a stalled member is judged like any silent one
+
+  // A connection to a silent member was tried.
+  void Checked(Time now, NodeId member, bool accepted);
+  // It was heard, or is no longer present.
+  void Forget(NodeId member) { checks_.erase(member); }
+
+  // Whether many are stalled, and nothing says that this member is not one of them.
+  bool MayExplain(Time now, NodeId member) const;
+
+ private:
+  struct Check {
+    Time first;
+    Time last;
+    bool accepted = false;
+  };
+
+  std::map<NodeId, Check> checks_;
+};
+
+}  // namespace hs
