@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "core/controller/counts.h"
+#include "core/engines/door_need.h"
 #include "core/intent/mirror_notes.h"
 #include "core/model/devices.h"
 #include "core/node/node_impl.h"
@@ -326,8 +327,9 @@ void Node::Impl::SettleDoor() {
   outputs_.emplace_back(ApplyDoor{table});
   OthersAway away = WhoNeedsOthers(supervisor_, wanted_.services(), *table);
   if (away.needed_by != supervisor_.needing_others()) Supervise(std::move(away));
-  // Without a door of its own this node sends nobody's requests anywhere.
-  auto boxes = meta_.door ? BoxesBehind(*table) : std::vector<NodeId>{};
+  // Paths are watched for the sake of requests.
+  const bool forwards = meta_.door && NeedsHaproxy(wanted_.services(), *table, true);
+  auto boxes = forwards ? BoxesBehind(*table) : std::vector<NodeId>{};
   if (auto watch = ways_.Watch(std::move(boxes), meta_.relays)) Reach(std::move(*watch));
 }
 

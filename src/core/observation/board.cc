@@ -23,6 +23,8 @@ constexpr Duration kReachQuiet = 1s;
 constexpr Duration kFloodPause = 5ms;
 constexpr Duration kFloodPausePerPeer = 200us;
 constexpr Duration kFloodPauseMax = 50ms;
+constexpr std::int64_t kManyPeers = 64;
+constexpr std::int64_t kRestsPerLate = 4;
 constexpr Duration kAskWait = 1s;
 constexpr Duration kAskAgain = 30s;
 // Records per message, so that one message stays well below a megabyte.
@@ -438,9 +440,11 @@ void Board::Flush() {
   const Time due = std::max(flush_next_, urgent_ ? now_ : now_ + wait);
   flush_at_ = std::min(flush_at_, due);
   if (now_ < flush_at_) return;
+  // A late node of a large cluster sends fewer and longer messages.
+  const Duration late = now_ - std::exchange(flush_at_, kNever);
+  const Duration rest = peers > kManyPeers ? std::min(kRestsPerLate * late, kEventPauseMax) : Duration{};
   urgent_ = false;
-  flush_at_ = kNever;
-  flush_next_ = now_ + std::clamp<Duration>(kFloodPausePerPeer * peers, kFloodPause, kFloodPauseMax);
+  flush_next_ = now_ + std::clamp<Duration>(kFloodPausePerPeer * peers, kFloodPause, kFloodPauseMax) + rest;
   std::ranges::sort(changed_, {}, [](const Change& change) { return change.record.key; });
   for (const auto& [peer, link] : links_) {
     if (link.lazy) continue;

@@ -313,6 +313,14 @@ void Routing::OnDetourAnswer(NodeId peer, Trouble& trouble, const Relays& relays
   }
   if (!trouble.cut) return;
   if (!trouble.detour) {
+    // Where boxes are starved, a peer that was silent on all paths may just have woken.
+    if (late_ > Duration{} && !trouble.declared && trouble.detour_from == Time{}) {
+      trouble.search_next = trouble.detour_from = now_ + Patience({});
+      trouble.rounds = 0;
+      trouble.tried.clear();
+      Ask(peer, {}, false);
+    }
+    if (now_ < trouble.detour_from) return;
     const std::string why =
         trouble.declared ? "it dials out, and answers through " : "it does not answer directly, but through ";
     return TakeDetour(peer, trouble, relays, round_trip, why + Words(relays) + " in " + InMs(round_trip));

@@ -161,6 +161,7 @@ class Routing {
     Time detour_next = kNever;
     Time search_next = kNever;
     Time improve_next = kNever;
+    Time detour_from{};  // a late node asks directly once more, and takes no detour before; zero: it has not
   };
   struct Probe {
     NodeId peer;

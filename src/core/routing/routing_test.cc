@@ -252,6 +252,24 @@ TEST_F(RoutingTest, WhoIsLateItselfGivesOthersMoreTime) {
   EXPECT_FALSE(routings_.at(1).InTrouble(Node(2))) << "answered after 300 ms";
 }
 
+TEST_F(RoutingTest, ALateNodeTakesNoDetourToAPeerThatHasJustWoken) {
+  Start(4);
+  Step(1, OwnLateness{60ms});
+  for (Duration silent = 1500ms; silent < 4s; silent += 230ms) {
+    dead_.insert(2);
+    Step(1, DirectSilence{Node(2)});
+    Run(silent);
+    dead_.erase(2);
+    Run(3s);
+    EXPECT_FALSE(routings_.at(1).InTrouble(Node(2)));
+  }
+  EXPECT_THAT(changes_, IsEmpty());
+  Cut(1, 2);
+  Step(1, DirectSilence{Node(2)});
+  Run(1s);
+  EXPECT_FALSE(Way(1, 2).empty()) << "a cut is still gone round";
+}
+
 // n2 is behind NAT: what it sends arrives, and only `relays` have a way to it.
 class DialsOut : public RoutingTest {
  protected:
