@@ -9,7 +9,7 @@ import typing
 import unittest
 
 from cluster import Cluster, UnixConnection, is_running, processes_of
-from support import PATIENCE, PATIENT, ClusterCase, get, long_only
+from support import PATIENCE, PATIENT, ClusterCase, get, long_only, run
 
 WORKER = """
   quiet:
@@ -107,7 +107,8 @@ class IdlePrograms(unittest.TestCase):
     def test_a_list_and_a_job_that_has_ended_do_not_keep_all_programs(self) -> None:
         nodes = self.begin(12, "127.39.3.1")
         self.put(nodes[0], "one", 1)
-        nodes[0].cli("run", "--tasks", "1", "--to", "one/", "--", "true")
+        done = run(self.cluster, "run", "--data", nodes[0].data, "--tasks", "1", "--to", "one/", "--", "true")
+        self.assertEqual(done.returncode, 0, done.stderr)
         for _ in range(2):
             self.assertIn("one", [row["name"] for row in json.loads(nodes[1].cli("data", "ls", "--json"))])
             self.wait(lambda: any(not pids_of("homeostat-data", node) for node in nodes), "a box without records rests", 120)
