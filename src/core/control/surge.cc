@@ -8,7 +8,7 @@ namespace {
 constexpr double kSurgeResidenceMax = 0.15;     // seconds
 constexpr double kSurgeLook = 0.08;             // seconds: a little less than the usual pause between looks
 constexpr double kSurgeCount = 3 * kSurgeLook;  // before a replica is taken to be full
-constexpr double kSurgeArrivals = 4;            // times the answers
+constexpr double kSurgeArrivals = 3;            // times the answers
 // Time inside, as a multiple of the residence time. Below kSurgeLate, pages that became twice as slow are not refused.
 constexpr double kSurgePrompt = 2, kSurgeLate = 3;
 

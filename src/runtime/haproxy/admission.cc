@@ -44,6 +44,14 @@ std::string RenderAdmission(const std::string& service, const DoorConfig& config
                      RecentVariable(service));
 }
 
+// Other refusals with that status come at once, name a server, or find none.
+std::string RenderDeadline(const std::string& service, const DoorConfig& config) {
+  return fmt::format(
+      R"(  http-after-response set-status 503 reason "Service Unavailable" if {{ status 425 }} !{{ srv_id -m found }} {{ date(0,us),sub(txn.begin) ge {3} }} {{ nbsrv(in_{0}) gt 0 }} {{ str({0}),map_str_int({1},{2}) lt {2} }}
+)",
+      service, EscapeWord(RoomsPath(config)), kRoomAtFirst, ToMs(kQueueDeadline) * 1000 / 2);
+}
+
 // A request from an upper floor has no txn.rate. That floor hears that others wait, for its retry budget.
 std::string RenderDeparture(const std::string& service) {
   return fmt::format(R"(  http-response set-var({0}) var({0}),sub(1) if crowded {{ var({0}) -m int gt 0 }}

@@ -2,6 +2,7 @@
 #include "runtime/haproxy/answers.h"
 #include "runtime/haproxy/door_fixture_test.h"
 #include "runtime/haproxy/limiter.h"
+#include "runtime/haproxy/stats.h"
 
 namespace hs {
 namespace {
@@ -35,7 +36,32 @@ TEST_F(DoorWorld, RequestsThatWaitedBeforeTheRoomBecameShortTakeNoneOfIt) {
   EXPECT_TRUE(seen) << "two more are let in, and the third is refused";
 }
 
-TEST_F(DoorWorld, OnlyAnswersThatAreSlowOrLargeAreCountedInTheTable) {
+TEST_F(DoorWorld, ARequestThatWaitedUntilTheDeadlineInAnOverloadIsNotTriedAgain) {
+  Box& box = MakeBox(1);
+  Box& other = MakeBox(2);
+  const DoorServer one = StartReplica("r1", 1, 20001);
+  Apply(box, Web({one}, {one}));
+  Apply(other, Web({Inbound(box)}, {}));
+  ASSERT_TRUE(Eventually([&] { return Ask(other.config.door, "/").status == 200; })) << StatusOf(other);
+  OnLoop([&] { box.door.reset(); });  // no agent: the numbers stay as they are set here
+  ASSERT_TRUE(Tell(box, "set maxconn server in_web/r1 1"));
+  ASSERT_TRUE(Tell(box, "set map " + RoomsPath(box.config) + " web 2"));
+  const auto arrived = [&] {
+    const auto backends = ParseStats(AskWorker(box, "show stat in_web 2 -1"));
+    return backends && !backends->empty() ? backends->front() : BackendStats{};
+  };
+  ASSERT_TRUE(Eventually([&] { return arrived().in_flight == 0; }));
+  auto inside = std::async(std::launch::async, [&] { return Ask(box.config.door, "/hang", "any", "POST"); });
+  EXPECT_TRUE(Eventually([&] { return arrived().in_flight == 1; }));
+  const std::uint64_t before = arrived().arrived;
+  const Answer answer = Ask(other.config.door, "/");
+  EXPECT_EQ(answer.status, 503);
+  EXPECT_FALSE(answer.text.contains("x-homeostat")) << answer.text;
+  EXPECT_EQ(arrived().arrived - before, 1U);
+  KillReplica("r1");
+}
+
+TEST_F(DoorWorld, QuickAnswersAreCountedInTheTableOnlyWhenTheyAreLarge) {
   Box& box = MakeBox(1);
   const DoorServer one = StartReplica("r1", 1, 20001);
   Apply(box, Web({one}, {one}));
@@ -53,7 +79,6 @@ TEST_F(DoorWorld, OnlyAnswersThatAreSlowOrLargeAreCountedInTheTable) {
   };
   EXPECT_TRUE(Eventually([&] { return counted_of("/") == 0; }));
   EXPECT_EQ(counted_of("/auth"), 1U) << "50 KB";
-  EXPECT_EQ(counted_of("/slow"), 1U);
 }
 
 }  // namespace

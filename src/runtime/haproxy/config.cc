@@ -121,7 +121,7 @@ void RenderWay(std::string& out, const DoorConfig& config) {
   out += fmt::format(R"(  http-request track-sc0 var(txn.way) table {0}
   http-request set-var(txn.rate) sc0_http_req_rate({0})
 {3}  log {1} len 512 format raw local0
-{2}  acl refused status 425
+{2}  acl refused status 425 503
   acl refused_by_us res.hdr(X-Homeostat-Refused) -m found
   http-after-response allow unless refused refused_by_us
   http-after-response set-var(txn.refused) int(1)
@@ -288,7 +288,7 @@ void RenderUpper(std::string& out, const std::string& name, bool http2) {
   http-request disable-l7-retry unless {{ method GET HEAD OPTIONS PUT DELETE TRACE }}
   http-request disable-l7-retry if spent !{{ rand(40) eq 0 }}
   http-request set-header X-Homeostat-Service {0}
-  acl refused status 425
+  acl refused status 425 503
   acl refused_by_us res.hdr(X-Homeostat-Refused) -m found
   acl others_wait res.hdr(X-Homeostat-Full) -m found
   http-response sc-inc-gpc0(0) if others_wait or refused refused_by_us
@@ -311,6 +311,7 @@ backend in_{}
   out += RenderAnswerLimit(config);
   out += RenderStickyReplica(service, config);
   out += RenderAdmission(service.name, config);
+  out += RenderDeadline(service.name, config);
   out += RenderUncountedAnswers();
   out += RenderDeparture(service.name);
   out += RenderAnswerCounting();
