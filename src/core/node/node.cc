@@ -85,6 +85,7 @@ Node::Impl::Impl(const Tunables& tunables, BootState boot, Now now)
   const auto found = supervisor_.statuses();
   const auto runs = [](const ReplicaStatus& status) { return status.state == ReplicaState::kRunning; };
   box_fell_ = !found.empty() && std::ranges::none_of(found, runs);
+  newcomer_ = intent_.documents().empty() && !boot.peers.empty();
   documents_lost_ = intent_.documents().empty() && !found.empty();
   if (documents_lost_)
     Emit({"intent.lost", meta_.name,
@@ -126,7 +127,12 @@ const std::string* Node::Impl::DeviceMissedBy(const StartReplica& start) const {
 }
 
 // A node that never found its documents equal to anybody's acts on what it has after a while.
-bool Node::Impl::ActsAlone() const { return now_.mono - started_ > kIntentPatience && !LostWhatWasAsked(); }
+bool Node::Impl::ActsAlone() const { return now_.mono - started_ > kIntentPatience && !LacksWhatWasAsked(); }
+
+bool Node::Impl::LacksWhatWasAsked() const {
+  if (documents_lost_ && wanted_.asked().empty()) return true;
+  return newcomer_ && DocumentsUnder(intent_.documents(), "stack/").empty();
+}
 
 // Whether a volume without a document is on no box. One that has only met others since its start, and is alone again,
 // knows less than they did. A write that has to wait for the others' clocks would replace what they write meanwhile.

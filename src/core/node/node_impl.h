@@ -253,7 +253,7 @@ class Node::Impl {
   std::map<std::string, ServiceLevel> LevelsNow(const Sight& sight) const;
   bool Leads() const { return region_.controller == self_; }
   bool Stewards() const { return Leads() && steward_ == self_; }
-  bool LostWhatWasAsked() const { return documents_lost_ && wanted_.asked().empty(); }
+  bool LacksWhatWasAsked() const;
   void SendOver(NodeId to, const std::vector<NodeId>& relays, GossipMessage message);
   void Publish(RecordKind kind, std::uint64_t sub, RecordBody body);
   // Logged here, and known to all.
@@ -302,7 +302,9 @@ class Node::Impl {
   bool table_known_ = false;          // Sight::table_known
   bool intent_known_ = false;         // Sight::intent_known
   bool agreed_ = false;               // the documents were found equal to another member's since the start
-  bool documents_lost_ = false;       // work ran here at the start, and not one document was on the disk
+  bool newcomer_ = false;             // it started without documents, and no member has vouched for them
+  bool asked_for_documents_ = false;
+  bool documents_lost_ = false;  // work ran here at the start, and not one document was on the disk
 
   // Regions and roles:
   RegionMap map_;

@@ -33,6 +33,8 @@ void Node::Impl::Settle() {
     if (dirty.documents) SettleServices();
     if (dirty.documents || dirty.versions) SettleDrains();
     if (dirty.members) SettleMembers();
+    if (membership_.PresentCount() == 1 && table_known_ && !intent_known_)
+      intent_known_ = !LacksWhatWasAsked();
     if (dirty.members || dirty.plans) SettleRegion();
     if (lead_at_ <= now) SettleLeadership();
     if (dirty.members || dirty.plans) SettleSteward();
@@ -127,7 +129,6 @@ bool Node::Impl::ApplyLevels() {
 
 void Node::Impl::SettleMembers() {
   if (wanted_.HasGlobal() && ApplyLevels()) PlanSoon();
-  if (membership_.PresentCount() == 1 && table_known_ && !LostWhatWasAsked()) intent_known_ = true;
   if (table_known_) TakeEarlyWrites();
   if (asks_lan_)
     Search(company_.Count(membership_.PresentCount(), membership_.members(), removed_, table_known_));

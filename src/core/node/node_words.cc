@@ -4,6 +4,7 @@
 #include "core/intent/document_news.h"
 #include "core/leadership/look_again.h"
 #include "core/node/node_impl.h"
+#include "core/worker/newcomer.h"
 #include "core/worker/replica_news.h"
 
 namespace hs {
@@ -138,13 +139,20 @@ void Node::Impl::On(const Membership::ClockSample& sample) {
 void Node::Impl::On(const Membership::PeerDigests& digests) {
   if (agreement_.HeardByGossip(digests.peer, digests.intent)) steady_pace_.Stale();
   const bool nothing_to_compare = documents_lost_ && intent_.documents().empty();
-  if (digests.intent == intent_.digest() && !nothing_to_compare) {
+  const bool same = digests.intent == intent_.digest();
+  if (newcomer_ && same && !nothing_to_compare) newcomer_ = !VouchesForDocuments(See(), digests.peer);
+  // While other boxes join, news never ends, and a difference of the digests would not be acted on for seconds.
+  if (const Endpoint address =
+          newcomer_ && !same && intent_.documents().empty() ? AddressOf(digests.peer) : Endpoint{};
+      address && !std::exchange(asked_for_documents_, true))
+    outputs_.emplace_back(SendLink{digests.peer, address, DocumentOffer{true, {}, {}}});
+  if (same && !nothing_to_compare && !newcomer_) {
     intent_known_ = true;
     if (!std::exchange(agreed_, true)) dirty_.statuses = true;
     lease_.Agreed();
   }
-  Intend(IntentDigestHeard{digests.peer, digests.intent});
-  Observe(BoardDigestHeard{digests.peer, digests.observation, digests.region});
+  if (same || digests.worth_comparing) Intend(IntentDigestHeard{digests.peer, digests.intent});
+  if (digests.worth_comparing) Observe(BoardDigestHeard{digests.peer, digests.observation, digests.region});
 }
 
 void Node::Impl::On(const Membership::IdentityConflict& conflict) {
