@@ -56,6 +56,14 @@ class Boxes:
             wave = [node.start(join=cluster.token) for node in waiting[at:at + JOINING_AT_ONCE]]
             for node in wave:
                 cluster.wait(node.answers, 120, f"{node.name} answers")
+            self.timed(self.has_cpu_to_spare, 20, every=0)
+
+    def has_cpu_to_spare(self) -> bool:
+        """The agents use less than half of the machine, for 0.3 s."""
+        pids = [node.process.pid for node in self.cluster.up_nodes()]
+        before, began = sum(map(box_costs.cpu_ms, pids)), time.monotonic()
+        time.sleep(0.3)
+        return (sum(map(box_costs.cpu_ms, pids)) - before) / 1e3 / (time.monotonic() - began) < (os.cpu_count() or 1) / 2
 
     def is_steady(self) -> bool:
         """Every running agent says so, and counts exactly the running agents."""
@@ -249,6 +257,7 @@ def regions(table: Any, options: argparse.Namespace) -> None:
                         for node in leaving[at:at + JOINING_AT_ONCE]]
                 if any([command.wait(180) for command in wave]):
                     sys.exit("a box could not leave")
+                boxes.timed(boxes.has_cpu_to_spare, 20, every=0)
 
         boxes.grow(3)
         boxes.deploy_web(8)

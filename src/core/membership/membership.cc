@@ -16,6 +16,8 @@ constexpr Duration kAgePause = 1s;  // not more often are all looked at for havi
 constexpr Duration kLeaveAgain = 80ms;
 constexpr Duration kLeaveWait = 200ms;
 constexpr Duration kHoldPause = 150ms;
+constexpr std::int64_t kHoldPausesPerLate = 10;
+constexpr Duration kHoldPauseMax = 3s;
 constexpr Duration kLateExchange = 5s;
 constexpr std::uint32_t kSequencesApart = 1 << 24;
 // A laptop's wireless network is there again 2 to 4 s after it was opened.
@@ -74,7 +76,11 @@ std::vector<Membership::Output> Membership::Step(Now now, const Input& input) {
   Wake(now);
   std::visit(
       Overloaded{[](const Tick&) {}, [&](const DatagramReceived& in) { OnDatagram(in); },
-                 [&](const LinkUp& in) { Connected(in.peer); }, [&](const LinkDown& in) { OnLinkDown(in); },
+                 [&](const LinkUp& in) {
+                   linked_.insert(in.peer);
+                   Connected(in.peer);
+                 },
+                 [&](const LinkDown& in) { OnLinkDown(in); },
                  [&](const ConnectOutcome& in) { OnConnect(in); },
                  [&](const SetMeta& in) { OnMeta(in.meta); }, [&](const Seeds& in) { OnSeeds(in); },
                  [&](const SetDigests& in) {
@@ -114,7 +120,9 @@ std::vector<Membership::Output> Membership::Finish() {
     HoldRing();
   } else if (ring_changed_ && !ring_armed_) {
     ring_armed_ = true;
-    Arm(now_.mono + kHoldPause, TimerKind::kHoldRing);
+    const Duration more =
+        SparesLinks() ? std::min<Duration>(kHoldPausesPerLate * lateness(), kHoldPauseMax) : 0ms;
+    Arm(now_.mono + kHoldPause + more, TimerKind::kHoldRing);
   }
   FlushUrgent();
   return std::exchange(out_, {});

@@ -133,6 +133,7 @@ class Membership {
     std::uint64_t intent = 0;
     std::uint64_t observation = 0;
     std::uint64_t region = 0;
+    bool worth_comparing = true;  // false: that would cost an overloaded node a handshake
   };
   // Someone else lives with our id, and it is this node that has to take another: a copied data directory.
   // Said once.
@@ -338,6 +339,8 @@ class Membership {
   bool MayExchange(Duration pause);
   bool MyTurn();
   NodeId ExchangePartner(NodeId wanted);
+  // A late node of a large cluster opens no link that it can do without.
+  bool SparesLinks() const { return PresentCount() > kSmallCluster && lateness() >= tunables_.late_wake / 4; }
   void Suspect(NodeId target, const std::vector<NodeId>& witnesses, Source source, NodeId heard_from,
                const Witnesses& heard = {});
   bool MayBeStarved(NodeId id) const;
@@ -432,6 +435,7 @@ class Membership {
   std::vector<std::pair<Time, Slot>> retries_;
   std::size_t retries_valid_ = 0;
   std::vector<std::pair<NodeId, Endpoint>> held_;
+  std::set<NodeId> linked_;
 
   // News to be sent at the end of this step, by member; true: this node is where it started.
   struct Urgent {

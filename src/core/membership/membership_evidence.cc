@@ -30,6 +30,7 @@ constexpr std::size_t kLoneWitness = 8;
 }  // namespace
 
 void Membership::OnLinkDown(const LinkDown& down) {
+  linked_.erase(down.peer);
   if (leaving_ || !Present(down.peer)) return;
   // After a bye; by silence, which probes judge; by somebody who lives.
   if (down.end == LinkEnd::kClosed || down.end == LinkEnd::kTimeout || down.end == LinkEnd::kDenied) return;

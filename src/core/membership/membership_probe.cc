@@ -185,8 +185,8 @@ void Membership::OnDatagram(const DatagramReceived& datagram) {
   const bool was_known = Find(datagram.from) != nullptr;
   for (const MemberUpdate& update : message.updates) Apply(update, datagram.from, Source::kGossip);
   if (message.intent_digest != 0 || message.observation_digest != 0) {
-    out_.emplace_back(
-        PeerDigests{datagram.from, message.intent_digest, message.observation_digest, message.region_digest});
+    out_.emplace_back(PeerDigests{datagram.from, message.intent_digest, message.observation_digest,
+                                  message.region_digest, !SparesLinks() || linked_.contains(datagram.from)});
   }
   OnHeardFrom(datagram.from, datagram.address);
   OnPeerDigest(datagram.from, message.members_digest);
@@ -215,8 +215,9 @@ void Membership::OnHeardFrom(NodeId from, Endpoint address) {
     // It knows us, we do not know it: get its table, and with it its own word.
     const Time pushed_at = PushedAt(from);
     const bool due = pushed_at == Time{} || now_.mono - pushed_at > 1s;
-    if (due && MayExchange(kUnknownPause)) SendPushPull(from, address, true);
-    return;
+    if (!due || !MayExchange(kUnknownPause)) return;
+    const NodeId with = ExchangePartner(from);
+    return SendPushPull(with, with == from ? address : At(with).meta->address, true);
   }
   const Slot slot = SlotOf(from);
   HeardFrom(from, slot);
@@ -247,10 +248,10 @@ void Membership::OnPeerDigest(NodeId from, std::uint32_t digest) {
   SendPushPull(with, At(with).meta->address, true);
 }
 
-// A handshake costs as much as ten tables. While a late node hears much news, a linked member's table will do.
+// A handshake costs as much as ten tables, and a linked member has most of what another one could tell.
 NodeId Membership::ExchangePartner(NodeId wanted) {
-  if (lateness() == Duration{} || now_.mono >= storm_until_ || held_.empty()) return wanted;
-  const NodeId linked = held_[prng_.Below(held_.size())].first;
+  if (!SparesLinks() || linked_.empty() || linked_.contains(wanted)) return wanted;
+  const NodeId linked = *std::next(linked_.begin(), static_cast<std::ptrdiff_t>(prng_.Below(linked_.size())));
   return Present(linked) ? linked : wanted;
 }
 

@@ -35,6 +35,7 @@ constexpr std::int64_t kRivalsPerSecond = 6;
 constexpr int kRivalWins = 3;
 // What a peer sent straight counts for so long.
 constexpr Duration kHeardLife = 3s;
+constexpr std::size_t kManyMembers = 64;
 constexpr std::size_t kRoundTripsKept = 128;
 
 // Clearly, so that two ways about as quick are not changed for one another.
@@ -229,7 +230,7 @@ void Routing::NoteRoundTrip(NodeId peer, Duration round_trip) {
 }
 
 void Routing::Doubt(NodeId peer, int lost) {
-  if (peer == self_ || !Present(peer)) return;
+  if (peer == self_ || !Present(peer) || IsOverloaded()) return;
   Trouble& trouble = troubles_[peer];
   trouble.since = now_;
   trouble.misses = 1;
@@ -237,6 +238,10 @@ void Routing::Doubt(NodeId peer, int lost) {
   trouble.direct_next = kNever;
   if (!Asking(peer, {})) Ask(peer, {}, false);
 }
+
+// In an overloaded large cluster most missed answers are only late. Each false cut is news to all nodes, and its detour
+// costs handshakes, which makes more answers late.
+bool Routing::IsOverloaded() const { return late_ >= tunables_.late_wake && members_->size() > kManyMembers; }
 
 // Whoever answers and this node have to wake, and each relay twice.
 Duration Routing::Patience(const Relays& relays) const {
@@ -449,6 +454,10 @@ void Routing::RunTimers() {
     it = probes_.erase(it);
   }
   for (const Probe& probe : missed) OnMiss(probe);
+  if (IsOverloaded()) {
+    std::erase_if(troubles_,
+                  [](const auto& entry) { return !entry.second.detour && !entry.second.declared; });
+  }
   for (auto& [peer, trouble] : troubles_) RunTrouble(peer, trouble);
   if (std::ranges::none_of(watched_, [this](const auto& entry) { return entry.second <= now_; })) return;
   const Duration pause = WatchPause();
@@ -456,7 +465,8 @@ void Routing::RunTimers() {
   for (auto& [peer, next] : watched_) {
     if (next > soon) continue;
     next = now_ + pause;
-    if (!troubles_.contains(peer) && Present(peer) && !Asking(peer, {})) Ask(peer, {}, false);
+    if (!IsOverloaded() && !troubles_.contains(peer) && Present(peer) && !Asking(peer, {}))
+      Ask(peer, {}, false);
   }
 }
 

@@ -213,6 +213,7 @@ class Routing {
   bool DialsOut(NodeId id) const;
   bool Reaches(NodeId relay, NodeId peer) const;
   void SetDeadline();
+  bool IsOverloaded() const;
   Duration Patience(const Relays& relays) const;
   Duration CheckPause(NodeId peer) const;
   Duration DetourPause(NodeId peer) const;
