@@ -10,7 +10,7 @@ import unittest
 
 from cluster import binary_path
 from load import failures_after
-from support import ClusterCase, HERE, PATIENCE, metric, run, settle
+from support import ClusterCase, HERE, PATIENCE, long_only, metric, run, settle
 
 UP = 30  # seconds. A fall waits for a window of 30 to 300 s: bench/scaling.py waits for it, and the simulator's tests
 
@@ -100,6 +100,32 @@ class Scaling(ScalingCase):
             settle(25)
             self.assertEqual((self.level(), self.moves()), (3, before))
             self.assert_none_failed(load.stop())
+
+    @long_only
+    def test_safety_is_named_as_a_cause_and_changed_without_a_restart(self):
+        self.service = "careful"
+        node = self.cluster.nodes[0]
+
+        def deploy(more):
+            self.cluster.deploy(self.sleeper("{min: 1, max: 2" + more + "}"))
+            return self.cluster.cli("config", "--deployed", "test")
+
+        def first_line():
+            return node.cli("why", self.service).splitlines()[0]
+
+        self.assertRegex(deploy(", safety: 1"), r"safety: 1\b")
+        self.assertEqual(self.cluster.cli("inspect", self.service, parse=True)["spec"]["scale_safety"], 1)
+        self.wait_door(node)
+        first = self.cluster.healthy(self.service)[0]["pid"]
+        with self.load(node, rate=150) as load:
+            self.cluster.wait(lambda: "safety 1 in x-scale" in first_line(), PATIENCE, "why names the key", every=0.5)
+            self.assertRegex(deploy(", safety: 90"), r"safety: 90\b")
+            self.wait_healthy(self.service, 2)
+            self.assertNotIn("safety", deploy(""))
+            self.assertNotIn("safety", first_line())
+            self.assertIn(first, [replica["pid"] for replica in self.cluster.healthy(self.service)])
+            load.stop()
+        self.assertIn("safety.same", [event["kind"] for event in self.events(self.service)])
 
     def moves(self):
         return [e["cause"] for e in self.events(self.service) if e["kind"].startswith("scale.")]
