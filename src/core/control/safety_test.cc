@@ -79,6 +79,14 @@ TEST(Safety, TheLowestOrdersNothingForAShortBurstThatIsTheFirstLoad) {
   EXPECT_GE(service.level(), 30);
 }
 
+TEST(Safety, TheLowestWaitsAlsoWhileTheCapacityIsUnknown) {
+  Scaler scaler(Time{}, WithSafety(1), 1);
+  const ScaleSample none_answered{.arrivals = 2, .in_flight = 20, .healthy = 1};
+  for (int t = 1; t <= 30; ++t) ASSERT_EQ(scaler.Step(Time{} + t * 1s, none_answered).level, 1) << t;
+  EXPECT_EQ(scaler.Step(Time{} + 31s, none_answered).level, 20);
+  EXPECT_FALSE(scaler.capacity());
+}
+
 TEST(Safety, ALowOneLowersNothingWhileABoxIsSilentNorFor30SecondsAfter) {
   ScaledService service(WithSafety(1), 20);
   for (int t = 0; t < 100; ++t) service.Second(20, 0.8);

@@ -44,6 +44,15 @@ void Push(std::deque<double>& numbers, double number, std::size_t most) {
   while (numbers.size() > most) numbers.pop_front();
 }
 
+// Adds `need` to `needs`, and returns the part of it that has lasted for `seconds`. The rest keeps the replicas that are
+// there, and orders none.
+double Lasting(std::deque<double>& needs, double need, double seconds, std::int64_t level) {
+  Push(needs, need, static_cast<std::size_t>(kDeadTimeMax) + 1);
+  const auto count = 1 + static_cast<std::ptrdiff_t>(std::min(seconds, kDeadTimeMax));
+  const double lasted = std::ssize(needs) < count ? 0 : *std::min_element(needs.end() - count, needs.end());
+  return std::max(lasted, std::min(need, static_cast<double>(level) - 0.5));
+}
+
 // 0.4, 3, 1330
 std::string Rounded(double number) {
   const double tenths = std::round(number * 10) / 10;
@@ -132,13 +141,7 @@ double Scaler::CheapNeed(const ScaleSample& sample, double capacity, const Safet
   double most = kAboveSeen * past.highest / capacity;
   if (goal_.target == ScaleGoal::Target::kAutomatic) most += QueueMargin(most, kPatience, 2);
   const double need = std::min(ComputeNeed(sample, capacity, rule), most);
-  Push(needs_, need, static_cast<std::size_t>(kDeadTimeMax) + 1);
-  const auto lasts =
-      1 + static_cast<std::ptrdiff_t>(std::min(cheap.Lasts(sample.start_up, past.persistence), kDeadTimeMax));
-  const double lasted =
-      std::ssize(needs_) < lasts ? 0 : *std::min_element(needs_.end() - lasts, needs_.end());
-  // A need that has not lasted keeps the replicas that are there, and orders none.
-  const double lasting = std::max(lasted, std::min(need, static_cast<double>(level_) - 0.5));
+  const double lasting = Lasting(needs_, need, cheap.Lasts(sample.start_up, past.persistence), level_);
   const double reserve = (cheap.reserve_mean * past.mean + cheap.reserve_spread * past.deviation) / capacity;
   // A load that does not come back leaves no reserve behind: the default safety keeps none for it either.
   return std::max(
@@ -332,9 +335,12 @@ ScaleDecision Scaler::Step(Time now, const std::optional<ScaleSample>& sample) {
     flap_checked_ = now;
   }
   Remember(usual_highest_, {now, usual_need_}, down_window_);
-  need_ = rule.cheap ? sample->in_flight : usual_need_;
-  if (capacity && goal_.safety != kSafetyDefault)
-    need_ = rule.cheap ? CheapNeed(*sample, *capacity, rule) : ComputeNeed(*sample, *capacity, rule);
+  if (rule.cheap) {
+    need_ = capacity ? CheapNeed(*sample, *capacity, rule)
+                     : Lasting(needs_, sample->in_flight, rule.cheap->lasts_s, level_);
+  } else {
+    need_ = capacity && goal_.safety != kSafetyDefault ? ComputeNeed(*sample, *capacity, rule) : usual_need_;
+  }
   Remember(highest_, {now, need_}, rule.Window(down_window_));
 
   const double band = capacity ? std::max(kBandMin, kBandNoise * demand_.Now().noise / *capacity) : kBandMin;
