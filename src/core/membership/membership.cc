@@ -186,13 +186,13 @@ void Membership::Fire(const Timer& timer) {
     case TimerKind::kGoAbove:
       return GoAbove();
     case TimerKind::kTellUrgent:
-      urgent_armed_ = false;  // the end of this step tells
+      urgent_timer_ = {};  // the end of this step tells
       return;
     case TimerKind::kLeaveAgain:
       return Spread(UpdateOf(self()), true);
     case TimerKind::kLeaveDone:
       timers_.Clear();
-      retry_ = age_ = {};
+      retry_ = age_ = urgent_timer_ = {};
       out_.emplace_back(LeaveDone{});
       return;
   }
@@ -300,7 +300,7 @@ void Membership::OnLeave() {
   Replace(after, "leaves on request");
   probes_.clear();
   timers_.Clear();
-  retry_ = age_ = {};
+  retry_ = age_ = urgent_timer_ = {};
   ring_armed_ = false;
   if (present_.size() == 0) {
     Arm(now_.mono, TimerKind::kLeaveDone);

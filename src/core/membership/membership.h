@@ -338,16 +338,18 @@ class Membership {
   void OnPeerDigest(NodeId from, std::uint32_t digest);
   bool MayExchange(Duration pause);
   bool MyTurn();
+  std::size_t Exchangers() const;
   NodeId ExchangePartner(NodeId wanted);
   // A late node of a large cluster opens no link that it can do without.
   bool SparesLinks() const { return PresentCount() > kSmallCluster && lateness() >= tunables_.late_wake / 4; }
   void Suspect(NodeId target, const std::vector<NodeId>& witnesses, Source source, NodeId heard_from,
                const Witnesses& heard = {});
+  Duration LatenessOf(NodeId id) const;
   bool MayBeStarved(NodeId id) const;
   void OnSuspicionEnd(NodeId target);
   void WithdrawSuspicion(NodeId target, NodeId witness, std::string cause);
   void ArmSuspicion(NodeId target);
-  Time DeadlineOf(const Suspicion& suspicion) const;
+  Time DeadlineOf(NodeId target, const Suspicion& suspicion) const;
 
   // membership_updates.cc
   void Apply(const MemberUpdate& update, NodeId from, Source source);
@@ -355,6 +357,7 @@ class Membership {
   void ApplyAlive(const Member& member, const MemberUpdate& update, NodeId from);
   void ApplySuspect(const Member& member, const MemberUpdate& update, NodeId from, Source source);
   void ApplyGone(const Member& member, const MemberUpdate& update, NodeId from, Source source);
+  void NoteRefutation(NodeId id);
   bool SawItself(const MemberUpdate& update);
   void OnNewsAboutSelf(const MemberUpdate& update, NodeId from);
   void RaiseIncarnation(Incarnation above, std::string cause);
@@ -444,8 +447,9 @@ class Membership {
     Witnesses accusers;  // whom a member refuted
   };
   std::map<NodeId, Urgent> urgent_;
-  Time urgent_next_{};  // a late node of a large cluster collects news until then
-  bool urgent_armed_ = false;
+  Time
+      collects_since_{};  // a late node of a large cluster: when it last told news; zero: it was on time then
+  Timers::Handle urgent_timer_;
   // Eager packets are a luxury, since piggy-backing carries the same news: a burst for the largest cluster
   // told directly, several times over, and a pace that a storm of news cannot exceed.
   TokenBucket eager_{512, 128};

@@ -242,12 +242,69 @@ TEST(MembershipLarge, ALateNodeCollectsNewsOfOthersAndRefutesAtOnce) {
       << "the first after a quiet time";
   for (int i = 3; i < 33; ++i)
     EXPECT_TRUE(ToldOf(one.Hear(late + 1ms, 1, News{}, 0, {WordOf(i, 1)})).empty());
-  EXPECT_LE(one.node().NextDeadline(), kLargeStart + late + 100ms);
-  EXPECT_EQ(ToldOf(one.Tick(late + 100ms)).size(), 30U);
+  std::set<NodeId> told;
+  while (one.node().NextDeadline() <= kLargeStart + late + 400ms)
+    told.merge(ToldOf(one.Tick(one.node().NextDeadline() - kLargeStart)));
+  EXPECT_EQ(told.size(), 30U);
 
   MemberUpdate suspicion = EndOf(kSelf, MemberState::kSuspect);
   suspicion.boot_id = BootId{1};
-  EXPECT_TRUE(ToldOf(one.Hear(late + 101ms, 1, News{}, 0, {suspicion})).contains(MiniNetwork::IdOf(kSelf)));
+  EXPECT_TRUE(ToldOf(one.Hear(late + 401ms, 1, News{}, 0, {suspicion})).contains(MiniNetwork::IdOf(kSelf)));
+}
+
+// No member answers a ping. Returns how many count as gone after so long; the node runs 50 ms late, or on time.
+std::size_t GoneWhenAllAreSilent(ConnectResult connections, Duration late, Duration span) {
+  constexpr int kOthers = 30;
+  OneOfMany one(kOthers);
+  for (Duration at{}; at < span;) {
+    at = one.node().NextDeadline() - kLargeStart + late;
+    for (const auto& output : one.Tick(at)) {
+      if (const auto* attempt = std::get_if<TryConnect>(&output))
+        one.Step(at, ConnectOutcome{attempt->attempt, connections});
+    }
+  }
+  return kOthers + 1 - one.node().PresentCount();
+}
+
+TEST(MembershipLarge, ALateNodeTakesManySilentMembersThatAcceptConnectionsForStarved) {
+  EXPECT_EQ(GoneWhenAllAreSilent(ConnectResult::kAccepted, 50ms, 4min), 0U);
+  EXPECT_EQ(GoneWhenAllAreSilent(ConnectResult::kAccepted, 50ms, 7min), 30U) << "they may hang for good";
+  EXPECT_EQ(GoneWhenAllAreSilent(ConnectResult::kTimeout, 50ms, 10s), 30U) << "a cut drops connections too";
+  EXPECT_EQ(GoneWhenAllAreSilent(ConnectResult::kAccepted, 0ms, 10s), 30U) << "only its datagrams may be cut";
+}
+
+TEST(MembershipLarge, AMemberThatRefutedTwiceGetsLongerToAnswer) {
+  const auto verdict_after = [](std::uint32_t refutations) {
+    OneOfMany one(100);
+    for (std::uint32_t counter = 1; counter <= refutations; ++counter)
+      one.Hear({}, 1, News{}, 0, {WordOf(2, counter)});
+    MemberUpdate suspicion = EndOf(2, MemberState::kSuspect);
+    suspicion.incarnation.counter = refutations;
+    suspicion.witnesses = std::vector{MiniNetwork::IdOf(3), MiniNetwork::IdOf(4)};
+    one.Hear({}, 1, News{}, 0, {suspicion});
+    Duration at{};
+    while (IsPresent(one.node().members().at(MiniNetwork::IdOf(2)).state) && at < 1min) {
+      at = one.node().NextDeadline() - kLargeStart;
+      for (const auto& output : one.Tick(at)) {
+        const auto* send = std::get_if<SendDatagram>(&output);
+        const auto* ping = send == nullptr ? nullptr : std::get_if<Ping>(&send->message.body);
+        if (ping != nullptr && send->to != MiniNetwork::IdOf(2)) one.Answer(at, send->to, ping->sequence);
+      }
+    }
+    return at;
+  };
+  EXPECT_LT(verdict_after(1), 2500ms);
+  EXPECT_GT(verdict_after(2), 3s);
+  EXPECT_LT(verdict_after(2), 6s);
+}
+
+TEST(MembershipLarge, AnOverloadedNodeComparesOnlyOverLinksThatItHas) {
+  OneOfMany one(100);
+  const Duration late = one.node().NextDeadline() - kLargeStart + 200ms;
+  one.Tick(late);
+  one.Step(late, LinkUp{MiniNetwork::IdOf(7)});
+  EXPECT_EQ(OneOfMany::Tables(one.Hear(late, 500, News{}), 7), 1)
+      << "a stranger is asked for at a linked member";
 }
 
 TEST(MembershipLarge, ANodeOfALargeRegionHoldsTwoLinksBesideThoseOfItsRegion) {

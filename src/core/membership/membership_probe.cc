@@ -24,6 +24,9 @@ constexpr int kWakesDirect = 2;
 constexpr int kWakesRelayed = 4;
 constexpr int kWakesRefuted = 4;
 constexpr Duration kStallCheckPause = 3s;
+constexpr Duration kSlowMemberLate = 600ms;
+// Where no more members are silent, one that answers again is not the end of a cut. As many nodes give it their tables.
+constexpr std::size_t kFewSilent = 8;
 
 }  // namespace
 
@@ -56,13 +59,13 @@ void Membership::StartProbe(NodeId target, Endpoint address, ProbeKind kind) {
   if (member == nullptr || !IsPresent(member->state)) first.push_back(UpdateOf(self()));
   Send(target, address, Ping{sequence, target}, std::move(first));
   const bool sweep = kind == ProbeKind::kSweep;
+  const Duration late = sweep ? lateness() : LatenessOf(target);
   if (kind != ProbeKind::kRetry) {
     const Duration wait = sweep ? tunables_.probe_timeout : Scaled(tunables_.probe_timeout);
-    probe.timeout = Arm(now_.mono + wait + kWakesDirect * lateness(), TimerKind::kProbeTimeout, sequence);
+    probe.timeout = Arm(now_.mono + wait + kWakesDirect * late, TimerKind::kProbeTimeout, sequence);
   }
   const Duration whole = sweep ? tunables_.probe_interval : Scaled(tunables_.probe_interval);
-  probe.end =
-      Arm(now_.mono + whole + (kWakesDirect + kWakesRelayed) * lateness(), TimerKind::kProbeEnd, sequence);
+  probe.end = Arm(now_.mono + whole + (kWakesDirect + kWakesRelayed) * late, TimerKind::kProbeEnd, sequence);
 }
 
 // The target said nothing since this probe began, nor did a relay that was asked for it. Who was heard in its
@@ -336,10 +339,20 @@ void Membership::OnAck(const DatagramReceived& datagram, std::uint32_t sequence)
     const Time pushed_at = PushedAt(reached);
     const bool due = pushed_at == Time{} || now_.mono - pushed_at > 500ms;
     // When a cut has healed all meet all at once; what these do not exchange others will, and digests tell.
-    const bool mine =
-        !joined_ || PresentCount() <= kExchangersMax || prng_.Below(PresentCount()) < kExchangersMax;
+    const std::size_t exchangers = Exchangers();
+    const bool mine = !joined_ || PresentCount() <= exchangers || prng_.Below(PresentCount()) < exchangers;
     if (due && mine) SendPushPull(reached, datagram.address, true);
   }
+}
+
+// How many nodes exchange tables with a member that answers again. A handshake with each would overload it.
+std::size_t Membership::Exchangers() const {
+  if (PresentCount() <= kSmallCluster) return kSmallCluster;
+  const auto is_silent = [](const auto& entry) { return entry.second.state == MemberState::kUnreachable; };
+  const bool few = retries_valid_ <= kFewSilent ||
+                   (PresentCount() <= kExchangersMax &&
+                    std::cmp_less_equal(std::ranges::count_if(members_, is_silent), kFewSilent));
+  return few || SparesLinks() ? kFewSilent : kExchangersMax;
 }
 
 // As if a relay had said so in answer to a PingRequest.
@@ -407,7 +420,7 @@ void Membership::Suspect(NodeId target, const std::vector<NodeId>& witnesses, So
 // Where few are heard it is looked at again soon: none may be left to confirm it.
 void Membership::ArmSuspicion(NodeId target) {
   Suspicion& suspicion = *FolderOf(target).suspicion;
-  Time look = DeadlineOf(suspicion);
+  Time look = DeadlineOf(target, suspicion);
   if (HeardOfLate() < kConfirmationsMax) look = std::min(look, now_.mono + tunables_.probe_timeout);
   if (std::exchange(suspicion.armed, look) == look) return;
   ArmForGood(look, TimerKind::kSuspicion, target);
@@ -420,8 +433,15 @@ int Membership::HeardOfLate() const {
   return since < listens_since_ ? kConfirmationsMax : heard_.CountSince(since);
 }
 
-Time Membership::DeadlineOf(const Suspicion& suspicion) const {
-  const Duration refuted = kWakesRefuted * lateness();
+// Each false suspicion of a slow member is news to all, and their questions make that member slower still.
+Duration Membership::LatenessOf(NodeId id) const {
+  const Folder* folder = Find(id) == nullptr ? nullptr : peers_.Find(SlotOf(id));
+  const bool slow = folder != nullptr && now_.mono < folder->slow_until;
+  return slow ? std::max(lateness(), kSlowMemberLate) : lateness();
+}
+
+Time Membership::DeadlineOf(NodeId target, const Suspicion& suspicion) const {
+  const Duration refuted = kWakesRefuted * LatenessOf(target);
   if (suspicion.HasWitness(self_)) return suspicion.Deadline(HeardOfLate()) + refuted;
   // Who heard it from one other asks first (OnSuspicionEnd), and is no later for that.
   const bool asks = suspicion.witnesses()->size() == 1;
@@ -439,7 +459,7 @@ void Membership::OnSuspicionEnd(NodeId target) {
   Folder& folder = FolderOf(target);
   Suspicion& suspicion = *folder.suspicion;
   // Timers are not cancelled; this one may be of an earlier suspicion, or too early since a witness withdrew.
-  const Time deadline = DeadlineOf(suspicion);
+  const Time deadline = DeadlineOf(target, suspicion);
   if (now_.mono < deadline) {
     suspicion.judged_at = {};
     return ArmSuspicion(target);

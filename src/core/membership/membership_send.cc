@@ -11,7 +11,9 @@ namespace {
 
 // Of those who had accused a member that refutes it, each hearer tells so many: they may be cut off from it.
 constexpr std::size_t kAccusersTold = 2;
-constexpr std::size_t kCollectedDatagrams = 4;
+constexpr std::size_t kCollectedDatagrams = 8;
+constexpr std::int64_t kPausesPerLate = 4;
+constexpr Duration kCollectMax = 1s;
 // Body, stamps and digests around the updates.
 constexpr std::size_t kHeaderBytes = 90;
 constexpr std::size_t kRegionBytes = 10;  // its digest, while there are several
@@ -61,19 +63,25 @@ void Membership::Spread(const MemberUpdate& update, bool origin, NodeId heard_fr
   urgent.heard_from = heard_from;
 }
 
-// A late node of a large cluster collects news of others for as long as it is late. A datagram for each piece
-// would make all nodes later still.
+// A late node of a large cluster collects news of others. A datagram for each piece would make all nodes later still.
+// Refutations wait least: suspicions end by a multiple of the lateness.
 void Membership::FlushUrgent() {
   if (urgent_.empty()) return;
-  if (now_.mono < urgent_next_ && !urgent_.contains(self_)) {
-    if (!std::exchange(urgent_armed_, true)) Arm(urgent_next_, TimerKind::kTellUrgent);
-    return;
+  const bool collects = PresentCount() > kSmallCluster && lateness() > Duration{};
+  if (collects && !urgent_.contains(self_)) {
+    const auto refutes = [](const auto& entry) { return !entry.second.accusers->empty(); };
+    const Duration pause = (std::ranges::any_of(urgent_, refutes) ? 1 : kPausesPerLate) * lateness();
+    if (const Time due = collects_since_ + std::min(pause, kCollectMax); now_.mono < due) {
+      if (urgent_timer_.at <= due) return;
+      timers_.Disarm(urgent_timer_);
+      urgent_timer_ = Arm(due, TimerKind::kTellUrgent);
+      return;
+    }
   }
-  const bool collected = PresentCount() > kSmallCluster && lateness() > Duration{};
-  for (std::size_t sent = 0; !urgent_.empty() && sent < (collected ? kCollectedDatagrams : 1); ++sent)
+  for (std::size_t sent = 0; !urgent_.empty() && sent < (collects ? kCollectedDatagrams : 1); ++sent)
     TellUrgent();
   urgent_.clear();  // the rest is piggy-backed
-  if (collected) urgent_next_ = now_.mono + lateness();
+  collects_since_ = collects ? now_.mono : Time{};
 }
 
 // Takes the urgent news that fits into one datagram, and sends that to each of those to be told.

@@ -13,6 +13,7 @@ constexpr std::size_t kPassOnMax = 32;
 // After a cut of a large cluster each side calls all of the other gone. Of one table so many are asked and
 // told themselves: all nodes together reach everyone all the same, and soon.
 constexpr std::size_t kDisputesMax = 64;
+constexpr Duration kSlowFor = 60s;
 
 // Among equal incarnations the greater rank wins. Agent-down is exact where unreachable is a guess.
 int Rank(MemberState state) {
@@ -102,6 +103,8 @@ void Membership::ApplyAlive(const Member& member, const MemberUpdate& update, No
       refusals_.Withdraw(member.id, id);
     }
   }
+  if (!new_boot && (member.state != MemberState::kAlive || member.meta == update.meta))
+    NoteRefutation(member.id);
   Member after = member;
   after.boot_id = update.boot_id;
   after.incarnation = update.incarnation;
@@ -127,6 +130,14 @@ void Membership::ApplyAlive(const Member& member, const MemberUpdate& update, No
   Spread(update, new_boot && from == update.id, from);
   if (accusers) urgent_[update.id].accusers = accusers;
   if (was_silent) RetrySilentSoon();
+}
+
+// A member of a large cluster that has to refute twice in a minute is slow.
+void Membership::NoteRefutation(NodeId id) {
+  if (PresentCount() <= kSmallCluster) return;
+  Folder& folder = FolderOf(id);
+  if (now_.mono - std::exchange(folder.refuted_at, now_.mono) < kSlowFor)
+    folder.slow_until = now_.mono + kSlowFor;
 }
 
 void Membership::ApplySuspect(const Member& member, const MemberUpdate& update, NodeId from, Source source) {

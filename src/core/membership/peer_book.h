@@ -37,6 +37,8 @@ class PeerBook {
     std::unique_ptr<Suspicion> suspicion;
     SharedValue<std::vector<NodeId>> gone_witnesses;  // on whose word it is no longer present
     Time failed_at{};  // our own attempt to reach it failed last, without a word from it since
+    Time refuted_at{};
+    Time slow_until{};  // it refuted twice in a short time, and gets longer to answer
     Time corrected_at{};
     Time pushed_at{};
     Time connect_at{};

@@ -49,6 +49,14 @@ TEST_F(NodeDoorTest, OnlyWhoHasADoorLooksAfterThePathsToOthersReplicas) {
   };
   EXPECT_GE(looks(0), 5);
   EXPECT_EQ(looks(1), 0);
+
+  ServiceSpec worker = Service("web", 2);
+  worker.health.kind = HealthKind::kNone;
+  Deploy(0, {worker}, 2);
+  Run(30s);
+  boxes_.at(0).said.clear();
+  Run(3s);
+  EXPECT_EQ(looks(0), 0) << "no service expects requests";
 }
 
 TEST_F(NodeDoorTest, ARestartedAgentTouchesItsDoorOnlyWhenItKnowsWhatTheOthersServe) {

@@ -195,7 +195,8 @@ class NodeFixture : public ::testing::Test {
   }
 
   Tunables tunables_;
-  std::map<int, WallMs> skew_;  // of calendars
+  std::map<int, WallMs> skew_;       // of calendars
+  std::set<int> without_documents_;  // those sent to these boxes are lost
   std::map<int, Box> boxes_;
   Time now_{1h};
 
@@ -227,6 +228,7 @@ class NodeFixture : public ::testing::Test {
       const int to = IndexAt(message->address);
       if (to < 0) return;
       Link(from, to);
+      if (without_documents_.contains(to) && std::holds_alternative<DocumentPush>(message->message)) return;
       Later(1ms, to, LinkReceived{box.id, message->message});
     } else if (const auto* hold = std::get_if<HoldLinks>(&output)) {
       for (const auto& [id, address] : hold->peers) {

@@ -270,6 +270,17 @@ TEST_F(RoutingTest, ALateNodeTakesNoDetourToAPeerThatHasJustWoken) {
   EXPECT_FALSE(Way(1, 2).empty()) << "a cut is still gone round";
 }
 
+TEST_F(RoutingTest, AnOverloadedNodeOfALargeClusterSeeksNoDetour) {
+  Start(70);
+  Cut(1, 2);
+  for (const Duration late : {300ms, 100ms}) {
+    Step(1, OwnLateness{late});
+    Step(1, DirectSilence{Node(2)});
+    Run(4s);
+    EXPECT_EQ(Way(1, 2).empty(), late == 300ms);
+  }
+}
+
 // n2 is behind NAT: what it sends arrives, and only `relays` have a way to it.
 class DialsOut : public RoutingTest {
  protected:
