@@ -10,10 +10,12 @@ With --rules, copies of the door's HAProxy take turns instead. Each leaves one g
 import argparse
 import os
 import re
+import signal
 import statistics
 import subprocess
 import sys
 import tempfile
+import time
 import typing
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
@@ -91,16 +93,20 @@ def cpu_ns(words: str) -> int:
     return total
 
 
-def ask(address: str, host: str, seconds: int, haproxy: str) -> Run:
+def ask(address: str, host: str, seconds: float, haproxy: str) -> Run:
     before = cpu_ns(haproxy)
-    told = subprocess.run(["wrk", "-t1", "-c64", f"-d{seconds}s", "--latency", "-H", f"Host: {host}",
-                           f"http://{address}/"], capture_output=True, text=True, check=True).stdout
+    argv = ["wrk", "-t1", "-c64", f"-d{int(seconds) + 10}s", "--latency", "-H", f"Host: {host}", f"http://{address}/"]
+    with subprocess.Popen(argv, stdout=subprocess.PIPE, text=True) as wrk:
+        time.sleep(seconds)  # wrk itself knows only whole seconds
+        wrk.send_signal(signal.SIGINT)
+        told = wrk.communicate()[0]
+    rate = re.search(r"Requests/sec:\s+([0-9.]+)", told)
     count = re.search(r"(\d+) requests in", told)
     late = re.search(r"99%\s+([0-9.]+)(us|ms|s)", told)
     bad = re.search(r"Non-2xx or 3xx responses: (\d+)", told)
-    assert count and late and int(count[1]), told
+    assert count and rate and late and int(count[1]), told
     scale = {"us": 0.001, "ms": 1.0, "s": 1000.0}[late[2]]
-    return Run(int(count[1]) / seconds, float(late[1]) * scale, int(bad[1]) if bad else 0,
+    return Run(float(rate[1]), float(late[1]) * scale, int(bad[1]) if bad else 0,
                (cpu_ns(haproxy) - before) / 1000 / int(count[1]))
 
 
@@ -137,7 +143,7 @@ def await_answer(cluster: Cluster, address: str, host: str) -> None:
     cluster.wait(lambda: subprocess.run(argv, capture_output=True, check=False).returncode == 0, 20, f"{address} answers")
 
 
-def compare(cluster: Cluster, table: typing.Any, place: str, threads: int, seconds: int, rounds: int) -> float:
+def compare(cluster: Cluster, table: typing.Any, place: str, threads: int, seconds: float, rounds: int) -> float:
     """The door's CPU for a request."""
     near = place == "same box"
     host = "near.test" if near else "far.test"
@@ -164,7 +170,7 @@ def compare(cluster: Cluster, table: typing.Any, place: str, threads: int, secon
     return middle(ours, lambda run: run.cpu_us)
 
 
-def measure(table: typing.Any, threads: int, seconds: int, rounds: int) -> dict[str, float]:
+def measure(table: typing.Any, threads: int, seconds: float, rounds: int) -> dict[str, float]:
     with Cluster(2, binary=binary_path(), extra=["--door-threads", str(threads)]) as cluster:
         cluster.start()
         deploy(cluster)
@@ -198,7 +204,7 @@ def start_variants(cluster: Cluster, started: "list[subprocess.Popen[bytes]]") -
     return ways
 
 
-def measure_rules(table: typing.Any, seconds: int, rounds: int) -> None:
+def measure_rules(table: typing.Any, seconds: float, rounds: int) -> None:
     with Cluster(2, binary=binary_path(), extra=["--door-threads", "1"]) as cluster:
         cluster.start()
         deploy(cluster)
@@ -224,7 +230,7 @@ def measure_rules(table: typing.Any, seconds: int, rounds: int) -> None:
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--seconds", type=int, default=3, help="of each run")
+    parser.add_argument("--seconds", type=float, default=3, help="of each run")
     parser.add_argument("--rounds", type=int, default=7)
     parser.add_argument("--rules", action="store_true", help="CPU for a request without each group of rules")
     parser.add_argument("--json", action="store_true")
