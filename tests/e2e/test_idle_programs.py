@@ -1,9 +1,9 @@
 """HAProxy and homeostat-data run only on boxes that need them, and the first caller is served all the same."""
 
 import contextlib
-import json
 import os
 import signal
+import sqlite3
 import subprocess
 import typing
 import unittest
@@ -21,8 +21,10 @@ WORKER = """
 def pids_of(program: str, node: typing.Any) -> set[int]:
     found = set()
     for pid in filter(is_running, processes_of(node.data)):
-        with contextlib.suppress(OSError):
-            if os.path.basename(os.readlink(f"/proc/{pid}/exe")) == program:
+        with contextlib.suppress(OSError), open(f"/proc/{pid}/cmdline", encoding="utf-8") as file:
+            words = file.read().split("\0")
+            own = any((word + "/").startswith(node.data + "/") for word in words)  # n1 is also a part of n10
+            if own and os.path.basename(words[0]) == program:
                 found.add(pid)
     return found
 
@@ -30,6 +32,15 @@ def pids_of(program: str, node: typing.Any) -> set[int]:
 def listens(address: str) -> bool:
     """Without a connection, which would start HAProxy."""
     return bool(subprocess.run(["ss", "-Hltn", "src", address], capture_output=True, text=True, check=True).stdout)
+
+
+def has_records(node: typing.Any) -> bool:
+    path = os.path.join(node.data, "data", "index.db")
+    try:
+        with contextlib.closing(sqlite3.connect(f"file:{path}?mode=ro", uri=True)) as index:
+            return index.execute("SELECT 1 FROM copies").fetchone() is not None
+    except sqlite3.OperationalError:
+        return False  # the program has not made it yet
 
 
 class IdlePrograms(unittest.TestCase):
@@ -41,7 +52,7 @@ class IdlePrograms(unittest.TestCase):
         return self.cluster.nodes
 
     def wait(self, condition: typing.Callable[[], typing.Any], what: str, seconds: int = PATIENCE) -> typing.Any:
-        return self.cluster.wait(condition, seconds, what, every=0.2)
+        return self.cluster.wait(condition, seconds, what, every=0.5)
 
     def start_again(self, node: typing.Any) -> None:
         node.start()
@@ -105,13 +116,14 @@ class IdlePrograms(unittest.TestCase):
 
     @long_only
     def test_a_list_and_a_job_that_has_ended_do_not_keep_all_programs(self) -> None:
-        nodes = self.begin(12, "127.39.3.1")
-        self.put(nodes[0], "one", 1)
+        nodes = self.begin(24, "127.39.3.1")  # a job leaves about 20 copies
         done = run(self.cluster, "run", "--data", nodes[0].data, "--tasks", "1", "--to", "one/", "--", "true")
         self.assertEqual(done.returncode, 0, done.stderr)
-        for _ in range(2):
-            self.assertIn("one", [row["name"] for row in json.loads(nodes[1].cli("data", "ls", "--json"))])
-            self.wait(lambda: any(not pids_of("homeostat-data", node) for node in nodes), "a box without records rests", 120)
+        empty = [node for node in nodes if not has_records(node)]
+        self.assertTrue(empty)
+        self.wait(lambda: all(bool(pids_of("homeostat-data", node)) == has_records(node) for node in nodes),
+                  "the program runs exactly where there are records", 150)
+        self.assertEqual([row["name"] for row in empty[0].cli("data", "ls", parse=True)], ["one/0"])
 
 
 if __name__ == "__main__":
