@@ -13,6 +13,8 @@ namespace {
 constexpr Duration kYouth = 10s;
 // To a newcomer all others look as new as itself: so long it leaves a place to those who know better.
 constexpr Duration kNewcomer = 2s;
+// So many overloaded members, if they are a quarter of the region, keep their roles.
+constexpr std::size_t kManyStrained = 8;
 // Of those that were not fit, so many are named.
 constexpr std::size_t kPassedOverNamed = 3;
 
@@ -116,6 +118,12 @@ Leadership::Pool Leadership::PoolFor(const Look& look, const RoleRow& row) const
     }
     return ids;
   };
+  // Where many are overloaded, the cause is common, and each hand-over would add to it.
+  const auto is_strained = [](const Candidate& candidate) { return (candidate.unfit & kUnfitStrained) != 0; };
+  const auto strained = static_cast<std::size_t>(std::ranges::count_if(candidates, is_strained));
+  if (strained >= kManyStrained && strained * 4 >= candidates.size()) {
+    for (Candidate& candidate : candidates) candidate.unfit &= ~kUnfitStrained;
+  }
   Pool pool;
   for (const Unfit ruled_out : {~Unfit{0}, ~kUnfitStrained, ~(kUnfitStrained | kUnfitDisk),
                                 ~(kUnfitStrained | kUnfitDisk | kUnfitQuarantined), Unfit{0}}) {

@@ -318,6 +318,23 @@ TEST(Leadership, AnOverloadedControllerControlsUntilItsSuccessorDoes) {
   }
 }
 
+TEST(Leadership, RolesStayWhereAQuarterOfALargeRegionIsOverloaded) {
+  Region r(40);
+  r.Settle();
+  const NodeId old = r.Controller();
+  const RegionView before = r.ViewOf(old);
+  for (const auto& [id, member] : r.members) {
+    if (!member.meta->roles.monitor && r.strained.size() < 10) r.strained.insert(id);
+  }
+  r.Settle();
+  for (const MonitorView& monitor : before.monitors) r.strained.insert(monitor.monitor);
+  r.Settle();
+  EXPECT_EQ(r.ViewOf(old), before);
+  r.strained = {old};
+  r.Settle();
+  EXPECT_NE(r.Controller(), old) << "it alone is overloaded";
+}
+
 TEST(Leadership, ANodeThatHasJustStartedRelievesNoOverloadedController) {
   Region r(3);
   r.Settle();
