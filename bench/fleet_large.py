@@ -80,7 +80,7 @@ class Boxes:
         path = os.path.join(self.cluster.directory, "compose.yaml")
         with open(path, "w", encoding="utf-8") as file:
             file.write("name: bench\nservices:\n" + service)
-        return subprocess.Popen([self.cluster.binary, "deploy", "-f", path, "--data", self.cluster.any_node().data],
+        return subprocess.Popen([self.cluster.binary, "deploy", "-f", path, "--json", "--data", self.cluster.any_node().data],
                                 stdout=subprocess.DEVNULL)
 
     def deploy_sleepers(self, replicas: int) -> "subprocess.Popen[bytes]":
@@ -168,9 +168,11 @@ def cost(table: Any, options: argparse.Namespace) -> None:
             boxes.deploy_web(3)
         for size in sorted(options.sizes):
             boxes.grow(size)
-            boxes.timed(boxes.is_steady, 120, every=1)
-            boxes.deploy_sleepers(2 * size).wait()
-            if boxes.timed(lambda: len(boxes.running()) == 2 * size and boxes.is_steady(), 150, every=1) is None:
+            deploy = boxes.deploy_sleepers(2 * size)
+            steady = boxes.timed(lambda: len(boxes.running()) == 2 * size and boxes.is_steady(), 240, every=1)
+            deploy.kill()
+            deploy.wait()
+            if steady is None:
                 table.row(f"{size} nodes: not steady", None, "")
                 return
             time.sleep(options.quiet)
@@ -274,7 +276,7 @@ def main() -> None:
     parser.add_argument("--blows", nargs="*", choices=BLOWS, default=BLOWS, help="of `work`")
     parser.add_argument("--starve", type=float, default=60, help="seconds")
     parser.add_argument("--cores", nargs="+", type=float, default=[0.05], help="what all starved agents get together")
-    parser.add_argument("--quiet", type=float, default=25, help="seconds between steady and the measurement")
+    parser.add_argument("--quiet", type=float, default=65, help="seconds before a measurement; agents free memory once a minute")
     parser.add_argument("--seconds", type=float, default=15, help="of a measurement at rest")
     parser.add_argument("--rate", type=float, default=100, help="requests/s in `regions`")
     parser.add_argument("--each", action="store_true", help="a row for each program of each box")

@@ -71,12 +71,13 @@ def groups_of(directory):
 def processes_of(directory):
     """Pids of all processes that name `directory` in their command line, environment or working directory, and of
     those in containers of its nodes."""
-    needle, found, groups = os.fsencode(directory), [], groups_of(directory)
+    needle = re.compile(re.escape(os.fsencode(directory)) + rb"(?!\d)")  # n1 is not n10
+    found, groups = [], groups_of(directory)
     for entry in os.listdir("/proc"):
         if not entry.isdigit() or int(entry) == os.getpid():
             continue
         try:
-            if os.readlink(f"/proc/{entry}/cwd").startswith(directory):
+            if needle.match(os.readlink(os.fsencode(f"/proc/{entry}/cwd"))):
                 found.append(int(entry))
                 continue
             with open(f"/proc/{entry}/cgroup", "rb") as file:
@@ -86,7 +87,7 @@ def processes_of(directory):
                 continue
             for name in ("cmdline", "environ"):
                 with open(f"/proc/{entry}/{name}", "rb") as file:
-                    if needle in file.read():
+                    if needle.search(file.read()):
                         found.append(int(entry))
                         break
         except OSError:
