@@ -66,6 +66,7 @@ TEST_F(DoorWorld, QuickAnswersAreCountedInTheTableOnlyWhenTheyAreLarge) {
   const DoorServer one = StartReplica("r1", 1, 20001);
   Apply(box, Web({one}, {one}));
   ASSERT_TRUE(Eventually([&] { return Ask(box.config.door, "/").status == 200; })) << StatusOf(box);
+  ASSERT_TRUE(Tell(box, "set maxconn server in_web/r1 100"));  // its master answers from here on
   const auto counted_of = [&](const char* path) {
     const auto all = [&] {
       auto table = ParseAnswers(AskWorker(box, "show table answers"));
