@@ -252,25 +252,32 @@ TEST(MembershipLarge, ALateNodeCollectsNewsOfOthersAndRefutesAtOnce) {
   EXPECT_TRUE(ToldOf(one.Hear(late + 401ms, 1, News{}, 0, {suspicion})).contains(MiniNetwork::IdOf(kSelf)));
 }
 
-// No member answers a ping. Returns how many count as gone after so long; the node runs 50 ms late, or on time.
-std::size_t GoneWhenAllAreSilent(ConnectResult connections, Duration late, Duration span) {
+// Of 30 members only the first answers, if `hears`. Returns how many count as gone after so long.
+std::size_t GoneOfTheSilent(ConnectResult connections, Duration late, bool hears, Duration span) {
   constexpr int kOthers = 30;
   OneOfMany one(kOthers);
   for (Duration at{}; at < span;) {
     at = one.node().NextDeadline() - kLargeStart + late;
     for (const auto& output : one.Tick(at)) {
+      const auto* send = std::get_if<SendDatagram>(&output);
+      const auto* ping = send == nullptr ? nullptr : std::get_if<Ping>(&send->message.body);
+      if (hears && ping != nullptr && send->to == MiniNetwork::IdOf(0))
+        one.Answer(at, send->to, ping->sequence);
       if (const auto* attempt = std::get_if<TryConnect>(&output))
         one.Step(at, ConnectOutcome{attempt->attempt, connections});
     }
+    if (hears) one.Hear(at, 0, News{});
   }
   return kOthers + 1 - one.node().PresentCount();
 }
 
 TEST(MembershipLarge, ALateNodeTakesManySilentMembersThatAcceptConnectionsForStarved) {
-  EXPECT_EQ(GoneWhenAllAreSilent(ConnectResult::kAccepted, 50ms, 4min), 0U);
-  EXPECT_EQ(GoneWhenAllAreSilent(ConnectResult::kAccepted, 50ms, 7min), 30U) << "they may hang for good";
-  EXPECT_EQ(GoneWhenAllAreSilent(ConnectResult::kTimeout, 50ms, 10s), 30U) << "a cut drops connections too";
-  EXPECT_EQ(GoneWhenAllAreSilent(ConnectResult::kAccepted, 0ms, 10s), 30U) << "only its datagrams may be cut";
+  constexpr auto kAccepts = ConnectResult::kAccepted;
+  EXPECT_EQ(GoneOfTheSilent(kAccepts, 50ms, true, 4min), 0U);
+  EXPECT_EQ(GoneOfTheSilent(kAccepts, 50ms, true, 7min), 29U) << "they may hang for good";
+  EXPECT_EQ(GoneOfTheSilent(ConnectResult::kTimeout, 50ms, true, 10s), 29U) << "a cut drops connections too";
+  EXPECT_EQ(GoneOfTheSilent(kAccepts, 0ms, true, 10s), 29U) << "it feels no shortage itself";
+  EXPECT_EQ(GoneOfTheSilent(kAccepts, 50ms, false, 10s), 30U) << "only its datagrams may be cut";
 }
 
 TEST(MembershipLarge, AMemberThatRefutedTwiceGetsLongerToAnswer) {

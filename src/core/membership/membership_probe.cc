@@ -24,6 +24,7 @@ constexpr int kWakesDirect = 2;
 constexpr int kWakesRelayed = 4;
 constexpr int kWakesRefuted = 4;
 constexpr Duration kStallCheckPause = 3s;
+constexpr Duration kDeafAfter = 5s;
 constexpr Duration kSlowMemberLate = 600ms;
 // Where no more members are silent, one that answers again is not the end of a cut. As many nodes give it their tables.
 constexpr std::size_t kFewSilent = 8;
@@ -448,9 +449,10 @@ Time Membership::DeadlineOf(NodeId target, const Suspicion& suspicion) const {
   return suspicion.LongestDeadline() - (asks ? tunables_.probe_timeout : Duration(0)) + refuted;
 }
 
-// A node that runs on time does not wait: only its datagrams may be cut, and then it has to notice that.
+// A node that runs on time, or hears no other, does not wait: only its datagrams may be cut, and it has to notice that.
 bool Membership::MayBeStarved(NodeId id) const {
-  return lateness() > Duration{} && !At(id).meta->dials_out && stalls_.MayExplain(now_.mono, id);
+  const bool hears = lateness_.starved() || heard_.CountSince(now_.mono - kDeafAfter) > 0;
+  return lateness() > Duration{} && hears && !At(id).meta->dials_out && stalls_.MayExplain(now_.mono, id);
 }
 
 void Membership::OnSuspicionEnd(NodeId target) {

@@ -6,8 +6,7 @@
 namespace hs {
 
 void Stalls::Checked(Time now, NodeId member, bool accepted) {
-  Check& check = checks_[member];
-  if (now - check.last >= kCheckLife) check.first = now;
+  Check& check = checks_.try_emplace(member, Check{now, now}).first->second;
   check.last = now;
   check.accepted = accepted;
 }
