@@ -215,6 +215,7 @@ class Node::Impl {
   void SettlePlan();
   void Plan();
   void SettleDoor();
+  void SettleWatchedPaths(const DoorTable& table);
   void SettleRoutes();
   void SettleDialing();
   void SettleDigests();
@@ -285,6 +286,7 @@ class Node::Impl {
   Company company_;
   const bool asks_lan_;
   bool hears_straight_ = true;  // the datagram at hand came from its sender without relays
+  Time requests_at_{};          // this box last carried traffic
   Duration routes_late_{};      // this node, as routing was told
 
   // What was asked for, and what is said of the cluster:

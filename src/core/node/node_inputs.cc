@@ -36,7 +36,7 @@ void Node::Impl::Apply(const DatagramReceived& input) {
   if (const auto* ping = std::get_if<PathPing>(&input.message.body))
     return SendOver(input.from, {}, GossipMessage{.body = PathPong{ping->sequence}});
   if (const auto* pong = std::get_if<PathPong>(&input.message.body))
-    return Reach(PathAnswered{input.from, pong->sequence});
+    return Reach(PathAnswered{input.from, pong->sequence, true});
   Hear(input, true);
 }
 

@@ -19,6 +19,8 @@ const std::vector<ServiceLevel>& Node::Impl::Levels() const {
 void Node::Impl::Apply(const LoadMeasured& input) {
   EmitAll(metrics_.Step(now_.mono, NameOf(self_), input.metric_problems, supervisor_.statuses(),
                         wanted_.asked()));
+  if (!IsIdle(input.report) || !input.report.calls.empty()) requests_at_ = now_.mono;
+  SettleWatchedPaths(door_.table());
   LoadReport report = input.report;
   for (NodeLoad& node : report.nodes) node.documents = intent_.digest();
   Gather(self_, report);

@@ -15,6 +15,7 @@ namespace {
 
 // Of the write that a leaving node makes for itself. Nobody waits for its answer.
 constexpr RequestId kUndrainRequest{~std::uint64_t{0} - 1};
+constexpr Duration kDoorInUseFor = 10min;
 // The controller's writes count from here. Each needs a number of its own, since the one before may be under way.
 constexpr std::uint64_t kControllerRequests = std::uint64_t{3} << 62;
 
@@ -328,9 +329,16 @@ void Node::Impl::SettleDoor() {
   outputs_.emplace_back(ApplyDoor{table});
   OthersAway away = WhoNeedsOthers(supervisor_, wanted_.services(), *table);
   if (away.needed_by != supervisor_.needing_others()) Supervise(std::move(away));
-  // Paths are watched for the sake of requests.
-  const bool forwards = meta_.door && NeedsHaproxy(wanted_.services(), *table, true);
-  auto boxes = forwards ? BoxesBehind(*table) : std::vector<NodeId>{};
+  SettleWatchedPaths(*table);
+}
+
+// Paths are watched for the sake of requests. In a large cluster idle doors watch none: a box with a replica would
+// answer to all of them.
+void Node::Impl::SettleWatchedPaths(const DoorTable& table) {
+  const bool in_use =
+      membership_.PresentCount() <= Membership::kSmallCluster || now_.mono - requests_at_ < kDoorInUseFor;
+  const bool forwards = meta_.door && in_use && NeedsHaproxy(wanted_.services(), table, true);
+  auto boxes = forwards ? BoxesBehind(table) : std::vector<NodeId>{};
   if (auto watch = ways_.Watch(std::move(boxes), meta_.relays)) Reach(std::move(*watch));
 }
 

@@ -103,7 +103,13 @@ void Routing::On(const DirectSilence& silence) {
 
 void Routing::On(const PathAnswered& answered) {
   const auto asked = probes_.find(answered.sequence);
-  if (asked == probes_.end() || asked->second.peer != answered.peer) return;
+  if (asked == probes_.end() || asked->second.peer != answered.peer) {
+    // Too late, but before any answer over a relay: the peer is slow, and not the path.
+    const auto slow = answered.straight ? troubles_.find(answered.peer) : troubles_.end();
+    if (slow != troubles_.end() && !slow->second.detour && !slow->second.declared)
+      EndTrouble(answered.peer, "");
+    return;
+  }
   const Probe probe = std::move(asked->second);
   probes_.erase(asked);
   const Duration round_trip = now_ - probe.sent;

@@ -65,6 +65,7 @@ struct DirectSilence {
 struct PathAnswered {
   NodeId peer;
   std::uint32_t sequence = 0;
+  bool straight = false;  // it came without relays
 };
 // What a peer says of its own paths; null: nothing any more.
 struct ReachSaid {

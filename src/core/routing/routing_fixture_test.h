@@ -98,7 +98,7 @@ class RoutingTest : public ::testing::Test {
     if (ping.relays.empty()) Later(there, way.back(), HeardDirectly{Node(n)});
     std::vector<int> back(way.rbegin(), way.rend());
     if (!Open(back) || Lost(back)) return;
-    Later(2 * there, n, PathAnswered{ping.to, ping.sequence});
+    Later(2 * there, n, PathAnswered{ping.to, ping.sequence, ping.relays.empty()});
     if (ping.relays.empty()) Later(2 * there, n, HeardDirectly{ping.to});
   }
 

@@ -270,6 +270,15 @@ TEST_F(RoutingTest, ALateNodeTakesNoDetourToAPeerThatHasJustWoken) {
   EXPECT_FALSE(Way(1, 2).empty()) << "a cut is still gone round";
 }
 
+TEST_F(RoutingTest, APeerThatIsSlowOnAllPathsGetsNoDetour) {
+  Start(3);
+  delays_[{1, 2}] = 125ms;
+  delays_[{3, 2}] = 90ms;
+  Step(1, WatchPaths{{Node(2)}});
+  Run(10s);
+  EXPECT_THAT(changes_, IsEmpty()) << "its direct answers take 250 ms, and come before any over the relay";
+}
+
 TEST_F(RoutingTest, AnOverloadedNodeOfALargeClusterSeeksNoDetour) {
   Start(70);
   Cut(1, 2);

@@ -24,6 +24,7 @@ class DoorKeeper {
   std::shared_ptr<const DoorTable> Take(Time now, DoorTable table);
 
   bool told() const { return told_; }
+  const DoorTable& table() const { return *table_; }
   Time NextDeadline() const { return due_at_; }
 
  private:
