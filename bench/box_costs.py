@@ -126,7 +126,8 @@ def bytes_sent(kind: str) -> collections.Counter[str]:
 def measure(directory: str, addresses: dict[str, str], seconds: float) -> tuple[Costs, float]:
     """The costs of the boxes with these addresses, and the busy share of the whole machine.
 
-    The data program shares the nodes' port: its connections are taken from the agent's bytes. Other ports count as HAProxy's.
+    The data program shares the nodes' port: its connections are taken from the agent's bytes. The row "other ports" has the
+    bytes of HAProxy, of replicas, and of the agent's checks.
     """
     known = {pid: process for pid, process in processes(directory).items() if process.box in addresses}
     open_before, nodes_before, other_before = connections(), bytes_sent("nodes"), bytes_sent("other")
@@ -135,7 +136,8 @@ def measure(directory: str, addresses: dict[str, str], seconds: float) -> tuple[
     time.sleep(seconds)
     busy, took = machine_busy_s() - busy_before, time.monotonic() - began
     cpu = {pid: max(0.0, cpu_ms(pid) - before) for pid, before in cpu_before.items()}
-    nodes, other, counted = bytes_sent("nodes") - nodes_before, bytes_sent("other") - other_before, time.monotonic() - counted_from
+    nodes, other = bytes_sent("nodes") - nodes_before, bytes_sent("other") - other_before
+    counted = time.monotonic() - counted_from
 
     costs: Costs = {box: collections.defaultdict(lambda: dict.fromkeys(COLUMNS, 0.0)) for box in addresses}
     for pid, process in known.items():
@@ -146,7 +148,7 @@ def measure(directory: str, addresses: dict[str, str], seconds: float) -> tuple[
     for box, address in addresses.items():
         costs[box][AGENT]["sent"] = nodes[address] / counted
         if other[address]:
-            costs[box][DOOR]["sent"] = other[address] / counted
+            costs[box]["other ports"]["sent"] = other[address] / counted
     for (pid, ends), sent in connections().items():
         if pid not in known:
             continue

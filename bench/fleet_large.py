@@ -144,7 +144,7 @@ def starved(pids: list[int], cores: float) -> Iterator[None]:
 def show_costs(table: Any, title: str, costs: box_costs.Costs, each: bool) -> box_costs.Cost:
     """A row for each program, as the mean over all boxes. Returns the mean of whole boxes."""
     def row(what: str, cost: box_costs.Cost) -> None:
-        more = {f"{column} {unit}".strip(): round(cost[column], 1) for column, unit in box_costs.COLUMNS.items() if column != "cpu"}
+        more = {f"{name} {unit}".strip(): round(cost[name], 1) for name, unit in box_costs.COLUMNS.items() if name != "cpu"}
         table.row(f"{title}: {what}", round(cost["cpu"], 2), "CPU ms/s", **more)
 
     for program in sorted({program for programs in costs.values() for program in programs}):
@@ -222,15 +222,14 @@ def work(table: Any, options: argparse.Namespace) -> None:
         deploy = boxes.deploy_sleepers(replicas)
         took = boxes.timed(lambda: len(boxes.started()) >= replicas and len(boxes.running()) >= replicas, 150, every=0.05)
         table.row(f"from deploy until {replicas} replicas run", took, "s", "15", started=len(boxes.started()))
-        if took is None:
+        if boxes.timed(lambda: deploy.poll() == 0 and boxes.is_steady(), 150, every=1) is None:
             deploy.kill()
-        if boxes.timed(lambda: deploy.poll() is not None, 120) is None or deploy.returncode != 0 or boxes.timed(boxes.is_steady, 120, every=1) is None:
             table.row("not steady after the deploy", None, "")
             return
         time.sleep(options.quiet)
         costs, machine = boxes.measure(options.seconds)
         own = show_costs(table, "at rest", costs, options.each)["cpu"] * size / 10 / (os.cpu_count() or 1)
-        table.row("at rest: the whole machine is busy", round(100 * machine, 1), "%", "25", **{"by these programs": round(own, 1)})
+        table.row("at rest: the whole machine is busy", round(100 * machine, 1), "%", "25", nodes=round(own, 1))
         for blow in options.blows:
             {"starve": starve, "kill": kill}[blow](table, options, boxes)
 
@@ -270,7 +269,7 @@ def regions(table: Any, options: argparse.Namespace) -> None:
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--only", nargs="+", choices=PARTS, default=PARTS)
-    parser.add_argument("--sizes", nargs="+", type=int, default=[25, 50, 100, 200], help="of `cost`; `regions` takes the greatest")
+    parser.add_argument("--sizes", nargs="+", type=int, default=[25, 50, 100, 200], help="of `cost`; the last is of `regions`")
     parser.add_argument("--route", action="store_true", help="`cost` with a routed service, so that every box runs HAProxy")
     parser.add_argument("--nodes", type=int, default=100, help="of `work`")
     parser.add_argument("--blows", nargs="*", choices=BLOWS, default=BLOWS, help="of `work`")
