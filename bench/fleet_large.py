@@ -282,9 +282,9 @@ def main() -> None:
     parser.add_argument("--keep", action="store_true", help="leave data directories and logs")
     parser.add_argument("--json", action="store_true")
     options = parser.parse_args()
-    alone()
+    alone()  # type: ignore[no-untyped-call]
     box_costs.count_bytes()
-    table = Table(options.json)
+    table = Table(options.json)  # type: ignore[no-untyped-call]
     for part in options.only:
         {"cost": cost, "work": work, "regions": regions}[part](table, options)
 
