@@ -52,13 +52,15 @@ class Keys(unittest.TestCase):
             identity = self.id_of(away, first)
             for path in ("one", "two"):  # addresses are secrets
                 cluster.cli("notify", "add", f"http://{first.ip}:9/{path}", node=first)
-            away.kill_box()
-            stolen.kill_box()
-            for node in (first, second):
-                cluster.wait(lambda: {row["name"] for row in cluster.members(node) if row["state"] in ("dead", "unreachable")}
-                             == {away.name, stolen.name}, PATIENCE, "they are missed")
-            cluster.wait(lambda: sum(row["node"] in (first.name, second.name) for row in cluster.healthy("echo")) == 3,
-                         PATIENCE, "the others took their work")
+            # One at a time: a box that is killed while its only replica starts is not proven dead.
+            for box in (away, stolen):
+                box.kill_box()
+                left = {node.name for node in cluster.up_nodes()}
+                for node in (first, second):
+                    cluster.wait(lambda: any(row["name"] == box.name and row["state"] in ("dead", "unreachable")
+                                             for row in cluster.members(node)), PATIENCE, "it is missed")
+                    cluster.wait(lambda: sum(row["node"] in left for row in cluster.healthy("echo", node)) == 3,
+                                 PATIENCE, "the others took its work")
             self.assertTrue(shakes_hands(away, first), "it is a member, and its certificate is good")
             case.wait_door(first)
             with case.load(first) as load:
