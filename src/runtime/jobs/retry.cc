@@ -121,7 +121,8 @@ Result<std::string> JobHandler::Retry(const std::string& id) {
        "job " + id + " goes on: " +
            (left == 0 ? "its results are reduced again"
                       : std::to_string(left) + " of " + std::to_string(ended.tasks) + " tasks are left")});
-  (void)Drive(id);  // otherwise the next box that looks for jobs finds it
+  // The holders of its definition still know its former end, and remind nobody.
+  if (!Drive(id)) (void)TakeReminder(id);
   return ShownText({{job->spec, {.progress = {.tasks = ended.tasks, .done = ended.done}}}});
 }
 
