@@ -64,14 +64,10 @@ struct Leadership::Pool {
 };
 
 Leadership::Leadership(const Tunables& tunables, NodeId self, Time start)
-    : self_(self),
-      patience_until_(start + tunables.start_patience),
-      grown_at_(start + kNewcomer),
-      proven_at_(start + kYouth + kNewcomer) {}
+    : self_(self), patience_until_(start + tunables.start_patience), grown_at_(start + kNewcomer) {}
 
 Time Leadership::NextDeadline() const {
-  return std::min(
-      {settled_ ? kNever : patience_until_, grown_ ? kNever : grown_at_, defers_ ? proven_at_ : kNever});
+  return std::min(settled_ ? kNever : patience_until_, grown_ ? kNever : grown_at_);
 }
 
 // What we decided last counts for ourselves: the table may lag behind.
@@ -161,10 +157,6 @@ NodeId Leadership::ChooseController(const Look& look, const Pool& pool) {
   }
   if (elected != self_) return greatest(Relieved(look));
   if (own_.controller) return self_;
-  // Where all boxes are overloaded, each one that joins would take control until it has measured the same.
-  const NodeId holder = look.now < proven_at_ ? greatest(Relieved(look)) : NodeId{};
-  defers_ = holder && StandingOf(look, *look.Find(holder)).bits() == kUnfitStrained;
-  if (defers_) return holder;
   own_.controller = true;
   own_.term = ++term_max_;
   return self_;
@@ -349,7 +341,6 @@ std::string Leadership::WhyGiven(const Look& look, Role role, const RegionView& 
 LeadershipOutcome Leadership::Step(Time now, const LeadershipInput& input) {
   settled_ = settled_ || input.table_known || now >= patience_until_;
   grown_ = grown_ || now >= grown_at_;
-  defers_ = false;
   for (const auto& [id, member] : input.members) term_max_ = std::max(term_max_, member.meta->roles.term);
 
   const RoleClaim before = own_;

@@ -106,10 +106,8 @@ class Leadership {
 
   const NodeId self_;
   const Time patience_until_;
-  const Time grown_at_;   // a newcomer until then
-  const Time proven_at_;  // from then on it knows whether it is overloaded itself
+  const Time grown_at_;  // a newcomer until then
   bool grown_ = false;
-  bool defers_ = false;  // until then it leaves control with an overloaded node
   bool settled_ = false;
   Term term_max_ = 0;  // greatest seen anywhere, ever
   RoleClaim own_;

@@ -335,22 +335,6 @@ TEST(Leadership, RolesStayWhereAQuarterOfALargeRegionIsOverloaded) {
   EXPECT_NE(r.Controller(), old) << "it alone is overloaded";
 }
 
-TEST(Leadership, ANodeThatHasJustStartedRelievesNoOverloadedController) {
-  Region r(3);
-  r.Settle();
-  const NodeId old = r.Controller();
-  for (const auto& [id, member] : r.members) r.strained.insert(id);
-  r.Settle();
-  r.Add(4);
-  for (int second = 0; second < 10; ++second) {
-    r.Round();
-    EXPECT_EQ(r.Controller(), old) << second;
-  }
-  EXPECT_NE(r.nodes.at(Id(4)).NextDeadline(), kNever);
-  for (int second = 0; second < 5; ++second) r.Round();
-  EXPECT_EQ(r.Controller(), Id(4)) << "it has kept up for long enough";
-}
-
 TEST(Leadership, AControllerWhoseDiskTakesNoWritesHandsOverAndSaysSo) {
   struct Row {
     DiskFault fault;
