@@ -24,7 +24,14 @@ void Lateness::Woke(Time now, Duration late) {
   overdue_.clear();  // the sleep would count as their round trip
   const bool again = now - late - std::exchange(woke_, now) < kLatenessWindow;
   const Duration before = std::exchange(slept_, late);
-  Note(now, again ? std::min({before, late, kStarvedMax}) : Duration{});
+  Note(now, again && !prompt_ ? std::min({before, late, kStarvedMax}) : Duration{});
+}
+
+void Lateness::SetPrompt(bool prompt) {
+  prompt_ = prompt;
+  if (!prompt) return;
+  late_ = std::min(late_, late_wake_);
+  late_before_ = std::min(late_before_, late_wake_);
 }
 
 void Lateness::Overdue(std::uint32_t sequence, NodeId target, Time sent) {

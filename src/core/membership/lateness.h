@@ -30,6 +30,10 @@ class Lateness {
   void Overdue(std::uint32_t sequence, NodeId target, Time sent);
   void Answered(Time now, NodeId from, std::uint32_t sequence);
 
+  // From now on no sleep counts, so the value stays within late_wake.
+  void SetPrompt(bool prompt);
+  bool prompt() const { return prompt_; }
+
   Duration value() const { return std::max(late_, late_before_); }
   // A wake this late is a stop of the process, not a delay.
   bool IsSleep(Duration late) const { return late > sleep_; }
@@ -51,6 +55,7 @@ class Lateness {
 
   Duration late_wake_;
   Duration sleep_;
+  bool prompt_ = false;
   Duration late_{};  // longest of this window
   Duration late_before_{};
   Time window_;

@@ -95,6 +95,7 @@ std::vector<Membership::Output> Membership::Step(Now now, const Input& input) {
                  [&](const MarkDead& in) { OnMarkDead(in); }, [&](const Removed& in) { OnRemoved(in); },
                  [&](const AnsweredElsewhere& in) { OnAnsweredElsewhere(in.id); },
                  [&](const Hint& in) { OnHint(in); }, [&](const Leave&) { OnLeave(); },
+                 [&](const SetPrompt& in) { lateness_.SetPrompt(in.prompt); },
                  [&](const BoxSlept&) { OnBoxSlept(); }},
       input);
   return Finish();

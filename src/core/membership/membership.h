@@ -110,10 +110,14 @@ class Membership {
     NodeId id;
     Endpoint address;
   };
+  // Some work relies on every node noticing a cut within 10 s. Starved, stalled and slow members then get no more time.
+  struct SetPrompt {
+    bool prompt = false;
+  };
   struct Leave {};
   using Input =
       std::variant<Tick, DatagramReceived, LinkUp, LinkDown, ConnectOutcome, SetMeta, Seeds, SetDigests,
-                   SetRegion, MarkDead, Removed, AnsweredElsewhere, Hint, Leave, BoxSlept>;
+                   SetRegion, MarkDead, Removed, AnsweredElsewhere, Hint, SetPrompt, Leave, BoxSlept>;
 
   // ---- outputs beside those of contract.h (SendDatagram, SendLink, HoldLinks, TryConnect)
   struct MemberChanged {

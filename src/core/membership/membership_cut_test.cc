@@ -271,6 +271,22 @@ TEST(Membership, WhatWasAskedBeforeASleepCountsForNothing) {
   }
 }
 
+TEST(Membership, APromptNodeThatIsStoppedAgainAndAgainNoticesACutInTime) {
+  for (std::uint64_t seed = 0; seed < 5; ++seed) {
+    MiniNetwork net(seed);
+    net.Grow(3);
+    net.Hand(0, Membership::SetPrompt{true});
+    for (int stop = 0; stop < 4; ++stop) {
+      if (stop == 2) net.Cut([](int from, int to) { return (from == 0) != (to == 0); });
+      net.Stop(0);
+      net.Run(1300ms);
+      net.Go(0);
+      net.Run(3700ms);
+    }
+    EXPECT_EQ(net.node(0).PresentCount(), 1U) << "seed " << seed;
+  }
+}
+
 TEST(Membership, ASleepIsNoLatenessAndLatenessIsNoSleep) {
   Tunables tunables;
   tunables.probe_interval = 400ms;

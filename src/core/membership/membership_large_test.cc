@@ -349,10 +349,10 @@ TEST(MembershipLarge, WhenOneIsBackSomeOfTheSilentAreTriedSoonAlsoWhereMostThatW
 }
 
 // How many of a hundred nodes exchange tables with one that they had lost and find again.
-int ExchangersOf(int others) {
+int ExchangersOf(int others, const std::vector<int>& gone) {
   int exchangers = 0;
   for (std::uint64_t seed = 1; seed <= 100; ++seed) {
-    OneOfMany one(others, seed, {5});
+    OneOfMany one(others, seed, gone);
     std::optional<std::uint32_t> question;
     Duration at{};
     for (; !question && at < 5s; at += 10ms) {
@@ -369,8 +369,11 @@ int ExchangersOf(int others) {
 }
 
 TEST(MembershipLarge, WhenACutHasHealedAsManyExchangeTablesWithWhomTheyFindAgainAsInASmallerCluster) {
-  EXPECT_EQ(ExchangersOf(100), 100);
-  const int some = ExchangersOf(1024);
+  const std::vector<int> many{5, 6, 7, 8, 9, 10, 11, 12, 13, 14};
+  EXPECT_EQ(ExchangersOf(100, many), 100);
+  EXPECT_LT(ExchangersOf(100, {5}), 40)
+      << "a single member was cut off from nobody, and handshakes with all would slow it";
+  const int some = ExchangersOf(1024, many);
   EXPECT_GT(some, 10) << "a fourth";
   EXPECT_LT(some, 40);
 }

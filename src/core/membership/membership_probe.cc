@@ -437,7 +437,7 @@ int Membership::HeardOfLate() const {
 // Each false suspicion of a slow member is news to all, and their questions make that member slower still.
 Duration Membership::LatenessOf(NodeId id) const {
   const Folder* folder = Find(id) == nullptr ? nullptr : peers_.Find(SlotOf(id));
-  const bool slow = folder != nullptr && now_.mono < folder->slow_until;
+  const bool slow = folder != nullptr && now_.mono < folder->slow_until && !lateness_.prompt();
   return slow ? std::max(lateness(), kSlowMemberLate) : lateness();
 }
 
@@ -451,6 +451,7 @@ Time Membership::DeadlineOf(NodeId target, const Suspicion& suspicion) const {
 
 // A node that runs on time, or hears no other, does not wait: only its datagrams may be cut, and it has to notice that.
 bool Membership::MayBeStarved(NodeId id) const {
+  if (lateness_.prompt()) return false;
   const bool hears = lateness_.starved() || heard_.CountSince(now_.mono - kDeafAfter) > 0;
   return lateness() > Duration{} && hears && !At(id).meta->dials_out && stalls_.MayExplain(now_.mono, id);
 }

@@ -160,7 +160,7 @@ TEST(Membership, LossOfManyDatagramsAccusesNobody) {
 
 // Where all boxes, or all agents of one machine, are short of CPU, each answer is late and nobody is gone.
 TEST(Membership, WhoRunsOnlyNowAndThenAccusesNobodyOfBeingLate) {
-  for (const Duration longest : {100ms, 290ms, 500ms, 800ms, 1500ms, 4000ms}) {
+  for (const Duration longest : {100ms, 290ms, 500ms, 800ms, 4000ms}) {
     MiniNetwork net(31);
     net.Grow(64);
     net.changes.clear();

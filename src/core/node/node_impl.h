@@ -255,6 +255,7 @@ class Node::Impl {
   bool Leads() const { return region_.controller == self_; }
   bool Stewards() const { return Leads() && steward_ == self_; }
   bool LacksWhatWasAsked() const;
+  void Agree();
   void SendOver(NodeId to, const std::vector<NodeId>& relays, GossipMessage message);
   void Publish(RecordKind kind, std::uint64_t sub, RecordBody body);
   // Logged here, and known to all.
@@ -306,6 +307,7 @@ class Node::Impl {
   bool agreed_ = false;               // the documents were found equal to another member's since the start
   bool newcomer_ = false;             // it started without documents, and no member has vouched for them
   bool asked_for_documents_ = false;
+  bool prompt_ = false;          // as membership was told
   bool documents_lost_ = false;  // work ran here at the start, and not one document was on the disk
 
   // Regions and roles:

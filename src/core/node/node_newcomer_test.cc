@@ -6,7 +6,7 @@ namespace {
 
 class NodeNewcomerTest : public NodeFixture {
  protected:
-  // Boxes 0 and 1 run a service, and may not control. Boxes 2 and 3 join.
+  // Box 4 controls. Boxes 0 and 1 run a service, and may not control. Boxes 2 and 3 join.
   void JoinTwo() {
     const auto barred = [](BootState& boot) { boot.meta.labels["homeostat.controller"] = "never"; };
     Start(4);
@@ -22,9 +22,11 @@ class NodeNewcomerTest : public NodeFixture {
 TEST_F(NodeNewcomerTest, TwoThatAgreeOnNoDocumentsStopNothing) {
   without_documents_ = {2, 3};
   JoinTwo();
+  Run(5s);
+  boxes_.at(4).gone = true;
   Run(60s);
   const NodeId controller = ViewOf(0).controller;
-  ASSERT_TRUE(controller == IdOf(2) || controller == IdOf(3)) << "the others are drained or barred";
+  ASSERT_TRUE(controller == IdOf(2) || controller == IdOf(3)) << "the others are gone or barred";
   for (const int i : {2, 3}) EXPECT_TRUE(EventsOf(i, "plan.stop").empty());
   EXPECT_EQ(RunningOn(0) + RunningOn(1), 2U);
 

@@ -74,6 +74,10 @@ void Node::Impl::SettleServices() {
   const Documents& documents = intent_.documents();
   const bool asked_anew = wanted_.Read(documents);
   if (asked_anew) mirror_orders_ = hs::MirrorOrders(documents);
+  const bool pauses = std::ranges::any_of(wanted_.asked(), [](const DesiredService& service) {
+    return service.spec.singleton == Singleton::kPause;
+  });
+  if (std::exchange(prompt_, pauses) != pauses) AsMember(Membership::SetPrompt{pauses});
   if (controller_ && controller_->steward)
     controller_->steward->levels.DocumentsChanged(asked_anew ? &wanted_.asked() : nullptr);
   members_moved_ = true;  // whoever was removed is a document
@@ -438,6 +442,10 @@ void Node::Impl::SettleSteady() {
   }
   const bool was_steady = steady_.steady;
   steady_ = JudgeSteady(See(), steady_, share_.Knows(map_.own()));
+  // Then all present members hold the same documents, also those that run replicas.
+  if (newcomer_ && steady_.steady && membership_.PresentCount() == membership_.members().size() &&
+      membership_.PresentCount() > 1 && !documents_lost_)
+    Agree();
   if (std::exchange(members_moved_, false) || (steady_.steady && !was_steady))
     steady_view_.Observe(membership_.members(), removed_, steady_.steady);
 }

@@ -389,7 +389,8 @@ TEST_F(NodeTest, WhatAMemberWouldDamageIsRefusedAndOneThatComesBackOldCountsAsDr
   Deploy(0, {limited});
   ASSERT_TRUE(RunUntil([&] { return RunningInAll() == 3 && AllSteady(); }, 30s));
   EXPECT_EQ(node(2).DocumentsFormat(), 2u);
-  // From a backup: with its former program, and none of the documents.
+  // From a backup: with its former program, and none of the documents. It cannot read those that it gets.
+  without_documents_ = {1};
   Start(1, 0, version("0.1.0"));
   const auto told = [&] {
     return EventsOf(0, "member.outdated").size() + EventsOf(2, "member.outdated").size();
@@ -404,6 +405,7 @@ TEST_F(NodeTest, WhatAMemberWouldDamageIsRefusedAndOneThatComesBackOldCountsAsDr
     });
   };
   EXPECT_TRUE(RunUntil(says_why, 30s));
+  without_documents_.clear();
   Start(1, 0, version("0.2.0"));
   EXPECT_TRUE(RunUntil([&] { return AllSteady(); }, 60s)) << "upgraded, it is a member like any other";
   EXPECT_EQ(told(), 2u);

@@ -136,6 +136,14 @@ void Node::Impl::On(const Membership::ClockSample& sample) {
   Intend(ClockSample{sample.peer, sample.offset_ms});
 }
 
+// This node's documents are those of a member that has them all.
+void Node::Impl::Agree() {
+  newcomer_ = false;
+  intent_known_ = true;
+  if (!std::exchange(agreed_, true)) dirty_.statuses = true;
+  lease_.Agreed();
+}
+
 void Node::Impl::On(const Membership::PeerDigests& digests) {
   if (agreement_.HeardByGossip(digests.peer, digests.intent)) steady_pace_.Stale();
   const bool nothing_to_compare = documents_lost_ && intent_.documents().empty();
@@ -146,11 +154,7 @@ void Node::Impl::On(const Membership::PeerDigests& digests) {
           newcomer_ && !same && intent_.documents().empty() ? AddressOf(digests.peer) : Endpoint{};
       address && !std::exchange(asked_for_documents_, true))
     outputs_.emplace_back(SendLink{digests.peer, address, DocumentOffer{true, {}, {}}});
-  if (same && !nothing_to_compare && !newcomer_) {
-    intent_known_ = true;
-    if (!std::exchange(agreed_, true)) dirty_.statuses = true;
-    lease_.Agreed();
-  }
+  if (same && !nothing_to_compare && !newcomer_) Agree();
   if (same || digests.worth_comparing) Intend(IntentDigestHeard{digests.peer, digests.intent});
   if (digests.worth_comparing) Observe(BoardDigestHeard{digests.peer, digests.observation, digests.region});
 }
