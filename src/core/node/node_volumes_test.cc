@@ -26,6 +26,7 @@ class NodeVolumes : public NodeFixture {
 
 TEST_F(NodeVolumes, EveryBoxKnowsWhereAVolumeIsBeforeItsServiceStarts) {
   GrowTo(3);
+  Run(1s);  // boxes that have just joined compare their documents and clocks first
   Deploy(1, {Database()});
   const Time asked = now_;
   ASSERT_TRUE(RunUntil([&] { return Starter() >= 0; }, 10s));
