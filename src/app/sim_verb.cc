@@ -114,8 +114,13 @@ void AddRehearseOptions(CLI::App* sim, RehearseWords* rehearse) {
       sim->add_flag("--curve", rehearse->curve,
                     "draw cost against missing replicas for each safety of x-scale, beside Kubernetes' HPA");
   curve->needs("--compose", "--trace");
-  // The curve is computed without boxes, and has no single course.
-  curve->excludes("--nodes", "--kill", "--return", "--csv", "--serve", "--scenario");
+}
+
+// The curve is computed without boxes, over the whole trace, and has no single course.
+void RefuseWhatNoCurveTakes(const CLI::App& sim) {
+  for (const char* flag : {"--nodes", "--kill", "--return", "--csv", "--serve", "--scenario", "--for"}) {
+    if (sim.count(flag) > 0) throw CLI::ExcludesError("--curve", flag);
+  }
 }
 
 }  // namespace
@@ -153,7 +158,8 @@ void AddSimVerb(CLI::App& app, int& exit_code) {
   sim->add_option("--services", stage->services, "of --serve (default 2000)")->check(CLI::Range(0, 10000));
   auto rehearse = std::make_shared<RehearseWords>();
   AddRehearseOptions(sim, rehearse.get());
-  sim->callback([words, rehearse, stage, serve, &app, &exit_code] {
+  sim->callback([words, rehearse, stage, serve, sim, &app, &exit_code] {
+    if (rehearse->curve) RefuseWhatNoCurveTakes(*sim);
     if (serve->count() > 0) {
       stage->seed = words->seed;
       exit_code = ServeStage(*stage);
