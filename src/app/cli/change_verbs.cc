@@ -175,8 +175,9 @@ std::optional<Leaving> AskLeaving(CliContext& context, const std::string& node) 
     if (tries > 0) std::this_thread::sleep_for(kLook);
     try {
       Leaving leaving;
-      leaving.drained =
-          Word(ParseBody(context.Get("/v1/inspect/" + PercentEncode(node))), "drained") == "true";
+      const auto self = ParseBody(context.Get("/v1/inspect/" + PercentEncode(node)));
+      // After its goodbye it has no drain, and a busy box needs seconds to end its programs.
+      leaving.drained = Word(self, "drained") == "true" || Word(self, "state") == "left";
       const auto replicas = ParseBody(context.Get("/v1/replicas"));
       for (const auto& item : replicas.as_array()) {
         if (Word(item, "node") == node && Word(item, "state") != "done")
