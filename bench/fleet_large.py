@@ -24,6 +24,7 @@ from load import Load  # noqa: E402
 PARTS = ("cost", "work", "regions")
 BLOWS = ("starve", "kill")
 JOINING_AT_ONCE = 10
+AGENT_NICENESS = 15
 QUOTA_PERIOD_US = 100_000
 
 
@@ -31,7 +32,7 @@ class Boxes:
     """A cluster with default settings, and the questions that this bench asks it."""
 
     def __init__(self, cluster: Any) -> None:
-        self.cluster = cluster
+        self.cluster, self.has_requests = cluster, False
         self.marks = os.path.join(cluster.directory, "marks")
         os.chmod(cluster.directory, 0o755)
         os.mkdir(self.marks)
@@ -55,8 +56,15 @@ class Boxes:
         for at in range(0, len(waiting), JOINING_AT_ONCE):
             wave = [node.start(join=cluster.token) for node in waiting[at:at + JOINING_AT_ONCE]]
             for node in wave:
+                self.make_room_for_requests(node)
                 cluster.wait(node.answers, 120, f"{node.name} answers")
             self.timed(self.has_cpu_to_spare, 20, every=0)
+
+    def make_room_for_requests(self, node: Any) -> None:
+        """On a box of its own a door shares the CPU with one agent. Here it would get a 200th of the machine."""
+        if self.has_requests:
+            with contextlib.suppress(OSError), open(f"/proc/{node.process.pid}/autogroup", "w", encoding="ascii") as file:
+                file.write(str(AGENT_NICENESS))
 
     def has_cpu_to_spare(self) -> bool:
         """The agents use less than half of the machine, for 0.3 s."""
@@ -262,6 +270,7 @@ def regions(table: Any, options: argparse.Namespace) -> None:
 
         boxes.grow(3)
         boxes.deploy_web(8)
+        boxes.has_requests = True
         phase(f"3 nodes grow to {size}", lambda: boxes.grow(size))
         phase(f"{size - staying} leave", leave)
 
