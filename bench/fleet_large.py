@@ -25,6 +25,7 @@ PARTS = ("cost", "work", "regions")
 BLOWS = ("starve", "kill")
 JOINING_AT_ONCE = 10
 AGENT_NICENESS = 15
+NEWS_PER_NODE_S = 0.25  # gossip repeats the last news of every member for longer in a larger cluster
 QUOTA_PERIOD_US = 100_000
 
 
@@ -183,7 +184,7 @@ def cost(table: Any, options: argparse.Namespace) -> None:
             if steady is None:
                 table.row(f"{size} nodes: not steady", None, "")
                 return
-            time.sleep(options.quiet)
+            time.sleep(options.quiet + size * NEWS_PER_NODE_S)
             costs, _ = boxes.measure(options.seconds)
             means.append(show_costs(table, f"{size} nodes", costs, options.each))
     for column in box_costs.COLUMNS if len(means) > 1 else ():
