@@ -25,7 +25,7 @@ PARTS = ("cost", "work", "regions")
 BLOWS = ("starve", "kill")
 JOINING_AT_ONCE = 10
 AGENT_NICENESS = 15
-NEWS_PER_NODE_S = 0.25  # gossip repeats the last news of every member for longer in a larger cluster
+NEWS_PER_NODE_S = 0.8  # gossip repeats the last news of every member for longer in a larger cluster
 QUOTA_PERIOD_US = 100_000
 
 
