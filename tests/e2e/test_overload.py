@@ -65,8 +65,7 @@ class Overload(ClusterCase):
         over, after, total = self.drive()
         self.assertGreater(total(over, "ok"), 0.7 * CAPACITY * SECONDS)
         self.assertGreater(total(over, "refused"), 3 * CAPACITY * SECONDS)
-        # Those of the first 0.4 s wait in vain, which is a twentieth of all.
-        self.assertLess(total(over, "timeouts") + total(over, "other"), 0.1 * total(over, "offered"))
+        self.assertLess(total(over, "timeouts") + total(over, "other"), 0.05 * total(over, "offered"))
         self.assertGreaterEqual(total(after, "born_served"), 0.95 * total(after, "offered"), "it did not recover")
 
     def test_the_refused_are_told_when_to_come_back_and_the_urgent_are_served(self):
