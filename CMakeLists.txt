@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(homeostat VERSION 0.3.0 LANGUAGES C CXX)
+project(homeostat VERSION 0.4.0 LANGUAGES C CXX)
 
 set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
@@ -15,6 +15,7 @@ endif()
 option(HS_WERROR "Warnings are errors" ${compiler_of_ci})
 option(HS_TESTS "Build the unit tests" ON)
 option(HS_UNITY "Compile several files as one" ON)
+option(HS_PRECOMPILED "Precompile the libraries' headers, and optimize only what the simulator runs" OFF)
 set(HS_SANITIZE "" CACHE STRING "Sanitizers for everything but the shim, e.g. address,undefined")
 
 option(HS_FUZZ "Build the libFuzzer targets in fuzz/" OFF)

@@ -9,7 +9,7 @@
 Each file runs in a process of its own. Prints each file's output when it has ended. A test that second-tries.txt names
 runs once more, alone, if it failed; those that pass then are named. Ends with
 unittest's closing lines over all files, then "N passed, N failed" as the last line. Exits with 1 when anything failed.
-Needs tools/build first.
+Needs `tools/build quick` first; HOMEOSTAT_PRESET names another build.
 """
 
 import argparse
@@ -27,6 +27,7 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 # These keep a processor busy, or judge what a load does.
 BUSY = {"test_overload", "test_scaling", "test_loads", "test_dashboard", "test_simulated", "test_package"}
 sys.path.insert(0, HERE)
+os.environ.setdefault("HOMEOSTAT_PRESET", "quick")
 
 
 class TimedResult(unittest.TextTestResult):
