@@ -25,7 +25,7 @@ ApiResult PostLabels(const RouteCall& call) {
   if (changes == nullptr || !changes->is_object() || changes->get_object().empty())
     return ErrorResponse(400, "labels must be an object of at least one key, each with a text or null");
   if (IsRemoved(call.view, id)) return ErrorResponse(409, meta.name + " was removed from the cluster");
-  if (FormatOfVersion(meta.version) < kFormatLatest) {
+  if (FormatOfVersion(meta.version) < kFormatThird) {
     return ErrorResponse(409, fmt::format("{} runs version {}, which takes labels only from its settings: "
                                           "upgrade it first",
                                           meta.name, meta.version));

@@ -205,6 +205,7 @@ void Describe(T& it, Visit&& visit) {
   visit("keys", it.keys);
   visit("after_ms", it.after);
   visit("test_every_ms", it.test_every);
+  visit("dump", it.dump);
 }
 
 template <typename T, typename Visit>

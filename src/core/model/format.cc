@@ -14,7 +14,7 @@
 namespace hs {
 namespace {
 
-constexpr std::array<std::string_view, kFormatLatest> kVersions{"0.1.0", "0.2.0", "0.3.0"};
+constexpr std::array<std::string_view, kFormatLatest> kVersions{"0.1.0", "0.2.0", "0.3.0", "0.4.0"};
 
 using Numbers = std::array<int, 3>;
 
@@ -72,6 +72,12 @@ std::string FirstFieldOfFormat3(const ServiceSpec& spec) {
   return std::ranges::any_of(spec.container->layers, differs) ? "an image whose variants differ" : "";
 }
 
+// What of it version 0.3 does not know, as people write it; empty: nothing.
+std::string FirstFieldOfFormat4(const ServiceSpec& spec) {
+  const auto dumps = [](const CopyPlan& plan) { return !plan.dump.empty(); };
+  return std::ranges::any_of(spec.copies, dumps) ? "x-copies.dump" : "";
+}
+
 std::string FirstUse(const DocumentBody& body, std::string (*field_of)(const ServiceSpec&)) {
   const auto* stack = std::get_if<StackSpec>(&body);
   if (stack == nullptr) return {};
@@ -113,7 +119,8 @@ Format FormatOf(const DocumentBody& body) {
 }
 
 std::string WhatNeeds(const DocumentBody& body, Format format) {
-  if (format == kFormatLatest) {
+  if (format == kFormatLatest) return FirstUse(body, FirstFieldOfFormat4);
+  if (format == kFormatThird) {
     const auto* note = std::get_if<SecretDoc>(&body);  // core/intent/mirror_notes.h
     if (note != nullptr && note->name.starts_with(".mirror-") && !note->sealed.starts_with("ended "))
       return "a volume is mirrored";

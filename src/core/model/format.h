@@ -6,8 +6,9 @@
 // format 1 are as 0.1 writes them. wire/ packs those of a later format so that a program below it refuses
 // them, and a node takes them only when every member knows their format (intent/format_check.h).
 //
-// Format 2 is a service with any of the fields that core/model/fields.cc names, and format 3 one with those that format.cc
-// lists for it. Once a release has a format, a further field needs the next one: formats that were released do not change.
+// Format 2 is a service with any of the fields that core/model/fields.cc names, and a later format one with those
+// that format.cc lists for it. Once a release has a format, a further field needs the next one: formats that were released
+// do not change.
 //
 // What a member knows follows from the version in its metadata, which all versions pass on. Pure functions.
 #pragma once
@@ -23,7 +24,8 @@ namespace hs {
 using Format = std::uint32_t;
 inline constexpr Format kFormatFirst = 1;
 inline constexpr Format kFormatSecond = 2;
-inline constexpr Format kFormatLatest = 3;  // this program's
+inline constexpr Format kFormatThird = 3;
+inline constexpr Format kFormatLatest = 4;  // this program's
 
 // "0.2.0": the first version that knows the format, which is one from kFormatFirst to kFormatLatest.
 std::string_view VersionOf(Format format);

@@ -72,8 +72,8 @@ TEST(ComposeScale, SafetyIsOfFormat3AndRestartsNothing) {
   const StackSpec safe = ParseScale("x-scale: {max: 5, safety: 80}")->stack;
   EXPECT_EQ(safe.services.at(0).scale->safety, 80u);
   EXPECT_EQ(HashOf(safe.services[0]), HashOf(plain.services.at(0)));
-  EXPECT_EQ(WhatNeeds(safe, kFormatLatest), safe.services[0].name + " uses x-scale.safety");
-  EXPECT_EQ(WhatNeeds(plain, kFormatLatest), "");
+  EXPECT_EQ(WhatNeeds(safe, kFormatThird), safe.services[0].name + " uses x-scale.safety");
+  EXPECT_EQ(WhatNeeds(plain, kFormatThird), "");
 
   ServiceSpec stored = plain.services[0];
   ASSERT_TRUE(SetLaterFields(LaterFields(safe.services[0]), stored));
