@@ -18,12 +18,14 @@ class Answer:
 
 Forward = typing.Callable[[], Answer]
 Behaviour = typing.Callable[[str, str, Forward], Answer]  # method, target, and the way to the store
+# Method, target, headers in small letters and body. Returns a refusal, or the headers that the store gets.
+Gate = typing.Callable[[str, str, dict[str, str], bytes], Answer | dict[str, str]]
 
 
 class Relay:
     """Serves until `close`. `behaviour` may be replaced at any time. `pem`: a certificate with its key, for https."""
 
-    def __init__(self, ip: str, store_ip: str, behaviour: Behaviour, pem: str = "") -> None:
+    def __init__(self, ip: str, store_ip: str, behaviour: Behaviour, pem: str = "", gate: Gate | None = None) -> None:
         self.behaviour = behaviour
         relay = self
 
@@ -34,8 +36,12 @@ class Relay:
                 body = self.rfile.read(int(self.headers.get("Content-Length", "0")))
 
                 def forward() -> Answer:
+                    headers = {name.lower(): value for name, value in self.headers.items()}
+                    passed = gate(self.command, self.path, headers, body) if gate else headers
+                    if isinstance(passed, Answer):
+                        return passed
                     store = http.client.HTTPConnection(store_ip, 8333, timeout=120)
-                    store.request(self.command, self.path, body, dict(self.headers.items()))
+                    store.request(self.command, self.path, body, passed)
                     reply = store.getresponse()
                     kept = {name: value for name, value in reply.getheaders() if name.lower() in ("etag", "content-range")}
                     whole = Answer(reply.status, reply.read(), kept)

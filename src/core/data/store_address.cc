@@ -24,15 +24,26 @@ bool IsPlain(char c) {
 
 Result<StoreKeys> ReadStoreKeys(std::string_view text) {
   StoreKeys keys;
+  std::string profile_token;
+  bool profile_has_key = false;
   while (!text.empty()) {
     const std::string_view line = text.substr(0, text.find('\n'));
     text.remove_prefix(std::min(line.size() + 1, text.size()));
+    if (Trimmed(line).starts_with('[')) {
+      profile_token.clear();
+      profile_has_key = false;
+    }
     const std::size_t equals = line.find('=');
     if (equals == std::string_view::npos) continue;
     std::string name(Trimmed(line.substr(0, equals)));
     std::ranges::transform(name, name.begin(), [](unsigned char c) { return std::tolower(c); });
     const std::string value(Trimmed(line.substr(equals + 1)));
-    if (name == "aws_access_key_id") keys.id = value;
+    if (name == "aws_access_key_id") {
+      keys.id = value;
+      profile_has_key = true;
+    }
+    if (name == "aws_session_token" || name == "aws_security_token") profile_token = value;
+    if (profile_has_key) keys.session_token = profile_token;
     if (name == "aws_secret_access_key") keys.secret = value;
     if (name == "region" || name == "aws_region" || name == "aws_default_region") keys.region = value;
     if (name == "endpoint_url" || name == "aws_endpoint_url" || name == "aws_endpoint_url_s3")
@@ -40,6 +51,9 @@ Result<StoreKeys> ReadStoreKeys(std::string_view text) {
   }
   if (keys.id.empty() || keys.secret.empty())
     return BadInput("its keys have no lines aws_access_key_id = ... and aws_secret_access_key = ...");
+  // The token becomes the value of a header.
+  if (!std::ranges::all_of(keys.session_token, [](char c) { return c > ' ' && c <= '~'; }))
+    return BadInput("its aws_session_token has a blank or a character that is not printable ASCII");
   while (keys.endpoint.ends_with('/')) keys.endpoint.pop_back();
   if (keys.endpoint.empty()) keys.endpoint = "https://s3." + keys.region + ".amazonaws.com";
   return keys;

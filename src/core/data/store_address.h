@@ -8,13 +8,15 @@
 
 namespace hs {
 
-// The keys of a store, as the tools of AWS keep them: lines `aws_access_key_id = ...`, `aws_secret_access_key`, `region`
-// and `endpoint_url`. The names of the environment variables (AWS_ACCESS_KEY_ID) do as well.
+// The keys of a store, as the tools of AWS keep them: lines `aws_access_key_id = ...`, `aws_secret_access_key`,
+// `aws_session_token`, `region` and `endpoint_url`. The names of the environment variables (AWS_ACCESS_KEY_ID) do as well.
+// In a file with several profiles the last key counts, with the token of its own profile.
 struct StoreKeys {
   std::string id;
   std::string secret;
   std::string region = "us-east-1";
-  std::string endpoint;  // empty: that of AWS
+  std::string endpoint;       // empty: that of AWS
+  std::string session_token;  // of temporary keys; empty: the keys have none
 };
 Result<StoreKeys> ReadStoreKeys(std::string_view text);
 

@@ -27,6 +27,18 @@ TEST(StoreAddress, KeysAreReadAsTheToolsOfAwsKeepThem) {
   EXPECT_FALSE(ReadStoreKeys(""));
 }
 
+TEST(StoreAddress, ASessionTokenBelongsToTheKeyOfItsProfile) {
+  const std::string key = "aws_access_key_id = a\naws_secret_access_key = b\n";
+  const std::string token = "aws_session_token = Fw/o+Z==\r\n";
+  for (const std::string& text :
+       {key + token, token + key, key + "AWS_SESSION_TOKEN=Fw/o+Z==", key + "aws_security_token=Fw/o+Z==",
+        "[a]\n" + key + "[b]\n" + key + token, "[a]\n" + key + token + "[b]\naws_session_token = other"})
+    EXPECT_EQ(ReadStoreKeys(text)->session_token, "Fw/o+Z==") << text;
+  for (const std::string& text : {key, key + "aws_session_token =", "[a]\n" + key + token + "[b]\n" + key})
+    EXPECT_EQ(ReadStoreKeys(text)->session_token, "") << text;
+  EXPECT_FALSE(ReadStoreKeys(key + "aws_session_token = a\rb: c"));
+}
+
 TEST(StoreAddress, HasABucketAndAPrefix) {
   EXPECT_EQ(ReadStoreAddress("s3://box")->prefix, "");
   EXPECT_TRUE(ReadStoreAddress("s3://" + std::string(63, 'z') + "/AZ-09/" + std::string(194, 'p')));

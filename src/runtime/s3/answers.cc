@@ -47,6 +47,7 @@ Error StoreRefusal(int status, std::string_view answer, std::string_view region)
     error.message += ". Set region and endpoint_url in the keys to those of the bucket";
     if (!region.empty()) error.message += " (" + std::string(region.substr(0, kStoreWordsMax)) + ")";
   }
+  if (code == "ExpiredToken") error.message += ". Replace the keys and their aws_session_token";
   if (status == 404 && (code == "NoSuchKey" || code == "NoSuchUpload")) error.reaction = Reaction::kFixInput;
   if (std::ranges::count(kTransientStatuses, status) > 0 || code == "RequestTimeout" ||
       code == "InternalError" || code == "SlowDown")

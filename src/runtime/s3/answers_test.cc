@@ -36,6 +36,7 @@ TEST(StoreAnswers, ARefusalHasTheStoresOwnWords) {
               HasSubstr("no such bucket"));
   EXPECT_EQ(StoreRefusal(404, "<html>", "").message, "the store answered with status 404");
   EXPECT_THAT(StoreRefusal(301, "", "eu-west-1").message, HasSubstr("eu-west-1"));
+  EXPECT_THAT(StoreRefusal(400, "<Code>ExpiredToken</Code>", "").message, HasSubstr("aws_session_token"));
 }
 
 TEST(StoreAnswers, OnlyTheStoreCanSayThatAKeyIsAbsent) {

@@ -12,6 +12,7 @@
 
 #include "base/backoff.h"
 #include "runtime/crypto/primitives.h"
+#include "runtime/data/talk/base64.h"
 #include "runtime/data/talk/digest.h"
 #include "runtime/data/talk/xml.h"
 #include "runtime/s3/answers.h"
@@ -57,19 +58,27 @@ Result<void> ForEachPiece(FileRange range, const std::function<bool(std::string_
   return {};
 }
 
+// AWS refuses PutObject and UploadPart without a checksum header in a bucket with a default retention (Object Lock).
+// Content-MD5 is the one that every store knows.
+Result<void> AddDigests(S3Request& request) {
+  RunningDigest sha256;
+  RunningDigest md5(RunningDigest::Kind::kMd5);
+  const auto add = [&](std::string_view bytes) {
+    if (request.sha256.empty()) sha256.Add(bytes);
+    md5.Add(bytes);
+    return true;
+  };
+  add(request.body);
+  if (auto read = ForEachPiece(request.content, add); !read) return read;
+  if (request.sha256.empty()) request.sha256 = sha256.FinishDigest().Hex();
+  if (request.method == "PUT") request.headers["content-md5"] = s3::Base64Of(md5.Finish());
+  return {};
+}
+
 }  // namespace
 
 Result<S3Answer> S3Transport::Call(S3Request request) {
-  if (request.sha256.empty()) {
-    RunningDigest digest;
-    digest.Add(request.body);
-    const auto read = ForEachPiece(request.content, [&digest](std::string_view bytes) {
-      digest.Add(bytes);
-      return true;
-    });
-    if (!read) return std::unexpected(read.error());
-    request.sha256 = digest.FinishDigest().Hex();
-  }
+  if (auto added = AddDigests(request); !added) return std::unexpected(added.error());
   for (int failures = 1; true; ++failures) {
     auto answer = CallOnce(request);
     if (answer || answer.error().reaction != Reaction::kReconnect || !PauseAfter(failures)) return answer;
@@ -113,6 +122,7 @@ HttpHeaders S3Transport::SignedHeaders(const S3Request& request, const std::stri
   headers["host"] = endpoint_.authority;
   headers["x-amz-content-sha256"] = request.sha256;
   headers["x-amz-date"] = moment;
+  if (!keys_.session_token.empty()) headers["x-amz-security-token"] = keys_.session_token;
   std::string canonical = request.method + "\n" + path + "\n" + query + "\n";
   std::string names;
   for (const auto& [name, value] : headers) {

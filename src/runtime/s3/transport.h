@@ -3,6 +3,7 @@
 // Invariants:
 //  1. A request succeeds only with a status that it lists. Redirects are not followed.
 //  2. The signature covers the SHA-256 of the body, so the store refuses a body that was damaged on its way.
+//     Each PUT also has Content-MD5.
 //  3. Files pass through a buffer of kS3Piece bytes.
 //
 // Thread-safe; all calls block. Errors are classed as StoreRefusal describes.

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "base/ids.h"
+#include "runtime/data/talk/base64.h"
 
 namespace hs::s3 {
 

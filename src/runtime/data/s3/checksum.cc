@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "runtime/data/talk/base64.h"
 #include "runtime/data/talk/xml.h"
 
 namespace hs::s3 {
@@ -27,15 +28,6 @@ std::string CrcText(const Crc& crc, std::uint64_t value) {
 }
 
 }  // namespace
-
-std::string Base64Of(std::string_view bytes) {
-  std::string out(bytes.size() / 3 * 4 + 5, '\0');
-  const int size =
-      EVP_EncodeBlock(reinterpret_cast<unsigned char*>(out.data()),
-                      reinterpret_cast<const unsigned char*>(bytes.data()), static_cast<int>(bytes.size()));
-  out.resize(static_cast<std::size_t>(size));
-  return out;
-}
 
 std::string Checksum::Name() const {
   std::string name = algorithm;

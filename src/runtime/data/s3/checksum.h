@@ -32,7 +32,6 @@ std::string AlgorithmOf(std::string_view name);
 const Crc* CrcOf(std::string_view algorithm);
 // Those that the headers give.
 std::vector<Checksum> ChecksumsIn(const HttpHeaders& headers);
-std::string Base64Of(std::string_view bytes);
 
 class RunningChecksum {
  public:
