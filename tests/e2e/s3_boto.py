@@ -9,6 +9,7 @@ import datetime
 import hashlib
 import io
 import os
+import re
 import typing
 import unittest
 import zlib
@@ -72,6 +73,12 @@ class Boto(unittest.TestCase):
         botocore.auth.SigV4Auth(boto3.Session().get_credentials(), "s3", "us-east-1").add_auth(request)
         return int(botocore.httpsession.URLLib3Session().send(request.prepare()).status_code)
 
+    def list_buckets(self, query: str) -> str:
+        """This version of the SDK has no parameters for it."""
+        request = botocore.awsrequest.AWSRequest("GET", f"{self.endpoint}/?{query}")
+        botocore.auth.S3SigV4Auth(boto3.Session().get_credentials(), "s3", "us-east-1").add_auth(request)
+        return str(botocore.httpsession.URLLib3Session().send(request.prepare()).text)
+
     def begin(self, content: bytes, client: typing.Any = None) -> dict[str, typing.Any]:
         """The words that complete an upload of two parts."""
         upload = {**self.at, "UploadId": self.s3.create_multipart_upload(**self.at)["UploadId"]}
@@ -101,6 +108,49 @@ class Boto(unittest.TestCase):
                                      Delete={"Objects": [{"Key": "key", "VersionId": "7"}]}), 501)
         self.assertEqual(self.read(), b"precious")
         self.s3.head_bucket(Bucket="empty")
+
+    def test_what_holds_anyway_is_taken(self) -> None:
+        """Version 0.2 passes this too."""
+        bucket = {"Bucket": self.bucket}
+        self.s3.create_bucket(**bucket, ACL="bucket-owner-full-control", ObjectOwnership="ObjectWriter")
+        self.s3.put_object(**self.at, Body=b"precious", RequestPayer="requester", Tagging="")
+        self.assertEqual(self.status(self.s3.put_bucket_acl, **bucket, ACL="private"), 200)
+        owner = {"ID": self.s3.list_buckets()["Owner"]["ID"]}
+        grants = [{"Grantee": {**owner, "Type": "CanonicalUser"}, "Permission": "FULL_CONTROL"}]
+        self.s3.put_bucket_acl(**bucket, AccessControlPolicy={"Owner": owner, "Grants": grants})
+        self.assertEqual(self.s3.get_object(**self.at, PartNumber=1)["Body"].read(), b"precious")
+        self.assertEqual(self.s3.head_object(**self.at, PartNumber=1)["ContentLength"], 8)
+        self.assertEqual(self.raw("GET", b"", {}, "?x-user=ann"), 200)
+        self.assertNotIn("Uploads", self.s3.list_multipart_uploads(**bucket, Delimiter="/"))
+        for prefix in ("a b/", "é+%41&<", "\n"):
+            self.assertEqual(self.s3.list_objects(**bucket, Prefix=prefix)["Prefix"], prefix)
+
+    def test_the_limits_of_what_holds_anyway(self) -> None:
+        bucket = {"Bucket": self.bucket}
+        self.assertEqual(self.status(self.s3.put_bucket_acl, **bucket, ACL="private"), 404)
+        self.s3.complete_multipart_upload(**self.begin(os.urandom(100)))
+        self.assertEqual(self.status(self.s3.get_object, **self.at, PartNumber=1), 501)
+        everybody = {"Grantee": {"Type": "Group", "URI": "http://acs.amazonaws.com/groups/global/AllUsers"}, "Permission": "READ"}
+        for more in ({"ACL": "public-read"}, {"GrantRead": "id=1"}, {"AccessControlPolicy": {"Grants": [everybody]}},
+                     {"ACL": "private", "AccessControlPolicy": {"Grants": [everybody]}}):
+            self.assertEqual(self.status(self.s3.put_bucket_acl, **bucket, **more), 501, more)
+        self.assertEqual(self.s3.list_objects_v2(**bucket, Prefix="é+%41 ")["Prefix"], "é+%41 ")
+        self.assertEqual(self.s3.list_objects(**bucket, Prefix="\x01")["Prefix"], "%01", "XML cannot carry it")
+
+        for key in ("a", "dir/1", "dir/2", "z"):
+            self.s3.create_multipart_upload(**bucket, Key=key)
+        for size in (1, 1000):
+            pages = self.s3.get_paginator("list_multipart_uploads").paginate(
+                **bucket, Delimiter="/", PaginationConfig={"PageSize": size}).build_full_result()
+            self.assertEqual([row["Key"] for row in pages["Uploads"]], ["a", "z"])
+            self.assertEqual(pages["CommonPrefixes"], [{"Prefix": "dir/"}])
+
+        for name in ("paged-1", "paged-2", "paged-3"):
+            self.s3.create_bucket(Bucket=name)
+        first = self.list_buckets("max-buckets=2&prefix=paged-")
+        self.assertEqual(re.findall("<Name>(.*?)<", first), ["paged-1", "paged-2"])
+        second = self.list_buckets(f"continuation-token={re.findall('<ContinuationToken>(.*?)<', first)[0]}&prefix=paged-")
+        self.assertEqual((re.findall("<Name>(.*?)<", second), "ContinuationToken" in second), (["paged-3"], False))
 
     def test_multipart_requests_twice(self) -> None:
         self.s3.put_object(**self.at, Body=b"old")

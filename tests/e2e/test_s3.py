@@ -12,7 +12,7 @@ import unittest
 import test_data
 from cluster import ROOT, UnixConnection
 from lossy_relay import LossyRelay
-from released import V0_2
+from released import V0_2, V0_3
 from support import HERE, LONG, PATIENCE, long_only, run, settle
 
 PYTHON = os.environ.get("HS_BOTO_PYTHON", "/usr/bin/python3")  # the one that has Debian's boto3
@@ -64,6 +64,9 @@ class Requests(DoorCase):
 
     def test_what_is_not_listed_is_refused(self) -> None:
         self.boto("every_other_operation_is_refused")
+
+    def test_requests_for_what_holds_anyway_are_taken(self) -> None:
+        self.boto("what_holds_anyway_is_taken", "the_limits_of_what_holds_anyway")
 
     def test_multipart_requests_come_twice(self) -> None:
         self.boto("multipart_requests_twice", "a_completion_races_an_abort")
@@ -171,15 +174,20 @@ class BoxesAway(DoorCase):
 @needs_boto
 class BesideOlderRelease(DoorCase):
     SIZE, FIRST = 3, "127.32.43.1"
+    RELEASE = V0_2
 
     def test_both_versions_serve_the_same_objects(self) -> None:
-        older = V0_2.program(os.path.join(self.cluster.directory, "released"))
+        older = self.RELEASE.program(os.path.join(self.cluster.directory, "released"))
         for node in self.cluster.nodes[1:]:
             node.kill_box()
             node.binary = older
             node.start()
         self.setUp()
         self.boto("parts_through_both_doors", "conditions")
+
+
+class BesideVersion03(BesideOlderRelease):
+    RELEASE, FIRST = V0_3, "127.40.2.1"
 
 
 class Idle(test_data.DataCase):

@@ -7,7 +7,8 @@ namespace {
 
 constexpr std::uint64_t kEndOfTime = std::numeric_limits<std::uint64_t>::max();
 
-// Well-formed by RFC 3629, and without control characters.
+}  // namespace
+
 bool IsPlainText(std::string_view text) {
   for (std::size_t i = 0; i < text.size();) {
     const auto byte = static_cast<unsigned char>(text[i]);
@@ -37,8 +38,6 @@ bool IsPlainText(std::string_view text) {
   }
   return true;
 }
-
-}  // namespace
 
 ObjectVersion NextVersion(const ObjectVersion& before, std::uint64_t now_us) {
   return {std::max(now_us, before.major + 1), 0};

@@ -76,5 +76,7 @@ ObjectRecord PartRecord(const ObjectRecord& object, const ObjectPart& part);
 // For names that people give: text of at most 1,024 bytes without control characters, `.` and `..` as a folder, and a
 // slash or a dot at the start. The error says which rule is broken.
 Result<void> CheckObjectName(std::string_view name);
+// UTF-8 that is well-formed by RFC 3629, without control characters.
+bool IsPlainText(std::string_view text);
 
 }  // namespace hs

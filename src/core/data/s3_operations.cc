@@ -8,7 +8,8 @@ namespace {
 
 // A list is words with blanks between them. `name` takes any value, `name=A|B` only those, `name*` is a prefix.
 constexpr std::string_view kEveryRequest =
-    "x-amz-date x-amz-user-agent x-amz-content-sha256 x-amz-api-version=2006-03-01";
+    "x-amz-date x-amz-user-agent x-amz-content-sha256 x-amz-api-version=2006-03-01 "
+    "x-amz-request-payer=requester";
 constexpr std::string_view kChecksumHeaders =
     "x-amz-checksum-crc32 x-amz-checksum-crc32c x-amz-checksum-crc64nvme x-amz-checksum-sha1 "
     "x-amz-checksum-sha256";
@@ -17,14 +18,19 @@ constexpr std::string_view kBodyHeaders =
     "x-amz-trailer=x-amz-checksum-crc32|x-amz-checksum-crc32c|x-amz-checksum-crc64nvme|x-amz-checksum-sha1|"
     "x-amz-checksum-sha256";
 // There is one owner, and only it has access.
-constexpr std::string_view kNewObjectHeaders =
-    "x-amz-meta-* x-amz-storage-class=STANDARD x-amz-acl=private|bucket-owner-full-control|bucket-owner-read";
+constexpr std::string_view kOwnerOnly = "x-amz-acl=private|bucket-owner-full-control|bucket-owner-read";
+constexpr std::string_view kNewBucketHeaders =
+    "x-amz-bucket-object-lock-enabled=false|False "
+    "x-amz-object-ownership=BucketOwnerEnforced|BucketOwnerPreferred|ObjectWriter";
+constexpr std::string_view kNewObjectHeaders = "x-amz-meta-* x-amz-storage-class=STANDARD x-amz-tagging=";
+// No object is archived, so none has this attribute.
+constexpr std::string_view kListHeaders = "x-amz-optional-object-attributes=RestoreStatus";
 constexpr std::string_view kAlgorithmHeader = "x-amz-checksum-algorithm=CRC32|CRC32C|CRC64NVME|SHA1|SHA256";
 constexpr std::string_view kChecksumTypeHeader = "x-amz-checksum-type=COMPOSITE|FULL_OBJECT";
 constexpr std::string_view kWriteConditions = "if-match if-none-match=*";
 constexpr std::string_view kReadQuery =
-    "versionId=null response-content-type response-content-language response-expires response-cache-control "
-    "response-content-disposition response-content-encoding";
+    "versionId=null partNumber=1 response-content-type response-content-language response-expires "
+    "response-cache-control response-content-disposition response-content-encoding";
 constexpr std::string_view kReadHeaders =
     "if-match if-none-match if-modified-since if-unmodified-since if-range x-amz-checksum-mode=ENABLED "
     "x-amz-te=append-md5";
@@ -39,7 +45,7 @@ struct OperationRow {
   Resource resource;
   std::string_view selector;  // a query key or a header that must be there
   std::string_view query;
-  std::array<std::string_view, 5> headers;
+  std::array<std::string_view, 6> headers;
 };
 
 using enum Operation;
@@ -48,29 +54,30 @@ using enum Resource;
 // The first row whose method, resource and selector fit decides.
 // clang-format off
 constexpr OperationRow kOperationRows[] = {
-    {kListBuckets, "GET", kService, "", "", {}},
-    {kCreateBucket, "PUT", kBucket, "", "", {kBodyHeaders, kChecksumHeaders,
-        "x-amz-acl=private x-amz-bucket-object-lock-enabled=false|False x-amz-object-ownership=BucketOwnerEnforced"}},
+    {kListBuckets, "GET", kService, "", "prefix max-buckets continuation-token", {}},
+    {kPutBucketAcl, "PUT", kBucket, "acl", "acl", {kBodyHeaders, kChecksumHeaders, kOwnerOnly}},
+    {kCreateBucket, "PUT", kBucket, "", "", {kBodyHeaders, kChecksumHeaders, kOwnerOnly, kNewBucketHeaders}},
     {kDeleteBucket, "DELETE", kBucket, "", "", {}},
     {kHeadBucket, "HEAD", kBucket, "", "", {}},
     {kGetBucketLocation, "GET", kBucket, "location", "location", {}},
     {kGetBucketVersioning, "GET", kBucket, "versioning", "versioning", {}},
     {kListMultipartUploads, "GET", kBucket, "uploads",
-        "uploads prefix delimiter= key-marker upload-id-marker max-uploads encoding-type=url", {}},
+        "uploads prefix delimiter key-marker upload-id-marker max-uploads encoding-type=url", {}},
     {kListObjects, "GET", kBucket, "list-type",
-        "list-type=2 prefix delimiter max-keys encoding-type=url continuation-token start-after fetch-owner", {}},
-    {kListObjects, "GET", kBucket, "", "prefix delimiter max-keys encoding-type=url marker", {}},
+        "list-type=2 prefix delimiter max-keys encoding-type=url continuation-token start-after fetch-owner",
+        {kListHeaders}},
+    {kListObjects, "GET", kBucket, "", "prefix delimiter max-keys encoding-type=url marker", {kListHeaders}},
     {kDeleteObjects, "POST", kBucket, "delete", "delete", {kBodyHeaders, kChecksumHeaders}},
     {kListParts, "GET", kObject, "uploadId", "uploadId max-parts part-number-marker", {}},
     {kGetObject, "GET", kObject, "", kReadQuery, {kReadHeaders}},
     {kGetObject, "HEAD", kObject, "", kReadQuery, {kReadHeaders}},
     {kUploadPart, "PUT", kObject, "uploadId", "uploadId partNumber", {kBodyHeaders, kChecksumHeaders}},
     {kCopyObject, "PUT", kObject, "x-amz-copy-source", "",
-        {kCopyHeaders, kNewObjectHeaders, kWriteConditions, kAlgorithmHeader}},
+        {kCopyHeaders, kNewObjectHeaders, kOwnerOnly, kWriteConditions, kAlgorithmHeader}},
     {kPutObject, "PUT", kObject, "", "",
-        {kBodyHeaders, kChecksumHeaders, kNewObjectHeaders, kWriteConditions, kAlgorithmHeader}},
+        {kBodyHeaders, kChecksumHeaders, kNewObjectHeaders, kOwnerOnly, kWriteConditions, kAlgorithmHeader}},
     {kCreateMultipartUpload, "POST", kObject, "uploads", "uploads",
-        {kNewObjectHeaders, kAlgorithmHeader, kChecksumTypeHeader}},
+        {kNewObjectHeaders, kOwnerOnly, kAlgorithmHeader, kChecksumTypeHeader}},
     {kCompleteMultipartUpload, "POST", kObject, "uploadId", "uploadId",
         {kChecksumHeaders, kChecksumTypeHeader, kWriteConditions, "x-amz-mp-object-size"}},
     {kAbortMultipartUpload, "DELETE", kObject, "uploadId", "uploadId", {}},
@@ -103,6 +110,9 @@ bool IsListed(std::string_view list, std::string_view name, std::string_view val
 bool ChangesMeaning(std::string_view header) {
   return header.starts_with("x-amz-") || header.starts_with("if-") || header == "content-range";
 }
+
+// S3 ignores query keys that begin with x-. SDKs repeat the operation's name in x-id.
+bool IsClientsOwn(std::string_view key) { return key.starts_with("x-") && !key.starts_with("x-amz-"); }
 
 std::unexpected<Error> NotListed(const std::string& what) {
   return BadInput(what + " is not implemented for this request");
@@ -143,8 +153,7 @@ Result<Operation> FindOperation(std::string_view method, Resource resource, cons
     if (row.method != method || row.resource != resource || !(row.selector.empty() || has(row.selector)))
       continue;
     for (const auto& [key, value] : query) {
-      // SDKs repeat the operation's name in x-id.
-      if (key != "x-id" && !IsListed(row.query, key, value))
+      if (!IsClientsOwn(key) && !IsListed(row.query, key, value))
         return NotListed("the query key " + key + (value.empty() ? "" : "=" + value));
     }
     for (const auto& header : headers) {

@@ -15,6 +15,7 @@ namespace hs::s3 {
 enum class Operation {
   kListBuckets,
   kCreateBucket,
+  kPutBucketAcl,
   kDeleteBucket,
   kHeadBucket,
   kGetBucketLocation,

@@ -24,6 +24,20 @@ TEST(S3Operations, WhatIsNotListedIsRefused) {
   EXPECT_FALSE(FindOperation("DELETE", Resource::kService, {}, {}));
 }
 
+TEST(S3Operations, ARequestForWhatHoldsAnywayIsTaken) {
+  const auto bucket = [](const Query& query, const std::string& access) {
+    return FindOperation("PUT", Resource::kBucket, query, {{"x-amz-acl", access}});
+  };
+  EXPECT_EQ(bucket({{"acl", ""}}, "private"), Operation::kPutBucketAcl);
+  EXPECT_FALSE(bucket({{"acl", ""}}, "public-read"));
+  EXPECT_EQ(bucket({}, "bucket-owner-full-control"), Operation::kCreateBucket);
+  EXPECT_EQ(FindOperation("GET", Resource::kObject, {{"x-user", "ann"}, {"partNumber", "1"}},
+                          {{"x-amz-request-payer", "requester"}}),
+            Operation::kGetObject);
+  EXPECT_FALSE(FindOperation("GET", Resource::kObject, {{"partNumber", "2"}}, {}));
+  EXPECT_FALSE(FindOperation("PUT", Resource::kObject, {{"x-amz-meta-a", "b\r\nc: d"}}, {}));
+}
+
 TEST(S3Operations, HeadersInAPresignedAddressCountAsHeaders) {
   Query query{{"X-Amz-Signature", "0"},
               {"x-amz-checksum-crc32", "AAAAAA=="},

@@ -1,5 +1,6 @@
 // Buckets and lists of what is in them.
 #include <algorithm>
+#include <iterator>
 #include <limits>
 
 #include "runtime/data/s3/door.h"
@@ -9,6 +10,7 @@ namespace hs::s3 {
 namespace {
 
 constexpr std::size_t kListMax = 1000;
+constexpr std::string_view kOwnerId = "homeostat";
 
 struct Listing {
   std::vector<ObjectRecord> objects;
@@ -51,6 +53,22 @@ Result<Listing> ListPage(ObjectStore& objects, const std::string& prefix, std::s
   }
 }
 
+std::string OwnerXml() { return "<Owner>" + Tag("ID", kOwnerId) + "</Owner>"; }
+
+// The body of PutBucketAcl that means `private`: the owner has full control, and there is no other grant.
+bool GrantsOnlyOwner(const std::string& xml) {
+  const auto grants = Blocks(xml, "Grant");
+  return !grants.empty() && std::ranges::all_of(grants, [](const std::string& grant) {
+    return Elements(grant, "ID") == std::vector{std::string(kOwnerId)} &&
+           Elements(grant, "Permission") == std::vector<std::string>{"FULL_CONTROL"};
+  });
+}
+
+bool FitsXml(std::string text) {
+  std::erase_if(text, [](char c) { return c == '\n' || c == '\t'; });
+  return IsPlainText(text);
+}
+
 }  // namespace
 
 Answered<void> Door::FindBucket(const std::string& bucket) {
@@ -64,6 +82,9 @@ Answered<void> Door::FindBucket(const std::string& bucket) {
 }
 
 bool Door::ListBuckets(Request& request) {
+  const auto limit = CountIn(request.target, "max-buckets", std::numeric_limits<std::size_t>::max());
+  if (!limit) return SendError(request.http, limit.error());
+  if (*limit == 0) return SendError(request.http, Fault{400, "InvalidArgument", "max-buckets is 1 or more"});
   std::map<std::string, std::uint64_t> buckets;
   const auto made = objects_.Records(kBucketsPrefix, "", std::numeric_limits<std::uint32_t>::max());
   if (!made) return SendError(request.http, made.error());
@@ -77,9 +98,17 @@ bool Door::ListBuckets(Request& request) {
     if (!used->more) break;
     after = used->last;
   }
-  std::string out =
-      "<ListAllMyBucketsResult xmlns=\"http://s3.amazonaws.com/doc/2006-03-01/\"><Owner><ID>homeostat</ID>"
-      "</Owner><Buckets>";
+  const std::string prefix = request.target.Get("prefix");
+  const std::string token = request.target.Get("continuation-token");  // the last name of the page before
+  std::erase_if(buckets,
+                [&](const auto& row) { return !row.first.starts_with(prefix) || row.first <= token; });
+  std::string out = "<ListAllMyBucketsResult xmlns=\"http://s3.amazonaws.com/doc/2006-03-01/\">" + OwnerXml();
+  if (!prefix.empty()) out += Tag("Prefix", prefix);
+  if (buckets.size() > *limit) {
+    buckets.erase(std::next(buckets.begin(), static_cast<std::ptrdiff_t>(*limit)), buckets.end());
+    out += Tag("ContinuationToken", buckets.rbegin()->first);
+  }
+  out += "<Buckets>";
   for (const auto& [name, at] : buckets)
     out += "<Bucket>" + Tag("Name", name) + Tag("CreationDate", IsoTime(at)) + "</Bucket>";
   return SendXml(request.http, out + "</Buckets></ListAllMyBucketsResult>");
@@ -97,6 +126,16 @@ bool Door::MakeBucket(Request& request) {
   const auto put = objects_.Put({{std::string(kBucketsPrefix) + request.bucket, "", {}, kCopies, true}});
   if (!put) return SendError(request.http, put.error());
   return request.http.Respond(200, {{"Location", "/" + request.bucket}}, "");
+}
+
+// Every bucket is private already, so nothing is stored.
+bool Door::PutBucketAcl(Request& request) {
+  const auto xml = ReadXmlBody(request);
+  if (!xml) return SendError(request.http, xml.error());
+  if (xml->empty() ? request.head.Header("x-amz-acl").empty() : !GrantsOnlyOwner(*xml))
+    return SendError(request.http,
+                     Fault{501, "NotImplemented", "only the access list private is implemented"});
+  return request.http.Respond(200, {}, "");
 }
 
 bool Door::DropBucket(Request& request) {
@@ -138,14 +177,16 @@ bool Door::ListObjects(Request& request) {
   if (!listing) return SendError(request.http, listing.error());
   const auto encoded = [&](const std::string& text) { return url ? PercentEncoded(text, "-._~/") : text; };
   const auto word = [&](const std::string& name) { return encoded(name.substr(before.size())); };
+  // boto3 asks for encoding-type=url by itself, and decodes this element only in version 2.
+  const std::string told_prefix = !second && FitsXml(prefix) ? prefix : encoded(prefix);
   std::string out = "<ListBucketResult xmlns=\"http://s3.amazonaws.com/doc/2006-03-01/\">" +
-                    Tag("Name", request.bucket) + Tag("Prefix", encoded(prefix)) +
+                    Tag("Name", request.bucket) + Tag("Prefix", told_prefix) +
                     Tag("MaxKeys", std::to_string(*limit)) +
                     Tag("IsTruncated", listing->more ? "true" : "false");
   if (!delimiter.empty()) out += Tag("Delimiter", encoded(delimiter));
   if (!second || !start.empty()) out += Tag(second ? "StartAfter" : "Marker", encoded(start));
   if (!token.empty()) out += Tag("ContinuationToken", token);
-  const std::string owner = target.Get("fetch-owner") == "true" ? "<Owner><ID>homeostat</ID></Owner>" : "";
+  const std::string owner = target.Get("fetch-owner") == "true" ? OwnerXml() : "";
   if (url) out += Tag("EncodingType", "url");
   if (second) out += Tag("KeyCount", std::to_string(listing->objects.size() + listing->folders.size()));
   if (listing->more) {

@@ -148,6 +148,8 @@ bool Door::Run(Operation operation, Request& request) {
       return ListBuckets(request);
     case Operation::kCreateBucket:
       return MakeBucket(request);
+    case Operation::kPutBucketAcl:
+      return of_bucket([&] { return PutBucketAcl(request); });
     case Operation::kDeleteBucket:
       return of_bucket([&] { return DropBucket(request); });
     case Operation::kHeadBucket:

@@ -1,7 +1,7 @@
 // Objects for programs that speak S3. A bucket is the first folder of names: `logs/monday.txt` is `monday.txt` in the
 // bucket `logs`. Buckets are there while they hold something, or were made.
 //
-// core/data/s3_operations.h lists what is understood. There are no versions, no access lists and no owners.
+// core/data/s3_operations.h lists what is understood. There are no versions, and one owner has all access.
 #pragma once
 
 #include <optional>
@@ -48,6 +48,7 @@ class Door {
   bool ListBuckets(Request& request);
   Answered<void> FindBucket(const std::string& bucket);
   bool MakeBucket(Request& request);
+  bool PutBucketAcl(Request& request);
   bool DropBucket(Request& request);
   bool ListObjects(Request& request);
   bool DeleteMany(Request& request);

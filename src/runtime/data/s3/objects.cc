@@ -64,6 +64,18 @@ Answered<void> Override(HttpHeaders& headers, const HttpTargetParts& target) {
   return {};
 }
 
+// As the header Range has it. The query can name only part 1, which is all of an object that came in one piece.
+Answered<std::string_view> AskedRange(const Request& request, const ObjectRecord& record) {
+  const std::string_view range = request.head.Header("range");
+  if (!request.target.Has("partNumber")) return range;
+  if (!range.empty())
+    return Refusal(400, "InvalidRequest", "a request has a Range or a partNumber, not both");
+  const std::string etag = EtagOf(record);
+  if (etag.find('-') != std::string::npos && !etag.ends_with("-1"))
+    return Refusal(501, "NotImplemented", "partNumber is not implemented for an object of several parts");
+  return std::string_view(record.size == 0 ? "" : "bytes=0-");
+}
+
 }  // namespace
 
 std::string AboutOf(const HttpHead& head, const std::string& etag) {
@@ -126,7 +138,9 @@ bool Door::Get(Request& request) {
   if (verdict == ConditionVerdict::kNotModified) return request.http.Respond(304, headers, "");
   const std::string_view if_range = request.head.Header("if-range");
   const bool same = if_range.empty() || IsSameVersion(if_range, EtagOf(*record), PutSecond(*record));
-  const auto range = ReadRange(same ? request.head.Header("range") : "", record->size);
+  const auto asked = AskedRange(request, *record);
+  if (!asked) return SendError(request.http, asked.error());
+  const auto range = ReadRange(same ? *asked : "", record->size);
   if (!range)
     return SendError(request.http,
                      Fault{416, "InvalidRange", "the object has " + std::to_string(record->size) + " bytes"});

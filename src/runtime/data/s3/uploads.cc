@@ -361,7 +361,9 @@ bool Door::ListUploads(Request& request) {
   const auto marks = objects_.Records(kUploadsPrefix, "", std::numeric_limits<std::uint32_t>::max());
   if (!marks) return SendError(request.http, marks.error());
   const std::string after_key = target.Get("key-marker"), after_id = target.Get("upload-id-marker");
-  std::vector<std::tuple<std::string, std::string, std::uint64_t>> rows;  // key, id, when it began
+  const std::string prefix = target.Get("prefix"), delimiter = target.Get("delimiter");
+  // Key, id, and when it began. A common prefix has no id.
+  std::vector<std::tuple<std::string, std::string, std::uint64_t>> rows;
   for (const ObjectRecord& mark : *marks) {
     const std::string id = mark.name.substr(kUploadsPrefix.size());
     if (!IsUploadId(id)) continue;
@@ -369,13 +371,18 @@ bool Door::ListUploads(Request& request) {
     if (!words) return SendError(request.http, words.error());
     // A mark without a second line is that of a large put, which no S3 client can go on with.
     const std::size_t line = words->find('\n');
-    if (line == std::string::npos || !words->starts_with(request.bucket + "/" + target.Get("prefix")))
-      continue;
+    if (line == std::string::npos || !words->starts_with(request.bucket + "/" + prefix)) continue;
     const std::string key = words->substr(request.bucket.size() + 1, line - request.bucket.size() - 1);
-    if (key > after_key || (key == after_key && !after_id.empty() && id > after_id))
+    const std::size_t end = delimiter.empty() ? std::string::npos : key.find(delimiter, prefix.size());
+    if (end != std::string::npos) {
+      if (std::string folder = key.substr(0, end + delimiter.size()); folder > after_key)
+        rows.emplace_back(std::move(folder), "", 0);
+    } else if (key > after_key || (key == after_key && !after_id.empty() && id > after_id)) {
       rows.emplace_back(key, id, PutTime(mark.version));
+    }
   }
   std::ranges::sort(rows);
+  rows.erase(std::unique(rows.begin(), rows.end()), rows.end());
   const bool more = rows.size() > *limit && *limit > 0;
   rows.resize(std::min(rows.size(), *limit));
   const bool url = target.Has("encoding-type");
@@ -386,10 +393,16 @@ bool Door::ListUploads(Request& request) {
   if (more)
     out += Tag("NextKeyMarker", encoded(std::get<0>(rows.back()))) +
            Tag("NextUploadIdMarker", std::get<1>(rows.back()));
-  for (const auto& [key, id, begun] : rows)
-    out += "<Upload>" + Tag("Key", encoded(key)) + Tag("UploadId", id) + Tag("Initiated", IsoTime(begun)) +
-           "</Upload>";
-  return SendXml(request.http, out + "</ListMultipartUploadsResult>");
+  std::string folders;
+  for (const auto& [key, id, begun] : rows) {
+    if (id.empty()) {
+      folders += "<CommonPrefixes>" + Tag("Prefix", encoded(key)) + "</CommonPrefixes>";
+    } else {
+      out += "<Upload>" + Tag("Key", encoded(key)) + Tag("UploadId", id) + Tag("Initiated", IsoTime(begun)) +
+             "</Upload>";
+    }
+  }
+  return SendXml(request.http, out + folders + "</ListMultipartUploadsResult>");
 }
 
 }  // namespace hs::s3
