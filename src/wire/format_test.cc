@@ -14,11 +14,23 @@ namespace {
 
 using ::testing::HasSubstr;
 
+// With a field of format 3, of format 4, of both or of neither.
+StackSpec RandomBackedUpStack(RandomMessages& random) {
+  ServiceSpec spec = RandomLaterSpec(random);
+  CopyPlan& plan = spec.copies.emplace_back();
+  plan.volume = "shop_data";
+  plan.every = 1h;
+  if (random.Coin()) plan.test_every = 24h;
+  if (random.Coin()) plan.dump = "postgres";
+  return {"shop", {std::move(spec)}};
+}
+
 std::vector<DocumentBody> BodiesOfEachKind(std::uint64_t seed) {
   RandomMessages random(seed);
   return {random.RandomDocument().body,
           random.Quota().body,
           RandomLaterStack(random).body,
+          RandomBackedUpStack(random),
           RandomNote(random).body,
           RandomFallback(random).body,
           SecretDoc{random.Name(), random.Words(), random.Bytes<Digest>()},
@@ -56,12 +68,15 @@ TEST(WireFormat, Version01KeepsADocumentOfItsFormatWholeAndRefusesALaterOne) {
   EXPECT_GT(ExpectWholeOrRefused<Body>(kFormatFirst, refuses), 500);
 }
 
-TEST(WireFormat, Version02KeepsADocumentOfItsFormatWholeAndRefusesALaterOne) {
+// The messages for documents are the same in both versions.
+TEST(WireFormat, Versions02And03KeepADocumentOfTheirFormatWholeAndRefuseALaterOne) {
   using Body = homeostat::released2::DocumentBody;
-  const auto refuses = [](const Body& body) {
-    return body.body_case() == Body::BODY_NOT_SET || body.later().format() > 2;
-  };
-  ExpectWholeOrRefused<Body>(2, refuses);
+  for (const Format format : {kFormatSecond, kFormatThird}) {
+    const auto refuses = [format](const Body& body) {
+      return body.body_case() == Body::BODY_NOT_SET || body.later().format() > format;
+    };
+    EXPECT_GT(ExpectWholeOrRefused<Body>(format, refuses), 500) << "format " << format;
+  }
 }
 
 TEST(WireFormat, ADocumentOfAFormatThatIsNotKnownHereIsRefusedWhole) {

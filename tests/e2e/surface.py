@@ -1,8 +1,8 @@
 """What people and scripts rely on, read from a program: verbs, flags, exit codes, JSON fields, routes, metrics, variables.
 
     python3 tests/e2e/surface.py PROGRAM                # prints the list
-    python3 tests/e2e/surface.py PROGRAM --record 0.2   # at a release: adds what is new to tests/released/surface.txt,
-                                                        # and records what the program makes of compose-0.2.yaml
+    python3 tests/e2e/surface.py PROGRAM --record 0.3   # at a release: adds what is new to tests/released/surface.txt,
+                                                        # and records what the program makes of compose-0.3.yaml
 
 One fact a line, such as "flag deploy --timeout TEXT default 5m". A line that was released stays true: lines are only added.
 """
@@ -23,7 +23,7 @@ from cluster import ROOT, Cluster, CommandFailed, Node, UnixConnection
 
 RELEASED = os.path.join(ROOT, "tests", "released")
 LIST = os.path.join(RELEASED, "surface.txt")
-VERSIONS = ("0.1", "0.2")  # each has a compose file with the keys that it added
+VERSIONS = ("0.1", "0.2", "0.3")  # each has a compose file with the keys that it added
 OPTION = re.compile(r"^  (-[^ ]+(?:,[^ ]+)*)(?: ([A-Z]+(?:=VALUE)?)(?::\S+)?(?: in \[.*?\])?"
                     r"(?:=(\S+))?)?(?: \.\.\.)?(?: REQUIRED)?(?: Excludes: \S+)?(?:  +(.*))?$")
 TUNABLE = re.compile(r"^  (\w+) +(\d+) (\w*) +\d+\.\.\d+, (cluster|node): ")
@@ -203,6 +203,15 @@ class Seen:
         yield from self.command("plan", "-f", lay_out(VERSIONS[0], self.cluster.directory), code=2)
         yield from self.command("restart", "web", "--no-wait")
         yield from self.command("rollback", "seen", "1", "--no-wait")
+
+    def daily(self) -> Iterator[str]:
+        """History, stops and labels."""
+        first = self.cluster.nodes[0]
+        yield from self.command("history", "seen")
+        yield from self.command("stop", "web")
+        yield from self.command("start", "web")
+        yield from self.command("nodes label", first.name, "disk=ssd")
+        yield from self.command("address ls")
         yield from self.command("rm", "seen")
 
     def stacks(self) -> dict[str, Any]:
@@ -215,6 +224,8 @@ class Seen:
             self.cluster.cli("deploy", "--no-wait", "-f", compose)
             stack = made[f"stack-{version}.json"] = first.get("/v1/stacks/" + config["name"])
             for service in stack["services"]:  # by its hash a replica is known to run what is asked for
+                if service.get("bus"):  # its hash covers a password of this cluster; test_released_mixed.py compares it
+                    continue
                 service["hash"] = first.get("/v1/inspect/" + service["name"])["hash"]
         return made
 
@@ -230,6 +241,7 @@ class Seen:
             cluster.wait(lambda: cluster.nodes[0].get("/v1/top")["services"], 30, "loads are told")
             facts.update(self.looks())
             facts.update(self.stored(compose))
+            facts.update(self.daily())
             return sorted(facts), self.stacks()
 
 

@@ -5,16 +5,19 @@ import hashlib
 import io
 import json
 import os
+import socket
 import subprocess
 import tarfile
 import time
 import unittest
+import urllib.parse
 from typing import Any
 
-from cluster import Cluster, Timeout
+from cluster import Cluster, Timeout, is_running
 from namespaces import CLONE_NEWNET
+from nats_client import environment_of
 from registry import missing
-from released import V0_1, V0_2, Release
+from released import V0_1, V0_2, V0_3, Release
 from support import PATIENCE, get, run
 
 # What may differ, by the command that tells it: times of this start, and which box took which role.
@@ -238,6 +241,35 @@ class Version02(ReleasedData):
         self.assertEqual(done.returncode, 0, done.stderr)
         self.assertEqual([row["service"] for row in json.loads(done.stdout)], [row["service"] for row in self.expect["ls"]])
         self.assertEqual(self.with_token("read.token", "scale", "web=1").returncode, 1)
+
+
+class Version03(Version02):
+    """The same, with a service on the bus, a fenced one with its etcd, a stopped one, and a label."""
+
+    RELEASE = V0_3
+    REPLICAS = {"db-e7b669b6", "fenced-1216c691", "listener-c486227d", "migrate-4d8fee21",
+                "web-01d6c05f", "web-dd974e21", "web-dfd7e3b7"}
+    STORED = 1798314988
+
+    def test_the_label_and_the_history_are_as_they_were(self) -> None:
+        self.assert_as_expected("nodes", "nodes")
+        self.assert_becomes_as_expected("history-shop", "history", "shop")
+
+    def test_the_fenced_service_runs_once_and_the_stopped_one_not_at_all(self) -> None:
+        self.assert_becomes_as_expected("ls", "ls")
+        self.assertEqual([is_running(row["pid"]) for row in self.cluster.replicas("fenced")], [True])
+        self.assertEqual(self.cluster.replicas("paused"), [])
+
+    def test_the_bus_takes_the_login_of_its_service(self) -> None:
+        self.assert_becomes_as_expected("ls", "ls")
+        url = urllib.parse.urlsplit(environment_of(self.cluster.replicas("listener")[0]["pid"])["NATS_URL"])
+
+        def gets_its_message() -> bool:
+            with socket.create_connection((url.hostname, url.port), 5) as bus:
+                login = json.dumps({"user": url.username, "pass": url.password, "verbose": False})
+                bus.sendall(f"CONNECT {login}\r\nSUB a 1\r\nPUB a 2\r\nhi\r\n".encode())
+                return any(line == b"hi\r\n" for line in bus.makefile("rb"))
+        self.cluster.wait(gets_its_message, PATIENCE, "a message comes back")
 
 
 if __name__ == "__main__":

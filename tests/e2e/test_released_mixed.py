@@ -1,5 +1,6 @@
 """One cluster with a released version and today's, while it is upgraded and taken back."""
 
+import contextlib
 import json
 import os
 import pathlib
@@ -8,9 +9,9 @@ import tempfile
 import unittest
 from typing import Any
 
-from cluster import Cluster, Node, binary_path
+from cluster import Cluster, Node, UnixConnection, binary_path
 from registry import Registry, missing
-from released import V0_1, V0_2, Release
+from released import V0_1, V0_2, V0_3, Release
 from support import PATIENCE, ClusterCase, get, run
 from surface import lay_out
 
@@ -89,6 +90,7 @@ class From02(Upgrade):
 
     RELEASE, FIRST = V0_2, "127.32.52.1"
     REGISTRY = "127.32.52.200:5000"
+    KEYS = {"0.2": "later-keys"}  # the stacks of tests/released that the version can deploy
     SHOP = """
         name: shop
         services:
@@ -164,28 +166,43 @@ class From02(Upgrade):
             self.assertEqual(len({row["node"] for row in self.cluster.replicas("echo")}), 3)
             for each in self.cluster.nodes:
                 self.cluster.wait(lambda: self.echo(each)["version"] == str(version), PATIENCE, "the new version serves")
-        compose = lay_out("0.2", self.cluster.directory)
+        composes = {stack: lay_out(version, self.cluster.directory) for version, stack in self.KEYS.items()}
         hashes = []
         for node in (old, new, old):
-            self.at(node, "deploy", "--no-wait", "--profile", "images", "-f", compose)
-            names = [service["name"] for service in node.get("/v1/stacks/later-keys")["services"]]
+            names = []
+            for stack, compose in composes.items():
+                self.at(node, "deploy", "--no-wait", "--profile", "images", "-f", compose)
+                names += [service["name"] for service in node.get("/v1/stacks/" + stack)["services"]]
             hashes.append({name: node.get("/v1/inspect/" + name)["hash"] for name in names})
         self.assertIn("confined", hashes[0])
         self.assertEqual(hashes[1:], hashes[:1] * 2)
 
 
-class Formats(ClusterCase):
-    """What version 0.1 would damage comes only when no member is of that version."""
+class From03(From02):
+    """The same in format 3, with a service on the bus and a fenced one."""
 
-    SIZE, FIRST = 3, "127.2.30.11"
-    LIMITED = "ulimits: {nofile: {soft: 100, hard: 200}}\nx-http: {path: /}\n"
+    RELEASE, FIRST = V0_3, "127.40.3.1"
+    REGISTRY = "127.40.3.200:5000"
+    KEYS = {**From02.KEYS, "0.3": "third-keys"}
+    SHOP = From02.SHOP.replace("services:", """services:
+          listener: {{command: sleep 1000, healthcheck: {{disable: true}}, x-bus: true}}
+          fenced: {{command: sleep 1000, healthcheck: {{disable: true}}, x-singleton: fence}}""", 1)
+
+
+class FormatCase(ClusterCase):
+    """What a released version would damage comes only when no member is of that version. The last box begins with it."""
+
+    SIZE = 3
+    RELEASE: Release
+    MARK: str  # in the identity file of a directory that the release does not open
+    SPARE: str  # an address that no box has
 
     @classmethod
     def setUpClass(cls) -> None:
         directory = tempfile.mkdtemp(prefix="hs-", dir="/tmp")
         cls.cluster = Cluster(cls.SIZE, first=cls.FIRST, extra=cls.EXTRA, directory=directory)
         cls.addClassCleanup(cls.cluster.close)
-        cls.released = V0_1.program(os.path.join(directory, "released"))
+        cls.released = cls.RELEASE.program(os.path.join(directory, "released"))
         cls.cluster.nodes[2].binary = cls.released
         cls.cluster.start()
         cls.cluster.wait_members(cls.SIZE, PATIENCE)
@@ -195,21 +212,27 @@ class Formats(ClusterCase):
         node.start()
         self.cluster.wait_members(self.SIZE, PATIENCE)
         first = self.cluster.nodes[0]
-        self.cluster.wait(lambda: (first.get("/v1/inspect/" + node.name)["version"] == V0_1.version) == (binary is not None),
+        released = self.RELEASE.version
+        self.cluster.wait(lambda: (first.get("/v1/inspect/" + node.name)["version"] == released) == (binary is not None),
                           PATIENCE, "its version is known")
 
     def wait_format(self, node: Node, raised: bool) -> None:
         """A write is acknowledged without a box that is slow."""
         identity = pathlib.Path(node.data, "identity")
-        self.cluster.wait(lambda: ("or newer opens it" in identity.read_text(encoding="utf-8")) == raised, PATIENCE,
+        self.cluster.wait(lambda: (self.MARK in identity.read_text(encoding="utf-8")) == raised, PATIENCE,
                           f"{node.name} has noted the format")
 
     def up_fails(self, data: str, *words: str) -> str:
         """What the released `up` says when it does not start."""
-        done = run(self.released, "up", "--data", data, "--listen", "127.2.30.20:7700", "--door", "127.2.30.20:8080",
+        done = run(self.released, "up", "--data", data, "--listen", f"{self.SPARE}:7700", "--door", f"{self.SPARE}:8080",
                    *self.EXTRA, *words)
         self.assertEqual(done.returncode, 1, done.stdout + done.stderr)
         return done.stdout + done.stderr
+
+
+class Formats(FormatCase):
+    RELEASE, MARK, FIRST, SPARE = V0_1, "or newer opens it", "127.2.30.11", "127.2.30.20"
+    LIMITED = "ulimits: {nofile: {soft: 100, hard: 200}}\nx-http: {path: /}\n"
 
     def test_a_new_feature_waits_for_the_last_upgrade_and_guards_the_way_back(self) -> None:
         first, _, last = self.cluster.nodes
@@ -260,6 +283,57 @@ class Formats(ClusterCase):
             last.stop_agent()
             self.restart(last, self.released)
             self.cluster.wait_steady(PATIENCE)
+
+
+class Format4(FormatCase):
+    RELEASE, MARK, FIRST, SPARE = V0_3, "0.4.0 or newer opens it", "127.40.4.1", "127.40.4.20"
+    STACK = """
+        name: cache
+        services:
+          redis:
+            command: sleep 1000
+            volumes: ["data:/var/lib/redis"]
+            deploy: {placement: {constraints: ["node.labels.zone == nowhere"]}}
+        volumes:
+          data: {x-copies: {every: 24h, test: 168h}}
+    """
+
+    def put_with_dump(self, node: Node) -> tuple[int, str]:
+        """Through the API, since a command refuses by itself what the box that it asks does not know."""
+        stack = node.get("/v1/stacks/cache")
+        stack["services"][0]["copies"][0]["dump"] = "redis"
+        with contextlib.closing(UnixConnection(os.path.join(node.data, "api.sock"), PATIENCE)) as connection:
+            connection.request("PUT", "/v1/stacks/cache", json.dumps({key: stack[key] for key in ("name", "services")}),
+                               {"Content-Type": "application/json"})
+            answer = connection.getresponse()
+            return answer.status, answer.read().decode()
+
+    def test_a_dump_waits_for_the_last_upgrade_and_guards_the_way_back(self) -> None:
+        first, _, last = self.cluster.nodes
+        first.cli("deploy", "--no-wait", "-f", self.write_compose(self.STACK))
+        before = first.get("/v1/stacks/cache")
+        self.cluster.wait(lambda: last.get("/v1/stacks") != [], PATIENCE, "version 0.3 has the stack")
+        status, words = self.put_with_dump(first)
+        self.assertEqual(status, 400, words)
+        self.assertIn(f"redis uses x-copies.dump, which needs homeostat 0.4.0 on every box. Upgrade {last.name} (0.3.0).", words)
+        self.assertEqual(self.put_with_dump(last)[0], 400, "version 0.3 must not drop the key")
+        self.assertEqual(first.get("/v1/stacks/cache"), before, "nothing was changed")
+
+        last.stop_agent()
+        self.restart(last, None)
+        status, words = self.put_with_dump(first)
+        self.assertEqual(status, 200, words)
+        self.wait_format(last, raised=True)
+        last.stop_agent()
+        self.assertIn(self.MARK, self.up_fails(last.data))
+        self.assertIn("install 0.4.0 or newer", self.up_fails(last.data + ".new", "--join", self.cluster.token))
+
+        self.restart(last, None)
+        first.cli("rm", "cache")
+        self.wait_format(last, raised=False)
+        last.stop_agent()
+        self.restart(last, self.released)
+        self.cluster.wait_steady(PATIENCE)
 
 
 class Newer(unittest.TestCase):

@@ -14,13 +14,14 @@ from boxes import HERE, Boxes, each, until
 from databases import DATABASES, VOLUME, Writers, start_script
 
 DATA = "/data/homeostat"
-BUILD = HERE.parents[1] / "build" / os.environ.get("HOMEOSTAT_PRESET", "release")
+BUILD = HERE.parents[1] / "build" / os.environ.get("HOMEOSTAT_PRESET", "quick")
 PROGRAM = os.environ.get("HOMEOSTAT_BIN") or str(BUILD / "bin/homeostat")
 PATIENCE = 300
 
 
 class Shop:
-    def __init__(self, count=3, databases=("postgres",), size_mb=128, environment="", disk_mb=4096):
+    def __init__(self, count=3, databases=("postgres",), size_mb=128, environment="", disk_mb=4096, program=PROGRAM):
+        self.program = program  # for the agents that start next, and for commands
         self.net = Boxes(count, disk_mb)
         self.boxes, self.folder = self.net.all, self.net.folder
         self.kinds = [DATABASES[name] for name in databases]
@@ -52,9 +53,10 @@ class Shop:
         print(f"{time.monotonic() - self.began:7.1f} s  {text}", flush=True)
 
     def start_agent(self, box, words=""):
-        self.agents[box] = box.start(f"env {self.environment} {PROGRAM} up --data {DATA} --listen {box.address}:7700 "
+        self.agents[box] = box.start(f"env {self.environment} {self.program} up --data {DATA} --listen {box.address}:7700 "
                                      f"--door {box.address}:8080 --name {box.name} {words}", "/data/agent.log")
-        self.until(f"the agent of {box.name} answers", lambda: box.attempt(f"{PROGRAM} nodes --data {DATA}")[0] == 0, pause=1)
+        self.until(f"the agent of {box.name} answers",
+                   lambda: box.attempt(f"{self.program} nodes --data {DATA}")[0] == 0, pause=1)
 
     def stop_agent(self, box, signal="TERM"):
         pid = self.agents.pop(box)
@@ -72,11 +74,12 @@ class Shop:
 
     def at(self, box, words):
         """A command on the box itself."""
-        return box.run(f"{PROGRAM} {words} --data {DATA}", PATIENCE)
+        return box.run(f"{self.program} {words} --data {DATA}", PATIENCE)
 
     def command(self, *words, box=None, check=True, patience=PATIENCE):
         box = box or next(box for box in self.running() if box in self.agents)
-        done = subprocess.run([PROGRAM, *words], capture_output=True, text=True, timeout=patience, cwd=self.folder, check=False,
+        done = subprocess.run([self.program, *words], capture_output=True, text=True, timeout=patience, cwd=self.folder,
+                              check=False,
                               env={"HOMEOSTAT_ADDR": box.address, "HOMEOSTAT_TOKEN": self.api_token, "HOME": str(self.folder)})
         assert done.returncode == 0 or not check, f"homeostat {' '.join(words)}: {done.stdout}{done.stderr}{self.describe()}"
         return done

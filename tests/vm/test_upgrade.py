@@ -1,4 +1,4 @@
-"""`homeostat upgrade` on a cluster of version 0.2 that was joined by hand, under load."""
+"""`homeostat upgrade` on a cluster of a released version that was joined by hand, under load."""
 import concurrent.futures
 import contextlib
 import http.client
@@ -10,7 +10,7 @@ import unittest
 import disks
 from case import CONFIG, REGISTRY, ROOT, SUITE, Registry, ask, install, package, start_node, trust_registry
 from machines import wait
-from released import V0_2
+from released import V0_2, V0_3
 from ssh_case import SshCase, change_package
 
 STACK = f"""services:
@@ -25,6 +25,11 @@ FORMAT_3 = f"""services:
 networks:
   small: {{driver_opts: {{com.docker.network.driver.mtu: 1280}}}}
 """
+FORMAT_4 = f"""services:
+  idle: {{image: "{REGISTRY}/busybox:1", command: sleep 86400, volumes: ["data:/data"]}}
+volumes:
+  data: {{x-copies: {{every: 24h, dump: redis}}}}
+"""
 DOES_NOT_START = r"""printf '#!/bin/sh\n[ "$1" = --version ] || { echo broken on purpose >&2; exit 1; }\n' \
   >usr/lib/homeostat/homeostat"""
 CUTS_OFF = """echo 'nft "table inet cut { chain in { type filter hook input priority 0; th dport 7700 drop; }; \
@@ -32,11 +37,11 @@ chain out { type filter hook output priority 0; th dport 7700 drop; }; }"' >>DEB
 sed -i '/^Version/s/$/1/' DEBIAN/control"""
 
 
-def released_package(folder):
+def released_package(release, folder):
     """Made of the released programs by the tools/package of their commit."""
-    programs = os.path.dirname(V0_2.program(folder))
+    programs = os.path.dirname(release.program(folder))
     disks.run("git", "clone", "-q", "--shared", "--no-checkout", ROOT, folder + "/tree")
-    disks.run("git", "-C", folder + "/tree", "checkout", "-q", V0_2.commit)
+    disks.run("git", "-C", folder + "/tree", "checkout", "-q", release.commit)
     os.makedirs(folder + "/tree/build/release")
     os.rename(programs, folder + "/tree/build/release/bin")
     return disks.run("env", "DPKG_DEB_COMPRESSOR_TYPE=zstd", "DPKG_DEB_COMPRESSOR_LEVEL=1", folder + "/tree/tools/package",
@@ -54,13 +59,15 @@ def status_of(box):
             return f"{box.name}: {error!r}"
 
 
-@unittest.skipUnless(SUITE == "bookworm", "the package of 0.2 installs only on Debian 12")
+@unittest.skipUnless(SUITE == "bookworm", "a released package installs only on Debian 12")
 class Upgrade(SshCase):
     program = "/root/new/usr/bin/homeostat"
+    release = V0_2
+    later_stack, later_format, later_version = FORMAT_3, "3", "0.3.0"  # what that release does not open
 
     @classmethod
     def setUpClass(cls):
-        cls.old = released_package(cls.enterClassContext(tempfile.TemporaryDirectory()))
+        cls.old = released_package(cls.release, cls.enterClassContext(tempfile.TemporaryDirectory()))
         super().setUpClass()
         registry = cls.enterClassContext(Registry("0.0.0.0:5000"))
         registry.address = "127.0.0.1:5000"
@@ -118,7 +125,7 @@ class Upgrade(SshCase):
         change_package(self.first, "/root/broken.deb", DOES_NOT_START)
         with self.undisturbed():
             self.refused("upgrade /root/broken.deb", "box[23] .*does not start.*broken on purpose", "2 more were not tried")
-        self.assertEqual(self.versions(), ["0.2.0"] * 3)
+        self.assertEqual(self.versions(), [self.release.version] * 3)
 
     def test_2_a_full_disk_leaves_the_box_as_it_was(self):
         self.third.run("cp -a /usr/share/zsh /root/zsh && mount -t tmpfs -o size=1m none /usr/share/zsh")
@@ -126,7 +133,7 @@ class Upgrade(SshCase):
         self.third.run("cp -a /root/zsh/. /usr/share/zsh && ! cat /dev/zero > /usr/share/zsh/full")
         with self.undisturbed():
             self.refused("upgrade /root/new.deb --without box2", "box3 .*the installation failed: .*No space left")
-        self.assertEqual(self.versions(), ["0.2.0"] * 3)
+        self.assertEqual(self.versions(), [self.release.version] * 3)
 
     def test_3_no_request_fails_and_no_replica_restarts(self):
         with self.undisturbed():
@@ -138,10 +145,11 @@ class Upgrade(SshCase):
 
     def test_5_going_back_is_asked_for_and_ends_at_the_format_of_the_data(self):
         self.refused("upgrade /tmp/homeostat.deb", "box2 .*--allow-downgrade")
-        self.first.write("/root/later/compose.yaml", FORMAT_3)
+        self.first.write("/root/later/compose.yaml", self.later_stack)
         self.command("deploy --no-wait -f /root/later/compose.yaml")
-        wait(lambda: self.second.run("head -n 1 /var/lib/homeostat/identity").split()[1] == "3", "box2 has format 3")
-        self.refused("upgrade /tmp/homeostat.deb --allow-downgrade", "box2 .*needs version 0.3.0 or newer")
+        wait(lambda: self.second.run("head -n 1 /var/lib/homeostat/identity").split()[1] == self.later_format,
+             "box2 has the later format")
+        self.refused("upgrade /tmp/homeostat.deb --allow-downgrade", f"box2 .*needs version {self.later_version} or newer")
         self.command("rm later")
 
     def test_6_it_stops_at_a_box_that_does_not_become_steady(self):
@@ -151,3 +159,8 @@ class Upgrade(SshCase):
                          {"box1": "untouched", "box2": "skipped", "box3": "failed"})
         wait(lambda: ask(self.first, "inspect box3")["state"] == "unreachable", "box3 is away")
         self.refused("upgrade /root/cut.deb", "box3 .*it is unreachable. Bring it back, or add --without box3")
+
+
+class UpgradeFrom03(Upgrade):
+    release = V0_3
+    later_stack, later_format, later_version = FORMAT_4, "4", "0.4.0"

@@ -1,0 +1,62 @@
+"""A mirrored volume that version 0.3 made and filled, under today's programs."""
+import os
+import sys
+import tempfile
+import unittest
+
+from boxes import HERE, each, missing
+from shop import PROGRAM, Shop, volume_on
+
+sys.path.append(str(HERE.parent / "e2e"))
+from released import V0_3  # noqa: E402
+
+
+@unittest.skipIf(missing(), f"needs {missing()}")
+class FromVersion03(unittest.TestCase):
+    def setUp(self):
+        folder = self.enterContext(tempfile.TemporaryDirectory())
+        os.chmod(folder, 0o755)
+        self.released = V0_3.program(folder)
+        self.shop = self.enterContext(Shop(databases=["sqlite"], size_mb=64, program=self.released))
+        self.shop.deploy()
+        self.shop.start_writers()
+
+    def assert_whole(self, program):
+        """Returns the writer and the follower."""
+        pair = self.shop.await_protected()
+        self.shop.await_writes()
+        self.assertEqual(self.shop.lost(), [])
+        for box in pair:
+            self.shop.until(f"the mirror program of {box.name} is that of {program}", lambda box=box: box.attempt(
+                "for pid in $(pgrep -f '[h]omeostat-mirror'); do readlink /proc/$pid/exe; done")[1].split() == [
+                    os.path.realpath(program + "-mirror")])
+        self.shop.say(f"{self.shop.acknowledged()} rows are there under {program}")
+        return pair
+
+    def fail_over(self, writer, follower):
+        writer.pull_plug()
+        self.shop.await_writes()
+        self.assertEqual(self.shop.lost(), [])
+        self.assertTrue(volume_on(follower))
+        self.shop.boot(writer)
+
+    def test_it_is_upgraded_under_writes_fails_over_and_goes_back_after_a_power_cut(self):
+        writer, follower = self.assert_whole(self.released)
+        pid = writer.run("pgrep -of '[s]qlite_server.py'")
+        self.shop.program = PROGRAM
+        for box in (follower, writer, self.shop.third(writer, follower)):
+            self.shop.stop_agent(box)
+            self.shop.start_agent(box)
+            self.assertEqual(self.shop.await_protected(), (writer, follower))
+            self.shop.await_writes()
+        self.assertEqual(self.assert_whole(PROGRAM), (writer, follower))
+        self.assertEqual(writer.run("pgrep -of '[s]qlite_server.py'"), pid, "the upgrade restarted the database")
+
+        self.fail_over(writer, follower)
+        self.assertEqual(self.assert_whole(PROGRAM), (follower, writer))
+
+        for box in self.shop.boxes:
+            box.pull_plug()
+        self.shop.program = self.released
+        each(self.shop.boxes, self.shop.boot)
+        self.assert_whole(self.released)
