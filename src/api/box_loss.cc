@@ -14,6 +14,8 @@
 #include "api/revisions.h"
 #include "api/trials.h"
 #include "core/intent/bonds.h"
+#include "core/intent/path_notes.h"
+#include "core/model/places.h"
 #include "core/node/engine_facts.h"
 #include "core/volumes/backup_delivery.h"
 #include "core/volumes/backups.h"
@@ -23,14 +25,6 @@ namespace {
 
 constexpr const char* kLossKinds[] = {"data", "writes", "outage", "interruption"};
 constexpr std::size_t kNamedInSummary = 3;
-
-// Paths of a box that hold no data of a service.
-bool IsSystemPath(std::string_view path) {
-  for (const std::string_view top : {"/dev", "/proc", "/sys", "/run", "/var/run", "/tmp"}) {
-    if (path == top || (path.starts_with(top) && path[top.size()] == '/')) return true;
-  }
-  return path == "/etc/localtime" || path == "/etc/timezone";
-}
 
 bool HasCopies(const MirrorStanding* mirror) { return mirror != nullptr && !mirror->copies.empty(); }
 
@@ -145,6 +139,9 @@ class LossSurvey {
     const auto stays = [&](const std::string& why) {
       return Loss{LossKind::kOutage, "", name, fmt::format("{} stops until you act: {}.", name, why)};
     };
+    for (const PathRecord& record : BindingRecords(PathRecords(documents_), service.spec)) {
+      if (record.box == box) return stays("the path " + record.path + " is on that box");
+    }
     Duration after = 0s;
     for (const DesiredService& other : view_.services) {
       if (other.bond.name != service.bond.name) continue;
@@ -167,13 +164,12 @@ class LossSurvey {
   }
 
   static void AddFolders(const ServiceSpec& spec, std::vector<Loss>& losses) {
-    for (const Mount& mount : spec.mounts) {
-      const bool folder = mount.kind == MountKind::kHostPath && !IsSystemPath(mount.source);
-      const bool own_volume = mount.kind == MountKind::kVolume && spec.global;
-      if (mount.read_only || (!folder && !own_volume)) continue;
+    for (const DataPlace& place : PlacesOfService(spec)) {
+      const bool own_volume = place.kind == PlaceKind::kVolume && spec.global;
+      if (!place.writes || (place.kind != PlaceKind::kBoxPath && !own_volume)) continue;
       losses.push_back({LossKind::kData, "", spec.name,
                         fmt::format("What {} keeps in {} on this box: the cluster has no backup of it.",
-                                    spec.name, mount.source)});
+                                    spec.name, place.Name())});
     }
   }
 

@@ -19,6 +19,7 @@
 #include "core/intent/bonds.h"
 #include "core/intent/closed_ports.h"
 #include "core/intent/keys.h"
+#include "core/model/places.h"
 
 namespace hs {
 namespace {
@@ -224,6 +225,12 @@ std::vector<NodesSaying> HeldByVolumes(const NodeView& view) {
     if (std::ranges::find(report->replicas, service.spec.name, &ReplicaStatus::service) ==
         report->replicas.end())
       continue;
+    if (IsPathName(volume)) {
+      held.push_back(
+          {fmt::format("is drained and keeps {}, since its path {} is there", service.spec.name, volume),
+           {NodeName(view, box)}});
+      continue;
+    }
     held.push_back(
         {fmt::format("is drained and keeps {0}, since the volume {1} is there: 'homeostat volume move {1} "
                      "NODE' lets it go elsewhere",

@@ -10,19 +10,10 @@
 #include "api/find.h"
 #include "core/intent/bonds.h"
 #include "core/jobs/job.h"
+#include "core/model/places.h"
 #include "core/placement/fleet.h"
 
 namespace hs {
-namespace {
-
-bool HasStorage(const ServiceSpec& spec) {
-  return std::ranges::any_of(spec.mounts, [](const Mount& mount) {
-    return mount.kind == MountKind::kVolume || mount.kind == MountKind::kHostPath ||
-           mount.kind == MountKind::kNetwork;
-  });
-}
-
-}  // namespace
 
 bool KnowsOnlyPlainExec(const Member& member) {
   return member.meta->version.starts_with("0.1.") || member.meta->version.starts_with("0.2.");
@@ -40,7 +31,7 @@ Result<NodeId> BoxForOneOff(const NodeView& view, const DesiredService& service)
     for (const ReplicaRow& row : ReplicasOf(view, other.spec.name)) hosts.insert(row.node);
   }
   if (service.bond.box) hosts = {service.bond.box};
-  const bool bound = !hosts.empty() && (HasStorage(spec) || !service.bond.name.empty());
+  const bool bound = !hosts.empty() && (!PlacesOfService(spec).empty() || !service.bond.name.empty());
 
   std::vector<const Member*> boxes;
   for (const Member& member : view.members) {

@@ -11,6 +11,7 @@
 #include "api/mirror_remarks.h"
 #include "api/revisions.h"
 #include "core/intent/desired.h"
+#include "core/intent/path_notes.h"
 #include "core/leadership/roles.h"
 #include "core/model/devices.h"
 #include "core/placement/foresight.h"
@@ -201,8 +202,9 @@ ApiResponse PlanShown(const PlanCommand& command) {
   const std::set<NodeId> drained = NotForWork(view);
   Foresight foresight(view.now, view.tunables, members, drained, std::move(reports), std::move(slices));
   // What is under way already is no news of this deploy.
-  const Places before = foresight.Ask(view.services, specs).places;
-  const Foresight::Outcome after = foresight.Ask(wanted.services, specs);
+  const std::vector<PathRecord> paths = PathRecords(DocumentMap(view));
+  const Places before = foresight.Ask(view.services, specs, paths).places;
+  const Foresight::Outcome after = foresight.Ask(wanted.services, specs, paths);
 
   std::set<std::string> names;
   for (const auto* all : {&view.services, &std::as_const(wanted.services)}) {

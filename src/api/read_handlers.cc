@@ -24,6 +24,7 @@
 #include "core/address/address_claim.h"
 #include "core/intent/mirror_notes.h"
 #include "core/model/architecture.h"
+#include "core/model/places.h"
 #include "core/model/shim_port.h"
 
 namespace hs {
@@ -89,7 +90,8 @@ json::object DrainJson(const NodeView& view, const Member& member) {
 json::object NodeJson(const NodeView& view, const Member& member) {
   json::object labels;
   for (const auto& [key, value] : member.meta->labels) {
-    if (key != kArchitectureLabel && key != kAddressLabel && key != kMirrorLabel && key != kShimPortLabel)
+    if (key != kArchitectureLabel && key != kAddressLabel && key != kMirrorLabel && key != kShimPortLabel &&
+        key != kServedPathsLabel && key != kOneOffVolumesLabel)
       labels[SafeText(key)] = SafeText(value);
   }
   json::array roles;

@@ -106,11 +106,10 @@ void KeepFallbacks(const NodeView& view, std::uint64_t present, const std::set<s
   command.documents.insert(command.documents.begin(), notes.begin(), notes.end());
 }
 
-const Mount* OnlyOneWrites(const ServiceSpec& spec) {
-  if (spec.replicas > 1 || spec.scale || spec.global) return nullptr;
-  const auto mount = std::ranges::find_if(
-      spec.mounts, [](const Mount& each) { return each.kind == MountKind::kVolume && !each.read_only; });
-  return mount == spec.mounts.end() ? nullptr : &*mount;
+std::optional<DataPlace> OnlyOneWrites(const ServiceSpec& spec) {
+  if (spec.replicas > 1 || spec.scale || spec.global) return std::nullopt;
+  const auto volume = WrittenPlace(spec, PlaceKind::kVolume);
+  return volume ? volume : WrittenPlace(spec, PlaceKind::kBoxPath);
 }
 
 Result<void> CheckVolumesRemain(const Documents& documents, const Revision& revision,

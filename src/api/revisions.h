@@ -6,6 +6,7 @@
 
 #include "api/routes.h"
 #include "core/intent/revision_writer.h"
+#include "core/model/places.h"
 
 namespace hs {
 
@@ -30,9 +31,9 @@ void RestartForFormerFolders(const NodeView& view, const Documents& documents, s
 void KeepFallbacks(const NodeView& view, std::uint64_t present, const std::set<std::string>& untouched,
                    WriteCommand& command);
 
-// Its file asks for one replica, and that one writes this volume: a second one, of a database, would damage what is there.
-// A redeploy stops the old replica first for the same reason (ServicePlan::MustStopFirst). Null: more may run.
-const Mount* OnlyOneWrites(const ServiceSpec& spec);
+// Its file asks for one replica, and that one writes this volume or path: a second one, of a database, would damage what is there.
+// A redeploy stops the old replica first for the same reason (ServicePlan::MustStopFirst). Nothing: more may run.
+std::optional<DataPlace> OnlyOneWrites(const ServiceSpec& spec);
 
 // An error names a volume that the revision had, and that was removed since.
 Result<void> CheckVolumesRemain(const Documents& documents, const Revision& revision,

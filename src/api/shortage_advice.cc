@@ -13,6 +13,7 @@
 #include "core/model/architecture.h"
 #include "core/model/devices.h"
 #include "core/model/host_paths.h"
+#include "core/model/places.h"
 
 namespace hs {
 namespace {
@@ -72,6 +73,11 @@ std::vector<std::string> VolumeAdvice(const NodeView& view, const DesiredService
     return document != view.documents.end() && !document->IsTombstone();
   };
   const std::string& volume = service.bond.volume;
+  if (volume.empty() || IsPathName(volume)) {
+    return {"bring that box back, or let the service run there: nothing else has the files of the path",
+            fmt::format("or start with what another box has at that path: homeostat volume rm {}",
+                        volume.empty() ? "PATH" : volume)};
+  }
   if (!has(VolumeKey(CopyNoteOf(volume)))) {
     return {"bring that box back: nothing else has what is in the volume",
             fmt::format("or, if the box is gone for good, start with an empty one: homeostat volume rm {}",

@@ -13,6 +13,7 @@
 #include "api/revisions.h"
 #include "api/stack_file.h"
 #include "core/intent/keys.h"
+#include "core/intent/revision_writer.h"
 #include "core/model/mounts.h"
 
 namespace hs {
@@ -191,14 +192,20 @@ ApiResult GetRevisions(const RouteCall& call) {
   const Documents documents = DocumentMap(call.view);
   const std::vector<Revision> revisions = RevisionsOf(documents)[stack];
   if (revisions.empty()) return NoStack(call.view, stack);
+  std::vector<std::uint64_t> passed;
+  const Revision* rollback = RevisionToGoBackTo(documents, revisions, passed);
   json::array out;
   for (const Revision& revision : revisions) {
     const bool current = &revision == &revisions.front();
     const RevisionOutcome outcome =
         current ? OutcomeOfNewest(call.view, revision) : OutcomeOfFormer(call.view, documents, revision);
-    json::object images;
+    json::object images, folders;
     for (const ServiceSpec& spec : revision.spec().services) {
       if (spec.container) images[SafeText(spec.name)] = SafeText(spec.container->image);
+      for (const Mount& mount : spec.mounts) {
+        if (mount.kind == MountKind::kVolume && mount.content)
+          folders[SafeText(mount.source)] = JsonText(mount.content.Hex());
+      }
     }
     const RevisionAuthor author = AuthorIn(DocumentAt(call.view, AuthorKey(revision.id())));
     out.push_back(json::object{{"revision", revision.number},
@@ -208,7 +215,9 @@ ApiResult GetRevisions(const RouteCall& call) {
                                {"images", std::move(images)},
                                {"outcome", outcome.word},
                                {"cause", SafeText(outcome.cause)},
-                               {"current", current}});
+                               {"current", current},
+                               {"rollback", &revision == rollback},
+                               {"folders", std::move(folders)}});
   }
   return ApiResponse{200, json::serialize(out)};
 }

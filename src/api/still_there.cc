@@ -12,6 +12,7 @@
 #include "api/mirror_commands.h"
 #include "core/data/emptying.h"
 #include "core/engines/bus.h"
+#include "core/model/places.h"
 #include "core/node/engine_facts.h"
 #include "core/placement/fleet.h"
 
@@ -45,6 +46,9 @@ std::string WhyKept(const NodeView& view, const Fleet& fleet, const Member& box,
                     const DesiredService& service) {
   if (HoldsVolumeOf(box, service) && IsVolumeMirrored(view, service.bond.volume))
     return {};  // its copy tells
+  if (HoldsVolumeOf(box, service) && IsPathName(service.bond.volume))
+    return fmt::format("its path {0} is there: stop it, copy the files, and run 'homeostat volume rm {0}'",
+                       service.bond.volume);
   if (HoldsVolumeOf(box, service))
     return fmt::format("its volume {0} is there, and 'homeostat volume move {0} NODE' takes both elsewhere",
                        service.bond.volume);

@@ -83,7 +83,7 @@ ApiResult PostStart(const RouteCall& call) {
     const auto level = StopOf(call.view, *service).value_or(StoppedService{}).level;
     // A deploy may have made it a service of which only one replica may run.
     const ServiceSpec& spec = service->spec;
-    const bool alone = spec.singleton != Singleton::kNone || spec.cron || OnlyOneWrites(spec) != nullptr;
+    const bool alone = spec.singleton != Singleton::kNone || spec.cron || OnlyOneWrites(spec);
     const bool fits = level && (*level == 1 || !alone);
     command.documents.emplace_back(ScaleKey(name),
                                    fits ? DocumentBody(ScaleOverride{name, *level}) : DocumentBody());

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "api/json.h"
+#include "core/model/places.h"
 #include "core/volumes/mount_changes.h"
 
 namespace hs {
@@ -10,8 +11,8 @@ namespace hs {
 std::set<std::string> VolumesMountedBy(const StackSpec& stack) {
   std::set<std::string> names;
   for (const ServiceSpec& service : stack.services) {
-    for (const Mount& mount : service.mounts) {
-      if (mount.kind == MountKind::kVolume) names.insert(mount.source);
+    for (const DataPlace& place : PlacesOfService(service)) {
+      if (place.kind == PlaceKind::kVolume) names.insert(place.root);
     }
   }
   return names;

@@ -12,9 +12,12 @@
 #include "api/json.h"
 #include "api/mirror_commands.h"
 #include "api/mirror_views.h"
+#include "api/place_users.h"
+#include "api/revisions.h"
 #include "api/trials.h"
 #include "core/intent/bonds.h"
 #include "core/intent/keys.h"
+#include "core/intent/path_notes.h"
 #include "core/placement/fleet.h"
 #include "core/volumes/backups.h"
 
@@ -42,8 +45,7 @@ std::string StateOf(const NodeView& view, NodeId box) {
 std::vector<std::string> UsersOfVolume(const NodeView& view, const std::string& volume) {
   std::vector<std::string> users;
   for (const DesiredService& service : view.services) {
-    const auto volumes = BindingVolumes(service.spec);
-    if (std::ranges::find(volumes, volume) != volumes.end()) users.push_back(service.spec.name);
+    if (MountsVolume(service.spec, volume)) users.push_back(service.spec.name);
   }
   return users;
 }
@@ -68,6 +70,13 @@ ApiResponse NoVolume(const NodeView& view, const std::string& name) {
         409, fmt::format("{} is not on the boxes: they mount {} while {} runs; look after its files there",
                          name, found->second.first->device, fmt::join(found->second.second, ", ")));
   return ErrorResponse(404, fmt::format("no volume '{}'; homeostat volume ls lists them", name));
+}
+
+ApiResponse UsedByFormerVersion(const std::string& volume, const PlaceUsers& users) {
+  return ErrorResponse(
+      409, fmt::format("{} is used by the old version of {}, which still runs: finish the deploy or "
+                       "roll it back; nothing was changed",
+                       volume, fmt::join(users.former, ", ")));
 }
 
 // ------------------------------------------------------------------------------------------------ copies
@@ -114,6 +123,13 @@ std::string WhyNotOn(const NodeView& view, const Member& box, const std::vector<
     });
     if (!uses) continue;
     ServiceSpec spec = service.spec;
+    for (const PathRecord& record : BindingRecords(PathRecords(DocumentMap(view)), spec)) {
+      if (record.box == box.id || service.bond.survives) continue;
+      return fmt::format(
+          "{0} also has data in {1} on {2}, which stays there: stop {0}, copy those files, and run "
+          "homeostat volume rm {1}",
+          spec.name, record.path, NodeName(view, record.box));
+    }
     if (service.bond.box) spec.constraints.pop_back();  // to the box where it is now
     if (!Fleet::Matches(box, spec))
       return fmt::format("{} may not run on {}: its placement constraints exclude that box", spec.name,
@@ -159,6 +175,11 @@ Result<void> CheckMove(const NodeView& view, const std::string& to, CopyVolumeCo
   }
   if (const std::string why = WhyNotOn(view, box, command.volumes); !why.empty()) return BadInput(why);
   for (const std::string& name : command.volumes) {
+    for (const DesiredService& service : view.services) {
+      if (service.spec.global && MountsVolume(service.spec, name))
+        return BadInput(fmt::format("the global service {} has a volume {} on each box, so it cannot move",
+                                    service.spec.name, name));
+    }
     const NodeId place = FindVolume(view, name)->box;
     if (place != command.box)
       return BadInput(fmt::format("{} must be on the same box, and is on {}: move that one first", name,
@@ -245,19 +266,28 @@ ApiResponse VolumesShown(const ListVolumesCommand& command, const VolumeSizes& s
 
 ApiResult DeleteVolume(const RouteCall& call) {
   const std::string& name = call.path.at("volume");
+  if (IsPathName(name)) return ReleasePath(call.view, name);
   const VolumeDoc* volume = FindVolume(call.view, name);
   if (volume == nullptr || IsHold(name)) return NoVolume(call.view, name);
   const NodeId box = volume->box;
   const Member* member = FindMember(call.view, box);
-  const auto users = UsersOfVolume(call.view, name);
+  const PlaceUsers users = UsersOfPlace(call.view, WholeVolume(name), box);
   // One whose box is gone for good may be given up while a service waits for it.
   const bool gone =
       (member == nullptr || member->state == MemberState::kDead || member->state == MemberState::kLeft) &&
       !HasLivingCopy(call.view, name);
-  if (!users.empty() && !gone) {
+  if (!users.asked.empty() && !gone) {
     return ErrorResponse(409, fmt::format("{} is used by {}: remove that first; nothing was changed", name,
-                                          fmt::join(users, ", ")));
+                                          fmt::join(users.asked, ", ")));
   }
+  if (!users.former.empty()) return UsedByFormerVersion(name, users);
+  if (!gone && member != nullptr && OneOffUses(member->meta->labels, name))
+    return ErrorResponse(409, fmt::format("{} is used by a one-off command; nothing was changed", name));
+  // A box that does not answer erases the volume only after these replicas have ended.
+  if (!users.ending.empty() && CanBeAsked(call.view, box))
+    return ErrorResponse(503,
+                         fmt::format("{} is still stopping, and may use {}: try again; nothing was changed",
+                                     users.ending.front(), name));
   if (!gone && FindVolume(call.view, HoldOf(name)) != nullptr)
     return ErrorResponse(409, fmt::format("{} is being copied: wait until that has ended", name));
   WriteCommand command;
@@ -335,6 +365,11 @@ ApiResult PostVolumeCopy(const RouteCall& call) {
   if (command.work == VolumeWork::kMove) {
     if (const auto fits = CheckMove(view, body.Text("to"), command); !fits)
       return ErrorResponse(fits.error());
+  }
+  // A hold stops only services whose wanted version mounts the volume.
+  for (const std::string& copied : command.volumes) {
+    const PlaceUsers users = UsersOfPlace(view, WholeVolume(copied), command.box);
+    if (!command.running && !users.former.empty()) return UsedByFormerVersion(copied, users);
   }
   return command;
 }

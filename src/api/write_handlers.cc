@@ -11,6 +11,7 @@
 #include "api/json.h"
 #include "api/mirror_remarks.h"
 #include "api/partial_deploy.h"
+#include "api/place_users.h"
 #include "api/progress.h"
 #include "api/revisions.h"
 #include "api/stack_history.h"
@@ -211,6 +212,7 @@ ApiResult DeployStack(const NodeView& view, const StackSpec& asked, std::vector<
   if (!removed.empty()) command.note += fmt::format("; removed: {}", fmt::join(removed, ", "));
   for (const std::string& remark : MirrorRemarks(view, command.documents, stack.name))
     command.note += "; " + remark;
+  for (const std::string& remark : PathRemarks(view, stack)) command.note += "; " + remark;
   return command;
 }
 
@@ -237,11 +239,11 @@ ApiResult PutScale(const RouteCall& call) {
   if (service->spec.cron && *replicas > 1)
     return ErrorResponse(
         400, fmt::format("{} has x-cron: it runs one replica at each scheduled time; 0 pauses it", name));
-  if (const Mount* volume = OnlyOneWrites(service->spec); volume != nullptr && *replicas > 1)
+  if (const auto place = OnlyOneWrites(service->spec); place && *replicas > 1)
     return ErrorResponse(
-        400, fmt::format("{} writes the volume {}, and two at a time can damage what is in it: nothing was "
+        400, fmt::format("{} writes {}, and two at a time can damage what is in it: nothing was "
                          "changed. If they may share it, say so in the compose file: deploy.replicas: {}",
-                         name, volume->source, *replicas));
+                         name, PlaceInWords(*place), *replicas));
   WriteCommand command;
   command.documents.emplace_back(ScaleKey(name), ScaleOverride{name, static_cast<std::uint32_t>(*replicas)});
   if (const auto fits = CheckQuotasAfter(DocumentMap(call.view), command.documents); !fits)
@@ -305,6 +307,8 @@ ApiResult PutDrain(const RouteCall& call) {
   WriteCommand command;
   command.documents.emplace_back(DrainKey((*node)->id), DrainOrder{(*node)->id});
   command.note = fmt::format("{} is drained: its replicas move away before they stop", (*node)->meta->name);
+  if (const std::string data = DataOnlyOn(call.view, (*node)->id); !data.empty())
+    command.note += "; this stays there: " + data;
   return command;
 }
 
@@ -339,11 +343,18 @@ ApiResult DeleteNode(const RouteCall& call) {
             "homeostat drain {0} empties it; --force removes it as it is, and its work is replaced elsewhere",
             name, ToString(member->state), runs));
   }
+  const std::string stored = DataOnlyOn(view, id);
+  if (here && !stored.empty() && !call.HasFlag("force"))
+    return ErrorResponse(
+        409, fmt::format("only {} has {}: homeostat volume move takes a volume elsewhere, and volume rm "
+                         "gives up a volume or a path; --force removes the box with that data",
+                         name, stored));
   WriteCommand command;
   command.documents.emplace_back(NodeKey(id), std::monostate{});
   if (HasLive(view, DrainKey(id))) command.documents.emplace_back(DrainKey(id), std::monostate{});
   if (HasLive(view, LabelNoteKey(id))) command.documents.emplace_back(LabelNoteKey(id), std::monostate{});
   command.note = fmt::format("{} is removed: its key is no longer trusted", name);
+  if (!stored.empty()) command.note += "; the cluster no longer has what is on it: " + stored;
   if (member != nullptr && member->state == MemberState::kAgentDown)
     command.note +=
         "; start its agent there once more, so that it removes its remaining replicas and networks";

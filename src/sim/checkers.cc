@@ -4,6 +4,7 @@
 #include <variant>
 
 #include "core/intent/bonds.h"
+#include "core/model/places.h"
 #include "core/model/shutdown_label.h"
 #include "sim/spread_checker.h"
 
@@ -103,7 +104,7 @@ void SafetyChecker::CheckStop(Time now, const Host& host, ReplicaId id) {
                std::to_string(ToMs(kKnowledgeAge) / 1000) + " s");
     return;
   }
-  if (!BindingVolumes(process->second.spec).empty())
+  if (!BindingVolumes(process->second.spec).empty() || WritesOnItsBox(process->second.spec))
     return;  // a database stops first: its own checker judges it
   const NodeView view = host.node->View({now, 0});
   const auto service = std::find_if(view.services.begin(), view.services.end(), [&](const DesiredService& s) {

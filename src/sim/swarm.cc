@@ -16,6 +16,7 @@
 #include "sim/garbage.h"
 #include "sim/mirrored_service.h"
 #include "sim/object_users.h"
+#include "sim/path_writers.h"
 #include "sim/portless_workers.h"
 #include "sim/reboots.h"
 #include "sim/releases.h"
@@ -168,6 +169,9 @@ SwarmResult RunSeed(std::uint64_t seed, const SwarmOptions& options) {
   std::optional<TimedRuns> runs;
   if (seed % 8 == 2 && !garbage)
     runs.emplace(world, ledger, Prng(Mix64(seed ^ 0xc207ULL)), result.volume_counts);
+  std::optional<PathWriters> paths;
+  if (seed % 4 == 0 && !garbage)
+    paths.emplace(world, ledger, Prng(Mix64(seed ^ 0x9a75ULL)), result.volume_counts);
   std::optional<FencedService> fenced;
   if (seed % 6 == 5 && !garbage && FencedService::Suits(world))
     fenced.emplace(world, ledger, Prng(Mix64(seed ^ 0xe7cdULL)), result.volume_counts);
@@ -197,6 +201,7 @@ SwarmResult RunSeed(std::uint64_t seed, const SwarmOptions& options) {
   if (databases) databases->Schedule(safety_end);
   if (mirrored) faults.AimWith([&](HostIndex drawn) { return mirrored->Aim(drawn); });
   if (mirrored) mirrored->Schedule(safety_end);
+  if (paths) paths->Schedule(safety_end);
   if (runs) runs->Schedule(safety_end);
   if (fenced) fenced->Schedule(safety_end);
   if (bus) bus->Schedule(safety_end);
@@ -219,6 +224,7 @@ SwarmResult RunSeed(std::uint64_t seed, const SwarmOptions& options) {
   if (has_releases) releases.Settle(0);
   if (workers) workers->Settle(0);
   if (databases) databases->Settle(0);
+  if (paths) paths->Settle(0);
   if (fenced) fenced->Settle(0, options.converge_within);
   if (mirrored) mirrored->Settle(0, options.converge_within);
   if (bus) bus->Settle(0, options.converge_within);
@@ -243,6 +249,7 @@ SwarmResult RunSeed(std::uint64_t seed, const SwarmOptions& options) {
   if (containers) std::ranges::copy(containers->violations(), std::back_inserter(result.violations));
   if (addresses) std::ranges::copy(addresses->violations(), std::back_inserter(result.violations));
   if (workers) std::ranges::copy(workers->violations(), std::back_inserter(result.violations));
+  if (paths) std::ranges::copy(paths->violations(), std::back_inserter(result.violations));
   if (runs) std::ranges::copy(runs->violations(), std::back_inserter(result.violations));
   std::ranges::copy(starvation.violations(), std::back_inserter(result.violations));
   for (HostIndex i = 0; i < world.size(); ++i) {

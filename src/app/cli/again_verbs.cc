@@ -6,6 +6,7 @@
 
 #include "app/cli/await_stack.h"
 #include "app/cli/deploy_volumes.h"
+#include "app/cli/folder_removals.h"
 #include "app/cli/stack_verbs.h"
 #include "app/cli/verbs.h"
 #include "app/cli/words.h"
@@ -26,10 +27,11 @@ void AddAgainVerbs(CLI::App& app, CliContext& context) {
   rollback->add_option("REVISION", *revision, "its number; without it the one before the present");
   rollback->add_flag("--no-wait", *no_wait, "return when it is accepted");
   auto yes = std::make_shared<bool>(false);
-  rollback->add_flag("-y,--yes", *yes, "do not ask whether a service may get other content at a mount");
+  rollback->add_flag("-y,--yes", *yes, "do not ask before a mount shows other content or loses files");
   rollback->callback([&context, stack, revision, no_wait, yes] {
     const std::string body = *revision == 0 ? "" : fmt::format("{{\"revision\":{}}}", *revision);
     const std::string target = WithAuthor(context, "/v1/stacks/" + PercentEncode(*stack) + "/rollback");
+    ConfirmRemovals(RemovalsOfRollback(context, *stack, *revision), *yes);
     AwaitStack(context, {*stack}, PostConfirmed(context, target, body, *yes),
                *no_wait ? std::nullopt : std::optional(kWaitS));
   });

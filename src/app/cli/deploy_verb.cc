@@ -23,6 +23,7 @@ void Deploy(CliContext& context, const DeployFlags& flags) {
   if (!timeout) throw CliError("--timeout: " + timeout.error().message);
   const ReadyStack stack = MakeReady(context, flags.sources, true);
   ConfirmMountChanges(stack.mount_changes, flags.yes);
+  ConfirmRemovals(stack.removals, flags.yes);
   // A node of version 0.2 takes no query, and asks for no confirmation.
   const bool confirms = !stack.query.empty() && (flags.yes || !stack.mount_changes.empty());
   const std::string answer = context.Call(
@@ -44,7 +45,7 @@ void AddDeployVerb(CLI::App& app, CliContext& context) {
                      ". A word that is no file names a service: only those change");
   deploy->add_flag("--no-wait", flags->no_wait, "return as soon as the cluster has it");
   deploy->add_flag("--plan", flags->plan, "only show what it would do, as homeostat plan does");
-  deploy->add_flag("-y,--yes", flags->yes, "do not ask whether a service may get other content at a mount");
+  deploy->add_flag("-y,--yes", flags->yes, "do not ask before a mount shows other content or loses files");
   deploy->add_option("--timeout", flags->timeout, "how long to wait")->capture_default_str();
   deploy->callback([&context, flags] { Deploy(context, *flags); });
 }

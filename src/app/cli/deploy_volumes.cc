@@ -159,7 +159,7 @@ std::vector<SentFolder> DeployVolumes::Folders(const ComposeFile& compose) {
   for (const SeedSource& source : compose.seeds) {
     const Digest seed = SeedIn(compose.stack, source.volume);
     const bool changed = in_use.contains(source.volume) && SeedIn(present, source.volume) != seed;
-    folders.push_back({source.volume, source.path, seed, changed});
+    folders.push_back({source.volume, source.path, seed, SeedIn(present, source.volume), changed});
   }
   return folders;
 }

@@ -18,6 +18,7 @@ struct SentFolder {
   std::string volume;
   std::string path;
   Digest seed;
+  Digest present;        // the seed of the present revision; zero: it has none
   bool changed = false;  // against the present revision
 };
 

@@ -65,6 +65,13 @@ void ShowPlan(CliContext& context, const ComposeSources& sources) {
                                   {"after", JsonText(change.after)}});
   }
   plan.as_object()["mounts"] = std::move(mounts);
+  json::array removals;
+  for (const FolderRemoval& removal : stack.removals) {
+    removals.push_back(
+        json::object{{"volume", JsonText(removal.volume)},
+                     {"files", removal.count == 0 ? json::value() : json::value(removal.count)}});
+  }
+  plan.as_object()["removals"] = std::move(removals);
   const bool changes = plan.at("changes").as_bool();
   context.exit_code = changes ? 2 : 0;
   if (context.options.json) return PrintLine(json::serialize(plan));
@@ -78,6 +85,8 @@ void ShowPlan(CliContext& context, const ComposeSources& sources) {
                        Word(item, "reason"));
   for (const MountChange& change : stack.mount_changes)
     out += fmt::format("data: {}; deploy asks first, or needs --yes\n", ToString(change));
+  for (const FolderRemoval& removal : stack.removals)
+    out += fmt::format("data: {}; deploy asks first, or needs --yes\n", ToString(removal));
   if (const auto* remarks = plan.as_object().if_contains("mirrors")) {
     for (const auto& remark : remarks->as_array()) {
       const std::string text = TextOf(remark);

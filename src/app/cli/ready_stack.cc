@@ -113,12 +113,21 @@ ReadyStack MakeReady(CliContext& context, const ComposeSources& sources, bool up
   if (KnowsStackQueries(version))
     query = OriginQuery(project.directory, compose.named_by_folder) + "&" + ByQuery();
   if (!only.empty()) query += "&only=" + PercentEncode(fmt::format("{}", fmt::join(only, ",")));
+  const std::vector<SentFolder> folders = volumes.Folders(compose);
+  std::vector<NextSeed> seeds;
+  for (const SentFolder& folder : folders) {
+    const auto bundle = packer.packed().find(folder.seed);
+    if (bundle != packer.packed().end())
+      seeds.push_back(
+          {folder.volume, folder.seed, folder.present, bundle->second, project.directory / folder.path});
+  }
   return {compose.stack.name,
           StackWithSecrets(project),
           query,
           volumes.Changes(compose.stack),
-          volumes.Folders(compose),
-          only};
+          folders,
+          only,
+          FolderRemovals(context, seeds)};
 }
 
 }  // namespace hs

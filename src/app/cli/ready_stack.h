@@ -7,6 +7,7 @@
 #include "app/cli/compose_file.h"
 #include "app/cli/context.h"
 #include "app/cli/deploy_volumes.h"
+#include "app/cli/folder_removals.h"
 
 namespace hs {
 
@@ -17,6 +18,7 @@ struct ReadyStack {
   std::vector<MountChange> mount_changes;
   std::vector<SentFolder> folders;
   std::vector<std::string> only;  // the services that were named among the files; empty: all
+  std::vector<FolderRemoval> removals;
 };
 
 // `uploads`: brings into the cluster what no box has. Without it nothing leaves this box, and the stack is the same.

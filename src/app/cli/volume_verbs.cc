@@ -9,10 +9,12 @@
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
+#include <chrono>
 #include <filesystem>
 #include <iterator>
 #include <memory>
 #include <set>
+#include <thread>
 
 #include "api/find.h"
 #include "app/cli/pack_program.h"
@@ -284,6 +286,20 @@ void AddYes(CLI::App& verb, VolumeFlags& flags) {
   verb.add_flag("-y,--yes", flags.yes, "do not ask whether its services may stop for the copy");
 }
 
+// Waits for replicas that are still stopping.
+std::string RemoveVolume(CliContext& context, const std::string& volume) {
+  const auto give_up = std::chrono::steady_clock::now() + std::chrono::seconds(60);
+  HttpCall call;
+  call.method = "DELETE";
+  call.target = "/v1/volumes/" + PercentEncode(volume);
+  while (true) {
+    const HttpReply reply = context.Raw(call);
+    if (reply.status == 200) return reply.body;
+    if (reply.status != 503 || std::chrono::steady_clock::now() >= give_up) throw CliError(ErrorText(reply));
+    std::this_thread::sleep_for(std::chrono::milliseconds(200));
+  }
+}
+
 }  // namespace
 
 void ImportVolume(CliContext& context, const std::string& volume, const std::string& file, bool yes) {
@@ -302,7 +318,7 @@ void AddVolumeVerb(CLI::App& app, CliContext& context) {
     return added;
   };
   verb("rm", "Remove a volume that nobody uses, with what is in it")->callback([&context, flags] {
-    const std::string body = context.Call("DELETE", "/v1/volumes/" + PercentEncode(flags->volume), "");
+    const std::string body = RemoveVolume(context, flags->volume);
     PrintLine(context.options.json ? body : Word(ParseBody(body), "note"));
   });
   auto* create = verb("create", "Make an empty volume, for a compose file that calls it external");

@@ -9,6 +9,7 @@
 #include "core/controller/mirror_pending.h"
 #include "core/controller/region_summary.h"
 #include "core/intent/mirror_notes.h"
+#include "core/intent/path_notes.h"
 #include "core/intent/quota.h"
 
 namespace hs {
@@ -157,6 +158,7 @@ PlanDraft Controller::Draft(const Sight& sight, const Input& input, const NodeRe
                       .intent_known = sight.intent_known,
                       .unmet = input.unmet,
                       .on_trial = memory.on_trial};
+  look.paths = PathRecords(sight.documents);
   look.runs_unconfirmed = confirmations_.Lacking(sight, look.standing);
   if (!look.runs_unconfirmed.empty())
     plan_at_ = std::min(plan_at_, sight.now + sight.tunables.probe_interval / 2);

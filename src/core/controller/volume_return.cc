@@ -99,8 +99,8 @@ std::map<std::string, VolumeReturn::Group> VolumeReturn::GroupsOf(const Sight& s
     }
     const auto copied = [](const DesiredService* service) { return !service->spec.copies.empty(); };
     const auto wanted = [&](const DesiredService* service) { return IsWanted(sight, *service); };
-    const bool returns =
-        std::ranges::any_of(group.services, copied) && std::ranges::any_of(group.services, wanted);
+    const bool returns = !group.volumes.empty() && std::ranges::any_of(group.services, copied) &&
+                         std::ranges::any_of(group.services, wanted);
     at = returns ? std::next(at) : groups.erase(at);
   }
   return groups;

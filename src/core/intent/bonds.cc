@@ -5,10 +5,12 @@
 #include <set>
 
 #include "core/intent/mirror_notes.h"
+#include "core/intent/path_notes.h"
 #include "core/model/architecture.h"
 #include "core/model/devices.h"
 #include "core/model/host_paths.h"
 #include "core/model/mounts.h"
+#include "core/model/places.h"
 
 namespace hs {
 namespace {
@@ -68,6 +70,24 @@ void MarkMirrors(const Documents& documents, std::map<std::string, Bond>& bonds)
   }
 }
 
+// A global service stops only on the box that holds the volume.
+void KeepOffHolders(const Documents& documents, ServiceSpec& spec) {
+  for (const DataPlace& place : PlacesOfService(spec)) {
+    if (place.kind == PlaceKind::kVolume && IsHeld(documents, place.root))
+      spec.constraints.push_back({"node.id", FindVolume(documents, place.root)->box.Hex(), false});
+  }
+}
+
+// Data on two boxes leaves the service no box, and its bond then names the path. Call it before the bond's constraint.
+void BindToOtherBoxes(const std::vector<PathRecord>& own, DesiredService& service) {
+  for (const PathRecord& record : own) {
+    if (service.bond.survives || record.box == service.bond.box) continue;
+    service.spec.constraints.push_back({"node.id", service.bond.box.Hex(), true});
+    service.bond.box = record.box;
+    service.bond.volume = record.path;
+  }
+}
+
 }  // namespace
 
 const VolumeDoc* FindVolume(const Documents& documents, const std::string& name) {
@@ -86,8 +106,8 @@ void MarkSecrets(const Documents& documents, ServiceSpec& spec, const RevisionId
 std::vector<std::string> BindingVolumes(const ServiceSpec& spec) {
   std::vector<std::string> volumes;
   if (spec.global) return volumes;
-  for (const Mount& mount : spec.mounts) {
-    if (mount.kind == MountKind::kVolume && !mount.source.empty()) volumes.push_back(mount.source);
+  for (const DataPlace& place : PlacesOfService(spec)) {
+    if (place.kind == PlaceKind::kVolume) volumes.push_back(place.root);
   }
   return volumes;
 }
@@ -137,6 +157,14 @@ void BindServices(const Documents& documents, std::vector<DesiredService>& servi
     }
   }
   MarkMirrors(documents, bonds);
+  const std::vector<PathRecord> records = PathRecords(documents);
+  for (const DesiredService& service : services) {
+    Bond& bond = bonds.at(groups.Find(service.spec.name));
+    const std::vector<PathRecord> own = BindingRecords(records, service.spec);
+    if (own.empty() || bond.box || bond.survives) continue;
+    bond.box = own.front().box;
+    bond.volume = own.front().path;
+  }
   for (DesiredService& service : services) {
     if (std::ranges::any_of(service.spec.mounts, IsOfTheBox))
       service.spec.constraints.push_back(
@@ -152,9 +180,11 @@ void BindServices(const Documents& documents, std::vector<DesiredService>& servi
         if (!own.contains(need)) service.spec.constraints.push_back(need);
       }
     }
-    if (sizes.at(name) == 1 && BindingVolumes(service.spec).empty()) continue;
+    if (service.spec.global) KeepOffHolders(documents, service.spec);
+    if (sizes.at(name) == 1 && BindingVolumes(service.spec).empty() && !bond.box) continue;
     service.bond = bond;
-    if (bond.box) service.spec.constraints.push_back({"node.id", bond.box.Hex(), true});
+    BindToOtherBoxes(BindingRecords(records, service.spec), service);
+    if (bond.box) service.spec.constraints.push_back({"node.id", service.bond.box.Hex(), true});
     const std::vector<std::string> volumes = BindingVolumes(service.spec);
     if (std::ranges::none_of(volumes, [&](const std::string& volume) { return IsHeld(documents, volume); }))
       continue;

@@ -5,6 +5,8 @@
 // Also what else of a service the documents decide. While a volume is copied, its box holds it: a second document says so,
 // named as the volume with a dot in front, and the services that mount it stand still.
 //
+// A path that the only replica of a service wrote binds it too (path_notes.h). Bond::volume may be such a path.
+//
 // A `global` service has a volume of its own on each box, and is bound to nobody by it. Pure functions.
 #pragma once
 

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "core/intent/path_notes.h"
+
 namespace hs {
 namespace {
 
@@ -73,6 +75,24 @@ TEST(BondsTest, PathsOfABoxAreMountedOnlyWhereThatIsAllowed) {
   BindServices({}, services);
   ASSERT_EQ(services[0].spec.constraints.size(), 1u);
   EXPECT_EQ(services[0].spec.constraints[0], (Constraint{"node.labels.host-paths", "allowed", true}));
+}
+
+TEST(BondsTest, APathThatItsOnlyReplicaWroteHoldsAServiceAlsoWhenItsVolumeIsElsewhere) {
+  NodeId box, other;
+  box.bytes[0] = 3;
+  other.bytes[0] = 4;
+  const PathRecord record{"db", "/srv/my db", box, true};
+  const Documents documents{
+      {PathNoteKey(record), {.key = PathNoteKey(record), .body = PathNote(record)}},
+      {VolumeKey("data"), {.key = VolumeKey("data"), .body = VolumeDoc{"data", other}}}};
+  for (const std::vector<std::string>& volumes : {std::vector<std::string>{}, {"data"}}) {
+    std::vector<DesiredService> services = {With("db", volumes)};
+    services[0].spec.mounts.push_back({.kind = MountKind::kHostPath, .source = "/srv", .target = "/srv"});
+    BindServices(documents, services);
+    EXPECT_EQ(services[0].bond.volume, record.path);
+    EXPECT_EQ(services[0].spec.constraints.back(), (Constraint{"node.id", box.Hex(), true}));
+    EXPECT_EQ(services[0].spec.constraints.size(), 2 + volumes.size());
+  }
 }
 
 TEST(BondsTest, AVolumeOfAFileServerBindsNobodyAndADeviceIsOfTheBox) {

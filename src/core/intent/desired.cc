@@ -13,6 +13,7 @@
 #include "core/intent/schedule.h"
 #include "core/intent/versions.h"
 #include "core/model/mounts.h"
+#include "core/model/places.h"
 #include "core/model/ports.h"
 
 namespace hs {
@@ -151,11 +152,7 @@ bool ShareAnEntrance(const ServiceSpec& a, const ServiceSpec& b) {
 
 bool MayRunBeside(const ServiceSpec& spec) {
   return spec.singleton == Singleton::kNone && !WritesAlone(spec) &&
-         std::ranges::none_of(spec.ports, &PublishedPort::on_host) &&
-         std::ranges::none_of(spec.mounts, [](const Mount& mount) {
-           return (mount.kind == MountKind::kVolume || mount.kind == MountKind::kHostPath) &&
-                  !mount.read_only;
-         });
+         std::ranges::none_of(spec.ports, &PublishedPort::on_host) && !WritesOnItsBox(spec);
 }
 
 // Those that earlier revisions have and the newest has not, as the newest of these describes them.

@@ -4,23 +4,18 @@
 #include <algorithm>
 #include <cstdint>
 
+#include "core/model/places.h"
 #include "core/model/workload.h"
 
 namespace hs {
 
-// So it is where two must not run: both would write its volume, or need the same port of the box. `replicas`: as many are
+// So it is where two must not run: both would write one place, or need the same port of the box. `replicas`: as many are
 // wanted now.
 inline bool StopsFirst(const ServiceSpec& spec, std::uint32_t replicas) {
   if (spec.singleton == Singleton::kFence) return true;  // the next one needs its lease
   if (spec.update.order != UpdateOrder::kAutomatic) return spec.update.order == UpdateOrder::kStopFirst;
   if (replicas > 1 || spec.scale) return false;  // the file asks for several
-  return std::ranges::any_of(
-             spec.mounts,
-             [](const Mount& mount) {
-               return (mount.kind == MountKind::kVolume || mount.kind == MountKind::kNetwork) &&
-                      !mount.read_only;
-             }) ||
-         std::ranges::any_of(spec.ports, &PublishedPort::on_host);
+  return WrittenPlace(spec) || std::ranges::any_of(spec.ports, &PublishedPort::on_host);
 }
 
 }  // namespace hs

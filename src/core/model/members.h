@@ -25,10 +25,19 @@ inline std::uint64_t ImageOf(const ContainerSpec& container) {
   return hash;
 }
 
-// Whether it may be a member: two of its replicas never run at once, so that one address is enough for it.
-inline bool CanKeepAddress(const ServiceSpec& spec, std::uint32_t replicas) {
+// Whether it may be a member: two of its replicas never run at once.
+inline bool MayBeMember(const ServiceSpec& spec, std::uint32_t replicas) {
   return spec.container && spec.network_mode.empty() && !spec.networks.empty() && replicas == 1 &&
          !spec.global && !spec.scale && !spec.cron && StopsFirst(spec, replicas);
+}
+
+// One address is enough for a member. All versions must agree on addresses, and 0.3 does not count paths of the box.
+inline bool CanKeepAddress(const ServiceSpec& spec, std::uint32_t replicas) {
+  if (!MayBeMember(spec, replicas)) return false;
+  if (!WrittenPlace(spec, PlaceKind::kBoxPath)) return true;
+  ServiceSpec without = spec;
+  std::erase_if(without.mounts, [](const Mount& mount) { return mount.kind == MountKind::kHostPath; });
+  return StopsFirst(without, replicas);
 }
 
 }  // namespace hs

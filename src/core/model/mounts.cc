@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <string_view>
 
+#include "core/model/places.h"
+
 namespace hs {
 namespace {
 
@@ -26,10 +28,6 @@ std::string NetworkOwnerOf(const ServiceSpec& spec) {
   return spec.network_mode.starts_with(kNetworkOf) ? spec.network_mode.substr(kNetworkOf.size()) : "";
 }
 
-bool WritesAlone(const ServiceSpec& spec) {
-  if (spec.replicas > 1 || spec.scale) return false;
-  return std::ranges::any_of(
-      spec.mounts, [](const Mount& mount) { return mount.kind == MountKind::kNetwork && !mount.read_only; });
-}
+bool WritesAlone(const ServiceSpec& spec) { return spec.replicas <= 1 && !spec.scale && WrittenPlace(spec); }
 
 }  // namespace hs

@@ -19,7 +19,7 @@ inline constexpr std::string_view kNetworkOf = "service:";  // ServiceSpec::netw
 // The service whose network it uses; empty: none.
 std::string NetworkOwnerOf(const ServiceSpec& spec);
 
-// It writes to a volume on the network, and its file asks for one replica: two must not write there at once.
+// It writes a place (places.h), and its file asks for one replica: two must not write there at once.
 bool WritesAlone(const ServiceSpec& spec);
 
 }  // namespace hs

@@ -4,8 +4,11 @@
 #include <utility>
 
 #include "core/intent/bonds.h"
+#include "core/intent/format_check.h"
+#include "core/intent/path_notes.h"
 #include "core/model/devices.h"
 #include "core/model/mounts.h"
+#include "core/model/places.h"
 #include "core/node/node_impl.h"
 #include "core/worker/one_writer.h"
 
@@ -120,6 +123,13 @@ std::string Node::Impl::WhyHeldBack(const ServiceSpec& spec) const {
                                 : "the place of its new volume cannot be written down: " + notes_.error();
 }
 
+// Nothing while an earlier version is a member: as the controller it would send the service to a box that refuses it.
+std::vector<PathRecord> Node::Impl::PathsToRecord(const ServiceSpec& spec) const {
+  std::vector<PathRecord> due = RecordsDue(wanted_.asked(), spec, self_, meta_.labels);
+  if (!due.empty() && !MembersBelow(kFormatThird + 1, membership_.members()).empty()) due.clear();
+  return due;
+}
+
 // One that has run here may have written to what is here.
 const std::string* Node::Impl::DeviceMissedBy(const StartReplica& start) const {
   if (!devices_known_ || start.restarts > 0) return nullptr;
@@ -161,7 +171,7 @@ bool Node::Impl::HoldBackStarts() {
   };
   const auto may_start = [&](const StartReplica& start) {
     if (!WhyFenced(start).empty()) return false;
-    if (!BindingVolumes(*start.spec).empty() && has_rival(start)) return false;
+    if (WrittenPlace(*start.spec) && has_rival(start)) return false;
     if (VerdictOnService(OwnMirrors(), *start.spec).access != MirrorAccess::kOpen) return false;
     // While the lease had lapsed the volume may have come back elsewhere, and the shim would end the process too late.
     const auto has_copy = [&](const CopyPlan& plan) {
@@ -178,7 +188,8 @@ bool Node::Impl::HoldBackStarts() {
       return false;
     // One that has run here before wrote to what is here. Else a note of this box may be one that nobody else ever got.
     const bool known = knows_places || start.restarts > 0 || BindingVolumes(*start.spec).empty();
-    return known && AreVolumesHere(intent_, self_, *start.spec);
+    return known && AreVolumesHere(intent_, self_, *start.spec) &&
+           ArePathsHere(intent_, PathsToRecord(*start.spec));
   };
   std::vector<ReplicaId> given_up;
   bool changed = false;

@@ -209,6 +209,7 @@ class Node::Impl {
   void SettleKeepers(const RecordBody* standing = nullptr);
   void SettleBundles();
   void SettleNotes();
+  std::vector<PathRecord> PathsToRecord(const ServiceSpec& spec) const;
   void SettleName();
   Time NameDeadline() const;
   void SettleReport();

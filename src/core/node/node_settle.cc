@@ -280,8 +280,9 @@ void Node::Impl::SettleNotes() {
     held.insert(id);
     if (DeviceMissedBy(start) != nullptr) unfit.insert(id);
   }
+  const auto paths = [this](const ServiceSpec& spec) { return PathsToRecord(spec); };
   if (const auto write = notes_.Step(now_.mono, self_, intent_.documents(),
-                                     {wanted_.specs(), supervisor_, held, unfit}, KnowsPlaces()))
+                                     {wanted_.specs(), supervisor_, held, unfit, paths}, KnowsPlaces()))
     Intend(*write);
 }
 

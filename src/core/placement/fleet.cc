@@ -10,6 +10,7 @@
 #include "core/model/architecture.h"
 #include "core/model/devices.h"
 #include "core/model/mounts.h"
+#include "core/model/places.h"
 
 namespace hs {
 namespace {
@@ -57,11 +58,12 @@ std::string CoresText(std::uint64_t millicores) {
 }  // namespace
 
 bool MayMove(const ServiceSpec& spec) {
+  // A program of its box may be at the other end of a socket.
+  const auto talks = [](const Mount& mount) {
+    return mount.kind == MountKind::kHostPath && !mount.read_only;
+  };
   return spec.movable && !spec.cron && spec.singleton != Singleton::kFence && !WritesAlone(spec) &&
-         std::ranges::none_of(spec.mounts, [](const Mount& mount) {
-           return (mount.kind == MountKind::kVolume || mount.kind == MountKind::kHostPath) &&
-                  !mount.read_only;
-         });
+         !WritesOnItsBox(spec) && std::ranges::none_of(spec.mounts, talks);
 }
 
 std::uint64_t Fleet::Box::LoadPermille(const Resources& more) const {

@@ -89,7 +89,8 @@ bool Foresight::Carry(const PlanDraft& draft) {
 }
 
 Foresight::Outcome Foresight::Ask(std::vector<DesiredService> services,
-                                  const std::map<SpecHash, ServiceSpec>& specs) {
+                                  const std::map<SpecHash, ServiceSpec>& specs,
+                                  const std::vector<PathRecord>& paths) {
   const Fleet fleet(now_, members_, drained_);
   for (DesiredService& service : services) {
     if (service.spec.global && !service.done) service.replicas = fleet.CountFor(service.spec);
@@ -118,7 +119,8 @@ Foresight::Outcome Foresight::Ask(std::vector<DesiredService> services,
                                  .evidence = evidence,
                                  .health = health_,
                                  .moves = moves_,
-                                 .faults = faults_},
+                                 .faults = faults_,
+                                 .paths = paths},
                                 prng_);
     quiet = Carry(draft) ? 0 : quiet + 1;
     now_ += quiet > 0 ? kQuiet : kRound;

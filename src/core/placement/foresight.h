@@ -38,7 +38,8 @@ class Foresight {
   Foresight& operator=(const Foresight&) = delete;
 
   // `services`: with the levels that are wanted. `specs`: of all versions that run or are asked for.
-  Outcome Ask(std::vector<DesiredService> services, const std::map<SpecHash, ServiceSpec>& specs);
+  Outcome Ask(std::vector<DesiredService> services, const std::map<SpecHash, ServiceSpec>& specs,
+              const std::vector<PathRecord>& paths = {});
 
  private:
   bool Carry(const PlanDraft& draft);

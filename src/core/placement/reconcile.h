@@ -35,6 +35,7 @@
 #include "core/model/document.h"
 #include "core/model/event.h"
 #include "core/model/member.h"
+#include "core/model/path_record.h"
 #include "core/model/plan.h"
 #include "core/model/report.h"
 #include "core/model/workload.h"
@@ -76,6 +77,7 @@ struct ReconcileInput {
   std::set<SpecHash> on_trial{};
   // Services with `x-singleton: pause` whose run by a schedule is not known to the greater part yet.
   std::set<std::string> runs_unconfirmed{};
+  std::vector<PathRecord> paths{};
 };
 
 // A redeploy that failed: stays so until the replica gets healthy or another revision comes.

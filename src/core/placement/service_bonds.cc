@@ -18,7 +18,7 @@ void ServicePlan::Survey(const DesiredService& service, const ServicePieces& fou
   standing.renewed = std::ranges::none_of(found.pieces, old) &&
                      (service.replicas == 0 || std::ranges::any_of(found.pieces, serves));
   for (const std::string& name : service.succeeds) heirs_[name] = service.spec.name;
-  if (CanKeepAddress(service.spec, service.replicas)) standing.member = &service;
+  if (MayBeMember(service.spec, service.replicas)) standing.member = &service;
   // One that does not get healthy holds the others up for a while.
   const UpdatePolicy& update = service.spec.update;
   const Duration trial = standing.member == nullptr ? Duration{} : std::max(update.monitor, update.delay);
@@ -101,7 +101,8 @@ bool ServicePlan::Astray(const Piece& piece) const {
 
 ServiceSpec ServicePlan::InItsPlace(const ServiceSpec& spec) const {
   ServiceSpec bound = spec;
-  if (const NodeId box = BoundTo()) bound.constraints.push_back({"node.id", box.Hex(), true});
+  if (const NodeId box = BoundTo() ? BoundTo() : path_box_)
+    bound.constraints.push_back({"node.id", box.Hex(), true});
   if (!service_->bond.survives || BoundTo()) return bound;
   // A new volume with x-survive is made on a box that can mirror it, where there is one.
   ServiceSpec able = bound;
@@ -110,10 +111,11 @@ ServiceSpec ServicePlan::InItsPlace(const ServiceSpec& spec) const {
 }
 
 std::string ServicePlan::WhyNoPlace(Fleet::NoPlace& none) const {
-  const Bond& bond = service_->bond;
-  if (!bond.box) return std::move(none.why);
-  const BoxIndex box = fleet_.Find(bond.box);
-  const std::string head = "its volume " + bond.volume + " is on ";
+  const NodeId home = followed_ != nullptr ? followed_->box : service_->bond.box;
+  if (!home) return std::move(none.why);
+  const std::string& data = followed_ != nullptr ? followed_->path : service_->bond.volume;
+  const BoxIndex box = fleet_.Find(home);
+  const std::string head = (IsPathName(data) ? "its path " : "its volume ") + data + " is on ";
   none.of = ShortOf::kVolume;
   if (box == kNoBox) return head + "a box that is no longer a member";
   const Member& member = fleet_.MemberOf(box);
@@ -129,7 +131,7 @@ std::string ServicePlan::WhyNoPlace(Fleet::NoPlace& none) const {
     none.of = ShortOf::kFitting;
     return head + BoxName(member) + ", which lacks " + DeviceInWords(*device);
   }
-  none.of = ShortOf::kRoom;
+  none.of = IsPathName(data) && !fleet_.Fits(box, service_->spec) ? ShortOf::kVolume : ShortOf::kRoom;
   return head + BoxName(member) + ": " + none.why;
 }
 

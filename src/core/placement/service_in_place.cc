@@ -36,7 +36,7 @@ bool ServicePlan::RunGoesOn() const {
 void ServicePlan::LeaveForNew(Piece& piece) {
   std::string cause = "replaced by the new version, which starts when it has stopped";
   if (Astray(piece)) {
-    cause = "its volume is on another box";
+    cause = IsPathName(service_->bond.volume) ? "its path is on another box" : "its volume is on another box";
   } else if (fleet_.Drained(piece.box)) {
     cause = BoxName(fleet_.MemberOf(piece.box)) + " is drained or barred from work";
   } else if (IsAtFault(piece)) {

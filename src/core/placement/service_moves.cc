@@ -64,7 +64,7 @@ void ServicePlan::BeginMove() {
   const Counts counts = Count();
   const std::uint32_t target = service_->replicas;
   const bool well = started_ == 0 && counts.stay == target && counts.good_healthy == target && target > 0;
-  if (!well || !MayMove(spec) || !input_.intent_known || !hold_starts_.empty()) return;
+  if (!well || !MayMove(spec) || path_box_ || !input_.intent_known || !hold_starts_.empty()) return;
   if (input_.tunables.moves_at_once == 0) return;
   if (std::ranges::find(draft_.moves_failed, service_->hash) != draft_.moves_failed.end()) return;
   std::optional<ServiceSpec> narrower;

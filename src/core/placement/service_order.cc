@@ -6,24 +6,6 @@
 #include "core/placement/service_plan.h"
 
 namespace hs {
-namespace {
-
-// The first volume that both write; empty: there is none.
-std::string WrittenByBoth(const ServiceSpec& a, const ServiceSpec& b) {
-  const auto writes = [](const Mount& mount) {
-    return (mount.kind == MountKind::kVolume || mount.kind == MountKind::kNetwork) && !mount.read_only &&
-           !mount.source.empty();
-  };
-  for (const Mount& mount : a.mounts) {
-    const auto same = [&](const Mount& other) { return writes(other) && other.source == mount.source; };
-    if (writes(mount) && std::ranges::any_of(b.mounts, same)) return mount.source;
-  }
-  return {};
-}
-
-bool WritesAVolume(const ServiceSpec& spec) { return !WrittenByBoth(spec, spec).empty(); }
-
-}  // namespace
 
 void ServicePlan::SurveyVersions(const DesiredService& service, const ServicePieces& found) {
   Standing& standing = standings_.at(service.spec.name);
@@ -120,7 +102,7 @@ ServicePlan::Wait ServicePlan::WaitForPredecessors() const {
   const ServiceSpec& own = service_->spec;
   if (!found_->pieces.empty()) return {};
   for (const Outgoing& going : outgoing_) {
-    if (going.service == own.name) continue;
+    if (going.service == own.name || std::ranges::count(service_->succeeds, going.service) > 0) continue;
     const auto successor = standings_.find(going.service);
     const bool removed = successor == standings_.end();
     // It would wait for this service in turn.
@@ -128,14 +110,18 @@ ServicePlan::Wait ServicePlan::WaitForPredecessors() const {
     const auto spec = input_.specs.find(going.spec);
     if (spec == input_.specs.end()) {
       // No revision of a removed stack is kept, so it may have written any volume of its box.
-      const bool here = own.global || BoundTo() == fleet_.MemberOf(going.box).id;
-      if (removed && here && WritesAVolume(own))
+      const NodeId box = fleet_.MemberOf(going.box).id;
+      const bool here = own.global || BoundTo() == box || path_box_ == box ||
+                        (WritesAlone(own) && WrittenPlace(own, PlaceKind::kServer));
+      if (removed && here && WrittenPlace(own))
         return {going.service + " to stop, which may write its volume"};
       continue;
     }
-    const std::string volume = WrittenByBoth(own, spec->second);
-    const bool shared = !removed && !WrittenByBoth(own, successor->second.wanted->spec).empty();
-    if (!volume.empty() && !shared) return {going.service + " to stop, which writes the volume " + volume};
+    const auto place = WrittenByBoth(own, spec->second);
+    const bool shared = !removed && WrittenByBoth(own, successor->second.wanted->spec);
+    // The same path on a box where this service cannot run is another place.
+    const bool apart = place && place->kind == PlaceKind::kBoxPath && !fleet_.Fits(going.box, own);
+    if (place && !shared && !apart) return {going.service + " to stop, which writes " + PlaceInWords(*place)};
     if (removed && awaited_ends_.contains(own.name) && WasAwaited(going.service))
       return {going.service + " to stop, which ran before it"};
   }

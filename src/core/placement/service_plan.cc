@@ -144,8 +144,10 @@ void ServicePlan::Start(const ServiceSpec& spec, SpecHash hash, std::uint32_t co
   const char* const peers = has_fellows ? " and its peers" : "";
   const Gathering gathering = GatheringOf(has_fellows ? nullptr : PullInForce(*service_));
   for (; count > 0; --count) {
-    const BoxIndex near = gathering.PlaceNear(place, spread_);
-    BoxIndex box = near != kNoBox ? near : fleet_.Place(place, spread_);
+    const BoxIndex former = BoxWithItsFiles(place);
+    const BoxIndex near = former != kNoBox ? kNoBox : gathering.PlaceNear(place, spread_);
+    BoxIndex box = former != kNoBox ? former : near;
+    if (box == kNoBox) box = fleet_.Place(place, spread_);
     if (box == kNoBox) box = QuarantinedWriter(input_.now, fleet_, service_->bond, place);
     if (box == kNoBox) {
       const Counts counts = Count();
@@ -165,6 +167,8 @@ void ServicePlan::Start(const ServiceSpec& spec, SpecHash hash, std::uint32_t co
                        std::to_string(crowding[0]) + ") and on it (" + std::to_string(crowding[3]) +
                        "); it runs " + Plural(crowding[5], "replica") + " in all";
     if (near != kNoBox) assignment.cause = what + gathering.Words();
+    if (former != kNoBox || path_box_)
+      assignment.cause = std::string(what) + "the files of its path are there";
     Put(box, spec, std::move(assignment));
   }
 }
@@ -403,6 +407,7 @@ void ServicePlan::Decide(const DesiredService& service, ServicePieces& found) {
     }
   }
   failed_ = nullptr;
+  FindBoxOfPaths();
   NoteTrial();
   FindFaultyBox();
   if (service.done) StopFormer();

@@ -7,6 +7,7 @@
 
 #include <algorithm>
 
+#include "core/model/places.h"
 #include "core/placement/gathering.h"
 #include "core/placement/inventory.h"
 
@@ -104,6 +105,12 @@ class ServicePlan {
   bool IsFellow(const Standing& other) const;
   std::string AwaitedMember() const;
   bool SpreadFellows();
+
+  // service_paths.cc: those that mount paths of a box
+  const PathRecord* RecordToFollow(const std::vector<DataPlace>& paths) const;
+  NodeId BoxOfSharer(const std::vector<DataPlace>& paths) const;
+  void FindBoxOfPaths();
+  BoxIndex BoxWithItsFiles(const ServiceSpec& place) const;
 
   // service_order.cc: which service waits for which
   void SurveyVersions(const DesiredService& service, const ServicePieces& found);
@@ -203,6 +210,8 @@ class ServicePlan {
   std::string failed_cause_;
   bool held_ = false;  // no old replica is replaced yet
   Wait wait_;
+  NodeId path_box_;                       // where its new replicas must start, for a path; zero: anywhere
+  const PathRecord* followed_ = nullptr;  // which says so; null: none does
   std::uint32_t started_ = 0;
 };
 

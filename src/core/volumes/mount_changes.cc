@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "core/model/places.h"
 #include "core/volumes/paths.h"
 
 namespace hs {
@@ -31,8 +32,8 @@ const Mount* MountAbove(const ServiceSpec& spec, const std::string& path) {
 }
 
 bool IsStored(const Mount& mount) {
-  return mount.kind == MountKind::kVolume || mount.kind == MountKind::kNetwork ||
-         (mount.kind == MountKind::kHostPath && !mount.read_only);
+  const auto place = PlaceOfMount(mount);
+  return place && (place->writes || mount.kind != MountKind::kHostPath);
 }
 
 // Equal words mean equal content.
@@ -43,7 +44,8 @@ std::string ContentAt(const Mount* mount, const std::string& path) {
     case MountKind::kVolume:
       return (inside.empty() ? "" : inside + " of ") + "the volume " + mount->source;
     case MountKind::kHostPath:
-      return ChildPath(mount->source, inside) + " of the box";
+      return ChildPath(ChildPath("/", PathWithin("/", PlaceOfMount(*mount)->path).value_or("")), inside) +
+             " of the box";
     case MountKind::kNetwork:
       return ChildPath(mount->device, inside);
     case MountKind::kMemory:
@@ -139,6 +141,10 @@ std::vector<MountChange> MountChanges(const StackSpec& present, const StackSpec&
       if (before == nullptr || !IsStored(*before)) continue;
       if (after == nullptr && before->read_only) continue;
       MountChange change{WrittenName(service), path, ContentAt(before, path), ContentAt(after, path)};
+      // A global service has other bytes on each box, and all but one of them would be left behind.
+      const auto place = PlaceOfMount(*before);
+      if (old->global && !service.global && place->writes && place->kind != PlaceKind::kServer)
+        change.before += " (one on each box)";
       if (change.before != change.after) changes.push_back(std::move(change));
     }
   }

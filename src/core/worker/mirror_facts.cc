@@ -5,17 +5,9 @@
 
 #include "core/intent/bonds.h"
 #include "core/intent/mirror_notes.h"
+#include "core/model/places.h"
 
 namespace hs {
-namespace {
-
-bool MountsVolume(const DesiredService& service, const std::string& volume) {
-  return std::ranges::any_of(service.spec.mounts, [&](const Mount& mount) {
-    return mount.kind == MountKind::kVolume && mount.source == volume;
-  });
-}
-
-}  // namespace
 
 const MirrorStatus* FindMirrorStatus(const std::vector<MirrorStatus>& statuses, const std::string& id) {
   const auto found = std::ranges::find(statuses, id, &MirrorStatus::id);
@@ -54,7 +46,7 @@ NodeId MirrorFacts::PlaceOf(const std::string& volume) const {
 std::vector<const DesiredService*> MirrorFacts::ServicesOf(const MirrorOrder& order) const {
   std::set<std::string> bonds;
   for (const DesiredService& service : services) {
-    const auto mounts = [&](const std::string& volume) { return MountsVolume(service, volume); };
+    const auto mounts = [&](const std::string& volume) { return MountsVolume(service.spec, volume); };
     if (!service.bond.name.empty() && std::ranges::any_of(order.volumes, mounts))
       bonds.insert(service.bond.name);
   }
@@ -67,14 +59,14 @@ std::vector<const DesiredService*> MirrorFacts::ServicesOf(const MirrorOrder& or
 
 bool MirrorFacts::IsWantedPlain(const std::string& volume) const {
   return std::ranges::any_of(services, [&](const DesiredService& service) {
-    return !service.bond.survives && MountsVolume(service, volume);
+    return !service.bond.survives && MountsVolume(service.spec, volume);
   });
 }
 
 bool MirrorFacts::IsToBeMirrored(const std::string& volume) const {
   const VolumeDoc* place = able ? FindVolume(documents, volume) : nullptr;
   if (place == nullptr || place->box != self || place->state != VolumeState::kHere) return false;
-  const auto mounts = [&](const DesiredService& service) { return MountsVolume(service, volume); };
+  const auto mounts = [&](const DesiredService& service) { return MountsVolume(service.spec, volume); };
   return std::ranges::any_of(services, mounts) && !IsWantedPlain(volume) &&
          MirrorOfVolume(orders, volume) == nullptr && !IsPlaceOutdated(documents, volume, self);
 }

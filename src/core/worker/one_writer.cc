@@ -1,25 +1,52 @@
 #include "core/worker/one_writer.h"
 
 #include <algorithm>
+#include <set>
 
 #include "core/model/in_place.h"
+#include "core/model/places.h"
 
 namespace hs {
+namespace {
+
+const DesiredService* WantedAs(const std::vector<DesiredService>& wanted, const std::string& name) {
+  const auto found = std::ranges::find(
+      wanted, name, [](const DesiredService& service) -> const std::string& { return service.spec.name; });
+  return found == wanted.end() ? nullptr : &*found;
+}
+
+// Directly or through other services.
+bool WaitsFor(const std::vector<DesiredService>& wanted, const std::string& service,
+              const std::string& awaited) {
+  std::set<std::string> seen{service};
+  for (std::vector<std::string> open{service}; !open.empty();) {
+    const DesiredService* next = WantedAs(wanted, open.back());
+    open.pop_back();
+    if (next == nullptr) continue;
+    for (const Dependency& dependency : next->spec.depends_on) {
+      if (seen.insert(dependency.service).second) open.push_back(dependency.service);
+    }
+  }
+  return seen.contains(awaited);
+}
+
+bool HasOneReplicaOnABox(const DesiredService& service) {
+  return service.spec.global ||
+         (service.replicas <= 1 && !service.spec.scale && StopsFirst(service.spec, service.replicas));
+}
+
+}  // namespace
 
 bool ExcludeEachOther(const std::vector<DesiredService>& wanted, const ServiceSpec& a, const ServiceSpec& b) {
-  const auto writes = [](const Mount& mount) {
-    return mount.kind == MountKind::kVolume && !mount.read_only && !mount.source.empty();
-  };
-  const auto both_write = [&](const Mount& mount) {
-    const auto same = [&](const Mount& other) { return writes(other) && other.source == mount.source; };
-    return writes(mount) && std::ranges::any_of(b.mounts, same);
-  };
-  if (std::ranges::none_of(a.mounts, both_write)) return false;
-  const auto name = [](const DesiredService& service) -> const std::string& { return service.spec.name; };
-  const auto of_a = std::ranges::find(wanted, a.name, name);
-  const auto of_b = std::ranges::find(wanted, b.name, name);
-  if (of_a == wanted.end() || of_b == wanted.end()) return true;
-  return of_a == of_b && of_a->replicas <= 1 && !of_a->spec.scale && StopsFirst(of_a->spec, of_a->replicas);
+  if (!WrittenByBoth(a, b)) return false;
+  const DesiredService* of_a = WantedAs(wanted, a.name);
+  const DesiredService* of_b = WantedAs(wanted, b.name);
+  if (of_a == nullptr) return true;
+  // A predecessor that may run beside it serves until `a` does.
+  if (of_b == nullptr) return std::ranges::count(of_a->succeeds, b.name) == 0;
+  if (!HasOneReplicaOnABox(*of_a)) return false;
+  // `b` hands the place over. Its old version stays for as long as its new one waits for `a`.
+  return of_a == of_b || (!WrittenByBoth(a, of_b->spec) && !WaitsFor(wanted, b.name, a.name));
 }
 
 }  // namespace hs

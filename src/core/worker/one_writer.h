@@ -1,4 +1,4 @@
-// Which two replicas on one box must not run at one time, since both write a volume that has one writer.
+// Which two replicas on one box must not run at one time, since both write a place that has one writer.
 //
 // The controller orders them one after the other (core/placement/service_order.cc). But a new controller can miss a start
 // that the one before has ordered, and a box restarts a replica by itself. So the box checks before each start.
@@ -10,7 +10,8 @@
 
 namespace hs {
 
-// True for two replicas of a service that is replaced in place, and where one of two services is no longer wanted.
+// `a` is about to start, and `b` runs. True for two replicas of a service that is replaced in place, where one of the
+// services is no longer wanted, and where the wanted version of `b` no longer writes the place.
 bool ExcludeEachOther(const std::vector<DesiredService>& wanted, const ServiceSpec& a, const ServiceSpec& b);
 
 }  // namespace hs

@@ -28,5 +28,17 @@ TEST(OneWriter, OnlyWritersThatTheFileAsksForRunTogether) {
   EXPECT_FALSE(ExcludeEachOther(wanted, db, other));
 }
 
+TEST(OneWriter, APathIsHandedOverBeforeItsNextWriterStarts) {
+  ServiceSpec db{.name = "db"};
+  db.mounts = {{.kind = MountKind::kHostPath, .source = "/srv/db", .target = "/data"}};
+  ServiceSpec old = db;
+  old.name = "old";
+  std::vector<DesiredService> wanted{{.spec = db, .replicas = 1}, {.spec = {.name = "old"}, .replicas = 1}};
+  EXPECT_TRUE(ExcludeEachOther(wanted, db, db));
+  EXPECT_TRUE(ExcludeEachOther(wanted, db, old)) << "its next version does not write the path";
+  wanted[1].spec.depends_on = {{.service = "db"}};
+  EXPECT_FALSE(ExcludeEachOther(wanted, db, old)) << "each would wait for the other";
+}
+
 }  // namespace
 }  // namespace hs

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/intent/bonds.h"
+#include "core/intent/path_notes.h"
 #include "core/model/devices.h"
 
 namespace hs {
@@ -63,6 +64,11 @@ std::optional<ClientWrite> WorkNotes::Step(Time now, NodeId self, const Document
       if (status.state == ReplicaState::kPreparing) born.state = FirstStateOf(volume, work.wanted);
       write(std::move(key), std::move(born));
     }
+    if (!work.paths) continue;
+    for (const PathRecord& record : work.paths(*spec)) {
+      std::string key = PathNoteKey(record);
+      if (BodyOf(documents, key) == nullptr) write(std::move(key), PathNote(record));
+    }
   }
   if (due.empty()) return std::nullopt;
   return ClientWrite{RequestId{kRequests + ++writes_}, std::move(due)};
@@ -91,6 +97,15 @@ bool AreVolumesHere(const IntentStore& intent, NodeId self, const ServiceSpec& s
   return std::ranges::all_of(BindingVolumes(spec), [&](const std::string& volume) {
     const VolumeDoc* place = FindVolume(intent.documents(), volume);
     return place != nullptr && place->box == self && !intent.IsBeingWritten(VolumeKey(volume));
+  });
+}
+
+bool ArePathsHere(const IntentStore& intent, const std::vector<PathRecord>& due) {
+  return std::ranges::all_of(due, [&](const PathRecord& record) {
+    const std::string key = PathNoteKey(record);
+    const auto note = intent.documents().find(key);
+    return !record.binds || (note != intent.documents().end() && PathRecordIn(note->second) == record &&
+                             !intent.IsBeingWritten(key));
   });
 }
 

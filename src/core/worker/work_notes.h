@@ -1,4 +1,4 @@
-// What a box writes down for all about its own work: that it has a volume.
+// What a box writes down for all about its own work: that it has a volume, or the files of a path.
 //
 // Like a coat check: the coat is handed over only when its number is in the book. A service starts with a volume only when
 // enough boxes have stored that the volume is here. So whatever the service writes, the others know where it is, also when
@@ -8,6 +8,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -17,6 +18,7 @@
 #include "base/time.h"
 #include "core/contract.h"
 #include "core/intent/store.h"
+#include "core/model/path_record.h"
 #include "core/worker/supervisor.h"
 
 namespace hs {
@@ -31,6 +33,8 @@ class WorkNotes {
     const std::set<ReplicaId>& held;
     // Replicas that never started since this box lacks their device. Their volumes stay free to be made on another box.
     const std::set<ReplicaId>& unfit;
+    // What this box records about the paths of a version. Null: nothing.
+    std::function<std::vector<PathRecord>(const ServiceSpec&)> paths = {};
   };
   // What is due to be written.
   // Nothing while `intent_known` is false: another box may have the volume, and said so.
@@ -58,6 +62,9 @@ const std::string* MissedDevice(const std::vector<DesiredService>& services, con
 
 // Whether each volume that binds the service is on this box, and the write that says so is acknowledged or given up.
 bool AreVolumesHere(const IntentStore& intent, NodeId self, const ServiceSpec& spec);
+
+// The same for the binding ones of these records.
+bool ArePathsHere(const IntentStore& intent, const std::vector<PathRecord>& due);
 
 // Of a service whose end another one waits for: whether it is done, or this box cannot tell yet (`informed` is false).
 bool MayHaveRunElsewhere(const std::vector<DesiredService>& services, const std::string& service,

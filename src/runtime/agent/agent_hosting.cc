@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include <boost/asio/post.hpp>
+#include <fstream>
 #include <utility>
 
 #include "core/intent/bonds.h"
@@ -12,6 +13,7 @@
 #include "core/model/architecture.h"
 #include "core/model/devices.h"
 #include "core/model/host_paths.h"
+#include "core/model/places.h"
 #include "core/model/shim_port.h"
 #include "runtime/agent/agent_impl.h"
 #include "runtime/bus/bus_host.h"
@@ -38,6 +40,17 @@ std::string GoneVolumeOf(const Node& node, const ServiceSpec& spec, const std::f
   return {};
 }
 
+// Without the file servers that replicas have mounted below the data directory.
+std::string ServedPaths(const std::filesystem::path& data_dir) {
+  const std::string own = " " + std::filesystem::absolute(data_dir).string() + "/";
+  std::ifstream table("/proc/self/mounts");
+  std::string mounts;
+  for (std::string line; std::getline(table, line);) {
+    if (!line.contains(own)) mounts += line + "\n";
+  }
+  return ServedPathsIn(mounts);
+}
+
 }  // namespace
 
 // As given, and those that come by themselves.
@@ -54,6 +67,10 @@ Labels Agent::OwnLabels() {
   labels[kArchitectureLabel] = OwnArchitecture();
   labels.merge(devices_.Look(asked));
   if (options_.allow_host_paths) labels[kHostPathsLabel] = kHostPathsAllowed;
+  if (std::string served = options_.allow_host_paths ? ServedPaths(directory_.path()) : ""; !served.empty())
+    labels[kServedPathsLabel] = std::move(served);
+  if (std::string used = one_offs_ ? OneOffVolumesText(one_offs_->Volumes()) : ""; !used.empty())
+    labels[kOneOffVolumesLabel] = std::move(used);
   labels.erase(kMirrorLabel);
   if (CanKeepMirrors()) labels[kMirrorLabel] = kMirrorLabelValue;
   if (!floating_->label().empty()) labels[kAddressLabel] = floating_->label();

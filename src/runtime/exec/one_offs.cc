@@ -18,6 +18,7 @@
 
 #include "api/exec_frames.h"
 #include "core/model/architecture.h"
+#include "core/model/places.h"
 #include "runtime/container/groups.h"
 #include "runtime/exec/exec_session.h"
 #include "runtime/os/fd.h"
@@ -304,16 +305,23 @@ std::shared_ptr<ByteSink> OneOffs::Start(const ExecCommand& command, ReplicaId i
 }
 
 std::vector<std::string> OneOffs::UsersOf(const std::string& volume) const {
-  const auto is_it = [&](const Mount& mount) {
-    return mount.kind == MountKind::kVolume && mount.source == volume;
-  };
   std::vector<std::string> users;
   for (const auto& [id, session] : shared_->sessions) {
     const ServiceSpec* spec = session->spec();
-    if (spec != nullptr && std::ranges::any_of(spec->mounts, is_it))
-      users.push_back(ReplicaName(spec->name, id));
+    if (spec != nullptr && MountsVolume(*spec, volume)) users.push_back(ReplicaName(spec->name, id));
   }
   return users;
+}
+
+std::vector<std::string> OneOffs::Volumes() const {
+  std::vector<std::string> volumes;
+  for (const auto& [id, session] : shared_->sessions) {
+    if (session->spec() == nullptr) continue;
+    for (const DataPlace& place : PlacesOfService(*session->spec())) {
+      if (place.kind == PlaceKind::kVolume) volumes.push_back(place.root);
+    }
+  }
+  return volumes;
 }
 
 void OneOffs::EndWhere(const std::function<std::string(const ServiceSpec&)>& why) {

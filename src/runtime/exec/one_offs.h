@@ -40,6 +40,8 @@ class OneOffs {
   std::shared_ptr<ByteSink> Start(const ExecCommand& command, ReplicaId id, std::shared_ptr<ByteSink> out);
   // Names of those that have the volume, or are about to.
   std::vector<std::string> UsersOf(const std::string& volume) const;
+  // Those that any of them mounts.
+  std::vector<std::string> Volumes() const;
   // Ends each one for which `why` gives a reason, and tells its caller that reason.
   void EndWhere(const std::function<std::string(const ServiceSpec&)>& why);
 

@@ -16,6 +16,7 @@
 #include <vector>
 
 #include "core/jobs/job.h"
+#include "core/model/places.h"
 #include "core/model/workload.h"
 #include "runtime/container/groups.h"
 #include "runtime/container/secrets.h"
@@ -58,10 +59,7 @@ inline std::vector<std::string> UsersIn(const std::map<ReplicaId, std::unique_pt
                                         const std::string& volume) {
   std::vector<std::string> users;
   for (const auto& [id, entry] : entries) {
-    const bool uses = std::ranges::any_of(entry->spec.mounts, [&](const Mount& mount) {
-      return mount.kind == MountKind::kVolume && mount.source == volume;
-    });
-    if (uses && entry->busy) users.push_back(ReplicaName(entry->spec.name, id));
+    if (MountsVolume(entry->spec, volume) && entry->busy) users.push_back(ReplicaName(entry->spec.name, id));
   }
   return users;
 }

@@ -8,6 +8,7 @@
 
 #include "core/intent/bonds.h"
 #include "core/intent/keys.h"
+#include "core/model/places.h"
 #include "runtime/container/seeds.h"
 #include "runtime/container/volumes.h"
 #include "runtime/volume/volume_handler_impl.h"
@@ -187,8 +188,8 @@ void VolumeHandler::Look() { impl_->Look(); }
 bool VolumeHandler::IsCopied(const std::string& volume) const { return impl_->IsCopied(volume); }
 
 std::string VolumeHandler::WhyBarred(const ServiceSpec& spec) const {
-  for (const std::string& volume : BindingVolumes(spec)) {
-    if (impl_->taken.contains(volume)) return fmt::format("its volume {} is being copied", volume);
+  for (const std::string& volume : impl_->taken) {
+    if (MountsVolume(spec, volume)) return fmt::format("its volume {} is being copied", volume);
   }
   return {};
 }

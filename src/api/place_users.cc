@@ -1,0 +1,141 @@
+#include "api/place_users.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <set>
+
+#include "api/find.h"
+#include "api/json.h"
+#include "api/mirror_commands.h"
+#include "api/revisions.h"
+#include "core/intent/bonds.h"
+#include "core/intent/path_notes.h"
+#include "core/model/host_paths.h"
+#include "core/placement/fleet.h"
+
+namespace hs {
+namespace {
+
+bool ShowsPlace(const ServiceSpec& spec, const DataPlace& place) {
+  return std::ranges::any_of(PlacesOfService(spec),
+                             [&](const DataPlace& own) { return ShareBytes(own, place); });
+}
+
+bool IsToldToStop(const NodeView& view, const ReplicaRow& row) {
+  if (row.status->state == ReplicaState::kDraining || row.status->state == ReplicaState::kStopping)
+    return true;
+  const auto slice = view.slices.find(row.node);
+  const auto* orders = slice == view.slices.end() ? nullptr : std::get_if<PlanSlice>(slice->second.get());
+  return orders != nullptr && std::ranges::any_of(orders->assignments, [&](const Assignment& order) {
+           return order.replica == row.status->id && order.stop_keeper;
+         });
+}
+
+bool IsGoneForGood(const NodeView& view, NodeId box) {
+  const Member* member = FindMember(view, box);
+  return member == nullptr || member->state == MemberState::kDead || member->state == MemberState::kLeft ||
+         IsRemoved(view, box);
+}
+
+}  // namespace
+
+PlaceUsers UsersOfPlace(const NodeView& view, const DataPlace& place, NodeId box) {
+  std::set<std::string> asked, former, ending;
+  for (const DesiredService& service : view.services) {
+    if (ShowsPlace(service.spec, place)) asked.insert(service.spec.name);
+  }
+  bool runs = false;
+  const std::map<SpecHash, ServiceSpec> specs = WhatIsAsked(DocumentMap(view)).specs;
+  for (const ReplicaRow& row : ReplicasOf(view)) {
+    if (row.node != box || row.status->state == ReplicaState::kDone) continue;
+    const std::string& name = row.status->service;
+    const auto spec = specs.find(row.status->spec);
+    // No revision of a removed stack is kept, so its replicas may mount anything.
+    if (spec != specs.end() && !ShowsPlace(spec->second, place)) continue;
+    const DesiredService* service = FindService(view, name);
+    const bool stops = service == nullptr || service->replicas == 0 || IsToldToStop(view, row);
+    runs = runs || (asked.contains(name) && !stops);
+    if (stops) ending.insert(name);
+    if (!stops && !asked.contains(name)) former.insert(name);
+  }
+  return {{asked.begin(), asked.end()}, {former.begin(), former.end()}, {ending.begin(), ending.end()}, runs};
+}
+
+ApiResult ReleasePath(const NodeView& view, const std::string& path) {
+  const DataPlace place = PlaceOfPathName(path);
+  std::vector<PathRecord> records = PathRecords(DocumentMap(view));
+  std::erase_if(records, [&](const PathRecord& record) { return record.path != place.path; });
+  if (records.empty())
+    return ErrorResponse(404, fmt::format("no service has written the path {} of a box", path));
+  // Services on other boxes may have a path of the same name, and keep theirs.
+  const auto is_here = [&](const PathRecord& record) { return !IsGoneForGood(view, record.box); };
+  if (!std::ranges::all_of(records, is_here)) std::erase_if(records, is_here);
+  WriteCommand command;
+  std::set<std::string> boxes;
+  for (const PathRecord& record : records) {
+    const std::string box = NodeName(view, record.box);
+    const PlaceUsers users = UsersOfPlace(view, place, record.box);
+    if (is_here(record) && (users.runs || !users.former.empty()))
+      return ErrorResponse(409, fmt::format("{} is in use on {}: stop {} first; nothing was changed", path,
+                                            box, fmt::join(users.runs ? users.asked : users.former, ", ")));
+    if (is_here(record) && !users.ending.empty())
+      return ErrorResponse(503, fmt::format("{} is still stopping on {}: try again; nothing was changed",
+                                            users.ending.front(), box));
+    command.documents.emplace_back(PathNoteKey(record), std::monostate{});
+    boxes.insert(box);
+  }
+  command.note = fmt::format(
+      "{} no longer holds services on {}, where its files stay. They may start on another box, with what it "
+      "has there",
+      path, fmt::join(boxes, ", "));
+  return command;
+}
+
+std::string DataOnlyOn(const NodeView& view, NodeId box) {
+  std::set<std::string> data;
+  for (const Document& document : view.documents) {
+    const auto* volume = std::get_if<VolumeDoc>(&document.body);
+    if (volume != nullptr && volume->box == box && !IsHold(volume->name) &&
+        !IsVolumeMirrored(view, volume->name))
+      data.insert(PlaceInWords(WholeVolume(volume->name)));
+    if (const auto record = PathRecordIn(document); record && record->box == box)
+      data.insert(PlaceInWords(PlaceOfPathName(record->path)));
+  }
+  const Member* member = FindMember(view, box);
+  for (const DesiredService& service : view.services) {
+    if (!service.spec.global || member == nullptr || !Fleet::Matches(*member, service.spec)) continue;
+    for (const DataPlace& place : PlacesOfService(service.spec)) {
+      if (place.writes && place.kind != PlaceKind::kServer && !IsServed(place, member->meta->labels))
+        data.insert(PlaceInWords(place) + " of " + service.spec.name);
+    }
+  }
+  return fmt::format("{}", fmt::join(data, ", "));
+}
+
+std::vector<std::string> PathRemarks(const NodeView& view, const StackSpec& stack) {
+  std::vector<std::string> remarks;
+  for (const ServiceSpec& spec : stack.services) {
+    const auto place = spec.global ? std::nullopt : WrittenPlace(spec, PlaceKind::kBoxPath);
+    const auto has_its_own = [&](const Member& box) {
+      return box.meta->labels.contains(kHostPathsLabel) && Fleet::Matches(box, spec) &&
+             !IsServed(*place, box.meta->labels);
+    };
+    if (!place || std::ranges::count_if(view.members, has_its_own) < 2) continue;
+    if (spec.survive > 0) {
+      remarks.push_back(fmt::format("{} of {} is not mirrored: after a failover it has other files",
+                                    place->Name(), spec.name));
+    } else if (spec.replicas > 1 || spec.scale) {
+      remarks.push_back(fmt::format("replicas of {} on different boxes have different files in {}", spec.name,
+                                    place->Name()));
+    } else if (!spec.copies.empty()) {
+      remarks.push_back(
+          fmt::format("{1} has no backup, so {0} starts on another box only after homeostat volume rm {1}",
+                      spec.name, place->Name()));
+    }
+  }
+  return remarks;
+}
+
+}  // namespace hs

@@ -1,0 +1,30 @@
+// Notes (notes.h) about which box has the data that a service wrote to a path.
+//
+// The box writes the note before the service starts, as it does for a volume. A note outlives its service and its stack,
+// since the files do. Only `volume rm PATH` removes it. Pure functions.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "core/intent/desired.h"
+#include "core/model/member.h"
+#include "core/model/path_record.h"
+
+namespace hs {
+
+// A service has one binding record for a path in the whole cluster, and one of the other kind for each box.
+std::string PathNoteKey(const PathRecord& record);
+SecretDoc PathNote(const PathRecord& record);
+// Nothing: it is another document.
+std::optional<PathRecord> PathRecordIn(const Document& document);
+std::vector<PathRecord> PathRecords(const Documents& documents);
+
+// The binding records of the service itself about paths that it mounts. A global or a mirrored service has none.
+std::vector<PathRecord> BindingRecords(const std::vector<PathRecord>& records, const ServiceSpec& spec);
+
+// What a box with these labels records before it starts `version` of a service that is among `asked`.
+std::vector<PathRecord> RecordsDue(const std::vector<DesiredService>& asked, const ServiceSpec& version,
+                                   NodeId box, const Labels& labels);
+
+}  // namespace hs
