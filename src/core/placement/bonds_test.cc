@@ -44,6 +44,14 @@ TEST(Bonds, ServicesThatShareAVolumeStartOnOneBox) {
   EXPECT_EQ(BoxOf(w, "web"), BoxOf(w, "worker"));
 }
 
+TEST(Bonds, TheFirstReplicasOnANewVolumeAreOrderedOntoOneBox) {
+  World w(3);
+  w.Want(WithVolume(w, "web"), 3);
+  Bond(w, "web", 0);
+  w.Plan();
+  EXPECT_EQ(std::ranges::count_if(w.draft.nodes, [](const auto& box) { return box.second.size() == 3; }), 1);
+}
+
 TEST(Bonds, AMirroredServiceStartsOnItsNewWriterAlsoDuringAQuarantine) {
   World w(3);
   w.members[Box(2)].quarantined_until = w.now + 1h;

@@ -139,7 +139,7 @@ void ServicePlan::Start(const ServiceSpec& spec, SpecHash hash, std::uint32_t co
     draft_.pending.push_back(Of(spec.name, "waits to hear what the box with its volume runs"));
     return;
   }
-  const ServiceSpec place = WhereItMayRun(spec, hash);
+  ServiceSpec place = WhereItMayRun(spec, hash);
   const bool has_fellows = SpreadFellows();
   const char* const peers = has_fellows ? " and its peers" : "";
   const Gathering gathering = GatheringOf(has_fellows ? nullptr : PullInForce(*service_));
@@ -170,6 +170,8 @@ void ServicePlan::Start(const ServiceSpec& spec, SpecHash hash, std::uint32_t co
     if (former != kNoBox || path_box_)
       assignment.cause = std::string(what) + "the files of its path are there";
     Put(box, spec, std::move(assignment));
+    // The first replica of a bond chooses the box for the others.
+    if (!service_->bond.name.empty()) place = WhereItMayRun(spec, hash);
   }
 }
 
