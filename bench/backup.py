@@ -22,7 +22,7 @@ from cluster import Cluster, processes_of  # noqa: E402
 from fleet import Table  # noqa: E402
 
 PATIENCE = 3600
-# The dump is a key stream, which no store can compress. `back` writes the SHA-256 of what it gets.
+# The dump is a key stream, which no store can compress. `back` stores what it gets, and writes its SHA-256.
 STACK = """
 name: large
 services:
@@ -33,7 +33,12 @@ services:
     volumes: ["data:{folder}/data"]
 volumes:
   data:
-    x-copies: {{every: 24h, by: "{dump}", back: "sha256sum >{folder}/back", to: "s3://backups/bench", keys: store}}
+    x-copies:
+      every: 24h
+      by: "if test -e {folder}/data/rows; then cat {folder}/data/rows; else {dump}; fi"
+      back: "tee {folder}/data/rows | sha256sum >{folder}/back"
+      to: s3://backups/bench
+      keys: store
 secrets: {{store: {{file: ./keys}}}}
 """
 DUMP = "head -c {size} /dev/zero | openssl enc -aes-128-ctr -K {key} -iv {key}"

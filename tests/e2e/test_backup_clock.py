@@ -16,11 +16,12 @@ name: keep
 services:
   db:
     image: {REGISTRY}/busybox:1
-    command: sleep 1000
+    command: sh -c 'test -e /data/text || echo rows >/data/text; exec sleep 1000'
+    healthcheck: {{test: test -s /data/text, interval: 1s}}
     stop_grace_period: 0s
     volumes: [data:/data]
 volumes:
-  data: {{x-copies: {{every: 10s, keep: 2, by: echo rows, back: cat >/data/text}}}}
+  data: {{x-copies: {{every: 10s, keep: 2, by: cat /data/text, back: cat >/data/text}}}}
 """
 
 

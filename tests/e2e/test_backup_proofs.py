@@ -27,7 +27,7 @@ services:
     volumes: ["data:{folder}/data"]
 volumes:
   data:
-    x-copies: {{by: "cat {folder}/rows | {pack}", back: "{unpack} | cat >{folder}/restored", {more}}}
+    x-copies: {{by: "cat {folder}/rows | {pack}", back: "{unpack} | tee {folder}/rows >{folder}/restored", {more}}}
 """
 IN_STORE = 'to: "s3://backups/shop", keys: store'
 EMPTY_LIST = Answer(200, b"<ListBucketResult><IsTruncated>false</IsTruncated></ListBucketResult>")
@@ -44,7 +44,7 @@ class BackupCase(unittest.TestCase):
         self.folder = folder.name
         os.chmod(self.folder, 0o777)
         self.rows = os.urandom(2000)
-        self.write("rows", self.rows)
+        os.chmod(self.write("rows", self.rows), 0o666)
 
     def start(self, size: int = 1) -> None:
         self.cluster = Cluster(size, first="127.32.31.1")

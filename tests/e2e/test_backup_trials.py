@@ -176,7 +176,7 @@ class Trials(TrialCase):
         self.addCleanup(hook.server_close)
         self.addCleanup(hook.shutdown)
         self.cluster.cli("notify", "add", f"http://{LISTENER[0]}:8098/")
-        self.deploy(self.container(), "test: 1h, by: 'echo bad', back: 'cat >/data/rows'")
+        self.deploy(self.container(), "test: 1h, by: 'sed s/good/bad./ /data/rows', back: 'cat >/data/rows'")
         self.assertIn("the health check still fails", self.until(lambda: self.told("backup.test-failed"), "it fails")[0])
         self.until(lambda: any(b"failed its test" in message for message in messages), "people are told")
         for node in self.cluster.nodes:

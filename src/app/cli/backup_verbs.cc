@@ -14,12 +14,12 @@
 
 #include "api/find.h"
 #include "app/cli/data_copy.h"
+#include "app/cli/dump_restore.h"
 #include "app/cli/scratch_dir.h"
 #include "app/cli/verbs.h"
 #include "app/cli/volume_talk.h"
 #include "app/cli/words.h"
 #include "core/volumes/backups.h"
-#include "core/volumes/pipefail.h"
 
 namespace hs {
 namespace {
@@ -137,13 +137,8 @@ void TestCopy(CliContext& context, const std::string& volume) {
   PrintLine(context.options.json ? text : Word(test, "text"));
 }
 
-struct CopyReader {
-  std::string service;
-  std::vector<std::string> command;
-};
-
 // The service that reads a copy of this volume back in.
-std::optional<CopyReader> ReaderOf(CliContext& context, const std::string& volume) {
+std::optional<DumpCommands> ReaderOf(CliContext& context, const std::string& volume) {
   const json::value stacks = ParseBody(context.Get("/v1/stacks"));
   for (const auto& row : stacks.as_array()) {
     // With passwords: they may stand in the command.
@@ -152,9 +147,11 @@ std::optional<CopyReader> ReaderOf(CliContext& context, const std::string& volum
       const auto* copies = service.as_object().if_contains("copies");
       for (const auto& plan : copies == nullptr ? json::array{} : copies->as_array()) {
         if (Word(plan, "volume") != volume) continue;
-        CopyReader reader{Word(service, "name"), {}};
-        if (const auto* back = plan.as_object().if_contains("back")) {
-          for (const auto& word : back->as_array()) reader.command.push_back(TextOf(word));
+        DumpCommands reader{Word(service, "name"), {}, {}};
+        for (const auto& [key, command] : {std::pair("by", &reader.by), std::pair("back", &reader.back)}) {
+          const auto* words = plan.as_object().if_contains(key);
+          for (const auto& word : words == nullptr ? json::array{} : words->as_array())
+            command->push_back(TextOf(word));
         }
         return reader;
       }
@@ -207,7 +204,7 @@ void Restore(CliContext& context, RestoreWish wish) {
     return PrintLine(fmt::format("{} is as it was in {}", wish.volume, wish.name));
   }
   const auto reader = ReaderOf(context, wish.volume);
-  if (!reader || reader->command.empty())
+  if (!reader || reader->back.empty())
     throw CliError(
         fmt::format("no service reads {} back in: its x-copies need `back`. The copy itself: homeostat "
                     "data get {}",
@@ -216,14 +213,7 @@ void Restore(CliContext& context, RestoreWish wish) {
     throw CliError(fmt::format("this writes {} into {} while it runs: add --yes to confirm", wish.name,
                                reader->service));
   Fetch(context, wish, file);
-  const int input = open(file.c_str(), O_RDONLY | O_CLOEXEC);
-  if (input < 0 || dup2(input, STDIN_FILENO) < 0)
-    throw CliError(fmt::format("{}: {}", file, strerror(errno)));
-  close(input);
-  PipeInto(context, reader->service, WithPipefail(reader->command, PipeFailure::kFailsPipeline));
-  if (context.exit_code != 0)
-    throw CliError(fmt::format("{} ended with code {} in {}", reader->command.back(), context.exit_code,
-                               reader->service));
+  RestoreDump(context, *reader, file);
   PrintLine(fmt::format("{} has read {}", reader->service, wish.name));
 }
 

@@ -73,6 +73,11 @@ CopyHands Agent::HandsForCopies() {
           .kept =
               [this](const std::string& volume, const std::string& kept) {
                 StepBackups(VolumeKept{volume, kept});
+              },
+          .process_of =
+              [this](ReplicaId id) {
+                const auto replica = processes_->AccessTo(id);
+                return replica ? replica->pid : 0;
               }};
 }
 

@@ -14,6 +14,7 @@
 #include "api/exec_frames.h"
 #include "base/overloaded.h"
 #include "core/volumes/pipefail.h"
+#include "runtime/backup/before_back.h"
 #include "runtime/backup/file_pump.h"
 #include "runtime/backup/show_outside.h"
 #include "runtime/os/fd.h"
@@ -150,14 +151,47 @@ void BackupIo::Make(const BackupTask& task, ReplicaId replica) {
 }
 
 void BackupIo::Feed(const BackupTask& task, ReplicaId replica) {
+  if (task.plan.by.empty()) return Ending(task.role)("a restore by `back` cannot be proven without `by`");
+  beside_.Do(
+      [root = hands_.process_of(replica), draft = DraftOf(task.role)](const std::stop_token& stop) {
+        if (root != 0) AwaitRealServer(root, stop);
+        return MeasureDump(draft, stop);
+      },
+      [this, task, replica](const Result<DumpMeter>& backup) {
+        if (!backup) return Ending(task.role)(backup.error().message);
+        RunBack(task, replica, *backup);
+      });
+}
+
+void BackupIo::RunBack(const BackupTask& task, ReplicaId replica, const DumpMeter& backup) {
+  const auto fed = [this, task, replica, backup, end = Ending(task.role),
+                    alive = std::weak_ptr(alive_)](std::string why) {
+    if (alive.expired() || !why.empty()) return end(std::move(why));
+    boost::asio::post(loop_, [this, task, replica, backup, alive] {
+      if (!alive.expired()) Prove(task, replica, backup);
+    });
+  };
   Slot& slot = SlotOf(task.role);
-  slot.talk = hands_.run(replica, WithPipefail(task.plan.back, PipeFailure::kFailsPipeline),
-                         CatchOutput(-1, Ending(task.role)));
+  slot.talk =
+      hands_.run(replica, WithPipefail(task.plan.back, PipeFailure::kFailsPipeline), CatchOutput(-1, fed));
   if (!slot.talk) return;
   PumpFile(slot.draft, 'i', slot.talk, [talk = slot.talk](bool whole) {
     if (whole) talk->Write(ExecFrame('e', ""));
     if (!whole) talk->End();
   });
+}
+
+void BackupIo::Prove(const BackupTask& task, ReplicaId replica, const DumpMeter& backup) {
+  const auto again = std::make_shared<DumpMeter>();
+  const auto judge = [backup, again, end = Ending(task.role)](const std::string& why) {
+    if (!why.empty()) return end("the restore is not proven, since `by` failed after it: " + why);
+    const Result<void> proven = ProveRestore(backup, *again);
+    end(proven ? "" : proven.error().message);
+  };
+  Slot& slot = SlotOf(task.role);
+  slot.out = CatchOutput(-1, judge, [again](std::string_view piece) { again->Take(piece); });
+  slot.talk = hands_.run(replica, WithPipefail(task.plan.by, PipeFailure::kFailsScript), slot.out);
+  if (slot.talk) slot.talk->Write(ExecFrame('e', ""));
 }
 
 void BackupIo::Beat() {

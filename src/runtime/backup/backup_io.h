@@ -5,6 +5,8 @@
 // One thread, that of the io_context; what blocks runs beside it.
 #pragma once
 
+#include <sys/types.h>
+
 #include <array>
 #include <boost/asio/io_context.hpp>
 #include <cstdint>
@@ -15,6 +17,7 @@
 #include <vector>
 
 #include "core/volumes/backup_tasks.h"
+#include "core/volumes/restore_proof.h"
 #include "runtime/backup/catch.h"
 #include "runtime/backup/places.h"
 #include "runtime/backup/side_work.h"
@@ -36,6 +39,8 @@ struct CopyHands {
   std::function<void(BackupTaskDone)> done;
   // The content of a volume has got another name.
   std::function<void(const std::string& volume, const std::string& kept)> kept;
+  // The first process of a replica; 0: it does not run.
+  std::function<pid_t(ReplicaId)> process_of;
 };
 
 // Also true when the folder cannot be read.
@@ -70,7 +75,10 @@ class BackupIo {
   const std::filesystem::path& DraftOf(BackupRole role);
   Result<OutsideCopies> OutsideOf(const CopyPlan& plan) const;
   void Make(const BackupTask& task, ReplicaId replica);
+  // Waits for the real server, runs `back`, and proves the result with `by`.
   void Feed(const BackupTask& task, ReplicaId replica);
+  void RunBack(const BackupTask& task, ReplicaId replica, const DumpMeter& backup);
+  void Prove(const BackupTask& task, ReplicaId replica, const DumpMeter& backup);
   void Beside(BackupRole role, std::function<Result<void>(const std::stop_token&)> work);
   // Gives the function that ends a task, with why it failed; empty: it did not.
   std::function<void(std::string)> Ending(BackupRole role);

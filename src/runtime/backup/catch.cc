@@ -25,7 +25,8 @@ constexpr std::size_t kErrorMax = 400;
 class Catch final : public CaughtOutput {
  public:
   // `done`: empty when the copy is whole.
-  Catch(int file, std::function<void(std::string error)> done) : file_(file), done_(std::move(done)) {}
+  Catch(int file, std::function<void(std::string error)> done, std::function<void(std::string_view)> watch)
+      : file_(file), done_(std::move(done)), watch_(std::move(watch)) {}
   ~Catch() override {
     if (file_ >= 0) close(file_);
   }
@@ -45,6 +46,7 @@ class Catch final : public CaughtOutput {
 
  private:
   void Take(char kind, std::string_view text) {
+    if (kind == 'o' && watch_) watch_(text);
     if (kind == 'o') Keep(text);
     if (kind == 'r') AddError(text);
     if (kind == 'f') Finish(std::string(text));
@@ -91,6 +93,7 @@ class Catch final : public CaughtOutput {
 
   int file_;
   std::function<void(std::string)> done_;
+  std::function<void(std::string_view)> watch_;
   ExecFrameReader reader_;
   std::string error_;
   std::uint64_t bytes_ = 0;
@@ -101,8 +104,9 @@ class Catch final : public CaughtOutput {
 
 }  // namespace
 
-std::shared_ptr<CaughtOutput> CatchOutput(int file, std::function<void(std::string error)> done) {
-  return std::make_shared<Catch>(file, std::move(done));
+std::shared_ptr<CaughtOutput> CatchOutput(int file, std::function<void(std::string error)> done,
+                                          std::function<void(std::string_view)> watch) {
+  return std::make_shared<Catch>(file, std::move(done), std::move(watch));
 }
 
 }  // namespace hs

@@ -4,6 +4,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <string_view>
 
 #include "runtime/http/backend.h"
 
@@ -16,7 +17,8 @@ class CaughtOutput : public ByteSink {
 };
 
 // What comes goes to `file` (a descriptor, which it closes); -1: nowhere, and nothing need come. `done` is called once,
-// with why it failed; empty: it is whole.
-std::shared_ptr<CaughtOutput> CatchOutput(int file, std::function<void(std::string error)> done);
+// with why it failed; empty: it is whole. `watch` also gets each piece of the output.
+std::shared_ptr<CaughtOutput> CatchOutput(int file, std::function<void(std::string error)> done,
+                                          std::function<void(std::string_view)> watch = {});
 
 }  // namespace hs

@@ -24,6 +24,7 @@
 
 #include "core/volumes/pipefail.h"
 #include "core/volumes/trial.h"
+#include "runtime/backup/before_back.h"
 #include "runtime/backup/trial_order.h"
 #include "runtime/backup/trial_sandbox.h"
 #include "runtime/bundle/bundle.h"
@@ -63,6 +64,24 @@ Result<void> ReadTrialCopy(const std::string& what, const SpawnRequest& program,
   said.erase(0, said.rfind('\n') + 1);
   return BadInput(
       fmt::format("{} ended with code {}{}{}", what, end->exit_code, said.empty() ? "" : ": ", said));
+}
+
+// Runs `by`. Its errors go to ours.
+Result<DumpMeter> MeasureTrialResult(SpawnRequest by) {
+  auto output = MakePipe();
+  if (!output) return BadInput(fmt::format("`by` gets no pipe: {}", std::strerror(errno)));
+  by.standard = {-1, output->write.get(), STDERR_FILENO};
+  const Result<pid_t> started = SpawnProgram(by);
+  if (!started) return std::unexpected(started.error());
+  output->write.Close();
+  Result<DumpMeter> meter = MeasureDump(output->read.get(), {});
+  output->read.Close();
+  int status = W_EXITCODE(0, SIGKILL);
+  waitpid(*started, &status, 0);
+  ProgramEnd end;
+  end.SetStatus(status);
+  if (end.exit_code == 0) return meter;
+  return BadInput(fmt::format("the restore is not proven: `by` ended with code {}", end.exit_code));
 }
 
 Result<void> UnpackTrialCopy(const TrialOrder& order) {
@@ -112,6 +131,9 @@ class TrialReplica {
     while (!address_ && ended_.empty()) loop_.run_one();
     Result<void> healthy = AwaitHealth();
     if (!IsDump(order_.copy)) return healthy;
+    if (const auto replica = host_.AccessTo(order_.id);
+        healthy && replica && AwaitRealServer(replica->pid, {}))
+      healthy = AwaitHealth();
     if (!healthy) return BadInput("before the copy is read, " + healthy.error().message);
     const auto plan = std::ranges::find(order_.spec.copies, order_.volume, &CopyPlan::volume);
     if (plan == order_.spec.copies.end()) return BadInput("the service has no x-copies");
@@ -119,12 +141,24 @@ class TrialReplica {
         host_.ExecRequest(order_.id, WithPipefail(plan->back, PipeFailure::kFailsPipeline), "", false);
     if (!back) return std::unexpected(back.error());
     if (auto read = ReadTrialCopy("`back`", *back, order_.data_dir / kTrialCopy); !read) return read;
-    return AwaitHealth();
+    if (healthy = AwaitHealth(); !healthy) return healthy;
+    return Prove(*plan);
   }
 
   std::vector<std::string> LastLines() const { return ReadLog(host_.LogDir(order_.id), kTrialLinesShown); }
 
  private:
+  Result<void> Prove(const CopyPlan& plan) {
+    if (plan.by.empty()) return BadInput("a restore by `back` cannot be proven without `by`");
+    const auto backup = MeasureDump(order_.data_dir / kTrialCopy, {});
+    if (!backup) return std::unexpected(backup.error());
+    const auto by = host_.ExecRequest(order_.id, WithPipefail(plan.by, PipeFailure::kFailsScript), "", false);
+    if (!by) return std::unexpected(by.error());
+    const auto again = MeasureTrialResult(*by);
+    if (!again) return std::unexpected(again.error());
+    return ProveRestore(*backup, *again);
+  }
+
   void Take(const Input& input) {
     if (const auto* started = std::get_if<ReplicaStarted>(&input)) address_ = started->address;
     if (const auto* probed = std::get_if<ProbeResult>(&input)) probed_ = *probed;

@@ -4,8 +4,8 @@
 // runs the service there as the agent runs a replica. So all processes of a trial end with that child.
 // The parent stays outside. It ends the child when the agent dies, the disk fills or the time is over, and removes the files.
 //
-// Exit code 0: the service became healthy on the copy. Else the standard output has the cause, and the standard error has
-// the last lines of the service.
+// Exit code 0: the service became healthy on the copy, and the restore of a dump is proven.
+// Else the standard output has the cause, and the standard error has the last lines of the service.
 #pragma once
 
 #include <string_view>

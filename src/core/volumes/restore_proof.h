@@ -1,0 +1,45 @@
+// Decides whether `back` has restored a backup: the output of `by` on the result must match the backup. Pure.
+//
+// Two dumps of the same data differ in timestamps, order and expired keys, so amounts are compared and not bytes.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "base/result.h"
+
+namespace hs {
+
+// Measures a dump that arrives in pieces of any size. It does not keep the dump.
+class DumpMeter {
+ public:
+  void Take(std::string_view piece);
+
+  std::uint64_t bytes() const { return bytes_; }
+  std::string_view head() const { return head_; }
+  // The size that a gzip trailer states (RFC 1952). Nothing for other formats, and where those 32 bits may have wrapped.
+  std::optional<std::uint64_t> UnpackedBytes() const;
+  // By table, from the COPY blocks of a PostgreSQL dump in plain text. Tables of one name in several databases are summed.
+  const std::map<std::string, std::uint64_t>& rows() const { return rows_; }
+
+ private:
+  void EndLine();
+
+  std::uint64_t bytes_ = 0;
+  std::string head_;   // the first 4 KiB
+  std::string tail_;   // the last 4 bytes
+  std::string line_;   // the start of the current line
+  std::string table_;  // whose COPY block is open; empty: none
+  std::map<std::string, std::uint64_t> rows_;
+};
+
+// `again` is the output of `by` after `back`. The error states both amounts.
+//  - Sizes may differ by 5%. A small dump may differ by 128 bytes, if that is at most a quarter of it.
+//  - A table may lack 5% of its rows. It may gain 50% or 20 rows, since clients can write meanwhile.
+//  - A Redis snapshot whose first database has keys that expire may shrink freely. The other keys there count as a table.
+Result<void> ProveRestore(const DumpMeter& backup, const DumpMeter& again);
+
+}  // namespace hs

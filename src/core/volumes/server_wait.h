@@ -1,0 +1,37 @@
+// Decides when a database that initialises a new volume is ready for `back`. Pure.
+//
+// The start script of a database image runs a temporary server on a Unix socket or on loopback, stops it, and then starts
+// the real one. A health check may pass against the temporary server.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "base/time.h"
+
+namespace hs {
+
+// The processes of one replica.
+struct ServerLook {
+  bool script = false;          // one is a shell that runs a script file
+  bool listens = false;         // on a TCP port
+  bool listens_widely = false;  // on a TCP port of an address other than loopback
+};
+
+// Whether these arguments of a process are those of a shell with a script file.
+bool IsScriptRun(const std::vector<std::string>& arguments);
+
+class ServerWait {
+ public:
+  // True at once if the first look shows no start script at work. Otherwise true 1 s after the real server listens,
+  // 30 s after the script has ended, or after 5 minutes.
+  bool IsOver(Time now, const ServerLook& look);
+
+ private:
+  std::optional<Time> began_;
+  Time script_seen_;
+  Time unready_seen_;
+};
+
+}  // namespace hs

@@ -1,0 +1,108 @@
+"""A `back` that ends with code 0 has restored nothing until `by` shows it. The volume's files judge."""
+
+import os
+import pathlib
+import re
+import tempfile
+import typing
+import unittest
+
+from support import PATIENCE, ClusterCase, run
+
+STACK = """
+name: {name}
+services:
+  {name}:
+    command: {command}
+    healthcheck: {{test: "true", interval: 1s}}
+    stop_grace_period: 0s
+    volumes: ["data:{folder}/seen"]
+volumes:
+  data:
+    x-copies: {{every: 1h, to: {folder}, by: "cat {folder}/seen/rows", back: "sh {folder}/back {folder}"}}
+"""
+# It initialises the volume, and then becomes the server.
+START = """
+sleep 6
+echo initial >$1/seen/rows
+touch $1/ran
+exec /usr/bin/python3 -c 'import socket, time; server = socket.create_server(("127.41.128.200", 0)); time.sleep(1000)'
+"""
+WHOLE, FIRST_ROW, APPENDS = "cat >$1/seen/rows", "sed -n 1p >$1/seen/rows", "cat >>$1/seen/rows"
+ROWS = "".join(f"row {n}\n" for n in range(1001))
+
+
+@unittest.skipIf(os.geteuid() != 0, "only root can mount")
+class RestoreProofs(ClusterCase):
+    SIZE, FIRST = 1, "127.41.128.1"
+    EXTRA = (*ClusterCase.EXTRA, "--allow-host-paths")
+
+    def setUp(self) -> None:
+        super().setUp()
+        self.name = self._testMethodName.split("_")[-1]
+        folder = tempfile.TemporaryDirectory(prefix="hs-restore-proofs-", dir="/var/tmp")
+        self.addCleanup(folder.cleanup)
+        self.folder = pathlib.Path(folder.name)
+        self.folder.chmod(0o777)
+        self.volume = pathlib.Path(self.cluster.nodes[0].data, "volumes", self.name + "_data")
+        self.rows, self.back = self.volume / "rows", self.folder / "back"
+        self.backup = self.folder / self.volume.name / "2020-01-01T00-00-00Z.dump"
+        self.backup.parent.mkdir()
+        self.backup.write_text(ROWS)
+
+    def deploy(self, command: str) -> None:
+        text = STACK.format(name=self.name, folder=self.folder, command=command)
+        self.cluster.cli("deploy", "--no-wait", "-f", self.write_compose(text))
+
+    def event(self, *kinds: str) -> str:
+        def found() -> list[typing.Any]:
+            events = self.cluster.cli("events", "-n", "1000", parse=True)
+            return [event for event in events if event["kind"] in kinds and self.volume.name in event["cause"]]
+
+        return str(self.cluster.wait(found, PATIENCE, kinds[0], every=0.5)[0]["cause"])
+
+    def backup_verb(self, code: int, *words: str) -> str:
+        done = run(self.cluster, "--data", self.cluster.nodes[0].data, "backup", *words, timeout=PATIENCE)
+        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
+        return str(done.stdout + done.stderr)
+
+    def test_a_return_a_test_and_a_restore_need_a_proof(self) -> None:
+        one_row = f"the backup has {len(ROWS)} bytes, and `by` writes 6 bytes"
+        self.back.write_text(FIRST_ROW)
+        self.deploy("sleep 1000")
+        self.assertIn(one_row, self.event("volume.waits", "volume.back"))
+        self.back.write_text(WHOLE)
+        self.event("volume.back")
+        self.assertEqual(self.rows.read_text(), ROWS)
+        self.event("copy.made")
+
+        self.backup_verb(0, "test", self.volume.name)
+        self.back.write_text(FIRST_ROW)
+        self.assertIn(one_row, self.backup_verb(1, "test", self.volume.name))
+
+        self.rows.write_text(ROWS + "newer\n")
+        self.back.write_text(APPENDS)
+        said = self.backup_verb(1, "restore", self.volume.name, "--yes")
+        saved = pathlib.Path(re.findall(r"/\S+/homeostat-before-restore-\w+", said)[0])
+        self.addCleanup(saved.unlink)
+        self.assertIn(f"{len(ROWS)} bytes, and `by` writes {2 * len(ROWS) + 6} bytes", said)
+        self.assertEqual(saved.read_text(), ROWS + "newer\n")
+        self.rows.unlink()
+        self.back.write_text(WHOLE)
+        self.assertIn("the present data is not saved", self.backup_verb(0, "restore", self.volume.name, "--yes"))
+        self.assertEqual(self.rows.read_text(), ROWS)
+
+    def test_back_waits_for_the_end_of_the_start_script(self) -> None:
+        (self.folder / "start").write_text(START)
+        self.back.write_text(WHOLE)
+        self.deploy(f"sh {self.folder}/start {self.folder}")
+        self.event("volume.back")
+        self.cluster.wait((self.folder / "ran").exists, PATIENCE, "the start script has run")
+        self.assertEqual(self.rows.read_text(), ROWS)
+        self.event("copy.made")
+        self.back.write_text("grep -q initial $1/seen/rows && " + WHOLE)
+        self.backup_verb(0, "test", self.volume.name)
+
+
+if __name__ == "__main__":
+    unittest.main()
