@@ -151,7 +151,7 @@ std::optional<DumpCommands> ReaderOf(CliContext& context, const std::string& vol
         for (const auto& [key, command] : {std::pair("by", &reader.by), std::pair("back", &reader.back)}) {
           const auto* words = plan.as_object().if_contains(key);
           for (const auto& word : words == nullptr ? json::array{} : words->as_array())
-            command->push_back(TextOf(word));
+            command->emplace_back(word.as_string());
         }
         return reader;
       }
