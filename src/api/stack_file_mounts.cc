@@ -106,8 +106,11 @@ void WriteCopies(const CopyPlan& plan, Declared& declared) {
   if (!plan.keys.empty()) PutText(out, "keys", SecretKeyOf(plan.keys, declared));
   PutSpan(out, "return_after", plan.after);
   PutSpan(out, "test", plan.test_every);
-  Put(out, "by", Texts(plan.by));
-  Put(out, "back", Texts(plan.back));
+  PutText(out, "dump", plan.dump);
+  if (plan.dump.empty()) {
+    Put(out, "by", Texts(plan.by));
+    Put(out, "back", Texts(plan.back));
+  }
   const std::string key = declared.volumes.KeyOf(plan.volume);
   declared.volumes.all()[key].as_object()["x-copies"] = std::move(out);
 }

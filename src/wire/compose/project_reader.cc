@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "core/volumes/database_dumps.h"
 #include "core/volumes/pipefail.h"
 #include "wire/compose/names.h"
 #include "wire/compose/volume_options.h"
@@ -105,6 +106,22 @@ void ReadCopyPlace(Reader& reader, const Spot& spot, CopyPlan& copies) {
   copies.outside = *text;
 }
 
+// Fills `by` and `back` with the commands of `dump`.
+void ApplyDump(Reader& reader, const Spot& spot, CopyPlan& copies) {
+  std::string kinds;
+  for (const std::string_view kind : DumpKinds()) kinds.append(kinds.empty() ? "" : ", ").append(kind);
+  if (!copies.by.empty() || !copies.back.empty())
+    return reader.Problem(
+        spot,
+        fmt::format("has `dump` beside `by` or `back`: give either `dump` ({}) or the commands", kinds));
+  auto commands = CommandsOfDump(copies.dump);
+  if (!commands)
+    return reader.Problem(spot, fmt::format("has the unknown `dump` '{}': give one of {}, or `by` and `back`",
+                                            copies.dump, kinds));
+  copies.by = std::move(commands->by);
+  copies.back = std::move(commands->back);
+}
+
 CopyPlan ReadCopies(Reader& reader, const Spot& spot) {
   CopyPlan copies;
   const Reader::Handler handlers[] = {
@@ -114,10 +131,19 @@ CopyPlan ReadCopies(Reader& reader, const Spot& spot) {
       {"keys", [&](const Spot& at) { Set(reader.NonEmpty(at), copies.keys); }},
       {"return_after", [&](const Spot& at) { Set(reader.TakeDuration(at, 1s, 366 * kDay), copies.after); }},
       {"test", [&](const Spot& at) { Set(reader.TakeDuration(at, 10s, 366 * kDay), copies.test_every); }},
+      {"dump", [&](const Spot& at) { Set(reader.NonEmpty(at), copies.dump); }},
       {"by", [&](const Spot& at) { copies.by = CopyCommand(reader, at); }},
       {"back", [&](const Spot& at) { copies.back = CopyCommand(reader, at); }},
   };
   reader.Keys(spot, handlers);
+  if (!copies.dump.empty()) {
+    ApplyDump(reader, spot, copies);
+  } else if (const auto kind = DumpInPlaceOf({copies.by, copies.back})) {
+    reader.Warn(
+        spot, fmt::format("`back` ignores errors, so a restore over existing tables can lose or double rows: "
+                          "replace `by` and `back` with `dump: {}`",
+                          *kind));
+  }
   if (copies.every == 0s) reader.Problem(spot, "does not say how often: every: 24h");
   if (copies.by.empty() && !copies.back.empty())
     reader.Problem(spot, "has `back`, which reads what `by` writes: give both, or neither to copy the files");

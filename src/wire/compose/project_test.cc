@@ -333,6 +333,42 @@ TEST(ComposeProject, CopiesOfAVolumeAreMadeByTheFirstServiceThatWritesIt) {
       << "the replica's shell knows it";
 }
 
+std::string StackWithCopies(const std::string& copies) {
+  return "services: {db: {image: x, volumes: ['v:/v']}}\nvolumes: {v: {x-copies: {every: 24h, " + copies +
+         "}}}\n";
+}
+
+TEST(ComposeProject, ADumpFillsInBothCommandsWithoutAWarning) {
+  for (const std::string kind : {"postgres", "mariadb", "mysql", "mongodb", "redis"}) {
+    const ComposeFile file = TestProject().Read({StackWithCopies("test: 168h, dump: " + kind)});
+    const CopyPlan& plan = file.stack.services.at(0).copies.at(0);
+    EXPECT_EQ(plan.dump, kind);
+    EXPECT_THAT(plan.by, ElementsAre("sh", "-c", HasSubstr("dump"), kind + "-dump"));
+    EXPECT_THAT(plan.back, ElementsAre("sh", "-c", HasSubstr("await"), kind + "-restore"));
+    EXPECT_THAT(file.warnings, IsEmpty()) << kind;
+  }
+}
+
+TEST(ComposeProject, AWrongDumpIsRefusedWithTheKinds) {
+  for (const char* copies : {"dump: oracle", "dump: redis, by: cat", "dump: redis, back: cat"})
+    EXPECT_THAT(TestProject().Why(StackWithCopies(copies)),
+                HasSubstr("postgres, mariadb, mysql, mongodb, redis"))
+        << copies;
+}
+
+TEST(ComposeProject, ARestoreThatIgnoresErrorsWarnsAndNamesTheDump) {
+  const auto warnings = [](const std::string& copies) {
+    return TestProject().Read({StackWithCopies(copies)}).warnings;
+  };
+  EXPECT_THAT(warnings("by: pg_dumpall -U postgres, back: psql -U postgres"),
+              ElementsAre(HasSubstr("`dump: postgres`")));
+  EXPECT_THAT(warnings("by: 'pg_dump shop | gzip', back: 'gunzip | psql shop'"),
+              ElementsAre(HasSubstr("`dump: postgres`")));
+  EXPECT_THAT(warnings("by: [mysqldump, -A], back: [mysql, --force]"),
+              ElementsAre(HasSubstr("`dump: mysql`")));
+  EXPECT_THAT(warnings("by: pg_dump --clean shop, back: psql -v ON_ERROR_STOP=1 shop"), IsEmpty());
+}
+
 TEST(ComposeProject, AScheduleWithoutATimeZoneWarnsWhereClocksGoByAnother) {
   const auto warnings = [](const std::string& cron, const std::string& rule) {
     const TestProject project(TestFiles{{"/etc/localtime", "TZif2...\n" + rule + "\n"},

@@ -1,0 +1,136 @@
+"""`dump:` with real servers, behind start scripts that initialise with a temporary server. The database's own client judges."""
+
+import os
+import pathlib
+import shutil
+import subprocess
+import tempfile
+import time
+import unittest
+
+from cluster import Cluster, CommandFailed
+from registry import Registry, missing
+from support import PATIENCE, PATIENT, long_only, run
+
+SLOW = 4 * PATIENCE
+HERE = pathlib.Path(__file__).resolve().parent
+PASSWORD = "pass-w0rd"
+STACK = """
+name: shop
+services:
+  db:
+    image: {registry}/{image}
+    stop_grace_period: 0s
+    secrets: [password]
+{service}
+volumes:
+  data: {{x-copies: {{every: 10s, keep: 100, dump: {kind}, return_after: 1s, to: {folder}/backups}}}}
+secrets:
+  password: {{content: {password}}}
+"""
+USERS = "create table users(id serial primary key, name text); insert into users(name) values ('admin');"
+# `visits` has no key, so rows that are loaded twice show.
+FILL = ("insert into users(name) values " + ",".join(f"('user é {n}')" for n in range(1000)) + ";"
+        "create table visits(page text); insert into visits values ('CREATE ROLE owner;'), ('b');")
+CHANGE = "delete from users where id % 2 = 0; update visits set page = 'x'; create table later(n int);"
+READ = "select * from users order by id; select * from visits order by page;"
+
+
+def conda(name: str, *packages: str) -> str:
+    """The folder of programs that Debian lacks. They are installed at their first use."""
+    prefix = pathlib.Path("/var/tmp/homeostat-databases", name)
+    if not (prefix / "conda-meta/history").exists():
+        if not shutil.which("micromamba"):
+            raise unittest.SkipTest(f"needs micromamba to install {name}")
+        subprocess.run(["micromamba", "create", "-yq", "-p", prefix, "--override-channels", "-c", "conda-forge", *packages],
+                       check=True, capture_output=True)
+    return str(prefix.resolve())
+
+
+class Story:
+    """A subclass gives the service, the client's command, and the client's input for each step."""
+
+    KIND, IMAGE, NET, SERVICE, CLIENT = "", "", "", "", ()
+    INIT, FILL, CHANGE, READ = ("users.sql", USERS), (FILL,), (), ()
+
+    def programs(self) -> str:
+        return ""
+
+    def ask(self, inputs: tuple[str, ...]) -> str:
+        answers = ""
+        for text in inputs:
+            done = run(self.cluster, "exec", "--data", self.cluster.any_node().data, "db", "--", *self.CLIENT, text)
+            if done.returncode != 0:
+                raise CommandFailed(self.CLIENT, done.returncode, done.stdout, done.stderr)
+            answers += done.stdout
+        return answers
+
+    def start(self, size: int, first: str) -> None:
+        self.cluster = Cluster(size, first=first, extra=("--set", "drain_wait=300", *PATIENT, "--allow-host-paths"))
+        self.addCleanup(self.cluster.close)
+        self.cluster.start()
+        self.cluster.wait_members(size, PATIENCE)
+        done = run(self.cluster, "deploy", "--no-wait", "-f", str(self.folder / "compose.yaml"),
+                   "--data", self.cluster.any_node().data, timeout=SLOW)
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertNotIn("x-copies", done.stdout + done.stderr)
+
+    def backups(self) -> list[pathlib.Path]:
+        return sorted(self.folder.glob("backups/shop_data/*.dump"))
+
+    def next_backup(self) -> pathlib.Path:
+        later = time.strftime("%Y-%m-%dT%H-%M-%S", time.gmtime(time.time() + 1))
+        return self.cluster.wait(lambda: [path for path in self.backups() if path.name > later], SLOW, "a backup", every=0.5)[0]
+
+    def wait_restored(self, rows: str) -> None:
+        def told() -> bool:
+            events = self.cluster.cli("events", "-n", "1000", parse=True)
+            return any(event["kind"] == "volume.back" and "backups/shop_data/" in event["cause"] for event in events)
+        self.cluster.wait(told, SLOW, "the volume is restored", every=1)
+        self.assertEqual(self.cluster.wait(lambda: self.ask(self.READ), SLOW, "the server answers", every=1), rows)
+
+    def test_the_rows_survive_a_restore_a_lost_box_and_a_lost_cluster(self) -> None:
+        self.folder = pathlib.Path(tempfile.mkdtemp(prefix="hs-dumps-", dir="/var/tmp"))
+        self.addCleanup(shutil.rmtree, self.folder)
+        self.folder.chmod(0o755)
+        for name in ("backups", "init"):
+            (self.folder / name).mkdir()
+        (self.folder / "init" / self.INIT[0]).write_text(self.INIT[1])
+        registry = Registry(f"{self.NET}.200:5000").__enter__()
+        self.addCleanup(registry.close)
+        registry.push(self.IMAGE)
+        service = self.SERVICE.format(init=f"{self.folder}/init:/docker-entrypoint-initdb.d:ro", programs=self.programs(),
+                                      scripts=HERE / "apps/databases")
+        (self.folder / "compose.yaml").write_text(STACK.format(
+            registry=registry.address, image=self.IMAGE, service=service, kind=self.KIND, folder=self.folder, password=PASSWORD))
+        self.start(3, f"{self.NET}.1")
+        self.cluster.wait(self.backups, SLOW, "the first backup, which waits for the real server", every=0.5)
+        self.ask(self.FILL)
+        rows = self.ask(self.READ)
+        self.assertIn("user é 999", rows)
+        backup = self.next_backup()
+
+        self.ask(self.CHANGE)
+        self.assertNotEqual(self.ask(self.READ), rows)
+        cut = self.folder / "backups/shop_data/2020-01-01T00-00-00Z.dump"
+        cut.write_bytes(backup.read_bytes()[:-60])
+        with self.assertRaises(CommandFailed) as refused:
+            self.cluster.cli("backup", "restore", "shop_data", str(cut), "--yes", timeout=SLOW)
+        self.assertRegex(refused.exception.stderr, "cut off|cannot be loaded|error demultiplexing archive")
+        cut.unlink()
+        self.cluster.cli("backup", "restore", "shop_data", str(backup), "--yes", timeout=SLOW)
+        self.assertEqual(self.cluster.wait(lambda: self.ask(self.READ), SLOW, "the server answers", every=1), rows)
+
+        self.next_backup()
+        self.cluster.wait_steady(SLOW)
+        home = next(row["node"] for row in self.cluster.any_node().get("/v1/volumes") if row["volume"] == "shop_data")
+        next(node for node in self.cluster.nodes if node.name == home).kill_box()
+        self.wait_restored(rows)
+
+        self.cluster.close()
+        self.start(1, f"{self.NET}.11")
+        self.wait_restored(rows)
+
+
+def with_real_server(case: type) -> type:
+    return long_only(unittest.skipIf(missing() or os.geteuid() != 0, missing() or "needs root")(case))

@@ -1,0 +1,23 @@
+"""`dump:` with MySQL: see database_story.py."""
+
+import unittest
+
+import test_dump_mariadb as mariadb
+from database_story import conda, with_real_server
+
+
+@with_real_server
+class Mysql(mariadb.Mariadb):
+    KIND, IMAGE, NET = "mysql", "redis", "127.41.3"  # the image only lends its Debian
+    SERVICE = """
+    entrypoint: [sh, /scripts/mysql.sh]
+    environment: {{PATH: "{programs}/bin:/usr/bin:/bin", MYSQL_ROOT_PASSWORD_FILE: /run/secrets/password}}
+    volumes: ["data:/data", "{init}", "{programs}:{programs}:ro", "{scripts}:/scripts:ro"]"""
+    CLIENT = ("mysql", *mariadb.Mariadb.CLIENT[1:])
+
+    def programs(self) -> str:
+        return conda("mysql", "mysql-server=8.4", "mysql-client=8.4")
+
+
+if __name__ == "__main__":
+    unittest.main()
