@@ -2,6 +2,7 @@
 
 import glob
 import os
+import shutil
 import signal
 import subprocess
 import tarfile
@@ -9,6 +10,7 @@ import time
 import typing
 import unittest
 
+from awkward_trees import describe, differences, grow
 from cluster import CommandFailed
 from registry import missing
 from support import PATIENCE, ClusterCase
@@ -95,6 +97,24 @@ class Volumes(ClusterCase):
         self.cluster.cli("volume", "import", "fresh", archive, "--box", there.name)
         self.assertTrue(os.path.exists(os.path.join(there.data, "volumes", "fresh", "own")))
         self.cluster.cli("volume", "rm", "fresh")
+
+    def test_awkward_files_survive_every_way_and_a_cut_archive_changes_nothing(self) -> None:
+        tree = grow(os.path.join(self.cluster.directory, "awkward"), 1)
+        archive, back, there = tree + ".tar", tree + "-back", self.other()
+        self.cluster.cli("volume", "cp", "-a", tree, "keep_data:tree", "--yes")
+        self.cluster.cli("volume", "move", "keep_data", there.name, "--yes")
+        self.cluster.wait(lambda: self.home() is there, PATIENCE, "it has moved")
+        self.cluster.cli("volume", "export", "keep_data", "-o", archive, "--yes")
+        self.cluster.cli("volume", "import", "keep_data", archive, "--yes", "--replace")
+        with tarfile.open(archive) as tar:
+            between_files = tar.getmembers()[22].offset
+        os.truncate(archive, between_files)
+        with self.assertRaises(CommandFailed) as refused:
+            self.cluster.cli("volume", "import", "keep_data", archive, "--yes", "--replace")
+        self.assertIn("cut short", str(refused.exception.stderr))
+        self.cluster.cli("volume", "cp", "-a", "keep_data:tree", back, "--yes")
+        self.assertEqual(differences(describe(tree), describe(back)), [])
+        shutil.rmtree(self.path(there, "tree"))
 
     def test_files_are_copied_as_docker_cp_does(self) -> None:
         local = os.path.join(self.cluster.directory, "note")

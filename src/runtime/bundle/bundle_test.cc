@@ -90,6 +90,16 @@ TEST_F(BundleTest, ComesBackAsItWas) {
   EXPECT_EQ(fs::status(root_ / "out/public/index.html").permissions(), fs::perms(0644));
 }
 
+TEST_F(BundleTest, NamesAreBytes) {
+  const std::string names[] = {"\xff", "a\xcc\x88", "\xc3\xa4"};
+  for (const std::string& name : names) WriteFile(root_ / "tree" / name, name);
+  const PackedBundle packed = Pack(root_ / "tree");
+  const BundleStore store = Store();
+  ASSERT_TRUE(store.AddFile(packed.path, packed.digest));
+  ASSERT_TRUE(store.Unpack(packed.digest, root_ / "out"));
+  for (const std::string& name : names) EXPECT_EQ(ReadFile(root_ / "out" / name), name);
+}
+
 TEST_F(BundleTest, EqualTreesHaveEqualDigestsWhateverTheirTimesAndOrder) {
   MakeTree(root_ / "one");
   WriteFile(root_ / "two/public/\xc3\xa4 b.txt", "made first here");
@@ -119,8 +129,6 @@ TEST_F(BundleTest, RefusesToPackWhatCannotBeTheSameElsewhere) {
   fs::create_directory(root_ / "c");
   ASSERT_EQ(mkfifo((root_ / "c/pipe").c_str(), 0600), 0);
   EXPECT_THAT(why("c"), HasSubstr("c/pipe: is neither a file"));
-  WriteFile(root_ / "d/\xff", "");
-  EXPECT_THAT(why("d"), HasSubstr("its name is not UTF-8"));
   EXPECT_FALSE(fs::exists(root_ / "x")) << "a failed pack leaves nothing";
 }
 

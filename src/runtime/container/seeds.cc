@@ -23,6 +23,7 @@
 #include "runtime/container/seed_files.h"
 #include "runtime/container/volume_folder.h"
 #include "runtime/os/fd.h"
+#include "wire/names.h"
 
 namespace hs {
 namespace {
@@ -50,6 +51,13 @@ std::string TextOfFile(const fs::path& path) {
   std::ostringstream text;
   text << std::ifstream(path, std::ios::binary).rdbuf();
   return text.str();
+}
+
+// Names of files are bytes, and need not be UTF-8.
+json::value ParseWithNames(const std::string& text, json::error_code& code) {
+  json::parse_options options;
+  options.allow_invalid_utf8 = true;
+  return json::parse(text, code, {}, options);
 }
 
 std::unexpected<Error> SeedError(const fs::path& path) {
@@ -115,7 +123,7 @@ class SeedRecords {
   // Nothing: this box has no whole list.
   std::optional<SeedTree> Listed(const Digest& bundle) const {
     json::error_code code;
-    const json::value rows = json::parse(TextOfFile(folder_ / bundle.Hex()), code);
+    const json::value rows = ParseWithNames(TextOfFile(folder_ / bundle.Hex()), code);
     if (code) return std::nullopt;
     SeedTree tree;
     for (const auto& [path, value] : rows.as_object()) {
@@ -283,7 +291,7 @@ class SeedUpdate {
   Result<void> RefreshReport() {
     json::error_code code;
     const std::string before = TextOfFile(records_.report());
-    json::value report = json::parse(before, code);
+    json::value report = ParseWithNames(before, code);
     if (code || report.at("seed").as_string() != seed_.bundle.Hex()) report = ReportOf(seed_.bundle, {}, 0);
     const auto tree = TreeOf(seed_);
     if (!tree) return {};
@@ -360,7 +368,8 @@ void AdoptSeededVolumes(const fs::path& data_dir, const std::vector<Document>& d
 }
 
 std::string SeedReportOf(const fs::path& data_dir, const std::string& volume) {
-  return IsVolumeName(volume) ? TextOfFile(SeedRecords(data_dir, volume).report()) : "";
+  const std::string report = IsVolumeName(volume) ? TextOfFile(SeedRecords(data_dir, volume).report()) : "";
+  return CleanText(report, report.size());
 }
 
 }  // namespace hs

@@ -1,5 +1,5 @@
 find_package(Threads REQUIRED)
 find_package(LibArchive REQUIRED)
-hs_library(hs_bundle_archive DEPS hs_wire LibArchive::LibArchive Threads::Threads SKIP main.cc)
+hs_library(hs_bundle_archive DEPS hs_wire fmt::fmt LibArchive::LibArchive Threads::Threads SKIP main.cc)
 add_executable(homeostat-bundle main.cc)
 target_link_libraries(homeostat-bundle PRIVATE hs_bundle_archive)

@@ -3,10 +3,12 @@
 
 #include <string>
 
+#include "base/result.h"
+
 namespace hs::bundle {
 
-// Copies `name` in the directory `from` to `as` in `to`, with owners, modes and times. Each file is written under another
-// name first, and replaces what is there in one step. False: errno says why.
-bool CopyAcrossMounts(int from, const std::string& name, int to, const std::string& as);
+// Copies `name` in the directory `from` to `as` in `to`, with all that an archive keeps. The copy is made and compared in a
+// draft folder, and replaces what is there in one step.
+Result<void> CopyAcrossMounts(int from, const std::string& name, int to, const std::string& as);
 
 }  // namespace hs::bundle

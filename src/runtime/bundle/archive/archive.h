@@ -1,15 +1,15 @@
-// A directory <-> one file of tar and zstd, by libarchive.
+// A directory <-> one file of tar and zstd.
 //
 // Packing is a photograph: what matters for running is kept (names, bytes, the executable bit, symbolic
 // links), what differs between two people with the same files is not (times, owners, order). So equal trees
 // give equal bytes, with one version of zstd. The seed of a volume keeps owners and modes too (Rights::kKept).
 //
 // Unpacking trusts nothing: only plain files, directories and symbolic links that stay inside; no absolute
-// path, no "..", no device, no hard link, bounded in number and size. Links are made last, so that nothing
-// can be written through one. It works in an empty directory only, and leaves what it had written when it
+// path, no "..", no device, no hard link, bounded in number and size. Nothing is written through a link, and all is
+// read back (tree_writer.h). It works in an empty directory only, and leaves what it had written when it
 // fails: the caller removes the directory.
 //
-// Names are UTF-8; the calling program must have a UTF-8 LC_CTYPE (libarchive converts names by it).
+// Names are bytes. libarchive packs, since a bundle's digest is part of its service's version. It needs a UTF-8 LC_CTYPE.
 #pragma once
 
 #include <cstdint>

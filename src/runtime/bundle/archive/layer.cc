@@ -1,7 +1,5 @@
 #include "runtime/bundle/archive/layer.h"
 
-#include <archive.h>
-#include <archive_entry.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
@@ -18,10 +16,9 @@
 #include <utility>
 #include <vector>
 
-#include "runtime/bundle/archive/copy_data.h"
 #include "runtime/bundle/archive/layer_needs.h"
 #include "runtime/bundle/archive/layer_paths.h"
-#include "runtime/bundle/archive/layer_reader.h"
+#include "runtime/bundle/archive/tar_reader.h"
 #include "wire/names.h"
 
 namespace hs::bundle {
@@ -32,7 +29,6 @@ namespace fs = std::filesystem;
 constexpr std::string_view kGone = ".wh.";
 constexpr std::string_view kOpaque = ".wh..wh..opq";
 constexpr std::string_view kOfOtherDrivers = ".wh..wh.";
-constexpr std::int64_t kOwnerMax = 0xfffffffe;  // chown(2) takes the next for "as it is"
 
 // What an entry asks for.
 struct LayerChange {
@@ -51,14 +47,14 @@ std::unexpected<Error> EntryFailed(const std::string& path, int error) {
   return Fail(Reaction::kRetryLater, CleanText(path, 256) + ": " + std::strerror(error));
 }
 
-Result<LayerChange> ChangeOf(archive_entry* entry) {
+Result<LayerChange> ChangeOf(const FileEntry& entry) {
   using enum LayerChange::Kind;
-  const char* raw = archive_entry_pathname(entry);
+  const std::string& raw = entry.name;
   const auto path = PathOfEntry(raw);
   if (!path) return RefuseEntry(raw, "leads out of the layer");
   if (path->size() >= PATH_MAX) return EntryFailed(*path, ENAMETOOLONG);
   const std::string last = fs::path(*path).filename();
-  const auto type = archive_entry_filetype(entry);
+  const auto type = entry.type;
   if (last == kOpaque) return LayerChange{kOpaqueFolder, ParentOf(*path)};
   if (last.starts_with(kOfOtherDrivers)) return LayerChange{};
   if (last.starts_with(kGone)) {
@@ -68,13 +64,13 @@ Result<LayerChange> ChangeOf(archive_entry* entry) {
     return LayerChange{kWhiteout, PathIn(ParentOf(*path), hidden)};
   }
   if (path->empty()) return LayerChange{};  // a container's root is that of its own layer
-  if (const char* linked = archive_entry_hardlink(entry); linked != nullptr) {
-    const auto target = PathOfEntry(linked);
-    if (!target) return RefuseEntry(linked, "is linked, and leads out of the layer");
+  if (type == kHardLinkType) {
+    const auto target = PathOfEntry(entry.target);
+    if (!target) return RefuseEntry(entry.target, "is linked, and leads out of the layer");
     return LayerChange{kHardLink, *path, *target};
   }
-  if (type == AE_IFCHR || type == AE_IFBLK) return LayerChange{kDevice, *path};
-  return LayerChange{type == AE_IFDIR ? kFolder : kFile, *path};
+  if (type == S_IFCHR || type == S_IFBLK) return LayerChange{kDevice, *path};
+  return LayerChange{type == S_IFDIR ? kFolder : kFile, *path};
 }
 
 void AddNeeds(const LayerChange& change, LayerNeeds& needs) {
@@ -102,14 +98,14 @@ bool IsKeptAttribute(std::string_view key) {
 
 class LayerUnpacker {
  public:
-  LayerUnpacker(LayerTask::Kind kind, const LayerLimits& limits) : kind_(kind), limits_(limits) {
+  LayerUnpacker(int fd, LayerTask::Kind kind, const LayerLimits& limits)
+      : kind_(kind), limits_(limits), reader_(fd, "layer", TarEnd::kAfterAnyEntry) {
     std::error_code unknown;
     if (limits_.bytes == 0) limits_.bytes = fs::space(".", unknown).available;
   }
 
-  Result<void> Run(int fd, int needs_fd) {
+  Result<void> Run(int needs_fd) {
     umask(022);
-    if (auto opened = reader_.Open(fd); !opened) return opened;
     LayerNeeds needs;
     for (std::uint64_t entries = 0;; ++entries) {
       const auto entry = reader_.Next();
@@ -117,12 +113,12 @@ class LayerUnpacker {
       if (*entry == nullptr) break;
       if (entries >= limits_.entries)
         return BadInput("the layer has more than " + std::to_string(limits_.entries) + " entries");
-      const auto change = ChangeOf(*entry);
+      const auto change = ChangeOf(**entry);
       if (!change) return std::unexpected(change.error());
       if (needs_fd >= 0) AddNeeds(*change, needs);
       if (needs.NeedsLowerLayers()) break;
       if (kind_ == LayerTask::Kind::kNeedsOnly) continue;
-      if (auto done = Apply(*entry, *change); !done) return done;
+      if (auto done = Apply(**entry, *change); !done) return done;
     }
     if (needs_fd >= 0) {
       const std::string records = needs.Records();
@@ -136,7 +132,7 @@ class LayerUnpacker {
   }
 
  private:
-  Result<void> Apply(archive_entry* entry, const LayerChange& change) {
+  Result<void> Apply(const FileEntry& entry, const LayerChange& change) {
     using enum LayerChange::Kind;
     if (change.kind == kNothing) return {};
     if (change.kind == kWhiteout || change.kind == kOpaqueFolder)
@@ -169,20 +165,19 @@ class LayerUnpacker {
     return {};
   }
 
-  Result<void> Make(archive_entry* entry, const std::string& path) {
-    switch (archive_entry_filetype(entry)) {
-      case AE_IFDIR:
+  Result<void> Make(const FileEntry& entry, const std::string& path) {
+    switch (entry.type) {
+      case S_IFDIR:
         if (mkdir(path.c_str(), 0755) == 0) return {};
         return EntryFailed(path, errno);
-      case AE_IFREG:
+      case S_IFREG:
         return WriteFile(entry, path);
-      case AE_IFLNK: {
-        const char* target = archive_entry_symlink(entry);
-        if (target == nullptr || *target == '\0') return RefuseEntry(path, "is a link without a target");
-        if (symlink(target, path.c_str()) == 0) return {};
+      case S_IFLNK: {
+        if (entry.target.empty()) return RefuseEntry(path, "is a link without a target");
+        if (symlink(entry.target.c_str(), path.c_str()) == 0) return {};
         return EntryFailed(path, errno);
       }
-      case AE_IFIFO:
+      case S_IFIFO:
         if (mkfifo(path.c_str(), 0600) == 0) return {};
         return EntryFailed(path, errno);
       default:
@@ -218,29 +213,19 @@ class LayerUnpacker {
   }
 
   // Owner first: a change of it takes the set-user-id bit and the capabilities away.
-  Result<void> Dress(archive_entry* entry, const std::string& path) {
-    const auto type = archive_entry_filetype(entry);
-    const std::int64_t uid = archive_entry_uid(entry);
-    const std::int64_t gid = archive_entry_gid(entry);
-    if (std::min(uid, gid) < 0 || std::max(uid, gid) > kOwnerMax)
-      return RefuseEntry(path, "has an owner or group above " + std::to_string(kOwnerMax));
-    if (lchown(path.c_str(), static_cast<uid_t>(uid), static_cast<gid_t>(gid)) != 0)
-      return EntryFailed(path, errno);
-    if (type != AE_IFLNK && chmod(path.c_str(), archive_entry_perm(entry)) != 0)
-      return EntryFailed(path, errno);
-    const char* key = nullptr;
-    const void* value = nullptr;
-    std::size_t size = 0;
-    archive_entry_xattr_reset(entry);
-    // Links and fifos cannot have attributes of users: xattr(7).
-    while ((type == AE_IFREG || type == AE_IFDIR) &&
-           archive_entry_xattr_next(entry, &key, &value, &size) == ARCHIVE_OK) {
-      if (key != nullptr && IsKeptAttribute(key) && lsetxattr(path.c_str(), key, value, size, 0) != 0 &&
-          errno != ENOTSUP)
+  Result<void> Dress(const FileEntry& entry, const std::string& path) {
+    const auto type = entry.type;
+    const TreeOwner owner = entry.owner.value_or(TreeOwner{});
+    if (lchown(path.c_str(), owner.uid, owner.gid) != 0) return EntryFailed(path, errno);
+    if (type != S_IFLNK && chmod(path.c_str(), entry.mode) != 0) return EntryFailed(path, errno);
+    for (const auto& [key, value] : entry.attributes) {
+      // Links and fifos cannot have attributes of users: xattr(7).
+      if ((type == S_IFREG || type == S_IFDIR) && IsKeptAttribute(key) &&
+          lsetxattr(path.c_str(), key.c_str(), value.data(), value.size(), 0) != 0 && errno != ENOTSUP)
         return EntryFailed(path, errno);
     }
-    const timespec time{archive_entry_mtime(entry), archive_entry_mtime_nsec(entry)};
-    if (type == AE_IFDIR) {
+    const timespec time = entry.mtime.value_or(timespec{});
+    if (type == S_IFDIR) {
       folder_times_[path] = time;  // what is made in it changes it once more
     } else {
       SetTime(path, time);
@@ -253,27 +238,23 @@ class LayerUnpacker {
     utimensat(AT_FDCWD, path.c_str(), both, AT_SYMLINK_NOFOLLOW);
   }
 
-  Result<void> WriteFile(archive_entry* entry, const std::string& path) {
+  Result<void> WriteFile(const FileEntry& entry, const std::string& path) {
     const int fd = open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0600);
     if (fd < 0) return EntryFailed(path, errno);
     auto copied = CopyData(fd, path);
-    if (copied && ftruncate(fd, archive_entry_size(entry)) != 0) copied = EntryFailed(path, errno);
+    if (copied && ftruncate(fd, static_cast<off_t>(entry.size)) != 0) copied = EntryFailed(path, errno);
     if (close(fd) != 0 && copied) copied = EntryFailed(path, errno);
     return copied;
   }
 
   Result<void> CopyData(int fd, const std::string& path) {
-    switch (CopyEntryData(reader_.tar(), fd, total_, limits_.bytes)) {
-      case Copied::kWhole:
-        return {};
-      case Copied::kDamaged:
-        return reader_.Damaged();
-      case Copied::kTooMuch:
-        return RefuseEntry(
-            path, "is too much: the layer unfolds to more than " + std::to_string(limits_.bytes) + " bytes");
-      default:
-        return EntryFailed(path, errno);
-    }
+    return reader_.ReadContent([&](std::uint64_t offset, std::string_view piece) {
+      total_ += piece.size();
+      if (total_ > limits_.bytes)
+        return Result<void>(RefuseEntry(
+            path, "is too much: the layer unfolds to more than " + std::to_string(limits_.bytes) + " bytes"));
+      return WriteExactly(path, fd, offset, piece);
+    });
   }
 
   static Result<void> MarkHidden(const LayerChange& change) {
@@ -322,7 +303,7 @@ class LayerUnpacker {
 
   LayerTask::Kind kind_;
   LayerLimits limits_;
-  LayerReader reader_;
+  TarReader reader_;
   std::map<std::string, timespec> folder_times_;
   std::set<std::string> own_;  // real paths of this layer's entries and their parents; only on top of others
   std::set<std::string> devices_;  // real paths of those that were left out
@@ -332,7 +313,7 @@ class LayerUnpacker {
 }  // namespace
 
 Result<void> UnpackLayer(int archive_fd, LayerTask::Kind kind, int needs_fd, const LayerLimits& limits) {
-  return LayerUnpacker(kind, limits).Run(archive_fd, needs_fd);
+  return LayerUnpacker(archive_fd, kind, limits).Run(needs_fd);
 }
 
 }  // namespace hs::bundle

@@ -25,8 +25,8 @@ std::deque<std::string> PartsOf(const std::filesystem::path& path) {
 
 }  // namespace
 
-std::optional<std::string> PathOfEntry(const char* name) {
-  const std::filesystem::path given(name != nullptr ? name : "");
+std::optional<std::string> PathOfEntry(const std::string& name) {
+  const std::filesystem::path given(name);
   std::string path;
   for (const std::string& part : PartsOf(given)) {
     if (part == ".." && path.empty() && given.is_relative()) return std::nullopt;

@@ -9,7 +9,7 @@
 namespace hs::bundle {
 
 // From a name in the archive. Nothing: it leads above the root.
-std::optional<std::string> PathOfEntry(const char* name);
+std::optional<std::string> PathOfEntry(const std::string& name);
 
 std::string PathIn(const std::string& folder, const std::string& name);
 

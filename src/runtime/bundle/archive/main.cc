@@ -18,6 +18,7 @@
 // Exit codes: 0 done; 1 the input is wrong; 2 the box failed (disk, memory). Errors: one line on standard
 // error.
 #include <fcntl.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 #include <clocale>
@@ -27,6 +28,7 @@
 #include <string_view>
 #include <vector>
 
+#include "runtime/bundle/archive/acl_text.h"
 #include "runtime/bundle/archive/archive.h"
 #include "runtime/bundle/archive/layer.h"
 #include "runtime/bundle/archive/transfer.h"
@@ -67,7 +69,7 @@ hs::Result<void> Receive(const std::string& expected, const Words& paths) {
 hs::Result<void> Restore(const std::string& owner) {
   hs::bundle::TreeOwner all{};
   const bool given = std::sscanf(owner.c_str(), "%u:%u", &all.uid, &all.gid) == 2;
-  return hs::bundle::RestoreTree(0, given ? std::optional(all) : std::nullopt);
+  return hs::bundle::RestoreTree(0, given ? std::optional(all) : std::nullopt, !given);
 }
 
 hs::Result<void> UnpackAlone(hs::LayerTask::Kind kind, const std::string& target, const std::string& needs) {
@@ -151,8 +153,14 @@ int Run(const Words& words) {
 }  // namespace
 
 int main(int argc, char** argv) {
-  std::setlocale(LC_CTYPE, "C.UTF-8");
+  std::setlocale(LC_CTYPE, "C.UTF-8");  // for PackDirectory
+  // A walk holds one descriptor for each level of folders.
+  if (rlimit files{}; getrlimit(RLIMIT_NOFILE, &files) == 0) {
+    files.rlim_cur = files.rlim_max;
+    setrlimit(RLIMIT_NOFILE, &files);
+  }
   try {
+    hs::bundle::LoadAccountNames();
     return Run({argv + 1, argv + argc});
   } catch (const std::exception& error) {
     std::fprintf(stderr, "%s\n", error.what());

@@ -1,6 +1,7 @@
 #include <archive.h>
 #include <archive_entry.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -40,10 +41,12 @@ class Packer {
     auto names = Names();
     if (!names) return std::unexpected(names.error());
     writer_.reset(archive_write_new());
-    const bool ready = writer_ && archive_write_set_format_pax_restricted(writer_.get()) == ARCHIVE_OK &&
-                       archive_write_add_filter_zstd(writer_.get()) == ARCHIVE_OK &&
-                       archive_write_set_bytes_in_last_block(writer_.get(), 1) == ARCHIVE_OK &&
-                       archive_write_open_fd(writer_.get(), out_fd) == ARCHIVE_OK;
+    const bool ready =
+        writer_ && archive_write_set_format_pax_restricted(writer_.get()) == ARCHIVE_OK &&
+        (all_utf8_ || archive_write_set_options(writer_.get(), "pax:hdrcharset=BINARY") == ARCHIVE_OK) &&
+        archive_write_add_filter_zstd(writer_.get()) == ARCHIVE_OK &&
+        archive_write_set_bytes_in_last_block(writer_.get(), 1) == ARCHIVE_OK &&
+        archive_write_open_fd(writer_.get(), out_fd) == ARCHIVE_OK;
     if (!ready) return Broken("cannot begin the archive");
     for (const std::string& name : *names) {
       if (auto added = Add(name); !added) return added;
@@ -60,7 +63,10 @@ class Packer {
     fs::recursive_directory_iterator walk(root_, error);
     for (; !error && walk != fs::recursive_directory_iterator(); walk.increment(error)) {
       std::string name = walk->path().lexically_relative(root_).string();
-      if (!IsInnerPath(name)) return About(walk->path(), "its name is not UTF-8, or longer than 4000 bytes");
+      if (!IsInnerPath(name)) return About(walk->path(), "its name is longer than 4000 bytes");
+      std::error_code no_link;
+      all_utf8_ = all_utf8_ && IsText(name, PATH_MAX) &&
+                  IsText(fs::read_symlink(walk->path(), no_link).string(), PATH_MAX);
       names.push_back(std::move(name));
       if (names.size() > limits_.entries) {
         return About(root_, "has more than " + std::to_string(limits_.entries) + " entries");
@@ -154,6 +160,7 @@ class Packer {
   Limits limits_;
   Rights rights_;
   std::unique_ptr<archive, FreeWriter> writer_;
+  bool all_utf8_ = true;  // else libarchive must not convert names, which changes the digest
   std::uint64_t total_ = 0;
   std::vector<char> buffer_ = std::vector<char>(64 << 10);
 };

@@ -47,8 +47,7 @@ Result<void> BecomeUser(std::string words) {
   return {};
 }
 
-// Copies the standard input to `out`, and goes on reading when the archive's reader has had enough. Returns whether the input
-// ended with kArchiveEnd.
+// Copies the standard input to `out`, but for its last bytes. Returns whether those were kArchiveEnd.
 bool PassInputOn(Fd out, int signals) {
   std::vector<char> piece(64 << 10);
   std::string tail;
@@ -58,9 +57,9 @@ bool PassInputOn(Fd out, int signals) {
     if (waits[1].revents != 0) return false;
     const ssize_t got = read(STDIN_FILENO, piece.data(), piece.size());
     if (got <= 0) return got == 0 && tail == kArchiveEnd;
-    std::string_view bytes(piece.data(), static_cast<std::size_t>(got));
-    tail += bytes.substr(bytes.size() - std::min(bytes.size(), kArchiveEnd.size()));
-    tail.erase(0, tail.size() - std::min(tail.size(), kArchiveEnd.size()));
+    const std::string known = tail.append(piece.data(), static_cast<std::size_t>(got));
+    std::string_view bytes(known.data(), known.size() - std::min(known.size(), kArchiveEnd.size()));
+    tail = known.substr(bytes.size());
     while (out && !bytes.empty()) {
       const ssize_t wrote = write(out.get(), bytes.data(), bytes.size());
       if (wrote < 0) out.Close();
@@ -77,7 +76,7 @@ Result<void> ReceiveWhole(bool keeps_owners, const sigset_t& ending) {
   bool whole = false;
   std::thread input([&] { whole = PassInputOn(std::move(pipe->write), signals.get()); });
   const Result<void> restored = RestoreTree(
-      pipe->read.get(), keeps_owners ? std::nullopt : std::optional(TreeOwner{geteuid(), getegid()}));
+      pipe->read.get(), keeps_owners ? std::nullopt : std::optional(TreeOwner{geteuid(), getegid()}), false);
   pipe->read.Close();
   if (!restored) kill(getpid(), SIGTERM);  // the rest of the input is not waited for
   input.join();

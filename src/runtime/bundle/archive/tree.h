@@ -1,8 +1,8 @@
 // A volume <-> a tar archive on a pipe, with all that a file has: owners, modes, times, links, extended attributes and
 // holes.
 //
-// Like a move of a household and not a photograph of it (archive.h): everything arrives as it was. Sockets are left out,
-// since only the program that made one can serve it.
+// Sockets are left out, since only the program that made one can serve it. What is unpacked counts only after it was compared:
+// the archive with its seal (tar_format.h), and the files on disk with the archive (tree_writer.h).
 //
 // All paths are below the working directory. ConfineTo (layer.h) makes that the whole world of this process first, so
 // that no link in a volume leads out of it.
@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "runtime/bundle/archive/file_entry.h"
 
 namespace hs::bundle {
 
@@ -24,11 +25,8 @@ Result<void> SaveTree(int out_fd, const std::string& pack, const std::vector<std
 
 // Unpacks into the working directory, which is empty. Any usual packing. All is on disk when it returns.
 // `owner`: all of it belongs to that user and group instead of those in the archive.
-struct TreeOwner {
-  std::uint32_t uid = 0;
-  std::uint32_t gid = 0;
-};
-Result<void> RestoreTree(int archive_fd, std::optional<TreeOwner> owner = {});
+// `exact`: as in TreeRules; only root can be exact. It reads `archive_fd` to its end.
+Result<void> RestoreTree(int archive_fd, std::optional<TreeOwner> owner = {}, bool exact = true);
 
 // Of all that SaveTree keeps: equal for equal trees. 16 hexadecimal digits.
 Result<std::string> PrintOfTree(const std::vector<std::string>& paths);
