@@ -112,7 +112,7 @@ void AddCopy(const NodeView& view, const std::vector<ToldAlert>& told, const std
   alerts.push_back({.key = key,
                     .title = fmt::format("{}: a volume could not be copied", name),
                     .cause = failed ? (*newest)->cause : "",
-                    .advice = "it is tried again every 5 minutes; homeostat backup ls  lists the backups",
+                    .advice = "it is retried with growing pauses; homeostat backup now VOLUME  tries at once",
                     .since_ms = failed ? (*newest)->at_ms : view.wall_ms});
 }
 

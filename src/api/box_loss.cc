@@ -11,6 +11,7 @@
 #include "api/find.h"
 #include "api/free_room.h"
 #include "api/json.h"
+#include "api/return_remarks.h"
 #include "api/revisions.h"
 #include "api/trials.h"
 #include "core/intent/bonds.h"
@@ -44,6 +45,11 @@ class LossSurvey {
     }
     for (const DesiredService& service : view.services) {
       for (const CopyPlan& plan : service.spec.copies) plans_[plan.volume] = &plan;
+      if (!service.spec.copies.empty()) {
+        for (const VolumeOutlook& outlook : OutlookOf(documents_, BondedWith(view.services, service))) {
+          if (outlook.way == ReturnWay::kFromDeployedFiles) unchanged_.insert(outlook.volume);
+        }
+      }
       routed_ = routed_ || service.spec.http || !service.spec.ports.empty();
     }
     for (const ReplicaRow& row : ReplicasOf(view)) Count(row);
@@ -56,7 +62,9 @@ class LossSurvey {
                         "It is the only box: all services stop, and stacks, secrets and objects are lost."});
     }
     if (const auto volumes = volumes_.find(box.id); volumes != volumes_.end()) {
-      for (const VolumeDoc* volume : volumes->second) losses.push_back(OfVolume(volume->name));
+      for (const VolumeDoc* volume : volumes->second) {
+        if (!unchanged_.contains(volume->name)) losses.push_back(OfVolume(volume->name));
+      }
     }
     FreeRoom rooms = free_;
     for (const MirrorStanding& mirror : mirrors_) AddMirror(mirror, box.id, rooms, losses);
@@ -88,11 +96,14 @@ class LossSurvey {
     const auto found = plans_.find(volume);
     if (found == plans_.end()) return "it has no backups. Add x-copies to it";
     const CopyPlan& plan = *found->second;
+    bool gone = false;
     for (const std::string& name : {CopyNoteOf(volume), GoodBackupNoteOf(volume)}) {
       const VolumeDoc* note = FindVolume(documents_, name);
       if (note != nullptr && !note->copy.empty()) made_ms = std::max(made_ms, note->copied_ms);
+      gone = gone || (note != nullptr && SaysNoBackup(*note));
     }
-    if (made_ms == 0) return "no backup of it has succeeded yet";
+    if (made_ms == 0)
+      return gone ? "its backups were removed or cannot be reached" : "no backup of it has succeeded yet";
     if (!plan.outside.starts_with("s3://") && (present_ == 1 || BoxesAskedFor(plan) == 1)) {
       return plan.outside.empty()
                  ? "only one box holds each backup, which may be this one"
@@ -133,7 +144,7 @@ class LossSurvey {
     }
   }
 
-  // The conditions are those of core/controller/volume_return.h.
+  // The conditions are those of core/controller/volume_return.h. A backup that may not outlive the box does not count.
   Loss OfBound(const DesiredService& service, NodeId box, FreeRoom& rooms) const {
     const std::string& name = service.spec.name;
     const auto stays = [&](const std::string& why) {
@@ -142,25 +153,20 @@ class LossSurvey {
     for (const PathRecord& record : BindingRecords(PathRecords(documents_), service.spec)) {
       if (record.box == box) return stays("the path " + record.path + " is on that box");
     }
-    Duration after = 0s;
-    for (const DesiredService& other : view_.services) {
-      if (other.bond.name != service.bond.name) continue;
-      for (const std::string& volume : BindingVolumes(other.spec)) {
-        WallMs made_ms = 0;
-        if (!WhyNoBackup(volume, made_ms).empty()) return stays("the volume " + volume + " is on that box");
-        if (FindVolume(documents_, CopyNoteOf(volume)) == nullptr)
-          return stays("the x-copies of " + volume + " have no `back` that reads a backup in");
-        const Duration asked = plans_.at(volume)->after;
-        after = std::max(after, asked == 0s ? kReturnAfter : asked);
-      }
+    const BondedServices bonded = BondedWith(view_.services, service);
+    for (const VolumeOutlook& outlook : OutlookOf(documents_, bonded)) {
+      if (!outlook.Returns() && AsksForBackups(bonded)) return stays(WhyNoReturn(outlook));
+      if (outlook.way != ReturnWay::kFromDeployedFiles && !HasBackup(outlook.volume))
+        return stays("the volume " + outlook.volume + " is on that box");
     }
     if (present_ < 3) return stays("a backup is restored automatically only with three boxes or more");
+    if (const std::string why = WhyNoOtherBox(view_, bonded); !why.empty()) return stays(why);
     if (!rooms.TakeElsewhere(box, service)) return stays("no other box can run it");
-    if (!StopsInCut(service.spec))
+    if (!EndInCut(bonded))
       return stays("it starts from its backup on another box once you remove the dead one");
     return {LossKind::kInterruption, "", name,
             fmt::format("{} stops for {} s or more, then starts from its backup on another box.", name,
-                        ToMs(after) / 1000)};
+                        ToMs(ReturnDelay(bonded)) / 1000)};
   }
 
   static void AddFolders(const ServiceSpec& spec, std::vector<Loss>& losses) {
@@ -237,6 +243,7 @@ class LossSurvey {
   std::size_t doors_ = 0;
   bool routed_ = false;  // some service takes requests from outside
   std::map<NodeId, std::vector<const VolumeDoc*>> volumes_;
+  std::set<std::string> unchanged_;                                    // folders that another box makes again
   std::map<std::string, const CopyPlan*> plans_;                       // by volume
   std::map<std::string, std::uint32_t> serving_;                       // healthy replicas, by service
   std::map<NodeId, std::map<std::string, std::uint32_t>> serving_on_;  // the same, by box

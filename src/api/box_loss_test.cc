@@ -8,7 +8,10 @@
 #include <vector>
 
 #include "api/call_test.h"
+#include "api/data_trouble.h"
+#include "api/return_remarks.h"
 #include "core/intent/bonds.h"
+#include "core/intent/folder_notes.h"
 #include "core/intent/keys.h"
 #include "core/volumes/backups.h"
 #include "core/volumes/trial.h"
@@ -119,6 +122,86 @@ TEST(BoxLoss, ABackupCountsOnlyIfItIsThereOutlivesTheBoxAndHasNotFailedItsTest) 
     scene.AddBackup();
     row.change(scene);
     EXPECT_THAT(scene.Told(), testing::HasSubstr(row.words));
+  }
+}
+
+TEST(BoxLoss, RemovedBackupsDoNotCount) {
+  LossScene scene;
+  scene.AddBackup();
+  EXPECT_TRUE(DataTroubles(scene.View()).empty());
+  scene.volumes.back() = {.name = CopyNoteOf("data"), .box = TestNode(1)};
+  EXPECT_THAT(scene.Told(), testing::HasSubstr("n1 data: All of the volume data: its backups were removed"));
+  EXPECT_THAT(scene.Told(), testing::HasSubstr("db stops until you act: the backups of data are gone"));
+  EXPECT_EQ(DataTroubles(scene.View()).size(), 1U);
+}
+
+TEST(BoxLoss, DeployNamesWhatBlocksAReturnInTheSameWords) {
+  Digest seed, other;
+  seed.bytes.fill(1);
+  other.bytes.fill(2);
+  const auto folder = [&](LossScene& s, const Digest& equals, NodeId by = TestNode(1)) {
+    s.spec.mounts.push_back({.source = "shop.init", .content = seed, .target = "/init"});
+    s.volumes.push_back({.name = "shop.init", .box = TestNode(1)});
+    s.change = [note = FolderNote("shop.init", by, equals)](NodeView& view) {
+      view.documents.push_back({VolumeKey(note.name), Stamp{2, 0, TestNode(1)}, note});
+    };
+  };
+  const struct {
+    std::function<void(LossScene&)> change;
+    const char* loss;
+    const char* remark;  // null: as the loss
+  } rows[] = {
+      {[](LossScene&) {}, "once you remove the dead one", ""},
+      {[](LossScene& s) { s.spec.mounts.push_back({.source = "logs", .target = "/logs"}); },
+       "logs has no x-copies"},
+      {[](LossScene& s) { s.spec.copies[0].by = {"dump"}, s.volumes.pop_back(); }, "have no `back`"},
+      {[](LossScene& s) {
+         s.spec.constraints = {{"node.hostname", "n1", true}};
+       },
+       "it needs node.hostname == n1"},
+      {[](LossScene& s) {
+         s.spec.mounts.push_back({.kind = MountKind::kHostPath, .source = "/srv", .target = "/srv"});
+       },
+       "it needs paths of its box"},
+      {[&](LossScene& s) { folder(s, seed); }, "once you remove the dead one", "add :ro to /init in db"},
+      {[&](LossScene& s) { folder(s, {}); }, "the folder shop.init was changed"},
+      {[&](LossScene& s) { folder(s, other); }, "has not confirmed", "add :ro"},
+      {[&](LossScene& s) { folder(s, seed, TestNode(2)); }, "has not confirmed", "add :ro"},
+  };
+  for (const auto& row : rows) {
+    LossScene scene;
+    scene.AddBackup();
+    row.change(scene);
+    EXPECT_THAT(scene.Told(), testing::HasSubstr(row.loss));
+    const std::vector<std::string> remarks = ReturnRemarks(scene.View(), {}, "shop");
+    const std::string expected = row.remark == nullptr ? row.loss : row.remark;
+    ASSERT_EQ(remarks.size(), expected.empty() ? 0U : 1U) << row.loss;
+    for (const std::string& remark : remarks) EXPECT_THAT(remark, testing::HasSubstr(expected));
+  }
+}
+
+TEST(BackupNow, IsRefusedWithTheReason) {
+  const struct {
+    std::function<void(LossScene&)> change;
+    const char* words;
+  } rows[] = {
+      {[](LossScene& s) { s.spec.copies.clear(); }, "data has no x-copies"},
+      {[](LossScene& s) { s.volumes.front().state = VolumeState::kComing; }, "is being restored"},
+      {[](LossScene& s) { s.spec.replicas = 0, s.spec.copies[0].by = {"dump"}; }, "homeostat start db"},
+      {[](LossScene& s) {
+         s.change = [](NodeView& view) { view.members[0].state = MemberState::kUnreachable; };
+       },
+       "is on n1, which is unreachable"},
+      {[](LossScene& s) { s.change = [](NodeView& view) { view.members[0].meta.Edit().version = "0.3.0"; }; },
+       "runs version 0.3.0: backup now needs 0.4.0"},
+  };
+  for (const auto& row : rows) {
+    LossScene scene;
+    scene.AddBackup();
+    row.change(scene);
+    const ApiResult result = Ask(scene.View(), "POST", "/v1/volumes/data/backups/now");
+    EXPECT_EQ(StatusOf(result), 409);
+    EXPECT_THAT(json::serialize(Body(result)), testing::HasSubstr(row.words));
   }
 }
 

@@ -5,9 +5,21 @@
 #include <string>
 
 #include "api/trials.h"
+#include "core/intent/bonds.h"
+#include "core/intent/keys.h"
+#include "core/volumes/backups.h"
 
 namespace hs {
 namespace {
+
+bool HasLostItsBackups(const NodeView& view, const std::string& volume) {
+  for (const std::string& name : {CopyNoteOf(volume), GoodBackupNoteOf(volume)}) {
+    const auto found = std::ranges::find(view.documents, VolumeKey(name), &Document::key);
+    const auto* note = found == view.documents.end() ? nullptr : std::get_if<VolumeDoc>(&found->body);
+    if (note != nullptr) return SaysNoBackup(*note);
+  }
+  return false;
+}
 
 void AddFailedCopies(const NodeView& view, std::vector<NodesSaying>& troubles) {
   for (const DesiredService& service : view.services) {
@@ -21,6 +33,10 @@ void AddFailedCopies(const NodeView& view, std::vector<NodesSaying>& troubles) {
       });
       if (last != events.end() && ((*last)->kind == "copy.failed" || (*last)->kind == "volume.waits"))
         troubles.push_back({(*last)->cause, {service.spec.name}});
+      if (HasLostItsBackups(view, copy.volume))
+        troubles.push_back(
+            {about + "has no backup any more: homeostat backup now " + copy.volume + " makes one",
+             {service.spec.name}});
     }
   }
 }

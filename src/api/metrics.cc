@@ -77,7 +77,7 @@ void BackupMetrics(const NodeView& view, Exposition& out) {
   for (const Document& document : view.documents) {
     const auto* note = std::get_if<VolumeDoc>(&document.body);
     const std::string prefix = GoodBackupNoteOf("");
-    if (note == nullptr || !note->name.starts_with(prefix)) continue;
+    if (note == nullptr || SaysNoBackup(*note) || !note->name.starts_with(prefix)) continue;
     const auto age = ages.find(note->name.substr(prefix.size()));
     if (age != ages.end()) age->second = BackupAgeSeconds(note->copied_ms, view.wall_ms);
   }

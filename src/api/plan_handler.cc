@@ -9,6 +9,8 @@
 #include "api/handlers.h"
 #include "api/json.h"
 #include "api/mirror_remarks.h"
+#include "api/place_users.h"
+#include "api/return_remarks.h"
 #include "api/revisions.h"
 #include "core/intent/desired.h"
 #include "core/intent/path_notes.h"
@@ -234,11 +236,22 @@ ApiResponse PlanShown(const PlanCommand& command) {
   json::array mirrors;
   for (const std::string& remark : MirrorRemarks(view, wanted.services, command.stack))
     mirrors.push_back(JsonText(remark));
+  json::array returns;
+  for (const std::string& remark : ReturnRemarks(view, command.documents, command.stack))
+    returns.push_back(JsonText(remark));
+  StackSpec backed_up{command.stack, {}};
+  for (const DesiredService& service : wanted.services) {
+    if (service.stack != command.stack || service.spec.copies.empty()) continue;
+    ServiceSpec& spec = backed_up.services.emplace_back(service.spec);
+    spec.constraints = NeedsOf({&service}).constraints;
+  }
+  for (const std::string& remark : PathRemarks(view, backed_up)) returns.push_back(JsonText(remark));
   return {200, json::serialize(json::object{{"stack", JsonText(command.stack)},
                                             {"changes", changes},
                                             {"services", std::move(services)},
                                             {"short", ShortagesJson(after.shortages)},
                                             {"mirrors", std::move(mirrors)},
+                                            {"returns", std::move(returns)},
                                             {"settled", after.settled}})};
 }
 

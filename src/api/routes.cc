@@ -4,6 +4,7 @@
 
 #include "api/addresses.h"
 #include "api/backup_handlers.h"
+#include "api/backup_now.h"
 #include "api/box_loss.h"
 #include "api/calls.h"
 #include "api/certificates.h"
@@ -354,6 +355,9 @@ constexpr RouteRow kRoutes[] = {
      "{\"to\": NODE}"},
     {"GET", "/v1/volumes/{volume}/backups", Access::kAdmin, "its backups, in the cluster and outside",
      GetBackups},
+    {"POST", "/v1/volumes/{volume}/backups/now", Access::kAdmin, "begin a backup of it", PostBackupNow},
+    {"GET", "/v1/volumes/{volume}/backups/now", Access::kAdmin,
+     "the state of the last backup that a person asked for, and which services a backup stops", GetBackupNow},
     {"POST", "/v1/volumes/{volume}/backups/test", Access::kAdmin, "begin a test of its newest backup",
      PostBackupTest},
     {"POST",

@@ -7,7 +7,8 @@
 #include <iterator>
 
 #include "api/find.h"
-#include "core/intent/bonds.h"
+#include "api/revisions.h"
+#include "core/controller/return_rule.h"
 #include "core/intent/keys.h"
 #include "core/intent/quota.h"
 #include "core/model/architecture.h"
@@ -78,16 +79,20 @@ std::vector<std::string> VolumeAdvice(const NodeView& view, const DesiredService
             fmt::format("or start with what another box has at that path: homeostat volume rm {}",
                         volume.empty() ? "PATH" : volume)};
   }
-  if (!has(VolumeKey(CopyNoteOf(volume)))) {
+  const Documents documents = DocumentMap(view);
+  std::string restored = service.bond.volume;
+  for (const VolumeOutlook& outlook : OutlookOf(documents, BondedWith(view.services, service))) {
+    if (outlook.backup != nullptr) restored = outlook.volume;
+    if (outlook.Returns() || !has(VolumeKey(outlook.volume))) continue;
     return {"bring that box back: nothing else has what is in the volume",
             fmt::format("or, if the box is gone for good, start with an empty one: homeostat volume rm {}",
-                        volume)};
+                        outlook.volume)};
   }
   if (!has(NodeKey(service.bond.box))) return {};  // it was removed, and the volume comes back
   return {"bring that box back: it has the newest data",
           fmt::format("or, if the box is gone for good, remove it, and the volume {} is restored elsewhere "
                       "from its newest backup: homeostat nodes rm {}",
-                      volume, NodeName(view, service.bond.box))};
+                      restored, NodeName(view, service.bond.box))};
 }
 
 }  // namespace

@@ -16,9 +16,11 @@
 #include "api/revisions.h"
 #include "api/trials.h"
 #include "core/intent/bonds.h"
+#include "core/intent/folder_notes.h"
 #include "core/intent/keys.h"
 #include "core/intent/path_notes.h"
 #include "core/placement/fleet.h"
+#include "core/volumes/backup_request.h"
 #include "core/volumes/backups.h"
 
 namespace hs {
@@ -292,7 +294,8 @@ ApiResult DeleteVolume(const RouteCall& call) {
     return ErrorResponse(409, fmt::format("{} is being copied: wait until that has ended", name));
   WriteCommand command;
   command.documents.emplace_back(VolumeKey(name), std::monostate{});
-  for (const std::string& note : {CopyNoteOf(name), GoodBackupNoteOf(name), TrialNoteOf(name)}) {
+  for (const std::string& note : {CopyNoteOf(name), GoodBackupNoteOf(name), TrialNoteOf(name),
+                                  FolderNoteOf(name), BackupRequestOf(name), BackupAnswerOf(name)}) {
     if (FindVolume(call.view, note) != nullptr)
       command.documents.emplace_back(VolumeKey(note), std::monostate{});
   }

@@ -112,6 +112,9 @@ TEST(Why, AVolumeWithACopyIsNotGivenUpWithItsBox) {
   auto view = TestView();
   const NodeId lost = TestNode(9);  // of a cluster that was restored: no member has met it
   view.services[0].bond = {.name = "shop_data", .box = lost, .volume = "shop_data"};
+  view.services[0].spec.mounts = {{.source = "shop_data", .target = "/data"}};
+  view.services[0].spec.copies = {{.volume = "shop_data", .every = 1h}};
+  view.documents.push_back({.key = VolumeKey("shop_data"), .body = VolumeDoc{"shop_data", lost}});
   view.steady.shortages = {{"api", 1, "its volume is on a box that is no longer a member", ShortOf::kVolume}};
   EXPECT_EQ(Explain(view, "api")->advice.at(0).find("bring that box back: nothing else has"), 0U);
   view.documents.push_back(

@@ -13,6 +13,7 @@
 #include "api/partial_deploy.h"
 #include "api/place_users.h"
 #include "api/progress.h"
+#include "api/return_remarks.h"
 #include "api/revisions.h"
 #include "api/stack_history.h"
 #include "api/stack_json.h"
@@ -213,6 +214,8 @@ ApiResult DeployStack(const NodeView& view, const StackSpec& asked, std::vector<
   for (const std::string& remark : MirrorRemarks(view, command.documents, stack.name))
     command.note += "; " + remark;
   for (const std::string& remark : PathRemarks(view, stack)) command.note += "; " + remark;
+  for (const std::string& remark : ReturnRemarks(view, command.documents, stack.name))
+    command.note += "; " + remark;
   return command;
 }
 

@@ -17,13 +17,15 @@ std::uint32_t BackupStores::HoldersReached(HostIndex from, const StoredBackup& b
       std::ranges::count_if(backup.holders, [&](HostIndex holder) { return Reaches(from, holder); }));
 }
 
-BackupResult BackupStores::List(HostIndex from, BackupPlace place, const std::string& volume) {
+BackupResult BackupStores::List(HostIndex from, const ListBackups& list, const std::string& volume) {
+  const BackupPlace place = list.place;
   std::size_t away = 0;
   for (HostIndex i = 0; i < world_.size(); ++i) away += Reaches(from, i) ? 0 : 1;
-  if (place == BackupPlace::kCluster && away >= kObjectCopies)
+  if (place == BackupPlace::kCluster && away >= kObjectCopies && !list.in_part)
     return Fail(Reaction::kRetryLater, std::to_string(away) + " boxes are away");
   std::vector<Backup> rows;
   for (const StoredBackup& backup : In(place, volume)) {
+    if (list.in_part && HoldersReached(from, backup) == 0) continue;
     rows.push_back({backup.name, backup.whole ? kSchemaBytes + backup.rows.size() : kEmptyDumpBytes,
                     BackupTime(backup.name), HoldersReached(from, backup)});
   }
@@ -69,6 +71,20 @@ BackupResult BackupStores::Remove(HostIndex from, BackupPlace place, const std::
   backups.erase(found);
   checker_.OnRemoved(from, volume, removed, backups);
   return {};
+}
+
+std::set<std::string> BackupStores::Names(const std::string& volume) {
+  std::set<std::string> names;
+  for (const auto& backups : volumes_[volume]) {
+    for (const StoredBackup& backup : backups) names.insert(backup.name);
+  }
+  return names;
+}
+
+void BackupStores::RemoveNewest(const std::string& volume) {
+  const std::set<std::string> names = Names(volume);
+  for (auto& backups : volumes_[volume])
+    std::erase_if(backups, [&](const StoredBackup& backup) { return backup.name == *names.rbegin(); });
 }
 
 void BackupStores::RemoveEmptyDumps() {

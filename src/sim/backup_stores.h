@@ -6,6 +6,7 @@
 
 #include <array>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -18,7 +19,7 @@ class BackupStores {
  public:
   BackupStores(const World& world, VolumeChecker& checker) : world_(world), checker_(checker) {}
 
-  BackupResult List(HostIndex from, BackupPlace place, const std::string& volume);
+  BackupResult List(HostIndex from, const ListBackups& list, const std::string& volume);
   Result<StoredBackup> Get(HostIndex from, BackupPlace place, const std::string& volume,
                            const std::string& name);
   BackupResult Put(HostIndex from, BackupPlace place, const std::string& volume, StoredBackup backup);
@@ -26,6 +27,10 @@ class BackupStores {
 
   // What a person does who is told of suspect backups: removes the empty ones of each volume that has a whole one.
   void RemoveEmptyDumps();
+  // A person removes the newest backup from all places.
+  void RemoveNewest(const std::string& volume);
+  // In any place.
+  std::set<std::string> Names(const std::string& volume);
 
  private:
   std::vector<StoredBackup>& In(BackupPlace place, const std::string& volume) {

@@ -75,6 +75,24 @@ void VolumeChecker::OnRemoved(HostIndex by, const std::string& volume, const Sto
     Report(by, "removes " + removed.name + ", the newest good backup in its place");
 }
 
+void VolumeChecker::OnFolderMounted(HostIndex host, const std::string& volume, const Rows& rows) {
+  const auto changed = changed_folders_.find(volume);
+  if (changed != changed_folders_.end() && changed->second != rows)
+    Report(host, "a service starts with the folder " + volume + " without its changes");
+}
+
+void VolumeChecker::OnNoted(HostIndex host, const VolumeDoc& note) {
+  const std::size_t at = note.copy.find("backups/");
+  if (at == std::string::npos || note.copy.find("failed") < at) return;
+  const std::string name = note.copy.substr(at);
+  const auto has_it = [&](const auto& volume) {
+    const auto found = volume.second.backups.lower_bound({name, {}});
+    return found != volume.second.backups.end() && found->first == name;
+  };
+  if (std::ranges::none_of(volumes_, has_it))
+    Report(host, note.name + " names " + name + ", which was never stored");
+}
+
 // Every node runs, sees it alive, and agrees with it on the places of the volumes.
 bool VolumeChecker::IsKnownToBeBack(HostIndex host) const {
   const Host& back = world_.host(host);

@@ -4,6 +4,8 @@
 //  1. A volume has one writer.
 //  2. A service starts on the rows that it had. Other rows need a person's confirmation, or a document that names their backup.
 //  3. A whole backup is removed only while its place has a newer whole one.
+//  4. A folder without backups is never mounted without the changes that its box had time to report.
+//  5. A note names only a backup that was stored.
 //
 // Two exceptions are limits of the design. A volume that is first used during a cut may be made on both sides. And a box that
 // restarts may run its service on its own rows until it hears that the volume has come back elsewhere.
@@ -55,6 +57,9 @@ class VolumeChecker {
   void OnStored(const std::string& volume, const StoredBackup& backup);
   void OnRemoved(HostIndex by, const std::string& volume, const StoredBackup& removed,
                  const std::vector<StoredBackup>& left);
+  void OnFolderChanged(const std::string& volume, const Rows& rows) { changed_folders_[volume] = rows; }
+  void OnFolderMounted(HostIndex host, const std::string& volume, const Rows& rows);
+  void OnNoted(HostIndex host, const VolumeDoc& note);
   // Once a second.
   void Look();
 
@@ -83,6 +88,7 @@ class VolumeChecker {
   const World& world_;
   std::map<std::string, History> volumes_;
   std::map<HostIndex, Time> rebooted_;  // and when others last may have taken it for dead
+  std::map<std::string, Rows> changed_folders_;
   std::size_t overlaps_ = 0;
   std::vector<std::string> violations_;
 };

@@ -111,6 +111,11 @@ void VolumeHosts::FindWriters() {
       checker_.OnStart(i, process.spec.name, volume, others);
       std::shared_ptr<Folder>& folder = box.folders[volume];
       if (!folder) folder = std::make_shared<Folder>();
+      for (const Mount& mount : process.spec.mounts) {
+        if (mount.kind != MountKind::kVolume || !mount.content) continue;
+        const auto seeded = box.folders.try_emplace(mount.source, std::make_shared<Folder>()).first;
+        checker_.OnFolderMounted(i, mount.source, seeded->second->rows);
+      }
       box.writers[id] = {process.pid, process.spec.name, volume, folder};
     }
   }
@@ -177,11 +182,13 @@ void VolumeHosts::Step(HostIndex host, const BoxBackups::Input& input) {
       [&](BackupTask& task) { Begin(host, task); },
       [&](DropDraft& drop) { DraftOf(host, drop.role).reset(); },
       [&](WriteVolumeDoc& write) {
+        checker_.OnNoted(host, write.document);
         world_.Write(host, {{VolumeKey(write.document.name), write.document}}, [](const Result<Stamp>&) {});
       },
       [&](KillReplica& kill) { world_.EndProcess(host, kill.id, 0, SIGKILL); },
       [&](KeepFormerVolume& keep) { KeepFormer(host, keep.volume); },
       [&](MarkVolumeHome&) {},
+      [&](CompareFolder& folder) { Compare(host, folder); },
       [&](Decision& decision) {
         if (decision.kind == "copy.made") ++counts_["backups made"];
         if (decision.kind == "volume.back" && decision.cause.find("backups/") != std::string::npos)
@@ -191,6 +198,22 @@ void VolumeHosts::Step(HostIndex host, const BoxBackups::Input& input) {
   };
   const Now now{world_.now(), world_.TrueWall() + ToMs(at.wall_skew)};
   for (BackupOutput& output : box.backups->Step(now, *at.node, box, input)) std::visit(carry_out, output);
+}
+
+void VolumeHosts::ChangeFolder(HostIndex host, const std::string& volume) {
+  Folder& folder = *boxes_[host].folders.at(volume);
+  folder.rows.push_back(++rows_);
+  folder.durable = folder.rows.size();
+  checker_.OnFolderChanged(volume, folder.rows);
+}
+
+void VolumeHosts::Compare(HostIndex host, const CompareFolder& folder) {
+  Later(host, world_.host(host).disk_delay + 1ms, [this, host, folder] {
+    const auto found = boxes_[host].folders.find(folder.volume);
+    const bool absent = found == boxes_[host].folders.end();
+    const bool equal = !absent && found->second->rows.empty();
+    Step(host, FolderCompared{folder.volume, equal ? folder.seed : Digest{}, absent});
+  });
 }
 
 void VolumeHosts::KeepFormer(HostIndex host, const std::string& volume) {
@@ -281,7 +304,7 @@ BackupResult VolumeHosts::CallPlace(HostIndex host, const BackupTask& task) {
   if (prng_.Chance(faults_.refusal)) return TaskFails("no answer");
   const std::string& volume = task.plan.volume;
   std::optional<StoredBackup>& draft = DraftOf(host, task.role);
-  if (const auto* list = std::get_if<ListBackups>(&task.work)) return stores_.List(host, list->place, volume);
+  if (const auto* list = std::get_if<ListBackups>(&task.work)) return stores_.List(host, *list, volume);
   if (const auto* fetch = std::get_if<FetchBackup>(&task.work)) {
     Result<StoredBackup> got = stores_.Get(host, fetch->place, volume, fetch->name);
     if (!got) return std::unexpected(got.error());

@@ -4,6 +4,7 @@
 //
 // A process with a volume is a database: it writes one durable row a second while it serves. What `back` reads in is not
 // durable until the volume is synced, and a box that restarts drops the rest. An archive is taken in an instant.
+// A folder beside the compose file has no rows while it equals the deployed files.
 #pragma once
 
 #include <array>
@@ -45,6 +46,8 @@ class VolumeHosts : public Watcher {
   void SetFaults(const BackupFaults& faults) { faults_ = faults; }
   BackupStores& stores() { return stores_; }
   Rows NewRows(std::size_t count);
+  // The service on this box writes into a folder beside its compose file.
+  void ChangeFolder(HostIndex host, const std::string& volume);
 
  private:
   struct Folder {
@@ -82,6 +85,7 @@ class VolumeHosts : public Watcher {
   void WriteRows(HostIndex host);
   void KeepLease(HostIndex host);
   void Step(HostIndex host, const BoxBackups::Input& input);
+  void Compare(HostIndex host, const CompareFolder& folder);
   void KeepFormer(HostIndex host, const std::string& volume);
   // Calls `action` while the present agent of the box runs, after `delay` at the earliest.
   void Later(HostIndex host, Duration delay, std::function<void()> action);

@@ -5,7 +5,9 @@
 #include <map>
 
 #include "base/prng.h"
+#include "core/intent/bonds.h"
 #include "core/intent/keys.h"
+#include "core/volumes/backup_request.h"
 #include "sim/volume_hosts.h"
 #include "sim/world.h"
 
@@ -13,6 +15,7 @@ namespace hs::sim {
 namespace {
 
 constexpr const char* kVolume = "shop_data";
+constexpr const char* kInitFolder = "shop.init";
 constexpr Duration kCopyEvery = 5s;
 
 // The boxes with their real backup code, and the checker.
@@ -37,6 +40,23 @@ class Harbour {
     return world_.size();
   }
   std::uint64_t returns() { return counts_["restores"]; }
+  VolumeHosts& hosts() { return hosts_; }
+  // The backup that the cluster counts, as this box knows it.
+  std::string Counted(HostIndex host) const {
+    const VolumeDoc* note = FindVolume(world_.host(host).disk.documents, CopyNoteOf(kVolume));
+    return note == nullptr ? "" : note->copy;
+  }
+  void AskForBackup(HostIndex host) {
+    const VolumeDoc request{.name = BackupRequestOf(kVolume),
+                            .box = FindVolume(world_.host(host).disk.documents, kVolume)->box,
+                            .copied_ms = world_.TrueWall()};
+    world_.Write(host, {{VolumeKey(request.name), request}}, [](Result<Stamp>) {});
+  }
+  BackupRequest Request(HostIndex host) const {
+    const Node& node = *world_.host(host).node;
+    return BackupRequestIn(node.FindDocument(VolumeKey(BackupRequestOf(kVolume))),
+                           node.FindDocument(VolumeKey(BackupAnswerOf(kVolume))), world_.TrueWall());
+  }
 
  private:
   World& world_;
@@ -53,12 +73,18 @@ ServiceSpec Database(bool pauses) {
   return db;
 }
 
-void Begin(World& world, Harbour& harbour, bool pauses) {
+void Begin(World& world, Harbour& harbour, bool pauses, Duration every = kCopyEvery, bool folder = false) {
+  ServiceSpec db = Database(pauses);
+  db.copies.front().every = every;
+  Digest seed;
+  seed.bytes.fill(7);
+  if (folder) db.mounts.push_back({.source = kInitFolder, .content = seed, .target = "/init"});
   for (HostIndex i = 0; i < world.size(); ++i) {
+    if (folder) world.host(i).disk.bundles.insert(seed);
     world.StartAgent(i);
     world.RunFor(20ms);
   }
-  world.Write(0, {{StackKey("shop", 1), StackSpec{"shop", {Database(pauses)}}}}, [](Result<Stamp>) {});
+  world.Write(0, {{StackKey("shop", 1), StackSpec{"shop", {db}}}}, [](Result<Stamp>) {});
   harbour.RunFor(20s);
   ASSERT_LT(harbour.Writer(), world.size());
 }
@@ -135,6 +161,65 @@ TEST(VolumeReturns, FromABoxThatWasCutOffAndHasLetGo) {
   EXPECT_EQ(harbour.violations(), std::vector<std::string>{});
 }
 
+TEST(VolumeReturns, WithAFolderOnlyWhileThatIsUnchanged) {
+  World world({.seed = 3, .hosts = 5});
+  Harbour harbour(world);
+  Begin(world, harbour, false, kCopyEvery, true);
+  world.KillBox(harbour.Writer());
+  harbour.RunFor(30s);
+  const HostIndex second = harbour.Writer();
+  ASSERT_LT(second, world.size()) << "it is back elsewhere";
+  harbour.hosts().ChangeFolder(second, kInitFolder);
+  harbour.RunFor(2s);
+  world.KillBox(second);
+  harbour.RunFor(60s);
+  EXPECT_EQ(harbour.Writer(), world.size());
+  world.StartAgent(second);
+  harbour.RunFor(20s);
+  EXPECT_EQ(harbour.Writer(), second);
+  EXPECT_EQ(harbour.violations(), std::vector<std::string>{});
+}
+
+TEST(VolumeBackups, RequestsAreAnsweredAndRemovedBackupsDoNotCount) {
+  World world({.seed = 3, .hosts = 4});
+  Harbour harbour(world);
+  Begin(world, harbour, false, 24h);
+  const HostIndex other = harbour.Writer() == 0 ? 1 : 0;
+  const std::string first = harbour.Counted(other);
+  harbour.AskForBackup(other);
+  harbour.AskForBackup(harbour.Writer());
+  harbour.RunFor(8s);
+  ASSERT_EQ(harbour.Request(other).state, RequestState::kDone);
+  EXPECT_EQ(harbour.Counted(other), harbour.Request(other).text);
+  EXPECT_GT(harbour.Counted(other), first);
+  BackupStores& stores = harbour.hosts().stores();
+  while (stores.Names(kVolume).size() > 1) stores.RemoveNewest(kVolume);
+  harbour.RunFor(12s);
+  EXPECT_EQ(harbour.Counted(other), first) << "the older one counts";
+  stores.RemoveNewest(kVolume);
+  harbour.RunFor(18s);
+  EXPECT_EQ(stores.Names(kVolume), std::set{harbour.Counted(other)}) << "a new one is made";
+  EXPECT_EQ(harbour.violations(), std::vector<std::string>{});
+}
+
+TEST(VolumeBackups, OneThatIsRemovedWhileItsBoxIsAwayMovesNoVolume) {
+  World world({.seed = 4, .hosts = 4});
+  Harbour harbour(world);
+  Begin(world, harbour, false, 24h);
+  const HostIndex before = harbour.Writer();
+  const HostIndex other = before == 0 ? 1 : 0;
+  const NodeId box = world.host(before).disk.node;
+  world.PowerOff(before);
+  harbour.AskForBackup(other);
+  harbour.hosts().stores().RemoveNewest(kVolume);
+  harbour.RunFor(70s);
+  EXPECT_EQ(harbour.Counted(other), "");
+  EXPECT_EQ(harbour.Request(other).state, RequestState::kVoid);
+  world.Write(other, {{NodeKey(box), std::monostate{}}}, [](Result<Stamp>) {});
+  harbour.RunFor(30s);
+  EXPECT_EQ(FindVolume(world.host(other).disk.documents, kVolume)->box, box);
+}
+
 // Cuts, deaths, pauses and returns, in any order.
 void Disturb(World& world, Prng& prng) {
   const auto victim = static_cast<HostIndex>(prng.Below(world.size()));
@@ -178,10 +263,17 @@ TEST_P(VolumeFaults, NeverTwoWritersNeverAnEmptyStart) {
     Prng prng(seed);
     World world({.seed = seed, .hosts = 3 + prng.Below(4)});
     Harbour harbour(world);
-    Begin(world, harbour, prng.Chance(0.7));
+    Begin(world, harbour, prng.Chance(0.7), kCopyEvery, seed % 2 == 0);
     if (HasFatalFailure()) return;
+    if (seed % 4 == 0) {
+      harbour.hosts().ChangeFolder(harbour.Writer(), kInitFolder);
+      harbour.RunFor(2s);
+    }
     for (int i = 0; i < 25; ++i) {
       Disturb(world, prng);
+      if (i % 5 == 0 && world.host(0).Thinking()) harbour.AskForBackup(0);
+      if (i % 5 == 1 && harbour.hosts().stores().Names(kVolume).size() > 2)
+        harbour.hosts().stores().RemoveNewest(kVolume);
       harbour.RunFor(prng.Between(1s, 40s));
     }
     world.HealEverything();

@@ -125,11 +125,14 @@ await confirm(role('button', 'Roll back'))
 await page.getByText('The rollout of web failed (').waitFor({ state: 'detached' })
 await summary(/Revision 5 running/).waitFor()
 
-// A backup is tested and restored.
+// A backup is made, tested and restored.
 await go('Volumes')
 await role('row', /^shop_uploads .*none to rely on/).waitFor()
 await look('volumes')
 await follow(role('link', 'shop_data'), 'shop_data')
+await confirm(role('button', 'Back up now'))
+await sees('shop_data is backed up as backups/shop_data/')
+await role('button', 'Restore').nth(1).waitFor()
 await confirm(role('button', 'Test the newest backup'))
 await page.getByRole('status').filter({ hasText: /The test has ended.*passed/ }).waitFor()
 await cluster('overwrite')

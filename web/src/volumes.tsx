@@ -13,6 +13,7 @@ interface Trial { result: string; at_ms: number; text: string }
 interface Volume { volume: string; node: string; state: string; services: string[]; bytes?: number; device?: string; last_test?: Trial; mirror?: Mirror; has_backup?: boolean }
 interface Backup { name: string; at_ms: number; size: number; copies: number }
 interface Work { state: 'none' | 'running' | 'done' | 'failed'; work?: 'test' | 'restore'; began_ms?: number; text?: string }
+interface Asked { state: Work['state']; began_ms?: number; text?: string; stops: string[]; refusal?: string }
 
 const LOOK_PAUSE = 10_000 // each box measures its volumes for it
 const WORK_PAUSE = 1000
@@ -98,7 +99,7 @@ export function VolumePage({ name }: { name: string }) {
         <section>
           <h2>Backups</h2>
           {store.may('admin') ? <Backups volume={name} users={volume?.services ?? []} onEnded={setEnded} />
-            : <p class="faint">Listing, testing and restoring backups needs a token with the role admin.</p>}
+            : <p class="faint">Listing, making, testing and restoring backups needs a token with the role admin.</p>}
         </section>
       )}
     </>
@@ -110,11 +111,34 @@ const WORK_WORDS = {
   restore: { running: 'The restore is running ...', done: 'The restore is done.', failed: 'The restore failed.' },
 }
 
+// Shows nothing for a volume without x-copies, which the route refuses.
+function BackUpNow({ volume, path }: { volume: string; path: string }) {
+  const now = useStore().now()
+  const { answer: asked } = useAnswer<Asked>(`${path}/now`, useTick(WORK_PAUSE))
+  if (!asked) return null
+  const action: Action = {
+    name: 'Back up now', needs: 'admin', ask: `Back up ${volume} now?`, method: 'POST', path: `${path}/now`, done: '',
+    tells: `${asked.stops.length > 0 ? `${asked.stops.join(', ')} stops while the files are copied.` : 'No service stops for it.'} The oldest backup may expire.`,
+  }
+  return (
+    <>
+      {asked.refusal ? <p class="faint">No backup can be made now: {asked.refusal}</p> : <Actions label={`A new backup of ${volume}`} actions={[action]} />}
+      <div aria-live="polite">
+        {asked.state !== 'none' && (
+          <p class={`lines breaks ${asked.state === 'failed' ? 'bad' : asked.state === 'running' ? 'busy' : ''}`}>
+            {asked.text ?? 'The backup is running ...'} <span class="faint">(asked for {exactClock(asked.began_ms ?? 0, now)})</span>
+          </p>
+        )}
+      </div>
+    </>
+  )
+}
+
 function Backups({ volume, users, onEnded }: { volume: string; users: string[]; onEnded: (began: number) => void }) {
   const store = useStore()
   const now = store.now()
   const path = `/v1/volumes/${encodeURIComponent(volume)}/backups`
-  const made = store.state.events.findLast(({ kind, cause }) => kind.startsWith('copy.') && cause.includes(` ${volume} `))?.at_ms
+  const made = store.state.events.findLast(({ kind, cause }) => (kind.startsWith('copy.') || kind === 'backup.gone') && `${cause} `.includes(` ${volume} `))?.at_ms
   const { answer, failure } = useAnswer<{ backups: Backup[]; incomplete: string }>(path, `${made ?? 0} ${store.connection.origin}`, LIST_WAIT)
   const { answer: work } = useAnswer<Work>(`${path}/work`, useTick(WORK_PAUSE))
   const [begun, setBegun] = useState(false)
@@ -136,6 +160,7 @@ function Backups({ volume, users, onEnded }: { volume: string; users: string[]; 
   })
   return (
     <>
+      <BackUpNow volume={volume} path={path} />
       {answer.incomplete && <p class="bad lines">This list is not complete: {answer.incomplete}</p>}
       {answer.backups.length === 0 ? !answer.incomplete && <p class="faint">None. <code>x-copies</code> on the volume in the compose file asks for backups.</p>
         : <Actions label={`Actions for the backups of ${volume}`} actions={[test]} />}

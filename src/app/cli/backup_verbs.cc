@@ -13,6 +13,7 @@
 #include <optional>
 
 #include "api/find.h"
+#include "app/cli/backup_now_verb.h"
 #include "app/cli/data_copy.h"
 #include "app/cli/dump_restore.h"
 #include "app/cli/scratch_dir.h"
@@ -226,6 +227,7 @@ void AddBackupVerb(CLI::App& app, CliContext& context) {
   auto* list = backup->add_subcommand("ls", "List backups, the oldest first");
   list->add_option("VOLUME", wish->volume, "only the backups of this volume");
   list->callback([&context, wish] { PrintCopies(context, wish->volume); });
+  AddBackupNowVerb(*backup, context);
   auto* test = backup->add_subcommand(
       "test", "Start the service on the newest backup, isolated, and run its health check");
   test->add_option("VOLUME", wish->volume, "as backup ls shows it")->required();

@@ -93,6 +93,9 @@ void ShowPlan(CliContext& context, const ComposeSources& sources) {
       out += fmt::format("{}{}\n", text.starts_with("x-singleton") ? "" : "x-survive: ", text);
     }
   }
+  if (const auto* remarks = plan.as_object().if_contains("returns")) {
+    for (const auto& remark : remarks->as_array()) out += fmt::format("x-copies: {}\n", TextOf(remark));
+  }
   out += changes
              ? fmt::format("{}: {}. Nothing was done; homeostat deploy does it.\n", stack.name, Summary(plan))
              : fmt::format("{}: a deploy would change nothing.\n", stack.name);

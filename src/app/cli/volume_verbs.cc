@@ -198,7 +198,10 @@ void CreateVolume(CliContext& context, const VolumeFlags& flags) {
   talk.order = Order("replace", {{"box", flags.box}});
   talk.archive = archive.get();
   CopyVolume(context, talk);
-  PrintLine(fmt::format("{} is made, and is empty", flags.volume));
+  PrintLine(
+      fmt::format("{} is made, and is empty. Where its x-copies name a place outside the cluster, it begins "
+                  "from the newest backup there",
+                  flags.volume));
 }
 
 void Move(CliContext& context, const VolumeFlags& flags) {

@@ -19,22 +19,12 @@ constexpr Duration kRemovalTime = 30s;  // in which a box that is alive and remo
 // A box that shut down in order has data that no copy has. A slow boot with a file system check is over by then.
 constexpr Duration kRebootTime = 30min;
 constexpr Duration kAgainAfter = 10s;
-constexpr std::string_view kDump = ".dump";
 
 bool IsWanted(const Sight& sight, const DesiredService& service) {
   if (service.replicas > 0) return true;
   // It stood still for a copy when its box was lost.
   const std::vector<std::string> volumes = BindingVolumes(service.spec);
   return std::ranges::any_of(volumes, [&](const std::string& name) { return IsHeld(sight.documents, name); });
-}
-
-const CopyPlan* PlanOf(const std::vector<const DesiredService*>& services, const std::string& volume) {
-  for (const DesiredService* service : services) {
-    const auto& copies = service->spec.copies;
-    const auto plan = std::ranges::find(copies, volume, &CopyPlan::volume);
-    if (plan != copies.end()) return &*plan;
-  }
-  return nullptr;
 }
 
 bool IsRemoved(const Sight& sight, NodeId box) {
@@ -73,6 +63,22 @@ std::string WhyMirrorGoesFirst(const Sight& sight, const std::vector<MirrorOrder
   return names.empty() ? "" : "no backup is restored while its mirror has a copy on " + names;
 }
 
+// What the volumes come back from.
+std::string SourceWords(const std::vector<const VolumeDoc*>& volumes,
+                        const std::map<std::string, const VolumeDoc*>& copies, WallMs lost_ms) {
+  WallMs oldest_ms = lost_ms;
+  std::string folders;
+  for (const VolumeDoc* volume : volumes) {
+    const auto copy = copies.find(volume->name);
+    if (copy != copies.end()) oldest_ms = std::min(oldest_ms, copy->second->copied_ms);
+    if (copy == copies.end()) folders += (folders.empty() ? "" : ", ") + volume->name;
+  }
+  const std::string backup = "a copy made " + AgeWords(lost_ms - oldest_ms) + " before the loss";
+  if (folders.empty()) return backup;
+  return (copies.empty() ? "" : backup + " and ") + "the deployed files of " + folders +
+         " (unchanged when its box last reported)";
+}
+
 }  // namespace
 
 std::string AgeWords(WallMs span_ms) {
@@ -90,16 +96,11 @@ std::map<std::string, VolumeReturn::Group> VolumeReturn::GroupsOf(const Sight& s
   }
   for (auto at = groups.begin(); at != groups.end();) {
     Group& group = at->second;
-    std::set<std::string> names;
-    for (const DesiredService* service : group.services) {
-      for (std::string& name : BindingVolumes(service->spec)) names.insert(std::move(name));
-    }
-    for (const std::string& name : names) {
+    for (const std::string& name : VolumesOf(group.services)) {
       if (const VolumeDoc* volume = FindVolume(sight.documents, name)) group.volumes.push_back(volume);
     }
-    const auto copied = [](const DesiredService* service) { return !service->spec.copies.empty(); };
     const auto wanted = [&](const DesiredService* service) { return IsWanted(sight, *service); };
-    const bool returns = !group.volumes.empty() && std::ranges::any_of(group.services, copied) &&
+    const bool returns = !group.volumes.empty() && AsksForBackups(group.services) &&
                          std::ranges::any_of(group.services, wanted);
     at = returns ? std::next(at) : groups.erase(at);
   }
@@ -119,14 +120,10 @@ std::optional<VolumeReturn::Absence> VolumeReturn::AbsenceOf(const Sight& sight,
 }
 
 std::string VolumeReturn::WhyNoCopy(const Sight& sight, Group& group) {
-  for (const VolumeDoc* volume : group.volumes) {
-    const CopyPlan* plan = PlanOf(group.services, volume->name);
-    if (plan == nullptr) return "it does not come back elsewhere, since " + volume->name + " has no x-copies";
-    const VolumeDoc* copy = FindVolume(sight.documents, CopyNoteOf(volume->name));
-    if (copy == nullptr) return "no copy of " + volume->name + " has been made yet";
-    if (copy->copy.ends_with(kDump) && plan->back.empty())
-      return "its backups cannot be restored automatically: x-copies has no `back`";
-    group.copies.push_back(copy);
+  for (const VolumeOutlook& outlook : OutlookOf(sight.documents, group.services)) {
+    if (FindVolume(sight.documents, outlook.volume) == nullptr) continue;  // unused, or given up
+    if (!outlook.Returns()) return "it does not come back elsewhere, since " + WhyNoReturn(outlook);
+    if (outlook.backup != nullptr) group.copies.emplace(outlook.volume, outlook.backup);
   }
   return {};
 }
@@ -150,11 +147,8 @@ std::optional<VolumeReturn::Wait> VolumeReturn::AwaitProof(const Sight& sight, c
     ended = absence.since;
     proof = "its agent and its work are gone";
   }
-  const auto lets_go = [](const DesiredService* service) {
-    return StopsInCut(service->spec) && !service->spec.copies.empty();
-  };
-  const auto told = [box](const VolumeDoc* copy) { return copy->before == box; };
-  if (proof.empty() && std::ranges::all_of(group.services, lets_go) &&
+  const auto told = [box](const auto& copy) { return copy.second->before == box; };
+  if (proof.empty() && EndInCut(group.services) && !group.copies.empty() &&
       std::ranges::all_of(group.copies, told)) {
     ended = absence.since + kLetGoTime;
     proof = std::string("by x-singleton: ") + ToString(group.services.front()->spec.singleton) +
@@ -162,11 +156,7 @@ std::optional<VolumeReturn::Wait> VolumeReturn::AwaitProof(const Sight& sight, c
   }
   if (ended == kNever)
     return Wait{"nothing proves that " + name + " has stopped it; if that box is gone for good: " + rm};
-  Duration after = 0s;
-  for (const VolumeDoc* volume : group.volumes) {
-    const Duration asked = PlanOf(group.services, volume->name)->after;
-    after = std::max(after, asked == 0s ? kReturnAfter : asked);
-  }
+  Duration after = ReturnDelay(group.services);
   if (member != nullptr && IsShuttingDown(*member->meta)) after = std::max(after, kRebootTime);
   const Time due = std::max(ended, absence.since + after);
   if (sight.now >= due) return std::nullopt;
@@ -185,17 +175,7 @@ NodeId VolumeReturn::ChooseBox(const Sight& sight, const NodeReports& reports, c
       if (box != kNoBox && spec != sight.wanted.specs().end()) fleet.Reserve(box, spec->second.reserve);
     }
   }
-  ServiceSpec all;
-  all.name = group.services.front()->bond.name;
-  const std::string old_box = group.services.front()->bond.box.Hex();
-  for (const DesiredService* service : group.services) {
-    all.reserve.cpu_millicores += service->spec.reserve.cpu_millicores;
-    all.reserve.memory_bytes += service->spec.reserve.memory_bytes;
-    for (const Constraint& constraint : service->spec.constraints) {
-      const bool bound = constraint.label == "node.id" && constraint.equal && constraint.value == old_box;
-      if (!bound) all.constraints.push_back(constraint);
-    }
-  }
+  const ServiceSpec all = NeedsOf(group.services);
   const BoxIndex best = fleet.Place(all, fleet.NewSpread());
   if (best != kNoBox) return fleet.MemberOf(best).id;
   why_not = fleet.WhyNot(all).why;
@@ -220,9 +200,7 @@ VolumeReturn::Outcome VolumeReturn::Look(const Sight& sight, const NodeReports& 
       wait(none);
       continue;
     }
-    const auto oldest = std::ranges::min_element(group.copies, {}, &VolumeDoc::copied_ms);
-    const std::string copy =
-        "a copy made " + AgeWords(absence->since_ms - (*oldest)->copied_ms) + " before the loss";
+    const std::string copy = SourceWords(group.volumes, group.copies, absence->since_ms);
     std::string proof;
     if (const auto missing = AwaitProof(sight, group, *absence, proof)) {
       wait("it comes back from " + copy + " when that is safe: " + missing->words, missing->until);
@@ -241,13 +219,17 @@ VolumeReturn::Outcome VolumeReturn::Look(const Sight& sight, const NodeReports& 
     Time& written = written_[bond];
     if (written != Time{} && sight.now < written + kAgainAfter) continue;
     written = sight.now;
-    for (std::size_t i = 0; i < group.volumes.size(); ++i) {
-      const VolumeDoc& lost = *group.volumes[i];
+    for (const VolumeDoc* lost : group.volumes) {
       // One that had not arrived yet left nothing there.
-      const NodeId before = lost.state == VolumeState::kHere ? lost.box : lost.before;
-      outcome.writes.emplace_back(VolumeKey(lost.name),
-                                  VolumeDoc{lost.name, to, group.copies[i]->copy, group.copies[i]->copied_ms,
-                                            VolumeState::kComing, before});
+      VolumeDoc moved{.name = lost->name,
+                      .box = to,
+                      .before = lost->state == VolumeState::kHere ? lost->box : lost->before};
+      if (const auto backup = group.copies.find(lost->name); backup != group.copies.end()) {
+        moved.copy = backup->second->copy;
+        moved.copied_ms = backup->second->copied_ms;
+        moved.state = VolumeState::kComing;
+      }
+      outcome.writes.emplace_back(VolumeKey(lost->name), std::move(moved));
     }
     for (const MirrorOrder& order : mirrors)
       outcome.writes.emplace_back(MirrorKey(order.id), std::monostate{});

@@ -8,7 +8,7 @@
 //  2. Its box no longer runs the services with it, for certain. Proofs are: evidence that its work is gone, `nodes rm`, or
 //     that it must have ended them itself by now (core/worker/lease.h).
 //  3. The box has been away for CopyPlan::after. One that restarts has what no copy has.
-//  4. Each volume that must be on one box with it has a copy, and another box has room.
+//  4. Each volume that must be on one box with it can come back (return_rule.h), and another box has room.
 //  5. If it is mirrored, people have removed every box with a copy. The mirror's order then goes.
 //
 // Its outcome is a document for each volume (VolumeDoc). The box that it names fetches the copy, and no service starts with
@@ -21,6 +21,7 @@
 #include <vector>
 
 #include "core/controller/memory.h"
+#include "core/controller/return_rule.h"
 #include "core/model/event.h"
 #include "core/placement/reconcile.h"
 #include "core/worker/sight.h"
@@ -45,9 +46,9 @@ class VolumeReturn {
     bool removed = false;  // it was here until people removed it
   };
   struct Group {
-    std::vector<const DesiredService*> services;  // that must be on one box
-    std::vector<const VolumeDoc*> volumes;        // theirs
-    std::vector<const VolumeDoc*> copies;         // the newest of each
+    BondedServices services;
+    std::vector<const VolumeDoc*> volumes;           // theirs
+    std::map<std::string, const VolumeDoc*> copies;  // by volume: the newest. An unchanged folder has none
   };
   // What keeps it from coming back: words, or a time to look again, or both.
   struct Wait {

@@ -2,9 +2,12 @@
 
 #include <algorithm>
 #include <iterator>
+#include <set>
 #include <utility>
 
+#include "core/controller/return_rule.h"
 #include "core/intent/bonds.h"
+#include "core/intent/folder_notes.h"
 #include "core/intent/keys.h"
 #include "core/intent/mirror_notes.h"
 
@@ -46,6 +49,28 @@ ReplicaId ServingAmong(const std::vector<ReplicaStatus>& replicas, const std::st
   return found == replicas.end() ? ReplicaId{} : found->id;
 }
 
+VolumeDoc NoteAt(const Node& node, const std::string& name) {
+  const VolumeDoc* note = VolumeAt(node, name);
+  return note == nullptr ? VolumeDoc{.name = name} : *note;
+}
+
+BackupRequest RequestAt(const Node& node, const std::string& volume, Now now) {
+  return BackupRequestIn(node.FindDocument(VolumeKey(BackupRequestOf(volume))),
+                         node.FindDocument(VolumeKey(BackupAnswerOf(volume))), now.wall_ms);
+}
+
+bool IsBoxAway(const Node& node, NodeId box) {
+  const auto member = node.Members().find(box);
+  return member == node.Members().end() || !IsPresent(member->second.state);
+}
+
+bool HasPlaceOutside(const Node& node, const std::string& volume) {
+  return std::ranges::any_of(node.Services(), [&](const DesiredService& service) {
+    const auto plan = std::ranges::find(service.spec.copies, volume, &CopyPlan::volume);
+    return plan != service.spec.copies.end() && !plan->outside.empty();
+  });
+}
+
 }  // namespace
 
 bool NeedsLease(const ServiceSpec& spec) { return StopsInCut(spec) && !spec.copies.empty(); }
@@ -54,6 +79,8 @@ BackupOutputs BoxBackups::Step(Now now, const Node& node, const BackupHost& host
   now.wall_ms = node.MedianWall(now);
   if (const auto* kept = std::get_if<VolumeKept>(&input)) {
     Kept(node, *kept);
+  } else if (const auto* compared = std::get_if<FolderCompared>(&input)) {
+    Compared(now, node, host, *compared);
   } else if (const auto* done = std::get_if<BackupTaskDone>(&input)) {
     const bool restores = done->role == BackupRole::kRestorer;
     Add(restores ? restorer_.Step(now, *done) : scheduler_.Step(now, *done));
@@ -63,7 +90,8 @@ BackupOutputs BoxBackups::Step(Now now, const Node& node, const BackupHost& host
     if (ticks_ % kTicksBetweenStrays == kFirstStrays) LookAtStrays(node, host);
     if (copies_due) LookAtHomes(node, host);
     LookAtReturns(now, node, host);
-    if (copies_due) LookAtCopies(now, node, host);
+    LookAtFolders(now, node, host);
+    if (copies_due || HasOpenRequest(now, node)) LookAtCopies(now, node, host);
   }
   return std::exchange(outputs_, {});
 }
@@ -106,11 +134,22 @@ void BoxBackups::LookAtHomes(const Node& node, const BackupHost& host) {
 
 void BoxBackups::LookAtReturns(Now now, const Node& node, const BackupHost& host) {
   ReturnDuties returns;
+  // An unused volume waits for the first service that mounts it. Only a place outside can have a backup to begin from.
+  std::set<std::string> begin_empty;
+  for (const DesiredService& service : node.Services()) {
+    for (const std::string& name : BindingVolumes(service.spec)) {
+      const VolumeDoc* volume = VolumeAt(node, name);
+      if (volume == nullptr || volume->box != self_ || !IsUnused(*volume) || HasPlaceOutside(node, name))
+        continue;
+      if (begin_empty.insert(name).second)
+        outputs_.emplace_back(WriteVolumeDoc{{.name = name, .box = self_}});
+    }
+  }
   for (const DesiredService& service : node.Services()) {
     for (const CopyPlan& plan : service.spec.copies) {
       const std::string& name = plan.volume;
       const VolumeDoc* volume = VolumeAt(node, name);
-      if (volume == nullptr) continue;
+      if (volume == nullptr || begin_empty.contains(name)) continue;
       if (volume->box != self_) {
         // An agent that ended in the middle may have left it.
         if (volume->before == self_ && !IsMirrored(node, name) && host.HasContent(name))
@@ -141,23 +180,76 @@ void BoxBackups::LookAtCopies(Now now, const Node& node, const BackupHost& host)
   };
   CopyDuties copies;
   for (const DesiredService& service : node.Services()) {
-    if (service.spec.copies.empty() || !std::ranges::all_of(BindingVolumes(service.spec), is_here)) continue;
+    if (service.spec.copies.empty()) continue;
+    const bool all_here = std::ranges::all_of(BindingVolumes(service.spec), is_here);
     for (const CopyPlan& plan : service.spec.copies) {
-      const ReplicaId replica = ServingAmong(RunningWith(node, host, plan.volume), service.spec.name);
-      if (!replica) continue;
-      const VolumeDoc* note = VolumeAt(node, CopyNoteOf(plan.volume));
-      const VolumeDoc* good = VolumeAt(node, GoodBackupNoteOf(plan.volume));
-      copies.duties.push_back({.replica = replica,
-                               .service = service.spec.name,
-                               .plan = plan,
-                               .leased = NeedsLease(service.spec),
-                               .note = note == nullptr ? VolumeDoc{.name = CopyNoteOf(plan.volume)} : *note,
-                               .good = good == nullptr ? std::string() : good->copy});
+      const VolumeDoc* volume = VolumeAt(node, plan.volume);
+      if (volume == nullptr) continue;
+      // The notes of a box that is away decide whether its volume returns, so the controller keeps them true.
+      const bool stands_in = node.following().controller == self_ && IsBoxAway(node, volume->box);
+      if (volume->box != self_ && !stands_in) continue;
+      CopyDuty duty{.service = service.spec.name,
+                    .plan = plan,
+                    .leased = NeedsLease(service.spec),
+                    .note = NoteAt(node, CopyNoteOf(plan.volume)),
+                    .good = NoteAt(node, GoodBackupNoteOf(plan.volume)),
+                    .audit_only = !is_here(plan.volume)};
+      if (const BackupRequest request = RequestAt(node, plan.volume, now); request.box == self_)
+        duty.request = request;
+      if (all_here) {
+        duty.replica = ServingAmong(RunningWith(node, host, plan.volume), service.spec.name);
+        duty.stopped = service.replicas == 0 && !host.IsCopied(plan.volume) &&
+                       (IsMirrored(node, plan.volume) || host.HasContent(plan.volume));
+      }
+      copies.duties.push_back(std::move(duty));
     }
   }
-  if (copies.duties.empty()) return;
-  copies.cluster_boxes = host.ClusterBoxes();
+  if (!copies.duties.empty()) {
+    copies.cluster_boxes = host.ClusterBoxes();
+    copies.in_greater_part = node.InGreaterPart();
+  }
   Add(scheduler_.Step(now, copies));
+}
+
+bool BoxBackups::HasOpenRequest(Now now, const Node& node) const {
+  return std::ranges::any_of(node.Services(), [&](const DesiredService& service) {
+    return std::ranges::any_of(service.spec.copies, [&](const CopyPlan& plan) {
+      const BackupRequest request = RequestAt(node, plan.volume, now);
+      return request.IsOpen() && request.box == self_;
+    });
+  });
+}
+
+void BoxBackups::LookAtFolders(Now now, const Node& node, const BackupHost& host) {
+  std::vector<CompareFolder> folders;
+  std::set<std::string> bonds;
+  for (const DesiredService& service : node.Services()) {
+    if (service.spec.copies.empty() || service.bond.box != self_ || !bonds.insert(service.bond.name).second)
+      continue;
+    for (CompareFolder& folder : FoldersWithoutBackups(BondedWith(node.Services(), service))) {
+      const VolumeDoc* volume = VolumeAt(node, folder.volume);
+      if (volume != nullptr && volume->box == self_ && !IsMirrored(node, folder.volume) &&
+          !host.IsCopied(folder.volume))
+        folders.push_back(std::move(folder));
+    }
+  }
+  if (auto next = folders_.Next(now.mono, folders)) outputs_.emplace_back(*std::move(next));
+}
+
+void BoxBackups::Compared(Now now, const Node& node, const BackupHost& host, const FolderCompared& result) {
+  const std::string& name = result.volume;
+  const VolumeDoc note = FolderNote(name, self_, folders_.Compared(now.mono, result));
+  const VolumeDoc* volume = VolumeAt(node, name);
+  if (volume == nullptr || volume->box != self_) return;
+  const Document* place = node.FindDocument(VolumeKey(name));
+  const VolumeDoc* noted = ValidFolderNote(place, node.FindDocument(VolumeKey(note.name)));
+  const bool known = noted != nullptr && *noted == note;
+  if (!result.absent || !host.IsGone(name, place->stamp)) {
+    if (!known) outputs_.emplace_back(WriteVolumeDoc{note});
+  } else if (known && !IsInUse(host, name)) {
+    // The disk has lost an unchanged folder. Under a new document it is made again.
+    outputs_.emplace_back(WriteVolumeDoc{{.name = name, .box = self_, .before = self_}});
+  }
 }
 
 void BoxBackups::Kept(const Node& node, const VolumeKept& kept) {

@@ -1,5 +1,6 @@
 // The backups and restores of one box. It reads from the node what is due here, and runs the scheduler and the restorer
-// (core/volumes). It also finds volumes whose folder is gone, and folders whose volume is on another box.
+// (core/volumes). It also finds volumes whose folder is gone, and folders whose volume is on another box,
+// and notes whether folders without backups are unchanged.
 //
 // It runs beside the Node, under runtime/ and under sim/. The caller's duties are in core/volumes/backup_tasks.h.
 #pragma once
@@ -44,7 +45,7 @@ bool NeedsLease(const ServiceSpec& spec);
 class BoxBackups {
  public:
   // A Tick is due once a second.
-  using Input = std::variant<Tick, BackupTaskDone, VolumeKept>;
+  using Input = std::variant<Tick, BackupTaskDone, VolumeKept, FolderCompared>;
 
   explicit BoxBackups(NodeId self) : self_(self), scheduler_(self) {}
   BackupOutputs Step(Now now, const Node& node, const BackupHost& host, const Input& input);
@@ -54,12 +55,16 @@ class BoxBackups {
   void LookAtHomes(const Node& node, const BackupHost& host);
   void LookAtReturns(Now now, const Node& node, const BackupHost& host);
   void LookAtCopies(Now now, const Node& node, const BackupHost& host);
+  void LookAtFolders(Now now, const Node& node, const BackupHost& host);
+  void Compared(Now now, const Node& node, const BackupHost& host, const FolderCompared& result);
+  bool HasOpenRequest(Now now, const Node& node) const;
   void Kept(const Node& node, const VolumeKept& kept);
   void Add(BackupOutputs outputs);
 
   NodeId self_;
   BackupScheduler scheduler_;
   Restorer restorer_;
+  FolderWatch folders_;
   std::uint64_t ticks_ = 0;
   BackupOutputs outputs_;
 };

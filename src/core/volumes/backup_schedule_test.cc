@@ -37,10 +37,48 @@ TEST(BackupSchedule, GoesOnWithinOnePeriodAfterTheCalendarWasAhead) {
 
 TEST(BackupSchedule, AFailureIsTriedAgainAfterFiveMinutes) {
   BackupSchedule schedule;
-  schedule.Listed(ScheduleClock(0s), {}, "");
+  schedule.Listed(ScheduleClock(0s), {}, "an older one");
   schedule.Failed(ScheduleClock(0s).mono, 24h);
   EXPECT_EQ(schedule.Next(ScheduleClock(4min), 24h), BackupStep::kWait);
   EXPECT_EQ(schedule.Next(ScheduleClock(5min), 24h), BackupStep::kMake);
+}
+
+TEST(BackupSchedule, AFirstBackupIsRetriedWithinSecondsAndLessOftenWhereTheServiceStops) {
+  const auto pauses = [](const CopyPlan& plan) {
+    BackupSchedule schedule;
+    schedule.Planned(plan);
+    schedule.Listed(ScheduleClock(0s), {}, "");
+    std::vector<WallMs> seconds;
+    for (Duration now = 0s; seconds.size() < 8;) {
+      const Duration failed = now;
+      schedule.Failed(ScheduleClock(now).mono, 24h);
+      while (schedule.Next(ScheduleClock(now), 24h) != BackupStep::kMake) now += 1s;
+      seconds.push_back(ToMs(now - failed) / 1000);
+    }
+    return seconds;
+  };
+  EXPECT_EQ(pauses({.by = {"dump"}}), (std::vector<WallMs>{4, 8, 16, 32, 64, 128, 256, 300}));
+  EXPECT_EQ(pauses({}), (std::vector<WallMs>{10, 40, 160, 640, 2560, 3600, 3600, 3600}));
+}
+
+TEST(BackupSchedule, ACorrectedPlanIsTriedAtOnce) {
+  BackupSchedule schedule;
+  schedule.Planned({.by = {"dmup"}});
+  schedule.Listed(ScheduleClock(0s), {}, "an older one");
+  schedule.Failed(ScheduleClock(0s).mono, 24h);
+  schedule.Planned({.by = {"dump"}});
+  EXPECT_EQ(schedule.Next(ScheduleClock(1s), 24h), BackupStep::kMake);
+}
+
+TEST(BackupSchedule, AfterARemovalThePeriodCountsFromTheBackupThatIsLeft) {
+  BackupSchedule schedule;
+  schedule.Listed(ScheduleClock(0s), {}, "");
+  schedule.Made(ScheduleClock(30min));
+  schedule.Recounted(ScheduleClock(31min), ScheduleClock(0s).wall_ms);
+  EXPECT_EQ(schedule.Next(ScheduleClock(59min), 1h), BackupStep::kWait);
+  EXPECT_EQ(schedule.Next(ScheduleClock(60min), 1h), BackupStep::kMake);
+  schedule.Recounted(ScheduleClock(32min), 0);
+  EXPECT_EQ(schedule.Next(ScheduleClock(32min), 1h), BackupStep::kMake);
 }
 
 TEST(BackupSchedule, ABackupThatAPlaceLacksIsDeliveredAgain) {

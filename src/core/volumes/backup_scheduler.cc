@@ -5,6 +5,13 @@
 #include "base/check.h"
 
 namespace hs {
+namespace {
+
+constexpr Duration kReplicaWait = 1min;  // of a request: the service may be starting after the last backup
+
+bool CanBackUp(const CopyDuty& duty) { return duty.replica || (duty.stopped && CopiesFiles(duty.plan)); }
+
+}  // namespace
 
 BackupOutputs BackupScheduler::Step(Now now, const Input& input) {
   std::visit([&](const auto& what) { On(now, what); }, input);
@@ -12,20 +19,92 @@ BackupOutputs BackupScheduler::Step(Now now, const Input& input) {
 }
 
 void BackupScheduler::On(Now now, const CopyDuties& input) {
-  cluster_boxes_ = input.cluster_boxes;
-  for (const CopyDuty& duty : input.duties) {
-    if (duty.note.box && duty.note.before != (duty.leased ? self_ : NodeId{}))
-      WriteNote(duty, duty.note.copy, duty.note.copied_ms);
+  duties_ = input;
+  for (CopyDuty& duty : duties_.duties) {
+    if (duty.audit_only) continue;
+    known_[duty.plan.volume].schedule.Planned(duty.plan);
+    TakeRequest(now, duty);
+    const NodeId ends_it = duty.leased ? self_ : NodeId{};
+    if (!duty.replica || !duty.note.box || duty.note.before == ends_it) continue;
+    WriteNote(duty, duty.note.copy, duty.note.copied_ms);
+    duty.note.before = ends_it;
   }
-  for (std::size_t looked = 0; stage_ == Stage::kIdle && looked < input.duties.size(); ++looked) {
-    duty_ = input.duties[turn_++ % input.duties.size()];
+  BeginNext(now);
+}
+
+void BackupScheduler::TakeRequest(Now now, const CopyDuty& duty) {
+  const std::string& volume = duty.plan.volume;
+  Known& known = known_[volume];
+  if (duty.request.IsOpen() && std::exchange(known.request, duty.request.stamp) != duty.request.stamp) {
+    if (duty.request.state == RequestState::kTaken)
+      return Answer(volume, RequestState::kFailed, "its box restarted or began a restore meanwhile");
+    known.asked = now.mono;
+    Answer(volume, RequestState::kTaken, "");
+  }
+  if (!known.asked) return;
+  if (CanBackUp(duty) || stage_ == Stage::kMaking) known.asked = now.mono;
+  if (now.mono < *known.asked + kReplicaWait) return;
+  known.asked.reset();
+  Answer(volume, RequestState::kFailed, duty.service + " has had no healthy replica for 60 s");
+}
+
+void BackupScheduler::Answer(const std::string& volume, RequestState state, std::string text) {
+  outputs_.emplace_back(
+      WriteVolumeDoc{AnswerNote(volume, {state, known_[volume].request, self_, std::move(text)})});
+}
+
+// A request that came during this backup gets the next one, whose answer serves both.
+void BackupScheduler::Finish(RequestState state, std::string text) {
+  if (std::exchange(request_, std::nullopt) == known_[duty_.plan.volume].request)
+    Answer(duty_.plan.volume, state, std::move(text));
+}
+
+void BackupScheduler::BeginNext(Now now) {
+  const std::vector<CopyDuty>& duties = duties_.duties;
+  for (std::size_t looked = 0; stage_ == Stage::kIdle && looked < duties.size(); ++looked) {
+    duty_ = duties[turn_++ % duties.size()];
     began_ = now;
-    const BackupSchedule& schedule = known_[duty_.plan.volume].schedule;
-    const BackupStep step = schedule.Next(now, duty_.plan.every);
-    if (step == BackupStep::kList) Do(Stage::kListing, ListBackups{BackupPlace::kCluster});
-    if (step == BackupStep::kMake) Do(Stage::kMaking, MakeBackup{duty_.replica});
-    if (step == BackupStep::kDeliver) Deliver(*schedule.pending(), false);
+    Known& known = known_[duty_.plan.volume];
+    BackupAudit& audit = audits_[duty_.plan.volume];
+    const BackupStep step = duty_.audit_only ? BackupStep::kWait : known.schedule.Next(now, duty_.plan.every);
+    if (step == BackupStep::kList && (CanBackUp(duty_) || duty_.note.box)) {
+      Do(Stage::kListing, ListBackups{BackupPlace::kCluster});
+    } else if (known.asked && !duty_.audit_only && CanBackUp(duty_) && known.schedule.HasNewName(now)) {
+      known.asked.reset();
+      request_ = known.request;
+      Do(Stage::kMaking, MakeBackup{duty_.replica});
+    } else if (step == BackupStep::kMake && duty_.replica) {
+      Do(Stage::kMaking, MakeBackup{duty_.replica});
+    } else if (step == BackupStep::kDeliver) {
+      Deliver(*known.schedule.pending(), false);
+    } else if ((duty_.note.box || duty_.good.box) && duties_.in_greater_part && audit.IsDue(now.mono)) {
+      Do(Stage::kAuditing,
+         audit.First(duty_.plan, !duty_.audit_only || !duty_.plan.outside.starts_with('/')));
+    }
   }
+}
+
+void BackupScheduler::Recount(Now now) {
+  const std::string& volume = duty_.plan.volume;
+  std::optional<BackupsFound> found = audits_[volume].found();
+  if (!found) return;
+  BackupSchedule& schedule = known_[volume].schedule;
+  found->now_ms = now.wall_ms;
+  if (schedule.pending() && !duty_.audit_only) found->pending = schedule.pending()->name;
+  const VolumeDoc note = duty_.note.box ? RecountRestorable(duty_.note, duty_.plan, *found) : duty_.note;
+  const VolumeDoc good = duty_.good.box ? RecountGood(duty_.good, *found) : duty_.good;
+  if (note != duty_.note) outputs_.emplace_back(WriteVolumeDoc{note});
+  if (good != duty_.good) {
+    outputs_.emplace_back(WriteVolumeDoc{good});
+    schedule.Recounted(now, good.copied_ms);
+  }
+  const VolumeDoc& before = duty_.note.box ? duty_.note : duty_.good;
+  const VolumeDoc& after = duty_.note.box ? note : good;
+  if (after.copied_ms >= before.copied_ms || before.copy.empty()) return;
+  outputs_.emplace_back(Decision{
+      "backup.gone", duty_.service,
+      before.copy + " was removed or cannot be reached: " + (after.copy.empty() ? "no backup" : after.copy) +
+          " counts for " + volume});
 }
 
 void BackupScheduler::On(Now /*now*/, const ForgetBackups& input) { known_.erase(input.volume); }
@@ -36,7 +115,13 @@ void BackupScheduler::On(Now now, const BackupTaskDone& input) {
   HS_CHECK(stage != Stage::kIdle);
   if (stage == Stage::kListing) {
     BackupSchedule& schedule = known_[duty_.plan.volume].schedule;
-    return result ? schedule.Listed(now, *result, duty_.good) : schedule.ListFailed(now.mono);
+    return result ? schedule.Listed(now, *result, duty_.good.copy) : schedule.ListFailed(now.mono);
+  }
+  if (stage == Stage::kAuditing) {
+    std::optional<BackupWork> work = audits_[duty_.plan.volume].Next(now.mono, duties_.cluster_boxes, result);
+    if (work) return Do(Stage::kAuditing, *std::move(work));
+    Recount(now);
+    return BeginNext(now);  // so that audits delay no backup
   }
   if (stage == Stage::kMaking) return Made(now, result);
   if (stage == Stage::kDelivering) {
@@ -57,6 +142,7 @@ void BackupScheduler::Made(Now now, const BackupResult& result) {
   if (!result) {
     outputs_.emplace_back(DropDraft{BackupRole::kScheduler});
     schedule.Failed(now.mono, duty_.plan.every);
+    Finish(RequestState::kFailed, result.error().message);
     return TellTrouble(DeliveryOutcome::kLost, result.error().message);
   }
   schedule.Made(began_);
@@ -72,7 +158,7 @@ void BackupScheduler::Judge(Now now) {
   outputs_.emplace_back(DropDraft{BackupRole::kScheduler});
   const std::string& name = transfer_->name();
   DeliveryReport report = transfer_->report();
-  report.cluster_boxes = cluster_boxes_;
+  report.cluster_boxes = duties_.cluster_boxes;
   report.now_ms = now.wall_ms;
   verdict_ = JudgeDelivery(name, duty_.plan, report);
   known_[duty_.plan.volume].schedule.Delivered(now.mono, duty_.plan.every, name, verdict_);
@@ -97,8 +183,13 @@ void BackupScheduler::RemoveNext() {
     return Do(Stage::kRemoving,
               RemoveBackup{inside ? BackupPlace::kCluster : BackupPlace::kOutside, removing_});
   }
-  if (verdict_.outcome == DeliveryOutcome::kSuperseded) return;
-  if (verdict_.outcome != DeliveryOutcome::kGood) return TellTrouble(verdict_.outcome, verdict_.remark);
+  if (verdict_.outcome == DeliveryOutcome::kSuperseded)
+    return Finish(RequestState::kFailed, "another box made a newer one meanwhile");
+  if (verdict_.outcome != DeliveryOutcome::kGood) {
+    Finish(RequestState::kFailed, verdict_.remark);
+    return TellTrouble(verdict_.outcome, verdict_.remark);
+  }
+  Finish(RequestState::kDone, transfer_->name());
   const CopyPlan& plan = duty_.plan;
   known_[plan.volume].told = DeliveryOutcome::kGood;
   outputs_.emplace_back(Decision{"copy.made", duty_.service,

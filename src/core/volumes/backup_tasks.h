@@ -18,6 +18,7 @@
 #include "core/model/event.h"
 #include "core/model/workload.h"
 #include "core/volumes/backups.h"
+#include "core/volumes/folder_watch.h"
 
 namespace hs {
 
@@ -27,6 +28,7 @@ enum class BackupPlace : std::uint8_t { kCluster, kOutside };
 // The whole list, or an error.
 struct ListBackups {
   BackupPlace place;
+  bool in_part = false;  // kCluster: what the boxes have that answer is enough
 };
 // Fills the draft: with the output of `by` in the replica, or with the volume's files at rest.
 struct MakeBackup {
@@ -90,7 +92,7 @@ struct MarkVolumeHome {
 };
 
 using BackupOutput = std::variant<BackupTask, DropDraft, WriteVolumeDoc, KillReplica, KeepFormerVolume,
-                                  MarkVolumeHome, Decision>;
+                                  MarkVolumeHome, CompareFolder, Decision>;
 using BackupOutputs = std::vector<BackupOutput>;
 
 }  // namespace hs

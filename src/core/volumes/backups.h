@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "base/time.h"
+#include "core/model/document.h"
 #include "core/model/workload.h"
 
 namespace hs {
@@ -37,6 +38,17 @@ bool IsDump(std::string_view name);
 
 // The name of the VolumeDoc about the newest good backup that reached all its places. No volume's name begins with a dot.
 inline std::string GoodBackupNoteOf(const std::string& volume) { return "..." + volume; }
+
+// Of a note about a backup: there was one, and none is left. A note with a date and no name is about a dispute.
+inline bool SaysNoBackup(const VolumeDoc& note) { return note.copy.empty() && note.copied_ms == 0; }
+
+// No service has had the volume, and nothing was put into it. It may still begin from a backup outside the cluster.
+inline bool IsUnused(const VolumeDoc& volume) {
+  return volume.state == VolumeState::kComing && volume.copy.empty() && !volume.before;
+}
+
+// Its backups are archives, for which the services of the volume stop.
+inline bool CopiesFiles(const CopyPlan& plan) { return plan.by.empty() && plan.dump.empty(); }
 
 // Infinite for a date in the future, which proves nothing.
 double BackupAgeSeconds(WallMs at_ms, WallMs now_ms);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/intent/bonds.h"
+#include "core/intent/folder_notes.h"
 
 namespace hs {
 namespace {
@@ -43,7 +44,9 @@ std::string WhyNotStart(const Documents& documents, NodeId self, const ServiceSp
       return "its volume " + volume + " is fetched from the copy " + place->copy;
     }
     if (place != nullptr && place->box != self) return "its volume " + volume + " is on another box";
-    if (!agrees && FindVolume(documents, CopyNoteOf(volume)) != nullptr)
+    const bool may_return = FindVolume(documents, CopyNoteOf(volume)) != nullptr ||
+                            FindVolume(documents, FolderNoteOf(volume)) != nullptr;
+    if (!agrees && may_return)
       return "its volume " + volume +
              " may be in use on another box, and this one has not heard any since its start; homeostat nodes "
              "rm "

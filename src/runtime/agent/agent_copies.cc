@@ -97,6 +97,9 @@ void Agent::StepBackups(const BoxBackups::Input& input) {
       [&](KillReplica& kill) { Do(kill); },
       [&](KeepFormerVolume& keep) { KeepFormer(keep.volume); },
       [&](MarkVolumeHome& mark) { MarkHome(data_dir, mark.volume, mark.stamp); },
+      [&](CompareFolder& folder) {
+        copies_->Compare(folder, [this](FolderCompared result) { StepBackups(std::move(result)); });
+      },
       [&](Decision& decision) { Feed(Happened{std::move(decision)}); },
   };
   for (BackupOutput& output : backups_->Step(ReadClocks(), *node_, host, input))

@@ -190,6 +190,13 @@ std::unique_ptr<VolumeHandler> Agent::MakeVolumeHandler(const std::vector<Docume
     const auto* volume = document == nullptr ? nullptr : std::get_if<VolumeDoc>(&document->body);
     return volume == nullptr ? NodeId{} : volume->box;
   };
+  hands.is_unused = [this](const std::string& name, NodeId box) {
+    const Document* document = node_->FindDocument(VolumeKey(name));
+    const auto* volume = document == nullptr ? nullptr : std::get_if<VolumeDoc>(&document->body);
+    const auto member = node_->Members().find(box);
+    return volume != nullptr && IsUnused(*volume) && member != node_->Members().end() &&
+           FormatOfVersion(member->second.meta->version) > kFormatThird;
+  };
   hands.write = [this](auto writes, auto done) { Write(std::move(writes), "", std::move(done)); };
   hands.ask = [this](NodeId, const CopyVolumeCommand& command, std::shared_ptr<ByteSink> out) {
     return CopyVolume(command, std::move(out));

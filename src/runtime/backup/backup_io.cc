@@ -71,11 +71,14 @@ void BackupIo::Start(const BackupTask& task) {
   using Stop = const std::stop_token&;
   std::visit(Overloaded{
                  [&](const ListBackups& list) {
-                   beside_.Do([places = PlacesOf(task.plan),
-                               list](Stop stop) { return places.List(list.place, stop); },
-                              [this, role](BackupResult result) {
-                                hands_.done({role, std::move(result)});
-                              });
+                   beside_.Do(
+                       [places = PlacesOf(task.plan), list](Stop stop) {
+                         return list.in_part ? places.inside.List(places.plan.volume, stop, true)
+                                             : places.List(list.place, stop);
+                       },
+                       [this, role](BackupResult result) {
+                         hands_.done({role, std::move(result)});
+                       });
                  },
                  [&](const FetchBackup& fetch) {
                    Beside(role, [places = PlacesOf(task.plan), fetch, draft = DraftOf(role)](Stop stop) {
@@ -192,6 +195,11 @@ void BackupIo::Prove(const BackupTask& task, ReplicaId replica, const DumpMeter&
   slot.out = CatchOutput(-1, judge, [again](std::string_view piece) { again->Take(piece); });
   slot.talk = hands_.run(replica, WithPipefail(task.plan.by, PipeFailure::kFailsScript), slot.out);
   if (slot.talk) slot.talk->Write(ExecFrame('e', ""));
+}
+
+void BackupIo::Compare(const CompareFolder& folder, std::function<void(FolderCompared)> done) {
+  if (!comparer_) comparer_ = std::make_unique<FolderComparer>(loop_, hands_.data_dir);
+  comparer_->Compare(folder, std::move(done));
 }
 
 void BackupIo::Beat() {

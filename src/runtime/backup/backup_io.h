@@ -19,6 +19,7 @@
 #include "core/volumes/backup_tasks.h"
 #include "core/volumes/restore_proof.h"
 #include "runtime/backup/catch.h"
+#include "runtime/backup/folder_comparer.h"
 #include "runtime/backup/places.h"
 #include "runtime/backup/side_work.h"
 #include "runtime/http/backend.h"
@@ -54,6 +55,7 @@ class BackupIo {
   void Drop(BackupRole role);
   // Gives what the volume has here a new name.
   Result<void> KeepFormer(const std::string& volume);
+  void Compare(const CompareFolder& folder, std::function<void(FolderCompared)> done);
   // Every few seconds: keeps `by` and `back` going, and ends a copy that has fallen silent.
   void Beat();
 
@@ -88,6 +90,8 @@ class BackupIo {
   std::array<Slot, 2> slots_;  // by role
   std::uint64_t drafts_ = 0;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
+  std::unique_ptr<FolderComparer>
+      comparer_;  // made at its first use: it has threads, which no transfer takes
   SideWork beside_;
 };
 

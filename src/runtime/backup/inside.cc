@@ -37,15 +37,17 @@ std::string AddListedBackups(const std::string& text, const std::string& folder,
 
 }  // namespace
 
-Result<std::vector<Backup>> InsideCopies::List(const std::string& volume, const std::stop_token& stop) const {
+Result<std::vector<Backup>> InsideCopies::List(const std::string& volume, const std::stop_token& stop,
+                                               bool in_part) const {
   const std::string folder = BackupFolder(volume);
   std::vector<Backup> backups;
   std::string after;
   do {
     const auto reply =
-        CallHttp(UnixTarget{socket_}, {.target = fmt::format("/v1/data/objects?limit={}&prefix={}&after={}",
-                                                             kObjectsInPage, folder, PercentEncoded(after)),
-                                       .given_up = stop});
+        CallHttp(UnixTarget{socket_},
+                 {.target = fmt::format("/v1/data/objects?limit={}&prefix={}&after={}{}", kObjectsInPage,
+                                        folder, PercentEncoded(after), in_part ? "&partial=1" : ""),
+                  .given_up = stop});
     if (!reply) return std::unexpected(reply.error());
     if (reply->status != 200) return Fail(Reaction::kRetryLater, reply->body);
     try {

@@ -16,8 +16,9 @@ class InsideCopies {
  public:
   explicit InsideCopies(std::filesystem::path data_dir) : socket_(data_dir / "data" / "data.sock") {}
 
-  // By date. Other objects in the folder are left out.
-  Result<std::vector<Backup>> List(const std::string& volume, const std::stop_token& stop) const;
+  // By date. Other objects in the folder are left out. `in_part`: boxes that are away are no error.
+  Result<std::vector<Backup>> List(const std::string& volume, const std::stop_token& stop,
+                                   bool in_part = false) const;
   Result<void> Put(const std::string& name, const std::filesystem::path& file, std::uint32_t boxes,
                    std::stop_token stop) const;
   Result<void> Remove(const std::string& name, std::stop_token stop) const;

@@ -344,6 +344,27 @@ Result<void> UpdateFromSeed(const Mount& mount, const VolumePlace& place) {
   return SeedUpdate(mount, place).Run();
 }
 
+Digest SeedEqualTo(const fs::path& data_dir, const CompareFolder& folder,
+                   const std::vector<std::string>& paths) {
+  const SeedRecords records(data_dir, folder.volume);
+  const auto lock = records.Lock();
+  const std::vector<Seed> recorded = records.Recorded();
+  std::optional<SeedTree> seed =
+      lock && recorded.size() == 1 ? records.Listed(recorded.front().bundle) : std::nullopt;
+  if (!seed) return {};
+  (*seed)[""] = {SeedKind::kFolder, "", recorded.front().top};
+  const SeedFiles files(records.volume());
+  std::size_t matched = 0;
+  for (const std::string& path : paths) {
+    const SeedEntry* seeded = EntryAt(*seed, path);
+    const auto found = files.Read(
+        path, [seeded](std::uint64_t bytes) { return seeded != nullptr && seeded->bytes == bytes; });
+    if (!found || !*found || !IsAsSeeded(folder, path, seeded, **found)) return {};
+    if (seeded != nullptr) ++matched;
+  }
+  return matched == seed->size() ? recorded.front().bundle : Digest{};
+}
+
 void AdoptSeededVolumes(const fs::path& data_dir, const std::vector<Document>& documents) {
   std::map<std::string, std::vector<Seed>> seeds;
   for (const Document& document : documents) {

@@ -14,6 +14,7 @@
 
 #include "base/result.h"
 #include "core/model/document.h"
+#include "core/volumes/folder_watch.h"
 #include "runtime/container/volumes.h"
 
 namespace hs {
@@ -31,6 +32,10 @@ bool HasSeedRecord(const std::filesystem::path& data_dir, const std::string& vol
 
 // Merges the mount's seed into a volume that has content.
 Result<void> UpdateFromSeed(const Mount& mount, const VolumePlace& place);
+
+// The seed that the volume received last, if the volume equals it; else zero. `paths`: all that the volume has.
+Digest SeedEqualTo(const std::filesystem::path& data_dir, const CompareFolder& folder,
+                   const std::vector<std::string>& paths);
 
 // Version 0.2 wrote no record. Such a volume began from the seed of one of the revisions, so all of these count.
 void AdoptSeededVolumes(const std::filesystem::path& data_dir, const std::vector<Document>& documents);

@@ -260,8 +260,13 @@ class VolumeCopy final : public ByteSink, public std::enable_shared_from_this<Vo
         },
         [this] {
           const std::string& name = command_.volumes.front();
-          if (handler_->hands.place(name)) return InPlace("");
-          handler_->hands.write({{VolumeKey(name), VolumeDoc{name, handler_->hands.self}}},
+          const bool is_new = !handler_->hands.place(name);
+          VolumeDoc document{name, handler_->hands.self};
+          if (!is_new && (IsElsewhere() || !handler_->hands.is_unused(name, document.box)))
+            return InPlace("");
+          // As from `volume create`. It stays unused until a service mounts it, or something is put into it.
+          if (is_new && !HasContent(handler_->At(name))) document.state = VolumeState::kComing;
+          handler_->hands.write({{VolumeKey(name), document}},
                                 [self = shared_from_this()](const Result<Stamp>& written) {
                                   self->InPlace(written ? "" : written.error().message);
                                 });
@@ -296,8 +301,11 @@ class VolumeCopy final : public ByteSink, public std::enable_shared_from_this<Vo
   void GiveAway() {
     decided_ = true;
     std::vector<std::pair<std::string, DocumentBody>> documents;
-    for (const std::string& name : command_.volumes)
-      documents.emplace_back(VolumeKey(name), VolumeDoc{name, command_.to});
+    for (const std::string& name : command_.volumes) {
+      VolumeDoc document{name, command_.to};
+      if (handler_->hands.is_unused(name, command_.to)) document.state = VolumeState::kComing;
+      documents.emplace_back(VolumeKey(name), std::move(document));
+    }
     handler_->hands.write(std::move(documents), [self = shared_from_this()](const Result<Stamp>& written) {
       const auto& names = self->command_.volumes;
       const auto& place = self->handler_->hands.place;

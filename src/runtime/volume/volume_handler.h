@@ -43,6 +43,10 @@ struct VolumeHands {
   std::function<std::vector<std::string>(const std::string& volume)> one_offs = [](const std::string&) {
     return std::vector<std::string>();
   };
+  // Whether the volume is unused (core/volumes/backups.h), and `box` runs a version that knows that state.
+  std::function<bool(const std::string& volume, NodeId box)> is_unused = [](const std::string&, NodeId) {
+    return false;
+  };
 };
 
 class VolumeHandler {

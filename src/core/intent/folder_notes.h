@@ -1,0 +1,31 @@
+// What a box says of a volume that began as a folder beside the compose file: whether it still equals the deployed files.
+//
+// The note is a VolumeDoc whose name begins with two dots, which every version keeps and none shows. `copy` is the digest of
+// the files that the folder equals, or empty. Pure functions.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <variant>
+
+#include "core/model/document.h"
+
+namespace hs {
+
+inline std::string FolderNoteOf(const std::string& volume) { return "..-folder." + volume; }
+
+// `seed`: what the folder equals; zero: nothing.
+inline VolumeDoc FolderNote(const std::string& volume, NodeId box, const Digest& seed) {
+  return {.name = FolderNoteOf(volume), .box = box, .copy = seed ? seed.Hex() : std::string()};
+}
+
+// Null: the box that has the volume has written none since it got the volume. Both documents may be null.
+inline const VolumeDoc* ValidFolderNote(const Document* place, const Document* note) {
+  const auto* volume = place == nullptr ? nullptr : std::get_if<VolumeDoc>(&place->body);
+  const auto* said = note == nullptr ? nullptr : std::get_if<VolumeDoc>(&note->body);
+  const bool valid =
+      volume != nullptr && said != nullptr && said->box == volume->box && note->stamp > place->stamp;
+  return valid ? said : nullptr;
+}
+
+}  // namespace hs

@@ -1,0 +1,40 @@
+// `backup now`: a person's request for a backup, and the answer of the volume's box.
+//
+// Both are VolumeDocs whose names begin with two dots, which every version keeps and none shows. So any box takes the
+// request and knows its outcome. A request replaces the one before. Its answer is about a backup that began after it.
+//
+// A request that the box has not taken within kRequestLife is void, so that no service stops for it hours later.
+// Pure functions.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "base/time.h"
+#include "core/model/document.h"
+
+namespace hs {
+
+inline constexpr Duration kRequestLife = 1min;
+
+inline std::string BackupRequestOf(const std::string& volume) { return "..-request." + volume; }
+inline std::string BackupAnswerOf(const std::string& volume) { return "..-answer." + volume; }
+
+enum class RequestState : std::uint8_t { kNone, kAsked, kVoid, kTaken, kDone, kFailed };
+
+struct BackupRequest {
+  RequestState state = RequestState::kNone;
+  Stamp stamp;       // of its document
+  NodeId box;        // that was asked
+  std::string text;  // kDone: the name of the backup; kFailed: why
+  bool IsOpen() const { return state == RequestState::kAsked || state == RequestState::kTaken; }
+};
+
+// The documents may be null.
+BackupRequest BackupRequestIn(const Document* request, const Document* answer, WallMs now_ms);
+
+// `request.state` is kTaken, kDone or kFailed. A long text loses its middle.
+VolumeDoc AnswerNote(const std::string& volume, const BackupRequest& request);
+
+}  // namespace hs
