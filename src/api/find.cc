@@ -15,6 +15,7 @@
 #include "api/data_trouble.h"
 #include "api/mirror_views.h"
 #include "api/notify_state.h"
+#include "api/objects_at_stake.h"
 #include "api/outage.h"
 #include "core/intent/bonds.h"
 #include "core/intent/closed_ports.h"
@@ -263,6 +264,7 @@ std::vector<NodesSaying> AllTroubles(const NodeView& view) {
   std::ranges::move(MirrorTroubles(view), std::back_inserter(troubles));
   std::ranges::move(BackingTroubles(view), std::back_inserter(troubles));
   std::ranges::move(DataTroubles(view), std::back_inserter(troubles));
+  std::ranges::move(LostObjectTroubles(view), std::back_inserter(troubles));
   std::ranges::move(HeldByVolumes(view), std::back_inserter(troubles));
   for (const DesiredService& service : view.services) {
     const auto unattended = UnattendedOf(view, service);
@@ -302,14 +304,16 @@ std::vector<const VolumeDoc*> KeptBeside(const NodeView& view, const std::string
 
 std::vector<NodesSaying> ContainmentNotes(const NodeView& view) {
   auto notes = Together(view, &NodeReport::containment);
+  std::ranges::move(ForgottenBoxNotes(view), std::back_inserter(notes));
   for (const Document& document : view.documents) {
     const auto* used = std::get_if<VolumeDoc>(&document.body);
     if (used == nullptr || used->before || IsHold(used->name)) continue;
     for (const VolumeDoc* kept : KeptBeside(view, used->name))
-      notes.push_back({fmt::format("has a volume {0} of its own, kept as {1}; services use the one on {2}: "
-                                   "'homeostat volume rm {1}' removes what nobody needs",
-                                   used->name, kept->name, NodeName(view, used->box)),
-                       {NodeName(view, kept->box)}});
+      notes.push_back(
+          {fmt::format("has a volume {0} of its own, kept as {1}; services use the one on {2}. "
+                       "It may hold writes that the other one lacks: 'homeostat volume export {1}' saves it",
+                       used->name, kept->name, NodeName(view, used->box)),
+           {NodeName(view, kept->box)}});
   }
   for (const Document& document : view.documents) {
     const auto* volume = std::get_if<VolumeDoc>(&document.body);

@@ -79,6 +79,7 @@ ApiResult DeleteQuota(const RouteCall& call);
 ApiResult PutDrain(const RouteCall& call);
 ApiResult DeleteDrain(const RouteCall& call);
 ApiResult DeleteNode(const RouteCall& call);
+ApiResult PostRestored(const RouteCall& call);
 ApiResult PostLeave(const RouteCall& call);
 ApiResult PostToken(const RouteCall& call);
 ApiResult GetJoinToken(const RouteCall& call);

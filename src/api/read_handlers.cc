@@ -26,6 +26,7 @@
 #include "core/model/architecture.h"
 #include "core/model/places.h"
 #include "core/model/shim_port.h"
+#include "core/model/start_label.h"
 
 namespace hs {
 namespace {
@@ -91,7 +92,7 @@ json::object NodeJson(const NodeView& view, const Member& member) {
   json::object labels;
   for (const auto& [key, value] : member.meta->labels) {
     if (key != kArchitectureLabel && key != kAddressLabel && key != kMirrorLabel && key != kShimPortLabel &&
-        key != kServedPathsLabel && key != kOneOffVolumesLabel)
+        key != kServedPathsLabel && key != kOneOffVolumesLabel && key != kStartLabel)
       labels[SafeText(key)] = SafeText(value);
   }
   json::array roles;

@@ -77,10 +77,12 @@ constexpr QueryRow kExecQuery[] = {
 constexpr QueryRow kObjectsQuery[] = {{"prefix", "only names with this prefix"},
                                       {"after", "only names after this one, for the next page"},
                                       {"n", "the maximum number, default 100"}};
-constexpr QueryRow kRemoveQuery[] = {{"force", "1: also while it is here and runs work", true}};
+constexpr QueryRow kRemoveQuery[] = {{"force", "1: also while it is here and runs work", true},
+                                     {"confirm", "1: data that only this box has may be lost", true}};
 constexpr QueryRow kTakerQuery[] = {{"to", "the box that is to take over: its name, id or address"}};
 constexpr QueryRow kLeaveQuery[] = {{"now", "1: its work is stopped instead of moved", true},
-                                    {"shutdown", "1: its box shuts down, and the node stays a member", true}};
+                                    {"shutdown", "1: its box shuts down, and the node stays a member", true},
+                                    {"confirm", "1: data that only this box has may be lost", true}};
 
 constexpr RouteRow kRoutes[] = {
     {"GET", "/", Access::kPublic, "the dashboard, for browsers", GetPage},
@@ -104,6 +106,8 @@ constexpr RouteRow kRoutes[] = {
      "{\"labels\": {KEY: VALUE or null}}"},
     {"DELETE", "/v1/nodes/{node}", Access::kAdmin, "remove a node for good: its key is trusted no more",
      DeleteNode, kRemoveQuery},
+    {"POST", "/v1/nodes/{node}/restored", Access::kAdmin,
+     "accept the old copy of its disk that a node runs from", PostRestored},
     {"POST", "/v1/leave", Access::kAdmin, "this node moves its work to others, leaves the cluster and exits",
      PostLeave, kLeaveQuery},
     {"GET", "/v1/services", Access::kRead, "services with desired, running and healthy counts", GetServices},

@@ -10,6 +10,7 @@
 #include "api/data_trouble.h"
 #include "api/find.h"
 #include "api/mirror_commands.h"
+#include "api/objects_at_stake.h"
 #include "core/data/emptying.h"
 #include "core/engines/bus.h"
 #include "core/model/places.h"
@@ -108,6 +109,8 @@ void AddObjectsThere(const NodeView& view, const Member& box, bool alone, std::v
     }
     const bool stays = !why.empty();
     left.push_back({"it still has " + said->cause + why, stays});
+  } else if (MovesObjects(view, box.id)) {
+    left.push_back({"it has not recorded yet that its objects are on other boxes"});
   }
 }
 

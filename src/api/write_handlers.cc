@@ -10,6 +10,7 @@
 #include "api/hidden.h"
 #include "api/json.h"
 #include "api/mirror_remarks.h"
+#include "api/objects_at_stake.h"
 #include "api/partial_deploy.h"
 #include "api/place_users.h"
 #include "api/progress.h"
@@ -23,7 +24,9 @@
 #include "core/intent/keys.h"
 #include "core/intent/own_names.h"
 #include "core/intent/quota.h"
+#include "core/intent/start_notes.h"
 #include "core/jobs/service_runs.h"
+#include "core/model/start_label.h"
 
 namespace hs {
 namespace {
@@ -352,19 +355,46 @@ ApiResult DeleteNode(const RouteCall& call) {
         409, fmt::format("only {} has {}: homeostat volume move takes a volume elsewhere, and volume rm "
                          "gives up a volume or a path; --force removes the box with that data",
                          name, stored));
+  const auto objects_survive = CheckObjectsSurviveRemoval(view, id, name);
+  if (!objects_survive && !call.HasFlag("confirm"))
+    return ErrorResponse(409, objects_survive.error().message);
   WriteCommand command;
   command.documents.emplace_back(NodeKey(id), std::monostate{});
+  for (auto& write : ObjectWritesOfRemoval(view, id)) command.documents.push_back(std::move(write));
+  if (HasLive(view, StartKey(id))) command.documents.emplace_back(StartKey(id), std::monostate{});
   if (HasLive(view, DrainKey(id))) command.documents.emplace_back(DrainKey(id), std::monostate{});
   if (HasLive(view, LabelNoteKey(id))) command.documents.emplace_back(LabelNoteKey(id), std::monostate{});
   command.note = fmt::format("{} is removed: its key is no longer trusted", name);
   if (!stored.empty()) command.note += "; the cluster no longer has what is on it: " + stored;
+  if (!objects_survive) command.note += "; objects that only it had are given up";
   if (member != nullptr && member->state == MemberState::kAgentDown)
     command.note +=
         "; start its agent there once more, so that it removes its remaining replicas and networks";
   return command;
 }
 
+ApiResult PostRestored(const RouteCall& call) {
+  const auto node = FindNode(call.view, call.path.at("node"));
+  if (!node) return ErrorResponse(404, node.error().message);
+  const Member& box = **node;
+  // Else the next disk that starts with its id would be accepted, whichever it is.
+  if (!IsPresent(box.state))
+    return ErrorResponse(
+        409, fmt::format("{} does not answer: start it from the restored disk first", box.meta->name));
+  if (StartRankOf(*box.meta).claimed || !HasLive(call.view, StartKey(box.id)))
+    return ErrorResponse(409, fmt::format("{} uses the data on its disk already", box.meta->name));
+  WriteCommand command;
+  command.documents.emplace_back(StartKey(box.id), std::monostate{});
+  command.note = fmt::format("{} uses the data on the disk that it runs from, at {}", box.meta->name,
+                             box.meta->address.ToString());
+  return command;
+}
+
 ApiResult PostLeave(const RouteCall& call) {
+  if (!call.HasFlag("shutdown") && !call.HasFlag("confirm")) {
+    if (const auto survive = CheckObjectsSurviveLeaving(call.view, call.HasFlag("now")); !survive)
+      return ErrorResponse(409, survive.error().message);
+  }
   return LeaveCommand{call.HasFlag("now"), call.HasFlag("shutdown")};
 }
 

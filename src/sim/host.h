@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "core/intent/key_change.h"
+#include "core/intent/start_notes.h"
 #include "core/node/node.h"
 
 namespace hs::sim {
@@ -39,6 +40,7 @@ struct Disk {
   ClusterId cluster;
   NodeId node;
   std::uint32_t boot_counter = 0;
+  DiskStart start;
   std::map<std::string, Document> documents;
   std::vector<std::pair<NodeId, Endpoint>> peers;
   std::set<Digest> bundles;

@@ -6,31 +6,13 @@
 #include "core/data/coverage.h"
 #include "core/data/put.h"
 #include "core/data/repair.h"
+#include "core/intent/holdings_notes.h"
+#include "core/node/object_holders.h"
 
 namespace hs::sim {
 namespace {
 
 constexpr int kPutTries = 5;
-
-DataWorld DataViewOf(const Host& host, Time now) {
-  DataWorld view;
-  view.self = host.disk.node;
-  const MemberTable& members = host.node->Members();
-  for (const auto& [id, member] : members) {
-    const Document* drain = host.node->FindDocument(DrainKey(id));
-    const bool replaced = IsReplaced(members, member);
-    WorldBox& box = view.boxes.emplace_back();
-    box.id = id;
-    if (const auto zone = member.meta->labels.find("zone"); zone != member.meta->labels.end())
-      box.zone = zone->second;
-    box.left = member.state == MemberState::kLeft || replaced;
-    box.present = IsPresent(member.state);
-    box.drained = drain != nullptr && !drain->IsTombstone();
-    box.placed = HasPlace(member.state, now - member.state_since, box.drained, replaced);
-  }
-  std::ranges::sort(view.boxes, {}, &WorldBox::id);
-  return view;
-}
 
 std::vector<NodeId> EveryBox(const ObjectCall& call) {
   std::vector<NodeId> boxes = PresentBoxes(call.view);
@@ -43,6 +25,20 @@ const ObjectRecord* OnlyRecord(const Records& found) {
 }
 
 }  // namespace
+
+DataWorld ObjectBoxes::ViewOf(const Host& host) const {
+  Documents documents = notes_;
+  for (const auto& [key, document] : DocumentsUnder(host.node->AllDocuments(), "drain/"))
+    documents[key] = document;
+  return {.self = host.disk.node, .boxes = ObjectHolders(world_.now(), host.node->Members(), documents)};
+}
+
+void ObjectBoxes::Publish(NodeId box) {
+  const HoldingsNote note{box, world_.host(world_.IndexOf(box)).address,
+                          ToText(*trackers_.at(box).statement())};
+  notes_[HoldingsKey(box)].body = DocumentOf(note);
+  notes_[NodeKey(box)].body = NodeDoc{.node = box};
+}
 
 void ObjectBoxes::Sync() {
   std::set<NodeId> boxes;
@@ -71,7 +67,7 @@ ObjectCall ObjectBoxes::Begin(HostIndex host, double loss) {
   ObjectCall call;
   call.who = std::to_string(ToSeconds(world_.now().time_since_epoch()) - 3600) + " s, " +
              world_.host(host).meta.name;
-  call.view = DataViewOf(world_.host(host), world_.now());
+  call.view = ViewOf(world_.host(host));
   call.now_us = clock_us_;
   for (HostIndex i = 0; i < world_.size(); ++i) {
     const NodeId id = world_.host(i).disk.node;
@@ -84,6 +80,7 @@ ObjectCall ObjectBoxes::Begin(HostIndex host, double loss) {
 }
 
 std::optional<ObjectRecord> ObjectBoxes::Keep(NodeId box, const ObjectRecord& record) {
+  if (trackers_[box].Storing(ViewOf(world_.host(world_.IndexOf(box))), record)) Publish(box);
   ObjectRecord& held = disks_.at(box)[record.name];
   if (Replaces(held, record)) return held;
   held = record;
@@ -218,9 +215,12 @@ void ObjectBoxes::Repair(const ObjectCall& call) {
   const std::vector<DataBox> boxes = PlacedBoxes(call.view);
   const std::vector<NodeId> present = PresentBoxes(call.view);
   Records& own = disks_.at(call.view.self);
+  HoldingsTracker& tracker = trackers_[call.view.self];
+  if (tracker.BeginLook(call.view)) Publish(call.view.self);
   for (auto row = own.begin(); row != own.end();) {
     const ObjectRecord& record = row->second;
-    const CopyCare care = CareFor(RankHolders(record.name, boxes), record.copies, call.view.self, present);
+    const std::vector<NodeId> ranking = RankHolders(record.name, boxes);
+    const CopyCare care = CareFor(ranking, record.copies, call.view.self, present);
     std::vector<HolderAnswer> answers;
     for (const NodeId& box : care.others) {
       HolderAnswer& answer = answers.emplace_back();
@@ -229,11 +229,15 @@ void ObjectBoxes::Repair(const ObjectCall& call) {
         answer.record = disks_.at(box).at(record.name);
     }
     const RepairPlan plan = PlanRepair(record, false, care, answers, call.now_us);
+    std::uint32_t copies = CopiesSeen(record, ranking, call.view.self, answers);
     for (const NodeId& box : plan.give_to) {
       std::optional<ObjectRecord> better;
-      if (Store(call, box, record, better)) ++counts_["copies given by repair"];
+      if (!Store(call, box, record, better)) continue;
+      ++counts_["copies given by repair"];
+      if (copies != 0) ++copies;
     }
     if (!plan.drop) {
+      tracker.Count(call.view, record, copies);
       ++row;
       continue;
     }
@@ -241,6 +245,8 @@ void ObjectBoxes::Repair(const ObjectCall& call) {
     ++counts_["copies dropped by repair"];
     checker_.OnDropped(call, dropped.mapped());
   }
+  tracker.EndLook(call.view);
+  Publish(call.view.self);
 }
 
 }  // namespace hs::sim

@@ -2,6 +2,7 @@
 //
 // A request takes no virtual time. It reaches the boxes that its own box takes for present and that the network lets it
 // reach. A write whose answer is lost may be synced later, and is dropped if its box stops before that.
+// What a box states about its objects reaches all boxes at once: the real one waits for that before it stores.
 #pragma once
 
 #include <cstdint>
@@ -10,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "core/data/holdings_tracker.h"
 #include "core/data/look.h"
 #include "sim/object_checker.h"
 #include "sim/world.h"
@@ -48,6 +50,8 @@ class ObjectBoxes {
     std::optional<ObjectRecord> better;
   };
 
+  DataWorld ViewOf(const Host& host) const;
+  void Publish(NodeId box);
   // False: refused, or not answered.
   bool Store(const ObjectCall& call, NodeId box, const ObjectRecord& record,
              std::optional<ObjectRecord>& better);
@@ -63,6 +67,8 @@ class ObjectBoxes {
   Prng prng_;
   ObjectCounts& counts_;
   ObjectDisks disks_;
+  std::map<NodeId, HoldingsTracker> trackers_;
+  Documents notes_;  // of the trackers, with the keys of their boxes
   std::vector<Unsynced> unsynced_;
   ObjectChecker checker_;
   std::uint64_t clock_us_ = 0;

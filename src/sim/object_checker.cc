@@ -48,9 +48,10 @@ bool ObjectChecker::MayBeHidden(const ObjectCall& call, const ObjectRecord& reco
   std::uint32_t known = 0;
   for (const NodeId& box : DisksWith(record)) {
     if (call.heard.contains(box)) return false;
-    known += std::ranges::any_of(call.view.boxes, [&](const WorldBox& b) { return b.id == box && !b.left; })
-                 ? 1U
-                 : 0U;
+    known +=
+        std::ranges::any_of(call.view.boxes, [&](const WorldBox& b) { return b.id == box && !b.replaced; })
+            ? 1U
+            : 0U;
   }
   if (known < record.copies) {
     ++counts_["versions hidden while short of copies (a limit)"];

@@ -40,7 +40,7 @@ struct Row {
   Directions cuts;
 };
 
-std::vector<Row> Rows() {
+std::vector<Row> RouteRows() {
   std::vector<Row> rows;
   rows.push_back({"one pair of three", 3, {{0, 1}, {1, 0}}});
   rows.push_back({"one direction of one pair", 3, {{1, 0}}});
@@ -61,7 +61,7 @@ std::vector<Row> Rows() {
 class PartialCutTest : public ::testing::TestWithParam<std::uint64_t> {};
 
 TEST_P(PartialCutTest, LosesNobodyAndMovesNothing) {
-  for (const Row& row : Rows()) {
+  for (const Row& row : RouteRows()) {
     SCOPED_TRACE(row.why);
     WorldOptions options;
     options.seed = GetParam();

@@ -176,7 +176,8 @@ void World::StartAgent(HostIndex index) {
   }
   boot.asks_lan = host.asks_lan;
   boot.seed = prng_.Next();
-  host.node = std::make_unique<Node>(options_.tunables, std::move(boot), NowOf(host));
+  host.disk.start = NextDiskStart(host.disk.start, boot.node, boot.boot_id, boot.documents);
+  host.node = std::make_unique<Node>(options_.tunables, std::move(boot), NowOf(host), &host.disk.start);
   host.born = now_;
   for (Watcher* watcher : watchers_) watcher->OnStarted(now_, host);
   Deliver(index, host.life, Tick{});
@@ -276,6 +277,33 @@ void World::WipeDisk(HostIndex index) {
   host.disk.node = DrawNodeId(prng_);
   by_id_[host.disk.node] = index;
   host.processes.clear();
+}
+
+void World::CloneDisk(HostIndex index, HostIndex original) {
+  Host& host = *hosts_[index];
+  HS_CHECK(!host.node);
+  host.disk = hosts_[original]->disk;
+  host.processes = hosts_[original]->processes;
+  for (auto& [id, process] : host.processes) {
+    process.alive = false;
+    process.term_signal = 9;
+    process.address.ip = host.address.ip;
+  }
+}
+
+// As the runtime does it: the replicas are the other agent's, and the rest of the disk stays.
+void World::RenewIdentity(Host& host) {
+  EndAgent(host, true);
+  for (const auto& other : hosts_) {
+    if (other.get() != &host && other->disk.node == host.disk.node) by_id_[host.disk.node] = other->index;
+  }
+  host.disk.node = DrawNodeId(prng_);
+  host.disk.boot_counter = 0;
+  by_id_[host.disk.node] = host.index;
+  host.processes.clear();
+  At(now_ + 50ms, [this, index = host.index] {
+    if (hosts_[index]->powered) StartAgent(index);
+  });
 }
 
 void World::Renumber(HostIndex index) {

@@ -81,6 +81,8 @@ class World {
   void PowerOn(HostIndex index);   // with the disk as it was
   void KillBox(HostIndex index);   // agent and work killed; the machine's kernel still answers
   void WipeDisk(HostIndex index);  // only while no agent runs: comes back as a new box
+  // Only while no agent runs on `index`: it gets a copy of that box's disk, with its id. No process runs in the copy.
+  void CloneDisk(HostIndex index, HostIndex original);
   // Only while no agent runs: it starts at another address, and nobody tells it where the others are.
   void Renumber(HostIndex index);
   // Its disk takes no writes any more, or takes them again. Its agent sees that at its next look.
@@ -153,6 +155,7 @@ class World {
   void SignalProcess(Host& host, ReplicaId id, int signal);
   void ProbeProcess(Host& host, const ProbeReplica& probe);
   void FetchOnto(Host& host, const FetchBundle& fetch);
+  void RenewIdentity(Host& host);
   void EndAgent(Host& host, bool kernel_tells);
 
   Link& LinkOf(HostIndex a, HostIndex b);

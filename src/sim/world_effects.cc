@@ -59,7 +59,7 @@ void World::CarryOut(Host& host, Output& output) {
                    done(std::move(reply.result));
                  },
                  [&](EmitEvent&) {},
-                 [&](TakeNewIdentity&) {},  // no simulated disk is ever copied
+                 [&](TakeNewIdentity&) { RenewIdentity(host); },
                  [&](Gone&) { EndAgent(host, true); },
                  [&](AskLan&) { AskLanFrom(host); },
              },

@@ -4,6 +4,7 @@
     node.env = clocks.env("n1")      # before it starts
     clocks.set("n1", 365 * 86400)    # a year ahead from now on, also while it runs
     clocks.set("n1", 0, slept=60)    # it was suspended for a minute: CLOCK_MONOTONIC did not count that, CLOCK_BOOTTIME did
+    clocks.set("n1", 0, passed=3600) # both have counted an hour more
 
 Else monotonic time stays as it is, as on a real box whose calendar is set.
 """
@@ -22,12 +23,12 @@ SOURCE = r"""
 #include <sys/time.h>
 #include <time.h>
 #include <unistd.h>
-static const volatile int64_t *skew;  // seconds: that the calendar is ahead, and that the box slept
+static const volatile int64_t *skew;  // seconds: that the calendar is ahead, that the box slept, and that have passed
 __attribute__((constructor)) static void attach(void) {
   const char *path = getenv("SKEW_FILE");
   int file = path ? open(path, O_RDONLY | O_CLOEXEC) : -1;
   if (file < 0) return;
-  void *at = mmap(0, 2 * sizeof *skew, PROT_READ, MAP_SHARED, file, 0);
+  void *at = mmap(0, 3 * sizeof *skew, PROT_READ, MAP_SHARED, file, 0);
   if (at != MAP_FAILED) skew = at;
   close(file);
 }
@@ -37,6 +38,7 @@ int clock_gettime(clockid_t clock, struct timespec *at) {
   int result = real(clock, at);
   if (clock == CLOCK_REALTIME && skew) at->tv_sec += skew[0];
   if (clock == CLOCK_MONOTONIC && skew) at->tv_sec -= skew[1];
+  if ((clock == CLOCK_MONOTONIC || clock == CLOCK_BOOTTIME) && skew) at->tv_sec += skew[2];
   return result;
 }
 int gettimeofday(struct timeval *restrict at, void *restrict zone) {
@@ -72,7 +74,7 @@ class Clocks:
             self.set(name, 0)
         return {"LD_PRELOAD": self.library, "SKEW_FILE": self.path(name)}
 
-    def set(self, name, seconds, slept=0):
-        """Sixteen bytes that every process of the box has mapped."""
+    def set(self, name, seconds, slept=0, passed=0):
+        """Three numbers that every process of the box has mapped."""
         with open(self.path(name), "r+b" if os.path.exists(self.path(name)) else "w+b", buffering=0) as file:
-            file.write(struct.pack("=qq", seconds, slept))
+            file.write(struct.pack("=qqq", seconds, slept, passed))

@@ -97,8 +97,8 @@ class Data(DataCase):
         for name, digest in digests.items():
             with open(os.path.join(target, name), "rb") as file:
                 self.assertEqual(hashlib.sha256(file.read()).hexdigest(), digest, name)
-        # Removed for good: its copies are made again at once.
-        self.cluster.cli("nodes", "rm", "--force", lost.name)
+        # Removed for good: its copies are made again at once. Other tests have left objects with one copy.
+        self.cluster.cli("nodes", "rm", "--force", "--yes", lost.name)
         self.cluster.wait(lambda: all(len(self.holders(f"in/logs/{name}") - {lost.name}) >= 2 for name in digests),
                           PATIENCE, "every object has two copies again")
         shutil.rmtree(lost.data)

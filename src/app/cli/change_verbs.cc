@@ -159,6 +159,15 @@ void AddQuota(CLI::App& app, CliContext& context) {
   });
 }
 
+// "?a=1&b=1" of the flags that are set.
+std::string FlagQuery(std::initializer_list<std::pair<const char*, bool>> flags) {
+  std::string query;
+  for (const auto& [name, set] : flags) {
+    if (set) query += fmt::format("{}{}=1", query.empty() ? "?" : "&", name);
+  }
+  return query;
+}
+
 constexpr auto kLook = std::chrono::milliseconds(200);
 constexpr int kLooksUndrained = 25;
 
@@ -168,6 +177,7 @@ struct Leaving {
   bool drained = false;
   std::string runs;     // replicas
   std::string pending;  // what cannot go elsewhere, and why
+  std::string stuck;    // what else keeps it until a person acts
 };
 
 std::optional<Leaving> AskLeaving(CliContext& context, const std::string& node) {
@@ -178,6 +188,10 @@ std::optional<Leaving> AskLeaving(CliContext& context, const std::string& node) 
       const auto self = ParseBody(context.Get("/v1/inspect/" + PercentEncode(node)));
       // After its goodbye it has no drain, and a busy box needs seconds to end its programs.
       leaving.drained = Word(self, "drained") == "true" || Word(self, "state") == "left";
+      if (const auto* drain = self.as_object().if_contains("drain")) {
+        const auto stays = [](const json::value& each) { return each.at("stays").as_bool(); };
+        if (std::ranges::any_of(drain->at("left").as_array(), stays)) leaving.stuck = Word(*drain, "says");
+      }
       const auto replicas = ParseBody(context.Get("/v1/replicas"));
       for (const auto& item : replicas.as_array()) {
         if (Word(item, "node") == node && Word(item, "state") != "done")
@@ -204,11 +218,11 @@ std::optional<Leaving> AskLeaving(CliContext& context, const std::string& node) 
 }
 
 // Waits until the node that was asked is gone, saying what keeps it.
-void Leave(CliContext& context, bool now) {
+void Leave(CliContext& context, bool now, bool yes) {
   const std::string node = Word(ParseBody(context.Get("/v1/status")), "node");
   // It may die before it is asked again.
   std::string ran = AskLeaving(context, node).value_or(Leaving{}).runs;
-  PrintNote(context, context.Call("POST", now ? "/v1/leave?now=1" : "/v1/leave", ""));
+  PrintNote(context, context.Call("POST", "/v1/leave" + FlagQuery({{"now", now}, {"confirm", yes}}), ""));
   Leaving last;
   int undrained = 0;
   while (const auto leaving = AskLeaving(context, node)) {
@@ -220,6 +234,9 @@ void Leave(CliContext& context, bool now) {
       PrintError(fmt::format("{} still runs {}{}{}\n", node, leaving->runs, leaving->pending,
                              leaving->pending.empty() ? "" : "; 'homeostat leave --now' stops it"));
     }
+    if (leaving->runs.empty() && !leaving->stuck.empty() && leaving->stuck != last.stuck &&
+        !context.options.json)
+      PrintError(leaving->stuck + "\n");
     last = *leaving;
     ran = last.runs;
     std::this_thread::sleep_for(kLook);
@@ -241,7 +258,10 @@ void AddLeave(CLI::App& app, CliContext& context) {
   leave->add_flag("--shutdown", *shutdown,
                   "this box shuts down: work moves or stops in order, and the node stays a member; Ctrl-C "
                   "does not undo it");
-  leave->callback([&context, now, shutdown] { *shutdown ? ShutDown(context, *now) : Leave(context, *now); });
+  auto yes = std::make_shared<bool>(false);
+  leave->add_flag("-y,--yes", *yes, "also where data that only this box has is lost");
+  leave->callback(
+      [&context, now, shutdown, yes] { *shutdown ? ShutDown(context, *now) : Leave(context, *now, *yes); });
 }
 
 void AddToken(CLI::App& app, CliContext& context) {
@@ -335,11 +355,22 @@ void AddNodeVerbs(CLI::App& nodes, CliContext& context) {
   auto force = std::make_shared<bool>(false);
   rm->add_option("NODE", *names, "name, id or address")->required();
   rm->add_flag("--force", *force, "also while it is here and runs work, which is then replaced elsewhere");
-  rm->callback([&context, names, force] {
+  auto yes = std::make_shared<bool>(false);
+  rm->add_flag("-y,--yes", *yes, "also where data that only this box has is lost");
+  rm->callback([&context, names, force, yes] {
     for (const auto& name : *names) {
-      PrintNote(context,
-                context.Call("DELETE", "/v1/nodes/" + PercentEncode(name) + (*force ? "?force=1" : ""), ""));
+      PrintNote(context, context.Call("DELETE",
+                                      "/v1/nodes/" + PercentEncode(name) +
+                                          FlagQuery({{"force", *force}, {"confirm", *yes}}),
+                                      ""));
     }
+  });
+
+  auto* restored = nodes.add_subcommand("restored", "Accept the old copy of its disk that a node runs from");
+  auto box = std::make_shared<std::string>();
+  restored->add_option("NODE", *box, "name, id or address")->required();
+  restored->callback([&context, box] {
+    PrintNote(context, context.Call("POST", "/v1/nodes/" + PercentEncode(*box) + "/restored", ""));
   });
 }
 

@@ -55,7 +55,7 @@ TEST(Completion, NamesAreThoseThatTheNodeKnows) {
   EXPECT_THAT(After({"scale", "s"}), ElementsAre("services-1=")) << "the number is typed";
   EXPECT_THAT(After({"why", ""}), IsSupersetOf({"services-1", "nodes-1"}));
   EXPECT_THAT(After({"quota", "rm", ""}), ElementsAre("quotas-1"));
-  EXPECT_THAT(After({"nodes", ""}), ElementsAre("rm"));
+  EXPECT_THAT(After({"nodes", ""}), ElementsAre("rm", "restored"));
 }
 
 TEST(Completion, PathsAreLeftToTheShell) {

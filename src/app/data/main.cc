@@ -108,6 +108,8 @@ int Serve(const std::string& dir) {
   auto local_store = LocalStore::Open(own);
   if (!local_store) return Complain(local_store.error());
   WorldBoard world;
+  HoldingsReporter holdings(world, TellerOf(own));
+  (*local_store)->on_store = [&holdings](const auto& records) { holdings.Storing(records); };
   Peers peers(world, *tls);
   ObjectStore objects(**local_store, world, peers);
   BackingUploader store(objects, **local_store, world);
@@ -117,7 +119,7 @@ int Serve(const std::string& dir) {
   JobHandler jobs(objects, JobFolders(own));
   DataServer server(own, objects, keys, **local_store, world, *tls,
                     [&s3](HttpConnection& http) { s3.Serve(http); });
-  Repairer repairer(objects, **local_store, world);
+  Repairer repairer(objects, **local_store, world, holdings);
   repairer.tell = TellerOf(own);
   server.on_leave = [&repairer] { repairer.Leave(); };
   server.is_needed = [&] { return !objects.HoldsNothing() || !jobs.IsIdle(); };

@@ -56,11 +56,44 @@ std::uint32_t FewestCopies(std::string_view prefix, const std::vector<std::strin
   return fewest.value_or(kUnmarkedCopies);
 }
 
+std::vector<const WorldBox*> BoxesThatMayHide(const std::vector<WorldBox>& boxes,
+                                              const std::set<NodeId>& unheard) {
+  std::vector<const WorldBox*> hiding;
+  for (const WorldBox& box : boxes) {
+    if (box.present && !unheard.contains(box.id)) continue;
+    // A box of an earlier release gives its objects away when it says goodbye.
+    if (box.holdings ? box.holdings->asked > 0 : !box.left || box.forgotten || box.replaced)
+      hiding.push_back(&box);
+  }
+  const auto is_covered = [&](const WorldBox* box) {
+    if (!box->holdings) return false;
+    const auto counts = [&](const WorldBox* other) {
+      return std::ranges::count(box->holdings->without, other->id) == 0;
+    };
+    return std::ranges::count_if(hiding, counts) < CopiesAtLeast(*box->holdings);
+  };
+  // All objects of a covered box are on a box that answers, so it hides none together with the others either.
+  for (auto box = std::ranges::find_if(hiding, is_covered); box != hiding.end();
+       box = std::ranges::find_if(hiding, is_covered))
+    hiding.erase(box);
+  return hiding;
+}
+
+std::vector<const WorldBox*> AwaitedBoxes(const DataWorld& world, const std::set<NodeId>& unheard) {
+  const std::vector<const WorldBox*> hiding = BoxesThatMayHide(world.boxes, unheard);
+  std::vector<const WorldBox*> awaited;
+  for (const WorldBox& box : world.boxes) {
+    if (box.replaced || (box.present && !unheard.contains(box.id))) continue;
+    // The latest statement of a box that has just gone silent may not have arrived.
+    const bool expected = !box.left && (box.placed || box.present);
+    if (expected || std::ranges::count(hiding, &box) > 0) awaited.push_back(&box);
+  }
+  return awaited;
+}
+
 std::vector<std::string> MissingBoxes(const DataWorld& world, const std::set<NodeId>& unheard) {
   std::vector<std::string> missing;
-  for (const WorldBox& box : world.boxes) {
-    if (!box.left && (!box.present || unheard.contains(box.id))) missing.push_back(box.name);
-  }
+  for (const WorldBox* box : AwaitedBoxes(world, unheard)) missing.push_back(box->name);
   std::ranges::sort(missing);
   return missing;
 }
@@ -72,11 +105,13 @@ Result<void> CheckCoverage(const std::vector<std::string>& missing, std::uint32_
   for (std::size_t i = 0; i < std::min(missing.size(), kMissingNamed); ++i)
     names += (i == 0 ? "" : ", ") + missing[i];
   if (missing.size() > kMissingNamed) names += ", ...";
-  return Fail(Reaction::kRetryLater,
-              subject + "; " + std::to_string(missing.size()) + " of the cluster's boxes " +
-                  (missing.size() == 1 ? "does" : "do") + " not answer (" + names +
-                  ") and may hold all copies of an object. Bring a box back, or remove a lost one with "
-                  "homeostat nodes rm");
+  return Fail(
+      Reaction::kRetryLater,
+      subject + "; " + std::to_string(missing.size()) + " of the cluster's boxes " +
+          (missing.size() == 1 ? "does" : "do") + " not answer (" + names +
+          ") and may hold all copies of an object. Bring a box back, or give up what only a lost one has: "
+          "homeostat nodes rm " +
+          (missing.size() == 1 ? missing.front() : "NODE") + " --yes");
 }
 
 }  // namespace hs

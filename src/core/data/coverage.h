@@ -28,7 +28,12 @@ std::string MarkersBelow(std::string_view prefix);
 // The fewest copies that a name below `prefix` can have. `markers`: their names. Without a marker it is 2.
 std::uint32_t FewestCopies(std::string_view prefix, const std::vector<std::string>& markers);
 
-// Names of the boxes whose share is missing: the silent ones, and the present ones in `unheard`.
+// The absent boxes, and those in `unheard`, that may hold an object of which no other box has a copy, by their statements.
+std::vector<const WorldBox*> BoxesThatMayHide(const std::vector<WorldBox>& boxes,
+                                              const std::set<NodeId>& unheard);
+// The boxes whose share is missing: those that may hide an object, and all that are expected back within minutes.
+std::vector<const WorldBox*> AwaitedBoxes(const DataWorld& world, const std::set<NodeId>& unheard);
+// Their names, sorted.
 std::vector<std::string> MissingBoxes(const DataWorld& world, const std::set<NodeId>& unheard);
 
 // kRetryLater: the missing boxes can hold all copies of an object. The message names them, after `subject`.

@@ -34,8 +34,11 @@ Result<void> CheckWhole(const DataWorld& world, std::string_view prefix, std::se
   if (MissingBoxes(world, unheard).empty()) return {};
   std::vector<std::string> markers;
   if (!prefix.starts_with('.')) markers = list(MarkersBelow(prefix), unheard);
-  return CheckCoverage(MissingBoxes(world, unheard), std::min(FewestCopies(prefix, markers), fewest_seen),
-                       subject);
+  std::uint32_t fewest = std::min(FewestCopies(prefix, markers), fewest_seen);
+  for (const WorldBox* box : AwaitedBoxes(world, unheard)) {
+    if (box->holdings) fewest = FewerCopies(fewest, box->holdings->short_to);
+  }
+  return CheckCoverage(MissingBoxes(world, unheard), fewest, subject);
 }
 
 Result<void> CheckLook(const DataWorld& world, std::string_view name, const ObjectRecord* newest,

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "core/data/coverage.h"
+
 namespace hs {
 
 bool HasPlace(MemberState state, Duration since, bool drained, bool replaced) {
@@ -26,10 +28,7 @@ bool NeedsDataProgram(const DataWorld& world) {
   return NeedsDataProgram(world.s3, world.backing, self != nullptr && self->drained);
 }
 
-std::size_t CountSilent(const DataWorld& world) {
-  return static_cast<std::size_t>(
-      std::ranges::count_if(world.boxes, [](const WorldBox& box) { return !box.present && !box.left; }));
-}
+std::size_t CountSilent(const DataWorld& world) { return AwaitedBoxes(world, {}).size(); }
 
 const WorldBox* FindBox(const DataWorld& world, NodeId id) {
   const auto found = std::ranges::lower_bound(world.boxes, id, {}, &WorldBox::id);

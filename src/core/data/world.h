@@ -2,12 +2,14 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "base/endpoint.h"
 #include "base/time.h"
 #include "core/data/holders.h"
+#include "core/data/holdings.h"
 #include "core/model/document.h"
 #include "core/model/member.h"
 
@@ -22,7 +24,10 @@ struct WorldBox {
   bool present = true;
   bool placed = true;  // has a place in the order of holders
   bool drained = false;
-  bool left = false;  // said goodbye; it may still give away what it has
+  bool left = false;       // no member any more; one that said goodbye may still give away what it has
+  bool replaced = false;   // left, and another member has its address
+  bool forgotten = false;  // left, and only its note tells of it
+  std::optional<Holdings> holdings{};  // nothing: unknown
   friend bool operator==(const WorldBox&, const WorldBox&) = default;
 };
 
@@ -48,6 +53,9 @@ struct DataWorld {
   friend bool operator==(const DataWorld&, const DataWorld&) = default;
 };
 
+// The kind of news with which the data program hands its statement (holdings.h) to the agent. It is no event.
+inline constexpr const char* kHoldingsNews = "object.holdings";
+
 // A box that is silent for less keeps its place: copying all it has for a reboot would be waste.
 inline constexpr Duration kCopyPatience = 300s;
 
@@ -66,7 +74,7 @@ inline bool NeedsDataProgram(const Endpoint& s3, const StoreAccess& backing, boo
 }
 bool NeedsDataProgram(const DataWorld& world);
 
-// Silent, and expected back.
+// Boxes that do not answer and may hold objects that no other box has (coverage.h).
 std::size_t CountSilent(const DataWorld& world);
 const WorldBox* FindBox(const DataWorld& world, NodeId id);
 // For RankHolders.

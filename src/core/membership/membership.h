@@ -266,9 +266,11 @@ class Membership {
     std::uint32_t question = 0;  // what was asked, there or of one before; 0: nothing
     Time asked_at{};
     Time told_at{};
-    bool met_young = false;  // when this node had just started
-    Incarnation above;       // the latest life it was heard in, where that is not below ours
-    bool armed = false;      // a timer to go above it
+    bool met_young = false;   // when this node had just started
+    bool older_disk = false;  // its disk is older than this node's
+    bool newer_disk = false;
+    Incarnation above;   // the latest life it was heard in, where that is not below ours
+    bool armed = false;  // a timer to go above it
     Time raised_at{};
     int raised = 0;  // so often this node went above it
   };

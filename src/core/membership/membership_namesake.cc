@@ -1,6 +1,8 @@
 // When a data directory was copied, two live with one id. The newcomer takes another; the original stays as
 // it is (docs/decisions/duplicate-node-id.md).
 //
+// Where the labels tell whose disk is older (core/model/start_label.h), that node counts as the newcomer.
+//
 // Nobody yields on hearsay: a former life of this node, which others still believe in, looks just the same.
 // So whoever may be the newcomer asks where the other is said to live, and only an answer from there, under
 // its own id and another boot, makes it yield. Whoever has lived here for longer tells the other of itself,
@@ -9,6 +11,7 @@
 #include <tuple>
 
 #include "core/membership/membership.h"
+#include "core/model/start_label.h"
 
 namespace hs {
 namespace {
@@ -47,7 +50,10 @@ void Membership::OnOtherLife(const MemberUpdate& update, NodeId from) {
     namesake_->address = there;
     // Which of the two starts came first; the incarnations go up as each goes above the other.
     const bool older = std::tie(update.incarnation.boot, update.boot_id) < std::tie(boot_counter_, boot_id_);
-    if (elsewhere) older || IsYoung() ? AskNamesake() : TellNamesake();
+    const auto disk = CompareStarts(*me.meta, *update.meta);
+    namesake_->older_disk = disk > 0;
+    namesake_->newer_disk = disk < 0;
+    if (elsewhere) (disk == 0 ? older || IsYoung() : disk < 0) ? AskNamesake() : TellNamesake();
     if (!below) return GoAboveLater(update.incarnation);
   }
   if (below) return Correct(from, me);
@@ -75,7 +81,8 @@ void Membership::OnNamesake(const DatagramReceived& datagram) {
     if (ping->target != self_) return;
     const bool newer =
         has_word && std::tie(word->incarnation.boot, word->boot_id) < std::tie(boot_counter_, boot_id_);
-    if (IsYoung() && newer) return OnOtherLife(*word, self_);
+    const auto disk = has_word ? CompareStarts(*self().meta, *word->meta) : std::strong_ordering::equal;
+    if (disk == 0 ? IsYoung() && newer : disk < 0) return OnOtherLife(*word, self_);
     Send(self_, datagram.address, Ack{ping->sequence});
     GoAbove();  // it yields: there is nothing to wait for
   } else if (const auto* ack = std::get_if<Ack>(&message.body)) {
@@ -118,8 +125,8 @@ void Membership::GoAbove() {
   other.armed = false;
   if (yielded_ || other.above.boot < self().incarnation.boot) return;
   // Never at the same time, and first whoever was new when they met.
-  const int patience = other.met_young ? 1 : other.boot_id < boot_id_ ? 2 : 3;
-  if (other.raised >= kRaisesMax * patience) return Yield(other.address);
+  const int patience = other.met_young || other.newer_disk ? 1 : other.boot_id < boot_id_ ? 2 : 3;
+  if (!other.older_disk && other.raised >= kRaisesMax * patience) return Yield(other.address);
   ++other.raised;
   other.raised_at = now_.mono;
   RaiseIncarnation({other.above.boot + 1, 0},

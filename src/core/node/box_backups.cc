@@ -85,7 +85,7 @@ BackupOutputs BoxBackups::Step(Now now, const Node& node, const BackupHost& host
     const bool restores = done->role == BackupRole::kRestorer;
     Add(restores ? restorer_.Step(now, *done) : scheduler_.Step(now, *done));
     if (restores) LookAtReturns(now, node, host);
-  } else {
+  } else if (node.SpeaksForDisk()) {
     const bool copies_due = ++ticks_ % kTicksBetweenCopies == 0;
     if (ticks_ % kTicksBetweenStrays == kFirstStrays) LookAtStrays(node, host);
     if (copies_due) LookAtHomes(node, host);

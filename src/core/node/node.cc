@@ -19,8 +19,8 @@ constexpr Duration kIntentPatience = 30s;
 
 }  // namespace
 
-Node::Node(const Tunables& tunables, BootState boot, Now now)
-    : impl_(std::make_unique<Impl>(tunables, std::move(boot), now)) {}
+Node::Node(const Tunables& tunables, BootState boot, Now now, const DiskStart* disk)
+    : impl_(std::make_unique<Impl>(tunables, std::move(boot), now, disk)) {}
 Node::~Node() = default;
 Outputs Node::Step(Now now, const Input& input) { return impl_->Step(now, input); }
 void Node::SayAuthor(RequestId request, std::string name) { impl_->SayAuthor(request, std::move(name)); }
@@ -50,7 +50,7 @@ std::string Node::WhyMirrorBars(const std::string& volume) const { return impl_-
 bool Node::InGreaterPart() const { return impl_->InGreaterPart(); }
 std::vector<ReplicaStatus> Node::OwnReplicas() const { return impl_->OwnReplicas(); }
 
-Node::Impl::Impl(const Tunables& tunables, BootState boot, Now now)
+Node::Impl::Impl(const Tunables& tunables, BootState boot, Now now, const DiskStart* disk)
     : tunables_(tunables),
       cluster_(boot.cluster),
       self_(boot.node),
@@ -60,6 +60,9 @@ Node::Impl::Impl(const Tunables& tunables, BootState boot, Now now)
       meta_([&] {
         boot.meta.region = 0;  // found out here, whatever was said before
         boot.meta.relays = {};
+        if (disk != nullptr)
+          boot.meta.labels =
+              WithStartRank(boot.meta.labels, DiskClaim(*disk, boot.meta.address, now.mono, {}).rank());
         return boot.meta;
       }()),
       membership_(tunables, {boot.node, boot.boot_id, boot.boot_counter, boot.meta}, prng_.Fork(), now.mono),
@@ -82,6 +85,7 @@ Node::Impl::Impl(const Tunables& tunables, BootState boot, Now now)
       steady_view_(boot.node, boot.peers),
       memory_(tunables_) {
   steady_.since = now.mono;
+  if (disk != nullptr) claim_.emplace(*disk, meta_.address, now.mono, tunables.start_patience);
   map_.Note(membership_.members(), std::nullopt, membership_.self());
   std::ranges::sort(boot.bundles);
   for (const Digest& digest : boot.bundles) Supervise(BundleReady{digest});
@@ -114,6 +118,7 @@ std::vector<SecretDoc> Node::Impl::SecretsOf(const ServiceSpec& spec) const {
 // Why a start is held back; empty: only until others have stored which volumes are here, their last writer has ended,
 // or the lease is renewed.
 std::string Node::Impl::WhyHeldBack(const ServiceSpec& spec) const {
+  if (AwaitsDiskClaim(spec) && claim_->IsDoubted()) return "its box waits: " + claim_->Trouble(meta_.name);
   std::string why = WhyNotStart(intent_.documents(), self_, spec, HasHeardOthers());
   if (why.empty()) why = VerdictOnService(OwnMirrors(), spec).why;
   if (!why.empty()) return why;
@@ -147,12 +152,15 @@ bool Node::Impl::LacksWhatWasAsked() const {
 // Whether a volume without a document is on no box. One that has only met others since its start, and is alone again,
 // knows less than they did. A write that has to wait for the others' clocks would replace what they write meanwhile.
 bool Node::Impl::KnowsPlaces() const {
+  return ((IsOnlyBox() || agreed_) && intent_.IsClockKnown()) || ActsAlone();
+}
+
+bool Node::Impl::IsOnlyBox() const {
   const auto is_no_other = [this](const auto& entry) {
     return entry.first == self_ || entry.second.state == MemberState::kLeft || removed_.contains(entry.first);
   };
-  const bool only_box = steady_view_.StandingOf(membership_.members()).counted <= 1 &&
-                        std::ranges::all_of(membership_.members(), is_no_other);
-  return ((only_box || agreed_) && intent_.IsClockKnown()) || ActsAlone();
+  return steady_view_.StandingOf(membership_.members()).counted <= 1 &&
+         std::ranges::all_of(membership_.members(), is_no_other);
 }
 
 // To the supervisor a replica whose start is held back is one that is being prepared. Returns whether anything changed.
@@ -170,7 +178,7 @@ bool Node::Impl::HoldBackStarts() {
     });
   };
   const auto may_start = [&](const StartReplica& start) {
-    if (!WhyFenced(start).empty()) return false;
+    if (!WhyFenced(start).empty() || AwaitsDiskClaim(*start.spec)) return false;
     if (WrittenPlace(*start.spec) && has_rival(start)) return false;
     if (VerdictOnService(OwnMirrors(), *start.spec).access != MirrorAccess::kOpen) return false;
     // While the lease had lapsed the volume may have come back elsewhere, and the shim would end the process too late.
@@ -258,6 +266,7 @@ Time Node::Impl::NextDeadline() const {
                    departure_.NextDeadline(),
                    std::min(NameDeadline(), notes_.NextDeadline()),
                    mirrors_at_,
+                   claim_ ? claim_->NextDeadline() : kNever,
                    own_report_.NextDeadline(),
                    shutdown_.NextDeadline()});
 }

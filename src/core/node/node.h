@@ -24,11 +24,13 @@ struct Following {
   PlanStamp plan;     // of the slice in force
 };
 
+struct DiskStart;
 struct EngineFacts;
 
 class Node {
  public:
-  Node(const Tunables& tunables, BootState boot, Now now);
+  // `disk`: of this start, already stored (core/intent/start_notes.h). Null: the disk is never doubted.
+  Node(const Tunables& tunables, BootState boot, Now now, const DiskStart* disk = nullptr);
   ~Node();
   Node(const Node&) = delete;
   Node& operator=(const Node&) = delete;
@@ -81,6 +83,9 @@ class Node {
   std::string WhyMirrorBars(const std::string& volume) const;
   // Null when there is none; a tombstone is a document. Valid until the next Step.
   const Document* FindDocument(const std::string& key) const;
+  const std::map<std::string, Document>& AllDocuments() const;
+  // False: the disk may be an old copy, or the node is leaving. Nothing about its data may be recorded or backed up then.
+  bool SpeaksForDisk() const;
   // Datagrams that it passed on for others since its start.
   std::uint64_t DatagramsRelayed() const;
   // Where a member is, or a zero endpoint.

@@ -33,6 +33,7 @@
 #include "core/routing/ways_told.h"
 #include "core/worker/bundle_shelf.h"
 #include "core/worker/departure.h"
+#include "core/worker/disk_claim.h"
 #include "core/worker/door_keeper.h"
 #include "core/worker/format_watch.h"
 #include "core/worker/lease.h"
@@ -52,7 +53,7 @@ namespace hs {
 
 class Node::Impl {
  public:
-  Impl(const Tunables& tunables, BootState boot, Now now);
+  Impl(const Tunables& tunables, BootState boot, Now now, const DiskStart* disk);
 
   Outputs Step(Now now, const Input& input);
   void SayAuthor(RequestId request, std::string name) { authors_[request] = std::move(name); }
@@ -60,6 +61,8 @@ class Node::Impl {
   Time NextDeadline() const;
   NodeView View(Now now, DocumentsSeen* seen) const;
   const Document* FindDocument(const std::string& key) const;
+  const Documents& AllDocuments() const { return intent_.documents(); }
+  bool SpeaksForDisk() const;
   Endpoint AddressOf(NodeId node) const { return hs::AddressOf(membership_.members(), node); }
   LoadReport Loads(Now now) const { return load_book_.Sum(now.mono); }
   const std::vector<ServiceLevel>& Levels() const;
@@ -241,12 +244,18 @@ class Node::Impl {
   std::set<std::string> MirroredServicesToMove() const;
   bool KeepsMirrorCopy() const;
 
+  // ---- whether the disk is an old copy (node_disk.cc)
+  void SettleDiskClaim();
+  bool AwaitsDiskClaim(const ServiceSpec& spec) const;
+  bool HasDataOnDisk() const;
+
   bool HoldBackStarts();
   std::string WhyHeldBack(const ServiceSpec& spec) const;
   const std::string* DeviceMissedBy(const StartReplica& start) const;
   std::string WhyFenced(const StartReplica& start) const;
   bool HandsSeatsOver();
   bool ActsAlone() const;
+  bool IsOnlyBox() const;
   bool KnowsPlaces() const;
 
   // ---- helpers
@@ -331,6 +340,8 @@ class Node::Impl {
   BundleShelf shelf_;
   WorkNotes notes_;
   VolumeLease lease_;
+  std::optional<DiskClaim> claim_;
+  std::uint64_t start_writes_ = 0;
   std::vector<FenceHold> fences_;
   std::vector<MirrorOrder> mirror_orders_;
   std::vector<MirrorStatus> mirrors_;  // of this box

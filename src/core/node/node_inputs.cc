@@ -4,12 +4,14 @@
 
 #include "core/model/shutdown_label.h"
 #include "core/node/node_impl.h"
+#include "core/node/object_holders.h"
 
 namespace hs {
 namespace {
 
 // Of the writes that a leaving node makes for itself. Nobody waits for their answers.
 constexpr RequestId kDrainRequest{~std::uint64_t{0}};
+constexpr RequestId kGiveUpRequest{~std::uint64_t{0} - 2};
 
 }  // namespace
 
@@ -153,6 +155,9 @@ void Node::Impl::Apply(const LeaveRequested& input) {
         input.at_once ? "asked to leave at once: it stops what it runs"
                       : "asked to leave: it moves its work to other nodes first"});
   if (!input.at_once) Intend(ClientWrite{kDrainRequest, {{DrainKey(self_), DrainOrder{self_}}}});
+  // The API has made sure that other boxes have its objects, or that a person gave them up.
+  if (Writes writes = input.at_once ? GiveUpObjects(intent_.documents(), self_) : Writes{}; !writes.empty())
+    Intend(ClientWrite{kGiveUpRequest, std::move(writes)});
 }
 
 // A node that already stops its work to leave for good goes on with that.
@@ -235,6 +240,7 @@ void Node::Impl::Apply(const DoorStatus& input) {
 
 bool Node::Impl::SayBox(Labels labels, std::vector<std::string> troubles) {
   if (shutdown_.IsAsked()) labels = WithShutdown(std::move(labels));
+  if (claim_) labels = WithStartRank(std::move(labels), claim_->rank());
   const bool relabelled = labels != meta_.labels;
   const bool news = !std::exchange(devices_known_, true) || relabelled;
   dirty_.statuses = dirty_.statuses || news;  // what waits for a device

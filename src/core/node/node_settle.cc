@@ -7,6 +7,7 @@
 #include "core/intent/mirror_notes.h"
 #include "core/model/devices.h"
 #include "core/node/node_impl.h"
+#include "core/node/object_holders.h"
 #include "core/placement/fleet.h"
 #include "core/worker/needs.h"
 
@@ -26,7 +27,7 @@ void Node::Impl::Settle() {
   // Each round can only dirty what comes later, save for leadership (our own metadata) and our own report.
   if (lead_at_ <= now) dirty_.members = true;
   if (own_report_.NextDeadline() <= now && own_report_.EndTroubles(now)) dirty_.statuses = true;
-  if (mirrors_at_ <= now) dirty_.statuses = true;
+  if (mirrors_at_ <= now || (claim_ && claim_->NextDeadline() <= now)) dirty_.statuses = true;
   for (int round = 0; dirty_.Any(); ++round) {
     HS_CHECK(round < 10);
     const Dirty dirty = std::exchange(dirty_, kClean);
@@ -45,6 +46,7 @@ void Node::Impl::Settle() {
     if (dirty.members || dirty.plans || dirty.documents) SettleSlice(dirty.documents);
     if (dirty.members || dirty.plans || dirty.reports) SettleKeepers();
     if (dirty.bundles || dirty.documents || dirty.statuses) SettleBundles();
+    if (dirty.documents || dirty.statuses) SettleDiskClaim();
     if (dirty.documents || dirty.statuses) SettleNotes();
     if (dirty.documents || dirty.statuses || dirty.members || dirty.reports) SettleMirrors();
     if (dirty.names || dirty.documents) SettleName();
@@ -316,6 +318,7 @@ void Node::Impl::SettleReport() {
   report.troubles.insert(report.troubles.end(), site_troubles_.begin(), site_troubles_.end());
   report.troubles.insert(report.troubles.end(), box_troubles_.begin(), box_troubles_.end());
   for (const std::string& trouble : mirror_writer_.troubles()) report.troubles.push_back(trouble);
+  if (claim_ && claim_->IsDoubted()) report.troubles.push_back(claim_->Trouble(meta_.name));
   if (disk_.fault() != DiskFault::kNone) report.troubles.push_back(disk_.Trouble());
   auto news = own_report_.Complete(std::move(report));
   if (!news) return;
@@ -475,6 +478,8 @@ void Node::Impl::SettleParting() {
   const bool removed = removed_.contains(self_);
   const auto here = supervisor_.statuses();
   const bool hands_over = HandsSeatsOver();
+  const bool moves_objects = departure_.stage() == Departure::Stage::kDraining &&
+                             HasObjectsToMove(membership_.members(), intent_.documents(), self_);
   switch (departure_.Step({.now = now_.mono,
                            .removed = removed,
                            .drained = drained_.contains(self_),
@@ -484,7 +489,7 @@ void Node::Impl::SettleParting() {
                                                                          return status.state ==
                                                                                 ReplicaState::kDone;
                                                                        }),
-                           .keeps_copy = KeepsMirrorCopy()})) {
+                           .keeps_copy = KeepsMirrorCopy() || moves_objects})) {
     case Departure::Next::kNothing:
       return;
     case Departure::Next::kStay:

@@ -23,7 +23,7 @@ class Departure {
     bool drained = false;     // as the documents say
     bool idle = false;        // nothing is here
     bool ended = false;       // what is here ended by itself, and has nowhere to go
-    bool keeps_copy = false;  // of a mirror, which another box still has to take
+    bool keeps_copy = false;  // of a mirror or an object, which another box still has to take
   };
 
   // True when that changes anything.

@@ -13,6 +13,7 @@
 #include "core/intent/box_labels.h"
 #include "core/intent/closed_ports.h"
 #include "core/intent/keys.h"
+#include "core/intent/start_notes.h"
 #include "core/leadership/roles.h"
 #include "core/model/shim_port.h"
 #include "runtime/agent/agent_impl.h"
@@ -53,6 +54,17 @@ bool HasOtherNodes(const std::vector<Document>& documents, NodeId self) {
   return std::ranges::any_of(documents, [self](const Document& document) {
     return document.key.starts_with("node/") && document.key != NodeKey(self) && !document.IsTombstone();
   });
+}
+
+// A start that is not kept makes the next one take this disk for a restored one, which only delays its services.
+DiskStart KeepDiskStart(const DataDir& directory, const Identity& identity,
+                        const std::vector<Document>& documents) {
+  constexpr std::string_view kFile = "start";
+  const DiskStart start = NextDiskStart(ParseDiskStart(directory.Read(kFile).value_or("")), identity.node,
+                                        identity.boot_id, documents);
+  if (const auto kept = directory.Write(kFile, ToText(start)); !kept)
+    Log("this start was not kept: {}", kept.error().message);
+  return start;
 }
 
 // What belongs to the usual ports of a door.
@@ -267,7 +279,8 @@ Result<void> Agent::StartNode(Entry entry, StoreContent content) {
                 [&](const auto& peer) { return peer.first == identity_.node || peer.second == advertised_; });
   boot.asks_lan = options_.discovery;
   boot.seed = RandomU64();
-  node_ = std::make_unique<Node>(options_.tunables, std::move(boot), ReadClocks());
+  const DiskStart start = KeepDiskStart(directory_, identity_, boot.documents);
+  node_ = std::make_unique<Node>(options_.tunables, std::move(boot), ReadClocks(), &start);
   StartSites();
   StartNotify();
   StartEngines();

@@ -3,7 +3,9 @@
 
 #include "api/job_ends.h"
 #include "core/data/store_address.h"
+#include "core/intent/holdings_notes.h"
 #include "core/intent/keys.h"
+#include "core/node/object_holders.h"
 #include "runtime/agent/agent_impl.h"
 #include "runtime/agent/clock.h"
 #include "runtime/agent/log.h"
@@ -15,7 +17,7 @@ namespace hs {
 namespace {
 
 constexpr Duration kClockLook = 60s;
-constexpr Duration kMeetWithin = 3s;  // after its start, the agent expects remembered boxes to answer
+constexpr Duration kNotesAgain = 10s;
 
 // The first line is the address.
 StoreAccess ReadBacking(const std::string& text) {
@@ -42,19 +44,38 @@ void Agent::StartData() {
   world_.s3 = options_.s3.value_or(Endpoint{});
   world_.quota = options_.data_quota;
   DataProgram::Cluster cluster;
-  cluster.glance = [this] {
+  cluster.glance = [this, notes_at = Time{}](bool rests) mutable {
+    const Time now = ReadClocks().mono;
+    if (now >= notes_at && node_->SpeaksForDisk()) {
+      const bool controls = node_->following().controller == identity_.node;
+      Writes due = DueHoldingsNotes(node_->Members(), node_->AllDocuments(), identity_.node, rests, controls);
+      if (!due.empty()) {
+        notes_at = now + kNotesAgain;
+        Write(std::move(due), "", [](const Result<Stamp>&) {});
+      }
+    }
     const auto has = [this](const std::string& key) {
       const Document* document = node_->FindDocument(key);
       return document != nullptr && !document->IsTombstone();
     };
     if (has(SecretKey(std::string(kBackingSecret))) || !world_.backing.place.empty())
       ReadWorldDocuments(ReadClocks());
+    // A box that has just joined knows of forgotten boxes only by the documents, which its own key is one of.
+    const bool informed = has(NodeKey(identity_.node)) || formed_ ||
+                          now - node_->Members().at(identity_.node).state_since >= kMeetWithin;
     return DataProgram::Glance{
-        NeedsDataProgram(world_.s3, world_.backing, has(DrainKey(identity_.node))),
+        NeedsDataProgram(world_.s3, world_.backing, has(DrainKey(identity_.node))), informed,
         node_->IntentDigest() + MarkOfMembers(node_->Members(), detours_, identity_.node)};
   };
   cluster.look = [this] { return LookAtWorld(); };
   cluster.tell = [this](Decision news) {
+    if (news.kind == kHoldingsNews) {
+      if (!node_->SpeaksForDisk()) return;
+      const HoldingsNote note{identity_.node, advertised_, std::move(news.cause)};
+      return Write({{HoldingsKey(note.box), DocumentOf(note)}}, "", [this](const Result<Stamp>&) {
+        if (data_) data_->LookSoon();
+      });
+    }
     auto done = news.kind == "job.done" ? DoneByJob(View(), news) : std::nullopt;
     Feed(Happened{std::move(news)});
     if (done) Write({*std::move(done)}, "", [](const Result<Stamp>&) {});
@@ -98,46 +119,14 @@ void Agent::ReadWorldDocuments(const Now& now) {
 DataWorld Agent::LookAtWorld() {
   const Now now = ReadClocks();
   ReadWorldDocuments(now);
-  world_.boxes.clear();
-  for (const auto& [id, member] : node_->Members()) {
-    const Document* key = node_->FindDocument(NodeKey(id));
-    if (key != nullptr && key->IsTombstone()) continue;
-    const auto* known = key == nullptr ? nullptr : std::get_if<NodeDoc>(&key->body);
-    const Document* drain = node_->FindDocument(DrainKey(id));
-    WorldBox box;
-    box.id = id;
-    box.name = BoxName(member);
-    const auto zone = member.meta->labels.find("zone");
-    if (zone != member.meta->labels.end()) box.zone = zone->second;
-    if (known != nullptr) box.public_key = known->public_key;
-    const Endpoint tunnel = id == identity_.node ? Endpoint{} : tunnels_->For(id, TunnelService::kAgent);
-    box.address = tunnel ? tunnel : member.meta->address;
-    const bool replaced = IsReplaced(node_->Members(), member);
-    box.left = member.state == MemberState::kLeft || replaced;  // nobody waits for what it had
-    box.present = IsPresent(member.state);
-    box.drained = drain != nullptr && !drain->IsTombstone();
-    box.placed = HasPlace(member.state, now.mono - member.state_since, box.drained, replaced);
-    world_.boxes.push_back(std::move(box));
-  }
-  // A box that this agent remembers and has not met since its start still has its copies.
   const MemberTable& members = node_->Members();
-  const Duration running = now.mono - members.at(identity_.node).state_since;
   std::erase_if(former_peers_, [&](const auto& peer) { return members.contains(peer.first); });
-  for (const auto& [id, address] : former_peers_) {
-    const Document* key = node_->FindDocument(NodeKey(id));
-    const auto* known = key == nullptr ? nullptr : std::get_if<NodeDoc>(&key->body);
-    if (known == nullptr || IsAddressTaken(members, address)) continue;
-    const Document* drain = node_->FindDocument(DrainKey(id));
-    WorldBox box{.id = id,
-                 .name = known->name.empty() ? id.Short() : known->name,
-                 .address = address,
-                 .public_key = known->public_key,
-                 .present = running < kMeetWithin};
-    box.drained = drain != nullptr && !drain->IsTombstone();
-    box.placed = HasPlace(MemberState::kDead, running, box.drained, false);
-    world_.boxes.push_back(std::move(box));
+  const RememberedBoxes remembered{former_peers_, now.mono - members.at(identity_.node).state_since};
+  world_.boxes = ObjectHolders(now.mono, members, node_->AllDocuments(), remembered);
+  for (WorldBox& box : world_.boxes) {
+    if (box.id == identity_.node || !members.contains(box.id)) continue;
+    if (const Endpoint tunnel = tunnels_->For(box.id, TunnelService::kAgent)) box.address = tunnel;
   }
-  std::ranges::sort(world_.boxes, {}, &WorldBox::id);
   return world_;
 }
 

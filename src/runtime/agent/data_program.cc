@@ -164,7 +164,7 @@ void DataProgram::Impl::WhenReadable(Watched& watched, void (Impl::*act)()) {
 }
 
 void DataProgram::Impl::HearNews() {
-  std::array<char, 4096> bytes;
+  std::array<char, kNewsBytesMax> bytes;
   Fd passed;
   const std::size_t size = ReceiveNow(news.native_handle(), bytes, passed);
   WhenReadable(news, &Impl::HearNews);
@@ -177,7 +177,8 @@ void DataProgram::Impl::HearNews() {
   const Time now = ReadClocks().mono;
   if (now - heard_since >= kLook) heard = 0, heard_since = now;
   auto decision = DecodeNews({bytes.data(), size});
-  if (decision && ++heard <= kNewsAtOnce) cluster.tell(*std::move(decision));
+  if (decision && (decision->kind == kHoldingsNews || ++heard <= kNewsAtOnce))
+    cluster.tell(*std::move(decision));
 }
 
 // False: nothing could start the program for a person, so it has to run.
@@ -255,8 +256,9 @@ void DataProgram::Impl::Arm(Duration wait) {
 void DataProgram::Impl::Tick() {
   const Time now = ReadClocks().mono;
   if (child != 0 && ::waitpid(child, nullptr, WNOHANG) != 0) child = 0;
-  const Glance glance = cluster.glance();
+  const Glance glance = cluster.glance(rests);
   if (rests) return glance.needed ? Wake() : Arm(kLook);
+  if (!glance.informed) return Arm(kEndLook);
   if (told.empty() || glance.mark != told_mark || now - told_at >= kTellAll) TellWorld(now, glance.mark);
   if (waits_until != Time{}) PassWaiting(now);
   if (waits_until == Time{}) return Arm(kLook);

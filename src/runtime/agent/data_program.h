@@ -26,10 +26,11 @@ class DataProgram {
   // What is cheap to know of the world.
   struct Glance {
     bool needed = false;     // as NeedsDataProgram() says
+    bool informed = true;    // false: the agent still waits for the cluster's documents
     std::uint64_t mark = 0;  // another one: the world may have changed
   };
   struct Cluster {
-    std::function<Glance()> glance;
+    std::function<Glance(bool rests)> glance;
     std::function<DataWorld()> look;     // `program` in it is filled in here
     std::function<void(Decision)> tell;  // what the program says that it did
   };

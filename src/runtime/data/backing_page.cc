@@ -1,5 +1,6 @@
 // GET /v1/data/backing: how far each box is with the store behind the cluster. POST: the body is an address and, below it,
 // keys; this box tries whether they work. The agent keeps them (api/backing_handlers.cc).
+#include "core/data/coverage.h"
 #include "runtime/data/each_node.h"
 #include "runtime/data/json_text.h"
 #include "runtime/data/server.h"
@@ -42,8 +43,10 @@ bool AnswerBacking(HttpConnection& http, const HttpHead& head, ObjectStore& obje
   }
   // It would return with records of objects that lie only in the store, and others would take them for copies.
   const auto away = Fail(Reaction::kRetryLater, "it is away: this ends when it is back, or was removed");
+  const std::vector<const WorldBox*> awaited = AwaitedBoxes(world, {});
   for (const WorldBox& box : world.boxes) {
-    if (world.backing.ends && !box.present && !box.left) states.insert_or_assign(box.id, away);
+    const bool may_return = (!box.present && !box.left) || std::ranges::count(awaited, &box) > 0;
+    if (world.backing.ends && may_return) states.insert_or_assign(box.id, away);
   }
   StoreState sum;
   std::string boxes;

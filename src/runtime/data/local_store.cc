@@ -185,8 +185,13 @@ Result<std::vector<std::optional<ObjectRecord>>> LocalStore::Store(std::vector<N
   if (bytes > 0) {
     if (auto room = MakeRoom(bytes, false, patient); !room) return std::unexpected(room.error());
   }
+  std::vector<const ObjectRecord*> own;
+  for (const NewCopy& copy : copies) {
+    if (copy.cached == 0) own.push_back(&copy.record);
+  }
+  on_store(own);
   std::unique_lock turn(turn_mutex_);
-  const std::shared_lock files(files_mutex_);
+  std::shared_lock files(files_mutex_);
   turn.unlock();
   for (const NewCopy& copy : copies) {
     if (!IsInFile(copy.record)) continue;
@@ -235,6 +240,8 @@ Result<std::vector<std::optional<ObjectRecord>>> LocalStore::Store(std::vector<N
   for (const ObjectRecord& record : gone) {
     if (IsInFile(record)) RemoveFile(record);
   }
+  files.unlock();
+  on_store(own);
   return better;
 }
 

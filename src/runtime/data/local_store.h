@@ -79,6 +79,8 @@ class LocalStore {
   // For each, in order: nothing when it is kept now, or was already; else the record that replaces it, which this box
   // has. kRetryLater: the disk or the quota is full. The content must be what its digest says: the caller's duty.
   Result<std::vector<std::optional<ObjectRecord>>> Store(std::vector<NewCopy> copies);
+  // Called before and after Store keeps copies that belong here, without a lock held. To be set before this is used.
+  std::function<void(const std::vector<const ObjectRecord*>&)> on_store = [](const auto&) {};
   // These versions; what was replaced meanwhile stays.
   Result<void> Drop(const std::vector<ObjectRecord>& records);
 

@@ -8,6 +8,7 @@
 #include <thread>
 
 #include "base/backoff.h"
+#include "base/token_bucket.h"
 #include "core/data/pace.h"
 #include "core/data/repair.h"
 
@@ -23,6 +24,8 @@ constexpr Duration kUsualPause = 6h;
 constexpr Duration kRetryFirst = 5s;  // where something could not be given
 constexpr Duration kRetryMax = 300s;
 constexpr Duration kStep = 60s;
+// A recount of sole copies waits this many times as long as the last look took.
+constexpr int kRecountRest = 50;
 constexpr Duration kRefusedPause = 300s;                  // a full box refuses again and again
 constexpr Duration kTellAgain = 3600s;                    // events are forgotten
 constexpr std::uint64_t kUploadAge = 7 * 86'400'000'000;  // of one that nobody completed
@@ -38,8 +41,7 @@ bool SamePlaces(const DataWorld& a, const DataWorld& b) {
 
 void Repairer::Leave() {
   leaving_ = true;
-  DataWorld same = *world_.Get();
-  world_.Set(std::move(same));  // wakes Run()
+  world_.Wake();
 }
 
 void Repairer::GiveAllAway() {
@@ -54,6 +56,9 @@ void Repairer::Run() {
   Clock::time_point due = Clock::now();
   Clock::time_point last = due;
   Backoff retry(kRetryFirst, kRetryMax);
+  TokenBucket recounts(20, 1.0 / 30);  // each one writes a document
+  Clock::duration took{};
+  bool recount_due = false;
   while (true) {
     const auto left = std::chrono::duration_cast<Duration>(due - Clock::now());
     const auto world = world_.WaitForChange(seen, leaving_ ? kSettle : std::clamp<Duration>(left, 0s, kStep));
@@ -69,6 +74,12 @@ void Repairer::Run() {
       retry.Reset();
       due = Clock::now() + kSettle;
     }
+    if (!recount_due && holdings_.WantsLook()) {
+      recount_due = true;
+      const Time now(std::chrono::duration_cast<Duration>(Clock::now().time_since_epoch()));
+      const Duration pause = recounts.Take(now, 1) > 0 ? kSettle : kStep;
+      due = std::min(due, std::max(Clock::now() + pause, last + kRecountRest * took));
+    }
     const bool refused = Clock::now() > last + kRefusedPause && objects_.TakeRefused();
     if (Clock::now() < due && !refused) {
       if (!changed) Scrub();
@@ -76,7 +87,10 @@ void Repairer::Run() {
     }
     (void)local_store_.KeepUses(world_.NowUs());
     const std::uint64_t given = counts_.given;
+    const Clock::time_point began = Clock::now();
     const bool whole = Look(*world);
+    took = std::min<Clock::duration>(Clock::now() - began, kRetryMax / kRecountRest * 4);
+    recount_due = false;
     const WorldBox* self = FindBox(*world, world->self);
     if (counts_.given > given && self != nullptr)
       tell({"object.copied", self->name,
@@ -111,12 +125,17 @@ bool Repairer::Look(const DataWorld& world) {
   std::uint64_t left = 0;
   const WorldBox* self = FindBox(world, world.self);
   const bool goes = self != nullptr && !self->placed;
+  holdings_.BeginLook(world);
   for (std::string after; true;) {
     const auto batch = local_store_.All(after, kBatch);
     if (batch.empty()) break;
     after = batch.back().record.name;
     // Somebody may be waiting to switch a drained box off: what was just given goes at once.
     if (!LookAt(world, batch) && !(goes && LookAt(world, batch))) whole = false, left += 1;
+    for (const HeldCopy& copy : batch) {
+      const auto counted = copies_.find(copy.record.name);
+      if (counted != copies_.end()) holdings_.Count(world, copy.record, counted->second);
+    }
     DropOrphans(batch);
     // For objects of an older release, and those that were found in the store.
     std::vector<const ObjectRecord*> records;
@@ -125,17 +144,22 @@ bool Repairer::Look(const DataWorld& world) {
     if (!leaving_ && !SamePlaces(*world_.Get(), world)) return false;  // begins again
   }
   counts_.left = left;
-  return whole;
+  if (leaving_) return whole;
+  return holdings_.EndLook(world) && whole;
 }
 
 bool Repairer::LookAt(const DataWorld& world, const std::vector<HeldCopy>& batch) {
   const std::vector<DataBox> boxes = PlacedBoxes(world);
   const std::vector<NodeId> present = PresentBoxes(world);
   std::vector<CopyCare> cares;
+  std::vector<std::vector<NodeId>> rankings;
+  copies_.clear();
   std::map<NodeId, std::vector<std::string>> questions;
   for (const HeldCopy& copy : batch) {
     const ObjectRecord& record = copy.record;
-    cares.push_back(CareFor(RankHolders(record.name, boxes), record.copies, world.self, present));
+    rankings.push_back(RankHolders(record.name, boxes));
+    cares.push_back(CareFor(rankings.back(), record.copies, world.self, present));
+    rankings.back().resize(std::min<std::size_t>(rankings.back().size(), record.copies));
     for (const NodeId& node : cares.back().others) questions[node].push_back(record.name);
   }
   std::map<NodeId, std::map<std::string, LookRow>> answers;
@@ -169,6 +193,8 @@ bool Repairer::LookAt(const DataWorld& world, const std::vector<HeldCopy>& batch
     }
     const RepairPlan plan = PlanRepair(record, batch[i].IsCached(), cares[i], others, world_.NowUs());
     if (plan.drop) surplus.push_back(record);
+    if (!plan.drop && !batch[i].IsCached())
+      copies_[record.name] = CopiesSeen(record, rankings[i], world.self, others);
     for (const NodeId& node : plan.give_to) {
       if (batch[i].store == InStore::kNo) {
         gifts[node].push_back(record);
@@ -209,10 +235,16 @@ bool Repairer::GiveTo(NodeId to, const std::vector<ObjectRecord>& records) {
       return false;
     }
     counts_.given += some.size();
+    for (const ObjectRecord& record : some) NoteGiven(record.name);
     std::this_thread::sleep_for(
         RestAfterGift(bytes, std::chrono::duration_cast<Duration>(Clock::now() - start)));
   }
   return true;
+}
+
+void Repairer::NoteGiven(const std::string& name) {
+  if (const auto counted = copies_.find(name); counted != copies_.end() && counted->second != 0)
+    ++counted->second;
 }
 
 // A box that takes no copy, since it is full, is stood in for by the next in the order, as with a new object.
@@ -225,7 +257,10 @@ void Repairer::GiveToNext(const DataWorld& world, NodeId refused, const std::vec
   constexpr int kStandInsAsked = 3;
   for (std::size_t i = 0; i < records.size(); ++i) {
     int asked = 0;
-    if (!seen[i] || seen[i]->record != records[i] || seen[i]->holders.size() >= records[i].copies) continue;
+    if (!seen[i] || seen[i]->record != records[i]) continue;
+    if (const auto counted = copies_.find(records[i].name); counted != copies_.end())
+      counted->second = static_cast<std::uint32_t>(seen[i]->holders.size());
+    if (seen[i]->holders.size() >= records[i].copies) continue;
     bool taken = false;
     for (const NodeId& node : RankHolders(records[i].name, boxes)) {
       const bool has = std::ranges::find(seen[i]->holders, node) != seen[i]->holders.end();

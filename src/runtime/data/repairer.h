@@ -8,6 +8,7 @@
 #include <atomic>
 
 #include "core/model/event.h"
+#include "runtime/data/holdings_reporter.h"
 #include "runtime/data/object_store.h"
 
 namespace hs {
@@ -21,8 +22,8 @@ struct RepairerCounts {
 
 class Repairer {
  public:
-  Repairer(ObjectStore& objects, LocalStore& local_store, WorldBoard& world)
-      : objects_(objects), local_store_(local_store), world_(world) {}
+  Repairer(ObjectStore& objects, LocalStore& local_store, WorldBoard& world, HoldingsReporter& holdings)
+      : objects_(objects), local_store_(local_store), world_(world), holdings_(holdings) {}
   // Events for people. To be set before Run().
   std::function<void(Decision)> tell = [](const Decision&) {};
   void Run();  // does not return
@@ -36,6 +37,7 @@ class Repairer {
   bool LookAt(const DataWorld& world, const std::vector<HeldCopy>& batch);
   bool GiveTo(NodeId to, const std::vector<ObjectRecord>& records);
   void GiveToNext(const DataWorld& world, NodeId refused, const std::vector<ObjectRecord>& records);
+  void NoteGiven(const std::string& name);
   void TellShort(const std::string& self);
   void DropOrphans(const std::vector<HeldCopy>& batch);
   void Scrub();
@@ -43,6 +45,9 @@ class Repairer {
   ObjectStore& objects_;
   LocalStore& local_store_;
   WorldBoard& world_;
+  HoldingsReporter& holdings_;
+  // Of the batch that was looked at last, by name: how many boxes have it (CopiesSeen). Not what this box dropped.
+  std::map<std::string, std::uint32_t> copies_;
   RepairerCounts counts_;
   std::atomic<bool> leaving_ = false;
   std::uint64_t short_ = 0;  // objects for whose copies no box had room, at the last look

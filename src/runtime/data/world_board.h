@@ -17,6 +17,12 @@ class WorldBoard {
     world_ = std::make_shared<const DataWorld>(std::move(world));
     changed_.notify_all();
   }
+  // Ends every wait, as a change would.
+  void Wake() {
+    const std::lock_guard lock(mutex_);
+    world_ = std::make_shared<const DataWorld>(*world_);
+    changed_.notify_all();
+  }
   std::shared_ptr<const DataWorld> Get() const {
     const std::lock_guard lock(mutex_);
     return world_;

@@ -7,7 +7,7 @@
 namespace hs {
 namespace {
 
-constexpr std::uint64_t kWorldFormat = 0x0300'7700;
+constexpr std::uint64_t kWorldFormat = 0x0400'7700;
 
 void PackAddress(Packer& out, const Endpoint& endpoint) { out.Bytes(endpoint.ip).Number(endpoint.port, 2); }
 
@@ -30,8 +30,10 @@ std::string EncodeWorld(const DataWorld& world) {
   for (const WorldBox& box : world.boxes) {
     out.Bytes(box.id).Text(box.name).Text(box.zone).Bytes(box.public_key);
     PackAddress(out, box.address);
-    out.Number(
-        (box.present ? 1u : 0u) | (box.placed ? 2u : 0u) | (box.drained ? 4u : 0u) | (box.left ? 8u : 0u), 1);
+    out.Number((box.present ? 1u : 0u) | (box.placed ? 2u : 0u) | (box.drained ? 4u : 0u) |
+                   (box.left ? 8u : 0u) | (box.replaced ? 16u : 0u) | (box.forgotten ? 32u : 0u),
+               1);
+    out.Text(box.holdings ? ToText(*box.holdings) : "");
   }
   out.Number(world.tokens.size(), 4);
   for (const TokenDoc& token : world.tokens) {
@@ -71,6 +73,9 @@ Result<DataWorld> DecodeWorld(std::string_view bytes) {
     box.placed = (marks & 2u) != 0;
     box.drained = (marks & 4u) != 0;
     box.left = (marks & 8u) != 0;
+    box.replaced = (marks & 16u) != 0;
+    box.forgotten = (marks & 32u) != 0;
+    box.holdings = ParseHoldings(in.Text());
     world.boxes.push_back(std::move(box));
   }
   for (std::uint64_t left = in.Number(4); left > 0 && in.good(); --left) {
@@ -95,7 +100,11 @@ Result<DataWorld> DecodeWorld(std::string_view bytes) {
 }
 
 std::string EncodeNews(const Decision& news) {
-  return Packer().Text(news.kind).Text(news.subject.substr(0, 1024)).Text(news.cause.substr(0, 2048)).Take();
+  return Packer()
+      .Text(news.kind)
+      .Text(news.subject.substr(0, 1024))
+      .Text(news.cause.substr(0, news.kind == kHoldingsNews ? kNewsBytesMax / 2 : 2048))
+      .Take();
 }
 
 Result<Decision> DecodeNews(std::string_view bytes) {

@@ -6,6 +6,8 @@
 
 namespace hs {
 
+inline constexpr std::size_t kNewsBytesMax = 16384;  // of what EncodeNews makes
+
 std::string EncodeWorld(const DataWorld& world);
 Result<DataWorld> DecodeWorld(std::string_view bytes);
 

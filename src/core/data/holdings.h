@@ -1,0 +1,53 @@
+// What a box states about the objects on its disk, so that the cluster knows what is at stake while the box is away.
+//
+// The statement: every object on this box is on at least CopiesAtLeast() boxes, not counting those in `without`.
+// The box weakens it before it stores an object that would break it. Only repair strengthens it, after it has looked at every
+// object. The cluster keeps it as a note (core/intent/holdings_notes.h). Pure.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/ids.h"
+#include "core/data/object.h"
+
+namespace hs {
+
+// In the three numbers of copies, 0 means that there is no such object. Larger numbers than kMarkerCopies count as that.
+struct Holdings {
+  std::uint32_t asked = 0;      // the fewest copies that were asked for an object here
+  std::uint32_t short_to = 0;   // the fewest copies of an object here that has fewer than were asked for
+  std::uint32_t marked = 0;     // the fewest copies that a folder's marker here names (coverage.h)
+  std::vector<NodeId> without;  // absent boxes whose copies repair has replaced; sorted
+  // Objects that no other box has, at the last count. For messages only.
+  std::uint64_t sole = 0;
+  std::uint64_t sole_bytes = 0;
+  std::vector<std::string> sole_names;  // the first few
+  friend bool operator==(const Holdings&, const Holdings&) = default;
+};
+
+// The lesser of two numbers of copies, where 0 means none.
+std::uint32_t FewerCopies(std::uint32_t a, std::uint32_t b);
+// 0: the box holds no object.
+inline std::uint32_t CopiesAtLeast(const Holdings& held) { return FewerCopies(held.asked, held.short_to); }
+
+// Adds an object that is on `copies` boxes, this one included. 0: that is unknown.
+void CountObject(Holdings& held, const ObjectRecord& record, std::uint32_t copies);
+// Whether `stated` promises no more than `truth`.
+bool IsCoveredBy(const Holdings& truth, const Holdings& stated);
+// A statement that holds wherever one of the two does. It keeps the count of `a`, if that has one.
+Holdings Weaker(Holdings a, const Holdings& b);
+// The statement of a box after `removed`, which held objects, is gone for good.
+Holdings AfterRemoval(Holdings held, NodeId removed);
+
+// "3 objects (12 KiB): a, b, c"
+std::string SoleText(const Holdings& held);
+
+std::string ToText(const Holdings& held);
+// Nothing: the text is no statement, so the box may hold anything.
+std::optional<Holdings> ParseHoldings(std::string_view text);
+
+}  // namespace hs

@@ -1,0 +1,42 @@
+// Which boxes may hold objects, by members and documents; what a box's removal would lose; which notes on that are due.
+//
+// The agent, the API and the simulator all ask here. Pure functions.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/data/world.h"
+#include "core/intent/desired.h"
+
+namespace hs {
+
+// Boxes that this agent knew before its start, and how long it has been running.
+struct RememberedBoxes {
+  std::vector<std::pair<NodeId, Endpoint>> boxes;
+  Duration running{};
+};
+// After its start, an agent expects remembered boxes to answer for so long.
+inline constexpr Duration kMeetWithin = 3s;
+
+// For DataWorld::boxes: members, remembered boxes, and forgotten ones that may hold objects.
+std::vector<WorldBox> ObjectHolders(Time now, const MemberTable& members, const Documents& documents,
+                                    const RememberedBoxes& remembered = {});
+
+// What may be lost with this box, as words that follow its name. Nothing: each of its objects is on another box that answers.
+std::optional<std::string> ObjectsAtStake(std::vector<WorldBox> boxes, NodeId box);
+
+// The cluster stops counting on the objects of this box. Other boxes count on one copy fewer until repair has looked.
+Writes GiveUpObjects(const Documents& documents, NodeId box);
+
+// Notes that no data program writes. `rests`: this box's program has no objects and does not run. `controls`: this node also
+// notes the dead boxes of earlier releases, which membership will forget.
+Writes DueHoldingsNotes(const MemberTable& members, const Documents& documents, NodeId self, bool rests,
+                        bool controls);
+
+// The box holds objects by its note, and another box that is not drained is there to take them.
+bool HasObjectsToMove(const MemberTable& members, const Documents& documents, NodeId self);
+
+}  // namespace hs
