@@ -128,8 +128,8 @@ std::set<std::string> DeployVolumes::Unchanged(const ComposeFile& compose, const
     const auto image = compose.images.find(service.name);
     const ServiceSpec* old = PresentService(Present(compose.stack.name), service);
     if (old != nullptr && image != compose.images.end() &&
-        (KeepsImageVolumes(*old) || NeedsImageScratch(*old)) &&
-        !UnmountedVolumes(*old, image->second.volumes).empty())
+        (!image->second.volumes_from.empty() || ((KeepsImageVolumes(*old) || NeedsImageScratch(*old)) &&
+                                                 !UnmountedVolumes(*old, image->second.volumes).empty())))
       bare.emplace_back(old->name, service.name);
   }
   std::set<std::string> unchanged;
@@ -144,7 +144,8 @@ std::set<std::string> DeployVolumes::Unchanged(const ComposeFile& compose, const
 }
 
 void DeployVolumes::AddThoseOfImages(ComposeFile& compose, const std::string& body) {
-  for (const std::string& warning : AddImageVolumes(compose, Unchanged(compose, body)))
+  for (const std::string& warning :
+       AddImageVolumes(compose, Unchanged(compose, body), Present(compose.stack.name)))
     PrintError(fmt::format("homeostat: {}\n", warning));
 }
 

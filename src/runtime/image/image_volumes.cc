@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <map>
 
 #include "base/hash.h"
 #include "core/jobs/job.h"
@@ -21,6 +22,64 @@ bool IsAwaitedToEnd(const StackSpec& stack, const ServiceSpec& service) {
     });
   });
 }
+
+// Passes the volumes of images on along `volumes_from`. The compose reader has done that for the file's own mounts.
+class ImageVolumeSharing {
+ public:
+  ImageVolumeSharing(ComposeFile& compose, const std::set<std::string>& unchanged, const StackSpec& present)
+      : compose_(compose), unchanged_(unchanged), present_(present) {}
+
+  void NoteMade(const ServiceSpec& service, const std::string& path) { made_[service.name].insert(path); }
+
+  void Share(ServiceSpec& taker, std::vector<std::string>& warnings) {
+    const auto image = compose_.images.find(taker.name);
+    if (!done_.insert(taker.name).second || image == compose_.images.end() || JobWords(taker.command) != 0)
+      return;
+    for (const auto& [name, read_only] : image->second.volumes_from) {
+      const auto giver = std::ranges::find(compose_.stack.services, name, &ServiceSpec::name);
+      if (giver == compose_.stack.services.end() || giver->name == taker.name ||
+          giver->global != taker.global)
+        continue;
+      Share(*giver, warnings);
+      for (Mount mount : giver->mounts) {
+        if (mount.kind != MountKind::kVolume || !made_[name].contains(mount.target)) continue;
+        mount.read_only = mount.read_only || read_only;
+        if (!Take(taker, mount))
+          warnings.push_back(
+              fmt::format("{}: keeps its own files at {}, and does not see those of {}. Name one volume in "
+                          "both services to share them",
+                          taker.name, mount.target, name));
+      }
+    }
+  }
+
+ private:
+  // False: the taker would lose what it has written there.
+  bool Take(ServiceSpec& taker, const Mount& mount) {
+    const auto own = std::ranges::find(taker.mounts, mount.target, &Mount::target);
+    const bool has_own = own != taker.mounts.end();
+    if (has_own && !made_[taker.name].contains(mount.target)) return true;  // the file's mount goes first
+    const ServiceSpec* old = PresentService(present_, taker);
+    const bool stored = has_own && old != nullptr && own->kind == MountKind::kVolume &&
+                        std::ranges::count(old->mounts, own->source, &Mount::source) > 0;
+    if (has_own && own->source == mount.source) return true;
+    if (stored || unchanged_.contains(taker.name)) return false;
+    if (has_own) taker.mounts.erase(own);
+    // Before the mounts inside it, and after those above it.
+    const auto above = std::find_if(taker.mounts.rbegin(), taker.mounts.rend(), [&](const Mount& other) {
+      return PathWithin(other.target, mount.target).has_value();
+    });
+    taker.mounts.insert(above.base(), mount);
+    NoteMade(taker, mount.target);
+    return true;
+  }
+
+  ComposeFile& compose_;
+  const std::set<std::string>& unchanged_;
+  const StackSpec& present_;
+  std::map<std::string, std::set<std::string>> made_;  // by service: the targets that come from images
+  std::set<std::string> done_;
+};
 
 }  // namespace
 
@@ -49,8 +108,10 @@ std::vector<std::string> UnmountedVolumes(const ServiceSpec& spec, const std::ve
   return {paths.begin(), paths.end()};
 }
 
-std::vector<std::string> AddImageVolumes(ComposeFile& compose, const std::set<std::string>& unchanged) {
+std::vector<std::string> AddImageVolumes(ComposeFile& compose, const std::set<std::string>& unchanged,
+                                         const StackSpec& present) {
   std::vector<std::string> warnings;
+  ImageVolumeSharing sharing(compose, unchanged, present);
   for (ServiceSpec& service : compose.stack.services) {
     const auto image = compose.images.find(service.name);
     if (image == compose.images.end()) continue;
@@ -75,8 +136,10 @@ std::vector<std::string> AddImageVolumes(ComposeFile& compose, const std::set<st
         mount.source += fmt::format("-{:016x}", Hash64(path));
       mount.target = path;
       service.mounts.insert(service.mounts.begin(), std::move(mount));
+      sharing.NoteMade(service, path);
     }
   }
+  for (ServiceSpec& service : compose.stack.services) sharing.Share(service, warnings);
   return warnings;
 }
 

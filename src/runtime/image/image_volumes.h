@@ -21,7 +21,9 @@ std::string NotKeptWarning(const std::string& path);
 std::vector<std::string> UnmountedVolumes(const ServiceSpec& spec, const std::vector<std::string>& volumes);
 
 // After BringImages. `unchanged`: services that run without these volumes and would not restart otherwise; a restart
-// would delete what they wrote. Returns warnings.
-std::vector<std::string> AddImageVolumes(ComposeFile& compose, const std::set<std::string>& unchanged = {});
+// would delete what they wrote. `volumes_from` passes these volumes on, but not in place of one that a service has in `present`.
+// Returns warnings.
+std::vector<std::string> AddImageVolumes(ComposeFile& compose, const std::set<std::string>& unchanged = {},
+                                         const StackSpec& present = {});
 
 }  // namespace hs

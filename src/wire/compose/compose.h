@@ -89,6 +89,8 @@ struct ImageSource {
   std::optional<Build> build;
   std::string place;                      // FILE:LINE:COLUMN: services.web.image, for errors about it
   std::vector<std::string> volumes = {};  // the image's VOLUME paths, once it has been read
+  std::vector<std::pair<std::string, bool>> volumes_from =
+      {};  // services by their names in the stack; only to read
 };
 
 // A mount of kind kContent whose bundle has to be packed: a file, a directory, or text of the compose file itself.

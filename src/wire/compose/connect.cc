@@ -172,6 +172,7 @@ class Sharing {
     for (const auto& [name, read_only] : draft.volumes_from) {
       const auto from = std::ranges::find(drafts_, name, &Draft::name);
       Visit(*from);
+      draft.image.volumes_from.emplace_back(from->spec.name, read_only);
       for (std::size_t i = 0; i < from->spec.mounts.size(); ++i) Take(draft, *from, i, read_only);
     }
   }
