@@ -1,0 +1,104 @@
+"""The rules that tests/e2e/operator checks after each step. Each must hold within a bounded time, however slow the machine is."""
+
+import collections
+import json
+import time
+
+from operator_boxes import wait
+from operator_ledger import Violation, difference, read_place
+from operator_projects import path_below
+
+AGREEMENT_S = 60
+# A restore may still be at work behind a replica that runs. Any other difference is final, and is read again only to be sure.
+RESTORE_S, REREAD_S = 30, 1
+
+
+def insist(problem, seconds):
+    """Raises the Violation that `problem` still returns after `seconds`."""
+    if not wait(lambda: not problem(), seconds) and (violation := problem()):
+        raise violation
+
+
+class Judge:
+    def __init__(self, site, ledger, writers):
+        self.site, self.ledger, self.writers = site, ledger, writers
+        self.objects = {}  # name -> bytes, of those that must exist
+
+    def after_step(self):
+        insist(self.replicas_differ, AGREEMENT_S)
+        for writer in self.writers.live():
+            for mount, place in writer.mounts:
+                insist(lambda: self.view_differs(writer, mount, place), RESTORE_S if place.choices else REREAD_S)
+        insist(self.volumes_differ, AGREEMENT_S)
+
+    def replicas_differ(self):
+        """The replicas that the cluster calls healthy are those that write."""
+        rows, up = self.site.running()[0].get("/v1/replicas"), {box.name for box in self.site.running()}
+        if rows is None:
+            return Violation("no-answer", f"{self.site.running()[0]} does not list the replicas")
+        lasting = [writer for writer in self.writers.live() if writer.service.mode != "once"]
+        real = collections.Counter((writer.service.name, writer.box.name) for writer in lasting)
+        told = collections.Counter((row["service"], row["node"]) for row in rows if row["node"] in up and row["service"] != "m"
+                                   and (row["state"], row["health"]) == ("running", "healthy"))
+        return Violation("replicas-differ", f"healthy: {dict(told)}; writing: {dict(real)}") if told != real else None
+
+    def view_differs(self, writer, mount, outer):
+        """A mount shows what the ledger has for its place, and for each place inside that."""
+        with self.ledger.lock:
+            places = [(place, way) for place in self.ledger.places.values()
+                      if (way := path_below(outer.key, place.key)) is not None]
+        for place, way in places:
+            moment = time.time()
+            try:
+                found = read_place(f"{writer.proc}/root{mount.path}{way}", mount.is_file)
+            except OSError as error:
+                print(f"  {writer} at {mount.path}{way}: {error}")
+                found = {}
+            with self.ledger.lock:
+                if not writer.alive or not writer.box.up:
+                    return None
+                if way and place.choices:
+                    wrong = all(difference(choice, found, moment) for choice in place.choices) and place.judge(found, moment)
+                else:
+                    wrong = place.judge(found, moment)
+            if wrong and self.still_runs(writer):
+                kind, keys = wrong
+                print(f"  {writer} at {mount.path}{way} shows {len(found)} items, such as {list(found)[:8]}")
+                return Violation(kind + (f" after {place.cause}" if place.cause else ""),
+                                 f"{writer} at {mount.path}{way}, which is {place.key}: {len(keys)}, such as {keys[:4]}")
+        return None
+
+    @staticmethod
+    def still_runs(writer):
+        try:
+            return bool(read_place(f"{writer.proc}/root/srv/bin"))
+        except OSError:
+            return False
+
+    def volumes_differ(self):
+        """`volume ls` has each volume that holds rows, and names the box on which it is written."""
+        listed = {row["volume"]: row["node"] for row in self.site.running()[0].get("/v1/volumes") or []}
+        with self.ledger.lock:
+            for volume, box in self.ledger.homes.items():
+                if box.up and volume not in self.ledger.may_return and listed.get(volume) != box.name:
+                    return Violation("volume-ls-differs", f"{volume} is on {box}, and is listed on {listed.get(volume)}")
+        return None
+
+    def check_objects(self):
+        """A list is whole or fails. While all boxes run it succeeds, and each object has its bytes."""
+        if not self.objects:
+            return
+        box, whole = self.site.running()[0], all(box.up or box.removed for box in self.site.slots.values())
+
+        def problem():
+            done = self.site.command(box, "data", "ls", "--json")
+            if done.returncode != 0:
+                return Violation("objects-not-listed", done.text) if whole else None
+            if lacking := set(self.objects) - {row["name"] for row in json.loads(done.stdout)}:
+                raise Violation("objects-lost" if whole else "list-is-a-part", f"exit code 0 without {sorted(lacking)}")
+            name = max(self.objects)
+            got = self.site.command(box, "data", "get", name, "-")
+            if got.returncode == 0 and got.stdout != self.objects[name]:
+                raise Violation("object-changed", name)
+            return Violation("object-not-read", got.text) if whole and got.returncode != 0 else None
+        insist(problem, AGREEMENT_S)

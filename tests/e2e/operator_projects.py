@@ -1,0 +1,161 @@
+"""The compose files of tests/e2e/operator, and which of their mounts share a place. Nothing here asks the product.
+
+A service is written as words, such as `one container mounts=plain:a,./data:b:ro pin=2 after=m`. A mount is SOURCE:TARGET[:ro].
+"""
+
+import dataclasses
+import json
+
+STACK = "shop"
+TARGETS = "/media"
+OUTSIDE = "/srv/outside"
+RUN = "/bin/busybox sh /srv/bin/rows.sh"
+# Named volumes. `plain/sub` is a subpath of `plain`.
+VOLUMES = {
+    "plain": {},
+    "other": {"name": "elsewhere"},
+    "given": {"external": True},
+    "each": {},  # for global services
+    "files": {"x-copies": {"every": "24h"}},
+    "far": {"x-copies": {"every": "24h", "to": OUTSIDE}},
+    "dumped": {"x-copies": {"every": "24h", "by": f"{RUN} by dumped", "back": f"{RUN} back dumped", "to": OUTSIDE}},
+    "bound": {"driver_opts": {"type": "none", "o": "bind", "device": "/srv/db"}},
+}
+NAMED = ["plain", "other", "given", "plain/sub", "own"]  # `own` is an anonymous volume
+BACKED_UP = ["files", "far", "dumped"]
+FOLDERS = ["./data", "./data/db", "./app.db"]
+HOST_PATHS = ["/srv/db", "/srv/db/part", "bound"]
+MODES = {"one": {}, "two": {"deploy": {"replicas": 2}}, "global": {"deploy": {"mode": "global"}},
+         "singleton": {"x-singleton": "pause"}, "once": {"restart": "no"}}
+
+
+@dataclasses.dataclass(frozen=True)
+class Mount:
+    source: str
+    target: str
+    read_only: bool = False
+
+    def __str__(self):
+        return f"{self.source}:{self.target}{':ro' * self.read_only}"
+
+    @property
+    def path(self):
+        return f"{TARGETS}/{self.target}"
+
+    @property
+    def is_file(self):
+        return self.source.endswith(".db")
+
+    @property
+    def declared(self):
+        """Its key below `volumes` of the file, or None."""
+        name = self.source.partition("/")[0]
+        return name if name in VOLUMES else None
+
+
+@dataclasses.dataclass(frozen=True)
+class Service:
+    name: str
+    mode: str = "one"
+    kind: str = "container"  # or `process`
+    mounts: tuple = ()
+    pin: str = ""  # the slot of the only box that may run it
+    order: str = ""
+    after: str = ""  # a service of the mode `once`
+    version: str = ""
+    broken: str = ""  # `yes`: it ends with 1
+
+    @classmethod
+    def parse(cls, name, mode, kind, *options):
+        given = dict(option.split("=") for option in options)
+        parts = [mount.split(":") for mount in given.pop("mounts", "").split(",") if mount]
+        return cls(name, mode, kind, tuple(Mount(part[0], part[1], len(part) > 2) for part in parts), **given)
+
+    def __str__(self):
+        options = {"mounts": ",".join(map(str, self.mounts)), "pin": self.pin, "order": self.order, "after": self.after,
+                   "version": self.version, "broken": self.broken}
+        return " ".join([self.name, self.mode, self.kind, *(f"{key}={value}" for key, value in options.items() if value)])
+
+    def but(self, **changes):
+        return dataclasses.replace(self, **changes)
+
+
+def volume_name(key):
+    """What the cluster calls a declared volume."""
+    return VOLUMES[key].get("name", key if VOLUMES[key].get("external") else f"{STACK}_{key}")
+
+
+def copies_of(volume):
+    return next((VOLUMES[key].get("x-copies") for key in VOLUMES if volume_name(key) == volume), None)
+
+
+def place_of(service, mount, box):
+    """(store, path in it). Two mounts show the same files exactly where both are equal.
+
+    A store is ("volume", NAME), ("global", NAME, BOX), ("host", BOX) or ("project",)."""
+    if mount.source in HOST_PATHS:
+        return ("host", box), "/srv/db" if mount.source == "bound" else mount.source
+    if mount.source in FOLDERS:
+        return ("project",), mount.source
+    name = volume_name(mount.declared) if mount.declared else f"{STACK}_{service.name}{mount.path.replace('/', '.')}"
+    store = ("global", name, box) if service.mode == "global" else ("volume", name)
+    return store, "." + mount.source[len(mount.declared or mount.source):]
+
+
+def path_below(outer, inner):
+    """The way from one place to another inside it, such as "/db"; "" for the same place, else None."""
+    inside = outer[0] == inner[0] and f"{inner[1]}/".startswith(f"{outer[1]}/")
+    return inner[1][len(outer[1]):] if inside else None
+
+
+def compose_service(service, services, ledger):
+    entry = json.loads(json.dumps(MODES[service.mode]))
+    deploy = entry.setdefault("deploy", {})
+    entry.update(command=f"{RUN} serve", stop_grace_period="2s", healthcheck={"disable": True}, volumes=[])
+    entry.setdefault("restart", "always")
+    entry["environment"] = {"LEDGER": ledger, "ROLE": str(service).replace(" ", "+")}
+    if service.kind == "container":
+        entry["image"] = "rows:1"
+    if service.broken and service.mode != "once":
+        entry.update(command="/bin/busybox false", healthcheck={"test": ["CMD", "/bin/busybox", "false"], "interval": "30s"})
+    for mount in service.mounts:
+        volume, _, subpath = mount.source.partition("/")
+        if mount.declared and subpath:
+            entry["volumes"].append({"type": "volume", "source": volume, "target": mount.path, "read_only": mount.read_only,
+                                     "volume": {"subpath": subpath}})
+        elif mount.source == "own":
+            entry["volumes"].append(mount.path)
+        else:
+            entry["volumes"].append(f"{mount.source}:{mount.path}{':ro' * mount.read_only}")
+        if mount.source == "dumped":
+            entry["environment"]["AT_dumped"] = mount.path
+    if service.pin:
+        deploy["placement"] = {"constraints": [f"node.labels.slot == {service.pin}"]}
+    if service.order:
+        deploy["update_config"] = {"order": service.order}
+    if service.after in services and services[service.after].mode == "once":
+        entry["depends_on"] = {service.after: {"condition": "service_completed_successfully"}}
+    return {key: value for key, value in entry.items() if value}
+
+
+def compose_text(services, ledger):
+    """`services`: by name. `ledger`: the address that they connect to."""
+    declared = sorted({mount.declared for service in services.values() for mount in service.mounts} - {None})
+    return json.dumps({"name": STACK, "volumes": {key: VOLUMES[key] for key in declared},
+                       "services": {name: compose_service(each, services, ledger) for name, each in services.items()}}, indent=1)
+
+
+def draw_service(random, name, sources, mode=None):
+    """A service with one or two mounts out of `sources`."""
+    mode = mode or random.choice(["one"] * 5 + ["two", "global", "singleton"])
+    if mode == "global":
+        sources = [source for source in sources if source in HOST_PATHS] + ["each"]
+    if mode not in ("one", "singleton"):
+        sources = [source for source in sources if source not in BACKED_UP] or ["plain"]
+    mounts = []
+    for target, source in zip("ab", random.sample(sources, min(len(sources), random.choice([1, 1, 2])))):
+        mounts.append(Mount(source, target, source in ("plain", "other", "given", "/srv/db") and random.random() < 0.15))
+    on_host = any(mount.source in HOST_PATHS for mount in mounts)
+    return Service(name, mode, "container" if on_host or random.random() < 0.5 else "process", tuple(mounts),
+                   pin=random.choice("123") if mode != "global" and random.random() < (0.7 if on_host else 0.05) else "",
+                   order=random.choice([""] * 8 + ["start-first", "stop-first"]) if mode in ("one", "two") else "")

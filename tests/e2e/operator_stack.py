@@ -1,0 +1,215 @@
+"""The operator's steps on the stack: edits of the project, and the verbs that deploy, replace and stop its services.
+
+A step is a method `do_VERB`. One that does not fit the state returns SKIPPED, so that any part of a list of steps can run.
+"""
+
+import itertools
+import os
+import re
+import shutil
+import time
+
+from operator_boxes import LEDGER_IP, PATIENCE_S, wait
+from operator_judge import AGREEMENT_S, insist
+from operator_ledger import Violation, is_seed
+from operator_projects import STACK, Service, compose_text, place_of
+
+SKIPPED = "skipped"
+BRIEF_S = 5  # for a command that may have to wait for ever
+DATA = (("project",), "./data")
+AWKWARD = {
+    "accents": [("caf\u00e9", "file", 0o644), ("cafe\u0301", "file", 0o600), ("u\u0308ber", "folder", 0o750)],
+    "bytes": [("latin-\udce9\udcff", "file", 0o640), ("two\nlines", "file", 0o755), ("-a \\b", "link", 0o777)],
+    "many": [(f"page{number:02}", "file", 0o444) for number in range(12)],
+}
+
+
+def asks(done):
+    return done.returncode == 1 and "--yes" in done.text
+
+
+class StackSteps:
+    def __init__(self, site, ledger, writers, judge):
+        self.site, self.ledger, self.writers, self.judge = site, ledger, writers, judge
+        self.folder, self.turns = site.folder / "shop", itertools.count()
+        self.services, self.uploads = {}, set()  # the project as it is edited
+        self.revisions = {}  # number -> (services, uploads)
+        self.levels = {}  # of `scale`
+        self.troubled = False  # since the cluster began, something happened after which a good version may have to wait
+        self.do_checkout()
+
+    def box(self):
+        """Commands go to one box for as long as it runs, so that each sees what the one before has written."""
+        return self.site.running()[0]
+
+    def command(self, *words, **more):
+        return self.site.command(self.box(), *words, **more)
+
+    def confirmed(self, *words, **more):
+        """Runs a command without --yes, and again with it if it asks."""
+        done = self.command(*words, **more)
+        return self.command(*words, "--yes", **more) if asks(done) else done
+
+    def revision(self):
+        return next((row["revision"] for row in self.box().get("/v1/stacks") or []), None)
+
+    def deployed(self):
+        return self.revisions.get(self.revision(), ({}, set()))
+
+    def do_service(self, *words):
+        self.services[words[0]] = Service.parse(*words)
+
+    def do_drop(self, name):
+        self.services.pop(name, None)
+
+    def do_uploads(self):
+        """Files in ./data that git ignores."""
+        batch = next(self.turns)
+        for name in (f"upload-{batch}-{number}" for number in range(7)):
+            (self.folder / "data" / name).write_text(name)
+            self.uploads.add(name.encode())
+
+    def do_checkout(self):
+        """A fresh clone of the project takes the place of the working copy."""
+        shutil.rmtree(self.folder, ignore_errors=True)
+        (self.folder / "data/db").mkdir(parents=True)
+        (self.folder / "data/upload-readme").write_text("in git")
+        (self.folder / "app.db").touch()
+        self.uploads = set()
+
+    def give_up_uploads(self, keep):
+        with self.ledger.lock:
+            content = self.ledger.place(DATA).content
+            for name in [name for name in content if is_seed(name) and name not in keep]:
+                del content[name]
+
+    def require_uploads(self):
+        """Uploads that a deploy has brought into the volume must stay."""
+        for writer, mount in [(w, mount) for w in self.writers.live() for mount, place in w.mounts if place.key == DATA]:
+            for name in self.uploads:
+                if os.path.exists(f"{writer.proc}/root{mount.path}/{name.decode()}"):
+                    with self.ledger.lock:
+                        self.ledger.place(DATA).content[name] = (("file", 0o644, name), time.time())
+
+    def hidden_by(self, services):
+        """Mounts at which a service would get other content than the rows that it has stored there."""
+        hidden = []
+        for old in self.deployed()[0].values():
+            new = services.get(old.name)
+            for mount in old.mounts if new and "global" not in (old.mode, new.mode) else []:
+                key = place_of(old, mount, None)
+                now = [place_of(new, each, None) for each in new.mounts if each.target == mount.target]
+                if not mount.read_only and now != [key] and key in self.ledger.places and self.ledger.places[key].content:
+                    hidden.append(f"{old.name} at {mount.path}")
+        return hidden
+
+    def must_succeed(self, services):
+        """A service may have to wait where its pin or its two mounts ask for different boxes."""
+        return not self.troubled and not any(each.broken or each.pin or len(each.mounts) > 1 for each in services.values())
+
+    def roll_out(self, services, uploads, answer, *words):
+        """`deploy` or `rollback`. With the answer `no` a question ends it."""
+        before, hidden = self.revision(), self.hidden_by(services)
+        seconds = PATIENCE_S if self.must_succeed(services) else BRIEF_S
+        with self.ledger.lock:
+            self.writers.sharing |= set(itertools.product(services, services))
+        done = self.command(*words, seconds=seconds)
+        asked = asks(done)
+        if asked and self.revision() != before:
+            raise Violation("changed-before-asking", done.text)
+        if asked and answer != "no":
+            if re.search(r"\b\d+ files?\b", done.text):
+                self.give_up_uploads(keep=uploads)
+            done = self.command(*words, "--yes", seconds=seconds)
+        if done.returncode is None:
+            wait(lambda: self.revision() != before, BRIEF_S)
+        if (number := self.revision()) != before and number is not None:
+            self.revisions[number] = (services, uploads)
+            if hidden and not asked:
+                raise Violation("other-content-unasked", ", ".join(hidden))
+        if done.returncode == 0:
+            self.check_runs(services)
+        elif number != before and self.must_succeed(services):
+            raise Violation("good-version-fails", done.text[-400:])
+        return done
+
+    def check_runs(self, services):
+        """Exit code 0 says that each service runs its new version."""
+        def problem():
+            wanted = {row["service"] for row in self.box().get("/v1/services") or [] if row["desired"]}
+            running = {writer.service for writer in self.writers.live()}
+            lacking = [name for name, service in services.items()
+                       if name in wanted and service.mode != "once" and service not in running]
+            return Violation("exit-0-and-not-running", lacking) if lacking else None
+        insist(problem, AGREEMENT_S)
+
+    def do_deploy(self, answer="yes"):
+        if not self.services:
+            return SKIPPED
+        (self.folder / "compose.yaml").write_text(compose_text(self.services, LEDGER_IP))
+        if any(mount.source == "given" for service in self.services.values() for mount in service.mounts):
+            self.command("volume", "create", "given")
+        done = self.roll_out(dict(self.services), set(self.uploads), answer, "deploy", "-f", self.folder / "compose.yaml")
+        if done.returncode == 0:
+            self.require_uploads()
+
+    def do_rollback(self, back="1"):
+        number = (self.revision() or 0) - int(back)
+        if number not in self.revisions:
+            return SKIPPED
+        services, uploads = self.revisions[number]
+        self.give_up_uploads(keep=uploads)  # as the manual says, a rollback takes the changes of a folder back
+        self.roll_out(services, uploads, "yes", "rollback", STACK, number)
+
+    def do_restart(self, name):
+        services, uploads = self.deployed()
+        if name not in services:
+            return SKIPPED
+        self.command("restart", name, seconds=PATIENCE_S if self.must_succeed(services) else BRIEF_S)
+        self.revisions[self.revision()] = (services, uploads)
+
+    def do_scale(self, name, level):
+        if name not in self.deployed()[0]:
+            return SKIPPED
+        if level == "2":
+            self.writers.crowds.add(name)
+        if self.command("scale", f"{name}={level}").returncode == 0 and level != "2":
+            wait(lambda: sum(writer.service.name == name for writer in self.writers.live()) < 2, BRIEF_S)
+            self.writers.crowds.discard(name)
+
+    def check_ended(self, verb, names, seconds):
+        def problem():
+            left = [writer for writer in self.writers.live() if writer.service.name in names]
+            return Violation(f"writes-after-{verb}", left) if left else None
+        insist(problem, seconds)
+
+    def do_stop(self, name):
+        if name not in self.deployed()[0]:
+            return SKIPPED
+        if self.command("stop", name, seconds=2 * BRIEF_S).returncode == 0:
+            self.check_ended("stop", [name], BRIEF_S)
+
+    def do_start(self, name):
+        if name not in self.deployed()[0]:
+            return SKIPPED
+        self.command("start", name, seconds=BRIEF_S)
+
+    def do_rm(self):
+        if self.revision() is None:
+            return SKIPPED
+        if self.command("rm", STACK).returncode == 0:
+            self.revisions = {}
+            self.check_ended("rm", [writer.service.name for writer in self.writers.live()], AGREEMENT_S)
+
+    def do_write(self, kind):
+        """Each service writes awkward files into its folders."""
+        with self.ledger.lock:
+            targets = {place: (writer, mount) for writer in self.writers.live() for mount, place in writer.mounts
+                       if not mount.read_only and not mount.is_file and self.ledger.takes_writes(place)}
+            batch = next(self.turns)
+            for place, (writer, mount) in targets.items():
+                for text, what, mode in AWKWARD[kind]:
+                    name = f"{text}.{batch}".encode(errors="surrogateescape")
+                    self.writers.order_file(writer, mount, place, name, (what, mode, b"" if what == "folder" else name + b"\n"))
+        wait(lambda: not any(writer.alive and len(writer.orders) > 2 for writer, _ in targets.values()))
+        return None if targets else SKIPPED

@@ -1,0 +1,157 @@
+"""The ledger's side of the services (apps/rows/rows.sh): it orders their writes, books the answers, and notices two writers.
+
+Each replica keeps one connection open, and has one row under way at a time. Two replicas write a place at once if a row
+that was ordered after the later one's first acknowledgement is acknowledged by the earlier one.
+"""
+
+import contextlib
+import itertools
+import re
+import selectors
+import socket
+import threading
+import time
+
+from operator_boxes import LEDGER_IP
+from operator_projects import Service, place_of
+
+ROW_EVERY_S = 0.15
+ROWS_AFTER_STOP_SIGNAL = 2
+
+
+class Writer:
+    """One run of one replica."""
+
+    def __init__(self, connection, box):
+        self.connection, self.box, self.unread = connection, box, b""
+        self.service = self.proc = None
+        self.mounts = []  # (mount, place)
+        self.orders = {}  # number -> (place, key, value, time of the order)
+        self.first_row_at = {}  # by place
+        self.rows_left = None  # before it ends; None: it goes on
+        self.in_crowd = False  # its service was allowed several writers while it ran
+        self.alive = True
+
+    def __repr__(self):
+        return f"{self.service.name} (version {self.service.version or 0}) on {self.box}"
+
+    def send(self, line):
+        with contextlib.suppress(OSError):
+            self.connection.sendall(line.encode() + b"\n")
+
+
+class Writers:
+    def __init__(self, site, ledger):
+        self.site, self.ledger, self.numbers = site, ledger, itertools.count(1)
+        self.all = []
+        self.crowds = set()  # services that may have several writers now
+        self.sharing = set()  # pairs of services that stood in one file
+        self.overlaps = {}  # kind of store -> words
+        self.failure = None  # of this thread
+        self.server, self.selector = socket.create_server((LEDGER_IP, 7000)), selectors.DefaultSelector()
+        self.selector.register(self.server, selectors.EVENT_READ)
+        threading.Thread(target=self.serve, daemon=True).start()
+
+    def live(self):
+        with self.ledger.lock:
+            return [writer for writer in self.all if writer.service]
+
+    def serve(self):
+        due = 0
+        try:
+            while True:
+                events = self.selector.select(max(0, due - time.monotonic()))
+                with self.ledger.lock:
+                    for key, _ in events:
+                        self.read(key.data) if key.data else self.accept()
+                    if time.monotonic() >= due:
+                        due = time.monotonic() + ROW_EVERY_S
+                        for writer in list(self.all):
+                            self.order_rows(writer) if writer.box.up else self.drop(writer)
+        except Exception as error:
+            self.failure = error
+            raise
+
+    def accept(self):
+        connection, (address, _) = self.server.accept()
+        connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        self.all.append(Writer(connection, next(box for box in self.site.made if box.ip == address)))
+        self.selector.register(connection, selectors.EVENT_READ, self.all[-1])
+
+    def drop(self, writer):
+        if writer.alive:
+            writer.alive = False
+            self.all.remove(writer)
+            self.selector.unregister(writer.connection)
+            writer.connection.close()
+
+    def read(self, writer):
+        data = b""
+        with contextlib.suppress(OSError):
+            data = writer.connection.recv(65536)
+        if not data:
+            return self.drop(writer)
+        *lines, writer.unread = (writer.unread + data).split(b"\n")
+        for word, *rest in (line.decode(errors="replace").split() for line in lines if line):
+            if word == "hello":
+                self.greet(writer, *rest)
+            elif word == "stopping":
+                writer.rows_left = ROWS_AFTER_STOP_SIGNAL
+            elif word in ("done", "failed") and (order := writer.orders.pop(int(rest[0]), None)) and word == "done":
+                self.book(writer, *order)
+
+    def greet(self, writer, role, namespace=""):
+        service, writer.proc = Service.parse(*role.split("+")), writer.box.process_in(namespace)
+        try:
+            with open(f"{writer.proc}/mountinfo", encoding="utf-8", errors="replace") as file:
+                sources = {line.split()[4]: line.split()[3] for line in file}
+        except OSError:
+            return self.drop(writer)  # it has ended already
+        for mount in service.mounts:
+            place = self.ledger.place(place_of(service, mount, writer.box))
+            writer.mounts.append((mount, place))
+            if place.key[0] == ("project",) and (volume := re.search("/volumes/([^/]+)", sources.get(mount.path, ""))):
+                place.volume = volume[1]
+            if not writer.box.is_clone:
+                self.ledger.mounted(place, writer.box)
+        writer.service, writer.rows_left = service, 1 if service.mode == "once" else None
+        self.order_rows(writer)
+
+    def order(self, writer, place, key, value, words):
+        number = next(self.numbers)
+        key = key or number
+        place.content[key] = (value, None)
+        writer.orders[number] = (place.content, place, key, time.time())
+        writer.send(f"{words[0]} {number} {' '.join(words[1:])}")
+
+    def order_rows(self, writer):
+        service = writer.service
+        if service is None:
+            return
+        writer.in_crowd |= service.name in self.crowds or service.mode == "two" or service.order == "start-first"
+        if writer.orders:
+            return
+        if writer.rows_left is not None:
+            if writer.rows_left == 0:
+                return writer.send(f"end {int(bool(service.broken))}")
+            writer.rows_left -= 1
+        for mount, place in writer.mounts:
+            if not mount.read_only and self.ledger.takes_writes(place) and not writer.box.is_clone:
+                self.order(writer, place, None, 1, ["row", mount.path + "/rows" * (not mount.is_file)])
+
+    def order_file(self, writer, mount, place, name, value):
+        kind, mode, content = value
+        name_text, content_text = ("".join(f"\\{byte:03o}" for byte in text) for text in (name, content))
+        self.order(writer, place, name, value, ["make", kind, mount.path, name_text, f"{mode:o}", content_text])
+
+    def book(self, writer, content, place, key, ordered_at):
+        content[key] = (content[key][0], time.time())
+        began = writer.first_row_at.setdefault(place, time.time())
+        for other in self.all:
+            if began < other.first_row_at.get(place, 0) < ordered_at and not self.may_share(writer, other):
+                self.overlaps.setdefault(place.key[0][0], f"{writer} and {other} wrote {place.key} at once")
+
+    def may_share(self, one, other):
+        if one.service.name == other.service.name:
+            return one.in_crowd or other.in_crowd
+        return (one.service.name, other.service.name) in self.sharing
