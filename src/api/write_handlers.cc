@@ -350,10 +350,10 @@ ApiResult DeleteNode(const RouteCall& call) {
             name, ToString(member->state), runs));
   }
   const std::string stored = DataOnlyOn(view, id);
-  if (here && !stored.empty() && !call.HasFlag("force"))
+  if (here && !stored.empty() && !call.HasFlag("force") && !call.HasFlag("confirm"))
     return ErrorResponse(
         409, fmt::format("only {} has {}: homeostat volume move takes a volume elsewhere, and volume rm "
-                         "gives up a volume or a path; --force removes the box with that data",
+                         "gives up a volume or a path; --yes or --force removes the box with that data",
                          name, stored));
   const auto objects_survive = CheckObjectsSurviveRemoval(view, id, name);
   if (!objects_survive && !call.HasFlag("confirm"))
