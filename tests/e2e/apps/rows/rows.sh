@@ -41,5 +41,5 @@ case $1 in
   by)
     eval "cd \$AT_$2" && exec busybox tar c . ;;
   back)
-    eval "cd \$AT_$2" && busybox find . -mindepth 1 -delete && exec busybox tar x ;;
+    eval "cd \$AT_$2" && busybox rm -rf ./* && exec busybox tar x ;;
 esac
