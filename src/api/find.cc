@@ -288,7 +288,8 @@ std::vector<NodesSaying> AllTroubles(const NodeView& view) {
 
 std::string BeganFromCopy(const VolumeDoc& volume) {
   if (volume.copy.empty())
-    return fmt::format("the folder {} began again here from the deployed files; no change of it was known", volume.name);
+    return fmt::format("the folder {} began again here from the deployed files; no change of it was known",
+                       volume.name);
   return fmt::format("the volume {} was restored here from a backup made {}", volume.name,
                      WhenText(volume.copied_ms));
 }

@@ -232,7 +232,7 @@ struct CopyPlan {
   std::string keys;  // the secret with the keys of that store
   Duration after = 0s;  // so long its box is gone before the newest copy takes its place; 0: kReturnAfter
   Duration test_every = 0s;  // so often the newest copy is restored beside the service; 0: never; format 3
-  std::string dump;  // in place of `by` and `back`: the kind of database, such as postgres; format 4
+  std::string dump;          // in place of `by` and `back`: the kind of database, such as postgres; format 4
   friend bool operator==(const CopyPlan&, const CopyPlan&) = default;
 };
 inline constexpr std::uint32_t kCopiesKept = 7;
