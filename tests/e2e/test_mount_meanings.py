@@ -8,6 +8,7 @@ What docs/COMPOSE.md states as different is drawn in the one form in which both 
 - A file beside the compose file is read-only unless it says `rw`. So it always says `ro` or `rw`.
 - A read-only folder travels with the stack, and an edit of it makes a new replica. So each deploy makes new replicas.
 - Files of services stay in a volume, not in the folder beside the file. So only containers are looked into.
+- Where a volume without a name follows a named one, Compose goes on mounting the named one. So no edit does that.
 
 Debian's engine does not know `subpath`, and this one has no network for a file server.
 """
@@ -53,6 +54,10 @@ def target_of(mount: Any) -> str:
     return str(mount["target"]) if isinstance(mount, dict) else (mount + ":" + mount).split(":")[1]
 
 
+def is_named(mount: Any) -> bool:
+    return "source" in mount if isinstance(mount, dict) else mount[0] not in "./" and not mount.startswith("ROOT")
+
+
 def draw_services(draw: random.Random) -> tuple[Services, Services]:
     """A file's services, and the same after an edit. Each waits for the one before, so the order of first use is fixed."""
     first: Services = {}
@@ -64,10 +69,15 @@ def draw_services(draw: random.Random) -> tuple[Services, Services]:
         first["c"] = {"volumes_from": [draw.choice(["a", "b"])], "depends_on": ["b"]}
     second: Services = json.loads(json.dumps(first))
     mounts = second[draw.choice(["a", "b"])]["volumes"]
-    target = target_of(mounts.pop(0))
-    if draw.random() < 0.7:
-        mounts.append(draw_mount(draw, target))
+    before = mounts.pop(0)
+    target = target_of(before)
+    after = draw_mount(draw, target) if draw.random() < 0.7 else None
+    if (after == target or (after is None and target == "/m/kept")) and is_named(before):
+        after = before
+    mounts += [after] if after else []
     draw.shuffle(mounts)
+    if "c" in first and "tmpfs" in json.dumps([each[first["c"]["volumes_from"][0]] for each in (first, second)]):
+        del first["c"], second["c"]  # Debian's engine fails with "no such volume"
     return first, second
 
 
