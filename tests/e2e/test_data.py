@@ -254,6 +254,20 @@ class Data(DataCase):
 
 
 @unittest.skipUnless(all(shutil.which(name) for name in ("s3cmd", "rclone", "restic")), "S3 clients: tools/deps test")
+class LastCopy(DataCase):
+    SIZE, FIRST = 2, "127.48.9.1"
+
+    def test_a_reader_that_becomes_the_holder_keeps_what_it_read(self) -> None:
+        self.done("put", "-", "--to", "read", "--copies", "1", text="r" * 50_000)
+        lost, reader = sorted(self.cluster.nodes, key=lambda node: node.name not in self.holders("read"))
+        self.assertEqual(len(self.done("get", "read", "-", node=reader)), 50_000)
+        lost.kill_box()
+        self.cluster.cli("nodes", "rm", "--force", "--yes", lost.name, node=reader)
+        self.cluster.wait(lambda: self.holders("read", reader), PATIENCE, "the copy that was only read counts")
+        shutil.rmtree(lost.data)
+        lost.start(join=reader.cli("token", "show").strip())
+
+
 class S3(DataCase):
     SIZE, FIRST = 3, "127.2.47.1"
     EXTRA = (*DataCase.EXTRA, *PATIENT)

@@ -94,7 +94,7 @@ class LocalStore {
   Result<void> NoteStored(const std::vector<ObjectRecord>& records, std::uint64_t now_us);
   // As Drop, for copies that belong elsewhere; what is in the store may stay as if it was read here.
   Result<void> Release(const std::vector<ObjectRecord>& records);
-  // The store has it no more: what is here belongs here.
+  // What is here belongs here from now on: the store has it no more, or a holder had only read it.
   Result<void> TakeBack(const ObjectRecord& record);
   // Keys in the store of versions that were replaced or removed.
   std::vector<std::string> Leftovers(std::size_t limit);

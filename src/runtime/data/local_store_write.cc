@@ -136,7 +136,7 @@ Result<void> LocalStore::Release(const std::vector<ObjectRecord>& records) {
 Result<void> LocalStore::TakeBack(const ObjectRecord& record) {
   return index_->Write([&](IndexConnection& index) -> Result<void> {
     const auto held = index.Find(record.name);
-    if (!held || held->record != record || held->store != InStore::kYes) return {};
+    if (!held || held->record != record || (held->store != InStore::kYes && !held->IsCached())) return {};
     return index.SetStore(*held, InStore::kNo, 0);
   });
 }

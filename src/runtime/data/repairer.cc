@@ -9,6 +9,7 @@
 
 #include "base/backoff.h"
 #include "base/token_bucket.h"
+#include "core/data/cached_copy.h"
 #include "core/data/pace.h"
 #include "core/data/repair.h"
 
@@ -59,6 +60,7 @@ void Repairer::Run() {
   TokenBucket recounts(20, 1.0 / 30);  // each one writes a document
   Clock::duration took{};
   bool recount_due = false;
+  Clock::time_point retry_at{};
   while (true) {
     const auto left = std::chrono::duration_cast<Duration>(due - Clock::now());
     const auto world = world_.WaitForChange(seen, leaving_ ? kSettle : std::clamp<Duration>(left, 0s, kStep));
@@ -72,6 +74,7 @@ void Repairer::Run() {
     seen = world;
     if (changed) {
       retry.Reset();
+      retry_at = {};
       due = Clock::now() + kSettle;
     }
     if (!recount_due && holdings_.WantsLook()) {
@@ -98,8 +101,10 @@ void Repairer::Run() {
                 " copies of objects to boxes that should have one"});
     if (self != nullptr) TellShort(self->name);
     last = Clock::now();
-    due = Clock::now() + (whole ? kUsualPause : retry.Next());
+    // A recount before the next retry does not lengthen the pauses.
     if (whole) retry.Reset();
+    if (!whole && last >= retry_at) retry_at = last + retry.Next();
+    due = whole ? last + kUsualPause : retry_at;
   }
 }
 
@@ -193,6 +198,11 @@ bool Repairer::LookAt(const DataWorld& world, const std::vector<HeldCopy>& batch
     }
     const RepairPlan plan = PlanRepair(record, batch[i].IsCached(), cares[i], others, world_.NowUs());
     if (plan.drop) surplus.push_back(record);
+    if (batch[i].IsCached() && KeepsCachedCopy(record, rankings[i], world.self, others)) {
+      local_store_.on_store({&record});
+      (void)local_store_.TakeBack(record);
+      whole = false;  // the next look counts it, or tries again
+    }
     if (!plan.drop && !batch[i].IsCached())
       copies_[record.name] = CopiesSeen(record, rankings[i], world.self, others);
     for (const NodeId& node : plan.give_to) {
