@@ -50,6 +50,11 @@ void BackupSchedule::Planned(const CopyPlan& plan) {
 }
 
 void BackupSchedule::Recounted(Now now, WallMs at_ms) {
+  // The long pause after a failure is for a volume that has a backup.
+  if (has_good_ && at_ms == 0) {
+    failures_ = 0;
+    not_before_ = {};
+  }
   has_good_ = at_ms != 0;
   if (pending_) return;  // a newer one is on its way
   last_.reset();

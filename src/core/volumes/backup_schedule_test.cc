@@ -81,6 +81,16 @@ TEST(BackupSchedule, AfterARemovalThePeriodCountsFromTheBackupThatIsLeft) {
   EXPECT_EQ(schedule.Next(ScheduleClock(32min), 1h), BackupStep::kMake);
 }
 
+TEST(BackupSchedule, TheRemovalOfTheLastBackupEndsThePauseAfterAFailure) {
+  const Backup backup = BackupMadeAt(ScheduleClock(0s));
+  BackupSchedule schedule;
+  schedule.Listed(ScheduleClock(1min), {backup}, backup.name);
+  schedule.Failed(ScheduleClock(2min).mono, 1h);
+  ASSERT_EQ(schedule.Next(ScheduleClock(3min), 1h), BackupStep::kWait);
+  schedule.Recounted(ScheduleClock(3min), 0);
+  EXPECT_EQ(schedule.Next(ScheduleClock(3min), 1h), BackupStep::kMake);
+}
+
 TEST(BackupSchedule, ABackupThatAPlaceLacksIsDeliveredAgain) {
   const Backup backup = BackupMadeAt(ScheduleClock(0s));
   BackupSchedule schedule;
