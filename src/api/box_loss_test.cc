@@ -165,7 +165,7 @@ TEST(BoxLoss, DeployNamesWhatBlocksAReturnInTheSameWords) {
        "it needs paths of its box"},
       {[&](LossScene& s) { folder(s, seed); }, "once you remove the dead one", "add :ro to /init in db"},
       {[&](LossScene& s) { folder(s, {}); }, "the folder shop.init was changed"},
-      {[&](LossScene& s) { folder(s, other); }, "has not confirmed", "add :ro"},
+      {[&](LossScene& s) { folder(s, other); }, "once you remove the dead one", "add :ro"},
       {[&](LossScene& s) { folder(s, seed, TestNode(2)); }, "has not confirmed", "add :ro"},
   };
   for (const auto& row : rows) {

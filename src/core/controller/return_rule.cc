@@ -19,9 +19,9 @@ const Document* DocumentOfVolume(const Documents& documents, const std::string& 
 ReturnWay WayOfFolder(const Documents& documents, const CompareFolder& folder) {
   const VolumeDoc* note = ValidFolderNote(DocumentOfVolume(documents, folder.volume),
                                           DocumentOfVolume(documents, FolderNoteOf(folder.volume)));
-  if (note != nullptr && note->copy.empty()) return ReturnWay::kFolderChanged;
-  return note != nullptr && note->copy == folder.seed.Hex() ? ReturnWay::kFromDeployedFiles
-                                                            : ReturnWay::kFolderUnknown;
+  if (note == nullptr) return ReturnWay::kFolderUnknown;
+  // A folder that equals the files of an earlier deploy has nothing of a service either.
+  return note->copy.empty() ? ReturnWay::kFolderChanged : ReturnWay::kFromDeployedFiles;
 }
 
 ReturnWay WayOfBackups(const Documents& documents, const CopyPlan& plan, const VolumeDoc* note) {
