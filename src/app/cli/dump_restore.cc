@@ -102,6 +102,8 @@ void RestoreDump(CliContext& context, const DumpCommands& commands, const std::s
   const char* chosen = getenv("TMPDIR");
   const std::filesystem::path folder = chosen != nullptr && *chosen != '\0' ? chosen : "/var/tmp";
   const std::string saved = SavePresentData(context, commands, folder / "homeostat-before-restore-XXXXXX");
+  if (!saved.empty())
+    PrintError(fmt::format("the present data is saved in {} until the restore is proven\n", saved));
   try {
     FeedAndProve(context, commands, dump_file);
   } catch (const CliError& error) {
