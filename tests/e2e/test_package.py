@@ -21,6 +21,7 @@ class Package(unittest.TestCase):
         cls.folder = tempfile.mkdtemp(prefix="homeostat-package-")
         cls.addClassCleanup(shutil.rmtree, cls.folder)
         package = subprocess.run([os.path.join(ROOT, "tools", "package"), "--no-build", cls.folder], check=True,
+                                 env={**os.environ, "DPKG_DEB_COMPRESSOR_LEVEL": "0"},
                                  stdout=subprocess.PIPE, text=True).stdout.strip()
         cls.root = os.path.join(cls.folder, "root")
         subprocess.run(["dpkg-deb", "--raw-extract", package, cls.root], check=True)
