@@ -188,6 +188,7 @@ class BesideOlderRelease(DoorCase):
 
 class BesideVersion03(BesideOlderRelease):
     RELEASE, FIRST = V0_3, "127.40.2.1"
+    key = {}  # not the one that the base class made in its cluster
 
 
 class Idle(test_data.DataCase):
