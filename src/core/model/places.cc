@@ -35,6 +35,9 @@ constexpr std::string_view kDiskPrefixes[] = {"/dev/sd", "/dev/vd", "/dev/nvme",
 constexpr std::string_view kServedTypes[] = {"nfs",   "nfs4",   "cifs",           "smb3",
                                              "ceph",  "lustre", "fuse.glusterfs", "fuse.ceph-fuse",
                                              "ocfs2", "gfs2",   "fuse.sshfs",     "fuse.juicefs"};
+// Their device is a folder or an image file of the box. Another type may take the path on its server.
+constexpr std::string_view kLocalTypes[] = {"",    "none",  "bind", "auto", "ext2",  "ext3", "ext4",
+                                            "xfs", "btrfs", "f2fs", "vfat", "exfat", "ntfs", "fuse.bindfs"};
 
 // Takes the text up to the next separator off `rest`.
 std::string_view TakePart(std::string_view& rest, char separator) {
@@ -75,7 +78,8 @@ DataPlace PlaceOfDevice(const Mount& mount) {
   std::string device = mount.device;
   std::ranges::replace(device, '\\', '/');
   const bool share = device.starts_with("//");
-  if (!share && device.starts_with('/'))
+  const bool local = device.starts_with("/dev/") || std::ranges::count(kLocalTypes, mount.type) > 0;
+  if (local && !share && device.starts_with('/'))
     return {PlaceKind::kBoxPath, NormalPath(device), NormalPath(mount.file), !mount.read_only};
   const std::size_t folder = std::min(device.find('/', share ? 2 : 0), device.size());
   const bool nameless = device.empty() || device == "none";
