@@ -27,6 +27,7 @@ constexpr Duration kRetryMax = 300s;
 constexpr Duration kStep = 60s;
 // A recount of sole copies waits this many times as long as the last look took.
 constexpr int kRecountRest = 50;
+constexpr int kDrainRest = 4;                             // the same for a drained box that still has objects
 constexpr Duration kRefusedPause = 300s;                  // a full box refuses again and again
 constexpr Duration kTellAgain = 3600s;                    // events are forgotten
 constexpr std::uint64_t kUploadAge = 7 * 86'400'000'000;  // of one that nobody completed
@@ -83,6 +84,10 @@ void Repairer::Run() {
       const Duration pause = recounts.Take(now, 1) > 0 ? kSettle : kStep;
       due = std::min(due, std::max(Clock::now() + pause, last + kRecountRest * took));
     }
+    // Copies can arrive after the drain began, and `leave` waits until the box states that it has none.
+    if (const WorldBox* self = FindBox(*world, world->self);
+        self != nullptr && self->drained && PublishedHoldings(*world).asked != 0)
+      due = std::min(due, last + std::max<Clock::duration>(kRetryFirst, kDrainRest * took));
     const bool refused = Clock::now() > last + kRefusedPause && objects_.TakeRefused();
     if (Clock::now() < due && !refused) {
       if (!changed) Scrub();
