@@ -1,5 +1,6 @@
 // People at work on the simulated cluster.
 #include "core/intent/desired.h"
+#include "core/model/places.h"
 #include "sim/faults.h"
 
 namespace hs::sim {
@@ -90,7 +91,8 @@ void Workload::Act() {
       if (view.services.empty()) return;
       {
         const ServiceSpec& spec = view.services[prng_.Below(view.services.size())].spec;
-        if (spec.cron || !spec.copies.empty()) return;  // that would ask for several runs or writers
+        if (spec.cron || !spec.copies.empty()) return;        // that would ask for several runs or writers
+        if (WrittenPlace(spec, PlaceKind::kBoxPath)) return;  // the API refuses a second writer of a path
         const std::string& name = spec.name;
         return Send(host,
                     {{ScaleKey(name), ScaleOverride{name, static_cast<std::uint32_t>(prng_.Below(9))}}});
