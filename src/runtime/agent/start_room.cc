@@ -103,8 +103,10 @@ std::vector<Decision> MakeRoomForStart(const std::filesystem::path& data_dir) {
     const std::uint64_t size = LacksBytes(room) ? layer.bytes : layer.inodes;
     if (size > most) most = size, largest = &replica;
   }
-  if (std::string words = largest == nullptr ? "" : largest->dir.DiscardLayerIfFull(); !words.empty())
-    told.push_back({"disk.freed", largest->name, std::move(words)});
+  if (largest != nullptr) {
+    if (std::string words = largest->dir.DiscardLayerIfFull(); !words.empty())
+      told.push_back({"disk.freed", largest->name, std::move(words)});
+  }
   int error = WhyNoRoom(data_dir);
   // Work that runs may take the room at once, so half of the reserve is kept for the start after a reboot.
   for (int freed = 0; error != 0 && freed < 2 && FreePiece(data_dir, work_runs ? kReservePieces / 2 : 0);
