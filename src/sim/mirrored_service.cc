@@ -123,7 +123,8 @@ void MirroredService::FindUsers(HostIndex host) {
     } else if (at.Running()) {
       const MirrorOrder* const order = MirrorOfVolume(at.node->MirrorOrders(), kMirroredVolume);
       const auto status = order == nullptr ? box.statuses.end() : box.statuses.find(order->id);
-      const bool plain = status == box.statuses.end() || status->second.state == MirrorState::kEnded ||
+      const bool plain = order == nullptr || status == box.statuses.end() ||
+                         status->second.state == MirrorState::kEnded ||
                          std::ranges::any_of(box.heard, StaysPlain);
       MirrorHosts* const mirror = plain ? nullptr : mirrors_.at(order->id).get();
       if (mirror == nullptr || mirror->Open(host, kMirroredVolume)) box.users[process.pid] = mirror;

@@ -140,10 +140,11 @@ Result<void> EtcdDriver::KeepWays(const EngineFacts& facts, HeldSeat held) {
   std::vector<TunnelReach> reaches;
   std::vector<Seat> seats = live != nullptr ? live->seats : std::vector<Seat>{};
   const bool is_member = live != nullptr && SeatOf(*live, facts.self) != nullptr;
+  const auto generation = live != nullptr ? live->generation : 0;
   for (const Seat& seat : seats) {
     for (const bool peer : {false, true}) {
       const std::string name =
-          fmt::format("{}{}.{}.{}", kEtcdTunnels, live->generation, seat.number, peer ? "peer" : "client");
+          fmt::format("{}{}.{}.{}", kEtcdTunnels, generation, seat.number, peer ? "peer" : "client");
       const std::string socket = folder_ + "/" + (peer ? EtcdPeerSocket(seat) : EtcdClientSocket(seat));
       if (seat.box == facts.self) {
         offers.push_back({name, socket, {}});

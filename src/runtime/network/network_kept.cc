@@ -39,7 +39,8 @@ IpAddress NetworkHost::Impl::AddressFor(const DoorService& caller, const std::st
 // None: it keeps none, or another replica here has it and still runs.
 IpAddress NetworkHost::Impl::TakeKept(const std::string& service) {
   const DoorService* const known = FindService(service);
-  const IpAddress kept = known == nullptr ? IpAddress{} : KeptBy(*known);
+  if (known == nullptr) return {};
+  const IpAddress kept = KeptBy(*known);
   if (kept.IsUnspecified()) return {};
   for (auto& [id, other] : attached) {
     if (other.kept != kept || other.host) continue;
