@@ -300,7 +300,7 @@ void AddMirrorsThere(const NodeView& view, const Member& box, std::vector<StillT
     const NodeId writer = mirror.Writer();
     if (!ordered) {
       if (newest.in_step.size() < 2 || std::ranges::count(newest.in_step, box.id) > 0)
-        left.push_back({"its copy of " + volume + " goes when the new one is whole"});
+        left.push_back({"its copy of " + volume + " is deleted once the new one is whole"});
       continue;
     }
     // The box that writes once this one has handed over.

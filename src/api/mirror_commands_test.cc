@@ -112,7 +112,7 @@ TEST_F(MirrorCommands, ADrainedBoxStaysOnUntilTwoOthersAreInStep) {
   EXPECT_THAT(Left(1), Says("its copy of data moves to another box"));
   order_.boxes = {TestNode(1), TestNode(3)};
   Put(MirrorKey(order_.id), MirrorNote(order_));
-  EXPECT_THAT(Left(1), Says("goes when the new one is whole"));
+  EXPECT_THAT(Left(1), Says("is deleted once the new one is whole"));
   record_ = {6, TestNode(1), order_.boxes};
   Say(1, MirrorState::kWriting);
   EXPECT_EQ(Left(1), "may be switched off");

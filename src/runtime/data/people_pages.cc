@@ -86,10 +86,10 @@ std::string WhyHere(const SeenObject& seen, const WorldBox& box, std::size_t pla
   const bool wanted = place < seen.record.copies;
   if (std::ranges::find(seen.listed, box.id) != seen.listed.end())
     return "knows it; the content is in the store behind the cluster";
-  if (cached) return "it was read here; goes when room is needed";
+  if (cached) return "it was read here; this copy is deleted when disk space is needed";
   if (holds && wanted) return order;
   if (holds && box.drained) return "this box is drained: its copy moves away";
-  if (holds) return "stands in for a box before it; goes when that one has it";
+  if (holds) return "stands in for another box; this copy is deleted once that box has one";
   if (!box.present) return wanted ? order + "; does not answer now" : "";
   if (!wanted) return "";
   return order + (full.empty() ? "; gets its copy soon" : "; " + full);

@@ -187,7 +187,7 @@ boost::asio::awaitable<std::string> NotifyDesk::Send(NotifyAddress address, Aler
   const Result<std::string> url = cluster_.open(*secret);
   if (!url) co_return url.error().message;
   const std::string from =
-      "cluster " + view.cluster.Hex().substr(0, 8) + ", told by " + NodeName(view, view.self);
+      "cluster " + view.cluster.Hex().substr(0, 8) + ", sent by " + NodeName(view, view.self);
   CurlOrder order = FormFor(address.kind, *url, message, from, view.wall_ms, view.cluster.Hex());
   const std::string file = fmt::format("{}/{}", directory_, ++files_);
   const std::string mail = file + ".mail";
