@@ -214,7 +214,7 @@ int Main(const Words& words) {
 
 int main(int argc, char** argv) {
   hs::elasticity::Words words;
-  CLI::App app{"Compares control laws on simulated services; see docs/CONTROL.md"};
+  CLI::App app{"Compares control laws on simulated services; see docs/internals/CONTROL.md"};
   app.add_option("--trace", words.traces,
                  "CSV second,requests_per_second; default: ../shared/traces and synthetic ones");
   app.add_option("--startup", words.startups, "seconds a replica takes to start; default 0.2, 2 and 20")

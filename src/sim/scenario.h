@@ -8,7 +8,7 @@
 //   converge 30s
 //   kill-box n2
 //
-// docs/SIMULATION.md lists all commands. A box that was powered on has its agent started too.
+// docs/internals/SIMULATION.md lists all commands. A box that was powered on has its agent started too.
 // The transcript repeats each command and, below it, what the nodes said about it: events are gathered per
 // (kind, subject), with the time of the first, how many nodes said it, and the first one's cause.
 #pragma once

@@ -3,7 +3,7 @@
 A seed draws a compose file and an edit of it. Both systems deploy the two in turn. After each deploy every service writes
 a file wherever it can, and then lists what it sees. The lists must be equal. HS_SEEDS=3,4 chooses the seeds.
 
-What docs/COMPOSE.md states as different is drawn in the one form in which both agree:
+What docs/VOLUMES.md and docs/COMPOSE.md state as different is drawn in the one form in which both agree:
 
 - A file beside the compose file is read-only unless it says `rw`. So it always says `ro` or `rw`.
 - A read-only folder travels with the stack, and an edit of it makes a new replica. So each deploy makes new replicas.

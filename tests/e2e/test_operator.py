@@ -1,4 +1,4 @@
-"""The random operator (docs/CHAOS.md): a few seeds, and the shrunk lists of steps that once broke a rule."""
+"""The random operator (docs/internals/CHAOS.md): a few seeds, and the shrunk lists of steps that once broke a rule."""
 
 import concurrent.futures
 import pathlib

@@ -48,6 +48,7 @@ class Package(unittest.TestCase):
                  "usr/share/zsh/vendor-completions/_homeostat": 0o644,
                  "usr/share/fish/vendor_completions.d/homeostat.fish": 0o644,
                  "usr/share/doc/homeostat/monitoring/grafana.json": 0o644,
+                 "usr/share/doc/homeostat/README.md": 0o644, "usr/share/doc/homeostat/VOLUMES.md": 0o644,
                  # A join token may stand in it.
                  "etc/homeostat/homeostat.conf": 0o600}
         for path, mode in modes.items():

@@ -1,5 +1,5 @@
 // Counts the requests inside a replica that are no work: web sockets, event streams, downloads, long polls, slow uploads.
-// They get places on top of the ConcurrencyLimit, which does not see them. docs/CONTROL.md, "Connections that last".
+// They get places on top of the ConcurrencyLimit, which does not see them. docs/internals/CONTROL.md, "Connections that last".
 //
 // Invariants:
 //  1. Only the replica's answers and the passing of time make a request lasting. Nothing that a client sends does.

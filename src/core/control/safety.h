@@ -1,4 +1,4 @@
-// The parameters of the scaling law that `safety` of x-scale changes. docs/CONTROL.md has a table of them.
+// The parameters of the scaling law that `safety` of x-scale changes. docs/internals/CONTROL.md has a table of them.
 //
 // Above the default, more is kept free and replicas stay longer. Below it, replicas follow only load that lasts and leave
 // soon after it. A reserve that moves slowly takes the place of the long down window.

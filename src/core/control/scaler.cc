@@ -15,7 +15,7 @@
 namespace hs {
 namespace {
 
-// docs/CONTROL.md argues for each of these. The others are in safety.h.
+// docs/internals/CONTROL.md argues for each of these. The others are in safety.h.
 constexpr double kPatience = 10;    // waits, in mean service times, that 99 % should stay below
 constexpr double kBandNoise = 0.6;  // dead band in standard deviations of one second
 constexpr double kBandMin = 0.1;    // and at least this many replicas

@@ -1,6 +1,6 @@
 // How many replicas one service should have, second by second.
 //
-// The law, one term a line (docs/CONTROL.md argues for each):
+// The law, one term a line (docs/internals/CONTROL.md argues for each):
 //   need = forecast(level, trend; dead time) / capacity     what will be asked when a start made now serves
 //        + the greatest of: queue margin                    room for chance within a second,
 //                           kSpread * spread / capacity      between seconds,

@@ -4,7 +4,7 @@
 // requests enter, and one backend b_SERVICE per service with a server per other node and one for this node.
 // The lower floor is the inbound listener: other nodes' doors enter there over mutual TLS, this node's door
 // over a socket of its own, and in_SERVICE holds this node's own replicas only. So one place knows how much
-// each replica has to do: there are the limit, the queue and the classes (docs/CONTROL.md, Overload). Where all
+// each replica has to do: there are the limit, the queue and the classes (docs/internals/CONTROL.md, Overload). Where all
 // replicas of a service are here, people's requests go straight to the lower floor.
 // t_SERVICE and int_SERVICE are the same for plain TCP, without limits.
 //
