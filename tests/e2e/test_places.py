@@ -71,7 +71,7 @@ class Places(FolderCase):
         self.assertIn("old version of app", self.says("volume", "export", volume, "-o", self.at("x.tar"), "--yes", code=1))
         self.assertEqual(self.files("app", "/d"), {"row": "row"})
 
-        self.send(service("app", "'data:/d'", "exec sleep 2000", "deploy: {mode: global}") + declared)
+        self.send(service("app", "'data:/d'", more="deploy: {mode: global}") + declared)
         self.assertIn("used by app", self.says("volume", "rm", volume, code=1))
         self.says("volume", "export", volume, "-o", self.at("x.tar"), "--yes")
         self.assertIn("row", subprocess.check_output(["tar", "tf", self.at("x.tar")], text=True))

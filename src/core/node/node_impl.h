@@ -199,6 +199,7 @@ class Node::Impl {
   // ---- what is derived, in the order in which one thing follows from another (node_settle.cc)
   void Settle();
   void SettleServices();
+  void ReviseSpecs();
   void SettleDrains();
   void SettleRemoved();
   void SettleMembers();

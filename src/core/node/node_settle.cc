@@ -76,6 +76,7 @@ void Node::Impl::SettleServices() {
   const Documents& documents = intent_.documents();
   const bool asked_anew = wanted_.Read(documents);
   if (asked_anew) mirror_orders_ = hs::MirrorOrders(documents);
+  if (asked_anew) ReviseSpecs();
   const bool pauses = std::ranges::any_of(wanted_.asked(), [](const DesiredService& service) {
     return service.spec.singleton == Singleton::kPause;
   });
@@ -85,6 +86,28 @@ void Node::Impl::SettleServices() {
   members_moved_ = true;  // whoever was removed is a document
   ApplyLevels();
   SettleRemoved();
+}
+
+// A hash does not cover the whole spec. So a replica may have its spec from an earlier revision: it ran before the deploy,
+// or its order arrived before the documents.
+void Node::Impl::ReviseSpecs() {
+  for (const ReplicaStatus& status : supervisor_.statuses()) {
+    const ServiceSpec* own = supervisor_.SpecOf(status.id);
+    const auto newest = wanted_.specs().find(status.spec);
+    if (own == nullptr || newest == wanted_.specs().end() || newest->second == *own) continue;
+    SpecRevised revised{status.id, std::make_shared<const ServiceSpec>(newest->second)};
+    const auto revise = [&](StartReplica& start) {
+      start.spec = revised.spec;
+      revised.start_revised = true;
+    };
+    if (const auto held = held_back_.find(status.id); held != held_back_.end()) revise(held->second);
+    for (Output& output : outputs_) {
+      if (auto* start = std::get_if<StartReplica>(&output); start != nullptr && start->id == status.id)
+        revise(*start);
+    }
+    Supervise(revised);
+    dirty_.statuses = true;
+  }
 }
 
 // Boxes that get no work: people said so, or their version is too old.
@@ -283,8 +306,11 @@ void Node::Impl::SettleNotes() {
     if (DeviceMissedBy(start) != nullptr) unfit.insert(id);
   }
   const auto paths = [this](const ServiceSpec& spec) { return PathsToRecord(spec); };
+  const auto elsewhere = [this](const std::string& service) {
+    return RunsOnAnotherBox(service, self_, See().Reports(), membership_.members());
+  };
   if (const auto write = notes_.Step(now_.mono, self_, intent_.documents(),
-                                     {wanted_.specs(), supervisor_, held, unfit, paths}, KnowsPlaces()))
+                                     {wanted_.specs(), supervisor_, held, unfit, paths, elsewhere}, KnowsPlaces()))
     Intend(*write);
 }
 

@@ -60,6 +60,7 @@ Supervisor::Supervisor(const Tunables& tunables, NodeId self, std::vector<Adopte
 void Supervisor::Adopt(Now now, const AdoptedReplica& adopted) {
   Own own;
   own.spec = adopted.spec;
+  own.fenced = own.spec.singleton == Singleton::kFence;
   own.status.id = adopted.id;
   own.status.service = adopted.spec.name;
   own.status.spec = HashOf(adopted.spec);
@@ -251,6 +252,7 @@ void Supervisor::Apply(Now now, const BundleFailed& input) {
 void Supervisor::Advance(Now now, Own& own) {
   WeighStop(now, own);
   if (own.gone) return;
+  FollowFence(now, own);
   if (own.start_at <= now.mono && own.process == Process::kNone) Start(now, own);
   if (own.signal_at <= now.mono)
     Terminate(now, own,
@@ -331,6 +333,7 @@ void Supervisor::Start(Now now, Own& own) {
   }
   if (own.status.state == ReplicaState::kBackoff) ++own.status.restarts;
   own.process = Process::kAsked;
+  own.fenced = own.spec.singleton == Singleton::kFence;
   Enter(now, own, ReplicaState::kPreparing, own.cause);
   outputs_.push_back(
       StartReplica{own.status.id, std::make_shared<const ServiceSpec>(own.spec), own.status.restarts});

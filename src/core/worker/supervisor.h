@@ -13,7 +13,7 @@
 // Invariants:
 //  1. Nothing stops but by an explicit order, and only while its keeper is in the set of healthy replicas.
 //     A drain whose keeper falls ill, or whose order is withdrawn, is taken back; a signal once sent is not.
-//     The exceptions are a box that shuts down (supervisor_shutdown.cc), and VolumesWithdrawn.
+//     The exceptions are a box that shuts down (supervisor_shutdown.cc), VolumesWithdrawn, and SpecRevised.
 //  2. A replica has at most one process: StartReplica goes out only when the last one's end (or failure)
 //     was told.
 //  3. Health follows from answers to probes, never from elapsed time; one probe is in flight per replica.
@@ -26,6 +26,7 @@
 #pragma once
 
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -80,11 +81,19 @@ struct VolumesWithdrawn {
   std::vector<End> ends;
 };
 
+// A revision changed what is no part of the replica's version, such as its mode or x-singleton. The replica runs on, unless
+// it gains or loses `x-singleton: fence`: a process gets its fence at its start, so it is started again.
+struct SpecRevised {
+  ReplicaId id;
+  std::shared_ptr<const ServiceSpec> spec;  // with the hash that the replica has
+  bool start_revised = false;               // its StartReplica has not left the node, and gets this spec too
+};
+
 // BundleReady is also handed in once for each bundle found on disk at the start.
 using SupervisorInput =
     std::variant<Tick, SliceReceived, KeeperHealth, OthersAway, ReplicaStarted, ReplicaStartFailed,
                  ReplicaExited, ProbeResult, ReplicaIdle, ReplicaBusy, BundleReady, BundleFailed,
-                 BundleDropped, BoxShutsDown, VolumesWithdrawn>;
+                 BundleDropped, BoxShutsDown, VolumesWithdrawn, SpecRevised>;
 
 // Fetch this bundle and answer with BundleReady or BundleFailed. Asked again, with back-off, after a failure.
 struct NeedBundle {
@@ -136,6 +145,7 @@ class Supervisor {
     Time up_since{};
     Time start_at = kNever;      // of the next start, or of asking for the bundle again
     std::uint32_t attempts = 0;  // starts that ended early, in a row
+    bool fenced = false;         // its process was started with `x-singleton: fence`
 
     ReplicaId stop_keeper;  // zero: no order to stop
     std::string stop_cause;
@@ -158,7 +168,7 @@ class Supervisor {
     // Where it uses the network of another service (supervisor_network.cc):
     std::set<ReplicaId> networks;  // the replicas of that service at its start; it is in the network of one
     bool awaits_network = false;   // there is none to start in
-    bool rejoins = false;          // it was told to end, since one of them or a volume is gone
+    bool rejoins = false;          // it was told to end, since one of them or a volume is gone, or for its fence
   };
 
   void Apply(Now, const Tick&) {}
@@ -176,6 +186,7 @@ class Supervisor {
   void Apply(Now, const BundleDropped& input) { bundles_.erase(input.digest); }
   void Apply(Now, const BoxShutsDown& input) { shutdown_ = input; }
   void Apply(Now now, const VolumesWithdrawn& input);
+  void Apply(Now now, const SpecRevised& input);
 
   Own* Find(ReplicaId id);
   Duration DrainWait(const Own& own) const;
@@ -192,6 +203,7 @@ class Supervisor {
   void Start(Now now, Own& own);
   std::set<ReplicaId> NetworksFor(const Own& user) const;
   void FollowNetwork(Now now, Own& own);
+  void FollowFence(Now now, Own& own);
   void BackOff(Now now, Own& own, const std::string& what);
   void Ended(Now now, Own& own, const std::string& what);
   static bool StaysEnded(const Own& own, bool clean);

@@ -42,10 +42,10 @@ std::optional<ClientWrite> WorkNotes::Step(Time now, NodeId self, const Document
                                            const Work& work, bool intent_known) {
   Writes due;
   again_at_ = kNever;
-  const auto write = [&](std::string key, DocumentBody body) {
+  const auto write = [&](std::string key, DocumentBody body, bool waits) {
     const auto before = not_before_.find(key);
     const Time due_at = before == not_before_.end() ? now : before->second;
-    const bool writes = intent_known && due_at <= now;
+    const bool writes = intent_known && !waits && due_at <= now;
     again_at_ = std::min(again_at_, writes ? now + kAgainAfter : std::max(due_at, now + kUnknownPause));
     if (!writes) return;
     not_before_.insert_or_assign(key, now + kAgainAfter);
@@ -57,17 +57,20 @@ std::optional<ClientWrite> WorkNotes::Step(Time now, NodeId self, const Document
     if (work.unfit.contains(status.id)) continue;
     const ServiceSpec* spec = work.supervisor.SpecOf(status.id);
     if (spec == nullptr || !work.wanted.contains(status.spec)) continue;
+    const auto is_one_of_several = [&] {
+      return status.state != ReplicaState::kPreparing && work.runs_elsewhere && work.runs_elsewhere(spec->name);
+    };
     for (const std::string& volume : BindingVolumes(*spec)) {
       std::string key = VolumeKey(volume);
       if (BodyOf(documents, key) != nullptr) continue;
       VolumeDoc born{volume, self};
       if (status.state == ReplicaState::kPreparing) born.state = FirstStateOf(volume, work.wanted);
-      write(std::move(key), std::move(born));
+      write(std::move(key), std::move(born), is_one_of_several());
     }
     if (!work.paths) continue;
     for (const PathRecord& record : work.paths(*spec)) {
       std::string key = PathNoteKey(record);
-      if (BodyOf(documents, key) == nullptr) write(std::move(key), PathNote(record));
+      if (BodyOf(documents, key) == nullptr) write(std::move(key), PathNote(record), record.binds && is_one_of_several());
     }
   }
   if (due.empty()) return std::nullopt;
@@ -80,6 +83,21 @@ bool WorkNotes::Answered(Time now, const Reply& reply) {
   if (error_.empty()) return true;
   for (auto& [key, at] : not_before_) at = std::min(at, now + kAgainAfterError);
   return true;
+}
+
+bool RunsOnAnotherBox(const std::string& service, NodeId self, const NodeReports& reports,
+                      const MemberTable& members) {
+  const auto runs = [&](const ReplicaStatus& status) {
+    return status.service == service &&
+           (status.state == ReplicaState::kStarting || status.state == ReplicaState::kRunning);
+  };
+  for (const auto& [box, seen] : reports) {
+    const Member* member = members.Find(box);
+    if (box != self && member != nullptr && IsPresent(member->state) &&
+        std::ranges::any_of(seen.report->replicas, runs))
+      return true;
+  }
+  return false;
 }
 
 const std::string* MissedDevice(const std::vector<DesiredService>& services, const std::string& service,

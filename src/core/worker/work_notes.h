@@ -5,6 +5,9 @@
 // this box is gone a moment later.
 //
 // A note is written when the service is about to start, and again when nothing came of it.
+//
+// A service that was global, or had several writers of a path, runs on several boxes without a note. The controller chooses
+// the replica that stays, and its box writes the note when the others are stopping.
 #pragma once
 
 #include <cstdint>
@@ -18,7 +21,9 @@
 #include "base/time.h"
 #include "core/contract.h"
 #include "core/intent/store.h"
+#include "core/model/member.h"
 #include "core/model/path_record.h"
+#include "core/model/report.h"
 #include "core/worker/supervisor.h"
 
 namespace hs {
@@ -35,6 +40,8 @@ class WorkNotes {
     const std::set<ReplicaId>& unfit;
     // What this box records about the paths of a version. Null: nothing.
     std::function<std::vector<PathRecord>(const ServiceSpec&)> paths = {};
+    // RunsOnAnotherBox of a service. Null: none does.
+    std::function<bool(const std::string&)> runs_elsewhere = {};
   };
   // What is due to be written.
   // Nothing while `intent_known` is false: another box may have the volume, and said so.
@@ -54,6 +61,10 @@ class WorkNotes {
   std::map<std::string, Time> not_before_;  // by key
   std::string error_;
 };
+
+// Whether another present box reports a process of the service that is not told to stop.
+bool RunsOnAnotherBox(const std::string& service, NodeId self, const NodeReports& reports,
+                      const MemberTable& members);
 
 // What keeps a new volume of the service from being made on this box: a path that it lacks, and that the service or one
 // beside the volume asks for. Null: nothing, or the place is known already.
