@@ -63,12 +63,24 @@ PlaceUsers UsersOfPlace(const NodeView& view, const DataPlace& place, NodeId box
   return {{asked.begin(), asked.end()}, {former.begin(), former.end()}, {ending.begin(), ending.end()}, runs};
 }
 
-ApiResult ReleasePath(const NodeView& view, const std::string& path) {
+bool MeansBox(const NodeView& view, const std::string& word, NodeId box) {
+  const auto member = FindNode(view, word);
+  return word == box.Hex() || word == NodeName(view, box) || (member && (*member)->id == box);
+}
+
+ApiResult ReleasePath(const NodeView& view, const std::string& path, const std::string& only) {
   const DataPlace place = PlaceOfPathName(path);
   std::vector<PathRecord> records = PathRecords(DocumentMap(view));
   std::erase_if(records, [&](const PathRecord& record) { return record.path != place.path; });
   if (records.empty())
     return ErrorResponse(404, fmt::format("no service has written the path {} of a box", path));
+  std::set<std::string> holders;
+  for (const PathRecord& record : records) holders.insert(NodeName(view, record.box));
+  std::erase_if(records, [&](const PathRecord& record) { return !only.empty() && !MeansBox(view, only, record.box); });
+  if (records.empty())
+    return ErrorResponse(404, fmt::format("{} was written on {}, and not on {}", path, fmt::join(holders, ", "), only));
+  const std::string choice = only.empty() && holders.size() > 1
+      ? fmt::format(". It was written on {}: --box releases it on one of them", fmt::join(holders, ", ")) : "";
   // Services on other boxes may have a path of the same name, and keep theirs.
   const auto is_here = [&](const PathRecord& record) { return !IsGoneForGood(view, record.box); };
   if (!std::ranges::all_of(records, is_here)) std::erase_if(records, is_here);
@@ -78,8 +90,8 @@ ApiResult ReleasePath(const NodeView& view, const std::string& path) {
     const std::string box = NodeName(view, record.box);
     const PlaceUsers users = UsersOfPlace(view, place, record.box);
     if (is_here(record) && (users.runs || !users.former.empty()))
-      return ErrorResponse(409, fmt::format("{} is in use on {}: stop {} first; nothing was changed", path,
-                                            box, fmt::join(users.runs ? users.asked : users.former, ", ")));
+      return ErrorResponse(409, fmt::format("{} is in use on {}: stop {} first; nothing was changed{}", path,
+                                            box, fmt::join(users.runs ? users.asked : users.former, ", "), choice));
     if (is_here(record) && !users.ending.empty())
       return ErrorResponse(503, fmt::format("{} is still stopping on {}: try again; nothing was changed",
                                             users.ending.front(), box));

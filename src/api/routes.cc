@@ -79,6 +79,7 @@ constexpr QueryRow kObjectsQuery[] = {{"prefix", "only names with this prefix"},
                                       {"n", "the maximum number, default 100"}};
 constexpr QueryRow kRemoveQuery[] = {{"force", "1: also while it is here and runs work", true},
                                      {"confirm", "1: data that only this box has may be lost", true}};
+constexpr QueryRow kVolumeBoxQuery[] = {{"box", "only on this box, for a path that several boxes have"}};
 constexpr QueryRow kTakerQuery[] = {{"to", "the box that is to take over: its name, id or address"}};
 constexpr QueryRow kLeaveQuery[] = {{"now", "1: its work is stopped instead of moved", true},
                                     {"shutdown", "1: its box shuts down, and the node stays a member", true},
@@ -323,7 +324,7 @@ constexpr RouteRow kRoutes[] = {
      Access::kAdmin,
      "remove a volume that nobody uses, with what is in it",
      DeleteVolume,
-     {},
+     kVolumeBoxQuery,
      {},
      true},
     {"POST",

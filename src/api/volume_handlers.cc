@@ -129,7 +129,7 @@ std::string WhyNotOn(const NodeView& view, const Member& box, const std::vector<
       if (record.box == box.id || service.bond.survives) continue;
       return fmt::format(
           "{0} also has data in {1} on {2}, which stays there: stop {0}, copy those files, and run "
-          "homeostat volume rm {1}",
+          "homeostat volume rm {1} --box {2}",
           spec.name, record.path, NodeName(view, record.box));
     }
     if (service.bond.box) spec.constraints.pop_back();  // to the box where it is now
@@ -268,10 +268,15 @@ ApiResponse VolumesShown(const ListVolumesCommand& command, const VolumeSizes& s
 
 ApiResult DeleteVolume(const RouteCall& call) {
   const std::string& name = call.path.at("volume");
-  if (IsPathName(name)) return ReleasePath(call.view, name);
+  const bool names_box = call.query.contains("box");
+  const std::string only = names_box ? call.query.at("box") : "";
+  if (names_box && only.empty()) return ErrorResponse(400, "box is empty: give the name of a box");
+  if (IsPathName(name)) return ReleasePath(call.view, name, only);
   const VolumeDoc* volume = FindVolume(call.view, name);
   if (volume == nullptr || IsHold(name)) return NoVolume(call.view, name);
   const NodeId box = volume->box;
+  if (names_box && !MeansBox(call.view, only, box))
+    return ErrorResponse(409, fmt::format("{} is on {}, and not on {}; nothing was changed", name, NodeName(call.view, box), only));
   const Member* member = FindMember(call.view, box);
   const PlaceUsers users = UsersOfPlace(call.view, WholeVolume(name), box);
   // One whose box is gone for good may be given up while a service waits for it.

@@ -290,11 +290,11 @@ void AddYes(CLI::App& verb, VolumeFlags& flags) {
 }
 
 // Waits for replicas that are still stopping.
-std::string RemoveVolume(CliContext& context, const std::string& volume) {
+std::string RemoveVolume(CliContext& context, const std::string& volume, const std::string& query) {
   const auto give_up = std::chrono::steady_clock::now() + std::chrono::seconds(60);
   HttpCall call;
   call.method = "DELETE";
-  call.target = "/v1/volumes/" + PercentEncode(volume);
+  call.target = "/v1/volumes/" + PercentEncode(volume) + query;
   while (true) {
     const HttpReply reply = context.Raw(call);
     if (reply.status == 200) return reply.body;
@@ -320,8 +320,10 @@ void AddVolumeVerb(CLI::App& app, CliContext& context) {
     added->add_option("VOLUME", flags->volume, "as volume ls shows it")->required();
     return added;
   };
-  verb("rm", "Remove a volume that nobody uses, with what is in it")->callback([&context, flags] {
-    const std::string body = RemoveVolume(context, flags->volume);
+  auto* rm = verb("rm", "Remove a volume that nobody uses, with what is in it");
+  auto* only = rm->add_option("--box", flags->box, "only on this box, for a path that several boxes have");
+  rm->callback([&context, flags, only] {
+    const std::string body = RemoveVolume(context, flags->volume, only->count() > 0 ? "?box=" + PercentEncode(flags->box) : "");
     PrintLine(context.options.json ? body : Word(ParseBody(body), "note"));
   });
   auto* create = verb("create", "Make an empty volume, for a compose file that calls it external");
