@@ -1,5 +1,6 @@
 #include "api/api.h"
 
+#include "api/confirmation.h"
 #include "api/json.h"
 #include "api/stack_json.h"
 
@@ -13,6 +14,11 @@ std::string_view ToString(Access access) {
 ApiResponse ErrorResponse(int status, const std::string& message) {
   const json::object error{{"status", status}, {"message", SafeText(message)}};
   return {status, json::serialize(json::object{{"error", error}}), "application/json"};
+}
+
+ApiResponse Unconfirmed(const std::string& losses) {
+  const json::object error{{"status", 409}, {"message", SafeText(losses)}, {"confirm", true}};
+  return {409, json::serialize(json::object{{"error", error}}), "application/json"};
 }
 
 ApiResponse ErrorResponse(const Error& error) {

@@ -39,6 +39,32 @@ bool IsGoneForGood(const NodeView& view, NodeId box) {
          IsRemoved(view, box);
 }
 
+// What only this box has, without what the services of `except` mount.
+std::string DataInWords(const NodeView& view, NodeId box, const std::vector<const ServiceSpec*>& except) {
+  std::set<std::string> data;
+  const auto add = [&](const DataPlace& place) {
+    if (std::ranges::none_of(except, [&](const ServiceSpec* spec) { return ShowsPlace(*spec, place); }))
+      data.insert(PlaceInWords(place));
+  };
+  for (const Document& document : view.documents) {
+    const auto* volume = std::get_if<VolumeDoc>(&document.body);
+    if (volume != nullptr && volume->box == box && !IsHold(volume->name) &&
+        !IsVolumeMirrored(view, volume->name))
+      add(WholeVolume(volume->name));
+    if (const auto record = PathRecordIn(document); record && record->box == box)
+      add(PlaceOfPathName(record->path));
+  }
+  const Member* member = FindMember(view, box);
+  for (const DesiredService& service : view.services) {
+    if (!service.spec.global || member == nullptr || !Fleet::Matches(*member, service.spec)) continue;
+    for (const DataPlace& place : PlacesOfService(service.spec)) {
+      if (place.writes && place.kind != PlaceKind::kServer && !IsServed(place, member->meta->labels))
+        data.insert(PlaceInWords(place) + " of " + service.spec.name);
+    }
+  }
+  return fmt::format("{}", fmt::join(data, ", "));
+}
+
 }  // namespace
 
 PlaceUsers UsersOfPlace(const NodeView& view, const DataPlace& place, NodeId box) {
@@ -105,25 +131,21 @@ ApiResult ReleasePath(const NodeView& view, const std::string& path, const std::
   return command;
 }
 
-std::string DataOnlyOn(const NodeView& view, NodeId box) {
-  std::set<std::string> data;
-  for (const Document& document : view.documents) {
-    const auto* volume = std::get_if<VolumeDoc>(&document.body);
-    if (volume != nullptr && volume->box == box && !IsHold(volume->name) &&
-        !IsVolumeMirrored(view, volume->name))
-      data.insert(PlaceInWords(WholeVolume(volume->name)));
-    if (const auto record = PathRecordIn(document); record && record->box == box)
-      data.insert(PlaceInWords(PlaceOfPathName(record->path)));
+std::string DataOnlyOn(const NodeView& view, NodeId box) { return DataInWords(view, box, {}); }
+
+std::string DataLeftBehind(const NodeView& view, bool at_once) {
+  const auto remains = [&](const Member& box) {
+    return box.id != view.self && box.state != MemberState::kLeft && !IsRemoved(view, box.id);
+  };
+  if (std::ranges::none_of(view.members, remains)) return {};
+  std::vector<const ServiceSpec*> awaited;
+  for (const ReplicaRow& row : ReplicasOf(view)) {
+    if (at_once || row.node != view.self || row.status->state == ReplicaState::kDone) continue;
+    const DesiredService* service = FindService(view, row.status->service);
+    if (service == nullptr || service->replicas == 0 || service->spec.cron || IsToldToStop(view, row)) continue;
+    if (service->bond.box == view.self) awaited.push_back(&service->spec);
   }
-  const Member* member = FindMember(view, box);
-  for (const DesiredService& service : view.services) {
-    if (!service.spec.global || member == nullptr || !Fleet::Matches(*member, service.spec)) continue;
-    for (const DataPlace& place : PlacesOfService(service.spec)) {
-      if (place.writes && place.kind != PlaceKind::kServer && !IsServed(place, member->meta->labels))
-        data.insert(PlaceInWords(place) + " of " + service.spec.name);
-    }
-  }
-  return fmt::format("{}", fmt::join(data, ", "));
+  return DataInWords(view, view.self, awaited);
 }
 
 std::vector<std::string> PathRemarks(const NodeView& view, const StackSpec& stack) {

@@ -28,6 +28,9 @@ bool MeansBox(const NodeView& view, const std::string& word, NodeId box);
 
 // "the volume shop_data, the path /srv/db": what no other box has. Empty: nothing.
 std::string DataOnlyOn(const NodeView& view, NodeId box);
+// The part of it that the node of the view would leave behind. Unless it leaves `at_once`, it stays for as long as it runs
+// a service that its data binds. The last box leaves no cluster behind that could miss anything.
+std::string DataLeftBehind(const NodeView& view, bool at_once);
 
 // What a deploy says about services of the stack whose paths may end up on another box than their data.
 std::vector<std::string> PathRemarks(const NodeView& view, const StackSpec& stack);

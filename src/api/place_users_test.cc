@@ -45,5 +45,23 @@ TEST_F(StoredData, APathIsReleasedOnOneOfTwoBoxes) {
             (Writes{{PathNoteKey(idle), std::monostate{}}}));
 }
 
+TEST_F(StoredData, ABoxLeavesItsDataBehindOnlyAfterAConfirmation) {
+  view_.documents.push_back({.key = VolumeKey("rows"), .body = VolumeDoc{"rows", TestNode(1)}});
+  EXPECT_THAT(Refusal("POST", "/v1/leave"), ::testing::HasSubstr("only n1 has the volume rows"));
+  EXPECT_THAT(Refusal("POST", "/v1/leave"), ::testing::HasSubstr(R"("confirm":true)"));
+  EXPECT_EQ(Refusal("POST", "/v1/leave?confirm=1"), "");
+  EXPECT_EQ(Refusal("POST", "/v1/leave?shutdown=1&now=1"), "") << "it stays a member";
+
+  Api().mounts = {{.source = "rows", .target = "/data"}};
+  view_.services[0].bond = {"/rows", TestNode(1), "rows"};
+  EXPECT_EQ(Refusal("POST", "/v1/leave"), "") << "it waits until the volume is moved";
+  EXPECT_THAT(Refusal("POST", "/v1/leave?now=1"), ::testing::HasSubstr("the volume rows"));
+  AddPath("former", 1);
+  EXPECT_THAT(Refusal("POST", "/v1/leave"), ::testing::HasSubstr("only n1 has the path /srv/db:"));
+
+  view_.members[1].state = view_.members[2].state = MemberState::kLeft;
+  EXPECT_EQ(Refusal("POST", "/v1/leave?now=1"), "") << "the last box";
+}
+
 }  // namespace
 }  // namespace hs

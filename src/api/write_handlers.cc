@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "api/body.h"
+#include "api/confirmation.h"
 #include "api/find.h"
 #include "api/handlers.h"
 #include "api/hidden.h"
@@ -98,6 +99,17 @@ Result<void> CheckPorts(const NodeView& view, const StackSpec& stack) {
   }
   if (complaints.empty()) return {};
   return BadInput(complaints.substr(1));
+}
+
+// One confirmation gives up volumes, paths and objects, so the refusal names them all.
+ApiResponse RefuseLoss(const std::string& box, const std::string& stored, std::string_view override_words,
+                       const Result<void>& objects_survive) {
+  std::vector<std::string> losses;
+  if (!stored.empty())
+    losses.push_back(fmt::format("only {} has {}: homeostat volume move takes a volume elsewhere, and volume rm "
+                                 "gives up a volume or a path; {} with that data", box, stored, override_words));
+  if (!objects_survive) losses.push_back(objects_survive.error().message);
+  return Unconfirmed(fmt::format("{}", fmt::join(losses, ".\n")));
 }
 
 Result<Digest> DigestIn(const RouteCall& call) {
@@ -350,14 +362,10 @@ ApiResult DeleteNode(const RouteCall& call) {
             name, ToString(member->state), runs));
   }
   const std::string stored = DataOnlyOn(view, id);
-  if (here && !stored.empty() && !call.HasFlag("force") && !call.HasFlag("confirm"))
-    return ErrorResponse(
-        409, fmt::format("only {} has {}: homeostat volume move takes a volume elsewhere, and volume rm "
-                         "gives up a volume or a path; --yes or --force removes the box with that data",
-                         name, stored));
   const auto objects_survive = CheckObjectsSurviveRemoval(view, id, name);
-  if (!objects_survive && !call.HasFlag("confirm"))
-    return ErrorResponse(409, objects_survive.error().message);
+  const bool refuses = !objects_survive || (here && !stored.empty() && !call.HasFlag("force"));
+  if (refuses && !call.HasFlag("confirm"))
+    return RefuseLoss(name, stored, objects_survive ? "--yes or --force removes the box" : "--yes removes the box", objects_survive);
   WriteCommand command;
   command.documents.emplace_back(NodeKey(id), std::monostate{});
   for (auto& write : ObjectWritesOfRemoval(view, id)) command.documents.push_back(std::move(write));
@@ -392,8 +400,10 @@ ApiResult PostRestored(const RouteCall& call) {
 
 ApiResult PostLeave(const RouteCall& call) {
   if (!call.HasFlag("shutdown") && !call.HasFlag("confirm")) {
-    if (const auto survive = CheckObjectsSurviveLeaving(call.view, call.HasFlag("now")); !survive)
-      return ErrorResponse(409, survive.error().message);
+    const std::string stored = DataLeftBehind(call.view, call.HasFlag("now"));
+    const auto objects_survive = CheckObjectsSurviveLeaving(call.view, call.HasFlag("now"));
+    if (!stored.empty() || !objects_survive)
+      return RefuseLoss(NodeName(call.view, call.view.self), stored, "--yes lets the box leave", objects_survive);
   }
   return LeaveCommand{call.HasFlag("now"), call.HasFlag("shutdown")};
 }
