@@ -17,8 +17,8 @@ def service(name: str, mounts: str, script: str = "exec sleep 1000", more: str =
             f"volumes: [{mounts}], {more}}}\n")
 
 
-def writer(name: str, mount: str, version: int) -> str:
-    return service(name, f"'{mount}:/d'", f"while :; do echo {version} >>/d/log; sleep 0.05; done", grace=1)
+def writer(name: str, mount: str, version: int, more: str = "") -> str:
+    return service(name, f"'{mount}:/d'", f"while :; do echo {version} >>/d/log; sleep 0.05; done", more, grace=1)
 
 
 class Places(FolderCase):
@@ -62,6 +62,16 @@ class Places(FolderCase):
         self.says("start", self.stack)
         self.wait_healthy("renamed", 1)
         self.assertNotEqual(self.box_of("renamed"), home)
+
+    def test_a_renamed_service_waits_for_the_writer_of_its_path_behind_a_link(self) -> None:
+        path = tempfile.mkdtemp(dir=self.cluster.directory)
+        os.symlink(path, f"{path}.link")
+        here = f"deploy: {{placement: {{constraints: ['node.hostname == {self.cluster.nodes[0].name}']}}}}"
+        self.send(writer("before", path, 1, here))
+        self.send(writer("after", f"{path}.link", 2, here), "deploy", "--yes")
+        rows = self.sh("after", "cat /d/log").split()
+        self.assertEqual((rows, set(rows)), (sorted(rows), {"1", "2"}))
+        self.says("rm", self.stack)
 
     def test_a_volume_in_use_is_not_removed(self) -> None:
         volume, declared = f"{self.stack}_data", "volumes: {data: {}}\n"

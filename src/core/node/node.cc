@@ -173,8 +173,10 @@ bool Node::Impl::HoldBackStarts() {
       const bool may_be_asked =
           other.state == ReplicaState::kPreparing || other.state == ReplicaState::kStopping;
       const bool runs = other.pid != 0 || (may_be_asked && !held_back_.contains(other.id));
-      return other.id != start.id && runs &&
-             ExcludeEachOther(wanted_.services(), *start.spec, *supervisor_.SpecOf(other.id));
+      if (other.id == start.id || !runs) return false;
+      const ServiceSpec& theirs = *supervisor_.SpecOf(other.id);
+      return ExcludeEachOther(wanted_.services(), *start.spec, theirs) ||
+             (start.restarts == 0 && MayWriteUnderAnotherName(wanted_.services(), *start.spec, theirs));
     });
   };
   const auto may_start = [&](const StartReplica& start) {

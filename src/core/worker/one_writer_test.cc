@@ -40,5 +40,20 @@ TEST(OneWriter, APathIsHandedOverBeforeItsNextWriterStarts) {
   EXPECT_FALSE(ExcludeEachOther(wanted, db, old)) << "each would wait for the other";
 }
 
+TEST(OneWriter, TheWriterOfARemovedServiceMayHaveAnyPathUnderAnotherName) {
+  ServiceSpec db{.name = "db"};
+  db.mounts = {{.kind = MountKind::kHostPath, .source = "/srv/db", .target = "/data"}};
+  ServiceSpec old{.name = "old"};
+  old.mounts = {{.kind = MountKind::kHostPath, .source = "/mnt/disk/db", .target = "/data"}};
+  std::vector<DesiredService> wanted{{.spec = db, .replicas = 1}};
+  EXPECT_TRUE(MayWriteUnderAnotherName(wanted, db, old));
+  EXPECT_FALSE(MayWriteUnderAnotherName({}, db, old)) << "the documents have not arrived";
+  wanted.push_back({.spec = old, .replicas = 1});
+  EXPECT_FALSE(MayWriteUnderAnotherName(wanted, db, old)) << "it does not stop";
+  wanted.pop_back();
+  old.mounts[0].read_only = true;
+  EXPECT_FALSE(MayWriteUnderAnotherName(wanted, db, old));
+}
+
 }  // namespace
 }  // namespace hs
