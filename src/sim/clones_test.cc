@@ -108,6 +108,18 @@ TEST_F(Cloning, AnOldCloneWaitsForTheOriginalThroughItsOwnRestarts) {
   EXPECT_EQ(checker_.violations, std::vector<std::string>{});
 }
 
+TEST_F(Cloning, ACloneWaitsForAnOriginalThatHasShutDown) {
+  Begin(1, 0);
+  world_->Feed(original_, LeaveRequested{.at_once = true, .returns = true});
+  world_->RunFor(15s);
+  world_->PowerOff(original_);
+  BootAfter(0s, kClone);
+  world_->RunFor(90s);
+  BootAfter(0s, original_);
+  EXPECT_TRUE(OriginalWins());
+  EXPECT_EQ(checker_.violations, std::vector<std::string>{});
+}
+
 TEST_F(Cloning, ADiskThatIsRestoredInPlaceServesAgain) {
   Begin(1, 1);
   world_->PowerOff(original_);

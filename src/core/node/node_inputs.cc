@@ -151,6 +151,7 @@ void Node::Impl::TakeEarlyWrites() {
 void Node::Impl::Apply(const LeaveRequested& input) {
   if (input.returns) return BeginShutdown(input.at_once);
   if (shutdown_.IsAsked() || !departure_.Ask(input.at_once)) return;
+  dirty_.statuses = true;  // for the start note
   Emit({"member.leaving", meta_.name,
         input.at_once ? "asked to leave at once: it stops what it runs"
                       : "asked to leave: it moves its work to other nodes first"});
@@ -164,6 +165,7 @@ void Node::Impl::Apply(const LeaveRequested& input) {
 void Node::Impl::BeginShutdown(bool at_once) {
   if (departure_.FollowsNobody()) return;
   if (!shutdown_.Ask(now_.mono + (at_once ? Duration{} : tunables_.rollout_deadline))) return;
+  dirty_.statuses = true;  // for the start note
   Emit({"member.shutdown", meta_.name, "its box shuts down: work moves to other boxes, and the rest stops"});
   Supervise(BoxShutsDown{StopOrderOf(wanted_.services(), supervisor_)});
   meta_.labels = WithShutdown(meta_.labels);

@@ -45,11 +45,12 @@ std::optional<StartNote> DiskClaim::Step(const Input& input) {
   if (input.noted) noted_ = *input.noted;
   if (status_ != Status::kAccepted || !input.compared || !input.has_data) return std::nullopt;
   const Duration pause = input.noted && input.noted->writer == boot_ ? kStartRenewal : kWriteAgain;
-  if (written_at_ != kNever && input.now < written_at_ + pause) {
+  if (written_at_ != kNever && input.now < written_at_ + pause && input.ending == written_ending_) {
     deadline_ = written_at_ + pause;
     return std::nullopt;
   }
   written_at_ = input.now;
+  written_ending_ = input.ending;
   deadline_ = input.now + kWriteAgain;
   return StartNote{std::max(own_.serial, noted_.serial) + 1, boot_, address_};
 }

@@ -1,7 +1,7 @@
 // Decides whether this start of a box may use the data on its disk, which may be an old copy of the box's disk.
 //
-// A box with data writes a note at each start and every hour (core/intent/start_notes.h). A disk that did not write the
-// cluster's latest note is old. A copy that was made since that note can only be told by its address.
+// A box with data writes a note at each start, every hour, and when it shuts down or leaves (core/intent/start_notes.h). A
+// disk that did not write the cluster's latest note is old. A copy that was made since then can only be told by its address.
 //
 //   the disk   the address is     services with data start
 //   is new     the noted one      once the documents are compared, or after `start_patience`
@@ -35,6 +35,7 @@ class DiskClaim {
     std::optional<StartNote> noted;  // as this node's documents have it
     bool compared = false;           // they equal another member's, or there is no other box
     bool has_data = false;           // the box has a volume or objects
+    bool ending = false;             // the box shuts down or leaves
   };
 
   // `patience`: how long a node waits to compare its documents.
@@ -63,6 +64,7 @@ class DiskClaim {
   Status status_ = Status::kUncompared;
   Time doubted_since_ = kNever;  // of the present status
   Time written_at_ = kNever;
+  bool written_ending_ = false;  // Input::ending at that time
   Time deadline_ = kNever;
 };
 

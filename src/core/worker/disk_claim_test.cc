@@ -63,5 +63,13 @@ TEST_F(DiskClaiming, ANodeThatIsAloneStartsAndWritesNoNote) {
   EXPECT_EQ(claim.NextDeadline(), Time(2h) + kStartRenewal);
 }
 
+TEST_F(DiskClaiming, ABoxThatShutsDownWritesOneMoreNote) {
+  DiskClaim claim(disk_, home_, Time(1h), 3s);
+  const auto first = claim.Step({Time(1h), fifth_, true, true});
+  const auto last = claim.Step({Time(1h) + 1min, first, true, true, true});
+  EXPECT_EQ(last, (StartNote{7, BootId{60}, home_}));
+  EXPECT_EQ(claim.Step({Time(1h) + 1min, last, true, true, true}), std::nullopt);
+}
+
 }  // namespace
 }  // namespace hs
