@@ -1,11 +1,14 @@
 """Which bytes a mount shows, and who writes them: paths of a box, volumes in use, files of a folder. The files judge."""
 
+import contextlib
 import json
 import os
 import shutil
 import subprocess
 import tempfile
+from typing import Any
 
+from cluster import Node, UnixConnection
 from support import PATIENCE, PATIENT, ClusterCase, run
 from test_folders import FolderCase
 
@@ -29,6 +32,13 @@ class Places(FolderCase):
         done = run(self.cluster, "--data", self.cluster.nodes[0].data, *words, timeout=120)
         self.assertEqual(done.returncode, code, done.stdout + done.stderr)
         return str(done.stdout + done.stderr)
+
+    def ask(self, node: Node, method: str, target: str, body: str | None = None) -> tuple[int, Any]:
+        connection = UnixConnection(os.path.join(node.data, "api.sock"), 60)
+        with contextlib.closing(connection):
+            connection.request(method, target, body)
+            answer = connection.getresponse()
+            return answer.status, json.load(answer)
 
     def box_of(self, name: str) -> str:
         return str(self.cluster.healthy(name)[0]["node"])
@@ -91,6 +101,22 @@ class Places(FolderCase):
         self.says("rm", self.stack)
         self.says("volume", "rm", volume)
 
+    def test_the_api_asks_only_where_files_would_be_removed(self) -> None:
+        web, stack, node = service("web", "'./data:/d'"), f"/v1/stacks/{self.stack}", self.cluster.nodes[0]
+        self.put({"data/index": "1"})
+        self.send(web)
+        first = json.dumps(node.get(stack))
+        self.put({"data/index": "2"})
+        self.send(web)
+        self.assertEqual(self.ask(node, "POST", f"{stack}/rollback")[0], 200)
+        self.put({"data/upload": "3"})
+        self.send(web)
+        status, answer = self.ask(node, "PUT", stack, first)
+        self.assertEqual((status, "upload" in answer["error"]["message"]), (409, True), answer)
+        self.assertEqual(self.files("web", "/d"), {"index": "2", "upload": "3"})
+        self.assertEqual(self.ask(node, "PUT", f"{stack}?confirm=1", first)[0], 200)
+        self.says("rm", self.stack)
+
     def test_files_that_a_clone_lacks_are_removed_only_after_a_yes(self) -> None:
         def git(*words: str) -> None:
             subprocess.run(["git", "-C", self.project, "-c", "user.name=a", "-c", "user.email=a@b", *words], check=True,
@@ -106,6 +132,9 @@ class Places(FolderCase):
         os.remove(self.at("data/old"))
         self.send(web)  # git has that file
         self.assertIn("200 files", self.says("rollback", self.stack, code=1))
+        for node in self.cluster.nodes:
+            status, answer = self.ask(node, "POST", f"/v1/stacks/{self.stack}/rollback")
+            self.assertEqual((status, answer["error"]["confirm"], "200 files" in answer["error"]["message"]), (409, True, True))
         shutil.rmtree(self.at("data/uploads"))
         self.assertIn("200 files", self.send(web, "plan", code=2))
         self.assertEqual(json.loads(self.send(web, "--json", "plan", code=2))["removals"][0]["files"], 200)

@@ -1,5 +1,6 @@
 // What a person can change. Nothing happens without a confirmation that says what will.
 import { useEffect, useRef, useState } from 'preact/hooks'
+import { ApiError } from './connection.ts'
 import { type Box, type Service } from './state.ts'
 import { type Role, useStore } from './store.ts'
 import { messageOf } from './words.ts'
@@ -98,27 +99,29 @@ function Confirm({ action, onEnd }: { action: Action; onEnd: (note: string) => v
   const [name, setName] = useState('')
   const [text, setText] = useState('')
   const [failure, setFailure] = useState('')
+  const [loses, setLoses] = useState(false) // `failure` names data that would be lost
   const [busy, setBusy] = useState(false) // the request cannot be taken back; a disabled button would lose the focus
   const note = useRef('')
   useEffect(() => { dialog.current?.showModal() }, [])
-  const go = async (): Promise<void> => {
+  const go = async (confirmed: boolean): Promise<void> => {
     if (busy) return
     setBusy(true)
     setFailure('')
     try {
       const entered = { number, name, text }
       const path = typeof action.path === 'string' ? action.path : action.path(entered)
-      const answer = await connection.ask<{ note?: string }>(path, action.method, action.body?.(entered))
+      const answer = await connection.ask<{ note?: string }>(confirmed ? `${path}?confirm=1` : path, action.method, action.body?.(entered))
       note.current = action.done ?? answer.note ?? 'Done'
       dialog.current?.close() // gives the focus back to the button
     } catch (reason) {
       setFailure(messageOf(reason))
+      setLoses(reason instanceof ApiError && reason.confirmable)
       setBusy(false)
     }
   }
   return (
     <dialog ref={dialog} aria-labelledby="ask" onCancel={(event) => { if (busy) event.preventDefault() }} onClose={() => { onEnd(note.current) }}>
-      <form onSubmit={(event) => { event.preventDefault(); void go() }}>
+      <form onSubmit={(event) => { event.preventDefault(); void go(false) }}>
         <h2 id="ask">{action.ask}</h2>
         {action.number && (
           <label>{action.number.label} <input type="number" min={0} max={100000} required value={number}
@@ -131,7 +134,8 @@ function Confirm({ action, onEnd }: { action: Action; onEnd: (note: string) => v
           <label class="field">Value <textarea required rows={4} spellcheck={false} autocomplete="off" onInput={(event) => { setText(event.currentTarget.value) }} /></label>
         )}
         <p>{action.tells}</p>
-        {failure && <p class="bad" role="alert">{failure}</p>}
+        {failure && <p class="bad lines" role="alert">{failure}</p>}
+        {loses && <p><button type="button" class="danger" aria-disabled={busy} onClick={() => { void go(true) }}>{action.name} and lose this data</button></p>}
         <div class="row">
           <button type="button" aria-disabled={busy} onClick={() => { if (!busy) dialog.current?.close() }}>Cancel</button>
           <button class={action.danger ? 'danger' : 'main'} aria-disabled={busy}>{action.name}</button>

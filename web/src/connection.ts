@@ -13,7 +13,8 @@ export type Link =
   | { kind: 'refused'; why: string } // the token is not good, or not any more
 
 export class ApiError extends Error {
-  constructor(message: string, readonly status: number) {
+  // `confirmable`: the request would lose data, and confirm=1 lets it.
+  constructor(message: string, readonly status: number, readonly confirmable = false) {
     super(message)
   }
 }
@@ -87,8 +88,8 @@ export class Connection {
     const sent = typeof body === 'string' ? body : JSON.stringify(body)
     const response = await this.request(path, { method, signal, ...(body === undefined ? {} : { body: sent }) })
       .catch(() => { throw new Error(`${new URL(this.origin).hostname} does not answer.`) })
-    const answer = (await response.json()) as T & { error?: { message: string } }
-    if (!response.ok) throw new ApiError(answer.error?.message ?? `status ${response.status}`, response.status)
+    const answer = (await response.json()) as T & { error?: { message: string; confirm?: boolean } }
+    if (!response.ok) throw new ApiError(answer.error?.message ?? `status ${response.status}`, response.status, answer.error?.confirm)
     return answer
   }
 

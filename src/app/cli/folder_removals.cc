@@ -1,10 +1,7 @@
 #include "app/cli/folder_removals.h"
 
-#include <fcntl.h>
 #include <fmt/format.h>
-#include <fmt/ranges.h>
 
-#include <algorithm>
 #include <chrono>
 #include <fstream>
 #include <optional>
@@ -14,16 +11,12 @@
 #include "app/cli/scratch_dir.h"
 #include "app/cli/volume_talk.h"
 #include "app/cli/words.h"
-#include "core/volumes/seed_removals.h"
-#include "runtime/bundle/helper.h"
-#include "runtime/container/seed_files.h"
-#include "runtime/os/fd.h"
+#include "core/model/format.h"
+#include "runtime/container/seed_bundle.h"
 #include "runtime/os/run.h"
 
 namespace hs {
 namespace {
-
-constexpr std::size_t kRemovedFilesShown = 3;
 
 // Nothing: the cluster no longer has the bundle, or it cannot be unpacked here.
 std::optional<SeedTree> FilesOfSeed(CliContext& context, const Digest& seed, std::filesystem::path bundle) {
@@ -40,13 +33,7 @@ std::optional<SeedTree> FilesOfSeed(CliContext& context, const Digest& seed, std
     }
     if (!file.flush()) return std::nullopt;
   }
-  const std::filesystem::path files = scratch.path() / "files";
-  std::filesystem::create_directory(files);
-  const Fd packed(open(bundle.c_str(), O_RDONLY | O_CLOEXEC));
-  if (!packed || !RunBundleHelper(DefaultBundleHelper(), {"unpack", files.string()}, packed.get()))
-    return std::nullopt;
-  auto tree = SeedFiles(files).ReadAll();
-  return tree ? std::optional(*std::move(tree)) : std::nullopt;
+  return FilesOfSeedBundle(bundle, scratch.path() / "files");
 }
 
 // Nothing: git failed. Exit code 1 means that no path matched.
@@ -74,68 +61,17 @@ void LeaveOutCommitted(const std::filesystem::path& folder, std::vector<std::str
       files, [&](const std::string& file) { return committed->contains(file) && !ignored->contains(file); });
 }
 
-// `report`: of the last merge into the volume; null: there is none.
-std::optional<FolderRemoval> RemovalBy(CliContext& context, const NextSeed& next, const json::value* report) {
-  const Digest merged =
-      report == nullptr ? Digest{} : Digest::FromHex(Word(*report, "seed")).value_or(Digest{});
-  std::set<Digest> seeds{merged, next.present};
-  std::erase_if(seeds, [&](const Digest& seed) { return !seed || seed == next.seed; });
-  if (seeds.empty()) return std::nullopt;
-  FolderRemoval removal{next.volume, {}, 0};
-  const std::optional<SeedTree> coming = FilesOfSeed(context, next.seed, next.bundle);
-  if (!coming) return removal;
-  if (IsEmptySeed(*coming)) return std::nullopt;
-  std::vector<SeedTree> earlier;
-  bool was_empty = false;
-  for (const Digest& seed : seeds) {
-    std::optional<SeedTree> files = FilesOfSeed(context, seed, {});
-    if (!files) return removal;
-    was_empty = was_empty || (seed == merged && IsEmptySeed(*files));
-    earlier.push_back(*std::move(files));
-  }
-  // After an empty seed the box goes on from the one before, whose files the report lists.
-  std::set<std::string> kept;
-  SeedTree before;
-  if (report != nullptr) {
-    for (const json::value& row : report->at("kept").as_array()) {
-      if (was_empty) before[Word(row, "path")] = {.content = "?", .rights = {}, .format = SeedFormat::kText};
-      if (!was_empty) kept.insert(Word(row, "path"));
-    }
-  }
-  if (was_empty) earlier.push_back(std::move(before));
-  removal.files = FilesLostBy(earlier, *coming, kept);
-  LeaveOutCommitted(next.folder, removal.files);
-  removal.count = removal.files.size() + (was_empty ? report->at("unlisted").to_number<std::uint64_t>() : 0);
-  removal.files.resize(std::min(removal.files.size(), kRemovedFilesShown));
-  return removal.count == 0 ? std::nullopt : std::optional(removal);
-}
-
 }  // namespace
-
-std::string ToString(const FolderRemoval& removal) {
-  if (removal.count == 0)
-    return fmt::format(
-        "files may be removed from the volume {}: those of its earlier deploy cannot be listed",
-        removal.volume);
-  return fmt::format("{} file{} of an earlier deploy would be removed from the volume {}: {}{}",
-                     removal.count, removal.count == 1 ? "" : "s", removal.volume,
-                     fmt::join(removal.files, ", "), removal.count > removal.files.size() ? " and more" : "");
-}
 
 std::vector<FolderRemoval> FolderRemovals(CliContext& context, const std::vector<NextSeed>& seeds) {
   std::vector<FolderRemoval> removals;
   if (seeds.empty()) return removals;
-  const json::value rows = ParseBody(context.Get("/v1/volumes"));
+  const std::string volumes = context.Get("/v1/volumes");
   for (const NextSeed& next : seeds) {
-    const json::value* report = nullptr;
-    bool stored = false;
-    for (const json::value& row : rows.as_array()) {
-      if (Word(row, "volume") != next.volume) continue;
-      stored = true;
-      report = row.as_object().if_contains("folder");
-    }
-    if (!next.seed || (!stored && !next.present)) continue;
-    if (auto removal = RemovalBy(context, next, report)) removals.push_back(*std::move(removal));
+    const SeedSources sources{
+        [&](const Digest& seed) { return FilesOfSeed(context, seed, seed == next.seed ? next.bundle : std::filesystem::path()); },
+        [&](std::vector<std::string>& files) { LeaveOutCommitted(next.folder, files); }};
+    if (auto removal = RemovalBy({next.volume, next.seed, next.present}, volumes, sources)) removals.push_back(*std::move(removal));
   }
   return removals;
 }
@@ -167,6 +103,10 @@ std::vector<FolderRemoval> RemovalsOfRollback(CliContext& context, const std::st
     }
   }
   return FolderRemovals(context, seeds);
+}
+
+std::string RemovalsCheckedQuery(const std::string& version) {
+  return FormatOfVersion(version) > kFormatThird ? "&remove_files=1" : "";
 }
 
 void ConfirmRemovals(const std::vector<FolderRemoval>& removals, bool yes) {

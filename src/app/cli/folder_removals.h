@@ -1,4 +1,4 @@
-// Finds the files that a deploy or a rollback would remove from the volume of a folder, before it does.
+// Asks before a deploy or a rollback removes files from the volume of a folder (api/folder_removals.h).
 #pragma once
 
 #include <cstdint>
@@ -6,17 +6,11 @@
 #include <string>
 #include <vector>
 
+#include "api/folder_removals.h"
 #include "app/cli/context.h"
 #include "base/ids.h"
 
 namespace hs {
-
-struct FolderRemoval {
-  std::string volume;
-  std::vector<std::string> files;  // some of them
-  std::uint64_t count = 0;         // 0: the earlier files cannot be listed
-};
-std::string ToString(const FolderRemoval& removal);
 
 // A seed that a volume is about to get.
 struct NextSeed {
@@ -32,6 +26,9 @@ std::vector<FolderRemoval> FolderRemovals(CliContext& context, const std::vector
 // `revision`: 0 is the one that the cluster chooses.
 std::vector<FolderRemoval> RemovalsOfRollback(CliContext& context, const std::string& stack,
                                               std::uint64_t revision);
+
+// Appended to a query, it spares a node of this version its own check, which knows no git repository.
+std::string RemovalsCheckedQuery(const std::string& version);
 
 // Returns if there is none, or with `yes`, or when a person at a terminal agrees. Else throws CliError.
 void ConfirmRemovals(const std::vector<FolderRemoval>& removals, bool yes);

@@ -5,6 +5,7 @@
 
 #include "core/intent/keys.h"
 #include "runtime/agent/agent_impl.h"
+#include "runtime/container/seed_bundle.h"
 #include "runtime/agent/clock.h"
 #include "runtime/bus/bus_host.h"
 #include "runtime/crypto/secret_box.h"
@@ -59,6 +60,23 @@ void Agent::Plan(PlanCommand command, std::function<void(ApiResponse)> done) {
   for (auto& [key, body] : command.documents) Seal(body);
   boost::asio::post(logs_, [this, done, plan = std::make_shared<const PlanCommand>(std::move(command))] {
     boost::asio::post(loop_, [done, shown = PlanShown(*plan)] { done(shown); });
+  });
+}
+
+void Agent::FindRemovals(std::vector<SeedChange> changes, std::string volumes,
+                         std::function<void(std::vector<FolderRemoval>)> done) {
+  boost::asio::post(unpacking_, [this, changes = std::move(changes), volumes = std::move(volumes), done,
+                                 store = *bundles_, scratch = directory_.PathOf("compared")] {
+    const SeedSources sources{[&](const Digest& seed) { return FilesOfSeedBundle(store.Path(seed), scratch); }};
+    std::vector<FolderRemoval> removals;
+    for (const SeedChange& change : changes) {
+      try {
+        if (auto removal = RemovalBy(change, volumes, sources)) removals.push_back(*std::move(removal));
+      } catch (const std::exception&) {  // another box's report is malformed
+        removals.push_back({change.volume, {}, 0});
+      }
+    }
+    boost::asio::post(loop_, [done, removals] { done(removals); });
   });
 }
 

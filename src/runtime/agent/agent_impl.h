@@ -87,6 +87,8 @@ class Agent : public ApiBackend {
     pasted_->Read(std::move(command), std::move(done));
   }
   void WorkOnBackups(const BackupCommand& command, std::function<void(ApiResponse)> done) override;
+  void FindRemovals(std::vector<SeedChange> changes, std::string volumes,
+                    std::function<void(std::vector<FolderRemoval>)> done) override;
   ApiResponse Certificates() override;
   void AskData(AskDataCommand command, std::function<void(ApiResponse)> done) override;
   void ChangeKeys(ChangeKeysCommand command, std::function<void(ApiResponse)> done) override;

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "api/api.h"
+#include "api/folder_removals.h"
 #include "base/result.h"
 #include "core/node/view.h"
 
@@ -105,6 +106,13 @@ class ApiBackend {
   virtual void MeasureVolumes(std::function<void(VolumeSizes)> done) = 0;
   // What the last merge of its folder into a volume of this box did, as JSON; empty: there was none.
   virtual std::string FolderReport(const std::string& /*volume*/) { return {}; }
+  // RemovalBy() of each, off this thread. A backend that cannot list seeds says so of all.
+  virtual void FindRemovals(std::vector<SeedChange> changes, std::string /*volumes*/,
+                            std::function<void(std::vector<FolderRemoval>)> done) {
+    std::vector<FolderRemoval> unknown;
+    for (SeedChange& change : changes) unknown.push_back({std::move(change.volume), {}, 0});
+    done(std::move(unknown));
+  }
   // The body of GET `target` on another node (client.h: FetchFromNode).
   virtual void FetchFrom(NodeId node, std::string target, std::shared_ptr<ByteSink> sink) = 0;
 };

@@ -21,6 +21,7 @@
 #include "runtime/http/log_merge.h"
 #include "runtime/http/pending.h"
 #include "runtime/http/regions.h"
+#include "runtime/http/removal_guard.h"
 #include "runtime/http/server.h"
 #include "runtime/http/shared.h"
 #include "runtime/http/slow.h"
@@ -236,8 +237,7 @@ class Session {
 
   Task<bool> Answer(const ApiRequest& request, ApiResult result) {
     if (const auto* response = std::get_if<ApiResponse>(&result)) co_return co_await Send(*response);
-    if (const auto* write = std::get_if<WriteCommand>(&result))
-      co_return co_await Write(*write, request.who->name);
+    if (const auto* write = std::get_if<WriteCommand>(&result)) co_return co_await Write(request, *write);
     if (auto* logs = std::get_if<ReadLogsCommand>(&result))
       co_return co_await Logs(request, std::move(*logs));
     if (const auto* follow = std::get_if<FollowEventsCommand>(&result)) co_return co_await Events(*follow);
@@ -297,12 +297,16 @@ class Session {
     co_return co_await Send(ErrorResponse(500, "no answer is known to " + request.path));
   }
 
-  Task<bool> Write(const WriteCommand& command, std::string author) {
+  Task<bool> Write(const ApiRequest& request, const WriteCommand& command) {
     for (const auto& digest : command.bundles) {
       if (backend_.BundleFile(digest) || HasBundle(backend_.View(), digest)) continue;
       co_return co_await Send(ErrorResponse(
           409,
           "bundle " + digest.Hex() + " is on no node; PUT it to /v1/bundles/" + digest.Hex() + " first"));
+    }
+    if (const StackSpec* next = StackToCheckForRemovals(request, command)) {
+      auto refusal = co_await GuardFolderFiles(backend_, stream_.get_executor(), *next, 2 * limits_.ask_wait);
+      if (refusal) co_return co_await Send(*std::move(refusal));
     }
     std::erase_if(shared_.deploying, [](const auto& entry) { return entry.second.expired(); });
     const std::string stack = StackWrittenBy(command);
@@ -314,7 +318,7 @@ class Session {
     }
     if (!under_way) shared_.deploying[stack] = under_way = std::make_shared<char>();
     Pending<Result<Stamp>> done(stream_.get_executor());
-    backend_.Write(command.documents, std::move(author), done.Setter());
+    backend_.Write(command.documents, request.who->name, done.Setter());
     auto stamp = co_await done.Wait(limits_.write_wait, "the cluster did not acknowledge the write in time");
     under_way.reset();
     if (!stamp) co_return co_await Send(ErrorResponse(stamp.error()));

@@ -1,0 +1,14 @@
+// Lists the files of a seed from its bundle. Blocks on the disk.
+#pragma once
+
+#include <filesystem>
+#include <optional>
+
+#include "core/volumes/seed_merge.h"
+
+namespace hs {
+
+// `scratch`: a directory that this makes and removes, with all that was in it. Nothing: the bundle cannot be unpacked.
+std::optional<SeedTree> FilesOfSeedBundle(const std::filesystem::path& bundle, const std::filesystem::path& scratch);
+
+}  // namespace hs
