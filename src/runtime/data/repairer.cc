@@ -7,11 +7,10 @@
 #include <algorithm>
 #include <thread>
 
-#include "base/backoff.h"
-#include "base/token_bucket.h"
 #include "core/data/cached_copy.h"
 #include "core/data/pace.h"
 #include "core/data/repair.h"
+#include "core/data/repair_schedule.h"
 
 namespace hs {
 namespace {
@@ -20,19 +19,12 @@ using Clock = std::chrono::steady_clock;
 
 constexpr std::size_t kBatch = 500;
 constexpr int kRepairerNice = 10;
-constexpr Duration kSettle = 1s;  // several boxes change together
-constexpr Duration kUsualPause = 6h;
-constexpr Duration kRetryFirst = 5s;  // where something could not be given
-constexpr Duration kRetryMax = 300s;
-constexpr Duration kStep = 60s;
-// A recount of sole copies waits this many times as long as the last look took.
-constexpr int kRecountRest = 50;
-constexpr int kDrainRest = 4;                             // the same for a drained box that still has objects
-constexpr Duration kRefusedPause = 300s;                  // a full box refuses again and again
 constexpr Duration kTellAgain = 3600s;                    // events are forgotten
 constexpr std::uint64_t kUploadAge = 7 * 86'400'000'000;  // of one that nobody completed
 constexpr std::uint64_t kScrubBytes = 256u << 20;         // in a step
 constexpr auto kScrubRound = std::chrono::hours(24 * 7);
+
+Time RepairTime() { return Time(std::chrono::duration_cast<Duration>(Clock::now().time_since_epoch())); }
 
 // What of a world decides about places.
 bool SamePlaces(const DataWorld& a, const DataWorld& b) {
@@ -55,16 +47,10 @@ void Repairer::GiveAllAway() {
 void Repairer::Run() {
   ::setpriority(PRIO_PROCESS, 0, kRepairerNice);  // of this thread
   std::shared_ptr<const DataWorld> seen = world_.Get();
-  Clock::time_point due = Clock::now();
-  Clock::time_point last = due;
-  Backoff retry(kRetryFirst, kRetryMax);
-  TokenBucket recounts(20, 1.0 / 30);  // each one writes a document
-  Clock::duration took{};
-  bool recount_due = false;
-  Clock::time_point retry_at{};
+  RepairSchedule schedule(RepairTime());
   while (true) {
-    const auto left = std::chrono::duration_cast<Duration>(due - Clock::now());
-    const auto world = world_.WaitForChange(seen, leaving_ ? kSettle : std::clamp<Duration>(left, 0s, kStep));
+    const Duration left = std::clamp<Duration>(schedule.due() - RepairTime(), 0s, kRepairStep);
+    const auto world = world_.WaitForChange(seen, leaving_ ? kRepairSettle : left);
     objects_.CloseIdle();
     if (!world->self) continue;
     if (leaving_) {
@@ -73,43 +59,28 @@ void Repairer::Run() {
     }
     const bool changed = !SamePlaces(*world, *seen);
     seen = world;
-    if (changed) {
-      retry.Reset();
-      retry_at = {};
-      due = Clock::now() + kSettle;
-    }
-    if (!recount_due && holdings_.WantsLook()) {
-      recount_due = true;
-      const Time now(std::chrono::duration_cast<Duration>(Clock::now().time_since_epoch()));
-      const Duration pause = recounts.Take(now, 1) > 0 ? kSettle : kStep;
-      due = std::min(due, std::max(Clock::now() + pause, last + kRecountRest * took));
-    }
+    if (changed) schedule.PlacesChanged(RepairTime());
+    if (!schedule.awaits_recount() && holdings_.WantsLook()) schedule.WantRecount(RepairTime());
     // Copies can arrive after the drain began, and `leave` waits until the box states that it has none.
     if (const WorldBox* self = FindBox(*world, world->self);
         self != nullptr && self->drained && PublishedHoldings(*world).asked != 0)
-      due = std::min(due, last + std::max<Clock::duration>(kRetryFirst, kDrainRest * took));
-    const bool refused = Clock::now() > last + kRefusedPause && objects_.TakeRefused();
-    if (Clock::now() < due && !refused) {
+      schedule.StillDraining();
+    const bool refused = schedule.MayRetryRefused(RepairTime()) && objects_.TakeRefused();
+    if (RepairTime() < schedule.due() && !refused) {
       if (!changed) Scrub();
       continue;
     }
     (void)local_store_.KeepUses(world_.NowUs());
     const std::uint64_t given = counts_.given;
-    const Clock::time_point began = Clock::now();
+    const Time began = RepairTime();
     const bool whole = Look(*world);
-    took = std::min<Clock::duration>(Clock::now() - began, kRetryMax / kRecountRest * 4);
-    recount_due = false;
+    schedule.Looked(began, RepairTime(), whole);
     const WorldBox* self = FindBox(*world, world->self);
     if (counts_.given > given && self != nullptr)
       tell({"object.copied", self->name,
             "gave " + std::to_string(counts_.given - given) +
                 " copies of objects to boxes that should have one"});
     if (self != nullptr) TellShort(self->name);
-    last = Clock::now();
-    // A recount before the next retry does not lengthen the pauses.
-    if (whole) retry.Reset();
-    if (!whole && last >= retry_at) retry_at = last + retry.Next();
-    due = whole ? last + kUsualPause : retry_at;
   }
 }
 
