@@ -158,12 +158,7 @@ std::vector<std::string> MirrorRemarks(const NodeView& view, const Writes& write
       std::ranges::none_of(view.documents, asks, &Document::body) &&
       MirrorOrdersAmong(view.documents).empty())
     return {};
-  Documents documents = DocumentMap(view);
-  Stamp newest{view.wall_ms, 0, view.self};
-  for (const Document& document : view.documents) newest = std::max(newest, document.stamp);
-  newest.wall_ms += 1;
-  for (const auto& [key, body] : writes) documents[key] = Document{key, newest, body, {}};
-  return MirrorRemarks(view, DesiredServices(documents), stack);
+  return MirrorRemarks(view, DesiredServices(DocumentsAfter(view, writes)), stack);
 }
 
 }  // namespace hs

@@ -105,11 +105,7 @@ std::vector<std::string> ReturnRemarks(const NodeView& view, const Writes& write
   if (std::ranges::none_of(writes, has_copies, &Writes::value_type::second) &&
       std::ranges::none_of(view.documents, has_copies, &Document::body))
     return {};
-  Documents documents = DocumentMap(view);
-  Stamp newest{view.wall_ms, 0, view.self};
-  for (const Document& document : view.documents) newest = std::max(newest, document.stamp);
-  newest.wall_ms += 1;
-  for (const auto& [key, body] : writes) documents[key] = Document{key, newest, body, {}};
+  const Documents documents = DocumentsAfter(view, writes);
   const std::vector<DesiredService> after = DesiredServices(documents);
   std::vector<std::string> remarks;
   std::set<std::string> bonds;

@@ -43,6 +43,15 @@ Documents DocumentMap(const NodeView& view) {
   return out;
 }
 
+Documents DocumentsAfter(const NodeView& view, const Writes& writes) {
+  Documents documents = DocumentMap(view);
+  Stamp newest{view.wall_ms, 0, view.self};
+  for (const Document& document : view.documents) newest = std::max(newest, document.stamp);
+  newest.wall_ms += 1;
+  for (const auto& [key, body] : writes) documents[key] = Document{key, newest, body, {}};
+  return documents;
+}
+
 RevisionWriter WriterOf(const NodeView& view) {
   RevisionWriter::Facts facts{.revisions_kept = view.tunables.revisions_kept};
   for (const ReplicaRow& row : ReplicasOf(view)) facts.running.insert(row.status->spec);

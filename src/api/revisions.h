@@ -11,6 +11,8 @@
 namespace hs {
 
 Documents DocumentMap(const NodeView& view);
+// The same as they would be after these writes.
+Documents DocumentsAfter(const NodeView& view, const Writes& writes);
 
 // A box of version 0.1 keeps no notes, and a deploy does not wait for its upgrade.
 bool AllKeepNotes(const NodeView& view, const Documents& documents);

@@ -1,0 +1,142 @@
+// Finds the row of a request in the route table, checks its caller and its query, and calls the handler.
+#include <algorithm>
+
+#include "api/find.h"
+#include "api/json.h"
+#include "api/routes.h"
+#include "api/url_parts.h"
+#include "api/web.h"
+
+namespace hs {
+namespace {
+
+// Fixed words must be equal; a {name} takes any one non-empty word. Nothing when it does not match.
+std::optional<std::map<std::string, std::string>> Match(std::string_view pattern,
+                                                        const std::vector<std::string>& words) {
+  const auto parts = SplitUrlPart(pattern.substr(1), '/');
+  if (parts.size() != words.size()) return std::nullopt;
+  std::map<std::string, std::string> names;
+  for (std::size_t i = 0; i < parts.size(); ++i) {
+    if (IsPatternName(parts[i])) {
+      if (words[i].empty()) return std::nullopt;
+      names.emplace(parts[i].substr(1, parts[i].size() - 2), words[i]);
+    } else if (parts[i] != words[i]) {
+      return std::nullopt;
+    }
+  }
+  return names;
+}
+
+std::optional<std::vector<std::string>> PathWords(std::string_view path) {
+  if (!path.starts_with('/')) return std::nullopt;
+  std::vector<std::string> words;
+  for (const auto part : SplitUrlPart(path.substr(1), '/')) {
+    auto word = PercentDecode(part, false);
+    if (!word) return std::nullopt;
+    words.push_back(*std::move(word));
+  }
+  return words;
+}
+
+ApiResponse MayNot(const Who& who, Access needed) {
+  if (who.node) return ErrorResponse(403, who.name + " may not do this: it needs an API token");
+  const std::string role(ToString(needed));
+  return ErrorResponse(403, who.name + " has the role " + Text(ToString(who.may)) + ", and this needs " +
+                                role + ": homeostat token create --api --role " + role +
+                                " makes a token for it");
+}
+
+ApiResult Dispatch(const RouteRow& row, RouteCall call, std::map<std::string, std::string> names) {
+  const auto& who = call.request.who;
+  if (row.access != Access::kPublic && !who) {
+    if (!call.request.refused.empty()) return ErrorResponse(401, call.request.refused);
+    return ErrorResponse(
+        401, "a token is needed. Send 'Authorization: Bearer TOKEN'; homeostat token create --api makes one");
+  }
+  if (row.access != Access::kPublic && who->may < row.access && !(row.for_nodes && who->node))
+    return MayNot(*who, row.access);
+  auto query = ParseQuery(call.request.query);
+  if (!query) return ErrorResponse(400, "the query is malformed");
+  for (const auto& [key, value] : *query) {
+    const auto option = std::ranges::find(row.query, key, &QueryRow::name);
+    if (option == row.query.end()) return ErrorResponse(400, "unknown query parameter '" + key + "'");
+    if (option->flag && value != "1" && value != "0") return ErrorResponse(400, key + " must be 1 or 0");
+  }
+  if (row.body.empty() && !call.request.body.empty())
+    return ErrorResponse(400, "this takes no body, and one was sent; nothing was done");
+  call.path = std::move(names);
+  call.query = *std::move(query);
+  for (auto* words : {&call.path, &call.query}) {
+    for (auto& [key, word] : *words) {
+      if (key == "service" || key == "subject") word = ServiceMeant(call.view, word);
+    }
+  }
+  if (row.wide && !call.view.joined && !call.view.regions.empty()) {
+    AskRegionsCommand ask;
+    for (const RegionSeen& region : call.view.regions) {
+      if (region.region != call.view.region && region.ask) ask.nodes.push_back(region.ask);
+    }
+    return ask;
+  }
+  return row.handler(call);
+}
+
+}  // namespace
+
+std::optional<std::string> PercentDecode(std::string_view text, bool plus_is_space) {
+  std::string out;
+  for (std::size_t i = 0; i < text.size(); ++i) {
+    char c = text[i];
+    if (c == '%') {
+      std::uint8_t byte = 0;
+      if (i + 2 >= text.size() || !ParseHex(text.substr(i + 1, 2), &byte, 1)) return std::nullopt;
+      c = static_cast<char>(byte);
+      i += 2;
+    } else if (c == '+' && plus_is_space) {
+      c = ' ';
+    }
+    if (static_cast<unsigned char>(c) < 0x20 || c == 0x7f) return std::nullopt;
+    out += c;
+  }
+  return out;
+}
+
+std::optional<std::map<std::string, std::string>> ParseQuery(std::string_view query) {
+  std::map<std::string, std::string> out;
+  for (const auto part : SplitUrlPart(query, '&')) {
+    if (part.empty()) continue;
+    const auto equals = part.find('=');
+    auto key = PercentDecode(part.substr(0, equals), true);
+    auto value = equals == std::string_view::npos ? std::optional<std::string>("1")
+                                                  : PercentDecode(part.substr(equals + 1), true);
+    if (!key || !value || !out.emplace(*key, *value).second) return std::nullopt;
+  }
+  return out;
+}
+
+ApiResult Handle(const ApiRequest& request, const NodeView& view) {
+  const auto words = PathWords(request.path);
+  if (!words) return ErrorResponse(400, "the path is malformed");
+  if (request.method == "OPTIONS") return CrossOriginRules();
+  std::string allowed;
+  for (const auto& row : RouteTable()) {
+    auto names = Match(row.pattern, *words);
+    if (!names) continue;
+    const bool head_of_get =
+        request.method == "HEAD" && row.method == "GET" && !HasStreamedBody("PUT", request.path);
+    if (row.method == request.method || head_of_get) {
+      return Dispatch(row, {request, view, {}, {}}, *std::move(names));
+    }
+    allowed += allowed.empty() ? "" : ", ";
+    allowed += row.method;
+  }
+  if (!allowed.empty())
+    return ErrorResponse(405, request.method + " is not possible here; " + allowed + " is");
+  return ErrorResponse(404, "no such path; /v1/openapi.json lists them");
+}
+
+bool HasStreamedBody(const std::string& method, const std::string& path) {
+  return method == "PUT" && path.starts_with("/v1/bundles/");
+}
+
+}  // namespace hs
