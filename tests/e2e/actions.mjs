@@ -49,7 +49,13 @@ await confirm(role('button', 'Restart'))
 await cluster('replaced web other')
 
 await press(page.locator('summary', { hasText: 'Revision 1' }))
-await confirm(role('button', 'Roll back to revision 1'))
+// A loss of data needs a button of its own, which repeats the request with confirm=1.
+await page.route('**/rollback', (route) => route.fulfill({ status: 409, json: { error: { message: '3 files', confirm: true } } }), { times: 1 })
+await press(role('button', 'Roll back to revision 1'))
+await press(role('button', 'Roll back to revision 1', dialog))
+await dialog.getByRole('alert').filter({ hasText: '3 files' }).waitFor()
+await Promise.all([page.waitForRequest(/rollback\?confirm=1$/), press(role('button', 'Roll back to revision 1 and lose this data', dialog))])
+await dialog.waitFor({ state: 'detached' })
 await cluster('replaced web')
 assert.equal(await cluster('web'), 'one first')
 
