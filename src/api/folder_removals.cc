@@ -35,7 +35,8 @@ std::map<std::string, Digest> SeedsByVolume(const StackSpec& stack) {
 }
 
 // `report`: of the last merge into the volume; null: there is none.
-std::optional<FolderRemoval> RemovalAfter(const json::value* report, const SeedChange& next, const SeedSources& sources) {
+std::optional<FolderRemoval> RemovalAfter(const json::value* report, const SeedChange& next,
+                                          const SeedSources& sources) {
   const Digest merged =
       report == nullptr ? Digest{} : Digest::FromHex(TextAt(*report, "seed")).value_or(Digest{});
   std::set<Digest> seeds{merged, next.present};
@@ -58,7 +59,8 @@ std::optional<FolderRemoval> RemovalAfter(const json::value* report, const SeedC
   SeedTree before;
   if (report != nullptr) {
     for (const json::value& row : report->at("kept").as_array()) {
-      if (was_empty) before[TextAt(row, "path")] = {.content = "?", .rights = {}, .format = SeedFormat::kText};
+      if (was_empty)
+        before[TextAt(row, "path")] = {.content = "?", .rights = {}, .format = SeedFormat::kText};
       if (!was_empty) kept.insert(TextAt(row, "path"));
     }
   }
@@ -82,11 +84,13 @@ std::string ToString(const FolderRemoval& removal) {
                      fmt::join(removal.files, ", "), removal.count > removal.files.size() ? " and more" : "");
 }
 
-std::optional<FolderRemoval> RemovalBy(const SeedChange& change, const std::string& volumes, const SeedSources& sources) {
+std::optional<FolderRemoval> RemovalBy(const SeedChange& change, const std::string& volumes,
+                                       const SeedSources& sources) {
   if (!change.seed) return std::nullopt;
   const json::value rows = json::parse(volumes);
   for (const json::value& row : rows.as_array()) {
-    if (TextAt(row, "volume") == change.volume) return RemovalAfter(row.as_object().if_contains("folder"), change, sources);
+    if (TextAt(row, "volume") == change.volume)
+      return RemovalAfter(row.as_object().if_contains("folder"), change, sources);
   }
   return RemovalAfter(nullptr, change, sources);
 }

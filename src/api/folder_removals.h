@@ -36,7 +36,8 @@ struct SeedSources {
   std::function<void(std::vector<std::string>& files)> leave_out = {};
 };
 // `volumes`: the answer of GET /v1/volumes. Nothing: no file is lost.
-std::optional<FolderRemoval> RemovalBy(const SeedChange& change, const std::string& volumes, const SeedSources& sources);
+std::optional<FolderRemoval> RemovalBy(const SeedChange& change, const std::string& volumes,
+                                       const SeedSources& sources);
 
 // The stack that the command writes, if that has a folder and the request has confirmed no loss of files. Else null.
 const StackSpec* StackToCheckForRemovals(const ApiRequest& request, const WriteCommand& command);

@@ -102,11 +102,15 @@ ApiResult ReleasePath(const NodeView& view, const std::string& path, const std::
     return ErrorResponse(404, fmt::format("no service has written the path {} of a box", path));
   std::set<std::string> holders;
   for (const PathRecord& record : records) holders.insert(NodeName(view, record.box));
-  std::erase_if(records, [&](const PathRecord& record) { return !only.empty() && !MeansBox(view, only, record.box); });
+  std::erase_if(records,
+                [&](const PathRecord& record) { return !only.empty() && !MeansBox(view, only, record.box); });
   if (records.empty())
-    return ErrorResponse(404, fmt::format("{} was written on {}, and not on {}", path, fmt::join(holders, ", "), only));
-  const std::string choice = only.empty() && holders.size() > 1
-      ? fmt::format(". It was written on {}: --box releases it on one of them", fmt::join(holders, ", ")) : "";
+    return ErrorResponse(
+        404, fmt::format("{} was written on {}, and not on {}", path, fmt::join(holders, ", "), only));
+  const std::string choice =
+      only.empty() && holders.size() > 1
+          ? fmt::format(". It was written on {}: --box releases it on one of them", fmt::join(holders, ", "))
+          : "";
   // Services on other boxes may have a path of the same name, and keep theirs.
   const auto is_here = [&](const PathRecord& record) { return !IsGoneForGood(view, record.box); };
   if (!std::ranges::all_of(records, is_here)) std::erase_if(records, is_here);
@@ -116,8 +120,9 @@ ApiResult ReleasePath(const NodeView& view, const std::string& path, const std::
     const std::string box = NodeName(view, record.box);
     const PlaceUsers users = UsersOfPlace(view, place, record.box);
     if (is_here(record) && (users.runs || !users.former.empty()))
-      return ErrorResponse(409, fmt::format("{} is in use on {}: stop {} first; nothing was changed{}", path,
-                                            box, fmt::join(users.runs ? users.asked : users.former, ", "), choice));
+      return ErrorResponse(409,
+                           fmt::format("{} is in use on {}: stop {} first; nothing was changed{}", path, box,
+                                       fmt::join(users.runs ? users.asked : users.former, ", "), choice));
     if (is_here(record) && !users.ending.empty())
       return ErrorResponse(503, fmt::format("{} is still stopping on {}: try again; nothing was changed",
                                             users.ending.front(), box));
@@ -142,7 +147,8 @@ std::string DataLeftBehind(const NodeView& view, bool at_once) {
   for (const ReplicaRow& row : ReplicasOf(view)) {
     if (at_once || row.node != view.self || row.status->state == ReplicaState::kDone) continue;
     const DesiredService* service = FindService(view, row.status->service);
-    if (service == nullptr || service->replicas == 0 || service->spec.cron || IsToldToStop(view, row)) continue;
+    if (service == nullptr || service->replicas == 0 || service->spec.cron || IsToldToStop(view, row))
+      continue;
     if (service->bond.box == view.self) awaited.push_back(&service->spec);
   }
   return DataInWords(view, view.self, awaited);

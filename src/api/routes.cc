@@ -31,8 +31,10 @@ constexpr QueryRow kByQuery[] = {
 constexpr QueryRow kWhyQuery[] = {{"at_ms", "as it was then, by the events; milliseconds since 1970"}};
 constexpr QueryRow kComposeQuery[] = {{"name", "of the stack, where the file has none"},
                                       {"bring", "1: fetch what a deploy of it needs", true}};
-constexpr QueryRow kConfirmQuery[] = {{"confirm", "1: a service may get other content at a mount, or lose files there", true},
-    {"remove_files", "1: files of an earlier deploy may be removed from the volume of a folder", true}, kByQuery[0]};
+constexpr QueryRow kConfirmQuery[] = {
+    {"confirm", "1: a service may get other content at a mount, or lose files there", true},
+    {"remove_files", "1: files of an earlier deploy may be removed from the volume of a folder", true},
+    kByQuery[0]};
 constexpr QueryRow kOriginQuery[] = {
     kConfirmQuery[0],
     kConfirmQuery[1],

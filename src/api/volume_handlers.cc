@@ -276,7 +276,8 @@ ApiResult DeleteVolume(const RouteCall& call) {
   if (volume == nullptr || IsHold(name)) return NoVolume(call.view, name);
   const NodeId box = volume->box;
   if (names_box && !MeansBox(call.view, only, box))
-    return ErrorResponse(409, fmt::format("{} is on {}, and not on {}; nothing was changed", name, NodeName(call.view, box), only));
+    return ErrorResponse(409, fmt::format("{} is on {}, and not on {}; nothing was changed", name,
+                                          NodeName(call.view, box), only));
   const Member* member = FindMember(call.view, box);
   const PlaceUsers users = UsersOfPlace(call.view, WholeVolume(name), box);
   // One whose box is gone for good may be given up while a service waits for it.

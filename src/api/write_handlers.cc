@@ -106,8 +106,10 @@ ApiResponse RefuseLoss(const std::string& box, const std::string& stored, std::s
                        const Result<void>& objects_survive) {
   std::vector<std::string> losses;
   if (!stored.empty())
-    losses.push_back(fmt::format("only {} has {}: homeostat volume move takes a volume elsewhere, and volume rm "
-                                 "gives up a volume or a path; {} with that data", box, stored, override_words));
+    losses.push_back(
+        fmt::format("only {} has {}: homeostat volume move takes a volume elsewhere, and volume rm "
+                    "gives up a volume or a path; {} with that data",
+                    box, stored, override_words));
   if (!objects_survive) losses.push_back(objects_survive.error().message);
   return Unconfirmed(fmt::format("{}", fmt::join(losses, ".\n")));
 }
@@ -365,7 +367,9 @@ ApiResult DeleteNode(const RouteCall& call) {
   const auto objects_survive = CheckObjectsSurviveRemoval(view, id, name);
   const bool refuses = !objects_survive || (here && !stored.empty() && !call.HasFlag("force"));
   if (refuses && !call.HasFlag("confirm"))
-    return RefuseLoss(name, stored, objects_survive ? "--yes or --force removes the box" : "--yes removes the box", objects_survive);
+    return RefuseLoss(name, stored,
+                      objects_survive ? "--yes or --force removes the box" : "--yes removes the box",
+                      objects_survive);
   WriteCommand command;
   command.documents.emplace_back(NodeKey(id), std::monostate{});
   for (auto& write : ObjectWritesOfRemoval(view, id)) command.documents.push_back(std::move(write));
@@ -403,7 +407,8 @@ ApiResult PostLeave(const RouteCall& call) {
     const std::string stored = DataLeftBehind(call.view, call.HasFlag("now"));
     const auto objects_survive = CheckObjectsSurviveLeaving(call.view, call.HasFlag("now"));
     if (!stored.empty() || !objects_survive)
-      return RefuseLoss(NodeName(call.view, call.view.self), stored, "--yes lets the box leave", objects_survive);
+      return RefuseLoss(NodeName(call.view, call.view.self), stored, "--yes lets the box leave",
+                        objects_survive);
   }
   return LeaveCommand{call.HasFlag("now"), call.HasFlag("shutdown")};
 }

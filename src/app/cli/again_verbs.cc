@@ -30,7 +30,8 @@ void AddAgainVerbs(CLI::App& app, CliContext& context) {
   rollback->add_flag("-y,--yes", *yes, "do not ask before a mount shows other content or loses files");
   rollback->callback([&context, stack, revision, no_wait, yes] {
     const std::string body = *revision == 0 ? "" : fmt::format("{{\"revision\":{}}}", *revision);
-    const std::string target = WithAuthor(context, "/v1/stacks/" + PercentEncode(*stack) + "/rollback") + RemovalsCheckedQuery(Word(ParseBody(context.Get("/v1/version")), "version"));
+    const std::string target = WithAuthor(context, "/v1/stacks/" + PercentEncode(*stack) + "/rollback") +
+                               RemovalsCheckedQuery(Word(ParseBody(context.Get("/v1/version")), "version"));
     ConfirmRemovals(RemovalsOfRollback(context, *stack, *revision), *yes);
     AwaitStack(context, {*stack}, PostConfirmed(context, target, body, *yes),
                *no_wait ? std::nullopt : std::optional(kWaitS));

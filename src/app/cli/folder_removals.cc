@@ -69,9 +69,12 @@ std::vector<FolderRemoval> FolderRemovals(CliContext& context, const std::vector
   const std::string volumes = context.Get("/v1/volumes");
   for (const NextSeed& next : seeds) {
     const SeedSources sources{
-        [&](const Digest& seed) { return FilesOfSeed(context, seed, seed == next.seed ? next.bundle : std::filesystem::path()); },
+        [&](const Digest& seed) {
+          return FilesOfSeed(context, seed, seed == next.seed ? next.bundle : std::filesystem::path());
+        },
         [&](std::vector<std::string>& files) { LeaveOutCommitted(next.folder, files); }};
-    if (auto removal = RemovalBy({next.volume, next.seed, next.present}, volumes, sources)) removals.push_back(*std::move(removal));
+    if (auto removal = RemovalBy({next.volume, next.seed, next.present}, volumes, sources))
+      removals.push_back(*std::move(removal));
   }
   return removals;
 }

@@ -111,7 +111,8 @@ ReadyStack MakeReady(CliContext& context, const ComposeSources& sources, bool up
   volumes.AddThoseOfImages(compose, StackWithSecrets(project));
   std::string query;
   if (KnowsStackQueries(version))
-    query = OriginQuery(project.directory, compose.named_by_folder) + "&" + ByQuery() + RemovalsCheckedQuery(version);
+    query = OriginQuery(project.directory, compose.named_by_folder) + "&" + ByQuery() +
+            RemovalsCheckedQuery(version);
   if (!only.empty()) query += "&only=" + PercentEncode(fmt::format("{}", fmt::join(only, ",")));
   const std::vector<SentFolder> folders = volumes.Folders(compose);
   std::vector<NextSeed> seeds;

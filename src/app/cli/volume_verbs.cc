@@ -323,7 +323,8 @@ void AddVolumeVerb(CLI::App& app, CliContext& context) {
   auto* rm = verb("rm", "Remove a volume that nobody uses, with what is in it");
   auto* only = rm->add_option("--box", flags->box, "only on this box, for a path that several boxes have");
   rm->callback([&context, flags, only] {
-    const std::string body = RemoveVolume(context, flags->volume, only->count() > 0 ? "?box=" + PercentEncode(flags->box) : "");
+    const std::string body =
+        RemoveVolume(context, flags->volume, only->count() > 0 ? "?box=" + PercentEncode(flags->box) : "");
     PrintLine(context.options.json ? body : Word(ParseBody(body), "note"));
   });
   auto* create = verb("create", "Make an empty volume, for a compose file that calls it external");

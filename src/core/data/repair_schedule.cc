@@ -29,7 +29,9 @@ void RepairSchedule::WantRecount(Time now) {
   due_ = std::min(due_, std::max(now + pause, last_ + kRecountRest * took_));
 }
 
-void RepairSchedule::StillDraining() { due_ = std::min(due_, last_ + std::max(kRetryFirst, kDrainRest * took_)); }
+void RepairSchedule::StillDraining() {
+  due_ = std::min(due_, last_ + std::max(kRetryFirst, kDrainRest * took_));
+}
 
 bool RepairSchedule::MayRetryRefused(Time now) const { return now > last_ + kRefusedPause; }
 

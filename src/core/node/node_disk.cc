@@ -49,11 +49,12 @@ bool Node::Impl::HasDataOnDisk() const {
 void Node::Impl::SettleDiskClaim() {
   if (!claim_) return;
   const DiskClaim::Status before = claim_->status();
-  const auto note = claim_->Step({.now = now_.mono,
-                                  .noted = StartNoteIn(FindDocument(StartKey(self_))),
-                                  .compared = (agreed_ || IsOnlyBox()) && !removed_.contains(self_),
-                                  .has_data = HasDataOnDisk(),
- .ending = shutdown_.IsAsked() || departure_.stage() != Departure::Stage::kStaying});
+  const auto note =
+      claim_->Step({.now = now_.mono,
+                    .noted = StartNoteIn(FindDocument(StartKey(self_))),
+                    .compared = (agreed_ || IsOnlyBox()) && !removed_.contains(self_),
+                    .has_data = HasDataOnDisk(),
+                    .ending = shutdown_.IsAsked() || departure_.stage() != Departure::Stage::kStaying});
   if (note)
     Intend(ClientWrite{RequestId{kStartRequests + ++start_writes_},
                        {{StartKey(self_), DocumentOf(self_, *note)}}});

@@ -31,7 +31,8 @@ class NodeRevisions : public NodeFixture {
     ASSERT_EQ(RunningInAll(), 1U);
     const Document* place = node(0).FindDocument(VolumeKey("data"));
     ASSERT_NE(place, nullptr) << "after the loss of its box the service would start empty";
-    for (int i = 0; i < 3; ++i) EXPECT_EQ(RunningOn(i), std::get<VolumeDoc>(place->body).box == IdOf(i) ? 1U : 0U);
+    for (int i = 0; i < 3; ++i)
+      EXPECT_EQ(RunningOn(i), std::get<VolumeDoc>(place->body).box == IdOf(i) ? 1U : 0U);
   }
   // Each box that asks for the lease gets it.
   void GrantLeases() {

@@ -49,10 +49,12 @@ bool ExcludeEachOther(const std::vector<DesiredService>& wanted, const ServiceSp
   return of_a == of_b || (!WrittenByBoth(a, of_b->spec) && !WaitsFor(wanted, b.name, a.name));
 }
 
-bool MayWriteUnderAnotherName(const std::vector<DesiredService>& wanted, const ServiceSpec& a, const ServiceSpec& b) {
+bool MayWriteUnderAnotherName(const std::vector<DesiredService>& wanted, const ServiceSpec& a,
+                              const ServiceSpec& b) {
   if (!WrittenPlace(a, PlaceKind::kBoxPath) || !WrittenPlace(b, PlaceKind::kBoxPath)) return false;
   const DesiredService* of_a = WantedAs(wanted, a.name);
-  return of_a != nullptr && WantedAs(wanted, b.name) == nullptr && std::ranges::count(of_a->succeeds, b.name) == 0;
+  return of_a != nullptr && WantedAs(wanted, b.name) == nullptr &&
+         std::ranges::count(of_a->succeeds, b.name) == 0;
 }
 
 }  // namespace hs

@@ -16,6 +16,7 @@ bool ExcludeEachOther(const std::vector<DesiredService>& wanted, const ServiceSp
 
 // The same for paths that differ as text, but that a link or a mount of the box may join. True where both write a path and
 // `b` is no longer wanted. It is about to stop then, so a wrong guess delays `a` by no more than that stop.
-bool MayWriteUnderAnotherName(const std::vector<DesiredService>& wanted, const ServiceSpec& a, const ServiceSpec& b);
+bool MayWriteUnderAnotherName(const std::vector<DesiredService>& wanted, const ServiceSpec& a,
+                              const ServiceSpec& b);
 
 }  // namespace hs

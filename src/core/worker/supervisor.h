@@ -168,7 +168,7 @@ class Supervisor {
     // Where it uses the network of another service (supervisor_network.cc):
     std::set<ReplicaId> networks;  // the replicas of that service at its start; it is in the network of one
     bool awaits_network = false;   // there is none to start in
-    bool rejoins = false;          // it was told to end, since one of them or a volume is gone, or for its fence
+    bool rejoins = false;  // it was told to end, since one of them or a volume is gone, or for its fence
   };
 
   void Apply(Now, const Tick&) {}

@@ -58,7 +58,8 @@ std::optional<ClientWrite> WorkNotes::Step(Time now, NodeId self, const Document
     const ServiceSpec* spec = work.supervisor.SpecOf(status.id);
     if (spec == nullptr || !work.wanted.contains(status.spec)) continue;
     const auto is_one_of_several = [&] {
-      return status.state != ReplicaState::kPreparing && work.runs_elsewhere && work.runs_elsewhere(spec->name);
+      return status.state != ReplicaState::kPreparing && work.runs_elsewhere &&
+             work.runs_elsewhere(spec->name);
     };
     for (const std::string& volume : BindingVolumes(*spec)) {
       std::string key = VolumeKey(volume);
@@ -70,7 +71,8 @@ std::optional<ClientWrite> WorkNotes::Step(Time now, NodeId self, const Document
     if (!work.paths) continue;
     for (const PathRecord& record : work.paths(*spec)) {
       std::string key = PathNoteKey(record);
-      if (BodyOf(documents, key) == nullptr) write(std::move(key), PathNote(record), record.binds && is_one_of_several());
+      if (BodyOf(documents, key) == nullptr)
+        write(std::move(key), PathNote(record), record.binds && is_one_of_several());
     }
   }
   if (due.empty()) return std::nullopt;

@@ -5,9 +5,9 @@
 
 #include "core/intent/keys.h"
 #include "runtime/agent/agent_impl.h"
-#include "runtime/container/seed_bundle.h"
 #include "runtime/agent/clock.h"
 #include "runtime/bus/bus_host.h"
+#include "runtime/container/seed_bundle.h"
 #include "runtime/crypto/secret_box.h"
 #include "runtime/exec/exec_session.h"
 #include "runtime/http/client.h"
@@ -67,7 +67,8 @@ void Agent::FindRemovals(std::vector<SeedChange> changes, std::string volumes,
                          std::function<void(std::vector<FolderRemoval>)> done) {
   boost::asio::post(unpacking_, [this, changes = std::move(changes), volumes = std::move(volumes), done,
                                  store = *bundles_, scratch = directory_.PathOf("compared")] {
-    const SeedSources sources{[&](const Digest& seed) { return FilesOfSeedBundle(store.Path(seed), scratch); }};
+    const SeedSources sources{
+        [&](const Digest& seed) { return FilesOfSeedBundle(store.Path(seed), scratch); }};
     std::vector<FolderRemoval> removals;
     for (const SeedChange& change : changes) {
       try {

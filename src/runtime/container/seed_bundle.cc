@@ -9,7 +9,8 @@
 
 namespace hs {
 
-std::optional<SeedTree> FilesOfSeedBundle(const std::filesystem::path& bundle, const std::filesystem::path& scratch) {
+std::optional<SeedTree> FilesOfSeedBundle(const std::filesystem::path& bundle,
+                                          const std::filesystem::path& scratch) {
   std::error_code ignored;
   std::filesystem::remove_all(scratch, ignored);
   const Fd packed(open(bundle.c_str(), O_RDONLY | O_CLOEXEC));

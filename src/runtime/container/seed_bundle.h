@@ -9,6 +9,7 @@
 namespace hs {
 
 // `scratch`: a directory that this makes and removes, with all that was in it. Nothing: the bundle cannot be unpacked.
-std::optional<SeedTree> FilesOfSeedBundle(const std::filesystem::path& bundle, const std::filesystem::path& scratch);
+std::optional<SeedTree> FilesOfSeedBundle(const std::filesystem::path& bundle,
+                                          const std::filesystem::path& scratch);
 
 }  // namespace hs

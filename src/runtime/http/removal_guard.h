@@ -20,14 +20,16 @@ inline Stamp StampOfStack(const NodeView& view, const std::string& stack) {
 }
 
 // Nothing: `next` may be written now. `patience`: for the boxes that have its volumes.
-inline Task<std::optional<ApiResponse>> GuardFolderFiles(ApiBackend& backend, boost::asio::any_io_executor executor,
+inline Task<std::optional<ApiResponse>> GuardFolderFiles(ApiBackend& backend,
+                                                         boost::asio::any_io_executor executor,
                                                          const StackSpec& next, Duration patience) {
   const NodeView view = backend.View();
   std::vector<SeedChange> changes = SeedChanges(view, next);
   if (changes.empty()) co_return std::nullopt;
   const ApiRequest list{"GET", "/v1/volumes", "", "", Who{"this node", Access::kRead}};
   ApiResult listed = GetVolumes({list, view, {}, {}});
-  ApiResponse volumes = co_await AskVolumes(backend, executor, std::get<ListVolumesCommand>(listed), true, patience);
+  ApiResponse volumes =
+      co_await AskVolumes(backend, executor, std::get<ListVolumesCommand>(listed), true, patience);
   Pending<std::vector<FolderRemoval>> done(executor);
   backend.FindRemovals(std::move(changes), std::move(volumes.body), done.Setter());
   const auto removals = co_await done.Wait(10min, "comparing the files of its folders takes too long");
@@ -35,7 +37,8 @@ inline Task<std::optional<ApiResponse>> GuardFolderFiles(ApiBackend& backend, bo
   if (!removals->empty()) co_return RefuseRemovals(*removals);
   // Its number and the comparison both follow from the revision that was the newest.
   if (StampOfStack(backend.View(), next.name) != StampOfStack(view, next.name))
-    co_return ErrorResponse(409, next.name + " was deployed meanwhile by another request. Nothing was changed");
+    co_return ErrorResponse(409,
+                            next.name + " was deployed meanwhile by another request. Nothing was changed");
   co_return std::nullopt;
 }
 
