@@ -39,6 +39,12 @@ bool IsGoneForGood(const NodeView& view, NodeId box) {
          IsRemoved(view, box);
 }
 
+// The box may be no member any more.
+bool MeansBox(const NodeView& view, const std::string& word, NodeId box) {
+  const auto member = FindNode(view, word);
+  return word == box.Hex() || word == NodeName(view, box) || (member && (*member)->id == box);
+}
+
 // What only this box has, without what the services of `except` mount.
 std::string DataInWords(const NodeView& view, NodeId box, const std::vector<const ServiceSpec*>& except) {
   std::set<std::string> data;
@@ -87,11 +93,6 @@ PlaceUsers UsersOfPlace(const NodeView& view, const DataPlace& place, NodeId box
     if (!stops && !asked.contains(name)) former.insert(name);
   }
   return {{asked.begin(), asked.end()}, {former.begin(), former.end()}, {ending.begin(), ending.end()}, runs};
-}
-
-bool MeansBox(const NodeView& view, const std::string& word, NodeId box) {
-  const auto member = FindNode(view, word);
-  return word == box.Hex() || word == NodeName(view, box) || (member && (*member)->id == box);
 }
 
 ApiResult ReleasePath(const NodeView& view, const std::string& path, const std::string& only) {

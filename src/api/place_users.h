@@ -23,8 +23,6 @@ inline DataPlace WholeVolume(const std::string& name) { return {PlaceKind::kVolu
 // `volume rm PATH`: services are no longer held on the box where they wrote the path. Its files stay.
 // `only`: the name, id or address of one box. Empty: the boxes that are gone for good, or all if none is.
 ApiResult ReleasePath(const NodeView& view, const std::string& path, const std::string& only);
-// Whether a person's word means this box, which may be no member any more.
-bool MeansBox(const NodeView& view, const std::string& word, NodeId box);
 
 // "the volume shop_data, the path /srv/db": what no other box has. Empty: nothing.
 std::string DataOnlyOn(const NodeView& view, NodeId box);

@@ -45,6 +45,12 @@ TEST_F(StoredData, APathIsReleasedOnOneOfTwoBoxes) {
             (Writes{{PathNoteKey(idle), std::monostate{}}}));
 }
 
+TEST_F(StoredData, AVolumeIsNotRemovedOnOneBoxOnly) {
+  view_.documents.push_back({.key = VolumeKey("rows"), .body = VolumeDoc{"rows", TestNode(1)}});
+  EXPECT_EQ(StatusOf(Ask(view_, "DELETE", "/v1/volumes/rows?box=n1")), 400);
+  EXPECT_EQ(Refusal("DELETE", "/v1/volumes/rows"), "");
+}
+
 TEST_F(StoredData, ABoxLeavesItsDataBehindOnlyAfterAConfirmation) {
   view_.documents.push_back({.key = VolumeKey("rows"), .body = VolumeDoc{"rows", TestNode(1)}});
   EXPECT_THAT(Refusal("POST", "/v1/leave"), ::testing::HasSubstr("only n1 has the volume rows"));

@@ -272,12 +272,12 @@ ApiResult DeleteVolume(const RouteCall& call) {
   const std::string only = names_box ? call.query.at("box") : "";
   if (names_box && only.empty()) return ErrorResponse(400, "box is empty: give the name of a box");
   if (IsPathName(name)) return ReleasePath(call.view, name, only);
+  // A person could mean one side of a mirror by it.
+  if (names_box)
+    return ErrorResponse(400, "--box is for a path. A volume is removed on all boxes; nothing was changed");
   const VolumeDoc* volume = FindVolume(call.view, name);
   if (volume == nullptr || IsHold(name)) return NoVolume(call.view, name);
   const NodeId box = volume->box;
-  if (names_box && !MeansBox(call.view, only, box))
-    return ErrorResponse(409, fmt::format("{} is on {}, and not on {}; nothing was changed", name,
-                                          NodeName(call.view, box), only));
   const Member* member = FindMember(call.view, box);
   const PlaceUsers users = UsersOfPlace(call.view, WholeVolume(name), box);
   // One whose box is gone for good may be given up while a service waits for it.
