@@ -10,6 +10,8 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include "mount_points.h"
+
 static const char kSecrets[] = "/run/secrets";
 static const unsigned long kKept = MS_NOSUID | MS_NODEV | MS_NOEXEC;  // as statvfs has them too
 
@@ -27,20 +29,12 @@ static const char* Failed(const char* path) {
   return words;
 }
 
-// The folders on the way to it, and then the place itself: a folder or an empty file.
-static int MakePlace(char* path, int folder) {
-  for (char* at = strchr(path + 1, '/'); at != NULL; at = strchr(at + 1, '/')) {
-    *at = '\0';
-    const int made = mkdir(path, 0755) == 0 || errno == EEXIST || errno == EROFS;
-    *at = '/';
-    if (!made) return 0;
+// `done`: the orders before `end`, cut into lines.
+static int LiesInEarlierMount(const char* place, const char* done, const char* end) {
+  for (int line = 1; done < end; done += strlen(done) + 1, ++line) {
+    if (line % 3 == 0 && strncmp(place, done, strlen(done)) == 0 && place[strlen(done)] == '/') return 1;
   }
-  struct stat there;
-  if (stat(path, &there) == 0) return 1;
-  if (folder) return mkdir(path, 0755) == 0;
-  const int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0644);
-  if (fd >= 0) close(fd);
-  return fd >= 0;
+  return 0;
 }
 
 // The secrets of other programs of the box, if there are any, are not this one's.
@@ -50,6 +44,7 @@ static int MakeSecrets(void) {
 }
 
 const char* BindMounts(char* orders) {
+  const char* const first = orders;
   int has_secrets = 0;
   while (*orders != '\0') {
     const int read_only = strcmp(NextLine(&orders), "ro") == 0;
@@ -61,13 +56,14 @@ const char* BindMounts(char* orders) {
     }
     struct stat source;
     struct statvfs made;
-    if (stat(from, &source) != 0 || !MakePlace(place, S_ISDIR(source.st_mode)) ||
+    if (stat(from, &source) != 0 ||
+        !MakeMountPoint(place, S_ISDIR(source.st_mode), LiesInEarlierMount(place, first, from)) ||
         mount(from, place, NULL, MS_BIND, NULL) != 0 || statvfs(place, &made) != 0 ||
         (read_only &&
          mount(NULL, place, NULL, MS_BIND | MS_REMOUNT | MS_RDONLY | (made.f_flag & kKept), NULL) != 0))
       return Failed(place);
   }
-  return NULL;
+  return SealStandIns() ? NULL : Failed("the folder above a mount point");
 }
 
 enum { kSharedMax = 64 };

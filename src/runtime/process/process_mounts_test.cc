@@ -1,4 +1,5 @@
 // What a plain process finds in its box's file system, and nobody else there.
+#include <fmt/format.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <sys/stat.h>
@@ -66,6 +67,62 @@ TEST_F(ProcessMountsTest, VolumesSecretsAndConfigsAreWhereTheServiceWantsThem) {
   Run("cat " + at + "/data/file");
   EXPECT_EQ(Next<ReplicaExited>()->exit_code, 0);
   EXPECT_THAT(Log(), HasSubstr("o mine\n")) << "a volume stays";
+}
+
+TEST_F(ProcessMountsTest, AMountChangesBetweenAFileAndAFolder) {
+  const Mount folder = spec_.mounts[0];
+  Mount file = spec_.mounts[2];
+  file.target = folder.target;
+  Mount below = folder;
+  below.target += "/below";
+  for (const Mount& mount : {file, folder, file, below}) {
+    spec_.mounts = {mount};
+    Run(fmt::format("test {} {}", mount == file ? "-s" : "-w", mount.target));
+    const auto ended = Next<ReplicaExited>();
+    ASSERT_TRUE(ended) << mount.target;
+    EXPECT_EQ(ended->exit_code, 0);
+    EXPECT_EQ(fs::is_directory(folder.target), mount != file) << "the unused mount point is replaced";
+  }
+}
+
+TEST_F(ProcessMountsTest, AMountPointInUseStaysForItsUser) {
+  const std::string at = spec_.mounts[0].target;
+  Mount file = spec_.mounts[2];
+  file.target = at;
+  spec_.mounts.resize(1);
+  Run(fmt::format("until test -s {}/go; do sleep 0.05; done; echo mine > {}/file", seen_.string(), at));
+  ASSERT_TRUE(Next<ReplicaStarted>());
+  std::ofstream(seen_ / "go").flush();
+  ServiceSpec other;
+  other.name = "other";
+  other.mounts = {file};
+  other.command = {
+      "sh", "-c",
+      fmt::format("cd {} && test -f data && ! touch lost; code=$?; echo > go; exit $code", seen_.string())};
+  host_->Start({ReplicaId{0xabc2}, std::make_shared<const ServiceSpec>(other), 0});
+  for (int i = 0; i < 2; ++i) {
+    const auto ended = Next<ReplicaExited>();
+    ASSERT_TRUE(ended);
+    EXPECT_EQ(ended->exit_code, 0);
+  }
+  EXPECT_TRUE(fs::exists(dir_ / "volumes/shop_data/file")) << "the first process has kept its volume";
+}
+
+TEST_F(ProcessMountsTest, WhatTheBoxHasAtAMountPointIsNeverRemoved) {
+  const std::string at = spec_.mounts[0].target;
+  fs::create_directories(seen_);
+  std::ofstream(at).flush();
+  Run("echo mine > " + at + "/file");
+  const auto ended = Next<ReplicaExited>();
+  ASSERT_TRUE(ended);
+  EXPECT_TRUE(fs::exists(dir_ / "volumes/shop_data/file"));
+  EXPECT_TRUE(fs::is_regular_file(at));
+
+  std::ofstream(at) << "of the box";
+  Run("true");
+  const auto failed = Next<ReplicaStartFailed>();
+  ASSERT_TRUE(failed);
+  EXPECT_THAT(failed->reason, HasSubstr("Not a directory"));
 }
 
 TEST_F(ProcessMountsTest, AnErrorNamesThePlace) {
