@@ -12,6 +12,7 @@
 #include "api/json.h"
 #include "api/routes.h"
 #include "api/volume_checks.h"
+#include "core/volumes/mount_changes.h"
 #include "core/volumes/seed_removals.h"
 
 namespace hs {
@@ -115,8 +116,13 @@ std::vector<SeedChange> SeedChanges(const NodeView& view, const StackSpec& next)
   return changes;
 }
 
-ApiResponse RefuseRemovals(const std::vector<FolderRemoval>& removals) {
+ApiResponse RefuseRemovals(const NodeView& view, const StackSpec& next,
+                           const std::vector<FolderRemoval>& removals) {
   std::string losses;
+  if (const Document* present = FindStack(view, next.name)) {
+    for (const MountChange& change : MountChanges(std::get<StackSpec>(present->body), next))
+      losses += ToString(change) + ".\n";
+  }
   for (const FolderRemoval& removal : removals) losses += ToString(removal) + ".\n";
   return Unconfirmed(losses + std::string(kUnconfirmedMounts));
 }

@@ -43,6 +43,8 @@ std::optional<FolderRemoval> RemovalBy(const SeedChange& change, const std::stri
 const StackSpec* StackToCheckForRemovals(const ApiRequest& request, const WriteCommand& command);
 // Where its seeds differ from those of the present revision.
 std::vector<SeedChange> SeedChanges(const NodeView& view, const StackSpec& next);
-ApiResponse RefuseRemovals(const std::vector<FolderRemoval>& removals);
+// It also names the mounts that would show other content, since one confirm=1 allows both.
+ApiResponse RefuseRemovals(const NodeView& view, const StackSpec& next,
+                           const std::vector<FolderRemoval>& removals);
 
 }  // namespace hs

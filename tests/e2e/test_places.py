@@ -117,6 +117,23 @@ class Places(FolderCase):
         self.assertEqual(self.ask(node, "PUT", f"{stack}?confirm=1", first)[0], 200)
         self.says("rm", self.stack)
 
+    def test_one_question_names_both_a_changed_mount_and_removed_files(self) -> None:
+        self.put({"data/index": "1"})
+        self.send(service("web", "'./data:/d'"))
+        self.put({"data/upload": "2"})
+        self.send(service("web", "'./data:/d', '/own'"))
+        both = "(?s)at /own.*upload"
+        self.assertRegex(self.says("rollback", self.stack, code=1), both)
+        status, answer = self.ask(self.cluster.nodes[0], "POST", f"/v1/stacks/{self.stack}/rollback")
+        self.assertEqual(status, 409)
+        self.assertRegex(answer["error"]["message"], both)
+        os.remove(self.at("data/upload"))
+        self.assertRegex(self.send(service("web", "'./data:/d'"), code=1), both)
+        self.assertEqual(self.files("web", "/d"), {"index": "1", "upload": "2"})
+        self.says("rollback", self.stack, "--yes")
+        self.assertEqual(self.files("web", "/d"), {"index": "1"})
+        self.says("rm", self.stack)
+
     def test_files_that_a_clone_lacks_are_removed_only_after_a_yes(self) -> None:
         def git(*words: str) -> None:
             subprocess.run(["git", "-C", self.project, "-c", "user.name=a", "-c", "user.email=a@b", *words], check=True,

@@ -10,6 +10,7 @@
 #include "app/cli/stack_verbs.h"
 #include "app/cli/verbs.h"
 #include "app/cli/words.h"
+#include "core/model/format.h"
 
 namespace hs {
 namespace {
@@ -30,9 +31,10 @@ void AddAgainVerbs(CLI::App& app, CliContext& context) {
   rollback->add_flag("-y,--yes", *yes, "do not ask before a mount shows other content or loses files");
   rollback->callback([&context, stack, revision, no_wait, yes] {
     const std::string body = *revision == 0 ? "" : fmt::format("{{\"revision\":{}}}", *revision);
-    const std::string target = WithAuthor(context, "/v1/stacks/" + PercentEncode(*stack) + "/rollback") +
-                               RemovalsCheckedQuery(Word(ParseBody(context.Get("/v1/version")), "version"));
-    ConfirmRemovals(RemovalsOfRollback(context, *stack, *revision), *yes);
+    const std::string target = WithAuthor(context, "/v1/stacks/" + PercentEncode(*stack) + "/rollback");
+    // A later node names the files itself, with all else that the rollback loses.
+    if (FormatOfVersion(Word(ParseBody(context.Get("/v1/version")), "version")) <= kFormatThird)
+      ConfirmLosses({}, RemovalsOfRollback(context, *stack, *revision), *yes);
     AwaitStack(context, {*stack}, PostConfirmed(context, target, body, *yes),
                *no_wait ? std::nullopt : std::optional(kWaitS));
   });

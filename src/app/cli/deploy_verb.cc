@@ -22,8 +22,7 @@ void Deploy(CliContext& context, const DeployFlags& flags) {
   const auto timeout = ParseSpan(flags.timeout);
   if (!timeout) throw CliError("--timeout: " + timeout.error().message);
   const ReadyStack stack = MakeReady(context, flags.sources, true);
-  ConfirmMountChanges(stack.mount_changes, flags.yes);
-  ConfirmRemovals(stack.removals, flags.yes);
+  ConfirmLosses(stack.mount_changes, stack.removals, flags.yes);
   // A node of version 0.2 takes no query, and asks for no confirmation.
   const bool confirms = !stack.query.empty() && (flags.yes || !stack.mount_changes.empty());
   const std::string answer = context.Call(

@@ -18,6 +18,10 @@ namespace {
 constexpr std::size_t kKeptPathsShown = 10;
 constexpr const char* kMountQuestion =
     "What is stored stays where it is, and the service no longer sees it there";
+constexpr const char* kFilesQuestion = "These files are deleted, unless the service has changed them";
+constexpr const char* kBothQuestion =
+    "A volume that is no longer mounted stays. Removed files are deleted, unless the service has changed "
+    "them";
 
 Digest SeedIn(const StackSpec& stack, const std::string& volume) {
   for (const ServiceSpec& service : stack.services) {
@@ -165,10 +169,12 @@ std::vector<SentFolder> DeployVolumes::Folders(const ComposeFile& compose) {
   return folders;
 }
 
-void ConfirmMountChanges(const std::vector<MountChange>& changes, bool yes) {
-  if (changes.empty()) return;
+void ConfirmLosses(const std::vector<MountChange>& changes, const std::vector<FolderRemoval>& removals,
+                   bool yes) {
   for (const MountChange& change : changes) PrintError(fmt::format("homeostat: {}\n", ToString(change)));
-  if (!yes) AskToGoOn(kMountQuestion);
+  for (const FolderRemoval& removal : removals) PrintError(fmt::format("homeostat: {}\n", ToString(removal)));
+  if (yes || (changes.empty() && removals.empty())) return;
+  AskToGoOn(removals.empty() ? kMountQuestion : changes.empty() ? kFilesQuestion : kBothQuestion);
 }
 
 std::string PostConfirmed(CliContext& context, const std::string& target, const std::string& body, bool yes) {
@@ -180,7 +186,7 @@ std::string PostConfirmed(CliContext& context, const std::string& target, const 
     if (changes_end == std::string_view::npos) throw;
     PrintError(fmt::format("homeostat: {}", said.substr(0, changes_end)));
   }
-  if (!yes) AskToGoOn(kMountQuestion);
+  if (!yes) AskToGoOn(kBothQuestion);
   return context.Call("POST", target + (target.contains('?') ? "&confirm=1" : "?confirm=1"), body);
 }
 

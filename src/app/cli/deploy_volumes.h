@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "api/folder_removals.h"
 #include "app/cli/compose_file.h"
 #include "app/cli/context.h"
 #include "core/volumes/mount_changes.h"
@@ -48,10 +49,12 @@ class DeployVolumes {
   std::optional<StackSpec> present_;
 };
 
-// Returns if there is no change, or with `yes`, or when a person at a terminal agrees. Else throws CliError.
-void ConfirmMountChanges(const std::vector<MountChange>& changes, bool yes);
+// Names all of them before its one question. Returns if there is none, or with `yes`, or when a person at a terminal agrees.
+// Else throws CliError.
+void ConfirmLosses(const std::vector<MountChange>& changes, const std::vector<FolderRemoval>& removals,
+                   bool yes);
 
-// The answer to a POST. Where the cluster refuses other content at a mount, it asks in the same way and posts again.
+// The answer to a POST. Where the cluster refuses such losses, it asks in the same way and posts again.
 std::string PostConfirmed(CliContext& context, const std::string& target, const std::string& body, bool yes);
 
 // After a deploy has ended: prints what of the folders did not arrive in their volumes.

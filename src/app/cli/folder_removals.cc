@@ -9,7 +9,6 @@
 #include <sstream>
 
 #include "app/cli/scratch_dir.h"
-#include "app/cli/volume_talk.h"
 #include "app/cli/words.h"
 #include "core/model/format.h"
 #include "runtime/container/seed_bundle.h"
@@ -110,11 +109,6 @@ std::vector<FolderRemoval> RemovalsOfRollback(CliContext& context, const std::st
 
 std::string RemovalsCheckedQuery(const std::string& version) {
   return FormatOfVersion(version) > kFormatThird ? "&remove_files=1" : "";
-}
-
-void ConfirmRemovals(const std::vector<FolderRemoval>& removals, bool yes) {
-  for (const FolderRemoval& removal : removals) PrintError(fmt::format("homeostat: {}\n", ToString(removal)));
-  if (!removals.empty() && !yes) AskToGoOn("These files are deleted, unless the service has changed them");
 }
 
 }  // namespace hs

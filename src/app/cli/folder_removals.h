@@ -30,7 +30,4 @@ std::vector<FolderRemoval> RemovalsOfRollback(CliContext& context, const std::st
 // Appended to a query, it spares a node of this version its own check, which knows no git repository.
 std::string RemovalsCheckedQuery(const std::string& version);
 
-// Returns if there is none, or with `yes`, or when a person at a terminal agrees. Else throws CliError.
-void ConfirmRemovals(const std::vector<FolderRemoval>& removals, bool yes);
-
 }  // namespace hs

@@ -34,12 +34,24 @@ inline Task<std::optional<ApiResponse>> GuardFolderFiles(ApiBackend& backend,
   backend.FindRemovals(std::move(changes), std::move(volumes.body), done.Setter());
   const auto removals = co_await done.Wait(10min, "comparing the files of its folders takes too long");
   if (!removals) co_return ErrorResponse(removals.error());
-  if (!removals->empty()) co_return RefuseRemovals(*removals);
+  if (!removals->empty()) co_return RefuseRemovals(view, next, *removals);
   // Its number and the comparison both follow from the revision that was the newest.
   if (StampOfStack(backend.View(), next.name) != StampOfStack(view, next.name))
     co_return ErrorResponse(409,
                             next.name + " was deployed meanwhile by another request. Nothing was changed");
   co_return std::nullopt;
+}
+
+// The stack that a refused request would write with confirm=1, where that would also pass over GuardFolderFiles.
+inline std::optional<StackSpec> StackBehindRefusal(ApiBackend& backend, const ApiRequest& request,
+                                                   const ApiResponse& refusal) {
+  if (refusal.status != 409 || !request.path.starts_with("/v1/stacks/")) return std::nullopt;
+  ApiRequest confirmed = request;
+  confirmed.query += request.query.empty() ? "confirm=1" : "&confirm=1";
+  const ApiResult result = Handle(confirmed, backend.View());
+  const auto* command = std::get_if<WriteCommand>(&result);
+  const StackSpec* next = command == nullptr ? nullptr : StackToCheckForRemovals(request, *command);
+  return next == nullptr ? std::nullopt : std::optional(*next);
 }
 
 }  // namespace hs

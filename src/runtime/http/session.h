@@ -236,7 +236,15 @@ class Session {
   }
 
   Task<bool> Answer(const ApiRequest& request, ApiResult result) {
-    if (const auto* response = std::get_if<ApiResponse>(&result)) co_return co_await Send(*response);
+    if (const auto* response = std::get_if<ApiResponse>(&result)) {
+      const std::optional<StackSpec> next = StackBehindRefusal(backend_, request, *response);
+      if (next) {
+        auto refusal =
+            co_await GuardFolderFiles(backend_, stream_.get_executor(), *next, 2 * limits_.ask_wait);
+        if (refusal) co_return co_await Send(*std::move(refusal));
+      }
+      co_return co_await Send(*response);
+    }
     if (const auto* write = std::get_if<WriteCommand>(&result)) co_return co_await Write(request, *write);
     if (auto* logs = std::get_if<ReadLogsCommand>(&result))
       co_return co_await Logs(request, std::move(*logs));
