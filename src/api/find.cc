@@ -35,6 +35,19 @@ bool IsGone(const Member* member) {
   return member == nullptr || member->state == MemberState::kDead || member->state == MemberState::kLeft;
 }
 
+constexpr std::string_view kShimsRefuse = "the port of its shims refuses";  // core/placement/inventory.cc
+
+// The box stays agent-down after that, and its last report still lists the replica.
+bool EndedWithItsShim(const NodeView& view, const Member& member, const ReplicaStatus& status) {
+  if (member.state != MemberState::kAgentDown) return false;
+  const std::string name = ReplicaName(status.service, status.id);
+  return std::ranges::any_of(view.events, [&](const auto& body) {
+    const auto* event = body == nullptr ? nullptr : std::get_if<Event>(body.get());
+    return event != nullptr && event->kind == "plan.lost" && event->subject == name &&
+           event->cause.ends_with(kShimsRefuse) && event->at_ms >= status.since_ms;
+  });
+}
+
 }  // namespace
 
 bool HasLive(const NodeView& view, const std::string& key) {
@@ -49,7 +62,9 @@ std::vector<ReplicaRow> ReplicasOf(const NodeView& view) {
     const auto* member = FindMember(view, node);
     if (report == nullptr || IsGone(member)) continue;
     for (const auto& status : report->replicas) {
-      rows.push_back({&status, node, member, member->state == MemberState::kUnreachable});
+      const bool outdated =
+          member->state == MemberState::kUnreachable || EndedWithItsShim(view, *member, status);
+      rows.push_back({&status, node, member, outdated});
     }
   }
   std::ranges::sort(rows, [](const ReplicaRow& a, const ReplicaRow& b) {
@@ -361,15 +376,13 @@ ServiceCount CountService(const NodeView& view, const DesiredService& service) {
   for (const auto& [node, body] : view.reports) {
     const auto* report = ReportIn(body);
     if (report == nullptr) continue;
-    bool counts = false;  // looked up for boxes that have some
+    const Member* member = nullptr;  // looked up for boxes that have some
     for (const auto& status : report->replicas) {
-      if (status.service != service.spec.name || (service.done && status.state == ReplicaState::kDone))
-        continue;
-      if (!counts) {
-        const auto* member = FindMember(view, node);
-        if (IsGone(member) || member->state == MemberState::kUnreachable) break;
-        counts = true;
-      }
+      if (status.service != service.spec.name) continue;
+      if (status.state == ReplicaState::kDone && (service.done || status.spec != service.hash)) continue;
+      if (member == nullptr) member = FindMember(view, node);
+      if (IsGone(member) || member->state == MemberState::kUnreachable) break;
+      if (EndedWithItsShim(view, *member, status)) continue;
       if (status.state == ReplicaState::kRunning) ++count.running;
       if (status.state == ReplicaState::kPreparing || status.state == ReplicaState::kStarting)
         ++count.starting;

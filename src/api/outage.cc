@@ -9,21 +9,20 @@
 namespace hs {
 namespace {
 
-constexpr std::string_view kShimsRefuse = "the port of its shims refuses";  // core/placement/inventory.cc
-
 bool IsLoss(std::string_view kind) {
   return kind == "replica.backoff" || kind == "replica.unhealthy" || kind == "replica.done" ||
          kind == "plan.lost";
 }
 
-// The box stays agent-down after that, and its last report still lists the replica.
-bool EndedWithItsShim(const NodeView& view, const ReplicaStatus& status) {
-  const std::string name = ReplicaName(status.service, status.id);
-  return std::ranges::any_of(view.events, [&](const auto& body) {
-    const auto* event = body == nullptr ? nullptr : std::get_if<Event>(body.get());
-    return event != nullptr && event->kind == "plan.lost" && event->subject == name &&
-           event->cause.ends_with(kShimsRefuse) && event->at_ms >= status.since_ms;
-  });
+// The last report of a box without an agent may say that all is well: the controller has asked its ports since.
+// A shortage says nothing about other boxes. Their replicas serve on where no successor has a place, as in a drain.
+std::uint32_t HealthyOf(const NodeView& view, const DesiredService& service, const ServiceCount& count,
+                        std::uint32_t missing) {
+  if (missing == 0) return count.healthy;
+  std::uint32_t attended = 0;
+  for (const ReplicaRow& row : ReplicasOf(view, service.spec.name))
+    attended += IsServing(*row.status) && IsPresent(row.member->state);
+  return std::max(attended, std::min(count.healthy, count.desired - std::min(count.desired, missing)));
 }
 
 // Zero: there is none.
@@ -62,11 +61,10 @@ std::vector<Outage> OutagesOf(const NodeView& view) {
     const ServiceCount count = CountService(view, service);
     const bool scales = !service.fixed && service.spec.scale;
     const std::uint32_t wanted = scales ? std::min(count.desired, service.spec.scale->min) : count.desired;
-    // Of a box without an agent the last word may be that all is well: the controller has asked its ports since.
     const Shortage* shortage = ShortageOf(view, service);
     const std::uint32_t missing =
         shortage == nullptr || shortage->of == ShortOf::kVersion ? 0 : shortage->missing;
-    const std::uint32_t healthy = std::min(count.healthy, count.desired - std::min(count.desired, missing));
+    const std::uint32_t healthy = HealthyOf(view, service, count, missing);
     if (healthy >= wanted) continue;
     const bool runs = service.spec.cron && missing == 0;
     if (runs && FailedRun(view, service) == nullptr) continue;  // it is under way, or tried again
@@ -105,7 +103,6 @@ std::optional<Unattended> UnattendedOf(const NodeView& view, const DesiredServic
       ++others;
       continue;
     }
-    if (EndedWithItsShim(view, *row.status)) continue;
     const ServiceSpec* spec = row.status->spec == service.hash ? &service.spec : nullptr;
     const bool known = HasPortToAsk(*row.status, spec, *row.member->meta);
     if (!found || !known) found = {row.member, known};

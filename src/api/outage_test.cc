@@ -69,9 +69,38 @@ TEST(Outages, WhatDoesNotRunAtAllComesFirstAndWhatRunsOrIsDoneIsNone) {
 
 TEST(Outages, WhatTheControllerMissesDoesNotRunWhateverWasHeardLast) {
   auto view = TestView();
+  view.members[0].state = view.members[1].state = MemberState::kAgentDown;
   view.steady.shortages = {{"web", 2, "its volume is on n2, which is agent-down", ShortOf::kVolume}};
   ASSERT_EQ(OutagesOf(view).size(), 2U);
   EXPECT_EQ(OutagesOf(view)[0].service->spec.name, "web");
+}
+
+TEST(Outages, ReplicasThatServeOnWithoutAPlaceForTheirSuccessorsAreNotDown) {
+  auto view = TestView();
+  view.steady.shortages = {{"web", 2, "of 3 boxes 3 are drained", ShortOf::kRoom}};
+  ASSERT_EQ(OutagesOf(view).size(), 1U);
+  EXPECT_EQ(OutagesOf(view)[0].service->spec.name, "api");
+}
+
+TEST(Outages, AReplicaThatEndedWithItsBoxStaysDownUnderAControllerThatCannotTell) {
+  auto view = TestView();
+  view.members[1].state = MemberState::kAgentDown;
+  ASSERT_EQ(OutagesOf(view).size(), 1U);
+  view.events.push_back(TestEvent("plan.lost", ReplicaName("web", ReplicasOf(view, "web")[1].status->id),
+                                  "n2 is agent-down and the port of its shims refuses"));
+  const auto outages = OutagesOf(view);
+  ASSERT_EQ(outages.size(), 2U);
+  EXPECT_EQ(outages[1].service->spec.name, "web");
+  EXPECT_EQ(outages[1].healthy, 1U);
+  EXPECT_TRUE(ReplicasOf(view, "web")[1].unreachable) << "a deploy does not count it either";
+}
+
+TEST(Outages, AFinishedRunOfAnEarlierVersionIsNoHealthyReplica) {
+  auto view = TestView();
+  ReplicaStatus run = TestReplica(view.services[1], 0xb2, ReplicaState::kDone, Health::kHealthy);
+  run.spec = view.services[0].hash;
+  SetReport(view, 2, {run});
+  EXPECT_EQ(CountService(view, view.services[1]).healthy, 1U);
 }
 
 TEST(Outages, WhatRunsOnWhereOnlyTheAgentIsGoneIsNotDown) {

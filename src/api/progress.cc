@@ -11,6 +11,7 @@
 #include "api/stop_handlers.h"
 #include "api/why_parts.h"
 #include "core/engines/door_errors.h"
+#include "core/health/evidence.h"
 #include "core/intent/keys.h"
 #include "core/model/mounts.h"
 
@@ -39,8 +40,13 @@ struct Level {
 
 Level LevelOf(const NodeView& view, const DesiredService& service, const Stamp& stamp) {
   Level level;
+  const Shortage* shortage = ShortageOf(view, service);
+  const bool is_short = shortage != nullptr && shortage->of != ShortOf::kVersion;
   for (const auto& row : ReplicasOf(view, service.spec.name)) {
-    if (row.unreachable) continue;
+    // The last report of a box without an agent counts only while a port of the replica confirms it.
+    const bool is_unconfirmed = row.member->state == MemberState::kAgentDown &&
+                                (is_short || !HasPortToAsk(*row.status, &service.spec, *row.member->meta));
+    if (row.unreachable || is_unconfirmed) continue;
     // What is left of the last run of a schedule, or of a version that is done, stands in nobody's way.
     if (service.done && row.status->state == ReplicaState::kDone) continue;
     if (row.status->spec != service.hash) {
