@@ -17,11 +17,14 @@ import re
 import shutil
 import subprocess
 import tarfile
+import tempfile
 import time
 import uuid
 
+import weed
 from cluster import Timeout, UnixConnection
 from namespaces import isolate
+from operator_projects import BUCKET, EXPORT
 from skew import Clocks
 
 LEDGER_IP = "10.77.0.254"
@@ -108,6 +111,7 @@ class Box:
         self.data, self.group = self.disk / "homeostat", site.group / self.wire
         self.process = None
         self.removed = self.drained = self.is_clone = False
+        self.may_be_unlisted = False  # it has left, or is away for so long that the others forget it
         for folder in ("outside", "bin"):
             (self.disk / folder).mkdir(parents=True)
         shutil.copy(SOURCE, self.disk / "bin")
@@ -121,6 +125,7 @@ class Box:
 
     def boot(self, *more):
         self.unplug()
+        self.may_be_unlisted = False
         ip(f"netns add {self.wire}", f"link add {self.wire} type veth peer name eth0 netns {self.wire}",
            f"link set {self.wire} master switch up")
         mac = f"02:00:00:00:00:{int(self.ip.rpartition('.')[2]):02x}"
@@ -207,11 +212,32 @@ class Site:
                         folder], check=True)
         ip("link add switch address 02:00:00:00:00:fe type bridge", f"addr add {LEDGER_IP}/24 dev switch", "link set switch up")
         self.outside = folder / "outside"
-        self.outside.mkdir()
+        (self.outside / EXPORT).mkdir(parents=True)
+        (folder / "sbin").mkdir()
+        shutil.copy(SOURCE.with_name("mount.nfs"), folder / "sbin")
+        subprocess.run(["mount", "-t", "overlay", "sbin", "-o", f"lowerdir={folder}/sbin:/usr/sbin", "/usr/sbin"], check=True)
+        self.store = None  # speaks S3
         self.clocks, self.skipped_s = Clocks(str(folder)), 0
         (folder / "image.tar").write_bytes(image_archive())
         self.made = []  # every box that there ever was
         self.slots = {}  # 1 to 3 -> the newest box
+
+    def start_store(self):
+        if self.store is None:
+            if weed.missing():
+                raise RuntimeError(weed.missing())
+            tempfile.tempdir = str(self.folder)
+            self.store = weed.Store(LEDGER_IP)
+            (self.group / "store").mkdir()
+            (self.group / "store/cgroup.procs").write_text(str(self.store.process.pid))
+            must(lambda: self.store.answers() and self.store.make_bucket(BUCKET), "the store has a bucket")
+        return self.store
+
+    def files_outside(self):
+        """(path, size) of the backups in the shared folder or in the store."""
+        files = [(str(file), file.stat().st_size) for file in self.outside.glob("**/*Z.*")]
+        listed = must(lambda: self.store.ask(BUCKET), "the store lists its bucket") if self.store else ""
+        return files + [(key, int(size)) for key, size in re.findall(r"<Key>(.*?)</Key>.*?<Size>(\d+)</Size>", listed, re.S)]
 
     def new_box(self, slot, name=None):
         number = len(self.made) + 1
@@ -251,9 +277,11 @@ class Site:
         self.skipped_s += seconds
         self.clocks.set("all", 0, passed=self.skipped_s)
 
-    def command(self, box, *words, seconds=PATIENCE_S):
-        """A finished command, with both outputs as `text`. Its `returncode` is None if it was ended after `seconds`."""
-        argv = [self.binary, *map(str, words), "--data", str(box.data)]
+    def command(self, box, *words, seconds=PATIENCE_S, lines=15):
+        """A finished command, with both outputs as `text`. Its `returncode` is None if it was ended after `seconds`.
+
+        The log gets the last `lines` of the text."""
+        argv, began = [self.binary, *map(str, words), "--data", str(box.data)], time.monotonic()
         env = {"PATH": os.environ["PATH"], "HOME": str(self.folder), "DOCKER_HOST": os.environ["DOCKER_HOST"]}
         try:
             done = subprocess.run(argv, stdin=subprocess.DEVNULL, capture_output=True, text=True, errors="replace", cwd="/",
@@ -261,6 +289,6 @@ class Site:
         except subprocess.TimeoutExpired as late:
             done = subprocess.CompletedProcess(argv, None, "", (late.stderr or b"").decode(errors="replace"))
         done.text = (done.stdout + done.stderr).strip()
-        print(f"  {box.name}$ {' '.join(argv[1:-2])} -> {done.returncode}", *done.text[-1500:].splitlines(),
-              sep="\n    ", flush=True)
+        print(f"  {box.name}$ {' '.join(argv[1:-2])} -> {done.returncode} after {time.monotonic() - began:.1f} s",
+              *(line[:300] for line in done.text.splitlines()[-lines:]), sep="\n    ", flush=True)
         return done

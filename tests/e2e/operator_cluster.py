@@ -7,7 +7,7 @@ import time
 from operator_boxes import must, wait
 from operator_judge import AGREEMENT_S, insist
 from operator_ledger import Violation
-from operator_projects import copies_of
+from operator_projects import NEIGHBOUR_STACK, STACK, copies_of
 from operator_stack import BRIEF_S, SKIPPED, asks
 from operator_volumes import VolumeSteps, sure_time
 
@@ -69,7 +69,7 @@ class Operator(VolumeSteps):
         with self.ledger.lock:
             self.ledger.may_return = {**times, **self.ledger.may_return}
         self.fragile = set(self.judge.objects)
-        if self.fragile and (done := self.command("data", "ls", "--json")).returncode == 0:
+        if self.fragile and (done := self.command("data", "ls", "--json", lines=1)).returncode == 0:
             self.fragile -= {row["name"] for row in json.loads(done.stdout) if min(row["there"], row["copies"]) > 1}
 
     def switch_off(self, box, silent):
@@ -85,6 +85,7 @@ class Operator(VolumeSteps):
             if asks(self.site.command(box, "leave", "--now", *["--shutdown"] * (how == "shutdown"))):
                 return None
         self.switch_off(box, silent=how != "killed")
+        box.may_be_unlisted = how == "leave"
         must(lambda: self.state_of(box) not in ("alive", "suspect"), f"the others notice that {box} is off")
         self.judge.check_objects()
 
@@ -111,6 +112,7 @@ class Operator(VolumeSteps):
         if (box := self.away()) is None or box.removed:
             return SKIPPED
         # After a jump of their clocks the boxes tell each other of the dead one, and count anew. So the last seconds are real.
+        box.may_be_unlisted = True
         self.site.skip_time(74 * HOUR_S)
         time.sleep(2)
         self.site.skip_time(72 * HOUR_S - BRIEF_S)
@@ -161,7 +163,7 @@ class Operator(VolumeSteps):
             return SKIPPED
         box, clone = self.image
         volumes = [volume for volume, home in self.ledger.homes.items() if home is box and not copies_of(volume)
-                   and any(writer.service.mode != "once" for writer in self.users(volume))]
+                   and any(not writer.service.ends for writer in self.users(volume))]
         self.do_off(str(box.slot), "killed")
         clone.boot()
         box.boot()
@@ -181,6 +183,8 @@ class Operator(VolumeSteps):
             self.switch_off(box, silent=True)
         for volume in {place.volume for place in self.ledger.places.values()} - {None}:
             self.forget(volume, "a new cluster")
-        self.judge.objects, self.revisions, self.image, self.troubled = {}, {}, None, False
+        self.judge.objects, self.image, self.troubled = {}, None, False
         self.writers.crowds.clear()
         self.site.form_cluster()
+        for stack in (STACK, NEIGHBOUR_STACK):
+            self.asked.remove_stack(stack)

@@ -2,7 +2,7 @@
 
 import random
 
-from operator_projects import BACKED_UP, FOLDERS, HOST_PATHS, NAMED, Mount, draw_service, place_of
+from operator_projects import BACKED_UP, FOLDERS, HOST_PATHS, NAMED, NEIGHBOUR, SHARED, UNBOUND, Mount, draw_service, place_of
 
 EDITS = ("service", "drop", "uploads", "checkout")  # they change files of the project, and do not count as steps
 
@@ -10,14 +10,18 @@ EDITS = ("service", "drop", "uploads", "checkout")  # they change files of the p
 class Drawing:
     """Each method of THEMES returns a few lines."""
 
-    THEMES = {"change": 6, "migration": 3, "folder": 3, "level": 3, "archive": 4, "backup": 3, "objects": 3, "box": 3, "twin": 2}
+    THEMES = {"change": 6, "migration": 3, "folder": 3, "level": 3, "archive": 4, "backup": 3, "objects": 3, "box": 3, "twin": 2,
+              "neighbour": 4, "schedule": 3}
+    OPTIONAL = ["migration", "level", "archive", "objects", "box", "twin", "neighbour", "schedule"]
 
     def __init__(self, seed):
         self.random = random.Random(seed)
-        groups = self.random.sample([NAMED, NAMED, BACKED_UP, FOLDERS, HOST_PATHS], self.random.choice([1, 2, 2]))
+        groups = self.random.sample([NAMED, NAMED, BACKED_UP, FOLDERS, HOST_PATHS, UNBOUND], self.random.choice([1, 2, 2]))
         self.sources = sorted({source for group in groups for source in self.random.sample(group, 3)})
-        self.themes = ["change", *self.random.sample(["migration", "level", "archive", "objects", "box", "twin"], 2),
+        self.themes = ["change", *self.random.sample(self.OPTIONAL, 3),
                        *["backup"] * (BACKED_UP in groups), *["folder"] * (FOLDERS in groups)]
+        if "neighbour" in self.themes and not set(self.sources) & set(SHARED):
+            self.sources.append(self.pick(*SHARED))
         self.services, self.volumes, self.versions = {}, [], 0
 
     def pick(self, *choices):
@@ -40,6 +44,10 @@ class Drawing:
 
     def volume(self):
         return self.pick(*self.volumes[-3:] or ["shop_plain"])
+
+    def holder(self):
+        """A box, named by a volume on it where there is one."""
+        return self.volume() if self.volumes else self.pick(1, 2, 3)
 
     def new(self, name):
         return self.put(draw_service(self.random, name, self.sources))
@@ -74,8 +82,8 @@ class Drawing:
 
     def level(self):
         name = self.service().name
-        return self.pick([f"restart {name}"], [f"scale {name} {self.pick(0, 2)}", f"scale {name} auto"],
-                         [f"stop {name}", *self.change(), f"start {name}"])
+        return self.pick(lambda: [f"restart {name}"], lambda: [f"scale {name} {self.pick(0, 2)}", f"scale {name} auto"],
+                         lambda: [f"stop {name}", *self.change(), f"start {name}"])()
 
     def archive(self):
         volume = self.volume()
@@ -94,14 +102,28 @@ class Drawing:
                                                         [f"off {slot} killed", "days", self.pick("on", "retire 1"), "on"])]
 
     def box(self):
-        box = self.pick(self.volume(), self.pick(1, 2, 3))
+        box = self.pick(self.holder(), self.pick(1, 2, 3))
         meanwhile = self.pick(list, self.change, self.level)()
         return self.pick([f"off {box} {self.pick('silent', 'killed', 'shutdown', 'leave')}", *meanwhile, "on"],
                          [f"drain {box}", *meanwhile, "undrain"],
-                         [f"retire {box}", f"remove {self.volume()}", "undrain", "on"])
+                         [*meanwhile, f"retire {box}", f"remove {self.volume()}", "undrain", "on"])
+
+    def neighbour(self):
+        """A second stack mounts what the first one has or may get."""
+        self.versions += 1
+        service = draw_service(self.random, NEIGHBOUR, [source for source in self.sources if source in SHARED])
+        words = str(service.but(version=str(self.versions))).partition(" ")[2]
+        then = self.pick(list, lambda: ["rm", f"remove {self.volume()}", "deploy"], lambda: [*self.change(), "rm blog"])
+        return [f"neighbour {words}", *then()]
+
+    def schedule(self):
+        free = sorted(set("abcd") - set(self.services))
+        name = self.pick(self.service().name, *free[:len(free) > 1])  # one name stays free for a rename
+        return [self.put(draw_service(self.random, name, self.sources, "cron")), "deploy", f"tick {name}",
+                *self.pick(self.change, self.level)(), f"tick {name}"]
 
     def twin(self):
-        return [f"image {self.volume()}", "write many", "clone", "deploy"]
+        return [f"image {self.holder()}", "write many", "clone", "deploy"]
 
 
 def draw_steps(seed, count):

@@ -7,6 +7,7 @@ import time
 from operator_boxes import wait
 from operator_ledger import Violation, difference, read_place
 from operator_projects import path_below
+from operator_status import Asked, boxes_differ, services_differ
 
 AGREEMENT_S = 60
 # A restore may still be at work behind a replica that runs. Any other difference is final, and is read again only to be sure.
@@ -23,6 +24,8 @@ class Judge:
     def __init__(self, site, ledger, writers):
         self.site, self.ledger, self.writers = site, ledger, writers
         self.objects = {}  # name -> bytes, of those that must exist
+        self.asked = Asked(site)
+        self.was_down = None  # whether a service was down when `status --check` last ran
 
     def after_step(self):
         insist(self.replicas_differ, AGREEMENT_S)
@@ -30,16 +33,34 @@ class Judge:
             for mount, place in writer.mounts:
                 insist(lambda: self.view_differs(writer, mount, place), RESTORE_S if place.choices else REREAD_S)
         insist(self.volumes_differ, AGREEMENT_S)
+        insist(self.status_differs, AGREEMENT_S)
+
+    def status_differs(self):
+        box = self.site.running()[0]
+        if (status := box.get("/v1/status")) is None:
+            return Violation("no-answer", f"{box} has no status")
+        if words := boxes_differ(status, self.site):
+            return Violation("status-of-boxes-differs", words)
+        if words := services_differ(status, self.asked, self.writers.live()):
+            return Violation("status-of-services-differs", words)
+        if bool(status["down"]) != self.was_down:
+            done = self.site.command(box, "status", "--check")
+            if done.returncode != bool(status["down"]):
+                return Violation("status-check-differs", f"exit code {done.returncode}; down: {status['down']}")
+            self.was_down = bool(status["down"])
+        return None
 
     def replicas_differ(self):
         """The replicas that the cluster calls healthy are those that write."""
         rows, up = self.site.running()[0].get("/v1/replicas"), {box.name for box in self.site.running()}
         if rows is None:
             return Violation("no-answer", f"{self.site.running()[0]} does not list the replicas")
-        lasting = [writer for writer in self.writers.live() if writer.service.mode != "once"]
+        writers = self.writers.live()
+        ending = {each.name for each in [*self.asked.services().values(), *(writer.service for writer in writers)] if each.ends}
+        lasting = [writer for writer in writers if writer.service.name not in ending]
         real = collections.Counter((writer.service.name, writer.box.name) for writer in lasting)
-        told = collections.Counter((row["service"], row["node"]) for row in rows if row["node"] in up and row["service"] != "m"
-                                   and (row["state"], row["health"]) == ("running", "healthy"))
+        told = collections.Counter((row["service"], row["node"]) for row in rows if row["node"] in up
+                                   and row["service"] not in ending and (row["state"], row["health"]) == ("running", "healthy"))
         return Violation("replicas-differ", f"healthy: {dict(told)}; writing: {dict(real)}") if told != real else None
 
     def view_differs(self, writer, mount, outer):
@@ -91,13 +112,13 @@ class Judge:
         box, whole = self.site.running()[0], all(box.up or box.removed for box in self.site.slots.values())
 
         def problem():
-            done = self.site.command(box, "data", "ls", "--json")
+            done = self.site.command(box, "data", "ls", "--json", lines=1)
             if done.returncode != 0:
                 return Violation("objects-not-listed", done.text) if whole else None
             if lacking := set(self.objects) - {row["name"] for row in json.loads(done.stdout)}:
                 raise Violation("objects-lost" if whole else "list-is-a-part", f"exit code 0 without {sorted(lacking)}")
             name = max(self.objects)
-            got = self.site.command(box, "data", "get", name, "-")
+            got = self.site.command(box, "data", "get", name, "-", lines=1)
             if got.returncode == 0 and got.stdout != self.objects[name]:
                 raise Violation("object-changed", name)
             return Violation("object-not-read", got.text) if whole and got.returncode != 0 else None

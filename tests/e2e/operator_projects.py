@@ -7,8 +7,11 @@ import dataclasses
 import json
 
 STACK = "shop"
+NEIGHBOUR_STACK, NEIGHBOUR = "blog", "x"  # a second stack, and its only service
 TARGETS = "/media"
 OUTSIDE = "/srv/outside"
+BUCKET, STORE_KEYS = "backups", "store.txt"
+EXPORT = "export"  # the folder of the file server
 RUN = "/bin/busybox sh /srv/bin/rows.sh"
 # Named volumes. `plain/sub` is a subpath of `plain`.
 VOLUMES = {
@@ -19,14 +22,19 @@ VOLUMES = {
     "files": {"x-copies": {"every": "24h"}},
     "far": {"x-copies": {"every": "24h", "to": OUTSIDE}},
     "dumped": {"x-copies": {"every": "24h", "by": f"{RUN} by dumped", "back": f"{RUN} back dumped", "to": OUTSIDE}},
+    "cloud": {"x-copies": {"every": "24h", "to": f"s3://{BUCKET}/{STACK}", "keys": "store"}},
+    "nas": {"driver_opts": {"type": "nfs", "o": "addr=10.77.0.253,rw", "device": f":/{EXPORT}"}},
     "bound": {"driver_opts": {"type": "none", "o": "bind", "device": "/srv/db"}},
 }
 NAMED = ["plain", "other", "given", "plain/sub", "own"]  # `own` is an anonymous volume
-BACKED_UP = ["files", "far", "dumped"]
+BACKED_UP = ["files", "far", "dumped", "cloud"]
 FOLDERS = ["./data", "./data/db", "./app.db"]
 HOST_PATHS = ["/srv/db", "/srv/db/part", "bound"]
+UNBOUND = ["nas", "nas/sub", "tmpfs", "./conf"]  # they hold a service on no box; ./conf travels with the stack
+SHARED = ["given", "other", "/srv/db", "bound", "nas"]  # the same place in each stack
 MODES = {"one": {}, "two": {"deploy": {"replicas": 2}}, "global": {"deploy": {"mode": "global"}},
-         "singleton": {"x-singleton": "pause"}, "once": {"restart": "no"}}
+         "singleton": {"x-singleton": "pause"}, "scaled": {"x-scale": {"min": 1, "max": 2}}, "once": {"restart": "no"},
+         "cron": {"restart": "on-failure", "x-cron": {"schedule": "@every 5s", "time_zone": "UTC"}}}
 
 
 @dataclasses.dataclass(frozen=True)
@@ -76,13 +84,26 @@ class Service:
                    "version": self.version, "broken": self.broken}
         return " ".join([self.name, self.mode, self.kind, *(f"{key}={value}" for key, value in options.items() if value)])
 
+    @property
+    def ends(self):
+        return self.mode in ("once", "cron")
+
+    @property
+    def conf(self):
+        """The folder for its mount ./conf, which holds its version."""
+        return f"./conf-{self.name}"
+
     def but(self, **changes):
         return dataclasses.replace(self, **changes)
 
 
-def volume_name(key):
+def stack_of(name):
+    return NEIGHBOUR_STACK if name == NEIGHBOUR else STACK
+
+
+def volume_name(key, stack=STACK):
     """What the cluster calls a declared volume."""
-    return VOLUMES[key].get("name", key if VOLUMES[key].get("external") else f"{STACK}_{key}")
+    return VOLUMES[key].get("name", key if VOLUMES[key].get("external") else f"{stack}_{key}")
 
 
 def copies_of(volume):
@@ -92,12 +113,20 @@ def copies_of(volume):
 def place_of(service, mount, box):
     """(store, path in it). Two mounts show the same files exactly where both are equal.
 
-    A store is ("volume", NAME), ("global", NAME, BOX), ("host", BOX) or ("project",)."""
+    A store is ("volume", NAME), ("global", NAME, BOX), ("host", BOX), ("project",), ("server",), ("sent", SERVICE) or
+    ("memory", WRITER). For the last, `box` is the writer."""
+    if mount.source == "tmpfs":
+        return ("memory", box), "."
+    if mount.source == "./conf":
+        return ("sent", service), "."
+    if mount.declared == "nas":
+        return ("server",), "." + mount.source[len("nas"):]
     if mount.source in HOST_PATHS:
         return ("host", box), "/srv/db" if mount.source == "bound" else mount.source
     if mount.source in FOLDERS:
         return ("project",), mount.source
-    name = volume_name(mount.declared) if mount.declared else f"{STACK}_{service.name}{mount.path.replace('/', '.')}"
+    own = f"{stack_of(service.name)}_{service.name}{mount.path.replace('/', '.')}"
+    name = volume_name(mount.declared, stack_of(service.name)) if mount.declared else own
     store = ("global", name, box) if service.mode == "global" else ("volume", name)
     return store, "." + mount.source[len(mount.declared or mount.source):]
 
@@ -116,13 +145,17 @@ def compose_service(service, services, ledger):
     entry["environment"] = {"LEDGER": ledger, "ROLE": str(service).replace(" ", "+")}
     if service.kind == "container":
         entry["image"] = "rows:1"
-    if service.broken and service.mode != "once":
+    if service.broken and not service.ends:
         entry.update(command="/bin/busybox false", healthcheck={"test": ["CMD", "/bin/busybox", "false"], "interval": "30s"})
     for mount in service.mounts:
         volume, _, subpath = mount.source.partition("/")
         if mount.declared and subpath:
             entry["volumes"].append({"type": "volume", "source": volume, "target": mount.path, "read_only": mount.read_only,
                                      "volume": {"subpath": subpath}})
+        elif mount.source == "tmpfs":
+            entry["volumes"].append({"type": "tmpfs", "target": mount.path})
+        elif mount.source == "./conf":
+            entry["volumes"].append(f"{service.conf}:{mount.path}:ro")
         elif mount.source == "own":
             entry["volumes"].append(mount.path)
         else:
@@ -138,24 +171,27 @@ def compose_service(service, services, ledger):
     return {key: value for key, value in entry.items() if value}
 
 
-def compose_text(services, ledger):
+def compose_text(stack, services, ledger):
     """`services`: by name. `ledger`: the address that they connect to."""
     declared = sorted({mount.declared for service in services.values() for mount in service.mounts} - {None})
-    return json.dumps({"name": STACK, "volumes": {key: VOLUMES[key] for key in declared},
+    secrets = {"secrets": {"store": {"file": f"./{STORE_KEYS}"}}} if "cloud" in declared else {}
+    return json.dumps({"name": stack, "volumes": {key: VOLUMES[key] for key in declared}, **secrets,
                        "services": {name: compose_service(each, services, ledger) for name, each in services.items()}}, indent=1)
 
 
 def draw_service(random, name, sources, mode=None):
     """A service with one or two mounts out of `sources`."""
-    mode = mode or random.choice(["one"] * 5 + ["two", "global", "singleton"])
+    mode = mode or random.choice(["one"] * 7 + ["two", "global", "singleton", "scaled", "cron"])
     if mode == "global":
-        sources = [source for source in sources if source in HOST_PATHS] + ["each"]
+        sources = [source for source in sources if source in HOST_PATHS + UNBOUND] + ["each"]
     if mode not in ("one", "singleton"):
         sources = [source for source in sources if source not in BACKED_UP] or ["plain"]
     mounts = []
     for target, source in zip("ab", random.sample(sources, min(len(sources), random.choice([1, 1, 2])))):
-        mounts.append(Mount(source, target, source in ("plain", "other", "given", "/srv/db") and random.random() < 0.15))
+        read_only = source in ("plain", "other", "given", "/srv/db", "nas") and random.random() < 0.15
+        mounts.append(Mount(source, target, read_only or source == "./conf"))
     on_host = any(mount.source in HOST_PATHS for mount in mounts)
-    return Service(name, mode, "container" if on_host or random.random() < 0.5 else "process", tuple(mounts),
+    needs_image = on_host or any(mount.declared == "nas" or mount.source == "tmpfs" for mount in mounts)
+    return Service(name, mode, "container" if needs_image or random.random() < 0.5 else "process", tuple(mounts),
                    pin=random.choice("123") if mode != "global" and random.random() < (0.7 if on_host else 0.05) else "",
                    order=random.choice([""] * 8 + ["start-first", "stop-first"]) if mode in ("one", "two") else "")

@@ -7,6 +7,7 @@ import pathlib
 import subprocess
 import sys
 import tempfile
+import time
 import traceback
 
 from operator_boxes import Site, group_of_site, remove_group
@@ -33,7 +34,7 @@ def read_steps(path):
 
 
 def perform(lines, site):
-    """Goes on past two writers, which leave the ledger right. Any other violation ends the run."""
+    """Goes on past the faults that `Writers` notices, which leave the ledger right. Any other violation ends the run."""
     outcome, ledger, number = Outcome(), Ledger(), 0
     try:
         writers = Writers(site, ledger)
@@ -41,7 +42,7 @@ def perform(lines, site):
         operator = Operator(site, ledger, writers, judge)
         site.form_cluster()
         for number, line in enumerate(lines, 1):
-            print(line, flush=True)
+            print(f"{line}  # at {time.strftime('%T', time.gmtime())}", flush=True)
             verb, *words = line.split()
             if getattr(operator, f"do_{verb}")(*words) == SKIPPED or verb in EDITS:
                 continue
@@ -49,16 +50,16 @@ def perform(lines, site):
             judge.after_step()
             if writers.failure:
                 raise writers.failure
-            for store, detail in list(writers.overlaps.items()):
-                outcome.violations.setdefault(f"two-writers of a {store} place", [number, detail])
+            for kind, detail in list(writers.faults.items()):
+                outcome.violations.setdefault(kind, [number, detail])
     except Violation as violation:
         outcome.violations[violation.kind] = [number, str(violation.detail)]
     except Exception as error:
         traceback.print_exc()
         outcome.violations[UNFINISHED] = [number, repr(error)]
     for box in site.running()[:1] if outcome.violations else []:
-        for verb in ("status", "ps"):
-            site.command(box, verb, seconds=10)
+        for words in ("status", "ps", "volume ls", "events -n 200"):
+            site.command(box, *words.split(), seconds=10, lines=200)
     return outcome
 
 

@@ -12,7 +12,8 @@ import time
 from operator_boxes import LEDGER_IP, PATIENCE_S, wait
 from operator_judge import AGREEMENT_S, insist
 from operator_ledger import Violation, is_seed
-from operator_projects import STACK, Service, compose_text, place_of
+from operator_projects import NEIGHBOUR, NEIGHBOUR_STACK, STACK, STORE_KEYS, Service, compose_text, place_of, stack_of
+from operator_status import UNSET
 
 SKIPPED = "skipped"
 BRIEF_S = 5  # for a command that may have to wait for ever
@@ -33,8 +34,8 @@ class StackSteps:
         self.site, self.ledger, self.writers, self.judge = site, ledger, writers, judge
         self.folder, self.turns = site.folder / "shop", itertools.count()
         self.services, self.uploads = {}, set()  # the project as it is edited
-        self.revisions = {}  # number -> (services, uploads)
-        self.levels = {}  # of `scale`
+        self.asked = judge.asked
+        self.pins = set()  # of all services that were ever deployed; "": one had none
         self.troubled = False  # since the cluster began, something happened after which a good version may have to wait
         self.do_checkout()
 
@@ -49,12 +50,6 @@ class StackSteps:
         """Runs a command without --yes, and again with it if it asks."""
         done = self.command(*words, **more)
         return self.command(*words, "--yes", **more) if asks(done) else done
-
-    def revision(self):
-        return next((row["revision"] for row in self.box().get("/v1/stacks") or []), None)
-
-    def deployed(self):
-        return self.revisions.get(self.revision(), ({}, set()))
 
     def do_service(self, *words):
         self.services[words[0]] = Service.parse(*words)
@@ -91,10 +86,10 @@ class StackSteps:
                     with self.ledger.lock:
                         self.ledger.place(DATA).content[name] = (("file", 0o644, name), time.time())
 
-    def hidden_by(self, services):
+    def hidden_by(self, stack, services):
         """Mounts at which a service would get other content than the rows that it has stored there."""
         hidden = []
-        for old in self.deployed()[0].values():
+        for old in self.asked.deployed(stack)[0].values():
             new = services.get(old.name)
             for mount in old.mounts if new and "global" not in (old.mode, new.mode) else []:
                 key = place_of(old, mount, None)
@@ -103,33 +98,38 @@ class StackSteps:
                     hidden.append(f"{old.name} at {mount.path}")
         return hidden
 
-    def must_succeed(self, services):
+    def must_succeed(self, stack, services):
         """A service may have to wait where its pin or its two mounts ask for different boxes."""
-        return not self.troubled and not any(each.broken or each.pin or len(each.mounts) > 1 for each in services.values())
+        beside = self.asked.deployed(NEIGHBOUR_STACK if stack == STACK else STACK)[0]
+        wanted = {**beside, **services}.values()
+        pins = self.pins | {each.pin for each in wanted}
+        fits = (len(pins) == 1 and "" not in pins) or not any(each.pin or len(each.mounts) > 1 for each in wanted)
+        return fits and not self.troubled and not any(each.broken for each in wanted)
 
-    def roll_out(self, services, uploads, answer, *words):
+    def roll_out(self, stack, services, uploads, answer, *words):
         """`deploy` or `rollback`. With the answer `no` a question ends it."""
-        before, hidden = self.revision(), self.hidden_by(services)
-        seconds = PATIENCE_S if self.must_succeed(services) else BRIEF_S
+        before, hidden = self.asked.revision(stack), self.hidden_by(stack, services)
+        self.pins |= {each.pin for each in services.values()}
+        seconds = PATIENCE_S if self.must_succeed(stack, services) else BRIEF_S
         with self.ledger.lock:
             self.writers.sharing |= set(itertools.product(services, services))
         done = self.command(*words, seconds=seconds)
         asked = asks(done)
-        if asked and self.revision() != before:
+        if asked and self.asked.revision(stack) != before:
             raise Violation("changed-before-asking", done.text)
         if asked and answer != "no":
             if re.search(r"\b\d+ files?\b", done.text):
                 self.give_up_uploads(keep=uploads)
             done = self.command(*words, "--yes", seconds=seconds)
         if done.returncode is None:
-            wait(lambda: self.revision() != before, BRIEF_S)
-        if (number := self.revision()) != before and number is not None:
-            self.revisions[number] = (services, uploads)
+            wait(lambda: self.asked.revision(stack) != before, BRIEF_S)
+        if (number := self.asked.revision(stack)) != before and number is not None:
+            self.asked.add_revision(stack, services, uploads)
             if hidden and not asked:
                 raise Violation("other-content-unasked", ", ".join(hidden))
         if done.returncode == 0:
             self.check_runs(services)
-        elif number != before and self.must_succeed(services):
+        elif number != before and self.must_succeed(stack, services):
             raise Violation("good-version-fails", done.text[-400:])
         return done
 
@@ -139,42 +139,73 @@ class StackSteps:
             wanted = {row["service"] for row in self.box().get("/v1/services") or [] if row["desired"]}
             running = {writer.service for writer in self.writers.live()}
             lacking = [name for name, service in services.items()
-                       if name in wanted and service.mode != "once" and service not in running]
+                       if name in wanted and not service.ends and service not in running]
             return Violation("exit-0-and-not-running", lacking) if lacking else None
         insist(problem, AGREEMENT_S)
+
+    def deploy(self, stack, folder, services, uploads, answer):
+        sources = {mount.source for service in services.values() for mount in service.mounts}
+        (folder / "compose.yaml").write_text(compose_text(stack, services, LEDGER_IP))
+        for service in services.values():
+            (folder / service.conf).mkdir(exist_ok=True)
+            (folder / service.conf / "version").write_text(service.version)
+        if "cloud" in sources:
+            (folder / STORE_KEYS).write_text(self.site.start_store().keys_text())
+        if "given" in sources:
+            self.command("volume", "create", "given")
+        return self.roll_out(stack, services, uploads, answer, "deploy", "-f", folder / "compose.yaml")
 
     def do_deploy(self, answer="yes"):
         if not self.services:
             return SKIPPED
-        (self.folder / "compose.yaml").write_text(compose_text(self.services, LEDGER_IP))
-        if any(mount.source == "given" for service in self.services.values() for mount in service.mounts):
-            self.command("volume", "create", "given")
-        done = self.roll_out(dict(self.services), set(self.uploads), answer, "deploy", "-f", self.folder / "compose.yaml")
-        if done.returncode == 0:
+        if self.deploy(STACK, self.folder, dict(self.services), set(self.uploads), answer).returncode == 0:
             self.require_uploads()
 
+    def do_neighbour(self, *words):
+        """Deploys the second stack, with this service."""
+        folder = self.site.folder / NEIGHBOUR_STACK
+        folder.mkdir(exist_ok=True)
+        self.deploy(NEIGHBOUR_STACK, folder, {NEIGHBOUR: Service.parse(NEIGHBOUR, *words)}, set(), "yes")
+
     def do_rollback(self, back="1"):
-        number = (self.revision() or 0) - int(back)
-        if number not in self.revisions:
+        number = (self.asked.revision() or 0) - int(back)
+        if (STACK, number) not in self.asked.revisions:
             return SKIPPED
-        services, uploads = self.revisions[number]
+        services, uploads = self.asked.revisions[STACK, number]
         self.give_up_uploads(keep=uploads)  # as the manual says, a rollback takes the changes of a folder back
-        self.roll_out(services, uploads, "yes", "rollback", STACK, number)
+        self.roll_out(STACK, services, uploads, "yes", "rollback", STACK, number)
 
     def do_restart(self, name):
-        services, uploads = self.deployed()
+        services, uploads = self.asked.deployed()
         if name not in services:
             return SKIPPED
-        self.command("restart", name, seconds=PATIENCE_S if self.must_succeed(services) else BRIEF_S)
-        self.revisions[self.revision()] = (services, uploads)
+        self.command("restart", name, seconds=PATIENCE_S if self.must_succeed(STACK, services) else BRIEF_S)
+        self.asked.add_revision(STACK, services, uploads)
+
+    def do_tick(self, name):
+        """Waits for the next run of a service with a schedule."""
+        services, before = self.asked.deployed()[0], self.writers.live()
+        if name not in services or services[name].mode != "cron":
+            return SKIPPED
+        is_due = self.must_succeed(STACK, services) and self.asked.levels_of(name) == {UNSET}
+
+        def has_begun():
+            return any(writer.service == services[name] and writer not in before for writer in self.writers.live())
+        if not wait(has_begun, AGREEMENT_S if is_due else BRIEF_S) and is_due:
+            raise Violation("schedule-does-not-run", name)
 
     def do_scale(self, name, level):
-        if name not in self.deployed()[0]:
+        if name not in self.asked.deployed()[0]:
             return SKIPPED
-        if level == "2":
+        count, was_crowd = UNSET if level == "auto" else int(level), name in self.writers.crowds
+        if count == 2:
             self.writers.crowds.add(name)
-        if self.command("scale", f"{name}={level}").returncode == 0 and level != "2":
-            wait(lambda: sum(writer.service.name == name for writer in self.writers.live()) < 2, BRIEF_S)
+        if self.command("scale", f"{name}={level}").returncode == 0:
+            self.asked.scale(name, count)
+            if count != 2:
+                wait(lambda: sum(writer.service.name == name for writer in self.writers.live()) < 2, BRIEF_S)
+                self.writers.crowds.discard(name)
+        elif not was_crowd:
             self.writers.crowds.discard(name)
 
     def check_ended(self, verb, names, seconds):
@@ -184,22 +215,25 @@ class StackSteps:
         insist(problem, seconds)
 
     def do_stop(self, name):
-        if name not in self.deployed()[0]:
+        if name not in self.asked.deployed()[0]:
             return SKIPPED
-        if self.command("stop", name, seconds=2 * BRIEF_S).returncode == 0:
+        code = self.command("stop", name, seconds=2 * BRIEF_S).returncode
+        self.asked.stop(name, is_sure=code == 0)
+        if code == 0:
             self.check_ended("stop", [name], BRIEF_S)
 
     def do_start(self, name):
-        if name not in self.deployed()[0]:
+        if name not in self.asked.deployed()[0]:
             return SKIPPED
-        self.command("start", name, seconds=BRIEF_S)
+        self.asked.start(name, is_sure=self.command("start", name, seconds=BRIEF_S).returncode == 0)
 
-    def do_rm(self):
-        if self.revision() is None:
+    def do_rm(self, stack=STACK):
+        if self.asked.revision(stack) is None:
             return SKIPPED
-        if self.command("rm", STACK).returncode == 0:
-            self.revisions = {}
-            self.check_ended("rm", [writer.service.name for writer in self.writers.live()], AGREEMENT_S)
+        if self.command("rm", stack).returncode == 0:
+            self.asked.remove_stack(stack)
+            names = [writer.service.name for writer in self.writers.live()]
+            self.check_ended("rm", [name for name in names if stack_of(name) == stack], AGREEMENT_S)
 
     def do_write(self, kind):
         """Each service writes awkward files into its folders."""

@@ -54,7 +54,7 @@ class VolumeSteps(StackSteps):
         return [(row["name"], row["size"]) for row in json.loads(done.stdout)] if done.returncode == 0 else []
 
     def forget(self, volume, cause):
-        outside = [(file.name, file.stat().st_size) for file in self.site.outside.glob(f"**/{volume}/*") if time_of(file.name)]
+        outside = [(path, size) for path, size in self.site.files_outside() if f"/{volume}/" in path and time_of(path)]
         with self.ledger.lock:
             self.ledger.forget(volume, sure_time(outside), cause)
 

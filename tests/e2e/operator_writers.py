@@ -13,10 +13,11 @@ import threading
 import time
 
 from operator_boxes import LEDGER_IP
-from operator_projects import Service, place_of
+from operator_projects import NEIGHBOUR, Service, path_below, place_of
 
 ROW_EVERY_S = 0.15
 ROWS_AFTER_STOP_SIGNAL = 2
+ROWS_OF_A_RUN = {"once": 1, "cron": 12}
 
 
 class Writer:
@@ -46,7 +47,8 @@ class Writers:
         self.all = []
         self.crowds = set()  # services that may have several writers now
         self.sharing = set()  # pairs of services that stood in one file
-        self.overlaps = {}  # kind of store -> words
+        self.faults = {}  # kind of violation -> words
+        self.only_writers = set()  # places of a box that a service with one replica has written
         self.failure = None  # of this thread
         self.server, self.selector = socket.create_server((LEDGER_IP, 7000)), selectors.DefaultSelector()
         self.selector.register(self.server, selectors.EVENT_READ)
@@ -108,14 +110,30 @@ class Writers:
         except OSError:
             return self.drop(writer)  # it has ended already
         for mount in service.mounts:
-            place = self.ledger.place(place_of(service, mount, writer.box))
+            place = self.ledger.place(place_of(service, mount, writer if mount.source == "tmpfs" else writer.box))
             writer.mounts.append((mount, place))
+            if mount.source == "./conf":
+                place.content = {b"version": (("file", 0o644, service.version.encode()), 0)}
+            if place.key[0][0] == "host" and not mount.read_only and not writer.box.is_clone:
+                self.check_follows_path(service, place)
             if place.key[0] == ("project",) and (volume := re.search("/volumes/([^/]+)", sources.get(mount.path, ""))):
                 place.volume = volume[1]
             if not writer.box.is_clone:
                 self.ledger.mounted(place, writer.box)
-        writer.service, writer.rows_left = service, 1 if service.mode == "once" else None
+        writer.service, writer.rows_left = service, ROWS_OF_A_RUN.get(service.mode)
         self.order_rows(writer)
+
+    def check_follows_path(self, service, place):
+        """The only writer of a path starts where the files are, unless a pin or another mount decides."""
+        if service.mode not in ("one", "singleton") or service.order == "start-first" or service.name in self.crowds:
+            return
+        used = any(other.content for other in self.ledger.places.values()
+                   if path_below(other.key, place.key) is not None or path_below(place.key, other.key) is not None)
+        left = [other.key for other in self.only_writers
+                if other.key[1] == place.key[1] and other.content and not other.key[0][1].removed]
+        if left and not used and not service.pin and len(service.mounts) == 1:
+            self.faults.setdefault("path-left-behind", f"{service.name} starts on {place.key}; the rows are at {left}")
+        self.only_writers.add(place)
 
     def order(self, writer, place, key, value, words):
         number = next(self.numbers)
@@ -128,7 +146,7 @@ class Writers:
         service = writer.service
         if service is None:
             return
-        writer.in_crowd |= service.name in self.crowds or service.mode == "two" or service.order == "start-first"
+        writer.in_crowd |= service.name in self.crowds or service.mode in ("two", "scaled") or service.order == "start-first"
         if writer.orders:
             return
         if writer.rows_left is not None:
@@ -148,10 +166,13 @@ class Writers:
         content[key] = (content[key][0], time.time())
         began = writer.first_row_at.setdefault(place, time.time())
         for other in self.all:
-            if began < other.first_row_at.get(place, 0) < ordered_at and not self.may_share(writer, other):
-                self.overlaps.setdefault(place.key[0][0], f"{writer} and {other} wrote {place.key} at once")
+            if began < other.first_row_at.get(place, 0) < ordered_at and not self.may_share(writer, other, place):
+                self.faults.setdefault(f"two-writers of a {place.key[0][0]} place",
+                                       f"{writer} and {other} wrote {place.key} at once")
 
-    def may_share(self, one, other):
+    def may_share(self, one, other, place):
         if one.service.name == other.service.name:
-            return one.in_crowd or other.in_crowd
-        return (one.service.name, other.service.name) in self.sharing
+            on_each_box = place.key[0] == ("server",) and "global" in (one.service.mode, other.service.mode)
+            return one.in_crowd or other.in_crowd or on_each_box
+        pair = (one.service.name, other.service.name)
+        return pair in self.sharing or NEIGHBOUR in pair

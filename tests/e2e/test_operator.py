@@ -14,7 +14,7 @@ from operator_runs import read_steps, run, shrink
 from support import long_only
 
 CASES = pathlib.Path(__file__).resolve().parent / "operator_cases"
-SEEDS, STEPS = (13, 24, 39), 10
+SEEDS, STEPS = (58, 155, 683), 10  # archives and a move; paths and a drain; a restore and a removed box
 
 
 @unittest.skipIf(missing(), missing())
