@@ -79,6 +79,27 @@ TEST_F(Order, ANewVersionWaitsForItsMigrationHoweverItIsRolledOut) {
   }
 }
 
+TEST_F(Order, AnOnlyWriterStaysAloneWhileAVersionWithMoreReplicasWaits) {
+  const std::pair<const char*, void (*)(ServiceSpec&)> kRows[] = {
+      {"beside the old one", [](ServiceSpec&) {}},
+      {"in its place", [](ServiceSpec& spec) { spec.update.order = UpdateOrder::kStopFirst; }},
+      {"on each box", [](ServiceSpec& spec) { spec.global = true; }}};
+  for (const auto& [why, shape] : kRows) {
+    SCOPED_TRACE(why);
+    w_ = std::make_unique<World>(3);
+    ServiceSpec writer = w_->Spec("web", "1");
+    writer.replicas = 1;
+    writer.mounts = {{.source = "shop_data", .target = "/data"}};
+    w_->Want(writer, 1);
+    w_->Settle();
+    shape_ = shape;
+    Deploy("2");
+    Run(20);
+    EXPECT_EQ(There("web"), 1);
+    EXPECT_EQ(w_->Healthy("web", HashOf(writer)), 1);
+  }
+}
+
 TEST_F(Order, AFailedMigrationStopsTheRolloutAndLostReplicasComeBackInTheOldVersion) {
   Begin();
   const SpecHash fresh = Deploy("2");

@@ -133,6 +133,11 @@ void ServicePlan::DecideOnEach() {
   }
   const ServiceSpec* const starts = wait_.words.empty() ? &spec : StandIn();
   if (!hold_starts_.empty() || starts == nullptr) return;
+  // An older version stands in on each box only where it may run anywhere, any number of times.
+  const auto binds = [](const DataPlace& place) { return place.writes || place.kind == PlaceKind::kVolume; };
+  if (!starts->global && (std::ranges::any_of(PlacesOfService(*starts), binds) || starts->cron ||
+                          starts->singleton != Singleton::kNone))
+    return;
   for (BoxIndex box = 0; box < fleet_.size(); ++box) {
     // A box that has just come back may still run one.
     if (!lacks(box) || !HasReported(fleet_.MemberOf(box).id)) continue;

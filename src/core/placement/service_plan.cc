@@ -5,6 +5,7 @@
 
 #include "base/rendezvous.h"
 #include "core/model/devices.h"
+#include "core/model/mounts.h"
 
 namespace hs {
 namespace {
@@ -130,6 +131,9 @@ bool ServicePlan::AllAreTwins() const {
 }
 
 void ServicePlan::Start(const ServiceSpec& spec, SpecHash hash, std::uint32_t count, const char* what) {
+  // The wanted number is that of the wanted version. An older one that stands in may allow a single replica.
+  if (hash != service_->hash && !spec.global && (WritesAlone(spec) || spec.singleton != Singleton::kNone))
+    count = std::ranges::count(found_->pieces, hash, &Piece::spec) > 0 ? 0 : std::min(count, 1u);
   if (count == 0) return;
   if (!hold_starts_.empty()) {
     draft_.pending.push_back(Of(spec.name, Plural(count, "replica") + " to start, waiting: " + hold_starts_));
