@@ -179,6 +179,21 @@ bool Node::Impl::HoldBackStarts() {
              (start.restarts == 0 && MayWriteUnderAnotherName(wanted_.services(), *start.spec, theirs));
     });
   };
+  // Also true while the report of a present box is missing.
+  const auto may_have_rival_elsewhere = [&](const ServiceSpec& spec) {
+    const auto is_rival = [&](const ReplicaStatus& other) {
+      if (other.state == ReplicaState::kDone || other.state == ReplicaState::kBackoff) return false;
+      const auto theirs = wanted_.specs().find(other.spec);
+      return theirs != wanted_.specs().end() &&
+             ExcludeEachOtherAcrossBoxes(wanted_.services(), spec, theirs->second);
+    };
+    return std::ranges::any_of(map_.Here(membership_.members()), [&](const auto& entry) {
+      if (entry.first == self_ || !IsPresent(entry.second.state)) return false;
+      const auto report = board_.Report(entry.first);
+      return report == nullptr ? !ActsAlone()
+                               : std::ranges::any_of(std::get<NodeReport>(*report).replicas, is_rival);
+    });
+  };
   const auto may_start = [&](const StartReplica& start) {
     if (!WhyFenced(start).empty() || AwaitsDiskClaim(*start.spec)) return false;
     if (WrittenPlace(*start.spec) && has_rival(start)) return false;
@@ -195,6 +210,9 @@ bool Node::Impl::HoldBackStarts() {
     // A migration that ended with this box may run on another one by now, or have succeeded there.
     const bool informed = knows_places && now_.mono >= started_ + tunables_.start_patience;
     if (start.restarts > 0 && MayHaveRunElsewhere(wanted_.services(), start.spec->name, informed))
+      return false;
+    if (start.restarts > 0 && WritesServerAlone(*start.spec) && !IsOnlyBox() &&
+        (!informed || may_have_rival_elsewhere(*start.spec)))
       return false;
     // One that has run here before wrote to what is here. Else a note of this box may be one that nobody else ever got.
     const bool known = knows_places || start.restarts > 0 || BindingVolumes(*start.spec).empty();

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "core/model/in_place.h"
+#include "core/model/mounts.h"
 #include "core/model/places.h"
 
 namespace hs {
@@ -55,6 +56,21 @@ bool MayWriteUnderAnotherName(const std::vector<DesiredService>& wanted, const S
   const DesiredService* of_a = WantedAs(wanted, a.name);
   return of_a != nullptr && WantedAs(wanted, b.name) == nullptr &&
          std::ranges::count(of_a->succeeds, b.name) == 0;
+}
+
+bool WritesServerAlone(const ServiceSpec& spec) {
+  return !spec.global && WritesAlone(spec) && WrittenPlace(spec, PlaceKind::kServer);
+}
+
+bool ExcludeEachOtherAcrossBoxes(const std::vector<DesiredService>& wanted, ServiceSpec a,
+                                 const ServiceSpec& b) {
+  const DesiredService* of_a = WantedAs(wanted, a.name);
+  if (!WritesServerAlone(a) || (of_a != nullptr && of_a->spec.global)) return false;
+  std::erase_if(a.mounts, [](const Mount& mount) {
+    const auto place = PlaceOfMount(mount);
+    return !place || place->kind != PlaceKind::kServer;
+  });
+  return ExcludeEachOther(wanted, a, b);
 }
 
 }  // namespace hs

@@ -19,4 +19,10 @@ bool ExcludeEachOther(const std::vector<DesiredService>& wanted, const ServiceSp
 bool MayWriteUnderAnotherName(const std::vector<DesiredService>& wanted, const ServiceSpec& a,
                               const ServiceSpec& b);
 
+// Its file asks for one replica, and that writes a file server. Its box may return after a successor has started on another one.
+bool WritesServerAlone(const ServiceSpec& spec);
+// `a` is about to start again, and `b` runs on another box. As ExcludeEachOther, for the places that all boxes see.
+bool ExcludeEachOtherAcrossBoxes(const std::vector<DesiredService>& wanted, ServiceSpec a,
+                                 const ServiceSpec& b);
+
 }  // namespace hs

@@ -28,6 +28,21 @@ TEST(OneWriter, OnlyWritersThatTheFileAsksForRunTogether) {
   EXPECT_FALSE(ExcludeEachOther(wanted, db, other));
 }
 
+TEST(OneWriter, OnlyAFileServerJoinsWritersOnTwoBoxes) {
+  ServiceSpec db{.name = "db"};
+  db.mounts = {{.kind = MountKind::kHostPath, .source = "/srv/db", .target = "/data"}};
+  std::vector<DesiredService> wanted{{.spec = db, .replicas = 1}};
+  EXPECT_FALSE(ExcludeEachOtherAcrossBoxes(wanted, db, db));
+  db.mounts = {{.kind = MountKind::kNetwork, .source = "shop_data", .target = "/data", .type = "nfs"}};
+  wanted[0].spec = db;
+  EXPECT_TRUE(ExcludeEachOtherAcrossBoxes(wanted, db, db));
+  wanted[0].replicas = 2;
+  EXPECT_FALSE(ExcludeEachOtherAcrossBoxes(wanted, db, db)) << "two are wanted";
+  wanted[0].replicas = 1;
+  wanted[0].spec.global = true;
+  EXPECT_FALSE(ExcludeEachOtherAcrossBoxes(wanted, db, db)) << "one on each box is wanted";
+}
+
 TEST(OneWriter, APathIsHandedOverBeforeItsNextWriterStarts) {
   ServiceSpec db{.name = "db"};
   db.mounts = {{.kind = MountKind::kHostPath, .source = "/srv/db", .target = "/data"}};
