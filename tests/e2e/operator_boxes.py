@@ -200,6 +200,16 @@ def group_of_site(folder):
     return cgroup_root() / folder.name
 
 
+class PrivateStore(weed.Store):
+    """With a /tmp of its own. SeaweedFS names its sockets there by port, so the stores of two sites would mix."""
+
+    def start(self):
+        script = 'exec 3< "$0"; mount -t tmpfs tmp /tmp; exec /proc/self/fd/3 "$@"'
+        self.process = subprocess.Popen(["unshare", "--mount", "sh", "-ec", script, *self.words], cwd=self.folder,
+                                        stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, start_new_session=True)
+        return self.process
+
+
 class Site:
     """A switch, and a cluster of three boxes on it. `folder` is empty; logs go to `out`."""
 
@@ -226,8 +236,8 @@ class Site:
         if self.store is None:
             if weed.missing():
                 raise RuntimeError(weed.missing())
-            tempfile.tempdir = str(self.folder)
-            self.store = weed.Store(LEDGER_IP)
+            tempfile.tempdir = "/run"  # the site's own
+            self.store = PrivateStore(LEDGER_IP)
             (self.group / "store").mkdir()
             (self.group / "store/cgroup.procs").write_text(str(self.store.process.pid))
             must(lambda: self.store.answers() and self.store.make_bucket(BUCKET), "the store has a bucket")
