@@ -20,8 +20,8 @@ def service(name: str, mounts: str, script: str = "exec sleep 1000", more: str =
             f"volumes: [{mounts}], {more}}}\n")
 
 
-def writer(name: str, mount: str, version: int, more: str = "") -> str:
-    return service(name, f"'{mount}:/d'", f"while :; do echo {version} >>/d/log; sleep 0.05; done", more, grace=1)
+def writer(name: str, mount: str, version: int, more: str = "", grace: int = 1) -> str:
+    return service(name, f"'{mount}:/d'", f"while :; do echo {version} >>/d/log; sleep 0.05; done", more, grace)
 
 
 class Places(FolderCase):
@@ -77,7 +77,7 @@ class Places(FolderCase):
         path = tempfile.mkdtemp(dir=self.cluster.directory)
         os.symlink(path, f"{path}.link")
         here = f"deploy: {{placement: {{constraints: ['node.hostname == {self.cluster.nodes[0].name}']}}}}"
-        self.send(writer("before", path, 1, here))
+        self.send(writer("before", path, 1, here, grace=5))  # it writes for longer than a container needs to start
         self.send(writer("after", f"{path}.link", 2, here), "deploy", "--yes")
         rows = self.sh("after", "cat /d/log").split()
         self.assertEqual((rows, set(rows)), (sorted(rows), {"1", "2"}))
