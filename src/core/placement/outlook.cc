@@ -27,7 +27,7 @@ class Map {
       for (const auto& [node, count] : occupied->second) {
         const BoxIndex box = fleet_.Find(node);
         if (box == kNoBox) continue;
-        for (std::uint32_t i = 0; i < count; ++i) fleet_.Reserve(box, service.spec.reserve);
+        for (std::uint32_t i = 0; i < count; ++i) Reserve(service, box);
       }
     }
   }
@@ -46,18 +46,18 @@ class Map {
     // Replicas do not leave their region for a single box: that region would end up with all of them.
     const Pull* const pull = PullInForce(service);
     const Gathering gathering(fleet_, service, pull != nullptr && !pull->zone.empty() ? pull : nullptr);
-    for (; total > service.replicas; --total) Take(spec, spread, MostCrowded(spread));
+    for (; total > service.replicas; --total) Take(service, spread, MostCrowded(spread));
     for (; total < service.replicas; ++total) {
       BoxIndex box = gathering.PlaceNear(spec, spread);
       if (box == kNoBox) box = fleet_.Place(spec, spread);
       if (box == kNoBox) break;
-      Put(spec, spread, box);
+      Put(service, spread, box);
     }
     for (std::uint32_t moves = 0; MayMove(spec) && moves < service.replicas; ++moves) {
       const auto move = gathering.FindMove(spec, spread, input_.settled);
       if (!move) break;
-      Take(spec, spread, move->from);
-      Put(spec, spread, move->to);
+      Take(service, spread, move->from);
+      Put(service, spread, move->to);
     }
     CountByNode pins;
     for (BoxIndex box = 0; box < fleet_.size(); ++box) {
@@ -75,13 +75,20 @@ class Map {
     }
     return most;
   }
-  void Take(const ServiceSpec& spec, Spread& spread, BoxIndex box) {
-    fleet_.Remove(spread, box);
-    fleet_.MarkGoing(box, spec.reserve);
+  // As in Reconcile: what has ended holds nothing, and what ends by itself makes no box look full.
+  static bool Passes(const DesiredService& service) { return service.done || service.spec.cron; }
+  void Reserve(const DesiredService& service, BoxIndex box) {
+    const Resources reserve = service.done ? Resources{} : service.spec.reserve;
+    fleet_.Reserve(box, reserve);
+    if (Passes(service)) fleet_.MarkGoing(box, reserve);
   }
-  void Put(const ServiceSpec& spec, Spread& spread, BoxIndex box) {
+  void Take(const DesiredService& service, Spread& spread, BoxIndex box) {
+    fleet_.Remove(spread, box);
+    if (!Passes(service)) fleet_.MarkGoing(box, service.spec.reserve);
+  }
+  void Put(const DesiredService& service, Spread& spread, BoxIndex box) {
     fleet_.Add(spread, box);
-    fleet_.Reserve(box, spec.reserve);
+    Reserve(service, box);
   }
 
   const OutlookInput& input_;

@@ -39,6 +39,23 @@ TEST(Outlook, IsMovedUntilItIsEven) {
   EXPECT_EQ(s.Web(), (CountByNode{{Box(1), 1}, {Box(2), 1}, {Box(3), 1}, {Box(4), 1}}));
 }
 
+TEST(Outlook, WhatEndsByItselfMakesNoBoxLookFull) {
+  for (const bool done : {true, false}) {
+    SCOPED_TRACE(done ? "a migration that has ended" : "a run of a schedule");
+    Scene s;
+    for (const char* name : {"web", "api"}) {
+      s.world.Want(s.world.Spec(name, "1"), 3);
+      s.occupied[name] = {{Box(1), 1}, {Box(2), 1}, {Box(3), 1}};
+    }
+    ServiceSpec task = s.world.Spec("task", "1");
+    if (!done) task.cron = CronSpec{.schedule = "@every 10s"};
+    s.world.Want(task, done ? 0 : 1);
+    s.world.services.back().done = done;
+    s.occupied["task"] = {{Box(4), 1}};
+    EXPECT_TRUE(s.Web().contains(Box(4)));
+  }
+}
+
 TEST(Outlook, WorkOfDrainedAndLostBoxesIsElsewhere) {
   Scene s;
   s.world.Want(s.world.Spec("web", "1"), 2);
