@@ -466,6 +466,10 @@ void Node::Impl::SettleDigests() {
 }
 
 void Node::Impl::SettleSteady() {
+  if (steady_view_.NextDeadline() <= now_.mono) {
+    members_moved_ = true;
+    steady_pace_.Stale();
+  }
   if (!steady_pace_.IsTime(now_.mono, membership_.PresentCount())) return;
   if (controller_) {
     if (auto report = controller_->TellWhetherAllAgree(See()))
@@ -478,7 +482,7 @@ void Node::Impl::SettleSteady() {
       membership_.PresentCount() > 1 && !documents_lost_)
     Agree();
   if (std::exchange(members_moved_, false) || (steady_.steady && !was_steady))
-    steady_view_.Observe(membership_.members(), removed_, steady_.steady);
+    steady_view_.Observe(now_.mono, membership_.members(), removed_, steady_.steady);
 }
 
 // ------------------------------------------------------------------------------------------------ name and end

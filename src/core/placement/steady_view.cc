@@ -1,5 +1,7 @@
 #include "core/placement/steady_view.h"
 
+#include <algorithm>
+
 namespace hs {
 
 SteadyView::SteadyView(NodeId self, const std::vector<std::pair<NodeId, Endpoint>>& peers) {
@@ -9,7 +11,7 @@ SteadyView::SteadyView(NodeId self, const std::vector<std::pair<NodeId, Endpoint
   }
 }
 
-void SteadyView::Observe(const MemberTable& members, const std::set<NodeId>& removed, bool steady) {
+void SteadyView::Observe(Time now, const MemberTable& members, const std::set<NodeId>& removed, bool steady) {
   auto known = members.begin();  // both are sorted by id
   for (auto it = counted_.begin(); it != counted_.end();) {
     auto& [id, silent] = *it;
@@ -29,9 +31,15 @@ void SteadyView::Observe(const MemberTable& members, const std::set<NodeId>& rem
     const auto member = members.find(id);
     return member == members.end() || member->second.state != MemberState::kDead;
   });
-  if (!steady) return;
+  newcomer_counts_at_ = kNever;
   for (const auto& [id, member] : members) {
-    if (IsPresent(member.state)) counted_.try_emplace(id, false);
+    if (!IsPresent(member.state) || counted_.contains(id)) continue;
+    const Time due = member.alive_since + kCountsAfter;
+    if (steady || (now >= due && !removed.contains(id))) {
+      counted_.try_emplace(id, false);
+    } else if (now < due) {
+      newcomer_counts_at_ = std::min(newcomer_counts_at_, due);
+    }
   }
 }
 

@@ -7,7 +7,7 @@
 //
 // Invariants:
 //  1. Silence never makes anybody uncounted, so of two parts that were one, at most one has the majority.
-//  2. A newcomer counts from the first steady state it is part of.
+//  2. A newcomer counts from the first steady state it is part of, or after `kCountsAfter`: a cluster may never be steady.
 //  3. A restarted agent counts everybody that its disk remembers, until it hears better.
 //
 // It decides nothing: placement asks it for services with `x-singleton: pause`.
@@ -27,11 +27,15 @@ namespace hs {
 
 class SteadyView {
  public:
+  // Time for all boxes to hear of a newcomer, or to be found silent.
+  static constexpr Duration kCountsAfter = 5s;
+
   // `peers`: of earlier lives; those without an id are ignored.
   SteadyView(NodeId self, const std::vector<std::pair<NodeId, Endpoint>>& peers);
 
-  // To be called whenever members changed or the steady state came. `removed`: by people.
-  void Observe(const MemberTable& members, const std::set<NodeId>& removed, bool steady);
+  // To be called whenever members changed or the steady state came, and after NextDeadline. `removed`: by people.
+  void Observe(Time now, const MemberTable& members, const std::set<NodeId>& removed, bool steady);
+  Time NextDeadline() const { return newcomer_counts_at_; }
 
   struct Standing {
     std::size_t here = 0;     // of those that count
@@ -55,6 +59,7 @@ class SteadyView {
   // Whether the box fell silent before anything was proven about it: then its death is a guess.
   FlatMap<NodeId, bool> counted_;
   std::set<NodeId> proven_;
+  Time newcomer_counts_at_ = kNever;
 };
 
 }  // namespace hs

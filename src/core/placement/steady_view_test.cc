@@ -10,7 +10,7 @@ namespace {
 class Club {
  public:
   explicit Club(int boxes) : world(boxes), view(Box(1), {}) { Look(true); }
-  void Look(bool steady) { view.Observe(world.members, removed, steady); }
+  void Look(bool steady) { view.Observe(world.now, world.members, removed, steady); }
   SteadyView::Standing Standing() { return view.StandingOf(world.members); }
   World world;
   std::set<NodeId> removed;
@@ -64,17 +64,30 @@ TEST(SteadyView, ANewcomerCountsFromTheFirstSteadyState) {
   EXPECT_EQ(club.Standing().counted, 4u);
 }
 
+TEST(SteadyView, ANewcomerCountsInAClusterThatIsNeverSteady) {
+  Club club(1);
+  for (int n : {2, 3}) club.world.AddBox(n);
+  club.Look(false);
+  EXPECT_EQ(club.view.NextDeadline(), club.world.now + SteadyView::kCountsAfter);
+  club.world.now += SteadyView::kCountsAfter;
+  club.Look(false);
+  EXPECT_EQ(club.view.NextDeadline(), kNever);
+  for (int n : {2, 3}) club.world.SetState(n, MemberState::kUnreachable);
+  club.Look(false);
+  EXPECT_FALSE(club.Standing().Majority()) << club.Standing().Words();
+}
+
 TEST(SteadyView, ARestartedAgentCountsWhomItsDiskRemembers) {
   World world(1);
   SteadyView view(Box(1), {{Box(2), {}}, {Box(3), {}}, {NodeId{}, {}}});
-  view.Observe(world.members, {}, true);
+  view.Observe(world.now, world.members, {}, true);
   EXPECT_EQ(view.StandingOf(world.members).counted, 3u) << "steady alone, and yet in the smaller part";
   world.AddBox(2);
   EXPECT_TRUE(view.StandingOf(world.members).Majority());
   // What others say about the dead it has not seen dying is hearsay.
   world.AddBox(3);
   world.SetState(3, MemberState::kDead);
-  view.Observe(world.members, {}, true);
+  view.Observe(world.now, world.members, {}, true);
   EXPECT_EQ(view.StandingOf(world.members).counted, 3u);
 }
 
