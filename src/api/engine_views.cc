@@ -33,7 +33,7 @@ std::vector<NamedEngine> EnginesInUse(const NodeView& view) {
 // What follows the engine's name: "serves on box1, box2, box3".
 std::string EngineInWords(const std::string& name, const EngineStanding& standing) {
   if (!standing.needed) return "is needed no more, and ends";
-  std::string words = standing.serves ? standing.warning : standing.why;
+  std::string words = standing.why.empty() ? standing.warning : standing.why;
   for (const std::string& subject : {name + " ", "the " + name + " "}) {
     if (words.starts_with(subject)) return words.substr(subject.size());
   }

@@ -4,6 +4,7 @@
 #include <tuple>
 
 #include "base/rendezvous.h"
+#include "core/engines/life_cycle_standing.h"
 
 namespace hs {
 namespace {
@@ -58,7 +59,9 @@ NodeId BusReporter(const EngineFacts& facts) {
   const Roster* live = LiveRoster(facts.rosters);
   if (live == nullptr) return {};
   for (const Seat& seat : live->seats) {
-    if (StateOfServer(facts, seat) == EngineState::kServing) return seat.box;
+    // A server in another region counts as serving. Otherwise each region with a server would have a reporter.
+    if (StateOfServer(facts, seat) == EngineState::kServing || IsInAnotherRegion(facts, seat.box))
+      return seat.box;
   }
   return {};
 }

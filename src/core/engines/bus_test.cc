@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "core/engines/life_cycle_standing.h"
 #include "core/model/bus_subject.h"
 
 namespace hs {
@@ -52,6 +53,29 @@ TEST(Bus, TheOldestServerThatServesReports) {
   EXPECT_EQ(BusReporter(BusFacts(2, {kServing, kServing})), BusBox(1));
   EXPECT_EQ(BusReporter(BusFacts(2, {std::nullopt, kServing})), BusBox(2));
   EXPECT_EQ(BusReporter(BusFacts(2, {kUnable, kStarting})), NodeId{});
+}
+
+TEST(Bus, ServersInTwoRegionsHaveOneReporter) {
+  using enum EngineState;
+  for (const std::uint8_t self : {1, 2}) {
+    EngineFacts facts = BusFacts(self, {kServing, kServing});
+    facts.partial = true;
+    facts.boxes[2 - self].status.reset();
+    EXPECT_EQ(BusReporter(facts), BusBox(1)) << "on box " << int{self};
+  }
+}
+
+TEST(Bus, ABoxOfAnotherRegionDoesNotSayThatItIsDown) {
+  EngineFacts facts = BusFacts(3, {EngineState::kServing, std::nullopt});
+  facts.partial = true;
+  facts.boxes[0].name = "box1";
+  facts.boxes[0].status.reset();
+  const EngineStanding standing = StandingOf(kBusRules, facts);
+  EXPECT_FALSE(standing.serves) << "nothing shows that it does";
+  EXPECT_EQ(standing.why, "");
+  EXPECT_EQ(standing.warning, "bus runs in another region: ask box1 whether it serves");
+  facts.boxes[0].present = false;
+  EXPECT_THAT(StandingOf(kBusRules, facts).why, testing::StartsWith("bus does not serve"));
 }
 
 TEST(Bus, AServerServesOnlyWithItsRoutesOrAsTheOlderOne) {

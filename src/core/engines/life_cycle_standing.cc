@@ -46,7 +46,7 @@ EngineStanding::Place PlaceOfSeat(const EngineFacts& facts, const Roster& roster
     place.why = "the box has left or was removed";
   } else if (!box->present) {
     place.why = "the box is away";
-  } else if (!box->status && facts.partial) {
+  } else if (IsInAnotherRegion(facts, seat.box)) {
     place.why = "the box is in another region";
   } else if (!box->status || box->status->generation != roster.generation ||
              box->status->seat != seat.number) {
@@ -90,6 +90,11 @@ std::string WhyNoneIsOpen(const EngineRules& rules, const EngineFacts& facts) {
 
 }  // namespace
 
+bool IsInAnotherRegion(const EngineFacts& facts, NodeId box) {
+  const EngineBox* found = BoxOf(facts, box);
+  return facts.partial && found != nullptr && found->present && !found->status;
+}
+
 EngineStanding StandingOf(const EngineRules& rules, const EngineFacts& facts) {
   EngineStanding standing;
   standing.needed = !facts.need.empty();
@@ -107,16 +112,20 @@ EngineStanding StandingOf(const EngineRules& rules, const EngineFacts& facts) {
   std::size_t serving = 0;
   std::vector<std::string> faults = {};
   std::vector<std::string> away;
+  std::vector<std::string> elsewhere;
   for (const EngineStanding::Place& place : standing.members) {
     serving += place.serves;
     if (!place.serves) faults.push_back(place.name + ": " + place.why);
     const EngineBox* box = BoxOf(facts, place.box);
     if (box != nullptr && !box->present) away.push_back(place.name);
+    if (IsInAnotherRegion(facts, place.box)) elsewhere.push_back(place.name);
   }
   // A member serves only with its majority, also where the others' reports are not here.
   standing.serves = rules.exclusive && !facts.partial ? KeepsMajority(standing, {}) : serving > 0;
   const std::string name = ToString(rules.engine);
-  if (!standing.serves) {
+  if (!standing.serves && !rules.exclusive && !elsewhere.empty()) {
+    standing.warning = name + " runs in another region: ask " + elsewhere.front() + " whether it serves";
+  } else if (!standing.serves) {
     if (!standing.needed) return standing;
     standing.why = name + (rules.exclusive ? " has no majority (" : " does not serve (") +
                    FewOf(faults, "; ") + ")" + (away.empty() ? "" : ": " + AwayRemedy(away));

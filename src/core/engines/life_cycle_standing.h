@@ -23,8 +23,11 @@ struct EngineStanding {
   std::vector<Place> members;
   bool serves = false;  // an exclusive engine: a majority of its voters do; another: one member does
   std::string why;      // it is needed and does not serve, with the remedy; else empty
-  std::string warning;  // it serves, with fewer members than it should have; else empty
+  std::string warning;  // it serves with too few members, or only another region can tell; else empty
 };
+
+// The box is present, and its status does not come here.
+bool IsInAnotherRegion(const EngineFacts& facts, NodeId box);
 
 EngineStanding StandingOf(const EngineRules& rules, const EngineFacts& facts);
 
