@@ -324,12 +324,18 @@ std::vector<NodesSaying> ContainmentNotes(const NodeView& view) {
   for (const Document& document : view.documents) {
     const auto* used = std::get_if<VolumeDoc>(&document.body);
     if (used == nullptr || used->before || IsHold(used->name)) continue;
-    for (const VolumeDoc* kept : KeptBeside(view, used->name))
+    for (const VolumeDoc* kept : KeptBeside(view, used->name)) {
+      const std::string what =
+          kept->box == used->box
+              ? fmt::format("keeps former content of the volume {} as {}", used->name, kept->name)
+              : fmt::format("has a volume {} of its own, kept as {}; services use the one on {}", used->name,
+                            kept->name, NodeName(view, used->box));
       notes.push_back(
-          {fmt::format("has a volume {0} of its own, kept as {1}; services use the one on {2}. "
-                       "It may hold writes that the other one lacks: 'homeostat volume export {1}' saves it",
-                       used->name, kept->name, NodeName(view, used->box)),
+          {fmt::format(
+               "{}. It may hold writes that the other one lacks: 'homeostat volume export {}' saves it", what,
+               kept->name),
            {NodeName(view, kept->box)}});
+    }
   }
   for (const Document& document : view.documents) {
     const auto* volume = std::get_if<VolumeDoc>(&document.body);

@@ -7,6 +7,7 @@
 #include <set>
 
 #include "api/box_loss.h"
+#include "api/dump_order.h"
 #include "api/find.h"
 #include "api/handlers.h"
 #include "api/json.h"
@@ -19,6 +20,7 @@
 #include "core/intent/folder_notes.h"
 #include "core/intent/keys.h"
 #include "core/intent/path_notes.h"
+#include "core/model/format.h"
 #include "core/placement/fleet.h"
 #include "core/volumes/backup_request.h"
 #include "core/volumes/backups.h"
@@ -315,14 +317,15 @@ ApiResult PostVolumeCopy(const RouteCall& call) {
   const NodeView& view = call.view;
   const std::string& name = call.path.at("volume");
   const CopyBody body(call.request.body);
-  const auto* work = std::ranges::find(kWorks, body.Text("work"));
+  const bool restores = body.Text("work") == kRestoreWork;
+  const auto* work = std::ranges::find(kWorks, restores ? "replace" : body.Text("work"));
   if (work == std::end(kWorks))
-    return ErrorResponse(400, "\"work\" must be read, replace, put, move, copies, fetch or test");
+    return ErrorResponse(400, "\"work\" must be read, replace, put, move, copies, fetch, test or restore");
   CopyVolumeCommand command;
   command.work = static_cast<VolumeWork>(work - std::begin(kWorks));
   command.volumes = {name};
   command.path = body.Text("path").empty() ? "." : body.Text("path");
-  command.pack = body.Text("pack");
+  command.pack = command.work != VolumeWork::kReplace ? body.Text("pack") : restores ? kDumpPack : "";
   command.archive = body.Flag("archive");
   command.replace = body.Flag("replace");
   command.contents = body.Flag("contents");
@@ -342,14 +345,15 @@ ApiResult PostVolumeCopy(const RouteCall& call) {
   const auto copies_it = [&](const DesiredService& service) {
     return std::ranges::count(service.spec.copies, name, &CopyPlan::volume) > 0;
   };
-  if (command.work == VolumeWork::kTest && std::ranges::none_of(view.services, copies_it))
+  if ((command.work == VolumeWork::kTest || restores) && std::ranges::none_of(view.services, copies_it))
     return ErrorResponse(404, fmt::format("no deployed service has a volume '{}' with x-copies", name));
   if (command.work >= VolumeWork::kCopies) {
     command.box = volume != nullptr && CanBeAsked(view, volume->box) ? volume->box : view.self;
     return command;
   }
   const std::string wanted = body.Text("box");
-  if (volume == nullptr && (command.work != VolumeWork::kReplace || VolumesOutside(view).contains(name)))
+  if (volume == nullptr &&
+      (command.work != VolumeWork::kReplace || restores || VolumesOutside(view).contains(name)))
     return NoVolume(view, name);
   if (!wanted.empty()) {
     const auto box = FindNode(view, wanted);
@@ -371,6 +375,11 @@ ApiResult PostVolumeCopy(const RouteCall& call) {
   if (!CanBeAsked(view, command.box))
     return ErrorResponse(409, fmt::format("{} is on {}, which is {}: only that box has what is in it", name,
                                           NodeName(view, command.box), StateOf(view, command.box)));
+  if (const Member* box = restores ? FindMember(view, command.box) : nullptr;
+      box != nullptr && FormatOfVersion(box->meta->version) <= kFormatThird)
+    return ErrorResponse(
+        409, fmt::format("{} is on {}, which runs version {}: upgrade that box, or run the command there",
+                         name, box->meta->name, box->meta->version));
   if (command.work == VolumeWork::kMove) {
     if (const auto fits = CheckMove(view, body.Text("to"), command); !fits)
       return ErrorResponse(fits.error());
@@ -386,17 +395,18 @@ ApiResult PostVolumeCopy(const RouteCall& call) {
 std::string CopyVolumeText(const CopyVolumeCommand& order) {
   json::array volumes;
   for (const std::string& volume : order.volumes) volumes.push_back(JsonText(volume));
-  return json::serialize(json::object{{"work", kWorks[static_cast<std::size_t>(order.work)]},
-                                      {"box", order.box ? JsonText(order.box.Hex()) : json::string()},
-                                      {"to", order.to ? JsonText(order.to.Hex()) : json::string()},
-                                      {"volumes", std::move(volumes)},
-                                      {"path", JsonText(order.path)},
-                                      {"pack", JsonText(order.pack)},
-                                      {"archive", order.archive},
-                                      {"print", JsonText(order.print)},
-                                      {"replace", order.replace},
-                                      {"contents", order.contents},
-                                      {"running", order.running}});
+  return json::serialize(
+      json::object{{"work", IsDumpOrder(order) ? kRestoreWork : kWorks[static_cast<std::size_t>(order.work)]},
+                   {"box", order.box ? JsonText(order.box.Hex()) : json::string()},
+                   {"to", order.to ? JsonText(order.to.Hex()) : json::string()},
+                   {"volumes", std::move(volumes)},
+                   {"path", JsonText(order.path)},
+                   {"pack", JsonText(order.pack)},
+                   {"archive", order.archive},
+                   {"print", JsonText(order.print)},
+                   {"replace", order.replace},
+                   {"contents", order.contents},
+                   {"running", order.running}});
 }
 
 }  // namespace hs

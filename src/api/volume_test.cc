@@ -88,6 +88,25 @@ TEST(Volumes, ACopyIsMadeOnTheBoxThatHasTheVolume) {
               HasSubstr("homeostat volume move far n1"));
 }
 
+TEST(Volumes, ADumpIsNeverSentToABoxThatWouldUnpackIt) {
+  NodeView view = WithVolumes();
+  const auto restore = [&] { return Ask(view, "POST", "/v1/volumes/data/copy", R"({"work":"restore"})"); };
+  EXPECT_THAT(Refused(restore()), HasSubstr("no deployed service has a volume 'data' with x-copies"));
+  view.services.front().spec.copies.emplace_back().volume = "data";
+  const auto run_version = [&](const char* version) {
+    MemberMeta meta = *view.members[0].meta;
+    meta.version = version;
+    view.members[0].meta = std::make_shared<const MemberMeta>(meta);
+  };
+  run_version("0.3.0");
+  EXPECT_THAT(Refused(restore()), HasSubstr("upgrade that box"));
+  run_version("0.4.0");
+  EXPECT_THAT(CopyVolumeText(Allowed(restore())), HasSubstr(R"("work":"restore")"));
+  const auto import =
+      Allowed(Ask(view, "POST", "/v1/volumes/data/copy", R"({"work":"replace","pack":"dump"})"));
+  EXPECT_THAT(CopyVolumeText(import), HasSubstr(R"("work":"replace")"));
+}
+
 TEST(Volumes, TwoOfOneNameAreToldApart) {
   NodeView view = WithVolumes();
   EXPECT_THAT(Refused(Ask(view, "GET", "/v1/status")), Not(HasSubstr("of its own")));

@@ -24,7 +24,7 @@ services:
     secrets: [password]
 {service}
 volumes:
-  data: {{x-copies: {{every: 10s, keep: 100, dump: {kind}, return_after: 1s, to: {folder}/backups}}}}
+  data: {{x-copies: {{every: 10s, keep: 100, {commands}, return_after: 1s, to: {folder}/backups}}}}
 secrets:
   password: {{content: {password}}}
 """
@@ -51,6 +51,7 @@ class Story:
     """A subclass gives the service, the client's command, and the client's input for each step."""
 
     KIND, IMAGE, NET, SERVICE, CLIENT = "", "", "", "", ()
+    COMMANDS = ""  # `by` and `back`, in place of `dump`
     INIT, FILL, CHANGE, READ = ("users.sql", USERS), (FILL,), (), ()
 
     def programs(self) -> str:
@@ -73,7 +74,7 @@ class Story:
         done = run(self.cluster, "deploy", "--no-wait", "-f", str(self.folder / "compose.yaml"),
                    "--data", self.cluster.any_node().data, timeout=SLOW)
         self.assertEqual(done.returncode, 0, done.stderr)
-        self.assertNotIn("x-copies", done.stdout + done.stderr)
+        self.assertEqual("x-copies" in done.stdout + done.stderr, bool(self.COMMANDS), done.stdout + done.stderr)
 
     def backups(self) -> list[pathlib.Path]:
         return sorted(self.folder.glob("backups/shop_data/*.dump"))
@@ -102,7 +103,8 @@ class Story:
         service = self.SERVICE.format(init=f"{self.folder}/init:/docker-entrypoint-initdb.d:ro", programs=self.programs(),
                                       scripts=HERE / "apps/databases")
         (self.folder / "compose.yaml").write_text(STACK.format(
-            registry=registry.address, image=self.IMAGE, service=service, kind=self.KIND, folder=self.folder, password=PASSWORD))
+            registry=registry.address, image=self.IMAGE, service=service, commands=self.COMMANDS or f"dump: {self.KIND}",
+            folder=self.folder, password=PASSWORD))
         self.start(3, f"{self.NET}.1")
         self.cluster.wait(self.backups, SLOW, "the first backup, which waits for the real server", every=0.5)
         self.ask(self.FILL)
@@ -111,13 +113,15 @@ class Story:
         backup = self.next_backup()
 
         self.ask(self.CHANGE)
-        self.assertNotEqual(self.ask(self.READ), rows)
+        changed = self.ask(self.READ)
+        self.assertNotEqual(changed, rows)
         cut = self.folder / "backups/shop_data/2020-01-01T00-00-00Z.dump"
-        cut.write_bytes(backup.read_bytes()[:-60])
+        cut.write_bytes(backup.read_bytes()[:backup.stat().st_size // 2 if self.COMMANDS else -60])
         with self.assertRaises(CommandFailed) as refused:
             self.cluster.cli("backup", "restore", "shop_data", str(cut), "--yes", timeout=SLOW)
-        self.assertRegex(refused.exception.stderr, "cut off|cannot be loaded|error demultiplexing archive")
+        self.assertRegex(refused.exception.stderr, "cut off|cannot be loaded|error demultiplexing archive|not proven")
         cut.unlink()
+        self.assertEqual(self.cluster.wait(lambda: self.ask(self.READ), SLOW, "the server answers", every=1), changed)
         self.cluster.cli("backup", "restore", "shop_data", str(backup), "--yes", timeout=SLOW)
         self.assertEqual(self.cluster.wait(lambda: self.ask(self.READ), SLOW, "the server answers", every=1), rows)
 

@@ -17,5 +17,11 @@ class Postgres(Story, unittest.TestCase):
     READ = (READ, "\\dp", "select datname from pg_database order by 1", "select rolname from pg_roles order by 1")
 
 
+class PostgresByHand(Postgres):
+    """The commands that earlier manuals gave. `psql` ends with 0 whatever fails, and the init script has made a row."""
+
+    NET, COMMANDS = "127.41.9", 'by: "pg_dumpall -U owner", back: "psql -U owner -d postgres"'
+
+
 if __name__ == "__main__":
     unittest.main()

@@ -2,7 +2,8 @@
 
 import os
 import pathlib
-import re
+import signal
+import subprocess
 import tempfile
 import typing
 import unittest
@@ -29,7 +30,9 @@ touch $1/ran
 exec /usr/bin/python3 -c 'import socket, time; server = socket.create_server(("127.41.128.200", 0)); time.sleep(1000)'
 """
 WHOLE, FIRST_ROW, APPENDS = "cat >$1/seen/rows", "sed -n 1p >$1/seen/rows", "cat >>$1/seen/rows"
+HANGS = "head -n 500 >$1/seen/rows; touch $1/begun; sleep 1000"
 ROWS = "".join(f"row {n}\n" for n in range(1001))
+NEWER = ROWS + "newer\n"
 
 
 @unittest.skipIf(os.geteuid() != 0, "only root can mount")
@@ -61,6 +64,10 @@ class RestoreProofs(ClusterCase):
 
         return str(self.cluster.wait(found, PATIENCE, kinds[0], every=0.5)[0]["cause"])
 
+    def kept(self) -> list[str]:
+        names = [row["volume"] for row in self.cluster.any_node().get("/v1/volumes")]
+        return [name for name in names if name.startswith(self.volume.name + ".kept-")]
+
     def backup_verb(self, code: int, *words: str) -> str:
         done = run(self.cluster, "--data", self.cluster.nodes[0].data, "backup", *words, timeout=PATIENCE)
         self.assertEqual(done.returncode, code, done.stdout + done.stderr)
@@ -80,17 +87,42 @@ class RestoreProofs(ClusterCase):
         self.back.write_text(FIRST_ROW)
         self.assertIn(one_row, self.backup_verb(1, "test", self.volume.name))
 
-        self.rows.write_text(ROWS + "newer\n")
+        self.rows.write_text(NEWER)
+        self.assertIn(one_row, self.backup_verb(1, "restore", self.volume.name, "--yes"))
+        self.assertEqual((self.rows.read_text(), self.kept()), (NEWER, []))
         self.back.write_text(APPENDS)
-        said = self.backup_verb(1, "restore", self.volume.name, "--yes")
-        self.assertIn(f"{len(ROWS)} bytes, and `by` writes {2 * len(ROWS) + 6} bytes", said)
-        saved = pathlib.Path(re.findall(r"/\S+/homeostat-before-restore-\w+", said)[0])
-        self.addCleanup(saved.unlink)
-        self.assertEqual(saved.read_text(), ROWS + "newer\n")
-        self.rows.unlink()
-        self.back.write_text(WHOLE)
-        self.assertIn("the present data is not saved", self.backup_verb(0, "restore", self.volume.name, "--yes"))
+        said = self.backup_verb(0, "restore", self.volume.name, "--yes")
         self.assertEqual(self.rows.read_text(), ROWS)
+        self.assertEqual(len(self.cluster.healthy(self.name)), 1)
+        [kept] = self.cluster.wait(self.kept, PATIENCE, "the former content is listed")
+        self.assertIn(f"volume rm {kept}", said)
+        self.assertEqual((self.volume.parent / kept / "rows").read_text(), NEWER)
+        self.cluster.cli("volume", "rm", kept)
+
+    def test_a_restore_changes_nothing_if_it_is_interrupted(self) -> None:
+        self.back.write_text(WHOLE)
+        self.deploy("sleep 1000")
+        self.event("copy.made")
+        self.rows.write_text(NEWER)
+        self.back.write_text(HANGS)
+        node, begun = self.cluster.nodes[0], self.folder / "begun"
+        for ends in ("the command", "the agent"):
+            with subprocess.Popen([self.cluster.binary, "--data", node.data, "backup", "restore", self.volume.name, "--yes"],
+                                  stderr=subprocess.DEVNULL) as restore:
+                self.addCleanup(restore.kill)
+                self.cluster.wait(begun.exists, PATIENCE, "`back` has written a part")
+                begun.unlink()
+                self.assertEqual(self.cluster.healthy(self.name), [], "no replica serves meanwhile")
+                if ends == "the command":
+                    restore.send_signal(signal.SIGINT)
+                else:
+                    node.kill_agent()
+                    node.start()
+                self.assertNotEqual(restore.wait(PATIENCE), 0)
+            self.wait_healthy(self.name, 1)
+            self.assertEqual((self.rows.read_text(), self.kept()), (NEWER, []), ends)
+        self.backup_verb(0, "now", self.volume.name)
+        self.assertEqual(max(self.backup.parent.glob("*.dump")).read_text(), NEWER)
 
     def test_back_waits_for_the_end_of_the_start_script(self) -> None:
         (self.folder / "start").write_text(START)

@@ -155,7 +155,8 @@ function Backups({ volume, users, onEnded }: { volume: string; users: string[]; 
   }
   const restore = ({ name, at_ms: at }: Backup): Action => ({
     name: 'Restore', needs: 'admin', danger: true, ask: `Restore ${volume} from the backup of ${exactClock(at, now)}?`, done: '',
-    tells: `${name.endsWith('.dump') ? `The dump is written into ${services} while it runs.` : `${services} stops while the files are replaced.`} What was written since then is lost.`,
+    tells: name.endsWith('.dump') ? `${services} stops while the dump is read into a new volume. The present content is kept under another name.`
+      : `${services} stops while the files are replaced. What was written since then is lost.`,
     method: 'POST', path: `${path}/restore`, body: () => ({ backup: name }),
   })
   return (

@@ -11,41 +11,44 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <thread>
 
+#include "api/dump_order.h"
 #include "api/find.h"
 #include "app/cli/backup_now_verb.h"
 #include "app/cli/data_copy.h"
-#include "app/cli/dump_restore.h"
 #include "app/cli/scratch_dir.h"
 #include "app/cli/verbs.h"
 #include "app/cli/volume_talk.h"
 #include "app/cli/words.h"
 #include "core/volumes/backups.h"
+#include "runtime/os/fd.h"
 
 namespace hs {
 namespace {
 
 constexpr std::string_view kFolder = "backups/";
+constexpr Duration kRestartWait = 5min;
+constexpr Duration kRestartLook = 200ms;
 
 std::string VolumeIn(const std::string& name) {
   const std::string folder = name.substr(0, name.rfind('/'));
   return folder.substr(folder.rfind('/') + 1);
 }
 
-// Volumes whose copies go outside the cluster too.
-std::vector<std::string> VolumesOutside(CliContext& context) {
-  std::vector<std::string> volumes;
+// All x-copies, each with the name of its service.
+std::vector<std::pair<std::string, json::value>> PlansOf(CliContext& context) {
+  std::vector<std::pair<std::string, json::value>> plans;
   const json::value stacks = ParseBody(context.Get("/v1/stacks"));
   for (const auto& row : stacks.as_array()) {
     const json::value stack = ParseBody(context.Get("/v1/stacks/" + Word(row, "stack")));
     for (const auto& service : stack.at("services").as_array()) {
       const auto* copies = service.as_object().if_contains("copies");
-      for (const auto& plan : copies == nullptr ? json::array{} : copies->as_array()) {
-        if (plan.as_object().contains("outside")) volumes.push_back(Word(plan, "volume"));
-      }
+      for (const auto& plan : copies == nullptr ? json::array{} : copies->as_array())
+        plans.emplace_back(Word(service, "name"), plan);
     }
   }
-  return volumes;
+  return plans;
 }
 
 // The box that has the volume asks the place.
@@ -75,8 +78,9 @@ std::vector<DataRow> CopiesOf(CliContext& context, const std::string& volume) {
     PrintError(fmt::format("the copies in the cluster are not all listed: {}\n", missing));
     context.exit_code = 1;
   }
-  for (const std::string& other : VolumesOutside(context)) {
-    if (!volume.empty() && other != volume) continue;
+  for (const auto& [service, plan] : PlansOf(context)) {
+    const std::string other = Word(plan, "volume");
+    if (!plan.as_object().contains("outside") || (!volume.empty() && other != volume)) continue;
     try {
       std::ranges::move(RowsOutside(context, other), std::back_inserter(copies));
     } catch (const CliError& error) {
@@ -138,27 +142,22 @@ void TestCopy(CliContext& context, const std::string& volume) {
   PrintLine(context.options.json ? text : Word(test, "text"));
 }
 
-// The service that reads a copy of this volume back in.
-std::optional<DumpCommands> ReaderOf(CliContext& context, const std::string& volume) {
-  const json::value stacks = ParseBody(context.Get("/v1/stacks"));
-  for (const auto& row : stacks.as_array()) {
-    // With passwords: they may stand in the command.
-    const json::value stack = ParseBody(context.Get("/v1/stacks/" + Word(row, "stack") + "?secrets=1"));
-    for (const auto& service : stack.at("services").as_array()) {
-      const auto* copies = service.as_object().if_contains("copies");
-      for (const auto& plan : copies == nullptr ? json::array{} : copies->as_array()) {
-        if (Word(plan, "volume") != volume) continue;
-        DumpCommands reader{Word(service, "name"), {}, {}};
-        for (const auto& [key, command] : {std::pair("by", &reader.by), std::pair("back", &reader.back)}) {
-          const auto* words = plan.as_object().if_contains(key);
-          for (const auto& word : words == nullptr ? json::array{} : words->as_array())
-            command->emplace_back(word.as_string());
-        }
-        return reader;
-      }
-    }
+// The service whose `back` reads a dump of this volume.
+std::optional<std::string> ReaderOf(CliContext& context, const std::string& volume) {
+  for (const auto& [service, plan] : PlansOf(context)) {
+    const auto* back = plan.as_object().if_contains("back");
+    if (Word(plan, "volume") == volume && back != nullptr && !back->as_array().empty()) return service;
   }
   return std::nullopt;
+}
+
+// False: the service is asked for, and has no healthy replica.
+bool IsServing(CliContext& context, const std::string& service) {
+  const json::value rows = ParseBody(context.Get("/v1/services"));
+  return std::ranges::none_of(rows.as_array(), [&](const json::value& row) {
+    return Word(row, "service") == service && row.at("desired") != 0 && row.at("healthy") == 0 &&
+           row.at("done") != true;
+  });
 }
 
 struct RestoreWish {
@@ -195,27 +194,42 @@ std::string NameToRestore(CliContext& context, const std::string& volume) {
   return chosen->name;
 }
 
-void Restore(CliContext& context, RestoreWish wish) {
-  if (wish.name.empty()) wish.name = NameToRestore(context, wish.volume);
-  const ScratchDir scratch("/var/tmp");
-  const std::string file = scratch.path() / "copy";
-  if (!IsDump(wish.name)) {
-    Fetch(context, wish, file);
-    ImportVolume(context, wish.volume, file, wish.yes);
-    return PrintLine(fmt::format("{} is as it was in {}", wish.volume, wish.name));
-  }
+void RestoreDump(CliContext& context, const RestoreWish& wish, const std::string& file) {
   const auto reader = ReaderOf(context, wish.volume);
-  if (!reader || reader->back.empty())
+  if (!reader)
     throw CliError(
-        fmt::format("no service reads {} back in: its x-copies need `back`. The copy itself: homeostat "
+        fmt::format("no service reads {} back in: its x-copies need `back`. The backup itself: homeostat "
                     "data get {}",
                     wish.volume, wish.name));
-  if (!wish.yes)
-    throw CliError(fmt::format("this writes {} into {} while it runs: add --yes to confirm", wish.name,
-                               reader->service));
+  if (!wish.yes) AskToGoOn(fmt::format("this stops {}, and replaces its data with {}", *reader, wish.name));
   Fetch(context, wish, file);
-  RestoreDump(context, *reader, file);
-  PrintLine(fmt::format("{} has read {}", reader->service, wish.name));
+  const Fd dump(open(file.c_str(), O_RDONLY | O_CLOEXEC));
+  if (!dump) throw CliError(fmt::format("{}: {}", file, strerror(errno)));
+  CopyVolume(context, {.volume = wish.volume,
+                       .order = json::serialize(json::object{{"work", kRestoreWork}, {"replace", true}}),
+                       .archive = dump.get()});
+  PrintLine(fmt::format("{} has read {}", *reader, wish.name));
+  // Scripts use the service as soon as this command has ended.
+  const auto limit = std::chrono::steady_clock::now() + kRestartWait;
+  while (!IsServing(context, *reader)) {
+    if (std::chrono::steady_clock::now() > limit)
+      throw CliError(
+          fmt::format("the volume is restored, but {0} is not healthy yet: homeostat why {0}", *reader));
+    std::this_thread::sleep_for(kRestartLook);
+  }
+}
+
+void Restore(CliContext& context, RestoreWish wish) {
+  if (wish.name.empty()) wish.name = NameToRestore(context, wish.volume);
+  if (const std::string owner = VolumeIn(wish.name); owner != wish.volume && wish.name.contains('/'))
+    PrintError(fmt::format("homeostat: warning: {} is a backup of the volume {}, not of {}\n", wish.name,
+                           owner, wish.volume));
+  const ScratchDir scratch("/var/tmp");
+  const std::string file = scratch.path() / "copy";
+  if (IsDump(wish.name)) return RestoreDump(context, wish, file);
+  Fetch(context, wish, file);
+  ImportVolume(context, wish.volume, file, wish.yes);
+  PrintLine(fmt::format("{} is as it was in {}", wish.volume, wish.name));
 }
 
 }  // namespace

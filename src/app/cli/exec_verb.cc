@@ -84,10 +84,6 @@ void RunInService(CliContext& context, const ExecFlags& flags) {
   context.exit_code = *end.exit_code;
 }
 
-void PipeInto(CliContext& context, const std::string& subject, const std::vector<std::string>& command) {
-  RunInService(context, {.subject = subject, .command = command, .input = true});
-}
-
 std::vector<std::string> MarkExecCommand(const CLI::App& app, std::vector<std::string> words) {
   const CLI::App* verb = &app;
   int names = 0;

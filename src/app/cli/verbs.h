@@ -28,8 +28,6 @@ std::vector<std::string> MarkExecCommand(const CLI::App& app, std::vector<std::s
 void AddAgainVerbs(CLI::App& app, CliContext& context);  // rollback restart
 void AddVolumeVerb(CLI::App& app, CliContext& context);
 void AddBackupVerb(CLI::App& app, CliContext& context);
-// What the program does in a replica with this one's standard input, as exec -i does.
-void PipeInto(CliContext& context, const std::string& subject, const std::vector<std::string>& command);
 // The volume becomes what is in the archive. Asks first, unless `yes`.
 void ImportVolume(CliContext& context, const std::string& volume, const std::string& file, bool yes);
 void AddSecretVerb(CLI::App& app, CliContext& context);

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <array>
 
+#include "core/volumes/pipefail.h"
+
 namespace hs {
 namespace {
 
@@ -86,6 +88,20 @@ roles="FROM pg_roles WHERE oid >= 16384 AND rolname <> current_user"
     "SELECT format('DROP OWNED BY %I', rolname) $roles \\gexec" "SELECT format('DROP ROLE %I', rolname) $roles \\gexec"
   rest '-- PostgreSQL database cluster dump complete' "$own"
 } | sql >/dev/null
+)sh";
+
+// Only the server whose files are below $1, the mount of the new volume. Each database is made again, as `psql` may name it.
+constexpr std::string_view kPostgresEmpty = R"sh(data=${PGDATA-}/
+[ -n "${PGDATA-}" ] && [ "${data#"${1%/}/"}" != "$data" ] || exit 0
+await 60 ready
+sql >/dev/null <<'SQL'
+SELECT format('ALTER DATABASE %I ALLOW_CONNECTIONS false', datname),
+    format('SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datid = %s', oid),
+    format('DROP DATABASE %I', datname),
+    format('CREATE DATABASE %I TEMPLATE template0 OWNER %I ENCODING %L LC_COLLATE %L LC_CTYPE %L', datname,
+      pg_get_userbyid(datdba), pg_encoding_to_char(encoding), datcollate, datctype)
+  FROM pg_database WHERE NOT datistemplate \gexec
+SQL
 )sh";
 
 // The temporary server has skip_networking. With a random root password only the image's own user can log in.
@@ -223,6 +239,18 @@ bool CommandMentions(const std::vector<std::string>& command, std::string_view t
   return std::ranges::any_of(command, [&](const std::string& word) { return word.contains(text); });
 }
 
+// Without an option that leaves out tables or their definitions.
+bool IsWholePgDumpall(const std::vector<std::string>& by) {
+  std::string line;
+  for (const std::string& word : by) line += word + " ";
+  const std::size_t start = line.find("pg_dumpall");
+  if (start == std::string::npos) return false;
+  const std::string options = line.substr(start, line.find_first_of("|;&>", start) - start) + " ";
+  return std::ranges::none_of(
+      std::array{"-only", "--exclude", "--filter", " -a ", " -g ", " -r ", " -s ", " -t "},
+      [&](const char* option) { return options.contains(option); });
+}
+
 }  // namespace
 
 std::vector<std::string_view> DumpKinds() {
@@ -253,6 +281,21 @@ std::optional<std::string_view> DumpInPlaceOf(const DatabaseCommands& commands) 
     if (CommandMentions(by, "mysqldump")) return "mysql";
   }
   return std::nullopt;
+}
+
+std::vector<std::string> BackOnNewVolume(const ServiceSpec& spec, const CopyPlan& plan) {
+  std::vector<std::string> back = WithPipefail(plan.back, PipeFailure::kFailsPipeline);
+  const auto mount = std::ranges::find_if(spec.mounts, [&](const Mount& each) {
+    return each.kind == MountKind::kVolume && each.source == plan.volume;
+  });
+  if (!plan.dump.empty() || !IsWholePgDumpall(plan.by) || !CommandMentions(plan.back, "psql") ||
+      mount == spec.mounts.end())
+    return back;
+  // If the emptying fails, the proof decides.
+  back.insert(back.begin(),
+              {"sh", "-c", R"(sh -c "$1" postgres-empty "$2" </dev/null; shift 2; exec "$@")", "back",
+               std::string(kDumpPrelude).append(kPostgresClient).append(kPostgresEmpty), mount->target});
+  return back;
 }
 
 }  // namespace hs

@@ -12,6 +12,8 @@
 #include <string_view>
 #include <vector>
 
+#include "core/model/workload.h"
+
 namespace hs {
 
 struct DatabaseCommands {
@@ -28,5 +30,9 @@ std::optional<DatabaseCommands> CommandsOfDump(std::string_view kind);
 // The kind to use in place of handwritten commands whose restore keeps old rows or hides errors.
 // Nothing: the commands have no known fault.
 std::optional<std::string_view> DumpInPlaceOf(const DatabaseCommands& commands);
+
+// What runs for `back` in a service that has just initialised a new volume. Before a handwritten `psql` reads the output of
+// `pg_dumpall`, the databases of that volume are emptied: rows of init scripts would make it skip whole tables.
+std::vector<std::string> BackOnNewVolume(const ServiceSpec& spec, const CopyPlan& plan);
 
 }  // namespace hs

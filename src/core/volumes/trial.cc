@@ -38,6 +38,27 @@ void ConfineMounts(std::vector<Mount>& mounts) {
   }
 }
 
+// It is no replica, so it has neither ports nor a lease, and its names lead to itself.
+void MakePrivate(ServiceSpec& spec) {
+  spec.ports.clear();
+  spec.singleton = Singleton::kNone;
+  if (!spec.container) return;
+  std::set<std::string> names{spec.name, spec.short_name};
+  for (const NetworkUse& network : spec.networks)
+    names.insert(network.aliases.begin(), network.aliases.end());
+  for (const std::string& name : names) {
+    if (!name.empty()) spec.container->hosts.emplace_back(name, "127.0.0.1");
+  }
+}
+
+void Disconnect(ServiceSpec& spec) {
+  spec.networks.clear();
+  spec.network_mode.clear();
+  if (spec.container)
+    std::erase_if(spec.container->sysctls,
+                  [](const auto& sysctl) { return sysctl.first.starts_with("net."); });
+}
+
 }  // namespace
 
 const char* ToString(TrialOutcome outcome) {
@@ -126,21 +147,28 @@ bool IsEmptyDump(std::string_view dump) {
 ServiceSpec TrialSpec(ServiceSpec spec) {
   ConfineMounts(spec.mounts);
   if (spec.container) {
-    ContainerSpec& container = *spec.container;
-    container.privileged = false;
-    container.devices.clear();
-    std::erase_if(container.sysctls, [](const auto& sysctl) { return sysctl.first.starts_with("net."); });
-    // A health check may call the service by its own name.
-    std::set<std::string> names{spec.name, spec.short_name};
-    for (const NetworkUse& network : spec.networks)
-      names.insert(network.aliases.begin(), network.aliases.end());
-    for (const std::string& name : names) {
-      if (!name.empty()) container.hosts.emplace_back(name, "127.0.0.1");
-    }
+    spec.container->privileged = false;
+    spec.container->devices.clear();
   }
-  spec.ports.clear();
-  spec.networks.clear();
-  spec.network_mode.clear();
+  MakePrivate(spec);
+  Disconnect(spec);
+  return spec;
+}
+
+bool RestoreUsesNetwork(const ServiceSpec& spec, const CopyPlan& plan) {
+  return plan.dump.empty() || std::ranges::count(spec.mounts, MountKind::kNetwork, &Mount::kind) > 0;
+}
+
+ServiceSpec RestoreSpec(ServiceSpec spec, const CopyPlan& plan) {
+  MakePrivate(spec);
+  if (!RestoreUsesNetwork(spec, plan)) Disconnect(spec);
+  if (spec.container && spec.container->hostname.empty()) spec.container->hostname = "restore";
+  for (Mount& mount : spec.mounts) {
+    mount.propagation = Propagation::kPrivate;
+    if (mount.kind != MountKind::kVolume || mount.source == plan.volume) continue;
+    mount.content = {};  // only a replica brings files into these
+    mount.no_copy = true;
+  }
   return spec;
 }
 

@@ -59,6 +59,10 @@ bool IsEmptyDump(std::string_view dump);
 
 // The service without ports, networks, devices, file servers and privileges.
 ServiceSpec TrialSpec(ServiceSpec spec);
+// `backup restore` runs the service as a trial does, on a new volume that then takes the place of the old one. Its other
+// mounts are real, and it has no ports. It can call other services where `back` is handwritten, or it mounts a file server.
+bool RestoreUsesNetwork(const ServiceSpec& spec, const CopyPlan& plan);
+ServiceSpec RestoreSpec(ServiceSpec spec, const CopyPlan& plan);
 // The volumes whose real content the trial sees: those that the service only reads. All others begin as new ones.
 std::set<std::string> VolumesReadInTrial(const ServiceSpec& spec, const std::string& volume);
 

@@ -2,6 +2,10 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
+
+#include "core/volumes/database_dumps.h"
+
 namespace hs {
 namespace {
 
@@ -89,6 +93,43 @@ TEST(TrialTest, TheServiceLosesItsWaysOut) {
   ASSERT_EQ(trial.mounts.size(), 4U);
   EXPECT_EQ(trial.mounts[0].kind, MountKind::kMemory);
   EXPECT_EQ(VolumesReadInTrial(trial, "tried"), std::set<std::string>{"read"});
+}
+
+TEST(TrialTest, ARestoreHasNoPortsAndOnlyHandwrittenCommandsHaveANetwork) {
+  ServiceSpec spec;
+  spec.container.emplace();
+  spec.ports.emplace_back();
+  spec.networks = {{"default", {}, false}};
+  spec.singleton = Singleton::kPause;
+  CopyPlan plan;
+  plan.volume = "data";
+  const ServiceSpec handwritten = RestoreSpec(spec, plan);
+  EXPECT_TRUE(handwritten.ports.empty());
+  EXPECT_EQ(handwritten.singleton, Singleton::kNone);
+  EXPECT_EQ(handwritten.networks, spec.networks);
+  plan.dump = "postgres";
+  EXPECT_TRUE(RestoreSpec(spec, plan).networks.empty());
+  spec.mounts.emplace_back().kind = MountKind::kNetwork;
+  EXPECT_TRUE(RestoreUsesNetwork(spec, plan)) << "it could not mount its file server";
+}
+
+TEST(TrialTest, DatabasesAreEmptiedOnlyBeforeAHandwrittenPsqlReadsAWholeDump) {
+  ServiceSpec spec;
+  spec.mounts = {{.source = "data", .target = "/var/lib/postgresql/data"}};
+  const auto empties = [&](const char* by, const char* back, const char* volume = "data") {
+    CopyPlan plan;
+    plan.volume = volume;
+    plan.by = {"sh", "-c", by};
+    plan.back = {"sh", "-c", back};
+    const std::vector<std::string> words = BackOnNewVolume(spec, plan);
+    return std::ranges::any_of(words, [](const std::string& word) { return word.contains("DROP DATABASE"); });
+  };
+  EXPECT_TRUE(empties("pg_dumpall -U postgres", "psql -U postgres"));
+  EXPECT_TRUE(empties("pg_dumpall -U postgres | gzip -r", "gunzip | psql -U postgres"));
+  EXPECT_FALSE(empties("pg_dumpall --data-only", "psql")) << "the init script makes the tables";
+  EXPECT_FALSE(empties("pg_dump app", "psql app"));
+  EXPECT_FALSE(empties("pg_dumpall", "cat >/data/dump"));
+  EXPECT_FALSE(empties("pg_dumpall", "psql", "other"));
 }
 
 TEST(TrialTest, HealthMustLast) {

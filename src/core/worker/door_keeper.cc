@@ -6,6 +6,8 @@
 
 #include "core/engines/door_table.h"
 #include "core/engines/kept_addresses.h"
+#include "core/engines/peers.h"
+#include "core/intent/bonds.h"
 #include "core/intent/own_addresses_note.h"
 
 namespace hs {
@@ -49,6 +51,19 @@ std::shared_ptr<const DoorTable> DoorKeeper::Take(Time now, DoorTable table) {
   return table_;
 }
 
+void HideFillingServices(const Documents& documents, const std::vector<DesiredService>& wanted,
+                         std::vector<DoorService>& services) {
+  for (const DesiredService& one : wanted) {
+    const bool is_filled = std::ranges::any_of(one.spec.copies, [&](const CopyPlan& plan) {
+      const VolumeDoc* volume = FindVolume(documents, plan.volume);
+      return volume != nullptr && volume->state == VolumeState::kReading;
+    });
+    if (!is_filled) continue;
+    const auto service = std::ranges::find(services, one.spec.name, &DoorService::name);
+    if (service != services.end() && !IsClusterMember(*service)) std::erase_if(service->networks, IsOfPeers);
+  }
+}
+
 DoorTable DoorTableOf(const Sight& sight, const std::set<NodeId>& removed) {
   DoorReports reports;
   for (const auto& [key, record] : sight.board.RecordsOf(RecordKind::kNodeReport))
@@ -58,6 +73,7 @@ DoorTable DoorTableOf(const Sight& sight, const std::set<NodeId>& removed) {
                                     .services = sight.wanted.services(),
                                     .reports = reports,
                                     .summed = ServingElsewhere(sight, reports)});
+  HideFillingServices(sight.documents, sight.wanted.services(), table.services);
   const auto keeps = [&](const std::string& stack) { return !HasOwnAddresses(sight.documents, stack); };
   GiveKeptAddresses(keeps, table.services);
   table.refused.assign(removed.begin(), removed.end());

@@ -34,6 +34,11 @@ class DoorKeeper {
   Time built_at_{};
 };
 
+// Peers reach a service before it is healthy, and a client with the database's image is one. So a service whose volume is
+// being filled from a dump has no peers. Members of a database's cluster keep theirs, as they start only together.
+void HideFillingServices(const Documents& documents, const std::vector<DesiredService>& wanted,
+                         std::vector<DoorService>& services);
+
 // The table for what is seen now. `removed`: members whose requests are refused.
 DoorTable DoorTableOf(const Sight& sight, const std::set<NodeId>& removed);
 

@@ -94,6 +94,7 @@ Agent::~Agent() {
   sites_.reset();
   door_.reset();
   one_offs_.reset();
+  loads_.reset();
   calls_.reset();
   names_.reset();
   processes_.reset();
@@ -241,6 +242,7 @@ Result<void> Agent::StartNode(Entry entry, StoreContent content) {
   copies_ = std::make_unique<BackupIo>(loop_, HandsForCopies());
   backups_ = std::make_unique<BoxBackups>(identity_.node);
   trials_ = std::make_unique<TrialRunner>(loop_, HostForTrials());
+  loads_ = std::make_unique<DumpLoader>(loop_);
   BootState boot;
   boot.cluster = identity_.cluster;
   boot.node = identity_.node;

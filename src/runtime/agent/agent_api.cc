@@ -3,6 +3,7 @@
 #include <boost/asio/steady_timer.hpp>
 #include <set>
 
+#include "api/dump_order.h"
 #include "core/intent/keys.h"
 #include "runtime/agent/agent_impl.h"
 #include "runtime/agent/clock.h"
@@ -280,6 +281,10 @@ std::shared_ptr<ByteSink> Agent::CopyVolume(const CopyVolumeCommand& command, st
     if (const std::string why = WhyMirrorBars(command.volumes.front()); !why.empty())
       return StartExec(loop_, BadInput(why.starts_with("its ") ? "the " + why.substr(4) : why), std::nullopt,
                        std::move(out));
+  }
+  if (command.box == identity_.node && IsDumpOrder(command)) {  // before the service stops for it
+    if (const auto load = PlanDumpLoad(command.volumes.front()); !load)
+      return StartExec(loop_, std::unexpected(load.error()), std::nullopt, std::move(out));
   }
   if (command.box == identity_.node) return volumes_->Copy(command, std::move(out));
   return Converse(command.box, "/v1/volumes/" + command.volumes.front() + "/copy", CopyVolumeText(command),

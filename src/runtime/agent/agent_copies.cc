@@ -4,6 +4,7 @@
 
 #include "base/overloaded.h"
 #include "core/intent/keys.h"
+#include "core/volumes/database_dumps.h"
 #include "runtime/agent/agent_impl.h"
 #include "runtime/backup/lease_file.h"
 #include "runtime/crypto/secret_box.h"
@@ -78,6 +79,11 @@ CopyHands Agent::HandsForCopies() {
               [this](ReplicaId id) {
                 const auto replica = processes_->AccessTo(id);
                 return replica ? replica->pid : 0;
+              },
+          .back_of =
+              [this](const CopyPlan& plan) {
+                const DesiredService* service = ServiceWithCopiesOf(plan.volume);
+                return BackOnNewVolume(service == nullptr ? ServiceSpec{} : service->spec, plan);
               }};
 }
 

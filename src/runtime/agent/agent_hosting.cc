@@ -184,7 +184,15 @@ std::unique_ptr<VolumeHandler> Agent::MakeVolumeHandler(const std::vector<Docume
   hands.data_dir = std::filesystem::absolute(directory_.path());
   hands.helper = options_.program_dir + "/homeostat-bundle";
   hands.users = [this](const std::string& volume) { return processes_->UsersOf(volume); };
-  hands.one_offs = [this](const std::string& volume) { return one_offs_->UsersOf(volume); };
+  hands.one_offs = [this](const std::string& volume) {
+    std::vector<std::string> users = one_offs_->UsersOf(volume);
+    return users.empty() ? loads_->UsersOf(volume) : users;
+  };
+  hands.load = [this](const std::string& volume, const std::filesystem::path& draft,
+                      std::shared_ptr<ByteSink> out) { return LoadDump(volume, draft, std::move(out)); };
+  hands.kept = [this](const std::string& volume, const std::string& kept) {
+    StepBackups(VolumeKept{volume, kept});
+  };
   hands.place = [this](const std::string& name) {
     const Document* document = node_->FindDocument(VolumeKey(name));
     const auto* volume = document == nullptr ? nullptr : std::get_if<VolumeDoc>(&document->body);

@@ -24,6 +24,7 @@
 #include "runtime/agent/enter.h"
 #include "runtime/agent/options.h"
 #include "runtime/backup/backup_io.h"
+#include "runtime/backup/dump_loader.h"
 #include "runtime/backup/trial_runner.h"
 #include "runtime/backup/verb_runner.h"
 #include "runtime/bundle/bundle.h"
@@ -225,7 +226,13 @@ class Agent : public ApiBackend {
   // Why nothing may begin to use the volume here, and why what uses it has to end; empty: there is no reason.
   std::string WhyMirrorBars(const std::string& volume);
   std::string WhyMirrorEnds(const std::string& volume);
-  // ---- tests of backups (agent_trials.cc)
+  // ---- tests and restores of backups (agent_trials.cc)
+  const DesiredService* ServiceWithCopiesOf(const std::string& volume) const;
+  TrialOrder OrderOfTrial(const ServiceSpec& spec, const std::string& volume);
+  Result<void> OpenSecretsOf(TrialOrder& order);
+  Result<DumpLoad> PlanDumpLoad(const std::string& volume);
+  std::shared_ptr<ByteSink> LoadDump(const std::string& volume, const std::filesystem::path& draft,
+                                     std::shared_ptr<ByteSink> out);
   std::shared_ptr<ByteSink> StartTrial(const ServiceSpec& spec, const CopyPlan& plan,
                                        std::shared_ptr<ByteSink> out);
   TrialHost HostForTrials();
@@ -297,6 +304,7 @@ class Agent : public ApiBackend {
   std::unique_ptr<BoxBackups> backups_;
   int trial_looks_ = 0;
   std::unique_ptr<TrialRunner> trials_;
+  std::unique_ptr<DumpLoader> loads_;
   std::unique_ptr<BackupVerbRunner> backup_verbs_;  // made at its first use, since it has threads
   std::unique_ptr<HaproxyDoor> door_;
   std::string door_error_;  // as it was told last

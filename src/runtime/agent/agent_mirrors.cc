@@ -122,7 +122,7 @@ void Agent::StopMirrors(std::function<void()> done) { OwnMirrors().program->Shut
 
 bool Agent::IsVolumeInUse(const std::string& volume) const {
   return volumes_->IsCopied(volume) || !processes_->UsersOf(volume).empty() ||
-         !one_offs_->UsersOf(volume).empty();
+         !one_offs_->UsersOf(volume).empty() || !loads_->UsersOf(volume).empty();
 }
 
 // A follower has its links before it needs them, since its disk may be full by then.

@@ -1,15 +1,23 @@
-// Tests of backups: which service a trial runs, and what it gets from this box.
+// Tests and restores of backups: which service they run, and what it gets from this box.
+#include <fmt/format.h>
 #include <unistd.h>
 
 #include <algorithm>
 
 #include "api/find.h"
 #include "api/revisions.h"
+#include "core/intent/bonds.h"
 #include "core/intent/keys.h"
 #include "core/intent/notes.h"
+#include "core/volumes/trial.h"
 #include "runtime/agent/agent_impl.h"
 #include "runtime/backup/trial_runner.h"
+#include "runtime/bus/bus_host.h"
+#include "runtime/crypto/primitives.h"
 #include "runtime/crypto/secret_box.h"
+#include "runtime/exec/exec_session.h"
+#include "runtime/process/environment.h"
+#include "runtime/process/one_off_id.h"
 
 namespace hs {
 namespace {
@@ -29,30 +37,82 @@ TrialHost Agent::HostForTrials() {
           .write = [this](auto writes, auto done) { Write(std::move(writes), "", std::move(done)); }};
 }
 
-std::shared_ptr<ByteSink> Agent::StartTrial(const ServiceSpec& spec, const CopyPlan& plan,
-                                            std::shared_ptr<ByteSink> out) {
-  const NodeView view = View();
-  Trial trial{{}, copies_->PlacesOf(plan), processes_->containers(), ""};
-  TrialOrder& order = trial.order;
+const DesiredService* Agent::ServiceWithCopiesOf(const std::string& volume) const {
+  const auto& services = node_->Services();
+  const auto found = std::ranges::find_if(services, [&](const DesiredService& service) {
+    return std::ranges::count(service.spec.copies, volume, &CopyPlan::volume) > 0;
+  });
+  return found == services.end() ? nullptr : &*found;
+}
+
+TrialOrder Agent::OrderOfTrial(const ServiceSpec& spec, const std::string& volume) {
+  TrialOrder order;
   order.data_dir = std::filesystem::absolute(directory_.path());
   order.program_dir = std::filesystem::absolute(options_.program_dir);
   order.node = identity_.node;
-  order.node_name = NodeName(view, identity_.node);
+  order.node_name = NodeName(View(), identity_.node);
   order.work_user = options_.work_user;
   order.agent = getpid();
   order.open_files = options_.replica_files;
   order.allow_host_paths = options_.allow_host_paths;
-  order.volume = plan.volume;
+  order.volume = volume;
   order.spec = spec;
-  const Documents documents = DocumentMap(view);
-  for (const Mount& mount : spec.mounts) {
+  return order;
+}
+
+Result<void> Agent::OpenSecretsOf(TrialOrder& order) {
+  const Documents documents = DocumentMap(View());
+  for (const Mount& mount : order.spec.mounts) {
     const SecretDoc* secret =
         mount.kind == MountKind::kSecret ? SecretWithMark(documents, mount.source, mount.content) : nullptr;
     if (secret == nullptr) continue;
     const Result<std::string> text = OpenSecret(SecretsOf(identity_), Unkept(*secret));
-    if (text) order.secrets.push_back({mount.source, *text, {}});
-    if (!text) trial.problem = text.error().message;
+    if (!text) return std::unexpected(text.error());
+    order.secrets.push_back({mount.source, *text, {}});
   }
+  return {};
+}
+
+Result<DumpLoad> Agent::PlanDumpLoad(const std::string& volume) {
+  const DesiredService* service = ServiceWithCopiesOf(volume);
+  if (service == nullptr) return BadInput("no deployed service has it with x-copies");
+  const ServiceSpec spec = service->spec;
+  const CopyPlan& plan = *std::ranges::find(spec.copies, volume, &CopyPlan::volume);
+  if (plan.back.empty() || plan.by.empty()) return BadInput("its x-copies need `by` and `back`, or `dump`");
+  if (!std::ranges::all_of(CodeOf(spec), [this](const Digest& digest) { return bundles_->Has(digest); }))
+    return BadInput(
+        fmt::format("the image or bundle of {} is not on its box: start the service first", spec.name));
+  for (const std::string& name : BindingVolumes(spec)) {
+    const VolumeDoc* place = HostForTrials().find(name);
+    if (place == nullptr || place->box != identity_.node || place->state != VolumeState::kHere)
+      return BadInput(fmt::format("the volume {} is not ready: homeostat why {}", name, spec.name));
+    if (std::string why = WhyMirrorBars(name); !why.empty()) return BadInput(std::move(why));
+    if (name != volume && volumes_->IsCopied(name))
+      return BadInput(fmt::format("the volume {} is being copied: try again after that", name));
+  }
+  const bool networked = RestoreUsesNetwork(spec, plan);
+  const Variables bus = networked ? bus_->VariablesOf(spec) : Variables();
+  TrialOrder order = OrderOfTrial(WithVariables(RestoreSpec(spec, plan), bus), volume);
+  if (const auto opened = OpenSecretsOf(order); !opened) return std::unexpected(opened.error());
+  order.id = OneOffId(RandomU64());
+  const ProcessHostOptions hosting = HostingOf(*node_->Members().at(identity_.node).meta);
+  return DumpLoad{std::move(order), processes_->containers(), networked ? hosting.attach : nullptr,
+                  hosting.detach};
+}
+
+std::shared_ptr<ByteSink> Agent::LoadDump(const std::string& volume, const std::filesystem::path& draft,
+                                          std::shared_ptr<ByteSink> out) {
+  Result<DumpLoad> load = PlanDumpLoad(volume);
+  if (!load) return StartExec(loop_, std::unexpected(load.error()), std::nullopt, std::move(out));
+  load->order.draft = draft;
+  return loads_->Start(*std::move(load), std::move(out));
+}
+
+std::shared_ptr<ByteSink> Agent::StartTrial(const ServiceSpec& spec, const CopyPlan& plan,
+                                            std::shared_ptr<ByteSink> out) {
+  Trial trial{OrderOfTrial(spec, plan.volume), copies_->PlacesOf(plan), processes_->containers(), ""};
+  if (const auto opened = OpenSecretsOf(trial.order); !opened) trial.problem = opened.error().message;
+  const NodeView view = View();
   trials_->Tick({view.now, view.wall_ms});
   return trials_->Start(std::move(trial), std::move(out));
 }

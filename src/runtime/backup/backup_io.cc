@@ -2,13 +2,11 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <fmt/chrono.h>
 #include <fmt/format.h>
 #include <string.h>
 #include <unistd.h>
 
 #include <boost/asio/post.hpp>
-#include <ctime>
 #include <utility>
 
 #include "api/exec_frames.h"
@@ -17,6 +15,7 @@
 #include "runtime/backup/before_back.h"
 #include "runtime/backup/file_pump.h"
 #include "runtime/backup/show_outside.h"
+#include "runtime/container/volume_folder.h"
 #include "runtime/os/fd.h"
 
 namespace hs {
@@ -175,8 +174,7 @@ void BackupIo::RunBack(const BackupTask& task, ReplicaId replica, const DumpMete
     });
   };
   Slot& slot = SlotOf(task.role);
-  slot.talk =
-      hands_.run(replica, WithPipefail(task.plan.back, PipeFailure::kFailsPipeline), CatchOutput(-1, fed));
+  slot.talk = hands_.run(replica, hands_.back_of(task.plan), CatchOutput(-1, fed));
   if (!slot.talk) return;
   PumpFile(slot.draft, 'i', slot.talk, [talk = slot.talk](bool whole) {
     if (whole) talk->Write(ExecFrame('e', ""));
@@ -236,9 +234,7 @@ void BackupIo::Drop(BackupRole role) {
 Result<void> BackupIo::KeepFormer(const std::string& volume) {
   if (!HasVolumeContent(hands_.data_dir, volume)) return {};
   std::error_code error;
-  const std::string stem = fmt::format("{}.kept-{:%Y%m%d-%H%M%S}", volume, fmt::gmtime(std::time(nullptr)));
-  std::string name = stem;
-  for (int n = 2; fs::exists(At(name), error); ++n) name = fmt::format("{}-{}", stem, n);
+  const std::string name = KeptVolumeName(hands_.data_dir, volume);
   fs::rename(At(volume), At(name), error);
   if (error) {
     return Fail(Reaction::kRetryLater,

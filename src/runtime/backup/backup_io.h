@@ -42,6 +42,8 @@ struct CopyHands {
   std::function<void(const std::string& volume, const std::string& kept)> kept;
   // The first process of a replica; 0: it does not run.
   std::function<pid_t(ReplicaId)> process_of;
+  // BackOnNewVolume, for the service that has this plan.
+  std::function<std::vector<std::string>(const CopyPlan&)> back_of;
 };
 
 // Also true when the folder cannot be read.

@@ -14,7 +14,7 @@
 namespace hs {
 namespace {
 
-constexpr std::size_t kTrialFields = 12;  // then two for each secret
+constexpr std::size_t kTrialFields = 17;  // then two for each secret; an agent of 0.3 writes an even number
 constexpr std::uint64_t kTrialRoomLeft = std::uint64_t{2} << 30;
 constexpr int kTrialRemovalTries = 50;
 constexpr Duration kTrialRemovalPause = 100ms;
@@ -29,6 +29,7 @@ std::uint64_t LeadingNumber(std::string_view text) {
 
 // Each field is LENGTH:BYTES.
 std::string PackTrialOrder(const TrialOrder& order) {
+  const ContainerNetwork network = order.network.value_or(ContainerNetwork{});
   std::vector<std::string> fields{order.data_dir,
                                   order.program_dir,
                                   order.node.Hex(),
@@ -40,7 +41,12 @@ std::string PackTrialOrder(const TrialOrder& order) {
                                   std::to_string(order.id.value),
                                   order.volume,
                                   order.copy,
-                                  EncodeServiceSpec(order.spec)};
+                                  EncodeServiceSpec(order.spec),
+                                  order.draft,
+                                  order.network ? network.address.ToString() : "none",
+                                  network.netns,
+                                  network.hosts,
+                                  network.resolv_conf};
   for (const SecretDoc& secret : order.secrets) fields.insert(fields.end(), {secret.name, secret.sealed});
   std::string bytes;
   for (const std::string& field : fields) bytes += std::to_string(field.size()) + ":" + field;
@@ -56,7 +62,7 @@ Result<TrialOrder> UnpackTrialOrder(std::string_view bytes) {
     fields.emplace_back(bytes.substr(colon + 1, size));
     bytes.remove_prefix(colon + 1 + size);
   }
-  if (!bytes.empty() || fields.size() < kTrialFields || fields.size() % 2 != 0)
+  if (!bytes.empty() || fields.size() < kTrialFields || (fields.size() - kTrialFields) % 2 != 0)
     return BadInput("the order for the test is not whole");
   const auto node = NodeId::FromHex(fields[2]);
   auto spec = DecodeServiceSpec(fields[11]);
@@ -73,7 +79,10 @@ Result<TrialOrder> UnpackTrialOrder(std::string_view bytes) {
                    .volume = fields[9],
                    .copy = fields[10],
                    .spec = *std::move(spec),
-                   .secrets = {}};
+                   .secrets = {},
+                   .draft = fields[12]};
+  if (fields[13] != "none")
+    order.network = {fields[14], IpAddress::Parse(fields[13]).value_or(IpAddress{}), fields[15], fields[16]};
   for (std::size_t i = kTrialFields; i < fields.size(); i += 2)
     order.secrets.push_back({fields[i], fields[i + 1], {}});
   return order;
@@ -81,6 +90,15 @@ Result<TrialOrder> UnpackTrialOrder(std::string_view bytes) {
 
 std::filesystem::path TrialFolder(const std::filesystem::path& data_dir, ReplicaId id) {
   return data_dir / "trials" / fmt::format("{:016x}", id.value);
+}
+
+Result<std::filesystem::path> MakeTrialFolder(const TrialOrder& order) {
+  const std::filesystem::path folder = TrialFolder(order.data_dir, order.id);
+  std::error_code error;
+  std::filesystem::create_directories(folder / "data", error);
+  if (!error) std::filesystem::permissions(folder, std::filesystem::perms::owner_all, error);
+  if (error) return BadInput(folder.string() + ": " + error.message());
+  return folder / "data" / kTrialCopy;
 }
 
 std::vector<ReplicaId> TrialsIn(const std::filesystem::path& data_dir) {
@@ -107,12 +125,14 @@ void RemoveTrial(const std::filesystem::path& data_dir, NodeId node, ReplicaId i
   }
 }
 
-Result<void> CheckTrialRoom(const std::filesystem::path& data_dir, std::uint64_t bytes) {
+Result<void> CheckTrialRoom(const TrialOrder& order, std::uint64_t bytes) {
+  const std::filesystem::path& data_dir = order.data_dir;
   std::error_code error;
   const std::filesystem::space_info disk = std::filesystem::space(data_dir, error);
   if (error) return Fail(Reaction::kRetryLater, data_dir.string() + ": " + error.message());
   if (disk.available >= bytes + std::min<std::uint64_t>(kTrialRoomLeft, disk.capacity / 20)) return {};
-  return Fail(Reaction::kRetryLater, "the disk of this box has too little room for the test");
+  return Fail(Reaction::kRetryLater,
+              fmt::format("the disk of this box has too little room for the {}", order.Noun()));
 }
 
 }  // namespace hs

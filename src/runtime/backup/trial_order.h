@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <filesystem>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -15,6 +16,7 @@
 #include "base/result.h"
 #include "core/model/document.h"
 #include "core/model/workload.h"
+#include "runtime/container/containers.h"
 
 namespace hs {
 
@@ -32,6 +34,12 @@ struct TrialOrder {
   std::string copy;  // its name; the bytes are in the file kTrialCopy
   ServiceSpec spec;
   std::vector<SecretDoc> secrets;  // `sealed` is the open text, so an order never goes to a disk
+  // Only for `backup restore`: an empty folder beside the volume, in which the new volume is made under the same name.
+  std::filesystem::path draft = {};
+  std::optional<ContainerNetwork> network = {};  // of a restore; nothing: a loopback interface of its own
+
+  bool IsRestore() const { return !draft.empty(); }
+  const char* Noun() const { return IsRestore() ? "restore" : "test"; }
 };
 std::string PackTrialOrder(const TrialOrder& order);
 Result<TrialOrder> UnpackTrialOrder(std::string_view bytes);
@@ -39,12 +47,14 @@ Result<TrialOrder> UnpackTrialOrder(std::string_view bytes);
 inline constexpr const char* kTrialCopy = "copy";  // in the trial's data directory
 
 std::filesystem::path TrialFolder(const std::filesystem::path& data_dir, ReplicaId id);
+// Makes it, and returns the path for the copy.
+Result<std::filesystem::path> MakeTrialFolder(const TrialOrder& order);
 // Those that have a folder.
 std::vector<ReplicaId> TrialsIn(const std::filesystem::path& data_dir);
 // Its folder and its cgroups. Waits up to 5 s for processes that were killed.
 void RemoveTrial(const std::filesystem::path& data_dir, NodeId node, ReplicaId id);
 
 // An error if `bytes` more would leave the services of this disk less than 2 GiB, or 5% of a small disk.
-Result<void> CheckTrialRoom(const std::filesystem::path& data_dir, std::uint64_t bytes);
+Result<void> CheckTrialRoom(const TrialOrder& order, std::uint64_t bytes);
 
 }  // namespace hs

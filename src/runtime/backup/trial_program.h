@@ -1,19 +1,31 @@
-// `homeostat --trial`: the program that the agent starts for one trial (core/volumes/trial.h).
+// `homeostat --trial`: the program that the agent starts for one trial or restore (core/volumes/trial.h).
 //
 // It reads a TrialOrder from its standard input, a file. Its child is process 1 of a new PID namespace, enters the sandbox, and
 // runs the service there as the agent runs a replica. So all processes of a trial end with that child.
 // The parent stays outside. It ends the child when the agent dies, the disk fills or the time is over, and removes the files.
 //
-// Exit code 0: the service became healthy on the copy, and the restore of a dump is proven.
+// Exit code 0: the service became healthy on the copy, and a dump is proven to be in the volume: the service was
+// started again before `by` ran. After a restore the service has stopped, and the new volume is synced.
 // Else the standard output has the cause, and the standard error has the last lines of the service.
 #pragma once
 
+#include <stop_token>
+#include <string>
 #include <string_view>
+
+#include "runtime/backup/trial_order.h"
 
 namespace hs {
 
 inline constexpr std::string_view kTrialFlag = "--trial";
 
 int RunTrialProgram();
+
+struct TrialEnd {
+  Result<void> ran;
+  std::string output = {};  // after a failure: the errors of `back`, and the last lines of the service
+};
+// The agent's side: unpacks the image and runs that program. Blocks.
+TrialEnd RunTrial(const TrialOrder& order, ContainerRunner& containers, const std::stop_token& stop);
 
 }  // namespace hs

@@ -1,7 +1,5 @@
 #include "runtime/backup/trial_runner.h"
 
-#include <fmt/format.h>
-
 #include <random>
 #include <utility>
 
@@ -11,7 +9,6 @@
 #include "core/intent/keys.h"
 #include "core/volumes/trial.h"
 #include "runtime/backup/trial_program.h"
-#include "runtime/os/run.h"
 #include "runtime/process/replica_dir.h"
 
 namespace hs {
@@ -41,7 +38,7 @@ BackupResult ListAllPlaces(const BackupPlaces& places, const std::stop_token& st
   return all;
 }
 
-// Brings the copy and the image to this box, and names the copy in the order.
+// Brings the copy to this box, and names the copy in the order.
 Result<void> PrepareTrial(Trial& trial, const std::stop_token& stop, WallMs now_ms) {
   TrialOrder& order = trial.order;
   if (!trial.problem.empty()) return BadInput(trial.problem);
@@ -50,22 +47,17 @@ Result<void> PrepareTrial(Trial& trial, const std::stop_token& stop, WallMs now_
   const auto backup = BackupToTry(*backups, trial.places.plan, now_ms);
   if (!backup) return std::unexpected(backup.error());
   order.copy = backup->name;
-  if (auto room = CheckTrialRoom(order.data_dir, backup->size); !room) return room;
-  const std::filesystem::path folder = TrialFolder(order.data_dir, order.id),
-                              file = folder / "data" / kTrialCopy;
-  std::error_code error;
-  std::filesystem::create_directories(file.parent_path(), error);
-  if (!error) std::filesystem::permissions(folder, std::filesystem::perms::owner_all, error);
-  if (error) return BadInput(folder.string() + ": " + error.message());
+  if (auto room = CheckTrialRoom(order, backup->size); !room) return room;
+  const auto made = MakeTrialFolder(order);
+  if (!made) return std::unexpected(made.error());
+  const std::filesystem::path& file = *made;
   Result<void> got = trial.places.Get(BackupPlace::kCluster, backup->name, file, stop);
   if (!got && !trial.places.plan.outside.empty())
     got = trial.places.Get(BackupPlace::kOutside, backup->name, file, stop);
   if (!got) return BadInput("the copy cannot be fetched: " + got.error().message);
   if (const auto small = ReadFile(file, kEmptyDumpBytesMax); small && IsEmptyDump(*small))
     return BadInput("the copy is empty");
-  if (!order.spec.container) return {};
-  if (const std::string why = trial.containers->WhyNot(); !why.empty()) return BadInput(why);
-  return trial.containers->layers().Ensure(ContainerRunner::LayersOf(order.spec));
+  return {};
 }
 
 }  // namespace
@@ -116,13 +108,8 @@ TrialRunner::Ended TrialRunner::Perform(Trial trial, const std::stop_token& stop
   const Result<void> ready = PrepareTrial(trial, stop, now_ms);
   const TrialOrder& order = trial.order;
   if (!ready) return {order.copy, ready, ""};
-  const auto end = Run({order.program_dir / "homeostat", std::string(kTrialFlag)},
-                       {.input = PackTrialOrder(order), .group = ProcessGroup::kOwn, .stop = stop});
-  if (!end) return {order.copy, std::unexpected(end.error()), ""};
-  if (end->ok()) return {order.copy, {}, ""};
-  return {order.copy,
-          BadInput(end->out.empty() ? fmt::format("the test ended with code {}", end->exit_code) : end->out),
-          end->error};
+  TrialEnd end = RunTrial(order, *trial.containers, stop);
+  return {order.copy, std::move(end.ran), std::move(end.output)};
 }
 
 void TrialRunner::StartFirst() {

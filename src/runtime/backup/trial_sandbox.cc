@@ -22,6 +22,7 @@
 
 #include "core/volumes/paths.h"
 #include "core/volumes/trial.h"
+#include "runtime/container/secrets.h"
 #include "runtime/container/volume_folder.h"
 #include "runtime/os/fd.h"
 
@@ -32,7 +33,7 @@ namespace fs = std::filesystem;
 
 std::unexpected<Error> SandboxError(const std::string& what) {
   return Fail(Reaction::kRetryLater,
-              fmt::format("the test cannot be isolated on this box: {}: {}", what, std::strerror(errno)));
+              fmt::format("the service cannot be isolated on this box: {}: {}", what, std::strerror(errno)));
 }
 
 Fd HoldPath(const fs::path& path) { return Fd(open(path.c_str(), O_PATH | O_CLOEXEC)); }
@@ -79,8 +80,9 @@ class Covers {
 
 Result<void> FurnishTrialData(const TrialOrder& order, const fs::path& own, Covers& covers) {
   std::map<fs::path, fs::path> seen{{"bundles", order.data_dir / "bundles"}};
-  for (const std::string& name : VolumesReadInTrial(order.spec, order.volume))
-    seen.emplace(fs::path("volumes") / name, VolumeFolder(order.data_dir, name));
+  for (const std::string& name : VolumesReadInTrial(order.spec, order.volume)) {
+    if (!order.IsRestore()) seen.emplace(fs::path("volumes") / name, VolumeFolder(order.data_dir, name));
+  }
   std::error_code ignored;
   for (const auto& [name, path] : seen) {
     const Fd real = HoldPath(path);
@@ -92,6 +94,29 @@ Result<void> FurnishTrialData(const TrialOrder& order, const fs::path& own, Cove
   fs::create_directories(own / "layers", ignored);
   if (order.spec.container && !BindReadOnly(order.data_dir / "layers", own / "layers"))
     return SandboxError("layers");
+  return {};
+}
+
+Result<void> FurnishRestore(const TrialOrder& order, const fs::path& own) {
+  std::map<fs::path, fs::path> real{{"volumes", order.draft}};  // each before those in it
+  if (order.network) real.emplace("network", order.data_dir / "network");
+  for (const Mount& each : order.spec.mounts) {
+    if (each.kind == MountKind::kVolume && each.source != order.volume)
+      real.emplace(fs::path("volumes") / each.source, VolumeFolder(order.data_dir, each.source));
+  }
+  std::error_code ignored;
+  for (const auto& [name, path] : real) {
+    fs::create_directories(own / name, ignored);
+    if (mount(path.c_str(), (own / name).c_str(), nullptr, MS_BIND | MS_REC, nullptr) != 0)
+      return SandboxError(path);
+  }
+  // Its secrets end with it, also when it is killed.
+  const std::string secrets = SecretsRootOf(order.node);
+  if (!order.secrets.empty()) {
+    fs::create_directories(secrets, ignored);
+    if (mount("secrets", secrets.c_str(), "tmpfs", MS_NOSUID | MS_NODEV, "mode=711") != 0)
+      return SandboxError(secrets);
+  }
   return {};
 }
 
@@ -140,11 +165,12 @@ Result<void> CoverTheBox(const std::string& data_dir, Covers& covers) {
 }  // namespace
 
 Result<void> EnterTrialSandbox(const TrialOrder& order) {
-  if (chdir("/") != 0 || unshare(CLONE_NEWNS | CLONE_NEWNET | CLONE_NEWIPC | CLONE_NEWUTS) != 0 ||
+  const int own_network = order.network ? 0 : CLONE_NEWNET;
+  if (chdir("/") != 0 || unshare(CLONE_NEWNS | own_network | CLONE_NEWIPC | CLONE_NEWUTS) != 0 ||
       mount(nullptr, "/", nullptr, MS_REC | MS_PRIVATE, nullptr) != 0 ||
       mount("proc", "/proc", "proc", MS_NOSUID | MS_NODEV | MS_NOEXEC, nullptr) != 0)
     return SandboxError("namespaces");
-  if (auto started = StartLoopback(); !started) return started;
+  if (auto started = order.network ? Result<void>() : StartLoopback(); !started) return started;
 
   const fs::path folder = TrialFolder(order.data_dir, order.id), cover = folder / "cover";
   struct statfs disk {};
@@ -159,11 +185,14 @@ Result<void> EnterTrialSandbox(const TrialOrder& order) {
   const fs::path data_dir = fs::canonical(order.data_dir, error);
   const Fd own = HoldPath(folder / "data");
   if (error || !own) return SandboxError(order.data_dir);
-  if (auto covered = CoverTheBox(data_dir, covers); !covered) return covered;
+  if (auto laid = order.IsRestore() ? FurnishRestore(order, folder / "data") : CoverTheBox(data_dir, covers);
+      !laid)
+    return laid;
   fs::create_directories(data_dir, error);  // under /dev/shm, which is empty now
   if (mount(HeldPath(own).c_str(), data_dir.c_str(), nullptr, MS_BIND | MS_REC, nullptr) != 0)
     return SandboxError(data_dir);
-  if (!MakeMountReadOnly("/")) return SandboxError("/");  // last: a bind mount inherits that
+  if (!order.IsRestore() && !MakeMountReadOnly("/"))
+    return SandboxError("/");  // last: a bind mount inherits that
   return {};
 }
 

@@ -6,6 +6,9 @@
 //     cannot be reached through an overlay. /dev and /sys stay as they are.
 //  3. The agent's data directory is that of the trial, with the real bundles and layers.
 //
+// A restore differs: the folders of the box and the service's other volumes are real, DATA/volumes is the order's draft, and
+// the network is the order's if that has one.
+//
 // The mounts end with the last of these processes.
 #pragma once
 

@@ -88,8 +88,7 @@ ApiResponse BackupVerbRunner::Begin(const BackupCommand& command) {
         --running_;
         BackupOutcome& outcome = outcomes_[volume];
         outcome.succeeded = end.succeeded;
-        // What reads a dump in may print much before the command's own last line.
-        outcome.text = end.succeeded ? end.out.substr(end.out.rfind('\n') + 1) : end.error;
+        outcome.text = end.succeeded ? end.out : end.error;
       });
   return BackupOutcomeShown(&outcomes_[volume]);
 }

@@ -1,8 +1,10 @@
 #include "runtime/container/volume_folder.h"
 
+#include <fmt/chrono.h>
 #include <fmt/format.h>
 #include <sys/stat.h>
 
+#include <ctime>
 #include <system_error>
 #include <vector>
 
@@ -62,6 +64,15 @@ Result<void> CheckMirrorMounted(const std::filesystem::path& data_dir, const std
     return {};
   return Fail(Reaction::kRetryLater,
               fmt::format("the mirror of the volume {} is not mounted on this box", volume));
+}
+
+std::string KeptVolumeName(const std::filesystem::path& data_dir, const std::string& volume) {
+  const std::string stem = fmt::format("{}.kept-{:%Y%m%d-%H%M%S}", volume, fmt::gmtime(std::time(nullptr)));
+  std::string name = stem;
+  std::error_code unknown;
+  for (int n = 2; std::filesystem::exists(data_dir / "volumes" / name, unknown); ++n)
+    name = fmt::format("{}-{}", stem, n);
+  return name;
 }
 
 }  // namespace hs

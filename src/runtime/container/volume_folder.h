@@ -21,4 +21,7 @@ Result<void> LinkMirroredVolumes(const std::filesystem::path& data_dir,
 // Fails where the volume's mirror is not mounted: its folder would be made empty on the box's own disk. May block.
 Result<void> CheckMirrorMounted(const std::filesystem::path& data_dir, const std::string& volume);
 
+// A free name in DATA/volumes for the former content of a volume: VOLUME.kept-TIME.
+std::string KeptVolumeName(const std::filesystem::path& data_dir, const std::string& volume);
+
 }  // namespace hs

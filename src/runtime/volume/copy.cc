@@ -1,18 +1,13 @@
 // One copy, from the question to the last word.
-#include <errno.h>
-#include <fcntl.h>
 #include <fmt/format.h>
 #include <fmt/ranges.h>
-#include <stdio.h>
-#include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <boost/asio/steady_timer.hpp>
 #include <chrono>
 #include <fstream>
 
+#include "api/dump_order.h"
 #include "api/exec_frames.h"
 #include "core/intent/bonds.h"
 #include "core/intent/keys.h"
@@ -20,6 +15,7 @@
 #include "runtime/container/volumes.h"
 #include "runtime/exec/exec_session.h"
 #include "runtime/os/spawn.h"
+#include "runtime/volume/drafts.h"
 #include "runtime/volume/volume_handler_impl.h"
 
 namespace hs {
@@ -34,52 +30,6 @@ constexpr Duration kSilenceMax = 60s;  // of the other side
 constexpr Duration kKnownWait = 20s;   // for the documents that say that a volume is to come
 constexpr std::size_t kEarlyFull = 256 << 10;
 constexpr const char* kMadeElsewhere = "a service made it on another box meanwhile; import it again";
-
-Result<void> SyncFolder(const fs::path& folder) {
-  const int fd = open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  const bool synced = fd >= 0 && fsync(fd) == 0;
-  const int error = errno;
-  if (fd >= 0) close(fd);
-  if (synced) return {};
-  return Fail(Reaction::kRetryLater, fmt::format("{}: {}", folder.string(), strerror(error)));
-}
-
-bool HasContent(const fs::path& volume) {
-  std::error_code error;
-  for (fs::directory_iterator it(volume, error), end; !error && it != end; it.increment(error)) {
-    if (it->path().filename() != "lost+found") return true;
-  }
-  return false;
-}
-
-// Both change places in one step where the file system can do that. `draft` is then what was there, if anything.
-Result<void> Exchange(const fs::path& draft, const fs::path& volume) {
-  std::error_code error;
-  if (!fs::exists(volume, error)) {
-    fs::rename(draft, volume, error);
-  } else if (renameat2(AT_FDCWD, draft.c_str(), AT_FDCWD, volume.c_str(), RENAME_EXCHANGE) != 0) {
-    const fs::path old = draft.string() + "-old";
-    fs::rename(volume, old, error);
-    if (!error) fs::rename(draft, volume, error);
-    if (!error) fs::rename(old, draft, error);
-  }
-  if (error) return Fail(Reaction::kRetryLater, fmt::format("{}: {}", volume.string(), error.message()));
-  return SyncFolder(volume.parent_path());
-}
-
-// With the owner and the mode of `replaced`, if that is there: an archive need not say them.
-Result<void> MakeDraft(const fs::path& draft, const fs::path& replaced) {
-  std::error_code error;
-  fs::create_directories(draft, error);
-  if (!error) fs::permissions(draft, static_cast<fs::perms>(0755), error);
-  struct stat looks {};
-  if (!error && !replaced.empty() && stat(replaced.c_str(), &looks) == 0 &&
-      (chown(draft.c_str(), looks.st_uid, looks.st_gid) != 0 ||
-       chmod(draft.c_str(), looks.st_mode & 07777) != 0))
-    error = {errno, std::system_category()};
-  if (error) return Fail(Reaction::kRetryLater, fmt::format("{}: {}", draft.string(), error.message()));
-  return {};
-}
 
 // Keeps what the program `print` says.
 class PrintOut final : public ByteSink {
@@ -227,6 +177,7 @@ class VolumeCopy final : public ByteSink, public std::enable_shared_from_this<Vo
 
   void Work();
   void Run(std::vector<std::string> words, std::shared_ptr<ByteSink> to);
+  void Attend(std::shared_ptr<ByteSink> program);
   std::vector<std::string> WordsToSend(const char* verb) const;
   void SendAway(const std::string& print);
   void ProgramEnded(const std::string& error);
@@ -249,6 +200,7 @@ class VolumeCopy final : public ByteSink, public std::enable_shared_from_this<Vo
     if (IsElsewhere()) return GiveUp(kMadeElsewhere);
     const fs::path volume = handler_->At(command_.volumes.front());
     decided_ = true;
+    if (IsDumpOrder(command_)) return PutDumpInPlace(volume);
     OnDisk(
         [this, volume] {
           if (command_.work == VolumeWork::kReplace) return Exchange(draft_, volume);
@@ -270,6 +222,26 @@ class VolumeCopy final : public ByteSink, public std::enable_shared_from_this<Vo
                                 [self = shared_from_this()](const Result<Stamp>& written) {
                                   self->InPlace(written ? "" : written.error().message);
                                 });
+        });
+  }
+
+  // A dump need not hold all files of the old volume, so that is kept.
+  void PutDumpInPlace(const fs::path& volume) {
+    const std::string name = command_.volumes.front();
+    const auto kept = std::make_shared<std::string>();
+    OnDisk(
+        [name, volume, kept, fresh = draft_ / name, data_dir = handler_->hands.data_dir,
+         spare = handler_->NewDraft(".old")] {
+          if (!HasContent(volume)) return Exchange(fresh, volume);
+          *kept = KeptVolumeName(data_dir, name);
+          return ExchangeAndKeep(fresh, volume, data_dir / "volumes" / *kept, spare);
+        },
+        [this, name, kept] {
+          if (!kept->empty()) {
+            handler_->hands.kept(name, *kept);
+            Say(fmt::format("the former content is kept. To free its space: homeostat volume rm {}", *kept));
+          }
+          Finish("");
         });
   }
 
@@ -381,6 +353,8 @@ class ProgramOut final : public ByteSink {
     }
     const std::string text(frame.substr(std::min<std::size_t>(5, frame.size())));
     switch (kind) {
+      case 'n':
+        return to_->Write(frame);
       case 'r':
         errors_ += text;
         return true;
@@ -436,10 +410,13 @@ void VolumeCopy::Run(std::vector<std::string> words, std::shared_ptr<ByteSink> t
   request.argv = std::move(words);
   request.environment = {"LC_ALL=C.UTF-8"};
   const char as = command_.work == VolumeWork::kMove ? 'i' : 'o';
-  const auto program = StartExec(handler_->loop, std::move(request), {},
-                                 std::make_shared<ProgramOut>(shared_from_this(), std::move(to), as));
+  Attend(StartExec(handler_->loop, std::move(request), {},
+                   std::make_shared<ProgramOut>(shared_from_this(), std::move(to), as)));
+}
+
+void VolumeCopy::Attend(std::shared_ptr<ByteSink> program) {
   if (finished_) return;  // it could not be started
-  program_ = program;
+  program_ = std::move(program);
   program_->Write(std::exchange(early_, {}));
   for (auto& resume : std::exchange(resume_, {})) program_->OnRoom(std::move(resume));
 }
@@ -456,13 +433,17 @@ void VolumeCopy::Work() {
     return Run(WordsToSend("print"), print_);
   }
   draft_ = handler_->NewDraft(name);
-  const fs::path replaced = command_.work == VolumeWork::kReplace ? handler_->At(name) : fs::path();
+  const fs::path replaced =
+      command_.work == VolumeWork::kReplace && !IsDumpOrder(command_) ? handler_->At(name) : fs::path();
   OnDisk(
       [draft = draft_, replaced, name, data_dir = handler_->hands.data_dir] {
         const Result<void> mounted = CheckMirrorMounted(data_dir, name);
         return mounted ? MakeDraft(draft, replaced) : mounted;
       },
       [this] {
+        if (IsDumpOrder(command_))
+          return Attend(handler_->hands.load(command_.volumes.front(), draft_,
+                                             std::make_shared<ProgramOut>(shared_from_this(), out_, 'o')));
         std::vector<std::string> words{handler_->hands.helper.string(), "restore", draft_.string(), "-"};
         if (command_.work == VolumeWork::kReceive) {
           words = {handler_->hands.helper.string(), "receive", draft_.string(), command_.print};

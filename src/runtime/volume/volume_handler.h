@@ -47,6 +47,12 @@ struct VolumeHands {
   std::function<bool(const std::string& volume, NodeId box)> is_unused = [](const std::string&, NodeId) {
     return false;
   };
+  // Makes the volume anew in `draft`, under its name, from the dump that is sent: runtime/backup/dump_loader.h.
+  std::function<std::shared_ptr<ByteSink>(const std::string& volume, const std::filesystem::path& draft,
+                                          std::shared_ptr<ByteSink> out)>
+      load;
+  // The former content of a volume has got another name.
+  std::function<void(const std::string& volume, const std::string& kept)> kept;
 };
 
 class VolumeHandler {

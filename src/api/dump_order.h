@@ -1,0 +1,16 @@
+// The order of `backup restore` for a dump: a kReplace that sends the dump in place of an archive.
+#pragma once
+
+#include "api/api.h"
+
+namespace hs {
+
+inline constexpr const char* kDumpPack = "dump";
+// Its word in a request. A box of version 0.3 refuses that, and would unpack what a "replace" sends.
+inline constexpr const char* kRestoreWork = "restore";
+
+inline bool IsDumpOrder(const CopyVolumeCommand& command) {
+  return command.work == VolumeWork::kReplace && command.pack == kDumpPack;
+}
+
+}  // namespace hs
