@@ -18,10 +18,6 @@
 namespace hs {
 namespace {
 
-void PrintNote(CliContext& context, const std::string& body) {
-  PrintLine(context.options.json ? body : Word(ParseBody(body), "note"));
-}
-
 // `web=auto` gives the number back to x-scale or to the stack.
 struct Wish {
   std::string service;

@@ -161,7 +161,7 @@ void AddImageVerbs(CLI::App& app, CliContext& context) {
     const auto name = ParseImageName(*pushed);
     if (!name) throw CliError(name.error().message);
     const std::string body = context.Call("DELETE", "/v1/images/" + PercentEncode(name->Full()), "");
-    PrintLine(context.options.json ? body : Word(ParseBody(body), "note"));
+    PrintNote(context, body);
   });
 
   struct Flags {

@@ -37,10 +37,6 @@ void PrintSecrets(CliContext& context) {
   PrintLine(FormatTable({"SECRET", "CHANGED", "USED_BY"}, rows));
 }
 
-void PrintNote(CliContext& context, const std::string& body) {
-  PrintLine(context.options.json ? body : Word(ParseBody(body), "note"));
-}
-
 }  // namespace
 
 std::string PutSecret(CliContext& context, const std::string& name, const std::string& text) {

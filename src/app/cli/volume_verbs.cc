@@ -325,7 +325,7 @@ void AddVolumeVerb(CLI::App& app, CliContext& context) {
   rm->callback([&context, flags, only] {
     const std::string body =
         RemoveVolume(context, flags->volume, only->count() > 0 ? "?box=" + PercentEncode(flags->box) : "");
-    PrintLine(context.options.json ? body : Word(ParseBody(body), "note"));
+    PrintNote(context, body);
   });
   auto* create = verb("create", "Make an empty volume, for a compose file that calls it external");
   create->add_option("--box", flags->box, "where it is to be; without it, the box with the most room");

@@ -71,6 +71,10 @@ void PrintError(std::string_view text) {
   std::fflush(stderr);
 }
 
+void PrintNote(const CliContext& context, const std::string& body) {
+  PrintLine(context.options.json ? body : Word(ParseBody(body), "note"));
+}
+
 void PrintLine(std::string_view text) {
   // Long texts are written before the flush.
   bool wrote = std::fwrite(text.data(), 1, text.size(), stdout) == text.size();
