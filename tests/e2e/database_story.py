@@ -116,10 +116,10 @@ class Story:
         changed = self.ask(self.READ)
         self.assertNotEqual(changed, rows)
         cut = self.folder / "backups/shop_data/2020-01-01T00-00-00Z.dump"
-        cut.write_bytes(backup.read_bytes()[:backup.stat().st_size // 2 if self.COMMANDS else -60])
+        cut.write_bytes(backup.read_bytes()[:-60])
         with self.assertRaises(CommandFailed) as refused:
             self.cluster.cli("backup", "restore", "shop_data", str(cut), "--yes", timeout=SLOW)
-        self.assertRegex(refused.exception.stderr, "cut off|cannot be loaded|error demultiplexing archive|not proven")
+        self.assertRegex(refused.exception.stderr, "cut off|cannot be loaded|error demultiplexing archive")
         cut.unlink()
         self.assertEqual(self.cluster.wait(lambda: self.ask(self.READ), SLOW, "the server answers", every=1), changed)
         self.cluster.cli("backup", "restore", "shop_data", str(backup), "--yes", timeout=SLOW)

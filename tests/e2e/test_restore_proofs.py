@@ -24,8 +24,8 @@ volumes:
 """
 # It initialises the volume, and then becomes the server.
 START = """
-sleep 6
-echo initial >$1/seen/rows
+test -e $1/seen/rows && new=no || { new=yes; sleep 6; }
+test $new = no || echo initial >$1/seen/rows
 touch $1/ran
 exec /usr/bin/python3 -c 'import socket, time; server = socket.create_server(("127.41.128.200", 0)); time.sleep(1000)'
 """
@@ -81,6 +81,8 @@ class RestoreProofs(ClusterCase):
         self.back.write_text(WHOLE)
         self.event("volume.back")
         self.assertEqual(self.rows.read_text(), ROWS)
+        for partial in self.cluster.wait(self.kept, PATIENCE, "the failed attempt is kept"):
+            self.cluster.cli("volume", "rm", partial)
         self.event("copy.made")
 
         self.backup_verb(0, "test", self.volume.name)

@@ -99,7 +99,11 @@ void DumpMeter::Take(std::string_view piece) {
 
 void DumpMeter::EndLine() {
   constexpr std::string_view kCopy = "COPY ";
-  if (table_.empty()) {
+  constexpr std::string_view kComplete = "ump complete";
+  if (table_.empty() && line_.starts_with("-- ")) {
+    const std::size_t at = line_.find(kComplete);
+    closing_ = at == std::string::npos ? "" : line_.substr(0, at + kComplete.size());
+  } else if (table_.empty()) {
     // A long list of columns is cut off.
     const bool opens = line_.ends_with(" FROM stdin;") || line_.size() == kDumpLineKept;
     if (!line_.starts_with(kCopy) || !opens || rows_.size() >= kDumpTablesMax) return;
@@ -130,6 +134,8 @@ Result<void> ProveRestore(const DumpMeter& backup, const DumpMeter& again) {
   const auto amounts = [](std::uint64_t saved, std::uint64_t found) {
     return std::to_string(found) + " instead of " + std::to_string(saved);
   };
+  if (!again.closing().empty() && backup.closing() != again.closing() && backup.head().contains("\n-- "))
+    return BadInput("the backup is cut off: it lacks the closing line that `by` writes");
   for (const auto& [table, saved] : backup.rows()) {
     const auto row = again.rows().find(table);
     const std::uint64_t found = row == again.rows().end() ? 0 : row->second;

@@ -24,6 +24,8 @@ class DumpMeter {
   std::optional<std::uint64_t> UnpackedBytes() const;
   // By table, from the COPY blocks of a PostgreSQL dump in plain text. Tables of one name in several databases are summed.
   const std::map<std::string, std::uint64_t>& rows() const { return rows_; }
+  // The last comment, if that is one with which pg_dump, pg_dumpall or mysqldump end; without its date.
+  const std::string& closing() const { return closing_; }
 
  private:
   void EndLine();
@@ -33,12 +35,14 @@ class DumpMeter {
   std::string tail_;   // the last 4 bytes
   std::string line_;   // the start of the current line
   std::string table_;  // whose COPY block is open; empty: none
+  std::string closing_;
   std::map<std::string, std::uint64_t> rows_;
 };
 
 // `again` is the output of `by` after `back`. The error states both amounts.
+//  - A dump with comments must end with the closing line that `by` writes. Else it is cut off, and so is what it restores.
 //  - Sizes may differ by 5%. A small dump may differ by 128 bytes, if that is at most a quarter of it.
-//  - A table may lack 5% of its rows. It may gain 50% or 20 rows, since clients can write meanwhile.
+//  - A table may lack 5% of its rows. It may gain 50% or 20 rows, since the service itself can write meanwhile.
 //  - A Redis snapshot whose first database has keys that expire may shrink freely. The other keys there count as a table.
 Result<void> ProveRestore(const DumpMeter& backup, const DumpMeter& again);
 

@@ -44,6 +44,18 @@ TEST(RestoreProof, RowsAreCountedByTable) {
   EXPECT_TRUE(IsProven(backup + DumpTable("c", 2), backup + DumpTable("c", 9)));
 }
 
+TEST(RestoreProof, ADumpThatIsCutOffProvesNothing) {
+  const std::string rows = "--\n-- PostgreSQL database cluster dump\n" + DumpTable("a", 1000);
+  const std::string one = rows + "-- PostgreSQL database dump complete\n";
+  const std::string all = one + "-- PostgreSQL database cluster dump complete\n--\n";
+  EXPECT_TRUE(IsProven(all, all));
+  EXPECT_FALSE(IsProven(rows, all));
+  EXPECT_FALSE(IsProven(one, all)) << "further databases are missing";
+  EXPECT_TRUE(
+      IsProven(rows + "-- Dump completed on 2026-01-01\n", rows + "-- Dump completed on 2026-02-02\n"));
+  EXPECT_TRUE(IsProven(DumpTable("a", 1000), all)) << "it was made without comments";
+}
+
 TEST(RestoreProof, RedisKeysMayExpire) {
   const auto snapshot = [](char all, char expiring) {
     return "REDIS0010\xfa\x04name\xc0\x40\xfe\x01\xfb" + std::string{all, expiring} + DumpRows(all * 10);
