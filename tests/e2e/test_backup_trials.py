@@ -123,7 +123,7 @@ class Trials(TrialCase):
             os.chmod(f"{self.folder}/socket", 0o777)
             with open(f"{self.folder}/app.py", "w", encoding="utf-8") as file:
                 file.write(f"import socket, time\nopen('{self.folder}/starts', 'a').write('start ')\n"
-                           f"open('{self.folder}/data/rows', 'a').write('good')\nsocket.socket().connect_ex({LISTENER})\n"
+                           f"open('{self.folder}/data/rows', 'w').write('good')\nsocket.socket().connect_ex({LISTENER})\n"
                            f"socket.socket(socket.AF_UNIX).connect_ex('{self.folder}/socket')\ntime.sleep(1000)\n")
             os.mkdir(f"{self.folder}/outside")
             self.deploy(f"command: /usr/bin/python3 {self.folder}/app.py, volumes: ['data:{self.folder}/data'], "
