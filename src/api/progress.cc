@@ -12,6 +12,7 @@
 #include "api/why_parts.h"
 #include "core/engines/door_errors.h"
 #include "core/health/evidence.h"
+#include "core/intent/bonds.h"
 #include "core/intent/keys.h"
 #include "core/model/mounts.h"
 
@@ -137,11 +138,22 @@ bool WaitsForOthers(const DesiredService& service, const Level& level,
           unfinished.contains(NetworkOwnerOf(service.spec)));
 }
 
+// It has no replicas while one of its volumes is copied or restored, so nothing is known of its version yet.
+bool WaitsForVolume(const NodeView& view, const DesiredService& service) {
+  if (service.replicas > 0 || service.done || IsStopped(view, service)) return false;
+  return std::ranges::any_of(BindingVolumes(service.spec), [&](const std::string& volume) {
+    const auto hold = std::ranges::find(view.documents, VolumeKey(HoldOf(volume)), &Document::key);
+    const auto* holder = hold == view.documents.end() ? nullptr : std::get_if<VolumeDoc>(&hold->body);
+    return holder != nullptr && holder->box == service.bond.box;
+  });
+}
+
 bool IsFinished(const NodeView& view, const DesiredService& service, const Level& level) {
   const bool runs_on = WaitsForTheEndOf(view, service) != nullptr && !service.done && service.replicas > 0;
   const bool has_level =
       service.fixed || service.replicas > 0;  // after a start the controller has to give it one
-  return has_level && level.healthy >= service.replicas && level.older == 0 && !runs_on;
+  return has_level && level.healthy >= service.replicas && level.older == 0 && !runs_on &&
+         !WaitsForVolume(view, service);
 }
 
 std::string CountsInWords(const DesiredService& service, const Level& level, bool waits) {
@@ -163,6 +175,8 @@ std::string CountsInWords(const DesiredService& service, const Level& level, boo
 
 std::string LineOf(const NodeView& view, const DesiredService& service, const Level& level, bool waits) {
   if (service.done) return service.spec.name + (service.spec.cron ? "  runs by its schedule" : "  done");
+  if (WaitsForVolume(view, service))
+    return service.spec.name + "  waits while its volume is copied or restored";
   if (level.healthy > 0 && level.starting == 0 && WaitsForTheEndOf(view, service) != nullptr)
     return service.spec.name + "  runs; others wait for its end";
   std::string line = service.spec.name + "  " + CountsInWords(service, level, waits);

@@ -17,8 +17,9 @@ services:
     command: {command}
     healthcheck: {{test: "true", interval: 1s}}
     stop_grace_period: 0s
-    volumes: ["data:{folder}/seen"]
+    volumes: ["data:{folder}/seen"{other}]
 volumes:
+  other:
   data:
     x-copies: {{every: 1h, to: {folder}, by: "cat {folder}/seen/rows", back: "sh {folder}/back {folder}"}}
 """
@@ -53,8 +54,8 @@ class RestoreProofs(ClusterCase):
         self.backup.parent.mkdir()
         self.backup.write_text(ROWS)
 
-    def deploy(self, command: str) -> None:
-        text = STACK.format(name=self.name, folder=self.folder, command=command)
+    def deploy(self, command: str, other: str = "") -> None:
+        text = STACK.format(name=self.name, folder=self.folder, command=command, other=other and f', "other:{other}"')
         self.cluster.cli("deploy", "--no-wait", "-f", self.write_compose(text))
 
     def event(self, *kinds: str) -> str:
@@ -125,6 +126,22 @@ class RestoreProofs(ClusterCase):
             self.assertEqual((self.rows.read_text(), self.kept()), (NEWER, []), ends)
         self.backup_verb(0, "now", self.volume.name)
         self.assertEqual(max(self.backup.parent.glob("*.dump")).read_text(), NEWER)
+
+    def test_a_restore_leaves_other_volumes_alone(self) -> None:
+        self.backup.unlink()
+        self.deploy("sleep 1000", f"{self.folder}/other")
+        self.wait_healthy(self.name, 1)
+        other = self.volume.with_name(self.name + "_other") / "rows"
+        other.write_text(NEWER)
+        other.chmod(0o666)
+        self.backup.write_text(ROWS)
+        self.back.write_text("cat >$1/other/rows; ln -s $1/other/rows $1/seen/rows")
+        said = self.backup_verb(1, "restore", self.volume.name, str(self.backup), "--yes")
+        self.assertIn(f"keeps this data in the volume {self.name}_other", said)
+        self.back.write_text("echo started >$1/other/rows; " + WHOLE)
+        said = self.backup_verb(0, "restore", self.volume.name, str(self.backup), "--yes")
+        self.assertIn(f"is discarded: {self.name}_other", said)
+        self.assertEqual((self.rows.read_text(), other.read_text()), (ROWS, NEWER))
 
     def test_back_waits_for_the_end_of_the_start_script(self) -> None:
         (self.folder / "start").write_text(START)

@@ -54,6 +54,7 @@ class ArchiveSender : public std::enable_shared_from_this<ArchiveSender> {
   void Hear() { heard_ = TalkClock::now(); }
   const std::string& problem() const { return problem_; }
   int code() const { return code_; }
+  bool has_sent_all() const { return has_sent_all_; }
 
  private:
   void GiveUp(const std::string& why, int code) {
@@ -89,6 +90,7 @@ class ArchiveSender : public std::enable_shared_from_this<ArchiveSender> {
                                const std::string why = self->talk_.whole();
                                if (!why.empty()) return self->GiveUp(why, 1);
                                self->queue_->Write(ExecFrame('e', ""));
+                               self->has_sent_all_ = true;
                                return;
                              }
                              self->queue_->Write(ExecFrame('i', {self->piece_.data(), got}));
@@ -104,6 +106,7 @@ class ArchiveSender : public std::enable_shared_from_this<ArchiveSender> {
   TalkClock::time_point heard_ = TalkClock::now();
   std::string problem_;
   int code_ = 1;
+  bool has_sent_all_ = false;
   std::array<char, 32 << 10> piece_{};
 };
 
@@ -170,8 +173,12 @@ void CopyVolume(CliContext& context, const VolumeTalk& talk) {
   if (done && problem.empty()) return;
   const bool own = problem.empty() && sender && !sender->problem().empty();
   if (own) problem = sender->problem();
+  // Once the box has all of it, the box may finish without this side.
+  const bool unknown = (own || problem.empty()) && sender && sender->has_sent_all();
   if (problem.empty()) problem = "the connection to its box broke";
-  CliError error(fmt::format("{}: {}; the volume is as it was", talk.volume, problem));
+  CliError error(fmt::format(
+      "{}: {}; {}", talk.volume, problem,
+      unknown ? "the volume is as it was, unless its box had just finished" : "the volume is as it was"));
   if (own) error.exit_code = sender->code();
   throw error;
 }

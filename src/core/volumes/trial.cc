@@ -172,6 +172,26 @@ ServiceSpec RestoreSpec(ServiceSpec spec, const CopyPlan& plan) {
   return spec;
 }
 
+std::set<std::string> OtherVolumes(const ServiceSpec& spec, const std::string& volume) {
+  std::set<std::string> others;
+  for (const Mount& mount : spec.mounts) {
+    if (mount.kind == MountKind::kVolume && mount.source != volume) others.insert(mount.source);
+  }
+  return others;
+}
+
+Result<std::string> JudgeRestoredBytes(const RestoredBytes& bytes) {
+  constexpr std::uint64_t kPackedMax = 10;  // a database's files may be that much smaller than its dump
+  std::string names;
+  for (const auto& [name, written] : bytes.discarded) {
+    if (written > bytes.in_volume && bytes.in_volume <= bytes.dump / kPackedMax)
+      return BadInput("the service keeps this data in the volume " + name +
+                      ": set x-copies on the volume that has the data, and restore that one");
+    if (written > 0) names += (names.empty() ? "" : ", ") + name;
+  }
+  return names.empty() ? names : "what the service wrote into other volumes meanwhile is discarded: " + names;
+}
+
 std::set<std::string> VolumesReadInTrial(const ServiceSpec& spec, const std::string& volume) {
   std::set<std::string> names;
   for (const Mount& mount : spec.mounts) {

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -59,10 +60,19 @@ bool IsEmptyDump(std::string_view dump);
 
 // The service without ports, networks, devices, file servers and privileges.
 ServiceSpec TrialSpec(ServiceSpec spec);
-// `backup restore` runs the service as a trial does, on a new volume that then takes the place of the old one. Its other
-// mounts are real, and it has no ports. It can call other services where `back` is handwritten, or it mounts a file server.
+// `backup restore` runs the service as a trial does, on a new volume that then takes the place of the old one. It sees
+// its other volumes, whose changes are discarded, and has no ports. It can call other services where `back` is handwritten, or it mounts a file server.
 bool RestoreUsesNetwork(const ServiceSpec& spec, const CopyPlan& plan);
 ServiceSpec RestoreSpec(ServiceSpec spec, const CopyPlan& plan);
+std::set<std::string> OtherVolumes(const ServiceSpec& spec, const std::string& volume);
+// Bytes of files after the dump was read. The proof would pass on data that went into another volume, and is discarded.
+struct RestoredBytes {
+  std::uint64_t dump = 0;
+  std::uint64_t in_volume = 0;
+  std::map<std::string, std::uint64_t> discarded = {};  // by volume: its files that were written
+};
+// An error if the data is in another volume. Else a warning of what is discarded, which may be empty.
+Result<std::string> JudgeRestoredBytes(const RestoredBytes& bytes);
 // The volumes whose real content the trial sees: those that the service only reads. All others begin as new ones.
 std::set<std::string> VolumesReadInTrial(const ServiceSpec& spec, const std::string& volume);
 

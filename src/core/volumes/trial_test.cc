@@ -132,6 +132,14 @@ TEST(TrialTest, DatabasesAreEmptiedOnlyBeforeAHandwrittenPsqlReadsAWholeDump) {
   EXPECT_FALSE(empties("pg_dumpall", "psql", "other"));
 }
 
+TEST(TrialTest, ARestoreFailsIfItsDataWentIntoAnotherVolume) {
+  EXPECT_FALSE(JudgeRestoredBytes({9000, 0, {{"inner", 9000}}}));
+  EXPECT_FALSE(JudgeRestoredBytes({9000, 100, {{"inner", 2000}}}));
+  EXPECT_TRUE(JudgeRestoredBytes({9000, 2000, {{"logs", 90000}}}).value().ends_with(": logs"));
+  EXPECT_EQ(JudgeRestoredBytes({9000, 0, {{"unused", 0}}}).value(), "")
+      << "`back` may write into another service";
+}
+
 TEST(TrialTest, HealthMustLast) {
   const Time start{};
   TrialHealth health(HealthCheck{}, start);

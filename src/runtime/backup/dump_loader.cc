@@ -82,6 +82,7 @@ class DumpLoader::Session final : public ByteSink, public std::enable_shared_fro
     std::erase(loader_.sessions_, shared_from_this());
     const std::shared_ptr<ByteSink> out = std::exchange(out_, nullptr);
     if (!end.output.empty()) out->Write(ExecFrame('n', "the last output of the service:\n" + end.output));
+    if (!end.warning.empty()) out->Write(ExecFrame('n', end.warning));
     out->Write(end.ran ? ExecFrame('x', "0") : ExecFrame('f', end.ran.error().message));
     out->End();
   }

@@ -97,7 +97,7 @@ TrialEnd RunTrial(const TrialOrder& order, ContainerRunner& containers, const st
   const auto end = Run({order.program_dir / "homeostat", std::string(kTrialFlag)},
                        {.input = PackTrialOrder(order), .group = ProcessGroup::kOwn, .stop = stop});
   if (!end) return {std::unexpected(end.error())};
-  if (end->ok()) return {};
+  if (end->ok()) return {.ran = {}, .warning = end->out};
   return {BadInput(end->out.empty() ? fmt::format("the {} ended with code {}", order.Noun(), end->exit_code)
                                     : end->out),
           end->error};

@@ -5,8 +5,8 @@
 // The parent stays outside. It ends the child when the agent dies, the disk fills or the time is over, and removes the files.
 //
 // Exit code 0: the service became healthy on the copy, and a dump is proven to be in the volume: the service was
-// started again before `by` ran. After a restore the service has stopped, and the new volume is synced.
-// Else the standard output has the cause, and the standard error has the last lines of the service.
+// started again before `by` ran. After a restore the service has stopped, the new volume is synced, and
+// the standard output may have a warning. Else the standard output has the cause, and the standard error has the last lines of the service.
 #pragma once
 
 #include <stop_token>
@@ -24,6 +24,7 @@ int RunTrialProgram();
 struct TrialEnd {
   Result<void> ran;
   std::string output = {};  // after a failure: the errors of `back`, and the last lines of the service
+  std::string warning = {};
 };
 // The agent's side: unpacks the image and runs that program. Blocks.
 TrialEnd RunTrial(const TrialOrder& order, ContainerRunner& containers, const std::stop_token& stop);

@@ -62,8 +62,10 @@ class Covers {
  public:
   explicit Covers(Fd folder) : folder_(std::move(folder)) {}
 
-  bool Cover(const Fd& lower, const fs::path& point) {
-    const std::string upper = fmt::format("{}/{}", HeldPath(folder_), ++count_), work = upper + ".work";
+  // `name`: of the folder for its changes; empty: a number.
+  bool Cover(const Fd& lower, const fs::path& point, const std::string& name = "") {
+    const std::string numbered = fmt::format("{}/{}", HeldPath(folder_), ++count_), work = numbered + ".work";
+    const std::string upper = name.empty() ? numbered : HeldPath(folder_) + "/" + name;
     const std::string options =
         fmt::format("lowerdir={},upperdir={},workdir={}", HeldPath(lower), upper, work);
     struct stat top {};
@@ -97,18 +99,21 @@ Result<void> FurnishTrialData(const TrialOrder& order, const fs::path& own, Cove
   return {};
 }
 
-Result<void> FurnishRestore(const TrialOrder& order, const fs::path& own) {
-  std::map<fs::path, fs::path> real{{"volumes", order.draft}};  // each before those in it
+Result<void> FurnishRestore(const TrialOrder& order, const fs::path& folder, Covers& covers) {
+  const fs::path own = folder / "data";
+  std::map<fs::path, fs::path> real{{"volumes", order.draft}, {kTrialChanges, folder / "cover"}};
   if (order.network) real.emplace("network", order.data_dir / "network");
-  for (const Mount& each : order.spec.mounts) {
-    if (each.kind == MountKind::kVolume && each.source != order.volume)
-      real.emplace(fs::path("volumes") / each.source, VolumeFolder(order.data_dir, each.source));
-  }
   std::error_code ignored;
   for (const auto& [name, path] : real) {
     fs::create_directories(own / name, ignored);
     if (mount(path.c_str(), (own / name).c_str(), nullptr, MS_BIND | MS_REC, nullptr) != 0)
       return SandboxError(path);
+  }
+  for (const std::string& name : OtherVolumes(order.spec, order.volume)) {
+    fs::create_directories(own / "volumes" / name, ignored);
+    if (!covers.Cover(HoldPath(VolumeFolder(order.data_dir, name)), own / "volumes" / name,
+                      ChangesOfVolume(name)))
+      return SandboxError("the volume " + name);
   }
   // Its secrets end with it, also when it is killed.
   const std::string secrets = SecretsRootOf(order.node);
@@ -185,7 +190,7 @@ Result<void> EnterTrialSandbox(const TrialOrder& order) {
   const fs::path data_dir = fs::canonical(order.data_dir, error);
   const Fd own = HoldPath(folder / "data");
   if (error || !own) return SandboxError(order.data_dir);
-  if (auto laid = order.IsRestore() ? FurnishRestore(order, folder / "data") : CoverTheBox(data_dir, covers);
+  if (auto laid = order.IsRestore() ? FurnishRestore(order, folder, covers) : CoverTheBox(data_dir, covers);
       !laid)
     return laid;
   fs::create_directories(data_dir, error);  // under /dev/shm, which is empty now

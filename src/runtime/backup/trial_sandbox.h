@@ -6,8 +6,8 @@
 //     cannot be reached through an overlay. /dev and /sys stay as they are.
 //  3. The agent's data directory is that of the trial, with the real bundles and layers.
 //
-// A restore differs: the folders of the box and the service's other volumes are real, DATA/volumes is the order's draft, and
-// the network is the order's if that has one.
+// A restore differs: the folders of the box are real, DATA/volumes is the order's draft with overlays of the service's other
+// volumes, and the network is the order's if that has one.
 //
 // The mounts end with the last of these processes.
 #pragma once
@@ -16,6 +16,10 @@
 #include "runtime/backup/trial_order.h"
 
 namespace hs {
+
+// In a restore, DATA/kTrialChanges/ChangesOfVolume(NAME) has the files that were written in another volume.
+inline constexpr const char* kTrialChanges = "changes";
+inline std::string ChangesOfVolume(const std::string& name) { return "volume-" + name; }
 
 // The caller is process 1 of a new PID namespace, and has one thread. After an error it must start nothing.
 Result<void> EnterTrialSandbox(const TrialOrder& order);

@@ -20,6 +20,7 @@
 #include "core/volumes/pipefail.h"
 #include "core/volumes/trial.h"
 #include "runtime/backup/before_back.h"
+#include "runtime/backup/trial_sandbox.h"
 #include "runtime/bundle/bundle.h"
 #include "runtime/os/fd.h"
 #include "runtime/os/run.h"
@@ -209,6 +210,30 @@ class TrialReplica {
   ProcessHost host_;
 };
 
+std::uint64_t BytesOfFiles(const fs::path& folder) {
+  std::uint64_t bytes = 0;
+  std::error_code error, ignored;
+  for (fs::recursive_directory_iterator it(folder, error), end; !error && it != end; it.increment(error)) {
+    if (fs::is_regular_file(it->symlink_status(ignored))) bytes += it->file_size(ignored);
+  }
+  return bytes;
+}
+
+Result<void> ConcludeRestore(const TrialOrder& order) {
+  std::error_code ignored;
+  RestoredBytes bytes{fs::file_size(order.data_dir / kTrialCopy, ignored),
+                      BytesOfFiles(order.data_dir / "volumes" / order.volume)};
+  for (const std::string& name : OtherVolumes(order.spec, order.volume))
+    bytes.discarded[name] = BytesOfFiles(order.data_dir / kTrialChanges / ChangesOfVolume(name));
+  const Result<std::string> warning = JudgeRestoredBytes(bytes);
+  if (!warning) return std::unexpected(warning.error());
+  const Fd volumes(open((order.data_dir / "volumes").c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (!volumes || syncfs(volumes.get()) != 0)
+    return BadInput(fmt::format("the new volume cannot be synced: {}", std::strerror(errno)));
+  std::cout << *warning << std::flush;
+  return {};
+}
+
 Result<void> LoadAndProve(const TrialOrder& order, const BundleStore& bundles) {
   const auto plan = std::ranges::find(order.spec.copies, order.volume, &CopyPlan::volume);
   if (plan == order.spec.copies.end() || plan->by.empty())
@@ -222,9 +247,7 @@ Result<void> LoadAndProve(const TrialOrder& order, const BundleStore& bundles) {
   if (auto proven = replica->WithLastLines(replica->Prove(*plan)); !proven || !order.IsRestore())
     return proven;
   replica->Stop();
-  const Fd volumes(open((order.data_dir / "volumes").c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  if (volumes && syncfs(volumes.get()) == 0) return {};
-  return BadInput(fmt::format("the new volume cannot be synced: {}", std::strerror(errno)));
+  return ConcludeRestore(order);
 }
 
 }  // namespace

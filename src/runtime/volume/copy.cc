@@ -63,8 +63,10 @@ class VolumeCopy final : public ByteSink, public std::enable_shared_from_this<Vo
       if (const auto self = weak.lock()) self->End();
     });
     Beat();
-    if (command_.work != VolumeWork::kReplace || command_.replace) return Begin();
     const std::string& name = command_.volumes.front();
+    if (IsDumpOrder(command_))
+      return OnDisk([folder = handler_->At(name)] { return CheckExchangeable(folder); }, [this] { Begin(); });
+    if (command_.work != VolumeWork::kReplace || command_.replace) return Begin();
     OnDisk(
         [name, folder = handler_->At(name)]() -> Result<void> {
           if (!HasContent(folder)) return {};

@@ -31,6 +31,16 @@ bool HasContent(const fs::path& volume) {
   return false;
 }
 
+Result<void> CheckExchangeable(const fs::path& volume) {
+  struct statx looks {};
+  if (statx(AT_FDCWD, volume.c_str(), AT_SYMLINK_NOFOLLOW, STATX_TYPE, &looks) != 0) return {};
+  if (!S_ISLNK(looks.stx_mode) && (looks.stx_attributes & STATX_ATTR_MOUNT_ROOT) == 0) return {};
+  return BadInput(
+      fmt::format("{} is a mount point or a link, so no new volume can take its place. "
+                  "homeostat exec -i can feed the backup to the running service",
+                  volume.string()));
+}
+
 Result<void> Exchange(const fs::path& draft, const fs::path& volume) {
   std::error_code error;
   if (!fs::exists(volume, error)) {
@@ -63,8 +73,14 @@ Result<void> ExchangeAndKeep(const fs::path& draft, const fs::path& volume, cons
   std::error_code error, ignored;
   fs::rename(draft, kept, error);
   if (!error) {
-    const Result<void> synced = SyncFolder(kept.parent_path());
-    return synced ? Exchange(kept, volume) : synced;
+    struct stat fresh {
+    }, there{};
+    stat(kept.c_str(), &fresh);
+    Result<void> done = SyncFolder(kept.parent_path());
+    if (done) done = Exchange(kept, volume);
+    if (!done && stat(kept.c_str(), &there) == 0 && there.st_ino == fresh.st_ino)
+      fs::rename(kept, draft, ignored);
+    return done;
   }
   if (error == std::errc::cross_device_link) {
     Result<void> copied = RunChecked({"cp", "--archive", "--no-target-directory", volume, spare});

@@ -10,6 +10,9 @@ namespace hs {
 Result<void> SyncFolder(const std::filesystem::path& folder);
 bool HasContent(const std::filesystem::path& volume);
 
+// Fails for a mount point or a link: the new content would not be on that disk.
+Result<void> CheckExchangeable(const std::filesystem::path& volume);
+
 // With the owner and the mode of `replaced`, if that is there: an archive need not say them.
 Result<void> MakeDraft(const std::filesystem::path& draft, const std::filesystem::path& replaced);
 

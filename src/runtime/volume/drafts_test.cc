@@ -53,5 +53,13 @@ TEST_F(DraftsTest, NothingIsExchangedIfTheFormerContentCannotBeKept) {
   EXPECT_EQ(WordIn(folder / "data"), "old");
 }
 
+TEST_F(DraftsTest, AMountPointOrALinkIsNotExchanged) {
+  const std::filesystem::path folder = FolderIn("/var/tmp");
+  std::filesystem::create_directory_symlink("/var/tmp", folder / "link");
+  EXPECT_TRUE(CheckExchangeable(folder));
+  EXPECT_FALSE(CheckExchangeable(folder / "link"));
+  EXPECT_FALSE(CheckExchangeable("/dev/shm"));
+}
+
 }  // namespace
 }  // namespace hs
