@@ -31,6 +31,7 @@ class Writer:
         self.first_row_at = {}  # by place
         self.rows_left = None  # before it ends; None: it goes on
         self.in_crowd = False  # its service was allowed several writers while it ran
+        self.began_in = set()  # its volumes that a command was replacing at its start
         self.alive = True
 
     def __repr__(self):
@@ -120,6 +121,7 @@ class Writers:
                 place.volume = volume[1]
             if not writer.box.is_clone:
                 self.ledger.mounted(place, writer.box)
+        writer.began_in = self.ledger.held & {place.volume for _, place in writer.mounts}
         writer.service, writer.rows_left = service, ROWS_OF_A_RUN.get(service.mode)
         self.order_rows(writer)
 
@@ -154,6 +156,8 @@ class Writers:
                 return writer.send(f"end {int(bool(service.broken))}")
             writer.rows_left -= 1
         for mount, place in writer.mounts:
+            if writer.began_in & self.ledger.held and place.volume is not None:
+                continue  # it may be the private instance of a restore, whose writes to volumes the manual discards
             if not mount.read_only and self.ledger.takes_writes(place) and not writer.box.is_clone:
                 self.order(writer, place, None, 1, ["row", mount.path + "/rows" * (not mount.is_file)])
 
