@@ -96,7 +96,7 @@ TEST(Volumes, ADumpIsNeverSentToABoxThatWouldUnpackIt) {
   const auto run_version = [&](const char* version) {
     MemberMeta meta = *view.members[0].meta;
     meta.version = version;
-    view.members[0].meta = std::make_shared<const MemberMeta>(meta);
+    view.members[0].meta = meta;
   };
   run_version("0.3.0");
   EXPECT_THAT(Refused(restore()), HasSubstr("upgrade that box"));

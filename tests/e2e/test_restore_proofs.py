@@ -110,18 +110,18 @@ class RestoreProofs(ClusterCase):
         self.back.write_text(HANGS)
         node, begun = self.cluster.nodes[0], self.folder / "begun"
         for ends in ("the command", "the agent"):
-            with subprocess.Popen([self.cluster.binary, "--data", node.data, "backup", "restore", self.volume.name, "--yes"],
-                                  stderr=subprocess.DEVNULL) as restore:
-                self.addCleanup(restore.kill)
-                self.cluster.wait(begun.exists, PATIENCE, "`back` has written a part")
-                begun.unlink()
-                self.assertEqual(self.cluster.healthy(self.name), [], "no replica serves meanwhile")
-                if ends == "the command":
-                    restore.send_signal(signal.SIGINT)
-                else:
-                    node.kill_agent()
-                    node.start()
-                self.assertNotEqual(restore.wait(PATIENCE), 0)
+            restore = subprocess.Popen([self.cluster.binary, "--data", node.data, "backup", "restore", self.volume.name, "--yes"],
+                                       stderr=subprocess.DEVNULL)
+            self.addCleanup(restore.kill)
+            self.cluster.wait(begun.exists, PATIENCE, "`back` has written a part")
+            begun.unlink()
+            self.assertEqual(self.cluster.healthy(self.name), [], "no replica serves meanwhile")
+            if ends == "the command":
+                restore.send_signal(signal.SIGINT)
+            else:
+                node.kill_agent()
+                node.start()
+            self.assertNotEqual(restore.wait(PATIENCE), 0)
             self.wait_healthy(self.name, 1)
             self.assertEqual((self.rows.read_text(), self.kept()), (NEWER, []), ends)
         self.backup_verb(0, "now", self.volume.name)

@@ -181,10 +181,11 @@ std::set<std::string> OtherVolumes(const ServiceSpec& spec, const std::string& v
 }
 
 Result<std::string> JudgeRestoredBytes(const RestoredBytes& bytes) {
-  constexpr std::uint64_t kPackedMax = 10;  // a database's files may be that much smaller than its dump
+  // Files may be far smaller than their dump, as a database compresses and tar pads.
+  const bool is_scant = bytes.in_volume <= bytes.dump / 100;
   std::string names;
   for (const auto& [name, written] : bytes.discarded) {
-    if (written > bytes.in_volume && bytes.in_volume <= bytes.dump / kPackedMax)
+    if (is_scant && written > (bytes.in_volume == 0 ? 0 : bytes.dump / 10))
       return BadInput("the service keeps this data in the volume " + name +
                       ": set x-copies on the volume that has the data, and restore that one");
     if (written > 0) names += (names.empty() ? "" : ", ") + name;

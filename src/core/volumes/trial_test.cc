@@ -134,7 +134,8 @@ TEST(TrialTest, DatabasesAreEmptiedOnlyBeforeAHandwrittenPsqlReadsAWholeDump) {
 
 TEST(TrialTest, ARestoreFailsIfItsDataWentIntoAnotherVolume) {
   EXPECT_FALSE(JudgeRestoredBytes({9000, 0, {{"inner", 9000}}}));
-  EXPECT_FALSE(JudgeRestoredBytes({9000, 100, {{"inner", 2000}}}));
+  EXPECT_FALSE(JudgeRestoredBytes({9000, 50, {{"inner", 2000}}}));
+  EXPECT_TRUE(JudgeRestoredBytes({10240, 50, {{"logs", 300}}})) << "a tar archive of one small file";
   EXPECT_TRUE(JudgeRestoredBytes({9000, 2000, {{"logs", 90000}}}).value().ends_with(": logs"));
   EXPECT_EQ(JudgeRestoredBytes({9000, 0, {{"unused", 0}}}).value(), "")
       << "`back` may write into another service";
