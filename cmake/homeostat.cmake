@@ -1,6 +1,7 @@
-# hs_library(NAME [DEPS target...] [SKIP file...] [SHARDS n] [SIMULATES]): a static library of every *.cc beside it, and one test
-# program NAME_test of every *_test.cc, registered with ctest. So no test can exist without being built. Tests that take
-# minutes run as SHARDS parts, on several processors. Tests that are marked SIMULATES are optimized.
+# hs_library(NAME [DEPS target...] [SKIP file...] [SHARDS n] [SIMULATES]): a static library of every *.cc beside it and in its
+# subfolders that have no CMakeLists.txt, and one test program NAME_test of every *_test.cc, registered with ctest. So no test
+# can exist without being built. Tests that take minutes run as SHARDS parts, on several processors. Tests that are marked
+# SIMULATES are optimized.
 #
 # Several files are compiled as one (HS_UNITY), since most of the time goes into the headers that they share: names in
 # unnamed namespaces must differ within a library.
@@ -62,6 +63,13 @@ function(hs_library name)
     set(ARG_BATCH 10)  # larger where the templates of libraries take most of a batch's time
   endif()
   file(GLOB sources CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*.cc)
+  file(GLOB below CONFIGURE_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/*/*.cc)
+  foreach(source ${below})
+    get_filename_component(folder ${source} DIRECTORY)
+    if(NOT EXISTS ${folder}/CMakeLists.txt)
+      list(APPEND sources ${source})
+    endif()
+  endforeach()
   set(tests ${sources})
   list(FILTER tests INCLUDE REGEX "_test\\.cc$")
   list(FILTER sources EXCLUDE REGEX "_test\\.cc$")

@@ -2,7 +2,7 @@
 
 #include "api/confirmation.h"
 #include "api/json.h"
-#include "api/stack_json.h"
+#include "api/stacks/stack_json.h"
 
 namespace hs {
 

@@ -5,12 +5,12 @@
 #include <algorithm>
 
 #include "api/call_test.h"
-#include "api/event_tail.h"
 #include "api/find.h"
 #include "api/json.h"
-#include "api/log_json.h"
+#include "api/logs/event_tail.h"
+#include "api/logs/log_json.h"
 #include "api/routes.h"
-#include "api/stack_json.h"
+#include "api/stacks/stack_json.h"
 #include "api/view_fixture_test.h"
 
 namespace hs {

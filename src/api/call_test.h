@@ -4,7 +4,7 @@
 #include "api/api.h"
 #include "api/json.h"
 #include "api/view_fixture_test.h"
-#include "api/why.h"
+#include "api/why/why.h"
 
 namespace hs {
 

@@ -10,13 +10,13 @@
 #include <iterator>
 #include <map>
 
-#include "api/addresses.h"
-#include "api/backing_trouble.h"
-#include "api/data_trouble.h"
-#include "api/mirror_views.h"
-#include "api/notify_state.h"
-#include "api/objects_at_stake.h"
-#include "api/outage.h"
+#include "api/address/addresses.h"
+#include "api/alerting/notify_state.h"
+#include "api/data/backing_trouble.h"
+#include "api/data/data_trouble.h"
+#include "api/data/objects_at_stake.h"
+#include "api/mirror/mirror_views.h"
+#include "api/stacks/outage.h"
 #include "core/intent/bonds.h"
 #include "core/intent/closed_ports.h"
 #include "core/intent/keys.h"

@@ -4,22 +4,22 @@
 
 #include <algorithm>
 
+#include "api/access/hidden.h"
+#include "api/backup/return_remarks.h"
 #include "api/body.h"
 #include "api/confirmation.h"
+#include "api/data/objects_at_stake.h"
 #include "api/find.h"
 #include "api/handlers.h"
-#include "api/hidden.h"
 #include "api/json.h"
-#include "api/mirror_remarks.h"
-#include "api/objects_at_stake.h"
-#include "api/partial_deploy.h"
-#include "api/place_users.h"
-#include "api/progress.h"
-#include "api/return_remarks.h"
-#include "api/revisions.h"
-#include "api/stack_history.h"
-#include "api/stack_json.h"
-#include "api/volume_checks.h"
+#include "api/mirror/mirror_remarks.h"
+#include "api/stacks/partial_deploy.h"
+#include "api/stacks/progress.h"
+#include "api/stacks/revisions.h"
+#include "api/stacks/stack_history.h"
+#include "api/stacks/stack_json.h"
+#include "api/volumes/place_users.h"
+#include "api/volumes/volume_checks.h"
 #include "core/intent/box_labels.h"
 #include "core/intent/desired.h"
 #include "core/intent/keys.h"
@@ -77,7 +77,7 @@ Result<void> CheckPorts(const NodeView& view, const StackSpec& stack) {
     for (const PublishedPort& published : service.ports) {
       if (before != nullptr && std::ranges::find(before->spec.ports, published) != before->spec.ports.end())
         continue;
-      // The door's port too: such a container gets the requests that no route claims (core/engines/names.h), or those
+      // The door's port too: such a container gets the requests that no route claims (core/network/names.h), or those
       // to the address that it names.
       const bool shares = service.container.has_value();
       const char* owner = nullptr;

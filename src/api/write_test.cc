@@ -2,7 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "api/call_test.h"
-#include "api/stack_json.h"
+#include "api/stacks/stack_json.h"
 #include "core/intent/keys.h"
 
 namespace hs {

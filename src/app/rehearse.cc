@@ -6,7 +6,7 @@
 #include <cmath>
 #include <fstream>
 
-#include "app/cli/compose_file.h"
+#include "app/cli/stacks/compose_file.h"
 #include "app/curve_text.h"
 #include "core/model/latency.h"
 #include "sim/rehearsal.h"

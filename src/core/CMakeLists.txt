@@ -1,7 +1,8 @@
 # Mechanisms do not include each other: model/ holds what they share, worker/, controller/ and node/
 # compose them.
 add_subdirectory(model)
-foreach(mechanism address alerting doctor firewall install membership health routing intent observation leadership regions control placement engines data jobs volumes mirror)
+foreach(mechanism address alerting doctor firewall install membership health routing intent observation leadership regions control placement
+                  network door certificates engines bus fence data jobs volumes backup mirror)
   add_subdirectory(${mechanism})
 endforeach()
 add_subdirectory(worker)

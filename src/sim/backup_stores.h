@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "core/volumes/backup_tasks.h"
+#include "core/backup/backup_tasks.h"
 #include "sim/volume_checker.h"
 
 namespace hs::sim {

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "core/engines/life_cycle_standing.h"
+#include "core/engines/life_cycle_status.h"
 #include "core/intent/desired.h"
 #include "core/intent/engine_notes.h"
 
@@ -110,10 +110,10 @@ EngineStatus BusService::Follow(HostIndex host) {
 }
 
 std::string BusService::WhyUnwell(HostIndex host) const {
-  const EngineStanding standing = StandingOf(kBusRules, boxes_[host].facts);
+  const EngineHealth standing = StandingOf(kBusRules, boxes_[host].facts);
   const auto running =
       std::ranges::count_if(boxes_, [](const BoxPart& box) { return box.server.has_value(); });
-  const auto serving = std::ranges::count(standing.members, true, &EngineStanding::Place::serves);
+  const auto serving = std::ranges::count(standing.members, true, &EngineHealth::Place::serves);
   if (!standing.serves) return "the bus does not serve: " + standing.why;
   if (running != serving || std::cmp_not_equal(serving, standing.members.size()) ||
       std::cmp_not_equal(serving, std::min<std::size_t>(kBusRules.members, world_.size())))
@@ -121,7 +121,7 @@ std::string BusService::WhyUnwell(HostIndex host) const {
            " serve";
   for (const BoxPart& box : boxes_) {
     if (BusReporter(box.facts) != BusReporter(boxes_[host].facts)) return "boxes name different reporters";
-    if (std::ranges::count(standing.members, BusServersFor(box.facts).front(), &EngineStanding::Place::box) ==
+    if (std::ranges::count(standing.members, BusServersFor(box.facts).front(), &EngineHealth::Place::box) ==
         0)
       return "a box tries a server that is gone";
   }

@@ -16,7 +16,7 @@
 #include <string>
 #include <vector>
 
-#include "core/engines/bus.h"
+#include "core/bus/bus.h"
 #include "sim/checkers.h"
 
 namespace hs::sim {

@@ -9,8 +9,8 @@
 #include <optional>
 #include <vector>
 
-#include "core/engines/fence.h"
 #include "core/engines/life_cycle_member.h"
+#include "core/fence/fence.h"
 #include "sim/world.h"
 
 namespace hs::sim {

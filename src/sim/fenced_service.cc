@@ -4,7 +4,7 @@
 #include <csignal>
 #include <utility>
 
-#include "core/engines/life_cycle_standing.h"
+#include "core/engines/life_cycle_status.h"
 #include "core/intent/engine_notes.h"
 #include "core/intent/keys.h"
 
@@ -161,7 +161,7 @@ void FencedService::Lease(HostIndex host) {
 }
 
 std::string FencedService::WhyUnwell(HostIndex host) const {
-  const EngineStanding standing = StandingOf(rules_, boxes_[host].agent.facts);
+  const EngineHealth standing = StandingOf(rules_, boxes_[host].agent.facts);
   if (!standing.serves) return "etcd does not serve: " + standing.why;
   if (!standing.warning.empty() || standing.members.size() != rules_.members)
     return "etcd is not whole: " + standing.warning;

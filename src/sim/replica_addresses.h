@@ -14,7 +14,7 @@
 #include <string>
 #include <vector>
 
-#include "core/engines/replica_addresses.h"
+#include "core/network/replica_addresses.h"
 #include "sim/checkers.h"
 
 namespace hs::sim {

@@ -5,9 +5,9 @@
 #include <map>
 
 #include "base/prng.h"
+#include "core/backup/backup_request.h"
 #include "core/intent/bonds.h"
 #include "core/intent/keys.h"
-#include "core/volumes/backup_request.h"
 #include "sim/volume_hosts.h"
 #include "sim/world.h"
 

@@ -1,4 +1,4 @@
-// What would be lost if a box died now. The cluster decides that (api/box_loss.h); this shows it.
+// What would be lost if a box died now. The cluster decides that (api/nodes/box_loss.h); this shows it.
 import { useState } from 'preact/hooks'
 import { boxLink, serviceLink, volumeLink } from './links.ts'
 import { Survivals } from './mirrors.tsx'

@@ -1,4 +1,4 @@
-// Mirrored volumes, what stacks survive, floating addresses and engines. The cluster decides (api/mirror_standing.h); this shows it.
+// Mirrored volumes, what stacks survive, floating addresses and engines. The cluster decides (api/mirror/mirror_health.h); this shows it.
 import { boxLink, stackLink } from './links.ts'
 import { type Mirror, type Survival } from './state.ts'
 import { useStore } from './store.ts'

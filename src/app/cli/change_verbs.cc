@@ -9,7 +9,7 @@
 #include <thread>
 
 #include "api/find.h"
-#include "app/cli/shutdown.h"
+#include "app/cli/nodes/shutdown.h"
 #include "app/cli/times.h"
 #include "app/cli/verbs.h"
 #include "app/cli/words.h"

@@ -7,15 +7,15 @@
 #include <algorithm>
 #include <csignal>
 
-#include "app/cli/address_verb.h"
+#include "app/cli/address/address_verb.h"
 #include "app/cli/client_verbs.h"
-#include "app/cli/completion.h"
-#include "app/cli/docker_words.h"
-#include "app/cli/literal_words.h"
-#include "app/cli/man_page.h"
-#include "app/cli/stack_scope.h"
-#include "app/cli/units_verb.h"
-#include "app/cli/verb_groups.h"
+#include "app/cli/stacks/stack_scope.h"
+#include "app/cli/stacks/units_verb.h"
+#include "app/cli/usage/completion.h"
+#include "app/cli/usage/docker_words.h"
+#include "app/cli/usage/literal_words.h"
+#include "app/cli/usage/man_page.h"
+#include "app/cli/usage/verb_groups.h"
 #include "app/cli/verbs.h"
 #include "app/cli/words.h"
 

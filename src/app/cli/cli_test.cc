@@ -11,8 +11,8 @@
 
 #include "app/cli/context.h"
 #include "app/cli/scratch_dir.h"
-#include "app/cli/verb_groups.h"
-#include "app/cli/volume_talk.h"
+#include "app/cli/usage/verb_groups.h"
+#include "app/cli/volumes/volume_talk.h"
 #include "app/cli/words.h"
 
 namespace hs {

@@ -5,10 +5,10 @@
 #include <string>
 #include <utility>
 
+#include "app/cli/access/saved_contexts.h"
 #include "app/cli/box_choice.h"
 #include "app/cli/indented_json.h"
-#include "app/cli/saved_contexts.h"
-#include "app/cli/stack_scope.h"
+#include "app/cli/stacks/stack_scope.h"
 
 namespace hs {
 namespace {

@@ -9,8 +9,8 @@
 #include <thread>
 
 #include "api/json.h"
+#include "app/cli/access/saved_contexts.h"
 #include "app/cli/box_choice.h"
-#include "app/cli/saved_contexts.h"
 #include "app/cli/words.h"
 
 extern char** environ;

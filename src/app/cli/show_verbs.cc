@@ -8,10 +8,10 @@
 #include "api/find.h"
 #include "api/json.h"
 #include "app/cli/indented_json.h"
-#include "app/cli/stack_verbs.h"
+#include "app/cli/stacks/stack_verbs.h"
 #include "app/cli/times.h"
 #include "app/cli/verbs.h"
-#include "app/cli/why_data.h"
+#include "app/cli/why/why_data.h"
 #include "app/cli/words.h"
 
 namespace hs {

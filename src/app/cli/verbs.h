@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "app/cli/compose_file.h"
 #include "app/cli/context.h"
+#include "app/cli/stacks/compose_file.h"
 
 namespace hs {
 

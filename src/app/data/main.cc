@@ -20,8 +20,8 @@
 #include "runtime/data/server.h"
 #include "runtime/data/talk/hand_over.h"
 #include "runtime/jobs/job_handler.h"
-#include "runtime/net/tls.h"
 #include "runtime/os/fd.h"
+#include "runtime/transport/tls.h"
 #include "wire/data/world_codec.h"
 
 namespace hs {

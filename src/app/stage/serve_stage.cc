@@ -16,8 +16,8 @@
 
 #include "app/stage/stage_backend.h"
 #include "runtime/http/server.h"
-#include "runtime/net/sockets.h"
-#include "runtime/net/tls_acceptor.h"
+#include "runtime/transport/sockets.h"
+#include "runtime/transport/tls_acceptor.h"
 
 namespace hs {
 namespace {

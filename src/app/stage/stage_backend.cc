@@ -4,8 +4,8 @@
 
 #include <algorithm>
 
-#include "api/exec_frames.h"
-#include "api/log_part.h"
+#include "api/exec/exec_frames.h"
+#include "api/logs/log_part.h"
 #include "core/model/latency.h"
 #include "core/observation/history.h"
 #include "runtime/crypto/secret_box.h"

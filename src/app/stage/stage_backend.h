@@ -9,7 +9,7 @@
 
 #include "runtime/crypto/identity.h"
 #include "runtime/http/backend.h"
-#include "runtime/paste/paste_desk.h"
+#include "runtime/paste/paste_handler.h"
 #include "sim/stage/stage.h"
 
 namespace hs {
@@ -60,7 +60,7 @@ class StageBackend final : public ApiBackend {
   const Identity& identity_;
   const Endpoint address_;
   const std::filesystem::path scratch_;
-  PasteDesk pasted_;
+  PasteHandler pasted_;
   DocumentsSeen documents_;
   std::set<Digest> bundles_;  // taken, and not kept
 };

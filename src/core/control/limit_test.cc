@@ -105,7 +105,7 @@ class Kitchen {
   void Arrive(Seen& seen) {
     next_arrival_ = now_ + (arrivals > 0 ? Draw(1 / arrivals) : 0.01);
     if (arrivals <= 0) return;
-    // As runtime/haproxy/admission.cc counts.
+    // As runtime/door/admission.cc counts.
     const bool is_short = room.room() < kRoomAtFirst;
     const std::size_t ahead =
         is_short && queue_.size() >= room.room() ? std::min(recent_, queue_.size()) : queue_.size();

@@ -14,7 +14,7 @@
 //   first answers may not be due yet.
 // - Never below kRoomMin: a service that answers nothing for a while must find somebody waiting when it wakes.
 // - HAProxy serves the newest first. Requests that came before the room shrank wait until the deadline, behind all others.
-//   They take none of the room: HAProxy counts those that came later (runtime/haproxy/admission.h).
+//   They take none of the room: HAProxy counts those that came later (runtime/door/admission.h).
 #pragma once
 
 #include <cstdint>

@@ -4,9 +4,9 @@
 #include <set>
 #include <utility>
 
+#include "core/backup/backups.h"
 #include "core/intent/bonds.h"
 #include "core/intent/folder_notes.h"
-#include "core/volumes/backups.h"
 
 namespace hs {
 namespace {

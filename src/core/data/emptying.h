@@ -2,7 +2,7 @@
 //
 // Like a removal: one hears how many boxes there are, again when half of them are gone, and when the flat is empty.
 //
-// api/still_there.h reads these events.
+// api/nodes/still_there.h reads these events.
 #pragma once
 
 #include <cstdint>

@@ -6,7 +6,7 @@
 #include <algorithm>
 
 #include "core/engines/life_cycle_member.h"
-#include "core/engines/life_cycle_standing.h"
+#include "core/engines/life_cycle_status.h"
 
 namespace hs {
 namespace {
@@ -34,7 +34,7 @@ struct EngineScene {
   void Remove(NodeId id) {
     std::erase_if(facts.boxes, [&](const EngineBox& box) { return box.id == id; });
   }
-  EngineStanding Standing() const { return StandingOf(rules, facts); }
+  EngineHealth Standing() const { return StandingOf(rules, facts); }
 
   bool HasMajority() const {
     const auto there = [&](const Seat& seat) {

@@ -1,4 +1,4 @@
-// The note (notes.h) that a stack has none of the addresses of version 0.2 (core/engines/kept_addresses.h).
+// The note (notes.h) that a stack has none of the addresses of version 0.2 (core/network/kept_addresses.h).
 //
 // It goes with its stack. Pure functions, defined in notes.cc.
 #pragma once

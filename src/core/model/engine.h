@@ -59,7 +59,7 @@ struct Roster {
   friend bool operator==(const Roster&, const Roster&) = default;
 };
 
-// What a box may do about a service with `x-singleton: fence` (core/engines/fence.h).
+// What a box may do about a service with `x-singleton: fence` (core/fence/fence.h).
 struct FenceHold {
   std::string service;
   bool allows_start = false;

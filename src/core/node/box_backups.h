@@ -2,7 +2,7 @@
 // (core/volumes). It also finds volumes whose folder is gone, and folders whose volume is on another box,
 // and notes whether folders without backups are unchanged.
 //
-// It runs beside the Node, under runtime/ and under sim/. The caller's duties are in core/volumes/backup_tasks.h.
+// It runs beside the Node, under runtime/ and under sim/. The caller's duties are in core/backup/backup_tasks.h.
 #pragma once
 
 #include <cstdint>
@@ -10,9 +10,9 @@
 #include <variant>
 #include <vector>
 
+#include "core/backup/backup_scheduler.h"
+#include "core/backup/restorer.h"
 #include "core/node/node.h"
-#include "core/volumes/backup_scheduler.h"
-#include "core/volumes/restorer.h"
 
 namespace hs {
 

@@ -3,7 +3,7 @@
 
 #include <vector>
 
-#include "core/engines/bus.h"
+#include "core/bus/bus.h"
 #include "core/node/view.h"
 
 namespace hs {

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "core/engines/life_cycle.h"
-#include "core/engines/life_cycle_standing.h"
+#include "core/engines/life_cycle_status.h"
 #include "core/node/view.h"
 
 namespace hs {
@@ -29,7 +29,7 @@ void GatherEngineFacts(Engine engine, const EngineSources& sources, EngineFacts&
 EngineFacts FactsOf(Engine engine, const NodeView& view);
 
 // Whether etcd has a majority, and on which boxes.
-inline EngineStanding EtcdStanding(const NodeView& view) {
+inline EngineHealth EtcdStanding(const NodeView& view) {
   return StandingOf(kEtcdRules, FactsOf(Engine::kEtcd, view));
 }
 

@@ -1,7 +1,7 @@
 // What a node knows of the governed engines (engine_facts.h).
 #include <algorithm>
 
-#include "core/engines/bus.h"
+#include "core/bus/bus.h"
 #include "core/intent/engine_notes.h"
 #include "core/intent/keys.h"
 #include "core/intent/mirror_notes.h"

@@ -1,4 +1,4 @@
-// Holds back replicas with `x-singleton: fence` while this box lacks their lease (core/engines/fence.h).
+// Holds back replicas with `x-singleton: fence` while this box lacks their lease (core/fence/fence.h).
 #include <algorithm>
 #include <utility>
 

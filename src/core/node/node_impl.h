@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "core/controller/controller.h"
-#include "core/engines/serving.h"
+#include "core/door/serving.h"
 #include "core/health/disk_gauge.h"
 #include "core/health/evidence.h"
 #include "core/health/strain.h"

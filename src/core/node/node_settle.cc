@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "core/controller/counts.h"
-#include "core/engines/door_need.h"
+#include "core/door/door_need.h"
 #include "core/intent/mirror_notes.h"
 #include "core/model/devices.h"
 #include "core/node/node_impl.h"

@@ -4,11 +4,11 @@
 #include <map>
 #include <utility>
 
-#include "core/engines/door_table.h"
-#include "core/engines/kept_addresses.h"
-#include "core/engines/peers.h"
+#include "core/door/door_table.h"
 #include "core/intent/bonds.h"
 #include "core/intent/own_addresses_note.h"
+#include "core/network/kept_addresses.h"
+#include "core/network/peers.h"
 
 namespace hs {
 namespace {

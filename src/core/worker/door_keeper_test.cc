@@ -2,8 +2,8 @@
 
 #include <gtest/gtest.h>
 
-#include "core/engines/peers.h"
 #include "core/intent/keys.h"
+#include "core/network/peers.h"
 
 namespace hs {
 namespace {

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "core/engines/peers.h"
 #include "core/model/members.h"
+#include "core/network/peers.h"
 
 namespace hs {
 namespace {

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <functional>
 
-#include "core/engines/peers.h"
+#include "core/network/peers.h"
 
 namespace hs {
 namespace {

@@ -5,7 +5,7 @@
 
 #include <cerrno>
 
-#include "runtime/net/sockets.h"
+#include "runtime/transport/sockets.h"
 
 namespace hs {
 namespace {

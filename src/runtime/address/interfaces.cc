@@ -14,8 +14,8 @@
 #include <string_view>
 
 #include "core/address/address_election.h"
-#include "runtime/net/sockets.h"
 #include "runtime/network/netlink.h"
+#include "runtime/transport/sockets.h"
 
 namespace hs {
 namespace {

@@ -9,7 +9,7 @@
 #include <thread>
 #include <utility>
 
-#include "core/engines/door_table.h"
+#include "core/door/door_table.h"
 #include "core/intent/box_labels.h"
 #include "core/intent/closed_ports.h"
 #include "core/intent/keys.h"
@@ -26,7 +26,7 @@
 #include "runtime/container/seeds.h"
 #include "runtime/crypto/primitives.h"
 #include "runtime/data/talk/stream.h"
-#include "runtime/haproxy/files.h"
+#include "runtime/door/files.h"
 #include "runtime/tunnel/files/folder.h"
 #include "wire/codec.h"
 

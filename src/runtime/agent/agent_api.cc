@@ -3,7 +3,7 @@
 #include <boost/asio/steady_timer.hpp>
 #include <set>
 
-#include "api/dump_order.h"
+#include "api/backup/dump_order.h"
 #include "core/intent/keys.h"
 #include "runtime/agent/agent_impl.h"
 #include "runtime/agent/clock.h"

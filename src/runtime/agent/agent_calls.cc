@@ -2,9 +2,9 @@
 #include <algorithm>
 #include <set>
 
-#include "core/engines/near_replicas.h"
+#include "core/door/near_replicas.h"
 #include "runtime/agent/agent_impl.h"
-#include "runtime/haproxy/call_telemetry.h"
+#include "runtime/door/call_telemetry.h"
 
 namespace hs {
 namespace {

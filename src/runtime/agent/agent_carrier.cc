@@ -1,7 +1,7 @@
 // What the network of containers needs of the agent: the members and the ways to them, and restarts that end a clash.
 #include <algorithm>
 
-#include "core/engines/names.h"
+#include "core/network/names.h"
 #include "runtime/agent/agent_impl.h"
 #include "runtime/agent/clock.h"
 #include "runtime/agent/log.h"

@@ -3,13 +3,13 @@
 #include <algorithm>
 
 #include "base/overloaded.h"
+#include "core/backup/database_dumps.h"
 #include "core/intent/keys.h"
-#include "core/volumes/database_dumps.h"
 #include "runtime/agent/agent_impl.h"
 #include "runtime/backup/lease_file.h"
 #include "runtime/crypto/secret_box.h"
 #include "runtime/exec/exec_session.h"
-#include "runtime/volume/home_marks.h"
+#include "runtime/volumes/home_marks.h"
 
 namespace hs {
 namespace {

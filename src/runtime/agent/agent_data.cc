@@ -1,7 +1,7 @@
 // What the agent tells homeostat-data of the cluster.
 #include <algorithm>
 
-#include "api/job_ends.h"
+#include "api/jobs/job_ends.h"
 #include "core/data/store_address.h"
 #include "core/intent/holdings_notes.h"
 #include "core/intent/keys.h"

@@ -5,8 +5,8 @@
 #include <boost/asio/steady_timer.hpp>
 #include <utility>
 
-#include "api/exec_frames.h"
-#include "api/revisions.h"
+#include "api/exec/exec_frames.h"
+#include "api/stacks/revisions.h"
 #include "core/intent/bonds.h"
 #include "core/intent/keys.h"
 #include "core/intent/notes.h"

@@ -19,7 +19,7 @@
 #include "runtime/bus/bus_host.h"
 #include "runtime/container/config.h"
 #include "runtime/crypto/secret_box.h"
-#include "runtime/volume/home_marks.h"
+#include "runtime/volumes/home_marks.h"
 #include "wire/codec.h"
 
 namespace hs {

@@ -16,48 +16,48 @@
 #include "core/node/box_backups.h"
 #include "core/node/node.h"
 #include "core/observation/history.h"
-#include "runtime/acme/site_keeper.h"
 #include "runtime/address/address_host.h"
 #include "runtime/agent/clock.h"
 #include "runtime/agent/data_program.h"
 #include "runtime/agent/disk_survey.h"
 #include "runtime/agent/enter.h"
 #include "runtime/agent/options.h"
+#include "runtime/alerting/notifier.h"
 #include "runtime/backup/backup_io.h"
 #include "runtime/backup/dump_loader.h"
 #include "runtime/backup/trial_runner.h"
 #include "runtime/backup/verb_runner.h"
 #include "runtime/bundle/bundle.h"
+#include "runtime/certificates/certificate_renewer.h"
 #include "runtime/container/devices.h"
 #include "runtime/crypto/data_dir.h"
+#include "runtime/door/door.h"
+#include "runtime/door/telemetry.h"
 #include "runtime/exec/one_offs.h"
-#include "runtime/haproxy/door.h"
-#include "runtime/haproxy/telemetry.h"
 #include "runtime/http/backend.h"
 #include "runtime/http/client.h"
 #include "runtime/http/server.h"
 #include "runtime/logs/log_pruner.h"
-#include "runtime/net/gossip_socket.h"
-#include "runtime/net/hint_check.h"
-#include "runtime/net/join.h"
-#include "runtime/net/lan_member.h"
-#include "runtime/net/line_host.h"
-#include "runtime/net/line_keeper.h"
-#include "runtime/net/link_host.h"
-#include "runtime/net/relay_server.h"
-#include "runtime/net/sockets.h"
-#include "runtime/net/tls.h"
-#include "runtime/net/tunnels.h"
 #include "runtime/network/port_guard.h"
 #include "runtime/network/service_names.h"
-#include "runtime/notify/notify_desk.h"
-#include "runtime/paste/paste_desk.h"
+#include "runtime/paste/paste_handler.h"
 #include "runtime/process/pacer.h"
 #include "runtime/process/process_host.h"
 #include "runtime/sense/metric_reader.h"
 #include "runtime/sense/sense.h"
 #include "runtime/store/store.h"
-#include "runtime/volume/volume_handler.h"
+#include "runtime/transport/gossip_socket.h"
+#include "runtime/transport/hint_check.h"
+#include "runtime/transport/join.h"
+#include "runtime/transport/lan_member.h"
+#include "runtime/transport/line_dialer.h"
+#include "runtime/transport/line_host.h"
+#include "runtime/transport/link_host.h"
+#include "runtime/transport/relay_server.h"
+#include "runtime/transport/sockets.h"
+#include "runtime/transport/tls.h"
+#include "runtime/transport/tunnels.h"
+#include "runtime/volumes/volume_handler.h"
 
 namespace hs {
 
@@ -82,7 +82,7 @@ class Agent : public ApiBackend {
   void Write(std::vector<std::pair<std::string, DocumentBody>> documents, std::string author,
              std::function<void(Result<Stamp>)> done) override;
   void TestNotify(std::function<void(ApiResponse)> done) override {
-    notify_->Test([done](const NotifyDesk::Errors& errors) { done(NotifyTested(errors)); });
+    notify_->Test([done](const Notifier::Errors& errors) { done(NotifyTested(errors)); });
   }
   void ReadCompose(ReadComposeCommand command, std::function<void(ApiResponse)> done) override {
     pasted_->Read(std::move(command), std::move(done));
@@ -289,7 +289,7 @@ class Agent : public ApiBackend {
   std::unique_ptr<Tunnels> tunnels_;
   std::unique_ptr<RelayServer> relay_;
   std::shared_ptr<LineHost> lines_;        // of others to this node
-  std::unique_ptr<LineKeeper> own_lines_;  // of this node to others, while it dials out
+  std::unique_ptr<LineDialer> own_lines_;  // of this node to others, while it dials out
   std::vector<Detour> detours_;
   DoorTable door_table_;  // as the node said; HAProxy gets tunnels in place of what is not reached directly
   std::unique_ptr<ProcessHost> processes_;
@@ -316,9 +316,9 @@ class Agent : public ApiBackend {
   boost::asio::steady_timer engines_timer_{loop_};
   Time engines_at_ = kNever;
   std::uint64_t engines_digest_ = 0;  // of the documents at the last look
-  std::unique_ptr<NotifyDesk> notify_;
-  std::unique_ptr<PasteDesk> pasted_;
-  std::unique_ptr<SiteKeeper> sites_;
+  std::unique_ptr<Notifier> notify_;
+  std::unique_ptr<PasteHandler> pasted_;
+  std::unique_ptr<CertificateRenewer> sites_;
   std::vector<std::string> site_problems_;
   std::unique_ptr<ServiceNames> names_;
   std::shared_ptr<CallTelemetry> calls_;

@@ -5,16 +5,16 @@
 #include <boost/asio/steady_timer.hpp>
 #include <filesystem>
 
-#include "core/engines/names.h"
 #include "core/intent/box_keys.h"
 #include "core/intent/keys.h"
+#include "core/network/names.h"
 #include "runtime/agent/agent_impl.h"
 #include "runtime/agent/clock.h"
 #include "runtime/agent/log.h"
 #include "runtime/crypto/byte_io.h"
 #include "runtime/crypto/primitives.h"
 #include "runtime/crypto/secret_box.h"
-#include "runtime/haproxy/files.h"
+#include "runtime/door/files.h"
 #include "runtime/http/collector.h"
 
 namespace hs {

@@ -14,8 +14,8 @@
 #include "runtime/container/volume_folder.h"
 #include "runtime/mirror/agent/mirror_paths.h"
 #include "runtime/mirror/agent/mirror_program.h"
-#include "runtime/volume/home_marks.h"
-#include "runtime/volume/mirror_sweep.h"
+#include "runtime/volumes/home_marks.h"
+#include "runtime/volumes/mirror_sweep.h"
 
 namespace hs {
 

@@ -1,10 +1,10 @@
 // Detours: what is sent over TCP to peers that are not reached directly, and what is carried for others.
 #include <algorithm>
 
-#include "api/certificates.h"
-#include "core/engines/door_need.h"
-#include "core/engines/names.h"
+#include "api/certificates/certificates.h"
+#include "core/door/door_need.h"
 #include "core/intent/keys.h"
+#include "core/network/names.h"
 #include "runtime/agent/agent_impl.h"
 #include "runtime/agent/clock.h"
 #include "runtime/agent/log.h"
@@ -22,7 +22,7 @@ void Agent::StartRoutes() {
   config.self = identity_.node;
   relay_ = std::make_unique<RelayServer>(
       opener, config, [this](NodeId node, TunnelService service) { return PortOf(node, service); });
-  own_lines_ = std::make_unique<LineKeeper>(loop_, opener, [this](TlsStream&& stream, NodeId relay) {
+  own_lines_ = std::make_unique<LineDialer>(loop_, opener, [this](TlsStream&& stream, NodeId relay) {
     relay_->ServeLine(std::move(stream), relay);
   });
 }
@@ -101,7 +101,7 @@ void Agent::Do(UseDetours& output) {
 }
 
 void Agent::StartSites() {
-  SiteKeeper::Cluster cluster;
+  CertificateRenewer::Cluster cluster;
   cluster.find = [this](const std::string& name) -> const SecretDoc* {
     const Document* document = node_->FindDocument(SecretKey(name));
     return document == nullptr ? nullptr : std::get_if<SecretDoc>(&document->body);
@@ -114,12 +114,12 @@ void Agent::StartSites() {
             done(written ? "" : "it could not be stored: " + written.error().message);
           });
   };
-  sites_ = std::make_unique<SiteKeeper>(loop_, directory_.PathOf("acme"), options_.acme_server,
-                                        std::move(cluster), [this](DoorSites sites) {
-                                          if (sites.problems != site_problems_)
-                                            Feed(SiteTroubles{site_problems_ = sites.problems});
-                                          door_->Secure(std::move(sites));
-                                        });
+  sites_ = std::make_unique<CertificateRenewer>(loop_, directory_.PathOf("acme"), options_.acme_server,
+                                                std::move(cluster), [this](DoorSites sites) {
+                                                  if (sites.problems != site_problems_)
+                                                    Feed(SiteTroubles{site_problems_ = sites.problems});
+                                                  door_->Secure(std::move(sites));
+                                                });
 }
 
 ApiResponse Agent::Certificates() {
@@ -134,7 +134,7 @@ ApiResponse Agent::Certificates() {
 }
 
 void Agent::StartNotify() {
-  NotifyDesk::Cluster cluster;
+  Notifier::Cluster cluster;
   cluster.view = [this] { return View(); };
   cluster.open = [this](const SecretDoc& secret) { return OpenSecret(SecretsOf(identity_), secret); };
   cluster.keep = [this](SecretDoc document) {
@@ -143,8 +143,8 @@ void Agent::StartNotify() {
       if (!written) Log("the record of sent alerts could not be stored: {}", written.error().message);
     });
   };
-  notify_ = std::make_unique<NotifyDesk>(loop_, directory_.PathOf("notify"), std::move(cluster));
-  pasted_ = std::make_unique<PasteDesk>(
+  notify_ = std::make_unique<Notifier>(loop_, directory_.PathOf("notify"), std::move(cluster));
+  pasted_ = std::make_unique<PasteHandler>(
       loop_, directory_.PathOf("pasted"), [this](Digest digest) { return UploadPath(digest); },
       [this](Digest digest, std::filesystem::path file, std::function<void(Result<void>)> done) {
         AdoptBundle(digest, std::move(file), std::move(done));

@@ -4,7 +4,7 @@
 #include <boost/asio/post.hpp>
 
 #include "api/api.h"
-#include "api/loads.h"
+#include "api/load/loads.h"
 #include "core/observation/load_book.h"
 #include "runtime/agent/agent_impl.h"
 #include "runtime/agent/clock.h"

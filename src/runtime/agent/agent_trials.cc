@@ -5,11 +5,11 @@
 #include <algorithm>
 
 #include "api/find.h"
-#include "api/revisions.h"
+#include "api/stacks/revisions.h"
+#include "core/backup/trial.h"
 #include "core/intent/bonds.h"
 #include "core/intent/keys.h"
 #include "core/intent/notes.h"
-#include "core/volumes/trial.h"
 #include "runtime/agent/agent_impl.h"
 #include "runtime/backup/trial_runner.h"
 #include "runtime/bus/bus_host.h"

@@ -19,8 +19,8 @@
 #include "runtime/agent/clock.h"
 #include "runtime/agent/log.h"
 #include "runtime/data/talk/hand_over.h"
-#include "runtime/net/sockets.h"
 #include "runtime/os/spawn.h"
+#include "runtime/transport/sockets.h"
 #include "wire/data/world_codec.h"
 
 namespace hs {

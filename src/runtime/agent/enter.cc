@@ -6,7 +6,7 @@
 
 #include "runtime/agent/log.h"
 #include "runtime/crypto/primitives.h"
-#include "runtime/net/join.h"
+#include "runtime/transport/join.h"
 
 namespace hs {
 namespace {

@@ -9,9 +9,9 @@
 #include <boost/asio/post.hpp>
 #include <utility>
 
-#include "api/exec_frames.h"
+#include "api/exec/exec_frames.h"
 #include "base/overloaded.h"
-#include "core/volumes/pipefail.h"
+#include "core/backup/pipefail.h"
 #include "runtime/backup/before_back.h"
 #include "runtime/backup/file_pump.h"
 #include "runtime/backup/show_outside.h"

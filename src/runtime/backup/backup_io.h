@@ -16,8 +16,8 @@
 #include <string>
 #include <vector>
 
-#include "core/volumes/backup_tasks.h"
-#include "core/volumes/restore_proof.h"
+#include "core/backup/backup_tasks.h"
+#include "core/backup/restore_proof.h"
 #include "runtime/backup/catch.h"
 #include "runtime/backup/folder_comparer.h"
 #include "runtime/backup/places.h"
@@ -31,7 +31,7 @@ struct CopyHands {
   std::filesystem::path helper;  // the program homeostat-bundle
   NodeId self;
   bool allow_host_paths = false;  // copies may go to a folder of this box
-  // Both end with a frame x or f: api/exec_frames.h.
+  // Both end with a frame x or f: api/exec/exec_frames.h.
   std::function<std::shared_ptr<ByteSink>(ReplicaId, const std::vector<std::string>& command,
                                           std::shared_ptr<ByteSink> out)>
       run;

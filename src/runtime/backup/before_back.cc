@@ -16,7 +16,7 @@
 #include <thread>
 #include <vector>
 
-#include "core/volumes/server_wait.h"
+#include "core/backup/server_wait.h"
 #include "runtime/os/fd.h"
 
 namespace hs {

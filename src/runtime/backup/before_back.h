@@ -7,11 +7,11 @@
 #include <stop_token>
 
 #include "base/result.h"
-#include "core/volumes/restore_proof.h"
+#include "core/backup/restore_proof.h"
 
 namespace hs {
 
-// Watches this process and its descendants until core/volumes/server_wait.h ends the wait, or the process ends.
+// Watches this process and its descendants until core/backup/server_wait.h ends the wait, or the process ends.
 // Returns whether it had to wait.
 bool AwaitRealServer(pid_t root, const std::stop_token& stop);
 

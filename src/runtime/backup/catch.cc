@@ -11,7 +11,7 @@
 #include <cstdint>
 #include <utility>
 
-#include "api/exec_frames.h"
+#include "api/exec/exec_frames.h"
 
 namespace hs {
 namespace {

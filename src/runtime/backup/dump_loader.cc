@@ -7,7 +7,7 @@
 #include <fstream>
 #include <utility>
 
-#include "api/exec_frames.h"
+#include "api/exec/exec_frames.h"
 #include "core/model/places.h"
 #include "runtime/backup/trial_program.h"
 

@@ -1,6 +1,6 @@
 // Makes a new volume out of a dump, for `backup restore`: takes the dump from the caller, and runs the program of a trial on it.
 //
-// The old volume is not touched here. runtime/volume stops its services before, and exchanges the two afterwards.
+// The old volume is not touched here. runtime/volumes stops its services before, and exchanges the two afterwards.
 // One thread, that of the io_context; what blocks runs beside it.
 #pragma once
 
@@ -27,7 +27,7 @@ class DumpLoader {
  public:
   explicit DumpLoader(boost::asio::io_context& loop) : beside_(loop) {}
 
-  // Frames of api/exec_frames.h: i and e come in, n goes out. Then x or f follows, when all processes of it have ended.
+  // Frames of api/exec/exec_frames.h: i and e come in, n goes out. Then x or f follows, when all processes of it have ended.
   // Ending the returned sink gives it up.
   std::shared_ptr<ByteSink> Start(DumpLoad load, std::shared_ptr<ByteSink> out);
   // Names of the loads that mount this volume beside their own.

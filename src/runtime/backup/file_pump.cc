@@ -4,7 +4,7 @@
 #include <fstream>
 #include <utility>
 
-#include "api/exec_frames.h"
+#include "api/exec/exec_frames.h"
 
 namespace hs {
 namespace {

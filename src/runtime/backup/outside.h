@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "base/result.h"
-#include "core/volumes/backups.h"
+#include "core/backup/backups.h"
 
 namespace hs {
 

@@ -1,4 +1,4 @@
-// Runs the scripts of core/volumes/pipefail.h in the real shells.
+// Runs the scripts of core/backup/pipefail.h in the real shells.
 #include <gtest/gtest.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "core/volumes/pipefail.h"
+#include "core/backup/pipefail.h"
 
 namespace hs {
 namespace {

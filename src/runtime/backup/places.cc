@@ -1,6 +1,6 @@
 #include "runtime/backup/places.h"
 
-#include "core/volumes/backup_delivery.h"
+#include "core/backup/backup_delivery.h"
 
 namespace hs {
 

@@ -7,7 +7,7 @@
 #include <stop_token>
 #include <string>
 
-#include "core/volumes/backup_tasks.h"
+#include "core/backup/backup_tasks.h"
 #include "runtime/backup/inside.h"
 #include "runtime/backup/outside.h"
 
@@ -18,7 +18,7 @@ struct BackupPlaces {
   InsideCopies inside;
   Result<OutsideCopies> outside;  // counts only where the plan names a place
 
-  // The names are as the tasks of core/volumes/backup_tasks.h describe them.
+  // The names are as the tasks of core/backup/backup_tasks.h describe them.
   BackupResult List(BackupPlace place, const std::stop_token& stop) const;
   Result<void> Get(BackupPlace place, const std::string& name, const std::filesystem::path& file,
                    const std::stop_token& stop) const;

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "api/exec_frames.h"
+#include "api/exec/exec_frames.h"
 #include "runtime/backup/file_pump.h"
 
 namespace hs {

@@ -1,4 +1,4 @@
-// `homeostat --trial`: the program that the agent starts for one trial or restore (core/volumes/trial.h).
+// `homeostat --trial`: the program that the agent starts for one trial or restore (core/backup/trial.h).
 //
 // It reads a TrialOrder from its standard input, a file. Its child is process 1 of a new PID namespace, enters the sandbox, and
 // runs the service there as the agent runs a replica. So all processes of a trial end with that child.

@@ -3,11 +3,11 @@
 #include <random>
 #include <utility>
 
-#include "api/exec_frames.h"
-#include "api/trials.h"
+#include "api/backup/backup_test_results.h"
+#include "api/exec/exec_frames.h"
+#include "core/backup/trial.h"
 #include "core/intent/bonds.h"
 #include "core/intent/keys.h"
-#include "core/volumes/trial.h"
 #include "runtime/backup/trial_program.h"
 #include "runtime/process/replica_dir.h"
 

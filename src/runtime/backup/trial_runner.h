@@ -1,4 +1,4 @@
-// Runs the trials of this box, one at a time: those that people ask for, and those that are due (core/volumes/trial.h).
+// Runs the trials of this box, one at a time: those that people ask for, and those that are due (core/backup/trial.h).
 //
 // It fetches the copy, starts the trial's program (trial_program.h), and writes the result into a document and an event.
 // A trial whose caller leaves is ended and has no result. One thread, that of the io_context; what blocks runs beside it.
@@ -49,7 +49,7 @@ class TrialRunner {
   void Tick(Now now);
   // Whether a scheduled trial of this volume should start here now.
   bool IsDue(const CopyPlan& plan) const;
-  // `out` gets the frames of api/exec_frames.h, with the result as JSON; null for a scheduled trial.
+  // `out` gets the frames of api/exec/exec_frames.h, with the result as JSON; null for a scheduled trial.
   // Returns where the caller's frames go.
   std::shared_ptr<ByteSink> Start(Trial trial, std::shared_ptr<ByteSink> out);
 

@@ -20,8 +20,8 @@
 #include <string>
 #include <utility>
 
+#include "core/backup/trial.h"
 #include "core/volumes/paths.h"
-#include "core/volumes/trial.h"
 #include "runtime/container/secrets.h"
 #include "runtime/container/volume_folder.h"
 #include "runtime/os/fd.h"

@@ -16,9 +16,9 @@
 #include <optional>
 #include <string>
 
-#include "core/volumes/database_dumps.h"
-#include "core/volumes/pipefail.h"
-#include "core/volumes/trial.h"
+#include "core/backup/database_dumps.h"
+#include "core/backup/pipefail.h"
+#include "core/backup/trial.h"
 #include "runtime/backup/before_back.h"
 #include "runtime/backup/trial_sandbox.h"
 #include "runtime/bundle/bundle.h"

@@ -12,7 +12,7 @@
 #include <map>
 #include <string>
 
-#include "api/backup_handlers.h"
+#include "api/backup/backup_handlers.h"
 #include "runtime/backup/side_work.h"
 
 namespace hs {

@@ -104,14 +104,14 @@ void BusHost::Look(Time now) {
   const auto unable = [](const EngineBox& box) { return box.status && box.status->why == kNatsMissing; };
   no_box_able_ = !facts.boxes.empty() && std::ranges::all_of(facts.boxes, unable);
   const EngineBox* own = BoxOf(facts, self_);
-  const auto serving = std::ranges::count(standing_.members, true, &EngineStanding::Place::serves);
+  const auto serving = std::ranges::count(standing_.members, true, &EngineHealth::Place::serves);
   const bool is_short =
       standing_.needed && std::cmp_less(serving, kBusRules.members) &&
       std::cmp_less(std::ranges::count_if(facts.boxes, std::not_fn(unable)), kBusRules.members);
   trouble_ = is_short && own != nullptr && unable(*own)
                  ? fmt::format("the bus needs a server on this box, and {}", kNatsMissing)
                  : "";
-  const bool has_server = std::ranges::count(standing_.members, self_, &EngineStanding::Place::box) > 0;
+  const bool has_server = std::ranges::count(standing_.members, self_, &EngineHealth::Place::box) > 0;
   reporting_.Look(view, settings_, has_server, BusReporter(facts) == self_);
   for (auto it = admissions_.begin(); it != admissions_.end();) {
     Admission& admission = it->second;

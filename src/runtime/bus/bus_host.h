@@ -8,7 +8,7 @@
 #include <memory>
 #include <string>
 
-#include "core/engines/life_cycle_standing.h"
+#include "core/engines/life_cycle_status.h"
 #include "core/intent/desired.h"
 #include "runtime/bus/bus_reporter.h"
 #include "runtime/bus/nats_driver.h"
@@ -80,7 +80,7 @@ class BusHost {
   BusSettings settings_;
   BusReporting reporting_;
   std::map<std::string, Admission> admissions_;  // by service
-  EngineStanding standing_;
+  EngineHealth standing_;
   bool no_box_able_ = false;
   bool in_use_ = true;  // the first look finds out
   std::uint64_t digest_ = 0;

@@ -1,4 +1,4 @@
-// What one box does for the whole bus (BusReporter in core/engines/bus.h): it publishes the cluster's events, and counts
+// What one box does for the whole bus (BusReporter in core/bus/bus.h): it publishes the cluster's events, and counts
 // the messages that services scale by. Both go to the server of this box. Runs on the agent's loop.
 #pragma once
 
@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "api/event_tail.h"
+#include "api/logs/event_tail.h"
 #include "runtime/bus/nats_config.h"
 #include "runtime/bus/subject_counter.h"
 #include "runtime/engines/side_call.h"

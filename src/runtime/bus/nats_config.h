@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "core/engines/bus.h"
+#include "core/bus/bus.h"
 #include "runtime/bus/nats_client.h"
 
 namespace hs {

@@ -12,7 +12,7 @@
 #include <filesystem>
 #include <thread>
 
-#include "runtime/haproxy/files.h"
+#include "runtime/door/files.h"
 #include "runtime/os/spawn.h"
 #include "runtime/tunnel/files/folder.h"
 

@@ -1,5 +1,5 @@
 // GET /v1/data/backing: how far each box is with the store behind the cluster. POST: the body is an address and, below it,
-// keys; this box tries whether they work. The agent keeps them (api/backing_handlers.cc).
+// keys; this box tries whether they work. The agent keeps them (api/data/backing_handlers.cc).
 #include "core/data/coverage.h"
 #include "runtime/data/each_node.h"
 #include "runtime/data/json_text.h"

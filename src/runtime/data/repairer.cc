@@ -84,7 +84,7 @@ void Repairer::Run() {
   }
 }
 
-// api/data_trouble.h reads these events.
+// api/data/data_trouble.h reads these events.
 void Repairer::TellShort(const std::string& self) {
   const bool told = told_short_ != Clock::time_point();
   if (short_ == 0 && told) {

@@ -14,8 +14,8 @@
 
 #include "runtime/crypto/token.h"
 #include "runtime/data/talk/hand_over.h"
-#include "runtime/net/sockets.h"
 #include "runtime/os/fd.h"
+#include "runtime/transport/sockets.h"
 #include "wire/data/world_codec.h"
 
 namespace hs {

@@ -13,9 +13,9 @@
 #include <fstream>
 #include <system_error>
 
-#include "runtime/net/sockets.h"
 #include "runtime/os/fd.h"
 #include "runtime/os/run.h"
+#include "runtime/transport/sockets.h"
 
 namespace hs::doctor {
 namespace {

@@ -20,8 +20,8 @@
 #include "runtime/doctor/probes.h"
 #include "runtime/doctor/roster.h"
 #include "runtime/mirror/agent/mirror_paths.h"
-#include "runtime/net/lan_socket.h"
-#include "runtime/net/sockets.h"
+#include "runtime/transport/lan_socket.h"
+#include "runtime/transport/sockets.h"
 
 namespace hs::doctor {
 namespace {

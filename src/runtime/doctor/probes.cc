@@ -19,10 +19,10 @@
 #include <vector>
 
 #include "runtime/doctor/egress.h"
-#include "runtime/net/gossip_seal.h"
-#include "runtime/net/sockets.h"
 #include "runtime/network/carrier/carrier.h"
 #include "runtime/os/fd.h"
+#include "runtime/transport/gossip_seal.h"
+#include "runtime/transport/sockets.h"
 #include "wire/codec.h"
 
 namespace hs::doctor {

@@ -1,11 +1,11 @@
-// Carries out the leases of this box's fenced services (core/engines/fence.h): calls etcd, and tells the shims (fence_file.h).
+// Carries out the leases of this box's fenced services (core/fence/fence.h): calls etcd, and tells the shims (fence_file.h).
 #pragma once
 
 #include <map>
 #include <string>
 #include <vector>
 
-#include "core/engines/fence.h"
+#include "core/fence/fence.h"
 #include "runtime/engines/side_call.h"
 #include "runtime/etcd/client.h"
 

@@ -18,7 +18,7 @@
 #include <charconv>
 #include <vector>
 
-#include "api/exec_frames.h"
+#include "api/exec/exec_frames.h"
 #include "runtime/os/fd.h"
 #include "runtime/os/spawn.h"
 #include "runtime/process/proc_tree.h"

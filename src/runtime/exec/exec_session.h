@@ -1,4 +1,4 @@
-// One program that a person runs in a replica: between its input and output and the frames of api/exec_frames.h.
+// One program that a person runs in a replica: between its input and output and the frames of api/exec/exec_frames.h.
 //
 // With a terminal there is one stream both ways, and the kernel's terminal driver knows its size; without, input, output
 // and errors are pipes. The program ends when the person leaves, and the frames end when it has ended and all that it

@@ -6,7 +6,7 @@
 #include <boost/asio/io_context.hpp>
 #include <map>
 
-#include "api/exec_frames.h"
+#include "api/exec/exec_frames.h"
 #include "runtime/http/collector.h"
 #include "runtime/http/stream_queue.h"
 #include "runtime/os/spawn.h"

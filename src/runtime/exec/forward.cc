@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include "api/exec_frames.h"
+#include "api/exec/exec_frames.h"
 #include "runtime/network/wires.h"
 
 namespace hs {

@@ -1,4 +1,4 @@
-// One TCP connection to a port of a replica on this box, carried in the frames of api/exec_frames.h.
+// One TCP connection to a port of a replica on this box, carried in the frames of api/exec/exec_frames.h.
 //
 // Each direction ends by itself: the frame e shuts the sending side down, and z tells that the replica has. x follows when
 // both have ended. A caller that leaves before that resets the connection, so the replica cannot take a part for the whole.

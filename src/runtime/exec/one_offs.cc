@@ -16,7 +16,7 @@
 #include <thread>
 #include <utility>
 
-#include "api/exec_frames.h"
+#include "api/exec/exec_frames.h"
 #include "core/model/architecture.h"
 #include "core/model/places.h"
 #include "runtime/container/groups.h"

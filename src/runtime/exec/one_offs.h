@@ -36,7 +36,7 @@ class OneOffs {
   OneOffs(const OneOffs&) = delete;
   OneOffs& operator=(const OneOffs&) = delete;
 
-  // Frames of api/exec_frames.h go to `out`. Returns where the caller's frames go.
+  // Frames of api/exec/exec_frames.h go to `out`. Returns where the caller's frames go.
   std::shared_ptr<ByteSink> Start(const ExecCommand& command, ReplicaId id, std::shared_ptr<ByteSink> out);
   // Names of those that have the volume, or are about to.
   std::vector<std::string> UsersOf(const std::string& volume) const;

@@ -15,7 +15,7 @@
 #include <vector>
 
 #include "api/api.h"
-#include "api/folder_removals.h"
+#include "api/volumes/folder_removals.h"
 #include "base/result.h"
 #include "core/node/view.h"
 
@@ -94,12 +94,12 @@ class ApiBackend {
 
   // What this node measured in the last hour.
   virtual ApiResponse ReadHistory(const ReadHistoryCommand& command) = 0;
-  // This box's part of the answer, as the records of api/log_part.h.
+  // This box's part of the answer, as the records of api/logs/log_part.h.
   virtual void ReadLogs(const ReadLogsCommand& command, std::shared_ptr<ByteSink> sink) = 0;
-  // A program in a replica on any node. Its frames (api/exec_frames.h) go to `out`; what the caller says goes
+  // A program in a replica on any node. Its frames (api/exec/exec_frames.h) go to `out`; what the caller says goes
   // to the sink that is returned. Either of them ended or gone ends the program.
   virtual std::shared_ptr<ByteSink> Exec(const ExecCommand& command, std::shared_ptr<ByteSink> out) = 0;
-  // The same for a copy of a volume (runtime/volume/volume_handler.h).
+  // The same for a copy of a volume (runtime/volumes/volume_handler.h).
   virtual std::shared_ptr<ByteSink> CopyVolume(const CopyVolumeCommand& command,
                                                std::shared_ptr<ByteSink> out) = 0;
   // How much each volume of this box takes; those that are not counted within a second are left out.

@@ -14,11 +14,11 @@
 #include <boost/beast/http.hpp>
 #include <utility>
 
-#include "api/exec_frames.h"
+#include "api/exec/exec_frames.h"
 #include "runtime/crypto/token.h"
 #include "runtime/http/talk.h"
 #include "runtime/http/watchdog.h"
-#include "runtime/net/tls.h"
+#include "runtime/transport/tls.h"
 
 namespace hs {
 

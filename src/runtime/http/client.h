@@ -17,7 +17,7 @@
 #include "base/time.h"
 #include "runtime/http/backend.h"
 #include "runtime/http/stream_queue.h"
-#include "runtime/net/http_handover.h"
+#include "runtime/transport/http_handover.h"
 
 namespace hs {
 

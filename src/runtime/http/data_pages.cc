@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "api/hidden.h"
+#include "api/access/hidden.h"
 #include "runtime/data/talk/http.h"
 #include "runtime/http/client.h"
 #include "runtime/http/job_json.h"

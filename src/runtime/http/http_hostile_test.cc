@@ -4,7 +4,7 @@
 #include "api/view_fixture_test.h"
 #include "base/prng.h"
 #include "runtime/http/stranger_test.h"
-#include "runtime/net/connection_shares.h"
+#include "runtime/transport/connection_shares.h"
 
 namespace hs {
 namespace {

@@ -8,7 +8,7 @@
 #include <ctime>
 #include <memory>
 
-#include "api/live.h"
+#include "api/load/live.h"
 #include "runtime/http/backend.h"
 #include "runtime/http/collector.h"
 

@@ -6,7 +6,7 @@
 #include <deque>
 #include <utility>
 
-#include "api/log_json.h"
+#include "api/logs/log_json.h"
 
 namespace hs {
 

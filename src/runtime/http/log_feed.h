@@ -1,4 +1,4 @@
-// One box's part of an answer about logs (api/log_part.h), between its arrival and the merge.
+// One box's part of an answer about logs (api/logs/log_part.h), between its arrival and the merge.
 //
 // It holds about 128 KiB, and makes its writer pause beyond that. One thread.
 #pragma once
@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-#include "api/log_part.h"
+#include "api/logs/log_part.h"
 #include "runtime/http/backend.h"
 
 namespace hs {

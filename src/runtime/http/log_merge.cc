@@ -4,9 +4,9 @@
 
 #include <algorithm>
 
-#include "api/log_json.h"
-#include "api/log_part.h"
-#include "api/log_sources.h"
+#include "api/logs/log_json.h"
+#include "api/logs/log_part.h"
+#include "api/logs/log_sources.h"
 #include "runtime/http/log_feed.h"
 
 namespace hs {

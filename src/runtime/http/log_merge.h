@@ -1,4 +1,4 @@
-// Brings the parts of several boxes (api/log_part.h) into one answer, by time, without collecting them.
+// Brings the parts of several boxes (api/logs/log_part.h) into one answer, by time, without collecting them.
 //
 // Each box says first how many lines it will send. So the lines before the last N are known, and are passed over. When all
 // boxes have caught up, followed lines are sent as they come. Boxes and services that come later are asked then, and a box

@@ -1,4 +1,4 @@
-// Refuses a revision that would remove files from the volume of a folder (api/folder_removals.h).
+// Refuses a revision that would remove files from the volume of a folder (api/volumes/folder_removals.h).
 #pragma once
 
 #include <boost/asio/any_io_executor.hpp>
@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "api/find.h"
-#include "api/folder_removals.h"
 #include "api/handlers.h"
+#include "api/volumes/folder_removals.h"
 #include "runtime/http/slow.h"
 
 namespace hs {

@@ -10,8 +10,8 @@
 #include <map>
 
 #include "runtime/http/session.h"
-#include "runtime/net/connection_shares.h"
-#include "runtime/net/sockets.h"
+#include "runtime/transport/connection_shares.h"
+#include "runtime/transport/sockets.h"
 
 namespace hs {
 

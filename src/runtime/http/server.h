@@ -17,7 +17,7 @@
 #include "base/result.h"
 #include "runtime/http/backend.h"
 #include "runtime/http/request_pace.h"
-#include "runtime/net/http_handover.h"
+#include "runtime/transport/http_handover.h"
 
 namespace hs {
 

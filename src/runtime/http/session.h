@@ -12,9 +12,9 @@
 #include <boost/beast/http.hpp>
 
 #include "api/api.h"
-#include "api/event_tail.h"
-#include "api/exec_frames.h"
+#include "api/exec/exec_frames.h"
 #include "api/find.h"
+#include "api/logs/event_tail.h"
 #include "runtime/http/caller.h"
 #include "runtime/http/collector.h"
 #include "runtime/http/draft_file.h"

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "api/api.h"
-#include "api/volume_checks.h"
+#include "api/volumes/volume_checks.h"
 #include "runtime/http/backend.h"
 #include "runtime/http/collector.h"
 #include "runtime/http/pending.h"

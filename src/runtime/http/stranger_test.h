@@ -6,7 +6,7 @@
 #include <boost/asio/write.hpp>
 
 #include "runtime/http/http_fixture_test.h"
-#include "runtime/net/net_test_util.h"
+#include "runtime/transport/net_test_util.h"
 
 namespace hs {
 

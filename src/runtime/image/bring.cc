@@ -10,9 +10,9 @@
 #include <tuple>
 #include <utility>
 
-#include "core/engines/peers.h"
 #include "core/jobs/job.h"
 #include "core/model/architecture.h"
+#include "core/network/peers.h"
 #include "core/placement/variants.h"
 #include "runtime/container/config.h"
 #include "runtime/image/merge.h"

@@ -6,9 +6,9 @@
 
 #include <algorithm>
 
-#include "api/hidden.h"
-#include "api/stack_file.h"
-#include "api/stack_json.h"
+#include "api/access/hidden.h"
+#include "api/stacks/stack_file.h"
+#include "api/stacks/stack_json.h"
 #include "core/volumes/mount_changes.h"
 #include "runtime/image/bring.h"
 #include "runtime/image/image_volumes.h"

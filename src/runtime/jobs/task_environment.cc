@@ -8,8 +8,8 @@
 #include <system_error>
 #include <utility>
 
+#include "core/backup/pipefail.h"
 #include "core/jobs/task_pipes.h"
-#include "core/volumes/pipefail.h"
 #include "runtime/bundle/helper.h"
 #include "runtime/container/config.h"
 

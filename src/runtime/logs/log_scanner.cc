@@ -7,9 +7,9 @@
 #include <optional>
 #include <string_view>
 
-#include "api/ended_runs.h"
 #include "api/find.h"
-#include "api/log_part.h"
+#include "api/logs/ended_runs.h"
+#include "api/logs/log_part.h"
 
 namespace hs {
 namespace {

@@ -1,4 +1,4 @@
-// Makes one box's part of an answer about logs (api/log_part.h): the lines of all replicas that are meant, merged by time.
+// Makes one box's part of an answer about logs (api/logs/log_part.h): the lines of all replicas that are meant, merged by time.
 //
 // For the last N lines it first reads backwards, to find where they begin in each replica. Then it reads forwards. So it holds
 // one piece of 40 KiB for each replica whose lines overlap in time, however many lines there are. It keeps no file open.

@@ -16,7 +16,7 @@
 #include <sstream>
 #include <thread>
 
-#include "api/log_part.h"
+#include "api/logs/log_part.h"
 #include "base/prng.h"
 #include "core/model/workload.h"
 #include "runtime/logs/log_pruner.h"

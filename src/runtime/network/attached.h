@@ -20,7 +20,7 @@ inline constexpr std::uint16_t kResolverPortAside = 11053;
 
 struct Attached {
   std::uint32_t place = 0;  // of its address in the box's range; 0: none, or `kept`
-  IpAddress kept;           // the address that its service has on all boxes (core/engines/kept_addresses.h)
+  IpAddress kept;           // the address that its service has on all boxes (core/network/kept_addresses.h)
   bool HasAddress() const { return place != 0 || !kept.IsUnspecified(); }
   std::string service;
   ReplicaId host;     // whose namespace it uses (network_mode: service:NAME); zero: its own

@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "core/engines/kept_addresses.h"
+#include "core/network/kept_addresses.h"
 #include "runtime/network/container_routes.h"
 #include "runtime/network/flows.h"
 #include "runtime/network/network_impl.h"

@@ -5,10 +5,10 @@
 #include <optional>
 
 #include "base/prng.h"
-#include "core/engines/kept_addresses.h"
-#include "core/engines/names.h"
 #include "core/model/container.h"
 #include "core/model/members.h"
+#include "core/network/kept_addresses.h"
+#include "core/network/names.h"
 #include "runtime/network/container_routes.h"
 #include "runtime/network/names_files.h"
 #include "runtime/network/network_impl.h"

@@ -26,7 +26,7 @@
 #include "base/result.h"
 #include "core/model/door.h"
 #include "core/model/workload.h"
-#include "runtime/haproxy/names_config.h"
+#include "runtime/door/names_config.h"
 #include "runtime/network/carrier/files.h"
 
 namespace hs {

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "core/engines/replica_addresses.h"
+#include "core/network/replica_addresses.h"
 #include "runtime/network/attached.h"
 #include "runtime/network/box_firewall.h"
 #include "runtime/network/ipv6.h"

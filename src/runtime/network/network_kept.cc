@@ -1,10 +1,10 @@
-// The addresses of version 0.2 (core/engines/kept_addresses.h) on this box: who has one, and who reaches it by TCP without
+// The addresses of version 0.2 (core/network/kept_addresses.h) on this box: who has one, and who reaches it by TCP without
 // the proxy.
 #include <algorithm>
 #include <thread>
 
-#include "core/engines/kept_addresses.h"
-#include "core/engines/peers.h"
+#include "core/network/kept_addresses.h"
+#include "core/network/peers.h"
 #include "runtime/network/network_impl.h"
 #include "runtime/process/one_off_id.h"
 

@@ -15,9 +15,9 @@
 #include <iterator>
 #include <utility>
 
-#include "core/engines/kept_addresses.h"
-#include "core/engines/names.h"
-#include "core/engines/peers.h"
+#include "core/network/kept_addresses.h"
+#include "core/network/names.h"
+#include "core/network/peers.h"
 #include "runtime/network/container_routes.h"
 #include "runtime/network/flows.h"
 #include "runtime/network/forwarding.h"

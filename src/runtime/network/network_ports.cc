@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <iterator>
 
-#include "runtime/haproxy/files.h"
+#include "runtime/door/files.h"
 #include "runtime/network/ipv6.h"
 #include "runtime/network/network_impl.h"
 

@@ -13,7 +13,7 @@
 #include <cstring>
 
 #include "base/hash.h"
-#include "core/engines/kept_addresses.h"
+#include "core/network/kept_addresses.h"
 #include "runtime/network/names_files.h"
 #include "runtime/network/netlink.h"
 #include "runtime/os/run.h"

@@ -4,7 +4,7 @@
 #include <filesystem>
 #include <utility>
 
-#include "core/engines/names.h"
+#include "core/network/names.h"
 #include "runtime/process/replica_dir.h"
 
 namespace hs {

@@ -12,7 +12,7 @@
 #include <optional>
 #include <string>
 
-#include "runtime/haproxy/names_proxy.h"
+#include "runtime/door/names_proxy.h"
 #include "runtime/network/network_host.h"
 
 namespace hs {

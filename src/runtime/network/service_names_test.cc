@@ -12,10 +12,10 @@
 #include <future>
 #include <thread>
 
-#include "core/engines/kept_addresses.h"
-#include "core/engines/peers.h"
+#include "core/network/kept_addresses.h"
+#include "core/network/peers.h"
 #include "runtime/crypto/certificates.h"
-#include "runtime/haproxy/files.h"
+#include "runtime/door/files.h"
 #include "runtime/network/network_fixture_test.h"
 #include "runtime/network/resolver/message.h"
 #include "runtime/os/fd.h"

@@ -7,11 +7,11 @@
 #include <fstream>
 #include <iterator>
 
+#include "api/access/hidden.h"
 #include "api/find.h"
-#include "api/hidden.h"
 #include "api/json.h"
-#include "api/stack_json.h"
-#include "api/volume_checks.h"
+#include "api/stacks/stack_json.h"
+#include "api/volumes/volume_checks.h"
 #include "core/intent/keys.h"
 #include "core/intent/pushed_images.h"
 #include "core/volumes/mount_changes.h"

@@ -85,7 +85,7 @@ Result<ShimStart> StartShim(SpawnRequest request, Fd lock) {
 Result<SpawnRequest> ReplicaRequest(const ServiceSpec& spec, const LaunchPlace& place,
                                     const std::filesystem::path& names, const std::string& binds) {
   std::vector<std::string> command = spec.command;
-  if (JobWords(command) > 0)  // app/cli/drive_verb.cc
+  if (JobWords(command) > 0)  // app/cli/jobs/drive_verb.cc
     command = {place.shim.parent_path() / "homeostat", "--data", DataOf(place), "drive"};
   SpawnRequest request = RequestOf({place.shim, place.dir, WorkingDirOf(spec)}, command, spec, place);
   if (!names.empty())

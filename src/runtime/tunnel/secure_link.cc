@@ -5,7 +5,7 @@
 #include <poll.h>
 
 #include "base/check.h"
-#include "runtime/net/tls.h"
+#include "runtime/transport/tls.h"
 #include "runtime/tunnel/files/folder.h"
 
 namespace hs::tunnel {

@@ -8,7 +8,7 @@
 #include <thread>
 
 #include "runtime/data/talk/hand_over.h"
-#include "runtime/net/sockets.h"
+#include "runtime/transport/sockets.h"
 #include "runtime/tunnel/files/folder.h"
 #include "runtime/tunnel/listeners.h"
 #include "runtime/tunnel/streams.h"

@@ -4,7 +4,7 @@
 #include <map>
 #include <thread>
 
-#include "runtime/net/sockets.h"
+#include "runtime/transport/sockets.h"
 #include "runtime/tunnel/pump.h"
 
 namespace hs::tunnel {

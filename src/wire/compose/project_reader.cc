@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <optional>
 
-#include "core/volumes/database_dumps.h"
-#include "core/volumes/pipefail.h"
+#include "core/backup/database_dumps.h"
+#include "core/backup/pipefail.h"
 #include "wire/compose/names.h"
 #include "wire/compose/volume_options.h"
 #include "wire/names.h"

@@ -19,7 +19,7 @@
 #include <utility>
 #include <vector>
 
-#include "api/exec_frames.h"
+#include "api/exec/exec_frames.h"
 #include "runtime/bundle/archive/layer.h"
 #include "runtime/bundle/archive/tree.h"
 #include "runtime/os/fd.h"

@@ -2,7 +2,7 @@
 // needs no tar.
 //
 // Invariant: what is received goes into a draft folder beside its target. It is put in place only after kArchiveEnd
-// (api/exec_frames.h) has followed the archive, and each file replaces the one before in one step.
+// (api/exec/exec_frames.h) has followed the archive, and each file replaces the one before in one step.
 #pragma once
 
 #include <string>

@@ -11,9 +11,9 @@
 #include <cerrno>
 #include <cstring>
 
-#include "runtime/net/sockets.h"
-#include "runtime/net/tls.h"
 #include "runtime/os/fd.h"
+#include "runtime/transport/sockets.h"
+#include "runtime/transport/tls.h"
 
 namespace hs {
 namespace {

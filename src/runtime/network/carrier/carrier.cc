@@ -15,12 +15,12 @@
 #include <optional>
 #include <thread>
 
-#include "runtime/net/gossip_seal.h"
 #include "runtime/network/carrier/box_socket.h"
 #include "runtime/network/carrier/segments.h"
 #include "runtime/network/carrier/tun_device.h"
 #include "runtime/network/carrier/udp_ports.h"
 #include "runtime/network/carrier/ways.h"
+#include "runtime/transport/gossip_seal.h"
 
 namespace hs {
 namespace {

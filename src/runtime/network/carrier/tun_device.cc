@@ -10,7 +10,7 @@
 #include <cstring>
 #include <fstream>
 
-#include "core/engines/kept_addresses.h"
+#include "core/network/kept_addresses.h"
 #include "runtime/network/netlink.h"
 
 namespace hs {

@@ -1,0 +1,288 @@
+#include "api/address/addresses.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "api/body.h"
+#include "api/json.h"
+#include "api/why/why_parts.h"
+#include "core/address/address_claim.h"
+#include "core/intent/keys.h"
+
+namespace hs {
+namespace {
+
+constexpr std::size_t kAddressCommandBytesMax = 4096;
+constexpr std::size_t kAddressBoxesNamed = 3;
+
+std::vector<FloatingAddress> FloatingAddressesOf(const NodeView& view) {
+  std::vector<FloatingAddress> addresses;
+  for (const Document& document : view.documents) {
+    if (const auto address = ReadAddressNote(document)) addresses.push_back(*address);
+  }
+  return addresses;
+}
+
+// With or without the length of its network.
+std::optional<FloatingAddress> FindFloatingAddress(const NodeView& view, std::string_view word) {
+  const auto ip = IpAddress::Parse(word.substr(0, word.find('/')));
+  if (!ip) return std::nullopt;
+  const auto addresses = FloatingAddressesOf(view);
+  const auto found = std::ranges::find(addresses, *ip, &FloatingAddress::ip);
+  return found == addresses.end() ? std::nullopt : std::optional(*found);
+}
+
+// "; " and what the box reports about the address; empty where it reports nothing.
+std::string AddressTroublesOf(const NodeView& view, const Member& box, const IpAddress& ip) {
+  const NodeReport* report = ReportOf(view, box.id);
+  if (report == nullptr) return {};
+  const std::string prefix = AddressTrouble(ip);
+  std::string text;
+  for (const std::string& trouble : report->troubles) {
+    if (trouble.starts_with(prefix)) text += "; " + trouble.substr(prefix.size());
+  }
+  return text;
+}
+
+std::string AdviceForClaim(ClaimState state, const FloatingAddress& address) {
+  switch (state) {
+    case ClaimState::kDoorElsewhere:
+      return fmt::format("let the doors listen on all addresses: write  door = {}:PORT  into homeostat.conf",
+                         address.ip.IsV4() ? "0.0.0.0" : "[::]");
+    case ClaimState::kOffNetwork:
+      return "give an address of the boxes' own network, or a provider's address with --by";
+    case ClaimState::kLeaving:
+      return "homeostat drain --undo NODE  lets a drained box take it";
+    case ClaimState::kMinority:
+      return "start the missing boxes, or remove those that do not return: homeostat nodes rm NODE";
+    default:
+      return {};
+  }
+}
+
+std::string SomeBoxes(std::vector<std::string> names) {
+  std::ranges::sort(names);
+  const std::size_t more = names.size() - std::min(names.size(), kAddressBoxesNamed);
+  names.resize(names.size() - more);
+  return fmt::format("{}{}", fmt::join(names, ", "), more == 0 ? "" : fmt::format(" and {} more", more));
+}
+
+void ExplainHeld(const NodeView& view, AddressStatus& standing) {
+  const FloatingAddress& address = standing.address;
+  std::vector<std::string> names;
+  for (const Member* holder : standing.holders) names.push_back(holder->meta->name);
+  standing.says = "held by " + SomeBoxes(names);
+  if (names.size() > 1) {
+    standing.state = "contested";
+    standing.says += "; all but one are about to give it up";
+    return;
+  }
+  const Member& holder = *standing.holders.front();
+  const AddressClaim claim = *ClaimOf(holder.meta->labels, address.ip);
+  const std::string troubles = AddressTroublesOf(view, holder, address.ip);
+  standing.state = claim.version != address.version ? "pending" : claim.untold ? "telling" : "held";
+  if (claim.version != address.version) standing.says += ", which has not received the latest change";
+  if (claim.state == ClaimState::kGiving) standing.says += " until another box can take it";
+  if (claim.untold && troubles.empty()) standing.says += "; its command has not succeeded yet";
+  if (troubles.contains("has it too")) standing.state = "in-use";
+  standing.says += troubles;
+}
+
+void ExplainUnheld(const NodeView& view, AddressStatus& standing) {
+  const FloatingAddress& address = standing.address;
+  std::map<std::string, std::vector<std::string>> boxes_by_reason;
+  const Member* in_use = nullptr;
+  const Member* absent = nullptr;
+  std::uint32_t absent_term = 0;
+  bool soon = false;
+  for (const Member& member : view.members) {
+    const auto claim = ClaimOf(member.meta->labels, address.ip);
+    if (!IsPresent(member.state)) {
+      const bool held = claim && claim->Holds() && claim->version == address.version &&
+                        member.state != MemberState::kLeft && !IsRemoved(view, member.id);
+      if (held && claim->term >= absent_term) absent = &member, absent_term = claim->term;
+      continue;
+    }
+    std::string reason;
+    if (member.meta->version.starts_with("0.1.") || member.meta->version.starts_with("0.2.")) {
+      reason = "version " + member.meta->version + " holds no addresses";
+    } else if (!claim || claim->version != address.version) {
+      reason = "it has not received the address yet";
+      soon = true;
+    } else {
+      reason = std::string(ReasonOf(claim->state)) + AddressTroublesOf(view, member, address.ip);
+      soon = soon || claim->state == ClaimState::kReady || claim->state == ClaimState::kStarting;
+      if (claim->state == ClaimState::kInUse) in_use = &member;
+      const std::string advice = AdviceForClaim(claim->state, address);
+      if (!advice.empty() && std::ranges::count(standing.advice, advice) == 0)
+        standing.advice.push_back(advice);
+    }
+    boxes_by_reason[reason].push_back(member.meta->name);
+  }
+  if (in_use != nullptr) {
+    const std::string troubles = AddressTroublesOf(view, *in_use, address.ip);
+    // The machine may be a holder whose agent is away.
+    standing.state = absent != nullptr ? "unattended" : troubles.empty() ? "pending" : "in-use";
+    standing.says = fmt::format("no box holds it: {} finds that another machine answers for it{}",
+                                in_use->meta->name, troubles);
+  } else {
+    standing.state = absent != nullptr ? "unattended" : soon ? "pending" : "unheld";
+    standing.says = "no box holds it";
+    for (const auto& [reason, boxes] : boxes_by_reason)
+      standing.says += "; " + SomeBoxes(boxes) + ": " + reason;
+  }
+  if (absent == nullptr) return;
+  standing.says = fmt::format("{} held it, and is {}; {}", absent->meta->name, ToString(absent->state),
+                              soon ? "another box takes it when that door stops answering" : standing.says);
+}
+
+AddressStatus StandingOfAddress(const NodeView& view, const FloatingAddress& address) {
+  AddressStatus standing{address, ""};
+  for (const Member& member : view.members) {
+    const auto claim = ClaimOf(member.meta->labels, address.ip);
+    if (IsPresent(member.state) && claim && claim->Holds()) standing.holders.push_back(&member);
+  }
+  standing.holders.empty() ? ExplainUnheld(view, standing) : ExplainHeld(view, standing);
+  return standing;
+}
+
+Result<void> CheckNewAddress(const NodeView& view, const FloatingAddress& address) {
+  if (address.IsRouted() && !address.has_command) {
+    return BadInput(
+        fmt::format("{} has no network: give the length that the boxes have, or --by for a provider",
+                    address.ToString()));
+  }
+  for (const Member& member : view.members) {
+    if (member.state == MemberState::kLeft || IsRemoved(view, member.id)) continue;
+    if (member.meta->address.ip == address.ip || member.meta->door.ip == address.ip) {
+      return BadInput(fmt::format("{} is the own address of the box {}: choose one that no machine has",
+                                  address.ip.ToString(), member.meta->name));
+    }
+  }
+  const auto present = FloatingAddressesOf(view);
+  if (present.size() >= kFloatingAddressesMax &&
+      std::ranges::count(present, address.ip, &FloatingAddress::ip) == 0)
+    return BadInput(
+        fmt::format("a cluster has at most {} addresses: remove one first", kFloatingAddressesMax));
+  return {};
+}
+
+}  // namespace
+
+std::vector<AddressStatus> AddressStatuses(const NodeView& view) {
+  std::vector<AddressStatus> standings;
+  for (const FloatingAddress& address : FloatingAddressesOf(view)) {
+    standings.push_back(StandingOfAddress(view, address));
+    if (standings.size() <= kFloatingAddressesMax) continue;
+    standings.back().state = "unheld";  // both sides of a cut have added some
+    standings.back().says =
+        fmt::format("no box holds it: a cluster has at most {} addresses", kFloatingAddressesMax);
+  }
+  return standings;
+}
+
+std::vector<NodesSaying> AddressTroubles(const NodeView& view) {
+  std::vector<NodesSaying> troubles;
+  for (const AddressStatus& standing : AddressStatuses(view)) {
+    if (standing.state == "unheld" || standing.state == "unattended")
+      troubles.push_back({standing.says, {"address " + standing.address.ip.ToString()}});
+  }
+  return troubles;
+}
+
+std::optional<Why> WhyAddress(const NodeView& view, std::string_view subject) {
+  const auto address = FindFloatingAddress(view, subject);
+  if (!address) return std::nullopt;
+  const auto standings = AddressStatuses(view);
+  const AddressStatus& standing =
+      *std::ranges::find(standings, address->ip, [](const AddressStatus& each) { return each.address.ip; });
+  const std::string ip = address->ip.ToString();
+  Why why{address->ToString(), address->ToString() + ": " + standing.says, standing.advice, {}};
+  const Event* taken = NewestEvent(view, {ip}, "address.taken");
+  if (standing.IsWell() && taken != nullptr && taken->node == standing.holders.front()->id)
+    why.cause += fmt::format("; taken at {} by {}", WhenText(taken->at_ms), taken->cause);
+  AddEvents(view, {ip}, why);
+  return why;
+}
+
+void AddressMetrics(const NodeView& view, Exposition& out) {
+  const std::vector<AddressStatus> standings = AddressStatuses(view);
+  if (standings.empty()) return;
+  out.Gauge("homeostat_address_state", "1 for the state of a floating address, 0 for the others.");
+  for (const AddressStatus& standing : standings) {
+    const std::string ip = standing.address.ip.ToString();
+    for (const char* state : {"held", "telling", "contested", "unattended", "in-use", "pending", "unheld"})
+      out.Sample({{"address", ip}, {"state", state}}, standing.state == state ? 1 : 0);
+  }
+  out.Gauge("homeostat_address_held_here", "1 on the node that holds a floating address.");
+  for (const AddressStatus& standing : standings) {
+    const bool here = std::ranges::count(standing.holders, view.self, &Member::id) > 0;
+    out.Sample({{"address", standing.address.ip.ToString()}}, here ? 1 : 0);
+  }
+}
+
+ApiResult GetAddresses(const RouteCall& call) {
+  json::array rows;
+  for (const AddressStatus& standing : AddressStatuses(call.view)) {
+    json::array advice;
+    for (const std::string& line : standing.advice) advice.push_back(SafeText(line));
+    const bool one = standing.holders.size() == 1;
+    rows.push_back(json::object{
+        {"address", JsonText(standing.address.ToString())},
+        {"state", JsonText(standing.state)},
+        {"holder", one ? json::value(SafeText(standing.holders.front()->meta->name)) : json::value(nullptr)},
+        {"by", standing.address.has_command},
+        {"says", SafeText(standing.says)},
+        {"advice", std::move(advice)}});
+  }
+  return ApiResponse{200, json::serialize(rows), "application/json"};
+}
+
+ApiResult PostAddress(const RouteCall& call) {
+  const auto body = BodyObject(call, {"address", "by"});
+  if (!body) return ErrorResponse(body.error());
+  const json::value* text = body->if_contains("address");
+  const json::value* by = body->if_contains("by");
+  if (text == nullptr || !text->is_string() || (by != nullptr && !by->is_string()))
+    return ErrorResponse(400, R"(the body is {"address": "192.0.2.10/24"}, and may have "by": COMMAND)");
+  auto address = ParseFloatingAddress(Text(text->get_string()));
+  if (!address) return ErrorResponse(address.error());
+  address->has_command = by != nullptr;
+  const std::string script = by == nullptr ? "" : Text(by->get_string());
+  if (by != nullptr && (script.find_first_not_of(" \t\n") == std::string::npos ||
+                        script.size() > kAddressCommandBytesMax || script.contains('\0')))
+    return ErrorResponse(400, fmt::format("--by needs a command of 1 to {} bytes", kAddressCommandBytesMax));
+  if (const auto good = CheckNewAddress(call.view, *address); !good) return ErrorResponse(good.error());
+  WriteCommand command;
+  const std::string name = AddressCommandName(address->ip);
+  command.note = address->ToString() + " is a floating address";
+  if (by != nullptr) {
+    command.documents.emplace_back(SecretKey(name), SecretDoc{name, script, {}});
+  } else if (HasLive(call.view, SecretKey(name))) {
+    command.documents.emplace_back(SecretKey(name), std::monostate{});
+    command.note += "; its former command is removed";
+  }
+  command.documents.emplace_back(SecretKey(AddressNoteName(address->ip)), AddressNote(*address));
+  return command;
+}
+
+ApiResult DeleteAddress(const RouteCall& call) {
+  const std::string& word = call.path.at("address");
+  const auto address = FindFloatingAddress(call.view, word);
+  if (!address)
+    return ErrorResponse(404, fmt::format("no floating address '{}'; homeostat address ls lists them", word));
+  WriteCommand command;
+  command.documents.emplace_back(SecretKey(AddressNoteName(address->ip)), std::monostate{});
+  if (const std::string key = SecretKey(AddressCommandName(address->ip)); HasLive(call.view, key))
+    command.documents.emplace_back(key, std::monostate{});
+  command.note = address->ToString() + " is removed";
+  if (StandingOfAddress(call.view, *address).state == "unattended")
+    command.note += "; its last holder may keep it until the agent there is back";
+  return command;
+}
+
+}  // namespace hs

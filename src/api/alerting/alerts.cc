@@ -1,0 +1,273 @@
+#include "api/alerting/alerts.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "api/address/addresses.h"
+#include "api/backup/backup_test_results.h"
+#include "api/data/backing_trouble.h"
+#include "api/data/data_trouble.h"
+#include "api/engines/engine_views.h"
+#include "api/find.h"
+#include "api/mirror/mirror_views.h"
+#include "api/stacks/outage.h"
+#include "api/why/why.h"
+#include "base/size_text.h"
+#include "core/health/disk_use.h"
+#include "core/leadership/roles.h"
+
+namespace hs {
+namespace {
+
+// New replicas that are on their way may take this long before a person is asked.
+constexpr Duration kStartPatience = 10min;
+// Authorities refuse for a moment now and then; a renewal is tried weeks before the end.
+constexpr Duration kCertificatePatience = 10min;
+constexpr Duration kStorePatience = 10min;
+
+WallMs WallOf(const NodeView& view, Time at) { return view.wall_ms - ToMs(view.now - at); }
+
+// When the box began to say `begun`, without an `ended` since then; now, where no event tells it.
+WallMs SaidSince(const NodeView& view, const std::string& box, std::string_view begun,
+                 std::string_view ended) {
+  WallMs since_ms = view.wall_ms;
+  for (const Event* event : EventsAbout(view, {box}, view.events.size())) {
+    if (event->kind == ended) break;
+    if (event->kind == begun) since_ms = event->at_ms;
+  }
+  return since_ms;
+}
+
+// The last time that a box said this anew; now, where no event tells it.
+WallMs LastSaid(const NodeView& view, const NodesSaying& trouble) {
+  for (const Event* event : EventsAbout(view, trouble.nodes, view.events.size())) {
+    if (event->cause == trouble.what) return event->at_ms;
+  }
+  return view.wall_ms;
+}
+
+std::string AdviceOf(const Result<Why>& why) {
+  return why && !why->advice.empty() ? why->advice.front() : "";
+}
+
+// Replicas of the wanted version start for the first time, and nothing says yet that they will not.
+bool IsStarting(const NodeView& view, const DesiredService& service) {
+  if (ShortageOf(view, service) != nullptr) return false;
+  const std::vector<ReplicaRow> rows = ReplicasOf(view, service.spec.name);
+  return std::ranges::any_of(rows, [&](const ReplicaRow& row) {
+    const ReplicaStatus& status = *row.status;
+    return !row.unreachable && status.spec == service.hash && status.restarts == 0 &&
+           (status.state == ReplicaState::kPreparing || status.state == ReplicaState::kStarting);
+  });
+}
+
+void AddServices(const NodeView& view, std::vector<Alert>& alerts) {
+  for (const Outage& outage : OutagesOf(view)) {
+    const DesiredService& service = *outage.service;
+    if (service.spec.cron) continue;
+    alerts.push_back({.key = "service/" + service.spec.name,
+                      .title = fmt::format("{}: {} of {} replicas are healthy", service.spec.name,
+                                           outage.healthy, outage.wanted),
+                      .cause = outage.cause,
+                      .advice = AdviceOf(Explain(view, service.spec.name)),
+                      .since_ms = outage.since_ms,
+                      .patience = IsStarting(view, service) ? kStartPatience : 60s});
+  }
+}
+
+void AddRuns(const NodeView& view, const std::vector<ToldAlert>& told, std::vector<Alert>& alerts) {
+  for (const DesiredService& service : view.services) {
+    if (!service.spec.cron || service.done) continue;
+    const std::string& name = service.spec.name;
+    const std::string key = "run/" + name;
+    const ReplicaStatus* failed = FailedRun(view, service);
+    // The next run has not ended yet.
+    if (failed == nullptr && std::ranges::find(told, key, &ToldAlert::key) == told.end()) continue;
+    const WallMs due = static_cast<WallMs>(service.spec.run);
+    alerts.push_back(
+        {.key = key,
+         .title = fmt::format("{}: the run of {} failed", name, WhenText(due)),
+         .cause = failed == nullptr ? "" : failed->last_error,
+         .advice = "homeostat logs " + name + "  shows its logs; the next run starts as scheduled",
+         .since_ms = failed == nullptr ? due : failed->since_ms,
+         .patience = 0s});
+  }
+}
+
+// `volume`: empty where the service has only one that is copied. That another one was copied says nothing of this one.
+void AddCopy(const NodeView& view, const std::vector<ToldAlert>& told, const std::string& name,
+             const std::string& volume, std::vector<Alert>& alerts) {
+  const std::string key = "copy/" + name + (volume.empty() ? "" : "/" + volume);
+  const std::string about = volume.empty() ? "" : "the volume " + volume + " ";
+  const std::vector<const Event*> events = EventsAbout(view, {name}, view.events.size());
+  const auto newest = std::ranges::find_if(events, [&](const Event* event) {
+    return event->kind.starts_with("copy.") && event->cause.starts_with(about);
+  });
+  // What was told stays true until a copy is made, also when the events have forgotten it.
+  const bool forgotten =
+      newest == events.end() && std::ranges::find(told, key, &ToldAlert::key) != told.end();
+  const bool failed = newest != events.end() && (*newest)->kind == "copy.failed";
+  if (!failed && !forgotten) return;
+  alerts.push_back({.key = key,
+                    .title = fmt::format("{}: a volume could not be copied", name),
+                    .cause = failed ? (*newest)->cause : "",
+                    .advice = "it is retried with growing pauses; homeostat backup now VOLUME  tries at once",
+                    .since_ms = failed ? (*newest)->at_ms : view.wall_ms});
+}
+
+void AddCopies(const NodeView& view, const std::vector<ToldAlert>& told, std::vector<Alert>& alerts) {
+  for (const DesiredService& service : view.services) {
+    const std::vector<CopyPlan>& copies = service.spec.copies;
+    for (const CopyPlan& copy : copies)
+      AddCopy(view, told, service.spec.name, copies.size() > 1 ? copy.volume : "", alerts);
+  }
+}
+
+void AddTrials(const NodeView& view, std::vector<Alert>& alerts) {
+  for (const FailedTrial& trial : FailedTrials(view)) {
+    alerts.push_back(
+        {.key = "backup-test/" + trial.volume,
+         .title = fmt::format("{}: a backup failed its test", trial.service),
+         .cause = DescribeTrial(trial.volume, trial.result),
+         .advice = "homeostat backup test " + trial.volume + "  repeats it, and shows the service's logs",
+         .since_ms = trial.result.at_ms,
+         .patience = 0s});
+  }
+}
+
+bool IsKnownKey(const NodeView& view, NodeId id) {
+  return std::ranges::any_of(view.documents, [id](const Document& document) {
+    const auto* node = std::get_if<NodeDoc>(&document.body);
+    return node != nullptr && node->node == id;
+  });
+}
+
+void AddBoxes(const NodeView& view, const std::vector<ToldAlert>& told, std::vector<Alert>& alerts) {
+  const std::string prefix = "box/";
+  for (const Member& member : view.members) {
+    if (IsPresent(member.state) || member.state == MemberState::kLeft || IsRemoved(view, member.id)) continue;
+    if (view.now - member.state_since < view.tunables.dead_after) continue;
+    const std::string& name = member.meta->name;
+    const auto why = Explain(view, member.id.Hex());
+    alerts.push_back(
+        {.key = prefix + member.id.Hex(),
+         .title = fmt::format("the box {} is lost", name),
+         .cause = why ? why->cause : "",
+         .advice = fmt::format("start it again, or  homeostat nodes rm {}  if it does not come back", name),
+         .since_ms = WallOf(view, member.state_since)});
+  }
+  // The member table forgets the dead after some days, and people do not.
+  for (const ToldAlert& alert : told) {
+    if (!alert.key.starts_with(prefix)) continue;
+    const auto id = NodeId::FromHex(alert.key.substr(prefix.size()));
+    if (id && FindMember(view, *id) == nullptr && IsKnownKey(view, *id))
+      alerts.push_back({.key = alert.key, .title = alert.title, .since_ms = alert.since_ms});
+  }
+}
+
+std::string DiskUsersOf(const NodeView& view, NodeId box) {
+  const NodeReport* report = ReportOf(view, box);
+  if (report == nullptr) return {};
+  const auto found = std::ranges::find_if(
+      report->troubles, [](const std::string& trouble) { return trouble.starts_with(kDiskUsersTrouble); });
+  return found == report->troubles.end() ? "" : *found;
+}
+
+void AddDisks(const NodeView& view, std::vector<Alert>& alerts) {
+  for (const Member& member : view.members) {
+    if (!IsPresent(member.state)) continue;
+    const auto load = view.loads.find(member.id);
+    const std::uint64_t total = load == view.loads.end() ? 0 : load->second.disk_total_bytes;
+    const std::uint64_t free = load == view.loads.end() ? 0 : load->second.disk_free_bytes;
+    const DiskFault fault = member.meta->roles.disk;
+    const std::string users = DiskUsersOf(view, member.id);
+    if (fault == DiskFault::kNone && users.empty() && !IsDiskLow({{total, 0}, {free, 0}})) continue;
+    std::string cause = total == 0 ? "" : fmt::format("{} of {} are free", SizeText(free), SizeText(total));
+    if (!users.empty()) cause += (cause.empty() ? "" : "; ") + users;
+    const std::string& name = member.meta->name;
+    alerts.push_back({.key = "disk/" + member.id.Hex(),
+                      .title = fault == DiskFault::kNone
+                                   ? fmt::format("the disk of {} fills up", name)
+                                   : fmt::format("the disk of {} is {}", name, ToString(fault)),
+                      .cause = std::move(cause),
+                      .advice = "make room there: homeostat volume ls  shows what services keep",
+                      .since_ms = SaidSince(view, name, "disk.failed", "disk.ok")});
+  }
+}
+
+void AddCertificates(const NodeView& view, std::vector<Alert>& alerts) {
+  constexpr std::string_view kNone = "no certificate for ";
+  for (const NodesSaying& trouble : ReportedTroubles(view)) {
+    if (trouble.what.find("certificate") == std::string::npos || trouble.what.starts_with(kDiskUsersTrouble))
+      continue;
+    std::string_view host = trouble.what;
+    if (host.starts_with(kNone)) host.remove_prefix(kNone.size());
+    host = host.substr(0, host.find(": "));
+    std::string key = fmt::format("certificate/{}", host);
+    if (std::ranges::find(alerts, key, &Alert::key) != alerts.end()) continue;
+    alerts.push_back({.key = std::move(key),
+                      .title = fmt::format("{} has no valid certificate", host),
+                      .cause = trouble.what,
+                      .advice = "does the host's name lead to a door of the cluster, on port 80?",
+                      .since_ms = LastSaid(view, trouble),
+                      .patience = kCertificatePatience});
+  }
+}
+
+void AddBacking(const NodeView& view, std::vector<Alert>& alerts) {
+  for (const NodesSaying& trouble : BackingTroubles(view)) {
+    alerts.push_back(
+        {.key = "backing/" + trouble.nodes.front(),
+         .title = "objects cannot be uploaded to the backing store",
+         .cause = ToText(trouble),
+         .advice = "nothing is lost, and it is tried again: homeostat data backing  shows how far it is",
+         .since_ms = SaidSince(view, trouble.nodes.front(), "object.store-failed", "object.store-works"),
+         .patience = kStorePatience});
+  }
+}
+
+void AddObjects(const NodeView& view, std::vector<Alert>& alerts) {
+  for (const NodesSaying& trouble : ObjectTroubles(view)) {
+    alerts.push_back({.key = "objects/" + trouble.nodes.front(),
+                      .title = "objects have fewer copies than were asked for",
+                      .cause = ToText(trouble),
+                      .advice = "homeostat data rm  makes room, and so does another box",
+                      .since_ms = SaidSince(view, trouble.nodes.front(), "object.short", "object.whole"),
+                      .patience = kStorePatience});
+  }
+}
+
+void AddAddresses(const NodeView& view, std::vector<Alert>& alerts) {
+  for (const AddressStatus& standing : AddressStatuses(view)) {
+    if (standing.IsWell()) continue;
+    const std::string ip = standing.address.ip.ToString();
+    const auto last = EventsAbout(view, {ip}, 1);
+    alerts.push_back({.key = "address/" + ip,
+                      .title = fmt::format("the address {} may not reach a door", ip),
+                      .cause = standing.says,
+                      .advice = standing.advice.empty() ? "" : standing.advice.front(),
+                      .since_ms = last.empty() ? view.wall_ms : last.front()->at_ms});
+  }
+}
+
+}  // namespace
+
+std::vector<Alert> FindAlerts(const NodeView& view, const std::vector<ToldAlert>& told) {
+  std::vector<Alert> alerts;
+  AddServices(view, alerts);
+  AddRuns(view, told, alerts);
+  AddCopies(view, told, alerts);
+  AddTrials(view, alerts);
+  AddMirrorAlerts(view, alerts);
+  AddEngineAlerts(view, alerts);
+  AddBoxes(view, told, alerts);
+  AddDisks(view, alerts);
+  AddCertificates(view, alerts);
+  AddAddresses(view, alerts);
+  AddBacking(view, alerts);
+  AddObjects(view, alerts);
+  return alerts;
+}
+
+}  // namespace hs

@@ -1,0 +1,95 @@
+// Adds and removes the addresses to which troubles are sent. runtime/alerting sends.
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+#include "api/alerting/notify_state.h"
+#include "api/handlers.h"
+#include "api/json.h"
+#include "core/intent/keys.h"
+
+namespace hs {
+namespace {
+
+std::string NameFor(const std::vector<NotifyAddress>& taken, const std::string& host) {
+  const auto is_taken = [&](const std::string& name) {
+    return std::ranges::find(taken, name, &NotifyAddress::name) != taken.end();
+  };
+  std::string name = host;
+  for (int next = 2; is_taken(name); ++next) name = fmt::format("{}-{}", host, next);
+  return name;
+}
+
+ApiResponse NoAddress(const std::vector<NotifyAddress>& there, const std::string& name) {
+  std::vector<std::string> names;
+  for (const NotifyAddress& address : there) names.push_back(address.name);
+  return ErrorResponse(
+      404, names.empty() ? "alerts have no recipient yet: homeostat notify add URL"
+                         : fmt::format("no address '{}'; there are: {}", name, fmt::join(names, ", ")));
+}
+
+}  // namespace
+
+ApiResult GetNotify(const RouteCall& call) {
+  const std::vector<FailingAddress> failing = FailingOf(call.view);
+  json::array out;
+  for (const NotifyAddress& address : AddressesOf(call.view)) {
+    const auto trouble = std::ranges::find(failing, address.name, &FailingAddress::name);
+    json::object row{{"address", SafeText(address.name)}, {"kind", ToString(address.kind)}};
+    row["error"] = trouble == failing.end() ? json::string() : SafeText(trouble->error);
+    out.push_back(std::move(row));
+  }
+  return ApiResponse{200, json::serialize(out)};
+}
+
+ApiResult PostNotify(const RouteCall& call) {
+  json::error_code code;
+  const json::value body = json::parse(call.request.body, code);
+  const auto* object = code ? nullptr : body.if_object();
+  std::string url, kind;
+  for (const auto& [key, value] : object == nullptr ? json::object() : *object) {
+    if ((key != "url" && key != "kind") || !value.is_string())
+      return ErrorResponse(400, "unknown key " + Text(key));
+    (key == "url" ? url : kind) = Text(value.get_string());
+  }
+  if (url.empty()) return ErrorResponse(400, "the body must be {\"url\": URL, \"kind\": KIND or nothing}");
+  const auto read = ReadNotifyUrl(url, kind);
+  if (!read) return ErrorResponse(read.error());
+  const NotifyAddress address{read->kind, NameFor(AddressesOf(call.view), read->host)};
+  WriteCommand command;
+  command.documents.emplace_back(SecretKey(DocumentName(address)), SecretDoc{DocumentName(address), url, {}});
+  command.note = fmt::format(
+      "{} gets alerts about problems that need a person; homeostat notify test  tries it", address.name);
+  return command;
+}
+
+ApiResult DeleteNotify(const RouteCall& call) {
+  const std::string& name = call.path.at("address");
+  const std::vector<NotifyAddress> there = AddressesOf(call.view);
+  const auto address = std::ranges::find(there, name, &NotifyAddress::name);
+  if (address == there.end()) return NoAddress(there, name);
+  WriteCommand command;
+  command.documents.emplace_back(SecretKey(DocumentName(*address)), std::monostate{});
+  std::vector<FailingAddress> failing = FailingOf(call.view);
+  if (std::erase_if(failing, [&](const FailingAddress& each) { return each.name == name; }) > 0) {
+    const SecretDoc left = PackFailing(failing);
+    command.documents.emplace_back(SecretKey(left.name), left);
+  }
+  command.note = name + " gets no more alerts";
+  return command;
+}
+
+ApiResult PostNotifyTest(const RouteCall& call) {
+  if (AddressesOf(call.view).empty()) return NoAddress({}, "");
+  return TestNotifyCommand{};
+}
+
+ApiResponse NotifyTested(const std::vector<std::pair<std::string, std::string>>& errors) {
+  json::array out;
+  for (const auto& [name, error] : errors)
+    out.push_back(json::object{{"address", SafeText(name)}, {"error", SafeText(error)}});
+  return {200, json::serialize(out)};
+}
+
+}  // namespace hs

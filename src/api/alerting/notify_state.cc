@@ -1,0 +1,257 @@
+#include "api/alerting/notify_state.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <cctype>
+#include <utility>
+
+#include "api/json.h"
+#include "api/routes.h"
+#include "base/hash.h"
+#include "core/intent/keys.h"
+
+namespace hs {
+namespace {
+
+constexpr std::string_view kAddress = ".notify-";
+constexpr std::string_view kTold = ".told";
+constexpr std::string_view kFailing = ".untold";
+constexpr NotifyKind kNotifyKinds[] = {NotifyKind::kWebhook, NotifyKind::kSlack, NotifyKind::kNtfy,
+                                       NotifyKind::kMail};
+constexpr std::size_t kUrlMax = 2000;
+
+std::optional<NotifyKind> KindOf(std::string_view word) {
+  for (const NotifyKind kind : kNotifyKinds) {
+    if (word == ToString(kind)) return kind;
+  }
+  return std::nullopt;
+}
+
+// A mark says that it need not be sealed.
+SecretDoc OpenDocument(std::string_view name, const json::value& content) {
+  SecretDoc document{std::string(name), json::serialize(content), {}};
+  std::uint64_t print = Hash64(document.sealed) | 1;
+  for (std::uint8_t& byte : document.mark.bytes) {
+    byte = static_cast<std::uint8_t>(print);
+    print = Mix64(print);
+  }
+  return document;
+}
+
+json::array ListIn(const NodeView& view, std::string_view name) {
+  const auto found = std::ranges::find(view.documents, SecretKey(name), &Document::key);
+  const auto* document = found == view.documents.end() ? nullptr : std::get_if<SecretDoc>(&found->body);
+  json::error_code code;
+  const json::value content = document == nullptr ? json::value() : json::parse(document->sealed, code);
+  return !code && content.is_array() ? content.get_array() : json::array();
+}
+
+std::string WordIn(const json::value& entry, const char* key) {
+  const auto* object = entry.if_object();
+  const auto* word = object == nullptr ? nullptr : object->if_contains(key);
+  return word == nullptr || !word->is_string() ? "" : Text(word->get_string());
+}
+
+WallMs TimeIn(const json::value& entry) {
+  const auto* object = entry.if_object();
+  const auto* time = object == nullptr ? nullptr : object->if_contains("since_ms");
+  return time == nullptr || !time->is_int64() ? 0 : time->get_int64();
+}
+
+std::string_view TakeUpTo(std::string_view& text, char separator) {
+  const std::string_view piece = text.substr(0, text.find(separator));
+  text.remove_prefix(std::min(piece.size() + 1, text.size()));
+  return piece;
+}
+
+// USER:PASSWORD as a URL needs it. %XX stays, and so does the option ;AUTH= of RFC 5092.
+std::string EncodedLogin(std::string_view login) {
+  const auto is_hex = [&](std::size_t at) {
+    return at < login.size() && std::isxdigit(static_cast<unsigned char>(login[at])) != 0;
+  };
+  const std::size_t colon = login.find(':');
+  std::string encoded;
+  for (std::size_t at = 0; at < login.size(); ++at) {
+    const auto c = static_cast<unsigned char>(login[at]);
+    const bool stays = std::isalnum(c) != 0 ||
+                       std::string_view("-._~=*+").find(login[at]) != std::string_view::npos || at == colon ||
+                       (c == '%' && is_hex(at + 1) && is_hex(at + 2)) ||
+                       login.substr(at).starts_with(";AUTH=");
+    encoded += stays ? std::string(1, login[at]) : fmt::format("%{:02X}", c);
+  }
+  return encoded;
+}
+
+// Adds those of a list with commas. Returns whether all can stand in an SMTP command.
+bool AddMailboxes(std::string_view encoded, std::vector<std::string>& mailboxes) {
+  const auto decoded = PercentDecode(encoded, false);
+  if (!decoded) return false;
+  bool good = true;
+  for (std::string_view list = *decoded; !list.empty();) {
+    std::string_view one = TakeUpTo(list, ',');
+    one.remove_prefix(std::min(one.find_first_not_of(" <"), one.size()));
+    one = one.substr(0, one.find_last_not_of(" >") + 1);
+    if (one.empty()) continue;
+    good = good && !one.starts_with('@') && !one.ends_with('@') && std::ranges::count(one, '@') <= 1 &&
+           std::ranges::all_of(
+               one, [](char c) { return c > ' ' && c < 0x7f && c != '<' && c != '>' && c != ';'; });
+    mailboxes.emplace_back(one);
+  }
+  return good;
+}
+
+}  // namespace
+
+MailRoute ReadMailRoute(std::string_view url) {
+  MailRoute route;
+  // The last `?` and the last `@` before it count: a password may have both.
+  const std::string_view server = url.substr(0, url.rfind('?'));
+  const std::size_t login = std::min(server.find("://") + 3, server.size());
+  const std::size_t host = std::max(server.rfind('@') + 1, login);  // npos + 1 is 0
+  route.server = server.substr(0, login);
+  if (host > login) route.server += EncodedLogin(server.substr(login, host - 1 - login)) + "@";
+  route.server += server.substr(host);
+  route.host = server.substr(host, server.find('/', host) - host);
+  const std::string_view name = std::string_view(route.host).substr(0, route.host.find(':'));
+  route.local = name == "localhost" || name == "localhost.localdomain" || route.host.starts_with("[::1]") ||
+                (name.starts_with("127.") && name.find_first_not_of("0123456789.") == std::string_view::npos);
+  std::vector<std::string> senders;
+  for (std::string_view query = url.substr(std::min(server.size() + 1, url.size())); !query.empty();) {
+    std::string_view value = TakeUpTo(query, '&');
+    if (value.empty()) continue;
+    const std::string_view key = TakeUpTo(value, '=');
+    if (key != "to" && key != "from") {
+      route.problem = "a mail address takes only to= and from= behind its ?";
+    } else if (!AddMailboxes(value, key == "to" ? route.to : senders)) {
+      route.problem = fmt::format(
+          "{}= takes plain ASCII addresses such as you@example.org, with commas between them", key);
+    }
+  }
+  if (senders.size() > 1) route.problem = "a mail has one sender: give one address in from=";
+  if (route.to.empty())
+    route.problem = "a mail needs a recipient: add ?to=you@example.org, and &from= if the server wants it";
+  if (senders.empty()) senders = route.to;
+  if (!senders.empty()) route.from = std::move(senders.front());
+  return route;
+}
+
+const char* ToString(NotifyKind kind) {
+  switch (kind) {
+    case NotifyKind::kWebhook:
+      return "webhook";
+    case NotifyKind::kSlack:
+      return "slack";
+    case NotifyKind::kNtfy:
+      return "ntfy";
+    case NotifyKind::kMail:
+      return "mail";
+  }
+  return "?";
+}
+
+std::string DocumentName(const NotifyAddress& address) {
+  return fmt::format("{}{}.{}", kAddress, ToString(address.kind), address.name);
+}
+
+std::vector<NotifyAddress> AddressesOf(const NodeView& view) {
+  std::vector<NotifyAddress> addresses;
+  for (const Document& document : view.documents) {
+    const auto* secret = std::get_if<SecretDoc>(&document.body);
+    if (secret == nullptr || !secret->name.starts_with(kAddress)) continue;
+    const std::string_view rest = std::string_view(secret->name).substr(kAddress.size());
+    const std::size_t dot = rest.find('.');
+    const auto kind = KindOf(rest.substr(0, dot));
+    if (kind && dot != std::string_view::npos)
+      addresses.push_back({*kind, std::string(rest.substr(dot + 1))});
+  }
+  return addresses;
+}
+
+Result<NotifyUrl> ReadNotifyUrl(std::string_view url, std::string_view kind) {
+  const bool clean =
+      std::ranges::all_of(url, [](char c) { return c > ' ' && c < 0x7f && c != '"' && c != '\\'; });
+  const std::size_t scheme = url.find("://");
+  if (url.size() > kUrlMax || !clean || scheme == std::string_view::npos)
+    return BadInput(
+        "that is not a valid address: give https://..., http://... or "
+        "smtp://USER:PASSWORD@HOST:PORT/?to=WHOM. Write a blank, a quote, a backslash or a byte beyond ASCII "
+        "as %XX");
+  const std::string_view protocol = url.substr(0, scheme);
+  const bool mail = protocol == "smtp" || protocol == "smtps";
+  if (!mail && protocol != "http" && protocol != "https")
+    return BadInput(fmt::format("{}:// is not known here: http, https, smtp and smtps are", protocol));
+  std::string_view authority = url.substr(scheme + 3);
+  authority = authority.substr(0, authority.find_first_of("/?#"));
+  const MailRoute route = mail ? ReadMailRoute(url) : MailRoute{};
+  if (mail) authority = route.host;
+  const std::string_view host = authority.substr(authority.rfind('@') + 1);  // npos + 1: all of it
+  NotifyUrl read;
+  for (const char c : host.substr(0, 40)) {
+    const bool plain = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '.';
+    if (plain || !read.host.empty()) read.host += plain ? c : '-';
+  }
+  if (read.host.empty()) return BadInput("the address names no host");
+  if (!route.problem.empty()) return BadInput(route.problem);
+  if (!kind.empty()) {
+    const auto known = KindOf(kind);
+    if (!known || (*known == NotifyKind::kMail) != mail)
+      return BadInput("the kind of such an address is webhook, slack or ntfy; that of smtp:// is mail");
+    read.kind = *known;
+  } else if (mail) {
+    read.kind = NotifyKind::kMail;
+  } else if (host.starts_with("hooks.slack.com")) {
+    read.kind = NotifyKind::kSlack;
+  } else if (host.starts_with("ntfy.")) {
+    read.kind = NotifyKind::kNtfy;
+  }
+  return read;
+}
+
+std::vector<ToldAlert> ToldOf(const NodeView& view) {
+  std::vector<ToldAlert> told;
+  for (const json::value& entry : ListIn(view, kTold))
+    told.push_back({WordIn(entry, "key"), WordIn(entry, "title"), TimeIn(entry)});
+  return told;
+}
+
+SecretDoc PackTold(const std::vector<ToldAlert>& told) {
+  json::array list;
+  for (const ToldAlert& alert : told) {
+    list.push_back(json::object{
+        {"key", SafeText(alert.key)}, {"title", SafeText(alert.title)}, {"since_ms", alert.since_ms}});
+  }
+  return OpenDocument(kTold, list);
+}
+
+std::vector<FailingAddress> FailingOf(const NodeView& view) {
+  std::vector<FailingAddress> failing;
+  for (const json::value& entry : ListIn(view, kFailing))
+    failing.push_back({WordIn(entry, "address"), WordIn(entry, "error"), TimeIn(entry)});
+  return failing;
+}
+
+std::vector<FailingAddress> NoteCall(std::vector<FailingAddress> failing, const std::string& address,
+                                     const std::string& error, WallMs now_ms) {
+  const auto known = std::ranges::find(failing, address, &FailingAddress::name);
+  if (known == failing.end()) {
+    if (!error.empty()) failing.push_back({address, error, now_ms});
+  } else if (error.empty()) {
+    failing.erase(known);
+  } else {
+    known->error = error;
+  }
+  return failing;
+}
+
+SecretDoc PackFailing(const std::vector<FailingAddress>& failing) {
+  json::array list;
+  for (const FailingAddress& address : failing) {
+    list.push_back(json::object{{"address", SafeText(address.name)},
+                                {"error", SafeText(address.error)},
+                                {"since_ms", address.since_ms}});
+  }
+  return OpenDocument(kFailing, list);
+}
+
+}  // namespace hs

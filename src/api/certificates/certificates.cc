@@ -1,0 +1,72 @@
+#include "api/certificates/certificates.h"
+
+#include <algorithm>
+#include <map>
+#include <vector>
+
+#include "api/find.h"
+#include "api/json.h"
+#include "core/intent/keys.h"
+#include "core/model/hosts.h"
+
+namespace hs {
+namespace {
+
+constexpr WallMs kExpiringMs = WallMs{21} * 24 * 3600 * 1000;
+
+// An automatic certificate is renewed when a third of its life is left. With a sixth left, the renewal is overdue.
+const char* CertificateState(const CertificateDates& dates, WallMs now_ms) {
+  if (dates.until_ms <= now_ms) return "expired";
+  const WallMs warning_ms = std::min(kExpiringMs, (dates.until_ms - dates.from_ms) / 6);
+  return dates.until_ms - now_ms < warning_ms ? "expiring" : "valid";
+}
+
+// What the box that orders certificates says of the host; empty: nothing.
+std::string OrderTrouble(const std::vector<NodesSaying>& troubles, const std::string& host) {
+  for (const NodesSaying& trouble : troubles) {
+    if (trouble.what.starts_with("no certificate for " + host + ": ") ||
+        trouble.what.starts_with(host + ": "))
+      return trouble.what;
+  }
+  return {};
+}
+
+}  // namespace
+
+ApiResponse CertificatesShown(const NodeView& view, const ReadCertificate& read) {
+  // As at the doors, the first service with a host decides on its certificate.
+  std::map<std::string, const ServiceSpec*> hosts;
+  for (const DesiredService& service : view.services) {
+    if (service.spec.tls.certificate.empty()) continue;
+    for (const HttpRoute& route : AllRoutes(service.spec.http, service.spec.more_routes)) {
+      if (!route.host.empty()) hosts.try_emplace(route.host, &service.spec);
+    }
+  }
+  const std::vector<NodesSaying> troubles = ReportedTroubles(view);
+  json::array rows;
+  for (const auto& [host, spec] : hosts) {
+    const bool automatic = spec->tls.certificate == kCertificateAuto;
+    const std::string name = automatic ? IssuedSecretOf(host) : spec->tls.certificate;
+    json::object row{{"host", SafeText(host)}, {"service", SafeText(spec->name)},
+                     {"automatic", automatic}, {"secret", SafeText(name)},
+                     {"state", "missing"},     {"problem", SafeText(OrderTrouble(troubles, host))}};
+    const auto document = std::ranges::find(view.documents, SecretKey(name), &Document::key);
+    const auto* secret = document == view.documents.end() ? nullptr : std::get_if<SecretDoc>(&document->body);
+    if (secret != nullptr) {
+      const Result<CertificateDates> dates = read(*secret, host);
+      row["state"] = dates ? CertificateState(*dates, view.wall_ms) : "invalid";
+      if (dates) {
+        row["from_ms"] = dates->from_ms;
+        row["until_ms"] = dates->until_ms;
+      } else {
+        row["problem"] = SafeText("the certificate " + dates.error().message);
+      }
+    }
+    rows.push_back(std::move(row));
+  }
+  return {200, json::serialize(rows)};
+}
+
+ApiResult GetCertificates(const RouteCall&) { return ListCertificatesCommand{}; }
+
+}  // namespace hs

@@ -1,0 +1,44 @@
+#include "api/data/data_trouble.h"
+
+#include <gtest/gtest.h>
+
+#include "api/view_fixture_test.h"
+
+namespace hs {
+namespace {
+
+std::string TroublesOf(const NodeView& view) {
+  std::string text;
+  for (const NodesSaying& saying : DataTroubles(view)) text += ToText(saying) + "\n";
+  return text;
+}
+
+TEST(DataTroubles, AreOverWhenTheNewestEventSaysSo) {
+  auto view = TestView();
+  EXPECT_EQ(TroublesOf(view), "");
+  view.events.push_back(TestEvent("object.short", "n1", "3 objects have fewer copies than were asked for"));
+  view.events.push_back(TestEvent("object.short", "n99", "of a box that is gone"));
+  EXPECT_EQ(TroublesOf(view), "n1: 3 objects have fewer copies than were asked for\n");
+  view.events.push_back(TestEvent("object.whole", "n1", "all is well"));
+  EXPECT_EQ(TroublesOf(view), "");
+}
+
+TEST(DataTroubles, EachVolumeIsLookedAtByItself) {
+  auto view = TestView();
+  view.services[0].spec.copies = {{.volume = "a"}, {.volume = "b"}};
+  const std::string& name = view.services[0].spec.name;
+  view.events.push_back(
+      TestEvent("copy.failed", name, "the volume a could not be copied: it ended with code 1"));
+  view.events.push_back(TestEvent("copy.made", name, "the volume b was copied to backups/b/now"));
+  EXPECT_EQ(TroublesOf(view), name + ": the volume a could not be copied: it ended with code 1\n");
+  view.events.push_back(TestEvent("copy.made", name, "the volume a was copied to backups/a/now"));
+  EXPECT_EQ(TroublesOf(view), "");
+  const std::string waits = "the volume a cannot begin from its newest copy yet: the disk is not mounted";
+  view.events.push_back(TestEvent("volume.waits", name, waits));
+  EXPECT_EQ(TroublesOf(view), name + ": " + waits + "\n");
+  view.events.push_back(TestEvent("volume.back", name, "the volume a is here as it was in backups/a/now"));
+  EXPECT_EQ(TroublesOf(view), "");
+}
+
+}  // namespace
+}  // namespace hs

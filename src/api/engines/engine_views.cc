@@ -1,0 +1,105 @@
+#include "api/engines/engine_views.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <map>
+#include <string>
+
+#include "core/node/engine_facts.h"
+
+namespace hs {
+namespace {
+
+// Boxes reboot, and members are replaced, within this time.
+constexpr Duration kEnginePatience = 10min;
+
+struct NamedEngine {
+  std::string name;
+  EngineHealth standing;
+};
+
+std::vector<NamedEngine> EnginesInUse(const NodeView& view) {
+  std::vector<NamedEngine> engines{
+      {"etcd", EtcdStanding(view)},
+      {"bus", StandingOf({.engine = Engine::kBus}, FactsOf(Engine::kBus, view))}};
+  std::erase_if(engines, [](const NamedEngine& engine) {
+    return !engine.standing.needed && engine.standing.members.empty();
+  });
+  return engines;
+}
+
+// What follows the engine's name: "serves on box1, box2, box3".
+std::string EngineInWords(const std::string& name, const EngineHealth& standing) {
+  if (!standing.needed) return "is needed no more, and ends";
+  std::string words = standing.why.empty() ? standing.warning : standing.why;
+  for (const std::string& subject : {name + " ", "the " + name + " "}) {
+    if (words.starts_with(subject)) return words.substr(subject.size());
+  }
+  if (!standing.serves) return "does not serve: " + words;
+  std::vector<std::string> serving;
+  for (const EngineHealth::Place& member : standing.members) {
+    if (member.serves) serving.push_back(member.name);
+  }
+  std::ranges::sort(serving);
+  return fmt::format("serves on {}", fmt::join(serving, ", "));
+}
+
+}  // namespace
+
+void AddEnginesJson(const NodeView& view, json::object& out) {
+  json::array rows;
+  for (const auto& [name, standing] : EnginesInUse(view)) {
+    json::array members;
+    for (const EngineHealth::Place& member : standing.members) {
+      members.push_back(json::object{{"node", SafeText(member.name)},
+                                     {"serves", member.serves},
+                                     {"votes", member.votes},
+                                     {"why", SafeText(member.why)}});
+    }
+    rows.push_back(json::object{{"engine", JsonText(name)},
+                                {"needed", standing.needed},
+                                {"serves", standing.serves},
+                                {"members", std::move(members)},
+                                {"says", SafeText(EngineInWords(name, standing))}});
+  }
+  if (!rows.empty()) out["engines"] = std::move(rows);
+}
+
+void EngineMetrics(const NodeView& view, Exposition& out) {
+  const std::vector<NamedEngine> engines = EnginesInUse(view);
+  if (engines.empty()) return;
+  out.Gauge("homeostat_engine_serves", "1 while etcd has a majority, or the bus has a member that serves.");
+  for (const auto& [name, standing] : engines) out.Sample({{"engine", name}}, standing.serves ? 1 : 0);
+  out.Gauge("homeostat_engine_member_serves", "Of each member of etcd and of the bus: 1 while it serves.");
+  for (const auto& [name, standing] : engines) {
+    std::map<std::string, bool> serves;  // a box has two seats while its member is replaced
+    for (const EngineHealth::Place& member : standing.members) serves[member.name] |= member.serves;
+    for (const auto& [node, does] : serves) out.Sample({{"engine", name}, {"node", node}}, does ? 1 : 0);
+  }
+}
+
+void AddEngineAlerts(const NodeView& view, std::vector<Alert>& alerts) {
+  if (!view.regions.empty()) return;  // the members may be in other regions, whose reports are not here
+  for (const auto& [name, standing] : EnginesInUse(view)) {
+    // Two boxes have no etcd, and `deploy` has said so.
+    if (!standing.needed || standing.serves || (standing.absent && name == "etcd")) continue;
+    alerts.push_back({.key = "engine/" + name,
+                      .title = fmt::format("{} does not serve", name == "etcd" ? name : "the " + name),
+                      .cause = standing.why,
+                      .advice = "homeostat status  shows its members",
+                      .since_ms = view.wall_ms,
+                      .patience = kEnginePatience});
+  }
+}
+
+std::vector<NodeId> BoxesOfEngines(const NodeView& view) {
+  std::vector<NodeId> boxes;
+  for (const NamedEngine& engine : EnginesInUse(view)) {
+    for (const EngineHealth::Place& member : engine.standing.members) boxes.push_back(member.box);
+  }
+  return boxes;
+}
+
+}  // namespace hs

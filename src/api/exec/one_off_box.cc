@@ -1,0 +1,60 @@
+#include "api/exec/one_off_box.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <set>
+#include <tuple>
+#include <vector>
+
+#include "api/find.h"
+#include "core/intent/bonds.h"
+#include "core/jobs/job.h"
+#include "core/model/places.h"
+#include "core/placement/fleet.h"
+
+namespace hs {
+
+bool KnowsOnlyPlainExec(const Member& member) {
+  return member.meta->version.starts_with("0.1.") || member.meta->version.starts_with("0.2.");
+}
+
+Result<NodeId> BoxForOneOff(const NodeView& view, const DesiredService& service) {
+  const ServiceSpec& spec = service.spec;
+  if (JobWords(spec.command) > 0)
+    return BadInput(fmt::format("{} is a job, whose tasks run on all boxes: homeostat jobs", spec.name));
+  std::set<NodeId> hosts;
+  for (const ReplicaRow& row : ReplicasOf(view, spec.name)) hosts.insert(row.node);
+  // Services that share a volume or a network have one box, also before a document says which.
+  for (const DesiredService& other : view.services) {
+    if (service.bond.name.empty() || other.bond.name != service.bond.name) continue;
+    for (const ReplicaRow& row : ReplicasOf(view, other.spec.name)) hosts.insert(row.node);
+  }
+  if (service.bond.box) hosts = {service.bond.box};
+  const bool bound = !hosts.empty() && (!PlacesOfService(spec).empty() || !service.bond.name.empty());
+
+  std::vector<const Member*> boxes;
+  for (const Member& member : view.members) {
+    const bool allowed = bound ? hosts.contains(member.id) : Fleet::Matches(member, spec);
+    if (allowed && member.state == MemberState::kAlive) boxes.push_back(&member);
+  }
+  if (boxes.empty() && bound)
+    return BadInput(fmt::format("{} has to run on {}, which does not answer; homeostat nodes shows its state",
+                                spec.name, NodeName(view, *hosts.begin())));
+  if (boxes.empty())
+    return BadInput(fmt::format("no box that answers meets the constraints of {}", spec.name));
+
+  // Every box that is asked chooses the same place for a new volume.
+  const bool any_box = BindingVolumes(spec).empty();
+  const Member* best = std::ranges::min(boxes, {}, [&](const Member* box) {
+    return std::tuple(KnowsOnlyPlainExec(*box), !hosts.contains(box->id), IsDrained(view, box->id),
+                      any_box && box->id != view.self, box->id);
+  });
+  if (KnowsOnlyPlainExec(*best))
+    return BadInput(
+        fmt::format("{} has to run on {}, whose version {} has no run --service: upgrade that box", spec.name,
+                    best->meta->name, best->meta->version));
+  return best->id;
+}
+
+}  // namespace hs

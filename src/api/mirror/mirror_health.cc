@@ -1,0 +1,391 @@
+#include "api/mirror/mirror_health.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include "api/find.h"
+#include "api/load/free_room.h"
+#include "api/stacks/stack_history.h"
+#include "base/size_text.h"
+#include "core/intent/bonds.h"
+#include "core/intent/keys.h"
+#include "core/intent/mirror_notes.h"
+#include "core/model/mirror_postponed.h"
+#include "core/node/engine_facts.h"
+
+namespace hs {
+namespace {
+
+std::string_view CopyStateWord(MirrorState state) {
+  constexpr std::string_view kMirrorWords[] = {"unable",  "preparing", "writing",  "following", "catching-up",
+                                               "waiting", "held",      "yielding", "ended"};
+  const auto index = static_cast<std::size_t>(state);
+  return index < std::size(kMirrorWords) ? kMirrorWords[index] : "unknown";
+}
+
+bool IsIn(const MirrorSideHealth& copy, MirrorState state) {
+  return copy.status != nullptr && copy.status->state == state;
+}
+
+NodeId BoxOfVolume(const NodeView& view, const std::string& volume) {
+  const Document* document = DocumentAt(view, VolumeKey(volume));
+  const auto* place = document == nullptr ? nullptr : std::get_if<VolumeDoc>(&document->body);
+  return place == nullptr ? NodeId() : place->box;
+}
+
+MirrorSideHealth CopyOfMirror(const NodeView& view, const std::string& id, NodeId box) {
+  MirrorSideHealth copy{.box = box, .name = NodeName(view, box)};
+  const Member* member = FindMember(view, box);
+  if (member == nullptr || member->state != MemberState::kAlive) {
+    copy.state = IsRemoved(view, box) ? "removed" : member == nullptr ? "dead" : ToString(member->state);
+    return copy;
+  }
+  if (const NodeReport* report = ReportOf(view, box)) {
+    const auto status = std::ranges::find(report->mirrors, id, &MirrorStatus::id);
+    if (status != report->mirrors.end()) copy.status = &*status;
+  } else if (!view.regions.empty() && !view.joined && member->meta->region != view.region) {
+    copy.state = "unknown";
+    return copy;
+  }
+  copy.state = copy.status == nullptr ? "unreported" : CopyStateWord(copy.status->state);
+  return copy;
+}
+
+// "box2 is unreachable", "box2 cannot keep a copy: its disk is full"
+std::string CopyInWords(const MirrorSideHealth& copy) {
+  if (copy.status == nullptr) {
+    if (copy.state == "unreported") return copy.name + " has not reported its copy yet";
+    if (copy.state == "agent-down") return "the agent of " + copy.name + " does not answer";
+    if (copy.state == "suspect") return copy.name + " does not answer";
+    return fmt::format("{} {} {}", copy.name, copy.state == "left" ? "has" : "is", copy.state);
+  }
+  const std::string& why = copy.status->why;
+  if (why.contains(copy.name)) return why;
+  const char* does = "is not connected";
+  if (IsIn(copy, MirrorState::kUnable)) does = "cannot keep a copy";
+  if (IsIn(copy, MirrorState::kPreparing)) does = "prepares its copy";
+  if (IsIn(copy, MirrorState::kFollowing)) does = "has a copy that is not confirmed";
+  if (IsIn(copy, MirrorState::kCatchingUp)) does = "has a copy that is behind";
+  if (IsIn(copy, MirrorState::kEnded)) does = "has plain volumes again";
+  if (IsIn(copy, MirrorState::kWriting) || IsIn(copy, MirrorState::kHeld) ||
+      IsIn(copy, MirrorState::kYielding))
+    does = "is the former writer";
+  return fmt::format("{} {}{}{}", copy.name, does, why.empty() ? "" : ": ", why);
+}
+
+std::string AllCopiesInWords(const MirrorHealth& standing, std::size_t first) {
+  std::vector<std::string> words;
+  for (std::size_t i = first; i < standing.copies.size(); ++i)
+    words.push_back(CopyInWords(standing.copies[i]));
+  return words.empty() ? "no other box has a copy" : fmt::format("{}", fmt::join(words, "; "));
+}
+
+// Returns the newest record. An order may be stale, so the boxes that records name are asked too.
+MirrorRecord FindCopies(const NodeView& view, const MirrorOrder& order, MirrorHealth& standing) {
+  std::vector<MirrorSideHealth>& copies = standing.copies;
+  const auto add = [&](NodeId box) {
+    if (box && standing.CopyOn(box) == nullptr) copies.push_back(CopyOfMirror(view, order.id, box));
+  };
+  for (const NodeId box : order.boxes) add(box);
+  MirrorRecord record;
+  for (std::size_t i = 0; i < copies.size(); ++i) {
+    if (copies[i].status == nullptr || !IsNewer(copies[i].status->record, record)) continue;
+    record = copies[i].status->record;
+    for (const NodeId box : record.in_step) add(box);
+  }
+  NodeId writer = record.writer;
+  if (!writer && !order.volumes.empty()) writer = BoxOfVolume(view, order.volumes.front());
+  if (!writer) writer = order.origin;
+  add(writer);
+  std::ranges::stable_partition(copies, [&](const MirrorSideHealth& copy) { return copy.box == writer; });
+  for (MirrorSideHealth& copy : copies)
+    copy.recorded = copy.box == writer || std::ranges::count(record.in_step, copy.box) > 0;
+  return record;
+}
+
+// Null: there is none.
+const MirrorSideHealth* EqualCopy(const MirrorHealth& standing) {
+  const bool writes = standing.has_writer && IsIn(standing.copies.front(), MirrorState::kWriting);
+  if (standing.condition == MirrorCondition::kPlain) return nullptr;
+  if (!writes && standing.condition != MirrorCondition::kUnattended) return nullptr;
+  const auto found = std::ranges::find_if(standing.copies, [](const MirrorSideHealth& copy) {
+    return copy.recorded && IsIn(copy, MirrorState::kFollowing);
+  });
+  return found == standing.copies.end() ? nullptr : &*found;
+}
+
+void TakeFigures(MirrorHealth& standing) {
+  const MirrorStatus& own = *standing.copies.front().status;
+  standing.size_bytes = own.size_bytes;
+  standing.used_bytes = own.used_bytes;
+  for (const MirrorSideHealth& copy : standing.copies) {
+    if (copy.status == nullptr) continue;
+    standing.behind_bytes =
+        std::max(standing.behind_bytes, std::min(copy.status->behind_bytes, own.size_bytes));
+    if (copy.status->compared_ms <= standing.compared_ms) continue;
+    standing.compared_ms = copy.status->compared_ms;
+    standing.differed_bytes = copy.status->differed_bytes;
+  }
+}
+
+// While the first copy is written.
+void DescribeSecondCopy(MirrorHealth& standing) {
+  standing.condition = MirrorCondition::kAlone;
+  const MirrorSideHealth& writer = standing.copies.front();
+  const auto behind = std::ranges::find_if(
+      standing.copies, [](const MirrorSideHealth& copy) { return IsIn(copy, MirrorState::kCatchingUp); });
+  std::string second;
+  if (const MirrorSideHealth* equal = EqualCopy(standing); equal != nullptr && standing.differed_bytes > 0) {
+    standing.condition = MirrorCondition::kDiffers;
+    second = fmt::format("the copy on {} differed in {} when compared at {}, and {}", equal->name,
+                         SizeText(standing.differed_bytes), WhenText(standing.compared_ms),
+                         standing.behind_bytes == 0 ? "was repaired" : "is being repaired");
+    standing.advice.push_back("check the disks and the memory of both boxes, and test a backup");
+  } else if (equal != nullptr) {
+    standing.condition = MirrorCondition::kEqual;
+    second = fmt::format(
+        "the copy on {} is equal, {}", equal->name,
+        standing.compared_ms == 0 ? "not compared yet" : "compared at " + WhenText(standing.compared_ms));
+  } else if (behind != standing.copies.end()) {
+    standing.condition = MirrorCondition::kCatchingUp;
+    second = fmt::format("the copy on {} catches up, and lacks at most {} of {}", behind->name,
+                         SizeText(standing.behind_bytes), SizeText(standing.size_bytes));
+  } else {
+    second = AllCopiesInWords(standing, 1);
+  }
+  standing.says = fmt::format("{} writes; {}", writer.name, second);
+  if (!writer.status->why.empty()) standing.says += "; " + writer.status->why;
+  standing.why_not = second;
+}
+
+// A follower reports a lost connection within seconds, so its word shows that the kernel of a silent writer runs.
+bool IsUnattended(const NodeView& view, const MirrorHealth& standing) {
+  const Member* writer = FindMember(view, standing.copies.front().box);
+  if (writer == nullptr || IsPresent(writer->state)) return false;
+  if (writer->state == MemberState::kUnreachable && view.now - writer->state_since < 10s) return false;
+  return std::ranges::any_of(standing.copies, [](const MirrorSideHealth& copy) {
+    return copy.recorded && IsIn(copy, MirrorState::kFollowing);
+  });
+}
+
+void DescribeMirror(const NodeView& view, const MirrorOrder& order, const MirrorRecord& record,
+                    MirrorHealth& standing) {
+  const MirrorSideHealth& first = standing.copies.front();
+  standing.has_writer = IsIn(first, MirrorState::kWriting) || IsIn(first, MirrorState::kHeld) ||
+                        IsIn(first, MirrorState::kYielding);
+  if (standing.has_writer) TakeFigures(standing);
+  const std::string why =
+      first.status == nullptr || first.status->why.empty() ? "" : ": " + first.status->why;
+  if (const auto far = std::ranges::find(standing.copies, "unknown", &MirrorSideHealth::state);
+      far != standing.copies.end()) {
+    standing.condition = MirrorCondition::kUnknown;
+    standing.says = far->name + " is in another region; homeostat volume ls asks it";
+  } else if (IsIn(first, MirrorState::kHeld)) {
+    standing.condition = MirrorCondition::kHeld;
+    standing.says =
+        fmt::format("writes are held on {}{}; {}", first.name, why, AllCopiesInWords(standing, 1));
+  } else if (IsUnattended(view, standing)) {
+    standing.condition = MirrorCondition::kUnattended;
+    standing.says = fmt::format(
+        "{0} still has the volume, and its agent does not answer; the copy on {1} is connected and equal. "
+        "What runs on "
+        "{0} goes on writing, and nothing restarts it or takes over. Start the agent, or switch {0} off",
+        first.name, EqualCopy(standing)->name);
+  } else if (first.status != nullptr && StaysPlain(*first.status)) {
+    standing.condition = MirrorCondition::kPlain;
+    standing.says = first.status->why;
+    standing.postponed = true;
+  } else if (first.status != nullptr && StaysMirrored(*first.status)) {
+    standing.postponed = true;
+    return DescribeSecondCopy(standing);
+  } else if (order.ends && (standing.has_writer || IsIn(first, MirrorState::kEnded))) {
+    standing.condition = MirrorCondition::kChanging;
+    standing.says = fmt::format("the mirror ends, and {} keeps plain volumes{}", first.name, why);
+  } else if (IsIn(first, MirrorState::kYielding)) {
+    standing.condition = MirrorCondition::kChanging;
+    standing.says = fmt::format("{} stops its services and hands the volume over{}", first.name, why);
+  } else if (standing.has_writer) {
+    return DescribeSecondCopy(standing);
+  } else if (record.epoch == 0 && (IsIn(first, MirrorState::kPreparing) || first.state == "unreported")) {
+    standing.condition = MirrorCondition::kPreparing;
+    standing.says = first.name + " prepares the mirror" + why;
+  } else {
+    standing.condition = MirrorCondition::kNoWriter;
+    standing.says = "no box writes; " + AllCopiesInWords(standing, 0);
+  }
+  standing.why_not = standing.says;
+}
+
+// Empty: all its services could start there. Takes their room.
+std::string WhyNoRoom(const MirrorHealth& standing, const MirrorSideHealth& copy, FreeRoom& room) {
+  for (const DesiredService* service : standing.services) {
+    for (std::uint32_t i = 0; i < service->replicas; ++i) {
+      if (!room.TakeOn(copy.box, *service))
+        return fmt::format("{} has an equal copy, but lacks the room for {} or may not run it", copy.name,
+                           service->spec.name);
+    }
+  }
+  return {};
+}
+
+// Empty: etcd has the record, and could change it without the box of `lost`.
+std::string WhyEtcdCannotDecide(const NodeView& view, const EngineHealth& etcd, const MirrorRecord& record,
+                                const MirrorSideHealth& lost) {
+  std::vector<NodeId> gone{lost.box};
+  std::size_t boxes = 0;
+  for (const Member& member : view.members) {
+    if (member.state != MemberState::kAlive) gone.push_back(member.id);
+    boxes += member.state != MemberState::kLeft && !IsRemoved(view, member.id);
+  }
+  if (record.generation == etcd.generation && KeepsMajority(etcd, gone)) return {};
+  if (boxes < 3) return "two boxes cannot decide by themselves; a third small one makes it automatic";
+  if (!etcd.serves) return etcd.why.empty() ? "etcd does not serve" : etcd.why;
+  if (record.generation != etcd.generation) return "etcd does not have the mirror's record yet";
+  return "etcd has no majority without " + lost.name;
+}
+
+void JudgeWithoutEqualCopy(MirrorHealth& standing) {
+  for (MirrorSideHealth& copy : standing.copies) {
+    copy.loses_data = &copy == &standing.copies.front() || (copy.recorded && !standing.has_writer);
+    if (!copy.loses_data) continue;
+    copy.survival = Survival::kNot;
+    copy.cost = "stops until you act: no other copy of its volume is known to be equal";
+  }
+}
+
+// `room`: what is free after other mirrors of the same writer have failed over.
+void JudgeLosses(const NodeView& view, const EngineHealth& etcd, const MirrorRecord& record, FreeRoom& room,
+                 MirrorHealth& standing) {
+  if (EqualCopy(standing) == nullptr) return JudgeWithoutEqualCopy(standing);
+  MirrorSideHealth& writer = standing.copies.front();
+  MirrorSideHealth& equal =
+      *std::ranges::find(standing.copies, EqualCopy(standing)->box, &MirrorSideHealth::box);
+  standing.survival = Survival::kByItself;
+  standing.why_not.clear();
+  const auto judge = [&](MirrorSideHealth& lost, Survival survival, const std::string& why,
+                         const std::string& until) {
+    if (why.empty()) return;
+    lost.survival = survival;
+    lost.cost = fmt::format("stops until you {}: {}", until, why);
+    if (survival <= standing.survival) return;
+    standing.survival = survival;
+    standing.why_not = why;
+  };
+  const auto takeover = [&](const MirrorSideHealth& next) {
+    return fmt::format("run 'homeostat volume takeover {} --to {}'", standing.volumes.front(), next.name);
+  };
+  writer.cost = fmt::format("stops for some seconds, then starts on {} with all synced writes", equal.name);
+  judge(writer, Survival::kByCommand, WhyEtcdCannotDecide(view, etcd, record, writer), takeover(equal));
+  judge(writer, Survival::kNot, WhyNoRoom(standing, equal, room), "act");
+  if (record.generation != 0)
+    judge(equal, Survival::kByCommand, WhyEtcdCannotDecide(view, etcd, record, equal), takeover(writer));
+}
+
+// The box of the volumes reports why they have no mirror, or no second copy.
+void AddRemediesOf(const NodeView& view, NodeId box, MirrorHealth& standing) {
+  const Member* member = FindMember(view, box);
+  const NodeReport* report = ReportOf(view, box);
+  if (member == nullptr || member->state != MemberState::kAlive || report == nullptr) return;
+  for (const std::string& trouble : report->troubles) {
+    const auto names = [&](const std::string& volume) {
+      return trouble.starts_with("the volume " + volume + " has ");
+    };
+    if (std::ranges::any_of(standing.volumes, names)) standing.advice.push_back(trouble);
+  }
+}
+
+MirrorHealth PlainStanding(const NodeView& view, const std::vector<const DesiredService*>& services) {
+  MirrorHealth standing{.services = services};
+  std::set<std::string> volumes;
+  for (const DesiredService* service : services) {
+    for (const std::string& volume : BindingVolumes(service->spec)) volumes.insert(volume);
+  }
+  standing.volumes.assign(volumes.begin(), volumes.end());
+  const Member* box = FindMember(view, services.front()->bond.box);
+  standing.says = "it is not mirrored yet";
+  if (box != nullptr && !CanMirror(*box->meta))
+    standing.says = fmt::format("it is not mirrored: {} cannot keep a mirror", box->meta->name);
+  if (box != nullptr) AddRemediesOf(view, box->id, standing);
+  standing.why_not = standing.says;
+  return standing;
+}
+
+}  // namespace
+
+std::string_view ToString(MirrorCondition condition) {
+  constexpr std::string_view kMirrorWords[] = {"equal", "catching-up", "alone",     "differed",
+                                               "held",  "no-writer",   "preparing", "changing",
+                                               "plain", "unattended",  "unknown"};
+  static_assert(std::size(kMirrorWords) == static_cast<std::size_t>(MirrorCondition::kUnknown) + 1);
+  return kMirrorWords[static_cast<std::size_t>(condition)];
+}
+
+const MirrorSideHealth* MirrorHealth::CopyOn(NodeId box) const {
+  const auto found = std::ranges::find(copies, box, &MirrorSideHealth::box);
+  return found == copies.end() ? nullptr : &*found;
+}
+
+std::vector<MirrorHealth> HealthOfMirrors(const NodeView& view, const EngineHealth& etcd) {
+  const std::vector<MirrorOrder> orders = MirrorOrdersAmong(view.documents);
+  std::map<std::string, std::vector<const DesiredService*>> groups;  // by bond
+  std::map<std::string, std::string> mirror_of;                      // the order's id, by bond
+  for (const DesiredService& service : view.services) {
+    if (service.bond.name.empty()) continue;
+    groups[service.bond.name].push_back(&service);
+    for (const std::string& volume : BindingVolumes(service.spec)) {
+      if (const MirrorOrder* order = MirrorOfVolume(orders, volume)) mirror_of[service.bond.name] = order->id;
+    }
+  }
+  std::vector<MirrorHealth> standings;
+  std::optional<FreeRoom> free;
+  std::map<NodeId, FreeRoom> free_without;  // by writer
+  for (const MirrorOrder& order : orders) {
+    if (order.volumes.empty()) continue;
+    MirrorHealth standing{.id = order.id, .volumes = order.volumes};
+    for (const auto& [bond, id] : mirror_of) {
+      if (id == order.id)
+        standing.services.insert(standing.services.end(), groups[bond].begin(), groups[bond].end());
+    }
+    const MirrorRecord record = FindCopies(view, order, standing);
+    if (standing.copies.empty()) continue;
+    DescribeMirror(view, order, record, standing);
+    AddRemediesOf(view, standing.copies.front().box, standing);
+    if (!free) free.emplace(view);
+    JudgeLosses(view, etcd, record,
+                free_without.try_emplace(standing.copies.front().box, *free).first->second, standing);
+    standings.push_back(std::move(standing));
+  }
+  for (const auto& [bond, services] : groups) {
+    if (!services.front()->bond.survives || mirror_of.contains(bond)) continue;
+    if (MirrorHealth plain = PlainStanding(view, services); !plain.volumes.empty())
+      standings.push_back(std::move(plain));
+  }
+  std::ranges::sort(standings, {}, &MirrorHealth::volumes);
+  return standings;
+}
+
+std::vector<MirrorHealth> HealthOfMirrors(const NodeView& view) {
+  const bool asked =
+      std::ranges::any_of(view.services, [](const DesiredService& one) { return one.bond.survives; });
+  if (!asked && MirrorOrdersAmong(view.documents).empty()) return {};
+  return HealthOfMirrors(view, EtcdStanding(view));
+}
+
+const MirrorHealth* StandingOfVolume(const std::vector<MirrorHealth>& standings, std::string_view volume) {
+  const auto found = std::ranges::find_if(
+      standings, [&](const MirrorHealth& each) { return std::ranges::count(each.volumes, volume) > 0; });
+  return found == standings.end() ? nullptr : &*found;
+}
+
+const MirrorHealth* StandingOfService(const std::vector<MirrorHealth>& standings,
+                                      const DesiredService& service) {
+  const auto found = std::ranges::find_if(
+      standings, [&](const MirrorHealth& each) { return std::ranges::count(each.services, &service) > 0; });
+  return found == standings.end() ? nullptr : &*found;
+}
+
+}  // namespace hs

@@ -1,0 +1,291 @@
+#include "api/mirror/mirror_health.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "api/alerting/alerts.h"
+#include "api/call_test.h"
+#include "api/load/metrics.h"
+#include "core/intent/engine_notes.h"
+#include "core/intent/keys.h"
+#include "core/intent/mirror_notes.h"
+#include "core/model/mirror_postponed.h"
+
+namespace hs {
+namespace {
+
+using testing::HasSubstr;
+
+// n1 runs db and writes its volume, n2 follows, and each of the three boxes has a member of etcd.
+struct MirrorScene {
+  static constexpr std::uint64_t kGeneration = 7;
+
+  MirrorScene() {
+    specs[0].survive = 1;
+    specs[0].reserve.memory_bytes = 600 << 20;
+    specs[0].mounts.push_back({.kind = MountKind::kVolume, .source = "data", .target = "/data"});
+    writer.id = follower.id = order.id;
+    writer.state = MirrorState::kWriting;
+    writer.size_bytes = 4ULL << 30;
+    follower.state = MirrorState::kFollowing;
+    writer.record = follower.record = {
+        .epoch = 2, .writer = TestNode(1), .in_step = order.boxes, .generation = kGeneration};
+  }
+
+  void DropFollower() {
+    writer.record = {.epoch = 3, .writer = TestNode(1), .in_step = {TestNode(1)}, .generation = kGeneration};
+  }
+  void LoseWriter() {
+    states[0] = MemberState::kUnreachable;
+    follower.state = MirrorState::kWaiting;
+  }
+  void WithTwoBoxes() {
+    states.pop_back();
+    writer.record.generation = follower.record.generation = 0;
+  }
+
+  Documents Intent() const {
+    Documents documents;
+    const auto put = [&](const std::string& key, DocumentBody body) {
+      documents[key] = {key, {1, 0, TestNode(1)}, std::move(body)};
+    };
+    put(StackKey("shop", 1), StackSpec{"shop", specs});
+    for (const VolumeDoc& volume : volumes) put(VolumeKey(volume.name), volume);
+    if (ordered) put(MirrorKey(order.id), MirrorNote(order));
+    if (states.size() < 3) return documents;
+    const SecretDoc roster = RosterNote({.generation = kGeneration,
+                                         .phase = RosterPhase::kOpen,
+                                         .seats = {{1, TestNode(1)}, {2, TestNode(2)}, {3, TestNode(3)}},
+                                         .number_last = 3});
+    put(SecretKey(roster.name), roster);
+    return documents;
+  }
+
+  NodeView View() const {
+    NodeView view;
+    view.now = TestTime(100);
+    view.wall_ms = 1'700'000'060'000;
+    const Documents documents = Intent();
+    for (const auto& [key, document] : documents) view.documents.push_back(document);
+    view.services = DesiredServices(documents);
+    for (std::uint8_t box = 1; box <= states.size(); ++box) {
+      view.members.push_back(TestMember(box, states[box - 1]));
+      MemberMeta& meta = view.members.back().meta.Edit();
+      meta.version = "0.3.0";
+      meta.roles.worker = true;
+      meta.capacity = {1000, box == 2 ? follower_memory_bytes : 1ULL << 30};
+      NodeReport report;
+      for (const DesiredService& service : view.services) {
+        if (service.bond.box == TestNode(box))
+          report.replicas.push_back(TestReplica(service, box, ReplicaState::kRunning, Health::kHealthy));
+      }
+      if (box <= 2) report.mirrors = {box == 1 ? writer : follower};
+      report.engines = {
+          states.size() < 3
+              ? EngineStatus{.state = EngineState::kIdle}
+              : EngineStatus{.generation = kGeneration, .state = EngineState::kServing, .seat = box}};
+      view.reports[TestNode(box)] = std::make_shared<const RecordBody>(std::move(report));
+    }
+    return view;
+  }
+
+  json::value Get(const std::string& target) const { return Body(Ask(View(), "GET", target)); }
+  // "KEY after SECONDS", of mirrors and engines.
+  std::vector<std::string> Alerts() const {
+    std::vector<std::string> told;
+    for (const Alert& alert : FindAlerts(View(), {})) {
+      if (!alert.key.starts_with("service/"))
+        told.push_back(alert.key + " after " + std::to_string(alert.patience / 1s));
+    }
+    return told;
+  }
+
+  std::vector<ServiceSpec> specs{TestService("db", 1)};
+  std::vector<VolumeDoc> volumes{{.name = "data", .box = TestNode(1)}};
+  MirrorOrder order{.id = "00000000000000aa",
+                    .volumes = {"data"},
+                    .origin = TestNode(1),
+                    .boxes = {TestNode(1), TestNode(2)}};
+  bool ordered = true;
+  MirrorStatus writer, follower;
+  std::vector<MemberState> states = std::vector(3, MemberState::kAlive);
+  std::uint64_t follower_memory_bytes = 1ULL << 30;
+};
+
+TEST(MirrorHealth, SaysHowTheCopiesStandAndWhichLossesAreSurvived) {
+  const struct {
+    const char* why;
+    std::function<void(MirrorScene&)> change;
+    const char* state;
+    const char* survives;
+    const char* words;  // in what is said of the mirror or the stack
+  } rows[] = {
+      {"all is well", [](MirrorScene&) {}, "equal", "any",
+       "n1 writes; the copy on n2 is equal, not compared yet"},
+      {"two boxes", [](MirrorScene& s) { s.WithTwoBoxes(); }, "equal", "by-command",
+       "with a person's command: two boxes"},
+      {"the third box is away", [](MirrorScene& s) { s.states[2] = MemberState::kDead; }, "equal",
+       "by-command", "etcd has no majority without n1"},
+      {"a suspect is no member of etcd to count on",
+       [](MirrorScene& s) { s.states[2] = MemberState::kSuspect; }, "equal", "by-command", "no majority"},
+      {"the record is still on the writer's disk",
+       [](MirrorScene& s) { s.writer.record.generation = s.follower.record.generation = 0; }, "equal",
+       "by-command", "does not have the mirror's record yet"},
+      {"the last word of a silent follower", [](MirrorScene& s) { s.states[1] = MemberState::kSuspect; },
+       "alone", "none", "the loss of n1: data: n2 does not answer"},
+      {"the last word of a silent writer", [](MirrorScene& s) { s.LoseWriter(); }, "no-writer", "none",
+       "no box writes; n1 is unreachable"},
+      {"only the writer's agent is gone", [](MirrorScene& s) { s.states[0] = MemberState::kAgentDown; },
+       "unattended", "by-command", "What runs on n1 goes on writing"},
+      {"no room for the mirror",
+       [](MirrorScene& s) {
+         s.writer.state = MirrorState::kUnable;
+         s.writer.why = std::string(kStaysPlain) + "no room";
+       },
+       "plain", "none", "stays in its plain folder for now: no room"},
+      {"no room for a further volume",
+       [](MirrorScene& s) { s.writer.why = std::string(kStaysPlain) + "no room"; }, "plain", "none",
+       "stays in its plain folder"},
+      {"no room for its end",
+       [](MirrorScene& s) {
+         s.order.ends = true;
+         s.writer.why = std::string(kStaysMirrored) + "no room";
+       },
+       "equal", "any", "stays in the mirror for now: no room"},
+      {"the follower has not heard that it was dropped", [](MirrorScene& s) { s.DropFollower(); }, "alone",
+       "none", "not confirmed"},
+      {"a catch-up",
+       [](MirrorScene& s) {
+         s.DropFollower();
+         s.follower.state = MirrorState::kCatchingUp;
+         s.writer.behind_bytes = 1ULL << 30;
+       },
+       "catching-up", "none", "lacks at most 1 GiB of 4 GiB"},
+      {"no room", [](MirrorScene& s) { s.follower_memory_bytes = 500 << 20; }, "equal", "none",
+       "lacks the room for db"},
+      {"a constraint",
+       [](MirrorScene& s) {
+         s.specs[0].constraints = {{"node.labels.rack", "r1"}};
+       },
+       "equal", "none", "may not run it"},
+      {"held writes", [](MirrorScene& s) { s.writer.state = MirrorState::kHeld; }, "held", "none",
+       "writes are held on n1"},
+      {"a forced takeover outranks a higher epoch",
+       [](MirrorScene& s) {
+         s.follower.state = MirrorState::kWriting;
+         s.follower.record = {.epoch = 1, .writer = TestNode(2), .in_step = {TestNode(2)}, .lineage = 1};
+       },
+       "alone", "none", "n2 writes; n1 is the former writer"},
+      {"a difference",
+       [](MirrorScene& s) {
+         s.writer.compared_ms = 1'700'000'000'000;
+         s.writer.differed_bytes = 8192;
+       },
+       "differed", "any", "differed in 8 KiB when compared at 2023-11-14"},
+      {"the box cannot mirror", [](MirrorScene& s) { s.ordered = false; }, "plain", "none",
+       "n1 cannot keep a mirror"},
+      {"another service has a plain volume",
+       [](MirrorScene& s) {
+         s.specs.push_back(TestService("files", 1));
+         s.specs[1].mounts.push_back({.kind = MountKind::kVolume, .source = "uploads", .target = "/data"});
+         s.volumes.push_back({.name = "uploads", .box = TestNode(3)});
+       },
+       "equal", "some", "with n3: All of the volume uploads"},
+  };
+  for (const auto& row : rows) {
+    MirrorScene scene;
+    row.change(scene);
+    const json::value status = scene.Get("/v1/status");
+    const json::value &mirror = status.at("mirrors").at(0), &stack = status.at("survival").at(0);
+    EXPECT_EQ(mirror.at("state"), row.state) << row.why;
+    EXPECT_EQ(stack.at("survives"), row.survives) << row.why;
+    EXPECT_THAT(json::serialize(mirror.at("says")) + json::serialize(stack.at("says")), HasSubstr(row.words))
+        << row.why;
+  }
+}
+
+TEST(MirrorHealth, TwoMirrorsOfOneWriterShareTheRoomOfTheOtherBox) {
+  MirrorScene scene;
+  scene.specs.push_back(scene.specs[0]);
+  scene.specs[1].name = "db2";
+  scene.specs[1].mounts[0].source = "data2";
+  scene.volumes.push_back({.name = "data2", .box = TestNode(1)});
+  NodeView view = scene.View();
+  MirrorOrder second = scene.order;
+  second.id = "00000000000000bb";
+  second.volumes = {"data2"};
+  Documents documents = scene.Intent();
+  documents[MirrorKey(second.id)] = {MirrorKey(second.id), {}, MirrorNote(second)};
+  view.documents.clear();
+  for (const auto& [key, document] : documents) view.documents.push_back(document);
+  for (const std::uint8_t box : {std::uint8_t{1}, std::uint8_t{2}}) {
+    NodeReport report = std::get<NodeReport>(*view.reports[TestNode(box)]);
+    report.mirrors.push_back(report.mirrors[0]);
+    report.mirrors[1].id = second.id;
+    view.reports[TestNode(box)] = std::make_shared<const RecordBody>(std::move(report));
+  }
+  const std::vector<MirrorHealth> standings = HealthOfMirrors(view);
+  ASSERT_EQ(standings.size(), 2u);
+  EXPECT_EQ(standings[0].survival, Survival::kByItself);
+  EXPECT_EQ(standings[1].survival, Survival::kNot);
+}
+
+TEST(MirrorHealth, TheLossOfABoxCostsDataOnlyWithoutAnEqualCopy) {
+  MirrorScene scene;
+  const auto losses = [&] { return json::serialize(scene.Get("/v1/losses")); };
+  EXPECT_THAT(losses(), HasSubstr("No data. A service would be interrupted or lose replicas if n1 died."));
+  EXPECT_THAT(losses(), HasSubstr("then starts on n2 with all synced writes"));
+  scene.WithTwoBoxes();
+  EXPECT_THAT(losses(), HasSubstr("would wait for your command if n1 died."));
+  EXPECT_THAT(losses(), HasSubstr("homeostat volume takeover data --to n2"));
+  scene.states[1] = MemberState::kUnreachable;
+  EXPECT_THAT(losses(), HasSubstr("All of the volume data"));
+  scene.states[1] = MemberState::kAlive;
+  scene.LoseWriter();
+  EXPECT_THAT(losses(), HasSubstr("All of the volume data")) << "n2 has the last copy that answers";
+}
+
+TEST(MirrorHealth, APersonIsToldOfNoSurvivalHeldWritesAndDifferences) {
+  using testing::ElementsAre;
+  MirrorScene scene;
+  EXPECT_THAT(scene.Alerts(), ElementsAre());
+  scene.writer.compared_ms = scene.writer.differed_bytes = 1;
+  EXPECT_THAT(scene.Alerts(), ElementsAre("mirror-differs/data after 0"));
+  scene = {};
+  scene.WithTwoBoxes();
+  EXPECT_THAT(scene.Alerts(), ElementsAre()) << "two boxes are a choice";
+  scene = {};
+  scene.states[1] = scene.states[2] = MemberState::kUnreachable;
+  scene.writer.state = MirrorState::kHeld;
+  EXPECT_THAT(scene.Alerts(),
+              ElementsAre("mirror-held/data after 30", "survival/data after 600", "engine/etcd after 600"));
+}
+
+TEST(MirrorHealth, WhySizeAndMetricsTellTheSame) {
+  MirrorScene scene;
+  scene.states.push_back(MemberState::kAlive);
+  EXPECT_THAT(CauseOf(scene.View(), "data"), HasSubstr("the copy on n2 is equal"));
+  EXPECT_THAT(json::serialize(scene.Get("/v1/why/shop")), HasSubstr("shop survives the loss of any one box"));
+  const json::value size = scene.Get("/v1/size?local=1");
+  EXPECT_EQ(size.at("minimum"), 3);
+  EXPECT_EQ(size.at("unplug"), json::array{"n4"});
+  EXPECT_THAT(
+      MetricsText(scene.View()),
+      testing::AllOf(HasSubstr("homeostat_stack_survives{stack=\"shop\",losses=\"any\"} 1\n"),
+                     HasSubstr("homeostat_mirror_copy{volume=\"data\",node=\"n2\",state=\"following\"} 1\n"),
+                     HasSubstr("homeostat_mirror_compare_age_seconds{volume=\"data\"} +Inf\n"),
+                     HasSubstr("homeostat_engine_member_serves{engine=\"etcd\",node=\"n3\"} 1\n")));
+  scene.states[0] = MemberState::kAgentDown;
+  EXPECT_THAT(CauseOf(scene.View(), "db"), HasSubstr("Start the agent, or switch n1 off"));
+  scene.LoseWriter();
+  EXPECT_THAT(CauseOf(scene.View(), "db"), HasSubstr("db waits for its volume data: no box writes"));
+  EXPECT_THAT(MetricsText(scene.View()), testing::Not(HasSubstr("homeostat_mirror_behind_bytes{")))
+      << "it is not known";
+}
+
+}  // namespace
+}  // namespace hs

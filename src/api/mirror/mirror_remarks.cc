@@ -1,0 +1,164 @@
+#include "api/mirror/mirror_remarks.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include "api/find.h"
+#include "api/mirror/mirror_commands.h"
+#include "api/stacks/revisions.h"
+#include "api/stacks/stack_history.h"
+#include "core/intent/bonds.h"
+#include "core/intent/mirror_notes.h"
+#include "core/node/engine_facts.h"
+
+namespace hs {
+namespace {
+
+// The services of one bond.
+struct RemarkedGroup {
+  std::vector<const DesiredService*> services;
+  std::vector<std::string> names;
+  std::set<std::string> volumes;
+};
+
+std::map<std::string, RemarkedGroup> RemarkedGroups(const std::vector<DesiredService>& services) {
+  std::map<std::string, RemarkedGroup> groups;
+  for (const DesiredService& service : services) {
+    if (service.bond.name.empty()) continue;
+    RemarkedGroup& group = groups[service.bond.name];
+    group.services.push_back(&service);
+    group.names.push_back(service.spec.name);
+    for (std::string& volume : BindingVolumes(service.spec)) group.volumes.insert(std::move(volume));
+  }
+  return groups;
+}
+
+std::set<std::string> VolumesWantedPlain(const std::vector<DesiredService>& services) {
+  std::set<std::string> plain;
+  for (const DesiredService& service : services) {
+    for (const Mount& mount : service.spec.mounts) {
+      if (mount.kind == MountKind::kVolume && !service.bond.survives) plain.insert(mount.source);
+    }
+  }
+  return plain;
+}
+
+// Empty: the group goes on, or has no data yet.
+std::string StopRemark(const NodeView& view, const RemarkedGroup& group,
+                       const std::vector<MirrorOrder>& orders, const std::set<std::string>& plain) {
+  const Bond& bond = group.services.front()->bond;
+  const Member* home = FindMember(view, bond.box);
+  const auto is_plain = [&](const std::string& volume) { return plain.contains(volume); };
+  std::vector<std::string> in, out;
+  for (const std::string& volume : group.volumes) {
+    if (const MirrorOrder* order = MirrorOfVolume(orders, volume)) {
+      if (std::ranges::any_of(order->volumes, is_plain)) out.push_back(volume);
+    } else if (!is_plain(volume) && home != nullptr && CanMirror(*home->meta) &&
+               DocumentAt(view, VolumeKey(volume)) != nullptr &&
+               !DocumentAt(view, VolumeKey(volume))->IsTombstone()) {
+      in.push_back(volume);
+    }
+  }
+  if (in.empty() && out.empty()) return {};
+  const char* where = out.empty()     ? "into a mirror"
+                      : bond.survives ? "into a new mirror"
+                                      : "out of its mirror";
+  const std::vector<std::string>& copied = out.empty() ? in : out;
+  std::vector<std::string> names;
+  for (const DesiredService* service : group.services) {
+    const std::vector<std::string> mounted = BindingVolumes(service->spec);
+    if (std::ranges::find_first_of(mounted, copied) != mounted.end()) names.push_back(service->spec.name);
+  }
+  return fmt::format("{} {} once while {} is copied {}, and the data is kept", fmt::join(names, ", "),
+                     names.size() == 1 ? "stops" : "stop", fmt::join(copied, ", "), where);
+}
+
+// Empty: two boxes can have its copies.
+std::string LackRemark(const NodeView& view, const RemarkedGroup& group, const std::set<std::string>& plain) {
+  const std::string names = fmt::format("{}", fmt::join(group.names, ", "));
+  for (const std::string& volume : group.volumes) {
+    if (plain.contains(volume))
+      return fmt::format("{} is not mirrored, since a service with deploy.mode: global mounts it", volume);
+  }
+  const Bond& bond = group.services.front()->bond;
+  if (bond.standby) return {};
+  const Member* home = FindMember(view, bond.box);
+  if (home != nullptr && !CanMirror(*home->meta))
+    return fmt::format("{} is not mirrored: {}", names, WhyUnfitForMirror(*home, {}, {}));
+  const SecondBox first = bond.box ? SecondBox{bond.box, {}} : SecondBoxIn(view, {}, group.services);
+  if (!first.box) return fmt::format("{} is not mirrored: {}", names, first.why_not);
+  const SecondBox second = SecondBoxIn(view, first.box, group.services);
+  return second.box ? "" : fmt::format("{} gets no second copy yet: {}", names, second.why_not);
+}
+
+// What needs etcd, in a cluster that gets none.
+void AddEtcdRemarks(const NodeView& view, bool survives, const std::vector<std::string>& fenced,
+                    std::vector<std::string>& remarks) {
+  const auto boxes = std::ranges::count_if(view.members, [&](const Member& box) {
+    return box.state != MemberState::kLeft && !IsRemoved(view, box.id);
+  });
+  const bool has_etcd = (survives || !fenced.empty()) && EtcdStanding(view).generation != 0;
+  const bool too_large = !view.regions.empty() && !has_etcd;
+  constexpr const char* kNoEtcd = "a cluster with regions, above 64 boxes, starts no etcd";
+  if (survives && too_large)
+    remarks.push_back(
+        fmt::format("{}, so a person takes over when a box is lost (homeostat volume takeover)", kNoEtcd));
+  if (survives && boxes == 2)
+    remarks.emplace_back(
+        "with two boxes a person takes over (homeostat volume takeover), and a third small box would make "
+        "that automatic");
+  if (fenced.empty() || has_etcd) return;
+  const std::string waits = fmt::format("{} will not start", fmt::join(fenced, ", "));
+  if (too_large) {
+    remarks.push_back(fmt::format("x-singleton: fence needs etcd, and {}: {}", kNoEtcd, waits));
+  } else if (boxes < 3) {
+    remarks.push_back(fmt::format(
+        "x-singleton: fence needs three boxes with etcd, and the cluster has {}: {} until more join", boxes,
+        waits));
+  }
+}
+
+}  // namespace
+
+std::vector<std::string> MirrorRemarks(const NodeView& view, const std::vector<DesiredService>& after,
+                                       std::string_view stack) {
+  const std::vector<MirrorOrder> orders = MirrorOrdersAmong(view.documents);
+  const std::set<std::string> plain = VolumesWantedPlain(after);
+  std::vector<std::string> remarks;
+  bool survives = false;
+  for (const auto& [name, group] : RemarkedGroups(after)) {
+    if (std::ranges::count(group.services, stack, &DesiredService::stack) == 0) continue;
+    remarks.push_back(StopRemark(view, group, orders, plain));
+    if (!group.services.front()->bond.survives) continue;
+    survives = true;
+    remarks.push_back(LackRemark(view, group, plain));
+  }
+  std::vector<std::string> fenced;
+  for (const DesiredService& service : after) {
+    if (service.stack == stack && service.spec.singleton == Singleton::kFence)
+      fenced.push_back(service.spec.name);
+  }
+  AddEtcdRemarks(view, survives, fenced, remarks);
+  std::erase(remarks, "");
+  return remarks;
+}
+
+std::vector<std::string> MirrorRemarks(const NodeView& view, const Writes& writes, std::string_view stack) {
+  const auto asks = [](const DocumentBody& body) {
+    const auto* spec = std::get_if<StackSpec>(&body);
+    return spec != nullptr &&
+           (std::ranges::count(spec->services, 1U, &ServiceSpec::survive) > 0 ||
+            std::ranges::count(spec->services, Singleton::kFence, &ServiceSpec::singleton) > 0);
+  };
+  if (std::ranges::none_of(writes, asks, &Writes::value_type::second) &&
+      std::ranges::none_of(view.documents, asks, &Document::body) &&
+      MirrorOrdersAmong(view.documents).empty())
+    return {};
+  return MirrorRemarks(view, DesiredServices(DocumentsAfter(view, writes)), stack);
+}
+
+}  // namespace hs

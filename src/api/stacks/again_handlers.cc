@@ -1,0 +1,152 @@
+// What is deployed already, once more: an earlier revision, or fresh replicas of the present one.
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+#include "api/find.h"
+#include "api/handlers.h"
+#include "api/json.h"
+#include "api/stacks/revisions.h"
+#include "api/stacks/stack_history.h"
+#include "api/stacks/stop_handlers.h"
+#include "api/volumes/volume_checks.h"
+#include "core/intent/keys.h"
+#include "core/intent/schedule.h"
+#include "core/intent/versions.h"
+#include "core/jobs/job.h"
+
+namespace hs {
+namespace {
+
+// {"revision": N}, or nothing: 0.
+Result<std::uint64_t> RevisionAsked(const std::string& body) {
+  if (body.empty()) return 0;
+  json::error_code code;
+  const json::value value = json::parse(body, code);
+  const auto* object = code ? nullptr : value.if_object();
+  const auto* number = object == nullptr || object->size() != 1 ? nullptr : object->if_contains("revision");
+  if (number == nullptr || !number->is_int64() || number->get_int64() < 1)
+    return BadInput("the body must be {\"revision\": N}, or empty");
+  return static_cast<std::uint64_t>(number->get_int64());
+}
+
+// A new revision in which these services of one stack have another generation.
+ApiResult RestartServices(const NodeView& view, const std::vector<const DesiredService*>& services) {
+  StackSpec stack = std::get<StackSpec>(FindStack(view, services.front()->stack)->body);
+  std::set<std::string> others;
+  for (const ServiceSpec& spec : stack.services) others.insert(spec.name);
+  for (const DesiredService* service : services) {
+    if (!service->fallback.empty()) {
+      return ErrorResponse(
+          409, fmt::format("{} runs the previous version, because the newest failed: deploy a fixed one",
+                           service->spec.name));
+    }
+    others.erase(service->spec.name);
+  }
+  for (ServiceSpec& spec : stack.services) spec.generation += others.contains(spec.name) ? 0 : 1;
+  ApiResult result = DeployStack(view, stack, {}, services.front()->number);
+  if (auto* command = std::get_if<WriteCommand>(&result))
+    KeepFallbacks(view, services.front()->number, others, *command);
+  return result;
+}
+
+}  // namespace
+
+ApiResult PostRollback(const RouteCall& call) {
+  const std::string& stack = call.path.at("stack");
+  const auto asked = RevisionAsked(call.request.body);
+  if (!asked) return ErrorResponse(asked.error());
+  const Documents documents = DocumentMap(call.view);
+  const std::vector<Revision> revisions = RevisionsOf(documents)[stack];
+  if (revisions.empty()) return ErrorResponse(404, fmt::format("no stack '{}'", stack));
+  std::vector<std::uint64_t> passed;
+  const Revision* to = *asked == 0 ? RevisionToGoBackTo(documents, revisions, passed) : nullptr;
+  std::string kept;
+  for (const Revision& revision : revisions) {
+    if (revision.number == *asked) to = &revision;
+    kept += fmt::format("{}{} ({}{})", kept.empty() ? "" : ", ", revision.number,
+                        WhenText(revision.document->stamp.wall_ms),
+                        FailureOf(documents, revision.id()) == nullptr ? "" : ", failed");
+  }
+  if (to == nullptr && !passed.empty()) {
+    return ErrorResponse(404,
+                         fmt::format("{0} has no earlier revision that worked: revision {1} failed ({2}). "
+                                     "Nothing was changed; homeostat rollback {0} {1} deploys it anyway",
+                                     stack, passed.front(), *FailureOf(documents, {stack, passed.front()})));
+  }
+  if (to == nullptr) {
+    return ErrorResponse(
+        404, *asked == 0 ? fmt::format("{} has no earlier revision", stack)
+                         : fmt::format("{} has no revision {}; stored revisions: {}", stack, *asked, kept));
+  }
+  if (const auto there = CheckVolumesRemain(documents, *to, revisions.front()); !there)
+    return ErrorResponse(409, there.error().message);
+  ApiResult result = DeployStack(call.view, to->spec(), {}, to->number);
+  NoteAuthor(call, fmt::format("rollback to {}", to->number), result);
+  if (auto* command = std::get_if<WriteCommand>(&result)) {
+    if (const Document* present = FindStack(call.view, stack);
+        present != nullptr && !call.HasFlag("confirm")) {
+      if (const auto stay = CheckMountsStay(std::get<StackSpec>(present->body), to->spec()); !stay)
+        return ErrorResponse(409, stay.error().message);
+    }
+    const std::size_t remarks = std::min(command->note.find("; "), command->note.size());
+    command->note.replace(0, remarks, fmt::format("{} goes back to revision {}", stack, to->number));
+    if (!passed.empty())
+      command->note += fmt::format("; skipped because they failed: {}", fmt::join(passed, ", "));
+  }
+  return result;
+}
+
+ApiResult PostRestart(const RouteCall& call) {
+  const std::string& name = call.path.at("service");
+  const DesiredService* service = FindService(call.view, name);
+  if (service == nullptr) return NoService(call.view, name);
+  if (FindStack(call.view, service->stack) == nullptr) return NoService(call.view, name);
+  if (IsStopped(call.view, *service))
+    return ErrorResponse(409, fmt::format("{0} is stopped: homeostat start {0} starts it", name));
+  ApiResult result = RestartServices(call.view, {service});
+  NoteAuthor(call, "restart " + name, result);
+  if (auto* command = std::get_if<WriteCommand>(&result)) {
+    // By a schedule, a run that is done is not repeated: this is another one.
+    if (const auto& cron = service->spec.cron)
+      command->documents.emplace(
+          command->documents.begin(), RunKey(service->spec.name),
+          RunDoc{service->spec.name, call.view.wall_ms, std::min(service->scheduled_ms, call.view.wall_ms),
+                 ScheduleText(*cron)});
+    command->note = fmt::format("the replicas of {} are replaced one after the other", name);
+  }
+  return result;
+}
+
+ApiResult PostStackRestart(const RouteCall& call) {
+  const std::string& stack = call.path.at("stack");
+  if (FindStack(call.view, stack) == nullptr) return NoStack(call.view, stack);
+  std::vector<const DesiredService*> running;
+  std::vector<std::string> resting;
+  for (const DesiredService& service : call.view.services) {
+    if (service.stack != stack) continue;
+    // A migration or a job runs again only when it is named.
+    if (service.done || service.replicas == 0 || service.spec.cron || JobWords(service.spec.command) > 0) {
+      resting.push_back(service.spec.name);
+    } else {
+      running.push_back(&service);
+    }
+  }
+  if (running.empty()) {
+    return ErrorResponse(409, fmt::format("no service of {0} runs all the time, so nothing was restarted. "
+                                          "homeostat start {0} starts those that are stopped",
+                                          stack));
+  }
+  ApiResult result = RestartServices(call.view, running);
+  NoteAuthor(call, "restart", result);
+  if (auto* command = std::get_if<WriteCommand>(&result)) {
+    command->note = fmt::format("the replicas of each service of {} are replaced one after the other", stack);
+    if (!resting.empty())
+      command->note +=
+          fmt::format("; left out as stopped, done, scheduled or a job: {}", fmt::join(resting, ", "));
+  }
+  return result;
+}
+
+}  // namespace hs

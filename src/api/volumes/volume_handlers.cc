@@ -1,0 +1,412 @@
+// Volumes: where they are, who uses them, and what may be copied where.
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include "api/backup/backup_test_results.h"
+#include "api/backup/dump_order.h"
+#include "api/find.h"
+#include "api/handlers.h"
+#include "api/json.h"
+#include "api/mirror/mirror_commands.h"
+#include "api/mirror/mirror_views.h"
+#include "api/nodes/box_loss.h"
+#include "api/stacks/revisions.h"
+#include "api/volumes/place_users.h"
+#include "core/backup/backup_request.h"
+#include "core/backup/backups.h"
+#include "core/intent/bonds.h"
+#include "core/intent/folder_notes.h"
+#include "core/intent/keys.h"
+#include "core/intent/path_notes.h"
+#include "core/model/format.h"
+#include "core/placement/fleet.h"
+
+namespace hs {
+namespace {
+
+constexpr const char* kWorks[] = {"read", "replace", "put", "move", "receive", "copies", "fetch", "test"};
+
+const VolumeDoc* FindVolume(const NodeView& view, const std::string& name) {
+  const auto found = std::ranges::find(view.documents, VolumeKey(name), &Document::key);
+  return found == view.documents.end() ? nullptr : std::get_if<VolumeDoc>(&found->body);
+}
+
+bool CanBeAsked(const NodeView& view, NodeId box) {
+  const Member* member = FindMember(view, box);
+  return member != nullptr &&
+         (member->state == MemberState::kAlive || member->state == MemberState::kSuspect);
+}
+
+std::string StateOf(const NodeView& view, NodeId box) {
+  const Member* member = FindMember(view, box);
+  return member == nullptr ? "removed" : ToString(member->state);
+}
+
+std::vector<std::string> UsersOfVolume(const NodeView& view, const std::string& volume) {
+  std::vector<std::string> users;
+  for (const DesiredService& service : view.services) {
+    if (MountsVolume(service.spec, volume)) users.push_back(service.spec.name);
+  }
+  return users;
+}
+
+// Volumes that boxes mount from elsewhere have no document: a volume is what its services say. By name, with who uses it.
+std::map<std::string, std::pair<const Mount*, std::set<std::string>>> VolumesOutside(const NodeView& view) {
+  std::map<std::string, std::pair<const Mount*, std::set<std::string>>> volumes;
+  for (const DesiredService& service : view.services) {
+    for (const Mount& mount : service.spec.mounts) {
+      if (mount.kind != MountKind::kNetwork) continue;
+      auto& [first, users] = volumes.try_emplace(mount.source, &mount, std::set<std::string>()).first->second;
+      users.insert(service.spec.name);
+    }
+  }
+  return volumes;
+}
+
+ApiResponse NoVolume(const NodeView& view, const std::string& name) {
+  const auto outside = VolumesOutside(view);
+  if (const auto found = outside.find(name); found != outside.end())
+    return ErrorResponse(
+        409, fmt::format("{} is not on the boxes: they mount {} while {} runs; look after its files there",
+                         name, found->second.first->device, fmt::join(found->second.second, ", ")));
+  return ErrorResponse(404, fmt::format("no volume '{}'; homeostat volume ls lists them", name));
+}
+
+ApiResponse UsedByFormerVersion(const std::string& volume, const PlaceUsers& users) {
+  return ErrorResponse(
+      409, fmt::format("{} is used by the old version of {}, which still runs: finish the deploy or "
+                       "roll it back; nothing was changed",
+                       volume, fmt::join(users.former, ", ")));
+}
+
+// ------------------------------------------------------------------------------------------------ copies
+
+class CopyBody {
+ public:
+  explicit CopyBody(const std::string& text) {
+    json::error_code code;
+    value_ = json::parse(text, code);
+    if (code || !value_.is_object()) value_ = json::object{};
+  }
+  std::string Text(const char* key) const {
+    const auto* value = value_.get_object().if_contains(key);
+    return value != nullptr && value->is_string() ? hs::Text(value->get_string()) : "";
+  }
+  bool Flag(const char* key) const {
+    const auto* value = value_.get_object().if_contains(key);
+    return value != nullptr && value->is_bool() && value->get_bool();
+  }
+  std::vector<std::string> List(const char* key) const {
+    std::vector<std::string> words;
+    const auto* value = value_.get_object().if_contains(key);
+    if (value == nullptr || !value->is_array()) return words;
+    for (const auto& word : value->get_array()) {
+      if (word.is_string()) words.push_back(hs::Text(word.get_string()));
+    }
+    return words;
+  }
+
+ private:
+  json::value value_;
+};
+
+// Why a box cannot take the volumes; empty: it can.
+std::string WhyNotOn(const NodeView& view, const Member& box, const std::vector<std::string>& volumes) {
+  if (box.state != MemberState::kAlive) return fmt::format("{} is {}", box.meta->name, ToString(box.state));
+  if (IsDrained(view, box.id)) return box.meta->name + " is drained";
+  if (!box.meta->roles.worker) return box.meta->name + " takes no work";
+  if (box.meta->roles.disk != DiskFault::kNone)
+    return fmt::format("the disk of {} is {}", box.meta->name, ToString(box.meta->roles.disk));
+  for (const DesiredService& service : view.services) {
+    const bool uses = std::ranges::any_of(BindingVolumes(service.spec), [&](const std::string& volume) {
+      return std::ranges::find(volumes, volume) != volumes.end();
+    });
+    if (!uses) continue;
+    ServiceSpec spec = service.spec;
+    for (const PathRecord& record : BindingRecords(PathRecords(DocumentMap(view)), spec)) {
+      if (record.box == box.id || service.bond.survives) continue;
+      return fmt::format(
+          "{0} also has data in {1} on {2}, which stays there: stop {0}, copy those files, and run "
+          "homeostat volume rm {1} --box {2}",
+          spec.name, record.path, NodeName(view, record.box));
+    }
+    if (service.bond.box) spec.constraints.pop_back();  // to the box where it is now
+    if (!Fleet::Matches(box, spec))
+      return fmt::format("{} may not run on {}: its placement constraints exclude that box", spec.name,
+                         box.meta->name);
+  }
+  return {};
+}
+
+// For a volume that is not there yet: the box with the most room of those that can take it.
+Result<NodeId> ChooseBox(const NodeView& view, const std::string& volume) {
+  const Member* best = nullptr;
+  std::uint64_t most = 0;
+  std::string why;
+  for (const Member& member : view.members) {
+    const std::string not_here = WhyNotOn(view, member, {volume});
+    if (!not_here.empty()) {
+      why += (why.empty() ? "" : "; ") + not_here;
+      continue;
+    }
+    const auto load = view.loads.find(member.id);
+    const std::uint64_t room = load == view.loads.end() ? 0 : load->second.disk_free_bytes;
+    if (best != nullptr && room <= most) continue;
+    best = &member;
+    most = room;
+  }
+  if (best == nullptr) return BadInput("no box can take the volume: " + why);
+  return best->id;
+}
+
+Result<void> CheckMove(const NodeView& view, const std::string& to, CopyVolumeCommand& command) {
+  const auto found = FindNode(view, to);
+  if (!found) return std::unexpected(found.error());
+  const Member& box = **found;
+  command.to = box.id;
+  if (box.id == command.box)
+    return BadInput(fmt::format("{} is on {} already", command.volumes.front(), box.meta->name));
+  command.volumes = VolumesBeside(view.services, command.volumes.front());
+  std::erase_if(command.volumes, [&](const std::string& name) { return FindVolume(view, name) == nullptr; });
+  for (const std::string& name : command.volumes) {
+    if (IsVolumeMirrored(view, name))
+      return BadInput(fmt::format(
+          "{0} is mirrored: move it with homeostat volume move {0} of version 0.3.0 or later", name));
+  }
+  if (const std::string why = WhyNotOn(view, box, command.volumes); !why.empty()) return BadInput(why);
+  for (const std::string& name : command.volumes) {
+    for (const DesiredService& service : view.services) {
+      if (service.spec.global && MountsVolume(service.spec, name))
+        return BadInput(fmt::format("the global service {} has a volume {} on each box, so it cannot move",
+                                    service.spec.name, name));
+    }
+    const NodeId place = FindVolume(view, name)->box;
+    if (place != command.box)
+      return BadInput(fmt::format("{} must be on the same box, and is on {}: move that one first", name,
+                                  NodeName(view, place)));
+  }
+  return {};
+}
+
+}  // namespace
+
+ApiResult GetVolumes(const RouteCall& call) {
+  ListVolumesCommand command;
+  command.self = call.view.self;
+  json::array out;
+  std::set<NodeId> boxes;
+  const std::vector<MirrorHealth> mirrors = HealthOfMirrors(call.view);
+  std::vector<std::string> mirrored;
+  for (const MirrorHealth& mirror : mirrors)
+    mirrored.insert(mirrored.end(), mirror.volumes.begin(), mirror.volumes.end());
+  const std::set<std::string> backed_up =
+      mirrors.empty() ? std::set<std::string>() : WithBackups(call.view, mirrored);
+  for (const Document& document : call.view.documents) {
+    const auto* volume = std::get_if<VolumeDoc>(&document.body);
+    if (volume == nullptr || IsHold(volume->name)) continue;
+    json::array users;
+    for (const std::string& user : UsersOfVolume(call.view, volume->name)) users.push_back(JsonText(user));
+    out.push_back(json::object{{"volume", JsonText(volume->name)},
+                               {"node", JsonText(NodeName(call.view, volume->box))},
+                               {"state", JsonText(StateOf(call.view, volume->box))},
+                               {"services", std::move(users)}});
+    if (const auto trial = LastTrial(call.view, volume->name))
+      out.back().as_object()["last_test"] = json::parse(TrialJson(volume->name, *trial));
+    if (const MirrorHealth* mirror = StandingOfVolume(mirrors, volume->name)) {
+      out.back().as_object()["mirror"] = MirrorJson(*mirror);
+      out.back().as_object()["has_backup"] = backed_up.contains(volume->name);
+      // No box walks a mirror's file system, because that blocks while writes are held.
+      if (mirror->has_writer && mirror->volumes.size() == 1)
+        out.back().as_object()["bytes"] = mirror->used_bytes;
+    }
+    command.places.emplace_back(volume->name, volume->box);
+    if (volume->box != call.view.self && CanBeAsked(call.view, volume->box)) boxes.insert(volume->box);
+  }
+  for (const auto& [name, volume] : VolumesOutside(call.view)) {
+    json::array users;
+    for (const std::string& user : volume.second) users.push_back(JsonText(user));
+    out.push_back(json::object{{"volume", JsonText(name)},
+                               {"node", ""},
+                               {"state", "outside"},
+                               {"services", std::move(users)},
+                               {"type", JsonText(volume.first->type)},
+                               {"device", JsonText(volume.first->device)}});
+  }
+  command.boxes.assign(boxes.begin(), boxes.end());
+  command.rows = json::serialize(out);
+  return command;
+}
+
+VolumeSizes SizesIn(const std::string& answer) {
+  VolumeSizes sizes;
+  json::error_code code;
+  const json::value rows = json::parse(answer, code);
+  if (code || !rows.is_array()) return sizes;
+  for (const auto& row : rows.get_array()) {
+    const auto* object = row.if_object();
+    const auto* name = object == nullptr ? nullptr : object->if_contains("volume");
+    const auto* bytes = object == nullptr ? nullptr : object->if_contains("bytes");
+    if (name == nullptr || !name->is_string() || bytes == nullptr) continue;
+    if (const auto* number = bytes->if_int64(); number != nullptr && *number >= 0)
+      sizes[Text(name->get_string())] = static_cast<std::uint64_t>(*number);
+  }
+  return sizes;
+}
+
+ApiResponse VolumesShown(const ListVolumesCommand& command, const VolumeSizes& sizes) {
+  json::error_code code;
+  json::value rows = json::parse(command.rows, code);
+  for (auto& row : rows.as_array()) {
+    json::object& object = row.as_object();
+    const auto size = sizes.find(Text(object.at("volume").as_string()));
+    if (size != sizes.end()) object["bytes"] = size->second;
+  }
+  return ApiResponse{200, json::serialize(rows), "application/json"};
+}
+
+ApiResult DeleteVolume(const RouteCall& call) {
+  const std::string& name = call.path.at("volume");
+  const bool names_box = call.query.contains("box");
+  const std::string only = names_box ? call.query.at("box") : "";
+  if (names_box && only.empty()) return ErrorResponse(400, "box is empty: give the name of a box");
+  if (IsPathName(name)) return ReleasePath(call.view, name, only);
+  // A person could mean one side of a mirror by it.
+  if (names_box)
+    return ErrorResponse(400, "--box is for a path. A volume is removed on all boxes; nothing was changed");
+  const VolumeDoc* volume = FindVolume(call.view, name);
+  if (volume == nullptr || IsHold(name)) return NoVolume(call.view, name);
+  const NodeId box = volume->box;
+  const Member* member = FindMember(call.view, box);
+  const PlaceUsers users = UsersOfPlace(call.view, WholeVolume(name), box);
+  // One whose box is gone for good may be given up while a service waits for it.
+  const bool gone =
+      (member == nullptr || member->state == MemberState::kDead || member->state == MemberState::kLeft) &&
+      !HasLivingCopy(call.view, name);
+  if (!users.asked.empty() && !gone) {
+    return ErrorResponse(409, fmt::format("{} is used by {}: remove that first; nothing was changed", name,
+                                          fmt::join(users.asked, ", ")));
+  }
+  if (!users.former.empty()) return UsedByFormerVersion(name, users);
+  if (!gone && member != nullptr && OneOffUses(member->meta->labels, name))
+    return ErrorResponse(409, fmt::format("{} is used by a one-off command; nothing was changed", name));
+  // A box that does not answer erases the volume only after these replicas have ended.
+  if (!users.ending.empty() && CanBeAsked(call.view, box))
+    return ErrorResponse(503,
+                         fmt::format("{} is still stopping, and may use {}: try again; nothing was changed",
+                                     users.ending.front(), name));
+  if (!gone && FindVolume(call.view, HoldOf(name)) != nullptr)
+    return ErrorResponse(409, fmt::format("{} is being copied: wait until that has ended", name));
+  WriteCommand command;
+  command.documents.emplace_back(VolumeKey(name), std::monostate{});
+  for (const std::string& note : {CopyNoteOf(name), GoodBackupNoteOf(name), TrialNoteOf(name),
+                                  FolderNoteOf(name), BackupRequestOf(name), BackupAnswerOf(name)}) {
+    if (FindVolume(call.view, note) != nullptr)
+      command.documents.emplace_back(VolumeKey(note), std::monostate{});
+  }
+  command.note = fmt::format("{} is removed, with what is in it on {}", name, NodeName(call.view, box));
+  if (const auto out = RemoveFromMirror(call.view, name, command); !out)
+    return ErrorResponse(409, out.error().message);
+  return command;
+}
+
+ApiResult PostVolumeCopy(const RouteCall& call) {
+  const NodeView& view = call.view;
+  const std::string& name = call.path.at("volume");
+  const CopyBody body(call.request.body);
+  const bool restores = body.Text("work") == kRestoreWork;
+  const auto* work = std::ranges::find(kWorks, restores ? "replace" : body.Text("work"));
+  if (work == std::end(kWorks))
+    return ErrorResponse(400, "\"work\" must be read, replace, put, move, copies, fetch, test or restore");
+  CopyVolumeCommand command;
+  command.work = static_cast<VolumeWork>(work - std::begin(kWorks));
+  command.volumes = {name};
+  command.path = body.Text("path").empty() ? "." : body.Text("path");
+  command.pack = command.work != VolumeWork::kReplace ? body.Text("pack") : restores ? kDumpPack : "";
+  command.archive = body.Flag("archive");
+  command.replace = body.Flag("replace");
+  command.contents = body.Flag("contents");
+  command.running = body.Flag("running") && command.work == VolumeWork::kRead;
+  if (!IsLongName(name))
+    return ErrorResponse(400, fmt::format("'{}' is not valid as the name of a volume", name));
+  if (command.work == VolumeWork::kReceive) {
+    if (!call.request.who->node) return ErrorResponse(403, "only a box that moves a volume may ask this");
+    command.box = view.self;
+    command.volumes = body.List("volumes");
+    command.print = body.Text("print");
+    if (command.volumes.empty() || !std::ranges::all_of(command.volumes, IsLongName))
+      return ErrorResponse(400, "no volumes are named");
+    return command;
+  }
+  const VolumeDoc* volume = FindVolume(view, name);
+  const auto copies_it = [&](const DesiredService& service) {
+    return std::ranges::count(service.spec.copies, name, &CopyPlan::volume) > 0;
+  };
+  if ((command.work == VolumeWork::kTest || restores) && std::ranges::none_of(view.services, copies_it))
+    return ErrorResponse(404, fmt::format("no deployed service has a volume '{}' with x-copies", name));
+  if (command.work >= VolumeWork::kCopies) {
+    command.box = volume != nullptr && CanBeAsked(view, volume->box) ? volume->box : view.self;
+    return command;
+  }
+  const std::string wanted = body.Text("box");
+  if (volume == nullptr &&
+      (command.work != VolumeWork::kReplace || restores || VolumesOutside(view).contains(name)))
+    return NoVolume(view, name);
+  if (!wanted.empty()) {
+    const auto box = FindNode(view, wanted);
+    if (!box) return ErrorResponse(box.error());
+    command.box = (*box)->id;
+    const std::string why = volume == nullptr ? WhyNotOn(view, **box, {name}) : "";
+    if (!why.empty()) return ErrorResponse(409, why);
+  } else if (volume == nullptr) {
+    const auto box = ChooseBox(view, name);
+    if (!box) return ErrorResponse(box.error());
+    command.box = *box;
+  }
+  if (volume != nullptr) {
+    if (command.box && command.box != volume->box)
+      return ErrorResponse(409, fmt::format("{0} is on {1}; homeostat volume move {0} {2}", name,
+                                            NodeName(view, volume->box), NodeName(view, command.box)));
+    command.box = volume->box;
+  }
+  if (!CanBeAsked(view, command.box))
+    return ErrorResponse(409, fmt::format("{} is on {}, which is {}: only that box has what is in it", name,
+                                          NodeName(view, command.box), StateOf(view, command.box)));
+  if (const Member* box = restores ? FindMember(view, command.box) : nullptr;
+      box != nullptr && FormatOfVersion(box->meta->version) <= kFormatThird)
+    return ErrorResponse(
+        409, fmt::format("{} is on {}, which runs version {}: upgrade that box, or run the command there",
+                         name, box->meta->name, box->meta->version));
+  if (command.work == VolumeWork::kMove) {
+    if (const auto fits = CheckMove(view, body.Text("to"), command); !fits)
+      return ErrorResponse(fits.error());
+  }
+  // A hold stops only services whose wanted version mounts the volume.
+  for (const std::string& copied : command.volumes) {
+    const PlaceUsers users = UsersOfPlace(view, WholeVolume(copied), command.box);
+    if (!command.running && !users.former.empty()) return UsedByFormerVersion(copied, users);
+  }
+  return command;
+}
+
+std::string CopyVolumeText(const CopyVolumeCommand& order) {
+  json::array volumes;
+  for (const std::string& volume : order.volumes) volumes.push_back(JsonText(volume));
+  return json::serialize(
+      json::object{{"work", IsDumpOrder(order) ? kRestoreWork : kWorks[static_cast<std::size_t>(order.work)]},
+                   {"box", order.box ? JsonText(order.box.Hex()) : json::string()},
+                   {"to", order.to ? JsonText(order.to.Hex()) : json::string()},
+                   {"volumes", std::move(volumes)},
+                   {"path", JsonText(order.path)},
+                   {"pack", JsonText(order.pack)},
+                   {"archive", order.archive},
+                   {"print", JsonText(order.print)},
+                   {"replace", order.replace},
+                   {"contents", order.contents},
+                   {"running", order.running}});
+}
+
+}  // namespace hs

@@ -1,0 +1,163 @@
+#include "api/why/shortage_advice.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <iterator>
+
+#include "api/find.h"
+#include "api/stacks/revisions.h"
+#include "core/controller/return_rule.h"
+#include "core/intent/keys.h"
+#include "core/intent/quota.h"
+#include "core/model/architecture.h"
+#include "core/model/devices.h"
+#include "core/model/host_paths.h"
+#include "core/model/places.h"
+
+namespace hs {
+namespace {
+
+std::string LimitInForce(const NodeView& view, const std::string& subject) {
+  const auto it = std::ranges::find(view.documents, QuotaKey(subject), &Document::key);
+  const auto* quota = it == view.documents.end() ? nullptr : std::get_if<QuotaDoc>(&it->body);
+  return quota == nullptr ? "" : " (now " + QuotaWords(*quota) + ")";
+}
+
+// Services that reserve something and go before this one in a shortage: "large (x-priority 800)". Empty: there are none.
+std::string KeepTheirs(const NodeView& view, const DesiredService& service) {
+  std::string names;
+  for (const DesiredService& other : view.services) {
+    const Resources& reserve = other.spec.reserve;
+    if (other.done || other.replicas == 0 || other.spec.priority <= service.spec.priority) continue;
+    if (reserve.cpu_millicores == 0 && reserve.memory_bytes == 0) continue;
+    if (names.size() > 80) return names + " and others";
+    names +=
+        fmt::format("{}{} (x-priority {})", names.empty() ? "" : ", ", other.spec.name, other.spec.priority);
+  }
+  return names;
+}
+
+// The files in which drivers say what they offer (wire/cdi/cdi.h).
+std::vector<std::string> DeviceAdvice(const NodeView& view, const DesiredService& service,
+                                      const std::string& device) {
+  std::vector<std::string> advice;
+  const bool offered = std::ranges::any_of(view.members, [&](const Member& member) {
+    return IsPresent(member.state) && HasDevice(member.meta->labels, device);
+  });
+  if (!IsDeviceName(device) || (offered && !service.bond.box)) return advice;
+  for (const Member& member : view.members) {
+    const NodeReport* report = IsPresent(member.state) ? ReportOf(view, member.id) : nullptr;
+    if (report == nullptr) continue;
+    for (const std::string& trouble : report->troubles) {
+      if (trouble.find("/cdi/") != std::string::npos)
+        advice.push_back(
+            fmt::format("{} cannot read what its driver offers: {}", member.meta->name, trouble));
+    }
+  }
+  const std::string_view kind = KindOfDevice(device);
+  std::string command = "the vendor's tool writes that file";
+  if (kind == "nvidia.com/gpu") command = "nvidia-ctk cdi generate --output=/etc/cdi/nvidia.yaml";
+  if (kind == "amd.com/gpu") command = "amd-ctk cdi generate --output=/etc/cdi/amd.json";
+  advice.push_back(
+      fmt::format("on the box that has it, install its driver, and generate its CDI file: {}", command));
+  if (service.bond.box)
+    advice.push_back(fmt::format("or move its volume to a box that offers it: homeostat volume move {} NODE",
+                                 service.bond.volume));
+  return advice;
+}
+
+std::vector<std::string> VolumeAdvice(const NodeView& view, const DesiredService& service) {
+  const auto has = [&](const std::string& key) {
+    const auto document = std::ranges::find(view.documents, key, &Document::key);
+    return document != view.documents.end() && !document->IsTombstone();
+  };
+  const std::string& volume = service.bond.volume;
+  if (volume.empty() || IsPathName(volume)) {
+    return {"bring that box back, or let the service run there: nothing else has the files of the path",
+            fmt::format("or start with what another box has at that path: homeostat volume rm {}",
+                        volume.empty() ? "PATH" : volume)};
+  }
+  const Documents documents = DocumentMap(view);
+  std::string restored = service.bond.volume;
+  for (const VolumeOutlook& outlook : OutlookOf(documents, BondedWith(view.services, service))) {
+    if (outlook.backup != nullptr) restored = outlook.volume;
+    if (outlook.Returns() || !has(VolumeKey(outlook.volume))) continue;
+    return {"bring that box back: nothing else has what is in the volume",
+            fmt::format("or, if the box is gone for good, start with an empty one: homeostat volume rm {}",
+                        outlook.volume)};
+  }
+  if (!has(NodeKey(service.bond.box))) return {};  // it was removed, and the volume comes back
+  return {"bring that box back: it has the newest data",
+          fmt::format("or, if the box is gone for good, remove it, and the volume {} is restored elsewhere "
+                      "from its newest backup: homeostat nodes rm {}",
+                      restored, NodeName(view, service.bond.box))};
+}
+
+}  // namespace
+
+std::vector<std::string> ShortageAdvice(const NodeView& view, const DesiredService& service,
+                                        const Shortage& shortage) {
+  const std::string& name = service.spec.name;
+  const std::string own = "service." + name;
+  switch (shortage.of) {
+    case ShortOf::kVersion:  // StoppedRollout
+    case ShortOf::kMajority:
+      return {};  // its reason says what is waited for
+    case ShortOf::kVolume:
+      return VolumeAdvice(view, service);
+    case ShortOf::kQuota:
+      return {fmt::format("raise the quota{}: homeostat quota set services ...; homeostat quota ls shows it",
+                          LimitInForce(view, "services")),
+              "or ask for less of what has the same or a higher x-priority"};
+    case ShortOf::kMaximum:
+      if (const std::string limit = LimitInForce(view, own); !limit.empty()) {
+        return {fmt::format("raise its quota{}: homeostat quota set {} --replicas {}", limit, own,
+                            service.replicas)};
+      }
+      return {"raise the maximum in its stack"};
+    case ShortOf::kFitting: {
+      std::vector<std::string> asked, advice;
+      for (const Constraint& one : service.spec.constraints) {
+        if (one.label == kDeviceOfBox) {
+          std::ranges::move(DeviceAdvice(view, service, one.value), std::back_inserter(advice));
+        } else if (one.label == "node.id" && one.value == service.bond.box.Hex()) {
+          continue;                                         // its volume is there
+        } else if (one.label.ends_with(kHostPathsLabel)) {  // nobody wrote it: it comes with the mount
+          advice.emplace_back(
+              "it mounts a path or device of the box: only a box that was started with --allow-host-paths "
+              "runs it");
+        } else {
+          const std::string label = one.label == kArchitectureOfBox ? "node.platform.arch" : one.label;
+          asked.push_back(fmt::format("{} {} {}", label, one.equal ? "==" : "!=", one.value));
+        }
+      }
+      if (asked.empty()) return advice;
+      advice.push_back(
+          fmt::format("its stack asks for {}: a box's labels are given to homeostat up --label or "
+                      "homeostat nodes label, and homeostat nodes shows them",
+                      fmt::join(asked, " and ")));
+      advice.emplace_back("or ask for less in its stack: deploy.placement.constraints");
+      return advice;
+    }
+    case ShortOf::kRoom: {
+      std::vector<std::string> advice;
+      for (const Member& member : view.members) {
+        if (!IsPresent(member.state) || !IsDrained(view, member.id)) continue;
+        advice.push_back(fmt::format("give {0} work again: homeostat drain --undo {0}", member.meta->name));
+        break;
+      }
+      if (const std::string before = KeepTheirs(view, service); !before.empty())
+        advice.push_back("raise its x-priority, or ask for less of " + before);
+      advice.emplace_back("add a box");
+      const std::uint32_t left = service.replicas - std::min(service.replicas, shortage.missing);
+      advice.push_back(left > 0 ? fmt::format("or ask for less: homeostat scale {}={}", name, left)
+                                : "or ask for less in its stack: deploy.resources.reservations");
+      return advice;
+    }
+  }
+  return {};
+}
+
+}  // namespace hs

@@ -1,0 +1,90 @@
+// What ails a service that has all its replicas.
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "api/load/loads.h"
+#include "api/why/why_parts.h"
+#include "core/intent/keys.h"
+
+namespace hs {
+namespace {
+
+// Below these nobody has to look at requests that are lost.
+constexpr double kLostLeast = 0.5;  // a second
+constexpr double kLostShare = 0.01;
+constexpr std::uint32_t kRestartsMany = 3;
+constexpr WallMs kLately = 10 * 60 * 1000;
+
+// It ends again and again, and is healthy in between.
+std::optional<Finding> EndsAgain(const NodeView& view, const std::string& service) {
+  for (const ReplicaRow& row : ReplicasOf(view, service)) {
+    if (row.status->restarts < kRestartsMany) continue;
+    const std::string name = ReplicaName(row.status->service, row.status->id);
+    const Event* event = NewestEvent(view, {name}, "replica.backoff");
+    if (event == nullptr || event->at_ms < view.wall_ms - kLately) continue;
+    return Finding{
+        .cause = fmt::format("{} runs now, but {} on {} ended {} times, last at {}: {}", service, name,
+                             NodeName(view, row.node), row.status->restarts, WhenText(event->at_ms),
+                             event->cause.substr(0, event->cause.rfind("; started again"))),
+        .advice = {"homeostat logs " + name + "  shows its logs"}};
+  }
+  return std::nullopt;
+}
+
+// It may have more replicas, and its safety orders them later than the default does.
+bool IsHeldBack(const DesiredService& service) {
+  if (service.fixed || service.replicas >= service.spec.scale->max) return false;
+  return service.spec.scale->safety != 0 && service.spec.scale->safety < kSafetyDefault;
+}
+
+// What gives it more room.
+std::vector<std::string> RoomAdvice(const NodeView& view, const DesiredService& service) {
+  const std::string& name = service.spec.name;
+  if (IsHeldBack(service))
+    return {"raise safety in its x-scale: homeostat sim --curve shows what each value costs"};
+  if (!service.fixed) {
+    if (service.replicas < service.spec.scale->max)
+      return {"nothing: it will get more replicas as soon as they are measured to be needed"};
+    return {fmt::format("raise the maximum of x-scale in its stack, now {}", service.spec.scale->max)};
+  }
+  if (service.spec.scale && HasLive(view, ScaleKey(name)))
+    return {fmt::format("let its load decide again: homeostat scale {}=auto", name)};
+  return {fmt::format("run more replicas: homeostat scale {}={}", name, service.replicas + 1),
+          "or let its load decide: x-scale in its stack"};
+}
+
+std::optional<Finding> LosesRequests(const NodeView& view, const DesiredService& service) {
+  const auto loads = ServiceLoadsOf(view);
+  const auto found = loads.find(service.spec.name);
+  if (found == loads.end()) return std::nullopt;
+  const ServiceLoad& load = found->second;
+  // A request is counted when it arrives, and may fail in a later second.
+  const double asked_s = std::max({load.arrivals_s, load.refused_s, load.errors_s});
+  const auto many = [&](double lost) { return lost >= std::max(kLostLeast, kLostShare * asked_s); };
+  if (many(load.refused_s)) {
+    std::string cause =
+        fmt::format("{} refuses {:.1f} of {:.1f} requests/s: that is more than its {} can answer",
+                    service.spec.name, load.refused_s, asked_s, CountText(service.replicas, "replica"));
+    if (IsHeldBack(service))
+      cause += fmt::format("; safety {} in x-scale adds replicas only for load that lasts",
+                           service.spec.scale->safety);
+    return Finding{.cause = std::move(cause), .advice = RoomAdvice(view, service)};
+  }
+  if (many(load.errors_s)) {
+    return Finding{.cause = fmt::format("{:.1f} of {:.1f} requests/s to {} fail: its replicas answer with a "
+                                        "status of 500 or more, or drop the connection",
+                                        load.errors_s, asked_s, service.spec.name),
+                   .advice = {"homeostat logs " + service.spec.name + "  shows its logs"}};
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+std::optional<Finding> Ailment(const NodeView& view, const DesiredService& service) {
+  if (auto found = EndsAgain(view, service.spec.name)) return found;
+  return LosesRequests(view, service);
+}
+
+}  // namespace hs

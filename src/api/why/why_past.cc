@@ -1,0 +1,80 @@
+#include "api/why/why_past.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <map>
+
+#include "api/why/why_parts.h"
+
+namespace hs {
+namespace {
+
+enum class WasThen { kWell, kStarting, kBad, kGone };
+
+std::optional<WasThen> StateAfter(std::string_view kind) {
+  if (kind == "replica.running") return WasThen::kWell;
+  if (kind == "replica.preparing" || kind == "replica.starting") return WasThen::kStarting;
+  if (kind == "replica.backoff" || kind == "replica.unhealthy") return WasThen::kBad;
+  if (kind.starts_with("replica.") || kind == "plan.lost") return WasThen::kGone;  // or on its way out
+  return std::nullopt;
+}
+
+// In words, from what happened last to each replica of a service; empty where the events know of none.
+std::string ReplicasThen(const std::vector<const Event*>& newest_first, const std::string& service) {
+  std::map<std::string, std::pair<WasThen, const Event*>> replicas;
+  for (const Event* event : newest_first) {
+    const auto state = StateAfter(event->kind);
+    if (state && event->subject != service) replicas.try_emplace(event->subject, *state, event);
+  }
+  std::size_t well = 0, starting = 0;
+  const Event* bad = nullptr;
+  for (const auto& [name, last] : replicas) {
+    well += last.first == WasThen::kWell;
+    starting += last.first == WasThen::kStarting;
+    if (last.first == WasThen::kBad && (bad == nullptr || bad->at_ms < last.second->at_ms)) bad = last.second;
+  }
+  if (replicas.empty()) return "";
+  std::string words = fmt::format("{} replica{} of {} ran", well, well == 1 ? "" : "s", service);
+  if (starting > 0) words += fmt::format(", {} {} on the way", starting, starting == 1 ? "was" : "were");
+  if (bad != nullptr)
+    words += fmt::format("; {} did not, since {}: {}", bad->subject, WhenText(bad->at_ms), bad->cause);
+  return words;
+}
+
+}  // namespace
+
+Result<Why> ExplainThen(const NodeView& view, std::string_view subject, WallMs at_ms) {
+  const std::string name(subject);
+  std::vector<std::string> subjects{name};
+  for (const DesiredService& service : view.services) {
+    if (service.stack == name) subjects.push_back(service.spec.name);
+  }
+  std::vector<const Event*> events;  // newest first
+  WallMs oldest = view.wall_ms;
+  for (auto it = view.events.rbegin(); it != view.events.rend(); ++it) {
+    const auto* event = *it == nullptr ? nullptr : std::get_if<Event>(it->get());
+    if (event == nullptr) continue;
+    oldest = std::min(oldest, event->at_ms);
+    const bool about = name == "cluster" || std::ranges::any_of(subjects, [&](const std::string& each) {
+                         return IsAbout(event->subject, each);
+                       });
+    if (event->at_ms <= at_ms && about) events.push_back(event);
+  }
+  if (at_ms < oldest) return BadInput(fmt::format("the oldest stored event is from {}", WhenText(oldest)));
+  if (events.empty()) return BadInput(fmt::format("nothing is known of {} until {}", name, WhenText(at_ms)));
+  Why why{.subject = name, .cause = {}, .advice = {}, .events = {}};
+  const std::string replicas = name == "cluster" ? "" : ReplicasThen(events, name);
+  const Event& last = *events.front();
+  why.cause =
+      fmt::format("at {}, {}", WhenText(at_ms),
+                  !replicas.empty() ? replicas
+                                    : fmt::format("the last thing that had happened to {} was {} at {}: {}",
+                                                  name, last.kind, WhenText(last.at_ms), last.cause));
+  for (const Event* event : events) {
+    if (why.events.size() < kEventsShown) why.events.push_back(*event);
+  }
+  return why;
+}
+
+}  // namespace hs

@@ -1,0 +1,29 @@
+#include "api/why/why_past.h"
+
+#include <gtest/gtest.h>
+
+#include "api/call_test.h"
+
+namespace hs {
+namespace {
+
+TEST(WhyThen, TellsHowTheReplicasWereFromTheLastThingThatHappenedToEach) {
+  NodeView view = TestView();
+  view.wall_ms = 100'000;
+  view.events = {TestEvent("replica.running", "web-b1000000", "healthy", 10'000),
+                 TestEvent("replica.running", "web-b2000000", "healthy", 11'000),
+                 TestEvent("replica.backoff", "web-b2000000", "exit code 3", 20'000),
+                 TestEvent("replica.running", "web-b2000000", "healthy", 30'000)};
+  EXPECT_EQ(ExplainThen(view, "web", 25'000)->cause,
+            "at 1970-01-01 00:00:25 UTC, 1 replica of web ran; web-b2000000 did not, since 1970-01-01 "
+            "00:00:20 UTC: exit "
+            "code 3");
+  EXPECT_EQ(ExplainThen(view, "web", 40'000)->cause, "at 1970-01-01 00:00:40 UTC, 2 replicas of web ran");
+  EXPECT_EQ(ExplainThen(view, "shop", 40'000)->events.size(), 4u) << "a stack is its services";
+  EXPECT_FALSE(ExplainThen(view, "web", 5'000)) << "nobody remembers";
+  EXPECT_EQ(StatusOf(Ask(view, "GET", "/v1/why/web?at_ms=25000")), 200);
+  EXPECT_EQ(StatusOf(Ask(view, "GET", "/v1/why/web?at_ms=noon")), 400);
+}
+
+}  // namespace
+}  // namespace hs

@@ -1,0 +1,122 @@
+// Why is this replica as it is?
+#include <fmt/format.h>
+
+#include "api/why/why_parts.h"
+#include "core/model/devices.h"
+
+namespace hs {
+
+std::string ReplicaCause(const NodeView& view, const ReplicaRow& row) {
+  const auto& status = *row.status;
+  const std::string name = ReplicaName(status.service, status.id);
+  const std::string at = fmt::format("{} on {}", name, NodeName(view, row.node));
+  const std::string trouble = status.last_error.empty() ? "" : ": " + status.last_error;
+  if (row.unreachable) return fmt::format("{} cannot be asked: its node does not answer", at);
+  switch (status.state) {
+    case ReplicaState::kPreparing:
+      return fmt::format("{} waits{} since {}{}", at, trouble.empty() ? " for its bundle or a port" : "",
+                         WhenText(status.since_ms), trouble);
+    case ReplicaState::kStarting:
+      return fmt::format("{} was started at {} and is not healthy yet{}", at, WhenText(status.since_ms),
+                         trouble);
+    case ReplicaState::kBackoff:
+      return status.restarts == 0 ? fmt::format("{} ended and waits to be started again{}", at, trouble)
+                                  : fmt::format("{} ended after {} restarts and waits to be started again{}",
+                                                at, status.restarts, trouble);
+    case ReplicaState::kDraining:
+    case ReplicaState::kStopping: {
+      const auto* word =
+          status.state == ReplicaState::kDraining ? "drains before it stops" : "is being stopped";
+      return fmt::format("{} {}{}", at, word, Because(NewestEvent(view, {name}, "")));
+    }
+    case ReplicaState::kDone:
+      return status.health == Health::kHealthy
+                 ? fmt::format("{} ran to its end at {}", at, WhenText(status.since_ms))
+                 : fmt::format("{} ended at {} and is not started again{}", at, WhenText(status.since_ms),
+                               trouble);
+    case ReplicaState::kRunning:
+      break;
+  }
+  if (status.health == Health::kUnhealthy) return fmt::format("{} runs but is not healthy{}", at, trouble);
+  return fmt::format("{} runs and is healthy since {}", at, WhenText(status.since_ms));
+}
+
+bool MayServeNothing(const NodeView& view, const ReplicaStatus& status) {
+  const DesiredService* service = FindService(view, status.service);
+  if (service == nullptr || status.last_error.find("refused") == std::string::npos) return false;
+  const ServiceSpec& spec = service->spec;
+  return spec.health.kind == HealthKind::kTcp && !spec.container && !spec.http && spec.ports.empty();
+}
+
+void ReplicaAdvice(const NodeView& view, const ReplicaRow& row, Why& why) {
+  const auto& status = *row.status;
+  const std::string name = ReplicaName(status.service, status.id);
+  const bool trouble = status.state == ReplicaState::kBackoff || status.health == Health::kUnhealthy ||
+                       (status.state == ReplicaState::kStarting && !status.last_error.empty());
+  if (!trouble) return;
+  if (status.last_error.find(kNoDevice) != std::string::npos) {
+    why.advice.emplace_back(
+        "plug it into any box: within seconds the service goes there, unless its volume is on another one");
+    return;
+  }
+  if (MayServeNothing(view, status)) {
+    why.advice.emplace_back(
+        "it is healthy once it listens on the port in $PORT; if it listens on no port, write healthcheck: "
+        "{disable: true}");
+  }
+  why.advice.push_back("homeostat logs " + name + "  shows its logs");
+  if (status.state == ReplicaState::kBackoff) {
+    why.advice.push_back(
+        "a temporary fault needs no action: the replica is retried indefinitely, at most 60 s apart");
+  }
+}
+
+namespace {
+
+// The plan's word on this replica, from any node's slice.
+const Assignment* FindAssignment(const NodeView& view, std::string_view name, NodeId* node) {
+  for (const auto& [owner, body] : view.slices) {
+    const auto* slice = body == nullptr ? nullptr : std::get_if<PlanSlice>(body.get());
+    if (slice == nullptr) continue;
+    for (const auto& assignment : slice->assignments) {
+      if (ReplicaName(assignment.service, assignment.replica) != name) continue;
+      *node = owner;
+      return &assignment;
+    }
+  }
+  return nullptr;
+}
+
+}  // namespace
+
+std::optional<Why> WhyReplica(const NodeView& view, std::string_view name) {
+  Why why{.subject = std::string(name), .cause = {}, .advice = {}, .events = {}};
+  NodeId planned_on;
+  const auto* assignment = FindAssignment(view, name, &planned_on);
+  AddEvents(view, {why.subject}, why);
+  if (const auto row = FindReplica(view, name)) {
+    why.cause = ReplicaCause(view, *row);
+    ReplicaAdvice(view, *row, why);
+    const bool stops = assignment != nullptr && assignment->stop_keeper;
+    if (stops) {
+      why.cause += "; it is to stop: " + assignment->cause;
+    } else if (assignment != nullptr && !assignment->cause.empty()) {
+      why.cause += "; it is there because " + assignment->cause;
+    }
+    return why;
+  }
+  if (assignment != nullptr) {
+    why.cause = fmt::format("{} is planned on {}, which has not reported it yet: {}", name,
+                            NodeName(view, planned_on), assignment->cause);
+    return why;
+  }
+  if (!why.events.empty()) {
+    const Event& last = why.events.front();
+    const bool replica = last.kind.starts_with("replica.") || last.kind.starts_with("plan.");
+    why.cause = replica ? fmt::format("{} is gone: {}", name, last.cause) : last.cause;
+    return why;
+  }
+  return std::nullopt;
+}
+
+}  // namespace hs

@@ -1,0 +1,403 @@
+// Why is this service, or this stack, as it is?
+//
+// What is looked at first is what keeps it from running: a version that does not get healthy, no place for a replica, a
+// replica that ails, another service that it waits for. Then what is under way, and only then that all is well.
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "api/load/measured_calls.h"
+#include "api/mirror/mirror_views.h"
+#include "api/stacks/outage.h"
+#include "api/why/shortage_advice.h"
+#include "api/why/why_parts.h"
+#include "core/bus/bus.h"
+#include "core/door/door_errors.h"
+#include "core/intent/keys.h"
+#include "core/intent/schedule.h"
+#include "core/model/architecture.h"
+#include "core/node/engine_facts.h"
+
+namespace hs {
+namespace {
+
+// So many services that wait for each other are followed.
+constexpr int kChainMax = 5;
+
+Finding Find(const NodeView& view, const DesiredService& service, int chain = 0);
+
+// The replica that explains best why a service is below its level: worst first.
+const ReplicaRow* Worst(const std::vector<ReplicaRow>& rows) {
+  const auto rank = [](const ReplicaRow& row) {
+    if (row.unreachable) return 2;
+    if (row.status->state == ReplicaState::kBackoff) return 5;
+    if (row.status->health == Health::kUnhealthy) return 4;
+    if (row.status->state == ReplicaState::kStarting || row.status->state == ReplicaState::kPreparing)
+      return 3;
+    return row.status->state == ReplicaState::kRunning ? 0 : 1;
+  };
+  const ReplicaRow* worst = nullptr;
+  for (const auto& row : rows) {
+    if (rank(row) > 0 && (worst == nullptr || rank(row) > rank(*worst))) worst = &row;
+  }
+  return worst;
+}
+
+// ------------------------------------------------------------------------------------------------- redeploys
+
+// The replicas of a service by version.
+struct Versions {
+  std::uint32_t wanted_healthy = 0;
+  std::uint32_t old = 0;  // of any other version
+  std::uint32_t old_healthy = 0;
+  std::vector<ReplicaRow> wanted;
+};
+
+Versions VersionsOf(const NodeView& view, const DesiredService& service) {
+  Versions versions;
+  for (const ReplicaRow& row : ReplicasOf(view, service.spec.name)) {
+    const bool healthy = !row.unreachable && row.status->health == Health::kHealthy;
+    if (row.status->spec != service.hash) {
+      versions.old += !row.unreachable;
+      versions.old_healthy += healthy;
+      continue;
+    }
+    versions.wanted_healthy += healthy;
+    versions.wanted.push_back(row);
+  }
+  return versions;
+}
+
+// The replica that a rollout stopped for still ails. One that got healthy, or went, is an old story.
+bool StillAils(const Versions& versions, const Event& stopped) {
+  return std::ranges::any_of(versions.wanted, [&](const ReplicaRow& row) {
+    return row.status->health != Health::kHealthy &&
+           stopped.cause.find(ReplicaName(row.status->service, row.status->id)) != std::string::npos;
+  });
+}
+
+// Why the rollout of the wanted version stopped; empty when it did not. A new controller has to see it fail for itself
+// before it says so; until then the word of the one before it stands, if it is of this revision.
+std::string StoppedRollout(const NodeView& view, const DesiredService& service, const Shortage* shortage,
+                           const Versions& versions) {
+  const std::string& name = service.spec.name;
+  if (shortage != nullptr && shortage->of == ShortOf::kVersion)
+    return fmt::format("{}: {}", name, shortage->reason);
+  const Event* event = NewestEvent(view, {name, service.stack}, "rollout.");
+  if (event == nullptr || event->kind != "rollout.stopped" || event->at_ms < service.revision.wall_ms ||
+      !StillAils(versions, *event))
+    return "";
+  return fmt::format(
+      "{}: the redeploy stopped: {}; {}", name, event->cause,
+      versions.old_healthy > 0 ? "the old version keeps running" : "no replica of the old version runs");
+}
+
+std::string UnderWay(const NodeView& view, const DesiredService& service, const Versions& versions) {
+  std::string cause = fmt::format("a new version of {} is being rolled out: {} of {} replicas run it",
+                                  service.spec.name, versions.wanted_healthy, service.replicas);
+  if (versions.wanted_healthy >= service.replicas)
+    return cause + fmt::format(", and {} of the old version {} to stop", versions.old,
+                               versions.old == 1 ? "has" : "have");
+  if (const ReplicaRow* next = Worst(versions.wanted)) cause += "; " + ReplicaCause(view, *next);
+  return cause;
+}
+
+// -------------------------------------------------------------------------------------------- what is missing
+
+// What the controller waits for before it starts any; empty when it does not say.
+std::string Awaited(const NodeView& view, const DesiredService& service, int chain) {
+  const std::string head = service.spec.name + ": ";
+  for (const std::string& pending : view.steady.pending) {
+    if (!pending.starts_with(head) || pending.find("wait") == std::string::npos) continue;
+    std::string words = pending.substr(head.size());
+    for (const Dependency& dependency : service.spec.depends_on) {
+      const DesiredService* other = FindService(view, dependency.service);
+      if (other == nullptr || chain >= kChainMax ||
+          !words.starts_with("waits for " + dependency.service + " "))
+        continue;
+      if (const Finding found = Find(view, *other, chain + 1); !found.well) words += "; " + found.cause;
+    }
+    return words;
+  }
+  return "";
+}
+
+void FindBelowLevel(const NodeView& view, const DesiredService& service, const ServiceCount& count,
+                    const Versions& versions, int chain, Finding& found) {
+  const std::string& name = service.spec.name;
+  const auto rows = ReplicasOf(view, name);
+  found.cause = fmt::format("{}{} of {} replicas of {} are healthy: ",
+                            versions.old > 0 ? "a new version is being rolled out, and " : "", count.healthy,
+                            count.desired, name);
+  if (const ReplicaRow* worst = Worst(rows)) {
+    Why advice;
+    ReplicaAdvice(view, *worst, advice);
+    found.advice = std::move(advice.advice);
+    found.cause += ReplicaCause(view, *worst);
+  } else if (const std::string awaited = Awaited(view, service, chain); !awaited.empty()) {
+    found.cause += "it " + awaited;
+  } else if (!view.controller) {
+    found.advice = {
+        "homeostat nodes  lists the nodes; a controller is chosen within seconds of two nodes meeting"};
+    found.cause += "no controller is known, so nothing is planned";
+  } else {
+    found.cause += fmt::format("{} has not placed the rest yet", NodeName(view, view.controller));
+  }
+}
+
+// ---------------------------------------------------------------------------------------------------- levels
+
+// Where the level of a service with x-scale comes from.
+std::string LevelWords(const NodeView& view, const DesiredService& service) {
+  const ScaleSpec& scale = *service.spec.scale;
+  const Event* event = NewestEvent(view, {service.spec.name}, "scale.");
+  const std::string bounds = fmt::format("its load sets the number of replicas, from {} to {}: {} now",
+                                         scale.min, scale.max, service.replicas);
+  return event == nullptr
+             ? bounds
+             : bounds + fmt::format("; last change, {}: {}", WhenText(event->at_ms), event->cause);
+}
+
+// Its safety makes the level differ from that of the default; empty when it does not.
+std::string SafetyWords(const NodeView& view, const DesiredService& service) {
+  const std::uint32_t safety = service.spec.scale->safety;
+  const Event* event = NewestEvent(view, {service.spec.name}, "safety.");
+  if (safety == 0 || safety == kSafetyDefault || event == nullptr) return "";
+  const bool more = safety > kSafetyDefault;
+  if (event->kind != (more ? "safety.more" : "safety.fewer")) return "";
+  return fmt::format("safety {} in x-scale runs {} replicas than the default of {} would", safety,
+                     more ? "more" : "fewer", kSafetyDefault);
+}
+
+// The number of the app's own that its level should follow does not come; empty when it does.
+std::string MetricWords(const NodeView& view, const DesiredService& service) {
+  const ScaleSpec& scale = *service.spec.scale;
+  if (scale.target == ScaleTarget::kSubject) {
+    const std::string why = StandingOf(kBusRules, FactsOf(Engine::kBus, view)).why;
+    return why.empty() ? ""
+                       : fmt::format("scaling is paused, because {} is not counted: {}", scale.metric, why);
+  }
+  if (scale.target != ScaleTarget::kMetric) return "";
+  const std::string head = fmt::format("scaling is paused, because {} is not reported", scale.metric);
+  const Event* event = NewestEvent(view, {service.spec.name}, "metric.");
+  if (event != nullptr && event->kind == "metric.missing") return head + ": " + event->cause;
+  // Where loads are added up it is known even when the event is forgotten.
+  const auto load = view.service_loads.find(service.spec.name);
+  const auto healthy = CountService(view, service).healthy;
+  if (load == view.service_loads.end() || load->second.metric_replicas >= healthy) return "";
+  return head + fmt::format(" by {} of {} replicas", healthy - load->second.metric_replicas, healthy);
+}
+
+// ----------------------------------------------------------------------------------------------------- doors
+
+// People are to reach it, and some doors do not let them.
+std::string DoorWords(const NodeView& view, const ServiceSpec& spec) {
+  if (!spec.http && spec.ports.empty()) return "";
+  for (const Member& member : view.members) {
+    const NodeReport* report = IsPresent(member.state) ? ReportOf(view, member.id) : nullptr;
+    if (report != nullptr && DoorErrorConcerns(report->door_error, spec.name))
+      return fmt::format(", but the door of {} does not serve it: {}", member.meta->name, report->door_error);
+  }
+  return "";
+}
+
+// ---------------------------------------------------------------------------------------------------- in all
+
+std::string AsAsked(const NodeView& view, const DesiredService& service, std::uint32_t desired) {
+  const std::string& name = service.spec.name;
+  if (desired == 0) return fmt::format("{} is as asked: none wanted, none runs", name);
+  if (const std::string door = DoorWords(view, service.spec); !door.empty())
+    return desired == 1 ? fmt::format("{} is healthy{}", name, door)
+                        : fmt::format("all {} replicas of {} are healthy{}", desired, name, door);
+  WallMs since = 0;
+  for (const auto& row : ReplicasOf(view, name)) since = std::max(since, row.status->since_ms);
+  const Event* rollout = NewestEvent(view, {name}, "rollout.");
+  const bool passed_over = rollout != nullptr && rollout->kind == "rollout.passed-over" &&
+                           rollout->at_ms >= service.revision.wall_ms;
+  std::string copies;
+  for (const Document& document : view.documents) {
+    const auto* volume = std::get_if<VolumeDoc>(&document.body);
+    if (volume == nullptr) continue;
+    const auto mounts = [volume](const Mount& mount) { return mount.source == volume->name; };
+    if (std::ranges::none_of(service.spec.mounts, mounts)) continue;
+    if (volume->before) copies += "; " + BeganFromCopy(*volume);
+    for (const VolumeDoc* kept : KeptBeside(view, volume->name))
+      copies += fmt::format("; it uses the volume {} on {}, and {} keeps another one as {}", volume->name,
+                            NodeName(view, volume->box), NodeName(view, kept->box), kept->name);
+  }
+  return fmt::format("{} is as asked: {} healthy, since {}{}{}", name,
+                     desired == 1 ? "its replica is" : fmt::format("all {} replicas are", desired),
+                     WhenText(since), passed_over ? "; " + rollout->cause : "", copies);
+}
+
+// The boxes that its image keeps it from; empty: there are none.
+std::string ForeignBoxWords(const NodeView& view, const ServiceSpec& spec) {
+  constexpr std::size_t kBoxesNamed = 5;
+  std::vector<std::string> boxes;
+  for (const Member& member : view.members) {
+    if (IsPresent(member.state) && LacksVariant(spec, member.meta->labels))
+      boxes.push_back(fmt::format("{} ({})", member.meta->name, ArchitectureOf(member.meta->labels)));
+  }
+  if (boxes.empty()) return "";
+  const bool more = boxes.size() > kBoxesNamed;
+  boxes.resize(std::min(boxes.size(), kBoxesNamed));
+  return fmt::format(
+      "its image is deployed for {}, so it does not run on {}{}. A deploy adds the variants that the image "
+      "has "
+      "and the file allows",
+      VariantsInWords(*spec.container), fmt::join(boxes, ", "), more ? " and more" : "");
+}
+
+// Between two runs. `failed`: the last one.
+std::string ScheduleWords(const NodeView& view, const DesiredService& service, const ReplicaStatus* failed) {
+  const std::string& name = service.spec.name;
+  const auto schedule = ScheduleOf(*service.spec.cron);
+  const WallMs next = schedule ? schedule->Next(view.wall_ms) : 0;
+  const std::string then = next == 0 ? "" : fmt::format("; it runs next {}", WhenText(next));
+  if (service.spec.run == 0)
+    return fmt::format("{} has not run yet: its first scheduled time has not come{}", name, then);
+  const std::string end = failed == nullptr ? "succeeded" : "failed: " + failed->last_error;
+  return fmt::format("the last run of {}, due {}, {}{}", name,
+                     WhenText(static_cast<WallMs>(service.spec.run)), end, then);
+}
+
+std::string UnattendedWords(const std::string& name, const Unattended& found) {
+  const std::string& box = found.box->meta->name;
+  if (!found.needed)
+    return fmt::format("{} is as asked, and one more runs on {}, whose agent does not answer", name, box);
+  if (found.known) return fmt::format("a replica of {} runs on {}, whose agent does not answer", name, box);
+  return fmt::format(
+      "it is unknown whether a replica of {} still runs on {}: the agent there does not answer, and the "
+      "replica has no port to probe",
+      name, box);
+}
+
+// "1 of 2 wanted: no box has room" without its count, which the sentence before has.
+std::string_view WithoutCount(std::string_view reason) {
+  constexpr std::string_view kCounted = " wanted: ";
+  const std::size_t at = reason.find(kCounted);
+  const bool counted = at != std::string_view::npos &&
+                       reason.substr(0, at).find_first_not_of("0123456789 of") == std::string_view::npos;
+  return counted ? reason.substr(at + kCounted.size()) : reason;
+}
+
+Finding Find(const NodeView& view, const DesiredService& service, int chain) {
+  const std::string& name = service.spec.name;
+  Finding found;
+  if (service.done && service.spec.cron)
+    return {.cause = ScheduleWords(view, service, nullptr), .well = true};
+  if (service.done) return {.cause = name + " ran to its end and succeeded", .well = true};
+  const ServiceCount count = CountService(view, service);
+  const Versions versions = VersionsOf(view, service);
+  const Shortage* shortage = ShortageOf(view, service);
+  if (std::string stopped = StoppedRollout(view, service, shortage, versions); !stopped.empty()) {
+    found.cause = std::move(stopped);
+    found.advice = {"homeostat logs " + name + "  shows the logs of the new version",
+                    "deploy a fixed version, or the previous one"};
+  } else if (shortage != nullptr) {
+    found.cause = fmt::format("{} of {} replicas of {} cannot be placed: {}", shortage->missing,
+                              count.desired, name, WithoutCount(shortage->reason));
+    found.advice = ShortageAdvice(view, service, *shortage);
+  } else if (const ReplicaStatus* failed = service.spec.cron ? FailedRun(view, service) : nullptr) {
+    found.cause = ScheduleWords(view, service, failed);
+    found.advice = {"homeostat logs " + name + "  shows its logs",
+                    "homeostat restart " + name + "  repeats the run"};
+  } else if (count.healthy < count.desired) {
+    FindBelowLevel(view, service, count, versions, chain, found);
+  } else if (versions.old > 0 && count.desired > 0) {
+    found.cause = UnderWay(view, service, versions);
+  } else if (const auto unattended = UnattendedOf(view, service); unattended && count.desired > 0) {
+    found.cause = UnattendedWords(name, *unattended);
+    found.advice = {"start the agent there again: homeostat up"};
+  } else if (count.healthy > count.desired) {
+    found.cause = fmt::format(
+        "{} replicas of {} are healthy where {} are asked for: the surplus drains before it stops",
+        count.healthy, name, count.desired);
+  } else if (auto ailment = Ailment(view, service)) {
+    found = *std::move(ailment);
+  } else {
+    found.cause = AsAsked(view, service, count.desired);
+    found.well = true;
+  }
+  if (!service.fallback.empty()) {
+    found.cause = fmt::format("{} is back at the version before, since the newest one failed: {}; now {}",
+                              name, service.fallback, found.cause);
+    found.advice.insert(found.advice.begin(), "deploy a fixed version; until then this one runs");
+    found.well = false;
+  }
+  return found;
+}
+
+}  // namespace
+
+Why WhyService(const NodeView& view, const DesiredService& service) {
+  const std::string& name = service.spec.name;
+  Finding found = Find(view, service);
+  Why why{.subject = name, .cause = std::move(found.cause), .advice = std::move(found.advice), .events = {}};
+  AddMirrorToWhy(view, service, why);
+  if (!service.fixed) {
+    why.advice.push_back(LevelWords(view, service));
+    if (const std::string safety = SafetyWords(view, service); !safety.empty()) {
+      if (found.well) why.cause += "; " + safety;
+      if (!found.well) why.advice.push_back(safety);
+    }
+    const std::string held = MetricWords(view, service);
+    if (found.well && !held.empty()) {
+      why.cause += "; but " + held;
+    } else if (!held.empty()) {
+      why.advice.push_back(held);
+    }
+  } else if (!service.done && HasLive(view, ScaleKey(name)) && service.replicas != service.spec.replicas) {
+    why.advice.push_back(fmt::format("the replica count of {} comes from a scale command; its stack says {}",
+                                     service.replicas, service.spec.replicas));
+  }
+  if (std::string foreign = ForeignBoxWords(view, service.spec); !foreign.empty())
+    why.advice.push_back(std::move(foreign));
+  for (std::string& line : TrafficWords(view, service)) why.advice.push_back(std::move(line));
+  AddEvents(view, {name}, why);
+  return why;
+}
+
+Why WhyUnasked(const NodeView& view, const std::string& name) {
+  Why why{.subject = name, .cause = {}, .advice = {}, .events = {}};
+  why.cause =
+      fmt::format("{} replicas of {} are left running, though no stack that is known here asks for them",
+                  ReplicasOf(view, name).size(), name);
+  why.advice = {
+      "wait, if nodes that have the stack are away or on their way",
+      "where its documents are lost, deploy it again: what runs is taken over, and can then be removed"};
+  AddEvents(view, {name}, why);
+  return why;
+}
+
+Why WhyStack(const NodeView& view, const std::string& stack) {
+  Why why{.subject = stack, .cause = {}, .advice = {}, .events = {}};
+  std::vector<std::string> subjects{stack}, troubled;
+  std::string doors;
+  for (const auto& service : view.services) {
+    if (service.stack != stack) continue;
+    subjects.push_back(service.spec.name);
+    if (doors.empty()) doors = DoorWords(view, service.spec);
+    Finding found = Find(view, service);
+    if (found.well) continue;
+    if (troubled.empty()) {
+      why.cause = std::move(found.cause);
+      why.advice = std::move(found.advice);
+    }
+    troubled.push_back(service.spec.name);
+  }
+  if (troubled.empty()) {
+    why.cause = fmt::format("{} is as asked: all its {} services have their replicas{}", stack,
+                            subjects.size() - 1, doors);
+  } else if (troubled.size() > 1) {
+    why.advice.push_back(fmt::format("homeostat why NAME  for the others: {}",
+                                     fmt::join(troubled.begin() + 1, troubled.end(), ", ")));
+  }
+  AddSurvivalToWhy(view, stack, why);
+  AddEvents(view, subjects, why);
+  return why;
+}
+
+}  // namespace hs

@@ -1,0 +1,65 @@
+#include "app/cli/access/secret_verb.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <CLI/CLI.hpp>
+#include <fstream>
+#include <iostream>
+#include <iterator>
+#include <memory>
+
+#include "api/find.h"
+#include "app/cli/verbs.h"
+#include "app/cli/words.h"
+
+namespace hs {
+namespace {
+
+std::string ReadAll(const std::string& path) {
+  if (path == "-") return {std::istreambuf_iterator<char>(std::cin), {}};
+  std::ifstream file(path, std::ios::binary);
+  if (!file) throw CliError(path + ": cannot be read; to type it, write - and end with Ctrl-D");
+  return {std::istreambuf_iterator<char>(file), {}};
+}
+
+void PrintSecrets(CliContext& context) {
+  const std::string body = context.Get("/v1/secrets");
+  if (context.options.json) return PrintLine(body);
+  std::vector<std::vector<std::string>> rows;
+  const auto secrets = ParseBody(body);
+  for (const auto& item : secrets.as_array()) {
+    std::vector<std::string> users;
+    for (const auto& user : item.at("services").as_array()) users.push_back(TextOf(user));
+    rows.push_back({Word(item, "secret"), WhenText(item.at("at_ms").to_number<WallMs>()),
+                    users.empty() ? "-" : fmt::format("{}", fmt::join(users, ", "))});
+  }
+  PrintLine(FormatTable({"SECRET", "CHANGED", "USED_BY"}, rows));
+}
+
+}  // namespace
+
+std::string PutSecret(CliContext& context, const std::string& name, const std::string& text) {
+  return context.Call("PUT", "/v1/secrets/" + PercentEncode(name), text);
+}
+
+void AddSecretVerb(CLI::App& app, CliContext& context) {
+  auto* secret = app.add_subcommand("secret", "Passwords and keys that services get as files in memory");
+  secret->require_subcommand(1);
+  secret->add_subcommand("ls", "Their names and who uses them")->callback([&context] {
+    PrintSecrets(context);
+  });
+  auto name = std::make_shared<std::string>();
+  auto file = std::make_shared<std::string>();
+  auto* create = secret->add_subcommand("create", "Create or change a secret; services that use it restart");
+  create->add_option("NAME", *name, "as the compose file calls it")->required();
+  create->add_option("FILE", *file, "where it is; - is the standard input")->required();
+  create->callback([&context, name, file] { PrintNote(context, PutSecret(context, *name, ReadAll(*file))); });
+  auto* remove = secret->add_subcommand("rm", "Remove a secret that nobody uses");
+  remove->add_option("NAME", *name, "as secret ls shows it")->required();
+  remove->callback([&context, name] {
+    PrintNote(context, context.Call("DELETE", "/v1/secrets/" + PercentEncode(*name), ""));
+  });
+}
+
+}  // namespace hs

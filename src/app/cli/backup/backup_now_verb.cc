@@ -1,0 +1,70 @@
+#include "app/cli/backup/backup_now_verb.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <CLI/CLI.hpp>
+#include <memory>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "app/cli/volumes/volume_talk.h"
+#include "app/cli/words.h"
+
+namespace hs {
+namespace {
+
+constexpr Duration kBackupLook = 300ms;
+
+struct BackupNowFlags {
+  std::string volume;
+  bool yes = false;
+};
+
+json::value FirstBackupState(CliContext& context, const std::string& path) {
+  HttpCall call;
+  call.target = path;
+  const HttpReply reply = context.Raw(call);
+  if (reply.status == 200) return ParseBody(reply.body);
+  if (reply.status == 404 && !context.Get("/v1/openapi.json").contains("/backups/now"))
+    throw CliError("the box that was asked does not know backup now: upgrade it to version 0.4.0 or later");
+  throw CliError(ErrorText(reply));
+}
+
+void BackUpNow(CliContext& context, const BackupNowFlags& flags) {
+  const std::string path = "/v1/volumes/" + PercentEncode(flags.volume) + "/backups/now";
+  json::value state = FirstBackupState(context, path);
+  if (const std::string refusal = Word(state, "refusal"); !refusal.empty()) throw CliError(refusal);
+  std::vector<std::string> stops;
+  for (const json::value& service : state.at("stops").as_array()) stops.push_back(TextOf(service));
+  if (!stops.empty() && !flags.yes)
+    AskToGoOn(fmt::format("{} stops while {} is copied, and starts again after it", fmt::join(stops, ", "),
+                          flags.volume));
+  const std::string asked = context.Call("POST", path, "");
+  if (!context.options.json) PrintError(Word(ParseBody(asked), "note") + "\n");
+  // Another box of a context may not have the request yet, and show the outcome of the one before.
+  const std::string earlier = Word(state, "began_ms");
+  do {
+    std::this_thread::sleep_for(kBackupLook);
+    state = ParseBody(context.Get(path));
+  } while (Word(state, "state") == "running" || Word(state, "began_ms") == earlier);
+  const bool done = Word(state, "state") == "done";
+  if (!done && !context.options.json) throw CliError(Word(state, "text"));
+  context.exit_code = done ? 0 : 1;
+  PrintLine(context.options.json ? json::serialize(state) : Word(state, "text"));
+}
+
+}  // namespace
+
+void AddBackupNowVerb(CLI::App& backup, CliContext& context) {
+  auto flags = std::make_shared<BackupNowFlags>();
+  auto* now =
+      backup.add_subcommand("now", "Make a backup of a volume, and wait until it is in all its places");
+  now->add_option("VOLUME", flags->volume, "as volume ls shows it")->required();
+  now->add_flag("-y,--yes", flags->yes,
+                "do not ask whether its services may stop while its files are copied");
+  now->callback([&context, flags] { BackUpNow(context, *flags); });
+}
+
+}  // namespace hs

@@ -1,0 +1,256 @@
+// backup: the copies of volumes that x-copies asks for, in the cluster and in places outside.
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <string.h>
+#include <unistd.h>
+
+#include <CLI/CLI.hpp>
+#include <algorithm>
+#include <chrono>
+#include <iterator>
+#include <map>
+#include <memory>
+#include <optional>
+#include <thread>
+
+#include "api/backup/dump_order.h"
+#include "api/find.h"
+#include "app/cli/backup/backup_now_verb.h"
+#include "app/cli/data/data_copy.h"
+#include "app/cli/scratch_dir.h"
+#include "app/cli/verbs.h"
+#include "app/cli/volumes/volume_talk.h"
+#include "app/cli/words.h"
+#include "core/backup/backups.h"
+#include "runtime/os/fd.h"
+
+namespace hs {
+namespace {
+
+constexpr std::string_view kFolder = "backups/";
+constexpr Duration kRestartWait = 5min;
+constexpr Duration kRestartLook = 200ms;
+
+std::string VolumeIn(const std::string& name) {
+  const std::string folder = name.substr(0, name.rfind('/'));
+  return folder.substr(folder.rfind('/') + 1);
+}
+
+// All x-copies, each with the name of its service.
+std::vector<std::pair<std::string, json::value>> PlansOf(CliContext& context) {
+  std::vector<std::pair<std::string, json::value>> plans;
+  const json::value stacks = ParseBody(context.Get("/v1/stacks"));
+  for (const auto& row : stacks.as_array()) {
+    const json::value stack = ParseBody(context.Get("/v1/stacks/" + Word(row, "stack")));
+    for (const auto& service : stack.at("services").as_array()) {
+      const auto* copies = service.as_object().if_contains("copies");
+      for (const auto& plan : copies == nullptr ? json::array{} : copies->as_array())
+        plans.emplace_back(Word(service, "name"), plan);
+    }
+  }
+  return plans;
+}
+
+// The box that has the volume asks the place.
+std::vector<DataRow> RowsOutside(CliContext& context, const std::string& volume) {
+  std::string text;
+  CopyVolume(context,
+             {.volume = volume, .order = R"({"work":"copies"})", .take = [&text](std::string_view bytes) {
+                text += bytes;
+                return true;
+              }});
+  std::vector<DataRow> rows;
+  const json::value list = ParseBody(text);
+  for (const auto& row : list.as_array())
+    rows.push_back({.name = Word(row, "name"),
+                    .size = row.at("size").to_number<std::uint64_t>(),
+                    .put_ms = row.at("at_ms").to_number<std::int64_t>()});
+  return rows;
+}
+
+// Sets the exit code where a place cannot be listed.
+std::vector<DataRow> CopiesOf(CliContext& context, const std::string& volume) {
+  DataClient client(context);
+  std::string missing;
+  std::vector<DataRow> copies =
+      ListPresentRows(client, std::string(kFolder) + (volume.empty() ? "" : volume + "/"), missing);
+  if (!missing.empty()) {
+    PrintError(fmt::format("the copies in the cluster are not all listed: {}\n", missing));
+    context.exit_code = 1;
+  }
+  for (const auto& [service, plan] : PlansOf(context)) {
+    const std::string other = Word(plan, "volume");
+    if (!plan.as_object().contains("outside") || (!volume.empty() && other != volume)) continue;
+    try {
+      std::ranges::move(RowsOutside(context, other), std::back_inserter(copies));
+    } catch (const CliError& error) {
+      PrintError(fmt::format("the copies outside the cluster are not listed: {}\n", error.what()));
+      context.exit_code = 1;
+    }
+  }
+  return copies;
+}
+
+// By volume.
+std::map<std::string, json::value> LastTests(CliContext& context, const std::string& volume) {
+  std::map<std::string, json::value> tests;
+  const json::value rows = ParseBody(context.Get("/v1/volumes"));
+  for (const auto& row : rows.as_array()) {
+    const auto* test = row.as_object().if_contains("last_test");
+    if (test != nullptr && (volume.empty() || Word(row, "volume") == volume))
+      tests.emplace(Word(row, "volume"), *test);
+  }
+  return tests;
+}
+
+void PrintCopies(CliContext& context, const std::string& volume) {
+  const auto copies = CopiesOf(context, volume);
+  const auto tests = LastTests(context, volume);
+  if (context.options.json) {
+    json::array rows;
+    for (const DataRow& copy : copies) {
+      rows.push_back({{"volume", VolumeIn(copy.name)},
+                      {"at_ms", copy.put_ms},
+                      {"size", copy.size},
+                      {"copies", copy.copies},
+                      {"name", copy.name}});
+      if (const auto test = tests.find(VolumeIn(copy.name)); test != tests.end())
+        rows.back().as_object()["last_test"] = test->second;
+    }
+    return PrintLine(json::serialize(rows));
+  }
+  std::vector<std::vector<std::string>> rows;
+  for (const DataRow& copy : copies)
+    rows.push_back({VolumeIn(copy.name), WhenText(copy.put_ms), BytesText(copy.size), copy.name});
+  PrintLine(FormatTable({"VOLUME", "MADE", "SIZE", "NAME"}, rows));
+  for (const auto& [name, test] : tests)
+    PrintLine(
+        fmt::format("{}: {}", WhenText(test.at("at_ms").to_number<std::int64_t>()), Word(test, "text")));
+}
+
+void TestCopy(CliContext& context, const std::string& volume) {
+  std::string text;
+  CopyVolume(context,
+             {.volume = volume, .order = R"({"work":"test"})", .take = [&text](std::string_view bytes) {
+                text += bytes;
+                return true;
+              }});
+  const json::value test = ParseBody(text);
+  const bool failed = Word(test, "result") != "passed" && Word(test, "result") != "unchecked";
+  if (failed && !context.options.json) throw CliError(Word(test, "text"));
+  context.exit_code = failed ? 1 : 0;
+  PrintLine(context.options.json ? text : Word(test, "text"));
+}
+
+// The service whose `back` reads a dump of this volume.
+std::optional<std::string> ReaderOf(CliContext& context, const std::string& volume) {
+  for (const auto& [service, plan] : PlansOf(context)) {
+    const auto* back = plan.as_object().if_contains("back");
+    if (Word(plan, "volume") == volume && back != nullptr && !back->as_array().empty()) return service;
+  }
+  return std::nullopt;
+}
+
+// False: the service is asked for, and has no healthy replica.
+bool IsServing(CliContext& context, const std::string& service) {
+  const json::value rows = ParseBody(context.Get("/v1/services"));
+  return std::ranges::none_of(rows.as_array(), [&](const json::value& row) {
+    return Word(row, "service") == service && row.at("desired") != 0 && row.at("healthy") == 0 &&
+           row.at("done") != true;
+  });
+}
+
+struct RestoreWish {
+  std::string volume;
+  std::string name;  // empty: the newest
+  bool yes = false;
+};
+
+void Fetch(CliContext& context, const RestoreWish& wish, const std::string& file) {
+  if (wish.name.starts_with(kFolder)) return GetName(context, wish.name, file);
+  const int out = open(file.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+  if (out < 0) throw CliError(fmt::format("{}: {}", file, strerror(errno)));
+  CopyVolume(context, {.volume = wish.volume,
+                       .order = json::serialize(json::object{{"work", "fetch"}, {"path", wish.name}}),
+                       .take = [out](std::string_view bytes) { return WriteOut(out, bytes); }});
+  close(out);
+}
+
+std::string NameToRestore(CliContext& context, const std::string& volume) {
+  std::vector<Backup> backups;
+  for (const DataRow& row : CopiesOf(context, volume)) {
+    if (const WallMs at_ms = BackupTime(row.name); at_ms != 0) backups.push_back({row.name, row.size, at_ms});
+  }
+  if (context.exit_code != 0)
+    throw CliError(
+        fmt::format("the newest copy of {} is not known: name one that homeostat backup ls shows", volume));
+  const auto chosen = BackupToRestore(backups, ToMs(std::chrono::system_clock::now().time_since_epoch()));
+  if (!chosen)
+    throw CliError(fmt::format("there is no copy of {}; homeostat backup ls shows those of others", volume));
+  const Backup& latest = *std::ranges::max_element(backups, {}, &Backup::at_ms);
+  if (latest.at_ms != chosen->at_ms)
+    PrintError(fmt::format("{} is skipped: it is far smaller than {}, or its date is in the future\n",
+                           latest.name, chosen->name));
+  return chosen->name;
+}
+
+void RestoreDump(CliContext& context, const RestoreWish& wish, const std::string& file) {
+  const auto reader = ReaderOf(context, wish.volume);
+  if (!reader)
+    throw CliError(
+        fmt::format("no service reads {} back in: its x-copies need `back`. The backup itself: homeostat "
+                    "data get {}",
+                    wish.volume, wish.name));
+  if (!wish.yes) AskToGoOn(fmt::format("this stops {}, and replaces its data with {}", *reader, wish.name));
+  Fetch(context, wish, file);
+  const Fd dump(open(file.c_str(), O_RDONLY | O_CLOEXEC));
+  if (!dump) throw CliError(fmt::format("{}: {}", file, strerror(errno)));
+  CopyVolume(context, {.volume = wish.volume,
+                       .order = json::serialize(json::object{{"work", kRestoreWork}, {"replace", true}}),
+                       .archive = dump.get()});
+  PrintLine(fmt::format("{} has read {}", *reader, wish.name));
+  // Scripts use the service as soon as this command has ended.
+  const auto limit = std::chrono::steady_clock::now() + kRestartWait;
+  while (!IsServing(context, *reader)) {
+    if (std::chrono::steady_clock::now() > limit)
+      throw CliError(
+          fmt::format("the volume is restored, but {0} is not healthy yet: homeostat why {0}", *reader));
+    std::this_thread::sleep_for(kRestartLook);
+  }
+}
+
+void Restore(CliContext& context, RestoreWish wish) {
+  if (wish.name.empty()) wish.name = NameToRestore(context, wish.volume);
+  if (const std::string owner = VolumeIn(wish.name); owner != wish.volume && wish.name.contains('/'))
+    PrintError(fmt::format("homeostat: warning: {} is a backup of the volume {}, not of {}\n", wish.name,
+                           owner, wish.volume));
+  const ScratchDir scratch("/var/tmp");
+  const std::string file = scratch.path() / "copy";
+  if (IsDump(wish.name)) return RestoreDump(context, wish, file);
+  Fetch(context, wish, file);
+  ImportVolume(context, wish.volume, file, wish.yes);
+  PrintLine(fmt::format("{} is as it was in {}", wish.volume, wish.name));
+}
+
+}  // namespace
+
+void AddBackupVerb(CLI::App& app, CliContext& context) {
+  auto* backup = app.add_subcommand("backup", "Backups of volumes, as set by x-copies in the compose file");
+  backup->require_subcommand(1);
+  auto wish = std::make_shared<RestoreWish>();
+  auto* list = backup->add_subcommand("ls", "List backups, the oldest first");
+  list->add_option("VOLUME", wish->volume, "only the backups of this volume");
+  list->callback([&context, wish] { PrintCopies(context, wish->volume); });
+  AddBackupNowVerb(*backup, context);
+  auto* test = backup->add_subcommand(
+      "test", "Start the service on the newest backup, isolated, and run its health check");
+  test->add_option("VOLUME", wish->volume, "as backup ls shows it")->required();
+  test->callback([&context, wish] { TestCopy(context, wish->volume); });
+  auto* restore = backup->add_subcommand("restore", "Restore a backup into its volume");
+  restore->add_option("VOLUME", wish->volume, "as backup ls shows it")->required();
+  restore->add_option("NAME", wish->name, "which backup; without it, the newest good one");
+  restore->add_flag("-y,--yes", wish->yes, "do not ask");
+  restore->callback([&context, wish] { Restore(context, *wish); });
+}
+
+}  // namespace hs

@@ -1,0 +1,262 @@
+// data: files with copies on several boxes.
+#include <fmt/format.h>
+
+#include <CLI/CLI.hpp>
+#include <chrono>
+#include <fstream>
+#include <iostream>
+#include <iterator>
+#include <memory>
+#include <thread>
+
+#include "api/find.h"
+#include "app/cli/data/data_copy.h"
+#include "app/cli/verbs.h"
+#include "app/cli/words.h"
+#include "runtime/data/json_text.h"
+
+namespace hs {
+namespace {
+
+// "2", or "1 of 2" while one is missing.
+std::string CopiesText(const DataRow& row) {
+  if (row.in_store && row.there == 0U) return "in the store";
+  const bool whole = !row.there || *row.there >= row.copies || row.in_store;
+  return whole ? std::to_string(row.copies) : fmt::format("{} of {}", *row.there, row.copies);
+}
+
+void PrintObjects(CliContext& context, const std::string& prefix) {
+  DataClient client(context);
+  std::string missing;
+  const std::vector<DataRow> rows = ListPresentRows(client, prefix, missing);
+  if (context.options.json) {
+    if (!missing.empty()) throw CliError(missing);  // a program would take the array for all
+    std::string out = "[";
+    for (const DataRow& row : rows) {
+      const std::string there =
+          row.there ? fmt::format(",\"there\":{},\"in_store\":{}", *row.there, row.in_store) : "";
+      out += fmt::format("{}{{\"name\":{},\"size\":{},\"digest\":\"{}\",\"copies\":{},\"put_ms\":{}{}}}",
+                         out.size() > 1 ? ",\n" : "", JsonQuoted(row.name), row.size, row.digest, row.copies,
+                         row.put_ms, there);
+    }
+    return PrintLine(out + "]");
+  }
+  std::vector<std::vector<std::string>> table;
+  for (const DataRow& row : rows)
+    table.push_back({BytesText(row.size), CopiesText(row), WhenText(row.put_ms), row.name});
+  PrintLine(FormatTable({"SIZE", "COPIES", "PUT", "NAME"}, table));
+  if (!missing.empty()) throw CliError(missing);
+}
+
+void PrintStat(CliContext& context, const std::string& name) {
+  DataClient client(context);
+  const std::string body = CallObject(client, "GET", "/v1/data/stat/", name);
+  if (context.options.json) return PrintLine(body);
+  const json::value about = ParseBody(body);
+  PrintLine(fmt::format("{}: {}, {} copies asked for, SHA-256 {}", Word(about, "name"),
+                        BytesText(about.at("size").to_number<std::uint64_t>()), Word(about, "copies"),
+                        Word(about, "digest")));
+  if (const std::string parts = Word(about, "parts"); parts != "0")
+    PrintLine(fmt::format(
+        "its content is in {} parts, each with copies of its own; these boxes have the list", parts));
+  std::vector<std::vector<std::string>> table;
+  for (const auto& box : about.at("boxes").as_array())
+    table.push_back({Word(box, "node"), box.at("copy").as_bool() ? "yes" : "no", Word(box, "why")});
+  PrintLine(FormatTable({"NODE", "COPY", "WHY"}, table));
+}
+
+// All that can go, goes, whatever else was named.
+void RemoveNames(CliContext& context, const std::vector<std::string>& names) {
+  DataClient client(context);
+  std::string errors;
+  constexpr std::size_t kErrorsMax = 4000;  // of a box that does not answer there would be one for each name
+  const auto remove = [&](const std::string& name) {
+    try {
+      (void)CallObject(client, "DELETE", "/v1/data/object/", name);
+    } catch (const CliError& error) {
+      errors += (errors.empty() ? "" : "\n") + std::string(error.what());
+      if (errors.size() > kErrorsMax) throw CliError(errors);
+    }
+  };
+  for (const std::string& name : names) {
+    if (!name.ends_with('/')) {
+      remove(name);
+      continue;
+    }
+    const std::vector<DataRow> rows = ListRows(client, name);
+    if (rows.empty()) errors += (errors.empty() ? "" : "\n") + ("there is no object below " + name);
+    for (const DataRow& row : rows) remove(row.name);
+  }
+  if (!errors.empty()) throw CliError(errors);
+}
+
+void AddKeyVerbs(CLI::App& data, CliContext& context) {
+  auto* key = data.add_subcommand("key", "Keys for programs that speak S3 (homeostat up --s3)");
+  key->require_subcommand(1);
+  key->add_subcommand("create", "Make a key; its secret is shown only now")->callback([&context] {
+    const std::string body = DataClient(context).Call("POST", "/v1/data/keys");
+    if (context.options.json) return PrintLine(body);
+    const json::value made = ParseBody(body);
+    PrintLine("access key: " + Word(made, "id") + "\nsecret key: " + Word(made, "secret"));
+  });
+  key->add_subcommand("ls", "List the keys")->callback([&context] {
+    const std::string body = DataClient(context).Call("GET", "/v1/data/keys");
+    if (context.options.json) return PrintLine(body);
+    std::vector<std::vector<std::string>> table;
+    const json::value rows = ParseBody(body);
+    for (const auto& row : rows.as_array())
+      table.push_back({Word(row, "id"), WhenText(row.at("made_ms").to_number<std::int64_t>())});
+    PrintLine(FormatTable({"KEY", "MADE"}, table));
+  });
+  auto id = std::make_shared<std::string>();
+  auto* remove = key->add_subcommand("rm", "Remove a key: what uses it is refused from then on");
+  remove->add_option("KEY", *id, "as data key ls shows it")->required();
+  remove->callback(
+      [&context, id] { (void)DataClient(context).Call("DELETE", "/v1/data/keys/" + PercentEncoded(*id)); });
+}
+
+// ---------------------------------------------------------------------------- a store behind the cluster
+
+constexpr const char* kBackingPage = "/v1/data/backing";
+constexpr auto kLookAgain = std::chrono::seconds(1);
+
+std::string ReadKeys(const std::string& file) {
+  if (file.empty())
+    throw CliError(
+        "--keys names a file with aws_access_key_id = ... and aws_secret_access_key = ...; - is the standard "
+        "input");
+  if (file == "-") return {std::istreambuf_iterator<char>(std::cin), {}};
+  std::ifstream in(file, std::ios::binary);
+  if (!in) throw CliError("cannot read " + file);
+  return {std::istreambuf_iterator<char>(in), {}};
+}
+
+std::uint64_t NumberIn(const json::value& state, const char* key) {
+  return state.at(key).to_number<std::uint64_t>();
+}
+
+std::string ErrorsIn(const json::value& state) {
+  std::string out;
+  for (const auto& box : state.at("boxes").as_array()) {
+    const std::string error = Word(box, "error");
+    const auto since = static_cast<std::int64_t>(NumberIn(box, "since_ms"));
+    if (!error.empty())
+      out +=
+          fmt::format("{}{}: {}\n", Word(box, "node"), since > 0 ? ", since " + WhenText(since) : "", error);
+  }
+  return out;
+}
+
+void ShowBacking(CliContext& context) {
+  const std::string body = DataClient(context).Call("GET", kBackingPage);
+  if (context.options.json) return PrintLine(body);
+  const json::value state = ParseBody(body);
+  const std::string place = Word(state, "place");
+  if (place.empty())
+    return PrintLine(
+        "objects are kept on the boxes alone; homeostat data backing s3://BUCKET/PREFIX --keys FILE  changes "
+        "that");
+  std::string out;
+  if (state.at("ends").as_bool()) {
+    out =
+        fmt::format("{}: {} objects still come back to the boxes; homeostat data backing off  ends it then\n",
+                    place, NumberIn(state, "back_left"));
+  } else if (NumberIn(state, "objects_left") + NumberIn(state, "bytes_left") == 0) {
+    out = place + ": all objects are there\n";
+  } else {
+    out = fmt::format("{}: {} objects ({}) are not there yet\n", place, NumberIn(state, "objects_left"),
+                      BytesText(NumberIn(state, "bytes_left")));
+  }
+  PrintLine(out + ErrorsIn(state));
+}
+
+void SetBacking(CliContext& context, const std::string& place, const std::string& file) {
+  const std::string keys = ReadKeys(file);
+  (void)DataClient(context).Call("POST", kBackingPage, place + "\n" + keys);
+  const json::object body{{"place", JsonText(place)}, {"keys", JsonText(keys)}};
+  const std::string answer = context.Call("PUT", "/v1/backing", json::serialize(body));
+  PrintLine(context.options.json ? answer : Word(ParseBody(answer), "note"));
+}
+
+bool AllAnswer(const json::value& state) {
+  for (const auto& box : state.at("boxes").as_array()) {
+    if (!box.at("answers").as_bool()) return false;
+  }
+  return true;
+}
+
+// Ends when the boxes have everything; until then the store stays in use, also when this command is broken off.
+void EndBacking(CliContext& context) {
+  (void)context.Call("POST", "/v1/backing/end", "");
+  std::string told;
+  while (true) {
+    const json::value state = ParseBody(DataClient(context).Call("GET", kBackingPage));
+    const std::uint64_t left = NumberIn(state, "back_left");
+    if (state.at("ends").as_bool() && left == 0 && AllAnswer(state)) break;
+    std::string words =
+        state.at("ends").as_bool() ? fmt::format("{} objects still come back to the boxes\n", left) : "";
+    words += ErrorsIn(state);
+    if (words != told) std::cerr << words << std::flush;
+    told = words;
+    std::this_thread::sleep_for(kLookAgain);
+  }
+  const std::string answer = context.Call("DELETE", "/v1/backing", "");
+  PrintLine(context.options.json ? answer : Word(ParseBody(answer), "note"));
+}
+
+void AddBackingVerb(CLI::App& data, CliContext& context) {
+  auto place = std::make_shared<std::string>(), keys = std::make_shared<std::string>();
+  auto* backing = data.add_subcommand("backing",
+                                      "Keep all objects in a store that speaks S3; the boxes keep what is "
+                                      "used. Without arguments: show the progress");
+  backing->add_option("PLACE", *place, "s3://BUCKET/PREFIX; off fetches everything back and ends it");
+  backing->add_option("--keys", *keys,
+                      "a file with aws_access_key_id, aws_secret_access_key, region and endpoint_url; - is "
+                      "the standard input");
+  backing->callback([&context, place, keys] {
+    if (place->empty()) return ShowBacking(context);
+    if (*place == "off") return EndBacking(context);
+    SetBacking(context, *place, *keys);
+  });
+}
+
+}  // namespace
+
+void AddDataVerb(CLI::App& app, CliContext& context) {
+  auto* data =
+      app.add_subcommand("data", "Files with copies on several boxes, under names like logs/monday.txt");
+  data->require_subcommand(1);
+  auto order = std::make_shared<DataPut>();
+  auto* put = data->add_subcommand("put", "Upload files and folders; unchanged ones are skipped");
+  put->add_option("PATH", order->paths, "files and folders; - is the standard input")->required();
+  put->add_option("--to", order->to, "below which name; for the standard input the name itself");
+  put->add_option("--copies", order->copies, "on how many boxes (default 2)")->check(CLI::Range(1, 64));
+  put->callback([&context, order] { PutPaths(context, *order); });
+
+  auto name = std::make_shared<std::string>();
+  auto file = std::make_shared<std::string>();
+  auto* get = data->add_subcommand("get", "Fetch an object, or all below a name that ends with a slash");
+  get->add_option("NAME", *name, "as data ls shows it")->required();
+  get->add_option("FILE", *file,
+                  "where to; - is the standard output; without it, the object's own name in this folder");
+  get->callback([&context, name, file] { GetName(context, *name, *file); });
+
+  auto prefix = std::make_shared<std::string>();
+  auto* list = data->add_subcommand("ls", "List objects by name");
+  list->add_option("PREFIX", *prefix, "only names that begin so");
+  list->callback([&context, prefix] { PrintObjects(context, *prefix); });
+
+  auto names = std::make_shared<std::vector<std::string>>();
+  auto* remove =
+      data->add_subcommand("rm", "Remove objects; a name that ends with a slash means all below it");
+  remove->add_option("NAME", *names, "as data ls shows it")->required();
+  remove->callback([&context, names] { RemoveNames(context, *names); });
+
+  auto* stat = data->add_subcommand("stat", "Where the copies of an object are, and why");
+  stat->add_option("NAME", *name, "as data ls shows it")->required();
+  stat->callback([&context, name] { PrintStat(context, *name); });
+  AddKeyVerbs(*data, context);
+  AddBackingVerb(*data, context);
+}
+
+}  // namespace hs

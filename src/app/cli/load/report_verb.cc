@@ -1,0 +1,125 @@
+// `homeostat report`: the last hour in one file.
+#include <fmt/format.h>
+
+#include <CLI/CLI.hpp>
+#include <fstream>
+
+#include "app/cli/load/report_page.h"
+#include "app/cli/times.h"
+#include "app/cli/verbs.h"
+#include "app/cli/words.h"
+
+namespace hs {
+namespace {
+
+constexpr std::int64_t kHistoryMax = 3600;  // seconds that nodes keep
+constexpr std::int64_t kPoints = 240;       // of a curve
+
+struct ChartPlan {
+  const char* title;
+  std::vector<std::pair<const char*, const char*>> curves;  // series, label
+};
+const ChartPlan kChartPlans[] = {
+    {"Requests per second",
+     {{"arrivals_s", "asked"},
+      {"completions_s", "answered"},
+      {"refused_s", "refused"},
+      {"errors_s", "failed"},
+      {"capacity_s", "could be answered"}}},
+    {"Response time, ms", {{"p50_ms", "half within"}, {"p99_ms", "99 % within"}}},
+    {"Replicas", {{"replicas", "run"}}},
+    {"Processor, cores", {{"cpu_cores", "cores"}}}};
+
+std::vector<std::pair<WallMs, double>> PointsOf(const json::value& history, const std::string& series) {
+  std::vector<std::pair<WallMs, double>> points;
+  for (const auto& row : history.at("series").as_array()) {
+    if (TextOf(row.at("name")) != series) continue;
+    for (const auto& point : row.at("points").as_array())
+      points.emplace_back(point.at(0).to_number<WallMs>(), point.at(1).to_number<double>());
+  }
+  return points;
+}
+
+ReportService ServiceOf(CliContext& context, const json::value& row, std::int64_t since_s) {
+  ReportService service{Word(row, "service"), {}, {}};
+  service.state = fmt::format("{} of {} replicas are healthy", Word(row, "healthy"), Word(row, "desired"));
+  const auto history = ParseBody(
+      context.Get(fmt::format("/v1/services/{}/history?since={}&step={}", PercentEncode(service.name),
+                              since_s, std::max<std::int64_t>(1, since_s / kPoints))));
+  for (const ChartPlan& plan : kChartPlans) {
+    ReportChart chart{plan.title, {}};
+    for (const auto& [series, label] : plan.curves) {
+      auto points = PointsOf(history, fmt::format("service.{}.{}", service.name, series));
+      if (!points.empty()) chart.curves.push_back({label, std::move(points)});
+    }
+    if (!chart.curves.empty()) service.charts.push_back(std::move(chart));
+  }
+  return service;
+}
+
+Report ReportOf(CliContext& context, std::int64_t since_s) {
+  Report report;
+  const auto status = ParseBody(context.Get("/v1/status"));
+  report.cluster = Word(status, "cluster");
+  report.to_ms = ParseBody(context.Get("/v1/history")).at("now_ms").to_number<WallMs>();
+  report.from_ms = report.to_ms - since_s * 1000;
+  const auto& down = status.at("down").as_array();
+  const std::size_t missing = down.size() + status.at("short").as_array().size();
+  report.headline = missing > 0                                ? "Not all that was asked for runs"
+                    : !status.at("trouble").as_array().empty() ? "Something needs a person"
+                    : status.at("steady").as_bool()            ? "All that was asked for runs"
+                                                               : "The cluster is settling";
+  for (const auto& item : down)
+    report.remarks.push_back(fmt::format("{}: {}", Word(item, "service"), Word(item, "cause")));
+  for (const auto& item : status.at("short").as_array())
+    report.remarks.push_back(fmt::format("{} of {} cannot be placed: {}", Word(item, "missing"),
+                                         Word(item, "service"), Word(item, "reason")));
+  for (const auto& item : status.at("trouble").as_array())
+    report.remarks.push_back(fmt::format("{}: {}", Word(item, "nodes"), Word(item, "what")));
+  const auto services = ParseBody(context.Get("/v1/services"));
+  for (const auto& row : services.as_array()) report.services.push_back(ServiceOf(context, row, since_s));
+  const auto events = ParseBody(context.Get(fmt::format("/v1/events?n=5000&since_ms={}", report.from_ms)));
+  for (const auto& event : events.as_array()) {
+    report.events.push_back({event.at("at_ms").to_number<WallMs>(),
+                             {},
+                             Word(event, "kind"),
+                             Word(event, "subject"),
+                             Word(event, "cause")});
+  }
+  // A young cluster, or one that was quiet, does not begin with an empty hour.
+  WallMs first = report.to_ms - 60'000;
+  if (!report.events.empty()) first = std::min(first, report.events.front().at_ms);
+  for (const ReportService& service : report.services) {
+    for (const ReportChart& chart : service.charts) {
+      for (const ReportCurve& curve : chart.curves) first = std::min(first, curve.points.front().first);
+    }
+  }
+  report.from_ms = std::max(report.from_ms, first);
+  return report;
+}
+
+void WriteReport(CliContext& context, const std::string& since, const std::string& path) {
+  const auto span = ParseSpan(since);
+  if (!span) throw CliError("--since: " + span.error().message);
+  if (*span < 1 || *span > kHistoryMax)
+    throw CliError("--since: the boxes keep what they measured for one hour");
+  const std::string page = ReportPage(ReportOf(context, *span));
+  if (path == "-") return PrintLine(page);
+  std::ofstream file(path, std::ios::binary);
+  if (!(file << page).flush()) throw CliError(path + " cannot be written");
+  PrintLine(context.options.json ? fmt::format("{{\"file\":{}}}", json::serialize(JsonText(path)))
+                                 : path + " is written; any browser shows it");
+}
+
+}  // namespace
+
+void AddReportVerb(CLI::App& app, CliContext& context) {
+  auto* report =
+      app.add_subcommand("report", "Write charts and the timeline of the last hour into one HTML file");
+  auto since = std::make_shared<std::string>("1h"), path = std::make_shared<std::string>("report.html");
+  report->add_option("--since", *since, "how far back: 15m, at most 1h")->capture_default_str();
+  report->add_option("-o,--output", *path, "the file; - is the standard output")->capture_default_str();
+  report->callback([&context, since, path] { WriteReport(context, *since, *path); });
+}
+
+}  // namespace hs

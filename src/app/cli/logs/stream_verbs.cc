@@ -1,0 +1,109 @@
+#include <fmt/format.h>
+
+#include <CLI/CLI.hpp>
+#include <algorithm>
+#include <chrono>
+#include <utility>
+#include <vector>
+
+#include "app/cli/logs/logs_verb.h"
+#include "app/cli/times.h"
+#include "app/cli/verbs.h"
+#include "app/cli/words.h"
+
+namespace hs {
+namespace {
+
+// Cuts a stream of bytes into lines.
+class Lines {
+ public:
+  explicit Lines(std::function<void(std::string_view)> take) : take_(std::move(take)) {}
+  bool Add(std::string_view bytes) {
+    rest_ += bytes;
+    std::size_t start = 0;
+    for (auto end = rest_.find('\n'); end != std::string::npos; end = rest_.find('\n', start)) {
+      take_(std::string_view(rest_).substr(start, end - start));
+      start = end + 1;
+    }
+    rest_.erase(0, start);
+    return true;
+  }
+
+ private:
+  std::function<void(std::string_view)> take_;
+  std::string rest_;
+};
+
+WallMs WallNow() {
+  return std::chrono::duration_cast<std::chrono::milliseconds>(
+             std::chrono::system_clock::now().time_since_epoch())
+      .count();
+}
+
+WallMs SinceOf(const std::string& text) {
+  if (text.empty()) return 0;
+  const auto since = ParseSince(text, WallNow());
+  if (!since) throw CliError("--since: " + since.error().message);
+  return *since;
+}
+
+struct EventFlags {
+  std::string subject;
+  bool follow = false;
+  std::uint32_t count = 100;
+  std::string since;
+};
+
+// When the last so many of those that are known begin.
+WallMs SinceLast(CliContext& context, std::uint32_t count, const std::string& query, WallMs since) {
+  const auto known =
+      ParseBody(context.Get(fmt::format("/v1/events?n={}&since_ms={}{}", std::max(count, 1u), since, query)));
+  std::vector<WallMs> times;
+  for (const auto& event : known.as_array()) times.push_back(event.at("at_ms").to_number<WallMs>());
+  if (times.empty()) return since;
+  return count == 0 ? std::ranges::max(times) + 1 : std::ranges::min(times);
+}
+
+void FollowEvents(CliContext& context, const std::string& query, WallMs since) {
+  Lines lines([&](std::string_view text) {
+    constexpr std::string_view kData = "data: ";
+    if (!text.starts_with(kData)) return;
+    text.remove_prefix(kData.size());
+    PrintLine(context.options.json ? std::string(text) : EventLine(ParseBody(std::string(text))));
+  });
+  context.Stream(fmt::format("/v1/events?follow=1&since_ms={}{}", since, query),
+                 [&](std::string_view bytes) { return lines.Add(bytes); });
+}
+
+void ShowEvents(CliContext& context, const EventFlags& flags) {
+  const WallMs since = SinceOf(flags.since);
+  const std::string query = flags.subject.empty() ? "" : "&subject=" + PercentEncode(flags.subject);
+  if (flags.follow) return FollowEvents(context, query, SinceLast(context, flags.count, query, since));
+  const std::string body =
+      context.Get(fmt::format("/v1/events?n={}&since_ms={}{}", flags.count, since, query));
+  if (context.options.json) return PrintLine(body);
+  const auto list = ParseBody(body);
+  for (const auto& event : list.as_array()) PrintLine(EventLine(event));
+  if (list.as_array().empty()) {
+    PrintError(fmt::format("homeostat: no events{}{} are known\n",
+                           flags.subject.empty() ? "" : " about " + flags.subject,
+                           flags.since.empty() ? "" : " since then"));
+  }
+}
+
+}  // namespace
+
+void AddStreamVerbs(CLI::App& app, CliContext& context) {
+  AddLogsVerb(app, context);
+
+  auto* events = app.add_subcommand("events", "Decisions and what was seen, each with its cause");
+  auto event_flags = std::make_shared<EventFlags>();
+  events->add_option("SUBJECT", event_flags->subject, "only about this service, replica, node or job");
+  events->add_flag("-f,--follow", event_flags->follow, "go on with new ones until interrupted");
+  events->add_option("-n,--lines", event_flags->count, "the last so many")->capture_default_str();
+  events->add_option("--since", event_flags->since,
+                     "only after this, in UTC: 15m, 14:02, or 2026-11-22T08:00:00");
+  events->callback([&context, event_flags] { ShowEvents(context, *event_flags); });
+}
+
+}  // namespace hs

@@ -1,0 +1,155 @@
+#include "app/cli/stacks/await_stack.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <sys/ioctl.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <chrono>
+#include <thread>
+#include <vector>
+
+#include "app/cli/stacks/rollout_words.h"
+#include "app/cli/words.h"
+
+namespace hs {
+namespace {
+
+constexpr std::chrono::seconds kShortHolds{2};  // two of the longest pauses between plans
+// The node that is asked answers when its own door has the table. The other doors take some 200 ms, and do not say when.
+constexpr std::chrono::seconds kDoorsSettle{1};
+constexpr std::chrono::seconds kDoorsHold{2};  // what doors said of the revision before is on its way out
+constexpr std::size_t kReplicasQuoted = 3;
+
+void ShowRollout(const json::value& progress, RolloutLines& shown) {
+  std::vector<std::string> lines;
+  for (const auto& line : progress.at("lines").as_array()) lines.push_back(TextOf(line));
+  winsize size{};
+  if (::ioctl(STDERR_FILENO, TIOCGWINSZ, &size) == 0) {
+    PrintError(
+        shown.OnTerminal(lines, size.ws_col == 0 ? 80 : size.ws_col, size.ws_row == 0 ? 24 : size.ws_row));
+  } else if (!progress.at("failed").as_bool() && !progress.at("stopped").as_bool()) {
+    PrintError(shown.InLog(lines));  // the reason of a failure follows by itself
+  }
+}
+
+std::string ProgressTarget(const Awaited& awaited, const std::string& stamp) {
+  std::vector<std::string> query;
+  if (!stamp.empty()) query.push_back("stamp=" + PercentEncode(stamp));
+  if (!awaited.new_revision) query.emplace_back("levels=1");
+  if (!awaited.only.empty())
+    query.push_back("only=" + PercentEncode(fmt::format("{}", fmt::join(awaited.only, ","))));
+  return fmt::format("/v1/stacks/{}/progress?{}", PercentEncode(awaited.stack), fmt::join(query, "&"));
+}
+
+// How long it must have been healthy before what is said of the doors counts.
+std::chrono::seconds HoldOf(const json::value& progress) {
+  if (!progress.at("warnings").as_array().empty()) return kDoorsHold;
+  const auto* published = progress.as_object().if_contains("published");  // an older node does not say
+  return published != nullptr && published->as_bool() ? kDoorsSettle : std::chrono::seconds(0);
+}
+
+struct Ending {
+  int exit_code = 0;
+  std::string reason;
+  std::vector<std::string> warnings{};
+  bool all_stopped = false;
+};
+
+// `ailing`: the replicas in trouble, as last seen.
+Ending AwaitHealthy(CliContext& context, const std::string& stack, const std::string& target,
+                    std::int64_t timeout_s, std::vector<std::string>& ailing) {
+  RolloutLines shown;
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(timeout_s);
+  auto broken_since = std::chrono::steady_clock::time_point::max();
+  auto short_since = broken_since;
+  auto healthy_since = broken_since;
+  std::string awaited;
+  while (true) {
+    const auto now = std::chrono::steady_clock::now();
+    try {
+      const auto progress = ParseBody(context.Get(target));
+      broken_since = std::chrono::steady_clock::time_point::max();
+      if (!context.options.json) ShowRollout(progress, shown);
+      ailing.clear();
+      if (const auto* replicas = progress.as_object().if_contains("ailing")) {  // an older node does not say
+        for (const auto& replica : replicas->as_array()) ailing.push_back(TextOf(replica));
+      }
+      awaited = Word(progress, "awaited");
+      const bool healthy = progress.at("done").as_bool();
+      if (healthy && Word(progress, "all_stopped") == "true") return {.all_stopped = true};
+      healthy_since = healthy ? std::min(healthy_since, now) : std::chrono::steady_clock::time_point::max();
+      if (healthy && (now - healthy_since >= HoldOf(progress) || now > deadline)) {
+        Ending ending;
+        for (const auto& warning : progress.at("warnings").as_array())
+          ending.warnings.push_back(TextOf(warning));
+        if (progress.at("doorless").as_bool()) {
+          ending.exit_code = 1;
+          ending.reason = stack + " is healthy, but nobody can reach it: no door of the cluster works";
+        }
+        return ending;
+      }
+      if (progress.at("failed").as_bool()) return {1, Word(progress, "reason")};
+      // What the controller said before it saw this revision is about an earlier one, so it has to hold.
+      short_since = progress.at("short").as_bool() ? std::min(short_since, now)
+                                                   : std::chrono::steady_clock::time_point::max();
+      if (progress.at("short").as_bool() && now - short_since > kShortHolds) {
+        if (progress.at("stopped").as_bool()) return {1, Word(progress, "reason")};
+        return {2, "accepted, but cannot be placed now: " + Word(progress, "reason")};
+      }
+    } catch (const CliError& error) {
+      // The deploy itself is written; an agent that restarts meanwhile must not end the wait.
+      broken_since = std::min(broken_since, now);
+      if (now - broken_since > std::chrono::seconds(10))
+        throw CliError(
+            stack + " was accepted and goes on, but the node that was asked says no more: " + error.what());
+    }
+    if (now > deadline && !awaited.empty()) {
+      return {
+          1,
+          fmt::format(
+              "{0} has not ended after {1} s, and other services wait for it. It goes on, and so does what "
+              "ran before. homeostat logs {0} has its output; homeostat rollback {2} stops it",
+              awaited, timeout_s, stack)};
+    }
+    if (now > deadline) {
+      return {1, fmt::format("{} is not healthy after {} s; it is tried further: homeostat why {}", stack,
+                             timeout_s, stack)};
+    }
+    // A service that failed to complete shows that only until its next attempt, 100 ms later.
+    std::this_thread::sleep_for(std::chrono::milliseconds(awaited.empty() ? 150 : 70));
+  }
+}
+
+}  // namespace
+
+void AwaitStack(CliContext& context, const Awaited& awaited, const std::string& answer,
+                std::optional<std::int64_t> timeout_s) {
+  const auto written = ParseBody(answer);
+  if (!context.options.json) PrintError(fmt::format("{}\n", Word(written, "note")));
+  bool all_stopped = false;
+  if (timeout_s) {
+    std::vector<std::string> ailing;
+    const Ending ending = AwaitHealthy(context, awaited.stack,
+                                       ProgressTarget(awaited, Word(written, "stamp")), *timeout_s, ailing);
+    ailing.resize(ending.exit_code == 1 ? std::min(ailing.size(), kReplicasQuoted) : 0);
+    for (const std::string& replica : ailing) TellLastLines(context, replica);
+    context.exit_code = ending.exit_code;
+    for (const auto& warning : ending.warnings) PrintError(fmt::format("homeostat: {}\n", warning));
+    if (ending.exit_code != 0) PrintError(fmt::format("homeostat: {}\n", ending.reason));
+    if (!ailing.empty()) TellNextCommand(context, awaited.stack, ailing.front());
+    all_stopped = ending.all_stopped;
+    if (ending.exit_code == 0 && !all_stopped && !context.options.json)
+      TellUrls(context, awaited.stack, awaited.only);
+  }
+  if (context.options.json) PrintLine(answer);
+  if (context.options.json || context.exit_code != 0 || !timeout_s) return;
+  const auto& only = awaited.only;
+  const char* const state = all_stopped ? "stopped" : "healthy";
+  PrintLine(only.empty()
+                ? fmt::format("{} is {}", awaited.stack, state)
+                : fmt::format("{} {} {}", fmt::join(only, ", "), only.size() == 1 ? "is" : "are", state));
+}
+
+}  // namespace hs

@@ -1,0 +1,97 @@
+#include "app/cli/stacks/deploy_images.h"
+
+#include <fmt/format.h>
+
+#include "app/cli/scratch_dir.h"
+#include "app/cli/words.h"
+#include "core/model/architecture.h"
+#include "runtime/image/bring.h"
+
+namespace hs {
+
+std::optional<FetchedImage> FetchPushed(CliContext& context, const ImageName& name) {
+  HttpCall call;
+  call.target = "/v1/images/" + PercentEncode(name.Full());
+  const HttpReply reply = context.Raw(call);
+  if (reply.status == 404) return std::nullopt;
+  if (reply.status != 200)
+    throw CliError(fmt::format("cannot tell whether image {} was pushed: {}", name.Full(), ErrorText(reply)));
+  const json::value pushed = ParseBody(reply.body);
+  const auto digest = Digest::FromHex(Word(pushed, "digest"));
+  auto config = ParseImageConfig(Word(pushed, "config"));
+  const auto damaged = [&] {
+    return CliError(fmt::format("the pushed image {} cannot be read: push it again", name.Full()));
+  };
+  if (!digest || !config) throw damaged();
+  FetchedImage image;
+  image.digest = *digest;
+  image.config = *std::move(config);
+  image.layers.architecture = Word(pushed, "architecture");
+  for (const auto& layer : pushed.at("layers").as_array()) {
+    const auto layer_digest = Digest::FromHex(TextOf(layer));
+    if (!layer_digest) throw damaged();
+    image.layers.layers.push_back(*layer_digest);
+  }
+  return image;
+}
+
+std::vector<Member> FetchBoxes(CliContext& context) {
+  std::vector<Member> boxes;
+  const json::value nodes = ParseBody(context.Get("/v1/nodes"));
+  for (const json::value& node : nodes.as_array()) {
+    Member& box = boxes.emplace_back();
+    box.id = NodeId::FromHex(Word(node, "id")).value_or(NodeId{});
+    if (Word(node, "state") == ToString(MemberState::kLeft)) box.state = MemberState::kLeft;
+    MemberMeta& meta = box.meta.Edit();
+    meta.name = Word(node, "name");
+    // A node of version 0.2 shows the architectures of others among their labels.
+    for (const auto& [key, value] : node.at("labels").as_object())
+      meta.labels[std::string(key.data(), key.size())] = TextOf(value);
+    if (node.as_object().contains("architecture"))
+      meta.labels[kArchitectureLabel] = Word(node, "architecture");
+  }
+  return boxes;
+}
+
+bool IsHeld(CliContext& context, const Digest& digest) {
+  HttpCall call;
+  call.target = "/v1/bundles/" + digest.Hex();
+  call.method = "HEAD";
+  const HttpReply reply = context.Raw(call);
+  if (reply.status != 200 && reply.status != 404)
+    throw CliError(fmt::format("cannot tell whether the cluster has bundle {}: HTTP status {}",
+                               digest.Short(), reply.status));
+  return reply.status == 200;
+}
+
+void UploadBundle(CliContext& context, const Digest& digest, const std::filesystem::path& file) {
+  HttpCall call;
+  call.target = "/v1/bundles/" + digest.Hex();
+  call.method = "PUT";
+  call.body_file = file;
+  call.silence_max = std::chrono::minutes(10);
+  const auto reply = context.Raw(call);
+  if (reply.status != 200)
+    throw CliError(fmt::format("uploading bundle {}: {}", digest.Short(), ErrorText(reply)));
+}
+
+std::vector<std::string> BringImages(CliContext& context, ComposeFile& compose,
+                                     const std::filesystem::path& directory, const StackSpec& deployed,
+                                     bool uploads) {
+  if (compose.images.empty()) return {};
+  const ScratchDir scratch("/var/tmp");  // images are large, and /tmp is memory on many boxes
+  ImageShelf shelf;
+  shelf.boxes = FetchBoxes(context);
+  shelf.deployed = deployed;
+  shelf.holds = [&](const Digest& digest) { return !uploads || IsHeld(context, digest); };
+  shelf.pushed = [&](const ImageName& name) { return FetchPushed(context, name); };
+  shelf.take = [&](const Digest& digest, const std::filesystem::path& file) -> Result<void> {
+    UploadBundle(context, digest, file);
+    return {};
+  };
+  auto told = BringImages(compose, directory, scratch.path(), shelf);
+  if (!told) throw CliError(told.error().message);
+  return *std::move(told);
+}
+
+}  // namespace hs

@@ -1,0 +1,52 @@
+#include <CLI/CLI.hpp>
+
+#include "app/cli/stacks/await_stack.h"
+#include "app/cli/stacks/plan_verb.h"
+#include "app/cli/stacks/ready_stack.h"
+#include "app/cli/times.h"
+#include "app/cli/verbs.h"
+
+namespace hs {
+namespace {
+
+struct DeployFlags {
+  ComposeSources sources;
+  bool no_wait = false;
+  bool plan = false;
+  bool yes = false;
+  std::string timeout = "5m";
+};
+
+void Deploy(CliContext& context, const DeployFlags& flags) {
+  if (flags.plan) return ShowPlan(context, flags.sources);
+  const auto timeout = ParseSpan(flags.timeout);
+  if (!timeout) throw CliError("--timeout: " + timeout.error().message);
+  const ReadyStack stack = MakeReady(context, flags.sources, true);
+  ConfirmLosses(stack.mount_changes, stack.removals, flags.yes);
+  // A node of version 0.2 takes no query, and asks for no confirmation.
+  const bool confirms = !stack.query.empty() && (flags.yes || !stack.mount_changes.empty());
+  const std::string answer = context.Call(
+      "PUT", "/v1/stacks/" + PercentEncode(stack.name) + stack.query + (confirms ? "&confirm=1" : ""),
+      stack.body);
+  AwaitStack(context, {stack.name, stack.only}, answer,
+             flags.no_wait ? std::nullopt : std::optional(*timeout));
+  if (!flags.no_wait && context.exit_code == 0) TellOfFolders(context, stack.folders);
+}
+
+}  // namespace
+
+void AddDeployVerb(CLI::App& app, CliContext& context) {
+  auto* deploy = app.add_subcommand("deploy", "Run what a compose.yaml says, and wait until it is healthy");
+  auto flags = std::make_shared<DeployFlags>();
+  AddComposeOptions(*deploy, flags->sources);
+  CLI::Option* words = deploy->get_option("--file");
+  words->description(words->get_description() +
+                     ". A word that is no file names a service: only those change");
+  deploy->add_flag("--no-wait", flags->no_wait, "return as soon as the cluster has it");
+  deploy->add_flag("--plan", flags->plan, "only show what it would do, as homeostat plan does");
+  deploy->add_flag("-y,--yes", flags->yes, "do not ask before a mount shows other content or loses files");
+  deploy->add_option("--timeout", flags->timeout, "how long to wait")->capture_default_str();
+  deploy->callback([&context, flags] { Deploy(context, *flags); });
+}
+
+}  // namespace hs

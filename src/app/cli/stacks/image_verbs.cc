@@ -1,0 +1,190 @@
+// image and registry: what the cluster runs of images, and who a person is for those who serve them.
+#include <errno.h>
+#include <fmt/format.h>
+#include <string.h>
+#include <unistd.h>
+
+#include <CLI/CLI.hpp>
+#include <filesystem>
+#include <map>
+#include <set>
+
+#include "app/cli/scratch_dir.h"
+#include "app/cli/stacks/deploy_images.h"
+#include "app/cli/verbs.h"
+#include "app/cli/words.h"
+#include "runtime/image/fetch.h"
+#include "runtime/image/reference.h"
+#include "runtime/image/stores.h"
+
+namespace hs {
+namespace {
+
+struct ImageUse {
+  std::set<std::string> services;
+  std::set<std::string> layers;
+};
+
+std::string SizeText(std::uint64_t bytes) {
+  return bytes >= 10'000'000 ? fmt::format("{} MB", bytes / 1'000'000)
+                             : fmt::format("{:.1f} MB", bytes / 1e6);
+}
+
+// By name and digest.
+std::map<std::pair<std::string, std::string>, ImageUse> ImagesInUse(CliContext& context) {
+  std::map<std::pair<std::string, std::string>, ImageUse> images;
+  const json::value stacks = ParseBody(context.Get("/v1/stacks"));
+  for (const auto& stack : stacks.as_array()) {
+    const json::value spec = ParseBody(context.Get("/v1/stacks/" + PercentEncode(Word(stack, "stack"))));
+    for (const auto& service : spec.at("services").as_array()) {
+      const auto* container = service.as_object().if_contains("container");
+      if (container == nullptr) continue;
+      ImageUse& image = images[{Word(*container, "image"), Word(*container, "digest").substr(0, 12)}];
+      image.services.insert(Word(service, "name"));
+      const auto* layers = container->as_object().if_contains("layers");
+      if (layers == nullptr) continue;
+      for (const auto& own : layers->as_array()) {
+        for (const auto& digest : own.at("layers").as_array()) image.layers.insert(TextOf(digest));
+      }
+    }
+  }
+  return images;
+}
+
+void ListImages(CliContext& context) {
+  auto images = ImagesInUse(context);
+  const json::value pushed = ParseBody(context.Get("/v1/images"));
+  for (const auto& item : pushed.as_array()) {
+    // Stacks name it as their files do.
+    const std::string digest = Word(item, "digest").substr(0, 12);
+    const bool known =
+        std::ranges::any_of(images, [&](const auto& used) { return used.first.second == digest; });
+    if (known) continue;
+    ImageUse& image = images[{Word(item, "image"), digest}];
+    for (const auto& layer : item.at("layers").as_array()) image.layers.insert(TextOf(layer));
+  }
+  std::map<std::string, std::uint64_t> sizes;
+  json::array all;
+  std::vector<std::vector<std::string>> rows;
+  for (const auto& [name, image] : images) {
+    std::uint64_t bytes = 0;
+    for (const std::string& layer : image.layers) {
+      const auto [size, fresh] = sizes.try_emplace(layer, 0);
+      if (fresh) {
+        HttpCall call;
+        call.method = "HEAD";
+        call.target = "/v1/bundles/" + layer;
+        const HttpReply reply = context.Raw(call);
+        if (reply.status == 200) size->second = reply.length;
+      }
+      bytes += size->second;
+    }
+    rows.push_back({name.first, name.second, std::to_string(image.layers.size()), SizeText(bytes),
+                    fmt::format("{}", fmt::join(image.services, " "))});
+    json::array services;
+    for (const std::string& service : image.services) services.emplace_back(service);
+    all.push_back(json::object{{"image", name.first},
+                               {"digest", name.second},
+                               {"layers", image.layers.size()},
+                               {"bytes", bytes},
+                               {"services", std::move(services)}});
+  }
+  if (context.options.json) return PrintLine(json::serialize(all));
+  PrintLine(FormatTable({"IMAGE", "DIGEST", "LAYERS", "SIZE", "SERVICES"}, rows));
+}
+
+// `word`: a name, or a file.
+void PushImages(CliContext& context, const std::string& word) {
+  std::vector<std::string> names{word};
+  if (std::filesystem::is_regular_file(word)) {
+    auto loaded = LoadArchive(word);
+    if (!loaded) throw CliError(loaded.error().message);
+    names = *std::move(loaded);
+  }
+  for (const std::string& text : names) {
+    const auto name = ParseImageName(text);
+    if (!name) throw CliError(name.error().message);
+    const auto source = FindInStores(*name);
+    if (!source) throw CliError(fmt::format("{}: {}", text, source.error().message));
+    if (source->empty())
+      throw CliError(fmt::format("{} is neither a file nor in podman's or Docker's store on this box", text));
+    const ScratchDir scratch("/var/tmp");
+    ImageFetcher fetcher(scratch.path(), [&](const Digest& digest) { return IsHeld(context, digest); });
+    const auto image = fetcher.FromStore(*source);
+    if (!image) throw CliError(fmt::format("{}: {}", text, image.error().message));
+    for (const auto& [digest, file] : image->files) UploadBundle(context, digest, file);
+    json::array layers;
+    for (const Digest& layer : image->layers.layers) layers.push_back(JsonText(layer.Hex()));
+    context.Call("PUT", "/v1/images/" + PercentEncode(name->Full()),
+                 json::serialize(json::object{{"digest", JsonText(image->digest.Hex())},
+                                              {"architecture", JsonText(image->layers.architecture)},
+                                              {"layers", std::move(layers)},
+                                              {"config", JsonText(image->config_text)}}));
+    PrintLine(fmt::format("{}: the cluster has it; {} of {} layers were new", text, image->files.size(),
+                          image->layers.layers.size()));
+  }
+}
+
+// skopeo asks for the password, and keeps it where podman does.
+void LogIn(const std::vector<std::string>& words, const std::string& registry) {
+  std::vector<std::string> command{"skopeo"};
+  command.insert(command.end(), words.begin(), words.end());
+  const ImageName name{.registry = registry, .path = {}, .tag = {}, .digest = {}};
+  if (name.IsOnLoopback()) command.emplace_back("--tls-verify=false");
+  command.push_back(registry);
+  std::vector<char*> argv;
+  for (std::string& word : command) argv.push_back(word.data());
+  argv.push_back(nullptr);
+  execvp(argv[0], argv.data());
+  throw CliError(fmt::format("this needs skopeo on this box ({}): apt install skopeo", strerror(errno)));
+}
+
+}  // namespace
+
+void AddImageVerbs(CLI::App& app, CliContext& context) {
+  auto* image = app.add_subcommand("image", "Images that services run");
+  image->require_subcommand(1);
+  image->add_subcommand("ls", "Images that are used or were pushed, with their compressed sizes")
+      ->callback([&context] { ListImages(context); });
+
+  const auto pushed = std::make_shared<std::string>();
+  auto* push = image->add_subcommand("push", "Bring an image into the cluster, without a registry");
+  push->add_option(
+          "image", *pushed,
+          "a name in podman's or Docker's store on this box, or a file of `docker save`; deploy on any box "
+          "then finds it by its name")
+      ->required();
+  push->callback([&context, pushed] { PushImages(context, *pushed); });
+  auto* forget = image->add_subcommand("rm", "Remove a pushed image; replicas that use it keep running");
+  forget->add_option("image", *pushed, "as image ls shows it")->required();
+  forget->callback([&context, pushed] {
+    const auto name = ParseImageName(*pushed);
+    if (!name) throw CliError(name.error().message);
+    const std::string body = context.Call("DELETE", "/v1/images/" + PercentEncode(name->Full()), "");
+    PrintNote(context, body);
+  });
+
+  struct Flags {
+    std::string registry;
+    std::string user;
+    bool from_input = false;
+  };
+  const auto flags = std::make_shared<Flags>();
+  auto* registry = app.add_subcommand("registry", "Registry logins that `deploy` uses to pull images");
+  registry->require_subcommand(1);
+  auto* login = registry->add_subcommand("login", "Log in; podman, skopeo and deploy then use it");
+  login->add_option("registry", flags->registry, "HOST[:PORT], such as ghcr.io")->required();
+  login->add_option("-u,--username", flags->user, "without it, it is asked for");
+  login->add_flag("--password-stdin", flags->from_input, "read the password from the standard input");
+  login->callback([flags] {
+    std::vector<std::string> words{"login"};
+    if (!flags->user.empty()) words.insert(words.end(), {"--username", flags->user});
+    if (flags->from_input) words.emplace_back("--password-stdin");
+    LogIn(words, flags->registry);
+  });
+  auto* logout = registry->add_subcommand("logout", "Forget a log-in");
+  logout->add_option("registry", flags->registry, "HOST[:PORT]")->required();
+  logout->callback([flags] { LogIn({"logout"}, flags->registry); });
+}
+
+}  // namespace hs

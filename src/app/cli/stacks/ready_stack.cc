@@ -1,0 +1,134 @@
+#include "app/cli/stacks/ready_stack.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <chrono>
+#include <filesystem>
+#include <fstream>
+#include <iterator>
+#include <set>
+
+#include "api/stacks/stack_json.h"
+#include "app/cli/scratch_dir.h"
+#include "app/cli/stacks/deploy_bundles.h"
+#include "app/cli/stacks/deploy_images.h"
+#include "app/cli/stacks/deploy_some.h"
+#include "app/cli/stacks/origin_query.h"
+#include "app/cli/stacks/stack_verbs.h"
+#include "app/cli/words.h"
+#include "core/model/format.h"
+#include "runtime/certificates/lego.h"
+#include "runtime/crypto/site_certificate.h"
+#include "wire/compose/compose.h"
+
+namespace hs {
+namespace {
+
+ComposeProject ReadProject(const ComposeSources& sources, const std::vector<std::string>& services) {
+  auto project = ReadComposeProject(sources);
+  if (!project && !services.empty())
+    throw CliError(fmt::format("{} is no file, so it is taken as a service: {}", services.front(),
+                               project.error().message));
+  if (!project) throw CliError(project.error().message);
+  if (!project->file.missing.empty())
+    throw CliError(fmt::format("{}", fmt::join(project->file.missing, "\n")));
+  return *std::move(project);
+}
+
+std::string TextOfSecret(const std::filesystem::path& directory, const SecretSource& secret) {
+  const auto read = [&](const std::string& name) -> std::string {
+    const std::filesystem::path path = directory / name;
+    std::ifstream file(path, std::ios::binary);
+    if (!file) throw CliError(fmt::format("{}: {} cannot be read", secret.place, path.string()));
+    return {std::istreambuf_iterator<char>(file), {}};
+  };
+  std::string text = read(secret.path);
+  if (secret.host.empty()) return text;
+  if (!secret.key_path.empty()) text += "\n" + read(secret.key_path);
+  const auto now = std::chrono::duration_cast<std::chrono::milliseconds>(
+      std::chrono::system_clock::now().time_since_epoch());
+  if (const auto good = CheckSiteCertificate(text, secret.host, now.count()); !good)
+    throw CliError(fmt::format("{}: {} {}", secret.place, secret.path, good.error().message));
+  return text;
+}
+
+// In one piece: a stack that is refused changes no secret of others.
+std::string StackWithSecrets(const ComposeProject& project) {
+  std::vector<std::pair<std::string, std::string>> secrets;
+  for (const SecretSource& secret : project.file.secrets)
+    secrets.emplace_back(secret.name, secret.text ? *secret.text : TextOfSecret(project.directory, secret));
+  return StackToJson(project.file.stack, secrets);
+}
+
+// A node of an earlier version would say no more than that it does not know some key.
+void CheckVersion(const std::string& version, const StackSpec& stack) {
+  const Format needed = FormatOf(DocumentBody(stack));
+  if (FormatOfVersion(version) >= needed) return;
+  throw CliError(fmt::format("{}, which needs homeostat {} on every box; the node that was asked runs {}",
+                             WhatNeeds(stack, needed), VersionOf(needed), version));
+}
+
+// Only the lego of a box counts. For a command from another machine, `status` tells the same after the deploy.
+void CheckDnsProviders(CliContext& context, const StackSpec& stack) {
+  std::set<std::string> checked;
+  for (const ServiceSpec& service : stack.services) {
+    if (service.tls.dns.empty() || !checked.insert(service.tls.dns).second) continue;
+    if (!std::holds_alternative<UnixTarget>(context.Target())) return;
+    if (const std::string wrong = CheckProviderName(service.tls.dns); !wrong.empty())
+      throw CliError(fmt::format("{}: x-http.tls.dns: {}", service.name, wrong));
+  }
+}
+
+}  // namespace
+
+ReadyStack MakeReady(CliContext& context, const ComposeSources& sources, bool uploads) {
+  DeployVolumes volumes(context);
+  ComposeSources informed = volumes.Informed(sources);
+  const std::vector<std::string> only = TakeServiceWords(context, informed);
+  ComposeProject project = ReadProject(informed, only);
+  ComposeFile& compose = project.file;
+  for (const auto& warning : compose.warnings) PrintError(fmt::format("homeostat: {}\n", warning));
+  const std::string version = Word(ParseBody(context.Get("/v1/version")), "version");
+  if (!only.empty() && !KnowsStackQueries(version))
+    throw CliError("a deploy of single services needs homeostat 0.3.0; the node that was asked runs " +
+                   version);
+  if (!only.empty()) KeepOnly(only, volumes.Present(compose.stack.name), compose);
+  CheckVersion(version, compose.stack);
+  CheckDnsProviders(context, compose.stack);
+  volumes.Check(compose);
+  // Everything is packed before anything is sent, so that what is missing changes nothing.
+  const ScratchDir scratch;
+  BundlePacker packer(project.directory, scratch.path());
+  packer.PackAll(compose);
+  PutParentsFirst(compose.stack);
+  for (const auto& [digest, file] : packer.packed()) {
+    if (uploads && !IsHeld(context, digest)) UploadBundle(context, digest, file);
+  }
+  const StackSpec deployed = compose.images.empty() ? StackSpec{} : volumes.Present(compose.stack.name);
+  for (const std::string& warning : BringImages(context, compose, project.directory, deployed, uploads))
+    PrintError(fmt::format("homeostat: {}\n", warning));
+  volumes.AddThoseOfImages(compose, StackWithSecrets(project));
+  std::string query;
+  if (KnowsStackQueries(version))
+    query = OriginQuery(project.directory, compose.named_by_folder) + "&" + ByQuery() +
+            RemovalsCheckedQuery(version);
+  if (!only.empty()) query += "&only=" + PercentEncode(fmt::format("{}", fmt::join(only, ",")));
+  const std::vector<SentFolder> folders = volumes.Folders(compose);
+  std::vector<NextSeed> seeds;
+  for (const SentFolder& folder : folders) {
+    const auto bundle = packer.packed().find(folder.seed);
+    if (bundle != packer.packed().end())
+      seeds.push_back(
+          {folder.volume, folder.seed, folder.present, bundle->second, project.directory / folder.path});
+  }
+  return {compose.stack.name,
+          StackWithSecrets(project),
+          query,
+          volumes.Changes(compose.stack),
+          folders,
+          only,
+          FolderRemovals(context, seeds)};
+}
+
+}  // namespace hs

@@ -1,0 +1,261 @@
+#include "app/cli/stacks/stack_scope.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <unistd.h>
+
+#include <CLI/CLI.hpp>
+#include <algorithm>
+#include <memory>
+#include <set>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "app/cli/stacks/compose_file.h"
+#include "app/cli/words.h"
+#include "wire/compose/names.h"
+
+namespace hs {
+namespace {
+
+enum class ScopeWords {
+  kNone,
+  kServices,  // each begins with a service's name: web, web=3
+  kPaths,     // those of the form SERVICE:PATH, among all positional words
+  kStack,     // the name of a stack that is deployed
+  kNewStack,  // the name of a stack that need not be deployed
+};
+
+struct ScopeRow {
+  std::string_view verb;
+  ScopeWords words;
+  bool changes = false;
+  bool whole_stack = false;    // without a word, -p means all of the stack
+  bool lists = false;          // -p leaves the rows of other stacks out
+  const char* flag = nullptr;  // holds the words; null: the first positional option does
+};
+
+// A verb that is not here refuses -p.
+constexpr ScopeRow kScopeRows[] = {
+    {.verb = "deploy", .words = ScopeWords::kNewStack, .flag = "--name"},
+    {.verb = "plan", .words = ScopeWords::kNewStack, .flag = "--name"},
+    {.verb = "config", .words = ScopeWords::kNewStack, .flag = "--name"},
+    {.verb = "rm", .words = ScopeWords::kStack},
+    {.verb = "rollback", .words = ScopeWords::kStack},
+    {.verb = "history", .words = ScopeWords::kStack},
+    {.verb = "ls", .words = ScopeWords::kNone, .lists = true},
+    {.verb = "top", .words = ScopeWords::kNone, .lists = true},
+    {.verb = "ps", .words = ScopeWords::kServices, .lists = true},
+    {.verb = "logs", .words = ScopeWords::kServices, .whole_stack = true},
+    {.verb = "events", .words = ScopeWords::kServices, .whole_stack = true},
+    {.verb = "why", .words = ScopeWords::kServices, .whole_stack = true},
+    {.verb = "inspect", .words = ScopeWords::kServices, .whole_stack = true},
+    {.verb = "restart", .words = ScopeWords::kServices, .changes = true, .whole_stack = true},
+    {.verb = "stop", .words = ScopeWords::kServices, .changes = true, .whole_stack = true},
+    {.verb = "start", .words = ScopeWords::kServices, .changes = true, .whole_stack = true},
+    {.verb = "scale", .words = ScopeWords::kServices, .changes = true},
+    {.verb = "exec", .words = ScopeWords::kServices, .changes = true},
+    {.verb = "port-forward", .words = ScopeWords::kServices, .changes = true},
+    {.verb = "run", .words = ScopeWords::kServices, .changes = true, .flag = "--service"},
+    {.verb = "cp", .words = ScopeWords::kPaths, .changes = true},
+};
+
+// As deploy makes it of --name.
+std::string StackCalled(const std::string& word) {
+  return compose::LabelOf(word, [](const std::string&) { return false; });
+}
+
+// The length of the service's name at the start of a word; 0: there is none.
+std::size_t ServicePartOf(const std::string& word, ScopeWords words) {
+  if (words == ScopeWords::kServices) return std::min(word.find_first_of("=:"), word.size());
+  const std::size_t colon = word.find(':');
+  return colon == std::string::npos || word.starts_with('/') || word.starts_with('.') ? 0 : colon;
+}
+
+void ReplaceWords(CLI::Option& option, const std::vector<std::string>& words) {
+  if (words == option.results()) return;
+  option.clear();
+  for (const std::string& word : words) option.add_result(word);
+  option.run_callback();
+}
+
+class StackScope {
+ public:
+  StackScope(CLI::App& app, CliContext& context) : app_(app), context_(context) {}
+
+  // Before required words are missed.
+  void TakeFlag(const std::string& word) {
+    if (word.empty()) throw CliError("-p is empty: is a variable of your script not set?");
+    named_ = StackCalled(word);
+    if (app_.get_subcommands().empty()) return;
+    const ScopeRow* row = Row();
+    if (row == nullptr) throw CliError(fmt::format("-p does not apply to '{}'", Verb().get_name()));
+    const bool takes_stack = row->words == ScopeWords::kStack || row->words == ScopeWords::kNewStack;
+    const auto options = OptionsOf(*row);
+    if (options.empty() || options.front()->count() > 0 || !(takes_stack || row->whole_stack)) return;
+    options.front()->add_result(named_);
+    filled_ = true;
+  }
+
+  // Between parsing and the verb.
+  void Apply() {
+    const ScopeRow* row = app_.get_subcommands().empty() ? nullptr : Row();
+    if (row == nullptr) return;
+    auto options = OptionsOf(*row);
+    std::erase_if(options, [](const CLI::Option* option) { return option->count() == 0; });
+    if (row->words == ScopeWords::kStack || row->words == ScopeWords::kNewStack) {
+      if (!named_.empty() && !options.empty()) RequireSameStack(*options.front());
+      return;
+    }
+    if (!named_.empty()) {
+      if (options.empty() && !row->lists)
+        throw CliError(fmt::format("-p applies to '{}' only with a service", row->verb));
+      services_ = RequireServices();
+      if (row->lists) context_.ListOnly(named_, services_);
+      if (filled_) return ReplaceWords(*options.front(), WholeStack(*options.front()));
+    }
+    for (CLI::Option* option : options) {
+      std::vector<std::string> words = option->results();
+      for (std::string& word : words) {
+        const std::string name = word.substr(0, ServicePartOf(word, row->words));
+        if (name.empty()) continue;
+        word.replace(0, name.size(), named_.empty() ? InFolder(name, *row) : InNamedStack(name));
+      }
+      ReplaceWords(*option, words);
+    }
+  }
+
+ private:
+  CLI::App& Verb() const { return *app_.get_subcommands().front(); }
+
+  const ScopeRow* Row() const {
+    const auto* row = std::ranges::find(kScopeRows, std::string_view(Verb().get_name()), &ScopeRow::verb);
+    return row == std::end(kScopeRows) ? nullptr : row;
+  }
+
+  std::vector<CLI::Option*> OptionsOf(const ScopeRow& row) const {
+    if (row.words == ScopeWords::kNone) return {};
+    auto options = Verb().get_options([&row](CLI::Option* option) {
+      return row.flag == nullptr ? option->get_positional() : option->check_name(row.flag);
+    });
+    if (row.words != ScopeWords::kPaths && options.size() > 1) options.resize(1);
+    return options;
+  }
+
+  void RequireSameStack(const CLI::Option& option) const {
+    for (const std::string& word : option.results()) {
+      if (StackCalled(word) != named_)
+        throw CliError(fmt::format("two stacks are named, {} by -p and {}: leave one out", named_, word));
+    }
+  }
+
+  // The cluster's names of its services; none: it is not deployed.
+  std::optional<std::set<std::string>> ServicesOfStack(const std::string& stack) {
+    const json::value stacks = ParseBody(context_.Get("/v1/stacks"));
+    for (const json::value& row : stacks.as_array()) {
+      if (Word(row, "stack") != stack) continue;
+      std::set<std::string> names;
+      for (const json::value& name : row.at("services").as_array()) names.insert(TextOf(name));
+      return names;
+    }
+    return std::nullopt;
+  }
+
+  std::set<std::string> RequireServices() {
+    auto services = ServicesOfStack(named_);
+    if (!services) throw CliError(fmt::format("-p: no stack '{}' is deployed", named_));
+    return *std::move(services);
+  }
+
+  // A service with the stack's name would be taken in its place.
+  std::vector<std::string> WholeStack(const CLI::Option& option) {
+    if (!context_.FindService(named_)) return {named_};
+    if (option.get_expected_max() > 1 || services_.size() == 1) return {services_.begin(), services_.end()};
+    if (Verb().get_name() == "restart") return {named_ + "/"};
+    throw CliError(fmt::format("{0} is the name of a service too; name one service of the stack {0}: {1}",
+                               named_, fmt::join(services_, ", ")));
+  }
+
+  std::string InNamedStack(const std::string& word) {
+    if (word.contains('/') && !word.starts_with(named_ + "/")) throw NotInStack(word);
+    if (const auto own = context_.FindService(named_ + "/" + word)) return own->service;
+    HttpCall call;
+    call.target = "/v1/inspect/" + PercentEncode(word);
+    const HttpReply reply = context_.Raw(call);
+    if (reply.status == 404) return word;  // an ended replica, or a mistake that the verb names
+    if (reply.status != 200) throw CliError(ErrorText(reply));
+    const json::value about = ParseBody(reply.body);
+    const std::string kind = Word(about, "kind");
+    if (kind == "node" || (kind == "stack" ? word : Word(about, "stack")) == named_) return word;
+    throw NotInStack(word);
+  }
+
+  CliError NotInStack(const std::string& word) const {
+    return CliError(fmt::format("the stack {} has no service '{}'; it has: {}", named_, word,
+                                fmt::join(services_, ", ")));
+  }
+
+  std::string InFolder(const std::string& word, const ScopeRow& row) {
+    if (word.contains('/')) return word;
+    if (!folder_) folder_ = StackOfFolder();
+    if (*folder_ && (*folder_)->empty()) return word;
+    FolderChoice choice{.word = word,
+                        .stack = folder_->value_or(""),
+                        // Either may be redirected: psql < dump.sql, 2>&1 | less.
+                        .terminal = ::isatty(STDIN_FILENO) != 0 || ::isatty(STDERR_FILENO) != 0,
+                        .changes = row.changes,
+                        .in_folder = std::nullopt,
+                        .in_cluster = context_.FindService(word)};
+    if (choice.in_cluster && choice.in_cluster->stack == choice.stack) return word;
+    if (!choice.stack.empty()) {
+      choice.in_folder = context_.FindService(choice.stack + "/" + word);
+      choice.deployed = choice.in_folder || (choice.in_cluster && ServicesOfStack(choice.stack));
+    }
+    const auto chosen = ChooseInFolder(choice);
+    if (!chosen) throw CliError(chosen.error().message);
+    if (!chosen->warning.empty()) PrintError(fmt::format("homeostat: {}\n", chosen->warning));
+    return chosen->word;
+  }
+
+  CLI::App& app_;
+  CliContext& context_;
+  std::string named_;               // by -p
+  std::set<std::string> services_;  // of that stack
+  bool filled_ = false;             // the verb's word comes from -p
+  std::optional<Result<std::string>> folder_;
+};
+
+}  // namespace
+
+Result<ChosenService> ChooseInFolder(const FolderChoice& choice) {
+  const std::string& word = choice.word;
+  const auto& other = choice.in_cluster;
+  if (other && other->stack == choice.stack) return ChosenService{word, ""};
+  if (choice.terminal && choice.in_folder) {
+    const std::string note = fmt::format("{} is taken from this folder's stack, {}", word, choice.stack);
+    return ChosenService{choice.in_folder->service, other ? note : ""};
+  }
+  // shop-web names its stack.
+  if (!other || (!choice.in_folder && word.starts_with(other->stack + "-"))) return ChosenService{word, ""};
+  if (choice.terminal && choice.changes && !choice.stack.empty()) {
+    const std::string lacks = choice.deployed ? fmt::format("has no service '{}'", word) : "is not deployed";
+    return BadInput(fmt::format("this folder's stack, {0}, {1}; for the {2} of {3}, write {3}/{2}",
+                                choice.stack, lacks, word, other->stack));
+  }
+  const std::string folder = choice.stack.empty() ? "this folder's compose file cannot be read"
+                                                  : "this folder's stack is " + choice.stack;
+  return ChosenService{
+      word, fmt::format("warning: {} is taken from the stack {}, but {}; choose with -p STACK", word,
+                        other->stack, folder)};
+}
+
+void AddStackScope(CLI::App& app, CliContext& context) {
+  const auto scope = std::make_shared<StackScope>(app, context);
+  app.add_option_function<std::string>(
+      "-p,--project-name", [scope](const std::string& word) { scope->TakeFlag(word); },
+      "the stack that is meant; on a terminal the default is this folder's");
+  app.parse_complete_callback([scope] { scope->Apply(); });
+}
+
+}  // namespace hs

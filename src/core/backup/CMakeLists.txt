@@ -1,0 +1,1 @@
+hs_library(hs_backup_rules DEPS hs_volume_rules)

@@ -1,0 +1,58 @@
+// Compares the notes about the backups of one volume with what its places list, so that only backups that exist count.
+//
+// Invariants:
+//  1. A noted backup stops counting when a whole list lacks it. The next older one then counts, with its own date.
+//  2. A list that fails changes nothing at first. After a time without a whole list, only what can be reached counts.
+//  3. A backup that is listed again counts again.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/backup/backup_tasks.h"
+
+namespace hs {
+
+struct BackupsFound {
+  std::vector<Backup> inside;
+  std::optional<std::vector<Backup>> outside;  // nothing: not known now. Without such a place: as `inside`
+  std::string pending;                         // a backup whose delivery is not finished; empty: none
+  WallMs now_ms = 0;
+};
+
+// The note with `copy` and `copied_ms` as they should be: of the backup from which a lost volume comes back, and of the
+// newest one that is in all its places.
+VolumeDoc RecountRestorable(VolumeDoc note, const CopyPlan& plan, const BackupsFound& found);
+VolumeDoc RecountGood(VolumeDoc note, const BackupsFound& found);
+
+// When the places are listed, and in which order.
+class BackupAudit {
+ public:
+  bool IsDue(Time now) const { return now >= due_; }
+  // `sees_outside`: false on a box that lacks the folder which the plan names.
+  BackupWork First(const CopyPlan& plan, bool sees_outside);
+  // Takes the result of the last work. Nothing: the audit has ended.
+  std::optional<BackupWork> Next(Time now, std::uint32_t cluster_boxes, const BackupResult& result);
+  // Nothing: the cluster could not be listed.
+  const std::optional<BackupsFound>& found() const { return found_; }
+
+ private:
+  std::optional<BackupWork> ClusterListed(Time now, const BackupResult& result);
+  void OutsideListed(Time now, const BackupResult& result);
+
+  Time due_{};
+  Time outside_due_{};
+  std::optional<Time> cluster_fails_since_;
+  std::optional<Time> outside_fails_since_;
+  std::vector<std::string> names_;  // in the cluster, at the last audit
+
+  // The audit that is under way.
+  std::string outside_;
+  bool sees_outside_ = true;
+  ListBackups listing_{};
+  std::optional<BackupsFound> found_;
+};
+
+}  // namespace hs

@@ -1,0 +1,93 @@
+#include "core/backup/backup_delivery.h"
+
+#include <algorithm>
+#include <optional>
+
+#include "base/size_text.h"
+
+namespace hs {
+namespace {
+
+constexpr std::uint32_t kBackupBoxes = 2;
+
+// Null: it is not there, or the place could not be listed.
+const Backup* FindBackup(const Result<std::vector<Backup>>& listed, const std::string& name) {
+  if (!listed) return nullptr;
+  const auto found = std::ranges::find_if(
+      *listed, [&](const Backup& backup) { return BackupFileName(backup.name) == BackupFileName(name); });
+  return found == listed->end() ? nullptr : &*found;
+}
+
+std::string WhyNotInside(const Backup* inside, std::uint32_t wanted, const DeliveryReport& report) {
+  if (inside != nullptr && inside->boxes >= wanted) return {};
+  if (inside != nullptr)
+    return "only " + std::to_string(inside->boxes) + " of " + std::to_string(wanted) +
+           " boxes have the new copy";
+  if (!report.put_inside) return "the cluster did not take it: " + report.put_inside.error().message;
+  if (!report.inside) return "the copies in the cluster cannot be listed: " + report.inside.error().message;
+  return "the cluster does not list the new copy";
+}
+
+std::string ShrunkRemark(const Backup& made, const Backup& good) {
+  return made.name + " has " + SizeText(made.size) + ", far smaller than " + good.name + " with " +
+         SizeText(good.size) +
+         ". The larger copies stay. A lost volume comes back from them for three periods, and later waits "
+         "for "
+         "you. If the small copy is right, remove them";
+}
+
+bool HasNewerBackup(const Result<std::vector<Backup>>& listed, const std::string& name, WallMs now_ms) {
+  const auto newer = [made_ms = BackupTime(name), now_ms](const Backup& backup) {
+    return backup.at_ms > made_ms && backup.at_ms <= now_ms;
+  };
+  return listed && std::ranges::any_of(*listed, newer);
+}
+
+}  // namespace
+
+std::uint32_t BoxesAskedFor(const CopyPlan& plan) { return plan.boxes == 0 ? kBackupBoxes : plan.boxes; }
+
+DeliveryVerdict JudgeDelivery(const std::string& name, const CopyPlan& plan, const DeliveryReport& report) {
+  DeliveryVerdict verdict;
+  if (HasNewerBackup(report.inside, name, report.now_ms) ||
+      HasNewerBackup(report.outside, name, report.now_ms)) {
+    verdict.outcome = DeliveryOutcome::kSuperseded;
+    return verdict;
+  }
+  const Backup* inside = FindBackup(report.inside, name);
+  const Backup* outside = FindBackup(report.outside, name);
+  const std::uint32_t wanted = std::min(BoxesAskedFor(plan), report.cluster_boxes);
+  const bool unlisted = report.put_inside && !report.inside;  // the cluster took it, and cannot show it now
+
+  std::string shrunk;
+  const auto compare = [&](const Backup* made, const Result<std::vector<Backup>>& listed) {
+    if (made == nullptr) return;
+    const auto good = FarLargerBackup(*listed, name);
+    if (!good) return;
+    shrunk = ShrunkRemark(*made, *good);
+    verdict.disputed = verdict.disputed || IsFarOlder(good->at_ms, made->at_ms, plan);
+  };
+  compare(outside, report.outside);
+  compare(inside, report.inside);
+
+  if (outside != nullptr) verdict.proven_in = plan.outside;
+  verdict.restorable =
+      shrunk.empty() &&
+      (outside != nullptr || (inside != nullptr && inside->boxes >= std::min(wanted, kBackupBoxes)));
+  verdict.remark = WhyNotInside(inside, wanted, report);
+  if (!plan.outside.empty() && outside == nullptr) {
+    verdict.remark += (verdict.remark.empty() ? "" : "; ") + plan.outside + ": " +
+                      (report.outside ? "it does not list the new copy" : report.outside.error().message);
+  }
+  if (!verdict.remark.empty()) {
+    if (inside != nullptr || outside != nullptr || unlisted) verdict.outcome = DeliveryOutcome::kPartial;
+    return verdict;
+  }
+  verdict.outcome = shrunk.empty() ? DeliveryOutcome::kGood : DeliveryOutcome::kShrunk;
+  verdict.remark = shrunk;
+  verdict.expired_inside = ExpiredBackups(*report.inside, name, plan);
+  if (outside != nullptr) verdict.expired_outside = ExpiredBackups(*report.outside, name, plan);
+  return verdict;
+}
+
+}  // namespace hs

@@ -1,0 +1,54 @@
+// Judges a backup after it was sent to its places: whether it counts, what people are told, and which older ones go.
+//
+// Invariants:
+//  1. Nothing expires in any place until the new backup is in all places that the plan asks for.
+//  2. A place that cannot be listed does not have the backup.
+//  3. A backup that arrives after a newer one removes none.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "base/result.h"
+#include "core/backup/backups.h"
+#include "core/model/workload.h"
+
+namespace hs {
+
+// A backup that is not known to be in all its places.
+struct PendingBackup {
+  std::string name;
+  std::string proven_in = {};  // the place outside from which it was read back; empty: none
+};
+
+struct DeliveryReport {
+  std::uint32_t cluster_boxes = 1;  // that may hold objects, present or not
+  WallMs now_ms = 0;
+  Result<void> put_inside;
+  Result<std::vector<Backup>> inside;   // listed afterwards
+  Result<std::vector<Backup>> outside;  // listed after the backup was read back there
+};
+
+enum class DeliveryOutcome : std::uint8_t {
+  kLost,        // no place has it
+  kPartial,     // a place or a box lacks it
+  kShrunk,      // it is everywhere, and far smaller than the last good one
+  kSuperseded,  // a newer one was made meanwhile, by another box
+  kGood,
+};
+
+struct DeliveryVerdict {
+  DeliveryOutcome outcome = DeliveryOutcome::kLost;
+  std::string remark;       // for people; with kGood it may be empty
+  std::string proven_in;    // as in PendingBackup
+  bool restorable = false;  // the volume may come back from it when its box is lost
+  bool disputed = false;    // it is shrunk, and the last good one is far older: a person has to choose
+  std::vector<Backup> expired_inside;
+  std::vector<Backup> expired_outside;
+};
+
+std::uint32_t BoxesAskedFor(const CopyPlan& plan);
+DeliveryVerdict JudgeDelivery(const std::string& name, const CopyPlan& plan, const DeliveryReport& report);
+
+}  // namespace hs

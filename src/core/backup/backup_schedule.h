@@ -1,0 +1,65 @@
+// When the next backup of one volume is due.
+//
+// A period ends by the monotonic clock or by the calendar, whichever comes first. So a calendar that is set back delays
+// nothing, and the time that a box was suspended counts. The backups themselves tell a new agent when the last one was made.
+//
+// A failure is retried with pauses that grow. They begin with seconds while no backup counts, and grow faster and further
+// where each attempt stops the service.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/time.h"
+#include "core/backup/backup_delivery.h"
+#include "core/backup/backups.h"
+
+namespace hs {
+
+enum class BackupStep : std::uint8_t {
+  kWait,
+  kList,     // list the backups, then call Listed or ListFailed
+  kMake,     // make a backup and deliver it, then call Made and Delivered; or Failed
+  kDeliver,  // deliver pending() again, then call Delivered
+};
+
+class BackupSchedule {
+ public:
+  BackupStep Next(Now now, Duration every) const;
+  // Names have whole seconds, so a backup in the second of the last one would replace it.
+  bool HasNewName(Now now) const { return !last_ || now.wall_ms / 1000 != last_->wall_ms / 1000; }
+
+  // A changed plan ends the pause after a failure.
+  void Planned(const CopyPlan& plan);
+
+  // `good`: the newest backup that is known to be in all its places.
+  void Listed(Now now, const std::vector<Backup>& backups, std::string_view good);
+  // After a minute without a list a backup is due: one too many does no harm.
+  void ListFailed(Time now);
+  void Made(Now began);
+  void Delivered(Time now, Duration every, const std::string& name, const DeliveryVerdict& verdict);
+  void Failed(Time now, Duration every);
+  // Another backup is the newest good one, since backups were removed or found again. `at_ms`: its date; 0: there is none.
+  void Recounted(Now now, WallMs at_ms);
+
+  const std::optional<PendingBackup>& pending() const { return pending_; }
+
+ private:
+  void DateLast(Now now, WallMs at_ms);
+  Duration NextPause(Duration every, bool stops);
+
+  std::optional<CopyPlan> plan_;
+  bool has_good_ = false;
+  int failures_ = 0;  // since the last good backup
+  bool listed_ = false;
+  int lists_failed_ = 0;
+  std::optional<Now> last_;  // when the last backup began
+  Time not_before_{};
+  std::optional<PendingBackup> pending_;
+  Time deliver_at_{};
+};
+
+}  // namespace hs

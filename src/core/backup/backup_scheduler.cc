@@ -1,0 +1,218 @@
+#include "core/backup/backup_scheduler.h"
+
+#include <utility>
+
+#include "base/check.h"
+
+namespace hs {
+namespace {
+
+constexpr Duration kReplicaWait = 1min;  // of a request: the service may be starting after the last backup
+
+bool CanBackUp(const CopyDuty& duty) { return duty.replica || (duty.stopped && CopiesFiles(duty.plan)); }
+
+}  // namespace
+
+BackupOutputs BackupScheduler::Step(Now now, const Input& input) {
+  std::visit([&](const auto& what) { On(now, what); }, input);
+  return std::exchange(outputs_, {});
+}
+
+void BackupScheduler::On(Now now, const CopyDuties& input) {
+  duties_ = input;
+  for (CopyDuty& duty : duties_.duties) {
+    if (duty.audit_only) continue;
+    known_[duty.plan.volume].schedule.Planned(duty.plan);
+    TakeRequest(now, duty);
+    const NodeId ends_it = duty.leased ? self_ : NodeId{};
+    if (!duty.replica || !duty.note.box || duty.note.before == ends_it) continue;
+    WriteNote(duty, duty.note.copy, duty.note.copied_ms);
+    duty.note.before = ends_it;
+  }
+  BeginNext(now);
+}
+
+void BackupScheduler::TakeRequest(Now now, const CopyDuty& duty) {
+  const std::string& volume = duty.plan.volume;
+  Known& known = known_[volume];
+  if (duty.request.IsOpen() && std::exchange(known.request, duty.request.stamp) != duty.request.stamp) {
+    if (duty.request.state == RequestState::kTaken)
+      return Answer(volume, RequestState::kFailed, "its box restarted or began a restore meanwhile");
+    known.asked = now.mono;
+    Answer(volume, RequestState::kTaken, "");
+  }
+  if (!known.asked) return;
+  if (CanBackUp(duty) || stage_ == Stage::kMaking) known.asked = now.mono;
+  if (now.mono < *known.asked + kReplicaWait) return;
+  known.asked.reset();
+  Answer(volume, RequestState::kFailed, duty.service + " has had no healthy replica for 60 s");
+}
+
+void BackupScheduler::Answer(const std::string& volume, RequestState state, std::string text) {
+  outputs_.emplace_back(
+      WriteVolumeDoc{AnswerNote(volume, {state, known_[volume].request, self_, std::move(text)})});
+}
+
+// A request that came during this backup gets the next one, whose answer serves both.
+void BackupScheduler::Finish(RequestState state, std::string text) {
+  if (std::exchange(request_, std::nullopt) == known_[duty_.plan.volume].request)
+    Answer(duty_.plan.volume, state, std::move(text));
+}
+
+void BackupScheduler::BeginNext(Now now) {
+  const std::vector<CopyDuty>& duties = duties_.duties;
+  for (std::size_t looked = 0; stage_ == Stage::kIdle && looked < duties.size(); ++looked) {
+    duty_ = duties[turn_++ % duties.size()];
+    began_ = now;
+    Known& known = known_[duty_.plan.volume];
+    BackupAudit& audit = audits_[duty_.plan.volume];
+    const BackupStep step = duty_.audit_only ? BackupStep::kWait : known.schedule.Next(now, duty_.plan.every);
+    if (step == BackupStep::kList && (CanBackUp(duty_) || duty_.note.box)) {
+      Do(Stage::kListing, ListBackups{BackupPlace::kCluster});
+    } else if (known.asked && !duty_.audit_only && CanBackUp(duty_) && known.schedule.HasNewName(now)) {
+      known.asked.reset();
+      request_ = known.request;
+      Do(Stage::kMaking, MakeBackup{duty_.replica});
+    } else if (step == BackupStep::kMake && duty_.replica) {
+      Do(Stage::kMaking, MakeBackup{duty_.replica});
+    } else if (step == BackupStep::kDeliver) {
+      Deliver(*known.schedule.pending(), false);
+    } else if ((duty_.note.box || duty_.good.box) && duties_.in_greater_part && audit.IsDue(now.mono)) {
+      Do(Stage::kAuditing,
+         audit.First(duty_.plan, !duty_.audit_only || !duty_.plan.outside.starts_with('/')));
+    }
+  }
+}
+
+void BackupScheduler::Recount(Now now) {
+  const std::string& volume = duty_.plan.volume;
+  std::optional<BackupsFound> found = audits_[volume].found();
+  if (!found) return;
+  BackupSchedule& schedule = known_[volume].schedule;
+  found->now_ms = now.wall_ms;
+  if (schedule.pending() && !duty_.audit_only) found->pending = schedule.pending()->name;
+  const VolumeDoc note = duty_.note.box ? RecountRestorable(duty_.note, duty_.plan, *found) : duty_.note;
+  const VolumeDoc good = duty_.good.box ? RecountGood(duty_.good, *found) : duty_.good;
+  if (note != duty_.note) outputs_.emplace_back(WriteVolumeDoc{note});
+  if (good != duty_.good) {
+    outputs_.emplace_back(WriteVolumeDoc{good});
+    schedule.Recounted(now, good.copied_ms);
+  }
+  const VolumeDoc& before = duty_.note.box ? duty_.note : duty_.good;
+  const VolumeDoc& after = duty_.note.box ? note : good;
+  if (after.copied_ms >= before.copied_ms || before.copy.empty()) return;
+  outputs_.emplace_back(Decision{
+      "backup.gone", duty_.service,
+      before.copy + " was removed or cannot be reached: " + (after.copy.empty() ? "no backup" : after.copy) +
+          " counts for " + volume});
+}
+
+void BackupScheduler::On(Now /*now*/, const ForgetBackups& input) { known_.erase(input.volume); }
+
+void BackupScheduler::On(Now now, const BackupTaskDone& input) {
+  const BackupResult& result = input.result;
+  const Stage stage = std::exchange(stage_, Stage::kIdle);
+  HS_CHECK(stage != Stage::kIdle);
+  if (stage == Stage::kListing) {
+    BackupSchedule& schedule = known_[duty_.plan.volume].schedule;
+    return result ? schedule.Listed(now, *result, duty_.good.copy) : schedule.ListFailed(now.mono);
+  }
+  if (stage == Stage::kAuditing) {
+    std::optional<BackupWork> work = audits_[duty_.plan.volume].Next(now.mono, duties_.cluster_boxes, result);
+    if (work) return Do(Stage::kAuditing, *std::move(work));
+    Recount(now);
+    return BeginNext(now);  // so that audits delay no backup
+  }
+  if (stage == Stage::kMaking) return Made(now, result);
+  if (stage == Stage::kDelivering) {
+    std::optional<BackupWork> work = transfer_->Next(result);
+    return work ? Do(Stage::kDelivering, *std::move(work)) : Judge(now);
+  }
+  if (!result) verdict_.remark = removing_ + " could not be removed: " + result.error().message;
+  RemoveNext();
+}
+
+void BackupScheduler::Do(Stage stage, BackupWork work) {
+  stage_ = stage;
+  outputs_.emplace_back(BackupTask{BackupRole::kScheduler, duty_.plan, std::move(work)});
+}
+
+void BackupScheduler::Made(Now now, const BackupResult& result) {
+  BackupSchedule& schedule = known_[duty_.plan.volume].schedule;
+  if (!result) {
+    outputs_.emplace_back(DropDraft{BackupRole::kScheduler});
+    schedule.Failed(now.mono, duty_.plan.every);
+    Finish(RequestState::kFailed, result.error().message);
+    return TellTrouble(DeliveryOutcome::kLost, result.error().message);
+  }
+  schedule.Made(began_);
+  Deliver({BackupName(duty_.plan.volume, began_.wall_ms, !duty_.plan.by.empty())}, true);
+}
+
+void BackupScheduler::Deliver(PendingBackup backup, bool fresh) {
+  transfer_.emplace(std::move(backup), duty_.plan.outside, fresh);
+  Do(Stage::kDelivering, transfer_->First());
+}
+
+void BackupScheduler::Judge(Now now) {
+  outputs_.emplace_back(DropDraft{BackupRole::kScheduler});
+  const std::string& name = transfer_->name();
+  DeliveryReport report = transfer_->report();
+  report.cluster_boxes = duties_.cluster_boxes;
+  report.now_ms = now.wall_ms;
+  verdict_ = JudgeDelivery(name, duty_.plan, report);
+  known_[duty_.plan.volume].schedule.Delivered(now.mono, duty_.plan.every, name, verdict_);
+  if (verdict_.restorable) WriteNote(duty_, name, BackupTime(name));
+  // A note without a name makes the next box choose from the lists, where it finds the dispute.
+  if (verdict_.disputed) WriteNote(duty_, "", BackupTime(name));
+  if (verdict_.outcome == DeliveryOutcome::kGood) {
+    outputs_.emplace_back(WriteVolumeDoc{{.name = GoodBackupNoteOf(duty_.plan.volume),
+                                          .box = self_,
+                                          .copy = name,
+                                          .copied_ms = BackupTime(name)}});
+  }
+  RemoveNext();
+}
+
+void BackupScheduler::RemoveNext() {
+  const bool inside = !verdict_.expired_inside.empty();
+  std::vector<Backup>& expired = inside ? verdict_.expired_inside : verdict_.expired_outside;
+  if (!expired.empty()) {
+    removing_ = std::move(expired.front().name);
+    expired.erase(expired.begin());
+    return Do(Stage::kRemoving,
+              RemoveBackup{inside ? BackupPlace::kCluster : BackupPlace::kOutside, removing_});
+  }
+  if (verdict_.outcome == DeliveryOutcome::kSuperseded)
+    return Finish(RequestState::kFailed, "another box made a newer one meanwhile");
+  if (verdict_.outcome != DeliveryOutcome::kGood) {
+    Finish(RequestState::kFailed, verdict_.remark);
+    return TellTrouble(verdict_.outcome, verdict_.remark);
+  }
+  Finish(RequestState::kDone, transfer_->name());
+  const CopyPlan& plan = duty_.plan;
+  known_[plan.volume].told = DeliveryOutcome::kGood;
+  outputs_.emplace_back(Decision{"copy.made", duty_.service,
+                                 "the volume " + plan.volume + " was copied to " + transfer_->name() +
+                                     (plan.outside.empty() ? "" : ", and to " + plan.outside) +
+                                     (verdict_.remark.empty() ? "" : "; " + verdict_.remark)});
+}
+
+// So that a controller knows what there is when this box is gone.
+void BackupScheduler::WriteNote(const CopyDuty& duty, std::string copy, WallMs at_ms) {
+  if (!duty.plan.by.empty() && duty.plan.back.empty()) return;  // nothing reads it
+  outputs_.emplace_back(WriteVolumeDoc{{.name = duty.note.name,
+                                        .box = self_,
+                                        .copy = std::move(copy),
+                                        .copied_ms = at_ms,
+                                        .before = duty.leased ? self_ : NodeId{}}});
+}
+
+void BackupScheduler::TellTrouble(DeliveryOutcome outcome, const std::string& why) {
+  if (std::exchange(known_[duty_.plan.volume].told, outcome) == outcome) return;
+  const char* what = outcome == DeliveryOutcome::kShrunk ? " has a suspect copy: " : " could not be copied: ";
+  outputs_.emplace_back(
+      Decision{"copy.failed", duty_.service, "the volume " + duty_.plan.volume + what + why});
+}
+
+}  // namespace hs

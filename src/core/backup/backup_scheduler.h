@@ -1,0 +1,100 @@
+// Makes the backups that x-copies asks for, of the volumes of one box: makes, delivers, notes, removes what expires, tells.
+//
+// Invariants:
+//  1. One backup at a time. Volumes take turns, so that one with a short period does not starve the others.
+//  2. The notes about a new backup are written before an older one is removed.
+//  3. The backups themselves say when the last one was made, so that another box or a later agent goes on.
+//  4. Between backups the notes are compared with the places (backup_audit.h).
+//  5. A request of a person is answered with success only after the notes about a backup that began after it.
+//
+// It has no deadlines: it acts when it is given its duties, every few seconds, and when a task is done.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "core/backup/backup_audit.h"
+#include "core/backup/backup_request.h"
+#include "core/backup/backup_schedule.h"
+#include "core/backup/backup_tasks.h"
+#include "core/backup/backup_transfer.h"
+
+namespace hs {
+
+// A volume with backups that this box looks after.
+struct CopyDuty {
+  ReplicaId replica;  // here; it serves. Zero: none
+  std::string service;
+  CopyPlan plan;
+  bool leased = false;  // it ends when this box is cut off: core/worker/lease.h
+  VolumeDoc note;       // about the copy from which the volume comes back; without a box: there is none yet
+  VolumeDoc good;       // the same about the newest backup that is known to be in all its places
+  BackupRequest request;
+  bool stopped = false;     // people have stopped its service, and its files are here
+  bool audit_only = false;  // the volume is being restored, or its box is away
+};
+struct CopyDuties {
+  std::vector<CopyDuty> duties;
+  std::uint32_t cluster_boxes = 1;  // that may hold objects, present or not
+  bool in_greater_part = true;
+};
+// The volume begins anew on this box. Another box may have made backups meanwhile.
+struct ForgetBackups {
+  std::string volume;
+};
+
+class BackupScheduler {
+ public:
+  using Input = std::variant<CopyDuties, ForgetBackups, BackupTaskDone>;
+
+  explicit BackupScheduler(NodeId self) : self_(self) {}
+  BackupOutputs Step(Now now, const Input& input);
+
+ private:
+  enum class Stage : std::uint8_t { kIdle, kListing, kMaking, kDelivering, kRemoving, kAuditing };
+  struct Known {
+    BackupSchedule schedule;
+    DeliveryOutcome told = DeliveryOutcome::kGood;  // a trouble is told once
+    Stamp request;                                  // the last one that was seen
+    std::optional<Time> asked;  // it waits for its backup to begin; when one last could have
+  };
+
+  void On(Now now, const CopyDuties& input);
+  void On(Now now, const ForgetBackups& input);
+  void On(Now now, const BackupTaskDone& input);
+  void TakeRequest(Now now, const CopyDuty& duty);
+  void Answer(const std::string& volume, RequestState state, std::string text);
+  void Finish(RequestState state, std::string text);
+  void BeginNext(Now now);
+  void Recount(Now now);
+  void Do(Stage stage, BackupWork work);
+  void Deliver(PendingBackup backup, bool fresh);
+  void Made(Now now, const BackupResult& result);
+  void Judge(Now now);
+  void RemoveNext();
+  void WriteNote(const CopyDuty& duty, std::string copy, WallMs at_ms);
+  void TellTrouble(DeliveryOutcome outcome, const std::string& why);
+
+  NodeId self_;
+  std::map<std::string, Known> known_;  // by volume
+  std::map<std::string, BackupAudit> audits_;
+  CopyDuties duties_;  // as last given
+  std::size_t turn_ = 0;
+  BackupOutputs outputs_;
+
+  // The backup that is under way.
+  Stage stage_ = Stage::kIdle;
+  CopyDuty duty_;
+  Now began_;
+  std::optional<Stamp> request_;  // that it answers
+  std::optional<BackupTransfer> transfer_;
+  DeliveryVerdict verdict_;  // its lists of expired backups shrink as they are removed
+  std::string removing_;
+};
+
+}  // namespace hs

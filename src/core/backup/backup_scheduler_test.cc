@@ -1,0 +1,62 @@
+#include "core/backup/backup_scheduler.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <string>
+#include <utility>
+#include <vector>
+
+namespace hs {
+namespace {
+
+// One backup is kept, and the next one is made at hour 10.
+class Scheduling : public testing::Test {
+ protected:
+  static Backup MadeAt(int hour, std::uint64_t size = 1000) {
+    const WallMs at_ms = 1'800'000'000'000 + WallMs{hour} * 3'600'000;
+    return {BackupName("data", at_ms, true), size, at_ms, 2};
+  }
+  // What follows the list of the cluster after the put, which arrives at `hour`.
+  static std::vector<std::string> Deliver(const std::vector<Backup>& listed, int hour = 10) {
+    BackupScheduler scheduler(NodeId{});
+    CopyDuty duty{.replica = ReplicaId{1},
+                  .plan = {.volume = "data", .every = 1h, .keep = 1, .by = {"dump"}, .back = {"load"}}};
+    duty.note.name = "..data";
+    const Now began{Time{10h}, MadeAt(10).at_ms};
+    const BackupTaskDone done{BackupRole::kScheduler, {}};
+    scheduler.Step(began, CopyDuties{{duty}, 3});
+    scheduler.Step(began, done);  // listed
+    scheduler.Step(began, CopyDuties{{duty}, 3});
+    scheduler.Step(began, done);  // made
+    scheduler.Step(began, done);  // put
+    std::vector<std::string> words;
+    for (const BackupOutput& output :
+         scheduler.Step({began.mono, MadeAt(hour).at_ms}, BackupTaskDone{done.role, listed})) {
+      if (const auto* write = std::get_if<WriteVolumeDoc>(&output))
+        words.push_back(write->document.name + "=" + write->document.copy);
+      if (const auto* task = std::get_if<BackupTask>(&output))
+        words.push_back("remove " + std::get<RemoveBackup>(task->work).name);
+      if (const auto* decision = std::get_if<Decision>(&output)) words.push_back(decision->kind);
+    }
+    return words;
+  }
+};
+
+TEST_F(Scheduling, TheNotesAreWrittenBeforeTheOldBackupGoes) {
+  EXPECT_THAT(Deliver({MadeAt(9), MadeAt(10)}),
+              testing::ElementsAre("..data=" + MadeAt(10).name, "...data=" + MadeAt(10).name,
+                                   "remove " + MadeAt(9).name));
+}
+
+TEST_F(Scheduling, ABackupThatArrivesLateRemovesNoNewerOne) {
+  EXPECT_THAT(Deliver({MadeAt(10), MadeAt(11)}, 12), testing::IsEmpty());
+}
+
+TEST_F(Scheduling, TheNoteNamesNoBackupThatIsFarOlderThanASmallerOne) {
+  EXPECT_THAT(Deliver({MadeAt(7), MadeAt(10, 100)}), testing::ElementsAre("copy.failed"));
+  EXPECT_THAT(Deliver({MadeAt(6), MadeAt(10, 100)}), testing::ElementsAre("..data=", "copy.failed"));
+}
+
+}  // namespace
+}  // namespace hs

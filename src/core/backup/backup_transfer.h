@@ -1,0 +1,42 @@
+// The order of the calls that bring one backup to each place that lacks it. backup_delivery.h judges the outcome.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+
+#include "core/backup/backup_delivery.h"
+#include "core/backup/backup_tasks.h"
+
+namespace hs {
+
+class BackupTransfer {
+ public:
+  // `fresh`: the draft holds the backup. Otherwise it is fetched from one place when another one needs it.
+  BackupTransfer(PendingBackup backup, std::string outside, bool fresh);
+
+  BackupWork First();
+  // Takes the result of the last work. Nothing: the report is complete.
+  std::optional<BackupWork> Next(const BackupResult& result);
+
+  const std::string& name() const { return backup_.name; }
+  const DeliveryReport& report() const { return report_; }
+
+ private:
+  enum class Stage : std::uint8_t { kListBefore, kFetch, kPut, kListAfter };
+
+  BackupWork Enter(Stage stage);
+  std::optional<BackupWork> Listed(const BackupResult& result);
+  std::optional<BackupWork> Sent(const BackupResult& result);
+  std::optional<BackupWork> NextPlace();
+
+  PendingBackup backup_;
+  std::string outside_;
+  bool has_draft_;
+  BackupPlace place_ = BackupPlace::kCluster;   // that is served
+  BackupPlace source_ = BackupPlace::kCluster;  // of a fetch
+  Stage stage_ = Stage::kListBefore;
+  DeliveryReport report_;
+};
+
+}  // namespace hs

@@ -1,0 +1,30 @@
+#include "core/backup/restore.h"
+
+#include <string>
+
+namespace hs {
+
+Result<VolumeDoc> PlanRestore(VolumeDoc volume, const CopyPlan& plan,
+                              const Result<std::vector<Backup>>& backups, WallMs now_ms) {
+  if (!backups) return std::unexpected(backups.error());
+  const auto chosen = BackupToRestore(*backups, now_ms);
+  const bool readable = chosen && (!IsDump(chosen->name) || !plan.back.empty());
+  if (!readable && (volume.before || !volume.copy.empty()))
+    return Fail(Reaction::kRetryLater, chosen ? "x-copies has no `back`" : "there is none");
+  if (const auto newest = NewestBackup(*backups, now_ms);
+      readable && IsFarOlder(chosen->at_ms, newest->at_ms, plan)) {
+    return Fail(Reaction::kRetryLater,
+                newest->name + " is far smaller than " + chosen->name +
+                    ", which is more than three periods older. Remove the small "
+                    "copies or the larger ones in each place: the newest that is left is used");
+  }
+  if (volume.before == volume.box) volume.before = {};
+  volume.state = readable ? VolumeState::kComing : VolumeState::kHere;
+  if (readable) {
+    volume.copy = BackupFolder(volume.name) + std::string(BackupFileName(chosen->name));
+    volume.copied_ms = chosen->at_ms;
+  }
+  return volume;
+}
+
+}  // namespace hs

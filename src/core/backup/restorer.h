@@ -1,0 +1,91 @@
+// Fills the volumes of one box that begin from a backup: chooses the backup, clears the volume, fetches, unpacks or feeds.
+//
+//   archive  kComing: end its users, clear, fetch, unpack                               -> kHere
+//   dump     kComing: end its users, clear -> kReading: the service starts; fetch, feed, sync -> kHere
+//
+// Invariants:
+//  1. A dump is fed only into a volume that this object has cleared and not fed since. In any other case, also after a
+//     restart of the agent, the volume goes back to kComing.
+//  2. What a volume had is never deleted. So the attempts with one version of a service are limited.
+//  3. It acts only in the greater part of the cluster. On a controller's order it acts only after it would have noticed a cut.
+//  4. One task at a time.
+//
+// It has no deadlines: it acts when it is given its duties, once a second and after each task that is done.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "core/backup/backup_tasks.h"
+
+namespace hs {
+
+// A volume with backups whose document names this box.
+struct ReturnDuty {
+  VolumeDoc volume;
+  std::string service;
+  SpecHash version;
+  CopyPlan plan;
+  // The rest is not needed for a volume that is kHere.
+  ReplicaId replica;  // of the service; it runs with the volume and passes its check. Zero: none
+  bool has_content = false;
+  bool in_use = false;
+  std::vector<ReplicaId> users;  // that have a process
+};
+struct ReturnDuties {
+  std::vector<ReturnDuty> duties;
+  bool in_greater_part = false;
+};
+
+class Restorer {
+ public:
+  using Input = std::variant<ReturnDuties, BackupTaskDone>;
+
+  BackupOutputs Step(Now now, const Input& input);
+
+ private:
+  enum class Content : std::uint8_t { kUnknown, kCleared, kRestored };
+  enum class Trouble : std::uint8_t { kList, kChoice, kDisk, kFetch, kFeed, kGivenUp };
+  struct Restore {
+    ReturnDuty duty;  // as last seen
+    Content content = Content::kUnknown;
+    std::optional<VolumeDoc> chosen;  // to be written
+    Time not_before{};
+    Time missed{};             // since when its folder is gone from this box
+    Duration in_majority{};    // for how long this box has seen the greater part without a break
+    int cluster_unlisted = 0;  // lists in a row that failed there
+    int feeds_failed = 0;
+    std::set<Trouble> told;
+  };
+
+  void On(Now now, const ReturnDuties& input);
+  void On(Now now, const BackupTaskDone& input);
+  void Track(Now now, const ReturnDuties& input);
+  void Advance(Now now, Restore& restore);
+  void Seek(Now now, Restore& restore);
+  void Prepare(Now now, Restore& restore);
+  void Listed(Now now, Restore& restore, BackupPlace place, const BackupResult& result);
+  void Choose(Now now, Restore& restore, const std::vector<Backup>& backups);
+  void Fetched(Now now, Restore& restore, BackupPlace place, const BackupResult& result);
+  void FeedFailed(Now now, Restore& restore, const std::string& why);
+  void Do(const Restore& restore, BackupWork work);
+  void Write(Now now, Restore& restore, VolumeDoc volume, VolumeState state);
+  void Failed(Now now, Restore& restore, Trouble trouble, const std::string& why);
+
+  std::map<std::string, Restore> restores_;  // by volume
+  Time looked_{};
+  BackupOutputs outputs_;
+
+  // The task that is under way.
+  std::optional<BackupWork> work_;
+  std::string volume_;  // empty: its restore was given up meanwhile
+  BackupResult in_cluster_;
+  std::string fetch_error_;  // why the named backup is looked for in the lists
+};
+
+}  // namespace hs

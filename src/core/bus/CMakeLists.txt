@@ -1,0 +1,1 @@
+hs_library(hs_bu_rules DEPS hs_engines)

@@ -1,0 +1,1 @@
+hs_library(hs_certificate_rules DEPS hs_model)

@@ -1,0 +1,1 @@
+hs_library(hs_fence_rules DEPS hs_engines)

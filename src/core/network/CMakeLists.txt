@@ -1,0 +1,1 @@
+hs_library(hs_network_rules DEPS hs_model)

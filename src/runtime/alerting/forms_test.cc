@@ -1,0 +1,96 @@
+#include "runtime/alerting/forms.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+namespace hs {
+namespace {
+
+using ::testing::HasSubstr;
+using ::testing::Not;
+
+const AlertMessage kBegun{.kind = AlertMessage::Kind::kBegun,
+                          .alert = {"service/web", "web: 0 of 3 replicas are healthy", 1'700'000'000'000},
+                          .cause = "the image \"nginx:1.99\" does not exist",
+                          .advice = "fix the tag & deploy again"};
+
+std::string ConfigOf(NotifyKind kind, const std::string& url, const AlertMessage& message = kBegun) {
+  return FormFor(kind, url, message, "cluster c0ffee", 1'700'000'000'000).config;
+}
+
+TEST(NotifyForms, AWebhookGetsPlainJson) {
+  const std::string config = ConfigOf(NotifyKind::kWebhook, "https://hooks.example/x");
+  EXPECT_THAT(config, HasSubstr("url = \"https://hooks.example/x\"\n"));
+  EXPECT_THAT(config, HasSubstr(R"(\"event\":\"begun\",\"key\":\"service/web\")"));
+  EXPECT_THAT(config, HasSubstr(R"(\\\"nginx:1.99\\\")")) << "quoted for JSON, and that for curl";
+}
+
+TEST(NotifyForms, SlackGetsItsOwnCharactersEscaped) {
+  EXPECT_THAT(ConfigOf(NotifyKind::kSlack, "https://hooks.slack.com/x"),
+              HasSubstr("fix the tag &amp; deploy"));
+}
+
+TEST(NotifyForms, ATitleIsOneLineWhateverAServiceIsCalled) {
+  AlertMessage message = kBegun;
+  message.alert.title = "we\r\nX-Evil: 1";
+  const std::string config = ConfigOf(NotifyKind::kNtfy, "https://ntfy.sh/mine", message);
+  EXPECT_THAT(config, HasSubstr("header = \"Title: we??X-Evil: 1\"\n"));
+}
+
+TEST(NotifyForms, AMailNeedsTlsUnlessItStaysOnTheBox) {
+  const std::string away =
+      "smtp://me:secret@mail.example:587/?to=a@example.org,b@example.org&from=c@example.org";
+  const CurlOrder order = FormFor(NotifyKind::kMail, away, kBegun, "cluster c0ffee", 1'700'000'000'000);
+  EXPECT_THAT(order.config, HasSubstr("url = \"smtp://me:secret@mail.example:587/\"\n"));
+  EXPECT_THAT(order.config, HasSubstr("ssl-reqd\n"));
+  EXPECT_THAT(order.config, HasSubstr("mail-rcpt = \"b@example.org\"\n"));
+  EXPECT_THAT(order.mail, HasSubstr("Date: Tue, 14 Nov 2023 22:13:20 +0000\r\nFrom: c@example.org\r\n"));
+  EXPECT_THAT(order.mail, HasSubstr("\r\n\r\nthe image \"nginx:1.99\" does not exist\r\n"));
+  EXPECT_THAT(ConfigOf(NotifyKind::kMail, "smtp://127.0.0.1:2525/?to=a@b"), Not(HasSubstr("ssl-reqd")));
+}
+
+TEST(NotifyForms, OnlyTheLoopbackNetworkGoesWithoutTls) {
+  for (const char* url : {"smtp://127.mail.example/?to=a@b", "smtp://localhost.example/?to=a@b"})
+    EXPECT_THAT(ConfigOf(NotifyKind::kMail, url), HasSubstr("ssl-reqd")) << url;
+}
+
+TEST(NotifyForms, AMailCarriesAnyTextInSevenBits) {
+  AlertMessage message = kBegun;
+  message.alert.title = "größe\r\nX: 1";
+  message.cause = "a \n.\nö=\r" + std::string(2000, 'x');
+  const std::string mail = FormFor(NotifyKind::kMail, "smtp://mail.example/?to=a@b", message, "", 0).mail;
+  EXPECT_THAT(mail, HasSubstr("\r\nSubject: =?utf-8?Q?gr=C3=B6=C3=9Fe=20=20X=3A=201?=\r\n"));
+  EXPECT_THAT(mail, HasSubstr("\r\n\r\na=20\r\n=2E\r\n=C3=B6=3D=0Dxxx"));
+  EXPECT_THAT(mail, Not(HasSubstr(std::string(76, 'x'))));
+}
+
+TEST(NotifyForms, OnlyARepeatedMailHasTheSameMessageId) {
+  const auto id = [](const AlertMessage& message, const std::string& box, WallMs now_ms,
+                     std::string_view cluster) {
+    const std::string mail =
+        FormFor(NotifyKind::kMail, "smtp://mail.example/?to=a@b", message, box, now_ms, cluster).mail;
+    const std::size_t at = mail.find("Message-ID: ");
+    return mail.substr(at, mail.find('\r', at) - at);
+  };
+  const std::string first = id(kBegun, "box1", 1, "c1");
+  EXPECT_EQ(id(kBegun, "box2", 2, "c1"), first);
+  EXPECT_NE(id(kBegun, "box1", 1, "c2"), first);
+  AlertMessage ended = kBegun;
+  ended.kind = AlertMessage::Kind::kEnded;
+  EXPECT_NE(id(ended, "box1", 1, "c1"), first);
+  AlertMessage later = kBegun;
+  ++later.alert.since_ms;
+  EXPECT_NE(id(later, "box1", 1, "c1"), first);
+}
+
+TEST(NotifyForms, OnlyAStatusOfSuccessIsOne) {
+  EXPECT_EQ(ExplainCurl(0, "status=204"), "");
+  EXPECT_EQ(ExplainCurl(0, "status=250"), "") << "mail";
+  EXPECT_EQ(ExplainCurl(0, "status=500"), "it answers with status 500");
+  EXPECT_EQ(ExplainCurl(28, "curl: (28) https://secret@host timed out\nstatus=000"),
+            "it does not answer within 10 s");
+  EXPECT_EQ(ExplainCurl(52, "curl: (52) https://secret@host\nstatus=000"), "curl ended with code 52");
+}
+
+}  // namespace
+}  // namespace hs

@@ -1,0 +1,86 @@
+// The rules of a backend of replicas, on a real HAProxy.
+#include "runtime/door/answers.h"
+#include "runtime/door/door_fixture_test.h"
+#include "runtime/door/limiter.h"
+#include "runtime/door/stats.h"
+
+namespace hs {
+namespace {
+
+TEST_F(DoorWorld, RequestsThatWaitedBeforeTheRoomBecameShortTakeNoneOfIt) {
+  Box& box = MakeBox(1);
+  const DoorServer one = StartReplica("r1", 1, 20001);
+  Apply(box, Web({one}, {one}));
+  ASSERT_TRUE(Eventually([&] { return Ask(box.config.door, "/").status == 200; })) << StatusOf(box);
+  OnLoop([&] { box.door.reset(); });  // no agent: the numbers stay as they are set here
+  std::vector<std::future<Answer>> asked;
+  // Whether `more` requests bring the backend to so many, before the first of them reach the queue's deadline.
+  const auto reaches = [&](int more, const char* path, std::uint32_t inside) {
+    for (int i = 0; i < more; ++i)
+      asked.push_back(std::async(std::launch::async, [&box, path] { return Ask(box.config.door, path); }));
+    for (const auto end = std::chrono::steady_clock::now() + 1s; std::chrono::steady_clock::now() < end;) {
+      const auto counts = ParseCounts(AskWorker(box, "show stat in_web 2 -1"));
+      if (counts && !counts->empty() && counts->front().inside == inside) return true;
+    }
+    return false;
+  };
+  const std::string room = "set map " + RoomsPath(box.config) + " web ";
+  bool seen = false;
+  for (int attempt = 0; attempt < 10 && !seen; ++attempt) {  // a machine that stands still spoils one
+    seen = Tell(box, "set maxconn server in_web/r1 1") && Tell(box, room + "1000") &&
+           reaches(1, "/slow", 1) && reaches(5, "/", 6) && Tell(box, room + "2") && reaches(2, "/", 8) &&
+           Ask(box.config.door, "/").status == 503;
+    ASSERT_TRUE(Tell(box, "set maxconn server in_web/r1 100"));
+    asked.clear();
+  }
+  EXPECT_TRUE(seen) << "two more are let in, and the third is refused";
+}
+
+TEST_F(DoorWorld, ARequestThatWaitedUntilTheDeadlineInAnOverloadIsNotTriedAgain) {
+  Box& box = MakeBox(1);
+  Box& other = MakeBox(2);
+  const DoorServer one = StartReplica("r1", 1, 20001);
+  Apply(box, Web({one}, {one}));
+  Apply(other, Web({Inbound(box)}, {}));
+  ASSERT_TRUE(Eventually([&] { return Ask(other.config.door, "/").status == 200; })) << StatusOf(other);
+  OnLoop([&] { box.door.reset(); });  // no agent: the numbers stay as they are set here
+  ASSERT_TRUE(Tell(box, "set maxconn server in_web/r1 1"));
+  ASSERT_TRUE(Tell(box, "set map " + RoomsPath(box.config) + " web 2"));
+  const auto arrived = [&] {
+    const auto backends = ParseStats(AskWorker(box, "show stat in_web 2 -1"));
+    return backends && !backends->empty() ? backends->front() : BackendStats{};
+  };
+  ASSERT_TRUE(Eventually([&] { return arrived().in_flight == 0; }));
+  auto inside = std::async(std::launch::async, [&] { return Ask(box.config.door, "/hang", "any", "POST"); });
+  EXPECT_TRUE(Eventually([&] { return arrived().in_flight == 1; }));
+  const std::uint64_t before = arrived().arrived;
+  const Answer answer = Ask(other.config.door, "/");
+  EXPECT_EQ(answer.status, 503);
+  EXPECT_FALSE(answer.text.contains("x-homeostat")) << answer.text;
+  EXPECT_EQ(arrived().arrived - before, 1U);
+  KillReplica("r1");
+}
+
+TEST_F(DoorWorld, QuickAnswersAreCountedInTheTableOnlyWhenTheyAreLarge) {
+  Box& box = MakeBox(1);
+  const DoorServer one = StartReplica("r1", 1, 20001);
+  Apply(box, Web({one}, {one}));
+  ASSERT_TRUE(Eventually([&] { return Ask(box.config.door, "/").status == 200; })) << StatusOf(box);
+  ASSERT_TRUE(Tell(box, "set maxconn server in_web/r1 100"));  // its master answers from here on
+  const auto counted_of = [&](const char* path) {
+    const auto all = [&] {
+      auto table = ParseAnswers(AskWorker(box, "show table answers"));
+      std::uint64_t sum = 0;
+      for (const auto& [kind, count] : table.value()["in_web/r1"]) sum += count.all;
+      return sum;
+    };
+    const std::uint64_t before = all();
+    EXPECT_NE(Ask(box.config.door, path).status, 0);
+    return all() - before;
+  };
+  EXPECT_TRUE(Eventually([&] { return counted_of("/") == 0; }));
+  EXPECT_EQ(counted_of("/auth"), 1U) << "50 KB";
+}
+
+}  // namespace
+}  // namespace hs

@@ -1,0 +1,46 @@
+#include "runtime/door/answers.h"
+
+#include <gtest/gtest.h>
+
+namespace hs {
+namespace {
+
+TEST(Answers, RowsTellWhatIsOpenAndHowQuicklyItWasAnswered) {
+  const auto table = ParseAnswers(
+      "# table: answers, type: string, size:102400, used:2\n"
+      "0x1: key=in_web/r1/10o use=2 exp=0 conn_cnt=5 conn_cur=2\n"
+      "0x2: key=in_web/r1/3s use=300 exp=0 shard=0 conn_cnt=310 conn_cur=300\n\n");
+  ASSERT_TRUE(table) << table.error().message;
+  const LastingTick tick =
+      AnswersSince({{{3, false}, {300, 290}}, {{10, true}, {9, 0}}}, table->at("in_web/r1"));
+  EXPECT_EQ(tick.streams, 300);
+  EXPECT_EQ(tick.open_ended, 2);
+  EXPECT_EQ(tick.open_ended_begun, 5) << "its row expired and was made again";
+  ASSERT_EQ(tick.answers.size(), 2U);
+  EXPECT_NEAR(tick.answers[0].seconds_max, 0.01, 1e-4);
+  EXPECT_EQ(tick.answers[0].count, 10);
+}
+
+TEST(Answers, ThoseThatTheTableLeavesOutWereQuick) {
+  UncountedAnswers uncounted;
+  const auto quick = [&](double counted, double answered) {
+    LastingTick tick{.answers = {{0.1, counted}}};
+    uncounted.AddTo(tick, answered);
+    return tick.answers.front().seconds_max < 0.011 ? tick.answers.front().count : 0;
+  };
+  EXPECT_EQ(quick(5, 105), 100);
+  EXPECT_EQ(quick(5, 4), 0) << "one came between the two questions";
+  EXPECT_EQ(quick(5, 6), 0) << "that one was slow";
+  EXPECT_EQ(quick(900, 0), 0) << "web sockets";
+  (void)quick(0, 3);
+  EXPECT_EQ(quick(0, 3), 3) << "they hide later answers for one look only";
+}
+
+TEST(Answers, HalfATableIsRefused) {
+  EXPECT_FALSE(ParseAnswers("# table: answers\n0x1: key=in_web/r1/3s use=1 exp=0 conn_cnt=5 conn_cur=2\n"));
+  EXPECT_FALSE(ParseAnswers("# table: answers\n0x1: key=in_web/r1/3s use=1 exp=0 conn_cnt=5\n\n"));
+  EXPECT_FALSE(ParseAnswers("# table: answers\n0x1: key=in_web/r1/s use=1 exp=0 conn_cnt=5 conn_cur=2\n\n"));
+}
+
+}  // namespace
+}  // namespace hs

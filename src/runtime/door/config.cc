@@ -1,0 +1,481 @@
+#include "runtime/door/config.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <openssl/evp.h>
+
+#include <algorithm>
+#include <sstream>
+
+#include "core/control/queue_room.h"
+#include "runtime/door/admission.h"
+#include "runtime/door/answers.h"
+#include "runtime/door/commands.h"
+#include "runtime/door/header_limit.h"
+#include "runtime/door/rules.h"
+#include "runtime/door/sites.h"
+#include "runtime/door/stats.h"
+#include "runtime/door/sticky.h"
+
+namespace hs {
+
+namespace {
+
+constexpr std::size_t kNameMax = 200;  // an ALPN name has at most 255 bytes
+// New connections that wait to be taken. A door that is short of CPU takes some hundreds a second, in turn: behind more than
+// these, each client has given up before it is served, and nobody is, for as long as the load lasts.
+constexpr int kWaiting = 1024;
+constexpr int kWaitingInbound = 256;  // doors wait for DoorConfig::connect_timeout
+constexpr std::string_view kServerLine = "  server ";
+constexpr std::string_view kBindLine = "  bind ";
+// Connections of plain TCP may be silent for weeks: whether the other end still lives is asked by the kernel.
+constexpr std::string_view kClientAlive =
+    "  option clitcpka\n  clitcpka-idle 60s\n  clitcpka-intvl 10s\n  clitcpka-cnt 6\n";
+constexpr std::string_view kServerAlive =
+    "  option srvtcpka\n  srvtcpka-idle 60s\n  srvtcpka-intvl 10s\n  srvtcpka-cnt 6\n";
+
+bool HasTcp(const DoorService& service) {
+  return std::ranges::any_of(service.ports, [](const PublishedPort& port) { return !port.http; });
+}
+
+std::string BindText(const Endpoint& endpoint) {
+  return endpoint.ip.IsV4() ? fmt::format("ipv4@{}", endpoint.ToString())
+                            : fmt::format("ipv6@{}", endpoint.ToString());
+}
+
+std::string Milliseconds(std::int64_t ms) { return fmt::format("{}ms", ms); }
+
+void RenderGlobal(std::string& out, const DoorTable& table, const DoorConfig& config) {
+  out += fmt::format(R"(global
+{}{}{}  nbthread {}
+  maxconn {}
+  ssl-default-bind-options ssl-min-ver TLSv1.3
+  ssl-default-server-options ssl-min-ver TLSv1.3
+  tune.ssl.cachesize 1000
+  crt-base {}
+{}
+defaults
+  mode http
+  backlog {}
+  timeout connect {}
+  timeout client 5m
+  timeout server 5m
+  timeout queue {}
+  timeout tunnel 24h
+  timeout http-request 30s
+  timeout http-keep-alive 60s
+  option redispatch 1
+  option http-ignore-probes
+  retries 3
+  http-error status 503 content-type "text/plain" string "no replica can answer now: try again\n" hdr Retry-After 1
+{}
+)",
+                     RenderWorker(config), RenderCurves(), RenderHeaderRoom(), config.threads,
+                     config.connections_max, EscapeWord(config.dir + "/sites"),
+                     RenderRulesGlobal(table, config), kWaiting, Milliseconds(ToMs(config.connect_timeout)),
+                     Milliseconds(ToMs(kQueueDeadline)), RenderUnreadRequest());
+}
+
+// Of a frontend of HTTP: whether a request comes from a process of the cluster's own boxes. Of this one it
+// comes from the address that it goes to, whichever of the box's that is: txn.to, of those that it matters for.
+void RenderInside(std::string& out, const DoorConfig& config) {
+  out += fmt::format(R"(  acl inside src 127.0.0.0/8 ::1
+  acl inside src,strcmp(txn.to) eq 0
+  acl inside src,map_ip({}) -m found
+)",
+                     EscapeWord(BoxesPath(config)));
+}
+
+// RFC 9218: 0 is most urgent, 3 usual, 7 least. From outside a request may only step back: else the first
+// client to ask for it would be served before all others. What an app passes on was cut at the door before.
+void RenderUrgencyAtDoor(std::string& out) {
+  out +=
+      R"(  acl urgent req.hdr(priority) -m found
+  http-request set-var(txn.to) dst,concat() if urgent
+  http-request set-header Priority '%[req.fhdr(priority),regsub("u=[0-2]","u=3",g)]' if urgent { req.fhdr(priority) -m reg u=[0-2] } !inside
+)";
+}
+
+// Of a frontend of HTTP: what an app reads of the client is what the door saw. Only proxies that were named may
+// pass on what they saw.
+void RenderClient(std::string& out, const DoorConfig& config, std::string_view scheme = "http") {
+  out += RenderRequestLimit();
+  std::string_view strangers, unknown;
+  if (!config.trusted_proxies.empty()) {
+    out += fmt::format("  acl proxy src {}\n", fmt::join(config.trusted_proxies, " "));
+    strangers = " unless proxy";
+    unknown = " unless { req.hdr(X-Forwarded-Proto) -m found }";
+  }
+  out += fmt::format(R"(  http-request del-header X-Forwarded- -m beg{0}
+  http-request del-header Forwarded{0}
+  http-request set-header X-Real-IP %[src]{0}
+  http-request set-header X-Forwarded-Proto {1}{2}
+  option forwardfor
+)",
+                     strangers, scheme, unknown);
+}
+
+// Of a frontend of HTTP, its last lines: requests are counted and go to the backend in txn.way (RoutesOf). The agent gets a
+// short line of some of them, see stats.h. Clients read 503 where a floor below refused (refusals-are-425.md).
+void RenderWay(std::string& out, const DoorConfig& config) {
+  out += fmt::format(R"(  http-request track-sc0 var(txn.way) table {0}
+  http-request set-var(txn.rate) sc0_http_req_rate({0})
+{3}  log {1} len 512 format raw local0
+{2}  acl refused status 425 503
+  acl refused_by_us res.hdr(X-Homeostat-Refused) -m found
+  http-after-response allow unless refused refused_by_us
+  http-after-response set-var(txn.refused) int(1)
+  http-after-response set-status 503 reason "Service Unavailable"
+  http-after-response del-header X-Homeostat-Refused
+  use_backend %[var(txn.way)]
+
+)",
+                     kBudgetTable, EscapeWord(SeenByWorker(config, RequestLogPath(config))), LogFormat(),
+                     kBeginRule);
+}
+
+// `secure`: the one that speaks HTTPS.
+void RenderDoor(std::string& out, const DoorTable& table, const DoorConfig& config, bool secure,
+                std::set<Endpoint>& bound) {
+  const std::string routes = EscapeWord(RoutesPath(config));
+  if (secure) {
+    const std::string words =
+        fmt::format(" ssl crt-list {} ssl-min-ver TLSv1.2 alpn h2,http/1.1", EscapeWord(SitesPath(config)));
+    out += fmt::format("# certificates {}\nfrontend secure_door\n{}", config.sites_mark,
+                       BindLines(config.tls_door, bound, words));
+  } else {
+    out += "frontend door\n" + BindLines(config.door, bound);
+  }
+  RenderInside(out, config);
+  RenderClient(out, config, secure ? "https" : "http");
+  // What services call each other by is in the same map as what they are published under: a host with a slash
+  // could name both at once.
+  out += fmt::format(
+      R"(  http-request return status 400 content-type "text/plain" string "a host has no slash\n" if {{ req.hdr(host) -m sub / }}
+{}  http-request set-var(txn.host) req.fhdr(host),host_only,lower
+)",
+      RenderPath(table));
+  out += RenderSites(table, config, secure);
+  out += fmt::format(R"(  http-request set-var(txn.way) var(txn.host),concat(,txn.path,/),map_beg({})
+  acl internal var(txn.host) -m end .internal
+  http-request set-var(txn.to) dst,concat() if internal
+  http-request return status 404 content-type "text/plain" string "names under .internal are for processes on the boxes\n" if internal !inside
+  acl settled var(txn.way) -m found
+  http-request set-var(txn.way) str(*),concat(,txn.path,/),map_beg({}) unless settled or internal
+  http-request return status 404 content-type "text/plain" string "no service is reached by this host and path\n" unless settled
+)",
+                     routes, routes);
+  out += RenderRules(table, config);
+  RenderUrgencyAtDoor(out);
+  RenderWay(out, config);
+}
+
+// Connections of plain TCP at one time, all services together: half, so that however many come, and however
+// long they stay, HTTP has the other half.
+std::uint32_t TcpShare(const DoorConfig& config) { return std::max(1U, config.connections_max / 2); }
+
+std::uint32_t TcpShareOfPort(const DoorConfig& config, const std::vector<const DoorService*>& services) {
+  std::uint32_t ports = 0;
+  for (const DoorService* service : services)
+    ports += static_cast<std::uint32_t>(
+        std::ranges::count_if(service->ports, [](const PublishedPort& port) { return !port.http; }));
+  return std::max(1U, TcpShare(config) / std::max(1U, ports));
+}
+
+void RenderPort(std::string& out, const DoorService& service, const PublishedPort& port,
+                const Endpoint& endpoint, const DoorConfig& config, std::uint32_t tcp_share,
+                std::set<Endpoint>& bound) {
+  out += fmt::format("frontend p_{}\n{}", port.port, BindLines(endpoint, bound));
+  if (port.http) {
+    RenderClient(out, config);
+    RenderInside(out, config);
+    RenderUrgencyAtDoor(out);
+    out += RenderForged(service, "");
+    out += fmt::format("  http-request set-var(txn.way) str({}),map({})\n", InternalRoute(service.name),
+                       EscapeWord(RoutesPath(config)));
+    RenderWay(out, config);
+  } else {
+    // What comes above its share waits outside, at most as long as its client does.
+    out += fmt::format("  mode tcp\n  maxconn {}\n{}", tcp_share, kClientAlive);
+    const std::string backend = fmt::format("  default_backend t_{}\n", service.name);
+    out += port.header ? RenderHeader(config, std::to_string(port.port), backend) : backend + '\n';
+  }
+}
+
+// The list of services that the inbound listener lets a door ask for.
+std::string AlpnList(const std::vector<const DoorService*>& services, bool tcp) {
+  std::string list;
+  for (const DoorService* service : services) {
+    if (tcp && !HasTcp(*service)) continue;
+    if (!list.empty()) list += ',';
+    list += service->name;
+  }
+  return list;
+}
+
+void RenderInbound(std::string& out, const std::vector<const DoorService*>& services,
+                   const DoorConfig& config, std::uint16_t port, bool tcp) {
+  const std::string alpn = AlpnList(services, tcp);
+  if (alpn.empty() || port == 0) return;
+  // Without a protocol HAProxy tells HTTP/2 by its first bytes.
+  const bool http1 = !tcp && !HasH2c(services);
+  out += fmt::format("frontend {}\n  bind {} ssl crt {} ca-file {} verify required alpn {}{}\n  backlog {}\n",
+                     tcp ? "inbound_tcp" : "inbound", BindText({config.inbound_ip, port}),
+                     EscapeWord(config.certificate_pem), EscapeWord(config.ca_pem), alpn,
+                     http1 ? " proto h1" : "", kWaitingInbound);
+  out += fmt::format("  {} if {{ ssl_c_s_dn(CN),map({}) -m found }}\n",
+                     tcp ? "tcp-request content reject" : "http-request deny deny_status 403",
+                     EscapeWord(RemovedPath(config)));
+  if (tcp) {
+    out += fmt::format(
+        "  mode tcp\n  maxconn {}\n{}  tcp-request content reject unless {{ ssl_fc_alpn -m found }}\n"
+        "  use_backend int_%[ssl_fc_alpn]\n\n",
+        TcpShare(config), kClientAlive);
+  } else {
+    // Without a service both floors agree on, the request was meant for a service this node does not know
+    // (yet).
+    out += fmt::format(
+        "  http-request return status 503 errorfile {} unless {{ ssl_fc_alpn -m found }}\n"
+        "{}  http-request del-header X-Homeostat-Service\n  use_backend in_%[ssl_fc_alpn]\n\n",
+        EscapeWord(RefusalPath(config)), kBeginRule);
+  }
+}
+
+// What this node's own door enters by: the lower floor without TLS. Only this HAProxy can open the socket.
+void RenderOwn(std::string& out, const DoorConfig& config) {
+  out += fmt::format(R"(frontend own
+  bind unix@{}{}
+{}  http-request set-var(txn.service) req.hdr(x-homeostat-service)
+  http-request del-header X-Homeostat-Service
+  use_backend in_%[var(txn.service)]
+
+)",
+                     EscapeWord(OwnSocketPath(config)), WorkersOnly(config), kBeginRule);
+}
+
+// Requests of each service (stats.h), and how many of them met a full replica in the last second (gpc0): one table for all.
+void RenderBudget(std::string& out) {
+  out += fmt::format(
+      "backend {}\n  stick-table type string len {} size 10k expire 1h store "
+      "http_req_cnt,http_fail_cnt,conn_cur,http_req_rate(1s),gpc0,gpc0_rate(1s)\n\n",
+      kBudgetTable, kNameMax);
+}
+
+void RenderServers(std::string& out, const Backends& backends, const std::string& backend,
+                   const ServerWriter& words) {
+  const auto found = backends.find(backend);
+  if (found == backends.end()) return;
+  for (const auto& [name, server] : found->second) {
+    if (server.state != ServerState::kReady) continue;
+    out += fmt::format("{}{} {}\n", kServerLine, name, words(backend, name, server));
+  }
+}
+
+// The door's own floor. Connections to other nodes are shared between clients: a TLS handshake for each
+// request would cost ten times the request. Ours to the inbound listener are let go long before it would
+// close them, so a reused one is alive.
+// Retry budget: the floors below mark answers that others had to wait behind, as routers mark packets before
+// they drop them (RFC 3168). Once a twentieth of a service's answers are marked or refusals, one request in
+// 40 may be tried again, three times at most: less than a tenth more. Before that so few are refused that
+// trying them all again is less than that.
+// HTTP/2 connections are not shared: a client that reads slowly would hold up the other streams.
+void RenderUpper(std::string& out, const std::string& name, bool http2) {
+  out += fmt::format(R"(backend b_{0}
+  balance leastconn
+  http-reuse {2}
+  retry-on conn-failure empty-response junk-response 425
+  acl spent sc0_gpc0_rate({1}),mul(20),sub(txn.rate) gt 0
+  http-request disable-l7-retry unless {{ method GET HEAD OPTIONS PUT DELETE TRACE }}
+  http-request disable-l7-retry if spent !{{ rand(40) eq 0 }}
+  http-request set-header X-Homeostat-Service {0}
+  acl refused status 425 503
+  acl refused_by_us res.hdr(X-Homeostat-Refused) -m found
+  acl others_wait res.hdr(X-Homeostat-Full) -m found
+  http-response sc-inc-gpc0(0) if others_wait or refused refused_by_us
+  http-response del-header X-Homeostat-Full if others_wait
+)",
+                     name, kBudgetTable, http2 ? "safe" : "always");
+}
+
+// The floor of the replicas. The rules of overload control come last, since most requests and answers skip them.
+void RenderLower(std::string& out, const DoorService& service, const DoorConfig& config) {
+  out += fmt::format(R"(
+backend in_{}
+  balance leastconn
+  option abortonclose
+  retry-on conn-failure empty-response junk-response
+  http-request disable-l7-retry unless {{ method GET HEAD OPTIONS PUT DELETE TRACE }}
+  errorfile 503 {}
+)",
+                     service.name, EscapeWord(RefusalPath(config)));
+  out += RenderAnswerLimit(config);
+  out += RenderStickyReplica(service, config);
+  out += RenderAdmission(service.name, config);
+  out += RenderDeadline(service.name, config);
+  out += RenderUncountedAnswers();
+  out += RenderDeparture(service.name);
+  out += RenderAnswerCounting();
+}
+
+void RenderBackends(std::string& out, const DoorService& service, const Backends& backends,
+                    const DoorServerWriter& words, const DoorConfig& config) {
+  const std::string& name = service.name;
+  RenderUpper(out, name, words.SpeaksHttp2("b_" + name));
+  out += RenderStickyBox(service, config);
+  RenderServers(out, backends, "b_" + name, std::cref(words));
+  RenderLower(out, service, config);
+  // Lines of servers are no part of the shape, and another protocol needs a reload.
+  if (words.SpeaksHttp2("in_" + name)) out += "  # h2c\n";
+  RenderServers(out, backends, "in_" + name, std::cref(words));
+  out += '\n';
+  if (!HasTcp(service)) return;
+  for (const char* prefix : {"t_", "int_"}) {
+    out += fmt::format("backend {}{}\n  mode tcp\n  balance leastconn\n{}", prefix, name, kServerAlive);
+    RenderServers(out, backends, prefix + name, std::cref(words));
+    out += '\n';
+  }
+}
+
+}  // namespace
+
+std::optional<Endpoint> OtherFamily(const Endpoint& endpoint) {
+  if (!endpoint.ip.IsUnspecified()) return std::nullopt;
+  return Endpoint{endpoint.ip.IsV4() ? IpAddress{} : IpAddress::V4(0, 0, 0, 0), endpoint.port};
+}
+
+std::string ConfigPath(const DoorConfig& config) { return config.dir + "/haproxy.cfg"; }
+std::string RoutesPath(const DoorConfig& config) { return config.dir + "/routes.map"; }
+std::string RefusalPath(const DoorConfig& config) { return config.dir + "/refused.http"; }
+std::string RemovedPath(const DoorConfig& config) { return config.dir + "/removed.map"; }
+std::string BoxesPath(const DoorConfig& config) { return config.dir + "/boxes.map"; }
+std::string RoomsPath(const DoorConfig& config) { return config.dir + "/rooms.map"; }
+std::string RenderHeader(const DoorConfig& config, const std::string& name, std::string_view further) {
+  const std::string socket = fmt::format("{}/{}.sock", config.dir, name);
+  return fmt::format(
+      "  default_backend {0}{1}\n\nbackend {0}{1}\n  mode tcp\n{2}it unix@{3} send-proxy-v2\n\n"
+      "frontend with_{1}\n  mode tcp\n  bind unix@{4}{5}\n{6}\n",
+      kHeaderBackend, name, kServerLine, EscapeWord(SeenByWorker(config, socket)), EscapeWord(socket),
+      WorkersOnly(config), further);
+}
+
+std::string BindLines(const Endpoint& endpoint, std::set<Endpoint>& bound, std::string_view words) {
+  const std::string_view only = endpoint.ip.IsV4() ? "" : " v6only";
+  std::string lines = fmt::format("{}{}{}{}\n", kBindLine, BindText(endpoint), only, words);
+  const std::optional<Endpoint> other = OtherFamily(endpoint);
+  if (other && bound.insert(*other).second) lines += BindLines(*other, bound, words);
+  return lines;
+}
+
+std::string SeenByWorker(const DoorConfig& config, const std::string& path) {
+  return config.worker.uid == 0 ? path : path.substr(config.dir.size());
+}
+
+std::string RenderWorker(const DoorConfig& config) {
+  if (config.worker.uid == 0) return "";
+  return fmt::format("  uid {}\n  gid {}\n  chroot {}\n", config.worker.uid, config.worker.gid,
+                     EscapeWord(config.dir));
+}
+
+std::string RenderCurves() {
+  static const bool has_x25519 = [] {  // FIPS has none
+    EVP_PKEY_CTX* const found = EVP_PKEY_CTX_new_from_name(nullptr, "X25519", nullptr);
+    EVP_PKEY_CTX_free(found);
+    return found != nullptr;
+  }();
+  return fmt::format("  ssl-default-bind-curves {}P-256\n", has_x25519 ? "X25519:" : "");
+}
+
+std::string WorkersOnly(const DoorConfig& config) {
+  const std::string mode = " mode 600";
+  return config.worker.uid == 0 ? mode : fmt::format("{} uid {}", mode, config.worker.uid);
+}
+
+std::string OwnSocketPath(const DoorConfig& config) { return config.dir + "/own.sock"; }
+std::string MasterSocketPath(const DoorConfig& config) { return config.dir + "/haproxy.sock"; }
+std::string PidPath(const DoorConfig& config) { return config.dir + "/haproxy.pid"; }
+std::string RequestLogPath(const DoorConfig& config) { return config.dir + "/requests.sock"; }
+
+bool IsSafeName(const std::string& name) {
+  return !name.empty() && name.size() <= kNameMax && std::ranges::all_of(name, [](unsigned char c) {
+    return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '.' ||
+           c == '_' || c == '-';
+  });
+}
+
+std::string EscapeWord(const std::string& word) {
+  std::string out;
+  for (const char c : word) {
+    if (c == ' ' || c == '\\' || c == '"' || c == '\'' || c == '#' || c == ';') out += '\\';
+    if (static_cast<unsigned char>(c) >= ' ') out += c;
+  }
+  return out;
+}
+
+std::string RenderRefusal(std::string_view body) {
+  return fmt::format(
+      "HTTP/1.1 425 Too Early\r\nContent-Length: {}\r\nContent-Type: text/plain\r\nRetry-After: 1\r\n"
+      "X-Homeostat-Refused: 1\r\n\r\n{}",
+      body.size(), body);
+}
+
+std::string RenderConfig(const DoorTable& table, const DoorConfig& config, const DoorPorts& ports,
+                         const std::set<Endpoint>& taken) {
+  std::string out;
+  const std::vector<const DoorService*> services = Usable(table);
+  const Backends backends = BackendsOf(table);
+  RenderGlobal(out, table, config);
+  out += RenderRulesSections(table, config);
+  const std::uint32_t tcp_share = TcpShareOfPort(config, services);
+  std::set<Endpoint> bound = taken;
+  if (config.door && bound.insert(config.door).second) RenderDoor(out, table, config, false, bound);
+  if (!config.sites_mark.empty() && bound.insert(config.tls_door).second)
+    RenderDoor(out, table, config, true, bound);
+  for (const DoorService* service : services) {
+    for (const PublishedPort& port : service->ports) {
+      const Endpoint endpoint{config.door.ip, port.port};
+      if (config.door && port.port != 0 && bound.insert(endpoint).second)
+        RenderPort(out, *service, port, endpoint, config, tcp_share, bound);
+    }
+  }
+  RenderBudget(out);
+  out += RenderAnswersTable();
+  RenderOwn(out, config);
+  RenderInbound(out, services, config, ports.http, false);
+  RenderInbound(out, services, config, ports.tcp, true);
+  const DoorServerWriter words(table, config);
+  for (const DoorService* service : services) RenderBackends(out, *service, backends, words, config);
+  return out;
+}
+
+std::string ShapeOf(const std::string& rendered) {
+  std::string shape;
+  std::istringstream lines(rendered);
+  for (std::string line; std::getline(lines, line);) {
+    if (!line.starts_with(kServerLine)) shape += line + '\n';
+  }
+  return shape;
+}
+
+std::set<Endpoint> BindsOf(const std::string& rendered) {
+  std::set<Endpoint> binds;
+  std::istringstream lines(rendered);
+  for (std::string line; std::getline(lines, line);) {
+    if (!line.starts_with(kBindLine)) continue;
+    std::string text = line.substr(line.find('@') + 1);
+    text = text.substr(0, text.find(' '));
+    if (const Result<Endpoint> endpoint = Endpoint::Parse(text)) binds.insert(*endpoint);
+  }
+  return binds;
+}
+
+std::set<std::string> BackendNamesOf(const std::string& rendered) {
+  constexpr std::string_view kBackendLine = "backend ";
+  std::set<std::string> names;
+  std::istringstream lines(rendered);
+  for (std::string line; std::getline(lines, line);) {
+    if (line.starts_with(kBackendLine)) names.insert(line.substr(kBackendLine.size()));
+  }
+  return names;
+}
+
+}  // namespace hs

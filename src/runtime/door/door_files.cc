@@ -1,0 +1,33 @@
+#include "runtime/door/door_files.h"
+
+#include "runtime/door/files.h"
+#include "runtime/door/header_limit.h"
+#include "runtime/door/rules.h"
+#include "runtime/door/sticky.h"
+
+namespace hs {
+
+std::map<std::string, Routes> DoorMapsOf(const DoorTable& table, const DoorSites& sites,
+                                         const DoorConfig& config, bool secure_open) {
+  return {{RoutesPath(config), RoutesOf(table)},
+          {RemovedPath(config), RemovedOf(table)},
+          {BoxesPath(config), BoxesOf(table)},
+          {AcmePath(config), AcmeOf(table, sites)},
+          {SecurePath(config), secure_open ? SecureOf(table, sites, config) : Routes{}},
+          {StickyPath(config), StickyServersOf(table, config)},
+          {HstsPath(config), HstsOf(table)}};
+}
+
+Result<void> WriteDoorFiles(const DoorTable& table, const DoorSites& sites, const DoorConfig& config,
+                            bool secure_open) {
+  Result<void> written = WriteSites(config, sites);
+  for (const auto& [path, wanted] : DoorMapsOf(table, sites, config, secure_open)) {
+    if (written) written = WriteText(path, RenderRoutes(wanted));
+  }
+  if (written) written = WriteText(RoomsPath(config), RenderRoutes(RoomsOf(table)));
+  if (written) written = WriteText(RefusalPath(config), RenderRefusal());
+  if (written) written = WriteText(UnreadAnswerPath(config), RenderUnreadAnswer());
+  return written ? WriteRules(table, config) : written;
+}
+
+}  // namespace hs

@@ -1,0 +1,103 @@
+#include "runtime/door/limits.h"
+
+#include <algorithm>
+#include <boost/asio/redirect_error.hpp>
+#include <boost/asio/steady_timer.hpp>
+#include <boost/asio/this_coro.hpp>
+#include <boost/asio/use_awaitable.hpp>
+#include <utility>
+
+#include "base/backoff.h"
+#include "runtime/door/control.h"
+#include "runtime/door/limiter.h"
+
+namespace hs {
+
+namespace asio = boost::asio;
+using asio::awaitable;
+using asio::use_awaitable;
+using WallTimer = std::chrono::steady_clock;
+
+namespace {
+
+constexpr Duration kBusyPause = 100ms;
+constexpr Duration kIdlePauseMax = 5s;
+constexpr Duration kLimitsTimeout = 1s;
+constexpr std::size_t kCommandsAtOnce = 100;  // a line is at most as long as HAProxy's buffer, 16 KB
+
+awaitable<void> Tell(const std::string& socket, const std::vector<std::string>& commands) {
+  std::string line;
+  for (std::size_t i = 0; i < commands.size(); ++i) {
+    line += (line.empty() ? "@1 " : ";@1 ") + commands[i];
+    if ((i + 1) % kCommandsAtOnce != 0 && i + 1 != commands.size()) continue;
+    (void)co_await AskHaproxy(socket, std::exchange(line, {}), kLimitsTimeout);
+  }
+}
+
+// All that HAProxy counts of these services; empty when it does not answer.
+awaitable<std::string> Counts(const std::string& socket, const std::vector<std::string>& services) {
+  std::string text;
+  for (std::size_t i = 0; i < services.size(); i += kCommandsAtOnce) {
+    const auto first = services.begin() + static_cast<std::ptrdiff_t>(i);
+    const std::size_t size = std::min(kCommandsAtOnce, services.size() - i);
+    std::string question = Limiter::Question({first, first + static_cast<std::ptrdiff_t>(size)});
+    if (i + size == services.size()) question += ";@1 show table " + std::string(kAnswersTable);
+    const Result<std::string> answer = co_await AskHaproxy(socket, question, kLimitsTimeout);
+    if (!answer) co_return std::string();
+    text += *answer;
+  }
+  co_return text;
+}
+
+}  // namespace
+
+std::vector<std::string> WithReplicasHere(const DoorTable& table) {
+  std::vector<std::string> names;
+  for (const DoorService& service : table.services) {
+    if (!service.local.empty() && IsSafeName(service.name)) names.push_back(service.name);
+  }
+  return names;
+}
+
+awaitable<void> LiftLimits(DoorConfig config, int worker, std::vector<std::string> services) {
+  const std::string socket = MasterSocketPath(config), to = "@!" + std::to_string(worker) + " ";
+  for (const std::string& service : services) {
+    const std::string question = to + "show stat in_" + service + " 4 -1";
+    const Result<std::string> answer = co_await AskHaproxy(socket, question, kLimitsTimeout);
+    if (!answer) co_return;
+    const auto counts = ParseCounts(*answer);
+    if (!counts) continue;  // the service is new, or the worker had no requests and has ended
+    for (const ServerCount& count : *counts) {
+      const auto limit = count.inside + static_cast<std::uint32_t>(kPresumedMax);
+      const std::string lift =
+          to + "set maxconn server " + count.backend + "/" + count.server + " " + std::to_string(limit);
+      (void)co_await AskHaproxy(socket, lift, kLimitsTimeout);
+    }
+  }
+}
+
+awaitable<void> KeepLimits(DoorConfig config, std::shared_ptr<LimitedServices> services) {
+  const std::string socket = MasterSocketPath(config);
+  Limiter limiter(config);
+  Backoff idle(2 * kBusyPause, kIdlePauseMax);
+  services->pause.emplace(co_await asio::this_coro::executor);
+  while (!services->closed) {
+    if (const std::vector<std::string> names = services->names; !names.empty()) {
+      const std::string counts = co_await Counts(socket, names);
+      const Time now{std::chrono::duration_cast<Duration>(WallTimer::now().time_since_epoch())};
+      // A service that has only just come, or is going, has no counts: HAProxy says so in words, to be asked
+      // again.
+      const Result<std::vector<std::string>> commands = limiter.Step(now, counts);
+      if (commands && !services->closed) co_await Tell(socket, *commands);
+    }
+    if (services->closed) break;
+    if (limiter.busy()) idle.Reset();
+    const Duration pause = limiter.busy() ? kBusyPause : idle.Next();
+    services->pause->expires_after(pause);
+    services->rests = pause > kBusyPause;
+    boost::system::error_code error;
+    co_await services->pause->async_wait(asio::redirect_error(use_awaitable, error));
+  }
+}
+
+}  // namespace hs

@@ -1,0 +1,42 @@
+// Keeps the limits of a running HAProxy: asks for its counts ten times a second, less and less often while
+// nothing is asked of it, and carries out what Limiter answers. A question that fails is followed by the
+// next. Who sees that requests come again says so (Look), so that an idle box is not asked in vain.
+#pragma once
+
+#include <boost/asio/awaitable.hpp>
+#include <boost/asio/steady_timer.hpp>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/model/door.h"
+#include "runtime/door/config.h"
+
+namespace hs {
+
+// Shared with the door, which changes it as its table changes.
+struct LimitedServices {
+  std::vector<std::string> names;                  // of services with replicas here
+  bool closed = false;                             // ends the loop
+  bool rests = false;                              // the next look is far off
+  std::optional<boost::asio::steady_timer> pause;  // until it
+
+  void Look() {
+    if (rests && pause) pause->cancel();
+  }
+  void Close() {
+    closed = true;
+    if (pause) pause->cancel();
+  }
+};
+
+std::vector<std::string> WithReplicasHere(const DoorTable& table);
+
+// Lets all requests in that wait in a worker which a reload has replaced. Nobody adjusts its limits from then on, so web sockets
+// in its queue would be refused. It accepts no further connections.
+boost::asio::awaitable<void> LiftLimits(DoorConfig config, int worker, std::vector<std::string> services);
+
+boost::asio::awaitable<void> KeepLimits(DoorConfig config, std::shared_ptr<LimitedServices> services);
+
+}  // namespace hs

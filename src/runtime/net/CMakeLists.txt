@@ -1,3 +1,0 @@
-find_package(OpenSSL REQUIRED)
-hs_library(hs_net DEPS hs_crypto hs_membership OpenSSL::SSL)
-target_compile_definitions(hs_net PRIVATE HS_VERSION="${PROJECT_VERSION}")

@@ -1,3 +1,0 @@
-hs_library(hs_notify DEPS hs_os hs_alerting hs_api hs_haproxy fmt)
-# g++ 12 takes Asio's own operator new and delete of coroutines for a mismatched pair.
-target_compile_options(hs_notify PRIVATE -Wno-mismatched-new-delete)

@@ -1,6 +1,0 @@
-find_package(fmt REQUIRED)
-hs_library(hs_volume DEPS hs_exec hs_image hs_runtime_container hs_intent fmt::fmt)
-if(TARGET hs_volume_test)
-  add_dependencies(hs_volume_test homeostat-bundle)
-  target_compile_definitions(hs_volume_test PRIVATE HS_BUNDLE_HELPER="$<TARGET_FILE:homeostat-bundle>")
-endif()

@@ -1,0 +1,65 @@
+#include "runtime/volumes/drafts.h"
+
+#include <gtest/gtest.h>
+#include <stdlib.h>
+
+#include <fstream>
+#include <string>
+
+namespace hs {
+namespace {
+
+class DraftsTest : public ::testing::Test {
+ protected:
+  ~DraftsTest() override {
+    for (const auto& folder : folders_) std::filesystem::remove_all(folder);
+  }
+
+  std::filesystem::path FolderIn(const std::string& parent) {
+    std::string name = parent + "/hs-drafts-XXXXXX";
+    return folders_.emplace_back(mkdtemp(name.data()));
+  }
+  static void Fill(const std::filesystem::path& folder, const std::string& word) {
+    std::filesystem::create_directories(folder);
+    std::ofstream(folder / "rows") << word;
+  }
+  static std::string WordIn(const std::filesystem::path& folder) {
+    std::string word;
+    std::ifstream(folder / "rows") >> word;
+    return word;
+  }
+
+ private:
+  std::vector<std::filesystem::path> folders_;
+};
+
+TEST_F(DraftsTest, TheFormerContentIsKeptAlsoOnAnotherFileSystem) {
+  for (const char* disk : {"/var/tmp", "/dev/shm"}) {
+    const std::filesystem::path beside = FolderIn(disk), own = FolderIn("/var/tmp");
+    Fill(beside / "draft", "new");
+    Fill(beside / "data", "old");
+    ASSERT_TRUE(ExchangeAndKeep(beside / "draft", beside / "data", own / "kept", own / "spare")) << disk;
+    EXPECT_EQ(WordIn(beside / "data"), "new");
+    EXPECT_EQ(WordIn(own / "kept"), "old");
+    EXPECT_FALSE(std::filesystem::exists(own / "spare"));
+  }
+}
+
+TEST_F(DraftsTest, NothingIsExchangedIfTheFormerContentCannotBeKept) {
+  const std::filesystem::path folder = FolderIn("/var/tmp");
+  Fill(folder / "draft", "new");
+  Fill(folder / "data", "old");
+  EXPECT_FALSE(ExchangeAndKeep(folder / "draft", folder / "data", folder / "none/kept", folder / "spare"));
+  EXPECT_EQ(WordIn(folder / "data"), "old");
+}
+
+TEST_F(DraftsTest, AMountPointOrALinkIsNotExchanged) {
+  const std::filesystem::path folder = FolderIn("/var/tmp");
+  std::filesystem::create_directory_symlink("/var/tmp", folder / "link");
+  EXPECT_TRUE(CheckExchangeable(folder));
+  EXPECT_FALSE(CheckExchangeable(folder / "link"));
+  EXPECT_FALSE(CheckExchangeable("/dev/shm"));
+}
+
+}  // namespace
+}  // namespace hs
