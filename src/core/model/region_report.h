@@ -8,6 +8,7 @@
 #include "core/model/member.h"
 #include "core/model/plan.h"
 #include "core/model/replica_address.h"
+#include "core/model/report.h"
 
 namespace hs {
 
@@ -40,6 +41,13 @@ struct RegionShare {
   friend bool operator==(const RegionShare&, const RegionShare&) = default;
 };
 
+// The part of their reports that other regions need, for all present boxes of a region where that part is equal.
+struct ReportExcerpt {
+  std::vector<NodeId> boxes;  // sorted
+  NodeReport report;          // only engines and mirrors
+  friend bool operator==(const ReportExcerpt&, const ReportExcerpt&) = default;
+};
+
 // The controller's word on its region as a whole. What follows `levels` is empty while there is one region.
 struct RegionReport {
   RegionId region = 0;
@@ -53,6 +61,7 @@ struct RegionReport {
   std::vector<RegionShare> division;      // of the steward: among all regions; sorted by region
   std::uint64_t division_sequence = 0;    // of its last change, in the stamp's term
   std::uint64_t documents = 0;  // digest of the intent that all its present nodes hold; 0: not known
+  std::vector<ReportExcerpt> excerpts;
   friend bool operator==(const RegionReport&, const RegionReport&) = default;
 };
 
