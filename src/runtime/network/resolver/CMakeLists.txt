@@ -5,5 +5,5 @@ find_package(OpenSSL REQUIRED)
 find_package(Threads REQUIRED)
 hs_library(hs_resolver DEPS Threads::Threads SKIP main.cc)
 add_executable(homeostat-resolver main.cc ../carrier/carrier.cc ../carrier/box_socket.cc ../carrier/tun_device.cc
-               ../carrier/udp_ports.cc ../netlink.cc ../../net/gossip_seal.cc ../../crypto/primitives.cc)
+               ../carrier/udp_ports.cc ../netlink.cc ../../transport/gossip_seal.cc ../../crypto/primitives.cc)
 target_link_libraries(homeostat-resolver PRIVATE hs_resolver hs_carrier hs_base fmt::fmt OpenSSL::Crypto)
