@@ -28,7 +28,7 @@ bool HasContent(const fs::path& volume) {
   for (fs::directory_iterator it(volume, error), end; !error && it != end; it.increment(error)) {
     if (it->path().filename() != "lost+found") return true;
   }
-  return false;
+  return error && error != std::errc::no_such_file_or_directory;
 }
 
 Result<void> CheckExchangeable(const fs::path& volume) {

@@ -8,6 +8,7 @@
 namespace hs {
 
 Result<void> SyncFolder(const std::filesystem::path& folder);
+// Also true when the folder cannot be read.
 bool HasContent(const std::filesystem::path& volume);
 
 // Fails for a mount point or a link: the new content would not be on that disk.

@@ -45,6 +45,14 @@ TEST_F(DraftsTest, TheFormerContentIsKeptAlsoOnAnotherFileSystem) {
   }
 }
 
+TEST_F(DraftsTest, AFolderThatCannotBeReadIsNotEmpty) {
+  const std::filesystem::path folder = FolderIn("/var/tmp");
+  EXPECT_FALSE(HasContent(folder));
+  EXPECT_FALSE(HasContent(folder / "absent"));
+  std::filesystem::create_symlink("loop", folder / "loop");
+  EXPECT_TRUE(HasContent(folder / "loop"));
+}
+
 TEST_F(DraftsTest, NothingIsExchangedIfTheFormerContentCannotBeKept) {
   const std::filesystem::path folder = FolderIn("/var/tmp");
   Fill(folder / "draft", "new");
