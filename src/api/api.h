@@ -233,7 +233,7 @@ struct CopyVolumeCommand {
   NodeId box;                        // where it is done
   std::vector<std::string> volumes;  // one; kMove, kReceive: all that must be on one box
   std::string path;                  // kRead, kPut: within the volume
-  std::string pack;                  // kRead: gzip, zstd or xz; empty: none
+  std::string pack;                  // kRead: gzip, zstd, xz or empty. kReplace: kDumpPack or empty
   std::string print;                 // kReceive: that the copy must have
   bool replace = false;              // kReplace: also what has content
   bool contents = false;             // kPut: of a folder, not the folder

@@ -154,6 +154,8 @@ json::object ServiceJson(const NodeView& view, const DesiredService& service, co
                    {"healthy", count.healthy},
                    {"stack", SafeText(service.stack)},
                    {"done", service.done}};
+  // `desired` is 0 only until its volume is free, or until the controller has given it a level.
+  if (service.held || (!service.fixed && service.replicas == 0)) out["pending"] = true;
   facts.AddTo(out, service);
   return out;
 }

@@ -140,12 +140,7 @@ bool WaitsForOthers(const DesiredService& service, const Level& level,
 
 // It has no replicas while one of its volumes is copied or restored, so nothing is known of its version yet.
 bool WaitsForVolume(const NodeView& view, const DesiredService& service) {
-  if (service.replicas > 0 || service.done || IsStopped(view, service)) return false;
-  return std::ranges::any_of(BindingVolumes(service.spec), [&](const std::string& volume) {
-    const auto hold = std::ranges::find(view.documents, VolumeKey(HoldOf(volume)), &Document::key);
-    const auto* holder = hold == view.documents.end() ? nullptr : std::get_if<VolumeDoc>(&hold->body);
-    return holder != nullptr && holder->box == service.bond.box;
-  });
+  return service.held && !service.done && !IsStopped(view, service);
 }
 
 bool IsFinished(const NodeView& view, const DesiredService& service, const Level& level) {

@@ -30,15 +30,12 @@ TEST(Progress, IsDoneWhenEveryServiceHasItsReplicasOfTheRevision) {
 TEST(Progress, IsNotDoneWhileAServiceIsStoppedForItsVolume) {
   auto view = TestView();
   DesiredService& api = view.services[0];
-  api.spec.mounts = {{.source = "data", .target = "/data"}};
-  api.bond = {"/data", TestNode(1), "data"};
   api.fixed = true;
   api.replicas = 0;
   SetReport(view, 1, {TestReplica(view.services[1], 0xb1, ReplicaState::kRunning, Health::kHealthy)});
   SetReport(view, 2, {TestReplica(view.services[1], 0xb2, ReplicaState::kRunning, Health::kHealthy)});
   EXPECT_TRUE(DeployProgress(view, "shop", kRevision).done);
-  view.documents.push_back(
-      {.key = VolumeKey(HoldOf("data")), .body = VolumeDoc{HoldOf("data"), TestNode(1)}});
+  api.held = true;
   const auto progress = DeployProgress(view, "shop", kRevision);
   EXPECT_FALSE(progress.done);
   EXPECT_EQ(progress.lines.at(0), "api  waits while its volume is copied or restored");

@@ -188,7 +188,7 @@ void BindServices(const Documents& documents, std::vector<DesiredService>& servi
     const std::vector<std::string> volumes = BindingVolumes(service.spec);
     if (std::ranges::none_of(volumes, [&](const std::string& volume) { return IsHeld(documents, volume); }))
       continue;
-    service.fixed = true;
+    service.fixed = service.held = true;
     service.replicas = 0;
   }
 }

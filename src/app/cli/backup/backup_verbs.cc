@@ -155,8 +155,8 @@ std::optional<std::string> ReaderOf(CliContext& context, const std::string& volu
 bool IsServing(CliContext& context, const std::string& service) {
   const json::value rows = ParseBody(context.Get("/v1/services"));
   return std::ranges::none_of(rows.as_array(), [&](const json::value& row) {
-    return Word(row, "service") == service && row.at("desired") != 0 && row.at("healthy") == 0 &&
-           row.at("done") != true;
+    if (Word(row, "service") != service || row.at("done") == true) return false;
+    return row.as_object().contains("pending") || (row.at("desired") != 0 && row.at("healthy") == 0);
   });
 }
 
