@@ -106,6 +106,7 @@ struct DiskChecked {
 struct ClientWrite {
   RequestId request;
   std::vector<std::pair<std::string, DocumentBody>> documents;  // key and new body; monostate deletes
+  std::string author = {};                                      // for its events: "token 3fa9c1d2e0"
 };
 
 struct ReplicaStarted {
@@ -206,11 +207,23 @@ struct EnginesSeen {
   std::vector<EngineStatus> engines;  // sorted by engine
 };
 
+// What this box has: all its labels, and what is wrong with it, in words.
+struct BoxSeen {
+  Labels labels;
+  std::vector<std::string> troubles = {};
+  friend bool operator==(const BoxSeen&, const BoxSeen&) = default;
+};
+
+// Which of this box's services with `x-singleton: fence` may start; the whole list when it changes.
+struct FencesSeen {
+  std::vector<FenceHold> holds;
+};
+
 using Input = std::variant<Tick, DatagramReceived, LinkUp, LinkDown, LinkReceived, ConnectOutcome, Persisted,
                            PersistFailed, ClientWrite, ReplicaStarted, ReplicaStartFailed, ReplicaExited,
                            ProbeResult, ReplicaIdle, BundleReady, BundleFailed, DoorStatus, LoadMeasured,
                            LeaveRequested, Unreadable, LanHeard, DiskChecked, BoxSlept, ReplicaBusy,
-                           SiteTroubles, Happened, MirrorsSeen, EnginesSeen>;
+                           SiteTroubles, Happened, MirrorsSeen, EnginesSeen, BoxSeen, FencesSeen>;
 
 // --------------------------------------------------------------------------------------------------- outputs
 

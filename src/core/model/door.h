@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -66,5 +67,13 @@ struct DoorTable {
 };
 
 const char* ToString(ServerState state);
+
+// The hosts that a door serves over HTTPS.
+struct DoorSites {
+  std::map<std::string, std::string> certificates;  // host -> certificate, those above it, and key: PEM
+  std::string thumbprint;  // of the account with a certificate authority (RFC 7638); empty: there is none
+  std::vector<std::string> problems = {};  // for people, in words
+  friend bool operator==(const DoorSites&, const DoorSites&) = default;
+};
 
 }  // namespace hs

@@ -23,7 +23,6 @@ Node::Node(const Tunables& tunables, BootState boot, Now now, const DiskStart* d
     : impl_(std::make_unique<Impl>(tunables, std::move(boot), now, disk)) {}
 Node::~Node() = default;
 Outputs Node::Step(Now now, const Input& input) { return impl_->Step(now, input); }
-void Node::SayAuthor(RequestId request, std::string name) { impl_->SayAuthor(request, std::move(name)); }
 bool Node::SayBox(Labels labels, std::vector<std::string> troubles) {
   return impl_->SayBox(std::move(labels), std::move(troubles));
 }

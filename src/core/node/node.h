@@ -36,8 +36,6 @@ class Node {
   Node& operator=(const Node&) = delete;
 
   Outputs Step(Now now, const Input& input);
-  // The author of the ClientWrite with this id, which follows, for its events: "token 3fa9c1d2e0".
-  void SayAuthor(RequestId request, std::string name);
   // What this box has: all its labels, and what is wrong with it, in words. Returns whether that is news, which the next Step
   // tells.
   bool SayBox(Labels labels, std::vector<std::string> troubles);

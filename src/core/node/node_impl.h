@@ -56,7 +56,6 @@ class Node::Impl {
   Impl(const Tunables& tunables, BootState boot, Now now, const DiskStart* disk);
 
   Outputs Step(Now now, const Input& input);
-  void SayAuthor(RequestId request, std::string name) { authors_[request] = std::move(name); }
   bool SayBox(Labels labels, std::vector<std::string> troubles);
   Time NextDeadline() const;
   NodeView View(Now now, DocumentsSeen* seen) const;
@@ -135,6 +134,8 @@ class Node::Impl {
   void Apply(const SiteTroubles& input);
   void Apply(const MirrorsSeen& input);
   void Apply(const EnginesSeen& input);
+  void Apply(const BoxSeen& input) { SayBox(input.labels, input.troubles); }
+  void Apply(const FencesSeen& input) { SayFences(input.holds); }
   void Apply(const Happened& input) { Emit(input.decision); }
   void Apply(const LoadMeasured& input);
   void Apply(const LeaveRequested& input);
@@ -308,7 +309,6 @@ class Node::Impl {
   std::set<NodeId> drained_;
   std::set<NodeId> removed_;                       // by people
   std::vector<ClientWrite> early_writes_;          // came before the others were found
-  std::map<RequestId, std::string> authors_;       // of writes that are about to come
   std::map<std::string, std::string> changed_by_;  // by the document's key, until its event tells it
   Board board_;
   Agreement agreement_;

@@ -135,9 +135,8 @@ void Node::Impl::Apply(const ClientWrite& input) {
 }
 
 void Node::Impl::Take(const ClientWrite& write) {
-  const auto author = authors_.extract(write.request);
   for (const auto& [key, body] : write.documents) {
-    if (!author.empty()) changed_by_[key] = author.mapped();
+    if (!write.author.empty()) changed_by_[key] = write.author;
   }
   const auto fits = CheckFormats(write.documents, intent_.documents(), membership_.members());
   if (fits) return Intend(write);

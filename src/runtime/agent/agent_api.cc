@@ -112,8 +112,7 @@ void Agent::Write(std::vector<std::pair<std::string, DocumentBody>> documents, s
                     documents.end() - 1);
   const RequestId request{++next_request_};
   requests_[request] = std::move(done);
-  if (!author.empty()) node_->SayAuthor(request, std::move(author));
-  Feed(ClientWrite{request, std::move(documents)});
+  Feed(ClientWrite{request, std::move(documents), std::move(author)});
 }
 
 std::optional<TokenDoc> Agent::FindToken(const std::string& id) const {

@@ -15,13 +15,6 @@
 
 namespace hs {
 
-struct DoorSites {
-  std::map<std::string, std::string> certificates;  // host -> certificate, those above it, and key: PEM
-  std::string thumbprint;  // of the account with a certificate authority (RFC 7638); empty: there is none
-  std::vector<std::string> problems = {};  // for people, in words
-  friend bool operator==(const DoorSites&, const DoorSites&) = default;
-};
-
 // Lines of a door's frontend, once txn.host and txn.path are set: proofs for authorities, wildcard hosts, the way from HTTP
 // to HTTPS, and HSTS. `secure`: the frontend speaks HTTPS.
 std::string RenderSites(const DoorTable& table, const DoorConfig& config, bool secure);

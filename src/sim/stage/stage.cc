@@ -108,8 +108,7 @@ void Stage::Write(std::vector<std::pair<std::string, DocumentBody>> documents, s
                   std::function<void(Result<Stamp>)> done) {
   const RequestId request{++last_request_};
   requests_[request] = std::move(done);
-  if (!author.empty()) node_->SayAuthor(request, std::move(author));
-  Feed(ClientWrite{request, std::move(documents)});
+  Feed(ClientWrite{request, std::move(documents), std::move(author)});
 }
 
 void Stage::Deploy() {
