@@ -47,6 +47,8 @@ TEST(BondsTest, WhatMountsAVolumeStandsStillWhileItsBoxHoldsIt) {
         {VolumeKey(".data"), {.key = VolumeKey(".data"), .body = VolumeDoc{HoldOf("data"), holder}}}};
     BindServices(documents, services);
     EXPECT_EQ(services[0].fixed, holder == box) << "no load starts it meanwhile";
+    EXPECT_EQ(services[0].held, holder == box);
+    EXPECT_FALSE(services[1].held);
     return std::pair(services[0].replicas, services[1].replicas);
   };
   EXPECT_EQ(replicas(box), std::pair(0U, 1U));
