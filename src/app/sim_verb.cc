@@ -57,6 +57,10 @@ void Print(const sim::SwarmResult& result, double seconds, bool verbose) {
              result.Passed() ? "ok" : "FAILED");
   for (const auto& line : result.events) fmt::print("       {}\n", line);
   if (result.Passed() && !verbose) return;
+  std::string features;
+  for (const sim::Feature feature : result.features)
+    features += fmt::format("{}{}", features.empty() ? "" : ", ", sim::FeatureName(feature));
+  if (!features.empty()) fmt::print("       features: {}\n", features);
   for (const auto& line : result.violations) fmt::print("       violation: {}\n", line);
   for (const auto& line : result.not_converged) fmt::print("       not converged: {}\n", line);
   for (const auto& line : result.faults) fmt::print("       fault: {}\n", line);
@@ -137,7 +141,7 @@ void AddSimVerb(CLI::App& app, int& exit_code) {
   sim->add_option("--for", words->span, "virtual time with faults (default 60s)");
   sim->add_option("--fault-gap", words->fault_gap, "mean virtual time between faults (default 3s)");
   sim->add_flag("--once", words->once, "do not run each seed a second time to compare digests");
-  sim->add_flag("-v,--verbose", words->verbose, "print the faults of seeds that passed, too");
+  sim->add_flag("-v,--verbose", words->verbose, "print the features and faults of seeds that passed, too");
   sim->add_flag("--events", words->events, "print every event of every node");
   sim->add_option("--scale", words->scale,
                   "membership alone with so many nodes (10,100,1000): joins, losses, cuts; prints a table")

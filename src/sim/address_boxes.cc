@@ -16,12 +16,6 @@ constexpr Duration kAddressBusyStep = 15ms;
 constexpr Duration kSilentDoorTime = 1200ms;
 constexpr Duration kRenewerTakesOver = 1s;
 
-// Its HAProxy and its renewer were killed with its work.
-bool WasKilledWhole(const Host& host) {
-  const auto lives = [](const auto& entry) { return entry.second.alive; };
-  return host.node == nullptr && !host.processes.empty() && std::ranges::none_of(host.processes, lives);
-}
-
 }  // namespace
 
 AddressBoxes::AddressBoxes(World& world, const IpAddress& ip, Prng prng, Hooks hooks)
@@ -33,7 +27,7 @@ AddressBoxes::AddressBoxes(World& world, const IpAddress& ip, Prng prng, Hooks h
 
 bool AddressBoxes::DoorAnswers(HostIndex index) const {
   const Host& host = world_.host(index);
-  return host.powered && !WasKilledWhole(host) && world_.now() >= boxes_[index].door_down_until;
+  return host.powered && !host.killed_whole && world_.now() >= boxes_[index].door_down_until;
 }
 
 void AddressBoxes::OnStarted(Time, const Host& host) { StepAgent(host.index, true); }
@@ -63,7 +57,7 @@ void AddressBoxes::StepKernel(HostIndex index) {
   const Host& host = world_.host(index);
   Box& box = boxes_[index];
   if (host.node == nullptr) box.election.reset();
-  if (!host.powered || WasKilledWhole(host)) box.renewer = false;
+  if (!host.powered || host.killed_whole) box.renewer = false;
   if (box.renewer && !DoorAnswers(index)) box.term.reset();
   if (box.renewer) box.renewed = std::max(box.renewed, world_.now() - kRenewerTakesOver);
   if (!host.powered || world_.now() - box.renewed > kAddressLifetime) box.term.reset();

@@ -4,7 +4,6 @@
 
 #include "core/engines/life_cycle_status.h"
 #include "core/intent/desired.h"
-#include "core/intent/engine_notes.h"
 
 namespace hs::sim {
 namespace {
@@ -15,10 +14,14 @@ constexpr Duration kBusQuiet = 30s;
 
 }  // namespace
 
-BusService::BusService(World& world, Ledger& ledger, Prng prng, std::map<std::string, std::uint64_t>& counts)
-    : world_(world), ledger_(ledger), prng_(prng), counts_(counts), boxes_(world.size()) {
+BusService::BusService(World& world, Ledger& ledger, EngineHosts& engines, Prng prng,
+                       std::map<std::string, std::uint64_t>& counts)
+    : world_(world), ledger_(ledger), engines_(engines), prng_(prng), counts_(counts), boxes_(world.size()) {
   Write(0, true);
-  EachLook();
+  engines.Add(kBusRules, kBusLook,
+              [this](HostIndex host, const EngineFacts&, const std::optional<EngineChange>&) {
+                return EngineHosts::Seen{Follow(host), {}};
+              });
 }
 
 void BusService::Write(HostIndex host, bool deploys) {
@@ -49,51 +52,22 @@ void BusService::Schedule(Time end) {
   });
 }
 
-void BusService::EachLook() {
-  for (HostIndex host = 0; host < world_.size(); ++host) {
-    const Host& at = world_.host(host);
-    if (!at.Thinking()) continue;
-    if (!boxes_[host].cycle || boxes_[host].life != at.life)
-      boxes_[host] = {.life = at.life, .cycle = LifeCycle(kBusRules)};
-    if (!boxes_[host].writing) Govern(host);
-  }
-  world_.At(world_.now() + kBusLook, [this] { EachLook(); });
-}
-
-void BusService::Govern(HostIndex host) {
-  const Host& at = world_.host(host);
-  BoxPart& box = boxes_[host];
-  box.facts = at.node->FactsOf(Engine::kBus);
-  const Now now{world_.now(), at.node->MedianWall({world_.now(), world_.TrueWall() + ToMs(at.wall_skew)})};
-  LifeCycle::Actions actions = box.cycle->Step(now, box.facts);
-  if (auto documents = RosterWrites(Engine::kBus, actions.write, actions.forget); !documents.empty()) {
-    box.writing = true;
-    world_.Write(host, std::move(documents), [&box, life = at.life](const Result<Stamp>&) {
-      if (box.life == life) box.writing = false;
-    });
-  }
-  for (Decision& decision : actions.decisions) {
-    ++counts_["bus: " + decision.kind];
-    world_.Feed(host, Happened{std::move(decision)});
-  }
-  std::vector<EngineStatus> statuses = {Follow(host)};
-  if (!IsAtWork(box.facts)) statuses.clear();
-  if (statuses != box.told) world_.Feed(host, EnginesSeen{box.told = std::move(statuses)});
-}
-
 bool BusService::Calls(HostIndex from, HostIndex to) const {
   const BoxPart& box = boxes_[from];
   if (!box.server || !world_.host(from).Thinking() || world_.now() < box.unrouted_until) return false;
-  const EngineBox* other = BoxOf(box.facts, boxes_[to].facts.self);
-  return other != nullptr && other->present && SeatOf(*LiveRoster(box.facts.rosters), other->id) != nullptr;
+  const EngineBox* other = BoxOf(FactsOf(from), world_.host(to).disk.node);
+  return other != nullptr && other->present &&
+         SeatOf(*LiveRoster(FactsOf(from).rosters), other->id) != nullptr;
 }
 
 EngineStatus BusService::Follow(HostIndex host) {
   BoxPart& box = boxes_[host];
+  if (box.life != world_.host(host).life) box = {.life = world_.host(host).life};
+  const EngineFacts& facts = FactsOf(host);
   EngineStatus status{
-      .engine = Engine::kBus, .state = EngineState::kIdle, .knows = RostersMark(box.facts.rosters)};
-  const Roster* live = LiveRoster(box.facts.rosters);
-  const Seat* seat = live == nullptr ? nullptr : SeatOf(*live, box.facts.self);
+      .engine = Engine::kBus, .state = EngineState::kIdle, .knows = RostersMark(facts.rosters)};
+  const Roster* live = LiveRoster(facts.rosters);
+  const Seat* seat = live == nullptr ? nullptr : SeatOf(*live, facts.self);
   if (seat == nullptr) {
     box.server.reset();
     return status;
@@ -104,25 +78,34 @@ EngineStatus BusService::Follow(HostIndex host) {
     routes += other != host && Calls(host, other) && Calls(other, host);
   status.generation = live->generation;
   status.seat = seat->number;
-  status.state = box.server->Step(world_.now(), box.facts, routes);
+  status.state = box.server->Step(world_.now(), facts, routes);
   if (status.state == EngineState::kStalled) ++counts_["bus: looks at a stalled server"];
   return status;
 }
 
 std::string BusService::WhyUnwell(HostIndex host) const {
-  const EngineHealth standing = StandingOf(kBusRules, boxes_[host].facts);
+  const EngineHealth standing = StandingOf(kBusRules, FactsOf(host));
   const auto running =
       std::ranges::count_if(boxes_, [](const BoxPart& box) { return box.server.has_value(); });
-  const auto serving = std::ranges::count(standing.members, true, &EngineHealth::Place::serves);
-  if (!standing.serves) return "the bus does not serve: " + standing.why;
+  // A box sees only the servers of its own region.
+  const auto serves = [&](const EngineHealth::Place& place) {
+    if (!IsInAnotherRegion(FactsOf(host), place.box)) return place.serves;
+    const EngineHealth own = StandingOf(kBusRules, FactsOf(world_.IndexOf(place.box)));
+    const auto found = std::ranges::find(own.members, place.box, &EngineHealth::Place::box);
+    return found != own.members.end() && found->serves;
+  };
+  const auto serving = std::ranges::count_if(standing.members, serves);
+  if (serving == 0) return "the bus does not serve: " + standing.why;
   if (running != serving || std::cmp_not_equal(serving, standing.members.size()) ||
       std::cmp_not_equal(serving, std::min<std::size_t>(kBusRules.members, world_.size())))
     return "the bus has " + std::to_string(running) + " servers, of which " + std::to_string(serving) +
            " serve";
-  for (const BoxPart& box : boxes_) {
-    if (BusReporter(box.facts) != BusReporter(boxes_[host].facts)) return "boxes name different reporters";
-    if (std::ranges::count(standing.members, BusServersFor(box.facts).front(), &EngineHealth::Place::box) ==
-        0)
+  for (HostIndex other = 0; other < world_.size(); ++other) {
+    if (const std::string why = StandingOf(kBusRules, FactsOf(other)).why; !why.empty())
+      return "a box says that " + why;
+    if (BusReporter(FactsOf(other)) != BusReporter(FactsOf(host))) return "boxes name different reporters";
+    if (std::ranges::count(standing.members, BusServersFor(FactsOf(other)).front(),
+                           &EngineHealth::Place::box) == 0)
       return "a box tries a server that is gone";
   }
   return "";
@@ -132,8 +115,8 @@ void BusService::Settle(HostIndex host, Duration limit) {
   Write(host, true);
   // A roster may be whole for a moment on its way to a better one.
   const auto rests = [&] {
-    const std::vector<Roster> rosters = boxes_[host].facts.rosters;
-    const auto moves = [&] { return boxes_[host].facts.rosters != rosters || !WhyUnwell(host).empty(); };
+    const std::vector<Roster> rosters = FactsOf(host).rosters;
+    const auto moves = [&] { return FactsOf(host).rosters != rosters || !WhyUnwell(host).empty(); };
     return !world_.RunUntilTrue(kBusQuiet, moves, kBusLook);
   };
   for (const Time end = world_.now() + limit; !rests(); world_.RunFor(kBusLook)) {
@@ -142,9 +125,13 @@ void BusService::Settle(HostIndex host, Duration limit) {
     break;
   }
   Write(host, false);
-  const auto is_gone = [](const BoxPart& box) { return !box.server && !IsAtWork(box.facts); };
-  if (!world_.RunUntilTrue(
-          limit, [&] { return std::ranges::all_of(boxes_, is_gone); }, kBusLook))
+  const auto is_gone = [this] {
+    for (HostIndex i = 0; i < world_.size(); ++i) {
+      if (boxes_[i].server || IsAtWork(FactsOf(i))) return false;
+    }
+    return true;
+  };
+  if (!world_.RunUntilTrue(limit, is_gone, kBusLook))
     violations_.emplace_back("the bus has servers though nothing needs it");
 }
 

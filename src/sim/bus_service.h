@@ -18,13 +18,15 @@
 
 #include "core/bus/bus.h"
 #include "sim/checkers.h"
+#include "sim/engine_hosts.h"
 
 namespace hs::sim {
 
 class BusService {
  public:
   // `counts`: what was exercised, by name.
-  BusService(World& world, Ledger& ledger, Prng prng, std::map<std::string, std::uint64_t>& counts);
+  BusService(World& world, Ledger& ledger, EngineHosts& engines, Prng prng,
+             std::map<std::string, std::uint64_t>& counts);
 
   void Schedule(Time end);
   // Checks through `host`.
@@ -34,16 +36,11 @@ class BusService {
  private:
   struct BoxPart {
     std::uint32_t life = 0;
-    std::optional<LifeCycle> cycle;
     std::optional<BusRouteJudge> server;
-    EngineFacts facts;
-    std::vector<EngineStatus> told;
     Time unrouted_until{};
-    bool writing = false;
   };
 
-  void EachLook();
-  void Govern(HostIndex host);
+  const EngineFacts& FactsOf(HostIndex host) const { return engines_.FactsOf(Engine::kBus, host); }
   EngineStatus Follow(HostIndex host);
   bool Calls(HostIndex from, HostIndex to) const;
   void Write(HostIndex host, bool deploys);
@@ -51,6 +48,7 @@ class BusService {
 
   World& world_;
   Ledger& ledger_;
+  EngineHosts& engines_;
   Prng prng_;
   std::map<std::string, std::uint64_t>& counts_;
   std::vector<BoxPart> boxes_;

@@ -28,6 +28,7 @@ class Callers : public Watcher {
   // Runs for `span` with the same load. Answers how many replicas of these services started, which must be none.
   std::uint64_t HoldStill(Duration span);
 
+  Measurements& measurements() { return measurements_; }
   double BytesBetweenZones() const { return measurements_.BytesBetweenZones(); }
   // Without the noisy neighbours of `api`; before Begin.
   void OnlyApi() { others_.clear(); }

@@ -4,6 +4,7 @@
 #include <variant>
 
 #include "core/intent/bonds.h"
+#include "core/intent/mirror_notes.h"
 #include "core/model/places.h"
 #include "core/model/shutdown_label.h"
 #include "sim/spread_checker.h"
@@ -82,7 +83,10 @@ void SafetyChecker::CheckStop(Time now, const Host& host, ReplicaId id) {
   const auto process = host.processes.find(id);
   if (process == host.processes.end() || !process->second.Answers(now)) return;
   if (IsShuttingDown(*host.node->Members().at(host.disk.node).meta)) return;  // Reboots judges it
-  if (!BindingVolumes(process->second.spec).empty() && !host.node->MirrorOrders().empty())
+  const auto is_mirrored = [&](const std::string& volume) {
+    return MirrorOfVolume(host.node->MirrorOrders(), volume) != nullptr;
+  };
+  if (std::ranges::any_of(BindingVolumes(process->second.spec), is_mirrored))
     return;  // its mirror may stop it without an order: MirroredService judges it
   if (!sightings_.contains({id, host.index}))
     return;  // nobody has ever found it healthy: nothing is lost with it

@@ -44,6 +44,32 @@ std::optional<EngineListing> EtcdModel::List(HostIndex from, std::uint64_t gener
   return found->second.listing;
 }
 
+std::uint64_t EtcdModel::Known(HostIndex host) const {
+  return files_[host].box == world_.host(host).disk.node ? files_[host].generation : 0;
+}
+
+bool EtcdModel::Answers(HostIndex from, std::uint64_t generation) const {
+  const auto listing = List(from, generation);
+  return listing && listing->gate == EngineListing::Gate::kOpen;
+}
+
+bool EtcdModel::Decides(std::uint64_t generation) const {
+  for (HostIndex host = 0; host < world_.size(); ++host) {
+    if (world_.host(host).powered && Held(host).generation == generation && Answers(host, generation))
+      return true;
+  }
+  return false;
+}
+
+void EtcdModel::KeepMembersFile(HostIndex host, const EngineFacts& facts) {
+  const Roster* live = LiveRoster(facts.rosters);
+  const std::uint64_t held = Held(host).generation;
+  if (held != 0 && (live == nullptr || live->generation < held)) return;
+  const Roster* open = OpenRoster(facts.rosters);
+  if (open != nullptr && world_.host(host).disk_full) return;
+  files_[host] = {facts.self, open != nullptr ? open->generation : 0};
+}
+
 EngineStatus EtcdModel::Follow(HostIndex host, const EngineFacts& facts) {
   using Kind = MemberDuty::Kind;
   MemberDuty duty = DutyOf(facts.self, facts.rosters, Held(host));
@@ -51,6 +77,7 @@ EngineStatus EtcdModel::Follow(HostIndex host, const EngineFacts& facts) {
     LoseData(host);
     duty = DutyOf(facts.self, facts.rosters, {});
   }
+  KeepMembersFile(host, facts);
   const std::uint64_t generation = duty.seat.generation;
   EngineStatus status{
       .generation = generation, .seat = duty.seat.number, .knows = RostersMark(facts.rosters)};
@@ -104,8 +131,7 @@ void EtcdModel::Change(HostIndex from, const EngineChange& change) {
 
 std::optional<FenceKey> EtcdModel::Call(HostIndex from, std::uint64_t generation,
                                         const FenceLease::Ask& ask) {
-  const auto listing = List(from, generation);
-  if (!listing || listing->gate != EngineListing::Gate::kOpen) return std::nullopt;
+  if (!Answers(from, generation)) return std::nullopt;
   FenceKey& key = generations_.at(generation).key;
   if (!ask.expected) return key;
   if (ask.expected->generation != generation) return std::nullopt;

@@ -17,13 +17,19 @@ namespace hs::sim {
 
 class EtcdModel {
  public:
-  explicit EtcdModel(const World& world) : world_(world), disks_(world.size()) {}
+  explicit EtcdModel(const World& world) : world_(world), disks_(world.size()), files_(world.size()) {}
 
   // Does the duty of the box, as runtime/engines/etcd_driver.h does.
   EngineStatus Follow(HostIndex host, const EngineFacts& facts);
   std::optional<EngineListing> List(HostIndex from, std::uint64_t generation) const;
   void Change(HostIndex from, const EngineChange& change);
-  // A client's call for the one key. Nothing: no answer.
+  // The generation that clients on the box call; 0: none. It is a file, and needs no agent.
+  std::uint64_t Known(HostIndex host) const;
+  // The generation answers a client on this box.
+  bool Answers(HostIndex from, std::uint64_t generation) const;
+  // It is open, and a majority of its members reach each other.
+  bool Decides(std::uint64_t generation) const;
+  // A client's call for the fence's key. Nothing: no answer.
   std::optional<FenceKey> Call(HostIndex from, std::uint64_t generation, const FenceLease::Ask& ask);
 
   HeldSeat Held(HostIndex host) const;
@@ -36,17 +42,23 @@ class EtcdModel {
     NodeId box;  // a box with a new disk has another id
     HeldSeat held;
   };
+  struct MembersFile {
+    NodeId box;
+    std::uint64_t generation = 0;
+  };
   struct Generation {
     EngineListing listing;
     FenceKey key;
   };
 
+  void KeepMembersFile(HostIndex host, const EngineFacts& facts);
   std::vector<bool> Reached(HostIndex from) const;
   bool HasMajority(const EngineListing& listing, const std::vector<bool>& among) const;
   bool Holds(HostIndex host, const EngineListing& listing, const Seat& seat) const;
 
   const World& world_;
   std::vector<MemberDisk> disks_;
+  std::vector<MembersFile> files_;
   std::map<std::uint64_t, Generation> generations_;
 };
 

@@ -69,6 +69,7 @@ struct Host {
   bool powered = true;
   std::uint32_t power_losses = 0;
   bool paused = false;
+  bool killed_whole = false;   // the agent with its work and its helpers; until the next agent starts
   std::unique_ptr<Node> node;  // null: no agent runs
   std::uint32_t life = 0;   // raised when the agent starts or ends: what was meant for an earlier one is void
   std::deque<Input> inbox;  // arrived while paused

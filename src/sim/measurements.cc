@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <numeric>
+#include <utility>
 
 #include "core/observation/call_tracker.h"
 
@@ -57,7 +58,14 @@ double Measurements::BytesBetweenZones() const {
   return bytes_s;
 }
 
+void Measurements::Add(HostIndex host, ServiceLoad load) {
+  const std::string service = load.service;
+  services_[host][service] = std::move(load);
+}
+
 void Measurements::Report() {
+  const Duration pause = services_.empty() ? interval_ : 1s;
+  auto services = std::exchange(services_, {});
   std::vector<LoadReport> reports(world_.size());
   for (const Flow& flow : flows_) {
     const auto calls = CallsOf(flow, flow.bytes_s * (1 + flow.noise * (2 * prng_.Unit() - 1)));
@@ -68,11 +76,16 @@ void Measurements::Report() {
   for (HostIndex i = 0; i < world_.size(); ++i) {
     const Host& host = world_.host(i);
     if (!host.Thinking()) continue;
+    float cpu = 0;
+    for (auto& [name, load] : services[i]) {
+      cpu += load.cpu;
+      reports[i].services.push_back(std::move(load));
+    }
     reports[i].nodes.push_back(
-        {.node = host.disk.node, .cores = 4, .lag_ms = host.lag_ms, .counts_calls = true});
+        {.node = host.disk.node, .cpu = cpu, .cores = 4, .lag_ms = host.lag_ms, .counts_calls = true});
     world_.Feed(i, LoadMeasured{std::move(reports[i])});
   }
-  world_.At(world_.now() + interval_, [this] { Report(); });
+  world_.At(world_.now() + pause, [this] { Report(); });
 }
 
 }  // namespace hs::sim

@@ -1,9 +1,10 @@
-// What the agents of a simulated cluster measure where no requests come: an idle box, and calls between services.
+// What the agents of a simulated cluster measure once a second or less often: their box, requests, and calls between services.
 //
 // Real agents always measure, and their load reports carry news that others wait for. A call goes to the nearest replica
 // that answers. Each report's bytes are off by a random share, as those of a real load are.
 #pragma once
 
+#include <map>
 #include <string>
 #include <vector>
 
@@ -25,6 +26,8 @@ class Measurements {
   Measurements(World& world, Prng prng, Duration interval);
 
   void SetFlows(std::vector<Flow> flows) { flows_ = std::move(flows); }
+  // Goes into the box's next report, which replaces all that it reported before. Reports with requests are a second apart.
+  void Add(HostIndex host, ServiceLoad load);
   // What the flows send between zones as the replicas stand now, without noise.
   double BytesBetweenZones() const;
 
@@ -37,6 +40,7 @@ class Measurements {
   Prng prng_;
   Duration interval_;
   std::vector<Flow> flows_;
+  std::map<HostIndex, std::map<std::string, ServiceLoad>> services_;
 };
 
 // Replicas of the service that answer, by box.

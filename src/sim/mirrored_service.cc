@@ -16,16 +16,14 @@ namespace {
 
 constexpr const char* kMirroredStack = "vault";
 constexpr const char* kMirroredName = "vault-db";
-constexpr const char* kMirroredVolume = "vault_data";
 constexpr Duration kMirroredLook = 200ms;
 
 }  // namespace
 
-MirroredService::MirroredService(World& world, Ledger& ledger, Prng prng,
+MirroredService::MirroredService(World& world, Ledger& ledger, EtcdCluster& etcd, Prng prng,
                                  std::map<std::string, std::uint64_t>& counts)
-    : world_(world), ledger_(ledger), prng_(prng), counts_(counts), boxes_(world.size()) {
+    : world_(world), ledger_(ledger), etcd_(etcd), prng_(prng), counts_(counts), boxes_(world.size()) {
   if (prng_.Chance(0.5)) settings_.reset_max_bytes = 0;
-  etcd_from_ = world.now() + prng_.Between(0s, 8s);
   world.Watch(this);
   for (HostIndex i = 0; i < world.size(); ++i) {
     Host& host = world.host(i);
@@ -41,8 +39,6 @@ MirroredService::MirroredService(World& world, Ledger& ledger, Prng prng,
     return checker_.acknowledged() > 0;
   });
   if (prng_.Chance(0.7)) world.RunFor(8s);
-  if (prng_.Chance(0.5)) faults_ = {.lost_answer = 0.2, .late_call = 0.1, .slow = 0.01, .failed_task = 0.02};
-  for (auto& [id, mirror] : mirrors_) mirror->SetFaults(faults_);
 }
 
 void MirroredService::Deploy(HostIndex host, bool survives) {
@@ -57,6 +53,12 @@ void MirroredService::Deploy(HostIndex host, bool survives) {
 }
 
 void MirroredService::Schedule(Time end) {
+  if (prng_.Chance(0.5)) faults_ = {.lost_answer = 0.2, .late_call = 0.1, .slow = 0.01, .failed_task = 0.02};
+  for (auto& [id, mirror] : mirrors_) mirror->SetFaults(faults_);
+  Act(end);
+}
+
+void MirroredService::Act(Time end) {
   const Time next = world_.now() + prng_.Between(2s, 25s);
   if (next >= end) return;
   world_.At(next, [this, end] {
@@ -68,7 +70,7 @@ void MirroredService::Schedule(Time end) {
     } else if (world_.host(host).Thinking()) {
       Deploy(host, prng_.Chance(0.65));
     }
-    Schedule(end);
+    Act(end);
   });
 }
 
@@ -182,11 +184,8 @@ bool MirroredService::Connects(std::size_t a, std::size_t b) const {
   return world_.host(a).powered && world_.host(b).powered && (a == b || world_.network().OpenBothWays(a, b));
 }
 
-bool MirroredService::ReachesEtcd(std::size_t box) const {
-  for (std::size_t member = 0; member < 3; ++member)
-    if (Connects(box, member) && (Connects(member, (member + 1) % 3) || Connects(member, (member + 2) % 3)))
-      return true;
-  return false;
+bool MirroredService::ReachesEtcd(std::size_t box, std::uint64_t generation) const {
+  return etcd_.model().Answers(box, generation);
 }
 
 void MirroredService::Reported(std::size_t box, const std::string& id,
@@ -205,14 +204,19 @@ void MirroredService::Decided(std::size_t box, const Decision& decision) {
   });
 }
 
-std::string MirroredService::WhyUnsettled(bool survives) const {
+std::string MirroredService::WhyUnsettled(HostIndex asked, bool survives) const {
+  if (std::string why = survives ? etcd_.WhyNotWhole(asked) : ""; !why.empty()) return why;
   std::size_t users = 0;
   std::size_t in_step = 0;
   std::string copies;
   for (HostIndex host = 0; host < boxes_.size(); ++host) {
     for (const auto& [pid, mirror] : boxes_[host].users) users += (mirror != nullptr) == survives ? 1 : 2;
     for (const auto& [id, status] : boxes_[host].statuses) {
-      if (status.state == MirrorState::kWriting || status.state == MirrorState::kFollowing) ++in_step;
+      const MirrorRecord record = mirrors_.at(id)->etcd_record();
+      const bool recorded = record.generation == KnownEtcd(asked) &&
+                            std::ranges::count(record.in_step, world_.host(host).disk.node) > 0;
+      if (recorded && (status.state == MirrorState::kWriting || status.state == MirrorState::kFollowing))
+        ++in_step;
       copies += fmt::format("; {} has state {}: {}", world_.host(host).meta.name,
                             static_cast<int>(status.state), status.why);
     }
@@ -229,8 +233,8 @@ void MirroredService::Settle(HostIndex host, Duration limit) {
     Deploy(host, survives);
     world_.RunFor(3s);
     if (!world_.RunUntilTrue(
-            limit, [&] { return WhyUnsettled(survives).empty(); }, 500ms))
-      return checker_.Violated(WhyUnsettled(survives));
+            limit, [&] { return WhyUnsettled(host, survives).empty(); }, 500ms))
+      return checker_.Violated(WhyUnsettled(host, survives));
     world_.RunFor(1s);
   }
   settled_ = true;

@@ -48,7 +48,10 @@ void PortlessWorkers::Settle(HostIndex host) {
 }
 
 void PortlessWorkers::OnOutput(Time /*now*/, const Host& host, const Output& output) {
-  if (const auto* start = std::get_if<StartReplica>(&output)) ++starts_[{host.index, start->id}];
+  if (const auto* start = std::get_if<StartReplica>(&output)) {
+    ++starts_[{host.index, start->id}];
+    if (start->spec->name == kWorkersService) ++counts_["workers without a port started"];
+  }
   const auto* emit = std::get_if<EmitEvent>(&output);
   if (emit == nullptr || emit->event.kind != "plan.lost" || !emit->event.cause.contains("shims")) return;
   ++counts_["workers replaced by their shim port"];

@@ -98,6 +98,7 @@ void Reboots::PowerCycle(const Host& host) {
 }
 
 void Reboots::Settle() {
+  if (counts_["reboots"] == 0) Begin(prng_.Below(world_.size()));
   const auto all_back = [this] {
     return off_ == 0 && std::ranges::none_of(asked_, [this](const auto& entry) {
              return IsUnderWay(world_.host(entry.first));

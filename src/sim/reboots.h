@@ -23,7 +23,7 @@ class Reboots : public Watcher {
   Reboots(World& world, Ledger& ledger, Prng prng, std::map<std::string, std::uint64_t>& counts);
 
   void Schedule(Time end);
-  // Runs the world until every box is back.
+  // Runs the world until every box is back. Reboots one first, if the faults have let none get that far.
   void Settle();
 
   void OnOutput(Time now, const Host& host, const Output& output) override;

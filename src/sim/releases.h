@@ -39,6 +39,7 @@ class ReleaseChecker : public Watcher {
   void OnOutput(Time now, const Host& host, const Output& output) override;
   void OnStarted(Time now, const Host& host) override;
 
+  std::size_t migrations() const { return migrated_.size(); }  // that succeeded
   const std::vector<std::string>& violations() const { return violations_; }
 
  private:

@@ -90,6 +90,7 @@ void ReplicaAddresses::Attach(Host& host, const StartReplica& start) {
   const std::uint64_t seed = prng_.Chance(0.5) ? prng_.Below(kFewAddresses) : prng_.Next();
   const std::uint32_t number = ChooseAddress(kMeshRange, {}, seed, taken).value_or(0);
   HS_CHECK(number != 0);
+  ++counts_["replicas that got an address"];
   given_by_[number].insert(host.disk.node);
   boxes_[host.index].told.erase(start.id);
   Process& process = host.processes[start.id];

@@ -6,6 +6,22 @@ namespace hs::sim {
 namespace {
 
 constexpr const char* kStarvedStack = "hungry";
+constexpr Duration kPlanRests = 10s;  // longer than a move waits
+
+bool IsScheduled(const Node& node, const std::string& replica) {
+  return std::ranges::any_of(node.Services(), [&](const DesiredService& service) {
+    return service.spec.cron && replica.starts_with(service.spec.name + "-");
+  });
+}
+
+// Nothing is left that a plan may have to replace. With backups or a schedule the cluster is never steady for long.
+bool AllReplicasAreWell(const World& world) {
+  const auto is_well = [](const ReplicaStatus& status) { return IsServing(status) || HasSucceeded(status); };
+  for (HostIndex i = 0; i < world.size(); ++i) {
+    if (!std::ranges::all_of(world.host(i).node->OwnReplicas(), is_well)) return false;
+  }
+  return true;
+}
 
 }  // namespace
 
@@ -35,8 +51,10 @@ void Starvation::Drill() {
   spec.health.kind = HealthKind::kNone;
   const auto kept = world_.tunables().revisions_kept;
   ledger_.Write(0, DeployWrites(DocumentsOnFirst(), {kStarvedStack, {spec}}, kept));
-  world_.RunFor(10s);
-  judging_ = world_.RunUntilTrue(60s, [&] { return Converged(world_); });
+  planned_at_ = world_.now();
+  judging_ = world_.RunUntilTrue(3min, [&] {
+    return world_.now() >= planned_at_ + kPlanRests && Converged(world_, false) && AllReplicasAreWell(world_);
+  });
   if (judging_) ++counts_["clusters whose agents were all starved"];
 
   const Duration longest = prng_.Chance(0.5) ? prng_.Between(200ms, 2s) : prng_.Between(2s, 10s);
@@ -48,11 +66,14 @@ void Starvation::Drill() {
   world_.RunFor(5s);
 }
 
-void Starvation::OnOutput(Time /*now*/, const Host& host, const Output& output) {
+void Starvation::OnOutput(Time now, const Host& host, const Output& output) {
   const auto* emit = std::get_if<EmitEvent>(&output);
-  if (!judging_ || emit == nullptr) return;
+  if (emit == nullptr) return;
   const Event& event = emit->event;
-  if (event.kind == "plan.start" || event.kind == "plan.stop" || event.kind == "plan.lost")
+  const bool planned = event.kind == "plan.start" || event.kind == "plan.stop";
+  if (event.kind != "plan.lost" && (!planned || IsScheduled(*host.node, event.subject))) return;
+  planned_at_ = now;
+  if (judging_)
     violations_.push_back("agents were only starved, and " + host.meta.name + " says " + event.kind + " " +
                           event.subject + ": " + event.cause);
 }

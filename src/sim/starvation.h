@@ -1,6 +1,7 @@
 // All agents are short of CPU together: each runs only for an instant, at random moments.
 //
-// The checker allows no start and no stop of a replica meanwhile, nor in the 15 s after it.
+// The checker allows no start and no stop of a replica meanwhile, nor in the 15 s after it. The runs of a schedule
+// start and stop by the clock.
 #pragma once
 
 #include <cstdint>
@@ -33,6 +34,7 @@ class Starvation : public Watcher {
   Prng prng_;
   std::map<std::string, std::uint64_t>& counts_;
   bool judging_ = false;
+  Time planned_at_{};  // the last start or stop
   std::vector<std::string> violations_;
 };
 

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/time.h"
+#include "sim/features.h"
 
 namespace hs::sim {
 
@@ -19,14 +20,13 @@ struct SwarmOptions {
   Duration write_gap = 4s;  // mean time between people's writes
   Duration converge_within = 180s;
   bool random_tunables = true;
-  double garbage = 0.25;     // share of the seeds that start from random garbage
-  double regions = 0.25;     // share of the seeds in which so few boxes make several regions
   bool keep_events = false;  // every event of every node, in SwarmResult::events
 };
 
 struct SwarmResult {
   std::uint64_t seed = 0;
   std::size_t hosts = 0;
+  Features features;
   std::uint64_t digest = 0;  // equal on every run of the same seed and options
   std::uint64_t steps = 0;
   std::size_t acknowledged = 0;
@@ -40,6 +40,9 @@ struct SwarmResult {
 
   bool Passed() const { return violations.empty() && not_converged.empty(); }
 };
+
+// What the seed draws, without what the product cannot run on its boxes. A seed fails if one of these has done no work in it.
+Features FeaturesOf(std::uint64_t seed, const SwarmOptions& options);
 
 SwarmResult RunSeed(std::uint64_t seed, const SwarmOptions& options);
 

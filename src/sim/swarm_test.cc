@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <cstdlib>
+#include <set>
 
 #include "base/prng.h"
 
@@ -23,6 +24,27 @@ TEST(Swarm, EverySeedKeepsItsPromisesAndConverges) {
     EXPECT_TRUE(result.Passed()) << Explain(result);
     EXPECT_GT(result.acknowledged, 0u) << "people must have got something done in seed " << seed;
   }
+}
+
+// A seed fails if a feature that it has does no work, so these pairs really run together in tools/check.
+TEST(Swarm, EveryPairOfFeaturesOccursInTheFirst200Seeds) {
+  std::set<std::string> lacking;
+  const auto pair_of = [](Feature a, Feature b) {
+    return std::string(FeatureName(a)) + " with " + std::string(FeatureName(b));
+  };
+  for (const FeatureRow& a : FeatureTable()) {
+    for (const FeatureRow& b : FeatureTable()) {
+      if (a.feature < b.feature) lacking.insert(pair_of(a.feature, b.feature));
+    }
+  }
+  for (std::uint64_t seed = 1; seed <= 200; ++seed) {
+    const Features features = FeaturesOf(seed, {});
+    for (const Feature a : features) {
+      for (const Feature b : features) lacking.erase(pair_of(a, b));
+    }
+  }
+  // The product starts no etcd in a cluster with regions.
+  EXPECT_EQ(lacking, (std::set<std::string>{"regions with fences", "regions with mirrors"}));
 }
 
 TEST(Swarm, TheSameSeedLivesTheSameLife) {

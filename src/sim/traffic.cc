@@ -91,6 +91,10 @@ void Traffic::Tell(const TrafficSecond& second, const std::vector<std::uint32_t>
     load.cpu = static_cast<float>(second.completions / options_.per_replica_s * options_.cores) * work;
     load.replicas = by_host[i];
     if (load.arrivals_s > 0) load.latency = second.latency;
+    if (options_.reporter != nullptr) {
+      options_.reporter->Add(i, std::move(load));
+      continue;
+    }
     LoadReport report;
     report.nodes.push_back({.node = host.disk.node, .cpu = load.cpu, .cores = 4, .lag_ms = host.lag_ms});
     report.services.push_back(std::move(load));

@@ -14,6 +14,7 @@
 
 #include "base/prng.h"
 #include "core/model/load.h"
+#include "sim/measurements.h"
 #include "sim/request_queue.h"
 #include "sim/world.h"
 
@@ -21,10 +22,11 @@ namespace hs::sim {
 
 struct TrafficOptions {
   std::string service;
-  std::vector<double> rate;    // requests a second, by second
-  double per_replica_s = 100;  // requests one replica answers in a second
-  double deadline_s = 1;       // a request waits no longer
-  double cores = 1;            // that a replica uses at its capacity
+  std::vector<double> rate;          // requests a second, by second
+  double per_replica_s = 100;        // requests one replica answers in a second
+  double deadline_s = 1;             // a request waits no longer
+  double cores = 1;                  // that a replica uses at its capacity
+  Measurements* reporter = nullptr;  // null: these requests are all that agents measure
 };
 
 // One second as it was. Rates are per second.

@@ -9,6 +9,7 @@
 #include "base/overloaded.h"
 #include "core/intent/bonds.h"
 #include "core/intent/keys.h"
+#include "sim/mirrored_service.h"
 
 namespace hs::sim {
 namespace {
@@ -100,7 +101,7 @@ void VolumeHosts::FindWriters() {
     for (const auto& [id, process] : world_.host(i).processes) {
       if (!process.alive || process.spec.mounts.empty() || box.writers.contains(id)) continue;
       const std::vector<std::string> volumes = BindingVolumes(process.spec);
-      if (volumes.empty()) continue;
+      if (volumes.empty() || volumes.front() == kMirroredVolume) continue;
       const std::string& volume = volumes.front();
       std::vector<HostIndex> others;
       for (HostIndex other = 0; other < world_.size(); ++other) {

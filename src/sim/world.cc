@@ -150,7 +150,7 @@ void World::StartAgent(HostIndex index) {
   ++host.life;
   host.inbox.clear();
   host.tick_at = kNever;
-  host.paused = false;
+  host.paused = host.killed_whole = false;
   host.held.clear();
   host.redials.clear();
   host.disk.cluster = cluster_;
@@ -232,6 +232,9 @@ void World::ResumeAgent(HostIndex index) {
   const std::uint32_t life = host.life;
   for (Input& input : inbox) Deliver(index, life, std::move(input));
   if (host.life == life && host.Running()) Deliver(index, life, Tick{});
+  for (Watcher* watcher : watchers_) {
+    if (host.Thinking()) watcher->OnResumed(now_, host);
+  }
 }
 
 void World::WakeBox(HostIndex index) {
@@ -264,6 +267,7 @@ void World::PowerOn(HostIndex index) {
 void World::KillBox(HostIndex index) {
   Host& host = *hosts_[index];
   EndAgent(host, true);
+  host.killed_whole = true;
   for (auto& [id, process] : host.processes) {
     process.alive = false;
     process.term_signal = 9;

@@ -38,6 +38,7 @@ class Watcher {
   virtual void OnInput(Time, const Host&, const Input&) {}
   virtual void OnOutput(Time, const Host&, const Output&) {}
   virtual void OnStarted(Time, const Host&) {}  // an agent started; its BootState has been handed over
+  virtual void OnResumed(Time, const Host&) {}  // a paused agent runs again, and its timers are due
 };
 
 class World {

@@ -174,14 +174,15 @@ void MirrorHosts::Store(std::size_t box, const mirror::LocalState& state) {
   });
 }
 
-Answer MirrorHosts::Decide(const mirror::Call& call) {
-  if (std::exchange(generation_, around_.EtcdGeneration()) != around_.EtcdGeneration()) record_ = {};
-  if (generation_ == 0 || (call.next && call.next->generation != generation_))
-    return {.kind = Answer::Kind::kNoEtcd};
-  if (!call.next || (record_ != call.expected && record_ != *call.next))
-    return {.kind = Answer::Kind::kRead, .generation = generation_, .record = record_};
-  record_ = *call.next;
-  return {.kind = Answer::Kind::kSwapped, .generation = generation_};
+Answer MirrorHosts::Decide(std::uint64_t generation, const mirror::Call& call) {
+  if (generation == 0) return {.kind = Answer::Kind::kNoEtcd};
+  if (call.next && call.next->generation != generation) return {.error = "etcd was seeded anew"};
+  if (!around_.EtcdDecides(generation)) return {.error = "no answer"};
+  MirrorRecord& record = records_[generation];
+  if (!call.next || (record != call.expected && record != *call.next))
+    return {.kind = Answer::Kind::kRead, .generation = generation, .record = record};
+  record = *call.next;
+  return {.kind = Answer::Kind::kSwapped, .generation = generation};
 }
 
 void MirrorHosts::CallEtcd(std::size_t box, const mirror::Call& call,
@@ -189,13 +190,14 @@ void MirrorHosts::CallEtcd(std::size_t box, const mirror::Call& call,
   if (call.next && around_.trace)
     Trace(box, fmt::format("swaps {} for {}: {} in step, mark {}", call.expected.epoch, call.next->epoch,
                            call.next->in_step.size(), call.next->mark));
-  const bool sent = around_.EtcdGeneration() == 0 || around_.ReachesEtcd(box);
+  const std::uint64_t generation = around_.KnownEtcd(box);
+  const bool sent = generation == 0 || around_.ReachesEtcd(box, generation);
   const bool late = sent && prng_.Chance(faults_.late_call);
-  if (late) around_.After(prng_.Between(100ms, 8s), [this, call] { Decide(call); });
+  if (late) around_.After(prng_.Between(100ms, 8s), [this, generation, call] { Decide(generation, call); });
   if (!sent || late)
     return around_.After(prng_.Between(5ms, 2s), [then = std::move(done)] { then({.error = "no answer"}); });
-  around_.After(Delay(4ms) / 2, [this, call, then = std::move(done)]() mutable {
-    Answer answer = Decide(call);
+  around_.After(Delay(4ms) / 2, [this, generation, call, then = std::move(done)]() mutable {
+    Answer answer = Decide(generation, call);
     if (prng_.Chance(faults_.lost_answer)) answer = {.error = "no answer"};
     around_.After(Delay(4ms) / 2, [answer, last = std::move(then)] { last(answer); });
   });

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -56,7 +57,8 @@ class MirrorHosts {
   Drbd& drbd() { return drbd_; }
   const MirrorFaults& faults() const { return faults_; }
   mirror::Device DeviceOf(std::size_t box) const;
-  const MirrorRecord& etcd_record() const { return record_; }
+  // Of the newest generation that was called.
+  MirrorRecord etcd_record() const { return records_.empty() ? MirrorRecord{} : records_.rbegin()->second; }
   std::uint64_t LineageOf(std::size_t box) const { return boxes_.at(box).lineage; }
 
  private:
@@ -83,7 +85,7 @@ class MirrorHosts {
   void Observe(std::size_t box, mirror::Input input);
   void Store(std::size_t box, const mirror::LocalState& state);
   void CallEtcd(std::size_t box, const mirror::Call& call, std::function<void(const mirror::Answer&)> done);
-  mirror::Answer Decide(const mirror::Call& call);
+  mirror::Answer Decide(std::uint64_t generation, const mirror::Call& call);
   void RunHandler(std::size_t box, std::function<void(bool)> done);
   struct Handler;
   void Continue(const std::shared_ptr<Handler>& handler, const mirror::Fence::Next& next);
@@ -112,9 +114,8 @@ class MirrorHosts {
   std::vector<std::string> volumes_;  // in the order of their blocks
   std::uint64_t used_bytes_ = 0;
   std::uint64_t rounds_ = 0;
-  bool removed_ = false;          // its order has a tombstone
-  std::uint64_t generation_ = 0;  // of the etcd that has `record_`
-  MirrorRecord record_;
+  bool removed_ = false;                           // its order has a tombstone
+  std::map<std::uint64_t, MirrorRecord> records_;  // in etcd, by generation
 };
 
 }  // namespace hs::sim

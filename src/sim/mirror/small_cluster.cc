@@ -133,7 +133,7 @@ bool SmallCluster::Reaches(std::size_t a, std::size_t b) const {
   return boxes_[a].powered && boxes_[b].powered && !cuts_.contains({a, b}) && !cuts_.contains({b, a});
 }
 
-bool SmallCluster::ReachesEtcd(std::size_t box) const {
+bool SmallCluster::ReachesEtcd(std::size_t box, std::uint64_t /*generation*/) const {
   if (etcd_stopped_ || size() < 3) return false;
   for (std::size_t member = 0; member < 3; ++member)
     if (Reaches(box, member) && (Reaches(member, (member + 1) % 3) || Reaches(member, (member + 2) % 3)))

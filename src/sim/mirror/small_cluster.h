@@ -56,6 +56,7 @@ class SmallCluster : public Surroundings {
   void AddVolume(const std::string& volume, std::size_t box);
   void RemoveOrder();
 
+  std::uint64_t EtcdGeneration() const { return generation_; }  // 0: there is none
   MirrorHosts& hosts() { return hosts_; }
   MirrorChecker& checker() { return checker_; }
   const MirrorOrder& order() const { return order_; }
@@ -78,8 +79,9 @@ class SmallCluster : public Surroundings {
   void After(Duration delay, std::function<void()> action) override;
   std::optional<std::size_t> BoxIndex(NodeId box) const override;
   bool Connects(std::size_t a, std::size_t b) const override { return !mirror_links_cut_ && Reaches(a, b); }
-  std::uint64_t EtcdGeneration() const override { return generation_; }
-  bool ReachesEtcd(std::size_t box) const override;
+  std::uint64_t KnownEtcd(std::size_t /*box*/) const override { return generation_; }
+  bool ReachesEtcd(std::size_t box, std::uint64_t generation) const override;
+  bool EtcdDecides(std::uint64_t generation) const override { return generation == generation_; }
   std::map<std::string, Slots>& PlainVolumes(std::size_t box) override { return boxes_.at(box).plain; }
   void Reported(std::size_t box, const std::string& id, const std::optional<MirrorStatus>& status) override;
   void Decided(std::size_t box, const Decision& decision) override;

@@ -21,9 +21,12 @@ class Surroundings {
   virtual std::optional<std::size_t> BoxIndex(NodeId box) const = 0;
   // Both have power, and packets pass in both directions.
   virtual bool Connects(std::size_t a, std::size_t b) const = 0;
-  // Of the etcd that decides; 0: there is none.
-  virtual std::uint64_t EtcdGeneration() const = 0;
-  virtual bool ReachesEtcd(std::size_t box) const = 0;
+  // Of the etcd that the box calls; 0: it knows none.
+  virtual std::uint64_t KnownEtcd(std::size_t box) const = 0;
+  // A call from the box arrives at that etcd.
+  virtual bool ReachesEtcd(std::size_t box, std::uint64_t generation) const = 0;
+  // That etcd carries out a call that has arrived.
+  virtual bool EtcdDecides(std::uint64_t generation) const = 0;
   virtual std::map<std::string, Slots>& PlainVolumes(std::size_t box) = 0;
   // None: the box has forgotten the mirror.
   virtual void Reported(std::size_t box, const std::string& id,
