@@ -1,1 +1,1 @@
-hs_library(hs_bu_rules DEPS hs_engines)
+hs_library(hs_bus_rules DEPS hs_engines)
