@@ -12,7 +12,7 @@
 #include "bench/elasticity/cost.h"
 #include "bench/elasticity/trace.h"
 #include "bench/elasticity/world.h"
-#include "sim/hpa.h"
+#include "sim/load/hpa.h"
 
 namespace hs::elasticity {
 namespace {

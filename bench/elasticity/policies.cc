@@ -4,7 +4,7 @@
 
 #include "bench/elasticity/world.h"
 #include "core/control/scaler.h"
-#include "sim/hpa.h"
+#include "sim/load/hpa.h"
 
 namespace hs::elasticity {
 namespace {

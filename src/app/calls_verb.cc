@@ -5,7 +5,7 @@
 
 #include "app/own_verbs.h"
 #include "base/size_text.h"
-#include "sim/callers.h"
+#include "sim/placement/callers.h"
 
 namespace hs {
 namespace {

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "sim/safety_curve.h"
+#include "sim/load/safety_curve.h"
 
 namespace hs {
 

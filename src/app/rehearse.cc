@@ -9,8 +9,8 @@
 #include "app/cli/stacks/compose_file.h"
 #include "app/curve_text.h"
 #include "core/model/latency.h"
-#include "sim/rehearsal.h"
-#include "sim/trace.h"
+#include "sim/load/rehearsal.h"
+#include "sim/load/trace.h"
 #include "wire/compose/scalars.h"
 
 namespace hs {

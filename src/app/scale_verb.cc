@@ -9,7 +9,7 @@
 
 #include "app/crew/crew.h"
 #include "app/own_verbs.h"
-#include "sim/scale.h"
+#include "sim/membership/scale.h"
 
 namespace hs {
 namespace {

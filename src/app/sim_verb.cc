@@ -12,9 +12,9 @@
 #include "app/own_verbs.h"
 #include "app/rehearse.h"
 #include "app/stage/serve_stage.h"
-#include "sim/scenario.h"
-#include "sim/scenario_words.h"
-#include "sim/swarm.h"
+#include "sim/scenario/scenario.h"
+#include "sim/scenario/scenario_words.h"
+#include "sim/swarm/swarm.h"
 
 namespace hs {
 namespace {

@@ -7,7 +7,7 @@
 #include "core/intent/mirror_notes.h"
 #include "core/model/places.h"
 #include "core/model/shutdown_label.h"
-#include "sim/spread_checker.h"
+#include "sim/placement/spread_checker.h"
 
 namespace hs::sim {
 namespace {

@@ -1,7 +1,7 @@
 // People at work on the simulated cluster.
 #include "core/intent/desired.h"
 #include "core/model/places.h"
-#include "sim/faults.h"
+#include "sim/swarm/faults.h"
 
 namespace hs::sim {
 namespace {

@@ -4,7 +4,7 @@
 
 #include "base/check.h"
 #include "core/model/shim_port.h"
-#include "sim/portless_workers.h"
+#include "sim/stacks/portless_workers.h"
 #include "sim/world.h"
 
 namespace hs::sim {

@@ -1,6 +1,6 @@
 """Boxes that die just after a service has started there with a new volume.
 
-A service starts when other boxes know of its new volume: src/sim/fresh_volumes_test.cc and
+A service starts when other boxes know of its new volume: src/sim/volumes/fresh_volumes_test.cc and
 src/core/node/node_volumes_test.cc hold that. A container writes its first byte long after that moment, so this test holds
 what follows: no other box starts the service, and it comes back with its volume.
 """

@@ -4,7 +4,7 @@
 
 #include <numeric>
 
-#include "sim/scale.h"
+#include "sim/membership/scale.h"
 
 namespace hs {
 namespace {

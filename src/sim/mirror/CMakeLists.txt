@@ -1,1 +1,0 @@
-hs_library(hs_sim_mirror DEPS hs_mirror_rules)

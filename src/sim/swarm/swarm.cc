@@ -1,0 +1,345 @@
+#include "sim/swarm/swarm.h"
+
+#include <algorithm>
+#include <iterator>
+#include <memory>
+#include <optional>
+
+#include "sim/address/addresses.h"
+#include "sim/backup/databases.h"
+#include "sim/bus/bus_service.h"
+#include "sim/checkers.h"
+#include "sim/data/object_users.h"
+#include "sim/door/traffic.h"
+#include "sim/engines/etcd_cluster.h"
+#include "sim/fence/fenced_service.h"
+#include "sim/membership/starvation.h"
+#include "sim/mirror/mirrored_service.h"
+#include "sim/network/replica_addresses.h"
+#include "sim/nodes/reboots.h"
+#include "sim/placement/callers.h"
+#include "sim/placement/fragment_checkers.h"
+#include "sim/stacks/portless_workers.h"
+#include "sim/stacks/releases.h"
+#include "sim/stacks/timed_runs.h"
+#include "sim/swarm/faults.h"
+#include "sim/swarm/garbage.h"
+#include "sim/volumes/path_writers.h"
+#include "sim/world.h"
+
+namespace hs::sim {
+namespace {
+
+constexpr Duration kLastWriteTime = 500ms;  // until it is stored, a cluster looks converged without it
+
+WorldOptions DrawWorld(std::uint64_t seed, const SwarmOptions& options, Prng& prng) {
+  WorldOptions world;
+  world.seed = seed;
+  world.hosts = options.hosts_min + prng.Below(options.hosts_max - options.hosts_min + 1);
+  if (options.random_tunables) world.tunables = RandomTunables(prng);
+  world.network.latency_min = prng.Between(50us, 500us);
+  world.network.latency_max =
+      world.network.latency_min + prng.Between(100us, prng.Chance(0.2) ? Duration(30ms) : Duration(2ms));
+  if (Draws(seed, Feature::kZones)) world.zones = {"a", "b", "c"};
+  if (Draws(seed, Feature::kRegions)) {
+    Prng sizes = GeneratorOf(seed, Feature::kRegions);
+    world.tunables.region_max =
+        std::max<std::int64_t>(2, static_cast<std::int64_t>(world.hosts / 4 + sizes.Below(world.hosts / 2)));
+  }
+  return world;
+}
+
+class EventKeeper : public Watcher {
+ public:
+  explicit EventKeeper(std::vector<std::string>& events) : events_(events) {}
+  void OnOutput(Time now, const Host& host, const Output& output) override {
+    const auto* emit = std::get_if<EmitEvent>(&output);
+    if (emit == nullptr) return;
+    events_.push_back(std::to_string(ToSeconds(now.time_since_epoch()) - 3600) + " s, " + host.meta.name +
+                      ": " + emit->event.kind + " " + emit->event.subject + ": " + emit->event.cause);
+  }
+
+ private:
+  std::vector<std::string>& events_;
+};
+
+// The world and the checkers of one seed, and its phases in their order.
+class SeedRun {
+ public:
+  SeedRun(std::uint64_t seed, const SwarmOptions& options);
+
+  void Boot();
+  // Deploys what each feature needs. Then come the drills, so that they meet all other features.
+  void BeginFeatures();
+  void RunFaults();
+  void Settle();
+  SwarmResult Judge();
+
+ private:
+  bool Has(Feature feature) const { return result_.features.contains(feature); }
+  Prng PrngOf(Feature feature) const { return GeneratorOf(result_.seed, feature); }
+  void BeginCalls();
+  void BeginTraffic();
+  bool HasWorked(Feature feature) const;
+
+  const SwarmOptions& options_;
+  SwarmResult result_;
+  std::map<std::string, std::uint64_t>& counts_ = result_.volume_counts;
+  Prng prng_;
+  World world_;
+  Ledger ledger_{world_};
+  SafetyChecker safety_{world_};
+  AllotmentChecker allotments_{world_};
+  SingletonChecker singletons_{world_};
+  ReleaseChecker second_deploys_;
+  EventKeeper events_{result_.events};
+  EngineHosts engines_{world_, counts_};
+  ObjectUsers objects_;
+  bool had_regions_ = false;
+  bool switches_calls_ = false;  // as the faults begin
+
+  std::optional<FaultInjector> faults_;
+  std::optional<Workload> people_;
+  std::optional<Measurements> measurements_;  // unless callers_ has them
+  std::vector<std::unique_ptr<Traffic>> traffic_;
+  std::optional<Callers> callers_;
+  std::optional<Releases> releases_;
+  std::optional<Databases> databases_;
+  std::optional<EtcdCluster> etcd_;
+  std::optional<MirroredService> mirrored_;
+  std::optional<FencedService> fenced_;
+  std::optional<BusService> bus_;
+  std::optional<TimedRuns> runs_;
+  std::optional<PathWriters> paths_;
+  std::optional<ReplicaAddresses> containers_;
+  std::optional<Addresses> addresses_;
+  std::optional<PortlessWorkers> workers_;
+  std::optional<Starvation> starvation_;
+  std::optional<Reboots> reboots_;
+};
+
+SeedRun::SeedRun(std::uint64_t seed, const SwarmOptions& options)
+    : options_(options),
+      prng_(seed),
+      world_(DrawWorld(seed, options, prng_)),
+      objects_(world_, Prng(Mix64(seed ^ 0x0b1ec7ULL)), result_.object_counts) {
+  result_.seed = seed;
+  result_.hosts = world_.size();
+  result_.features = FeaturesOf(seed, options);
+  world_.Watch(&safety_);
+  world_.Watch(&allotments_);
+  world_.Watch(&singletons_);
+  world_.Watch(&second_deploys_);
+  if (options.keep_events) world_.Watch(&events_);
+}
+
+// Starts every agent, one after the other, and waits until they know each other.
+void SeedRun::Boot() {
+  Prng garbage = PrngOf(Feature::kGarbage);
+  if (Has(Feature::kGarbage)) ScatterGarbage(world_, garbage);
+  for (HostIndex i = 0; i < world_.size(); ++i) {
+    world_.StartAgent(i);
+    world_.RunFor(prng_.Between(1ms, 300ms));
+  }
+  world_.RunUntilTrue(60s, [&] { return Converged(world_, false); });
+  if (Has(Feature::kGarbage)) TellStalePlans(world_, garbage);
+  had_regions_ = !world_.host(0).node->View({world_.now(), 0}).regions.empty();
+}
+
+void SeedRun::BeginCalls() {
+  Prng prng = PrngOf(Feature::kCalls);
+  const auto replicas = static_cast<std::uint32_t>(2 + prng.Below(5));
+  callers_.emplace(world_, ledger_, prng.Fork(), replicas, false).Begin();
+  switches_calls_ = prng.Chance(0.5);
+}
+
+// People who use the services that scale: steps and lulls, then a steady load for the end.
+void SeedRun::BeginTraffic() {
+  Prng prng = PrngOf(Feature::kTraffic);
+  const auto changing = static_cast<std::size_t>(ToMs(options_.faults_for) / 1000);
+  const auto steady = static_cast<std::size_t>(ToMs(options_.converge_within) / 1000) + 60;
+  for (const char* service : {"shop1", "blog1"}) {
+    TrafficOptions of{.service = service, .reporter = callers_ ? &callers_->measurements() : &*measurements_};
+    double rate = 0;
+    for (std::size_t second = 0; second < changing + steady; ++second) {
+      if (second % 10 == 0 && second < changing) rate = prng.Chance(0.3) ? 0 : prng.Unit() * 700;
+      of.rate.push_back(rate);
+    }
+    traffic_.push_back(std::make_unique<Traffic>(world_, prng.Fork(), std::move(of)));
+    traffic_.back()->Start();
+  }
+}
+
+void SeedRun::BeginFeatures() {
+  using enum Feature;
+  if (Has(kCalls)) BeginCalls();
+  if (Has(kReleases)) releases_.emplace(world_, ledger_, PrngOf(kReleases));
+  if (Has(kPaths)) paths_.emplace(world_, ledger_, PrngOf(kPaths), counts_);
+  if (Has(kPortlessWorkers)) workers_.emplace(world_, ledger_, PrngOf(kPortlessWorkers), counts_);
+  if (Has(kFences) || Has(kMirrors)) etcd_.emplace(world_, ledger_, engines_, prng_.Fork());
+  if (Has(kMirrors)) mirrored_.emplace(world_, ledger_, *etcd_, PrngOf(kMirrors), counts_);
+  if (Has(kBackups)) databases_.emplace(world_, ledger_, PrngOf(kBackups), counts_).Begin();
+  if (Has(kFences)) fenced_.emplace(world_, ledger_, *etcd_, PrngOf(kFences), counts_);
+  if (Has(kBus)) bus_.emplace(world_, ledger_, engines_, PrngOf(kBus), counts_);
+  if (Has(kSchedules)) runs_.emplace(world_, ledger_, PrngOf(kSchedules), counts_);
+  if (Has(kReplicaAddresses)) containers_.emplace(world_, ledger_, PrngOf(kReplicaAddresses), counts_);
+  if (Has(kReboots)) reboots_.emplace(world_, ledger_, PrngOf(kReboots), counts_);
+  if (Has(kFloatingAddress)) {
+    Prng prng = PrngOf(kFloatingAddress);
+    const bool has_command = prng.Chance(0.5);
+    addresses_.emplace(world_, ledger_, prng, has_command, counts_);
+  }
+  if (Has(kStarvation)) starvation_.emplace(world_, ledger_, PrngOf(kStarvation), counts_).Drill();
+  if (addresses_) addresses_->Drill();
+  if (workers_) workers_->Drill();
+  if (!callers_) measurements_.emplace(world_, prng_.Fork(), 1s);
+  if (switches_calls_) callers_->Switch();
+  if (Has(kTraffic)) BeginTraffic();
+}
+
+void SeedRun::RunFaults() {
+  std::vector<Fault> kinds = FaultInjector::RandomSubset(prng_);
+  // The injector loses a disk only while it knows that enough boxes hold each write, and it knows neither reboots nor mirrors.
+  if (reboots_ || mirrored_) std::erase(kinds, Fault::kNewDisk);
+  faults_.emplace(world_, std::move(kinds), options_.fault_gap, prng_.Fork());
+  faults_->AimWith([this](HostIndex drawn) {
+    if (mirrored_) drawn = mirrored_->Aim(drawn);
+    return databases_ ? databases_->Aim(drawn) : drawn;
+  });
+  const Time end = world_.now() + options_.faults_for;
+  people_.emplace(world_, ledger_, prng_.Fork()).Schedule(end, options_.write_gap);
+  const auto schedule = [end](auto&... parts) { ((parts ? parts->Schedule(end) : void()), ...); };
+  schedule(faults_, databases_, etcd_, mirrored_, paths_, runs_, fenced_, bus_, containers_, reboots_,
+           addresses_, releases_);
+  objects_.Schedule(end);
+  world_.RunUntil(end);
+}
+
+void SeedRun::Settle() {
+  const Duration limit = options_.converge_within;
+  world_.HealEverything();
+  if (reboots_) reboots_->Settle();
+  world_.RunFor(30s);  // what was held up arrives; clocks are believed again
+  people_->Settle(0);
+  if (releases_) releases_->Settle(0);
+  if (workers_) workers_->Settle(0);
+  if (databases_) databases_->Settle(0);
+  if (etcd_) etcd_->Heal(0);
+  if (paths_) paths_->Settle(0);
+  if (fenced_) fenced_->Settle(0, limit);
+  if (mirrored_) mirrored_->Settle(0, limit);
+  if (bus_) bus_->Settle(0, limit);
+  if (etcd_) etcd_->AwaitEnd(limit);
+  if (containers_) containers_->Settle(limit);
+  const Time healed = world_.now();
+  if (runs_) runs_->Settle(0, limit);
+  world_.RunFor(kLastWriteTime);
+  world_.RunUntilTrue(
+      limit, [&] { return Converged(world_); }, 500ms);
+  result_.converged_after = world_.now() - healed;
+  result_.not_converged = NotConverged(world_);
+  if (addresses_) addresses_->Settle();
+  if (!callers_) return;
+  callers_->AwaitFollowing();
+  callers_->HoldStill(4min);
+  ++counts_["services that followed their calls"];
+}
+
+bool SeedRun::HasWorked(Feature feature) const {
+  const auto counted = [this](const char* what) { return counts_.contains(what) && counts_.at(what) > 0; };
+  const auto was_served = [](const TrafficSecond& second) { return second.ready > 0; };
+  switch (feature) {
+    case Feature::kGarbage:
+    case Feature::kZones:
+      return true;  // the boxes start with them
+    case Feature::kRegions:
+      return had_regions_;
+    case Feature::kTraffic:
+      return std::ranges::any_of(traffic_.front()->past(), was_served);
+    case Feature::kCalls:
+      return counted("services that followed their calls");
+    case Feature::kReleases:
+      return second_deploys_.migrations() > 0;
+    case Feature::kBackups:
+      return counted("rows written");
+    case Feature::kMirrors:
+      return counted("mirror.recorded") && counted("mirror.in-step");
+    case Feature::kFences:
+      return counted("etcd: fence.taken");
+    case Feature::kBus:
+      return counted("bus: engine.opened");
+    case Feature::kSchedules:
+      return counted("scheduled runs");
+    case Feature::kPaths:
+      return counted("writers of a path started");
+    case Feature::kReplicaAddresses:
+      return counted("replicas that got an address");
+    case Feature::kFloatingAddress:
+      return counted("address takeovers");
+    case Feature::kPortlessWorkers:
+      return counted("workers without a port started");
+    case Feature::kStarvation:
+      return counted("clusters whose agents were all starved");
+    case Feature::kReboots:
+      return counted("reboots");
+  }
+  return false;
+}
+
+SwarmResult SeedRun::Judge() {
+  std::vector<std::string>& violations = result_.violations;
+  const auto collect = [&](const auto&... parts) {
+    ((parts ? void(std::ranges::copy(parts->violations(), std::back_inserter(violations))) : void()), ...);
+  };
+  for (const auto* more : {&safety_.violations(), &allotments_.violations(), &singletons_.violations(),
+                           &second_deploys_.violations()})
+    violations.insert(violations.end(), more->begin(), more->end());
+  collect(callers_, databases_, etcd_, mirrored_, reboots_, fenced_, bus_, containers_, addresses_, workers_,
+          paths_, runs_, starvation_);
+  for (HostIndex i = 0; i < world_.size(); ++i) {
+    for (const std::string& loss : ledger_.Missing(i))
+      violations.push_back(world_.host(i).meta.name + " " + loss);
+  }
+  objects_.Finish(violations);
+  for (const Feature feature : result_.features) {
+    if (!HasWorked(feature))
+      violations.push_back("the seed has the feature '" + std::string(FeatureName(feature)) +
+                           "', which did no work");
+  }
+  result_.acknowledged = ledger_.acknowledged();
+  result_.faults = faults_->log();
+  result_.steps = world_.steps();
+  // The last draw differs when any earlier one was made or left out.
+  result_.digest = world_.digest() ^ prng_.Next();
+  return result_;
+}
+
+}  // namespace
+
+Features FeaturesOf(std::uint64_t seed, const SwarmOptions& options) {
+  Features features;
+  for (const FeatureRow& row : FeatureTable()) {
+    if (Draws(seed, row.feature)) features.insert(row.feature);
+  }
+  Prng prng(seed);
+  const WorldOptions world = DrawWorld(seed, options, prng);
+  features.erase(Feature::kRegions);
+  if (std::cmp_greater(world.hosts, world.tunables.region_max)) features.insert(Feature::kRegions);
+  // etcd needs three boxes, in one region. A box with a new disk is counted twice for a moment.
+  if (world.hosts < 3 || std::cmp_greater_equal(world.hosts, world.tunables.region_max)) {
+    features.erase(Feature::kFences);
+    features.erase(Feature::kMirrors);
+  }
+  return features;
+}
+
+SwarmResult RunSeed(std::uint64_t seed, const SwarmOptions& options) {
+  SeedRun run(seed, options);
+  run.Boot();
+  run.BeginFeatures();
+  run.RunFaults();
+  run.Settle();
+  return run.Judge();
+}
+
+}  // namespace hs::sim
