@@ -1,3 +1,14 @@
+# hs_optimized_first(PROGRAM): links the optimized libraries (precompiled.cmake) before all else. The linker keeps the first copy of
+# each template, and with the unoptimized copies the simulator takes more than twice as long.
+function(hs_optimized_first program)
+  get_property(libraries GLOBAL PROPERTY hs_optimized)
+  if(libraries)
+    list(TRANSFORM libraries REPLACE ".+" "$<TARGET_FILE:\\0>" OUTPUT_VARIABLE files)
+    target_link_options(${program} PRIVATE -Wl,--whole-archive ${files} -Wl,--no-whole-archive)
+    target_link_libraries(${program} PRIVATE ${libraries})
+  endif()
+endfunction()
+
 # hs_library(NAME [DEPS target...] [SKIP file...] [SHARDS n] [SIMULATES]): a static library of every *.cc beside it and in its
 # subfolders that have no CMakeLists.txt, and one test program NAME_test of every *_test.cc, registered with ctest. So no test
 # can exist without being built. Tests that take minutes run as SHARDS parts, on several processors. Tests that are marked
