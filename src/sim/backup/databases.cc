@@ -57,7 +57,8 @@ void Databases::Deploy(HostIndex host, const Documents& documents, const StackSp
 void Databases::Begin() {
   const std::string& volume = plan_.volume;
   checker_.Allow(volume);
-  if (!plan_.outside.empty() && prng_.Chance(0.6)) {
+  const bool inherits = !plan_.outside.empty() && prng_.Chance(0.6);
+  if (inherits) {
     checker_.Inherited(volume);
     const StoredBackup left{.name = BackupName(volume, world_.TrueWall() - 1000, !plan_.by.empty()),
                             .rows = hosts_.NewRows(10),
@@ -72,6 +73,8 @@ void Databases::Begin() {
     return true;
   };
   if (!world_.RunUntilTrue(30s, is_placed)) checker_.MayBeMadeTwice(volume);
+  // A fault may take the disk at once, and the database would then never run. A first restore is to meet the faults.
+  if (!inherits) world_.RunUntilTrue(30s, [&] { return counts_.contains("rows written"); });
 }
 
 void Databases::Schedule(Time end) {
