@@ -414,6 +414,18 @@ TEST(Codec, ARegionsSummaryCarriesTheAddressesOfContainers) {
   EXPECT_EQ(std::get<RegionReport>(*std::get<RecordPush>(*back).records.at(0).body), summary);
 }
 
+TEST(Codec, ARegionsSummaryCarriesExcerptsOfReports) {
+  RandomMessages random(1);
+  RegionReport summary = random.Levels();
+  const NodeReport idle{.engines = {{.state = EngineState::kIdle, .knows = 7}}};
+  summary.excerpts = {{{random.Bytes<NodeId>()}, idle}};
+  const Record record{.key = {RecordKind::kRegionReport, random.Bytes<NodeId>(), 0},
+                      .body = std::make_shared<const RecordBody>(summary)};
+  const auto back = DecodeLinkMessage(EncodeLinkMessage(RecordPush{{record}, true}));
+  ASSERT_TRUE(back) << back.error().message;
+  EXPECT_EQ(std::get<RegionReport>(*std::get<RecordPush>(*back).records.at(0).body), summary);
+}
+
 TEST(Codec, AnAbsurdClockCostsNobodyItsMembership) {
   for (const WallMs wall :
        {std::numeric_limits<WallMs>::min(), WallMs{-1}, std::numeric_limits<WallMs>::max()}) {

@@ -198,6 +198,18 @@ static void Pack(const RegionReport& in, pb::RegionReport& out) {
   }
   out.set_division_sequence(in.division_sequence);
   out.set_documents(in.documents);
+  for (const ReportExcerpt& excerpt : in.excerpts) {
+    auto& packed = *out.add_excerpts();
+    for (const NodeId& box : excerpt.boxes) packed.add_boxes(BytesOf(box));
+    Pack(excerpt.report, *packed.mutable_report());
+  }
+}
+
+static void Unpack(const pb::ReportExcerpt& in, ReportExcerpt& out, Check& check) {
+  if (!check.TakeCount(in.boxes_size(), kMembersMax, "boxes")) return;
+  for (const auto& box : in.boxes()) check.TakeId(box, out.boxes.emplace_back(), "boxes");
+  NeedAscending(out.boxes, "boxes", check, [](const NodeId& box) { return box; });
+  Unpack(in.report(), out.report, check);
 }
 
 static void Unpack(const pb::Shortage& in, Shortage& out, Check& check) {
@@ -229,6 +241,7 @@ static void Unpack(const pb::RegionReport& in, RegionReport& out, Check& check) 
   NeedAscending(out.division, "division", check, [](const RegionShare& share) { return share.region; });
   out.division_sequence = in.division_sequence();
   out.documents = in.documents();
+  UnpackList(in.excerpts(), out.excerpts, kMembersMax, "excerpts", check);
 }
 
 static void Pack(const Event& in, pb::Event& out) {

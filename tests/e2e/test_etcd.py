@@ -137,6 +137,25 @@ class OwnCluster(Fenced, ClusterCase):
 
 
 @needs_etcd
+@long_only
+class Regions(OwnCluster):
+    EXTRA = (*OwnCluster.EXTRA, "--set", "region_max=2")
+
+    def test_it_starts_although_no_region_has_three_boxes(self):
+        self.begin(5, "127.53.1.1")
+        self.wait(lambda: any(e["kind"] == "region.split" for e in self.events()), "the cluster has regions")
+        self.cluster.deploy(self.stack())
+        drained = self.seated()[0]
+        self.runner()
+        self.cluster.cli("drain", drained.name, timeout=PATIENCE)
+        self.seated(without=drained)
+        self.runner(but=drained)
+        self.cluster.cli("rm", "test")
+        self.wait(lambda: not any(map(members_on, self.cluster.nodes)), "no member runs")
+        self.assert_never_two(runs=1)
+
+
+@needs_etcd
 class Life(OwnCluster):
     def test_it_is_grown_adopted_replaced_and_shrunk(self):
         self.begin(4, "127.35.30.1")

@@ -81,7 +81,7 @@ void EngineMetrics(const NodeView& view, Exposition& out) {
 }
 
 void AddEngineAlerts(const NodeView& view, std::vector<Alert>& alerts) {
-  if (!view.regions.empty()) return;  // the members may be in other regions, whose reports are not here
+  if (RegionsHideEngines(view)) return;
   for (const auto& [name, standing] : EnginesInUse(view)) {
     // Two boxes have no etcd, and `deploy` has said so.
     if (!standing.needed || standing.serves || (standing.absent && name == "etcd")) continue;

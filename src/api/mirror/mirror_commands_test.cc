@@ -138,9 +138,11 @@ TEST_F(MirrorCommands, ADeploySaysWhenTheClusterGetsNoEtcd) {
   EXPECT_THAT(remarks(), ::testing::IsEmpty());
   view_.regions.resize(2);
   view_.joined = true;
+  for (Member& member : view_.members) member.meta.Edit().version = "0.4.0";
+  EXPECT_THAT(remarks(), ::testing::IsEmpty()) << "regions alone are no obstacle";
+  for (Member& member : view_.members) member.meta.Edit().version = "0.3.0";
   EXPECT_THAT(remarks(), ::testing::ElementsAre(Says("starts no etcd: billing will not start")));
   EXPECT_THAT(Remarks(1), Says("starts no etcd, so a person takes over"));
-  for (Member& member : view_.members) member.meta.Edit().version = "0.3.0";
   EXPECT_THAT(EtcdStanding(view_).why, Says("does not start in a cluster with regions"));
   view_.regions.clear();
   view_.members.pop_back();

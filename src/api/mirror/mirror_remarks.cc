@@ -102,8 +102,8 @@ void AddEtcdRemarks(const NodeView& view, bool survives, const std::vector<std::
     return box.state != MemberState::kLeft && !IsRemoved(view, box.id);
   });
   const bool has_etcd = (survives || !fenced.empty()) && EtcdStanding(view).generation != 0;
-  const bool too_large = !view.regions.empty() && !has_etcd;
-  constexpr const char* kNoEtcd = "a cluster with regions, above 64 boxes, starts no etcd";
+  const bool too_large = RegionsHideEngines(view) && !has_etcd;
+  constexpr const char* kNoEtcd = "a cluster with regions and a box before version 0.4 starts no etcd";
   if (survives && too_large)
     remarks.push_back(
         fmt::format("{}, so a person takes over when a box is lost (homeostat volume takeover)", kNoEtcd));

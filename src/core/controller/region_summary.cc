@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/controller/counts.h"
+#include "core/regions/excerpts.h"
 
 namespace hs {
 namespace {
@@ -33,6 +34,7 @@ RegionReport SummaryOf(const Sight& sight, const PlanDraft& draft, const NodeRep
   summary.documents = sight.DocumentsHere();
   if (!sight.map.Several()) return summary;
   summary.held = AllotmentsHere(sight, true);
+  if (ExcerptsArrive(sight.members)) summary.excerpts = ExcerptsOf(sight.Here(), reports);
   std::map<std::string, ServiceInRegion> services;
   std::map<std::string, std::map<NodeId, ServiceAtNode>> at;
   std::set<ReplicaId> leaving;

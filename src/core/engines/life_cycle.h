@@ -43,10 +43,9 @@ struct EngineBox {
   std::string name;
   std::string zone;
   bool present = false;
-  bool leaving = false;  // drained: it gives its seat to another box, if there is one
-  bool unfit = false;    // it gets no new seat: it shuts down, or its disk takes no writes
-  std::optional<EngineStatus>
-      status;  // of a present box; nothing: it has not reported, or is in another region
+  bool leaving = false;                // drained: it gives its seat to another box, if there is one
+  bool unfit = false;                  // it gets no new seat: it shuts down, or its disk takes no writes
+  std::optional<EngineStatus> status;  // of a present box; nothing: its report has not arrived
 };
 
 // What an exclusive engine says of itself, through its majority.
@@ -78,7 +77,7 @@ struct EngineFacts {
   std::vector<EngineBox> boxes;  // sorted by id
   bool decides = false;          // this node is the one that decides
   NodeId self;
-  bool partial = false;  // there are regions, and only the boxes of one have a status
+  bool partial = false;  // only the boxes of one region have a status: a box runs a version before 0.4
 };
 
 class LifeCycle {

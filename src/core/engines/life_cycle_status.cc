@@ -74,8 +74,8 @@ std::string WhyNoneIsOpen(const EngineRules& rules, const EngineFacts& facts) {
     return name + " starts only with more than half of the boxes: " + AwayRemedy(away);
   if (rules.exclusive && facts.partial)
     return name +
-           " does not start in a cluster with regions, which has more than 64 boxes: no mirror fails over by "
-           "itself, and no service with x-singleton: fence runs";
+           " does not start in a cluster with regions while a box runs a version before 0.4: upgrade all "
+           "boxes";
   const std::vector<std::string> unable = UnableBoxes(facts);
   const std::string causes = unable.empty() ? "" : "; " + FewOf(unable, "; ");
   const std::size_t able = facts.boxes.size() - away.size() - unable.size();

@@ -8,11 +8,13 @@
 #include "core/intent/mirror_notes.h"
 #include "core/model/format.h"
 #include "core/model/shutdown_label.h"
+#include "core/regions/excerpts.h"
 
 namespace hs {
 namespace {
 
-EngineBox EngineBoxOf(Engine engine, const Member& member, const EngineSources& sources) {
+EngineBox EngineBoxOf(Engine engine, const Member& member, const EngineSources& sources,
+                      const std::map<NodeId, const NodeReport*>& excerpts) {
   const auto zone = member.meta->labels.find("zone");
   const Document* drain = sources.find(DrainKey(member.id));
   EngineBox box{.id = member.id,
@@ -21,9 +23,11 @@ EngineBox EngineBoxOf(Engine engine, const Member& member, const EngineSources& 
                 .present = IsPresent(member.state),
                 .leaving = drain != nullptr && !drain->IsTombstone(),
                 .unfit = IsShuttingDown(*member.meta) || member.meta->roles.disk != DiskFault::kNone};
-  const RecordBody* report = box.present ? sources.report(member.id) : nullptr;
-  if (report == nullptr) return box;
-  for (const EngineStatus& status : std::get<NodeReport>(*report).engines) {
+  const RecordBody* body = sources.report(member.id);
+  const auto excerpt = excerpts.find(member.id);
+  if (!box.present || (body == nullptr && excerpt == excerpts.end())) return box;
+  const NodeReport& report = body != nullptr ? std::get<NodeReport>(*body) : *excerpt->second;
+  for (const EngineStatus& status : report.engines) {
     if (status.engine == engine) box.status = status;
   }
   return box;
@@ -63,6 +67,7 @@ void GatherEngineFacts(Engine engine, const EngineSources& sources, EngineFacts&
     if (sources.counts(node->node) || std::ranges::any_of(facts.rosters, has_seat))
       boxes[node->node] = {.id = node->node, .name = node->name};
   }
+  const auto excerpts = ExcerptsByBox(sources.summaries);
   for (const Member* member : sources.members) {
     const Document* key = sources.find(NodeKey(member->id));
     // A box of version 0.2 neither runs a member nor seeds any.
@@ -70,10 +75,14 @@ void GatherEngineFacts(Engine engine, const EngineSources& sources, EngineFacts&
     if (member->state == MemberState::kLeft || (key != nullptr && key->IsTombstone())) {
       boxes.erase(member->id);
     } else if (takes_part || boxes.contains(member->id)) {
-      boxes[member->id] = EngineBoxOf(engine, *member, sources);
+      boxes[member->id] = EngineBoxOf(engine, *member, sources, excerpts);
     }
   }
   for (auto& [id, box] : boxes) facts.boxes.push_back(std::move(box));
+}
+
+bool RegionsHideEngines(const NodeView& view) {
+  return !view.regions.empty() && std::ranges::any_of(view.members, DropsExcerpts);
 }
 
 EngineFacts FactsOf(Engine engine, const NodeView& view) {
@@ -89,12 +98,16 @@ EngineFacts FactsOf(Engine engine, const NodeView& view) {
   sources.counts = [](NodeId) { return false; };
   for (const Document& document : view.documents) sources.documents.push_back(&document);
   for (const Member& member : view.members) sources.members.push_back(&member);
+  for (const RegionSeen& region : view.regions) {
+    if (region.summary) sources.summaries.push_back(&std::get<RegionReport>(*region.summary));
+  }
   EngineFacts facts{.need = EngineNeed(engine, view.services, sources.documents),
                     .self = view.self,
-                    .partial = !view.regions.empty() && !view.joined};
+                    .partial = RegionsHideEngines(view) && !view.joined};
   GatherEngineFacts(engine, sources, facts);
   // The node that would open it has the reports of one region, also where this view has all.
-  if (engine == Engine::kEtcd && OpenRoster(facts.rosters) == nullptr) facts.partial = !view.regions.empty();
+  if (engine == Engine::kEtcd && OpenRoster(facts.rosters) == nullptr)
+    facts.partial = RegionsHideEngines(view);
   return facts;
 }
 

@@ -15,8 +15,9 @@ namespace hs {
 struct EngineSources {
   std::function<const Document*(const std::string& key)> find;
   std::function<const RecordBody*(NodeId)> report;
-  std::function<bool(NodeId)> counts;      // a box that is no member as far as this node knows
-  std::vector<const Document*> documents;  // at least those of nodes, rosters and mirrors
+  std::vector<const RegionReport*> summaries;  // their excerpts stand in for the reports of other regions
+  std::function<bool(NodeId)> counts;          // a box that is no member as far as this node knows
+  std::vector<const Document*> documents;      // at least those of nodes, rosters and mirrors
   std::vector<const Member*> members;
 };
 
@@ -25,6 +26,9 @@ std::string EngineNeed(Engine engine, const std::vector<DesiredService>& service
                        const std::vector<const Document*>& documents);
 // Adds the rosters and the boxes.
 void GatherEngineFacts(Engine engine, const EngineSources& sources, EngineFacts& facts);
+
+// There are regions, and a box of an older version keeps the status of engines from crossing them.
+bool RegionsHideEngines(const NodeView& view);
 
 EngineFacts FactsOf(Engine engine, const NodeView& view);
 

@@ -7,6 +7,7 @@
 #include "core/intent/mirror_notes.h"
 #include "core/node/engine_facts.h"
 #include "core/node/node_impl.h"
+#include "core/regions/excerpts.h"
 
 namespace hs {
 
@@ -32,11 +33,12 @@ EngineFacts Node::Impl::FactsOf(Engine engine) const {
   add(SecretKey(kMirrorNotes));
   EngineFacts facts{.need = EngineNeed(engine, wanted_.asked(), sources.documents),
                     .decides = (map_.Several() ? Stewards() : Leads()) && intent_known_,
-                    .self = self_,
-                    .partial = map_.Several()};
+                    .self = self_};
   const auto is_roster = [](const Document* document) { return ReadRoster(*document).has_value(); };
   if (facts.need.empty() && std::ranges::none_of(sources.documents, is_roster)) return facts;
   add("node/");
+  facts.partial = map_.Several() && !ExcerptsArrive(membership_.members());
+  if (map_.Several()) sources.summaries = See().summaries;
   const auto reports = board_.Reports();
   sources.find = [this](const std::string& key) { return FindDocument(key); };
   sources.report = [&](NodeId id) {

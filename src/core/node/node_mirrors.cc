@@ -7,6 +7,7 @@
 #include "core/mirror/world.h"
 #include "core/model/shutdown_label.h"
 #include "core/node/node_impl.h"
+#include "core/regions/excerpts.h"
 
 namespace hs {
 namespace {
@@ -27,6 +28,12 @@ mirror::World WithForcedEnds(mirror::World world, const Documents& documents) {
     box->mirrors.push_back({.id = id, .state = MirrorState::kEnded, .record = record});
   }
   return world;
+}
+
+// Empty where there is one region, or where summaries do not carry the status of mirrors.
+std::span<const RegionReport* const> SummariesForMirrors(const Sight& sight) {
+  if (!sight.map.Several() || !ExcerptsArrive(sight.members)) return {};
+  return sight.summaries;
 }
 
 }  // namespace
@@ -53,11 +60,13 @@ mirror::World Node::Impl::MirrorWorld() const {
   std::ranges::sort(world.placed_here);
   for (const MirrorStatus& status : mirrors_)
     named.insert(status.record.in_step.begin(), status.record.in_step.end());
+  const auto excerpts = ExcerptsByBox(SummariesForMirrors(See()));
   for (const auto& [id, member] : membership_.members()) {
     std::shared_ptr<const RecordBody> report = board_.Report(id);
     const auto last = memory_.last_words.find(id);
     if (report == nullptr && last != memory_.last_words.end()) report = last->second.body;
     const NodeReport* said = report == nullptr ? nullptr : &std::get<NodeReport>(*report);
+    if (said == nullptr && excerpts.contains(id)) said = excerpts.at(id);
     if (removed_.contains(id) || (!named.contains(id) && (said == nullptr || said->mirrors.empty())))
       continue;
     world.boxes.push_back({id, BoxName(member), member.state,
@@ -71,9 +80,13 @@ template <typename Use>
 auto Node::Impl::WithMirrorCluster(Use use) const {
   const Sight sight = See();
   const std::set<NodeId> closed = sight.NotForWork();
-  const NodeReports reports = sight.Reports();
+  const auto summaries = SummariesForMirrors(sight);
+  NodeReports reports = sight.Reports();
+  for (const auto& [id, excerpt] : ExcerptsByBox(summaries)) {
+    if (!excerpt->mirrors.empty()) reports.try_emplace(id, {excerpt, 0});
+  }
   return use(OwnMirrors(), MirrorCluster{now_.mono, sight.members, sight.Here(), closed, wanted_.specs(),
-                                         reports, KnowsPlaces(), sight.wall_ms});
+                                         reports, KnowsPlaces(), sight.wall_ms, summaries});
 }
 
 void Node::Impl::SettleMirrors() {

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "core/intent/keys.h"
+#include "core/node/engine_facts.h"
 #include "core/node/node_fixture_test.h"
 
 namespace hs {
@@ -46,6 +47,24 @@ class NodeRegionsTest : public NodeFixture {
     return healthy;
   }
 };
+
+TEST_F(NodeRegionsTest, EveryNodeKnowsTheEngineStatusOfAllBoxes) {
+  ServiceSpec fenced = Service("ledger", 1);
+  fenced.singleton = Singleton::kFence;
+  Deploy(0, {fenced});
+  for (const std::uint64_t knows : {7, 9}) {
+    const EngineStatus status{.state = EngineState::kIdle, .knows = knows};
+    for (const auto& [i, box] : boxes_) Hand(i, EnginesSeen{{status}});
+    Run(2s);
+    for (const auto& [i, box] : boxes_) {
+      for (const EngineFacts& facts : {node(i).FactsOf(Engine::kEtcd), FactsOf(Engine::kEtcd, ViewOf(i))}) {
+        EXPECT_FALSE(facts.partial);
+        EXPECT_EQ(std::ranges::count(facts.boxes, std::optional(status), &EngineBox::status), 8)
+            << "node " << i;
+      }
+    }
+  }
+}
 
 TEST_F(NodeRegionsTest, UnderChurnARegionIsSummedUpTwiceASecondAndTheLastWordIsTold) {
   for (auto& [i, box] : boxes_) box.said.clear();

@@ -48,10 +48,10 @@ void Node::Impl::Settle() {
     if (dirty.bundles || dirty.documents || dirty.statuses) SettleBundles();
     if (dirty.documents || dirty.statuses) SettleDiskClaim();
     if (dirty.documents || dirty.statuses) SettleNotes();
-    if (dirty.documents || dirty.statuses || dirty.members || dirty.reports) SettleMirrors();
+    const bool others = map_.Several() && dirty.plans;  // the word of another region
+    if (dirty.documents || dirty.statuses || dirty.members || dirty.reports || others) SettleMirrors();
     if (dirty.names || dirty.documents) SettleName();
     if (dirty.members || dirty.documents || dirty.plans || dirty.statuses) SettleReport();
-    const bool others = map_.Several() && dirty.plans;  // the word of another region
     if (dirty.members || dirty.documents || dirty.reports || others) PlanSoon();
     if (dirty.documents || dirty.serving || (!door_.told() && (dirty.members || dirty.reports)))
       door_.Soon(now, membership_.PresentCount());

@@ -39,6 +39,18 @@ std::string WhyNoSecondBox(const SecondBoxSearch& search, const Member& box) {
   return why;
 }
 
+void ReserveInOtherRegions(const SecondBoxSearch& search, const ServiceInRegion& there, Fleet& fleet) {
+  const auto service = std::ranges::find_if(
+      search.all_services, [&](const DesiredService& wanted) { return wanted.spec.name == there.service; });
+  if (service == search.all_services.end() || service->done) return;
+  for (const ServiceAtNode& at : there.nodes) {
+    const BoxIndex box = fleet.Find(at.node);
+    const auto seen = search.reports.find(at.node);
+    if (box == kNoBox || (seen != search.reports.end() && !seen->second.report->replicas.empty())) continue;
+    for (std::uint32_t i = 0; i < at.staying; ++i) fleet.Reserve(box, service->spec.reserve);
+  }
+}
+
 void ReserveWhatRuns(const SecondBoxSearch& search, Fleet& fleet) {
   for (const auto& [node, seen] : search.reports) {
     const BoxIndex box = fleet.Find(node);
@@ -47,6 +59,9 @@ void ReserveWhatRuns(const SecondBoxSearch& search, Fleet& fleet) {
       if (box != kNoBox && spec != search.specs.end() && status.state != ReplicaState::kDone)
         fleet.Reserve(box, spec->second.reserve);
     }
+  }
+  for (const RegionReport* summary : search.summaries) {
+    for (const ServiceInRegion& there : summary->services) ReserveInOtherRegions(search, there, fleet);
   }
   ReserveOnStandbys(search.all_services, fleet);
 }

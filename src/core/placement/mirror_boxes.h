@@ -3,10 +3,12 @@
 
 #include <map>
 #include <set>
+#include <span>
 #include <string>
 #include <vector>
 
 #include "core/model/document.h"
+#include "core/model/region_report.h"
 #include "core/model/report.h"
 #include "core/placement/fleet.h"
 
@@ -33,6 +35,8 @@ struct SecondBoxSearch {
   const std::vector<DesiredService>& all_services;
   const std::map<SpecHash, ServiceSpec>& specs;
   const NodeReports& reports;
+  std::span<const RegionReport* const>
+      summaries;  // tell what runs on boxes whose replicas are not in `reports`
 };
 
 struct SecondBox {

@@ -31,8 +31,12 @@ bool MayTakeOver(const MirrorCluster& cluster, const MirrorStatus& own, NodeId b
 
 SecondBox FindSecondBox(const MirrorFacts& facts, const MirrorCluster& cluster, NodeId writer,
                         const MirrorServices& services, const std::set<NodeId>& avoided) {
-  return ChooseSecondBox({cluster.now, writer, cluster.region, cluster.closed, avoided, services,
-                          facts.services, cluster.specs, cluster.reports});
+  const auto among = [&](const MemberTable& members) {
+    return ChooseSecondBox({cluster.now, writer, members, cluster.closed, avoided, services, facts.services,
+                            cluster.specs, cluster.reports, cluster.summaries});
+  };
+  SecondBox near = among(cluster.region);
+  return near.box || cluster.summaries.empty() ? near : among(cluster.members);
 }
 
 std::set<std::string> ServicesToHandOver(const MirrorFacts& facts, const MirrorCluster& cluster) {

@@ -16,12 +16,13 @@ using MirrorServices = std::vector<const DesiredService*>;
 struct MirrorCluster {
   Time now;
   const MemberTable& members;
-  const MemberTable& region;       // a second copy goes to one of these
+  const MemberTable& region;       // a second copy goes to one of these, if one can take it
   const std::set<NodeId>& closed;  // drained, or barred from work
   const std::map<SpecHash, ServiceSpec>& specs;
   const NodeReports& reports;
   bool informed = true;  // this box has compared its documents with the others'
   WallMs wall_ms = 0;
+  std::span<const RegionReport* const> summaries;  // empty: no copy goes to another region
 };
 
 // Null: the box is away, or has said nothing about this mirror.

@@ -336,7 +336,7 @@ class MirrorOrderWriter::Pass {
   SecondBox Search() const {
     std::set<NodeId> avoided;
     for (const auto& [box, until] : writer_.avoided_) avoided.insert(box);
-    for (const auto& [box, member] : cluster_.region) {
+    for (const auto& [box, member] : cluster_.members) {
       if (IsTombstoneAt(facts_.documents, NodeKey(box))) avoided.insert(box);
     }
     return FindSecondBox(facts_, cluster_, facts_.self, services_, avoided);

@@ -62,6 +62,26 @@ TEST_F(MirrorOrdering, ABoxThatCouldNotRunTheServiceGetsNoCopyAndIsNamed) {
   EXPECT_TRUE(writer_.troubles().empty());
 }
 
+TEST_F(MirrorOrdering, ARegionWithoutASecondBoxGetsOneWithRoomFromAnotherRegion) {
+  ServiceSpec db = Db();
+  ServiceSpec cache = Db("cache", {}, 0);
+  db.reserve.memory_bytes = cache.reserve.memory_bytes = 3 << 28;
+  Deploy({db, cache});
+  region_[Id(1)] = members_.at(Id(1));
+  Look();
+  statuses_ = {{order().id, MirrorState::kWriting, {1, Id(1), {Id(1)}}, {"data"}}};
+  Look();
+  EXPECT_EQ(order().boxes, std::vector{Id(1)}) << "the status of a side there would not arrive";
+
+  RegionReport far{.services = {{.service = "cache", .nodes = {{Id(2), 1}, {Id(3), 1}, {Id(4), 1}}}}};
+  summaries_ = {&far};
+  Look();
+  EXPECT_EQ(order().boxes, std::vector{Id(1)}) << "all boxes there are full";
+  far.services[0].nodes[1].staying = 0;
+  Look();
+  EXPECT_EQ(order().boxes, Boxes(1, 3));
+}
+
 TEST_F(MirrorOrdering, ACopyWhoseBoxStaysAwayIsReplacedAndARebootHasLonger) {
   Mirror();
   members_[Id(2)].state = MemberState::kUnreachable;

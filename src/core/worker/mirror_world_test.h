@@ -63,7 +63,8 @@ class MirroredBoxTest : public ::testing::Test {
   auto With(Use use) {
     NodeReports reports;
     for (const auto& [id, report] : reports_) reports[id] = {&report, 0};
-    return use(Facts(), MirrorCluster{now_, members_, members_, closed_, specs_, reports, informed_});
+    return use(Facts(), MirrorCluster{now_, members_, region_.empty() ? members_ : region_, closed_, specs_,
+                                      reports, informed_, 0, summaries_});
   }
   // How many documents it wrote.
   std::size_t Look(bool arrives = true) {
@@ -82,6 +83,8 @@ class MirroredBoxTest : public ::testing::Test {
   bool informed_ = true;
   WallMs writes_ = 0;
   MemberTable members_;
+  MemberTable region_;  // empty: all members
+  std::vector<const RegionReport*> summaries_;
   std::set<NodeId> closed_;
   Documents documents_;
   std::vector<DesiredService> services_;

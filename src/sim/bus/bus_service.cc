@@ -87,15 +87,8 @@ std::string BusService::WhyUnwell(HostIndex host) const {
   const EngineHealth standing = StandingOf(kBusRules, FactsOf(host));
   const auto running =
       std::ranges::count_if(boxes_, [](const BoxPart& box) { return box.server.has_value(); });
-  // A box sees only the servers of its own region.
-  const auto serves = [&](const EngineHealth::Place& place) {
-    if (!IsInAnotherRegion(FactsOf(host), place.box)) return place.serves;
-    const EngineHealth own = StandingOf(kBusRules, FactsOf(world_.IndexOf(place.box)));
-    const auto found = std::ranges::find(own.members, place.box, &EngineHealth::Place::box);
-    return found != own.members.end() && found->serves;
-  };
-  const auto serving = std::ranges::count_if(standing.members, serves);
-  if (serving == 0) return "the bus does not serve: " + standing.why;
+  const auto serving = std::ranges::count(standing.members, true, &EngineHealth::Place::serves);
+  if (!standing.serves) return "the bus does not serve: " + standing.why;
   if (running != serving || std::cmp_not_equal(serving, standing.members.size()) ||
       std::cmp_not_equal(serving, std::min<std::size_t>(kBusRules.members, world_.size())))
     return "the bus has " + std::to_string(running) + " servers, of which " + std::to_string(serving) +

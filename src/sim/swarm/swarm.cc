@@ -325,8 +325,7 @@ Features FeaturesOf(std::uint64_t seed, const SwarmOptions& options) {
   const WorldOptions world = DrawWorld(seed, options, prng);
   features.erase(Feature::kRegions);
   if (std::cmp_greater(world.hosts, world.tunables.region_max)) features.insert(Feature::kRegions);
-  // etcd needs three boxes, in one region. A box with a new disk is counted twice for a moment.
-  if (world.hosts < 3 || std::cmp_greater_equal(world.hosts, world.tunables.region_max)) {
+  if (world.hosts < 3) {  // etcd needs three boxes
     features.erase(Feature::kFences);
     features.erase(Feature::kMirrors);
   }

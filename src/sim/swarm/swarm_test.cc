@@ -43,8 +43,7 @@ TEST(Swarm, EveryPairOfFeaturesOccursInTheFirst200Seeds) {
       for (const Feature b : features) lacking.erase(pair_of(a, b));
     }
   }
-  // The product starts no etcd in a cluster with regions.
-  EXPECT_EQ(lacking, (std::set<std::string>{"regions with fences", "regions with mirrors"}));
+  EXPECT_EQ(lacking, std::set<std::string>{});
 }
 
 TEST(Swarm, TheSameSeedLivesTheSameLife) {
