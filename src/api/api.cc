@@ -11,13 +11,15 @@ std::string_view ToString(Access access) {
   return kNames[static_cast<std::size_t>(access)];
 }
 
-ApiResponse ErrorResponse(int status, const std::string& message) {
-  const json::object error{{"status", status}, {"message", SafeText(message)}};
+ApiResponse ErrorResponse(int status, const std::string& message, ReasonCode code) {
+  json::object error{{"status", status}, {"message", SafeText(message)}};
+  AddCode(error, code);
   return {status, json::serialize(json::object{{"error", error}}), "application/json"};
 }
 
-ApiResponse Unconfirmed(const std::string& losses) {
-  const json::object error{{"status", 409}, {"message", SafeText(losses)}, {"confirm", true}};
+ApiResponse Unconfirmed(const std::string& losses, ReasonCode code) {
+  json::object error{{"status", 409}, {"message", SafeText(losses)}, {"confirm", true}};
+  AddCode(error, code);
   return {409, json::serialize(json::object{{"error", error}}), "application/json"};
 }
 

@@ -284,7 +284,7 @@ ApiResult Handle(const ApiRequest& request, const NodeView& view);
 bool HasStreamedBody(const std::string& method, const std::string& path);
 
 // {"error":{"status":404,"message":"..."}}
-ApiResponse ErrorResponse(int status, const std::string& message);
+ApiResponse ErrorResponse(int status, const std::string& message, ReasonCode code = {});
 // The status for an Error by its class: 400, 503, 502, 403.
 ApiResponse ErrorResponse(const Error& error);
 

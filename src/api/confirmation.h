@@ -9,6 +9,6 @@ namespace hs {
 
 // Status 409. Its error has "confirm": true, by which a client knows that it may ask a person. `losses` must name all that
 // confirm=1 gives up.
-ApiResponse Unconfirmed(const std::string& losses);
+ApiResponse Unconfirmed(const std::string& losses, ReasonCode code = {});
 
 }  // namespace hs

@@ -35,8 +35,6 @@ bool IsGone(const Member* member) {
   return member == nullptr || member->state == MemberState::kDead || member->state == MemberState::kLeft;
 }
 
-constexpr std::string_view kShimsRefuse = "the port of its shims refuses";  // core/placement/inventory.cc
-
 // The box stays agent-down after that, and its last report still lists the replica.
 bool EndedWithItsShim(const NodeView& view, const Member& member, const ReplicaStatus& status) {
   if (member.state != MemberState::kAgentDown) return false;
@@ -44,7 +42,7 @@ bool EndedWithItsShim(const NodeView& view, const Member& member, const ReplicaS
   return std::ranges::any_of(view.events, [&](const auto& body) {
     const auto* event = body == nullptr ? nullptr : std::get_if<Event>(body.get());
     return event != nullptr && event->kind == "plan.lost" && event->subject == name &&
-           event->cause.ends_with(kShimsRefuse) && event->at_ms >= status.since_ms;
+           event->reason.code == ReasonCode::kShimPortRefuses && event->at_ms >= status.since_ms;
   });
 }
 
@@ -244,14 +242,16 @@ std::vector<NodesSaying> HeldByVolumes(const NodeView& view) {
     if (IsPathName(volume)) {
       held.push_back(
           {fmt::format("is drained and keeps {}, since its path {} is there", service.spec.name, volume),
-           {NodeName(view, box)}});
+           {NodeName(view, box)},
+           {ReasonCode::kDrainedKeeps}});
       continue;
     }
     held.push_back(
         {fmt::format("is drained and keeps {0}, since the volume {1} is there: 'homeostat volume move {1} "
                      "NODE' lets it go elsewhere",
                      service.spec.name, volume),
-         {NodeName(view, box)}});
+         {NodeName(view, box)},
+         {ReasonCode::kDrainedKeeps}});
   }
   return held;
 }
@@ -260,15 +260,15 @@ std::vector<NodesSaying> HeldByVolumes(const NodeView& view) {
 
 std::vector<NodesSaying> ReportedTroubles(const NodeView& view) {
   std::vector<NodesSaying> troubles;
-  std::map<std::string, std::vector<std::string>> by_words;
+  std::map<Condition, std::vector<std::string>> boxes;
   for (const Member& member : view.members) {
     const NodeReport* report = ReportOf(view, member.id);
     if (report == nullptr || !IsPresent(member.state)) continue;
-    for (const std::string& words : report->troubles) by_words[words].push_back(member.meta->name);
+    for (const Condition& trouble : report->troubles) boxes[trouble].push_back(member.meta->name);
   }
-  for (auto& [what, nodes] : by_words) {
+  for (auto& [trouble, nodes] : boxes) {
     std::ranges::sort(nodes);
-    troubles.push_back({what, std::move(nodes)});
+    troubles.push_back({trouble.message, std::move(nodes), trouble.reason});
   }
   return troubles;
 }

@@ -57,6 +57,7 @@ std::string WhenText(WallMs wall_ms);
 struct NodesSaying {
   std::string what;
   std::vector<std::string> nodes;  // names, sorted
+  Reason reason = {};
 };
 // Doors of present nodes that do not work as they should.
 std::vector<NodesSaying> DoorTroubles(const NodeView& view);

@@ -62,4 +62,8 @@ json::array ShortagesJson(const std::vector<Shortage>& shortages) {
   return out;
 }
 
+void AddCode(json::object& object, ReasonCode code) {
+  if (code != ReasonCode::kNone) object["code"] = JsonText(ToString(code));
+}
+
 }  // namespace hs

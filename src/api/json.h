@@ -22,4 +22,7 @@ json::string SafeText(std::string_view text);
 json::object EventJson(const Event& event);
 json::array ShortagesJson(const std::vector<Shortage>& shortages);
 
+// Sets "code", unless there is none.
+void AddCode(json::object& object, ReasonCode code);
+
 }  // namespace hs

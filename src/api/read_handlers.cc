@@ -74,6 +74,7 @@ json::array SayingsJson(const std::vector<NodesSaying>& sayings) {
     json::array nodes;
     for (const auto& node : saying.nodes) nodes.push_back(SafeText(node));
     out.push_back(json::object{{"nodes", std::move(nodes)}, {"what", SafeText(saying.what)}});
+    AddCode(out.back().as_object(), saying.reason.code);
   }
   return out;
 }
@@ -285,7 +286,12 @@ ApiResult GetStatus(const RouteCall& call) {
   const auto present =
       std::ranges::count_if(view.members, [](const Member& m) { return IsPresent(m.state); });
   json::array pending;
-  for (const auto& reason : view.steady.pending) pending.push_back(SafeText(reason));
+  json::array pending_nodes;  // for each of `pending`: the node that it is about, or null
+  for (const auto& [message, reason] : view.steady.pending) {
+    pending.push_back(SafeText(message));
+    pending_nodes.push_back(reason.code == ReasonCode::kBoxAwaited ? json::value(SafeText(reason.about))
+                                                                   : json::value(nullptr));
+  }
   json::array drained;
   for (const Member& member : view.members) {
     if (IsPresent(member.state) && IsDrained(view, member.id)) drained.push_back(SafeText(member.meta->name));
@@ -305,6 +311,7 @@ ApiResult GetStatus(const RouteCall& call) {
                       {"down", OutagesJson(view)},
                       {"steady", view.steady.steady},
                       {"pending", std::move(pending)},
+                      {"pending_nodes", std::move(pending_nodes)},
                       {"short", ShortagesJson(view.steady.shortages)},
                       {"trouble", SayingsJson(AllTroubles(view))},
                       {"notes", SayingsJson(ContainmentNotes(view))},

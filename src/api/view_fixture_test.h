@@ -45,6 +45,12 @@ inline std::shared_ptr<const RecordBody> TestEvent(std::string kind, std::string
       Event{at_ms, TestNode(1), std::move(kind), std::move(subject), std::move(cause)});
 }
 
+inline std::shared_ptr<const RecordBody> TestEvent(std::string kind, std::string subject, std::string cause,
+                                                   Reason reason) {
+  return std::make_shared<const RecordBody>(Event{1'700'000'000'000, TestNode(1), std::move(kind),
+                                                  std::move(subject), std::move(cause), std::move(reason)});
+}
+
 inline void SetReport(NodeView& view, std::uint8_t node, std::vector<ReplicaStatus> replicas,
                       std::vector<RoleHeld> roles = {}) {
   NodeReport report;

@@ -55,7 +55,9 @@ Result<std::pair<NodeId, std::string>> FindNodeToRemove(const NodeView& view, co
   if (found.size() == 1) return found.front();
   if (found.size() > 1)
     return BadInput(fmt::format("'{}' means {} nodes: {}; use the id", word, found.size(), ids));
-  if (member) return BadInput(fmt::format("{} was removed already", (*member)->meta->name));
+  if (member)
+    return BadInput(fmt::format("{} was removed already", (*member)->meta->name),
+                    ReasonCode::kRemovedAlready);
   return std::unexpected(member.error());
 }
 
@@ -159,7 +161,7 @@ ApiResult PutStack(const RouteCall& call) {
       return ErrorResponse(409, own.error().message);
     if (present != nullptr && !call.HasFlag("confirm")) {
       if (const auto stay = CheckMountsStay(std::get<StackSpec>(present->body), *stack); !stay)
-        return ErrorResponse(409, stay.error().message);
+        return ErrorResponse(409, stay.error().message, stay.error().code);
     }
   }
   return result;
@@ -347,7 +349,7 @@ ApiResult DeleteDrain(const RouteCall& call) {
 ApiResult DeleteNode(const RouteCall& call) {
   const auto& view = call.view;
   const auto found = FindNodeToRemove(view, call.path.at("node"));
-  if (!found) return ErrorResponse(404, found.error().message);
+  if (!found) return ErrorResponse(404, found.error().message, found.error().code);
   const auto& [id, name] = *found;
   if (id == view.self)
     return ErrorResponse(409,

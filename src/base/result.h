@@ -5,6 +5,8 @@
 #include <string>
 #include <utility>
 
+#include "base/reason.h"
+
 namespace hs {
 
 enum class Reaction {
@@ -18,16 +20,17 @@ struct [[nodiscard]] Error {
   Reaction reaction = Reaction::kFixInput;
   // For people: what is wrong, where, and what to do. No trailing full stop or newline.
   std::string message;
+  ReasonCode code = ReasonCode::kNone;
 };
 
 template <typename T>
 using Result = std::expected<T, Error>;
 
-inline std::unexpected<Error> Fail(Reaction reaction, std::string message) {
-  return std::unexpected(Error{reaction, std::move(message)});
+inline std::unexpected<Error> Fail(Reaction reaction, std::string message, ReasonCode code = {}) {
+  return std::unexpected(Error{reaction, std::move(message), code});
 }
-inline std::unexpected<Error> BadInput(std::string message) {
-  return Fail(Reaction::kFixInput, std::move(message));
+inline std::unexpected<Error> BadInput(std::string message, ReasonCode code = {}) {
+  return Fail(Reaction::kFixInput, std::move(message), code);
 }
 
 }  // namespace hs

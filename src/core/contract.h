@@ -117,6 +117,7 @@ struct ReplicaStarted {
 struct ReplicaStartFailed {
   ReplicaId id;
   std::string reason;
+  ReasonCode code = ReasonCode::kNone;
 };
 struct ReplicaExited {
   ReplicaId id;
@@ -130,6 +131,7 @@ struct ProbeResult {
   bool healthy = false;
   std::string detail;  // why not, in words
   Endpoint address;    // where it answered, when that differs from what was asked (an app on loopback only)
+  ReasonCode code = ReasonCode::kNone;
 };
 
 // One that drains has had no request and no connection for a while: it need not drain to the end of
@@ -143,9 +145,9 @@ struct ReplicaBusy {
   ReplicaId id;
 };
 
-// Hosts that this node cannot serve over HTTPS as it should, in words; the whole list when it changes.
+// Hosts that this node cannot serve over HTTPS as it should; the whole list when it changes.
 struct SiteTroubles {
-  std::vector<std::string> troubles;
+  std::vector<Condition> troubles;
 };
 
 struct BundleReady {
@@ -160,6 +162,9 @@ struct BundleFailed {
 // HAProxy's state changed. Empty error: it serves the last table.
 struct DoorStatus {
   std::string error;
+  std::vector<std::string> services = {};  // that alone the error concerns; empty: it concerns all
+  bool down = false;                       // HAProxy hangs, or another program has the door's port
+  friend bool operator==(const DoorStatus&, const DoorStatus&) = default;
 };
 
 // A member said something that this release does not understand, or that is wrong; it was left out. Of what
@@ -210,7 +215,7 @@ struct EnginesSeen {
 // What this box has: all its labels, and what is wrong with it, in words.
 struct BoxSeen {
   Labels labels;
-  std::vector<std::string> troubles = {};
+  std::vector<Condition> troubles = {};
   friend bool operator==(const BoxSeen&, const BoxSeen&) = default;
 };
 

@@ -319,7 +319,7 @@ std::vector<std::string> Reasons(const World& world, bool full, bool all) {
     const SteadyState& steady = host.node->Steady();
     if (!steady.steady) {
       wrong.push_back(host.meta.name + " is not steady: " +
-                      (steady.pending.empty() ? "no reason given" : steady.pending.front()));
+                      (steady.pending.empty() ? "no reason given" : steady.pending.front().message));
     }
   }
   return wrong;

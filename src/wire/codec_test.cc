@@ -8,6 +8,7 @@
 #include <map>
 #include <sstream>
 
+#include "homeostat.pb.h"
 #include "wire/random_later_test.h"
 
 namespace hs {
@@ -399,6 +400,38 @@ TEST(Codec, FreeTextOfAnyContentTravelsClippedAndClean) {
   ASSERT_TRUE(back) << back.error().message;
   EXPECT_EQ(back->door_error.size(), 4096u);
   EXPECT_TRUE(back->door_error.starts_with("ok ???xxx"));
+}
+
+TEST(Codec, ACodeTravelsWhateverItsSentenceSays) {
+  NodeReport report{.door_error = "reworded", .door_services = {"web"}};
+  report.replicas = {
+      {.id = ReplicaId{1},
+       .service = "web",
+       .last_error = "reworded",
+       .error_code = ReasonCode::kPortRefuses},
+      {.id = ReplicaId{2}, .service = "web", .last_error = "the registry refused the password"}};
+  report.troubles = {"a.example: is no site", {"reworded", {ReasonCode::kCertificate, "b.example"}}};
+  report.mirrors = {{.id = "1", .why = "reworded", .why_code = ReasonCode::kStaysPlain}};
+  report.engines = {{.why = "reworded", .why_code = ReasonCode::kProgramMissing}};
+  EXPECT_EQ(DecodeNodeReport(EncodeNodeReport(report)).value(), report);
+}
+
+TEST(Codec, AReportOfAReleasedVersionGetsItsCodesFromItsSentences) {
+  homeostat::wire::NodeReport old;
+  ASSERT_TRUE(old.ParseFromString(EncodeNodeReport({.replicas = {{.id = ReplicaId{1}, .service = "web"}},
+                                                    .mirrors = {{.id = "1"}},
+                                                    .engines = {EngineStatus{}}})));
+  old.mutable_replicas(0)->set_last_error("127.0.0.1:20001: Connection refused");
+  old.mutable_mirrors(0)->set_why("the data stays in the mirror for now: on n1, no room");
+  old.mutable_engines(0)->set_why("nats-server is not installed: apt-get install nats-server");
+  old.set_door_error("service web is not served: bad rule");
+  old.add_troubles("a.example: the certificate has ended");
+  const NodeReport report = DecodeNodeReport(old.SerializeAsString()).value();
+  EXPECT_EQ(report.replicas.at(0).error_code, ReasonCode::kPortRefuses);
+  EXPECT_EQ(report.mirrors.at(0).why_code, ReasonCode::kStaysMirrored);
+  EXPECT_EQ(report.engines.at(0).why_code, ReasonCode::kProgramMissing);
+  EXPECT_THAT(report.door_services, ElementsAre("web"));
+  EXPECT_TRUE(report.troubles.at(0).reason.Is(ReasonCode::kCertificate, "a.example"));
 }
 
 TEST(Codec, ARegionsSummaryCarriesTheAddressesOfContainers) {

@@ -8,6 +8,7 @@
 #include "wire/codec.h"
 #include "wire/convert.h"
 #include "wire/names.h"
+#include "wire/released/reasons.h"
 
 namespace hs::wire {
 namespace {
@@ -181,6 +182,7 @@ void Unpack(const pb::Fallback& in, FallbackDoc& out, Check& check) {
   out.failed = SpecHash{in.failed()};
   out.to = SpecHash{in.to()};
   out.cause = in.cause();
+  out.replica = released::FailedReplicaIn(out.cause);
 }
 
 void Unpack(const pb::Run& in, RunDoc& out, Check& check) {

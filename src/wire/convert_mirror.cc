@@ -1,5 +1,6 @@
 // What a box says of its copies of mirrored volumes.
 #include "wire/convert.h"
+#include "wire/convert_reason.h"
 #include "wire/names.h"
 
 namespace hs::wire {
@@ -48,6 +49,7 @@ void Pack(const MirrorStatus& in, pb::MirrorStatus& out) {
   out.set_compared_ms(in.compared_ms);
   out.set_differed_bytes(in.differed_bytes);
   out.set_why(CleanText(in.why, kWordsMax));
+  PackReasonOf({in.why_code}, released::ReasonOfMirror(in.why), out);
   out.set_copy(static_cast<std::uint32_t>(in.copy));
   out.set_uncompared(in.uncompared);
   out.set_generation(in.generation);
@@ -68,6 +70,7 @@ void Unpack(const pb::MirrorStatus& in, MirrorStatus& out, Check& check) {
   check.TakeWall(in.compared_ms(), out.compared_ms, "compared_ms");
   out.differed_bytes = in.differed_bytes();
   check.TakeText(in.why(), kWordsMax, out.why, "why");
+  out.why_code = UnpackReasonOf(in, released::ReasonOfMirror(out.why), check).code;
   const bool known_copy = in.copy() <= static_cast<std::uint32_t>(MirrorCopy::kOpen);
   out.copy = known_copy ? static_cast<MirrorCopy>(in.copy()) : MirrorCopy::kNone;
   out.uncompared = in.uncompared();

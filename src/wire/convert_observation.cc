@@ -1,10 +1,35 @@
+#include <algorithm>
 #include <cmath>
 #include <type_traits>
 
 #include "wire/convert.h"
+#include "wire/convert_reason.h"
 #include "wire/names.h"
 
 namespace hs::wire {
+
+template <typename Messages, typename Reasons>
+static void PackConditions(const std::vector<Condition>& in, Reason (*derive)(std::string_view),
+                           Messages& messages, Reasons& reasons) {
+  const bool coded =
+      std::ranges::any_of(in, [&](const Condition& one) { return one.reason || derive(one.message); });
+  for (const Condition& one : in) {
+    messages.Add(CleanText(one.message, kWordsMax));
+    if (coded) PackReason(one.reason, *reasons.Add());
+  }
+}
+
+template <typename Messages, typename Reasons>
+static void UnpackConditions(const Messages& messages, const Reasons& reasons,
+                             Reason (*derive)(std::string_view), std::vector<Condition>& out,
+                             const char* field, Check& check) {
+  if (!check.TakeCount(messages.size(), kReplicasMax, field)) return;
+  for (int i = 0; i < messages.size(); ++i) {
+    Condition& one = out.emplace_back();
+    check.TakeText(messages[i], kWordsMax, one.message, field);
+    one.reason = i < reasons.size() ? UnpackReason(reasons[i], check) : derive(one.message);
+  }
+}
 
 // Not in an unnamed namespace: UnpackList finds these by their argument Check.
 static void Pack(const PlanStamp& in, pb::PlanStamp& out) {
@@ -35,6 +60,7 @@ static void Pack(const ReplicaStatus& in, pb::ReplicaStatus& out) {
   out.set_restarts(in.restarts);
   out.set_since_ms(in.since_ms);
   out.set_last_error(CleanText(in.last_error, kWordsMax));
+  PackReasonOf({in.error_code}, released::ReasonOfReplica(in.last_error), out);
 }
 
 static void Unpack(const pb::ReplicaStatus& in, ReplicaStatus& out, Check& check) {
@@ -52,6 +78,7 @@ static void Unpack(const pb::ReplicaStatus& in, ReplicaStatus& out, Check& check
   out.restarts = in.restarts();
   check.TakeWall(in.since_ms(), out.since_ms, "since_ms");
   check.TakeText(in.last_error(), kWordsMax, out.last_error, "last_error");
+  out.error_code = UnpackReasonOf(in, released::ReasonOfReplica(out.last_error), check).code;
 }
 
 static void Pack(const Allotment& in, pb::Allotment& out) {
@@ -186,7 +213,8 @@ static void Pack(const RegionReport& in, pb::RegionReport& out) {
     packed.set_reason(CleanText(shortage.reason, kWordsMax));
     packed.set_of(static_cast<std::uint32_t>(shortage.of));
   }
-  for (const auto& sentence : in.pending) out.add_pending(CleanText(sentence, kWordsMax));
+  PackConditions(in.pending, released::ReasonOfPending, *out.mutable_pending(),
+                 *out.mutable_pending_reasons());
   for (const ServiceLevel& level : in.levels) Pack(level, *out.add_levels());
   for (const ServiceInRegion& service : in.services) Pack(service, *out.add_services());
   for (const Allotment& part : in.held) Pack(part, *out.add_held());
@@ -224,9 +252,8 @@ static void Unpack(const pb::RegionReport& in, RegionReport& out, Check& check) 
   out.region = in.region();
   UnpackPlanStamp(in.stamp(), out.stamp, "stamp", check);
   UnpackList(in.shortages(), out.shortages, kReplicasMax, "shortages", check);
-  if (!check.TakeCount(in.pending_size(), kReplicasMax, "pending")) return;
-  for (const auto& sentence : in.pending())
-    check.TakeText(sentence, kWordsMax, out.pending.emplace_back(), "pending");
+  UnpackConditions(in.pending(), in.pending_reasons(), released::ReasonOfPending, out.pending, "pending",
+                   check);
   UnpackList(in.levels(), out.levels, kReplicasMax, "levels", check);
   NeedAscending(out.levels, "levels", check,
                 [](const ServiceLevel& level) { return std::string_view(level.service); });
@@ -250,6 +277,7 @@ static void Pack(const Event& in, pb::Event& out) {
   out.set_kind(in.kind);
   out.set_subject(CleanText(in.subject, kWordsMax));
   out.set_cause(CleanText(in.cause, kWordsMax));
+  PackReasonOf(in.reason, released::ReasonOfEvent(in.kind, in.cause), out);
 }
 
 static void Unpack(const pb::Event& in, Event& out, Check& check) {
@@ -259,6 +287,7 @@ static void Unpack(const pb::Event& in, Event& out, Check& check) {
   out.kind = in.kind();
   check.TakeText(in.subject(), kWordsMax, out.subject, "subject");
   check.TakeText(in.cause(), kWordsMax, out.cause, "cause");
+  out.reason = UnpackReasonOf(in, released::ReasonOfEvent(out.kind, out.cause), check);
 }
 
 static void Pack(const ReachReport& in, pb::ReachReport& out) {
@@ -316,6 +345,7 @@ static void PackEngine(const EngineStatus& in, pb::EngineStatus& out) {
   out.set_why(CleanText(in.why, kWordsMax));
   out.set_seat(in.seat);
   out.set_knows(in.knows);
+  PackReasonOf({in.why_code}, released::ReasonOfEngine(in.why), out);
 }
 
 // An engine or a state of a later release is left out: to the life cycle that box has not reported.
@@ -333,6 +363,7 @@ static void UnpackEngines(const pb::NodeReport& in, std::vector<EngineStatus>& o
                    .seat = engine.seat(),
                    .knows = engine.knows()});
     check.TakeText(engine.why(), kWordsMax, out.back().why, "why");
+    out.back().why_code = UnpackReasonOf(engine, released::ReasonOfEngine(out.back().why), check).code;
   }
   NeedAscending(out, "engine", check, [](const EngineStatus& status) { return status.engine; });
 }
@@ -342,10 +373,12 @@ void Pack(const NodeReport& in, pb::NodeReport& out) {
   Pack(in.plan, *out.mutable_plan());
   for (const Digest& bundle : in.bundles) out.add_bundles(BytesOf(bundle));
   out.set_door_error(CleanText(in.door_error, kWordsMax));
+  for (const std::string& service : in.door_services) out.add_door_services(CleanText(service, kWordsMax));
   out.set_containment(CleanText(in.containment, kWordsMax));
   for (const Allotment& allotment : in.allotments) Pack(allotment, *out.add_allotments());
   for (const EngineStatus& engine : in.engines) PackEngine(engine, *out.add_engines());
-  for (const std::string& trouble : in.troubles) out.add_troubles(CleanText(trouble, kWordsMax));
+  PackConditions(in.troubles, released::ReasonOfTrouble, *out.mutable_troubles(),
+                 *out.mutable_trouble_reasons());
   for (const RoleHeld& role : in.roles) Pack(role, *out.add_roles());
   for (const MirrorStatus& mirror : in.mirrors) Pack(mirror, *out.add_mirrors());
 }
@@ -358,12 +391,15 @@ void Unpack(const pb::NodeReport& in, NodeReport& out, Check& check) {
   for (const auto& bundle : in.bundles()) check.TakeId(bundle, out.bundles.emplace_back(), "bundles");
   NeedAscending(out.bundles, "bundles", check, [](const Digest& digest) { return digest; });
   check.TakeText(in.door_error(), kWordsMax, out.door_error, "door_error");
+  if (!check.TakeCount(in.door_services_size(), kReplicasMax, "door_services")) return;
+  for (const auto& service : in.door_services())
+    check.TakeText(service, kWordsMax, out.door_services.emplace_back(), "door_services");
+  if (out.door_services.empty()) out.door_services = released::ServicesOfDoorError(out.door_error);
   check.TakeText(in.containment(), kWordsMax, out.containment, "containment");
   UnpackAllotments(in, out, check);
   UnpackEngines(in, out.engines, check);
-  if (!check.TakeCount(in.troubles_size(), kReplicasMax, "troubles")) return;
-  for (const auto& words : in.troubles())
-    check.TakeText(words, kWordsMax, out.troubles.emplace_back(), "troubles");
+  UnpackConditions(in.troubles(), in.trouble_reasons(), released::ReasonOfTrouble, out.troubles, "troubles",
+                   check);
   UnpackRoles(in, out.roles, check);
   UnpackList(in.mirrors(), out.mirrors, kReplicasMax, "mirrors", check);
 }

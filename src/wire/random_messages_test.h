@@ -356,7 +356,7 @@ class RandomMessages {
     report.bundles = List<Digest>(4, [this] { return Bytes<Digest>(); });
     std::sort(report.bundles.begin(), report.bundles.end());
     report.allotments = Allotments();
-    report.troubles = List<std::string>(3, [this] { return Words(); });
+    report.troubles = List<Condition>(3, [this] { return Words(); });
     return report;
   }
 

@@ -36,14 +36,22 @@ std::optional<FloatingAddress> FindFloatingAddress(const NodeView& view, std::st
   return found == addresses.end() ? std::nullopt : std::optional(*found);
 }
 
+bool ReportsOfAddress(const NodeView& view, const Member& box, const IpAddress& ip, ReasonCode code) {
+  const NodeReport* report = ReportOf(view, box.id);
+  const auto has_it = [&](const Condition& trouble) { return trouble.reason.Is(code, ip.ToString()); };
+  return report != nullptr && std::ranges::any_of(report->troubles, has_it);
+}
+
 // "; " and what the box reports about the address; empty where it reports nothing.
 std::string AddressTroublesOf(const NodeView& view, const Member& box, const IpAddress& ip) {
   const NodeReport* report = ReportOf(view, box.id);
   if (report == nullptr) return {};
-  const std::string prefix = AddressTrouble(ip);
   std::string text;
-  for (const std::string& trouble : report->troubles) {
-    if (trouble.starts_with(prefix)) text += "; " + trouble.substr(prefix.size());
+  for (const auto& [message, reason] : report->troubles) {
+    const bool of_address =
+        reason.code >= ReasonCode::kAddressTrouble && reason.code <= ReasonCode::kAddressCommandFails;
+    if (of_address && reason.about == ip.ToString())
+      text += "; " + message.substr(std::min(AddressTrouble(ip).size(), message.size()));
   }
   return text;
 }
@@ -88,7 +96,9 @@ void ExplainHeld(const NodeView& view, AddressStatus& standing) {
   if (claim.version != address.version) standing.says += ", which has not received the latest change";
   if (claim.state == ClaimState::kGiving) standing.says += " until another box can take it";
   if (claim.untold && troubles.empty()) standing.says += "; its command has not succeeded yet";
-  if (troubles.contains("has it too")) standing.state = "in-use";
+  if (ReportsOfAddress(view, holder, address.ip, ReasonCode::kAddressShared)) standing.state = "in-use";
+  if (ReportsOfAddress(view, holder, address.ip, ReasonCode::kAddressCommandFails))
+    standing.code = ReasonCode::kAddressCommandFails;
   standing.says += troubles;
 }
 
@@ -238,6 +248,7 @@ ApiResult GetAddresses(const RouteCall& call) {
         {"by", standing.address.has_command},
         {"says", SafeText(standing.says)},
         {"advice", std::move(advice)}});
+    AddCode(rows.back().as_object(), standing.code);
   }
   return ApiResponse{200, json::serialize(rows), "application/json"};
 }

@@ -21,6 +21,7 @@ struct AddressStatus {
   std::vector<const Member*> holders = {};  // present ones; point into the view
   std::string says = {};                    // "held by box1"
   std::vector<std::string> advice = {};
+  ReasonCode code = ReasonCode::kNone;
 
   bool IsWell() const { return state == "held"; }
 };

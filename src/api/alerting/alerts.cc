@@ -99,10 +99,10 @@ void AddRuns(const NodeView& view, const std::vector<ToldAlert>& told, std::vect
 void AddCopy(const NodeView& view, const std::vector<ToldAlert>& told, const std::string& name,
              const std::string& volume, std::vector<Alert>& alerts) {
   const std::string key = "copy/" + name + (volume.empty() ? "" : "/" + volume);
-  const std::string about = volume.empty() ? "" : "the volume " + volume + " ";
+
   const std::vector<const Event*> events = EventsAbout(view, {name}, view.events.size());
   const auto newest = std::ranges::find_if(events, [&](const Event* event) {
-    return event->kind.starts_with("copy.") && event->cause.starts_with(about);
+    return event->kind.starts_with("copy.") && (volume.empty() || event->reason.about == volume);
   });
   // What was told stays true until a copy is made, also when the events have forgotten it.
   const bool forgotten =
@@ -170,8 +170,8 @@ std::string DiskUsersOf(const NodeView& view, NodeId box) {
   const NodeReport* report = ReportOf(view, box);
   if (report == nullptr) return {};
   const auto found = std::ranges::find_if(
-      report->troubles, [](const std::string& trouble) { return trouble.starts_with(kDiskUsersTrouble); });
-  return found == report->troubles.end() ? "" : *found;
+      report->troubles, [](const Condition& trouble) { return trouble.reason.code == ReasonCode::kDiskLow; });
+  return found == report->troubles.end() ? "" : found->message;
 }
 
 void AddDisks(const NodeView& view, std::vector<Alert>& alerts) {
@@ -197,13 +197,9 @@ void AddDisks(const NodeView& view, std::vector<Alert>& alerts) {
 }
 
 void AddCertificates(const NodeView& view, std::vector<Alert>& alerts) {
-  constexpr std::string_view kNone = "no certificate for ";
   for (const NodesSaying& trouble : ReportedTroubles(view)) {
-    if (trouble.what.find("certificate") == std::string::npos || trouble.what.starts_with(kDiskUsersTrouble))
-      continue;
-    std::string_view host = trouble.what;
-    if (host.starts_with(kNone)) host.remove_prefix(kNone.size());
-    host = host.substr(0, host.find(": "));
+    if (trouble.reason.code != ReasonCode::kCertificate) continue;
+    const std::string& host = trouble.reason.about;
     std::string key = fmt::format("certificate/{}", host);
     if (std::ranges::find(alerts, key, &Alert::key) != alerts.end()) continue;
     alerts.push_back({.key = std::move(key),

@@ -115,7 +115,7 @@ TEST(Alerts, TheAlertOfADiskNamesWhatUsesIt) {
   view.services.clear();
   const std::string users = "its disk has little room: 30 GiB in the volume certificates";
   NodeReport report;
-  report.troubles = {users};
+  report.troubles = {{users, {ReasonCode::kDiskLow}}};
   view.reports[TestNode(1)] = std::make_shared<const RecordBody>(std::move(report));
   EXPECT_EQ(AlertKeys(view), Names{"disk/" + TestNode(1).Hex()});
   EXPECT_EQ(FindAlerts(view, {}).at(0).cause, users);
@@ -127,7 +127,9 @@ TEST(Alerts, CertificatesTheStoreAndObjectsAreEachToldSinceTheirEvent) {
   view.wall_ms = 1'800'000'000'000;
   const std::string refused = "no certificate for a.example: the authority says no";
   NodeReport report;
-  report.troubles = {"a.example: the certificate has ended", "its disk is full", refused};
+  const Reason of_site{ReasonCode::kCertificate, "a.example"};
+  report.troubles = {
+      {"a.example: the certificate has ended", of_site}, "its disk is full", {refused, of_site}};
   view.reports[TestNode(1)] = std::make_shared<const RecordBody>(std::move(report));
   view.documents.push_back({SecretKey(kBackingSecret), {}, SecretDoc{std::string(kBackingSecret), "s3", {}}});
   const SecretDoc failing = PackFailing({{"hooks.example", "its TLS certificate is not trusted", 7}});

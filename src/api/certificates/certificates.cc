@@ -24,9 +24,7 @@ const char* CertificateState(const CertificateDates& dates, WallMs now_ms) {
 // What the box that orders certificates says of the host; empty: nothing.
 std::string OrderTrouble(const std::vector<NodesSaying>& troubles, const std::string& host) {
   for (const NodesSaying& trouble : troubles) {
-    if (trouble.what.starts_with("no certificate for " + host + ": ") ||
-        trouble.what.starts_with(host + ": "))
-      return trouble.what;
+    if (trouble.reason.Is(ReasonCode::kCertificate, host)) return trouble.what;
   }
   return {};
 }

@@ -26,17 +26,15 @@ void AddFailedCopies(const NodeView& view, std::vector<NodesSaying>& troubles) {
     if (service.spec.copies.empty()) continue;
     const std::vector<const Event*> events = EventsAbout(view, {service.spec.name}, view.events.size());
     for (const CopyPlan& copy : service.spec.copies) {
-      const std::string about = "the volume " + copy.volume + " ";
       const auto last = std::ranges::find_if(events, [&](const Event* event) {
-        const bool of_copies = event->kind.starts_with("copy.") || event->kind.starts_with("volume.");
-        return of_copies && event->cause.starts_with(about);
+        return event->reason.Is(ReasonCode::kVolumeBackup, copy.volume);
       });
       if (last != events.end() && ((*last)->kind == "copy.failed" || (*last)->kind == "volume.waits"))
         troubles.push_back({(*last)->cause, {service.spec.name}});
       if (HasLostItsBackups(view, copy.volume))
-        troubles.push_back(
-            {about + "has no backup any more: homeostat backup now " + copy.volume + " makes one",
-             {service.spec.name}});
+        troubles.push_back({"the volume " + copy.volume + " has no backup any more: homeostat backup now " +
+                                copy.volume + " makes one",
+                            {service.spec.name}});
     }
   }
 }

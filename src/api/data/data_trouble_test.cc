@@ -27,16 +27,20 @@ TEST(DataTroubles, EachVolumeIsLookedAtByItself) {
   auto view = TestView();
   view.services[0].spec.copies = {{.volume = "a"}, {.volume = "b"}};
   const std::string& name = view.services[0].spec.name;
-  view.events.push_back(
-      TestEvent("copy.failed", name, "the volume a could not be copied: it ended with code 1"));
-  view.events.push_back(TestEvent("copy.made", name, "the volume b was copied to backups/b/now"));
+  view.events.push_back(TestEvent("copy.failed", name,
+                                  "the volume a could not be copied: it ended with code 1",
+                                  {ReasonCode::kVolumeBackup, "a"}));
+  view.events.push_back(TestEvent("copy.made", name, "the volume b was copied to backups/b/now",
+                                  {ReasonCode::kVolumeBackup, "b"}));
   EXPECT_EQ(TroublesOf(view), name + ": the volume a could not be copied: it ended with code 1\n");
-  view.events.push_back(TestEvent("copy.made", name, "the volume a was copied to backups/a/now"));
+  view.events.push_back(TestEvent("copy.made", name, "the volume a was copied to backups/a/now",
+                                  {ReasonCode::kVolumeBackup, "a"}));
   EXPECT_EQ(TroublesOf(view), "");
   const std::string waits = "the volume a cannot begin from its newest copy yet: the disk is not mounted";
-  view.events.push_back(TestEvent("volume.waits", name, waits));
+  view.events.push_back(TestEvent("volume.waits", name, waits, {ReasonCode::kVolumeBackup, "a"}));
   EXPECT_EQ(TroublesOf(view), name + ": " + waits + "\n");
-  view.events.push_back(TestEvent("volume.back", name, "the volume a is here as it was in backups/a/now"));
+  view.events.push_back(TestEvent("volume.back", name, "the volume a is here as it was in backups/a/now",
+                                  {ReasonCode::kVolumeBackup, "a"}));
   EXPECT_EQ(TroublesOf(view), "");
 }
 

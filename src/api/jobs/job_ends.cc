@@ -12,7 +12,7 @@ std::optional<std::pair<std::string, DocumentBody>> DoneByJob(const NodeView& vi
   const DesiredService* service = FindService(view, ended.subject);
   if (ended.kind != "job.done" || service == nullptr || service->done) return std::nullopt;
   const std::string& name = service->spec.name;
-  if (ended.cause.find(JobOfService(name, service->hash)) == std::string::npos) return std::nullopt;
+  if (!ended.reason.Is(ReasonCode::kJobEnded, JobOfService(name, service->hash))) return std::nullopt;
   const auto tells_itself = [&](const ReplicaRow& row) {
     return row.status->spec == service->hash && row.status->state != ReplicaState::kDone;
   };

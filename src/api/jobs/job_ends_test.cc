@@ -29,7 +29,8 @@ TEST(DoneByJob, AServiceIsDoneWhenItsJobIsAndItsReplicaHasGivenUp) {
     NodeView view = world;
     SetReport(view, 1, {TestReplica(api, 0xa1, each.state, Health::kUnhealthy)});
     SetReport(view, 2, {});
-    const auto write = DoneByJob(view, {each.kind, each.subject, "job " + each.job + ": 3 of 3 tasks done"});
+    const auto write =
+        DoneByJob(view, {each.kind, each.subject, "3 of 3 tasks done", {ReasonCode::kJobEnded, each.job}});
     ASSERT_EQ(write.has_value(), each.done) << each.why;
     if (!write) continue;
     EXPECT_EQ(write->first, DoneKey("api"));

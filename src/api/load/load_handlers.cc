@@ -137,7 +137,7 @@ ClusterSum SumOf(const NodeView& view, const std::map<NodeId, NodeLoad>& loads) 
 json::object ClusterTop(const NodeView& view, const std::map<NodeId, NodeLoad>& loads) {
   const ClusterSum sum = SumOf(view, loads);
   json::array pending;
-  for (const auto& reason : view.steady.pending) pending.push_back(SafeText(reason));
+  for (const Condition& each : view.steady.pending) pending.push_back(SafeText(each.message));
   json::array shortages;
   for (const auto& shortage : view.steady.shortages)
     shortages.push_back(

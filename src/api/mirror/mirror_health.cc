@@ -290,11 +290,11 @@ void AddRemediesOf(const NodeView& view, NodeId box, MirrorHealth& standing) {
   const Member* member = FindMember(view, box);
   const NodeReport* report = ReportOf(view, box);
   if (member == nullptr || member->state != MemberState::kAlive || report == nullptr) return;
-  for (const std::string& trouble : report->troubles) {
+  for (const Condition& trouble : report->troubles) {
     const auto names = [&](const std::string& volume) {
-      return trouble.starts_with("the volume " + volume + " has ");
+      return trouble.reason.Is(ReasonCode::kVolumeUnprotected, volume);
     };
-    if (std::ranges::any_of(standing.volumes, names)) standing.advice.push_back(trouble);
+    if (std::ranges::any_of(standing.volumes, names)) standing.advice.push_back(trouble.message);
   }
 }
 

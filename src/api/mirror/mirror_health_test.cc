@@ -13,7 +13,6 @@
 #include "core/intent/engine_notes.h"
 #include "core/intent/keys.h"
 #include "core/intent/mirror_notes.h"
-#include "core/model/mirror_postponed.h"
 
 namespace hs {
 namespace {
@@ -144,16 +143,21 @@ TEST(MirrorHealth, SaysHowTheCopiesStandAndWhichLossesAreSurvived) {
       {"no room for the mirror",
        [](MirrorScene& s) {
          s.writer.state = MirrorState::kUnable;
-         s.writer.why = std::string(kStaysPlain) + "no room";
+         s.writer.why = "the data stays in its plain folder for now: no room";
+         s.writer.why_code = ReasonCode::kStaysPlain;
        },
        "plain", "none", "stays in its plain folder for now: no room"},
       {"no room for a further volume",
-       [](MirrorScene& s) { s.writer.why = std::string(kStaysPlain) + "no room"; }, "plain", "none",
-       "stays in its plain folder"},
+       [](MirrorScene& s) {
+         s.writer.why = "the data stays in its plain folder for now: no room";
+         s.writer.why_code = ReasonCode::kStaysPlain;
+       },
+       "plain", "none", "stays in its plain folder"},
       {"no room for its end",
        [](MirrorScene& s) {
          s.order.ends = true;
-         s.writer.why = std::string(kStaysMirrored) + "no room";
+         s.writer.why = "the data stays in the mirror for now: no room";
+         s.writer.why_code = ReasonCode::kStaysMirrored;
        },
        "equal", "any", "stays in the mirror for now: no room"},
       {"the follower has not heard that it was dropped", [](MirrorScene& s) { s.DropFollower(); }, "alone",

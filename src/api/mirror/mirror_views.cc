@@ -246,9 +246,11 @@ void AddMirrorToWhy(const NodeView& view, const DesiredService& service, Why& wh
   if (stops && service.replicas > 0 && !service.done) {
     // What the plan advises for a plain volume on a lost box does not hold.
     why.cause = fmt::format("{} waits for its {}", service.spec.name, words);
+    why.code = ReasonCode::kNone;
     why.advice.clear();
   } else if (condition == MirrorCondition::kUnattended) {
     why.cause = fmt::format("{} stays with its {}", service.spec.name, words);
+    why.code = ReasonCode::kNone;
     why.advice.clear();
   } else {
     why.advice.push_back("its " + words);

@@ -88,7 +88,7 @@ ApiResult PostRollback(const RouteCall& call) {
     if (const Document* present = FindStack(call.view, stack);
         present != nullptr && !call.HasFlag("confirm")) {
       if (const auto stay = CheckMountsStay(std::get<StackSpec>(present->body), to->spec()); !stay)
-        return ErrorResponse(409, stay.error().message);
+        return ErrorResponse(409, stay.error().message, stay.error().code);
     }
     const std::size_t remarks = std::min(command->note.find("; "), command->note.size());
     command->note.replace(0, remarks, fmt::format("{} goes back to revision {}", stack, to->number));

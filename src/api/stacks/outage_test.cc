@@ -87,7 +87,8 @@ TEST(Outages, AReplicaThatEndedWithItsBoxStaysDownUnderAControllerThatCannotTell
   view.members[1].state = MemberState::kAgentDown;
   ASSERT_EQ(OutagesOf(view).size(), 1U);
   view.events.push_back(TestEvent("plan.lost", ReplicaName("web", ReplicasOf(view, "web")[1].status->id),
-                                  "n2 is agent-down and the port of its shims refuses"));
+                                  "n2 is agent-down and the port of its shims refuses",
+                                  Reason{ReasonCode::kShimPortRefuses}));
   const auto outages = OutagesOf(view);
   ASSERT_EQ(outages.size(), 2U);
   EXPECT_EQ(outages[1].service->spec.name, "web");

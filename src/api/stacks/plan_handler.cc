@@ -23,12 +23,6 @@ namespace {
 
 using Places = std::map<ReplicaId, Foresight::Place>;
 
-// Placement gives the numbers that it compared. They are of a cluster that is not there yet.
-std::string PlainCause(const Foresight::Place& place) {
-  if (place.cause.find("fewest replicas of ") == std::string::npos) return place.cause;
-  return fmt::format("fewest replicas of {} in its zone and on it", place.service);
-}
-
 Documents After(const NodeView& view, const PlanCommand& command) {
   Documents documents;
   Stamp newest{view.wall_ms, 0, view.self};
@@ -93,8 +87,8 @@ class Course {
                                    {"cause", JsonText(cause == after_.stopped.end() ? "" : cause->second)}});
     }
     for (const auto& place : come_) {
-      start_.push_back(json::object{{"node", JsonText(NodeName(view_, place.node))},
-                                    {"cause", JsonText(PlainCause(place))}});
+      start_.push_back(
+          json::object{{"node", JsonText(NodeName(view_, place.node))}, {"cause", JsonText(place.cause)}});
     }
     out["start"] = std::move(start_);
     out["stop"] = std::move(stop_);
@@ -117,7 +111,7 @@ class Course {
                          {"node", JsonText(NodeName(view_, from))}};
       if (!in_place) {
         entry["to"] = JsonText(NodeName(view_, come->node));
-        entry["cause"] = JsonText(PlainCause(*come));
+        entry["cause"] = JsonText(come->cause);
       }
       (in_place ? restart_ : move_).push_back(std::move(entry));
       come_.erase(come);

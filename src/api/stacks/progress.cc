@@ -193,18 +193,11 @@ const ReplicaStatus* WorstOfVersion(const NodeView& view, const DesiredService& 
   return worst;
 }
 
-// After a fallback the replica that failed is gone, and the cause names it.
+// After a fallback the replica that failed is gone, and the fallback names it.
 std::string AilingReplicaOf(const NodeView& view, const DesiredService& service) {
-  constexpr std::size_t kIdDigits = 8;
-  const std::string& name = service.spec.name;
-  if (service.fallback.empty()) {
-    const ReplicaStatus* worst = WorstOfVersion(view, service);
-    return worst == nullptr ? "" : ReplicaName(name, worst->id);
-  }
-  const std::size_t at = service.fallback.find("replica " + name + "-");
-  return at == std::string::npos
-             ? ""
-             : service.fallback.substr(service.fallback.find(' ', at) + 1, name.size() + 1 + kIdDigits);
+  if (!service.fallback.empty()) return service.fallback_replica;
+  const ReplicaStatus* worst = WorstOfVersion(view, service);
+  return worst == nullptr ? "" : ReplicaName(service.spec.name, worst->id);
 }
 
 // Empty: it has not failed. A version that ran well and breaks later is an outage, and no failed rollout.
@@ -258,22 +251,22 @@ bool FellBackSince(const NodeView& view, const DesiredService& service, const St
 }
 
 void LookAtDoors(const NodeView& view, std::string_view stack, Progress& progress) {
-  const auto concerns = [&](std::string_view error) {
+  const auto concerns = [&](const NodeReport& report) {
     return std::ranges::any_of(view.services, [&](const DesiredService& service) {
-      return service.stack == stack && DoorErrorConcerns(error, service.spec.name);
+      return service.stack == stack && DoorErrorConcerns(report, service.spec.name);
     });
   };
-  std::size_t doors = 0, broken = 0;
+  std::size_t doors = 0;
+  std::multiset<std::string> broken;
   for (const Member& member : view.members) {
     if (!IsPresent(member.state) || member.meta->door.port == 0) continue;
     const NodeReport* report = ReportOf(view, member.id);
     ++doors;
-    broken += report != nullptr && concerns(report->door_error);
+    if (report != nullptr && concerns(*report)) broken.insert(member.meta->name);
   }
-  progress.doorless = broken == doors;
+  progress.doorless = broken.size() == doors;
   for (const NodesSaying& trouble : DoorTroubles(view)) {
-    // The door's own error follows the first colon.
-    if (concerns(trouble.what.substr(trouble.what.find(": ") + 2)))
+    if (std::ranges::any_of(trouble.nodes, [&](const std::string& box) { return broken.contains(box); }))
       progress.warnings.push_back(ToText(trouble));
   }
   if (doors == 0) progress.warnings.push_back("no node has a door: all were started with --door none");

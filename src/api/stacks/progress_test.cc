@@ -196,6 +196,7 @@ TEST(Progress, OneThatMayListenOnNoPortIsToldHowToSaySo) {
   const auto line = [&](Health health) {
     auto status = TestReplica(api, 0xa1, ReplicaState::kStarting, health);
     status.last_error = "10.0.0.1:7: Connection refused";
+    status.error_code = ReasonCode::kPortRefuses;
     SetReport(view, 1, {status});
     return DeployProgress(view, "shop", kRevision).lines.at(0);
   };

@@ -108,7 +108,7 @@ void KeepFallbacks(const NodeView& view, std::uint64_t present, const std::set<s
         !untouched.contains(spec.name))
       return;
     notes.emplace_back(FallbackKey(spec.name),
-                       FallbackDoc{spec.name, revision, HashOf(spec), note->to, note->cause});
+                       FallbackDoc{spec.name, revision, HashOf(spec), note->to, note->cause, note->replica});
     spec = service->spec;  // others may restart with it
   });
   // Before the stack: the write is answered with the stamp of the last one.

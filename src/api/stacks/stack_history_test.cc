@@ -190,8 +190,8 @@ TEST_F(StackDay, AFallbackShowsAsFailedThroughADeployOfAnotherServiceUntilARollb
   const SpecHash good = Service("web").hash;
   stack_.services[1].command = {"/bin/bad"};
   Deploy();
-  Write({{FallbackKey("web"),
-          FallbackDoc{"web", 2, Service("web").hash, good, "new replica web-0000000b on n1 has ended"}}});
+  Write({{FallbackKey("web"), FallbackDoc{"web", 2, Service("web").hash, good,
+                                          "new replica web-0000000b on n1 has ended", "web-0000000b"}}});
   stack_.services[0].replicas = 1;
   Deploy("?only=api");
   EXPECT_EQ(Service("web").hash, good) << "the version that failed is not tried again";

@@ -124,7 +124,7 @@ ApiResponse RefuseRemovals(const NodeView& view, const StackSpec& next,
       losses += ToString(change) + ".\n";
   }
   for (const FolderRemoval& removal : removals) losses += ToString(removal) + ".\n";
-  return Unconfirmed(losses + std::string(kUnconfirmedMounts));
+  return Unconfirmed(losses + std::string(kUnconfirmedMounts), ReasonCode::kMountsUnconfirmed);
 }
 
 }  // namespace hs

@@ -32,7 +32,7 @@ Result<void> CheckMountsStay(const StackSpec& present, const StackSpec& next) {
   std::string changes;
   for (const MountChange& change : MountChanges(present, next)) changes += ToString(change) + ".\n";
   if (changes.empty()) return {};
-  return BadInput(changes + std::string(kUnconfirmedMounts));
+  return BadInput(changes + std::string(kUnconfirmedMounts), ReasonCode::kMountsUnconfirmed);
 }
 
 Result<void> CheckExternalVolumes(const std::vector<std::string>& external,

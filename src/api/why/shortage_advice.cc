@@ -50,10 +50,10 @@ std::vector<std::string> DeviceAdvice(const NodeView& view, const DesiredService
   for (const Member& member : view.members) {
     const NodeReport* report = IsPresent(member.state) ? ReportOf(view, member.id) : nullptr;
     if (report == nullptr) continue;
-    for (const std::string& trouble : report->troubles) {
-      if (trouble.find("/cdi/") != std::string::npos)
+    for (const Condition& trouble : report->troubles) {
+      if (trouble.reason.code == ReasonCode::kDeviceFile)
         advice.push_back(
-            fmt::format("{} cannot read what its driver offers: {}", member.meta->name, trouble));
+            fmt::format("{} cannot read what its driver offers: {}", member.meta->name, trouble.message));
     }
   }
   const std::string_view kind = KindOfDevice(device);

@@ -42,9 +42,9 @@ Why WhyCluster(const NodeView& view) {
   const auto& steady = view.steady;
   if (!steady.steady) {
     why.cause = fmt::format("the cluster has not been steady for {}: {}", AgoText(view, steady.since),
-                            steady.pending.empty() ? "no reason is known" : steady.pending.front());
+                            steady.pending.empty() ? "no reason is known" : steady.pending.front().message);
     for (std::size_t i = 1; i < steady.pending.size(); ++i)
-      why.advice.push_back("also pending: " + steady.pending[i]);
+      why.advice.push_back("also pending: " + steady.pending[i].message);
   } else if (!steady.shortages.empty()) {
     const auto& first = steady.shortages.front();
     const std::string what = first.of == ShortOf::kVersion

@@ -18,6 +18,7 @@ struct Why {
   std::string cause;    // one sentence
   std::vector<std::string> advice;
   std::vector<Event> events;  // newest first
+  ReasonCode code = ReasonCode::kNone;
 };
 
 // Of a service, replica, node, stack, or "cluster". Fails when nothing has this name.

@@ -26,7 +26,7 @@ std::optional<Finding> EndsAgain(const NodeView& view, const std::string& servic
     return Finding{
         .cause = fmt::format("{} runs now, but {} on {} ended {} times, last at {}: {}", service, name,
                              NodeName(view, row.node), row.status->restarts, WhenText(event->at_ms),
-                             event->cause.substr(0, event->cause.rfind("; started again"))),
+                             event->reason ? event->reason.about : event->cause),
         .advice = {"homeostat logs " + name + "  shows its logs"}};
   }
   return std::nullopt;
@@ -69,13 +69,15 @@ std::optional<Finding> LosesRequests(const NodeView& view, const DesiredService&
     if (IsHeldBack(service))
       cause += fmt::format("; safety {} in x-scale adds replicas only for load that lasts",
                            service.spec.scale->safety);
-    return Finding{.cause = std::move(cause), .advice = RoomAdvice(view, service)};
+    return Finding{
+        .cause = std::move(cause), .advice = RoomAdvice(view, service), .code = ReasonCode::kLosesRequests};
   }
   if (many(load.errors_s)) {
     return Finding{.cause = fmt::format("{:.1f} of {:.1f} requests/s to {} fail: its replicas answer with a "
                                         "status of 500 or more, or drop the connection",
                                         load.errors_s, asked_s, service.spec.name),
-                   .advice = {"homeostat logs " + service.spec.name + "  shows its logs"}};
+                   .advice = {"homeostat logs " + service.spec.name + "  shows its logs"},
+                   .code = ReasonCode::kLosesRequests};
   }
   return std::nullopt;
 }

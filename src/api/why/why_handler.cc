@@ -27,10 +27,12 @@ ApiResult GetWhy(const RouteCall& call) {
   json::array advice, events;
   for (const auto& line : why->advice) advice.push_back(SafeText(line));
   for (const auto& event : why->events) events.push_back(EventJson(event));
-  ApiResponse own{200, json::serialize(json::object{{"subject", SafeText(why->subject)},
-                                                    {"cause", SafeText(why->cause)},
-                                                    {"advice", std::move(advice)},
-                                                    {"events", std::move(events)}})};
+  json::object body{{"subject", SafeText(why->subject)},
+                    {"cause", SafeText(why->cause)},
+                    {"advice", std::move(advice)},
+                    {"events", std::move(events)}};
+  AddCode(body, why->code);
+  ApiResponse own{200, json::serialize(body)};
   // Which requests a service loses, only one node knows.
   const auto knows = HearsAll(call.view);
   if (!knows || then != call.query.end() || !call.view.regions.empty() ||

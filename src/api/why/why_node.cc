@@ -73,7 +73,9 @@ std::string AliveCause(const NodeView& view, const Member& member) {
           ? fmt::format("{} is alive, but its door does not work: {}", member.meta->name, report->door_error)
           : fmt::format("{} has been alive for {}", member.meta->name, AgoText(view, member.alive_since));
   for (std::size_t i = 0; report != nullptr && i < report->troubles.size(); ++i) {
-    if (i == 0 || report->troubles[i].starts_with("its disk ")) cause += "; " + report->troubles[i];
+    const auto& [message, reason] = report->troubles[i];
+    if (i == 0 || reason.code == ReasonCode::kDiskFault || reason.code == ReasonCode::kDiskLow)
+      cause += "; " + message;
   }
   return cause + DetourCause(view, member) + RoleCause(view, member);
 }

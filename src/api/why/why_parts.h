@@ -32,6 +32,7 @@ struct Finding {
   std::string cause;
   std::vector<std::string> advice;
   bool well = false;  // it is as asked
+  ReasonCode code = ReasonCode::kNone;
 };
 // Of a service whose replicas are all healthy: requests that it loses, or replicas that end again and again.
 std::optional<Finding> Ailment(const NodeView& view, const DesiredService& service);

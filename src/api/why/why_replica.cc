@@ -43,7 +43,7 @@ std::string ReplicaCause(const NodeView& view, const ReplicaRow& row) {
 
 bool MayServeNothing(const NodeView& view, const ReplicaStatus& status) {
   const DesiredService* service = FindService(view, status.service);
-  if (service == nullptr || status.last_error.find("refused") == std::string::npos) return false;
+  if (service == nullptr || status.error_code != ReasonCode::kPortRefuses) return false;
   const ServiceSpec& spec = service->spec;
   return spec.health.kind == HealthKind::kTcp && !spec.container && !spec.http && spec.ports.empty();
 }
@@ -54,7 +54,7 @@ void ReplicaAdvice(const NodeView& view, const ReplicaRow& row, Why& why) {
   const bool trouble = status.state == ReplicaState::kBackoff || status.health == Health::kUnhealthy ||
                        (status.state == ReplicaState::kStarting && !status.last_error.empty());
   if (!trouble) return;
-  if (status.last_error.find(kNoDevice) != std::string::npos) {
+  if (status.error_code == ReasonCode::kDeviceMissing) {
     why.advice.emplace_back(
         "plug it into any box: within seconds the service goes there, unless its volume is on another one");
     return;

@@ -74,7 +74,7 @@ Versions VersionsOf(const NodeView& view, const DesiredService& service) {
 bool StillAils(const Versions& versions, const Event& stopped) {
   return std::ranges::any_of(versions.wanted, [&](const ReplicaRow& row) {
     return row.status->health != Health::kHealthy &&
-           stopped.cause.find(ReplicaName(row.status->service, row.status->id)) != std::string::npos;
+           stopped.reason.Is(ReasonCode::kReplicaFailed, ReplicaName(row.status->service, row.status->id));
   });
 }
 
@@ -109,14 +109,12 @@ std::string UnderWay(const NodeView& view, const DesiredService& service, const 
 // What the controller waits for before it starts any; empty when it does not say.
 std::string Awaited(const NodeView& view, const DesiredService& service, int chain) {
   const std::string head = service.spec.name + ": ";
-  for (const std::string& pending : view.steady.pending) {
-    if (!pending.starts_with(head) || pending.find("wait") == std::string::npos) continue;
-    std::string words = pending.substr(head.size());
+  for (const auto& [message, reason] : view.steady.pending) {
+    if (!reason.Is(ReasonCode::kServiceWaits, service.spec.name)) continue;
+    std::string words = message.substr(std::min(head.size(), message.size()));
     for (const Dependency& dependency : service.spec.depends_on) {
       const DesiredService* other = FindService(view, dependency.service);
-      if (other == nullptr || chain >= kChainMax ||
-          !words.starts_with("waits for " + dependency.service + " "))
-        continue;
+      if (other == nullptr || chain >= kChainMax || dependency.service != reason.other) continue;
       if (const Finding found = Find(view, *other, chain + 1); !found.well) words += "; " + found.cause;
     }
     return words;
@@ -197,7 +195,7 @@ std::string DoorWords(const NodeView& view, const ServiceSpec& spec) {
   if (!spec.http && spec.ports.empty()) return "";
   for (const Member& member : view.members) {
     const NodeReport* report = IsPresent(member.state) ? ReportOf(view, member.id) : nullptr;
-    if (report != nullptr && DoorErrorConcerns(report->door_error, spec.name))
+    if (report != nullptr && DoorErrorConcerns(*report, spec.name))
       return fmt::format(", but the door of {} does not serve it: {}", member.meta->name, report->door_error);
   }
   return "";
@@ -336,6 +334,7 @@ Why WhyService(const NodeView& view, const DesiredService& service) {
   const std::string& name = service.spec.name;
   Finding found = Find(view, service);
   Why why{.subject = name, .cause = std::move(found.cause), .advice = std::move(found.advice), .events = {}};
+  why.code = found.code;
   AddMirrorToWhy(view, service, why);
   if (!service.fixed) {
     why.advice.push_back(LevelWords(view, service));

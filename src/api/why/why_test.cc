@@ -154,7 +154,8 @@ TEST(Why, AReplicaThatEndsAgainAndAgainIsToldWhileItIsHealthyInBetween) {
   again.restarts = 7;
   SetReport(view, 2, {again});
   EXPECT_EQ(CauseOf(view, "web").find("web is as asked"), 0U) << "it was long ago";
-  view.events.push_back(TestEvent("replica.backoff", "web-000000b2", "exit code 3; started again in 2 s"));
+  view.events.push_back(TestEvent("replica.backoff", "web-000000b2", "exit code 3; started again in 2 s",
+                                  {ReasonCode::kReplicaEnded, "exit code 3"}));
   EXPECT_EQ(
       CauseOf(view, "web"),
       "web runs now, but web-000000b2 on n2 ended 7 times, last at 2023-11-14 22:13:20 UTC: exit code 3");
@@ -164,6 +165,7 @@ TEST(Why, APlainProcessThatMayServeNothingIsToldOfItsPort) {
   auto view = TestView();
   auto silent = TestReplica(view.services[0], 0xa2, ReplicaState::kStarting, Health::kUnhealthy);
   silent.last_error = "127.0.0.11:20001: Connection refused";
+  silent.error_code = ReasonCode::kPortRefuses;
   SetReport(view, 2, {silent});
   EXPECT_EQ(Explain(view, "api")->advice.at(0).find("it is healthy once it listens on the port in $PORT"),
             0U);
@@ -251,13 +253,15 @@ NodeView HalfWay(ReplicaState state, Health health, const std::string& error) {
 TEST(Why, AStoppedRolloutIsToldByItsEventUntilANewControllerSeesItFail) {
   const std::string cause = "new replica api-000000a9 on n2 is not healthy after 60 s";
   auto view = HalfWay(ReplicaState::kBackoff, Health::kUnhealthy, "exit code 2");
-  view.events.push_back(TestEvent("rollout.stopped", "api", cause));
+  view.events.push_back(
+      TestEvent("rollout.stopped", "api", cause, {ReasonCode::kReplicaFailed, "api-000000a9"}));
   EXPECT_EQ(CauseOf(view, "api"), "api: the redeploy stopped: " + cause + "; the old version keeps running");
   SetReport(view, 1, {});
   EXPECT_EQ(CauseOf(view, "api"),
             "api: the redeploy stopped: " + cause + "; no replica of the old version runs");
   view = HalfWay(ReplicaState::kRunning, Health::kHealthy, "");
-  view.events.push_back(TestEvent("rollout.stopped", "api", cause));
+  view.events.push_back(
+      TestEvent("rollout.stopped", "api", cause, {ReasonCode::kReplicaFailed, "api-000000a9"}));
   EXPECT_EQ(CauseOf(view, "api").find("a new version of api is being rolled out"), 0u)
       << "it got healthy after all: " << CauseOf(view, "api");
 }
@@ -265,7 +269,12 @@ TEST(Why, AStoppedRolloutIsToldByItsEventUntilANewControllerSeesItFail) {
 TEST(Why, ARolloutThatStoppedBeforeThePresentRevisionIsAnOldStory) {
   auto view = HalfWay(ReplicaState::kBackoff, Health::kUnhealthy, "exit code 2");
   view.events.push_back(
-      TestEvent("rollout.stopped", "api", "api-000000a9", view.services[0].revision.wall_ms - 1));
+      std::make_shared<const RecordBody>(Event{view.services[0].revision.wall_ms - 1,
+                                               TestNode(1),
+                                               "rollout.stopped",
+                                               "api",
+                                               cause,
+                                               {ReasonCode::kReplicaFailed, "api-000000a9"}}));
   EXPECT_EQ(CauseOf(view, "api").find("redeploy stopped"), std::string::npos);
 }
 
@@ -291,7 +300,8 @@ TEST(Why, AServiceThatWaitsForAnotherSaysWhatAilsThat) {
   NodeReport report = *ReportOf(view, TestNode(2));
   std::erase_if(report.replicas, [](const ReplicaStatus& status) { return status.service == "web"; });
   view.reports[TestNode(2)] = std::make_shared<const RecordBody>(report);
-  view.steady.pending = {"api: 1 replica not healthy yet", "web: waits for api to be healthy"};
+  view.steady.pending = {"api: 1 replica not healthy yet",
+                         {"web: waits for api to be healthy", {ReasonCode::kServiceWaits, "web", "api"}}};
   EXPECT_EQ(CauseOf(view, "web"),
             "0 of 2 replicas of web are healthy: it waits for api to be healthy; 0 of 2 replicas of api are "
             "healthy: "
@@ -309,17 +319,18 @@ TEST(Why, AHealthyServiceThatADoorDoesNotServeSaysSo) {
   auto view = TestView();
   view.services[1].spec.ports = {{9100, true}};
   NodeReport report = *ReportOf(view, TestNode(1));
-  const auto told = [&](const std::string& error) {
+  const auto told = [&](const std::string& error, const std::vector<std::string>& services = {}) {
     report.door_error = error;
+    report.door_services = services;
     view.reports[TestNode(1)] = std::make_shared<const RecordBody>(report);
     return CauseOf(view, "web");
   };
-  EXPECT_NE(
-      told("service web cannot listen on 127.0.0.11:9100: x has it").find(", but the door of n1 does not"),
-      std::string::npos);
+  EXPECT_NE(told("service web cannot listen on 127.0.0.11:9100: x has it", {"web"})
+                .find(", but the door of n1 does not"),
+            std::string::npos);
   EXPECT_NE(told("service api cannot listen on :9101: x; HAProxy does not answer").find("does not answer"),
             std::string::npos);
-  EXPECT_EQ(told("service api cannot listen on 127.0.0.11:9101: service web has it").find("but"),
+  EXPECT_EQ(told("service api cannot listen on 127.0.0.11:9101: service web has it", {"api"}).find("but"),
             std::string::npos);
   EXPECT_EQ(told("").find("but"), std::string::npos);
 }

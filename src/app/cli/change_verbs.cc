@@ -9,6 +9,7 @@
 #include <thread>
 
 #include "api/find.h"
+#include "app/cli/answer_codes.h"
 #include "app/cli/nodes/shutdown.h"
 #include "app/cli/times.h"
 #include "app/cli/verbs.h"
@@ -202,7 +203,7 @@ std::optional<Leaving> AskLeaving(CliContext& context, const std::string& node) 
       for (const auto& item : status.at("trouble").as_array()) {
         const std::string what = Word(item, "what");
         const auto& nodes = item.at("nodes").as_array();
-        if (what.starts_with("is drained and keeps") &&
+        if (CodeIn(item, "what") == ReasonCode::kDrainedKeeps &&
             std::ranges::find(nodes, json::value(node)) != nodes.end())
           leaving.pending += "; it " + what;
       }

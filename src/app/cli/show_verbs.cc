@@ -7,6 +7,7 @@
 
 #include "api/find.h"
 #include "api/json.h"
+#include "app/cli/answer_codes.h"
 #include "app/cli/indented_json.h"
 #include "app/cli/stacks/stack_verbs.h"
 #include "app/cli/times.h"
@@ -144,8 +145,9 @@ std::string LosingLines(CliContext& context) {
     if (rate("refused_s") + rate("errors_s") <= 0) continue;
     call.target = "/v1/why/" + PercentEncode(Word(service, "service"));
     const HttpReply why = context.Raw(call);
-    const std::string cause = why.status == 200 ? Word(ParseBody(why.body), "cause") : "";
-    if (cause.find(" requests/s") != std::string::npos) out += fmt::format("losing    {}\n", cause);
+    const json::value answer = why.status == 200 ? ParseBody(why.body) : json::value();
+    if (CodeIn(answer, "cause") == ReasonCode::kLosesRequests)
+      out += fmt::format("losing    {}\n", Word(answer, "cause"));
   }
   return out;
 }

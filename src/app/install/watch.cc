@@ -9,13 +9,23 @@
 #include "app/cli/times.h"
 #include "app/cli/words.h"
 #include "core/install/ssh_target.h"
+#include "wire/released/reasons.h"
 
 namespace hs::install {
 
 ClusterSeen SeeCluster(CliContext& context) {
   const json::value status = ParseBody(context.Get("/v1/status"));
   ClusterSeen cluster{Word(status, "cluster"), Word(status, "node"), Word(status, "steady") == "true"};
-  for (const json::value& reason : status.at("pending").as_array()) cluster.pending.push_back(TextOf(reason));
+  const json::value* about = status.as_object().if_contains("pending_nodes");
+  for (const json::value& each : status.at("pending").as_array()) {
+    Condition pending(TextOf(each));
+    if (about == nullptr) {
+      pending.reason = released::ReasonOfPending(pending.message);
+    } else if (const json::value& node = about->at(cluster.pending.size()); node.is_string()) {
+      pending.reason = {ReasonCode::kBoxAwaited, TextOf(node)};
+    }
+    cluster.pending.push_back(std::move(pending));
+  }
   if (const json::value* down = status.as_object().if_contains("down")) {  // an older node does not say
     for (const json::value& service : down->as_array()) cluster.down.insert(Word(service, "service"));
   }

@@ -352,13 +352,16 @@ void AddressElection::Take(Time now, const Input& input, const Vacancy& vacancy,
   StepCommand(now, input, actions);
 }
 
-std::vector<std::string> AddressElection::Troubles() const {
-  std::vector<std::string> troubles;
+std::vector<Condition> AddressElection::Troubles() const {
+  std::vector<Condition> troubles;
   if (!other_machine_.empty()) {
-    troubles.push_back(fmt::format("the machine {} {}. Remove the address there, or choose another one",
-                                   other_machine_, claim_.Holds() ? "has it too" : "already has it"));
+    troubles.push_back({fmt::format("the machine {} {}. Remove the address there, or choose another one",
+                                    other_machine_, claim_.Holds() ? "has it too" : "already has it"),
+                        {claim_.Holds() ? ReasonCode::kAddressShared : ReasonCode::kAddressTrouble}});
   }
-  if (!command_error_.empty()) troubles.push_back(command_error_ + "; it is repeated until it succeeds");
+  if (!command_error_.empty())
+    troubles.push_back(
+        {command_error_ + "; it is repeated until it succeeds", {ReasonCode::kAddressCommandFails}});
   return troubles;
 }
 

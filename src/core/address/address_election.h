@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "base/backoff.h"
+#include "base/reason.h"
 #include "base/time.h"
 #include "core/address/address_claim.h"
 #include "core/address/floating_address.h"
@@ -73,7 +74,7 @@ class AddressElection {
   // False: a command that still runs is to be killed, and its end is not wanted.
   bool AwaitsCommand() const { return command_runs_; }
   // What only a person can put right, as sentences.
-  std::vector<std::string> Troubles() const;
+  std::vector<Condition> Troubles() const;
 
  private:
   // Of a holder whose agent does not answer.

@@ -255,13 +255,13 @@ TEST(AddressElection, AnAddressOfAnotherMachineIsNotTakenAndALaterOneIsReported)
   lan.Run(30s);
   EXPECT_EQ(lan.takes, 0);
   EXPECT_EQ(lan.boxes[0].claim->state, ClaimState::kInUse);
-  EXPECT_THAT(lan.boxes[0].agent->Troubles(), ElementsAre(HasSubstr("stranger already has it")));
+  EXPECT_THAT(MessagesOf(lan.boxes[0].agent->Troubles()), ElementsAre(HasSubstr("stranger already has it")));
   lan.stranger = false;
   lan.Settle();
   EXPECT_THAT(lan.boxes[0].agent->Troubles(), IsEmpty());
   lan.stranger = true;
   lan.Settle();
-  EXPECT_THAT(lan.boxes[0].agent->Troubles(), ElementsAre(HasSubstr("stranger has it too")));
+  EXPECT_THAT(MessagesOf(lan.boxes[0].agent->Troubles()), ElementsAre(HasSubstr("stranger has it too")));
   lan.stranger = false;
   lan.Settle();
   EXPECT_THAT(lan.boxes[0].agent->Troubles(), IsEmpty());

@@ -35,6 +35,11 @@ Result<FloatingAddress> ParseFloatingAddress(std::string_view text);
 
 // How a box's troubles with this address begin in its report.
 inline std::string AddressTrouble(const IpAddress& ip) { return "address " + ip.ToString() + ": "; }
+// The trouble as the box's report has it.
+inline Condition AddressTrouble(const IpAddress& ip, const Condition& trouble) {
+  const ReasonCode code = trouble.reason ? trouble.reason.code : ReasonCode::kAddressTrouble;
+  return {AddressTrouble(ip) + trouble.message, {code, ip.ToString()}};
+}
 
 std::string AddressNoteName(const IpAddress& ip);
 std::string AddressCommandName(const IpAddress& ip);

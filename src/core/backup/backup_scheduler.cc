@@ -192,10 +192,12 @@ void BackupScheduler::RemoveNext() {
   Finish(RequestState::kDone, transfer_->name());
   const CopyPlan& plan = duty_.plan;
   known_[plan.volume].told = DeliveryOutcome::kGood;
-  outputs_.emplace_back(Decision{"copy.made", duty_.service,
+  outputs_.emplace_back(Decision{"copy.made",
+                                 duty_.service,
                                  "the volume " + plan.volume + " was copied to " + transfer_->name() +
                                      (plan.outside.empty() ? "" : ", and to " + plan.outside) +
-                                     (verdict_.remark.empty() ? "" : "; " + verdict_.remark)});
+                                     (verdict_.remark.empty() ? "" : "; " + verdict_.remark),
+                                 {ReasonCode::kVolumeBackup, plan.volume}});
 }
 
 // So that a controller knows what there is when this box is gone.
@@ -211,8 +213,10 @@ void BackupScheduler::WriteNote(const CopyDuty& duty, std::string copy, WallMs a
 void BackupScheduler::TellTrouble(DeliveryOutcome outcome, const std::string& why) {
   if (std::exchange(known_[duty_.plan.volume].told, outcome) == outcome) return;
   const char* what = outcome == DeliveryOutcome::kShrunk ? " has a suspect copy: " : " could not be copied: ";
-  outputs_.emplace_back(
-      Decision{"copy.failed", duty_.service, "the volume " + duty_.plan.volume + what + why});
+  outputs_.emplace_back(Decision{"copy.failed",
+                                 duty_.service,
+                                 "the volume " + duty_.plan.volume + what + why,
+                                 {ReasonCode::kVolumeBackup, duty_.plan.volume}});
 }
 
 }  // namespace hs

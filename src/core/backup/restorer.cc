@@ -50,8 +50,10 @@ void Restorer::Track(Now now, const ReturnDuties& input) {
     if (volume.state == VolumeState::kHere) {
       const std::string how = volume.copy.empty() ? ", and did not begin from a copy" : " as it was in ";
       if (known)
-        outputs_.emplace_back(Decision{"volume.back", duty.service,
-                                       "the volume " + volume.name + " is here" + how + volume.copy});
+        outputs_.emplace_back(Decision{"volume.back",
+                                       duty.service,
+                                       "the volume " + volume.name + " is here" + how + volume.copy,
+                                       {ReasonCode::kVolumeBackup, volume.name}});
       continue;
     }
     Restore& restore = restores_[volume.name];
@@ -168,10 +170,11 @@ void Restorer::Choose(Now now, Restore& restore, const std::vector<Backup>& back
     if (planned->state == VolumeState::kHere ||
         IsFarOlder(planned->copied_ms, duty.volume.copied_ms, duty.plan))
       return Failed(now, restore, Trouble::kList, why);
-    outputs_.emplace_back(Decision{"volume.chosen", duty.service,
+    outputs_.emplace_back(Decision{"volume.chosen",
+                                   duty.service,
                                    "the volume " + duty.volume.name + " begins from its newest copy in " +
-                                       duty.plan.outside +
-                                       ", since the cluster cannot list its own: " + why});
+                                       duty.plan.outside + ", since the cluster cannot list its own: " + why,
+                                   {ReasonCode::kVolumeBackup, duty.volume.name}});
   }
   restore.chosen = *planned;
 }
@@ -216,10 +219,11 @@ void Restorer::Failed(Now now, Restore& restore, Trouble trouble, const std::str
   restore.not_before = now.mono + kRestoreRetry;
   if (!restore.told.insert(trouble).second) return;
   const VolumeDoc& volume = restore.duty.volume;
-  outputs_.emplace_back(Decision{"volume.waits", restore.duty.service,
+  outputs_.emplace_back(Decision{"volume.waits",
+                                 restore.duty.service,
                                  "the volume " + volume.name + " cannot begin from " +
-                                     (volume.copy.empty() ? "its newest copy" : volume.copy) +
-                                     " yet: " + why});
+                                     (volume.copy.empty() ? "its newest copy" : volume.copy) + " yet: " + why,
+                                 {ReasonCode::kVolumeBackup, volume.name}});
 }
 
 }  // namespace hs

@@ -135,7 +135,7 @@ std::string Needs(const ShareRequest& request) {
   return request.cpu_millicores == 0 ? memory : cores + " and " + memory;
 }
 
-std::string Reason(const Row& row, const ClassQuotas& quotas) {
+std::string ShortageWords(const Row& row, const ClassQuotas& quotas) {
   const ShareRequest& request = row.request;
   const ClassQuota& quota = quotas[static_cast<std::size_t>(request.work_class)];
   const std::string head = fmt::format("{} of {} wanted: ", row.level, std::max(request.min, request.demand));
@@ -182,7 +182,7 @@ std::vector<ShareGrant> ShareOut(std::vector<ShareRequest> requests, const Class
     const std::int64_t wanted = std::max(row.request.min, row.request.demand);
     if (row.limit == Limit::kNone && row.level < wanted) row.limit = Limit::kMax;
     grants.push_back({row.request.service, row.level, std::max<std::int64_t>(0, wanted - row.level),
-                      row.limit, row.level < wanted ? Reason(row, quotas) : ""});
+                      row.limit, row.level < wanted ? ShortageWords(row, quotas) : ""});
   }
   return grants;
 }

@@ -84,6 +84,7 @@ struct BindFault {
   Endpoint at;
   Cause cause = Cause::kTaken;
   std::string detail;  // kTaken: "nginx (pid 7)", or empty where the process is hidden; kUnknown: the error
+  std::string program = {};  // kTaken: "nginx"
 };
 
 // Ports that one chain of this box's packet filter closes.

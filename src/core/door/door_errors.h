@@ -1,21 +1,34 @@
-// Which service a door's error is about. The error is a list of problems, joined by "; ". A problem of one service
-// begins with "service NAME "; any other is a problem of the whole door.
+// Which services a door's error is about.
 #pragma once
 
 #include <algorithm>
 #include <string>
-#include <string_view>
+#include <vector>
+
+#include "core/contract.h"
+#include "core/model/report.h"
 
 namespace hs {
 
-inline bool DoorErrorConcerns(std::string_view error, const std::string& service) {
-  while (!error.empty()) {
-    const std::size_t end = std::min(error.find("; "), error.size());
-    const std::string_view one = error.substr(0, end);
-    if (!one.starts_with("service ") || one.starts_with("service " + service + " ")) return true;
-    error.remove_prefix(std::min(end + 2, error.size()));
+inline DoorStatus DoorStatusOf(const std::vector<Condition>& errors) {
+  DoorStatus status;
+  bool concerns_all = false;
+  for (const Condition& error : errors) {
+    status.error += (status.error.empty() ? "" : "; ") + error.message;
+    status.down = status.down || error.reason.code == ReasonCode::kDoorDown;
+    concerns_all = concerns_all || error.reason.code != ReasonCode::kDoorService;
+    status.services.push_back(error.reason.about);
   }
-  return false;
+  if (concerns_all) status.services.clear();
+  return status;
+}
+
+inline bool DoorErrorConcerns(const DoorStatus& door, const std::string& service) {
+  return !door.error.empty() && (door.services.empty() || std::ranges::count(door.services, service) > 0);
+}
+
+inline bool DoorErrorConcerns(const NodeReport& report, const std::string& service) {
+  return DoorErrorConcerns(DoorStatus{report.door_error, report.door_services}, service);
 }
 
 }  // namespace hs

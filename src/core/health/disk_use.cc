@@ -71,7 +71,7 @@ bool DiskUsers::Measured(const DiskRoom& room, std::vector<DiskUser> users) {
   if (!trouble_.empty() && by_inodes == by_inodes_ && std::ranges::equal(users, told_, alike)) return false;
   told_ = std::move(users);
   by_inodes_ = by_inodes;
-  trouble_ = std::string(kDiskUsersTrouble) + (by_inodes ? " for more files (inodes)" : "");
+  trouble_ = std::string("its disk has little room") + (by_inodes ? " for more files (inodes)" : "");
   for (const DiskUser& user : told_) {
     trouble_ += (&user == &told_.front() ? ": " : ", ") +
                 (by_inodes ? std::to_string(size(user)) + " files" : SizeText(size(user))) + " in " +

@@ -40,9 +40,6 @@ struct DiskUser {
   DiskAmount used;
 };
 
-// How the trouble of a box begins that names them.
-inline constexpr std::string_view kDiskUsersTrouble = "its disk has little room";
-
 // The largest users of one disk. Each new text is an event, so the text follows only changes that matter.
 class DiskUsers {
  public:

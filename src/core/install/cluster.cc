@@ -21,7 +21,8 @@ std::string WhyNotSteady(const ClusterSeen& cluster, const std::set<std::string>
     if (node == nullptr) return fmt::format("node {} is not known to {}", id, cluster.asked);
     if (node->state != "alive") return fmt::format("{} is {}", node->name, node->state);
   }
-  if (!cluster.steady) return cluster.pending.empty() ? "the cluster is not steady" : cluster.pending.front();
+  if (!cluster.steady)
+    return cluster.pending.empty() ? "the cluster is not steady" : cluster.pending.front().message;
   for (const std::string& service : cluster.down) {
     if (!down_before.contains(service)) return fmt::format("{} lacks healthy replicas", service);
   }
@@ -39,8 +40,8 @@ std::string WhyNotJoined(const ClusterSeen& cluster, std::string_view node_id) {
   const NodeSeen* node = cluster.Find(node_id);
   if (node == nullptr) return fmt::format("{} has not heard from it", cluster.asked);
   if (node->state != "alive") return fmt::format("it is {}", node->state);
-  for (const std::string& reason : cluster.pending) {
-    if (reason.starts_with(node->name + " ")) return reason;
+  for (const Condition& pending : cluster.pending) {
+    if (pending.reason.Is(ReasonCode::kBoxAwaited, node->name)) return pending.message;
   }
   return {};
 }

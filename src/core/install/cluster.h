@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/reason.h"
 #include "base/time.h"
 
 namespace hs::install {
@@ -25,7 +26,7 @@ struct ClusterSeen {
   std::string id;
   std::string asked;  // the name of the node that answered
   bool steady = false;
-  std::vector<std::string> pending;
+  std::vector<Condition> pending;
   std::set<std::string> down;  // services with fewer healthy replicas than they should have
   std::vector<NodeSeen> nodes;
 

@@ -241,9 +241,10 @@ TEST(Steady, ABreakOrAnotherStartBeginsTheHoldAgain) {
 
 TEST(Joined, OnlyTroubleOfThatNodeCounts) {
   ClusterSeen cluster = Three();
-  cluster.pending = {"web: 1 replica not healthy yet", "box2 is still receiving the latest configuration"};
+  cluster.pending = {"web: 1 replica not healthy yet",
+                     {"box2 is still receiving the latest configuration", {ReasonCode::kBoxAwaited, "box2"}}};
   EXPECT_EQ(WhyNotJoined(cluster, "3"), "");
-  EXPECT_EQ(WhyNotJoined(cluster, "2"), cluster.pending[1]);
+  EXPECT_EQ(WhyNotJoined(cluster, "2"), cluster.pending[1].message);
   EXPECT_NE(WhyNotJoined(cluster, "4"), "");
 }
 

@@ -120,8 +120,8 @@ SpecHash VersionBefore(const Documents& documents, const Stack& stack, const std
   return {};
 }
 
-// Where the version of the newest revision failed: the one that stands in for it. The cause; empty: it did not fail.
-std::string FallBack(const Documents& documents, const Stack& stack, ServiceSpec& spec) {
+// Where the version of the newest revision failed: the one that stands in for it. Null: it did not fail.
+const FallbackDoc* FallBack(const Documents& documents, const Stack& stack, ServiceSpec& spec) {
   const FallbackDoc* fallback = FallbackOf(documents, spec.name);
   if (fallback == nullptr || fallback->revision != stack.revisions.front().number ||
       fallback->failed != HashOf(spec))
@@ -134,7 +134,7 @@ std::string FallBack(const Documents& documents, const Stack& stack, ServiceSpec
     if (policy.on_failure == UpdateFailure::kRollback) policy.on_failure = UpdateFailure::kPause;
     spec = *earlier;
     spec.update = policy;
-    return fallback->cause;
+    return fallback->cause.empty() ? nullptr : fallback;
   }
   return {};
 }
@@ -235,10 +235,9 @@ std::vector<DesiredService> ServicesOf(std::vector<Stack> stacks, const Document
     if (stack.revisions.empty()) continue;
     const Revision& newest = stack.revisions.front();
     const auto departed = Departed(stack);
-    std::map<std::string, std::string> fallen;
+    std::map<std::string, const FallbackDoc*> fallen;
     const auto fall_back = [&](ServiceSpec& spec) {
-      std::string cause = FallBack(documents, stack, spec);
-      if (!cause.empty()) fallen.emplace(spec.name, std::move(cause));
+      if (const FallbackDoc* fallback = FallBack(documents, stack, spec)) fallen.emplace(spec.name, fallback);
     };
     for (const ServiceSpec& spec : VersionsOf(documents, newest, fall_back)) {
       const auto [entry, fresh] = by_name.try_emplace(spec.name);
@@ -260,8 +259,10 @@ std::vector<DesiredService> ServicesOf(std::vector<Stack> stacks, const Document
         if (MayRunBeside(*before) && ShareAnEntrance(*before, spec))
           entry->second.succeeds.emplace_back(name);
       }
-      if (const auto cause = fallen.find(spec.name); cause != fallen.end())
-        entry->second.fallback = cause->second;
+      if (const auto found = fallen.find(spec.name); found != fallen.end()) {
+        entry->second.fallback = found->second->cause;
+        entry->second.fallback_replica = found->second->replica;
+      }
       if (spec.update.on_failure == UpdateFailure::kRollback)
         entry->second.before = VersionBefore(documents, stack, spec.name, entry->second.hash);
       if (spec.cron) entry->second.scheduled_ms = ScheduledUntil(documents, stack, spec);

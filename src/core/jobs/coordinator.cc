@@ -115,7 +115,7 @@ void JobCoordinator::TakeEnded(Time now, BoxIndex index, const EndedTask& ended)
     SetState(ended.task, State::kDone);
     return GiveBack(now, index, ended.task, 0s);
   }
-  if (ended.words == kExtraLineWords) Stop(ended.words);
+  if (ended.code == ReasonCode::kExtraLine) Stop(ended.words, ended.code);
   // A report whose answer was lost comes again, and counts once.
   if (finished || !boxes_[index].runs.contains(ended.task)) return GiveBack(now, index, ended.task, 0s);
   if (ended.result == TaskResult::kNoCommand) {
@@ -206,8 +206,10 @@ void JobCoordinator::Step(Time now, const ReachableBoxes& present) {
   StopWithoutCommand(now);
 }
 
-void JobCoordinator::Stop(std::string why) {
-  if (!IsOver()) stopped_ = std::move(why);
+void JobCoordinator::Stop(std::string why, ReasonCode code) {
+  if (IsOver()) return;
+  stopped_ = std::move(why);
+  stop_code_ = code;
 }
 
 BoxOrder JobCoordinator::Step(Time now, const BoxReport& report) {
@@ -412,7 +414,8 @@ JobProgress JobCoordinator::Progress(Time now) const {
                        .failed = failed_,
                        .elsewhere = elsewhere_,
                        .over = IsOver(),
-                       .stopped = stopped_};
+                       .stopped = stopped_,
+                       .stop_code = stop_code_};
   for (const Box& box : boxes_) {
     progress.boxes += static_cast<std::uint32_t>(box.present && box.workers > 0);
     // A box reports when tasks end; those that wait there have begun by now where it has workers for them.

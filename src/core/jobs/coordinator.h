@@ -21,6 +21,7 @@
 #include <vector>
 
 #include "base/ids.h"
+#include "base/reason.h"
 #include "base/time.h"
 #include "core/jobs/task_set.h"
 
@@ -44,6 +45,7 @@ struct EndedTask {
   TaskResult result = TaskResult::kDone;
   std::uint32_t micros = 0;  // that it ran
   std::string words;         // why not done, for people
+  ReasonCode code = ReasonCode::kNone;
 };
 
 // What a box says when it asks for work.
@@ -86,6 +88,7 @@ struct JobProgress {
   Duration left{-1};            // estimate; negative: unknown
   bool over = false;
   std::string stopped;  // why it ended early; empty: it did not
+  ReasonCode stop_code = ReasonCode::kNone;
 };
 
 class JobCoordinator {
@@ -100,7 +103,7 @@ class JobCoordinator {
 
   BoxOrder Step(Time now, const BoxReport& report);
   void Step(Time now, const ReachableBoxes& present);
-  void Stop(std::string why);  // no task is given out any more
+  void Stop(std::string why, ReasonCode code = {});  // no task is given out any more
 
   JobProgress Progress(Time now) const;
   // Tasks under way: box, since when.
@@ -197,6 +200,7 @@ class JobCoordinator {
   bool takes_over_ = false;  // and has not heard all boxes yet
   std::string no_command_;   // what the last box said that cannot start it
   std::string stopped_;
+  ReasonCode stop_code_ = ReasonCode::kNone;
   std::deque<JobNote> notes_;
   std::size_t noted_ = 0;
   std::map<std::uint32_t, std::string> failures_;

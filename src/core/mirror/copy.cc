@@ -249,6 +249,7 @@ void CopyState::Report() {
   status.uncompared = local_.uncompared;
   status.copy = Content();
   status.generation = generation_;
+  if (save_failure_.error.empty()) status.why_code = why_code_;
   if (!save_failure_.error.empty())
     status.why =
         fmt::format("{} cannot store the state of its copy: {}. Make room on its disk, or replace the disk",
@@ -261,6 +262,7 @@ void CopyState::Report() {
 void CopyState::Do(Task task) {
   if (const auto failure = failures_.find(task.work); failure != failures_.end()) {
     why_ = fmt::format("'{}' fails on {}: {}", ToString(task.work), Name(self()), failure->second.error);
+    why_code_ = ReasonCode::kNone;
     if (ProvidesCopy(task.work)) state_ = MirrorState::kUnable;
     if (!Due(failure->second.retry)) return;
   }
@@ -280,6 +282,7 @@ void CopyState::Do(Task task) {
 void CopyState::Say(MirrorState state, std::string why) {
   state_ = state;
   why_ = std::move(why);
+  why_code_ = ReasonCode::kNone;
 }
 
 void CopyState::Tell(const char* kind, std::string cause) {

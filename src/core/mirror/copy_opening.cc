@@ -3,7 +3,6 @@
 
 #include "base/size_text.h"
 #include "core/mirror/copy_state.h"
-#include "core/model/mirror_postponed.h"
 
 namespace hs::mirror {
 
@@ -36,7 +35,8 @@ void CopyState::MakeFirstCopy() {
   if (const auto bytes = MeasureInUse(order_->volumes); bytes && IsSaved())
     Do({.work = Work::kCreate, .bytes = SizeFor(*bytes)});
   if (const auto failed = failures_.find(Work::kCreate); failed != failures_.end())
-    Say(MirrorState::kUnable, fmt::format("{}on {}, {}", kStaysPlain, Name(self()), failed->second.error));
+    Postpone(MirrorState::kUnable, ReasonCode::kStaysPlain,
+             fmt::format("on {}, {}", Name(self()), failed->second.error));
 }
 
 bool CopyState::Open() {

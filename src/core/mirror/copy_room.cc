@@ -6,6 +6,12 @@
 
 namespace hs::mirror {
 
+void CopyState::Postpone(MirrorState state, ReasonCode code, const std::string& lack) {
+  const std::string place = code == ReasonCode::kStaysPlain ? "its plain folder" : "the mirror";
+  Say(state, "the data stays in " + place + " for now: " + lack);
+  why_code_ = code;
+}
+
 // A person may make room by deleting files of the volume.
 std::optional<std::uint64_t> CopyState::MeasureInUse(const std::vector<std::string>& volumes) {
   if (Due(measure_due_)) {
@@ -30,7 +36,7 @@ bool CopyState::HasRoomToImport(const std::string& volume) {
       return true;
     }
   }
-  Say(device_.volumes.empty() ? MirrorState::kUnable : state_, std::string(kStaysPlain) + why_);
+  Postpone(device_.volumes.empty() ? MirrorState::kUnable : state_, ReasonCode::kStaysPlain, why_);
   return false;
 }
 
@@ -55,7 +61,7 @@ bool CopyState::HasRoomToEnd() {
     if (failures_.contains(work)) end_lacks_ = "on " + Name(self()) + ", " + failures_[work].error;
   if (end_lacks_.empty()) return false;
   Grow(device_.used_bytes);
-  why_ = std::string(kStaysMirrored) + end_lacks_;
+  Postpone(state_, ReasonCode::kStaysMirrored, end_lacks_);
   return false;
 }
 

@@ -137,6 +137,7 @@ class CopyState {
   // Each says why not, and seeks the room.
   bool HasRoomToImport(const std::string& volume);
   bool HasRoomToEnd();
+  void Postpone(MirrorState state, ReasonCode code, const std::string& lack);
   void GiveUpExports();
 
   // copy_follower.cc
@@ -157,6 +158,7 @@ class CopyState {
   Time wake_ = kNever;
   MirrorState state_ = MirrorState::kPreparing;
   std::string why_;
+  ReasonCode why_code_ = ReasonCode::kNone;
 
   World world_;
   std::optional<MirrorOrder> order_;

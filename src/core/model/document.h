@@ -97,6 +97,7 @@ struct FallbackDoc {
   SpecHash failed;
   SpecHash to;
   std::string cause;
+  std::string replica = {};  // that failed. The stored form has it only within `cause`
   friend bool operator==(const FallbackDoc&, const FallbackDoc&) = default;
 };
 
@@ -169,6 +170,7 @@ struct DesiredService {
   std::uint64_t number = 0;  // of the revision
   SpecHash before;  // where the update policy asks for it: the version that ran before this one; else zero
   std::string fallback;  // FallbackDoc: why an earlier version is wanted than the revision has; else empty
+  std::string fallback_replica;  // FallbackDoc::replica
   // Services that earlier revisions had and the newest has not, whose route or port this one takes over. What is left
   // of them serves until this one does.
   std::vector<std::string> succeeds;

@@ -9,6 +9,7 @@
 
 #include "base/endpoint.h"
 #include "base/ids.h"
+#include "base/reason.h"
 #include "core/model/replica_address.h"
 #include "core/model/workload.h"
 
@@ -72,7 +73,7 @@ const char* ToString(ServerState state);
 struct DoorSites {
   std::map<std::string, std::string> certificates;  // host -> certificate, those above it, and key: PEM
   std::string thumbprint;  // of the account with a certificate authority (RFC 7638); empty: there is none
-  std::vector<std::string> problems = {};  // for people, in words
+  std::vector<Condition> problems = {};
   friend bool operator==(const DoorSites&, const DoorSites&) = default;
 };
 

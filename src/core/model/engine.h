@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "base/ids.h"
+#include "base/reason.h"
 
 namespace hs {
 
@@ -30,6 +31,7 @@ struct EngineStatus {
   std::string why;          // it does not serve, with the remedy; empty: it serves
   std::uint32_t seat = 0;   // of its member
   std::uint64_t knows = 0;  // RostersMark of the rosters that it has on its disk and has acted on
+  ReasonCode why_code = ReasonCode::kNone;
   friend bool operator==(const EngineStatus&, const EngineStatus&) = default;
 };
 

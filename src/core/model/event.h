@@ -4,6 +4,7 @@
 #include <string>
 
 #include "base/ids.h"
+#include "base/reason.h"
 #include "base/time.h"
 
 namespace hs {
@@ -13,6 +14,7 @@ struct Decision {
   std::string kind;     // member.agent-down, replica.started, plan.start, rollout.stopped, ...
   std::string subject;  // the service, replica or node it is about
   std::string cause;    // one sentence with the numbers read and the rule applied
+  Reason reason = {};
   friend bool operator==(const Decision&, const Decision&) = default;
 };
 
@@ -23,6 +25,7 @@ struct Event {
   std::string kind;
   std::string subject;
   std::string cause;
+  Reason reason = {};
   friend bool operator==(const Event&, const Event&) = default;
 };
 

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/ids.h"
+#include "base/reason.h"
 #include "base/time.h"
 
 namespace hs {
@@ -86,6 +87,7 @@ struct MirrorStatus {
   std::uint64_t generation = 0;  // of the newest etcd that has answered this box
   bool uncompared =
       false;  // it was opened anew and caught up by DRBD's bitmap alone: the writer shall compare
+  ReasonCode why_code = ReasonCode::kNone;
   friend bool operator==(const MirrorStatus&, const MirrorStatus&) = default;
 };
 

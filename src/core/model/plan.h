@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/ids.h"
+#include "base/reason.h"
 #include "base/time.h"
 #include "core/model/member.h"
 
@@ -75,8 +76,8 @@ struct Shortage {
 // or draining. What cannot be placed is listed as short, which is steady too.
 struct SteadyState {
   bool steady = false;
-  Time since{};                      // of the present answer
-  std::vector<std::string> pending;  // why not, in words; empty when steady
+  Time since{};                    // of the present answer
+  std::vector<Condition> pending;  // why not; empty when steady
   std::vector<Shortage> shortages;
 };
 

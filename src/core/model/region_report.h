@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "base/reason.h"
 #include "core/model/member.h"
 #include "core/model/plan.h"
 #include "core/model/replica_address.h"
@@ -53,7 +54,7 @@ struct RegionReport {
   RegionId region = 0;
   PlanStamp stamp;
   std::vector<Shortage> shortages;
-  std::vector<std::string> pending;       // what is on its way to the steady state; empty when steady
+  std::vector<Condition> pending;         // what is on its way to the steady state; empty when steady
   std::vector<ServiceLevel> levels;       // sorted by service
   std::vector<ServiceInRegion> services;  // sorted by service
   std::vector<Allotment> held;            // by all its nodes together; sorted by subject

@@ -7,6 +7,7 @@
 
 #include "base/flat_map.h"
 #include "base/ids.h"
+#include "base/reason.h"
 #include "base/time.h"
 #include "core/model/engine.h"
 #include "core/model/member.h"
@@ -26,16 +27,17 @@ struct RoleHeld {
 
 // What one node says about itself.
 struct NodeReport {
-  std::vector<ReplicaStatus> replicas;  // sorted by id
-  PlanStamp plan;                       // last slice applied
-  std::vector<Digest> bundles;          // held complete; sorted
-  std::string door_error;               // empty: the door is as it should be
-  std::string containment;              // empty: cgroups hold whole process trees; else what does instead
-  std::vector<Allotment> allotments;    // held now; sorted by subject
-  std::vector<std::string> troubles;    // what it was told and cannot do, in words; sorted
-  std::vector<RoleHeld> roles;          // sorted by role
-  std::vector<MirrorStatus> mirrors;    // of which it has a copy; sorted by id
-  std::vector<EngineStatus> engines;    // of which it runs a member, or cannot; sorted by engine
+  std::vector<ReplicaStatus> replicas;     // sorted by id
+  PlanStamp plan;                          // last slice applied
+  std::vector<Digest> bundles;             // held complete; sorted
+  std::string door_error;                  // empty: the door is as it should be
+  std::vector<std::string> door_services;  // that alone `door_error` concerns; empty: it concerns all
+  std::string containment;                 // empty: cgroups hold whole process trees; else what does instead
+  std::vector<Allotment> allotments;       // held now; sorted by subject
+  std::vector<Condition> troubles;         // what it was told and cannot do; sorted
+  std::vector<RoleHeld> roles;             // sorted by role
+  std::vector<MirrorStatus> mirrors;       // of which it has a copy; sorted by id
+  std::vector<EngineStatus> engines;       // of which it runs a member, or cannot; sorted by engine
   friend bool operator==(const NodeReport&, const NodeReport&) = default;
 };
 

@@ -11,6 +11,7 @@
 
 #include "base/endpoint.h"
 #include "base/ids.h"
+#include "base/reason.h"
 #include "base/time.h"
 #include "core/model/container.h"
 
@@ -328,6 +329,12 @@ struct ReplicaStatus {
   std::uint32_t restarts = 0;
   WallMs since_ms = 0;     // of the present state
   std::string last_error;  // why it is not healthy, in words; empty when it is
+  ReasonCode error_code = ReasonCode::kNone;
+
+  void SetError(std::string error, ReasonCode code = {}) {
+    last_error = std::move(error);
+    error_code = code;
+  }
   friend bool operator==(const ReplicaStatus&, const ReplicaStatus&) = default;
 };
 

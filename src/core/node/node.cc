@@ -23,7 +23,7 @@ Node::Node(const Tunables& tunables, BootState boot, Now now, const DiskStart* d
     : impl_(std::make_unique<Impl>(tunables, std::move(boot), now, disk)) {}
 Node::~Node() = default;
 Outputs Node::Step(Now now, const Input& input) { return impl_->Step(now, input); }
-bool Node::SayBox(Labels labels, std::vector<std::string> troubles) {
+bool Node::SayBox(Labels labels, std::vector<Condition> troubles) {
   return impl_->SayBox(std::move(labels), std::move(troubles));
 }
 Time Node::NextDeadline() const { return impl_->NextDeadline(); }

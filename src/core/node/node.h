@@ -38,7 +38,7 @@ class Node {
   Outputs Step(Now now, const Input& input);
   // What this box has: all its labels, and what is wrong with it, in words. Returns whether that is news, which the next Step
   // tells.
-  bool SayBox(Labels labels, std::vector<std::string> troubles);
+  bool SayBox(Labels labels, std::vector<Condition> troubles);
   // When Step(now, Tick{}) is due next; may be in the past.
   Time NextDeadline() const;
 

@@ -56,7 +56,7 @@ class Node::Impl {
   Impl(const Tunables& tunables, BootState boot, Now now, const DiskStart* disk);
 
   Outputs Step(Now now, const Input& input);
-  bool SayBox(Labels labels, std::vector<std::string> troubles);
+  bool SayBox(Labels labels, std::vector<Condition> troubles);
   Time NextDeadline() const;
   NodeView View(Now now, DocumentsSeen* seen) const;
   const Document* FindDocument(const std::string& key) const;
@@ -331,8 +331,8 @@ class Node::Impl {
   NodeId steward_;  // zero: not known at the moment
   StrainGauge strain_;
   DiskGauge disk_;
-  std::vector<std::string> site_troubles_;
-  std::vector<std::string> box_troubles_;
+  std::vector<Condition> site_troubles_;
+  std::vector<Condition> box_troubles_;
   bool devices_known_ = false;  // the labels say which there are
 
   // What every node does:

@@ -214,8 +214,9 @@ void Node::Impl::Apply(const BundleFailed& input) {
 }
 
 void Node::Impl::Apply(const SiteTroubles& input) {
-  for (const std::string& trouble : input.troubles) {
-    if (std::ranges::count(site_troubles_, trouble) == 0) Emit({"door.certificate", meta_.name, trouble});
+  for (const Condition& trouble : input.troubles) {
+    if (std::ranges::count(site_troubles_, trouble) == 0)
+      Emit({"door.certificate", meta_.name, trouble.message});
   }
   site_troubles_ = input.troubles;
   dirty_.statuses = true;
@@ -233,13 +234,13 @@ void Node::Impl::Apply(const EnginesSeen& input) {
 }
 
 void Node::Impl::Apply(const DoorStatus& input) {
-  if (!own_report_.SetDoorError(input.error)) return;
+  if (!own_report_.SetDoorError(input.error, input.services)) return;
   dirty_.statuses = true;
   const bool ok = input.error.empty();
   Emit({ok ? "door.ok" : "door.failed", meta_.name, ok ? "the door serves its table" : input.error});
 }
 
-bool Node::Impl::SayBox(Labels labels, std::vector<std::string> troubles) {
+bool Node::Impl::SayBox(Labels labels, std::vector<Condition> troubles) {
   if (shutdown_.IsAsked()) labels = WithShutdown(std::move(labels));
   if (claim_) labels = WithStartRank(std::move(labels), claim_->rank());
   const bool relabelled = labels != meta_.labels;
@@ -252,8 +253,9 @@ bool Node::Impl::SayBox(Labels labels, std::vector<std::string> troubles) {
   if (troubles == box_troubles_) return news;
   const auto before = std::exchange(box_troubles_, std::move(troubles));
   dirty_.statuses = true;
-  for (const std::string& trouble : box_troubles_) {
-    if (std::ranges::find(before, trouble) == before.end()) Emit({"node.trouble", meta_.name, trouble});
+  for (const Condition& trouble : box_troubles_) {
+    if (std::ranges::find(before, trouble) == before.end())
+      Emit({"node.trouble", meta_.name, trouble.message});
   }
   return true;
 }

@@ -97,7 +97,7 @@ void Node::Impl::SettleMirrors() {
   };
   if (!mirrors_.empty() || !mirror_writer_.troubles().empty() ||
       std::ranges::any_of(wanted_.services(), is_here) || !VoidOrderWrites(intent_.documents()).empty()) {
-    const std::vector<std::string> troubles = mirror_writer_.troubles();
+    const std::vector<Condition> troubles = mirror_writer_.troubles();
     MirrorOrderWriter::Outcome outcome =
         WithMirrorCluster([this](const MirrorFacts& facts, const MirrorCluster& cluster) {
           return mirror_writer_.Look(facts, cluster);

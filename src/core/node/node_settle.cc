@@ -322,14 +322,15 @@ void Node::Impl::SettleReport() {
     const ServiceSpec* spec = supervisor_.SpecOf(status.id);
     if (const auto held = held_back_.find(status.id); held != held_back_.end()) {
       if (std::string why = WhyFenced(held->second); !why.empty()) {
-        status.last_error = std::move(why);
+        status.SetError(std::move(why));
         continue;
       }
     }
     if (spec == nullptr || spec->mounts.empty()) continue;
     if (const auto held = held_back_.find(status.id); held != held_back_.end()) {
       const std::string* device = DeviceMissedBy(held->second);
-      status.last_error = device == nullptr ? WhyHeldBack(*spec) : std::string(kNoDevice) + *device;
+      if (device == nullptr) status.SetError(WhyHeldBack(*spec));
+      if (device != nullptr) status.SetError(std::string(kNoDevice) + *device, ReasonCode::kDeviceMissing);
     }
     if (!IsServing(status) && (mirror_orders_.empty() || !IsRoutable(status))) continue;
     std::string lacks = WhyNotReady(intent_.documents(), self_, *spec);
@@ -337,16 +338,17 @@ void Node::Impl::SettleReport() {
     if (lacks.empty()) continue;
     status.state = ReplicaState::kStarting;
     status.health = Health::kUnknown;
-    status.last_error = std::move(lacks);
+    status.SetError(std::move(lacks));
   }
   report.plan = orders_.stamp();
   report.bundles.assign(shelf_.held().begin(), shelf_.held().end());
   report.allotments = orders_.allotments();
   report.troubles.insert(report.troubles.end(), site_troubles_.begin(), site_troubles_.end());
   report.troubles.insert(report.troubles.end(), box_troubles_.begin(), box_troubles_.end());
-  for (const std::string& trouble : mirror_writer_.troubles()) report.troubles.push_back(trouble);
+  for (const Condition& trouble : mirror_writer_.troubles()) report.troubles.push_back(trouble);
   if (claim_ && claim_->IsDoubted()) report.troubles.push_back(claim_->Trouble(meta_.name));
-  if (disk_.fault() != DiskFault::kNone) report.troubles.push_back(disk_.Trouble());
+  if (disk_.fault() != DiskFault::kNone)
+    report.troubles.push_back({disk_.Trouble(), {ReasonCode::kDiskFault}});
   auto news = own_report_.Complete(std::move(report));
   if (!news) return;
   Publish(RecordKind::kNodeReport, 0, std::move(*news));

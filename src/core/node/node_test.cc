@@ -138,7 +138,8 @@ TEST_F(NodeTest, AControllerWithAFullDiskIsRelievedSaysSoAndGetsNoNewWork) {
   EXPECT_THAT(EventsOf(old, "role.controller-ended").back().cause, HasSubstr("out of disk space"));
   const auto& report = std::get<NodeReport>(*ViewOf(old).reports.at(IdOf(old)));
   ASSERT_THAT(report.troubles, SizeIs(1));
-  EXPECT_THAT(report.troubles[0], HasSubstr("free space"));
+  EXPECT_THAT(report.troubles[0].message, HasSubstr("free space"));
+  EXPECT_EQ(report.troubles[0].reason.code, ReasonCode::kDiskFault);
 
   Deploy(0, {Service("api", 4), Service("web", 3)}, 2);
   ASSERT_TRUE(RunUntil([&] { return RunningInAll() == 7 && AllSteady(); }, 10s));
@@ -346,7 +347,7 @@ TEST_F(NodeTest, WhatCannotBeUnderstoodIsToldForAWhileAndStopsNothing) {
   ASSERT_NO_FATAL_FAILURE(GrowTo(2));
   const auto troubles = [&] {
     const auto body = ViewOf(1).reports.at(IdOf(0));
-    return std::get<NodeReport>(*body).troubles;
+    return MessagesOf(std::get<NodeReport>(*body).troubles);
   };
   Hand(0, Unreadable{IdOf(1), "documents[0].body: of a kind this release does not know"});
   Run(1s);
@@ -400,7 +401,7 @@ TEST_F(NodeTest, WhatAMemberWouldDamageIsRefusedAndOneThatComesBackOldCountsAsDr
   ASSERT_TRUE(RunUntil([&] { return RunningOn(0) + RunningOn(2) == 3; }, 60s));
   EXPECT_NE(ViewOf(0).controller, IdOf(1));
   const auto says_why = [&] {
-    return std::ranges::any_of(ViewOf(0).steady.pending, [](const std::string& words) {
+    return std::ranges::any_of(MessagesOf(ViewOf(0).steady.pending), [](const std::string& words) {
       return words.find("n1 runs a version too old") != std::string::npos;
     });
   };

@@ -54,7 +54,7 @@ TEST_F(NodeVolumes, ABoxThatIsBackAloneAsksTheOthersFirstAndNotForEver) {
   Start(0, -1, [](BootState& boot) { boot.peers = {{IdOf(1), AddressOf(1)}}; });
   Deploy(0, {Database()});
   EXPECT_FALSE(RunUntil([&] { return Starter() == 0; }, 20s)) << "the other one may have the volume";
-  EXPECT_NE(ViewOf(0).steady.pending, std::vector<std::string>{});
+  EXPECT_NE(ViewOf(0).steady.pending, std::vector<Condition>{});
   EXPECT_TRUE(RunUntil([&] { return Starter() == 0; }, 20s));
 }
 

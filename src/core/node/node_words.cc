@@ -286,8 +286,9 @@ void Node::Impl::Publish(RecordKind kind, std::uint64_t sub, RecordBody body) {
 
 // By the clocks of all: with a calendar a year ahead this node's events would outlive everybody's.
 Event Node::Impl::EventOf(Decision decision) const {
-  return {intent_.MedianNow(now_.wall_ms), self_, std::move(decision.kind), std::move(decision.subject),
-          std::move(decision.cause)};
+  return {intent_.MedianNow(now_.wall_ms), self_,
+          std::move(decision.kind),        std::move(decision.subject),
+          std::move(decision.cause),       std::move(decision.reason)};
 }
 
 void Node::Impl::Emit(Decision decision) {

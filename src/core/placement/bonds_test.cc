@@ -241,11 +241,11 @@ TEST(Bonds, AServiceWaitsForWhatItDependsOn) {
   w.Want(migrate, 1);
   for (int i = 0; i < 5; ++i) w.Round();
   EXPECT_EQ(w.On(1) + w.On(2), 0);
-  EXPECT_THAT(w.draft.pending, ::testing::Contains("web: waits for db to be healthy"));
+  EXPECT_THAT(MessagesOf(w.draft.pending), ::testing::Contains("web: waits for db to be healthy"));
   w.broken.clear();
   for (int i = 0; i < 5; ++i) w.Round();
   EXPECT_EQ(w.On(1) + w.On(2), 0);
-  EXPECT_THAT(w.draft.pending, ::testing::Contains("web: waits for migrate to end"));
+  EXPECT_THAT(MessagesOf(w.draft.pending), ::testing::Contains("web: waits for migrate to end"));
   w.services.back().done = true;
   w.Settle();
   EXPECT_EQ(w.Healthy("web"), 1);

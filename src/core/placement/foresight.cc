@@ -120,7 +120,8 @@ Foresight::Outcome Foresight::Ask(std::vector<DesiredService> services,
                                  .health = health_,
                                  .moves = moves_,
                                  .faults = faults_,
-                                 .paths = paths},
+                                 .paths = paths,
+                                 .foreseen = true},
                                 prng_);
     quiet = Carry(draft) ? 0 : quiet + 1;
     now_ += quiet > 0 ? kQuiet : kRound;

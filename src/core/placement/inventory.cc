@@ -62,10 +62,9 @@ SpecHash SpecOf(const Entry& entry) {
   return entry.status != nullptr ? entry.status->spec : entry.prior->spec;
 }
 
-std::string_view RefusalWords(const ReconcileInput& input, const Entry& entry) {
+bool HasShimPort(const ReconcileInput& input, const Entry& entry) {
   const auto spec = input.specs.find(SpecOf(entry));
-  return spec != input.specs.end() && IsJudgedByShimPort(spec->second) ? " and the port of its shims refuses"
-                                                                       : " and the replica's port refuses";
+  return spec != input.specs.end() && IsJudgedByShimPort(spec->second);
 }
 
 }  // namespace
@@ -102,11 +101,15 @@ Inventory TakeInventory(const ReconcileInput& input, const Fleet& fleet) {
       const bool left_alone =
           member.state == MemberState::kAgentDown && pause && verdict == WorkVerdict::kAnswering;
       std::string_view gone_by;
+      Reason reason;
       if (belief == Belief::kByEvidence) {
         // An agent that said all it runs, and not this, went before it was told.
         if (report != nullptr && entry.status == nullptr && !pause) gone_by = ", and had not heard of it";
         if (verdict == WorkVerdict::kSilent && !pause) gone_by = " and all its ports are silent";
-        if (verdict == WorkVerdict::kRefused) gone_by = RefusalWords(input, entry);
+        if (verdict == WorkVerdict::kRefused) {
+          if (HasShimPort(input, entry)) reason.code = ReasonCode::kShimPortRefuses;
+          gone_by = reason ? " and the port of its shims refuses" : " and the replica's port refuses";
+        }
       }
       const bool lost = (belief == Belief::kLost && !left_alone) || !gone_by.empty();
       if (lost && !stop && entry.status != nullptr && HasSucceeded(*entry.status)) {
@@ -127,7 +130,7 @@ Inventory TakeInventory(const ReconcileInput& input, const Fleet& fleet) {
         if (entry.prior == nullptr || stop) continue;
         inventory.decisions.push_back(
             {"plan.lost", ReplicaName(ServiceOf(entry), entry.id),
-             BoxName(member) + " is " + ToString(member.state) + std::string(gone_by)});
+             BoxName(member) + " is " + ToString(member.state) + std::string(gone_by), reason});
         continue;
       }
       // Acknowledged and no longer there: it has stopped.
@@ -139,8 +142,10 @@ Inventory TakeInventory(const ReconcileInput& input, const Fleet& fleet) {
       if (belief != Belief::kPresent) ++waited_for;
     }
     if (waited_for > 0) {
-      inventory.pending.push_back(BoxName(member) + " is " + ToString(member.state) + ": " +
-                                  std::to_string(waited_for) + " replicas there are left alone for a while");
+      inventory.pending.push_back({BoxName(member) + " is " + ToString(member.state) + ": " +
+                                       std::to_string(waited_for) +
+                                       " replicas there are left alone for a while",
+                                   {ReasonCode::kBoxAwaited, BoxName(member)}});
     }
   }
   return inventory;

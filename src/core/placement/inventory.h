@@ -65,7 +65,7 @@ struct Inventory {
   std::map<std::string_view, ServicePieces> services;
   std::vector<bool> box_lost;           // by BoxIndex
   std::vector<Decision> decisions;      // what was assigned and is lost
-  std::vector<std::string> pending;     // boxes we wait for
+  std::vector<Condition> pending;       // boxes we wait for
   std::vector<std::string> unreported;  // present boxes without a report of their present life
 };
 

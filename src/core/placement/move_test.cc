@@ -232,7 +232,7 @@ TEST(Move, OneThatFailsIsUndoneAndNotTriedAgainSoon) {
   EXPECT_EQ(failed, 1);
   EXPECT_EQ(w.Healthy("web"), 6);
   EXPECT_EQ(w.On(3), 0);
-  EXPECT_TRUE(w.update.report.pending.empty()) << w.update.report.pending.front();
+  EXPECT_TRUE(w.update.report.pending.empty()) << w.update.report.pending.front().message;
   run(400);
   EXPECT_EQ(moves, 1);
   w.broken_boxes.clear();

@@ -72,7 +72,7 @@ TEST_F(Order, ANewVersionWaitsForItsMigrationHoweverItIsRolledOut) {
     Run(20);
     EXPECT_EQ(There("web", fresh), 0);
     EXPECT_EQ(w_->Healthy("web", old_), 3);
-    EXPECT_THAT(w_->draft.pending, Contains("web: waits for migrate to end"));
+    EXPECT_THAT(MessagesOf(w_->draft.pending), Contains("web: waits for migrate to end"));
     Succeed();
     w_->Settle();
     EXPECT_EQ(w_->Healthy("web", fresh), 3);

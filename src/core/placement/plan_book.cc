@@ -17,16 +17,17 @@ std::uint64_t MembersDigest(const MemberTable& members) {
   return digest;
 }
 
-std::vector<std::string> UnacknowledgedSlices(const std::map<NodeId, PlanSlice>& slices,
-                                              const MemberTable& members, const NodeReports& reports) {
-  std::vector<std::string> words;
+std::vector<Condition> UnacknowledgedSlices(const std::map<NodeId, PlanSlice>& slices,
+                                            const MemberTable& members, const NodeReports& reports) {
+  std::vector<Condition> words;
   for (const auto& [node, slice] : slices) {
     const auto member = members.find(node);
     if (member == members.end() || !IsPresent(member->second.state)) continue;
     const auto seen = reports.find(node);
     if (seen != reports.end() && seen->second.report->plan == slice.stamp) continue;
-    words.push_back(BoxName(member->second) + " has not taken over its plan yet (" +
-                    std::to_string(slice.stamp.term) + "." + std::to_string(slice.stamp.sequence) + ")");
+    words.push_back({BoxName(member->second) + " has not taken over its plan yet (" +
+                         std::to_string(slice.stamp.term) + "." + std::to_string(slice.stamp.sequence) + ")",
+                     {ReasonCode::kBoxAwaited, BoxName(member->second)}});
   }
   return words;
 }
@@ -109,7 +110,12 @@ PlanUpdate PlanBook::Apply(Term term, const PlanDraft& draft, RegionReport repor
     const bool told = std::any_of(stopped_.begin(), stopped_.end(), [&](const StoppedRollout& other) {
       return other.service == stopped.service && other.spec == stopped.spec;
     });
-    if (!told) update.decisions.push_back({"rollout.stopped", stopped.service, stopped.cause});
+    if (!told)
+      update.decisions.push_back(
+          {"rollout.stopped",
+           stopped.service,
+           stopped.cause,
+           {ReasonCode::kReplicaFailed, ReplicaName(stopped.service, stopped.failed)}});
   }
   stopped_ = draft.stopped_rollouts;
 
@@ -117,7 +123,7 @@ PlanUpdate PlanBook::Apply(Term term, const PlanDraft& draft, RegionReport repor
   report.shortages = draft.shortages;
   report.pending.insert(report.pending.begin(), draft.pending.begin(), draft.pending.end());
   update.report = std::move(report);
-  for (std::string& words : UnacknowledgedSlices(slices_, members, reports)) {
+  for (Condition& words : UnacknowledgedSlices(slices_, members, reports)) {
     update.report.pending.push_back(std::move(words));
   }
   update.report_changed = update.report != report_;

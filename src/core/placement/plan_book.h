@@ -57,8 +57,8 @@ class PlanBook {
 };
 
 // Who of the present members has not taken over its slice yet, in words.
-std::vector<std::string> UnacknowledgedSlices(const std::map<NodeId, PlanSlice>& slices,
-                                              const MemberTable& members, const NodeReports& reports);
+std::vector<Condition> UnacknowledgedSlices(const std::map<NodeId, PlanSlice>& slices,
+                                            const MemberTable& members, const NodeReports& reports);
 
 // Of the present members: equal on two nodes that see the same ones.
 std::uint64_t MembersDigest(const MemberTable& members);

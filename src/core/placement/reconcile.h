@@ -78,6 +78,8 @@ struct ReconcileInput {
   // Services with `x-singleton: pause` whose run by a schedule is not known to the greater part yet.
   std::set<std::string> runs_unconfirmed{};
   std::vector<PathRecord> paths{};
+  // The plan is for a cluster that is not there yet, so its causes leave the counts out.
+  bool foreseen = false;
 };
 
 // A redeploy that failed: stays so until the replica gets healthy or another revision comes.
@@ -93,7 +95,7 @@ struct PlanDraft {
   std::map<NodeId, std::vector<Assignment>> nodes;      // every box that is not lost; sorted by replica
   std::vector<Shortage> shortages;                      // sorted by service
   std::map<NodeId, std::vector<Allotment>> allotments;  // filled in by whoever deals them
-  std::vector<std::string> pending;                     // what is on its way to the steady state
+  std::vector<Condition> pending;                       // what is on its way to the steady state
   std::vector<StoppedRollout> stopped_rollouts;
   std::vector<Decision> decisions;  // what differs from `previous`
   std::vector<SpecHash> moves_begun, moves_failed;

@@ -22,7 +22,7 @@ TEST(Reconcile, StartsWhatIsWantedSpreadOverTheBoxesAndThenDoesNothing) {
   w.Settle();
   for (int n = 1; n <= 3; ++n) EXPECT_EQ(w.On(n), 2);
   EXPECT_EQ(w.Healthy("web"), 6);
-  EXPECT_TRUE(w.update.report.pending.empty()) << w.update.report.pending.front();
+  EXPECT_TRUE(w.update.report.pending.empty()) << w.update.report.pending.front().message;
   const auto slices = w.book.slices();
   for (int i = 0; i < 5; ++i) w.Round();
   EXPECT_EQ(w.book.slices(), slices);
@@ -224,7 +224,7 @@ TEST(Reconcile, AfterItsOwnStartItWaitsForBoxesItHasNotHeard) {
     w.Plan();
     EXPECT_EQ(w.Decided("plan.start"), 0);
     ASSERT_THAT(w.draft.pending, Not(IsEmpty()));
-    EXPECT_THAT(w.draft.pending.front(), HasSubstr(row.words));
+    EXPECT_THAT(w.draft.pending.front().message, HasSubstr(row.words));
     w.now += w.tunables.start_patience;
     w.Plan();
     EXPECT_EQ(w.Decided("plan.start"), 2);
@@ -283,7 +283,7 @@ TEST(Reconcile, FromAnyHistoryItReachesTheSameCountsAndRests) {
     EXPECT_EQ(w.Healthy("web", HashOf(w.Spec("web", "9"))), 4);
     EXPECT_EQ(w.Healthy("api", HashOf(w.Spec("api", "9"))), 3);
     EXPECT_EQ(w.Where().size(), 7U);
-    EXPECT_TRUE(w.update.report.pending.empty()) << w.update.report.pending.front();
+    EXPECT_TRUE(w.update.report.pending.empty()) << w.update.report.pending.front().message;
   }
 }
 

@@ -50,7 +50,7 @@ TEST(Redeploy, StopsAtTheFirstFailureAndANewerRevisionStartsOver) {
   EXPECT_EQ(w.Where().size(), 4U) << "the failed one stays visible";
   ASSERT_EQ(w.update.report.shortages.size(), 1U);
   EXPECT_THAT(w.update.report.shortages[0].reason, HasSubstr("the redeploy stopped: new replica web-"));
-  EXPECT_TRUE(w.update.report.pending.empty()) << w.update.report.pending.front();
+  EXPECT_TRUE(w.update.report.pending.empty()) << w.update.report.pending.front().message;
 
   // A lost replica of the old version is replaced by the old version.
   w.SetState(1, MemberState::kDead);
@@ -162,7 +162,7 @@ TEST(Redeploy, ABoxOnWhichAloneTheVersionDoesNotStartIsPassedOver) {
     EXPECT_EQ(stopped, 0);
     EXPECT_GE(w.healthy_min, first_deploy ? 0 : 4) << "the old ones of that box crash as well";
     w.Settle();
-    EXPECT_TRUE(w.update.report.pending.empty()) << w.update.report.pending.front();
+    EXPECT_TRUE(w.update.report.pending.empty()) << w.update.report.pending.front().message;
   }
 }
 

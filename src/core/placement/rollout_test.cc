@@ -138,7 +138,7 @@ TEST_F(Rollout, WhatIsToleratedDoesNotStopTheOthers) {
     EXPECT_EQ(w_->healthy_min, 4);
     ASSERT_EQ(w_->update.report.shortages.size(), 1u);
     EXPECT_THAT(w_->update.report.shortages[0].reason, HasSubstr("is not healthy after "));
-    EXPECT_TRUE(w_->update.report.pending.empty()) << w_->update.report.pending.front();
+    EXPECT_TRUE(w_->update.report.pending.empty()) << w_->update.report.pending.front().message;
   }
 }
 

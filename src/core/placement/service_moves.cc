@@ -79,8 +79,7 @@ void ServicePlan::BeginMove() {
   if (input_.now < not_before && not_before - input_.now > input_.tunables.move_pause) return;  // one failed
   if (input_.now < not_before || moves_under_way_ >= input_.tunables.moves_at_once) {
     if (input_.now < not_before) draft_.look_again_at = std::min(draft_.look_again_at, not_before);
-    draft_.pending.push_back(spec.name + ": a move to " + BoxName(fleet_.MemberOf(move->to)) +
-                             " waits its turn");
+    Await("a move to " + BoxName(fleet_.MemberOf(move->to)) + " waits its turn");
     return;
   }
   // The newest of that box: the others have served for longer. Not one that another's stop still waits for.
@@ -95,7 +94,7 @@ void ServicePlan::BeginMove() {
     if (moved == nullptr || age(piece) > age(*moved)) moved = &piece;
   }
   if (moved == nullptr) {
-    draft_.pending.push_back(spec.name + ": a move waits until what stops has stopped");
+    Await("a move waits until what stops has stopped");
     return;
   }
   Assignment assignment{

@@ -91,6 +91,7 @@ ServicePlan::Wait ServicePlan::WaitForDependencies() const {
   Wait wait;
   for (const Dependency& dependency : dependencies) {
     Wait one = WaitFor(dependency, first);
+    one.service = dependency.service;
     if (!one.failed.empty()) return one;
     if (wait.words.empty()) wait = std::move(one);
   }
@@ -114,16 +115,17 @@ ServicePlan::Wait ServicePlan::WaitForPredecessors() const {
       const bool here = own.global || BoundTo() == box || path_box_ == box ||
                         (WritesAlone(own) && WrittenPlace(own, PlaceKind::kServer));
       if (removed && here && WrittenPlace(own))
-        return {going.service + " to stop, which may write its volume"};
+        return {going.service + " to stop, which may write its volume", "", going.service};
       continue;
     }
     const auto place = WrittenByBoth(own, spec->second);
     const bool shared = !removed && WrittenByBoth(own, successor->second.wanted->spec);
     // The same path on a box where this service cannot run is another place.
     const bool apart = place && place->kind == PlaceKind::kBoxPath && !fleet_.Fits(going.box, own);
-    if (place && !shared && !apart) return {going.service + " to stop, which writes " + PlaceInWords(*place)};
+    if (place && !shared && !apart)
+      return {going.service + " to stop, which writes " + PlaceInWords(*place), "", going.service};
     if (removed && awaited_ends_.contains(own.name) && WasAwaited(going.service))
-      return {going.service + " to stop, which ran before it"};
+      return {going.service + " to stop, which ran before it", "", going.service};
   }
   return {};
 }
@@ -152,13 +154,17 @@ std::string ServicePlan::AwaitedVersion() const {
   return {};
 }
 
+void ServicePlan::Await(const std::string& words, const std::string& other) {
+  const std::string& name = service_->spec.name;
+  draft_.pending.push_back({name + ": " + words, {ReasonCode::kServiceWaits, name, other}});
+}
+
 void ServicePlan::FindWhatIsAwaited() {
   wait_ = WaitForDependencies();
   if (wait_.words.empty() && service_->replicas > 0) wait_ = WaitForPredecessors();
   held_ = !wait_.words.empty();
   const bool renews = Count().old > 0;
-  if (held_ && (wait_.failed.empty() || !renews))
-    draft_.pending.push_back(service_->spec.name + ": waits for " + wait_.words);
+  if (held_ && (wait_.failed.empty() || !renews)) Await("waits for " + wait_.words, wait_.service);
   if (held_ || !renews) return;
   std::string awaited = AwaitedVersion();
   if (awaited.empty()) awaited = AwaitedMember();

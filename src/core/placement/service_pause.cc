@@ -44,21 +44,18 @@ bool ServicePlan::AwaitsTheOtherPart() {
   if (service_->spec.singleton != Singleton::kPause) return false;
   // Who has just come back may run it and not have said so yet.
   if (input_.now < input_.standing.since + input_.tunables.start_patience) {
-    draft_.pending.push_back(service_->spec.name +
-                             ": x-singleton: pause waits for boxes that just joined to report what they run");
+    Await("x-singleton: pause waits for boxes that just joined to report what they run");
     return true;
   }
   if (input_.runs_unconfirmed.contains(service_->spec.name)) {
-    draft_.pending.push_back(service_->spec.name +
-                             ": x-singleton: pause waits until more than half of the boxes know of this run");
+    Await("x-singleton: pause waits until more than half of the boxes know of this run");
     return true;
   }
   if (found_->silent_since == Time{}) return false;
   const Duration wait = PauseWait(input_.tunables, service_->spec);
   if (input_.now >= found_->silent_since + wait) return false;
-  draft_.pending.push_back(service_->spec.name + ": x-singleton: pause waits " +
-                           std::to_string(ToMs(wait) / 1000) +
-                           " s for the silent box that ran it, which may be cut off and have to stop it");
+  Await("x-singleton: pause waits " + std::to_string(ToMs(wait) / 1000) +
+        " s for the silent box that ran it, which may be cut off and have to stop it");
   return true;
 }
 

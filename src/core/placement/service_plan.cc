@@ -136,11 +136,11 @@ void ServicePlan::Start(const ServiceSpec& spec, SpecHash hash, std::uint32_t co
     count = std::ranges::count(found_->pieces, hash, &Piece::spec) > 0 ? 0 : std::min(count, 1u);
   if (count == 0) return;
   if (!hold_starts_.empty()) {
-    draft_.pending.push_back(Of(spec.name, Plural(count, "replica") + " to start, waiting: " + hold_starts_));
+    Await(Plural(count, "replica") + " to start, waiting: " + hold_starts_);
     return;
   }
   if (const NodeId box = BoundTo(); box && !HasReported(box)) {
-    draft_.pending.push_back(Of(spec.name, "waits to hear what the box with its volume runs"));
+    Await("waits to hear what the box with its volume runs");
     return;
   }
   ServiceSpec place = WhereItMayRun(spec, hash);
@@ -170,6 +170,7 @@ void ServicePlan::Start(const ServiceSpec& spec, SpecHash hash, std::uint32_t co
     assignment.cause = std::string(what) + "fewest replicas of " + spec.name + peers + " in its zone (" +
                        std::to_string(crowding[0]) + ") and on it (" + std::to_string(crowding[3]) +
                        "); it runs " + Plural(crowding[5], "replica") + " in all";
+    if (input_.foreseen) assignment.cause = "fewest replicas of " + spec.name + " in its zone and on it";
     if (near != kNoBox) assignment.cause = what + gathering.Words();
     if (former != kNoBox || path_box_)
       assignment.cause = std::string(what) + "the files of its path are there";

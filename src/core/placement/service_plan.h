@@ -73,8 +73,9 @@ class ServicePlan {
 
   // Why the wanted version does not start yet.
   struct Wait {
-    std::string words{};   // "db to be healthy"; empty: it may start
-    std::string failed{};  // the service that is waited for, if its wanted version has failed
+    std::string words{};    // "db to be healthy"; empty: it may start
+    std::string failed{};   // the service that is waited for, if its wanted version has failed
+    std::string service{};  // that is waited for
   };
   // A replica that is not of a wanted version, and has not ended.
   struct Outgoing {
@@ -139,6 +140,7 @@ class ServicePlan {
   std::string AilingWords(const Piece& piece) const;
   bool Tolerates(std::uint32_t failures) const;
   void FallBack();
+  void Await(const std::string& words, const std::string& other = "");
   Wanted HowManyToStart() const;
   const ServiceSpec* ProvenOldSpec() const;
   const ServiceSpec* LostOldSpec() const;

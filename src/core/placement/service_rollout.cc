@@ -108,7 +108,8 @@ void ServicePlan::FallBack() {
   const ServiceSpec* ran = ProvenOldSpec();
   const SpecHash to = ran == nullptr ? service_->before : HashOf(*ran);
   if (!input_.specs.contains(to)) return;
-  draft_.fallbacks.push_back({service_->spec.name, service_->number, service_->hash, to, failed_cause_});
+  draft_.fallbacks.push_back({service_->spec.name, service_->number, service_->hash, to, failed_cause_,
+                              ReplicaName(service_->spec.name, failed_->id)});
 }
 
 // Of the versions that are not the wanted one, the most frequent whose spec is still known.

@@ -306,8 +306,9 @@ class MirrorOrderWriter::Pass {
     }
     LookAgainAt(cluster_.now + kMirrorSearchAgainAfter);
     if (other && !gone) return other;
-    writer_.troubles_.push_back("the volume " + next_.volumes.front() +
-                                " has no second copy: " + found.why_not);
+    writer_.troubles_.push_back(
+        {"the volume " + next_.volumes.front() + " has no second copy: " + found.why_not,
+         {ReasonCode::kVolumeUnprotected, next_.volumes.front()}});
     return {};
   }
 

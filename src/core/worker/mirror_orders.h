@@ -34,7 +34,7 @@ class MirrorOrderWriter {
   Outcome Look(const MirrorFacts& facts, const MirrorCluster& cluster);
   Time NextDeadline() const { return look_at_; }
   // Mirrors of this box that have no second box, and why.
-  const std::vector<std::string>& troubles() const { return troubles_; }
+  const std::vector<Condition>& troubles() const { return troubles_; }
 
  private:
   class Pass;
@@ -52,7 +52,7 @@ class MirrorOrderWriter {
   Writes awaited_;                  // written, and not among the documents yet
   Time awaited_until_{};
   Time look_at_ = kNever;
-  std::vector<std::string> troubles_;
+  std::vector<Condition> troubles_;
 };
 
 }  // namespace hs

@@ -1,5 +1,4 @@
 #include "core/intent/mirror_ends.h"
-#include "core/model/mirror_postponed.h"
 #include "core/model/shutdown_label.h"
 #include "core/worker/mirror_world_test.h"
 
@@ -52,7 +51,7 @@ TEST_F(MirrorOrdering, ABoxThatCouldNotRunTheServiceGetsNoCopyAndIsNamed) {
   Look();
   EXPECT_TRUE(order().made);
   using ::testing::HasSubstr;
-  EXPECT_THAT(writer_.troubles(),
+  EXPECT_THAT(MessagesOf(writer_.troubles()),
               ::testing::ElementsAre(::testing::AllOf(
                   HasSubstr("n2 cannot mirror (it needs the package drbd-utils"),
                   HasSubstr("n3 does not meet the constraints of db"), HasSubstr("has room"))));
@@ -281,7 +280,7 @@ TEST_F(MirrorOrdering, AnEndThatLacksRoomLetsTheServiceRunAndARollbackWithdrawsI
   Deploy({Db("db", {"data"}, 0)});
   Look();
   EXPECT_EQ(VerdictOnVolume(Facts(), "data").access, MirrorAccess::kNoStart);
-  statuses_[0].why = std::string(kStaysMirrored) + "no room";
+  statuses_[0].why_code = ReasonCode::kStaysMirrored;
   EXPECT_EQ(VerdictOnVolume(Facts(), "data").access, MirrorAccess::kOpen);
   EXPECT_EQ(Look(), 0);
   Deploy({Db()});
@@ -294,7 +293,7 @@ TEST_F(MirrorOrdering, TheServiceStopsForANewMirrorOnlyWhenItsRoomIsReserved) {
   statuses_ = {{.id = order().id, .state = MirrorState::kPreparing}};
   EXPECT_EQ(VerdictOnVolume(Facts(), "data").access, MirrorAccess::kNoStart);
   statuses_[0].state = MirrorState::kUnable;
-  statuses_[0].why = std::string(kStaysPlain) + "no room";
+  statuses_[0].why_code = ReasonCode::kStaysPlain;
   EXPECT_EQ(VerdictOnVolume(Facts(), "data").access, MirrorAccess::kOpen);
   statuses_ = {{order().id, MirrorState::kPreparing, {1, Id(1), {Id(1)}}}};
   EXPECT_EQ(VerdictOnVolume(Facts(), "data").access, MirrorAccess::kStop);

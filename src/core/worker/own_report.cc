@@ -12,7 +12,10 @@ constexpr std::size_t kTroublesMax = 8;
 
 }  // namespace
 
-bool OwnReport::SetDoorError(const std::string& error) { return std::exchange(door_error_, error) != error; }
+bool OwnReport::SetDoorError(const std::string& error, const std::vector<std::string>& services) {
+  door_services_ = services;
+  return std::exchange(door_error_, error) != error;
+}
 
 bool OwnReport::AddTrouble(Time now, const std::string& words) {
   const bool known = troubles_.contains(words);
@@ -31,6 +34,7 @@ bool OwnReport::EndTroubles(Time now) {
 
 std::optional<NodeReport> OwnReport::Complete(NodeReport report) {
   report.door_error = door_error_;
+  report.door_services = door_services_;
   report.mirrors = mirrors_;
   report.engines = engines_;
   report.containment = containment_;

@@ -19,7 +19,7 @@ class OwnReport {
   explicit OwnReport(std::string containment) : containment_(std::move(containment)) {}
 
   // Each returns whether that is news.
-  bool SetDoorError(const std::string& error);
+  bool SetDoorError(const std::string& error, const std::vector<std::string>& services = {});
   bool AddTrouble(Time now, const std::string& words);
   bool EndTroubles(Time now);
   void TakeRole(RoleHeld held) { roles_[held.role] = std::move(held); }
@@ -38,6 +38,7 @@ class OwnReport {
  private:
   const std::string containment_;
   std::string door_error_;
+  std::vector<std::string> door_services_;
   std::map<Role, RoleHeld> roles_;
   std::vector<MirrorStatus> mirrors_;
   std::vector<EngineStatus> engines_;

@@ -6,8 +6,11 @@ std::optional<Decision> NewsOf(const ReplicaChanged& change) {
   const ReplicaStatus& status = change.after ? *change.after : *change.before;
   const std::string name = ReplicaName(status.service, status.id);
   if (!change.after) return Decision{"replica.gone", name, change.cause};
-  if (!change.before || change.before->state != status.state)
-    return Decision{std::string("replica.") + ToString(status.state), name, change.cause};
+  if (!change.before || change.before->state != status.state) {
+    const bool ended = status.state == ReplicaState::kBackoff;
+    return Decision{std::string("replica.") + ToString(status.state), name, change.cause,
+                    ended ? Reason{ReasonCode::kReplicaEnded, status.last_error} : Reason{}};
+  }
   if (change.before->health != status.health && status.health == Health::kUnhealthy)
     return Decision{"replica.unhealthy", name, change.cause};
   return std::nullopt;

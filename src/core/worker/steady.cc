@@ -16,7 +16,7 @@ constexpr Duration kSteadyPauseMax = 500ms;
 constexpr std::size_t kMembersNamed = 10;
 constexpr std::size_t kRegionsNamed = 5;
 
-void AddWhatIsPendingElsewhere(const Sight& sight, bool share_known, std::vector<std::string>& pending) {
+void AddWhatIsPendingElsewhere(const Sight& sight, bool share_known, std::vector<Condition>& pending) {
   for (const RegionId leaf : sight.map.leaves()) {
     if (leaf == sight.map.own() || pending.size() >= kRegionsNamed) continue;
     const auto summary = std::ranges::find(sight.summaries, leaf, &RegionReport::region);
@@ -24,7 +24,7 @@ void AddWhatIsPendingElsewhere(const Sight& sight, bool share_known, std::vector
     if (summary == sight.summaries.end()) {
       pending.push_back("the controller of " + name + " has not published its plan yet");
     } else if (!(*summary)->pending.empty()) {
-      pending.push_back(name + ": " + (*summary)->pending.front());
+      pending.push_back(name + ": " + (*summary)->pending.front().message);
     }
   }
   if (!share_known)
@@ -44,7 +44,7 @@ bool AllAreSaidToHoldOurDocuments(const Sight& sight, const RegionReport& own) {
   });
 }
 
-std::vector<std::string> WhatIsPending(const Sight& sight, const RegionReport* report, bool share_known) {
+std::vector<Condition> WhatIsPending(const Sight& sight, const RegionReport* report, bool share_known) {
   const NodeId controller = sight.region.controller;
   if (!controller) return {"no controller is known yet"};
   const std::string name = "the controller " + NameOf(sight.members, controller);
@@ -52,14 +52,14 @@ std::vector<std::string> WhatIsPending(const Sight& sight, const RegionReport* r
   if (report->stamp.term != sight.region.term || report->region != sight.map.own())
     return {name + " has not planned in its present term yet"};
   if (!report->pending.empty()) return report->pending;
-  std::vector<std::string> pending;
+  std::vector<Condition> pending;
   if (sight.map.Several()) AddWhatIsPendingElsewhere(sight, share_known, pending);
   std::size_t unnamed = 0;
   const bool vouched = AllAreSaidToHoldOurDocuments(sight, *report);
   const Format format = vouched ? kFormatFirst : FormatOf(sight.documents);
   const auto add = [&](const Member& member, const char* what) {
     if (pending.size() < kMembersNamed) {
-      pending.push_back(member.meta->name + what);
+      pending.push_back({member.meta->name + what, {ReasonCode::kBoxAwaited, member.meta->name}});
     } else {
       ++unnamed;
     }

@@ -166,6 +166,7 @@ void Supervisor::Apply(Now now, const ReplicaStarted& input) {
   Own* own = Find(input.id);
   if (own == nullptr || own->process != Process::kAsked) return;
   own->process = Process::kAlive;
+  own->end_code = ReasonCode::kNone;
   own->up_since = now.mono;
   own->status.pid = input.pid;
   own->status.address = input.address;
@@ -185,6 +186,7 @@ void Supervisor::Apply(Now now, const ReplicaStartFailed& input) {
   Own* own = Find(input.id);
   if (own == nullptr || own->process != Process::kAsked) return;
   own->up_since = now.mono;
+  own->end_code = input.code;
   const std::string what = "could not be started: " + input.reason;
   const bool wanted = !own->terminating && !IsEnding(own->status.state);
   // Nothing ran that `restart: no` could leave ended, but attempts that are counted come to an end.
@@ -222,7 +224,7 @@ void Supervisor::Apply(Now now, const ProbeResult& input) {
   if (input.healthy) {
     ProbeSucceeded(now, *own);
   } else {
-    ProbeFailed(now, *own, input.detail);
+    ProbeFailed(now, *own, input.detail, input.code);
   }
 }
 
@@ -241,7 +243,7 @@ void Supervisor::Apply(Now now, const BundleFailed& input) {
   for (auto& [id, own] : owns_) {
     const bool waits = own.status.state == ReplicaState::kPreparing && own.process == Process::kNone;
     if (!waits || !Needs(own.spec, input.digest)) continue;
-    own.status.last_error = "bundle " + input.digest.Short() + ": " + input.reason;
+    own.status.SetError("bundle " + input.digest.Short() + ": " + input.reason);
     own.cause = own.status.last_error;
     own.start_at = now.mono + BackOffWait(own.attempts++);
   }
@@ -328,7 +330,7 @@ void Supervisor::Start(Now now, Own& own) {
   own.networks = NetworksFor(own);
   if (const std::string owner = NetworkOwnerOf(own.spec); !owner.empty() && own.networks.empty()) {
     own.awaits_network = true;
-    own.status.last_error = "it uses the network of " + owner + ", which does not run on this box yet";
+    own.status.SetError("it uses the network of " + owner + ", which does not run on this box yet");
     return Enter(now, own, ReplicaState::kPreparing, own.status.last_error);
   }
   if (own.status.state == ReplicaState::kBackoff) ++own.status.restarts;
@@ -375,7 +377,7 @@ bool Supervisor::StaysEnded(const Own& own, bool clean) {
 
 void Supervisor::Finish(Now now, Own& own, bool clean, const std::string& what) {
   own.status.health = clean ? Health::kHealthy : Health::kUnhealthy;
-  own.status.last_error = clean ? "" : what + ", and its restart policy does not restart it";
+  own.status.SetError(clean ? "" : what + ", and its restart policy does not restart it", own.end_code);
   Enter(now, own, ReplicaState::kDone, what);
 }
 
@@ -383,7 +385,7 @@ void Supervisor::BackOff(Now now, Own& own, const std::string& what) {
   if (now.mono - own.up_since >= tunables_.backoff_reset) own.attempts = 0;
   const Duration wait = std::max(BackOffWait(own.attempts++), own.spec.restart.delay);
   own.start_at = now.mono + wait;
-  own.status.last_error = what;
+  own.status.SetError(what, own.end_code);
   Enter(now, own, ReplicaState::kBackoff, what + "; started again in " + Seconds(wait));
 }
 
@@ -410,7 +412,7 @@ void Supervisor::Probe(Now now, Own& own) {
   if (own.probe != 0 || own.next_probe > now.mono) return;
   if (own.spec.health.kind == HealthKind::kNone) {
     own.status.health = Health::kHealthy;
-    own.status.last_error.clear();
+    own.status.SetError("");
     return Enter(now, own, ReplicaState::kRunning,
                  "it has no health check, and has run for " + Seconds(now.mono - own.up_since));
   }
@@ -424,7 +426,7 @@ void Supervisor::ProbeSucceeded(Now now, Own& own) {
   own.slow_starts = 0;
   own.unproven = false;
   own.next_probe = now.mono + own.spec.health.interval;
-  own.status.last_error.clear();
+  own.status.SetError("");
   if (own.status.health != Health::kHealthy) {
     own.status.health = Health::kHealthy;
     own.cause = "its health check answers";
@@ -435,7 +437,7 @@ void Supervisor::ProbeSucceeded(Now now, Own& own) {
   }
 }
 
-void Supervisor::ProbeFailed(Now now, Own& own, const std::string& detail) {
+void Supervisor::ProbeFailed(Now now, Own& own, const std::string& detail, ReasonCode code) {
   const HealthCheck& check = own.spec.health;
   if (own.failures == 0) own.ailing_since = now.mono;
   if (own.unproven && own.status.state == ReplicaState::kRunning) {
@@ -465,14 +467,15 @@ void Supervisor::ProbeFailed(Now now, Own& own, const std::string& detail) {
   }
   // What has just started does not listen yet, or has ended already, which is told in a moment: no error so far.
   const bool young = starting && now.mono - own.up_since < kProofOfLife;
-  if (own.status.health != Health::kHealthy && !young) own.status.last_error = detail;
+  if (own.status.health != Health::kHealthy && !young) own.status.SetError(detail, code);
   if (own.failures < Retries(check)) return;
   if (own.status.health != Health::kUnhealthy) {
     own.status.health = Health::kUnhealthy;
-    own.status.last_error = detail;
+    own.status.SetError(detail, code);
     own.cause = std::to_string(own.failures) + " health checks in a row failed, the last: " + detail;
   }
   if (own.failures >= 2 * Retries(check) && !IsEnding(own.status.state)) WeighRestart(now, own, detail);
+  if (own.terminating) own.end_code = code;
 }
 
 // --------------------------------------------------------------------------------------------------- telling

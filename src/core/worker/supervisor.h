@@ -143,9 +143,10 @@ class Supervisor {
 
     Process process = Process::kNone;
     Time up_since{};
-    Time start_at = kNever;      // of the next start, or of asking for the bundle again
-    std::uint32_t attempts = 0;  // starts that ended early, in a row
-    bool fenced = false;         // its process was started with `x-singleton: fence`
+    ReasonCode end_code = ReasonCode::kNone;  // why its last start failed, or this node ended it as unhealthy
+    Time start_at = kNever;                   // of the next start, or of asking for the bundle again
+    std::uint32_t attempts = 0;               // starts that ended early, in a row
+    bool fenced = false;                      // its process was started with `x-singleton: fence`
 
     ReplicaId stop_keeper;  // zero: no order to stop
     std::string stop_cause;
@@ -211,7 +212,7 @@ class Supervisor {
   static bool IsWatched(const Own& own);
   void Probe(Now now, Own& own);
   void ProbeSucceeded(Now now, Own& own);
-  void ProbeFailed(Now now, Own& own, const std::string& detail);
+  void ProbeFailed(Now now, Own& own, const std::string& detail, ReasonCode code);
   void WeighRestart(Now now, Own& own, const std::string& detail);
   void Enter(Now now, Own& own, ReplicaState state, std::string cause);
   void AfterSleep(Now now);

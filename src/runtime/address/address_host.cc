@@ -153,11 +153,11 @@ std::vector<Decision> AddressHost::Step(Time now, const Cluster& cluster) {
     const bool failed = now < entry.failed_until;
     AppendClaim(label_, ip,
                 failed ? AddressClaim{.state = ClaimState::kFailed, .version = claim.version} : claim);
-    std::vector<std::string> troubles = entry.election.Troubles();
+    std::vector<Condition> troubles = entry.election.Troubles();
     if (failed) troubles.push_back(entry.failure);
     if (claim.Holds() && !renewer_error_.empty())
       troubles.push_back("it would not outlast a restart of the agent: " + renewer_error_);
-    for (const std::string& trouble : troubles) troubles_.push_back(AddressTrouble(ip) + trouble);
+    for (const Condition& trouble : troubles) troubles_.push_back(AddressTrouble(ip, trouble));
     if (entry.election.IsBusy()) next_step_ = now + kBusyStep;
     for (Decision& decision : actions[ip].decisions) {
       decision.cause = options_.name + ": " + decision.cause;

@@ -56,7 +56,7 @@ class AddressHost {
 
   // For kAddressLabel; empty without addresses.
   const std::string& label() const { return label_; }
-  const std::vector<std::string>& troubles() const { return troubles_; }
+  const std::vector<Condition>& troubles() const { return troubles_; }
 
  private:
   struct Entry {
@@ -101,7 +101,7 @@ class AddressHost {
   std::vector<HeldAddress> held_;
   Time renewed_{};
   std::string label_;
-  std::vector<std::string> troubles_;
+  std::vector<Condition> troubles_;
 };
 
 }  // namespace hs

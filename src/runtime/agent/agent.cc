@@ -200,7 +200,11 @@ Result<void> Agent::StartNode(Entry entry, StoreContent content) {
   door_config.worker = FindWorkerUser();
   door_config.node = identity_.node.Hex();
   door_ = std::make_unique<HaproxyDoor>(
-      loop_, door_config, [this](const std::string& error) { Feed(DoorStatus{door_error_ = error}); },
+      loop_, door_config,
+      [this](const DoorStatus& status) {
+        door_down_ = status.down;
+        Feed(status);
+      },
       [this](const std::string& server) {
         // All of a removed stack are idle at the same look.
         if (const auto id = ReplicaOf(server))

@@ -19,12 +19,6 @@ constexpr Duration kAddressPausePerMember = 100us;
 // Members refuse metadata with more than 64 labels, and the agent adds some of its own.
 constexpr std::size_t kLabelsBesideAddressesMax = 56;
 
-// HAProxy hangs, or another program has the door's port. Other errors concern single services.
-bool StopsWholeDoor(const std::string& error) {
-  return error.contains("HAProxy does not answer") || error.contains("HAProxy's worker does not answer") ||
-         error.contains("the door cannot listen");
-}
-
 }  // namespace
 
 // Before the node says its first word: that must claim what the last agent held.
@@ -81,7 +75,7 @@ void Agent::StepAddresses() {
       .leaving = (drain != nullptr && !drain->IsTombstone()) ||
                  IsShuttingDown(*node_->Members().at(identity_.node).meta),
       .has_services = door_has_services_,
-      .door_fails = StopsWholeDoor(door_error_)};
+      .door_fails = door_down_};
   const auto before = std::pair(floating_->label(), floating_->troubles());
   std::vector<Decision> decisions = floating_->Step(ReadClocks().mono, cluster);
   if (before != std::pair(floating_->label(), floating_->troubles())) TellBox();

@@ -93,10 +93,12 @@ void Agent::LookAtDevices() {
 
 void Agent::TellBox() {
   Labels labels = OwnLabels();
-  std::vector<std::string> troubles = names_->network()->Troubles();
-  troubles.insert(troubles.end(), devices_.problems().begin(), devices_.problems().end());
+  std::vector<Condition> troubles;
+  std::ranges::move(names_->network()->Troubles(), std::back_inserter(troubles));
+  for (const std::string& problem : devices_.problems())
+    troubles.push_back({problem, {ReasonCode::kDeviceFile}});
   if (!bus_->trouble().empty()) troubles.push_back(bus_->trouble());
-  if (!surveyor_.trouble().empty()) troubles.push_back(surveyor_.trouble());
+  if (!surveyor_.trouble().empty()) troubles.push_back({surveyor_.trouble(), {ReasonCode::kDiskLow}});
   troubles.insert(troubles.end(), floating_->troubles().begin(), floating_->troubles().end());
   std::ranges::move(MirrorTroubles(), std::back_inserter(troubles));
   if (node_->SayBox(std::move(labels), std::move(troubles))) Feed(Tick{});

@@ -220,7 +220,7 @@ class Agent : public ApiBackend {
   void StopMirrors(std::function<void()> done);
   void LookAtMirrors();
   bool CanKeepMirrors();
-  std::vector<std::string> MirrorTroubles();
+  std::vector<Condition> MirrorTroubles();
   bool IsVolumeInUse(const std::string& volume) const;
   Result<void> LinkMirrors();
   // Why nothing may begin to use the volume here, and why what uses it has to end; empty: there is no reason.
@@ -307,7 +307,7 @@ class Agent : public ApiBackend {
   std::unique_ptr<DumpLoader> loads_;
   std::unique_ptr<BackupVerbRunner> backup_verbs_;  // made at its first use, since it has threads
   std::unique_ptr<HaproxyDoor> door_;
-  std::string door_error_;  // as it was told last
+  bool door_down_ = false;  // as it was told last
   bool door_has_services_ = false;
   std::optional<AddressHost> floating_;
   boost::asio::steady_timer floating_timer_{loop_};
@@ -319,7 +319,7 @@ class Agent : public ApiBackend {
   std::unique_ptr<Notifier> notify_;
   std::unique_ptr<PasteHandler> pasted_;
   std::unique_ptr<CertificateRenewer> sites_;
-  std::vector<std::string> site_problems_;
+  std::vector<Condition> site_problems_;
   std::unique_ptr<ServiceNames> names_;
   std::shared_ptr<CallTelemetry> calls_;
   std::shared_ptr<const CallTotalsByPair> call_totals_;

@@ -71,21 +71,22 @@ bool Agent::CanKeepMirrors() {
 }
 
 // Where there is an order, the program says what is wrong.
-std::vector<std::string> Agent::MirrorTroubles() {
-  std::set<std::string> troubles;
+std::vector<Condition> Agent::MirrorTroubles() {
+  std::set<Condition> troubles;
   for (const DesiredService& service : node_->Services()) {
     const Bond& bond = service.bond;
     if (bond.survives && bond.box == identity_.node && !OwnMirrors().lack.empty() &&
         MirrorOfVolume(node_->MirrorOrders(), bond.volume) == nullptr)
-      troubles.insert("the volume " + bond.volume +
-                      " has x-survive and is not mirrored: " + OwnMirrors().lack);
+      troubles.insert(
+          {"the volume " + bond.volume + " has x-survive and is not mirrored: " + OwnMirrors().lack,
+           {ReasonCode::kVolumeUnprotected, bond.volume}});
   }
   for (const MirrorOrder& order : node_->MirrorOrders()) {
     const MirrorStatus* status = FindMirrorStatus(OwnMirrors().statuses, order.id);
     if (status == nullptr || status->state != MirrorState::kWriting) continue;
     for (const std::string& volume : order.volumes) {
       if (IsGoneBeforeMirror(*node_, directory_.path(), status, volume))
-        troubles.insert(GoneBeforeMirror(volume));
+        troubles.insert({GoneBeforeMirror(volume), {ReasonCode::kVolumeUnprotected, volume}});
     }
   }
   return {troubles.begin(), troubles.end()};

@@ -101,7 +101,9 @@ void BusHost::Look(Time now) {
   if (facts.need.empty()) facts.need = Need();
   in_use_ = IsAtWork(facts);
   standing_ = StandingOf(kBusRules, facts);
-  const auto unable = [](const EngineBox& box) { return box.status && box.status->why == kNatsMissing; };
+  const auto unable = [](const EngineBox& box) {
+    return box.status && box.status->why_code == ReasonCode::kProgramMissing;
+  };
   no_box_able_ = !facts.boxes.empty() && std::ranges::all_of(facts.boxes, unable);
   const EngineBox* own = BoxOf(facts, self_);
   const auto serving = std::ranges::count(standing_.members, true, &EngineHealth::Place::serves);

@@ -41,7 +41,8 @@ EngineDriver::Seen NatsDriver::Follow(const EngineFacts& facts, const std::optio
     Remove();
     seen.status.state = EngineState::kIdle;
     if (FindProgram("nats-server").empty())
-      seen.status = {.state = EngineState::kUnable, .why = kNatsMissing};
+      seen.status = {
+          .state = EngineState::kUnable, .why = kNatsMissing, .why_code = ReasonCode::kProgramMissing};
     return seen;
   }
   std::vector<NodeId> peers;
@@ -55,6 +56,7 @@ EngineDriver::Seen NatsDriver::Follow(const EngineFacts& facts, const std::optio
   if (!carried) {
     seen.status.state = EngineState::kUnable;
     seen.status.why = carried.error().message;
+    seen.status.why_code = carried.error().code;
   }
   return seen;
 }
@@ -81,7 +83,7 @@ Result<void> NatsDriver::KeepRunning(Time now, const BusSettings& settings,
   judge_ = BusRouteJudge();
   failing_since_ = kNever;
   const std::string program = FindProgram("nats-server");
-  if (program.empty()) return BadInput(kNatsMissing);
+  if (program.empty()) return BadInput(kNatsMissing, ReasonCode::kProgramMissing);
   if (now < next_start_) return Fail(Reaction::kRetryLater, failure_);
   next_start_ = now + restarts_.Next();
   Result<void> started = KeepTunnels(peers);
@@ -102,6 +104,7 @@ void NatsDriver::Keep(const EngineFacts& facts, const std::vector<NodeId>& peers
   const Time now = SteadyNow();
   if (auto running = KeepRunning(now, *settings, peers); !running) {
     status.why = running.error().message;
+    status.why_code = running.error().code;
     return;
   }
   const Result<std::size_t> routed = server_.Follow(*settings, peers);

@@ -79,6 +79,9 @@ const CertificateRenewer::Known* CertificateRenewer::Look(const std::string& sec
 
 void CertificateRenewer::Step(Time now, WallMs wall_ms, const DoorTable& table, bool orders) {
   DoorSites sites;
+  const auto report = [&](const std::string& host, std::string message) {
+    sites.problems.push_back({std::move(message), {ReasonCode::kCertificate, host}});
+  };
   std::vector<std::string> by_acme;
   std::map<std::string, CertificateClerk::Span> held;
   const std::vector<Site> routed = SitesOf(table);
@@ -88,15 +91,14 @@ void CertificateRenewer::Step(Time now, WallMs wall_ms, const DoorTable& table, 
     const Known* known = Look(SecretOf(*service, host), host);
     if (known == nullptr) {
       if (!automatic)
-        sites.problems.push_back("no certificate for " + host + ": the secret " + SecretOf(*service, host) +
-                                 " is gone");
+        report(host, "no certificate for " + host + ": the secret " + SecretOf(*service, host) + " is gone");
       continue;
     }
     if (!known->error.empty()) {
-      sites.problems.push_back(host + ": " + known->error);
+      report(host, host + ": " + known->error);
       continue;
     }
-    if (known->span.until_ms <= wall_ms) sites.problems.push_back(host + ": the certificate has ended");
+    if (known->span.until_ms <= wall_ms) report(host, host + ": the certificate has ended");
     if (automatic) held[host] = {known->span.from_ms, known->span.until_ms};
     sites.certificates.emplace(host, known->text);
   }
@@ -113,12 +115,14 @@ void CertificateRenewer::Step(Time now, WallMs wall_ms, const DoorTable& table, 
   }
   if (orders && !by_acme.empty()) {
     BeginOrders(now, wall_ms, table, held);
-    for (std::string& trouble : clerk_.Troubles(by_acme)) sites.problems.push_back(std::move(trouble));
+    for (const std::string& host : by_acme) {
+      for (std::string& trouble : clerk_.Troubles({host})) report(host, std::move(trouble));
+    }
     // A host with a certificate has no order for weeks, which would show that its new provider is unknown.
     for (const auto& [host, service] : routed) {
       if (service->tls.dns.empty() || !held.contains(host) || !clerk_.Troubles({host}).empty()) continue;
       if (const std::string& failure = CheckProvider(now, host, service->tls.dns); !failure.empty())
-        sites.problems.push_back(host + ": the certificate cannot be renewed: " + failure);
+        report(host, host + ": the certificate cannot be renewed: " + failure);
     }
   }
   apply_(std::move(sites));

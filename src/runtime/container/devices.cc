@@ -31,8 +31,8 @@ constexpr std::string_view kTold[] = {"apex_", "dri",    "dvb",    "hailo", "kfd
 Result<DeviceNode> DeviceAt(const std::string& path, const std::string& target, const std::string& access) {
   struct stat info;
   if (stat(path.c_str(), &info) != 0)
-    return BadInput(errno == ENOENT ? fmt::format("{}{}", kNoDevice, path)
-                                    : fmt::format("device {}: {}", path, strerror(errno)));
+    return errno == ENOENT ? BadInput(fmt::format("{}{}", kNoDevice, path), ReasonCode::kDeviceMissing)
+                           : BadInput(fmt::format("device {}: {}", path, strerror(errno)));
   if (!S_ISCHR(info.st_mode) && !S_ISBLK(info.st_mode))
     return BadInput(fmt::format("{} is not a device", path));
   return DeviceNode{.target = target.empty() ? path : target,
@@ -136,11 +136,13 @@ Result<void> GiveDevices(const ContainerSpec& spec, ContainerPlace& place) {
       const auto found = named->by_name.find(wanted.host);
       if (found == named->by_name.end())
         return BadInput(fmt::format("{}{}: no file in {} names it", kNoDevice, wanted.host,
-                                    fmt::join(kCdiFolders, " or ")));
+                                    fmt::join(kCdiFolders, " or ")),
+                        ReasonCode::kDeviceMissing);
       if (auto given = GiveNamed(found->second, place); !given) return given;
     } else if (fs::is_directory(wanted.host, error)) {
       const auto inside = DevicesIn(wanted.host, wanted.target, wanted.access);
-      if (inside.empty()) return BadInput(fmt::format("{}device in {}", kNoDevice, wanted.host));
+      if (inside.empty())
+        return BadInput(fmt::format("{}device in {}", kNoDevice, wanted.host), ReasonCode::kDeviceMissing);
       place.devices.insert(place.devices.end(), inside.begin(), inside.end());
     } else {
       auto device = DeviceAt(wanted.host, wanted.target, wanted.access);

@@ -42,12 +42,10 @@ std::string MountOf(const std::string& directory) {
   return at;
 }
 
-// `holder`: "haproxy (pid 7)". A node's HAProxy has its configuration in a folder of the data directory.
-bool IsHaproxyOf(const std::string& holder, const std::string& data_dir) {
-  constexpr std::string_view kStart = "haproxy (pid ";
-  if (!holder.starts_with(kStart)) return false;
-  std::ifstream words("/proc/" + holder.substr(kStart.size(), holder.size() - kStart.size() - 1) +
-                      "/cmdline");
+// A node's HAProxy has its configuration in a folder of the data directory.
+bool IsHaproxyOf(const PortHolder& holder, const std::string& data_dir) {
+  if (holder.program != "haproxy") return false;
+  std::ifstream words("/proc/" + holder.pid + "/cmdline");
   std::error_code ignored;
   for (std::string word; std::getline(words, word, '\0');)
     if (fs::equivalent(fs::path(word).parent_path().parent_path(), data_dir, ignored)) return true;
@@ -55,13 +53,10 @@ bool IsHaproxyOf(const std::string& holder, const std::string& data_dir) {
 }
 
 // The agent listens at the door until HAProxy starts. It has the lock of the data directory open.
-bool IsAgentOf(const std::string& holder, const std::string& data_dir) {
-  constexpr std::string_view kPid = " (pid ";
-  const std::size_t at = holder.rfind(kPid);
-  if (at == std::string::npos) return false;
-  const std::string pid = holder.substr(at + kPid.size(), holder.size() - at - kPid.size() - 1);
+bool IsAgentOf(const PortHolder& holder, const std::string& data_dir) {
+  if (holder.pid.empty()) return false;
   std::error_code ended, other;
-  for (fs::directory_iterator it("/proc/" + pid + "/fd", ended), end; !ended && it != end;
+  for (fs::directory_iterator it("/proc/" + holder.pid + "/fd", ended), end; !ended && it != end;
        it.increment(ended))
     if (fs::equivalent(it->path(), data_dir + "/lock", other)) return true;
   return false;
@@ -119,10 +114,10 @@ std::optional<BindFault> TryBind(PortUse use, const Endpoint& at, const std::str
   if (error == EACCES) return BindFault{use, at, BindFault::Cause::kDenied, ""};
   if (error != EADDRINUSE)
     return BindFault{use, at, BindFault::Cause::kUnknown, std::generic_category().message(error)};
-  const std::string holder = HolderOf(at);
+  const PortHolder holder = HolderOf(at);
   if (use == PortUse::kDoor && (IsHaproxyOf(holder, data_dir) || IsAgentOf(holder, data_dir)))
     return std::nullopt;
-  return BindFault{use, at, BindFault::Cause::kTaken, holder};
+  return BindFault{use, at, BindFault::Cause::kTaken, holder.ToString(), holder.program};
 }
 
 }  // namespace hs::doctor

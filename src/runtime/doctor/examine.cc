@@ -167,7 +167,7 @@ Result<Examination> Examine(const Setup& given, const HttpTarget& node,
   box.mirrors.wanted = local && roster->has_mirrors;
   box.foreign_node = foreign || (local && !box.root);
   for (BindFault& fault : box.ports) {
-    if (local && !own_directory && fault.detail.starts_with("haproxy "))
+    if (local && !own_directory && fault.program == "haproxy")
       fault = {fault.use, fault.at, BindFault::Cause::kUnknown, "that needs the node's directory in --data"};
   }
   if (box.root) Append(box.kernel, TryNetworks());
@@ -177,7 +177,7 @@ Result<Examination> Examine(const Setup& given, const HttpTarget& node,
     if (const auto fault = local ? std::nullopt : TryBind(use, setup.listen, setup.data_dir))
       box.ports.push_back(*fault);
   box.firewall = FirewallOf(setup, local ? &*roster : nullptr);
-  const auto agents = [](const BindFault& fault) { return fault.detail.starts_with("homeostat ("); };
+  const auto agents = [](const BindFault& fault) { return fault.program == "homeostat"; };
   if (!roster && by_socket && ::access(std::get<UnixTarget>(node).socket.c_str(), F_OK) == 0 &&
       std::erase_if(box.ports, agents) > 0) {
     Findings findings = JudgeBox(box);

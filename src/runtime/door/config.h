@@ -28,6 +28,7 @@
 #include <string_view>
 #include <vector>
 
+#include "base/reason.h"
 #include "core/model/door.h"
 
 namespace hs {
@@ -71,7 +72,8 @@ struct DoorPorts {
 // One place of a published port or of the door itself.
 struct DoorBind {
   Endpoint endpoint;
-  std::string owner;  // for people: "the door", "service web"
+  std::string owner;   // for people: "the door", "service web"
+  Reason reason = {};  // of the error when the port cannot be had
   friend auto operator<=>(const DoorBind&, const DoorBind&) = default;
 };
 
@@ -153,7 +155,7 @@ Routes BoxesOf(const DoorTable& table);
 Routes RoomsOf(const DoorTable& table);
 
 // What in the table cannot be served and is left out, in words.
-std::vector<std::string> Problems(const DoorTable& table, const DoorConfig& config);
+std::vector<Condition> Problems(const DoorTable& table, const DoorConfig& config);
 
 // The raw answer of an inbound listener that could not serve; the asking door tries elsewhere or turns it
 // into a 503.

@@ -149,7 +149,7 @@ TEST(HaproxyConfig, TwoServicesOnOnePortOrRouteAreNamed) {
   DoorTable table = Shop();
   table.services.push_back({.name = "zoo", .http = HttpRoute{"shop.example", ""}, .ports = {{6379, true}}});
   EXPECT_THAT(Problems(Shop(), ServedConfig()), IsEmpty());
-  EXPECT_THAT(Problems(table, ServedConfig()),
+  EXPECT_THAT(MessagesOf(Problems(table, ServedConfig())),
               ::testing::ElementsAre(HasSubstr("service zoo asks for port 6379, which service redis has"),
                                      HasSubstr("service zoo asks for host 'shop.example'")));
 }

@@ -41,7 +41,9 @@ awaitable<Result<std::string>> Exchange(std::string socket_path, std::string lin
   asio::local::stream_protocol::socket socket(co_await asio::this_coro::executor);
   co_await socket.async_connect(asio::local::stream_protocol::endpoint(socket_path),
                                 asio::redirect_error(use_awaitable, error));
-  if (error) co_return Fail(Reaction::kReconnect, "HAProxy does not answer: " + error.message());
+  if (error)
+    co_return Fail(Reaction::kReconnect, "HAProxy does not answer: " + error.message(),
+                   ReasonCode::kDoorDown);
   line += '\n';
   co_await asio::async_write(socket, asio::buffer(line), asio::redirect_error(use_awaitable, error));
   if (!error) socket.shutdown(asio::local::stream_protocol::socket::shutdown_send, error);

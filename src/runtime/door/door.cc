@@ -67,14 +67,16 @@ struct HaproxyDoor::Impl : std::enable_shared_from_this<Impl> {
 
   // One round's outcome.
   struct Round {
-    std::vector<std::string> errors;
+    std::vector<Condition> errors;
     std::optional<Duration> again;
     bool undecided = false;  // too early to say whether all is well
     void Retry(Duration after) { again = again ? std::min(*again, after) : after; }
-    void Failed(std::string error, Duration after) {
+    void Failed(Condition error, Duration after) {
       errors.push_back(std::move(error));
       Retry(after);
     }
+    void Failed(const Error& error, Duration after) { Failed(Condition(error.message, {error.code}), after); }
+    void Hangs(std::string error) { Failed(Condition(std::move(error), {ReasonCode::kDoorDown}), kRetry); }
   };
 
   awaitable<void> Run();
@@ -156,7 +158,7 @@ struct HaproxyDoor::Impl : std::enable_shared_from_this<Impl> {
     pid_t worker = 0;
     WallTimer::time_point until{};
   } settled;
-  std::optional<std::string> reported;
+  std::optional<DoorStatus> reported;
   std::set<std::string> served;  // backends it had when its status was told last
   std::uint64_t told_generation = 0;
   std::vector<std::function<void()>> awaiting_status;
@@ -262,16 +264,16 @@ awaitable<void> HaproxyDoor::Impl::Run() {
 }
 
 void HaproxyDoor::Impl::Report(const Round& round) {
-  const std::string error = fmt::format("{}", fmt::join(round.errors, "; "));
+  const DoorStatus status = DoorStatusOf(round.errors);
   if (round.undecided) return;
   served = BackendNamesOf(loaded);
   if (drains->unused) {
     for (const DoorService& service : want.services) served.insert("in_" + service.name);
   }
   told_generation = generation;
-  if (reported != error && on_status) {
-    reported = error;
-    on_status(error);
+  if (reported != status && on_status) {
+    reported = status;
+    on_status(status);
   }
   for (const auto& done : std::exchange(awaiting_status, {})) done();
 }
@@ -303,10 +305,10 @@ awaitable<void> HaproxyDoor::Impl::Watch(pid_t master) {
 }
 
 std::set<Endpoint> HaproxyDoor::Impl::TakenPorts(const DoorTable& table, bool running, Round& round) const {
-  std::vector<std::string> problems;
+  std::vector<Condition> problems;
   std::set<Endpoint> taken =
       PortsOfOthers(DoorBinds(table, config), running ? BindsOf(loaded) : held.endpoints(), problems);
-  for (std::string& problem : problems) round.Failed(std::move(problem), kRetryRefused);
+  for (Condition& problem : problems) round.Failed(std::move(problem), kRetryRefused);
   return taken;
 }
 
@@ -335,7 +337,7 @@ awaitable<bool> HaproxyDoor::Impl::LookBriefly(Round& round) {
   const Result<pid_t> worker = co_await AskWhichWorker(config, kAskTimeout);
   if (!worker && worker.error().reaction == Reaction::kRetryLater) {
     stuck_since = WallTimer::now();
-    round.Failed("HAProxy's worker does not answer: " + worker.error().message, kRetry);
+    round.Hangs("HAProxy's worker does not answer: " + worker.error().message);
     co_return true;
   }
   if (!worker || *worker != last.worker) co_return false;
@@ -350,7 +352,7 @@ awaitable<void> HaproxyDoor::Impl::Converge(Round& round) {
   const std::uint64_t seen = generation;
   DoorTable table = want;
   sites = want_sites;
-  const std::vector<std::string> not_served = refused_services.TakeOut(table, sites);
+  const std::vector<Condition> not_served = refused_services.TakeOut(table, sites);
   config.sites_mark = config.tls_door ? MarkOf(sites) : "";
   std::optional<HaproxyProcesses> processes = co_await AskProcesses(config, kAskTimeout);
   if (!processes && table.services.empty() && not_served.empty() && loaded.empty() && held.empty()) {
@@ -405,7 +407,7 @@ void HaproxyDoor::Impl::AwaitAnswer(Round& round) {
     round.Retry(kPoll);
     return;
   }
-  round.Failed("HAProxy does not answer", kRetry);
+  round.Hangs("HAProxy does not answer");
   if (now - *silent_since > kReloadTimeout) silent_since.reset();  // it is ended
 }
 
@@ -431,7 +433,7 @@ awaitable<void> HaproxyDoor::Impl::Start(const DoorTable& table, const std::stri
   if (written) written = WriteText(ConfigPath(config), wanted);
   if (!written) {
     held.Release();
-    round.Failed(written.error().message, wait);
+    round.Failed(written.error(), wait);
     co_return;
   }
   const Result<void> ran = co_await StartHaproxy(config, held.Offer(config));
@@ -502,7 +504,7 @@ awaitable<void> HaproxyDoor::Impl::Adjust(const DoorTable& table, const HaproxyP
   const auto now = WallTimer::now();
   if (!have) {
     if (!stuck_since) stuck_since = now;
-    round.Failed("HAProxy's worker does not answer: " + have.error().message, kRetry);
+    round.Hangs("HAProxy's worker does not answer: " + have.error().message);
     if (now - *stuck_since < kStuck) co_return;
     stuck_since.reset();
     kill(processes.worker, SIGKILL);  // its master ends with it, and is started afresh
@@ -527,7 +529,7 @@ awaitable<bool> HaproxyDoor::Impl::Tell(const std::vector<std::string>& commands
   for (const std::string& command : commands) {
     const Result<std::string> done = co_await AskWorker(command);
     if (!done) {
-      round.Failed(done.error().message, kRetry);
+      round.Failed(done.error(), kRetry);
       co_return false;
     }
     if (command.starts_with("shutdown sessions")) {
@@ -553,7 +555,7 @@ awaitable<void> HaproxyDoor::Impl::AdjustMap(std::string path, std::optional<Rou
   if (!known) {
     const Result<std::string> answer = co_await AskWorker("show map " + EscapeWord(path));
     if (!answer) {
-      round.Failed(answer.error().message, kRetry);
+      round.Failed(answer.error(), kRetry);
       co_return;
     }
     known = ParseMap(*answer);
@@ -563,16 +565,15 @@ awaitable<void> HaproxyDoor::Impl::AdjustMap(std::string path, std::optional<Rou
   known.reset();  // to be asked again should anything go wrong below
   for (const std::string& command : MapCommands(have, wanted, path)) {
     const Result<std::string> done = co_await AskWorker(command);
-    if (!done || !IsAccepted(command, *done)) {
-      round.Failed(done ? fmt::format("HAProxy refuses '{}': {}", command, done->substr(0, 200))
-                        : done.error().message,
-                   kRetry);
+    if (!done) co_return round.Failed(done.error(), kRetry);
+    if (!IsAccepted(command, *done)) {
+      round.Failed(fmt::format("HAProxy refuses '{}': {}", command, done->substr(0, 200)), kRetry);
       co_return;
     }
   }
   known = wanted;
   if (const Result<void> written = WriteText(path, RenderRoutes(wanted)); !written) {
-    round.Failed(written.error().message, kRetry);
+    round.Failed(written.error(), kRetry);
   }
 }
 

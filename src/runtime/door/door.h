@@ -22,6 +22,7 @@
 #include <string>
 
 #include "base/result.h"
+#include "core/contract.h"
 #include "core/model/door.h"
 #include "runtime/door/config.h"
 #include "runtime/door/sites.h"
@@ -34,8 +35,8 @@ namespace hs {
 
 class HaproxyDoor {
  public:
-  // Called when the state changes; empty: HAProxy serves the newest table (or none is needed).
-  using OnStatus = std::function<void(const std::string& error)>;
+  // Called when the state changes; no error: HAProxy serves the newest table (or none is needed).
+  using OnStatus = std::function<void(const DoorStatus& status)>;
 
   // Of a replica here that drains, by the server's name: it has had no request and no connection for kDrainQuiet;
   // or it still works on requests.

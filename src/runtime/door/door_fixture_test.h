@@ -225,9 +225,9 @@ class DoorWorld : public ::testing::Test {
     OnLoop([&] {
       box.door = std::make_unique<HaproxyDoor>(
           io_, box.config,
-          [this, &box](const std::string& error) {
+          [this, &box](const DoorStatus& status) {
             const std::lock_guard lock(mutex_);
-            box.status = error;
+            box.status = status.error;
           },
           [this, &box](const std::string& server) {
             const std::lock_guard lock(mutex_);

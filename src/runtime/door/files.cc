@@ -211,7 +211,7 @@ std::uint32_t ConnectionsWithinLimit(std::uint32_t wish) {
 }
 
 std::set<Endpoint> PortsOfOthers(const std::vector<DoorBind>& binds, const std::set<Endpoint>& ours,
-                                 std::vector<std::string>& problems) {
+                                 std::vector<Condition>& problems) {
   std::set<Endpoint> taken;
   for (const DoorBind& bind : binds) {
     if (const auto other = OtherFamily(bind.endpoint);
@@ -221,9 +221,11 @@ std::set<Endpoint> PortsOfOthers(const std::vector<DoorBind>& binds, const std::
     std::string reason = WhyNotBindable(bind.endpoint);
     if (reason.empty()) continue;
     taken.insert(bind.endpoint);
-    if (const std::string holder = HolderOf(bind.endpoint); !holder.empty()) reason = holder + " has it";
+    if (const std::string holder = HolderOf(bind.endpoint).ToString(); !holder.empty())
+      reason = holder + " has it";
     problems.push_back(
-        fmt::format("{} cannot listen on {}: {}", bind.owner, bind.endpoint.ToString(), reason));
+        {fmt::format("{} cannot listen on {}: {}", bind.owner, bind.endpoint.ToString(), reason),
+         bind.reason});
   }
   return taken;
 }

@@ -46,6 +46,6 @@ std::uint32_t ConnectionsWithinLimit(std::uint32_t wish);
 
 // Places that other programs have, with words for each in `problems`. `ours` are known to be HAProxy's.
 std::set<Endpoint> PortsOfOthers(const std::vector<DoorBind>& binds, const std::set<Endpoint>& ours,
-                                 std::vector<std::string>& problems);
+                                 std::vector<Condition>& problems);
 
 }  // namespace hs

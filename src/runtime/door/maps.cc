@@ -84,11 +84,14 @@ std::vector<const DoorService*> Usable(const DoorTable& table) {
 std::vector<DoorBind> DoorBinds(const DoorTable& table, const DoorConfig& config) {
   std::vector<DoorBind> binds;
   if (!config.door) return binds;
-  binds.push_back({config.door, "the door"});
+  binds.push_back({config.door, "the door", {ReasonCode::kDoorDown}});
   if (!config.sites_mark.empty()) binds.push_back({config.tls_door, "the door for HTTPS"});
   for (const DoorService* service : Usable(table)) {
     for (const PublishedPort& port : service->ports) {
-      if (port.port != 0) binds.push_back({{config.door.ip, port.port}, "service " + service->name});
+      if (port.port != 0)
+        binds.push_back({{config.door.ip, port.port},
+                         "service " + service->name,
+                         {ReasonCode::kDoorService, service->name}});
     }
   }
   return binds;
@@ -132,8 +135,8 @@ Routes RoomsOf(const DoorTable& table) {
   return rooms;
 }
 
-std::vector<std::string> Problems(const DoorTable& table, const DoorConfig& config) {
-  std::vector<std::string> problems;
+std::vector<Condition> Problems(const DoorTable& table, const DoorConfig& config) {
+  std::vector<Condition> problems;
   std::map<Endpoint, std::string> owners;
   for (const DoorService& service : table.services) {
     if (!IsSafeName(service.name)) problems.push_back("a service's name cannot be used by the door");
@@ -142,7 +145,8 @@ std::vector<std::string> Problems(const DoorTable& table, const DoorConfig& conf
     const auto [at, fresh] = owners.emplace(bind.endpoint, bind.owner);
     if (!fresh) {
       problems.push_back(
-          fmt::format("{} asks for port {}, which {} has", bind.owner, bind.endpoint.port, at->second));
+          {fmt::format("{} asks for port {}, which {} has", bind.owner, bind.endpoint.port, at->second),
+           bind.reason});
     }
   }
   const auto routes = OwnersOf(table);
@@ -153,9 +157,10 @@ std::vector<std::string> Problems(const DoorTable& table, const DoorConfig& conf
       if (IsClosedAt(*service, route) || (owner != routes.end() && owner->second.service == service))
         continue;
       problems.push_back(
-          fmt::format("service {} asks for host '{}' path '{:.200}', which another service has or which has "
-                      "characters that cannot be in a route",
-                      service->name, EscapeWord(route.host), EscapeWord(route.path)));
+          {fmt::format("service {} asks for host '{}' path '{:.200}', which another service has or which has "
+                       "characters that cannot be in a route",
+                       service->name, EscapeWord(route.host), EscapeWord(route.path)),
+           {ReasonCode::kDoorService, service->name}});
     }
   }
   return problems;

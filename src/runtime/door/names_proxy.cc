@@ -257,7 +257,8 @@ std::set<Endpoint> NamesProxy::Impl::TakenPorts(const NamesTable& table, bool ru
       awaits_address = true;
       continue;
     }
-    if (const std::string holder = HolderOf(bind.endpoint); !holder.empty()) reason = holder + " has it";
+    if (const std::string holder = HolderOf(bind.endpoint).ToString(); !holder.empty())
+      reason = holder + " has it";
     problems += fmt::format("{}{} cannot listen on {}: {}", problems.empty() ? "" : "; ", bind.owner,
                             bind.endpoint.ToString(), reason);
   }

@@ -60,19 +60,20 @@ boost::asio::awaitable<Result<void>> TryTable(const DoorTable& table, const Door
 
 }  // namespace
 
-std::vector<std::string> RefusedServices::TakeOut(DoorTable& table, DoorSites& sites) {
+std::vector<Condition> RefusedServices::TakeOut(DoorTable& table, DoorSites& sites) {
   std::erase_if(refused_, [&](const auto& entry) {
     const auto service = std::ranges::find(table.services, entry.first, &DoorService::name);
     return service == table.services.end() || WithoutServers(*service) != entry.second.asked ||
            CertificatesOf(*service, sites) != entry.second.certificates;
   });
-  std::vector<std::string> problems;
+  std::vector<Condition> problems;
   Certificates dropped;
   for (const auto& [name, refusal] : refused_) {
     const auto service = std::ranges::find(table.services, name, &DoorService::name);
     refusal.whole ? void(table.services.erase(service)) : CloseAllRoutes(*service);
     dropped.insert(refusal.certificates.begin(), refusal.certificates.end());
-    problems.push_back(fmt::format("service {} is not served: {}", name, refusal.reason));
+    problems.push_back({fmt::format("service {} is not served: {}", name, refusal.reason),
+                        {ReasonCode::kDoorService, name}});
   }
   // A certificate that an accepted service has too is not what HAProxy refused.
   for (const DoorService& service : table.services) {
@@ -117,7 +118,7 @@ boost::asio::awaitable<bool> RefusedServices::Find(DoorTable table, DoorSites si
         known->second.whole = true;
       } else {
         std::string reason = tried.error().message;
-        std::ranges::replace(reason, ';', ',');  // it separates problems
+        std::ranges::replace(reason, ';', ',');  // released versions split the error there
         refused_.emplace(service.name,
                          Refusal{WithoutServers(service), CertificatesOf(service, sites), std::move(reason)});
       }

@@ -21,7 +21,7 @@ class RefusedServices {
  public:
   // Takes out what is refused, and returns a problem for each such service, with HAProxy's words. A service whose
   // routes, rules, ports or certificates have changed gets another try.
-  std::vector<std::string> TakeOut(DoorTable& table, DoorSites& sites);
+  std::vector<Condition> TakeOut(DoorTable& table, DoorSites& sites);
 
   // After HAProxy refused the configuration of what TakeOut left. False: no service is to blame.
   boost::asio::awaitable<bool> Find(DoorTable table, DoorSites sites, DoorConfig config, DoorPorts ports);

@@ -101,7 +101,8 @@ Decision EndEvent(const ShownJob& job) {
           : progress.failed > 0 ? "job.failed"
                                 : "job.done",
           SubjectOf(job.spec),
-          "job " + job.spec.id + ": " + count + " tasks done" + (early ? ": " + progress.stopped : "")};
+          "job " + job.spec.id + ": " + count + " tasks done" + (early ? ": " + progress.stopped : ""),
+          {ReasonCode::kJobEnded, job.spec.id}};
 }
 
 Coordination::Coordination(Objects& objects, JobSpec spec, RunnerOptions options)

@@ -57,6 +57,7 @@ EndedTask EndOf(const SlotAnswer& answer, const JobSpec& spec) {
                   .micros = static_cast<std::uint32_t>(std::min<std::uint64_t>(micros, ~std::uint32_t{0})),
                   .words = {}};
   if (head.end == kTaskEnded && head.status == 0) return ended;
+  if (head.end == kTaskExtraLine) ended.code = ReasonCode::kExtraLine;
   ended.result = head.end == kTaskNoCommand                             ? TaskResult::kNoCommand
                  : head.end == kTaskNotRun || head.end == kTaskDiskFull ? TaskResult::kNotRun
                                                                         : TaskResult::kFailed;

@@ -41,7 +41,7 @@ Prepared PrepareOnDisk(const ReplicaDir& dir, const StartReplica& order, const s
     if (!done) return {.error = done.error().message};
     if (image) {
       auto container = containers.Prepare(dir.path(), order.id, *order.spec, order.secrets);
-      if (!container) return {.error = container.error().message};
+      if (!container) return {.error = container.error().message, .code = container.error().code};
       prepared.container = *std::move(container);
     } else {
       prepared.names = containers.NamesOf(order.id, *order.spec).resolv_conf;

@@ -20,6 +20,7 @@ std::shared_ptr<ProcessBinds> BindsFor(const ProcessHostOptions& options);
 
 struct Prepared {
   std::string error;  // not empty: it cannot be started
+  ReasonCode code = ReasonCode::kNone;
   RunAs run_as;
   PreparedContainer container;  // of an image
   std::filesystem::path

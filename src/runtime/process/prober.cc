@@ -106,7 +106,8 @@ class NetworkProbe : public std::enable_shared_from_this<NetworkProbe> {
       return;
     }
     if (error) {
-      Finish(false, fmt::format("{}: {}", probe_.address.ToString(), error.message()));
+      Finish(false, fmt::format("{}: {}", probe_.address.ToString(), error.message()),
+             error == asio::error::connection_refused ? ReasonCode::kPortRefuses : ReasonCode::kNone);
     } else if (probe_.check.kind == HealthKind::kTcp) {
       Finish(true, "");
     } else {
@@ -141,12 +142,12 @@ class NetworkProbe : public std::enable_shared_from_this<NetworkProbe> {
     return fmt::format("GET {}{}: {}", address_.ToString(), probe_.check.path, what);
   }
 
-  void Finish(bool healthy, std::string detail) {
+  void Finish(bool healthy, std::string detail, ReasonCode code = {}) {
     if (!done_) return;
     timer_.cancel();
     error_code ignored;
     socket_.close(ignored);
-    ProbeResult result{probe_.id, probe_.probe, healthy, std::move(detail), {}};
+    ProbeResult result{probe_.id, probe_.probe, healthy, std::move(detail), {}, code};
     if (healthy && address_ != probe_.address) result.address = address_;
     std::exchange(done_, nullptr)(std::move(result));
   }

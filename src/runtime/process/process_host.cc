@@ -407,7 +407,7 @@ class ProcessHost::Impl : public std::enable_shared_from_this<Impl> {
     ReplicaEntry* entry = Find(id);
     if (entry == nullptr) return;
     if (entry->forget) return NotStarted(id, *entry, "it was to be forgotten");
-    if (!prepared.error.empty()) return NotStarted(id, *entry, prepared.error);
+    if (!prepared.error.empty()) return NotStarted(id, *entry, prepared.error, prepared.code);
     entry->run_as = prepared.run_as;
     if (!GiveAddress(*entry, prepared.container.network))
       return NotStarted(id, *entry, "every port of this node's range is in use");
@@ -514,9 +514,9 @@ class ProcessHost::Impl : public std::enable_shared_from_this<Impl> {
     report_(ReplicaStarted{id, static_cast<std::uint32_t>(entry.pids.child.pid), entry.address});
   }
 
-  void NotStarted(ReplicaId id, ReplicaEntry& entry, const std::string& why) {
+  void NotStarted(ReplicaId id, ReplicaEntry& entry, const std::string& why, ReasonCode code = {}) {
     entry.busy = false;
-    report_(ReplicaStartFailed{id, why});
+    report_(ReplicaStartFailed{id, why, code});
     if (ReplicaEntry* left = Find(id); left != nullptr && left->forget) Forget(id);
   }
 

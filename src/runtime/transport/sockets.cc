@@ -64,10 +64,10 @@ std::vector<std::string> InodesIn(const char* path, const Endpoint& endpoint, co
   return inodes;
 }
 
-std::string ProcessWithSocket(const std::vector<std::string>& inodes) {
+PortHolder ProcessWithSocket(const std::vector<std::string>& inodes) {
   DIR* proc = ::opendir("/proc");
-  std::string found;
-  while (const dirent* entry = proc && found.empty() ? ::readdir(proc) : nullptr) {
+  PortHolder found;
+  while (const dirent* entry = proc && found.pid.empty() ? ::readdir(proc) : nullptr) {
     const std::string pid = entry->d_name;
     if (pid.find_first_not_of("0123456789") != std::string::npos) continue;
     const std::string fds = "/proc/" + pid + "/fd";
@@ -80,7 +80,7 @@ std::string ProcessWithSocket(const std::vector<std::string>& inodes) {
       if (!std::any_of(inodes.begin(), inodes.end(), is_link)) continue;
       std::string name;
       std::getline(std::ifstream("/proc/" + pid + "/comm") >> std::ws, name);
-      found = name + " (pid " + pid + ")";
+      found = {name, pid};
       break;
     }
     if (directory) ::closedir(directory);
@@ -149,7 +149,7 @@ Result<ListenSockets> Listen(const Endpoint& endpoint) {
   }
   std::string message = "cannot listen on " + endpoint.ToString() + ": " + std::strerror(error);
   if (error == EADDRINUSE) {
-    const std::string holder = HolderOf(endpoint);
+    const std::string holder = HolderOf(endpoint).ToString();
     message += holder.empty() ? " (by a process that cannot be seen from here)" : " by " + holder;
     message += "; choose another port with --listen";
   }
@@ -157,7 +157,7 @@ Result<ListenSockets> Listen(const Endpoint& endpoint) {
   return Fail(Reaction::kFixInput, std::move(message));
 }
 
-std::string HolderOf(const Endpoint& endpoint) {
+PortHolder HolderOf(const Endpoint& endpoint) {
   std::vector<std::string> inodes;
   // 0A: listening; 07: a bound UDP socket.
   for (const auto& [path, state] : {std::pair{"/proc/net/tcp", "0A"}, std::pair{"/proc/net/tcp6", "0A"},
@@ -165,7 +165,7 @@ std::string HolderOf(const Endpoint& endpoint) {
     const auto more = InodesIn(path, endpoint, state);
     inodes.insert(inodes.end(), more.begin(), more.end());
   }
-  return inodes.empty() ? std::string() : ProcessWithSocket(inodes);
+  return inodes.empty() ? PortHolder() : ProcessWithSocket(inodes);
 }
 
 Endpoint AdvertisedFor(const Endpoint& listen) {

@@ -37,9 +37,14 @@ struct ListenSockets {
 };
 Result<ListenSockets> Listen(const Endpoint& endpoint);
 
-// The process that listens on a TCP port or has bound a UDP port there, as "NAME (pid N)"; empty when it
-// cannot be found, as for processes of other users.
-std::string HolderOf(const Endpoint& endpoint);
+struct PortHolder {
+  std::string program;
+  std::string pid;
+  std::string ToString() const { return pid.empty() ? "" : program + " (pid " + pid + ")"; }
+};
+// The process that listens on a TCP port or has bound a UDP port there; empty when it cannot be found, as for processes of
+// other users.
+PortHolder HolderOf(const Endpoint& endpoint);
 
 // What others should call this node when it listens on `listen`: the same, or, when that is "any address",
 // the address by which the machine reaches out (no packet is sent to find that).

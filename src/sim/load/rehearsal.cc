@@ -69,7 +69,7 @@ Result<void> Prepare(World& world, const RehearsalOptions& options) {
   const NodeView view = world.host(0).node->View({world.now(), 0});
   return BadInput("the stack does not get steady: " + (view.steady.pending.empty()
                                                            ? std::string("no reason known")
-                                                           : view.steady.pending.front()));
+                                                           : view.steady.pending.front().message));
 }
 
 }  // namespace

@@ -431,7 +431,8 @@ Result<void> Runner::Show(const Words& words) {
     }
   } else {
     transcript_ += std::string("  ") + (view.steady.steady ? "steady" : "not steady") + "\n";
-    for (const std::string& reason : view.steady.pending) transcript_ += "  pending: " + reason + "\n";
+    for (const std::string& reason : MessagesOf(view.steady.pending))
+      transcript_ += "  pending: " + reason + "\n";
     for (const Shortage& shortage : view.steady.shortages) {
       transcript_ += "  short: " + shortage.service + " by " + std::to_string(shortage.missing) + ": " +
                      shortage.reason + "\n";

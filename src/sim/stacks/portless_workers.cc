@@ -53,7 +53,7 @@ void PortlessWorkers::OnOutput(Time /*now*/, const Host& host, const Output& out
     if (start->spec->name == kWorkersService) ++counts_["workers without a port started"];
   }
   const auto* emit = std::get_if<EmitEvent>(&output);
-  if (emit == nullptr || emit->event.kind != "plan.lost" || !emit->event.cause.contains("shims")) return;
+  if (emit == nullptr || emit->event.reason.code != ReasonCode::kShimPortRefuses) return;
   ++counts_["workers replaced by their shim port"];
   for (HostIndex i = 0; i < world_.size(); ++i) {
     const Host& box = world_.host(i);

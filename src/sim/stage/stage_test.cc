@@ -28,7 +28,7 @@ std::size_t Wanted(Stage& stage) {
 
 TEST(Stage, TheWorkOfAKilledBoxGoesElsewhereAndItComesBack) {
   Stage stage({.boxes = 20, .services = 30, .wall_ms = 1'800'000'000'000});
-  ASSERT_TRUE(stage.Settle(60s)) << stage.node().Steady().pending.front();
+  ASSERT_TRUE(stage.Settle(60s)) << stage.node().Steady().pending.front().message;
   EXPECT_EQ(stage.node().Services().size(), 30U);
   ASSERT_GT(HealthyOn(stage, "box7"), 0U);
   EXPECT_FALSE(stage.Kill("box1")) << "the one that decides stays";

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "wire/data/packing.h"
+#include "wire/released/reasons.h"
 
 namespace hs {
 namespace {
@@ -104,6 +105,8 @@ std::string EncodeNews(const Decision& news) {
       .Text(news.kind)
       .Text(news.subject.substr(0, 1024))
       .Text(news.cause.substr(0, news.kind == kHoldingsNews ? kNewsBytesMax / 2 : 2048))
+      .Number(static_cast<std::uint64_t>(news.reason.code), 1)
+      .Text(news.reason.about.substr(0, 256))
       .Take();
 }
 
@@ -113,6 +116,8 @@ Result<Decision> DecodeNews(std::string_view bytes) {
   news.kind = in.Text();
   news.subject = in.Text();
   news.cause = in.Text();
+  news.reason = in.empty() ? released::ReasonOfEvent(news.kind, news.cause)
+                           : Reason{ReasonCodeOf(in.Number(1)), std::string(in.Text())};
   const bool ours = news.kind.starts_with("job.") || news.kind.starts_with("object.");
   if (!in.good() || !in.empty() || !ours || news.kind.size() > 64 || news.subject.empty())
     return BadInput("this is no news of the data program");

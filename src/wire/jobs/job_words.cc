@@ -4,6 +4,7 @@
 #include <map>
 
 #include "wire/data/packing.h"
+#include "wire/released/reasons.h"
 
 namespace hs {
 namespace {
@@ -77,6 +78,7 @@ std::string EndedText(const EndedTask& ended) {
       .Number(static_cast<std::uint64_t>(ended.result), 1)
       .Number(ended.micros, 4)
       .Text(ended.words)
+      .Number(static_cast<std::uint64_t>(ended.code), 1)
       .Take();
 }
 
@@ -88,6 +90,7 @@ Take Into(std::vector<EndedTask>& list) {
     const std::uint64_t result = in.Number(1);
     ended.micros = static_cast<std::uint32_t>(in.Number(4));
     ended.words = in.Text();
+    ended.code = in.empty() ? released::CodeOfTask(ended.words) : ReasonCodeOf(in.Number(1));
     if (!in.good() || result > static_cast<std::uint64_t>(TaskResult::kNoCommand)) return;
     ended.result = static_cast<TaskResult>(result);
     list.push_back(std::move(ended));
@@ -313,6 +316,7 @@ std::string StateText(const JobState& state) {
       .Number("boxes", progress.boxes);
   if (progress.left >= 0s) out.Number("left_ms", static_cast<std::uint64_t>(ToMs(progress.left)) + 1);
   out.Number("over", progress.over ? 1 : 0).Text("stopped", progress.stopped).Number("ended", state.ended);
+  if (!progress.stopped.empty()) out.Number("stop_code", static_cast<std::uint64_t>(progress.stop_code));
   for (const std::string& line : state.running) out.Text("under way", line);
   for (const std::string& note : state.notes) out.Text("note", note);
   for (const std::string& failure : state.failures) out.Text("failure", failure);
@@ -324,6 +328,8 @@ std::optional<JobState> ReadState(std::string_view bytes) {
   JobState state;
   JobProgress& progress = state.progress;
   std::uint64_t left_ms = 0;
+  constexpr std::uint64_t kAbsent = 256;
+  std::uint64_t stop_code = kAbsent;
   const Take finished = [&](std::string_view value) {
     state.finished = TaskSet::Parse(value).value_or(TaskSet{});
   };
@@ -336,6 +342,7 @@ std::optional<JobState> ReadState(std::string_view bytes) {
                                        {"left_ms", Into(left_ms)},
                                        {"over", Into(progress.over)},
                                        {"stopped", Into(progress.stopped)},
+                                       {"stop_code", Into(stop_code)},
                                        {"ended", Into(state.ended)},
                                        {"retried", Into(state.retried)},
                                        {"others", Into(state.others)},
@@ -344,6 +351,8 @@ std::optional<JobState> ReadState(std::string_view bytes) {
                                        {"note", Into(state.notes)},
                                        {"failure", Into(state.failures)}});
   if (!good) return std::nullopt;
+  progress.stop_code =
+      stop_code == kAbsent ? released::CodeOfTask(progress.stopped) : ReasonCodeOf(stop_code);
   if (left_ms > 0) progress.left = std::chrono::milliseconds(left_ms - 1);
   return state;
 }

@@ -22,16 +22,19 @@ void VisitFields(Value& value, Visit& visit) {
     auto& [a, b, c, d, e, f, g, h, i] = value;
     visit(a, b, c, d, e, f, g, h, i);
   } else if constexpr (std::is_same_v<Type, MirrorStatus>) {
-    auto& [a, b, c, d, e, f, g, h, i, j, k, l, m] = value;
-    visit(a, b, c, d, e, f, g, h, i, j, k, l, m);
+    auto& [a, b, c, d, e, f, g, h, i, j, k, l, m, n] = value;
+    visit(a, b, c, d, e, f, g, h, i, j, k, l, m, n);
   } else if constexpr (std::is_same_v<Type, Box>) {
     auto& [a, b, c, d, e] = value;
     visit(a, b, c, d, e);
   } else if constexpr (std::is_same_v<Type, World>) {
     auto& [a, b, c, d, e, f] = value;
     visit(a, b, c, d, e, f);
+  } else if constexpr (std::is_same_v<Type, Decision>) {
+    auto& [a, b, c, d] = value;
+    visit(a, b, c, d);
   } else {
-    static_assert(std::is_same_v<Type, Decision>);
+    static_assert(std::is_same_v<Type, Reason>);
     auto& [a, b, c] = value;
     visit(a, b, c);
   }

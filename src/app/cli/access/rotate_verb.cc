@@ -8,6 +8,7 @@
 #include <utility>
 #include <variant>
 
+#include "app/cli/answer_codes.h"
 #include "app/cli/verbs.h"
 #include "app/cli/words.h"
 #include "core/intent/key_leader.h"
@@ -34,7 +35,7 @@ class Rotation {
       call.target = "/v1/nodes/" + PercentEncode(word) + "?force=1";
       const HttpReply reply = context_.Raw(call);
       // By an earlier start of this.
-      const bool was_removed = reply.status == 404 && ErrorText(reply).ends_with("was removed already");
+      const bool was_removed = CodeOfError(reply) == ReasonCode::kRemovedAlready;
       if (reply.status != 200 && !was_removed) throw CliError(ErrorText(reply));
       Say(was_removed ? ErrorText(reply) : Word(ParseBody(reply.body), "note"));
       leader_.LeaveOut(word);

@@ -10,6 +10,7 @@
 #include <thread>
 #include <vector>
 
+#include "app/cli/answer_codes.h"
 #include "app/cli/words.h"
 #include "core/address/floating_address.h"
 
@@ -42,7 +43,8 @@ json::value AwaitAddress(CliContext& context, const IpAddress& ip) {
     const std::string state = Word(row, "state");
     if (state != before) changed = now;
     before = state;
-    const bool fails = state == "unheld" || (state == "telling" && Word(row, "says").contains("is repeated"));
+    const bool fails =
+        state == "unheld" || (state == "telling" && CodeIn(row, "says") == ReasonCode::kAddressCommandFails);
     if (state == "held" || (fails && now - changed >= kAddressStateHolds) ||
         (state == "in-use" && now - changed >= kAddressInUseHolds) || now - began >= kAddressWait)
       return row;

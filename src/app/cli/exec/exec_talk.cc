@@ -17,6 +17,7 @@
 #include <utility>
 
 #include "api/exec/exec_frames.h"
+#include "app/cli/answer_codes.h"
 
 namespace hs {
 namespace {
@@ -150,8 +151,7 @@ class InputReader : public std::enable_shared_from_this<InputReader> {
 };
 
 std::string RefusalText(const HttpReply& reply) {
-  std::string text = ErrorText(reply);
-  if (!text.starts_with("no such path") && text != "unknown query parameter 'strict'") return text;
+  if (CodeOfError(reply) != ReasonCode::kRequestUnknown) return ErrorText(reply);
   return "the box that was asked runs a version before 0.3, which cannot do this: upgrade it, or ask another "
          "box";
 }

@@ -8,6 +8,7 @@
 
 #include "api/stacks/stack_json.h"
 #include "api/volumes/volume_checks.h"
+#include "app/cli/answer_codes.h"
 #include "app/cli/volumes/volume_talk.h"
 #include "app/cli/words.h"
 #include "runtime/image/image_volumes.h"
@@ -178,14 +179,15 @@ void ConfirmLosses(const std::vector<MountChange>& changes, const std::vector<Fo
 }
 
 std::string PostConfirmed(CliContext& context, const std::string& target, const std::string& body, bool yes) {
-  try {
-    return context.Call("POST", target, body);
-  } catch (const CliError& error) {
-    const std::string_view said = error.what();
-    const std::size_t changes_end = said.find(kUnconfirmedMounts);
-    if (changes_end == std::string_view::npos) throw;
-    PrintError(fmt::format("homeostat: {}", said.substr(0, changes_end)));
-  }
+  HttpCall call;
+  call.method = "POST";
+  call.target = target;
+  call.body = body;
+  HttpReply reply = context.Raw(call);
+  if (reply.status == 200) return std::move(reply.body);
+  const std::string said = ErrorText(reply);
+  if (CodeOfError(reply) != ReasonCode::kMountsUnconfirmed) throw CliError(said);
+  PrintError("homeostat: " + said.substr(0, said.rfind('\n') + 1));  // the last line says how to confirm
   if (!yes) AskToGoOn(kBothQuestion);
   return context.Call("POST", target + (target.contains('?') ? "&confirm=1" : "?confirm=1"), body);
 }

@@ -138,7 +138,10 @@ class MirrorProgram::Impl {
       if (NamesBox(order, world.self) && std::ranges::count(statuses, order.id, &MirrorStatus::id) == 0)
         statuses.push_back({.id = order.id, .state = MirrorState::kUnable});
     }
-    for (MirrorStatus& status : statuses) status.why = why;
+    for (MirrorStatus& status : statuses) {
+      status.why = why;
+      status.why_code = ReasonCode::kNone;
+    }
     std::ranges::sort(statuses, {}, &MirrorStatus::id);
     Report(std::move(statuses));
   }

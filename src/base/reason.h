@@ -1,0 +1,83 @@
+// What a message means, for programs. A decision reads the code, and only people read the sentence beside it.
+//
+// A message needs a code only if a decision depends on it. Released versions send no codes, and wire/released derives them.
+// Those versions match our sentences in turn, so the ones that wire/released knows keep their wording.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+namespace hs {
+
+// The numbers travel between boxes and lie on disks: add at the end. A comment names Reason::about, then Reason::other.
+enum class ReasonCode : std::uint8_t {
+  kNone = 0,
+  // Replicas and engines.
+  kPortRefuses = 1,
+  kDeviceMissing = 2,
+  kProgramMissing = 3,
+  // Mirrors (core/model/mirror_postponed.h).
+  kStaysPlain = 4,
+  kStaysMirrored = 5,
+  // Events.
+  kShimPortRefuses = 6,
+  kVolumeBackup = 7,   // the volume that is backed up or restored
+  kReplicaFailed = 8,  // the replica that stopped a rollout
+  kReplicaEnded = 9,   // how it ended, for people
+  kJobEnded = 10,      // the job's id
+  // Troubles of a box.
+  kDiskFault = 11,
+  kDiskLow = 12,
+  kCertificate = 13,          // the host
+  kDeviceFile = 14,           // a CDI file cannot be used
+  kVolumeUnprotected = 15,    // the volume
+  kAddressTrouble = 16,       // the floating address
+  kAddressShared = 17,        // the same; this box holds it, and so does a machine outside the cluster
+  kAddressCommandFails = 18,  // the same
+  kDrainedKeeps = 19,         // a drained box cannot give a service away
+  // Errors of a door.
+  kDoorDown = 20,     // HAProxy hangs, or another program has the door's port
+  kDoorService = 21,  // the only service that is affected
+  // What keeps a cluster from being steady.
+  kServiceWaits = 22,  // the service; the service that it waits for, if any
+  kBoxAwaited = 23,    // the box's name
+  // Jobs.
+  kExtraLine = 24,  // a worker printed more lines than it got tasks
+  // Answers of the API.
+  kLosesRequests = 25,
+  kRemovedAlready = 26,
+  kMountsUnconfirmed = 27,
+  kRequestUnknown = 28,  // the box is too old for it
+};
+
+// A number or name of a later release gives kNone.
+ReasonCode ReasonCodeOf(std::uint64_t number);
+ReasonCode ReasonCodeNamed(std::string_view name);
+std::string_view ToString(ReasonCode code);  // as in JSON: "port-refuses"; empty for kNone
+
+struct Reason {
+  ReasonCode code = ReasonCode::kNone;
+  std::string about = {};
+  std::string other = {};
+
+  explicit operator bool() const { return code != ReasonCode::kNone; }
+  bool Is(ReasonCode wanted, std::string_view subject) const { return code == wanted && about == subject; }
+  friend auto operator<=>(const Reason&, const Reason&) = default;
+};
+
+// A state that lasts, such as a trouble of a box. A plain sentence converts to one without a code.
+struct Condition {
+  Condition(std::string text = {}, Reason why = {}) : message(std::move(text)), reason(std::move(why)) {}
+  Condition(const char* text) : message(text) {}
+
+  std::string message;
+  Reason reason;
+  friend auto operator<=>(const Condition&, const Condition&) = default;
+};
+
+std::vector<std::string> MessagesOf(const std::vector<Condition>& conditions);
+
+}  // namespace hs
