@@ -2,7 +2,7 @@
 # compose them.
 add_subdirectory(model)
 foreach(mechanism address alerting doctor firewall install membership health routing intent observation leadership regions control placement
-                  network door certificates engines bus fence data jobs volumes backup mirror)
+                  network door certificates engines bus fence data jobs volumes backup mirror helper)
   add_subdirectory(${mechanism})
 endforeach()
 add_subdirectory(worker)

@@ -1,4 +1,5 @@
 add_subdirectory(os)
+add_subdirectory(helper)
 add_subdirectory(bundle)
 add_subdirectory(crypto)
 add_subdirectory(http)

@@ -4,8 +4,6 @@
 #include <poll.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
-#include <sys/un.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -18,7 +16,7 @@
 
 #include "runtime/address/door_probe.h"
 #include "runtime/address/neighbours.h"
-#include "runtime/os/spawn.h"
+#include "runtime/os/unix_socket.h"
 
 namespace hs {
 namespace {
@@ -131,30 +129,19 @@ RenewerLink::RenewerLink(std::string program, std::string socket_path)
       socket_(::socket(AF_UNIX, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0)) {}
 
 Result<void> RenewerLink::Tell(const std::vector<HeldAddress>& held, std::uint16_t door_port) {
-  std::erase_if(children_, [](pid_t child) { return ::waitpid(child, nullptr, WNOHANG) != 0; });
-  sockaddr_un address{};
-  address.sun_family = AF_UNIX;
-  socket_path_.copy(address.sun_path,
-                    sizeof address.sun_path - 1);  // the door's paths are longer, and are checked
-  const auto* to = reinterpret_cast<const sockaddr*>(&address);
   const std::string text = OrderText({door_port, held});
-  const auto send = [&] {
-    return ::sendto(socket_.get(), text.data(), text.size(), 0, to, sizeof address) >= 0;
-  };
-  if (send() || held.empty()) return {};
+  const bool sent = SendUnix(socket_.get(), socket_path_, text);
+  if (held.empty()) {
+    helper_.Reset();
+    return {};
+  }
+  if (!helper_.Look(sent ? HelperState::kServing : HelperState::kAbsent).start)
+    return sent ? Result<void>{} : Fail(Reaction::kRetryLater, "its renewer has ended, and is started again");
   // The first order waits in the socket before the process starts.
-  ::unlink(socket_path_.c_str());
-  const Fd orders(::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0));
-  if (::bind(orders.get(), to, sizeof address) != 0 || ::chmod(socket_path_.c_str(), 0600) != 0 || !send())
+  const Fd orders = BindUnix(socket_path_, SOCK_DGRAM);
+  if (!orders || !SendUnix(socket_.get(), socket_path_, text))
     return Fail(Reaction::kRetryLater, fmt::format("{}: {}", socket_path_, std::strerror(errno)));
-  SpawnRequest request;
-  request.argv = {program_, std::string(kRenewerFlag), socket_path_};
-  request.fd3 = orders.get();
-  request.group = ProcessGroup::kSession;
-  const auto started = SpawnProgram(request);
-  if (!started) return std::unexpected(started.error());
-  children_.push_back(*started);
-  return {};
+  return helper_.Start({.argv = {program_, std::string(kRenewerFlag), socket_path_}, .fd3 = orders.get()});
 }
 
 }  // namespace hs

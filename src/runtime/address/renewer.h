@@ -4,8 +4,6 @@
 // an agent it gives one up when another machine announces it, or when the door refuses connections. It ends with its last address.
 #pragma once
 
-#include <sys/types.h>
-
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -13,6 +11,7 @@
 
 #include "base/result.h"
 #include "runtime/address/interfaces.h"
+#include "runtime/helper/helper.h"
 #include "runtime/os/fd.h"
 
 namespace hs {
@@ -34,7 +33,7 @@ class RenewerLink {
   std::string program_;
   std::string socket_path_;
   Fd socket_;
-  std::vector<pid_t> children_;  // not reaped yet
+  Helper helper_{Helper::Options{}};
 };
 
 }  // namespace hs

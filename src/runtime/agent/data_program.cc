@@ -4,7 +4,6 @@
 #include <signal.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 
 #include <algorithm>
 #include <array>
@@ -15,11 +14,10 @@
 #include <deque>
 #include <utility>
 
-#include "base/backoff.h"
 #include "runtime/agent/clock.h"
 #include "runtime/agent/log.h"
 #include "runtime/data/talk/hand_over.h"
-#include "runtime/os/spawn.h"
+#include "runtime/helper/helper.h"
 #include "runtime/transport/sockets.h"
 #include "wire/data/world_codec.h"
 
@@ -82,6 +80,7 @@ struct DataProgram::Impl : std::enable_shared_from_this<Impl> {
   const std::string folder;
   const std::string program;
   Cluster cluster;
+  Helper helper{{.log = folder + "/log"}};
   Fd socket{::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0)};
   boost::asio::steady_timer timer;
   Watched news;
@@ -98,9 +97,6 @@ struct DataProgram::Impl : std::enable_shared_from_this<Impl> {
   Time told_at{};
   Time looked_at{};
   std::size_t boxes = 0;
-  Time next_start{};
-  Backoff restarts{1s, 60s};
-  pid_t child = 0;
 };
 
 DataProgram::DataProgram(boost::asio::io_context& loop, std::string dir, std::string program, Cluster cluster)
@@ -130,7 +126,8 @@ void DataProgram::Shutdown(std::function<void()> done) {
 
 void DataProgram::Stop() {
   impl_->Close();
-  if (!impl_->Tell(kEndNowWord, {}) && impl_->child != 0) ::kill(impl_->child, SIGTERM);
+  const pid_t child = impl_->helper.Pid();
+  if (!impl_->Tell(kEndNowWord, {}) && child != 0) ::kill(child, SIGTERM);
 }
 
 void DataProgram::Impl::Begin() {
@@ -186,8 +183,7 @@ bool DataProgram::Impl::Rest() {
   auto bound = BindInPlace(folder + "/" + kPeopleSocket, SOCK_STREAM);
   if (!bound) return false;
   rests = true;
-  restarts.Reset();
-  next_start = {};
+  helper.Reset();
   if (people.is_open()) TakeWaitingAt(people.native_handle());
   boost::system::error_code ignored;
   people.close(ignored);
@@ -255,7 +251,7 @@ void DataProgram::Impl::Arm(Duration wait) {
 
 void DataProgram::Impl::Tick() {
   const Time now = ReadClocks().mono;
-  if (child != 0 && ::waitpid(child, nullptr, WNOHANG) != 0) child = 0;
+  if (rests) helper.Reset();
   const Glance glance = cluster.glance(rests);
   if (rests) return glance.needed ? Wake() : Arm(kLook);
   if (!glance.informed) return Arm(kEndLook);
@@ -278,7 +274,7 @@ void DataProgram::Impl::TellWorld(Time now, std::uint64_t mark) {
     if (!Tell(kWorldWord, bytes)) return errno == EAGAIN ? void() : Launch(now);
     told = std::move(bytes);
     told_at = now;
-    if (now >= next_start) restarts.Reset();
+    helper.Look(HelperState::kServing);
   }
   told_mark = mark;
 }
@@ -286,7 +282,7 @@ void DataProgram::Impl::TellWorld(Time now, std::uint64_t mark) {
 void DataProgram::Impl::PassWaiting(Time now) {
   while (!told.empty() && !waiting.empty() && Send(waiting.front().first, waiting.front().second.get()))
     waiting.pop_front();
-  const bool failed = told.empty() && launched && child == 0;
+  const bool failed = told.empty() && launched && helper.Pid() == 0;
   if (failed) {
     // People are refused from now on, as by any program that has ended.
     boost::system::error_code ignored;
@@ -303,25 +299,19 @@ bool DataProgram::Impl::Tell(char word, const std::string& bytes) const {
 
 void DataProgram::Impl::Launch(Time now) {
   told.clear();
-  if (child != 0 || now < next_start) return;
-  next_start = now + restarts.Next();
+  if (!helper.Look(HelperState::kAbsent).start) return;
   launched = true;
   waits_until = now + kDataWaitMax;
-  const Fd log(::open((folder + "/log").c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600));
-  SpawnRequest request;
-  request.argv = {program, dir};
+  SpawnRequest request{.argv = {program, dir}};
   // What somebody loads into the agent is meant for the whole box. Nothing else of its environment is.
   if (const char* library = std::getenv("LD_PRELOAD"))
     request.environment = {std::string("LD_PRELOAD=") + library};
-  request.group = ProcessGroup::kSession;
-  request.standard = {-1, log.get(), log.get()};
-  const auto started = SpawnProgram(request);
-  if (!started) return Log("homeostat-data does not start: {}", started.error().message);
-  child = *started;
+  if (const auto started = helper.Start(request); !started)
+    Log("homeostat-data does not start: {}", started.error().message);
 }
 
 void DataProgram::Impl::AwaitEnd(int looks_left, std::function<void()> done) {
-  if (child != 0 && ::waitpid(child, nullptr, WNOHANG) != 0) child = 0;
+  const pid_t child = helper.Pid();
   // Its socket goes with it. The word is repeated, and means nothing more then.
   const bool listens = Tell(looks_left == 0 ? kEndNowWord : kEndWord, {}) || errno == EAGAIN;
   // One that was launched just now does not listen yet, and would stay.

@@ -1,13 +1,9 @@
 #include "runtime/agent/tunnel_program.h"
 
-#include <sys/wait.h>
-
 #include <filesystem>
 
-#include "runtime/agent/clock.h"
 #include "runtime/agent/log.h"
 #include "runtime/data/talk/hand_over.h"
-#include "runtime/os/spawn.h"
 #include "runtime/tunnel/files/folder.h"
 #include "runtime/tunnel/files/tunnel_files.h"
 
@@ -26,16 +22,13 @@ TunnelProgram::TunnelProgram(boost::asio::io_context& loop, const std::string& d
       socket_(::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0)),
       timer_(loop),
       world_(tunnel::ParseWorld(tunnel::ReadWhole(folder_ + "/" + tunnel::kWorldFile).value_or(""))
-                 .value_or(tunnel::World{})) {
+                 .value_or(tunnel::World{})),
+      helper_({.log = folder_ + "/" + tunnel::kLogFile}) {
   Arm(kTunnelLookSoon);
 }
 
 bool TunnelProgram::Pass(int connection) const {
-  // By way of the open folder, since the path of a socket has at most 107 bytes.
-  const Fd folder(::open(folder_.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
-  return folder &&
-         PassFile(socket_.get(), fmt::format("/proc/self/fd/{}/{}", folder.get(), tunnel::kSocketFile),
-                  kConnectionWord, connection);
+  return PassFile(socket_.get(), folder_ + "/" + tunnel::kSocketFile, kConnectionWord, connection);
 }
 
 void TunnelProgram::LookSoon() {
@@ -61,29 +54,17 @@ void TunnelProgram::Arm(Duration wait) {
 }
 
 void TunnelProgram::Tick() {
-  if (child_ != 0 && ::waitpid(child_, nullptr, WNOHANG) != 0) child_ = 0;
   const auto files = ReadTunnelFiles(data_dir_);
   const bool needed = !files || !files->offers.empty() || !files->reaches.empty();
   const bool runs = tunnel::ProgramRuns(data_dir_);
-  if (!needed && !runs) return;
+  if (!needed && !runs) return helper_.Reset();
   world_ = look_(world_);
   const Result<void> told = tunnel::ReplaceFile(folder_ + "/" + tunnel::kWorldFile, TextOf(world_));
   if (!told && told.error().message != trouble_) Log("tunnel: {}", told.error().message);
   trouble_ = told ? "" : told.error().message;
-  if (ReadClocks().mono < next_start_) return;
-  if (runs) return restarts_.Reset();
-  if (child_ == 0) Launch();
-}
-
-void TunnelProgram::Launch() {
-  next_start_ = ReadClocks().mono + restarts_.Next();
-  const Fd log(
-      ::open((folder_ + "/" + tunnel::kLogFile).c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600));
-  const auto started = SpawnProgram({.argv = {world_.program_dir + "/" + tunnel::kProgram, data_dir_},
-                                     .group = ProcessGroup::kSession,
-                                     .standard = {-1, log.get(), log.get()}});
-  if (!started) return Log("homeostat-tunnel does not start: {}", started.error().message);
-  child_ = *started;
+  if (!helper_.Look(runs ? HelperState::kServing : HelperState::kAbsent).start) return;
+  const auto started = helper_.Start({.argv = {world_.program_dir + "/" + tunnel::kProgram, data_dir_}});
+  if (!started) Log("homeostat-tunnel does not start: {}", started.error().message);
 }
 
 }  // namespace hs

@@ -8,7 +8,7 @@
 #include <functional>
 #include <string>
 
-#include "base/backoff.h"
+#include "runtime/helper/helper.h"
 #include "runtime/os/fd.h"
 #include "runtime/tunnel/files/world.h"
 
@@ -32,7 +32,6 @@ class TunnelProgram {
  private:
   void Arm(Duration wait);
   void Tick();
-  void Launch();
 
   const std::string data_dir_;
   const std::string folder_;
@@ -41,9 +40,7 @@ class TunnelProgram {
   boost::asio::steady_timer timer_;
   tunnel::World world_;
   std::string trouble_;  // as it was logged last
-  Backoff restarts_{1s, 30s};
-  Time next_start_{};
-  pid_t child_ = 0;
+  Helper helper_;
   bool stopped_ = false;
 };
 

@@ -10,7 +10,6 @@ namespace {
 
 constexpr std::string_view kServerNames = "bus.server.";
 constexpr const char* kRouteOffer = "bus.server.routes";
-constexpr Duration kNatsHungAfter = 8s;  // a server that has not answered for so long is started again
 
 Time SteadyNow() {
   return Time(std::chrono::duration_cast<Duration>(tunnel::Clock::now().time_since_epoch()));
@@ -75,21 +74,19 @@ Result<void> NatsDriver::KeepTunnels(const std::vector<NodeId>& peers) const {
   return SetTunnels(data_dir_, kServerNames, offers, reaches);
 }
 
-Result<void> NatsDriver::KeepRunning(Time now, const BusSettings& settings,
-                                     const std::vector<NodeId>& peers) {
-  if (server_.Runs()) return ran_ = true, Result<void>();
-  if (std::exchange(ran_, false)) failure_ = "nats-server ended: " + server_.LastWords();
+Result<void> NatsDriver::KeepRunning(const BusSettings& settings, const std::vector<NodeId>& peers) {
+  Helper& process = server_.process();
+  if (process.Pid() != 0) return {};
+  const HelperStep step = process.Look(HelperState::kAbsent);
+  if (step.ended) failure_ = "nats-server ended: " + process.LastLine();
   offered_ = false;
   judge_ = BusRouteJudge();
-  failing_since_ = kNever;
   const std::string program = FindProgram("nats-server");
   if (program.empty()) return BadInput(kNatsMissing, ReasonCode::kProgramMissing);
-  if (now < next_start_) return Fail(Reaction::kRetryLater, failure_);
-  next_start_ = now + restarts_.Next();
+  if (!step.start) return Fail(Reaction::kRetryLater, failure_);
   Result<void> started = KeepTunnels(peers);
   if (started) started = server_.Start(program, settings, peers);
   if (!started) failure_ = "nats-server does not start: " + started.error().message;
-  ran_ = started.has_value();
   return started;
 }
 
@@ -102,36 +99,33 @@ void NatsDriver::Keep(const EngineFacts& facts, const std::vector<NodeId>& peers
     return;
   }
   const Time now = SteadyNow();
-  if (auto running = KeepRunning(now, *settings, peers); !running) {
+  if (auto running = KeepRunning(*settings, peers); !running) {
     status.why = running.error().message;
     status.why_code = running.error().code;
     return;
   }
   const Result<std::size_t> routed = server_.Follow(*settings, peers);
+  Helper& process = server_.process();
   if (routed) {
-    failing_since_ = kNever;
-    if (now > next_start_ + kNatsHungAfter) restarts_.Reset();
+    process.Look(HelperState::kServing);
     status.state = judge_.Step(now, facts, *routed);
     offered_ = status.state == EngineState::kServing;
     if (!offered_) status.why = "nats-server has no route to the other server";
     return;
   }
-  status.why =
-      server_.Runs() ? "nats-server: " + routed.error().message : "nats-server ended: " + server_.LastWords();
-  failing_since_ = std::min(failing_since_, now);
-  if (!server_.Runs() ||
-      (routed.error().reaction != Reaction::kReconnect && now - failing_since_ < kNatsHungAfter))
-    return;
+  const bool runs = process.Pid() != 0;
+  status.why = runs ? "nats-server: " + routed.error().message : "nats-server ended: " + process.LastLine();
+  const bool unfit = routed.error().reaction == Reaction::kReconnect;
+  if (!runs || !process.Look(unfit ? HelperState::kUnfit : HelperState::kSilent).stop) return;
+  failure_ = status.why;
   seen.decisions.push_back(
       {"engine.restarted", ToString(Engine::kBus), status.why + "; it is started again"});
-  server_.Stop();
 }
 
 void NatsDriver::Remove() {
   (void)SetTunnels(data_dir_, kServerNames, {}, {});
   server_.Remove();
-  offered_ = ran_ = false;
-  restarts_.Reset();
+  offered_ = false;
 }
 
 void NatsDriver::Leave() {

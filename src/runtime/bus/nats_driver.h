@@ -5,7 +5,6 @@
 #include <mutex>
 #include <optional>
 
-#include "base/backoff.h"
 #include "runtime/bus/bus_fronts.h"
 #include "runtime/bus/nats_server.h"
 #include "runtime/engines/engine_driver.h"
@@ -32,7 +31,7 @@ class NatsDriver : public EngineDriver {
 
  private:
   Result<void> KeepTunnels(const std::vector<NodeId>& peers) const;
-  Result<void> KeepRunning(Time now, const BusSettings& settings, const std::vector<NodeId>& peers);
+  Result<void> KeepRunning(const BusSettings& settings, const std::vector<NodeId>& peers);
   void Keep(const EngineFacts& facts, const std::vector<NodeId>& peers, Seen& seen);
   void Remove();
 
@@ -42,10 +41,6 @@ class NatsDriver : public EngineDriver {
   NatsServer server_;
   bool offered_ = false;  // clients are led to it
   BusRouteJudge judge_;
-  bool ran_ = false;  // at the last look
-  Time failing_since_ = kNever;
-  Backoff restarts_{500ms, 10s};
-  Time next_start_{};
   std::string failure_;  // why it ended last
 };
 

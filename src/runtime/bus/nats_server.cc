@@ -89,7 +89,7 @@ Result<void> NatsServer::Start(const std::string& program, const BusSettings& se
     argv.insert(argv.begin(), {FindProgram("setpriv"), fmt::format("--reuid={}", user.uid),
                                fmt::format("--regid={}", user.gid), "--clear-groups", "--no-new-privs"});
   }
-  return process_.Start(argv, {});
+  return process_.StartUnderLock({.argv = std::move(argv)});
 }
 
 // The signal is sent only to a server that answers: before that it would end the process.
@@ -148,7 +148,8 @@ Result<std::size_t> NatsServer::Follow(const BusSettings& settings, const std::v
 
 void NatsServer::Remove() {
   std::error_code ignored;
-  if (process_.Stop(2s)) std::filesystem::remove_all(folder_, ignored);
+  if (process_.Stop()) std::filesystem::remove_all(folder_, ignored);
+  process_.Reset();
 }
 
 }  // namespace hs

@@ -10,25 +10,24 @@
 #include <vector>
 
 #include "runtime/bus/nats_config.h"
-#include "runtime/engines/member_process.h"
+#include "runtime/helper/helper.h"
 
 namespace hs {
 
 class NatsServer {
  public:
   // `folder` is absolute.
-  NatsServer(std::string folder, NodeId self) : folder_(std::move(folder)), self_(self), process_(folder_) {}
+  NatsServer(std::string folder, NodeId self)
+      : folder_(std::move(folder)), self_(self), process_({folder_ + "/log", folder_ + "/lock"}) {}
 
-  bool Runs() { return process_.Pid() != 0; }
+  Helper& process() { return process_; }
   // As the user `nats` or the door's user, where the agent is root.
   Result<void> Start(const std::string& program, const BusSettings& settings,
                      const std::vector<NodeId>& peers);
   // For a server that runs. The result is its number of routes. kReconnect: it must be started again.
   Result<std::size_t> Follow(const BusSettings& settings, const std::vector<NodeId>& peers);
-  void Stop() { process_.Stop(2s); }
   // Also removes its folder.
   void Remove();
-  std::string LastWords() const { return process_.LastWords(); }
 
  private:
   Result<void> Store(const NatsConfig& config) const;
@@ -37,7 +36,7 @@ class NatsServer {
 
   const std::string folder_;
   const NodeId self_;
-  MemberProcess process_;
+  Helper process_;
 };
 
 }  // namespace hs

@@ -8,7 +8,6 @@
 #include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
-#include <sys/un.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -20,7 +19,7 @@
 #include <fstream>
 #include <sstream>
 
-#include "runtime/os/fd.h"
+#include "runtime/os/unix_socket.h"
 #include "runtime/transport/sockets.h"
 
 namespace hs {
@@ -144,13 +143,7 @@ std::string WhyNotBindable(const Endpoint& endpoint, bool beside_haproxy) {
 }
 
 bool IsListening(const std::string& socket_path) {
-  sockaddr_un address{};
-  if (socket_path.size() >= sizeof address.sun_path) return false;
-  address.sun_family = AF_UNIX;
-  std::memcpy(address.sun_path, socket_path.c_str(), socket_path.size());
-  const Fd socket_fd{socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0)};
-  return socket_fd.get() >= 0 &&
-         connect(socket_fd.get(), reinterpret_cast<sockaddr*>(&address), sizeof address) == 0;
+  return static_cast<bool>(ConnectUnix(socket_path, SOCK_NONBLOCK));
 }
 
 pid_t RunningMaster(const DoorConfig& config) {

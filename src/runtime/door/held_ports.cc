@@ -2,8 +2,6 @@
 
 #include <netinet/in.h>
 #include <sys/socket.h>
-#include <sys/stat.h>
-#include <sys/un.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -12,7 +10,7 @@
 #include <vector>
 
 #include "runtime/door/files.h"
-#include "runtime/os/fd.h"
+#include "runtime/os/unix_socket.h"
 #include "runtime/transport/sockets.h"
 
 namespace hs {
@@ -82,15 +80,9 @@ std::set<Endpoint> HeldPorts::endpoints() const {
 
 std::string HeldPorts::Offer(const DoorConfig& config) {
   const std::string path = config.dir + "/ports.sock";
-  sockaddr_un address{.sun_family = AF_UNIX, .sun_path = {}};
-  if (sockets_.empty() || path.size() >= sizeof address.sun_path) return {};
-  path.copy(address.sun_path, path.size());
-  ::unlink(path.c_str());
-  Fd socket(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
   // Workers may enter the folder, and must not connect here.
-  if (::bind(socket.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0 ||
-      ::chmod(path.c_str(), 0600) != 0 || ::listen(socket.get(), 1) != 0)
-    return {};
+  Fd socket = sockets_.empty() ? Fd() : BindUnix(path, SOCK_STREAM);
+  if (!socket) return {};
   offer_path_ = path;
   offer_ = std::make_shared<boost::asio::posix::stream_descriptor>(io_, socket.Release());
   WhenReadable(offer_, [this] {

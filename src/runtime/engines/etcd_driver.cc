@@ -25,8 +25,8 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr const char* kEtcdTunnels = "etcd.";
-constexpr Duration kEtcdStopGrace = 1s;
-constexpr Duration kEtcdStallAfter = 3s;  // longer than an election
+constexpr Duration kEtcdRestartPause = 500ms;  // the status shows its end meanwhile
+constexpr Duration kEtcdStallAfter = 3s;       // longer than an election
 
 // A lost leader is replaced in 0.5 to 1 s. With pre-vote, a member that was slow or cut off does not depose the leader.
 // etcd's own check would refuse a learner while any member is away, which is when one is needed.
@@ -90,7 +90,7 @@ std::string OwnBoxName(const EngineFacts& facts) {
 EtcdDriver::EtcdDriver(std::string data_directory)
     : data_directory_(std::move(data_directory)),
       folder_(etcd::FolderIn(data_directory_)),
-      process_(folder_) {}
+      process_({folder_ + "/log", folder_ + "/lock", kEtcdRestartPause}) {}
 
 // A member that has lost its log has forgotten its votes, so the file `seat` alone does not count.
 // A log that cannot be looked at is not known to be lost.
@@ -108,8 +108,7 @@ Result<HeldSeat> EtcdDriver::Held() {
 }
 
 Result<void> EtcdDriver::Erase() {
-  if (!process_.Stop(kEtcdStopGrace)) return Fail(Reaction::kRetryLater, "its former member does not end");
-  ran_ = false;
+  if (!process_.Stop()) return Fail(Reaction::kRetryLater, "its former member does not end");
   std::error_code error;
   fs::remove(folder_ + "/data/seat", error);
   if (!error) fs::remove_all(folder_ + "/data", error);
@@ -198,16 +197,16 @@ Result<void> EtcdDriver::Start(const EngineFacts& facts, const MemberDuty& duty,
 #endif
   // A member that was killed leaves this socket, and etcd does not start while it is there.
   ::unlink((folder_ + "/" + EtcdClientSocket(own)).c_str());
-  return process_.Start(argv, std::move(environment));
+  return process_.StartUnderLock({std::move(argv), std::move(environment)});
 }
 
 void EtcdDriver::Probe(const Seat& seat, EngineStatus& status) {
   const auto gate = ReadEtcdGate(folder_, EtcdClientSocket(seat), status.generation);
   const Time now = ReadClocks().mono;
+  process_.Look(gate ? HelperState::kServing : HelperState::kRunning);
   if (gate) {
     served_at_ = now;
     failure_.clear();
-    restarts_.Reset();
   }
   if (served_at_ == Time{}) {
     status.state = EngineState::kStarting;
@@ -229,37 +228,33 @@ EngineStatus EtcdDriver::Keep(const EngineFacts& facts, const MemberDuty& duty,
     return status;
   };
   const Result<std::string> program = FindEtcd();
-  const bool runs = process_.Pid() != 0;
+  if (process_.Pid() != 0 && duty.kind == MemberDuty::Kind::kRun) {
+    Probe({duty.seat.number, facts.self}, status);
+    return status;
+  }
+  if (process_.Pid() != 0 && !process_.Stop())
+    return say(EngineState::kUnable, "its former member does not end");
   if (duty.kind == MemberDuty::Kind::kNone || duty.kind == MemberDuty::Kind::kLost) {
-    if (runs && !process_.Stop(kEtcdStopGrace))
-      return say(EngineState::kUnable, "its former member does not end");
-    ran_ = false;
+    process_.Reset();
     failure_.clear();
-    restarts_.Reset();
     if (duty.kind == MemberDuty::Kind::kLost)
       return say(EngineState::kLost, "the data of its member is gone");
     return program ? say(EngineState::kIdle, "") : say(EngineState::kUnable, program.error().message);
   }
-  if (runs && duty.kind == MemberDuty::Kind::kRun) {
-    ran_ = true;
-    Probe({duty.seat.number, facts.self}, status);
-    return status;
-  }
-  const Time now = ReadClocks().mono;
-  if (std::exchange(ran_, false)) {
-    const std::string words = process_.LastWords();
+  const HelperStep step = process_.Look(HelperState::kAbsent);
+  if (step.ended) {
+    const std::string words = process_.LastLine();
     if (failure_.empty())
       decisions.push_back(
           {"engine.exited", "etcd",
            fmt::format("the member on {} has ended; its last line: {}", OwnBoxName(facts), words)});
     failure_ = "its member has ended; its last line: " + words;
-    next_start_ = now + restarts_.Next();
   }
   if (!program) return say(EngineState::kUnable, program.error().message);
-  if (now < next_start_) return say(EngineState::kUnable, failure_);
+  if (!step.start)
+    return say(EngineState::kUnable, failure_.empty() ? "its member is started again" : failure_);
   if (const auto started = Start(facts, duty, *program); !started)
     return say(EngineState::kUnable, "its member does not start: " + started.error().message);
-  ran_ = true;
   served_at_ = Time{};
   return say(EngineState::kStarting,
              failure_.empty() ? "its member starts, or waits for the others" : failure_);

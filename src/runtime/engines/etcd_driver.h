@@ -7,11 +7,10 @@
 #include <optional>
 #include <string>
 
-#include "base/backoff.h"
 #include "core/engines/life_cycle_member.h"
 #include "runtime/engines/engine_driver.h"
 #include "runtime/engines/etcd_admin.h"
-#include "runtime/engines/member_process.h"
+#include "runtime/helper/helper.h"
 
 namespace hs {
 
@@ -34,12 +33,9 @@ class EtcdDriver : public EngineDriver {
 
   const std::string data_directory_;
   const std::string folder_;
-  MemberProcess process_;
-  bool ran_ = false;     // at the last look
+  Helper process_;
   std::string failure_;  // why it ended or did not start, until it serves again
-  Backoff restarts_{500ms, 10s};
-  Time next_start_{};
-  Time served_at_{};  // zero: not since its start
+  Time served_at_{};     // zero: not since its start
   std::optional<EtcdList> list_;
   std::string refusal_;  // of the last listing or change, as it was told
 };

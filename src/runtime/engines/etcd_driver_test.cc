@@ -116,7 +116,8 @@ TEST_F(RealEtcd, ASilentMemberIsPassedOverAndAMemberWithoutItsLogIsNotStarted) {
       << etcd::MembersText({1, {"missing", "silent", EtcdClientSocket({1, facts_.self})}});
   EXPECT_EQ(EtcdClient(data_).Get("k", kEtcdPatience).outcome, EtcdOutcome::kAbsent);
 
-  ASSERT_TRUE(MemberProcess(data_ + "/etcd").Stop(0s));
+  Helper member({.pid_lock = data_ + "/etcd/lock"});
+  ASSERT_TRUE(member.Stop());
   const std::string seat = data_ + "/etcd/data/seat";
   std::filesystem::rename(seat, seat + ".aside");
   std::filesystem::create_directory(seat);
@@ -126,7 +127,7 @@ TEST_F(RealEtcd, ASilentMemberIsPassedOverAndAMemberWithoutItsLogIsNotStarted) {
   std::filesystem::rename(seat + ".aside", seat);
   std::filesystem::remove_all(data_ + "/etcd/data/member");
   EXPECT_TRUE(FollowUntil([](const auto& seen) { return seen.status.state == EngineState::kLost; }));
-  EXPECT_EQ(MemberProcess(data_ + "/etcd").Pid(), 0);
+  EXPECT_EQ(member.Pid(), 0);
 }
 
 }  // namespace

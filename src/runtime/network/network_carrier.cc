@@ -105,6 +105,7 @@ void NetworkHost::Impl::RepairCarrier() {
   if (!std::filesystem::remove(options.dir / "carrier", error)) return;
   std::filesystem::remove(options.dir / "replicas", error);
   (void)KnockAtResolver();
+  resolver.Reset();
 }
 
 void NetworkHost::Impl::InstructCarrier() {

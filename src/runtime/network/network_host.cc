@@ -99,7 +99,7 @@ Result<void> NetworkHost::Impl::Prepare() {
     if (one.place != 0 && one.place % kPlacesInQuarter < kFirstClusterPlace && !one.host)
       (void)RouteNeighboursByBox(NamespaceOf(id), rules.plan.Replicas(), rules.plan.Gateway());
   }
-  ReplaceOldResolver();
+  if (resolver.IsOutdated(options.resolver)) WakeResolver();
   prepared = true;
   return {};
 }

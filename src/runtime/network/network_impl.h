@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "core/network/replica_addresses.h"
+#include "runtime/helper/helper.h"
 #include "runtime/network/attached.h"
 #include "runtime/network/box_firewall.h"
 #include "runtime/network/ipv6.h"
@@ -96,13 +97,13 @@ struct NetworkHost::Impl {
   // Whether the firewall may have changed.
   bool KeepFirewall();
 
-  void ReplaceOldResolver();
   // Returns when it has looked for changes. False: there is none.
   bool KnockAtResolver() const;
   void WakeResolver();
 
   std::mutex mutex;
   NetworkOptions options;
+  Helper resolver{{.pid_lock = std::filesystem::absolute(options.dir / "resolver.lock")}};
   std::string tag;
   bool prepared = false;
   Rules rules;

@@ -1,17 +1,10 @@
 // Names of services, on this box: their addresses, who may use them, and what the resolver reads.
 #include <fmt/format.h>
 #include <net/if.h>
-#include <poll.h>
-#include <signal.h>
-#include <sys/socket.h>
-#include <sys/syscall.h>
 #include <sys/time.h>
-#include <sys/un.h>
 #include <unistd.h>
 
 #include <algorithm>
-#include <cstdlib>
-#include <cstring>
 #include <iterator>
 #include <utility>
 
@@ -24,8 +17,7 @@
 #include "runtime/network/network_impl.h"
 #include "runtime/network/resolv_files.h"
 #include "runtime/network/resolver/books.h"
-#include "runtime/os/fd.h"
-#include "runtime/os/run.h"
+#include "runtime/os/unix_socket.h"
 #include "runtime/process/one_off_id.h"
 #include "runtime/process/replica_dir.h"
 
@@ -35,20 +27,6 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr timeval kResolverPatience{1, 0};
-constexpr int kResolverEndMaxMs = 1000;
-
-bool KnockAt(const std::string& path) {
-  sockaddr_un address{};
-  if (path.size() >= sizeof address.sun_path) return false;
-  address.sun_family = AF_UNIX;
-  std::memcpy(address.sun_path, path.c_str(), path.size());
-  const Fd opened(socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
-  setsockopt(opened.get(), SOL_SOCKET, SO_RCVTIMEO, &kResolverPatience, sizeof kResolverPatience);
-  if (connect(opened.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0) return false;
-  char none = 0;
-  (void)recv(opened.get(), &none, 1, 0);
-  return true;
-}
 
 std::vector<DoorServer> OpenOnes(std::vector<DoorServer> servers) {
   for (DoorServer& server : servers) {
@@ -191,27 +169,22 @@ void NetworkHost::Impl::RefreshRules() {
   ForgetUdpFlowsTo(gone);
 }
 
-// After an upgrade the resolver of the earlier version runs on, from a file that is gone or lies in another folder.
-void NetworkHost::Impl::ReplaceOldResolver() {
-  const pid_t pid = std::atoi(ReadFile(options.dir / "resolver.lock").value_or("0").c_str());
-  const Fd process(static_cast<int>(syscall(SYS_pidfd_open, pid, 0)));
-  const std::string words = ReadFile(fmt::format("/proc/{}/cmdline", pid)).value_or("");
-  if (pid <= 0 || !words.ends_with(NamespacePrefix() + '\0')) return;  // another process has its number
-  std::error_code error;
-  if (!fs::exists(options.resolver, error) ||
-      fs::equivalent(fmt::format("/proc/{}/exe", pid), options.resolver, error))
-    return;
-  kill(pid, SIGKILL);
-  pollfd ended{process.get(), POLLIN, 0};
-  poll(&ended, 1, kResolverEndMaxMs);
-  WakeResolver();
+bool NetworkHost::Impl::KnockAtResolver() const {
+  const Fd socket = ConnectUnix(options.dir / "dns.sock");
+  if (!socket) return false;
+  setsockopt(socket.get(), SOL_SOCKET, SO_RCVTIMEO, &kResolverPatience, sizeof kResolverPatience);
+  char none = 0;
+  (void)recv(socket.get(), &none, 1, 0);
+  return true;
 }
 
-bool NetworkHost::Impl::KnockAtResolver() const { return KnockAt(options.dir / "dns.sock"); }
-
 void NetworkHost::Impl::WakeResolver() {
-  if (options.resolver.empty() || KnockAtResolver()) return;
-  (void)Run({options.resolver, options.dir.string(), NamespacePrefix()});
+  if (options.resolver.empty()) return;
+  const HelperState seen = resolver.IsOutdated(options.resolver) ? HelperState::kUnfit
+                           : KnockAtResolver()                   ? HelperState::kServing
+                                                                 : HelperState::kAbsent;
+  if (!resolver.Look(seen).start) return;
+  (void)resolver.StartDaemon({{options.resolver, options.dir, NamespacePrefix()}, OwnEnvironment()});
 }
 
 NamesTable NetworkHost::Name(const DoorTable& table, std::string& problem) {
@@ -275,6 +248,7 @@ void NetworkHost::Clear() {
   fs::remove_all(impl_->options.dir / "replicas", error);
   RemoveHostFolders(impl_->options.dir, {});
   (void)impl_->KnockAtResolver();  // it ends without that folder
+  impl_->resolver.Reset();
   // Also what an earlier agent made.
   const bool made = if_nametoindex(impl_->rules.bridge.c_str()) != 0 || HasTable(impl_->rules.table);
   if (!impl_->prepared && !made) return;

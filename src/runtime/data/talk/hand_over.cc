@@ -3,28 +3,15 @@
 #include <sys/mman.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
-#include <sys/un.h>
 
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
 
+#include "runtime/os/unix_socket.h"
+
 namespace hs {
 namespace {
-
-Result<Fd> BindAt(const std::string& path, int type) {
-  sockaddr_un address{.sun_family = AF_UNIX, .sun_path = {}};
-  if (path.size() >= sizeof address.sun_path) return BadInput(path + " is too long for a socket's path");
-  path.copy(address.sun_path, path.size());
-  ::unlink(path.c_str());
-  Fd socket(::socket(AF_UNIX, type | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
-  // Linux gives the file the mode of the socket.
-  if (!socket || ::fchmod(socket.get(), 0600) != 0 ||
-      ::bind(socket.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0 ||
-      (type == SOCK_STREAM && ::listen(socket.get(), 128) != 0))
-    return BadInput(path + ": " + std::strerror(errno));
-  return socket;
-}
 
 std::size_t ReceiveWith(int flags, int socket, std::span<char> bytes, Fd& passed) {
   alignas(cmsghdr) char control[CMSG_SPACE(sizeof(int))] = {};
@@ -50,10 +37,12 @@ std::size_t ReceiveWith(int flags, int socket, std::span<char> bytes, Fd& passed
 Result<Fd> BindInPlace(const std::string& path, int type) {
   std::string draft = path;
   draft.back() = '~';
-  Result<Fd> socket = BindAt(draft, type);
+  Fd socket = BindUnix(draft, type);
   if (socket && ::rename(draft.c_str(), path.c_str()) == 0) return socket;
   ::unlink(draft.c_str());
-  return BindAt(path, type);  // a full disk may have room for only one name
+  socket = BindUnix(path, type);  // a full disk may have room for only one name
+  if (!socket) return BadInput(path + ": " + std::strerror(errno));
+  return socket;
 }
 
 std::string ProgramMark(const std::string& path) {
@@ -64,24 +53,7 @@ std::string ProgramMark(const std::string& path) {
 }
 
 bool PassFile(int socket, const std::string& path, char word, int file) {
-  sockaddr_un address{.sun_family = AF_UNIX, .sun_path = {}};
-  if (path.size() >= sizeof address.sun_path) return false;
-  path.copy(address.sun_path, path.size());
-  alignas(cmsghdr) char control[CMSG_SPACE(sizeof file)] = {};
-  iovec bytes{&word, 1};
-  msghdr message{};
-  message.msg_name = &address;
-  message.msg_namelen = sizeof address;
-  message.msg_iov = &bytes;
-  message.msg_iovlen = 1;
-  message.msg_control = control;
-  message.msg_controllen = sizeof control;
-  cmsghdr* passed = CMSG_FIRSTHDR(&message);
-  passed->cmsg_level = SOL_SOCKET;
-  passed->cmsg_type = SCM_RIGHTS;
-  passed->cmsg_len = CMSG_LEN(sizeof file);
-  std::memcpy(CMSG_DATA(passed), &file, sizeof file);
-  return ::sendmsg(socket, &message, MSG_DONTWAIT | MSG_NOSIGNAL) == 1;
+  return SendUnix(socket, path, {&word, 1}, file);
 }
 
 char ReceiveFile(int socket, Fd& passed) {
@@ -94,12 +66,7 @@ std::size_t ReceiveNow(int socket, std::span<char> bytes, Fd& passed) {
 }
 
 void SendNews(const std::string& path, std::string_view bytes) {
-  sockaddr_un address{.sun_family = AF_UNIX, .sun_path = {}};
-  if (path.size() >= sizeof address.sun_path) return;
-  path.copy(address.sun_path, path.size());
-  const Fd socket(::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0));
-  (void)::sendto(socket.get(), bytes.data(), bytes.size(), MSG_DONTWAIT | MSG_NOSIGNAL,
-                 reinterpret_cast<const sockaddr*>(&address), sizeof address);
+  SendUnix(Fd(::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0)).get(), path, bytes);
 }
 
 Fd MemoryOf(std::string_view bytes) {

@@ -4,14 +4,13 @@
 #include <openssl/ssl.h>
 #include <poll.h>
 #include <sys/socket.h>
-#include <sys/un.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
 
-#include "runtime/os/fd.h"
+#include "runtime/os/unix_socket.h"
 #include "runtime/transport/sockets.h"
 #include "runtime/transport/tls.h"
 
@@ -131,12 +130,8 @@ std::unique_ptr<ByteStream> AcceptTls(Fd socket, const TlsSettings& tls, Cluster
 }
 
 Result<Fd> DialUnix(const std::string& path) {
-  sockaddr_un address{.sun_family = AF_UNIX, .sun_path = {}};
-  if (path.size() >= sizeof address.sun_path) return BadInput(path + " is too long for a socket's path");
-  path.copy(address.sun_path, path.size());
-  Fd socket(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
-  if (::connect(socket.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0)
-    return Fail(Reaction::kReconnect, path + ": " + std::strerror(errno));
+  Fd socket = ConnectUnix(path);
+  if (!socket) return Fail(Reaction::kReconnect, path + ": " + std::strerror(errno));
   return socket;
 }
 

@@ -1,7 +1,5 @@
 #include "runtime/mirror/agent/mirror_paths.h"
 
-#include <sys/socket.h>
-#include <sys/un.h>
 #include <sys/utsname.h>
 
 #include <algorithm>
@@ -9,22 +7,11 @@
 #include <fstream>
 
 #include "runtime/os/spawn.h"
+#include "runtime/os/unix_socket.h"
 #include "wire/mirror/frames.h"
 
 namespace hs {
 namespace {
-
-// `use` gets the socket and its address. The path goes through the open folder, so that the data directory may have any length.
-template <typename Use>
-Fd MirrorSocket(const std::string& data_dir, const Use& use) {
-  const Fd folder(::open(MirrorsFolder(data_dir).c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
-  Fd socket(::socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
-  if (!folder || !socket) return {};
-  sockaddr_un address{.sun_family = AF_UNIX, .sun_path = {}};
-  ("/proc/self/fd/" + std::to_string(folder.get()) + "/socket")
-      .copy(address.sun_path, sizeof address.sun_path - 1);
-  return use(socket.get(), address) ? std::move(socket) : Fd();
-}
 
 std::string WhyNoDrbdModule() {
   constexpr const char* kOnly84 =
@@ -74,17 +61,11 @@ std::vector<std::string> MirrorsOnDisk(const std::string& data_dir) {
 }
 
 Fd ConnectToMirrorProgram(const std::string& data_dir) {
-  return MirrorSocket(data_dir, [](int socket, const sockaddr_un& address) {
-    return ::connect(socket, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0;
-  });
+  return ConnectUnix(MirrorsFolder(data_dir) + "/socket", SOCK_NONBLOCK);
 }
 
 Fd ListenAsMirrorProgram(const std::string& data_dir) {
-  return MirrorSocket(data_dir, [](int socket, const sockaddr_un& address) {
-    ::unlink(address.sun_path);
-    return ::bind(socket, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0 &&
-           ::listen(socket, 8) == 0;
-  });
+  return BindUnix(MirrorsFolder(data_dir) + "/socket", SOCK_STREAM);
 }
 
 std::string WhyCannotMirror() {

@@ -2,7 +2,6 @@
 
 #include <sys/socket.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 
 #include <algorithm>
 #include <array>
@@ -12,10 +11,9 @@
 #include <optional>
 #include <utility>
 
-#include "base/backoff.h"
 #include "runtime/data/talk/hand_over.h"
+#include "runtime/helper/helper.h"
 #include "runtime/mirror/agent/mirror_paths.h"
-#include "runtime/os/spawn.h"
 #include "wire/mirror/frames.h"
 
 namespace hs {
@@ -27,7 +25,6 @@ using Steady = std::chrono::steady_clock;
 constexpr Duration kLookWhileNeeded = 100ms;
 constexpr Duration kLookWhileIdle = 1s;
 constexpr Duration kEndPatience = 20s;
-constexpr Duration kRunsWell = 10s;  // a program that stayed this long is started again at once
 constexpr int kStartsBeforeReport = 3;
 
 bool NamesBox(const MirrorOrder& order, const NodeId& box) {
@@ -64,16 +61,16 @@ class MirrorProgram::Impl {
 
  private:
   void Look() {
-    if (child_ != 0 && ::waitpid(child_, nullptr, WNOHANG) != 0) child_ = 0;
     if (ending_) return LookAtEnd();
     const mirror::World world = calls_.look();
     const auto names_self = [&](const MirrorOrder& order) { return NamesBox(order, world.self); };
     if (may_have_copies_ && !socket_.is_open()) may_have_copies_ = !MirrorsOnDisk(dir_).empty();
     const bool needed = may_have_copies_ || std::ranges::any_of(world.orders, names_self);
     LookIn(needed ? kLookWhileNeeded : kLookWhileIdle);
+    if (!needed) helper_.Reset();
     if (!needed) return Report({});
     if (!socket_.is_open() && !Connect()) return Launch(world);
-    if (Steady::now() - connected_at_ > kRunsWell) restarts_.Reset();
+    helper_.Look(HelperState::kRunning);
     if (unsent_.empty() && told_ != world) {
       unsent_ = mirror::EncodeFrame(FrameKind::kWorld, mirror::EncodeWorld(world));
       told_ = world;
@@ -88,7 +85,7 @@ class MirrorProgram::Impl {
       end_sent_ = true;
     }
     Flush();
-    const bool gone = !socket_.is_open() && (end_sent_ || child_ == 0);
+    const bool gone = !socket_.is_open() && (end_sent_ || helper_.Pid() == 0);
     if (gone || Steady::now() >= end_by_) return std::exchange(ended_, {})();
     LookIn(kLookWhileNeeded);
   }
@@ -101,7 +98,6 @@ class MirrorProgram::Impl {
     if (error) return false;
     socket.Release();
     may_have_copies_ = true;
-    connected_at_ = Steady::now();
     told_.reset();
     received_.clear();
     unsent_ = mirror::EncodeFrame(FrameKind::kHello, ProgramMark(program_));
@@ -111,23 +107,15 @@ class MirrorProgram::Impl {
   }
 
   void Launch(const mirror::World& world) {
-    if (child_ != 0 || Steady::now() < start_at_) return;
-    start_at_ = Steady::now() + restarts_.Next();
-    const std::string log_path = MirrorsFolder(dir_) + "/log";
+    if (!helper_.Look(HelperState::kAbsent).start) return;
     ::mkdir(MirrorsFolder(dir_).c_str(), 0700);
-    const Fd log(::open(log_path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600));
-    SpawnRequest request;
-    request.argv = {program_, "serve", dir_};
-    request.environment = OwnEnvironment();
+    SpawnRequest request{.argv = {program_, "serve", dir_}, .environment = OwnEnvironment()};
     std::erase_if(request.environment, [](const std::string& variable) {
       return !variable.starts_with("PATH=") && !variable.starts_with("HOMEOSTAT_MIRROR_");
     });
-    request.group = ProcessGroup::kSession;
-    request.standard = {-1, log.get(), log.get()};
-    const Result<pid_t> started = SpawnProgram(request);
-    child_ = started.value_or(0);
-    if (++starts_unheard_ <= kStartsBeforeReport) return;
-    ReportAbsence(world, started ? "homeostat-mirror ends at its start. See " + log_path
+    const Result<void> started = helper_.Start(request);
+    if (helper_.starts() <= kStartsBeforeReport) return;
+    ReportAbsence(world, started ? "homeostat-mirror ends at its start. See " + log_
                                  : started.error().message + ". Install Homeostat again");
   }
 
@@ -178,7 +166,7 @@ class MirrorProgram::Impl {
       if ((*frame)->kind == FrameKind::kStatuses) {
         auto statuses = mirror::DecodeStatuses((*frame)->body);
         if (!statuses) return false;
-        starts_unheard_ = 0;
+        helper_.Look(HelperState::kServing);
         Report(*std::move(statuses));
       } else if (auto event = mirror::DecodeEvent((*frame)->body)) {
         calls_.tell(*std::move(event));
@@ -198,11 +186,8 @@ class MirrorProgram::Impl {
   std::optional<mirror::World> told_;
   std::optional<std::vector<MirrorStatus>> reported_;
   bool may_have_copies_ = true;
-  pid_t child_ = 0;
-  Backoff restarts_{250ms, 10s};
-  int starts_unheard_ = 0;
-  Steady::time_point start_at_;
-  Steady::time_point connected_at_;
+  const std::string log_ = MirrorsFolder(dir_) + "/log";
+  Helper helper_{{.log = log_}};
   bool ending_ = false;
   bool end_sent_ = false;
   std::function<void()> ended_;

@@ -17,7 +17,7 @@
 #include "base/prng.h"
 #include "runtime/network/resolver/books.h"
 #include "runtime/network/resolver/search.h"
-#include "runtime/os/fd.h"
+#include "runtime/os/unix_socket.h"
 
 namespace hs::dns {
 namespace {
@@ -55,7 +55,7 @@ bool Resolver::Open() {
     files.rlim_cur = files.rlim_max;  // each lookup has a socket for each server
     setrlimit(RLIMIT_NOFILE, &files);
   }
-  control_ = ListenAt(dir_ + "/dns.sock");
+  control_ = BindUnix(dir_ + "/dns.sock", SOCK_STREAM);
   Scan();
   return static_cast<bool>(control_);
 }

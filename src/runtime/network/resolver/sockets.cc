@@ -6,7 +6,6 @@
 #include <netinet/in.h>
 #include <sched.h>
 #include <sys/time.h>
-#include <sys/un.h>
 #include <unistd.h>
 
 #include <cstring>
@@ -78,19 +77,6 @@ bool ReceiveWhole(const Fd& socket, std::string& message) {
   message.resize(static_cast<std::size_t>(size[0] << 8 | size[1]));
   return recv(socket.get(), message.data(), message.size(), MSG_WAITALL) ==
          static_cast<ssize_t>(message.size());
-}
-
-Fd ListenAt(const std::string& path) {
-  sockaddr_un address{};
-  if (path.size() >= sizeof address.sun_path) return {};
-  address.sun_family = AF_UNIX;
-  std::memcpy(address.sun_path, path.c_str(), path.size());
-  Fd opened(socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
-  unlink(path.c_str());
-  if (bind(opened.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0 ||
-      listen(opened.get(), kBacklog) != 0)
-    return {};
-  return opened;
 }
 
 }  // namespace hs::dns

@@ -27,7 +27,4 @@ Fd ConnectTo(const std::string& server, int type, std::chrono::milliseconds pati
 bool SendWhole(const Fd& socket, const std::string& message);
 bool ReceiveWhole(const Fd& socket, std::string& message);
 
-// A listener at a path of the file system; what an earlier one left there goes.
-Fd ListenAt(const std::string& path);
-
 }  // namespace hs::dns

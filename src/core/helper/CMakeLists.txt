@@ -1,0 +1,1 @@
+hs_library(hs_helper_rules DEPS hs_base)

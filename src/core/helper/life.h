@@ -1,0 +1,50 @@
+// Decides when a helper program is started, and when one that runs is replaced.
+//
+// A process that runs is adopted, whichever agent started it. One that ends is started again at once if it served and lasted
+// 1 s. Otherwise the time between two starts doubles from 250 ms to 10 s. The caller decides whether the program is needed.
+#pragma once
+
+#include "base/time.h"
+
+namespace hs {
+
+enum class HelperState {
+  kAbsent,
+  kRunning,  // it was not asked, or need not answer yet
+  kServing,
+  kSilent,  // it runs and does not answer; after 8 s it is replaced
+  kUnfit,   // it runs and must be replaced
+};
+
+struct HelperStep {
+  bool ended = false;  // by itself, since the last step
+  bool stop = false;
+  bool start = false;  // after the stop, if there is one
+  friend bool operator==(const HelperStep&, const HelperStep&) = default;
+};
+
+class HelperLife {
+ public:
+  // `pause`: the least time from an end to the next start.
+  explicit HelperLife(Duration pause = {}) : pause_(pause) {}
+
+  // `child_runs`: the process of the last start has not ended. It counts as starting until it has served.
+  HelperStep Step(Time now, HelperState seen, bool child_runs);
+  // `runs`: false where the start has failed.
+  void Started(Time now, bool runs);
+  // The program is not needed. Its next start does not wait.
+  void Reset() { *this = HelperLife(pause_); }
+  // Since the last process that served and lasted.
+  int starts() const { return starts_; }
+
+ private:
+  Duration pause_;
+  bool runs_ = false;    // at the last step
+  bool served_ = false;  // since the last start
+  int starts_ = 0;
+  Time started_at_{};
+  Time next_start_{};
+  Time silent_since_ = kNever;
+};
+
+}  // namespace hs
