@@ -16,7 +16,7 @@ function(hs_import target name)
   set_target_properties(${target} PROPERTIES IMPORTED_LOCATION ${HS_LIBRARY_${name}} INTERFACE_LINK_LIBRARIES "${ARGN}")
 endfunction()
 
-foreach(name acl bz2 lzma xxhash z zstd)
+foreach(name acl bz2 expat lzma xxhash z zstd)
   hs_import(${name} ${name})
 endforeach()
 # The linker drops the formats that nothing calls, which would need nettle and libxml2.

@@ -2,6 +2,7 @@
 #include "api/json.h"
 #include "api/routes.h"
 #include "api/url_parts.h"
+#include "base/text.h"
 
 namespace hs {
 
@@ -9,7 +10,7 @@ std::string OpenApiText() {
   json::object paths;
   for (const auto& row : RouteTable()) {
     json::array parameters;
-    for (const auto part : SplitUrlPart(row.pattern, '/')) {
+    for (const auto part : Split(row.pattern, '/')) {
       if (!IsPatternName(part)) continue;
       parameters.push_back(json::object{{"name", JsonText(part.substr(1, part.size() - 2))},
                                         {"in", "path"},

@@ -3,7 +3,6 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <charconv>
 #include <map>
 
 #include "api/access/hidden.h"
@@ -21,6 +20,7 @@
 #include "api/stacks/service_facts.h"
 #include "api/stacks/stack_history.h"
 #include "api/stacks/stack_json.h"
+#include "base/text.h"
 #include "core/address/address_claim.h"
 #include "core/intent/mirror_notes.h"
 #include "core/model/architecture.h"
@@ -257,8 +257,7 @@ std::optional<std::uint64_t> QueryNumber(const RouteCall& call, const char* key,
   if (it == call.query.end()) return otherwise;
   std::uint64_t value = 0;
   const auto& text = it->second;
-  const auto [end, code] = std::from_chars(text.data(), text.data() + text.size(), value);
-  if (code != std::errc{} || end != text.data() + text.size() || value > max) return std::nullopt;
+  if (!ReadInteger(text, value) || value > max) return std::nullopt;
   return value;
 }
 

@@ -6,6 +6,8 @@
 #include "api/routes.h"
 #include "api/url_parts.h"
 #include "api/web.h"
+#include "base/encoding.h"
+#include "base/text.h"
 
 namespace hs {
 namespace {
@@ -13,7 +15,7 @@ namespace {
 // Fixed words must be equal; a {name} takes any one non-empty word. Nothing when it does not match.
 std::optional<std::map<std::string, std::string>> Match(std::string_view pattern,
                                                         const std::vector<std::string>& words) {
-  const auto parts = SplitUrlPart(pattern.substr(1), '/');
+  const auto parts = Split(pattern.substr(1), '/');
   if (parts.size() != words.size()) return std::nullopt;
   std::map<std::string, std::string> names;
   for (std::size_t i = 0; i < parts.size(); ++i) {
@@ -30,7 +32,7 @@ std::optional<std::map<std::string, std::string>> Match(std::string_view pattern
 std::optional<std::vector<std::string>> PathWords(std::string_view path) {
   if (!path.starts_with('/')) return std::nullopt;
   std::vector<std::string> words;
-  for (const auto part : SplitUrlPart(path.substr(1), '/')) {
+  for (const auto part : Split(path.substr(1), '/')) {
     auto word = PercentDecode(part, false);
     if (!word) return std::nullopt;
     words.push_back(*std::move(word));
@@ -84,26 +86,14 @@ ApiResult Dispatch(const RouteRow& row, RouteCall call, std::map<std::string, st
 }  // namespace
 
 std::optional<std::string> PercentDecode(std::string_view text, bool plus_is_space) {
-  std::string out;
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    char c = text[i];
-    if (c == '%') {
-      std::uint8_t byte = 0;
-      if (i + 2 >= text.size() || !ParseHex(text.substr(i + 1, 2), &byte, 1)) return std::nullopt;
-      c = static_cast<char>(byte);
-      i += 2;
-    } else if (c == '+' && plus_is_space) {
-      c = ' ';
-    }
-    if (static_cast<unsigned char>(c) < 0x20 || c == 0x7f) return std::nullopt;
-    out += c;
-  }
-  return out;
+  const auto is_control = [](unsigned char c) { return c < 0x20 || c == 0x7f; };
+  auto out = PercentDecoded(text, plus_is_space);
+  return out && std::ranges::none_of(*out, is_control) ? out : std::nullopt;
 }
 
 std::optional<std::map<std::string, std::string>> ParseQuery(std::string_view query) {
   std::map<std::string, std::string> out;
-  for (const auto part : SplitUrlPart(query, '&')) {
+  for (const auto part : Split(query, '&')) {
     if (part.empty()) continue;
     const auto equals = part.find('=');
     auto key = PercentDecode(part.substr(0, equals), true);

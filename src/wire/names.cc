@@ -91,9 +91,4 @@ std::string CleanText(std::string_view text, std::size_t size_max) {
   return clean;
 }
 
-std::string InSmallLetters(std::string text) {
-  for (char& c : text) c = static_cast<char>(c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c);
-  return text;
-}
-
 }  // namespace hs

@@ -34,7 +34,4 @@ bool IsUlimitName(std::string_view text);
 // The longest valid beginning of at most `size_max` bytes, with what is not UTF-8, and NUL, replaced by '?'.
 std::string CleanText(std::string_view text, std::size_t size_max);
 
-// ASCII only.
-std::string InSmallLetters(std::string text);
-
 }  // namespace hs

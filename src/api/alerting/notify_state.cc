@@ -9,6 +9,7 @@
 #include "api/json.h"
 #include "api/routes.h"
 #include "base/hash.h"
+#include "base/text.h"
 #include "core/intent/keys.h"
 
 namespace hs {
@@ -57,12 +58,6 @@ WallMs TimeIn(const json::value& entry) {
   const auto* object = entry.if_object();
   const auto* time = object == nullptr ? nullptr : object->if_contains("since_ms");
   return time == nullptr || !time->is_int64() ? 0 : time->get_int64();
-}
-
-std::string_view TakeUpTo(std::string_view& text, char separator) {
-  const std::string_view piece = text.substr(0, text.find(separator));
-  text.remove_prefix(std::min(piece.size() + 1, text.size()));
-  return piece;
 }
 
 // USER:PASSWORD as a URL needs it. %XX stays, and so does the option ;AUTH= of RFC 5092.

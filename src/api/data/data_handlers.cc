@@ -1,8 +1,8 @@
 // Jobs and objects: another program of the box knows them (AskDataCommand).
 #include <algorithm>
-#include <charconv>
 
 #include "api/handlers.h"
+#include "base/text.h"
 
 namespace hs {
 namespace {
@@ -36,8 +36,7 @@ ApiResult GetObjects(const RouteCall& call) {
   AskDataCommand command{DataWork::kObjects, QueryWord(call, "prefix"), QueryWord(call, "after")};
   const std::string rows = QueryWord(call, "n");
   if (rows.empty()) return command;
-  const auto [end, failure] = std::from_chars(rows.data(), rows.data() + rows.size(), command.rows);
-  if (failure != std::errc() || end != rows.data() + rows.size() || command.rows == 0)
+  if (!ReadInteger(rows, command.rows) || command.rows == 0)
     return ErrorResponse(400, "n must be a whole number from 1");
   command.rows = std::min(command.rows, kObjectRowsMax);
   return command;

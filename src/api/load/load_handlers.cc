@@ -10,6 +10,7 @@
 #include "api/json.h"
 #include "api/load/loads.h"
 #include "api/load/measured_calls.h"
+#include "base/text.h"
 #include "core/observation/history.h"
 
 namespace hs {
@@ -185,16 +186,6 @@ std::optional<std::int64_t> QuerySeconds(const RouteCall& call, const char* key,
   return std::min(value, History::kSeconds);
 }
 
-std::vector<std::string> SplitNames(const std::string& text) {
-  std::vector<std::string> names;
-  for (std::size_t begin = 0; begin <= text.size();) {
-    const auto end = std::min(text.find(',', begin), text.size());
-    if (end > begin) names.push_back(text.substr(begin, end - begin));
-    begin = end + 1;
-  }
-  return names;
-}
-
 }  // namespace
 
 // The controller hears of all, and of several the steward; others know their own box, so they ask it. `local`
@@ -215,7 +206,7 @@ ApiResult GetHistory(const RouteCall& call) {
   command.since_s = *since;
   command.step_s = *step;
   const auto series = call.query.find("series");
-  if (series != call.query.end()) command.series = SplitNames(series->second);
+  if (series != call.query.end()) command.series = SplitList(series->second, ',', "");
   if (series != call.query.end() && command.series.empty())
     return ErrorResponse(400, "series must name at least one; without it all names are listed");
   if (command.series.size() > kHistorySeriesMax)

@@ -7,6 +7,7 @@
 
 #include "api/find.h"
 #include "api/json.h"
+#include "base/text.h"
 
 namespace hs {
 namespace {
@@ -19,8 +20,7 @@ bool IsHostLetter(char c) {
 }
 
 bool NamesAnAddress(std::string_view name) {
-  std::string upper(name);
-  for (char& c : upper) c = static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
+  std::string upper = Upper(name);
   for (const char* word : {"HOST", "HOSTS", "HOSTNAME", "ADDR", "ADDRESS", "URL", "URI", "SERVER", "SERVERS",
                            "ENDPOINT", "BROKER", "BROKERS", "UPSTREAM", "BACKEND"}) {
     if (upper.ends_with(word)) return true;

@@ -4,7 +4,6 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <charconv>
 
 #include "api/access/hidden.h"
 #include "api/find.h"
@@ -12,6 +11,7 @@
 #include "api/stacks/progress.h"
 #include "api/stacks/revisions.h"
 #include "api/stacks/stack_file.h"
+#include "base/text.h"
 #include "core/intent/keys.h"
 #include "core/intent/revision_writer.h"
 #include "core/model/mounts.h"
@@ -20,12 +20,6 @@ namespace hs {
 namespace {
 
 constexpr std::size_t kClaimedNameMax = 100;
-
-std::optional<std::uint64_t> RevisionNumberIn(const std::string& text) {
-  std::uint64_t number = 0;
-  const auto [end, code] = std::from_chars(text.data(), text.data() + text.size(), number);
-  return code == std::errc{} && end == text.data() + text.size() ? std::optional(number) : std::nullopt;
-}
 
 // What the caller says of itself stands beside what was proven.
 std::string PersonOf(const RouteCall& call) {
@@ -37,11 +31,7 @@ std::string PersonOf(const RouteCall& call) {
 
 std::set<std::string> WordsBetweenCommas(const std::string& text) {
   std::set<std::string> words;
-  for (std::size_t begin = 0; begin <= text.size();) {
-    const std::size_t end = std::min(text.find(',', begin), text.size());
-    words.insert(text.substr(begin, end - begin));
-    begin = end + 1;
-  }
+  for (const std::string_view word : Split(text, ',')) words.emplace(word);
   return words;
 }
 
@@ -145,7 +135,7 @@ void NoteAuthor(const RouteCall& call, const std::string& action, ApiResult& res
 std::optional<ApiResponse> RefuseIfDeployedMeanwhile(const RouteCall& call, const std::string& stack) {
   const auto given = call.query.find("if_revision");
   if (given == call.query.end()) return std::nullopt;
-  const auto expected = RevisionNumberIn(given->second);
+  const auto expected = ParseInteger<std::uint64_t>(given->second);
   if (!expected) return ErrorResponse(400, "if_revision must be a whole number");
   const Document* newest = FindStack(call.view, stack);
   const std::uint64_t number = newest == nullptr ? 0 : RevisionOf(*newest);
@@ -229,7 +219,7 @@ ApiResult GetComposeText(const RouteCall& call) {
   if (revisions.empty()) return NoStack(call.view, name);
   auto revision = revisions.begin();
   if (const auto given = call.query.find("revision"); given != call.query.end()) {
-    const auto number = RevisionNumberIn(given->second);
+    const auto number = ParseInteger<std::uint64_t>(given->second);
     if (!number) return ErrorResponse(400, "revision must be a whole number");
     revision = std::ranges::find(revisions, *number, &Revision::number);
     if (revision == revisions.end()) {

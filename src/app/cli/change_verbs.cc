@@ -14,6 +14,8 @@
 #include "app/cli/times.h"
 #include "app/cli/verbs.h"
 #include "app/cli/words.h"
+#include "base/encoding.h"
+#include "runtime/os/clock.h"
 #include "wire/compose/scalars.h"
 
 namespace hs {
@@ -88,7 +90,7 @@ void Scale(CliContext& context, const std::vector<std::string>& texts) {
   }
   RequireAll(context, names, "/v1/services", "service");
   for (const auto& wish : wishes) {
-    const std::string path = "/v1/services/" + PercentEncode(wish.service) + "/scale";
+    const std::string path = "/v1/services/" + PercentEncoded(wish.service) + "/scale";
     PrintNote(context, wish.replicas
                            ? context.Call("PUT", path, fmt::format("{{\"replicas\":{}}}", *wish.replicas))
                            : context.Call("DELETE", path, ""));
@@ -146,13 +148,13 @@ void AddQuota(CLI::App& app, CliContext& context) {
     const std::string body =
         fmt::format("{{\"replicas\":{},\"cpu_millicores\":{},\"memory_bytes\":{}}}", *replicas,
                     cores->empty() ? 0 : Millicores(*cores), memory->empty() ? 0 : Bytes(*memory));
-    PrintNote(context, context.Call("PUT", "/v1/quotas/" + PercentEncode(*subject), body));
+    PrintNote(context, context.Call("PUT", "/v1/quotas/" + PercentEncoded(*subject), body));
   });
   auto* rm = quota->add_subcommand("rm", "Lift a limit");
   auto lifted = std::make_shared<std::string>();
   rm->add_option("SUBJECT", *lifted, "as 'quota ls' shows it")->required();
   rm->callback([&context, lifted] {
-    PrintNote(context, context.Call("DELETE", "/v1/quotas/" + PercentEncode(*lifted), ""));
+    PrintNote(context, context.Call("DELETE", "/v1/quotas/" + PercentEncoded(*lifted), ""));
   });
 }
 
@@ -182,7 +184,7 @@ std::optional<Leaving> AskLeaving(CliContext& context, const std::string& node) 
     if (tries > 0) std::this_thread::sleep_for(kLook);
     try {
       Leaving leaving;
-      const auto self = ParseBody(context.Get("/v1/inspect/" + PercentEncode(node)));
+      const auto self = ParseBody(context.Get("/v1/inspect/" + PercentEncoded(node)));
       // After its goodbye it has no drain, and a busy box needs seconds to end its programs.
       leaving.drained = Word(self, "drained") == "true" || Word(self, "state") == "left";
       if (const auto* drain = self.as_object().if_contains("drain")) {
@@ -295,9 +297,7 @@ void AddToken(CLI::App& app, CliContext& context) {
     if (context.options.json) return PrintLine(body);
     std::vector<std::vector<std::string>> rows;
     const auto list = ParseBody(body);
-    const auto now_ms = std::chrono::duration_cast<std::chrono::milliseconds>(
-                            std::chrono::system_clock::now().time_since_epoch())
-                            .count();
+    const auto now_ms = WallNow();
     for (const auto& item : list.as_array()) {
       const std::int64_t expires_ms = item.at("expires_ms").to_number<std::int64_t>();
       const bool over = expires_ms != 0 && expires_ms <= now_ms;
@@ -315,8 +315,9 @@ void AddToken(CLI::App& app, CliContext& context) {
   auto* revoke = token->add_subcommand("revoke", "Revoke a token");
   auto id = std::make_shared<std::string>();
   revoke->add_option("ID", *id, "as 'token ls' shows it")->required();
-  revoke->callback(
-      [&context, id] { PrintNote(context, context.Call("DELETE", "/v1/tokens/" + PercentEncode(*id), "")); });
+  revoke->callback([&context, id] {
+    PrintNote(context, context.Call("DELETE", "/v1/tokens/" + PercentEncoded(*id), ""));
+  });
 }
 
 }  // namespace
@@ -337,7 +338,7 @@ void AddChangeVerbs(CLI::App& app, CliContext& context) {
   rm->callback([&context, stacks] {
     RequireAll(context, *stacks, "/v1/stacks", "stack");
     for (const auto& stack : *stacks)
-      PrintNote(context, context.Call("DELETE", "/v1/stacks/" + PercentEncode(stack), ""));
+      PrintNote(context, context.Call("DELETE", "/v1/stacks/" + PercentEncoded(stack), ""));
   });
 
   AddDrainVerb(app, context);
@@ -357,7 +358,7 @@ void AddNodeVerbs(CLI::App& nodes, CliContext& context) {
   rm->callback([&context, names, force, yes] {
     for (const auto& name : *names) {
       PrintNote(context, context.Call("DELETE",
-                                      "/v1/nodes/" + PercentEncode(name) +
+                                      "/v1/nodes/" + PercentEncoded(name) +
                                           FlagQuery({{"force", *force}, {"confirm", *yes}}),
                                       ""));
     }
@@ -367,7 +368,7 @@ void AddNodeVerbs(CLI::App& nodes, CliContext& context) {
   auto box = std::make_shared<std::string>();
   restored->add_option("NODE", *box, "name, id or address")->required();
   restored->callback([&context, box] {
-    PrintNote(context, context.Call("POST", "/v1/nodes/" + PercentEncode(*box) + "/restored", ""));
+    PrintNote(context, context.Call("POST", "/v1/nodes/" + PercentEncoded(*box) + "/restored", ""));
   });
 }
 

@@ -308,7 +308,5 @@ TEST(Nodes, NamesakesAreToldApartAndTheDrainedAreMarked) {
             R"({"id":"2a2b2c2d2e","name":"other","state":"left","drained":true}])");
 }
 
-TEST(Encoding, PathsSurviveAnyName) { EXPECT_EQ(PercentEncode("a/b c?é"), "a%2Fb%20c%3F%C3%A9"); }
-
 }  // namespace
 }  // namespace hs

@@ -12,6 +12,7 @@
 #include "app/cli/access/saved_contexts.h"
 #include "app/cli/box_choice.h"
 #include "app/cli/words.h"
+#include "base/encoding.h"
 
 extern char** environ;
 
@@ -106,16 +107,6 @@ Result<HttpTarget> TargetOf(const CliOptions& options, const Environment& enviro
   const std::string address = options.context.empty() ? Lookup(environment, "HOMEOSTAT_ADDR") : "";
   if (!address.empty()) return FromAddress(address, options, environment, "HOMEOSTAT_ADDR");
   return SocketIn(DefaultDataDir(environment, ::geteuid() == 0));
-}
-
-std::string PercentEncode(std::string_view text) {
-  std::string out;
-  for (const char c : text) {
-    const bool plain = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') ||
-                       c == '-' || c == '.' || c == '_' || c == '~';
-    out += plain ? std::string(1, c) : fmt::format("%{:02X}", static_cast<unsigned char>(c));
-  }
-  return out;
 }
 
 std::string ErrorText(const HttpReply& reply) {
@@ -260,7 +251,7 @@ std::string CliContext::Call(const std::string& method, const std::string& targe
 
 std::optional<ServiceInStack> CliContext::FindService(const std::string& word) {
   HttpCall call;
-  call.target = "/v1/inspect/" + PercentEncode(word);
+  call.target = "/v1/inspect/" + PercentEncoded(word);
   const HttpReply reply = Raw(call);
   if (reply.status == 404) return std::nullopt;
   if (reply.status != 200) throw CliError(ErrorText(reply));

@@ -36,9 +36,6 @@ Result<HttpTarget> TargetOf(const CliOptions& options, const Environment& enviro
 // /var/lib/homeostat for root, else ~/.local/share/homeostat.
 std::string DefaultDataDir(const Environment& environment, bool is_root);
 
-// For a part of a path or a query.
-std::string PercentEncode(std::string_view text);
-
 struct ServiceInStack {
   std::string service;
   std::string stack;

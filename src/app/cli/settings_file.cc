@@ -7,17 +7,12 @@
 #include <fstream>
 #include <sstream>
 
+#include "base/text.h"
+
 namespace hs {
 namespace {
 
 constexpr std::size_t kFileMax = 1 << 20;
-
-std::string Trim(std::string_view text) {
-  constexpr std::string_view kBlanks = " \t\r";
-  const std::size_t first = text.find_first_not_of(kBlanks);
-  if (first == std::string_view::npos) return "";
-  return std::string(text.substr(first, text.find_last_not_of(kBlanks) - first + 1));
-}
 
 // A '#' inside a word belongs to the value.
 std::string WithoutComment(const std::string& line) {
@@ -40,10 +35,10 @@ class Reader {
       : path_(std::move(path)), verb_(verb), places_(places) {}
 
   void TakeLine(int number, const std::string& line) {
-    const std::string text = Trim(WithoutComment(line));
+    const std::string text(Trim(WithoutComment(line)));
     if (text.empty()) return;
     const std::size_t equals = text.find('=');
-    const std::string name = Trim(text.substr(0, equals));
+    const std::string name(Trim(text.substr(0, equals)));
     const std::string place = fmt::format("{}:{}: {}", path_, number, Printable(name));
     if (equals == std::string::npos || name.empty())
       return Complain(place, "is not a setting: write NAME = VALUE");
@@ -52,7 +47,7 @@ class Reader {
       return Complain(place, fmt::format("there is no such setting; 'homeostat help {}' lists them as flags",
                                          verb_.get_name()));
     }
-    const std::string value = Trim(text.substr(equals + 1));
+    const std::string value(Trim(text.substr(equals + 1)));
     if (value.empty()) return Complain(place, "has no value; write one, or take the line out");
     if (!lines_.contains(option) && option->count() > 0) return;  // the command line has it
     if (option->get_expected_max() <= 1 && lines_.contains(option))

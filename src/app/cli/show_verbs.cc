@@ -3,7 +3,6 @@
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
-#include <chrono>
 
 #include "api/find.h"
 #include "api/json.h"
@@ -14,6 +13,8 @@
 #include "app/cli/verbs.h"
 #include "app/cli/why/why_data.h"
 #include "app/cli/words.h"
+#include "base/encoding.h"
+#include "runtime/os/clock.h"
 
 namespace hs {
 namespace {
@@ -43,8 +44,7 @@ void ShowList(CliContext& context, const std::string& body, std::initializer_lis
 void ShowTable(CliContext& context, const std::string& target, std::initializer_list<Column> columns) {
   const std::string body = context.Get(target);
   if (context.options.json) return PrintLine(body);
-  const auto now = std::chrono::duration_cast<std::chrono::milliseconds>(
-      std::chrono::system_clock::now().time_since_epoch());
+  const WallMs now = WallNow();
   json::value rows = ParseBody(body);
   for (json::value& row : rows.as_array()) {
     json::object& cells = row.as_object();
@@ -52,7 +52,7 @@ void ShowTable(CliContext& context, const std::string& target, std::initializer_
       return cells.contains(key) && cells.at(key) == json::value(true);
     };
     const WallMs since = cells.contains("since_ms") ? cells.at("since_ms").to_number<WallMs>() : 0;
-    if (since > 0) cells["age"] = JsonText(AgeText(now.count() - since));
+    if (since > 0) cells["age"] = JsonText(AgeText(now - since));
     if (is_set("failed")) cells["note"] = "rollout failed";
     if (is_set("stopped")) cells["note"] = "stopped";
     for (const char* key : {"stack", "image", "ports", "age"}) {
@@ -83,7 +83,7 @@ void ShowLinks(CliContext& context) {
   for (const auto& node : nodes.as_array()) {
     const std::string state = Word(node, "state");
     if (state != "alive" && state != "suspect") continue;
-    const auto rows = ParseBody(context.Get("/v1/links?node=" + PercentEncode(Word(node, "id"))));
+    const auto rows = ParseBody(context.Get("/v1/links?node=" + PercentEncoded(Word(node, "id"))));
     for (json::value row : rows.as_array()) {
       auto* ms = row.as_object().if_contains("round_trip_ms");
       if (ms != nullptr && !context.options.json)
@@ -143,7 +143,7 @@ std::string LosingLines(CliContext& context) {
       return number == nullptr || !number->is_number() ? 0.0 : number->to_number<double>();
     };
     if (rate("refused_s") + rate("errors_s") <= 0) continue;
-    call.target = "/v1/why/" + PercentEncode(Word(service, "service"));
+    call.target = "/v1/why/" + PercentEncoded(Word(service, "service"));
     const HttpReply why = context.Raw(call);
     const json::value answer = why.status == 200 ? ParseBody(why.body) : json::value();
     if (CodeIn(answer, "cause") == ReasonCode::kLosesRequests)
@@ -224,11 +224,10 @@ void ShowStatus(CliContext& context, bool check) {
 }
 
 void ShowWhy(CliContext& context, const std::string& subject, const std::string& at) {
-  std::string target = subject.empty() ? "/v1/why" : "/v1/why/" + PercentEncode(subject);
+  std::string target = subject.empty() ? "/v1/why" : "/v1/why/" + PercentEncoded(subject);
   if (!at.empty()) {
-    const auto now = std::chrono::duration_cast<std::chrono::milliseconds>(
-        std::chrono::system_clock::now().time_since_epoch());
-    const auto then = ParseSince(at, now.count());
+    const WallMs now = WallNow();
+    const auto then = ParseSince(at, now);
     if (!then) throw CliError("--at: " + then.error().message);
     target += fmt::format("?at_ms={}", *then);
   }
@@ -278,7 +277,7 @@ void AddShowVerbs(CLI::App& app, CliContext& context) {
   auto service = std::make_shared<std::string>();
   ps->add_option("SERVICE", *service, "only this service");
   ps->callback([&context, service] {
-    ShowTable(context, service->empty() ? "/v1/replicas" : "/v1/replicas?service=" + PercentEncode(*service),
+    ShowTable(context, service->empty() ? "/v1/replicas" : "/v1/replicas?service=" + PercentEncoded(*service),
               {{"REPLICA", "replica"},
                {"NODE", "node"},
                {"STATE", "state"},
@@ -321,7 +320,7 @@ void AddShowVerbs(CLI::App& app, CliContext& context) {
   inspect->add_flag("--show-secrets", *secrets, "show what looks like a password, token or key too");
   inspect->callback([&context, thing, secrets] {
     PrintLine(IndentedOnTerminal(
-        context.Get("/v1/inspect/" + PercentEncode(*thing) + (*secrets ? "?secrets=1" : ""))));
+        context.Get("/v1/inspect/" + PercentEncoded(*thing) + (*secrets ? "?secrets=1" : ""))));
   });
   app.add_subcommand("version", "The version of this program")->callback([&context] {
     PrintLine(context.options.json ? std::string("{\"version\":\"" HS_VERSION "\"}")

@@ -8,19 +8,13 @@
 #include <optional>
 #include <string>
 
+#include "base/text.h"
+
 namespace hs {
 namespace {
 
 constexpr WallMs kDayMs = 24 * 3600 * 1000;
 constexpr std::int64_t kSpanMax = 100'000'000;  // what is more is a time, as JSON has it
-
-std::string Lower(std::string_view text) {
-  std::string out;
-  for (const char c : text) out += c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-  while (!out.empty() && out.back() == ' ') out.pop_back();
-  out.erase(0, std::min(out.find_first_not_of(' '), out.size()));
-  return out;
-}
 
 bool IsDigit(char c) { return c >= '0' && c <= '9'; }
 
@@ -169,12 +163,12 @@ std::optional<WallMs> Moment(std::string_view text, WallMs now_ms) {
 }  // namespace
 
 Result<std::int64_t> ParseSpan(std::string_view text) {
-  if (const auto span = SpanSeconds(Lower(text))) return *span;
+  if (const auto span = SpanSeconds(Lower(Trim(text, " ")))) return *span;
   return BadInput(fmt::format("'{}' is not a duration; write 90s, 15m, 2h or 3d", text));
 }
 
 Result<WallMs> ParseSince(std::string_view text, WallMs now_ms) {
-  std::string words = Lower(text);
+  std::string words = Lower(Trim(text, " "));
   if (words == "now") return now_ms;
   if (words.size() >= 10 && std::ranges::all_of(words, IsDigit)) {
     std::int64_t number = 0;
@@ -184,7 +178,8 @@ Result<WallMs> ParseSince(std::string_view text, WallMs now_ms) {
   constexpr std::string_view kAgo = " ago";
   const bool ago = words.ends_with(kAgo);
   if (ago) words.resize(words.size() - kAgo.size());
-  if (const auto span = SpanSeconds(Lower(words))) return std::max<WallMs>(0, now_ms - *span * 1000);
+  if (const auto span = SpanSeconds(Lower(Trim(words, " "))))
+    return std::max<WallMs>(0, now_ms - *span * 1000);
   if (const auto moment = ago ? std::nullopt : Moment(words, now_ms)) return *moment;
   return BadInput(fmt::format(
       "'{}' is not a time; write 15m, 14:02, \"yesterday 14:02\" or 2026-11-22T08:00:00, which are in UTC",

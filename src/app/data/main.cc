@@ -8,7 +8,6 @@
 
 #include <csignal>
 #include <cstdio>
-#include <fstream>
 #include <thread>
 
 #include "core/data/emptying.h"
@@ -21,23 +20,19 @@
 #include "runtime/data/talk/hand_over.h"
 #include "runtime/jobs/job_handler.h"
 #include "runtime/os/fd.h"
+#include "runtime/os/files.h"
 #include "runtime/transport/tls.h"
 #include "wire/data/world_codec.h"
 
 namespace hs {
 namespace {
 
-std::string ReadText(const std::string& path) {
-  std::ifstream file(path, std::ios::binary);
-  return {std::istreambuf_iterator<char>(file), {}};
-}
-
 // Only what TLS needs. The agent alone has the rest, and counts its starts.
 Identity ReadIdentity(const std::string& dir) {
   Identity identity;
-  identity.node_key_pem = ReadText(dir + "/node.key");
-  identity.node_certificate_pem = ReadText(dir + "/node.crt");
-  identity.authority.certificate_pem = ReadText(dir + "/ca.crt");
+  identity.node_key_pem = ReadFile(dir + "/node.key").value_or("");
+  identity.node_certificate_pem = ReadFile(dir + "/node.crt").value_or("");
+  identity.authority.certificate_pem = ReadFile(dir + "/ca.crt").value_or("");
   return identity;
 }
 

@@ -16,6 +16,7 @@
 #include "app/install/shell.h"
 #include "app/install/verbs.h"
 #include "app/install/watch.h"
+#include "base/encoding.h"
 #include "core/install/plans.h"
 
 namespace hs::install {
@@ -40,7 +41,7 @@ class OneToken {
   OneToken& operator=(const OneToken&) = delete;
   ~OneToken() {
     try {
-      context_.Call("DELETE", "/v1/tokens/" + PercentEncode(Word(made_, "id")), "");
+      context_.Call("DELETE", "/v1/tokens/" + PercentEncoded(Word(made_, "id")), "");
     } catch (const CliError& error) {
       PrintError(fmt::format("homeostat: token {} was not revoked, and expires within 30 minutes: {}\n",
                              Word(made_, "id"), error.what()));
@@ -158,7 +159,7 @@ class Adder {
     if (!answer->contains("error")) return node_id;
     // The cluster let the node in, and the box has erased it again.
     if (!node_id.empty())
-      (void)context_.Raw({.method = "DELETE", .target = "/v1/nodes/" + PercentEncode(node_id) + "?force=1"});
+      (void)context_.Raw({.method = "DELETE", .target = "/v1/nodes/" + PercentEncoded(node_id) + "?force=1"});
     throw CliError(ValueOf(*answer, "error"));
   }
 

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "app/install/texts.h"
+#include "base/encoding.h"
 #include "core/install/ssh_target.h"
 #include "runtime/os/fd.h"
 
@@ -21,12 +22,6 @@ constexpr int kSshFailed = 255;
 constexpr Duration kActionTimeMax = 1h;
 // A socket's path has at most 107 bytes, and ssh adds 17 to it.
 constexpr std::size_t kSocketFolderBytesMax = 80;
-
-std::string QuotedForShell(std::string_view text) {
-  std::string quoted = "'";
-  for (const char c : text) quoted += c == '\'' ? std::string("'\\''") : std::string(1, c);
-  return quoted + "'";
-}
 
 std::string LastLineOf(std::string_view text) {
   text = text.substr(0, text.find_last_not_of("\r\n .") + 1);

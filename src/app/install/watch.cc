@@ -8,6 +8,7 @@
 
 #include "app/cli/times.h"
 #include "app/cli/words.h"
+#include "base/encoding.h"
 #include "core/install/ssh_target.h"
 #include "wire/released/reasons.h"
 
@@ -42,7 +43,7 @@ ClusterSeen SeeCluster(CliContext& context) {
 }
 
 AgentSeen SeeAgent(CliContext& context, const std::string& node_id) {
-  const json::value node = ParseBody(context.Get("/v1/inspect/" + PercentEncode(node_id)));
+  const json::value node = ParseBody(context.Get("/v1/inspect/" + PercentEncoded(node_id)));
   return {Word(node, "version"), node.at("boot").to_number<std::uint64_t>()};
 }
 

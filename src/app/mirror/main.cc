@@ -9,9 +9,9 @@
 #include <filesystem>
 
 #include "runtime/crypto/openssl_setup.h"
-#include "runtime/mirror/fence/small_files.h"
 #include "runtime/mirror/program.h"
 #include "runtime/mirror/tasks.h"
+#include "runtime/os/files.h"
 
 namespace hs::mirror {
 namespace {

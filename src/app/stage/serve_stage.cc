@@ -16,6 +16,7 @@
 
 #include "app/stage/stage_backend.h"
 #include "runtime/http/server.h"
+#include "runtime/os/clock.h"
 #include "runtime/transport/sockets.h"
 #include "runtime/transport/tls_acceptor.h"
 
@@ -32,12 +33,6 @@ constexpr Duration kStepMax = 200ms;  // a computer that cannot keep up plays mo
 constexpr WallMs kBefore = 60'000;    // so long ago it began: what happens until all run is past then
 constexpr Duration kSettle = 120s;
 constexpr const char* kHelp = "kill BOX and start BOX play a failure and its end; Ctrl-C ends it all";
-
-WallMs WallNow() {
-  return std::chrono::duration_cast<std::chrono::milliseconds>(
-             std::chrono::system_clock::now().time_since_epoch())
-      .count();
-}
 
 // Gone with this object, and with it what lies in it.
 class Scratch {

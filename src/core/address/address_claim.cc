@@ -2,9 +2,8 @@
 
 #include <fmt/format.h>
 
-#include <charconv>
-
 #include "base/hash.h"
+#include "base/text.h"
 
 namespace hs {
 namespace {
@@ -12,12 +11,6 @@ namespace {
 // A claim is ADDRESS:VERSION:, a letter, a term, and '!' where it is untold: 5d41402a:07f3:h2!
 std::string ClaimPrefix(const IpAddress& ip) {
   return fmt::format("{:08x}:", static_cast<std::uint32_t>(Hash64(ip.ToString())));
-}
-
-template <typename Number>
-bool ReadClaimNumber(std::string_view text, Number& number, int base) {
-  const auto read = std::from_chars(text.data(), text.data() + text.size(), number, base);
-  return read.ec == std::errc() && read.ptr == text.data() + text.size();
 }
 
 }  // namespace
@@ -38,8 +31,8 @@ std::optional<AddressClaim> ClaimOf(const Labels& labels, const IpAddress& ip) {
   AddressClaim claim;
   claim.untold = text.ends_with('!');
   if (claim.untold) text.remove_suffix(1);
-  if (text.size() < 7 || text[4] != ':' || !ReadClaimNumber(text.substr(0, 4), claim.version, 16) ||
-      !ReadClaimNumber(text.substr(6), claim.term, 16))
+  if (text.size() < 7 || text[4] != ':' || !ReadInteger(text.substr(0, 4), claim.version, 16) ||
+      !ReadInteger(text.substr(6), claim.term, 16))
     return std::nullopt;
   claim.state = static_cast<ClaimState>(text[5]);
   if (ReasonOf(claim.state).empty()) return std::nullopt;

@@ -7,6 +7,8 @@
 #include <string_view>
 #include <utility>
 
+#include "base/encoding.h"
+
 namespace hs {
 namespace {
 
@@ -54,12 +56,6 @@ bool HasLoneBar(std::string_view text) {
   return false;
 }
 
-std::string SingleQuoted(std::string_view text) {
-  std::string quoted = "'";
-  for (const char c : text) quoted += c == '\'' ? std::string("'\\''") : std::string(1, c);
-  return quoted + "'";
-}
-
 // If the word after these is a script: the options that bash needs to run it in the same way.
 std::optional<std::string> OptionsOfScriptAfter(const std::vector<std::string>& words) {
   if (words.empty()) return std::nullopt;
@@ -74,7 +70,7 @@ std::optional<std::string> OptionsOfScriptAfter(const std::vector<std::string>& 
     if (IsAmong(kPosixShells, ProgramIn(words[at]))) return options;
     const bool is_value = at > 0 && words[at - 1].starts_with('-') && words[at - 1].ends_with('o');
     if (!words[at].starts_with('-') && !is_value) break;
-    options.insert(0, SingleQuoted(words[at]) + " ");
+    options.insert(0, QuotedForShell(words[at]) + " ");
   }
   return std::nullopt;
 }
@@ -274,7 +270,7 @@ class PipelineScanner {
     // A value with quotes in it must not be filled into a script that is quoted once more.
     if (!inner.changed || (inner.has_unchecked_pipe && script->contains(kOuterVariable))) return false;
     bool in_name = false;
-    for (const char c : SingleQuoted(inner.text)) {
+    for (const char c : QuotedForShell(inner.text)) {
       if (c == kOuterVariable) in_name = !in_name;
       List().command += c != kOuterVariable ? std::string(1, c) : in_name ? "'\"${" : "}\"'";
     }
@@ -329,7 +325,7 @@ std::string FailingAtTheEnd(const std::string& call) {
 std::string RequiringPipefail(const std::string& options, const std::string& script) {
   return "if (set -o pipefail) 2>/dev/null; then set -o pipefail\n"
          "elif command -v bash >/dev/null; then exec bash -o pipefail " +
-         options + " " + SingleQuoted(script) +
+         options + " " + QuotedForShell(script) +
          " \"$0\" \"$@\"\n"
          "else echo 'this shell has no pipefail, so a failure in this pipe would go unnoticed: install bash, "
          "or use only plain pipes like a | b' >&2; exit 1\nfi\n" +
@@ -343,7 +339,7 @@ CheckedScript CheckScript(const std::string& script, const std::string& options,
     return {RequiringPipefail(options, script), true};  // it looks after its pipes itself
   auto scanned = script.contains(kUndecided) ? std::nullopt : PipelineScanner(script, failure).Scan();
   if (!scanned) {
-    const std::string trapped = FailingAtTheEnd("eval " + SingleQuoted(std::string(kBashTrap) + script));
+    const std::string trapped = FailingAtTheEnd("eval " + QuotedForShell(std::string(kBashTrap) + script));
     return {RequiringPipefail(options, sticky ? trapped : script), true, true};
   }
   if (!scanned->changed) return {script, false, scanned->has_unchecked_pipe};

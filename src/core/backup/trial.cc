@@ -4,6 +4,7 @@
 #include <chrono>
 #include <utility>
 
+#include "base/text.h"
 #include "core/volumes/paths.h"
 
 namespace hs {
@@ -14,12 +15,6 @@ constexpr Duration kTrialRetry = 1h;
 constexpr Duration kTrialClocksApart = 1min;
 constexpr Duration kTrialHealthyFor = 2s;
 constexpr Duration kTrialPatienceMin = 10s;
-
-std::string_view TakeNoteWord(std::string_view& text) {
-  const std::string_view word = text.substr(0, text.find(' '));
-  text.remove_prefix(std::min(text.size(), word.size() + 1));
-  return word;
-}
 
 void ConfineMounts(std::vector<Mount>& mounts) {
   std::erase_if(mounts, [](const Mount& mount) {
@@ -101,12 +96,12 @@ VolumeDoc NoteOfTrial(const std::string& volume, NodeId box, const TrialResult& 
 std::optional<TrialResult> TrialInNote(const VolumeDoc* note) {
   if (note == nullptr) return std::nullopt;
   std::string_view text = note->copy;
-  const std::string_view word = TakeNoteWord(text);
+  const std::string_view word = TakeUpTo(text, ' ');
   TrialResult result;
   for (const TrialOutcome outcome : {TrialOutcome::kPassed, TrialOutcome::kUnchecked}) {
     if (word == ToString(outcome)) result.outcome = outcome;
   }
-  result.copy = TakeNoteWord(text);
+  result.copy = TakeUpTo(text, ' ');
   result.cause = text;
   result.at_ms = note->copied_ms;
   return result;

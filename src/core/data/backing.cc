@@ -4,6 +4,7 @@
 #include <charconv>
 
 #include "base/hash.h"
+#include "base/text.h"
 
 namespace hs {
 namespace {
@@ -21,13 +22,6 @@ bool IsHexDigitOfUpload(char c) { return (c >= '0' && c <= '9') || (c >= 'a' && 
 std::string Hex(std::uint64_t number) {
   char text[16];
   return {text, std::to_chars(text, text + sizeof text, number, 16).ptr};
-}
-
-std::optional<std::uint64_t> Number(std::string_view text, int base) {
-  std::uint64_t number = 0;
-  const auto [end, failure] = std::from_chars(text.data(), text.data() + text.size(), number, base);
-  if (failure != std::errc() || end != text.data() + text.size()) return std::nullopt;
-  return number;
 }
 
 // Other bytes than the plain ones become _XX. A `_` stays unless it would be read as such; so do slashes between folders.
@@ -55,7 +49,7 @@ std::string ReadWritten(std::string_view key) {
   std::string name;
   for (std::size_t i = 0; i < key.size(); ++i) {
     if (key[i] == '_' && i + 2 < key.size() && IsHexDigit(key[i + 1]) && IsHexDigit(key[i + 2])) {
-      name += static_cast<char>(Number(key.substr(i + 1, 2), 16).value_or(0));
+      name += static_cast<char>(ParseInteger<std::uint64_t>(key.substr(i + 1, 2), 16).value_or(0));
       i += 2;
     } else {
       name += key[i];
@@ -118,9 +112,9 @@ std::optional<FoundInStore> ReadStoreKey(std::string_view key, std::uint64_t siz
     at = dot + 1;
   }
   if (words.size() != 4 && words.size() != 5) return std::nullopt;
-  const auto major = Number(words[0], 16);
-  const auto minor = Number(words[1], 16);
-  const auto copies = Number(words[2], 10);
+  const auto major = ParseInteger<std::uint64_t>(words[0], 16);
+  const auto minor = ParseInteger<std::uint64_t>(words[1], 16);
+  const auto copies = ParseInteger<std::uint64_t>(words[2], 10);
   const auto digest = Digest::FromHex(words[3]);
   if (!major || !minor || !copies || *copies == 0 || *copies > kCopiesMax || !digest) return std::nullopt;
   FoundInStore found;
@@ -147,7 +141,8 @@ std::optional<ObjectRecord> ReadPartKey(std::string_view key) {
   if (!key.starts_with(kPartsPrefix) || slash <= kPartsPrefix.size()) return std::nullopt;
   const std::string_view name = key.substr(0, slash);
   const std::string_view upload = UploadOf(name);
-  const auto number = Number(name.substr(std::min(kPartsPrefix.size() + upload.size() + 1, name.size())), 10);
+  const auto number = ParseInteger<std::uint64_t>(
+      name.substr(std::min(kPartsPrefix.size() + upload.size() + 1, name.size())), 10);
   const auto digest = Digest::FromHex(key.substr(slash + 1));
   const bool ours = !upload.empty() && std::ranges::all_of(upload, IsHexDigitOfUpload) && number && digest &&
                     name == PartName(upload, static_cast<std::uint32_t>(*number));

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/text.h"
+
 namespace hs {
 namespace {
 
@@ -80,12 +82,9 @@ Result<void> CheckObjectName(std::string_view name) {
   if (!IsPlainText(name)) return BadInput("the name holds control characters, or is no UTF-8 text");
   const std::string quoted = "'" + std::string(name) + "'";
   if (name.front() == '/') return BadInput(quoted + " begins with a slash; leave that out");
-  for (std::size_t start = 0; start <= name.size();) {
-    const std::size_t end = std::min(name.find('/', start), name.size());
-    const std::string_view folder = name.substr(start, end - start);
+  for (const std::string_view folder : Split(name, '/')) {
     if (folder == "." || folder == "..")
       return BadInput(quoted + ": '" + std::string(folder) + "' is no folder here");
-    start = end + 1;
   }
   if (name.front() == '.')
     return BadInput(quoted + " begins with a dot, as only the cluster's own names do: put it into a folder");

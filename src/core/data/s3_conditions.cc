@@ -4,16 +4,16 @@
 #include <charconv>
 #include <chrono>
 
+#include "base/text.h"
+
 namespace hs::s3 {
 namespace {
 
 // `weak`: W/"x" counts as "x".
 bool NamesEtag(std::string_view list, std::string_view etag, bool weak) {
   while (!list.empty()) {
-    std::string_view one = list.substr(0, list.find(','));
-    list.remove_prefix(std::min(one.size() + 1, list.size()));
-    while (one.starts_with(' ')) one.remove_prefix(1);
-    while (one.ends_with(' ')) one.remove_suffix(1);
+    std::string_view one = TakeUpTo(list, ',');
+    one = Trim(one, " ");
     if (one == "*") return true;
     if (weak && one.starts_with("W/")) one.remove_prefix(2);
     if (one.size() >= 2 && one.starts_with('"') && one.ends_with('"')) one = one.substr(1, one.size() - 2);

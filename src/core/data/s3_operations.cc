@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <array>
 
+#include "base/text.h"
+
 namespace hs::s3 {
 namespace {
 
@@ -85,22 +87,16 @@ constexpr OperationRow kOperationRows[] = {
 };
 // clang-format on
 
-std::string_view TakeWord(std::string_view& text, char separator) {
-  const std::string_view word = text.substr(0, text.find(separator));
-  text.remove_prefix(std::min(word.size() + 1, text.size()));
-  return word;
-}
-
 bool IsListed(std::string_view list, std::string_view name, std::string_view value) {
   while (!list.empty()) {
-    std::string_view values = TakeWord(list, ' ');
+    std::string_view values = TakeUpTo(list, ' ');
     const bool any = values.find('=') == std::string_view::npos;
-    const std::string_view listed = TakeWord(values, '=');
+    const std::string_view listed = TakeUpTo(values, '=');
     if (listed.ends_with('*') ? !name.starts_with(listed.substr(0, listed.size() - 1)) : name != listed)
       continue;
     if (any) return true;
     do {
-      if (TakeWord(values, '|') == value) return true;
+      if (TakeUpTo(values, '|') == value) return true;
     } while (!values.empty());
   }
   return false;
@@ -130,8 +126,7 @@ void MoveSignedQuery(Query& query, Headers& headers) {
     for (const char* key : {"AWSAccessKeyId", "Signature", "Expires"}) query.erase(key);
   }
   for (auto it = query.begin(); it != query.end();) {
-    std::string name = it->first;
-    for (char& c : name) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c;
+    std::string name = Lower(it->first);
     // A line break would end the header when it is sent back. Such a key stays, and is refused.
     if (!name.starts_with("x-amz-") || (name + it->second).find_first_of("\r\n") != std::string::npos) {
       ++it;

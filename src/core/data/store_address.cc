@@ -1,19 +1,16 @@
 #include "core/data/store_address.h"
 
 #include <algorithm>
-#include <cctype>
+
+#include "base/text.h"
 
 namespace hs {
 namespace {
 
+constexpr std::string_view kKeyFileBlanks = " \t\r\v\f";
+
 constexpr std::string_view kScheme = "s3://";
 constexpr std::size_t kPrefixMax = 200;
-
-std::string_view Trimmed(std::string_view text) {
-  while (!text.empty() && std::isspace(static_cast<unsigned char>(text.front())) != 0) text.remove_prefix(1);
-  while (!text.empty() && std::isspace(static_cast<unsigned char>(text.back())) != 0) text.remove_suffix(1);
-  return text;
-}
 
 bool IsPlain(char c) {
   return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' || c == '.' ||
@@ -27,17 +24,15 @@ Result<StoreKeys> ReadStoreKeys(std::string_view text) {
   std::string profile_token;
   bool profile_has_key = false;
   while (!text.empty()) {
-    const std::string_view line = text.substr(0, text.find('\n'));
-    text.remove_prefix(std::min(line.size() + 1, text.size()));
-    if (Trimmed(line).starts_with('[')) {
+    const std::string_view line = TakeUpTo(text, '\n');
+    if (Trim(line, kKeyFileBlanks).starts_with('[')) {
       profile_token.clear();
       profile_has_key = false;
     }
     const std::size_t equals = line.find('=');
     if (equals == std::string_view::npos) continue;
-    std::string name(Trimmed(line.substr(0, equals)));
-    std::ranges::transform(name, name.begin(), [](unsigned char c) { return std::tolower(c); });
-    const std::string value(Trimmed(line.substr(equals + 1)));
+    std::string name = Lower(Trim(line.substr(0, equals), kKeyFileBlanks));
+    const std::string value(Trim(line.substr(equals + 1), kKeyFileBlanks));
     if (name == "aws_access_key_id") {
       keys.id = value;
       profile_has_key = true;

@@ -1,10 +1,10 @@
 #include "core/firewall/ruleset.h"
 
 #include <algorithm>
-#include <charconv>
 #include <map>
 
 #include "base/endpoint.h"
+#include "base/text.h"
 
 namespace hs::firewall {
 namespace {
@@ -12,23 +12,15 @@ namespace {
 using Of = Match::Of;
 using Action = Rule::Action;
 
+// Without an empty last part.
 std::vector<std::string_view> SplitAt(std::string_view text, char separator) {
-  std::vector<std::string_view> parts;
-  while (!text.empty()) {
-    const std::size_t end = std::min(text.find(separator), text.size());
-    parts.push_back(text.substr(0, end));
-    text.remove_prefix(std::min(end + 1, text.size()));
-  }
+  std::vector<std::string_view> parts = Split(text, separator);
+  if (parts.back().empty()) parts.pop_back();
   return parts;
 }
 
 // Without the blanks, quotes and braces around it.
-std::string Bare(std::string_view text) {
-  constexpr std::string_view kAround = " \"{}";
-  const std::size_t first = text.find_first_not_of(kAround);
-  if (first == std::string_view::npos) return {};
-  return std::string(text.substr(first, text.find_last_not_of(kAround) - first + 1));
-}
+std::string Bare(std::string_view text) { return std::string(Trim(text, " \"{}")); }
 
 // Text in quotes or braces is one word.
 class Words {
@@ -63,8 +55,7 @@ std::optional<std::uint32_t> ReadNumber(std::string_view text, bool address) {
     for (std::size_t i = 12; i < 16; ++i) number = number << 8 | ip->bytes[i];
     return number;
   }
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (error != std::errc{} || end != text.data() + text.size()) return std::nullopt;
+  if (!ReadInteger(text, number)) return std::nullopt;
   return number;
 }
 
@@ -95,7 +86,7 @@ Match ReadMatch(Of of, bool negated, std::string_view values) {
       if (value.back() == '+') value.back() = '*';
       match.names.push_back(value);
     } else {
-      for (char& c : value) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+      value = Lower(value);
       match.names.push_back(value);
     }
   }

@@ -2,9 +2,10 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <optional>
 #include <utility>
+
+#include "base/text.h"
 
 namespace hs::install {
 namespace {
@@ -34,8 +35,7 @@ std::optional<std::array<unsigned, 3>> NumbersOf(std::string_view version) {
   std::string_view rest = ReleaseOf(version);
   for (unsigned& number : numbers) {
     const std::string_view part = rest.substr(0, rest.find('.'));
-    const auto [end, failure] = std::from_chars(part.data(), part.data() + part.size(), number);
-    if (failure != std::errc() || end != part.data() + part.size()) return std::nullopt;
+    if (!ReadInteger(part, number)) return std::nullopt;
     rest.remove_prefix(std::min(rest.size(), part.size() + 1));
   }
   return numbers;

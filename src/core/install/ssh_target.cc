@@ -3,8 +3,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 #include <cstdint>
+
+#include "base/text.h"
 
 namespace hs::install {
 namespace {
@@ -20,8 +21,7 @@ bool IsSshWord(std::string_view word, std::string_view more) {
 
 bool IsPort(std::string_view text) {
   std::uint16_t port = 0;
-  const auto [end, failure] = std::from_chars(text.data(), text.data() + text.size(), port);
-  return failure == std::errc() && end == text.data() + text.size() && port != 0;
+  return ReadInteger(text, port) && port != 0;
 }
 
 std::string_view WithoutBrackets(std::string_view host) {

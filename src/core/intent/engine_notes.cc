@@ -1,9 +1,9 @@
 #include "core/intent/engine_notes.h"
 
 #include <algorithm>
-#include <charconv>
 #include <string_view>
 
+#include "base/text.h"
 #include "core/intent/keys.h"
 
 namespace hs {
@@ -13,18 +13,11 @@ constexpr std::size_t kRosterSeatsMax = 16;
 
 std::string RosterNames(Engine engine) { return engine == Engine::kEtcd ? ".engine-etcd." : ".engine-bus."; }
 
-std::string_view TakeRosterWord(std::string_view& text) {
-  const std::string_view word = text.substr(0, text.find(' '));
-  text.remove_prefix(std::min(text.size(), word.size() + 1));
-  return word;
-}
-
 template <typename Field>
 bool TakeRosterNumber(std::string_view& text, std::uint64_t max, Field& field) {
-  const std::string_view word = TakeRosterWord(text);
+  const std::string_view word = TakeUpTo(text, ' ');
   std::uint64_t number = 0;
-  const auto [end, error] = std::from_chars(word.data(), word.data() + word.size(), number);
-  if (error != std::errc{} || end != word.data() + word.size() || number > max) return false;
+  if (!ReadInteger(word, number) || number > max) return false;
   field = static_cast<Field>(number);
   return true;
 }
@@ -76,7 +69,7 @@ std::optional<Roster> ReadRoster(const Document& document) {
     Seat& seat = roster.seats.emplace_back();
     if (roster.seats.size() > kRosterSeatsMax || !TakeRosterNumber(text, roster.number_last, seat.number))
       return std::nullopt;
-    const auto box = NodeId::FromHex(TakeRosterWord(text));
+    const auto box = NodeId::FromHex(TakeUpTo(text, ' '));
     if (!box || !TakeRosterNumber(text, 1, seat.votes)) return std::nullopt;
     seat.box = *box;
   }

@@ -1,8 +1,8 @@
 #include "core/intent/keys.h"
 
 #include <algorithm>
-#include <charconv>
 
+#include "base/text.h"
 #include "core/model/format.h"
 
 namespace hs {
@@ -18,8 +18,7 @@ bool IsLetterOrDigit(char c) {
 std::optional<std::uint64_t> ParseRevision(std::string_view text) {
   if (text.empty() || text.front() == '0') return std::nullopt;
   std::uint64_t value = 0;
-  const auto [end, failure] = std::from_chars(text.data(), text.data() + text.size(), value);
-  if (failure != std::errc() || end != text.data() + text.size()) return std::nullopt;
+  if (!ReadInteger(text, value)) return std::nullopt;
   return value;
 }
 

@@ -7,6 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "base/text.h"
+
 namespace hs {
 namespace {
 
@@ -136,13 +138,7 @@ Result<void> TakeField(std::string_view text, const FieldForm& form, std::bitset
 
 std::vector<std::string_view> WordsOf(std::string_view text) {
   std::vector<std::string_view> words;
-  constexpr std::string_view kSpaces = " \t";
-  for (std::size_t at = text.find_first_not_of(kSpaces); at != std::string_view::npos;
-       at = text.find_first_not_of(kSpaces, at)) {
-    const std::size_t end = std::min(text.find_first_of(kSpaces, at), text.size());
-    words.push_back(text.substr(at, end - at));
-    at = end;
-  }
+  for (std::string_view word; !(word = TakeWord(text, " \t")).empty();) words.push_back(word);
   return words;
 }
 

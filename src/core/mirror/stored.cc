@@ -1,9 +1,10 @@
 #include "core/mirror/stored.h"
 
 #include <algorithm>
-#include <charconv>
 #include <map>
 #include <type_traits>
+
+#include "base/text.h"
 
 namespace hs::mirror {
 namespace {
@@ -64,19 +65,12 @@ class FieldWriter {
   std::string text_;
 };
 
-// Removes and returns what stands before the first `separator`.
-std::string_view TakeUntil(std::string_view& text, char separator) {
-  const std::string_view part = text.substr(0, text.find(separator));
-  text.remove_prefix(std::min(text.size(), part.size() + 1));
-  return part;
-}
-
 class FieldReader {
  public:
   explicit FieldReader(std::string_view text) : ok_(text.ends_with(kLastLine)) {
     while (!text.empty()) {
-      std::string_view line = TakeUntil(text, '\n');
-      const std::string_view name = TakeUntil(line, ' ');
+      std::string_view line = TakeUpTo(text, '\n');
+      const std::string_view name = TakeUpTo(line, ' ');
       ok_ = lines_.emplace(name, line).second && ok_;
     }
   }
@@ -101,14 +95,11 @@ class FieldReader {
   }
   template <typename Number>
   requires std::is_integral_v<Number>
-  static bool Read(std::string_view word, Number& number) {
-    const auto [end, error] = std::from_chars(word.data(), word.data() + word.size(), number);
-    return error == std::errc{} && end == word.data() + word.size();
-  }
+  static bool Read(std::string_view word, Number& number) { return ReadInteger(word, number); }
   template <typename Item>
   static bool Read(std::string_view words, std::vector<Item>& items) {
     while (!words.empty())
-      if (!Read(TakeUntil(words, ' '), items.emplace_back())) return false;
+      if (!Read(TakeUpTo(words, ' '), items.emplace_back())) return false;
     return true;
   }
 

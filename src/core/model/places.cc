@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/hash.h"
+#include "base/text.h"
 
 namespace hs {
 namespace {
@@ -39,18 +40,11 @@ constexpr std::string_view kServedTypes[] = {"nfs",   "nfs4",   "cifs",         
 constexpr std::string_view kLocalTypes[] = {"",    "none",  "bind", "auto", "ext2",  "ext3", "ext4",
                                             "xfs", "btrfs", "f2fs", "vfat", "exfat", "ntfs", "fuse.bindfs"};
 
-// Takes the text up to the next separator off `rest`.
-std::string_view TakePart(std::string_view& rest, char separator) {
-  const std::string_view part = rest.substr(0, rest.find(separator));
-  rest.remove_prefix(std::min(rest.size(), part.size() + 1));
-  return part;
-}
-
 // Empty for the root.
 std::string NormalPath(std::string_view path) {
   std::string normal;
   while (!path.empty()) {
-    const std::string_view part = TakePart(path, '/');
+    const std::string_view part = TakeUpTo(path, '/');
     if (part == "..") {
       normal.resize(normal.empty() ? 0 : normal.rfind('/'));
     } else if (!part.empty() && part != ".") {
@@ -94,7 +88,7 @@ bool AnyListed(const Labels& labels, const char* key, Test test) {
   const auto label = labels.find(key);
   if (label == labels.end()) return false;
   for (std::string_view rest = label->second; !rest.empty();) {
-    if (test(TakePart(rest, ','))) return true;
+    if (test(TakeUpTo(rest, ','))) return true;
   }
   return false;
 }
@@ -175,10 +169,10 @@ DataPlace PlaceOfPathName(const std::string& name) {
 std::string ServedPathsIn(std::string_view mounts) {
   std::string text;
   while (!mounts.empty()) {
-    std::string_view line = TakePart(mounts, '\n');
-    TakePart(line, ' ');
-    const std::string_view point = TakePart(line, ' ');
-    const std::string_view type = TakePart(line, ' ');
+    std::string_view line = TakeUpTo(mounts, '\n');
+    TakeUpTo(line, ' ');
+    const std::string_view point = TakeUpTo(line, ' ');
+    const std::string_view type = TakeUpTo(line, ' ');
     const auto plain = [](char c) { return c > ' ' && c <= '~' && c != ',' && c != '\\'; };
     if (std::ranges::count(kServedTypes, type) == 0 || !std::ranges::all_of(point, plain) ||
         text.size() + point.size() >= kPlacesLabelMax)

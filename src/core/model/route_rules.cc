@@ -4,6 +4,7 @@
 #include <charconv>
 
 #include "base/endpoint.h"
+#include "base/text.h"
 
 namespace hs {
 namespace {
@@ -103,9 +104,7 @@ std::string WhyNoHash(std::string_view hash) {
 
 // HOST/PATH/, as doors read them.
 std::string KeyOfRoute(const HttpRoute& route) {
-  std::string host = route.host;
-  std::ranges::transform(host, host.begin(),
-                         [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; });
+  std::string host = Lower(route.host);
   return host + PathAsRead("/" + route.path + "/");
 }
 

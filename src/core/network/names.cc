@@ -3,17 +3,12 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/text.h"
 #include "core/model/replica_text.h"
 #include "core/network/peers.h"
 
 namespace hs {
 namespace {
-
-std::string Lower(std::string name) {
-  for (char& c : name)
-    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c + ('a' - 'A'));
-  return name;
-}
 
 // Empty: they do not reach each other. shop_db and tasks.db are Swarm's names.
 std::vector<std::string> NamesOf(const DoorService& service, const DoorService& caller) {
@@ -33,7 +28,7 @@ std::vector<std::string> NamesOf(const DoorService& service, const DoorService& 
     names.push_back(service.stack + "_" + service.short_name);
     names.push_back("tasks." + service.stack + "_" + service.short_name);
   }
-  for (std::string& name : names) name = Lower(std::move(name));
+  for (std::string& name : names) name = Lower(name);
   std::ranges::sort(names);
   names.erase(std::unique(names.begin(), names.end()), names.end());
   return names;
@@ -65,7 +60,7 @@ std::vector<std::string> OwnNames(const ServiceSpec& spec) {
   if (!spec.short_name.empty()) names.push_back(spec.short_name);
   for (const NetworkUse& use : spec.networks)
     names.insert(names.end(), use.aliases.begin(), use.aliases.end());
-  for (std::string& name : names) name = Lower(std::move(name));
+  for (std::string& name : names) name = Lower(name);
   std::ranges::sort(names);
   names.erase(std::unique(names.begin(), names.end()), names.end());
   if (spec.replicas > 1 || spec.global || spec.scale) {

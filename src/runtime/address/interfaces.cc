@@ -22,31 +22,22 @@ namespace {
 
 constexpr auto kLifetimeSeconds = static_cast<std::uint32_t>(kAddressLifetime / 1s);
 
-// Zeros where the attribute is missing.
-template <typename Value>
-Value AttributeAs(const NetlinkAttributes& attributes, std::size_t type) {
-  Value value{};
-  if (type < attributes.size() && attributes[type].size() == sizeof value)
-    std::memcpy(&value, attributes[type].data(), sizeof value);
-  return value;
-}
-
 InterfaceAddress ReadInterfaceAddress(const nlmsghdr& message) {
   const auto* header = static_cast<const ifaddrmsg*>(NLMSG_DATA(&message));
   const NetlinkAttributes found = AttributesOf(message, sizeof *header);
   // On a point-to-point link IFA_ADDRESS is the peer's.
-  const std::size_t own = found.size() > IFA_LOCAL && !found[IFA_LOCAL].empty() ? IFA_LOCAL : IFA_ADDRESS;
+  const std::size_t own = found[IFA_LOCAL].empty() ? IFA_ADDRESS : IFA_LOCAL;
   InterfaceAddress address;
   address.interface = static_cast<int>(header->ifa_index);
   address.global = header->ifa_scope == RT_SCOPE_UNIVERSE;
   if (header->ifa_family == AF_INET) {
-    const auto v4 = AttributeAs<std::array<std::uint8_t, 4>>(found, own);
+    const auto v4 = found.As<std::array<std::uint8_t, 4>>(own);
     address.ip = IpAddress::V4(v4[0], v4[1], v4[2], v4[3]);
   } else {
-    address.ip.bytes = AttributeAs<std::array<std::uint8_t, 16>>(found, own);
+    address.ip.bytes = found.As<std::array<std::uint8_t, 16>>(own);
   }
-  const auto life = AttributeAs<ifa_cacheinfo>(found, IFA_CACHEINFO);
-  const auto metric = AttributeAs<std::uint32_t>(found, IFA_RT_PRIORITY);
+  const auto life = found.As<ifa_cacheinfo>(IFA_CACHEINFO);
+  const auto metric = found.As<std::uint32_t>(IFA_RT_PRIORITY);
   const bool single = header->ifa_prefixlen == (header->ifa_family == AF_INET ? 32 : 128);
   if (single && metric != 0 && life.ifa_prefered == 0 && life.ifa_valid <= kLifetimeSeconds)
     address.term = metric - 1;

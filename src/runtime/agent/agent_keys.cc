@@ -16,6 +16,7 @@
 #include "runtime/crypto/secret_box.h"
 #include "runtime/door/files.h"
 #include "runtime/http/collector.h"
+#include "runtime/os/files.h"
 
 namespace hs {
 namespace {
@@ -54,7 +55,7 @@ std::optional<ClusterKeys> DecodeKeys(std::string_view text) {
 bool HasRead(const std::string& dir, const std::string& trusted) {
   DoorConfig config;
   config.dir = dir;
-  const std::string text = ReadText(ConfigPath(config));
+  const std::string text = ReadFile(ConfigPath(config)).value_or("");
   if (text.find(" ca-file ") == std::string::npos || RunningMaster(config) == 0) return true;
   if (text.find("/" + fs::path(trusted).filename().string() + " ") == std::string::npos) return false;
   std::error_code unknown;

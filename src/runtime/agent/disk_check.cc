@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "core/health/disk_use.h"
+#include "runtime/os/files.h"
 
 namespace hs {
 namespace {
@@ -21,14 +22,7 @@ constexpr std::size_t kTestBytes = 64 << 10;
 int WriteAndSync(const std::string& path) {
   const int fd = ::open(path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
   if (fd < 0) return errno;
-  const std::string bytes(kTestBytes, 'x');
-  int error = 0;
-  for (std::size_t done = 0; error == 0 && done < bytes.size();) {
-    const ssize_t wrote = ::write(fd, bytes.data() + done, bytes.size() - done);
-    if (wrote < 0 && errno != EINTR) error = errno;
-    if (wrote > 0) done += static_cast<std::size_t>(wrote);
-  }
-  if (error == 0 && ::fsync(fd) != 0) error = errno;
+  int error = WriteAll(fd, std::string(kTestBytes, 'x')) && ::fsync(fd) == 0 ? 0 : errno;
   if (::close(fd) != 0 && error == 0) error = errno;
   ::unlink(path.c_str());
   return error;

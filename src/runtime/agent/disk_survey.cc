@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "core/model/workload.h"
+#include "runtime/os/files.h"
 #include "runtime/process/file_tree.h"
 #include "runtime/process/proc_tree.h"
 #include "wire/codec.h"
@@ -24,20 +25,12 @@ namespace {
 constexpr int kSurveyPauses = 20;
 constexpr Duration kSurveyPauseMin = 5s;
 
-std::vector<std::filesystem::path> EntriesOf(const std::filesystem::path& folder) {
-  std::vector<std::filesystem::path> entries;
-  std::error_code error;
-  for (std::filesystem::directory_iterator it(folder, error), end; !error && it != end; it.increment(error))
-    entries.push_back(it->path());
-  return entries;
-}
-
 // Files of `disk` that have no name any more, and that processes below the shim hold open.
 DiskAmount DeletedFilesOf(pid_t shim, dev_t disk) {
   DiskAmount used;
   std::set<ino_t> seen;
   for (const pid_t pid : DescendantsOf(shim)) {
-    for (const std::filesystem::path& link : EntriesOf(fmt::format("/proc/{}/fd", pid))) {
+    for (const std::filesystem::path& link : PathsIn(fmt::format("/proc/{}/fd", pid))) {
       std::error_code error;
       if (!std::filesystem::read_symlink(link, error).native().ends_with(" (deleted)")) continue;
       struct stat file {};
@@ -78,7 +71,7 @@ DiskAmount UsedAt(const std::filesystem::path& path) {
 
 std::vector<NamedReplicaDir> ReplicaDirsIn(const std::filesystem::path& data_dir) {
   std::vector<NamedReplicaDir> replicas;
-  for (const std::filesystem::path& path : EntriesOf(data_dir / "replicas")) {
+  for (const std::filesystem::path& path : PathsIn(data_dir / "replicas")) {
     const auto id = ReplicaDir::IdOf(path.filename());
     if (!id) continue;
     const ReplicaDir dir(data_dir, *id);
@@ -105,22 +98,22 @@ std::vector<DiskUser> SurveyDisk(const std::filesystem::path& data_dir, const st
       count(name, MeasureTree(path, &stop));
   };
   for (const auto& [name, dir] : ReplicaDirsIn(data_dir)) {
-    for (const std::filesystem::path& path : EntriesOf(dir.path()))
+    for (const std::filesystem::path& path : PathsIn(dir.path()))
       measure(UserInReplica(path.filename(), name), path);
     // A shim that started on a full disk has no pid file.
     const auto pids = dir.ReadPids();
     const pid_t shim = !pids ? FindByArgument(dir.path()) : IsAlive(pids->shim) ? pids->shim.pid : 0;
     if (shim > 1) count("deleted files that " + name + " holds open", DeletedFilesOf(shim, top.st_dev));
   }
-  for (const std::filesystem::path& path : EntriesOf(data_dir / "volumes"))
+  for (const std::filesystem::path& path : PathsIn(data_dir / "volumes"))
     measure("the volume " + path.filename().string(), path);
-  for (const std::filesystem::path& path : EntriesOf(data_dir)) {
+  for (const std::filesystem::path& path : PathsIn(data_dir)) {
     const std::string entry = path.filename();
     if (entry != "replicas" && entry != "volumes" && entry != "mirrors") measure(UserInData(entry), path);
   }
   // A look at a mirror's mount may block.
-  for (const std::filesystem::path& mirror : EntriesOf(data_dir / "mirrors")) {
-    for (const std::filesystem::path& path : EntriesOf(mirror)) {
+  for (const std::filesystem::path& mirror : PathsIn(data_dir / "mirrors")) {
+    for (const std::filesystem::path& path : PathsIn(mirror)) {
       if (path.filename() != "mount") measure("mirrored volumes", path);
     }
   }

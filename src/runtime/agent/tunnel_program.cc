@@ -4,6 +4,7 @@
 
 #include "runtime/agent/log.h"
 #include "runtime/data/talk/hand_over.h"
+#include "runtime/os/files.h"
 #include "runtime/tunnel/files/folder.h"
 #include "runtime/tunnel/files/tunnel_files.h"
 
@@ -21,7 +22,7 @@ TunnelProgram::TunnelProgram(boost::asio::io_context& loop, const std::string& d
       look_(std::move(look)),
       socket_(::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0)),
       timer_(loop),
-      world_(tunnel::ParseWorld(tunnel::ReadWhole(folder_ + "/" + tunnel::kWorldFile).value_or(""))
+      world_(tunnel::ParseWorld(ReadFile(folder_ + "/" + tunnel::kWorldFile).value_or(""))
                  .value_or(tunnel::World{})),
       helper_({.log = folder_ + "/" + tunnel::kLogFile}) {
   Arm(kTunnelLookSoon);
@@ -59,7 +60,7 @@ void TunnelProgram::Tick() {
   const bool runs = tunnel::ProgramRuns(data_dir_);
   if (!needed && !runs) return helper_.Reset();
   world_ = look_(world_);
-  const Result<void> told = tunnel::ReplaceFile(folder_ + "/" + tunnel::kWorldFile, TextOf(world_));
+  const Result<void> told = UpdateFile(folder_ + "/" + tunnel::kWorldFile, TextOf(world_));
   if (!told && told.error().message != trouble_) Log("tunnel: {}", told.error().message);
   trouble_ = told ? "" : told.error().message;
   if (!helper_.Look(runs ? HelperState::kServing : HelperState::kAbsent).start) return;

@@ -13,6 +13,7 @@
 #include "core/intent/keys.h"
 #include "runtime/alerting/forms.h"
 #include "runtime/door/files.h"
+#include "runtime/os/files.h"
 #include "runtime/os/run_async.h"
 
 namespace hs {
@@ -192,8 +193,8 @@ boost::asio::awaitable<std::string> Notifier::Send(NotifyAddress address, AlertM
   const std::string file = fmt::format("{}/{}", directory_, ++files_);
   const std::string mail = file + ".mail";
   Result<void> written = MakeFolder(directory_);
-  if (written) written = WriteText(file, Replace(std::move(order.config), kMailFile, mail));
-  if (written && !order.mail.empty()) written = WriteText(mail, order.mail);
+  if (written) written = ReplaceFile(file, Replace(std::move(order.config), kMailFile, mail));
+  if (written && !order.mail.empty()) written = ReplaceFile(mail, order.mail);
   std::string error = written ? "" : written.error().message;
   if (written) {
     const std::vector<std::string> words{curl, "--disable", "--config", file};

@@ -17,6 +17,7 @@
 #include "runtime/backup/show_outside.h"
 #include "runtime/container/volume_folder.h"
 #include "runtime/os/fd.h"
+#include "runtime/os/files.h"
 
 namespace hs {
 namespace {
@@ -39,8 +40,7 @@ Result<void> Unpack(const fs::path& helper, const fs::path& copy, const fs::path
   }
   fs::rename(draft, volume, error);
   if (error) return Fail(Reaction::kRetryLater, fmt::format("{}: {}", volume.string(), error.message()));
-  const Fd folder(open(volume.parent_path().c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  if (folder) fsync(folder.get());
+  (void)SyncFolder(volume.parent_path());
   return {};
 }
 

@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "core/backup/server_wait.h"
+#include "runtime/os/clock.h"
 #include "runtime/os/fd.h"
 
 namespace hs {
@@ -95,8 +96,7 @@ ServerLook LookAtServer(pid_t root) {
 bool AwaitRealServer(pid_t root, const std::stop_token& stop) {
   ServerWait wait;
   for (bool waited = false;; waited = true) {
-    const Time now =
-        Time{} + std::chrono::duration_cast<Duration>(std::chrono::steady_clock::now().time_since_epoch());
+    const Time now = MonotonicNow();
     const bool ended = access(ProcFolderOf(root).c_str(), F_OK) != 0;
     if (ended || stop.stop_requested() || wait.IsOver(now, LookAtServer(root))) return waited;
     std::this_thread::sleep_for(kServerLookPause);

@@ -9,6 +9,7 @@
 #include <fstream>
 #include <utility>
 
+#include "base/encoding.h"
 #include "runtime/data/talk/http.h"
 #include "runtime/http/client.h"
 

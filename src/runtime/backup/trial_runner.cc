@@ -9,6 +9,7 @@
 #include "core/intent/bonds.h"
 #include "core/intent/keys.h"
 #include "runtime/backup/trial_program.h"
+#include "runtime/os/files.h"
 #include "runtime/process/replica_dir.h"
 
 namespace hs {

@@ -22,6 +22,7 @@
 #include "runtime/backup/before_back.h"
 #include "runtime/backup/trial_sandbox.h"
 #include "runtime/bundle/bundle.h"
+#include "runtime/os/clock.h"
 #include "runtime/os/fd.h"
 #include "runtime/os/run.h"
 #include "runtime/process/file_tree.h"
@@ -36,10 +37,6 @@ namespace fs = std::filesystem;
 
 constexpr Duration kTrialProbePause = 500ms;
 constexpr std::size_t kTrialLinesShown = 10;
-
-Time TrialTime() {
-  return Time{} + std::chrono::duration_cast<Duration>(std::chrono::steady_clock::now().time_since_epoch());
-}
 
 // Runs a program that reads the copy.
 Result<void> ReadTrialCopy(const std::string& what, const SpawnRequest& program, const fs::path& copy) {
@@ -155,8 +152,8 @@ class TrialReplica {
   // As a replica is stopped.
   void Stop() {
     host_.Signal({order_.id, order_.spec.stop_signal});
-    const Time limit = TrialTime() + order_.spec.stop_grace;
-    while (ended_.empty() && TrialTime() < limit) loop_.run_one_for(kTrialProbePause);
+    const Time limit = MonotonicNow() + order_.spec.stop_grace;
+    while (ended_.empty() && MonotonicNow() < limit) loop_.run_one_for(kTrialProbePause);
     while (ended_.empty()) {
       host_.Kill({order_.id});
       loop_.run_one_for(kTrialProbePause);
@@ -172,7 +169,7 @@ class TrialReplica {
 
   Result<void> AwaitHealth() {
     const HealthCheck& check = order_.spec.health;
-    TrialHealth health(check, TrialTime());
+    TrialHealth health(check, MonotonicNow());
     while (ended_.empty()) {
       probed_.reset();
       if (check.kind == HealthKind::kNone) {
@@ -181,7 +178,7 @@ class TrialReplica {
         host_.Probe({order_.id, 0, check, *address_});
       }
       while (!probed_) loop_.run_one();
-      const auto verdict = health.Probed(TrialTime(), probed_->healthy, probed_->detail);
+      const auto verdict = health.Probed(MonotonicNow(), probed_->healthy, probed_->detail);
       loop_.run_for(kTrialProbePause);
       if (verdict && ended_.empty()) return *verdict;
     }

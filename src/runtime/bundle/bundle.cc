@@ -10,6 +10,7 @@
 #include <cstring>
 
 #include "runtime/os/fd.h"
+#include "runtime/os/files.h"
 
 namespace hs {
 namespace {
@@ -43,10 +44,6 @@ class Hasher {
   bool good_ = false;
 };
 
-std::unexpected<Error> DiskError(const fs::path& path) {
-  return Fail(Reaction::kRetryLater, path.string() + ": " + std::strerror(errno));
-}
-
 // Calls `take` with each piece from the present position to the end.
 template <typename Take>
 Result<void> ReadPieces(int fd, const fs::path& path, Take take) {
@@ -54,7 +51,7 @@ Result<void> ReadPieces(int fd, const fs::path& path, Take take) {
   for (;;) {
     const ssize_t got = read(fd, buffer.data(), buffer.size());
     if (got < 0 && errno == EINTR) continue;
-    if (got < 0) return DiskError(path);
+    if (got < 0) return SystemError(path);
     if (got == 0) return {};
     Result<void> taken = take(std::string_view(buffer.data(), static_cast<std::size_t>(got)));
     if (!taken) return taken;
@@ -71,13 +68,6 @@ Result<Digest> DigestOf(int fd, const fs::path& path) {
   return hasher.Finish();
 }
 
-// So that the name itself survives a power cut.
-Result<void> SyncDirectory(const fs::path& directory) {
-  const Fd handle(open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  if (handle.get() < 0 || fsync(handle.get()) != 0) return DiskError(directory);
-  return {};
-}
-
 // Gives verified bytes their final name, for good.
 Result<void> Keep(int fd, const Digest& digest, const Digest& announced, const fs::path& draft,
                   const fs::path& name) {
@@ -85,9 +75,9 @@ Result<void> Keep(int fd, const Digest& digest, const Digest& announced, const f
     return BadInput("the bundle's bytes have the digest " + digest.Hex() + ", announced was " +
                     announced.Hex());
   }
-  if (fsync(fd) != 0) return DiskError(draft);
-  if (rename(draft.c_str(), name.c_str()) != 0) return DiskError(name);
-  return SyncDirectory(name.parent_path());
+  if (fsync(fd) != 0) return SystemError(draft);
+  if (rename(draft.c_str(), name.c_str()) != 0) return SystemError(name);
+  return SyncFolder(name.parent_path());
 }
 
 Result<PackedBundle> PackBy(const char* verb, const fs::path& directory, const fs::path& out_file,
@@ -115,7 +105,7 @@ Result<PackedBundle> PackBy(const char* verb, const fs::path& directory, const f
 
 Result<Digest> DigestOfFile(const fs::path& file) {
   const Fd handle(open(file.c_str(), O_RDONLY | O_CLOEXEC));
-  if (handle.get() < 0) return DiskError(file);
+  if (handle.get() < 0) return SystemError(file);
   return DigestOf(handle.get(), file);
 }
 
@@ -158,7 +148,7 @@ Result<void> BundleStore::Incoming::Write(std::string_view bytes) {
   while (!bytes.empty()) {
     const ssize_t wrote = write(state.file.get(), bytes.data(), bytes.size());
     if (wrote < 0 && errno == EINTR) continue;
-    if (wrote <= 0) return DiskError(state.temporary);
+    if (wrote <= 0) return SystemError(state.temporary);
     bytes.remove_prefix(static_cast<std::size_t>(wrote));
   }
   return {};
@@ -220,14 +210,14 @@ fs::path BundleStore::DraftPath(const Digest& digest) const {
 Result<BundleStore::Incoming> BundleStore::Receive(const Digest& announced) const {
   fs::path temporary = DraftPath(announced);
   const int fd = open(temporary.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-  if (fd < 0) return DiskError(temporary);
+  if (fd < 0) return SystemError(temporary);
   return Incoming(std::make_unique<Incoming::State>(fd, std::move(temporary), Path(announced), announced));
 }
 
 Result<void> BundleStore::AddFile(const fs::path& file, const Digest& announced) const {
   if (Has(announced)) return {};
   const Fd handle(open(file.c_str(), O_RDONLY | O_CLOEXEC));
-  if (handle.get() < 0) return DiskError(file);
+  if (handle.get() < 0) return SystemError(file);
   auto incoming = Receive(announced);
   if (!incoming) return std::unexpected(incoming.error());
   auto copied =
@@ -239,7 +229,7 @@ Result<void> BundleStore::AddFile(const fs::path& file, const Digest& announced)
 Result<void> BundleStore::AddDraft(const fs::path& draft, const Digest& announced) const {
   if (Has(announced)) return {};
   const Fd handle(open(draft.c_str(), O_RDONLY | O_CLOEXEC));
-  if (handle.get() < 0) return DiskError(draft);
+  if (handle.get() < 0) return SystemError(draft);
   const auto digest = DigestOf(handle.get(), draft);
   if (!digest) return std::unexpected(digest.error());
   return Keep(handle.get(), *digest, announced, draft, Path(announced));
@@ -263,7 +253,7 @@ Result<void> BundleStore::UnpackLayer(const Digest& digest, const LayerTask& tas
 Result<void> BundleStore::Unfold(const Digest& digest, std::vector<std::string> words) const {
   const fs::path path = Path(digest);
   const Fd handle(open(path.c_str(), O_RDONLY | O_CLOEXEC));
-  if (handle.get() < 0) return DiskError(path);
+  if (handle.get() < 0) return SystemError(path);
   const auto present = DigestOf(handle.get(), path);
   if (!present) return std::unexpected(present.error());
   if (*present != digest) {
@@ -271,7 +261,7 @@ Result<void> BundleStore::Unfold(const Digest& digest, std::vector<std::string> 
     return Fail(Reaction::kRetryLater, path.string() + ": damaged on disk, and removed");
   }
   // The helper reads the very file that was verified, not whatever has its name by then.
-  if (lseek(handle.get(), 0, SEEK_SET) != 0) return DiskError(path);
+  if (lseek(handle.get(), 0, SEEK_SET) != 0) return SystemError(path);
   std::error_code unknown;
   const std::uintmax_t bytes = fs::file_size(path, unknown);
   const auto mebibytes = std::chrono::seconds(unknown ? 0 : bytes >> 20);

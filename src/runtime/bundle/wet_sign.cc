@@ -5,8 +5,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include <fstream>
-#include <iterator>
+#include "runtime/os/fd.h"
+#include "runtime/os/files.h"
 
 namespace hs {
 namespace {
@@ -15,34 +15,21 @@ namespace fs = std::filesystem;
 
 constexpr const char* kBootId = "/proc/sys/kernel/random/boot_id";
 
-std::string TextOf(const fs::path& path) {
-  std::ifstream file(path, std::ios::binary);
-  return {std::istreambuf_iterator<char>(file), {}};
-}
-
 }  // namespace
 
 WetSign::WetSign(fs::path path, std::string boot)
-    : path_(std::move(path)), boot_(boot.empty() ? TextOf(kBootId) : std::move(boot)) {}
+    : path_(std::move(path)), boot_(boot.empty() ? ReadFile(kBootId).value_or("") : std::move(boot)) {}
 
 Result<void> WetSign::Hang(bool durable) const {
-  const int file = open(path_.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-  const int folder = open(path_.parent_path().c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  errno = 0;
+  const Fd file(open(path_.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
+  if (!file || !WriteAll(file.get(), boot_)) return SystemError(path_);
   // What counts after a loss of power is that it is there: one that is empty is of another boot as well.
-  const bool good = file >= 0 && folder >= 0 &&
-                    write(file, boot_.data(), boot_.size()) == static_cast<ssize_t>(boot_.size()) &&
-                    (!durable || fsync(folder) == 0);
-  const int error = errno != 0 ? errno : ENOSPC;
-  if (file >= 0) close(file);
-  if (folder >= 0) close(folder);
-  if (good) return {};
-  return Fail(Reaction::kRetryLater, path_.string() + ": " + strerror(error));
+  return durable ? SyncFolder(path_.parent_path()) : Result<void>();
 }
 
 bool WetSign::IsOfAnotherBoot() const {
   std::error_code unknown;
-  return fs::exists(path_, unknown) && TextOf(path_) != boot_;
+  return fs::exists(path_, unknown) && ReadFile(path_).value_or("") != boot_;
 }
 
 void WetSign::Dry(const fs::path& folder) const {

@@ -13,6 +13,7 @@
 #include <thread>
 
 #include "runtime/door/files.h"
+#include "runtime/os/files.h"
 #include "runtime/os/spawn.h"
 #include "runtime/tunnel/files/folder.h"
 
@@ -74,7 +75,7 @@ bool HasAccounts(const boost::json::object& data, const std::set<std::string>& a
 Result<void> NatsServer::Store(const NatsConfig& config) const {
   if (::mkdir(folder_.c_str(), 0700) == 0) ::chmod(folder_.c_str(), 0711);
   const std::string path = folder_ + kNatsFile;
-  if (auto stored = tunnel::ReplaceFile(path, config.text); !stored) return stored;
+  if (auto stored = UpdateFile(path, config.text); !stored) return stored;
   if (const WorkerUser user = NatsUser(); user.uid != 0 && ::chown(path.c_str(), user.uid, user.gid) != 0)
     return Fail(Reaction::kRetryLater, path + ": " + std::strerror(errno));
   return {};
@@ -132,12 +133,11 @@ Result<void> NatsServer::AddAccounts(const NatsConfig& config, const std::set<st
 Result<std::size_t> NatsServer::Follow(const BusSettings& settings, const std::vector<NodeId>& peers) {
   const NatsConfig config = RenderNatsConfig(settings, self_, peers);
   std::set<std::string> fresh = AccountsIn(config.text);
-  for (const std::string& old : AccountsIn(tunnel::ReadWhole(folder_ + kNatsFile).value_or("")))
-    fresh.erase(old);
+  for (const std::string& old : AccountsIn(ReadFile(folder_ + kNatsFile).value_or(""))) fresh.erase(old);
   if (!fresh.empty()) {
     const Result<void> added = AddAccounts(RenderNatsConfig(settings, self_, peers, fresh), fresh);
     // The file has the accounts from here on, so a check that failed cannot be repeated.
-    if (!added && AccountsIn(tunnel::ReadWhole(folder_ + kNatsFile).value_or("")).contains(*fresh.begin()))
+    if (!added && AccountsIn(ReadFile(folder_ + kNatsFile).value_or("")).contains(*fresh.begin()))
       return Fail(Reaction::kReconnect, added.error().message);
     if (!added) return std::unexpected(added.error());
   }

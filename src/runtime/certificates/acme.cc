@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 #include <sys/stat.h>
 
-#include <cctype>
 #include <cerrno>
 #include <charconv>
 #include <csignal>
@@ -14,8 +13,10 @@
 #include <sstream>
 #include <vector>
 
+#include "base/text.h"
 #include "runtime/certificates/lego.h"
 #include "runtime/door/files.h"
+#include "runtime/os/files.h"
 #include "runtime/os/run_async.h"
 
 namespace hs {
@@ -40,8 +41,8 @@ Result<std::string> LayOut(const AcmeOrder& order) {
     return BadInput(fmt::format("cannot make a folder in {}: {}", order.directory, std::strerror(errno)));
   const std::string hook = folder + "/agree";
   made = MakeFolder(folder + "/private");
-  if (made) made = WriteText(folder + "/private/key.pem", order.account_key);
-  if (made) made = WriteText(hook, kHook);
+  if (made) made = ReplaceFile(folder + "/private/key.pem", order.account_key);
+  if (made) made = ReplaceFile(hook, kHook);
   if (made && ::chmod(hook.c_str(), 0700) != 0) made = BadInput("cannot make " + hook + " a program");
   if (made) return folder;
   std::error_code ignored;
@@ -68,8 +69,7 @@ std::uint32_t LeadingNumber(std::string_view text) {
 Duration RetryAfterIn(const std::string& output) {
   const std::size_t headers = output.rfind(": HTTP headers");
   if (headers == std::string::npos) return {};
-  std::string answer = output.substr(headers);
-  for (char& letter : answer) letter = static_cast<char>(std::tolower(static_cast<unsigned char>(letter)));
+  std::string answer = Lower(output.substr(headers));
   return std::chrono::seconds(LeadingNumber(BehindLast(answer, "\nretry-after: ")));
 }
 
@@ -92,7 +92,7 @@ boost::asio::awaitable<ClientEnd> RunClient(std::vector<std::string> argv, std::
         OrderFailure{fmt::format("the authority did not finish the order within {} minutes", timeout / 1min),
                      OrderFailure::Kind::kUnavailable};
   } else if (end->exit_code != 0) {
-    const std::string output = end->out + ReadText(log);
+    const std::string output = end->out + ReadFile(log).value_or("");
     outcome.failure = by_lego != nullptr ? FailureOfLego(output, *by_lego) : FailureOfAcme(output);
     outcome.lacks_account =
         output.contains(by_lego != nullptr ? "error:accountDoesNotExist" : "no account associated with");
@@ -194,8 +194,8 @@ boost::asio::awaitable<std::expected<std::string, OrderFailure>> OrderCertificat
     end = co_await RunClient(issue, log, by_lego);
     if (end.lacks_account && made.failure) end = made;
   }
-  std::string pem = ReadText(fmt::format("{}/{}/cert.pem", *folder, order.host));
-  pem += ReadText(fmt::format("{}/private/{}/key.pem", *folder, order.host));
+  std::string pem = ReadFile(fmt::format("{}/{}/cert.pem", *folder, order.host)).value_or("");
+  pem += ReadFile(fmt::format("{}/private/{}/key.pem", *folder, order.host)).value_or("");
   if (by_lego != nullptr) pem = CertificateOfLego(order, *folder);
   std::error_code ignored;
   fs::remove_all(*folder, ignored);

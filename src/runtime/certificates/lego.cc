@@ -5,9 +5,11 @@
 #include <algorithm>
 #include <sstream>
 
+#include "base/text.h"
 #include "core/model/hosts.h"
 #include "runtime/crypto/site_certificate.h"
 #include "runtime/door/files.h"
+#include "runtime/os/files.h"
 #include "runtime/os/run.h"
 
 namespace hs {
@@ -20,12 +22,6 @@ constexpr std::string_view kResolversSetting = "HOMEOSTAT_DNS_RESOLVERS";
 constexpr std::string_view kCheckSetting = "HOMEOSTAT_DNS_CHECK";
 constexpr std::size_t kHiddenBytesMin = 8;  // shorter values are modes and timeouts
 constexpr std::size_t kFailureBytesMax = 400;
-
-std::string_view WithoutBlanks(std::string_view text) {
-  const std::size_t first = text.find_first_not_of(" \t\r");
-  if (first == std::string_view::npos) return {};
-  return text.substr(first, text.find_last_not_of(" \t\r") - first + 1);
-}
 
 bool IsSettingName(std::string_view name) {
   const auto fits = [](char c) { return (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_'; };
@@ -49,9 +45,10 @@ Result<void> WriteLegoAccount(const AcmeOrder& order, std::string folder) {
     folder += "/" + part;
     if (Result<void> made = MakeFolder(folder); !made) return made;
   }
-  Result<void> made = WriteText(folder + "/account.json", fmt::format(R"({{"email": "{}"}})", kLegoAccount));
+  Result<void> made =
+      ReplaceFile(folder + "/account.json", fmt::format(R"({{"email": "{}"}})", kLegoAccount));
   if (made) made = MakeFolder(folder + "/keys");
-  return made ? WriteText(fmt::format("{}/keys/{}.key", folder, kLegoAccount), *key) : made;
+  return made ? ReplaceFile(fmt::format("{}/keys/{}.key", folder, kLegoAccount), *key) : made;
 }
 
 // What follows lego's last line of progress, as one line.
@@ -66,7 +63,7 @@ std::string LastWordsOfLego(const std::string& output) {
     }
     if (line.starts_with("Could not obtain certificates") || line.contains("one or more domains had"))
       continue;
-    if (!WithoutBlanks(line).empty()) words += (words.empty() ? "" : " ") + std::string(WithoutBlanks(line));
+    if (!Trim(line).empty()) words += (words.empty() ? "" : " ") + std::string(Trim(line));
   }
   return words.empty() ? "lego said nothing" : words;
 }
@@ -78,15 +75,15 @@ Result<DnsSettings> ReadDnsSettings(std::string_view text) {
   DnsSettings settings;
   for (int number = 1; !text.empty(); ++number) {
     const std::size_t end = std::min(text.find('\n'), text.size());
-    std::string_view line = WithoutBlanks(text.substr(0, end));
+    std::string_view line = Trim(text.substr(0, end));
     text.remove_prefix(std::min(end + 1, text.size()));
     if (line.empty() || line.starts_with('#')) continue;
     if (line.starts_with("export ")) line.remove_prefix(7);
     const std::size_t equals = line.find('=');
-    const std::string_view name = WithoutBlanks(line.substr(0, equals));
+    const std::string_view name = Trim(line.substr(0, equals));
     if (equals == std::string_view::npos || !IsSettingName(name) || line.contains('\0'))
       return BadInput(fmt::format("line {} is not NAME=VALUE in UTF-8", number));
-    std::string_view value = WithoutBlanks(line.substr(equals + 1));
+    std::string_view value = Trim(line.substr(equals + 1));
     if (value.size() >= 2 && value.front() == value.back() && (value[0] == '"' || value[0] == '\''))
       value = value.substr(1, value.size() - 2);
     if (name == kCheckSetting && value != "yes" && value != "no")
@@ -135,7 +132,7 @@ Result<std::vector<std::string>> PrepareLego(const AcmeOrder& order, const std::
     if (name == kCheckSetting && value == "no") argv.emplace_back("--dns.disable-cp");
   }
   argv.emplace_back("run");
-  Result<void> made = WriteText(file, lines);
+  Result<void> made = ReplaceFile(file, lines);
   if (made) made = WriteLegoAccount(order, folder);
   if (!made) return std::unexpected(made.error());
   return argv;
@@ -143,7 +140,7 @@ Result<std::vector<std::string>> PrepareLego(const AcmeOrder& order, const std::
 
 std::string CertificateOfLego(const AcmeOrder& order, const std::string& folder) {
   const std::string stem = folder + "/certificates/" + HostAsName(order.host);
-  return ReadText(stem + ".crt") + ReadText(stem + ".key");
+  return ReadFile(stem + ".crt").value_or("") + ReadFile(stem + ".key").value_or("");
 }
 
 OrderFailure FailureOfLego(const std::string& output, const AcmeOrder& order) {

@@ -4,10 +4,10 @@
 #include <sys/utsname.h>
 
 #include <algorithm>
-#include <cctype>
 #include <set>
 
 #include "api/json.h"
+#include "base/text.h"
 #include "core/model/architecture.h"
 #include "core/volumes/mount_changes.h"
 #include "core/volumes/paths.h"
@@ -69,7 +69,7 @@ constexpr std::string_view kDefaultCapabilities[] = {
 
 // net_admin, NET_ADMIN and CAP_NET_ADMIN are the same.
 std::string CapabilityName(std::string name) {
-  for (char& c : name) c = static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
+  name = Upper(name);
   return name == "ALL" || name.starts_with("CAP_") ? name : "CAP_" + name;
 }
 
@@ -235,8 +235,7 @@ json::array Rlimits(const ServiceSpec& spec, const ContainerPlace& place) {
   json::array limits;
   bool files = false;
   for (const Ulimit& ulimit : spec.ulimits) {
-    std::string name = "RLIMIT_" + ulimit.name;
-    for (char& c : name) c = static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
+    std::string name = Upper("RLIMIT_" + ulimit.name);
     files = files || name == "RLIMIT_NOFILE";
     limits.push_back(json::object{{"type", JsonText(name)}, {"soft", ulimit.soft}, {"hard", ulimit.hard}});
   }

@@ -12,7 +12,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <fstream>
 
 #include "core/model/architecture.h"
 #include "core/model/mounts.h"
@@ -22,6 +21,7 @@
 #include "runtime/container/ulimits.h"
 #include "runtime/container/users.h"
 #include "runtime/container/volumes.h"
+#include "runtime/os/files.h"
 #include "runtime/os/run.h"
 
 namespace hs {
@@ -40,19 +40,6 @@ std::string FindSystemProgram(const char* name) {
     if (access(path.c_str(), X_OK) == 0) return path;
   }
   return {};
-}
-
-Result<void> WriteWhole(const fs::path& path, const std::string& text) {
-  std::ofstream file(path, std::ios::binary | std::ios::trunc);
-  file << text;
-  file.close();
-  if (file) return {};
-  return Fail(Reaction::kRetryLater, fmt::format("{}: {}", path.string(), strerror(errno)));
-}
-
-std::string ReadWhole(const char* path) {
-  std::ifstream file(path, std::ios::binary);
-  return {std::istreambuf_iterator<char>(file), {}};
 }
 
 bool Has(const std::vector<std::string>& environment, std::string_view name) {
@@ -224,16 +211,17 @@ Result<ContainerRunner::Launch> ContainerRunner::LaunchOf(const fs::path& dir, R
   const auto bind = [&](const char* name, const fs::path& given,
                         const std::string& otherwise) -> Result<void> {
     binds.push_back({given.empty() ? dir / name : given, std::string("/etc/") + name, false});
-    return given.empty() ? WriteWhole(dir / name, otherwise) : Result<void>();
+    return given.empty() ? ReplaceFile(dir / name, otherwise, 0666) : Result<void>();
   };
   auto written = bind("hostname", "", place.hostname + "\n");
   if (written) written = bind("hosts", prepared.network.hosts, HostsOf(container, place.hostname));
-  if (written) written = bind("resolv.conf", prepared.network.resolv_conf, ReadWhole("/etc/resolv.conf"));
+  if (written)
+    written = bind("resolv.conf", prepared.network.resolv_conf, ReadFile("/etc/resolv.conf").value_or(""));
   if (!written) return std::unexpected(written.error());
   if (container.init) binds.push_back({options_.shim, kInitPath, true});
   place.binds.insert(place.binds.begin(), binds.begin(), binds.end());  // a mount of the service hides them
   own.ulimits = WithinReach(spec.ulimits, (place.capabilities >> CAP_SYS_RESOURCE & 1) != 0);
-  written = WriteWhole(dir / "config.json", RuntimeConfig(own, place));
+  written = ReplaceFile(dir / "config.json", RuntimeConfig(own, place), 0666);
   if (!written) return std::unexpected(written.error());
 
   Launch launch;

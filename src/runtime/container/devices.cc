@@ -8,10 +8,10 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <fstream>
 #include <map>
 
 #include "core/model/devices.h"
+#include "runtime/os/files.h"
 
 namespace hs {
 namespace {
@@ -71,8 +71,7 @@ std::vector<std::vector<CdiFile>> CdiFiles() {
       const fs::path& path = entry.path();
       if (path.extension() != ".yaml" && path.extension() != ".json") continue;
       if (!entry.is_regular_file(error) || entry.file_size(error) > kCdiBytesMax) continue;
-      std::ifstream file(path, std::ios::binary);
-      files.push_back({path, {std::istreambuf_iterator<char>(file), {}}});
+      files.push_back({path, ReadFile(path).value_or("")});
     }
     std::ranges::sort(files, {}, &CdiFile::path);
   }

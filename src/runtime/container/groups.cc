@@ -11,6 +11,8 @@
 #include <sstream>
 #include <vector>
 
+#include "runtime/os/files.h"
+
 namespace hs {
 namespace {
 
@@ -47,24 +49,18 @@ struct LimitFile {
   std::uint64_t value = 0;
 };
 
-bool WriteNumber(const std::string& file, const std::string& text) {
-  const int fd = open(file.c_str(), O_WRONLY | O_CLOEXEC);
-  const bool written = fd >= 0 && write(fd, text.data(), text.size()) == static_cast<ssize_t>(text.size());
-  if (fd >= 0) close(fd);
-  return written;
-}
-
 // Whether that hierarchy has the controller and took the limit.
 bool SetLimit(const Hierarchy& hierarchy, const std::string& group, const LimitFile& limit) {
   const std::string point = hierarchy.point.string(), node = point + group.substr(0, group.rfind('/'));
   if (hierarchy.unified) {
     for (const std::string& above : {point, node})
-      (void)WriteNumber(above + "/cgroup.subtree_control", fmt::format("+{}", limit.controller));
+      (void)WriteInPlace(above + "/cgroup.subtree_control", fmt::format("+{}", limit.controller));
   }
   const std::string file = point + group + "/" + (hierarchy.unified ? limit.unified : limit.first);
   if (access(file.c_str(), W_OK) != 0) return false;
   const bool share = limit.controller == std::string_view("cpu") && hierarchy.unified;
-  return WriteNumber(file, fmt::format("{}{}", limit.value, share ? fmt::format(" {}", kPeriodUs) : ""));
+  return WriteInPlace(file, fmt::format("{}{}", limit.value, share ? fmt::format(" {}", kPeriodUs) : ""))
+      .has_value();
 }
 
 }  // namespace
@@ -90,7 +86,7 @@ Result<std::string> MakeGroups(const std::string& group, const Limits& limits) {
     }
     if (hierarchy.unified) {
       if (limits.memory_bytes != 0)
-        (void)WriteNumber(path + "/memory.swap.max", "0");  // as runc does for a container
+        (void)WriteInPlace(path + "/memory.swap.max", "0");  // as runc does for a container
     } else if (counts) {
       joined += path + "/cgroup.procs:";
     } else {

@@ -15,6 +15,7 @@
 
 #include "runtime/bundle/wet_sign.h"
 #include "runtime/container/stacked_tree.h"
+#include "runtime/os/files.h"
 
 namespace hs {
 namespace {
@@ -29,10 +30,6 @@ const std::string kWet = ".wet-";
 const std::string kNeeds = ".needs-";
 const std::string kStack = ".stack-";
 const std::string kNoLayers = "empty";  // overlayfs wants a lower folder
-
-std::unexpected<Error> LayerDiskError(const fs::path& path, int error) {
-  return Fail(Reaction::kRetryLater, fmt::format("{}: {}", path.string(), strerror(error)));
-}
 
 std::unexpected<Error> InLayer(const Digest& digest, const Error& error) {
   return Fail(error.reaction, fmt::format("layer {}: {}", digest.Short(), error.message));
@@ -75,7 +72,7 @@ bool IsPlainFolder(const StackedFile& file) {
 
 Result<bool> NeedsHold(const fs::path& needs, const std::vector<std::string>& below) {
   std::ifstream records(needs, std::ios::binary);
-  if (!records) return LayerDiskError(needs, errno);
+  if (!records) return SystemError(needs);
   std::vector<fs::path> from_top;
   for (auto at = below.rbegin(); at != below.rend(); ++at) from_top.push_back(needs.parent_path() / *at);
   std::string absent = "/";  // nothing below it needs a look
@@ -96,7 +93,7 @@ Result<bool> NeedsHold(const fs::path& needs, const std::vector<std::string>& be
                            : !lower || (need == LayerNeed::kPlainFolder && IsPlainFolder(*lower));
     if (!holds) return false;
   }
-  if (records.bad()) return LayerDiskError(needs, errno);
+  if (records.bad()) return SystemError(needs);
   return true;
 }
 
@@ -155,7 +152,7 @@ Result<void> LayerStore::Ensure(const std::vector<Digest>& layers) {
   if (layers.empty()) {
     std::error_code error;
     fs::create_directories(directory_ / kNoLayers, error);
-    if (error) return LayerDiskError(directory_, error.value());
+    if (error) return SystemError(directory_, error.value());
   }
   std::vector<std::string> folders;
   for (std::size_t count = 1; count <= layers.size(); ++count) {
@@ -189,9 +186,9 @@ Result<void> LayerStore::EnsureAlone(std::span<const Digest> layers, const std::
                        .needs = directory_ / (kDraft + name + kNeeds)};
   const auto unpack = [&]() -> Result<void> {
     if (auto made = MakeDraft(name); !made) return made;
-    if (!std::ofstream(task.needs)) return LayerDiskError(task.needs, errno);
+    if (!std::ofstream(task.needs)) return SystemError(task.needs);
     if (auto unpacked = unpack_(layers.back(), task); !unpacked) return unpacked;
-    if (rename(task.needs.c_str(), needs.c_str()) != 0) return LayerDiskError(needs, errno);
+    if (rename(task.needs.c_str(), needs.c_str()) != 0) return SystemError(needs);
     const auto hold = NeedsHold(needs, below);
     if (!hold) return std::unexpected(hold.error());
     return *hold && !is_unpacked ? KeepDraft(name) : Result<void>();
@@ -212,7 +209,7 @@ Result<void> LayerStore::EnsureOnTop(std::span<const Digest> layers, const std::
   std::ofstream names(stack);
   for (const Digest& layer : layers) names << NameOf(layer) << '\n';
   names.close();
-  Result<void> done = names ? MakeDraft(name) : LayerDiskError(stack, errno);
+  Result<void> done = names ? MakeDraft(name) : SystemError(stack);
   if (done)
     done = unpack_(layers.back(),
                    {.kind = LayerTask::Kind::kOnTop, .into = directory_ / (kDraft + name), .below = below});
@@ -229,7 +226,7 @@ Result<void> LayerStore::MakeDraft(const std::string& name) const {
   std::error_code error;
   fs::create_directories(draft, error);
   if (!error) fs::permissions(draft, static_cast<fs::perms>(0755), error);
-  if (error) return LayerDiskError(draft, error.value());
+  if (error) return SystemError(draft, error.value());
   return {};
 }
 
@@ -237,7 +234,7 @@ Result<void> LayerStore::KeepDraft(const std::string& name) const {
   if (auto hung = WetSign(directory_ / (kWet + name)).Hang(true); !hung) return hung;
   std::error_code error;
   fs::rename(directory_ / (kDraft + name), directory_ / name, error);
-  if (error) return LayerDiskError(directory_ / name, error.value());
+  if (error) return SystemError(directory_ / name, error.value());
   return {};
 }
 

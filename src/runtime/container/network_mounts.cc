@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "base/text.h"
 #include "core/model/mounts.h"
 
 namespace hs {
@@ -77,8 +78,7 @@ std::string WithoutPasswords(std::string text) {
 std::string Essence(std::string_view said, std::string_view point) {
   std::string line;
   while (!said.empty() && (line.empty() || line.starts_with("Created symlink"))) {
-    line = said.substr(0, said.find('\t'));
-    said.remove_prefix(std::min(said.size(), line.size() + 1));
+    line = TakeUpTo(said, '\t');
   }
   if (line.starts_with("mount")) {
     const std::size_t colon = line.find(": ");

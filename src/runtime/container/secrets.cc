@@ -13,14 +13,12 @@
 #include <algorithm>
 #include <cstdio>
 
+#include "runtime/os/files.h"
+
 namespace hs {
 namespace {
 
 namespace fs = std::filesystem;
-
-std::unexpected<Error> FileError(const fs::path& path) {
-  return Fail(Reaction::kRetryLater, fmt::format("{}: {}", path.string(), strerror(errno)));
-}
 
 // Where /run is not in memory, a part of it is made so.
 Result<void> MakeFolder(const fs::path& folder) {
@@ -28,12 +26,12 @@ Result<void> MakeFolder(const fs::path& folder) {
   std::error_code error;
   fs::create_directories(base, error);
   struct statfs info;
-  if (statfs(base.c_str(), &info) != 0) return FileError(base);
+  if (statfs(base.c_str(), &info) != 0) return SystemError(base);
   const bool in_memory = info.f_type == TMPFS_MAGIC || info.f_type == RAMFS_MAGIC;
   if (!in_memory &&
       mount("homeostat", base.c_str(), "tmpfs", MS_NOSUID | MS_NODEV | MS_NOEXEC, "mode=0700") != 0)
-    return FileError(base);
-  if (chmod(base.c_str(), 0700) != 0) return FileError(base);
+    return SystemError(base);
+  if (chmod(base.c_str(), 0700) != 0) return SystemError(base);
   fs::remove_all(folder, error);
   fs::create_directories(folder, error);
   if (error) return Fail(Reaction::kRetryLater, fmt::format("{}: {}", folder.string(), error.message()));
@@ -42,13 +40,13 @@ Result<void> MakeFolder(const fs::path& folder) {
 
 Result<void> WriteSecret(const fs::path& path, const std::string& text, const Mount& mount) {
   const int fd = open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0400);
-  if (fd < 0) return FileError(path);
+  if (fd < 0) return SystemError(path);
   bool good = write(fd, text.data(), text.size()) == static_cast<ssize_t>(text.size());
   unsigned uid = 0;
   unsigned gid = 0;
   if (std::sscanf(mount.owner.c_str(), "%u:%u", &uid, &gid) == 2) good = good && fchown(fd, uid, gid) == 0;
   good = good && fchmod(fd, mount.mode != 0 ? mount.mode & 0777 : 0444) == 0;
-  const Result<void> failed = good ? Result<void>() : FileError(path);
+  const Result<void> failed = good ? Result<void>() : SystemError(path);
   close(fd);
   return failed;
 }

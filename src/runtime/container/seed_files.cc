@@ -16,6 +16,7 @@
 #include "core/volumes/paths.h"
 #include "runtime/bundle/bundle.h"
 #include "runtime/os/fd.h"
+#include "runtime/os/files.h"
 
 namespace hs {
 namespace {
@@ -25,10 +26,6 @@ namespace fs = std::filesystem;
 // One name for each folder, so that a repeated merge removes what an interrupted one left.
 constexpr const char* kIncomingName = ".homeostat-incoming";
 constexpr std::size_t kSendBytesMax = 1 << 30;
-
-std::unexpected<Error> SeedFileError(const fs::path& path) {
-  return Fail(Reaction::kRetryLater, fmt::format("{}: {}", path.string(), strerror(errno)));
-}
 
 // An O_PATH descriptor of the entry itself, also of a link.
 Fd OpenBelow(const fs::path& root, const std::string& path) {
@@ -90,7 +87,7 @@ Result<std::optional<SeedEntry>> SeedFiles::Read(
   if (!fd && (errno == ENOENT || errno == ENOTDIR || errno == ENAMETOOLONG))
     return std::optional<SeedEntry>();
   struct stat info {};
-  if (!fd || fstat(fd.get(), &info) != 0) return SeedFileError(root_ / path);
+  if (!fd || fstat(fd.get(), &info) != 0) return SystemError(root_ / path);
   SeedEntry entry;
   entry.rights = {info.st_uid, info.st_gid, info.st_mode & 07777U};
   if (S_ISDIR(info.st_mode)) {
@@ -98,7 +95,7 @@ Result<std::optional<SeedEntry>> SeedFiles::Read(
   } else if (S_ISLNK(info.st_mode)) {
     std::array<char, 4096> target{};
     const ssize_t length = readlinkat(fd.get(), "", target.data(), target.size());
-    if (length < 0) return SeedFileError(root_ / path);
+    if (length < 0) return SystemError(root_ / path);
     entry.kind = SeedKind::kLink;
     entry.content.assign(target.data(), static_cast<std::size_t>(length));
   } else if (!S_ISREG(info.st_mode)) {
@@ -107,7 +104,7 @@ Result<std::optional<SeedEntry>> SeedFiles::Read(
     entry.bytes = static_cast<std::uint64_t>(info.st_size);
     if (!worth_reading(entry.bytes)) return std::optional(entry);
     const auto digest = DigestOfFile(NameOfOpen(fd));
-    if (!digest) return SeedFileError(root_ / path);
+    if (!digest) return SystemError(root_ / path);
     entry.content = digest->Hex();
     entry.format = FormatOfFile(NameOfOpen(fd));
   }
@@ -134,7 +131,7 @@ Result<bool> SeedFiles::Apply(const SeedStep& step, const SeedEntry* seen, const
     if (worked) return true;
     if (errno == ENOENT || errno == ENOTDIR || errno == ENOTEMPTY || errno == EEXIST || errno == EISDIR)
       return false;
-    return SeedFileError(root_ / step.path);
+    return SystemError(root_ / step.path);
   };
   if (step.action == SeedAction::kSetRights) {
     const Fd entry = OpenBelow(root_, step.path);
@@ -170,7 +167,7 @@ Result<bool> SeedFiles::Apply(const SeedStep& step, const SeedEntry* seen, const
 
 Result<void> SeedFiles::Sync() const {
   const Fd root(open(root_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  if (!root || syncfs(root.get()) != 0) return SeedFileError(root_);
+  if (!root || syncfs(root.get()) != 0) return SystemError(root_);
   return {};
 }
 

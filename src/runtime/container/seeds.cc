@@ -23,6 +23,7 @@
 #include "runtime/container/seed_files.h"
 #include "runtime/container/volume_folder.h"
 #include "runtime/os/fd.h"
+#include "runtime/os/files.h"
 #include "wire/names.h"
 
 namespace hs {
@@ -47,12 +48,6 @@ Seed SeedOf(const Mount& mount) {
   return seed;
 }
 
-std::string TextOfFile(const fs::path& path) {
-  std::ostringstream text;
-  text << std::ifstream(path, std::ios::binary).rdbuf();
-  return text.str();
-}
-
 // Names of files are bytes, and need not be UTF-8.
 json::value ParseWithNames(const std::string& text, json::error_code& code) {
   json::parse_options options;
@@ -60,19 +55,10 @@ json::value ParseWithNames(const std::string& text, json::error_code& code) {
   return json::parse(text, code, {}, options);
 }
 
-std::unexpected<Error> SeedError(const fs::path& path) {
-  return Fail(Reaction::kRetryLater, fmt::format("{}: {}", path.string(), strerror(errno)));
-}
-
-Result<void> ReplaceFile(const fs::path& path, const std::string& text) {
-  const fs::path draft = path.string() + ".new";
+Result<void> StoreSeedRecord(const fs::path& path, const std::string& text) {
   std::error_code ignored;
   fs::create_directories(path.parent_path(), ignored);
-  std::ofstream file(draft, std::ios::binary | std::ios::trunc);
-  file << text;
-  file.close();
-  if (!file || std::rename(draft.c_str(), path.c_str()) != 0) return SeedError(path);
-  return {};
+  return ReplaceFile(path, text, 0666);
 }
 
 // What one box keeps about the seeds of one volume.
@@ -89,7 +75,7 @@ class SeedRecords {
     std::error_code ignored;
     fs::create_directories(folder_, ignored);
     Fd lock(open(folder_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-    if (!lock || flock(lock.get(), LOCK_EX) != 0) return SeedError(folder_);
+    if (!lock || flock(lock.get(), LOCK_EX) != 0) return SystemError(folder_);
     return lock;
   }
 
@@ -98,7 +84,7 @@ class SeedRecords {
     const ssize_t length = getxattr(volume_.c_str(), kSeedAttribute, buffer.data(), buffer.size());
     const bool unsupported = length < 0 && errno == ENOTSUP;
     std::istringstream text(
-        unsupported ? TextOfFile(folder_ / "record")
+        unsupported ? ReadFile(folder_ / "record").value_or("")
                     : std::string(buffer.data(), static_cast<std::size_t>(std::max<ssize_t>(length, 0))));
     std::vector<Seed> seeds;
     std::string hex;
@@ -117,13 +103,13 @@ class SeedRecords {
     if (folder && fsetxattr(folder.get(), kSeedAttribute, text.data(), text.size(), 0) == 0 &&
         fsync(folder.get()) == 0)
       return {};
-    return errno == ENOTSUP ? ReplaceFile(folder_ / "record", text) : SeedError(volume_);
+    return errno == ENOTSUP ? StoreSeedRecord(folder_ / "record", text) : SystemError(volume_);
   }
 
   // Nothing: this box has no whole list.
   std::optional<SeedTree> Listed(const Digest& bundle) const {
     json::error_code code;
-    const json::value rows = ParseWithNames(TextOfFile(folder_ / bundle.Hex()), code);
+    const json::value rows = ParseWithNames(ReadFile(folder_ / bundle.Hex()).value_or(""), code);
     if (code) return std::nullopt;
     SeedTree tree;
     for (const auto& [path, value] : rows.as_object()) {
@@ -151,7 +137,7 @@ class SeedRecords {
                                static_cast<int>(entry.format),
                                entry.bytes};
     }
-    if (const auto written = ReplaceFile(folder_ / bundle.Hex(), json::serialize(rows)); !written)
+    if (const auto written = StoreSeedRecord(folder_ / bundle.Hex(), json::serialize(rows)); !written)
       return std::unexpected(written.error());
     return tree;
   }
@@ -212,7 +198,7 @@ class SeedUpdate {
     unpacked_ = {};
     std::error_code error;
     fs::remove_all(draft_, error);
-    if (!fs::create_directory(draft_, error)) return SeedError(draft_);
+    if (!fs::create_directory(draft_, error)) return SystemError(draft_);
     Result<void> done = place_.unpack(bundle, draft_);
     if (done) unpacked_ = bundle;
     return done;
@@ -256,7 +242,7 @@ class SeedUpdate {
     if (!removed) return std::unexpected(removed.error());
     // The report comes first: a merge that is repeated finds the same conflicts, and one that is recorded is not repeated.
     Result<void> done =
-        ReplaceFile(records_.report(), json::serialize(ReportOf(seed_.bundle, merge.kept, *removed)));
+        StoreSeedRecord(records_.report(), json::serialize(ReportOf(seed_.bundle, merge.kept, *removed)));
     const std::vector<Seed> now = merge.replaces_earlier ? std::vector{seed_} : recorded;
     if (done) done = records_.Record(now);
     if (done) records_.KeepListsOf(now);
@@ -290,7 +276,7 @@ class SeedUpdate {
   // A full disk must not keep the service from starting, and neither the list nor the report is needed for that.
   Result<void> RefreshReport() {
     json::error_code code;
-    const std::string before = TextOfFile(records_.report());
+    const std::string before = ReadFile(records_.report()).value_or("");
     json::value report = ParseWithNames(before, code);
     if (code || report.at("seed").as_string() != seed_.bundle.Hex()) report = ReportOf(seed_.bundle, {}, 0);
     const auto tree = TreeOf(seed_);
@@ -305,7 +291,7 @@ class SeedUpdate {
     }
     report.at("kept") = std::move(still);
     if (const std::string text = json::serialize(report); text != before)
-      (void)ReplaceFile(records_.report(), text);
+      (void)StoreSeedRecord(records_.report(), text);
     return {};
   }
 
@@ -333,7 +319,7 @@ Result<void> RecordSeed(const Mount& mount, const VolumePlace& place) {
   const std::vector seeds{SeedOf(mount)};
   records.KeepListsOf(seeds);
   if (auto recorded = records.Record(seeds); !recorded) return recorded;
-  return ReplaceFile(records.report(), json::serialize(ReportOf(mount.content, {}, 0)));
+  return StoreSeedRecord(records.report(), json::serialize(ReportOf(mount.content, {}, 0)));
 }
 
 bool HasSeedRecord(const fs::path& data_dir, const std::string& volume) {
@@ -389,7 +375,8 @@ void AdoptSeededVolumes(const fs::path& data_dir, const std::vector<Document>& d
 }
 
 std::string SeedReportOf(const fs::path& data_dir, const std::string& volume) {
-  const std::string report = IsVolumeName(volume) ? TextOfFile(SeedRecords(data_dir, volume).report()) : "";
+  const std::string report =
+      IsVolumeName(volume) ? ReadFile(SeedRecords(data_dir, volume).report()).value_or("") : "";
   return CleanText(report, report.size());
 }
 

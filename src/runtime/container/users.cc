@@ -7,10 +7,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <charconv>
 #include <optional>
 #include <sstream>
 
+#include "base/text.h"
 #include "runtime/container/stacked_tree.h"
 
 namespace hs {
@@ -48,13 +48,6 @@ Rows RowsOf(const std::string& text, std::size_t fields) {
   return rows;
 }
 
-std::optional<std::uint32_t> NumberIn(const std::string& text) {
-  std::uint32_t number = 0;
-  const auto [end, failure] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (failure != std::errc() || end != text.data() + text.size() || text.empty()) return std::nullopt;
-  return number;
-}
-
 // The row whose name or number is `word`; names go first.
 const std::vector<std::string>* Find(const Rows& rows, const std::string& word) {
   for (const auto& row : rows) {
@@ -67,8 +60,8 @@ const std::vector<std::string>* Find(const Rows& rows, const std::string& word) 
 }
 
 Result<gid_t> GroupOf(const Rows& groups, const std::string& word) {
-  if (const auto* row = Find(groups, word)) return NumberIn((*row)[2]).value_or(0);
-  if (const auto number = NumberIn(word)) return *number;
+  if (const auto* row = Find(groups, word)) return ParseInteger<std::uint32_t>((*row)[2]).value_or(0);
+  if (const auto number = ParseInteger<std::uint32_t>(word)) return *number;
   return BadInput(fmt::format("group {}: the image has no such group in /etc/group", word));
 }
 
@@ -88,10 +81,10 @@ Result<ContainerUser> UserOf(const std::vector<std::filesystem::path>& layers, c
   std::string login;
   if (const auto* row = Find(people, name)) {
     login = (*row)[0];
-    result.uid = NumberIn((*row)[2]).value_or(0);
-    result.gid = NumberIn((*row)[3]).value_or(0);
+    result.uid = ParseInteger<std::uint32_t>((*row)[2]).value_or(0);
+    result.gid = ParseInteger<std::uint32_t>((*row)[3]).value_or(0);
     if (!(*row)[5].empty()) result.home = (*row)[5];
-  } else if (const auto number = NumberIn(name)) {
+  } else if (const auto number = ParseInteger<std::uint32_t>(name)) {
     result.uid = *number;
   } else {
     return BadInput(fmt::format("user {}: the image has no such user in /etc/passwd", name));
@@ -104,7 +97,8 @@ Result<ContainerUser> UserOf(const std::vector<std::filesystem::path>& layers, c
     for (const auto& row : group_rows) {
       std::istringstream members(row.size() > 3 ? row[3] : "");
       for (std::string member; std::getline(members, member, ',');) {
-        if (member == login && !login.empty()) result.groups.push_back(NumberIn(row[2]).value_or(0));
+        if (member == login && !login.empty())
+          result.groups.push_back(ParseInteger<std::uint32_t>(row[2]).value_or(0));
       }
     }
   }

@@ -9,6 +9,9 @@
 #include <cstring>
 #include <utility>
 
+#include "base/text.h"
+#include "runtime/os/files.h"
+
 namespace hs {
 namespace {
 
@@ -31,28 +34,6 @@ int MakeDirectories(const std::string& path) {
   return 0;
 }
 
-std::string ReadAll(int fd, int& error) {
-  std::string bytes;
-  char buffer[4096];
-  for (;;) {
-    const ssize_t count = ::read(fd, buffer, sizeof buffer);
-    if (count < 0 && errno == EINTR) continue;
-    error = count < 0 ? errno : 0;
-    if (count <= 0) return bytes;
-    bytes.append(buffer, static_cast<std::size_t>(count));
-  }
-}
-
-int WriteAll(int fd, std::string_view bytes) {
-  while (!bytes.empty()) {
-    const ssize_t count = ::write(fd, bytes.data(), bytes.size());
-    if (count < 0 && errno == EINTR) continue;
-    if (count < 0) return errno;
-    bytes.remove_prefix(static_cast<std::size_t>(count));
-  }
-  return 0;
-}
-
 }  // namespace
 
 Result<DataDir> DataDir::Open(std::string path) {
@@ -69,11 +50,9 @@ Result<DataDir> DataDir::Open(std::string path) {
   const int fd = ::open(lock_path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
   if (fd < 0) return FileError("cannot write to the data directory: cannot open", lock_path, errno);
   DataDir directory(path, fd);
-  int error = 0;
   if (::flock(fd, LOCK_EX | LOCK_NB) != 0) {
     if (errno != EWOULDBLOCK) return FileError("cannot lock", lock_path, errno);
-    std::string holder = ReadAll(fd, error);
-    while (!holder.empty() && holder.back() == '\n') holder.pop_back();
+    const std::string holder(Trim(ReadAll(fd, lock_path).value_or("")));
     return Fail(Reaction::kRetryLater, "the data directory " + path + " is in use by " +
                                            (holder.empty() ? "another homeostat" : "process " + holder) +
                                            "; stop it, or name another directory with --data");
@@ -81,8 +60,8 @@ Result<DataDir> DataDir::Open(std::string path) {
   const std::string pid = std::to_string(::getpid()) + "\n";
   // The number serves only the message above, so a full disk goes without it.
   if (::ftruncate(fd, 0) != 0 && errno != ENOSPC) return FileError("cannot write", lock_path, errno);
-  error = WriteAll(fd, pid);
-  if (error != 0 && error != ENOSPC && error != EDQUOT) return FileError("cannot write", lock_path, error);
+  if (!WriteAll(fd, pid) && errno != ENOSPC && errno != EDQUOT)
+    return FileError("cannot write", lock_path, errno);
   return directory;
 }
 
@@ -101,34 +80,16 @@ bool DataDir::Has(std::string_view name) const { return ::access(PathOf(name).c_
 
 Result<std::string> DataDir::Read(std::string_view name) const {
   const std::string path = PathOf(name);
-  const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
-  if (fd < 0) return FileError("cannot read", path, errno);
-  int error = 0;
-  std::string bytes = ReadAll(fd, error);
-  ::close(fd);
-  if (error != 0) return FileError("cannot read", path, error);
+  Result<std::string> bytes = ReadFile(path);
+  if (const int error = errno; !bytes) return FileError("cannot read", path, error);
   return bytes;
 }
 
 Result<void> DataDir::Write(std::string_view name, std::string_view bytes) const {
   const std::string path = PathOf(name);
-  const std::string beside = path + ".new";
-  const int fd = ::open(beside.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-  if (fd < 0) return FileError("cannot write", beside, errno);
-  int error = WriteAll(fd, bytes);
-  if (error == 0 && ::fsync(fd) != 0) error = errno;
-  if (::close(fd) != 0 && error == 0) error = errno;
-  if (error == 0 && ::rename(beside.c_str(), path.c_str()) != 0) error = errno;
-  if (error != 0) {
-    ::unlink(beside.c_str());
-    return FileError("cannot write", path, error);
-  }
-  const int directory = ::open(path_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  if (directory < 0) return FileError("cannot sync", path_, errno);
-  error = ::fsync(directory) != 0 ? errno : 0;
-  ::close(directory);
-  if (error != 0) return FileError("cannot sync", path_, error);
-  return {};
+  if (ReplaceFile(path, bytes, 0600, Synced::kYes)) return {};
+  const int error = errno;
+  return FileError("cannot write", path, error);
 }
 
 void DataDir::Remove(std::string_view name) const { ::unlink(PathOf(name).c_str()); }

@@ -209,7 +209,7 @@ Result<void> FinishRenewal(const DataDir& directory) {
   return {};
 }
 
-Result<Identity> WriteAll(const DataDir& directory, Identity identity) {
+Result<Identity> WriteIdentity(const DataDir& directory, Identity identity) {
   if (auto fits = CheckFit(identity); !fits) return std::unexpected(fits.error());
   identity.boot_counter += 1;
   identity.boot_id = RandomBootId();
@@ -323,7 +323,7 @@ Result<Identity> StoreAdmission(const DataDir& directory, const NewNode& self, c
   identity.node_certificate_pem = admission.node_certificate_pem;
   identity.authority = admission.authority;
   identity.gossip_secret = admission.gossip_secret;
-  return WriteAll(directory, std::move(identity));
+  return WriteIdentity(directory, std::move(identity));
 }
 
 Result<void> KeepBootCounter(const DataDir& directory, Identity& identity, std::uint32_t counter) {
@@ -349,7 +349,7 @@ Result<Identity> RenewNode(const DataDir& directory, const Identity& old) {
   renewed.node_key_pem = self.key_pem;
   renewed.node_certificate_pem = std::move(*certificate);
   renewed.boot_counter = 0;
-  return WriteAll(directory, std::move(renewed));
+  return WriteIdentity(directory, std::move(renewed));
 }
 
 // ------------------------------------------------------------------------------------------------ changing keys
@@ -365,7 +365,7 @@ Result<void> RememberFormer(const DataDir& directory, std::string_view ca_certif
 }
 
 Result<void> Change(const DataDir& directory, Identity changed) {
-  const auto written = WriteAll(directory, std::move(changed));
+  const auto written = WriteIdentity(directory, std::move(changed));
   return written ? Result<void>() : std::unexpected(written.error());
 }
 
@@ -416,7 +416,7 @@ Result<Identity> Readmit(const DataDir& directory, const Identity& old, const Ad
   changed.authority = admission.authority;
   changed.gossip_secret = admission.gossip_secret;
   changed.other.reset();
-  return WriteAll(directory, std::move(changed));
+  return WriteIdentity(directory, std::move(changed));
 }
 
 std::vector<std::string> FormerAuthorities(const DataDir& directory) {

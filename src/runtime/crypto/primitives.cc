@@ -19,14 +19,6 @@ const unsigned char* Raw(std::string_view bytes) {
 
 constexpr std::string_view kAlphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
 
-std::string HmacSha256(std::string_view key, std::string_view message) {
-  std::string out(SHA256_DIGEST_LENGTH, '\0');
-  unsigned size = 0;
-  HS_CHECK(HMAC(EVP_sha256(), key.data(), static_cast<int>(key.size()), Raw(message), message.size(),
-                reinterpret_cast<unsigned char*>(out.data()), &size) != nullptr);
-  return out;
-}
-
 template <typename Id>
 Id RandomId() {
   Id id;
@@ -61,6 +53,14 @@ Digest Sha256(std::string_view bytes) {
   Digest digest;
   ::SHA256(Raw(bytes), bytes.size(), digest.bytes.data());
   return digest;
+}
+
+std::string HmacSha256(std::string_view key, std::string_view message) {
+  std::string out(SHA256_DIGEST_LENGTH, '\0');
+  unsigned size = 0;
+  HS_CHECK(HMAC(EVP_sha256(), key.data(), static_cast<int>(key.size()), Raw(message), message.size(),
+                reinterpret_cast<unsigned char*>(out.data()), &size) != nullptr);
+  return out;
 }
 
 std::string HkdfSha256(std::string_view key, std::string_view salt, std::string_view info, std::size_t size) {

@@ -23,6 +23,7 @@ BootId RandomBootId();  // never zero
 std::uint64_t RandomU64();
 
 Digest Sha256(std::string_view bytes);
+std::string HmacSha256(std::string_view key, std::string_view message);
 
 // RFC 5869 with SHA-256; size <= 8160.
 std::string HkdfSha256(std::string_view key, std::string_view salt, std::string_view info, std::size_t size);

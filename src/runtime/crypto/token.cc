@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/encoding.h"
 #include "runtime/crypto/byte_io.h"
 #include "runtime/crypto/certificates.h"
 #include "runtime/crypto/primitives.h"
@@ -58,8 +59,7 @@ CaFingerprint FingerprintOf(std::string_view ca_certificate_pem) {
 JoinToken NewToken(CaFingerprint ca, std::vector<Endpoint> addresses) {
   const std::string id = RandomBytes(JoinToken::kIdBytes);
   if (addresses.size() > JoinToken::kAddressesMax) addresses.resize(JoinToken::kAddressesMax);
-  return {ca, HexOf(reinterpret_cast<const std::uint8_t*>(id.data()), id.size()),
-          RandomBytes(JoinToken::kSecretBytes), std::move(addresses)};
+  return {ca, HexOf(id), RandomBytes(JoinToken::kSecretBytes), std::move(addresses)};
 }
 
 std::string ToText(const JoinToken& token) {
@@ -110,7 +110,7 @@ Result<JoinToken> ParseToken(std::string_view text) {
   JoinToken token;
   token.ca = reader.TakeId<CaFingerprint>();
   const std::string_view id = reader.Raw(JoinToken::kIdBytes);
-  token.id = HexOf(reinterpret_cast<const std::uint8_t*>(id.data()), id.size());
+  token.id = HexOf(id);
   token.secret = reader.Raw(JoinToken::kSecretBytes);
   while (reader.ok() && !reader.AtEnd()) {
     if (!ReadAddress(reader, token.addresses.emplace_back()))

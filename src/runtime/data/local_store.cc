@@ -4,13 +4,14 @@
 #include <sys/statvfs.h>
 
 #include <algorithm>
-#include <cerrno>
 #include <cstring>
 #include <fstream>
 
 #include "base/hash.h"
 #include "runtime/data/talk/digest.h"
+#include "runtime/os/clock.h"
 #include "runtime/os/fd.h"
+#include "runtime/os/files.h"
 #include "wire/data/record_codec.h"
 
 namespace hs {
@@ -27,16 +28,6 @@ constexpr std::uint64_t kColdest = 1;
 constexpr std::size_t kPiece = 256u << 10;
 constexpr auto kRoomWait =
     std::chrono::seconds(20);  // two boxes may be asked, and those who put wait for 60 s
-
-std::unexpected<Error> DiskFailure(const std::string& what) {
-  return Fail(Reaction::kRetryLater, what + ": " + std::strerror(errno));
-}
-
-Result<void> SyncFolder(const fs::path& folder) {
-  const Fd opened(::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  if (!opened || ::fsync(opened.get()) != 0) return DiskFailure("cannot sync " + folder.string());
-  return {};
-}
 
 std::string MegabytesText(std::uint64_t bytes) {
   return std::to_string((bytes + 999'999) / 1'000'000) + " MB";
@@ -62,7 +53,7 @@ struct DraftsEnd {
 
 Result<void> SyncFile(const fs::path& file) {
   const Fd opened(::open(file.c_str(), O_RDONLY | O_CLOEXEC));
-  if (!opened || ::fdatasync(opened.get()) != 0) return DiskFailure("cannot sync " + file.string());
+  if (!opened || ::fdatasync(opened.get()) != 0) return SystemError("cannot sync " + file.string());
   return {};
 }
 
@@ -99,9 +90,7 @@ Result<void> LocalStore::RebuildIndex() {
   for (fs::recursive_directory_iterator it(dir_ + "/files", failure), end; !failure && it != end;
        it.increment(failure)) {
     if (it->path().extension() != kAboutEnd) continue;
-    std::ifstream file(it->path(), std::ios::binary);
-    const std::string bytes((std::istreambuf_iterator<char>(file)), {});
-    const auto record = DecodeRecord(bytes);
+    const auto record = DecodeRecord(ReadFile(it->path()).value_or(""));
     std::error_code missing;
     if (!record || fs::file_size(PathOf(*record), missing) != record->size || missing) continue;
     const auto put = index_->Write([&](IndexConnection& index) -> Result<void> {
@@ -342,7 +331,7 @@ std::uint64_t LocalStore::SetAside(const ObjectRecord& record) {
 void LocalStore::KeepIfReadAgain(NewCopy copy) {
   constexpr std::size_t kAtOnce = 200;
   if (copy.record.name.starts_with('.')) return;  // this program's own
-  const Time now(std::chrono::duration_cast<Duration>(std::chrono::steady_clock::now().time_since_epoch()));
+  const Time now = MonotonicNow();
   const std::uint64_t key = CombineHash(Hash64(copy.record.name), Hash64(copy.record.digest.Hex()));
   std::vector<NewCopy> due;
   {
@@ -363,7 +352,7 @@ Result<HeldContent> LocalStore::Keep(const ObjectRecord& record, const ByteSourc
   HeldContent draft(IsInFile(record) ? NewOpenName() : fs::path());
   const Fd file(draft.IsFile() ? ::open(draft.file().c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600)
                                : -1);
-  if (draft.IsFile() && !file) return DiskFailure("cannot keep " + record.name);
+  if (draft.IsFile() && !file) return SystemError("cannot keep " + record.name);
   std::string piece(kPiece, '\0');
   for (std::uint64_t left = record.size; left > 0;) {
     const std::ptrdiff_t got = source(piece.data(), std::min<std::uint64_t>(piece.size(), left));
@@ -374,7 +363,7 @@ Result<HeldContent> LocalStore::Keep(const ObjectRecord& record, const ByteSourc
     if (!file) {
       small += bytes;
     } else if (::write(file.get(), bytes.data(), bytes.size()) != got) {
-      return DiskFailure("cannot keep '" + record.name + "'");
+      return SystemError("cannot keep '" + record.name + "'");
     }
   }
   if (digest.FinishDigest() != record.digest)
@@ -391,7 +380,7 @@ Result<HeldContent> LocalStore::Keep(const ObjectRecord& record, const ByteSourc
   if (file) {
     copy.draft = NewDraft();
     if (::link(draft.file().c_str(), copy.draft.c_str()) != 0)
-      return DiskFailure("cannot keep '" + record.name + "'");
+      return SystemError("cannot keep '" + record.name + "'");
   }
   // Without room it is only handed out.
   (void)Store({copy});
@@ -404,7 +393,7 @@ Result<std::uint64_t> LocalStore::Lacking(std::uint64_t bytes, bool draft) const
   const std::uint64_t quota = draft ? 0 : quota_.load();
   std::uint64_t lacking = quota > 0 && bytes_ + bytes > quota ? bytes_ + bytes - quota : 0;
   struct statvfs disk {};
-  if (::statvfs(dir_.c_str(), &disk) != 0) return DiskFailure("cannot measure " + dir_);
+  if (::statvfs(dir_.c_str(), &disk) != 0) return SystemError("cannot measure " + dir_);
   const std::uint64_t free = disk.f_bavail * disk.f_frsize;
   const std::uint64_t reserve = std::min<std::uint64_t>(disk.f_blocks * disk.f_frsize / 10, kReserveMax);
   if (free < reserve + bytes) lacking = std::max(lacking, reserve + bytes - free);

@@ -1,20 +1,16 @@
 // Finding objects: which versions there are, and where.
 #include <algorithm>
 #include <charconv>
-#include <chrono>
 
 #include "runtime/crypto/primitives.h"
 #include "runtime/data/each_node.h"
 #include "runtime/data/object_store.h"
+#include "runtime/os/clock.h"
 
 namespace hs {
 namespace {
 
 constexpr std::size_t kListMax = 10'000;
-
-Time SteadyNow() {
-  return Time(std::chrono::duration_cast<Duration>(std::chrono::steady_clock::now().time_since_epoch()));
-}
 
 using Rows = std::vector<std::optional<LookRow>>;
 
@@ -251,7 +247,7 @@ std::vector<std::optional<ObjectInfo>> ObjectStore::Peek(const std::vector<std::
 bool ObjectStore::HoldsNothing() {
   if (local_store_.bytes() != 0 || !local_store_.All("", 1).empty()) return false;
   const std::lock_guard lock(mutex_);
-  return !leases_.AnyHeld(SteadyNow());
+  return !leases_.AnyHeld(MonotonicNow());
 }
 
 Result<NameLease> ObjectStore::Lease(const std::string& name) {
@@ -275,7 +271,7 @@ Result<std::string> ObjectStore::AnswerLease(std::string_view path, std::string_
   const auto words = DecodeNames(body);
   if (!words || words->size() != 2) return BadInput("this is no name with a token");
   const std::lock_guard lock(mutex_);
-  if (path == kLeasePath) return leases_.Take(SteadyNow(), words->front(), words->back()) ? "" : "taken";
+  if (path == kLeasePath) return leases_.Take(MonotonicNow(), words->front(), words->back()) ? "" : "taken";
   leases_.Release(words->front(), words->back());
   return "";
 }

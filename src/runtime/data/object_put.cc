@@ -8,10 +8,12 @@
 #include <fstream>
 #include <future>
 
+#include "base/encoding.h"
 #include "runtime/crypto/primitives.h"
 #include "runtime/data/each_node.h"
 #include "runtime/data/object_store.h"
 #include "runtime/os/fd.h"
+#include "runtime/os/files.h"
 
 namespace hs {
 namespace {
@@ -65,15 +67,6 @@ class Draft {
   Fd memory_;
 };
 
-bool WriteWhole(int file, std::string_view bytes) {
-  while (!bytes.empty()) {
-    const ssize_t wrote = ::write(file, bytes.data(), bytes.size());
-    if (wrote <= 0) return false;
-    bytes.remove_prefix(static_cast<std::size_t>(wrote));
-  }
-  return true;
-}
-
 struct Taken {
   std::string bytes;  // all of it, up to kSmallObject
   std::optional<Draft> draft;
@@ -110,7 +103,7 @@ Result<Taken> TakePart(LocalStore& local_store, const ByteSource& source, LongDi
           Fd(::open(taken.draft->path().c_str(), O_WRONLY | (room ? O_CREAT | O_EXCL : 0) | O_CLOEXEC, 0600));
     }
     const bool wrote =
-        file && WriteWhole(file.get(), taken.bytes.empty() ? bytes : std::string_view(taken.bytes));
+        file && WriteAll(file.get(), taken.bytes.empty() ? bytes : std::string_view(taken.bytes));
     taken.bytes.clear();
     if (!wrote) return Fail(Reaction::kRetryLater, "the disk takes nothing more; nothing was kept");
   }
@@ -132,7 +125,7 @@ Result<PutOrder> Admitted(PutOrder order) {
   return order;
 }
 
-std::string NewUpload() { return HexOf(reinterpret_cast<const std::uint8_t*>(RandomBytes(8).data()), 8); }
+std::string NewUpload() { return HexOf(RandomBytes(8)); }
 
 }  // namespace
 

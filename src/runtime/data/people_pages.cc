@@ -19,7 +19,9 @@
 #include <charconv>
 #include <chrono>
 
+#include "base/encoding.h"
 #include "base/hash.h"
+#include "base/text.h"
 #include "core/data/multipart.h"
 #include "runtime/crypto/primitives.h"
 #include "runtime/data/json_text.h"
@@ -49,9 +51,7 @@ bool RefuseName(HttpConnection& http, const Error& error) {
 std::optional<std::uint32_t> CopiesIn(const HttpTargetParts& target) {
   const std::string text = target.Get("copies", "2");
   std::uint32_t copies = 0;
-  const auto [end, failure] = std::from_chars(text.data(), text.data() + text.size(), copies);
-  if (failure != std::errc() || end != text.data() + text.size() || copies == 0 || copies > kCopiesMax)
-    return std::nullopt;
+  if (!ReadInteger(text, copies) || copies == 0 || copies > kCopiesMax) return std::nullopt;
   return copies;
 }
 

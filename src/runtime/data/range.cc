@@ -1,19 +1,10 @@
 #include "runtime/data/range.h"
 
 #include <algorithm>
-#include <charconv>
+
+#include "base/text.h"
 
 namespace hs {
-namespace {
-
-std::optional<std::uint64_t> NumberIn(std::string_view text) {
-  std::uint64_t value = 0;
-  const auto [end, failure] = std::from_chars(text.data(), text.data() + text.size(), value);
-  if (failure != std::errc() || end != text.data() + text.size()) return std::nullopt;
-  return value;
-}
-
-}  // namespace
 
 std::optional<ByteRange> ReadRange(std::string_view header, std::uint64_t size) {
   const ByteRange all{0, size, false};
@@ -22,8 +13,8 @@ std::optional<ByteRange> ReadRange(std::string_view header, std::uint64_t size) 
   header.remove_prefix(kBytes.size());
   const std::size_t dash = header.find('-');
   if (dash == header.npos || header.find(',') != header.npos) return all;
-  const auto first = NumberIn(header.substr(0, dash));
-  const auto last = NumberIn(header.substr(dash + 1));
+  const auto first = ParseInteger<std::uint64_t>(header.substr(0, dash));
+  const auto last = ParseInteger<std::uint64_t>(header.substr(dash + 1));
   if (!first && !last) return all;
   if (!first) {  // so many from the end
     const std::uint64_t count = std::min(*last, size);

@@ -1,9 +1,9 @@
 #include "runtime/data/s3_keys.h"
 
 #include <algorithm>
-#include <fstream>
 
 #include "runtime/crypto/primitives.h"
+#include "runtime/os/files.h"
 
 namespace hs {
 namespace {
@@ -63,8 +63,9 @@ Result<std::optional<std::string>> S3Keys::SecretOf(const std::string& id) {
   }
   std::optional<std::string> secret;
   if (const auto opened = objects_.Open(std::string(kPrefix) + id)) {
-    std::ifstream file((*opened)->path(), std::ios::binary);
-    secret.emplace(std::istreambuf_iterator<char>(file), std::istreambuf_iterator<char>());
+    auto read = ReadFile((*opened)->path());
+    if (!read) return std::unexpected(read.error());
+    secret = *std::move(read);
   } else if (opened.error().reaction != Reaction::kFixInput) {
     return Fail(Reaction::kRetryLater, opened.error().message);
   }

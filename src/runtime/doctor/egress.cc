@@ -25,27 +25,10 @@ std::string RouteAttribute(const IpAddress& ip, unsigned flags, std::size_t type
   question.Put(RTA_DST, ip.bytes.data() + ip.bytes.size() - size, size);
   std::string value;
   if (Result<Netlink> kernel = Netlink::Open()) {
-    (void)kernel->List(question, [&](const nlmsghdr& message) {
-      const NetlinkAttributes found = AttributesOf(message, sizeof header);
-      if (found.size() > type) value = found[type];
-    });
+    (void)kernel->List(question,
+                       [&](const nlmsghdr& message) { value = AttributesOf(message, sizeof header)[type]; });
   }
   return value;
-}
-
-int MtuAmong(std::string_view metrics) {
-  struct {
-    rtattr head;
-    int value;
-  } entry{};
-  while (metrics.size() >= sizeof entry) {
-    std::memcpy(&entry, metrics.data(), sizeof entry);
-    if (entry.head.rta_type == RTAX_MTU) return entry.value;
-    const std::size_t length = RTA_ALIGN(entry.head.rta_len);
-    if (length == 0 || length > metrics.size()) break;
-    metrics.remove_prefix(length);
-  }
-  return 0;
 }
 
 }  // namespace
@@ -60,7 +43,7 @@ std::optional<Egress> EgressTo(const IpAddress& ip) {
   if (::if_indextoname(index, request.ifr_name) == nullptr || ::ioctl(any.get(), SIOCGIFMTU, &request) != 0)
     return std::nullopt;
   // RTM_F_FIB_MATCH gives the route as it was written.
-  const int of_route = MtuAmong(RouteAttribute(ip, RTM_F_FIB_MATCH, RTA_METRICS));
+  const int of_route = NetlinkAttributes{RouteAttribute(ip, RTM_F_FIB_MATCH, RTA_METRICS)}.As<int>(RTAX_MTU);
   return Egress{request.ifr_name, of_route > 0 ? of_route : request.ifr_mtu};
 }
 

@@ -6,7 +6,6 @@
 #include <cerrno>
 #include <condition_variable>
 #include <filesystem>
-#include <fstream>
 #include <iterator>
 #include <mutex>
 #include <thread>
@@ -20,6 +19,7 @@
 #include "runtime/doctor/probes.h"
 #include "runtime/doctor/roster.h"
 #include "runtime/mirror/agent/mirror_paths.h"
+#include "runtime/os/files.h"
 #include "runtime/transport/lan_socket.h"
 #include "runtime/transport/sockets.h"
 
@@ -33,11 +33,6 @@ constexpr Duration kMembersKnownAfter = 5s;
 template <typename T>
 void Append(std::vector<T>& to, std::vector<T> more) {
   std::ranges::move(more, std::back_inserter(to));
-}
-
-std::string GossipSecretIn(const std::string& data_dir) {
-  std::ifstream file(data_dir + "/gossip.key", std::ios::binary);
-  return {std::istreambuf_iterator<char>(file), {}};
 }
 
 std::vector<PathFacts> PathsOf(const std::vector<ListedBox>& boxes) {
@@ -155,8 +150,9 @@ Result<Examination> Examine(const Setup& given, const HttpTarget& node,
     }
     const Result<std::vector<ListedBox>> chosen = Chosen(others, boxes);
     if (!chosen) return std::unexpected(chosen.error());
-    const ProbeSource source{
-        local ? setup.listen : Endpoint{}, own_directory ? GossipSecretIn(setup.data_dir) : "", {}};
+    const ProbeSource source{local ? setup.listen : Endpoint{},
+                             own_directory ? ReadFile(setup.data_dir + "/gossip.key").value_or("") : "",
+                             {}};
     cluster = TryPaths(source, *chosen, kBoxesMax);
   } else if (!by_socket || !boxes.empty() || foreign ||
              ::access((setup.data_dir + "/identity").c_str(), F_OK) == 0) {
@@ -221,8 +217,8 @@ void ExamineAtStart(const Setup& setup, const std::stop_token& stop,
   // The agent tells of absent boxes itself.
   std::erase_if(roster->others,
                 [](const ListedBox& other) { return !other.path.present || other.path.dials_out; });
-  tell_wrong(JudgePaths(
-      TryPaths({setup.listen, GossipSecretIn(setup.data_dir), stop}, roster->others, kBoxesAtStart)));
+  tell_wrong(JudgePaths(TryPaths({setup.listen, ReadFile(setup.data_dir + "/gossip.key").value_or(""), stop},
+                                 roster->others, kBoxesAtStart)));
 }
 
 }  // namespace hs::doctor

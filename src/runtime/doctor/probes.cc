@@ -20,6 +20,7 @@
 
 #include "runtime/doctor/egress.h"
 #include "runtime/network/carrier/carrier.h"
+#include "runtime/os/clock.h"
 #include "runtime/os/fd.h"
 #include "runtime/transport/gossip_seal.h"
 #include "runtime/transport/sockets.h"
@@ -38,11 +39,6 @@ constexpr int kJumboMax = 9216;
 constexpr int kDatagramMax = 1411;
 // MTUs of Ethernet, PPPoE, GRE, VXLAN, WireGuard and other tunnels, and the least that IPv6 and IPv4 allow.
 constexpr std::array kUsualSizes{576, 1000, 1200, 1280, 1360, 1380, 1400, 1420, 1450, 1476, 1492, 1500};
-
-WallMs WallNow() {
-  const auto since = std::chrono::system_clock::now().time_since_epoch();
-  return std::chrono::duration_cast<std::chrono::milliseconds>(since).count();
-}
 
 // False: the time ran out, or the run was stopped.
 bool AwaitSocket(const Fd& socket, short events, ProbeClock::time_point until, const std::stop_token& stop) {

@@ -3,8 +3,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 #include <cmath>
+
+#include "base/text.h"
 
 namespace hs {
 namespace {
@@ -21,12 +22,6 @@ std::string_view ValueInRow(std::string_view row, std::string_view name) {
   if (at == std::string_view::npos) return {};
   row.remove_prefix(at + name.size());
   return row.substr(0, row.find(' '));
-}
-
-template <typename Number>
-bool ReadWholeNumber(std::string_view text, Number& value) {
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  return error == std::errc() && end == text.data() + text.size();
 }
 
 }  // namespace
@@ -63,17 +58,16 @@ Result<std::map<std::string, ReplicaAnswers>> ParseAnswers(std::string_view text
   if (!text.ends_with("\n\n")) return BadInput("HAProxy's table of answers is cut off");
   std::map<std::string, ReplicaAnswers> replicas;
   while (!text.empty()) {
-    const std::string_view row = text.substr(0, text.find('\n'));
-    text.remove_prefix(std::min(text.size(), row.size() + 1));
+    const std::string_view row = TakeUpTo(text, '\n');
     if (row.empty() || row.starts_with('#')) continue;
     const std::string_view key = ValueInRow(row, " key=");
     const std::size_t slash = key.rfind('/');
     int digits = 0;
     AnswerCount count;
     if (slash == std::string_view::npos || !(key.ends_with('s') || key.ends_with('o')) ||
-        !ReadWholeNumber(key.substr(slash + 1, key.size() - slash - 2), digits) ||
-        !ReadWholeNumber(ValueInRow(row, " conn_cnt="), count.all) ||
-        !ReadWholeNumber(ValueInRow(row, " conn_cur="), count.open))
+        !ReadInteger(key.substr(slash + 1, key.size() - slash - 2), digits) ||
+        !ReadInteger(ValueInRow(row, " conn_cnt="), count.all) ||
+        !ReadInteger(ValueInRow(row, " conn_cur="), count.open))
       return BadInput(fmt::format("a row of HAProxy's table of answers cannot be read: '{:.100}'", row));
     replicas[std::string(key.substr(0, slash))][{digits, key.ends_with('o')}] = count;
   }

@@ -4,9 +4,10 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <cmath>
 #include <set>
+
+#include "base/text.h"
 
 namespace hs {
 namespace {
@@ -16,25 +17,12 @@ using ByDistance = std::array<double, 3>;
 
 std::size_t DistanceOf(const DoorServer& server) { return !server.tls ? 0 : server.other_zone ? 2 : 1; }
 
-std::string_view CutAt(std::string_view& rest, char separator) {
-  const std::size_t end = std::min(rest.find(separator), rest.size());
-  const std::string_view part = rest.substr(0, end);
-  rest.remove_prefix(std::min(end + 1, rest.size()));
-  return part;
-}
-
-template <typename Number>
-bool ReadWhole(std::string_view text, Number& number) {
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  return error == std::errc() && end == text.data() + text.size();
-}
-
 // Empty: the line has no such word.
 std::string_view ValueAfter(std::string_view line, std::string_view name) {
   const std::size_t at = line.find(name);
   if (at == std::string_view::npos) return {};
   line.remove_prefix(at + name.size());
-  return CutAt(line, ' ');
+  return TakeUpTo(line, ' ');
 }
 
 std::map<std::uint32_t, const NamedService*> ByLine(const NamesTable& table) {
@@ -78,16 +66,16 @@ Result<CallEntries> ParseCallEntries(std::string_view text) {
     return Fail(Reaction::kRetryLater,
                 fmt::format("HAProxy did not answer with its counts of calls: {:.100}", text));
   while (!text.empty()) {
-    const std::string_view line = CutAt(text, '\n');
+    const std::string_view line = TakeUpTo(text, '\n');
     if (line.empty() || line.starts_with('#')) continue;
     std::string_view key = ValueAfter(line, " key=");
-    const std::string_view address = CutAt(key, '/');
+    const std::string_view address = TakeUpTo(key, '/');
     std::uint32_t number = 0;
     CallTotals counts;
-    if (!ReadWhole(key, number) || !ReadWhole(ValueAfter(line, " conn_cnt="), counts.connections) ||
-        !ReadWhole(ValueAfter(line, " conn_cur="), counts.open) ||
-        !ReadWhole(ValueAfter(line, " bytes_in_cnt="), counts.sent_bytes) ||
-        !ReadWhole(ValueAfter(line, " bytes_out_cnt="), counts.received_bytes))
+    if (!ReadInteger(key, number) || !ReadInteger(ValueAfter(line, " conn_cnt="), counts.connections) ||
+        !ReadInteger(ValueAfter(line, " conn_cur="), counts.open) ||
+        !ReadInteger(ValueAfter(line, " bytes_in_cnt="), counts.sent_bytes) ||
+        !ReadInteger(ValueAfter(line, " bytes_out_cnt="), counts.received_bytes))
       return Fail(Reaction::kRetryLater, fmt::format("a count of calls cannot be read: {:.100}", line));
     entries[{std::string(address), number}] = counts;
   }
@@ -98,13 +86,14 @@ Result<CallEntries> ParseCallEntries(std::string_view text) {
 Result<ServerBytes> ParseServerBytes(std::string_view text) {
   ServerBytes bytes;
   while (!text.empty()) {
-    std::string_view line = CutAt(text, '\n');
+    std::string_view line = TakeUpTo(text, '\n');
     if (!line.starts_with("c_")) continue;
     std::array<std::string_view, 10> fields;
-    for (std::string_view& field : fields) field = CutAt(line, ',');
+    for (std::string_view& field : fields) field = TakeUpTo(line, ',');
     std::uint32_t number = 0;
     std::uint64_t in = 0, out = 0;
-    if (!ReadWhole(fields[0].substr(2), number) || !ReadWhole(fields[8], in) || !ReadWhole(fields[9], out))
+    if (!ReadInteger(fields[0].substr(2), number) || !ReadInteger(fields[8], in) ||
+        !ReadInteger(fields[9], out))
       return Fail(Reaction::kRetryLater,
                   fmt::format("the bytes of server {:.100} cannot be read", fields[1]));
     bytes[number][std::string(fields[1])] = in + out;

@@ -3,9 +3,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 #include <sstream>
 
+#include "base/text.h"
 #include "core/control/limit.h"
 
 namespace hs {
@@ -33,11 +33,6 @@ void PutOwn(Backends& backends, const DoorService& service) {
   if (service.local.empty()) return;
   own.weight = std::clamp<std::uint32_t>(own.weight, 1, kWeightMax);
   backends["b_" + service.name].emplace(kOwnServer, own);
-}
-
-bool ReadNumber(const std::string& text, std::uint32_t& value) {
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  return error == std::errc() && end == text.data() + text.size();
 }
 
 // Brings one existing server to what is wanted.
@@ -167,8 +162,8 @@ Result<Backends> ParseServersState(const std::string& text) {
     std::uint32_t admin = 0, weight = 0, port = 0, tls = 0;
     // be_id be_name srv_id srv_name srv_addr srv_op_state srv_admin_state srv_uweight ... srv_port(18) -
     // use_ssl(20)
-    if (fields.size() < 21 || !ReadNumber(fields[6], admin) || !ReadNumber(fields[7], weight) ||
-        !ReadNumber(fields[18], port) || !ReadNumber(fields[20], tls) || port > 65535) {
+    if (fields.size() < 21 || !ReadInteger(fields[6], admin) || !ReadInteger(fields[7], weight) ||
+        !ReadInteger(fields[18], port) || !ReadInteger(fields[20], tls) || port > 65535) {
       return Fail(Reaction::kReconnect,
                   "a line of HAProxy's servers' state cannot be read: " + line.substr(0, 100));
     }

@@ -30,6 +30,7 @@
 #include "runtime/door/refusals.h"
 #include "runtime/door/renewals.h"
 #include "runtime/door/starting.h"
+#include "runtime/os/files.h"
 #include "runtime/os/spawn.h"
 #include "runtime/process/proc_tree.h"
 
@@ -366,7 +367,8 @@ awaitable<void> HaproxyDoor::Impl::Converge(Round& round) {
   round.errors = Problems(table, config);
   round.errors.insert(round.errors.end(), not_served.begin(), not_served.end());
   if (processes) held.Release();  // it has the sockets, or its own beside them
-  if (processes && loaded.empty()) loaded = ReadText(ConfigPath(config));  // taken over from an earlier agent
+  if (processes && loaded.empty())
+    loaded = ReadFile(ConfigPath(config)).value_or("");  // taken over from an earlier agent
   const std::set<Endpoint> taken = TakenPorts(table, processes.has_value(), round);
   secure_open = config.tls_door && !taken.contains(config.tls_door);
   const std::string wanted = RenderConfig(table, config, ports, taken);
@@ -430,7 +432,7 @@ awaitable<void> HaproxyDoor::Impl::Start(const DoorTable& table, const std::stri
   start_not_before = now + wait;
   auto read = MapsOf(table);
   Result<void> written = WriteMaps(table);
-  if (written) written = WriteText(ConfigPath(config), wanted);
+  if (written) written = ReplaceFile(ConfigPath(config), wanted);
   if (!written) {
     held.Release();
     round.Failed(written.error(), wait);
@@ -469,15 +471,15 @@ awaitable<bool> HaproxyDoor::Impl::Reload(const DoorTable& table, const std::str
     co_return false;
   }
   const std::string candidate = ConfigPath(config) + ".new";
-  const std::string previous = ReadText(ConfigPath(config));
+  const std::string previous = ReadFile(ConfigPath(config)).value_or("");
   auto read = MapsOf(table);
   Result<void> result = WriteMaps(table);
-  if (result) result = WriteText(candidate, wanted);
+  if (result) result = ReplaceFile(candidate, wanted);
   if (result) result = co_await CheckHaproxyConfig(config.binary, candidate);
   if (result) {
-    result = WriteText(ConfigPath(config), wanted);
+    result = ReplaceFile(ConfigPath(config), wanted);
     if (result) result = co_await ReloadHaproxy(config, before.reloads);
-    if (!result) (void)WriteText(ConfigPath(config), previous);
+    if (!result) (void)ReplaceFile(ConfigPath(config), previous);
   } else if (result.error().reaction == Reaction::kFixInput) {
     const bool blamed = co_await BlameServices(table, round);
     if (blamed) co_return false;
@@ -572,7 +574,7 @@ awaitable<void> HaproxyDoor::Impl::AdjustMap(std::string path, std::optional<Rou
     }
   }
   known = wanted;
-  if (const Result<void> written = WriteText(path, RenderRoutes(wanted)); !written) {
+  if (const Result<void> written = ReplaceFile(path, RenderRoutes(wanted)); !written) {
     round.Failed(written.error(), kRetry);
   }
 }

@@ -4,6 +4,7 @@
 #include "runtime/door/header_limit.h"
 #include "runtime/door/rules.h"
 #include "runtime/door/sticky.h"
+#include "runtime/os/files.h"
 
 namespace hs {
 
@@ -22,11 +23,11 @@ Result<void> WriteDoorFiles(const DoorTable& table, const DoorSites& sites, cons
                             bool secure_open) {
   Result<void> written = WriteSites(config, sites);
   for (const auto& [path, wanted] : DoorMapsOf(table, sites, config, secure_open)) {
-    if (written) written = WriteText(path, RenderRoutes(wanted));
+    if (written) written = ReplaceFile(path, RenderRoutes(wanted));
   }
-  if (written) written = WriteText(RoomsPath(config), RenderRoutes(RoomsOf(table)));
-  if (written) written = WriteText(RefusalPath(config), RenderRefusal());
-  if (written) written = WriteText(UnreadAnswerPath(config), RenderUnreadAnswer());
+  if (written) written = ReplaceFile(RoomsPath(config), RenderRoutes(RoomsOf(table)));
+  if (written) written = ReplaceFile(RefusalPath(config), RenderRefusal());
+  if (written) written = ReplaceFile(UnreadAnswerPath(config), RenderUnreadAnswer());
   return written ? WriteRules(table, config) : written;
 }
 

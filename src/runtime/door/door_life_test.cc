@@ -3,6 +3,7 @@
 #include <sys/stat.h>
 
 #include "runtime/door/door_fixture_test.h"
+#include "runtime/os/files.h"
 #include "runtime/transport/sockets.h"
 
 namespace hs {
@@ -180,7 +181,7 @@ TEST_F(DoorWorld, OnlyAHaproxyWithItsConfigurationCountsAsRunningIt) {
     const pid_t pid = StartInBackground(words);
     ASSERT_GT(pid, 0);
     EXPECT_TRUE(Eventually([&] {
-      return ReadText(fmt::format("/proc/{}/cmdline", pid)).starts_with(row.argv[0] + '\0');
+      return ReadFile(fmt::format("/proc/{}/cmdline", pid)).value_or("").starts_with(row.argv[0] + '\0');
     })) << row.what;
     EXPECT_EQ(ProcessesOf(config), row.runs ? std::vector<pid_t>{pid} : std::vector<pid_t>{}) << row.what;
     std::ofstream(PidPath(config)) << pid;

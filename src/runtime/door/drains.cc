@@ -12,6 +12,7 @@
 
 #include "runtime/door/control.h"
 #include "runtime/door/processes.h"
+#include "runtime/os/clock.h"
 
 namespace hs {
 
@@ -142,8 +143,7 @@ awaitable<void> WatchDrains(DoorConfig config, std::shared_ptr<Drains> drains) {
     }
     if (drains->closed) break;
     if (counts) {
-      const Time now{
-          std::chrono::duration_cast<Duration>(std::chrono::steady_clock::now().time_since_epoch())};
+      const Time now = MonotonicNow();
       const DrainWatch::News news = drains->watch.Step(now, *counts);
       for (const auto& [service, server] : news.busy) drains->on_busy(server);
       for (const auto& [service, server] : news.idle) drains->on_idle(server);

@@ -12,13 +12,15 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <charconv>
 #include <cstdlib>
 #include <cstring>
 #include <filesystem>
 #include <fstream>
 #include <sstream>
 
+#include "base/text.h"
+#include "runtime/os/fd.h"
+#include "runtime/os/files.h"
 #include "runtime/os/unix_socket.h"
 #include "runtime/transport/sockets.h"
 
@@ -29,7 +31,7 @@ namespace {
 std::string PortsPath(const DoorConfig& config) { return config.dir + "/ports"; }
 
 DoorPorts ReadPorts(const DoorConfig& config) {
-  std::istringstream words(ReadText(PortsPath(config)));
+  std::istringstream words(ReadFile(PortsPath(config)).value_or(""));
   std::uint32_t http = 0, tcp = 0;
   if (!(words >> http >> tcp) || http == 0 || tcp == 0 || http > 65535 || tcp > 65535) return {};
   return {static_cast<std::uint16_t>(http), static_cast<std::uint16_t>(tcp)};
@@ -43,42 +45,13 @@ bool AreFree(const DoorConfig& config, const DoorPorts& ports) {
 // Whether it is a HAProxy with this configuration, by its command line, which a zombie does not have. Who
 // only reads the file, as an editor does, is none.
 bool Runs(pid_t pid, const DoorConfig& config) {
-  const std::string command = ReadText(fmt::format("/proc/{}/cmdline", pid));
+  const std::string command = ReadFile(fmt::format("/proc/{}/cmdline", pid)).value_or("");
   const std::filesystem::path program = command.substr(0, command.find('\0'));
   return program.filename() == std::filesystem::path(config.binary).filename() &&
          command.find(fmt::format("{0}-f{0}{1}{0}", '\0', ConfigPath(config))) != std::string::npos;
 }
 
 }  // namespace
-
-std::string ReadText(const std::string& path) {
-  std::ifstream file(path, std::ios::binary);
-  std::ostringstream text;
-  text << file.rdbuf();
-  return text.str();
-}
-
-Result<void> WriteText(const std::string& path, const std::string& text) {
-  const std::string fresh = path + ".tmp";
-  const int fd = open(fresh.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-  if (fd < 0)
-    return Fail(Reaction::kRetryLater, fmt::format("cannot write {}: {}", fresh, std::strerror(errno)));
-  std::size_t written = 0;
-  while (written < text.size()) {
-    const ssize_t size = write(fd, text.data() + written, text.size() - written);
-    if (size < 0 && errno == EINTR) continue;
-    if (size <= 0) break;
-    written += static_cast<std::size_t>(size);
-  }
-  const int error = errno;
-  if (close(fd) != 0 || written < text.size()) {
-    return Fail(Reaction::kRetryLater, fmt::format("cannot write {}: {}", fresh, std::strerror(error)));
-  }
-  if (rename(fresh.c_str(), path.c_str()) != 0) {
-    return Fail(Reaction::kRetryLater, fmt::format("cannot write {}: {}", path, std::strerror(errno)));
-  }
-  return {};
-}
 
 Result<void> MakeFolder(const std::string& path) {
   if (mkdir(path.c_str(), 0700) == 0 || errno == EEXIST) return {};
@@ -99,7 +72,7 @@ Result<void> MakeWorkersFolder(const DoorConfig& config) {
 }
 
 WorkerUser FindWorkerUser() {
-  std::istringstream status(ReadText("/proc/self/status"));
+  std::istringstream status(ReadFile("/proc/self/status").value_or(""));
   std::uint64_t able = 0;
   for (std::string line; std::getline(status, line);) {
     if (line.starts_with("CapEff:")) able = std::strtoull(line.c_str() + 7, nullptr, 16);
@@ -148,7 +121,7 @@ bool IsListening(const std::string& socket_path) {
 
 pid_t RunningMaster(const DoorConfig& config) {
   pid_t pid = 0;
-  std::istringstream text(ReadText(PidPath(config)));
+  std::istringstream text(ReadFile(PidPath(config)).value_or(""));
   if (!(text >> pid) || pid <= 0) return 0;
   return Runs(pid, config) ? pid : 0;  // the number may have gone to another process
 }
@@ -159,8 +132,7 @@ std::vector<pid_t> ProcessesOf(const DoorConfig& config) {
   for (const auto& entry : std::filesystem::directory_iterator("/proc", ended)) {
     const std::string name = entry.path().filename().string();
     pid_t pid = 0;
-    const auto [end, failure] = std::from_chars(name.data(), name.data() + name.size(), pid);
-    if (failure != std::errc{} || end != name.data() + name.size()) continue;
+    if (!ReadInteger(name, pid)) continue;
     if (Runs(pid, config)) found.push_back(pid);
   }
   return found;
@@ -169,7 +141,7 @@ std::vector<pid_t> ProcessesOf(const DoorConfig& config) {
 Result<DoorPorts> ChoosePorts(const DoorConfig& config) {
   const DoorPorts last = ReadPorts(config);
   if (last.http != 0) {
-    const std::set<Endpoint> bound = BindsOf(ReadText(ConfigPath(config)));
+    const std::set<Endpoint> bound = BindsOf(ReadFile(ConfigPath(config)).value_or(""));
     const bool ours = RunningMaster(config) != 0 && bound.contains({config.inbound_ip, last.http});
     if (ours || AreFree(config, last)) return last;
   }
@@ -184,7 +156,7 @@ Result<DoorPorts> ChoosePorts(const DoorConfig& config) {
     } else {
       ports.tcp = endpoint.port;
       const Result<void> written =
-          WriteText(PortsPath(config), fmt::format("{} {}\n", ports.http, ports.tcp));
+          ReplaceFile(PortsPath(config), fmt::format("{} {}\n", ports.http, ports.tcp));
       if (!written) return std::unexpected(written.error());
       return ports;
     }

@@ -13,12 +13,6 @@
 
 namespace hs {
 
-// Empty when there is no such file.
-std::string ReadText(const std::string& path);
-
-// Replaces a file as a whole, mode 0600.
-Result<void> WriteText(const std::string& path, const std::string& text);
-
 Result<void> MakeFolder(const std::string& path);  // mode 0700
 // DoorConfig::dir, which workers may enter.
 Result<void> MakeWorkersFolder(const DoorConfig& config);

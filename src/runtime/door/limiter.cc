@@ -4,11 +4,11 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <cmath>
 #include <set>
 #include <string_view>
 
+#include "base/text.h"
 #include "runtime/door/commands.h"
 
 namespace hs {
@@ -18,25 +18,16 @@ namespace {
 constexpr std::string_view kBackend = "BACKEND";
 constexpr std::size_t kPrefix = 3;  // "in_"
 
-// Takes what is before the next separator off `text`.
-std::string_view Take(std::string_view& text, char separator) {
-  const std::size_t end = text.find(separator);
-  const std::string_view part = text.substr(0, end);
-  text.remove_prefix(end == std::string_view::npos ? text.size() : end + 1);
-  return part;
-}
-
 std::vector<std::string_view> Fields(std::string_view line) {
   std::vector<std::string_view> fields;
-  while (!line.empty()) fields.push_back(Take(line, ','));
+  while (!line.empty()) fields.push_back(TakeUpTo(line, ','));
   return fields;
 }
 
 template <typename Number>
 bool Read(std::string_view text, Number& value) {
   if (text.empty()) return true;  // what does not apply to a line is left out
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  return error == std::errc() && end == text.data() + text.size();
+  return ReadInteger(text, value);
 }
 
 constexpr std::array<std::string_view, 9> kColumns = {
@@ -67,7 +58,7 @@ Result<std::vector<ServerCount>> ParseCounts(const std::string& text) {
   std::vector<ServerCount> counts;
   CountColumns columns;
   for (std::string_view rest = text; !rest.empty();) {
-    const std::string_view line = Take(rest, '\n');
+    const std::string_view line = TakeUpTo(rest, '\n');
     if (line.empty()) continue;
     if (line.starts_with("# ")) {
       columns.Find(line.substr(2));

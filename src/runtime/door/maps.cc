@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "base/text.h"
 #include "core/control/queue_room.h"
 #include "core/model/route_rules.h"
 #include "runtime/door/config.h"
@@ -21,9 +22,7 @@ bool IsSafeKey(const std::string& key) {
 
 // HOST/PATH/, the host in small letters.
 std::string KeyOf(const HttpRoute& route, bool has_rules) {
-  std::string host = route.host.empty() ? "*" : route.host;
-  std::ranges::transform(host, host.begin(),
-                         [](unsigned char c) { return c >= 'A' && c <= 'Z' ? c + 32 : c; });
+  std::string host = Lower(route.host.empty() ? "*" : route.host);
   std::string path = has_rules ? PathAsRead(route.path) : DecodeSigns(route.path);
   while (path.ends_with('/')) path.pop_back();
   if (!path.empty() && !path.starts_with('/')) path.insert(0, "/");

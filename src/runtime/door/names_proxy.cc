@@ -21,6 +21,7 @@
 #include "runtime/door/files.h"
 #include "runtime/door/limiter.h"
 #include "runtime/door/starting.h"
+#include "runtime/os/files.h"
 #include "runtime/os/spawn.h"
 #include "runtime/process/proc_tree.h"
 #include "runtime/transport/sockets.h"
@@ -219,7 +220,7 @@ awaitable<NamesProxy::Impl::Next> NamesProxy::Impl::Converge(const NamesTable& t
   worker = processes->worker;
   if (std::exchange(watched, processes->master) != processes->master)
     asio::co_spawn(io, Watch(watched), asio::detached);
-  if (loaded.empty()) loaded = ReadText(ConfigPath(config.haproxy));  // of an earlier agent
+  if (loaded.empty()) loaded = ReadFile(ConfigPath(config.haproxy)).value_or("");  // of an earlier agent
   const std::string wanted = RenderNames(table, config, LinesIn(loaded), TakenPorts(table, true));
   if (ShapeOf(wanted) != ShapeOf(loaded)) {
     if (const auto done = co_await Reload(table, wanted, processes->reloads); !done)
@@ -279,11 +280,11 @@ awaitable<void> NamesProxy::Impl::Watch(pid_t master) {
 }
 
 Result<void> NamesProxy::Impl::WriteFiles(const NamesTable& table, const std::string& rendered) {
-  Result<void> written = WriteText(RemovedPath(config.haproxy), RenderRoutes(RefusedOf(table)));
-  if (written) written = WriteText(ServicesPath(config), RenderRoutes(ServicesOf(table)));
-  if (written) written = WriteText(NearPath(config), RenderRoutes(NearOf(table)));
-  if (written) written = WriteText(LinesPath(config), RenderRoutes(LinesOf(table)));
-  if (written) written = WriteText(ConfigPath(config.haproxy), rendered);
+  Result<void> written = ReplaceFile(RemovedPath(config.haproxy), RenderRoutes(RefusedOf(table)));
+  if (written) written = ReplaceFile(ServicesPath(config), RenderRoutes(ServicesOf(table)));
+  if (written) written = ReplaceFile(NearPath(config), RenderRoutes(NearOf(table)));
+  if (written) written = ReplaceFile(LinesPath(config), RenderRoutes(LinesOf(table)));
+  if (written) written = ReplaceFile(ConfigPath(config.haproxy), rendered);
   return written;
 }
 
@@ -298,14 +299,14 @@ awaitable<NamesProxy::Impl::Next> NamesProxy::Impl::Start(const NamesTable& tabl
 
 awaitable<Result<void>> NamesProxy::Impl::Reload(const NamesTable& table, const std::string& wanted,
                                                  std::uint32_t reloads) {
-  const std::string before = ReadText(ConfigPath(config.haproxy));
+  const std::string before = ReadFile(ConfigPath(config.haproxy)).value_or("");
   Result<void> done = WriteFiles(table, wanted);
   if (done) done = co_await CheckHaproxyConfig(config.haproxy.binary, ConfigPath(config.haproxy));
   if (done) done = co_await ReloadHaproxy(config.haproxy, reloads);
   if (done) {
     loaded = wanted;
   } else {
-    (void)WriteText(ConfigPath(config.haproxy), before);
+    (void)ReplaceFile(ConfigPath(config.haproxy), before);
   }
   co_return done;
 }
@@ -363,7 +364,7 @@ awaitable<Result<void>> NamesProxy::Impl::AdjustMap(std::string path, Routes wan
       co_return Fail(Reaction::kRetryLater,
                      fmt::format("HAProxy refuses '{}': {}", command, done->substr(0, 200)));
   }
-  co_return WriteText(path, RenderRoutes(wanted));
+  co_return ReplaceFile(path, RenderRoutes(wanted));
 }
 
 }  // namespace hs

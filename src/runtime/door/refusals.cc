@@ -11,6 +11,7 @@
 #include "runtime/door/control.h"
 #include "runtime/door/door_files.h"
 #include "runtime/door/files.h"
+#include "runtime/os/files.h"
 
 namespace hs {
 namespace {
@@ -46,7 +47,7 @@ Result<void> WriteTrial(const DoorTable& table, const DoorSites& all, DoorConfig
   config.sites_mark = config.tls_door ? MarkOf(sites) : "";
   Result<void> written = MakeFolder(config.dir);
   if (written) written = WriteDoorFiles(table, sites, config, true);
-  return written ? WriteText(ConfigPath(config), RenderConfig(table, config, ports)) : written;
+  return written ? ReplaceFile(ConfigPath(config), RenderConfig(table, config, ports)) : written;
 }
 
 boost::asio::awaitable<Result<void>> TryTable(const DoorTable& table, const DoorSites& sites,

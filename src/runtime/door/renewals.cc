@@ -7,6 +7,7 @@
 
 #include "runtime/door/control.h"
 #include "runtime/door/files.h"
+#include "runtime/os/files.h"
 
 namespace hs {
 namespace {
@@ -51,7 +52,7 @@ boost::asio::awaitable<std::string> Renewals::Apply(DoorConfig config, DoorSites
     given_[host] = pem;
   }
   // The next agent reads from this file what HAProxy has.
-  co_return WriteText(ConfigPath(config), renewed) ? renewed : loaded;
+  co_return ReplaceFile(ConfigPath(config), renewed) ? renewed : loaded;
 }
 
 }  // namespace hs

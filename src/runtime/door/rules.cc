@@ -4,9 +4,9 @@
 #include <fmt/ranges.h>
 
 #include <algorithm>
-#include <cctype>
 
 #include "base/hash.h"
+#include "base/text.h"
 #include "core/model/route_rules.h"
 #include "runtime/door/spellings.h"
 
@@ -189,7 +189,7 @@ std::string RenderForged(const DoorService& service, std::string_view condition)
   for (const RouteRule& rule : service.route_rules) {
     if (!rule.users.empty()) names.insert("remote-user");
     for (std::string name : rule.ask_headers) {
-      std::ranges::transform(name, name.begin(), [](unsigned char c) { return std::tolower(c); });
+      name = Lower(name);
       std::ranges::replace(name, '_', '-');
       if (name != "authorization" && name != "cookie") names.insert(name);  // a client's own
     }

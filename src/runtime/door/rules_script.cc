@@ -4,9 +4,11 @@
 
 #include <algorithm>
 
+#include "base/text.h"
 #include "core/model/route_rules.h"
 #include "runtime/door/files.h"
 #include "runtime/door/rules.h"
+#include "runtime/os/files.h"
 
 namespace hs {
 namespace {
@@ -198,8 +200,7 @@ std::string RenderQuestion(const DoorTable& table, const DoorService& service, c
   std::vector<std::string> headers;
   for (const std::string& header : rule.ask_headers) {
     headers.push_back(Quoted(header));
-    std::ranges::transform(headers.back(), headers.back().begin(),
-                           [](unsigned char c) { return c >= 'A' && c <= 'Z' ? c + 32 : c; });
+    headers.back() = Lower(headers.back());
   }
   return fmt::format("{{url = {}, page = {}, host = {}, service = {}, to = {}, headers = {{{}}}}}",
                      Quoted(question.url), Quoted(question.page), Quoted(host),
@@ -226,8 +227,8 @@ std::string RenderRulesScript(const DoorTable& table, const DoorConfig& config) 
 }
 
 Result<void> WriteRules(const DoorTable& table, const DoorConfig& config) {
-  Result<void> written = WriteText(RulesScriptPath(config), RenderRulesScript(table, config));
-  return written ? WriteText(LetInPath(config), "") : written;
+  Result<void> written = ReplaceFile(RulesScriptPath(config), RenderRulesScript(table, config));
+  return written ? ReplaceFile(LetInPath(config), "") : written;
 }
 
 }  // namespace hs

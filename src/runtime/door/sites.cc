@@ -9,6 +9,7 @@
 #include "base/hash.h"
 #include "core/model/hosts.h"
 #include "runtime/door/files.h"
+#include "runtime/os/files.h"
 
 namespace hs {
 namespace {
@@ -139,12 +140,12 @@ Result<void> WriteSites(const DoorConfig& config, const DoorSites& sites) {
   std::set<std::string> paths;
   for (const auto& [host, pem] : sites.certificates) {
     const std::string& path = *paths.insert(SitePath(config, host)).first;
-    if (ReadText(path) != pem) {
-      if (Result<void> written = WriteText(path, pem); !written) return written;
+    if (ReadFile(path).value_or("") != pem) {
+      if (Result<void> written = ReplaceFile(path, pem); !written) return written;
     }
     list += HostAsName(host) + ".pem\n";  // below crt-base: the list knows no escapes
   }
-  if (Result<void> written = WriteText(SitesPath(config), list); !written) return written;
+  if (Result<void> written = ReplaceFile(SitesPath(config), list); !written) return written;
   std::error_code ignored;
   for (const auto& entry : std::filesystem::directory_iterator(folder, ignored)) {
     if (!paths.contains(entry.path().string())) std::filesystem::remove(entry.path(), ignored);

@@ -3,32 +3,16 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 #include <cmath>
 #include <numeric>
 
+#include "base/text.h"
 #include "runtime/door/config.h"
 
 namespace hs {
 namespace {
 
 constexpr std::string_view kHeader = "# pxname,";
-
-std::vector<std::string_view> Split(std::string_view text, char separator) {
-  std::vector<std::string_view> parts;
-  for (std::size_t start = 0;;) {
-    const std::size_t end = text.find(separator, start);
-    parts.push_back(text.substr(start, end == std::string_view::npos ? end : end - start));
-    if (end == std::string_view::npos) return parts;
-    start = end + 1;
-  }
-}
-
-template <typename Number>
-bool ReadNumber(std::string_view text, Number& value) {
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  return error == std::errc() && end == text.data() + text.size();
-}
 
 // Which column of the header holds what.
 struct Columns {
@@ -95,7 +79,7 @@ Result<std::vector<BackendStats>> ParseRowsOfKind(std::string_view text, std::st
     if (whole && fields[columns->kind] != kind) continue;
     for (const auto& [column, member] : columns->numbers) {
       whole = whole && is_there(column) &&
-              (fields[column].empty() || ReadNumber(fields[column], backend.*member));
+              (fields[column].empty() || ReadInteger(fields[column], backend.*member));
     }
     if (!whole) return BadInput(fmt::format("a row of HAProxy's statistics cannot be read: '{:.60}'", line));
     backends.push_back(std::move(backend));
@@ -145,9 +129,9 @@ Result<std::vector<BackendStats>> ParseDoorTable(std::string_view text) {
       const std::string_view name = word.substr(0, equals), value = word.substr(equals + 1);
       if (name == "key")
         ++known, backend.name = value.starts_with("in_") ? fmt::format("near_{}", value.substr(3)) : value;
-      if (name == "http_req_cnt") known += ReadNumber(value, backend.arrived);
-      if (name == "http_fail_cnt") known += ReadNumber(value, backend.server_errors);
-      if (name == "conn_cur") known += ReadNumber(value, backend.in_flight);
+      if (name == "http_req_cnt") known += ReadInteger(value, backend.arrived);
+      if (name == "http_fail_cnt") known += ReadInteger(value, backend.server_errors);
+      if (name == "conn_cur") known += ReadInteger(value, backend.in_flight);
     }
     if (known != 4) return BadInput(fmt::format("a row of HAProxy's table cannot be read: '{:.60}'", line));
     backend.ended = backend.arrived - std::min(backend.arrived, backend.in_flight);
@@ -162,8 +146,8 @@ std::optional<RequestLine> ParseRequestLine(std::string_view line) {
   if (words.size() != 5 || words[3].size() != 2 || !IsSafeName(std::string(words[0]))) return std::nullopt;
   int status = 0;
   std::int64_t us = 0;
-  if (!ReadNumber(words[1], status) || status < -1 || status > 999) return std::nullopt;
-  if (!ReadNumber(words[2], us)) return std::nullopt;
+  if (!ReadInteger(words[1], status) || status < -1 || status > 999) return std::nullopt;
+  if (!ReadInteger(words[2], us)) return std::nullopt;
   // The time of day may be set back meanwhile.
   const double seconds = static_cast<double>(std::max<std::int64_t>(us, 0)) / 1e6;
   return RequestLine{words[0], EndOf(status, words[3], words[4] == "1"), seconds};

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cstdlib>
 
+#include "base/encoding.h"
 #include "runtime/etcd/gateway.h"
 
 namespace hs {
@@ -33,7 +34,7 @@ Result<EngineListing::Gate> GateIn(const Result<etcd::Reply>& reply, std::uint64
   return Fail(Reaction::kRetryLater, "a member of another generation answered");
 }
 
-std::string GateRequest() { return fmt::format(R"({{"key":"{}"}})", etcd::ToBase64(etcd::kGateKey)); }
+std::string GateRequest() { return fmt::format(R"({{"key":"{}"}})", Base64Of(etcd::kGateKey)); }
 
 }  // namespace
 

@@ -16,6 +16,7 @@
 #include "runtime/agent/clock.h"
 #include "runtime/etcd/gateway.h"
 #include "runtime/os/fd.h"
+#include "runtime/os/files.h"
 #include "runtime/os/spawn.h"
 #include "runtime/tunnel/files/tunnel_files.h"
 
@@ -52,20 +53,6 @@ Result<std::string> FindEtcd() {
   std::string program = FindProgram("etcd");
   if (program.empty()) return BadInput("etcd is not installed: apt install etcd-server");
   return program;
-}
-
-// Atomic and durable. A file with this text is left alone.
-Result<void> KeepEtcdFile(const fs::path& path, const std::string& text) {
-  std::ifstream before(path);
-  if (before && std::string(std::istreambuf_iterator<char>(before), {}) == text) return {};
-  const std::string draft = path.string() + ".new";
-  const Fd file(::open(draft.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
-  const Fd folder(::open(path.parent_path().c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-  if (!file || ::write(file.get(), text.data(), text.size()) != static_cast<ssize_t>(text.size()) ||
-      ::fsync(file.get()) != 0 || ::rename(draft.c_str(), path.c_str()) != 0 || ::fsync(folder.get()) != 0)
-    return Fail(Reaction::kRetryLater,
-                fmt::format("{} cannot be written: {}", path.string(), std::strerror(errno)));
-  return {};
 }
 
 Result<void> MakeEtcdFolder(const std::string& path) {
@@ -155,7 +142,8 @@ Result<void> EtcdDriver::KeepWays(const EngineFacts& facts, HeldSeat held) {
   if (auto set = SetTunnels(data_directory_, kEtcdTunnels, offers, reaches); !set) return set;
   const std::string members = folder_ + "/" + etcd::kMembersFile;
   if (live != nullptr && live->phase == RosterPhase::kOpen)
-    return KeepEtcdFile(members, etcd::MembersText({live->generation, EtcdClientSockets(*live, facts.self)}));
+    return UpdateFile(members, etcd::MembersText({live->generation, EtcdClientSockets(*live, facts.self)}),
+                      0600, Synced::kYes);
   ::unlink(members.c_str());
   return {};
 }
@@ -175,7 +163,8 @@ Result<void> EtcdDriver::Start(const EngineFacts& facts, const MemberDuty& duty,
     auto made = Erase();
     if (made) made = MakeEtcdFolder(folder_ + "/data");
     if (made)
-      made = KeepEtcdFile(folder_ + "/data/seat", fmt::format("{} {}\n", duty.seat.generation, own.number));
+      made = UpdateFile(folder_ + "/data/seat", fmt::format("{} {}\n", duty.seat.generation, own.number),
+                        0600, Synced::kYes);
     if (!made) return made;
   }
   std::vector<std::string> argv = {

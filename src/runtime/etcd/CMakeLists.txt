@@ -1,2 +1,2 @@
 find_package(fmt REQUIRED)
-hs_library(hs_etcd DEPS hs_os fmt::fmt)
+hs_library(hs_etcd DEPS hs_boost_json hs_http_parser hs_os fmt::fmt)

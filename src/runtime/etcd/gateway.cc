@@ -11,6 +11,8 @@
 #include <cstring>
 #include <fstream>
 
+#include "base/encoding.h"
+#include "runtime/http/parser/parser.h"
 #include "runtime/os/fd.h"
 
 namespace hs::etcd {
@@ -61,11 +63,11 @@ bool Advance(OpenCall& call, std::string_view request) {
 
 Result<Reply> ReplyOf(const OpenCall& call) {
   const std::string_view answer = call.answer;
-  const std::size_t head = answer.find("\r\n\r\n");
-  auto json = head == std::string_view::npos ? std::nullopt : FlatJson::Parse(answer.substr(head + 4));
+  const auto parser = HttpParser::Make(HttpParser::Kind::kAnswer);
+  const std::size_t head = parser->Put(answer).value_or(0);
+  auto json = head == 0 ? std::nullopt : FlatJson::Parse(answer.substr(head));
   if (!json) return Fail(Reaction::kRetryLater, "a member's connection ended without a whole answer");
-  if (!answer.starts_with("HTTP/1.") || answer.substr(8, 4) != " 200" ||
-      json->Text("header.cluster_id").empty())
+  if (parser->head.status != 200 || json->Text("header.cluster_id").empty())
     return Fail(Reaction::kRetryLater, fmt::format("a member refused: {}", json->Text("message")));
   return Reply{call.socket, *std::move(json)};
 }
@@ -149,23 +151,23 @@ Result<Reply> PostOnce(const std::string& folder, const std::string& socket, std
 }
 
 std::string ValueIs(std::string_view key, std::string_view value) {
-  return fmt::format(R"({{"key":"{}","target":"VALUE","value":"{}"}})", ToBase64(key), ToBase64(value));
+  return fmt::format(R"({{"key":"{}","target":"VALUE","value":"{}"}})", Base64Of(key), Base64Of(value));
 }
 
 std::string RevisionIs(std::string_view key, std::int64_t revision) {
-  return fmt::format(R"({{"key":"{}","target":"MOD","mod_revision":"{}"}})", ToBase64(key), revision);
+  return fmt::format(R"({{"key":"{}","target":"MOD","mod_revision":"{}"}})", Base64Of(key), revision);
 }
 
 std::string ReadOf(std::string_view key) {
-  return fmt::format(R"({{"request_range":{{"key":"{}"}}}})", ToBase64(key));
+  return fmt::format(R"({{"request_range":{{"key":"{}"}}}})", Base64Of(key));
 }
 
 std::string PutOf(std::string_view key, std::string_view value) {
-  return fmt::format(R"({{"request_put":{{"key":"{}","value":"{}"}}}})", ToBase64(key), ToBase64(value));
+  return fmt::format(R"({{"request_put":{{"key":"{}","value":"{}"}}}})", Base64Of(key), Base64Of(value));
 }
 
 std::string DeleteOf(std::string_view key) {
-  return fmt::format(R"({{"request_delete_range":{{"key":"{}"}}}})", ToBase64(key));
+  return fmt::format(R"({{"request_delete_range":{{"key":"{}"}}}})", Base64Of(key));
 }
 
 std::string Transaction(std::string_view conditions, std::string_view then, std::string_view otherwise) {

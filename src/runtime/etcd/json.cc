@@ -1,67 +1,34 @@
 #include "runtime/etcd/json.h"
 
-#include <algorithm>
-#include <charconv>
+#include <boost/json.hpp>
+
+#include "base/encoding.h"
+#include "base/text.h"
 
 namespace hs::etcd {
 namespace {
 
-constexpr std::string_view kDigits = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-constexpr int kDepthMax = 16;
-
-bool TakeSign(std::string_view& text, char sign) {
-  text.remove_prefix(std::min(text.size(), text.find_first_not_of(" \t\r\n")));
-  if (!text.starts_with(sign)) return false;
-  text.remove_prefix(1);
-  return true;
-}
-
-// After the opening quote. An escape loses its backslash: only messages have any.
-std::optional<std::string> TakeString(std::string_view& text) {
-  std::string out;
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    if (text[i] == '"') {
-      text.remove_prefix(i + 1);
-      return out;
-    }
-    if (text[i] == '\\' && i + 1 < text.size()) ++i;
-    out += text[i];
+template <typename Scalars>
+void Flatten(const boost::json::value& value, const std::string& path, Scalars& scalars) {
+  const std::string prefix = path.empty() ? "" : path + ".";
+  if (const auto* object = value.if_object()) {
+    for (const auto& field : *object) Flatten(field.value(), prefix + field.key_c_str(), scalars);
+  } else if (const auto* list = value.if_array()) {
+    for (std::size_t i = 0; i < list->size(); ++i) Flatten((*list)[i], prefix + std::to_string(i), scalars);
+  } else {
+    scalars[path] = value.is_string() ? value.get_string().c_str() : boost::json::serialize(value);
   }
-  return std::nullopt;
 }
 
 }  // namespace
 
 std::optional<FlatJson> FlatJson::Parse(std::string_view text) {
+  boost::system::error_code code;
+  const boost::json::value value = boost::json::parse({text.data(), text.size()}, code);
+  if (code || !value.is_object()) return std::nullopt;
   FlatJson json;
-  if (!text.starts_with('{') || !json.ReadValue(text, "", 0)) return std::nullopt;
-  if (text.find_first_not_of(" \t\r\n") != std::string_view::npos) return std::nullopt;
+  Flatten(value, "", json.scalars_);
   return json;
-}
-
-bool FlatJson::ReadValue(std::string_view& text, const std::string& path, int depth) {
-  if (TakeSign(text, '"')) {
-    auto string = TakeString(text);
-    if (string) scalars_[path] = *string;
-    return string.has_value();
-  }
-  const bool is_object = TakeSign(text, '{');
-  if (!is_object && !TakeSign(text, '[')) {
-    const std::string_view word = text.substr(0, text.find_first_of(",]} \t\r\n"));
-    text.remove_prefix(word.size());
-    scalars_[path] = word;
-    return !word.empty();
-  }
-  const char end = is_object ? '}' : ']';
-  if (TakeSign(text, end)) return true;
-  for (std::size_t index = 0; depth < kDepthMax; ++index) {
-    std::optional<std::string> name = std::to_string(index);
-    if (is_object) name = TakeSign(text, '"') ? TakeString(text) : std::nullopt;
-    if (!name || (is_object && !TakeSign(text, ':'))) return false;
-    if (!ReadValue(text, path.empty() ? *name : path + "." + *name, depth + 1)) return false;
-    if (!TakeSign(text, ',')) return TakeSign(text, end);
-  }
-  return false;
 }
 
 std::string_view FlatJson::Text(std::string_view path) const {
@@ -70,39 +37,9 @@ std::string_view FlatJson::Text(std::string_view path) const {
 }
 
 std::uint64_t FlatJson::Number(std::string_view path) const {
-  const std::string_view text = Text(path);
-  std::uint64_t number = 0;
-  std::from_chars(text.data(), text.data() + text.size(), number);
-  return number;
+  return ParseInteger<std::uint64_t>(Text(path)).value_or(0);
 }
 
-std::optional<std::string> FlatJson::Bytes(std::string_view path) const {
-  std::string bytes;
-  std::uint32_t bits = 0;
-  int count = 0;
-  const std::string_view text = Text(path);
-  for (const char digit : text.substr(0, text.find('='))) {
-    const std::size_t value = kDigits.find(digit);
-    if (value == std::string_view::npos) return std::nullopt;
-    bits = bits << 6 | static_cast<std::uint32_t>(value);
-    count += 6;
-    if (count < 8) continue;
-    count -= 8;
-    bytes += static_cast<char>(bits >> count & 0xff);
-  }
-  return bytes;
-}
-
-std::string ToBase64(std::string_view bytes) {
-  std::string text;
-  for (std::size_t at = 0; at < bytes.size(); at += 3) {
-    const std::size_t size = std::min<std::size_t>(3, bytes.size() - at);
-    std::uint32_t bits = 0;
-    for (std::size_t i = 0; i < 3; ++i)
-      bits = bits << 8 | (i < size ? static_cast<unsigned char>(bytes[at + i]) : 0U);
-    for (std::size_t i = 0; i < 4; ++i) text += i <= size ? kDigits[bits >> (18 - 6 * i) & 63] : '=';
-  }
-  return text;
-}
+std::optional<std::string> FlatJson::Bytes(std::string_view path) const { return ParseBase64(Text(path)); }
 
 }  // namespace hs::etcd

@@ -1,4 +1,4 @@
-// As much of JSON and base64 as etcd's gateway needs. The client links no JSON library, since small programs use it.
+// Answers of etcd's JSON gateway. Boost.JSON reads them.
 #pragma once
 
 #include <cstdint>
@@ -23,12 +23,7 @@ class FlatJson {
   std::optional<std::string> Bytes(std::string_view path) const;
 
  private:
-  bool ReadValue(std::string_view& text, const std::string& path, int depth);
-
   std::map<std::string, std::string, std::less<>> scalars_;
 };
-
-// Padded (RFC 4648 section 4).
-std::string ToBase64(std::string_view bytes);
 
 }  // namespace hs::etcd

@@ -20,9 +20,5 @@ TEST(EtcdJson, AnAnswerIsReadByPathsAndNoPartOfOneIs) {
   EXPECT_FALSE(FlatJson::Parse("{\"a\":" + std::string(100000, '[')));
 }
 
-TEST(EtcdJson, Base64IsThatOfRfc4648) {
-  EXPECT_EQ(ToBase64("f") + ToBase64("fo") + ToBase64("foo") + ToBase64("\xff\xfe"), "Zg==Zm8=Zm9v//4=");
-}
-
 }  // namespace
 }  // namespace hs::etcd

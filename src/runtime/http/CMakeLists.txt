@@ -1,3 +1,4 @@
+add_subdirectory(parser)
 find_package(OpenSSL REQUIRED)
 find_package(Threads REQUIRED)
 hs_library(hs_http DEPS hs_api hs_transport hs_crypto hs_wire hs_data_talk hs_jobs_wire OpenSSL::SSL Threads::Threads)

@@ -11,11 +11,11 @@
 #include <boost/asio/redirect_error.hpp>
 #include <boost/asio/use_awaitable.hpp>
 #include <boost/beast/core/flat_buffer.hpp>
-#include <boost/beast/http.hpp>
 #include <utility>
 
 #include "api/exec/exec_frames.h"
 #include "runtime/crypto/token.h"
+#include "runtime/http/parser/beast.h"
 #include "runtime/http/talk.h"
 #include "runtime/http/watchdog.h"
 #include "runtime/transport/tls.h"

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "api/access/hidden.h"
+#include "base/encoding.h"
 #include "runtime/data/talk/http.h"
 #include "runtime/http/client.h"
 #include "runtime/http/job_json.h"

@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <utility>
 
+#include "base/encoding.h"
 #include "base/ids.h"
 #include "runtime/crypto/primitives.h"
 
@@ -13,7 +14,7 @@ constexpr std::size_t kTalkIdBytes = 16;
 
 std::string NewTalkId() {
   const std::string bytes = RandomBytes(kTalkIdBytes);
-  return HexOf(reinterpret_cast<const std::uint8_t*>(bytes.data()), bytes.size());
+  return HexOf(bytes);
 }
 
 }  // namespace

@@ -9,7 +9,6 @@
 #include <boost/asio/use_awaitable.hpp>
 #include <boost/asio/write.hpp>
 #include <boost/beast/core/flat_buffer.hpp>
-#include <boost/beast/http.hpp>
 
 #include "api/api.h"
 #include "api/exec/exec_frames.h"
@@ -19,6 +18,7 @@
 #include "runtime/http/collector.h"
 #include "runtime/http/draft_file.h"
 #include "runtime/http/log_merge.h"
+#include "runtime/http/parser/beast.h"
 #include "runtime/http/pending.h"
 #include "runtime/http/regions.h"
 #include "runtime/http/removal_guard.h"

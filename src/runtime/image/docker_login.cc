@@ -1,7 +1,6 @@
 #include "runtime/image/docker_login.h"
 
 #include <fmt/format.h>
-#include <openssl/evp.h>
 #include <sys/mman.h>
 #include <unistd.h>
 
@@ -16,6 +15,7 @@
 #include <vector>
 
 #include "api/json.h"
+#include "base/encoding.h"
 
 namespace hs {
 namespace {
@@ -40,15 +40,6 @@ std::string StringField(const json::value* object, const std::string& key) {
   const auto* value =
       object != nullptr && object->is_object() ? object->get_object().if_contains(key) : nullptr;
   return value != nullptr && value->is_string() ? std::string(value->get_string()) : "";
-}
-
-std::string Base64Of(const std::string& bytes) {
-  std::string text(4 * ((bytes.size() + 2) / 3) + 1, '\0');
-  const int size =
-      EVP_EncodeBlock(reinterpret_cast<unsigned char*>(text.data()),
-                      reinterpret_cast<const unsigned char*>(bytes.data()), static_cast<int>(bytes.size()));
-  text.resize(static_cast<std::size_t>(size));
-  return text;
 }
 
 // An entry for "auths"; empty: the helper has no log-in. The protocol is that of docker-credential-helpers.

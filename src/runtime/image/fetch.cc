@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 #include <fmt/ranges.h>
-#include <openssl/sha.h>
 
 #include <algorithm>
 #include <fstream>
@@ -12,7 +11,10 @@
 #include <sstream>
 
 #include "api/json.h"
+#include "base/text.h"
+#include "runtime/crypto/primitives.h"
 #include "runtime/image/stores.h"
+#include "runtime/os/files.h"
 #include "runtime/os/run.h"
 
 namespace hs {
@@ -46,11 +48,6 @@ constexpr Known kKnown[] = {
     {"unexpected eof", "{} sent a part of it that is cut off or damaged: push the image there again"},
     {"no space left", "there is no room for it on this box: TMPDIR may name another disk"},
 };
-
-std::string Lower(std::string text) {
-  for (char& c : text) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  return text;
-}
 
 // What skopeo says when it gives up; the rest is about its way there.
 std::string LastWords(const std::string& error) {
@@ -93,17 +90,6 @@ Result<std::string> RunSkopeo(std::vector<std::string> words, const std::string&
   if (!reply->ok())
     return BadInput(Translate(*reply, registry) + (login.failure().empty() ? "" : "; " + login.failure()));
   return std::move(reply->out);
-}
-
-Digest Sha256(const std::string& bytes) {
-  Digest digest;
-  SHA256(reinterpret_cast<const unsigned char*>(bytes.data()), bytes.size(), digest.bytes.data());
-  return digest;
-}
-
-std::string ReadBlob(const fs::path& path) {
-  std::ifstream file(path, std::ios::binary);
-  return {std::istreambuf_iterator<char>(file), {}};
 }
 
 }  // namespace
@@ -234,11 +220,11 @@ Result<FetchedImage> ImageFetcher::Copy(const std::string& source, const std::ve
 Result<FetchedImage> ImageFetcher::Read(const fs::path& layout) const {
   const fs::path blobs = layout / "blobs" / "sha256";
   json::error_code code;
-  const json::value index = json::parse(ReadBlob(layout / "index.json"), code);
+  const json::value index = json::parse(ReadFile(layout / "index.json").value_or(""), code);
   const auto* entry = code ? nullptr : index.find_pointer("/manifests/0/digest", code);
   if (entry == nullptr || !entry->is_string()) return BadInput("skopeo left no image");
   const std::string at(entry->get_string());
-  const std::string raw = ReadBlob(blobs / at.substr(std::min<std::size_t>(7, at.size())));
+  const std::string raw = ReadFile(blobs / at.substr(std::min<std::size_t>(7, at.size()))).value_or("");
   const auto manifest = ParseManifest(raw);
   if (!manifest) return std::unexpected(manifest.error());
   FetchedImage image;

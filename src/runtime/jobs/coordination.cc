@@ -2,11 +2,12 @@
 
 #include <algorithm>
 #include <chrono>
-#include <fstream>
 #include <iterator>
 
 #include "core/jobs/job.h"
 #include "runtime/jobs/output.h"
+#include "runtime/os/clock.h"
+#include "runtime/os/files.h"
 
 namespace hs {
 namespace {
@@ -17,7 +18,6 @@ constexpr std::size_t kShownMax = 50;
 constexpr std::uint64_t kJobIsNew = 3600ULL * 1'000'000;  // microseconds
 constexpr std::size_t kNotesTold = 20;                    // of one job, as events
 
-Time MonotonicNow() { return Time(std::chrono::steady_clock::now().time_since_epoch()); }
 std::uint64_t WallMicros() {
   return static_cast<std::uint64_t>(std::chrono::system_clock::now().time_since_epoch() / 1us);
 }
@@ -63,8 +63,7 @@ void AddParts(JobState& state, const JobState& parts) {
 Result<std::string> ReadObject(Objects& objects, const std::string& name) {
   const auto open = objects.Open(name);
   if (!open) return std::unexpected(open.error());
-  std::ifstream file((*open)->path(), std::ios::binary);
-  return std::string(std::istreambuf_iterator<char>(file), {});
+  return ReadFile((*open)->path());
 }
 
 Result<JobSpec> LoadJob(Objects& objects, const std::string& id) {

@@ -5,11 +5,11 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <cerrno>
 #include <cstring>
 
 #include "core/jobs/parts.h"
 #include "runtime/jobs/coordination.h"
+#include "runtime/os/files.h"
 
 namespace hs {
 namespace {
@@ -20,19 +20,6 @@ constexpr std::size_t kAnswerSize = 1 << 20;          // of one answer to a redu
 constexpr std::size_t kTasksAhead = 256;              // that a box is told of in one request
 constexpr std::size_t kKeyWindow = 64 << 10;          // in which a line should begin
 constexpr std::uint64_t kPiecesFloor = 256ULL << 20;  // free bytes that are left to others
-
-std::unexpected<Error> NoFile(const std::filesystem::path& path) {
-  return Fail(Reaction::kRetryLater, path.string() + ": " + std::strerror(errno));
-}
-
-bool WriteAll(int file, std::string_view bytes) {
-  while (!bytes.empty()) {
-    const ssize_t wrote = ::write(file, bytes.data(), bytes.size());
-    if (wrote < 0 && errno != EINTR) return false;
-    bytes.remove_prefix(static_cast<std::size_t>(std::max<ssize_t>(wrote, 0)));
-  }
-  return true;
-}
 
 // Of the first line that begins at `place` or behind it. Nothing: none does nearby.
 std::optional<std::string> KeyAt(int file, std::uint64_t place) {
@@ -113,7 +100,7 @@ Result<void> Pieces::Load() {
   const std::lock_guard lock(mutex_);
   if (loaded_) return {};
   file_ = Fd(::open((dir_ / "split").c_str(), O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC, 0600));
-  if (!file_) return NoFile(dir_ / "split");
+  if (!file_) return SystemError(dir_ / "split");
   main_ = *std::move(spec);
   inputs_ = *std::move(inputs);
   for (const TaskInput& part : *parts) firsts_.push_back(part.name);
@@ -150,14 +137,14 @@ Pieces::Split Pieces::SplitResult(std::uint32_t task) {
   if (std::filesystem::space(dir_, ignored).available < (*open)->info().size + kPiecesFloor)
     return Fail(Reaction::kRetryLater, "the disk of a box is too full to split the results by key");
   const Fd in(::open((*open)->path().c_str(), O_RDONLY | O_CLOEXEC));
-  if (!in) return NoFile((*open)->path());
+  if (!in) return SystemError((*open)->path());
   std::vector<Block> blocks;
   LineSplitter lines(firsts_);
   std::string text(kReadSize, '\0');
   std::size_t gathered = 0;
   for (ssize_t got = 1; got > 0;) {
     got = ::read(in.get(), text.data(), text.size());
-    if (got < 0) return NoFile((*open)->path());
+    if (got < 0) return SystemError((*open)->path());
     lines.Add(std::string_view(text).substr(0, static_cast<std::size_t>(got)));
     if (got == 0) lines.End();
     gathered += static_cast<std::size_t>(got);
@@ -165,7 +152,7 @@ Pieces::Split Pieces::SplitResult(std::uint32_t task) {
     gathered = 0;
     Block block{.start = file_size_, .ends = {}};
     for (std::string& part : lines.parts()) {
-      if (!WriteAll(file_.get(), part)) return NoFile(dir_ / "split");
+      if (!WriteAll(file_.get(), part)) return SystemError(dir_ / "split");
       block.ends.push_back(file_size_ += part.size());
       part.clear();
     }
@@ -255,7 +242,7 @@ Result<std::unique_ptr<OpenObject>> Pieces::Collect(std::uint32_t part) {
   if (auto loaded = Load(); !loaded) return std::unexpected(loaded.error());
   auto all = std::make_unique<PartFile>(dir_ / ("part-" + std::to_string(part)));
   const Fd file(::open(all->path().c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644));
-  if (!file) return NoFile(all->path());
+  if (!file) return SystemError(all->path());
   const NodeId self = objects_.Self();
   std::map<NodeId, Source> sources;
   std::vector<Source*> of;
@@ -276,7 +263,7 @@ Result<std::unique_ptr<OpenObject>> Pieces::Collect(std::uint32_t part) {
         if (auto more = Refill(part, *source); !more) return std::unexpected(more.error());
       }
       const ResultPiece& piece = source->here.front();
-      if (!WriteAll(file.get(), piece.bytes)) return NoFile(all->path());
+      if (!WriteAll(file.get(), piece.bytes)) return SystemError(all->path());
       source->from += piece.bytes.size();
       whole = source->from >= piece.size;
     }

@@ -10,14 +10,11 @@
 #include <cerrno>
 #include <cstring>
 
+#include "runtime/os/files.h"
 #include "runtime/os/spawn.h"
 
 namespace hs {
 namespace {
-
-Result<void> Broken(const std::string& what) {
-  return Fail(Reaction::kRetryLater, what + ": " + std::strerror(errno));
-}
 
 std::string OrderBytes(const SlotTask& task) {
   const std::string& path = task.path.native();
@@ -42,7 +39,7 @@ TaskSlot::~TaskSlot() { Stop(); }
 Result<void> TaskSlot::Start() {
   auto orders = MakePipe();
   auto answers = MakePipe();
-  if (!orders || !answers) return Broken("pipe");
+  if (!orders || !answers) return SystemError("pipe");
   std::vector<std::string> words{options_.program,
                                  options_.worker ? "worker" : "each",
                                  options_.dir,

@@ -6,7 +6,8 @@
 
 #include "runtime/mirror/copy_files.h"
 #include "runtime/mirror/fence/record_store.h"
-#include "runtime/mirror/fence/small_files.h"
+#include "runtime/os/clock.h"
+#include "runtime/os/files.h"
 
 namespace hs::mirror {
 namespace {
@@ -32,11 +33,7 @@ std::string Describe(const MirrorStatus& status) {
 
 }  // namespace
 
-Now ReadClocks() {
-  const auto wall = std::chrono::system_clock::now().time_since_epoch();
-  return {Time(std::chrono::duration_cast<Duration>(std::chrono::steady_clock::now().time_since_epoch())),
-          std::chrono::duration_cast<std::chrono::milliseconds>(wall).count()};
-}
+Now ReadClocks() { return {MonotonicNow(), WallNow()}; }
 
 CopyDriver::CopyDriver(Host& host, const std::string& id)
     : host_(host),
@@ -50,7 +47,7 @@ CopyDriver::CopyDriver(Host& host, const std::string& id)
     ::rmdir(place_.Mount().c_str());
   }
   // A mount that an earlier program left may hang, so its volumes are known from that program.
-  files_ = ParseFilesLook(ReadSmallFile(place_.File("volumes")).value_or("")).value_or(FilesLook{});
+  files_ = ParseFilesLook(ReadFile(place_.File("volumes")).value_or("")).value_or(FilesLook{});
   LogAbout(place_, "start: " + Describe(ReadDevice(Depth::kAll)));
   Step(Started{LoadState(place_), device_});
 }
@@ -115,8 +112,7 @@ const Device& CopyDriver::ReadDevice(Depth depth) {
 void CopyDriver::TakeFiles(const FilesLook& look) {
   files_.broken = look.broken;
   if (look.broken) return;
-  if (look.volumes != files_.volumes)
-    (void)ReplaceSmallFile(place_.File("volumes"), TextOf(look), Synced::kNo);
+  if (look.volumes != files_.volumes) (void)ReplaceFile(place_.File("volumes"), TextOf(look));
   files_ = look;
 }
 

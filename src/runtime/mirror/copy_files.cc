@@ -12,7 +12,7 @@
 
 #include "base/size_text.h"
 #include "runtime/mirror/agent/mirror_paths.h"
-#include "runtime/mirror/fence/small_files.h"
+#include "runtime/os/files.h"
 
 namespace hs::mirror {
 namespace {
@@ -39,7 +39,7 @@ Result<void> Reserve(const std::string& path, std::uint64_t bytes) {
   struct stat about {};
   struct statvfs disk {};
   if (!file || ::fstat(file.get(), &about) != 0 || ::fstatvfs(file.get(), &disk) != 0)
-    return SystemFault(path);
+    return SystemError(path);
   const auto size = static_cast<std::uint64_t>(about.st_size);
   if (size >= bytes) return {};
   if (auto room = CheckRoom(disk, bytes - size); !room) return room;
@@ -47,12 +47,12 @@ Result<void> Reserve(const std::string& path, std::uint64_t bytes) {
   if (::fallocate(file.get(), FALLOC_FL_KEEP_SIZE, 0, static_cast<off_t>(bytes)) != 0) {
     const auto fault = errno == EOPNOTSUPP
                            ? BadInput("the data directory's file system cannot reserve room. Use ext4 or xfs")
-                           : SystemFault(path);
+                           : SystemError(path);
     (void)!::ftruncate(file.get(), about.st_size);
     return fault;
   }
   if (::ftruncate(file.get(), static_cast<off_t>(bytes)) != 0 || ::fsync(file.get()) != 0)
-    return SystemFault(path);
+    return SystemError(path);
   return {};
 }
 
@@ -62,7 +62,7 @@ Result<void> ReserveMetadata(const std::string& path, std::uint64_t data_bytes) 
   if (used > kMetaFileBytes) return BadInput("a mirror has at most 16 TiB");
   if (!file || ::ftruncate(file.get(), kMetaFileBytes) != 0 || ::fallocate(file.get(), 0, 0, used) != 0 ||
       ::fsync(file.get()) != 0)
-    return SystemFault(path);
+    return SystemError(path);
   return {};
 }
 
@@ -76,13 +76,13 @@ Result<void> WriteMetadata(const Tools& tools, const Place& place, std::uint64_t
       !made)
     return made;
   if (::fsync(loop->open.get()) != 0 || std::rename(draft.c_str(), place.File("meta").c_str()) != 0)
-    return SystemFault(draft);
+    return SystemError(draft);
   return SyncFolder(place.Folder());
 }
 
 Result<void> RemoveFiles(const Place& place, std::initializer_list<const char*> names) {
   for (const char* name : names) {
-    if (::unlink(place.File(name).c_str()) != 0 && errno != ENOENT) return SystemFault(place.File(name));
+    if (::unlink(place.File(name).c_str()) != 0 && errno != ENOENT) return SystemError(place.File(name));
   }
   return ::access(place.Folder().c_str(), F_OK) == 0 ? SyncFolder(place.Folder()) : Result<void>();
 }
@@ -109,9 +109,9 @@ Result<void> CreateCopy(const Tools& tools, const Place& place, std::uint64_t by
   ::unlink(draft.c_str());
   Result<void> made = Reserve(draft, bytes);
   if (made) made = WriteMetadata(tools, place, bytes);
-  if (made) made = ReplaceSmallFile(place.File("blank"), "", Synced::kNo);
+  if (made) made = ReplaceFile(place.File("blank"), "");
   if (made) made = SyncFolder(MirrorsFolder(place.data_dir));
-  if (made && std::rename(draft.c_str(), place.File("data").c_str()) != 0) made = SystemFault(draft);
+  if (made && std::rename(draft.c_str(), place.File("data").c_str()) != 0) made = SystemError(draft);
   if (made) made = SyncFolder(place.Folder());
   if (!made) (void)RemoveCopy(place);
   return made;
@@ -131,10 +131,10 @@ Result<void> EnlargeCopy(const Place& place, std::uint64_t bytes) {
   std::error_code error;
   for (std::filesystem::directory_iterator it("/sys/block", error), end; !error && it != end;
        it.increment(error)) {
-    if (ReadSmallFile(it->path() / "loop/backing_file") != data + "\n") continue;
+    if (ReadFile(it->path() / "loop/backing_file").value_or("") != data + "\n") continue;
     const std::string path = "/dev" / it->path().filename();
     const Fd loop(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
-    if (!loop || ::ioctl(loop.get(), LOOP_SET_CAPACITY, 0) != 0) return SystemFault(path);
+    if (!loop || ::ioctl(loop.get(), LOOP_SET_CAPACITY, 0) != 0) return SystemError(path);
   }
   return {};
 }
@@ -143,7 +143,7 @@ Result<void> FindRoomForPlain(const Place& place, std::uint64_t bytes) {
   struct statvfs disk {};
   if (::statvfs((place.data_dir + "/volumes").c_str(), &disk) != 0 &&
       ::statvfs(place.data_dir.c_str(), &disk) != 0)
-    return SystemFault(place.data_dir);
+    return SystemError(place.data_dir);
   return CheckRoom(disk, bytes);
 }
 
@@ -152,7 +152,7 @@ Result<void> FillHoles(const Place& place) {
   struct stat about {};
   if (::stat(path.c_str(), &about) != 0 || about.st_blocks * 512 >= about.st_size) return {};
   const Fd file(::open(path.c_str(), O_WRONLY | O_CLOEXEC));
-  if (!file || ::fallocate(file.get(), FALLOC_FL_KEEP_SIZE, 0, about.st_size) != 0) return SystemFault(path);
+  if (!file || ::fallocate(file.get(), FALLOC_FL_KEEP_SIZE, 0, about.st_size) != 0) return SystemError(path);
   return {};
 }
 
@@ -161,7 +161,7 @@ Result<std::string> SetCopyAside(const Place& place) {
   int number = 1;
   while (::access(path_of(number).c_str(), F_OK) == 0) ++number;
   if (std::rename(place.File("data").c_str(), path_of(number).c_str()) != 0) {
-    if (errno != ENOENT || number == 1) return SystemFault(place.File("data"));
+    if (errno != ENOENT || number == 1) return SystemError(place.File("data"));
     --number;  // the task is repeated
   }
   Result<void> done = SyncFolder(MirrorsFolder(place.data_dir));
@@ -180,16 +180,16 @@ Result<void> ForgetCopy(const Place& place) {
   if (auto removed = RemoveFiles(place, {"blank.new", "volumes.new", "state.spare", "state"}); !removed)
     return removed;
   ::rmdir(place.Mount().c_str());
-  if (::rmdir(place.Folder().c_str()) != 0 && errno != ENOENT) return SystemFault(place.Folder());
+  if (::rmdir(place.Folder().c_str()) != 0 && errno != ENOENT) return SystemError(place.Folder());
   return SyncFolder(MirrorsFolder(place.data_dir));
 }
 
 // A flush of the device becomes an fsync of the file. The kernel uses the page cache where the disk allows no direct I/O.
 Result<LoopDevice> AttachLoop(const std::string& file) {
   const Fd backing(::open(file.c_str(), O_RDWR | O_CLOEXEC));
-  if (!backing) return SystemFault(file);
+  if (!backing) return SystemError(file);
   const Fd control(::open("/dev/loop-control", O_RDWR | O_CLOEXEC));
-  if (!control) return SystemFault("/dev/loop-control");
+  if (!control) return SystemError("/dev/loop-control");
   loop_config config{};
   config.fd = static_cast<std::uint32_t>(backing.get());
   config.block_size = 512;
@@ -197,11 +197,11 @@ Result<LoopDevice> AttachLoop(const std::string& file) {
   // Another process may take the free one first.
   for (int tries = 0;; ++tries) {
     const int number = ::ioctl(control.get(), LOOP_CTL_GET_FREE);
-    if (number < 0) return SystemFault("/dev/loop-control");
+    if (number < 0) return SystemError("/dev/loop-control");
     LoopDevice loop{.path = fmt::format("/dev/loop{}", number)};
     loop.open = Fd(::open(loop.path.c_str(), O_RDWR | O_CLOEXEC));
     if (loop.open && ::ioctl(loop.open.get(), LOOP_CONFIGURE, &config) == 0) return loop;
-    if (tries == 20 || (errno != EBUSY && errno != ENXIO)) return SystemFault(loop.path);
+    if (tries == 20 || (errno != EBUSY && errno != ENXIO)) return SystemError(loop.path);
   }
 }
 

@@ -14,7 +14,7 @@
 #include "runtime/mirror/copy_files.h"
 #include "runtime/mirror/drbd_status.h"
 #include "runtime/mirror/fence/record_store.h"
-#include "runtime/mirror/fence/small_files.h"
+#include "runtime/os/files.h"
 #include "runtime/tunnel/files/tunnel_files.h"
 
 namespace hs::mirror {
@@ -40,14 +40,14 @@ bool Settles(const Drbd& drbd, const Holds& holds) {
 }
 
 std::uint64_t DeviceBytes(int minor) {
-  const std::string sectors = ReadSmallFile(fmt::format("/sys/block/drbd{}/size", minor)).value_or("");
+  const std::string sectors = ReadFile(fmt::format("/sys/block/drbd{}/size", minor)).value_or("");
   return std::strtoull(sectors.c_str(), nullptr, 10) * 512;
 }
 
 // Both boxes derive it from the cluster's key. While that changes, a new connection fails until both have the new one.
 Result<std::string> SecretOf(const Place& place) {
-  const auto key = ReadSmallFile(place.data_dir + "/gossip.key");
-  if (!key || key->empty()) return SystemFault(place.data_dir + "/gossip.key");
+  const auto key = ReadFile(place.data_dir + "/gossip.key");
+  if (!key || key->empty()) return SystemError(place.data_dir + "/gossip.key");
   return Base64UrlOf(HkdfSha256(*key, place.id, "homeostat mirror", 30));
 }
 

@@ -4,7 +4,7 @@
 #include <sstream>
 #include <string>
 
-#include "runtime/mirror/fence/small_files.h"
+#include "runtime/os/files.h"
 
 namespace hs::mirror {
 namespace {
@@ -66,6 +66,6 @@ Device ParseDrbdStatus(std::string_view text, int minor) {
   return device;
 }
 
-Device ReadDrbdStatus(int minor) { return ParseDrbdStatus(ReadSmallFile("/proc/drbd").value_or(""), minor); }
+Device ReadDrbdStatus(int minor) { return ParseDrbdStatus(ReadFile("/proc/drbd").value_or(""), minor); }
 
 }  // namespace hs::mirror

@@ -18,7 +18,7 @@
 
 #include "runtime/mirror/copy_files.h"
 #include "runtime/mirror/drbd.h"
-#include "runtime/mirror/fence/small_files.h"
+#include "runtime/os/files.h"
 #include "wire/mirror/frames.h"
 
 namespace hs::mirror {
@@ -42,7 +42,7 @@ Result<void> RepairIfDamaged(const Tools& tools, const std::string& device) {
   unsigned char state = 0;
   if (const Fd file(::open(device.c_str(), O_RDONLY | O_CLOEXEC));
       !file || ::pread(file.get(), &state, 1, kSuperblockState) != 1)
-    return SystemFault(device);
+    return SystemError(device);
   if ((state & kStateHasErrors) == 0) return {};
   const Result<ProgramEnd> checked = tools.Try({"e2fsck", "-p", device}, {});
   if (!checked) return std::unexpected(checked.error());
@@ -75,7 +75,7 @@ std::optional<FilesLook> ParseFilesLook(const std::string& line) {
 }
 
 bool IsMounted(int minor) {
-  std::istringstream lines(ReadSmallFile("/proc/self/mountinfo").value_or(""));
+  std::istringstream lines(ReadFile("/proc/self/mountinfo").value_or(""));
   const std::string wanted = fmt::format("{}:{}", major(Drbd::NumberOf(minor)), minor);
   for (std::string line; std::getline(lines, line);) {
     std::string id, parent, device, root;
@@ -140,7 +140,7 @@ Result<void> Mount(const Tools& tools, const Place& place, int minor) {
   ::mkdir(place.Mount().c_str(), 0);
   if (::mount(device.c_str(), place.Mount().c_str(), "ext4", 0, "errors=remount-ro,noinit_itable") == 0)
     return {};
-  const auto fault = SystemFault("mounting " + device);
+  const auto fault = SystemError("mounting " + device);
   ::rmdir(place.Mount().c_str());
   return fault;
 }
@@ -160,14 +160,14 @@ Result<void> GrowFiles(const Place& place, std::uint64_t bytes) {
   const Fd mount = OpenMount(place);
   std::uint64_t blocks = bytes / kBlockBytes;
   if (!mount || ::ioctl(mount.get(), kExt4Resize, &blocks) != 0)
-    return SystemFault("growing the file system");
+    return SystemError("growing the file system");
   return {};
 }
 
 Result<void> ShutFilesDown(const Place& place) {
   const Fd mount = OpenMount(place);
   std::uint32_t how = kWithoutFlush;
-  if (!mount || ::ioctl(mount.get(), kExt4Shutdown, &how) != 0) return SystemFault(place.Mount());
+  if (!mount || ::ioctl(mount.get(), kExt4Shutdown, &how) != 0) return SystemError(place.Mount());
   return {};
 }
 

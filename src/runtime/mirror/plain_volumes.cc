@@ -9,7 +9,7 @@
 #include <cstdio>
 #include <filesystem>
 
-#include "runtime/mirror/fence/small_files.h"
+#include "runtime/os/files.h"
 
 namespace hs::mirror {
 namespace {
@@ -23,7 +23,7 @@ Result<bool> IsThere(const std::string& path) {
   struct stat about {};
   if (::lstat(path.c_str(), &about) == 0) return true;
   if (errno == ENOENT) return false;
-  return SystemFault(path);
+  return SystemError(path);
 }
 
 Result<void> RemoveTree(const std::string& path) {
@@ -44,7 +44,7 @@ Result<void> CopyTree(const Tools& tools, const std::string& from, const std::st
                       const std::string& draft) {
   if (auto removed = RemoveTree(draft); !removed) return removed;
   auto pipe = MakePipe();
-  if (!pipe || ::mkdir(draft.c_str(), 0700) != 0) return SystemFault(draft);
+  if (!pipe || ::mkdir(draft.c_str(), 0700) != 0) return SystemError(draft);
   const std::string helper = tools.Program("homeostat-bundle");
   const Result<pid_t> sender = SpawnProgram({.argv = {helper, "save", from, "-", "."},
                                              .standard = {tools.mark(), pipe->write.get(), STDERR_FILENO}});
@@ -63,7 +63,7 @@ Result<void> CopyTree(const Tools& tools, const std::string& from, const std::st
 }
 
 Result<void> Publish(const std::string& draft, const std::string& path) {
-  if (std::rename(draft.c_str(), path.c_str()) != 0) return SystemFault(path);
+  if (std::rename(draft.c_str(), path.c_str()) != 0) return SystemError(path);
   return SyncFolder(path.substr(0, path.rfind('/')));
 }
 
@@ -98,7 +98,7 @@ Result<void> ImportPlain(const Tools& tools, const Place& place, const std::stri
   if (!done || !there) return std::unexpected(done ? there.error() : done.error());
   if (*done) return SyncFolder(place.Mount());
   if (!*there)
-    return ::mkdir(mirrored.c_str(), 0755) == 0 ? SyncFolder(place.Mount()) : SystemFault(mirrored);
+    return ::mkdir(mirrored.c_str(), 0755) == 0 ? SyncFolder(place.Mount()) : SystemError(mirrored);
   const Result<std::string> print = PrintOf(tools, plain);
   if (!print) return std::unexpected(print.error());
   const std::string draft = place.Mount() + "/.import-" + volume;

@@ -19,7 +19,7 @@
 #include "runtime/mirror/copy_driver.h"
 #include "runtime/mirror/copy_files.h"
 #include "runtime/mirror/fence/record_store.h"
-#include "runtime/mirror/fence/small_files.h"
+#include "runtime/os/files.h"
 #include "wire/mirror/frames.h"
 
 namespace hs::mirror {
@@ -38,7 +38,7 @@ int Complain(const Error& error) {
 Result<void> TakeLock(const std::string& data_dir, Duration patience) {
   const std::string path = MirrorsFolder(data_dir) + "/lock";
   Fd lock(::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
-  if (!lock) return SystemFault(path);
+  if (!lock) return SystemError(path);
   for (; ::flock(lock.get(), LOCK_EX | LOCK_NB) != 0; patience -= 50ms) {
     if (patience <= 0s) return Fail(Reaction::kRetryLater, "another one works on " + data_dir);
     std::this_thread::sleep_for(50ms);
@@ -74,7 +74,7 @@ class MirrorLoop {
   int Run() {
     host_.tools.KillTasks();
     listener_ = ListenAsMirrorProgram(host_.data_dir);
-    if (!listener_) return Complain(SystemFault(MirrorsFolder(host_.data_dir) + "/socket").error());
+    if (!listener_) return Complain(SystemError(MirrorsFolder(host_.data_dir) + "/socket").error());
     for (const std::string& id : MirrorsOnDisk(host_.data_dir)) copies_.try_emplace(id, host_, id);
     for (Time needed_at = ReadClocks().mono; ReadClocks().mono - needed_at < kIdleBeforeEnd;) {
       Turn();

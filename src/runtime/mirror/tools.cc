@@ -11,18 +11,10 @@
 #include <thread>
 
 #include "runtime/mirror/agent/mirror_paths.h"
-#include "runtime/mirror/fence/small_files.h"
+#include "runtime/os/files.h"
 
 namespace hs::mirror {
 namespace {
-
-std::vector<std::string> PathsIn(const std::string& folder) {
-  std::vector<std::string> paths;
-  std::error_code error;
-  for (std::filesystem::directory_iterator it(folder, error), end; !error && it != end; it.increment(error))
-    paths.push_back(it->path());
-  return paths;
-}
 
 std::string OneLine(std::string text) {
   text.erase(text.find_last_not_of("\n ") + 1);
@@ -80,11 +72,11 @@ std::vector<Holder> HoldersOf(dev_t device, ino_t inode) {
            makedev(file.stx_dev_major, file.stx_dev_minor) == device && (inode == 0 || file.stx_ino == inode);
   };
   std::vector<Holder> holders;
-  for (const std::string& process : PathsIn("/proc")) {
+  for (const std::filesystem::path& process : PathsIn("/proc")) {
     const auto pid = static_cast<pid_t>(std::strtol(process.c_str() + sizeof "/proc", nullptr, 10));
     if (pid <= 0 || pid == ::getpid()) continue;
-    if (matches(process + "/cwd") || std::ranges::any_of(PathsIn(process + "/fd"), matches))
-      holders.push_back({pid, OneLine(ReadSmallFile(process + "/comm").value_or(""))});
+    if (matches(process / "cwd") || std::ranges::any_of(PathsIn(process / "fd"), matches))
+      holders.push_back({pid, OneLine(ReadFile(process / "comm").value_or(""))});
   }
   return holders;
 }

@@ -5,6 +5,7 @@
 #include <charconv>
 #include <sstream>
 
+#include "runtime/os/files.h"
 #include "runtime/process/replica_dir.h"
 
 namespace hs {
@@ -34,7 +35,7 @@ Result<void> KeepAttached(const std::filesystem::path& dir, ReplicaId id, const 
   if (!attached.kept.IsUnspecified()) text += fmt::format(" {}{}", kKeptWord, attached.kept.ToString());
   if (attached.ipv6) text += " ipv6";
   for (const std::string& server : attached.dns) text += " " + server;
-  return WriteFile(FolderOf(dir, id) / "attached", text + "\n", false);
+  return ReplaceFile(FolderOf(dir, id) / "attached", text + "\n", 0640);
 }
 
 std::map<ReplicaId, Attached> ReadAttached(const std::filesystem::path& dir) {

@@ -4,7 +4,6 @@
 #include <linux/netfilter/nf_tables.h>
 #include <linux/netfilter/nfnetlink.h>
 
-#include <cstring>
 #include <fstream>
 #include <utility>
 
@@ -27,8 +26,7 @@ std::optional<std::uint32_t> RulesGeneration() {
   (void)kernel->List({NFNL_SUBSYS_NFTABLES << 8 | NFT_MSG_GETGEN, NLM_F_ACK, header},
                      [&](const nlmsghdr& message) {
                        const NetlinkAttributes found = AttributesOf(message, sizeof header);
-                       if (found.size() > NFTA_GEN_ID && found[NFTA_GEN_ID].size() == 4)
-                         std::memcpy(&generation.emplace(), found[NFTA_GEN_ID].data(), 4);
+                       if (found[NFTA_GEN_ID].size() == 4) generation = found.As<std::uint32_t>(NFTA_GEN_ID);
                      });
   return generation;
 }

@@ -1,21 +1,19 @@
 #include "runtime/network/netlink.h"
 
-#include <fmt/format.h>
 #include <sys/socket.h>
 #include <sys/time.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
+
+#include "runtime/os/files.h"
 
 namespace hs {
 namespace {
 
 constexpr std::size_t kAnswerMax = 64 * 1024;  // the kernel fills at most 32 KB of it
 constexpr timeval kAnswerWait{5, 0};           // it answers at once, or is stuck
-
-Error KernelError(std::string_view what, int code) {
-  return {Reaction::kRetryLater, fmt::format("{}: {}", what, std::strerror(code))};
-}
 
 }  // namespace
 
@@ -63,24 +61,26 @@ std::string NetlinkMessage::Bytes(std::uint32_t sequence) const {
   return bytes;
 }
 
-NetlinkAttributes AttributesOf(const nlmsghdr& message, std::size_t header_size) {
-  NetlinkAttributes found;
-  const char* const start = reinterpret_cast<const char*>(&message);
-  for (std::size_t at = NLMSG_HDRLEN + NLMSG_ALIGN(header_size); at + NLA_HDRLEN <= message.nlmsg_len;) {
-    nlattr head{};
-    std::memcpy(&head, start + at, sizeof head);
-    if (head.nla_len < NLA_HDRLEN || at + head.nla_len > message.nlmsg_len) break;
-    const std::size_t type = head.nla_type & NLA_TYPE_MASK;
-    if (found.size() <= type) found.resize(type + 1);
-    found[type] = {start + at + NLA_HDRLEN, head.nla_len - std::size_t{NLA_HDRLEN}};
-    at += NLA_ALIGN(head.nla_len);
+std::string_view NetlinkAttributes::operator[](std::size_t type) const {
+  nlattr head{};
+  for (std::string_view rest = bytes; rest.size() >= sizeof head;) {
+    std::memcpy(&head, rest.data(), sizeof head);
+    if (head.nla_len < sizeof head || head.nla_len > rest.size()) break;
+    if (static_cast<std::size_t>(head.nla_type & NLA_TYPE_MASK) == type)
+      return rest.substr(sizeof head, head.nla_len - sizeof head);
+    rest.remove_prefix(std::min<std::size_t>(NLA_ALIGN(head.nla_len), rest.size()));
   }
-  return found;
+  return {};
+}
+
+NetlinkAttributes AttributesOf(const nlmsghdr& message, std::size_t header_size) {
+  const std::string_view all(reinterpret_cast<const char*>(&message), message.nlmsg_len);
+  return {all.substr(std::min<std::size_t>(NLMSG_SPACE(header_size), all.size()))};
 }
 
 Result<Netlink> Netlink::Open(int protocol) {
   Fd opened(socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, protocol));
-  if (!opened) return std::unexpected(KernelError("no netlink socket", errno));
+  if (!opened) return SystemError("no netlink socket");
   setsockopt(opened.get(), SOL_SOCKET, SO_RCVTIMEO, &kAnswerWait, sizeof kAnswerWait);
   return Netlink(std::move(opened));
 }
@@ -90,7 +90,7 @@ Result<int> Netlink::Finish(std::uint32_t sequence, const std::function<void(con
   while (true) {
     const ssize_t got = recv(socket_.get(), buffer.data(), buffer.size(), 0);
     if (got < 0 && errno == EINTR) continue;
-    if (got <= 0) return std::unexpected(KernelError("the kernel does not answer", errno));
+    if (got <= 0) return SystemError("the kernel does not answer");
     auto left = static_cast<std::size_t>(got);
     const auto* message = reinterpret_cast<const nlmsghdr*>(buffer.data());
     for (; NLMSG_OK(message, left); message = NLMSG_NEXT(message, left)) {
@@ -105,12 +105,11 @@ Result<int> Netlink::Finish(std::uint32_t sequence, const std::function<void(con
 
 Result<void> Netlink::Do(const NetlinkMessage& message, std::string_view what, int* code) {
   const std::string bytes = message.Bytes(++sequence_);
-  if (send(socket_.get(), bytes.data(), bytes.size(), 0) < 0)
-    return std::unexpected(KernelError(what, errno));
+  if (send(socket_.get(), bytes.data(), bytes.size(), 0) < 0) return SystemError(std::string(what));
   const Result<int> failed = Finish(sequence_, nullptr);
   if (!failed) return std::unexpected(failed.error());
   if (code != nullptr) *code = *failed;
-  if (*failed != 0) return std::unexpected(KernelError(what, *failed));
+  if (*failed != 0) return SystemError(std::string(what), *failed);
   return {};
 }
 
@@ -118,8 +117,7 @@ Result<void> Netlink::DoAll(const std::vector<NetlinkMessage>& messages, std::st
   std::string bytes;
   const std::uint32_t before = sequence_;
   for (const NetlinkMessage& message : messages) bytes += message.Bytes(++sequence_);
-  if (send(socket_.get(), bytes.data(), bytes.size(), 0) < 0)
-    return std::unexpected(KernelError(what, errno));
+  if (send(socket_.get(), bytes.data(), bytes.size(), 0) < 0) return SystemError(std::string(what));
   int first = 0;
   for (std::size_t i = 0; i < messages.size(); ++i) {
     if (!messages[i].AsksForAck()) continue;
@@ -127,17 +125,16 @@ Result<void> Netlink::DoAll(const std::vector<NetlinkMessage>& messages, std::st
     if (!failed) return std::unexpected(failed.error());
     if (first == 0) first = *failed;
   }
-  if (first != 0) return std::unexpected(KernelError(what, first));
+  if (first != 0) return SystemError(std::string(what), first);
   return {};
 }
 
 Result<void> Netlink::List(const NetlinkMessage& message, const std::function<void(const nlmsghdr&)>& each) {
   const std::string bytes = message.Bytes(++sequence_);
-  if (send(socket_.get(), bytes.data(), bytes.size(), 0) < 0)
-    return std::unexpected(KernelError("a list from the kernel", errno));
+  if (send(socket_.get(), bytes.data(), bytes.size(), 0) < 0) return SystemError("a list from the kernel");
   const Result<int> failed = Finish(sequence_, each);
   if (!failed) return std::unexpected(failed.error());
-  if (*failed != 0) return std::unexpected(KernelError("a list from the kernel", *failed));
+  if (*failed != 0) return SystemError("a list from the kernel", *failed);
   return {};
 }
 

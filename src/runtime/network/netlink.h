@@ -48,8 +48,21 @@ class NetlinkMessage {
   std::string bytes_;
 };
 
-// Attributes of one answer, by type; empty where there is none.
-using NetlinkAttributes = std::vector<std::string_view>;
+// The attributes of an answer, or those inside another attribute.
+struct NetlinkAttributes {
+  std::string_view bytes;
+
+  std::string_view operator[](std::size_t type) const;  // empty: there is none
+  NetlinkAttributes Inside(std::size_t type) const { return {(*this)[type]}; }
+  // Zeros where it is missing or has another size.
+  template <typename Value>
+  Value As(std::size_t type) const {
+    Value value{};
+    if (const auto raw = (*this)[type]; raw.size() == sizeof value)
+      std::memcpy(&value, raw.data(), sizeof value);
+    return value;
+  }
+};
 NetlinkAttributes AttributesOf(const nlmsghdr& message, std::size_t header_size);
 
 class Netlink {

@@ -7,6 +7,7 @@
 #include "runtime/network/container_routes.h"
 #include "runtime/network/flows.h"
 #include "runtime/network/network_impl.h"
+#include "runtime/os/files.h"
 #include "runtime/process/one_off_id.h"
 #include "runtime/process/replica_dir.h"
 
@@ -116,7 +117,7 @@ void NetworkHost::Impl::InstructCarrier() {
   const std::filesystem::path file = options.dir / "carrier";
   const std::string before = ReadFile(file).value_or("");
   const std::string text = RenderOrders(orders);
-  if ((!carries && before.empty()) || text == before || !WriteFile(file, text, false)) return;
+  if ((!carries && before.empty()) || text == before || !ReplaceFile(file, text, 0640)) return;
   std::error_code error;
   std::filesystem::create_directories(options.dir / "replicas", error);  // the resolver ends without it
   WakeResolver();

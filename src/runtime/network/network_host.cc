@@ -14,6 +14,7 @@
 #include "runtime/network/network_impl.h"
 #include "runtime/network/range.h"
 #include "runtime/network/resolv_files.h"
+#include "runtime/os/files.h"
 #include "runtime/process/one_off_id.h"
 #include "runtime/process/replica_dir.h"
 
@@ -72,7 +73,8 @@ Result<void> NetworkHost::Impl::TakeRange() {
       // Another agent may have taken it at the same moment.
       const bool ours =
           std::ranges::none_of(*used, [&](const UsedSubnet& other) { return other.subnet.Overlaps(range); });
-      if (ours || !*fresh) return WriteFile(file, AddressOf(rules.plan.first).ToString(), true);
+      if (ours || !*fresh)
+        return ReplaceFile(file, AddressOf(rules.plan.first).ToString(), 0640, Synced::kYes);
       RemoveLink(rules.bridge);
     }
     if (auto chosen = TakeFreeRange(options.node.Prefix64() + tried * 7); !chosen) return chosen;

@@ -7,6 +7,7 @@
 
 #include "runtime/network/network_fixture_test.h"
 #include "runtime/os/fd.h"
+#include "runtime/os/files.h"
 #include "runtime/process/replica_dir.h"
 
 namespace hs {

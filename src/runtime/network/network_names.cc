@@ -17,6 +17,8 @@
 #include "runtime/network/network_impl.h"
 #include "runtime/network/resolv_files.h"
 #include "runtime/network/resolver/books.h"
+#include "runtime/os/fd.h"
+#include "runtime/os/files.h"
 #include "runtime/os/unix_socket.h"
 #include "runtime/process/one_off_id.h"
 #include "runtime/process/replica_dir.h"
@@ -98,7 +100,7 @@ const std::set<std::string>& NetworkHost::Impl::BookOf(const std::string& servic
     book->second.insert(services.begin(), services.end());
   }
   const fs::path path = options.dir / "names" / file;
-  if (ReadFile(path).value_or("") != text) (void)WriteFile(path, text, false);
+  if (ReadFile(path).value_or("") != text) (void)ReplaceFile(path, text, 0640);
   return book->second;
 }
 
@@ -201,7 +203,7 @@ NamesTable NetworkHost::Name(const DoorTable& table, std::string& problem) {
   std::set<ReplicaId> here;
   for (const auto& [id, replica] : impl_->attached) here.insert(id);
   if (impl_->lines.Update(services, here))
-    (void)WriteFile(impl_->options.dir / "lines", impl_->lines.Text(), false);
+    (void)ReplaceFile(impl_->options.dir / "lines", impl_->lines.Text(), 0640);
   impl_->table = table;
   impl_->books.clear();
   impl_->told_more.notify_all();

@@ -5,6 +5,7 @@
 #include "runtime/door/files.h"
 #include "runtime/network/ipv6.h"
 #include "runtime/network/network_impl.h"
+#include "runtime/os/files.h"
 
 namespace hs {
 namespace {
@@ -57,7 +58,7 @@ void NetworkHost::Impl::PublishHostPorts(const DoorService& service) {
       if (Serves(server) && !server.address.ip.IsLoopback())
         led.to.push_back({server.address.ip, port.target});
     if (led.to.empty()) continue;
-    if (!held) held = BindsOf(ReadText(options.proxy_config));
+    if (!held) held = BindsOf(ReadFile(options.proxy_config).value_or(""));
     awaits_ports = awaits_ports || !held->contains(led.at);
     if (!held->contains(led.at)) continue;
     rules.host_ports.push_back(std::move(led));

@@ -15,6 +15,7 @@
 #include "runtime/network/names_files.h"
 #include "runtime/network/resolver/books.h"
 #include "runtime/os/fd.h"
+#include "runtime/os/files.h"
 #include "runtime/process/proc_tree.h"
 #include "runtime/process/replica_dir.h"
 
@@ -58,7 +59,7 @@ bool HasOwnMounts(const std::string& process) {
 }  // namespace
 
 Result<void> WriteForAll(const fs::path& path, const std::string& text) {
-  auto written = WriteFile(path, text, false);
+  auto written = ReplaceFile(path, text, 0640);
   std::error_code error;
   if (written) fs::permissions(path, fs::perms{0644}, error);
   return written;
@@ -67,7 +68,7 @@ Result<void> WriteForAll(const fs::path& path, const std::string& text) {
 Result<void> WriteResolvConf(const fs::path& folder, const ContainerSpec& spec, bool internal,
                              const std::string& server) {
   const dns::ResolvConf own = DnsKeysOf(spec);
-  if (auto kept = WriteFile(folder / "dns", RenderDnsKeys(own, internal), false); !kept) return kept;
+  if (auto kept = ReplaceFile(folder / "dns", RenderDnsKeys(own, internal), 0640); !kept) return kept;
   const dns::ResolvConf box = dns::BoxResolvConf(dns::ReadResolvConf(kBoxResolvConf));
   return WriteForAll(folder / "resolv.conf", RenderResolvConf(own, box, server));
 }
@@ -77,8 +78,8 @@ fs::path HostFolderOf(const fs::path& dir, ReplicaId id) { return dir / "on-box"
 Result<void> WriteHostResolvConf(const fs::path& folder, const ContainerSpec& spec) {
   const dns::ResolvConf own = DnsKeysOf(spec);
   const std::string text = RenderHostResolvConf(own, dns::ReadResolvConf(kBoxResolvConf));
-  auto kept = WriteFile(folder / "dns", RenderDnsKeys(own, false), false);
-  if (kept) kept = WriteFile(folder / "written", text, false);
+  auto kept = ReplaceFile(folder / "dns", RenderDnsKeys(own, false), 0640);
+  if (kept) kept = ReplaceFile(folder / "written", text, 0640);
   return kept ? WriteForAll(folder / "resolv.conf", text) : kept;
 }
 
@@ -92,7 +93,7 @@ void FollowBoxResolvConf(const fs::path& dir) {
     if (text == *written) continue;
     const std::string shown = dns::ReadResolvConf(folder / "resolv.conf");
     if (shown == text || (shown == *written && OverwriteInPlace(folder / "resolv.conf", text)))
-      (void)WriteFile(folder / "written", text, false);
+      (void)ReplaceFile(folder / "written", text, 0640);
   }
 }
 

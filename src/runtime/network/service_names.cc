@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/network/names.h"
+#include "runtime/os/files.h"
 #include "runtime/process/replica_dir.h"
 
 namespace hs {
@@ -34,8 +35,8 @@ Result<std::uint16_t> ServiceNames::Prepare(NetworkOptions network) {
   // For the carrier, which listens there for datagrams (carrier/carrier.h).
   std::error_code error;
   std::filesystem::create_directories(network.dir, error);
-  (void)WriteFile(network.dir / "inbound",
-                  Endpoint{config->haproxy.inbound_ip, config->inbound_port}.ToString(), false);
+  (void)ReplaceFile(network.dir / "inbound",
+                    Endpoint{config->haproxy.inbound_ip, config->inbound_port}.ToString(), 0640);
   network_ = std::make_shared<NetworkHost>(std::move(network));
   return config->inbound_port;
 }

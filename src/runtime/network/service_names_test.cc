@@ -19,6 +19,7 @@
 #include "runtime/network/network_fixture_test.h"
 #include "runtime/network/resolver/message.h"
 #include "runtime/os/fd.h"
+#include "runtime/os/files.h"
 #include "runtime/process/replica_dir.h"
 
 namespace hs {
@@ -98,9 +99,9 @@ struct Box {
     const std::string key = GenerateKeyPem();
     const std::string open_key = *PublicKeyPemOf(key);
     const ClusterId cluster = *ClusterId::FromHex("0123456789abcdef0123456789abcdef");
-    (void)WriteFile(dir / "names.pem", *IssueNodeCertificate(authority, cluster, id, open_key, true) + key,
-                    false);
-    (void)WriteFile(dir / "ca.crt", authority.certificate_pem, false);
+    (void)ReplaceFile(dir / "names.pem", *IssueNodeCertificate(authority, cluster, id, open_key, true) + key,
+                      0640);
+    (void)ReplaceFile(dir / "ca.crt", authority.certificate_pem, 0640);
     NamesConfig config;
     config.haproxy.dir = dir / "names";
     config.haproxy.inbound_ip = ip;
@@ -355,7 +356,7 @@ TEST_F(ServiceNamesTest, MembersWithKeptAddressesSeeEachOthersAddresses) {
   ConnectPeers(wanted, services);
   GiveKeptAddresses([](const std::string&) { return true; }, services);
   for (int number = 1; number <= 2; ++number)
-    (void)WriteFile(dir_ / std::to_string(number) / "gossip.key", std::string(32, 'k'), false);
+    (void)ReplaceFile(dir_ / std::to_string(number) / "gossip.key", std::string(32, 'k'), 0640);
   Tell(services, {});
   const Attachment one = boxes_[0]->Attach(0xb000000000000000, wanted[0].spec);
   const Attachment two = boxes_[1]->Attach(0xc000000000000000, wanted[1].spec);

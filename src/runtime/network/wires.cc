@@ -180,18 +180,6 @@ int SmallestMtu() {
   return least;
 }
 
-// RTAX_MTU among a route's metrics; 0: it has none.
-int MtuInMetrics(std::string_view metrics) {
-  for (std::array<std::uint32_t, 2> entry{}; metrics.size() >= sizeof entry;) {
-    rtattr head{};
-    std::memcpy(&head, metrics.data(), sizeof head);
-    std::memcpy(entry.data(), metrics.data(), sizeof entry);
-    if (head.rta_type == RTAX_MTU) return static_cast<int>(entry[1]);
-    metrics.remove_prefix(std::clamp<std::size_t>(RTA_ALIGN(head.rta_len), sizeof head, metrics.size()));
-  }
-  return 0;
-}
-
 Subnet SubnetFrom(std::string_view raw, int bits) {
   std::uint32_t number = 0;
   std::memcpy(&number, raw.data(), sizeof number);
@@ -228,7 +216,7 @@ Result<std::vector<UsedSubnet>> SubnetsInUse(const std::string& except) {
   Result<void> listed = kernel->List({RTM_GETADDR, NLM_F_DUMP, addresses}, [&](const nlmsghdr& message) {
     const auto* header = static_cast<const ifaddrmsg*>(NLMSG_DATA(&message));
     const NetlinkAttributes found = AttributesOf(message, sizeof *header);
-    if (header->ifa_index == own || found.size() <= IFA_ADDRESS || found[IFA_ADDRESS].size() != 4) return;
+    if (header->ifa_index == own || found[IFA_ADDRESS].size() != 4) return;
     used.push_back({SubnetFrom(found[IFA_ADDRESS], header->ifa_prefixlen), IsAgents(header->ifa_index)});
   });
   if (!listed) return std::unexpected(listed.error());
@@ -238,9 +226,8 @@ Result<std::vector<UsedSubnet>> SubnetsInUse(const std::string& except) {
     const auto* header = static_cast<const rtmsg*>(NLMSG_DATA(&message));
     const NetlinkAttributes found = AttributesOf(message, sizeof *header);
     if (header->rtm_protocol == kCarrierRouteProtocol) return;
-    if (header->rtm_dst_len <= 1 || found.size() <= RTA_DST || found[RTA_DST].size() != 4) return;
-    unsigned out = 0;
-    if (found.size() > RTA_OIF && found[RTA_OIF].size() == 4) std::memcpy(&out, found[RTA_OIF].data(), 4);
+    if (header->rtm_dst_len <= 1 || found[RTA_DST].size() != 4) return;
+    const auto out = found.As<unsigned>(RTA_OIF);
     if (out != own || own == 0)
       used.push_back({SubnetFrom(found[RTA_DST], header->rtm_dst_len), IsAgents(out)});
   });
@@ -258,11 +245,10 @@ DefaultRoute FindDefaultRoute() {
   question.PutNumber(RTA_DST, htonl(NumberOf(IpAddress::V4(203, 0, 113, 77))));
   const auto take = [&](const nlmsghdr& message) {
     const NetlinkAttributes found = AttributesOf(message, sizeof header);
-    unsigned out = 0;
-    if (found.size() > RTA_OIF && found[RTA_OIF].size() == 4) std::memcpy(&out, found[RTA_OIF].data(), 4);
+    const auto out = found.As<unsigned>(RTA_OIF);
     std::array<char, IF_NAMESIZE> name{};
     if (if_indextoname(out, name.data()) == nullptr) return;
-    const int of_route = found.size() > RTA_METRICS ? MtuInMetrics(found[RTA_METRICS]) : 0;
+    const int of_route = found.Inside(RTA_METRICS).As<int>(RTAX_MTU);
     const int mtu = of_route > 0 ? of_route : MtuOfInterface(name.data());
     if (mtu > 0) way = {name.data(), mtu};
   };

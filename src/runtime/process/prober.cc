@@ -14,12 +14,9 @@
 #include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <boost/beast/core/flat_buffer.hpp>
-#include <boost/beast/http/empty_body.hpp>
-#include <boost/beast/http/parser.hpp>
-#include <boost/beast/http/read.hpp>
-#include <boost/beast/http/write.hpp>
 #include <memory>
 
+#include "runtime/http/parser/beast.h"
 #include "runtime/os/fd.h"
 #include "runtime/os/spawn.h"
 #include "runtime/process/proc_tree.h"

@@ -19,6 +19,7 @@
 #include "base/size_text.h"
 #include "runtime/bundle/wet_sign.h"
 #include "runtime/os/fd.h"
+#include "runtime/os/files.h"
 #include "runtime/process/file_tree.h"
 #include "runtime/process/log_reader.h"
 
@@ -26,62 +27,18 @@ namespace hs {
 namespace fs = std::filesystem;
 namespace {
 
-std::unexpected<Error> DiskError(const fs::path& path, int error) {
-  return Fail(Reaction::kRetryLater, fmt::format("{}: {}", path.string(), strerror(error)));
-}
-
-void SyncDir(const fs::path& dir) {
-  const int fd = open(dir.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  if (fd < 0) return;
-  fsync(fd);
-  close(fd);
-}
+constexpr std::size_t kNoteBytesMax = 1 << 20;  // of the small files beside the spec
 
 Result<void> Own(const fs::path& root, uid_t owner, gid_t group) {
   std::error_code error;
-  if (lchown(root.c_str(), owner, group) != 0) return DiskError(root, errno);
+  if (lchown(root.c_str(), owner, group) != 0) return SystemError(root);
   for (fs::recursive_directory_iterator it(root, error), end; !error && it != end; it.increment(error)) {
-    if (lchown(it->path().c_str(), owner, group) != 0) return DiskError(it->path(), errno);
+    if (lchown(it->path().c_str(), owner, group) != 0) return SystemError(it->path());
   }
   return {};
 }
 
 }  // namespace
-
-Result<std::string> ReadFile(const fs::path& path, std::size_t max_bytes) {
-  const int fd = open(path.c_str(), O_RDONLY | O_CLOEXEC);
-  if (fd < 0) return DiskError(path, errno);
-  std::string bytes;
-  char chunk[4096];
-  ssize_t got;
-  while ((got = read(fd, chunk, sizeof chunk)) > 0 && bytes.size() <= max_bytes) {
-    bytes.append(chunk, static_cast<std::size_t>(got));
-  }
-  const int error = errno;
-  close(fd);
-  if (got < 0) return DiskError(path, error);
-  if (bytes.size() > max_bytes)
-    return BadInput(fmt::format("{}: larger than {} bytes", path.string(), max_bytes));
-  return bytes;
-}
-
-Result<void> WriteFile(const fs::path& path, const std::string& bytes, bool sync) {
-  const fs::path draft = path.string() + ".tmp";
-  const int fd = open(draft.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0640);
-  if (fd < 0) return DiskError(draft, errno);
-  errno = 0;
-  const bool written = write(fd, bytes.data(), bytes.size()) == static_cast<ssize_t>(bytes.size()) &&
-                       (!sync || fsync(fd) == 0);
-  const int error = errno != 0 ? errno : ENOSPC;
-  close(fd);
-  if (!written) {
-    unlink(draft.c_str());
-    return DiskError(path, error);
-  }
-  if (rename(draft.c_str(), path.c_str()) != 0) return DiskError(path, errno);
-  if (sync) SyncDir(path.parent_path());
-  return {};
-}
 
 ReplicaDir::ReplicaDir(const fs::path& data_dir, ReplicaId id)
     : data_(data_dir), name_(fmt::format("{:016x}", id.value)), path_(data_dir / "replicas" / name_) {}
@@ -99,8 +56,8 @@ Result<void> ReplicaDir::Prepare(const std::string& encoded_spec, std::uint32_t 
                                  gid_t group) const {
   std::error_code error;
   const bool fresh = fs::create_directories(path_, error);
-  if (error) return DiskError(path_, error.value());
-  if (fresh) SyncDir(path_.parent_path());
+  if (error) return SystemError(path_, error.value());
+  if (fresh) (void)SyncFolder(path_.parent_path());
   fs::remove(path_ / "done", error);  // of the run before
   const WetSign wet(path_ / "wet");
   if (wet.IsOfAnotherBoot()) fs::remove_all(work(), error);  // power was lost while the disk still wrote it
@@ -109,16 +66,16 @@ Result<void> ReplicaDir::Prepare(const std::string& encoded_spec, std::uint32_t 
   }
   const Result<std::string> present = ReadSpec();
   if (!present || *present != encoded_spec) {
-    if (Result<void> done = WriteFile(path_ / "spec", encoded_spec, true); !done) return done;
+    if (Result<void> done = ReplaceFile(path_ / "spec", encoded_spec, 0640, Synced::kYes); !done) return done;
   }
-  if (Result<void> done = WriteFile(path_ / "restarts", std::to_string(restarts), false); !done) return done;
+  if (Result<void> done = ReplaceFile(path_ / "restarts", std::to_string(restarts), 0640); !done) return done;
   const bool owned = owner != static_cast<uid_t>(-1);
   if (struct stat made{}; stat(work().c_str(), &made) == 0)
     return owned && made.st_uid != owner ? Own(work(), owner, group) : Result<void>{};
   // Made under another name first: work/ is there only when it is complete.
   const fs::path draft = path_ / "work.tmp";
   fs::remove_all(draft, error);
-  if (!fs::create_directory(draft, error)) return DiskError(draft, error.value());
+  if (!fs::create_directory(draft, error)) return SystemError(draft, error.value());
   if (bundle) {
     if (!unpack) return BadInput("this node cannot unpack bundles");
     if (Result<void> done = unpack(bundle, draft); !done) {
@@ -129,7 +86,7 @@ Result<void> ReplicaDir::Prepare(const std::string& encoded_spec, std::uint32_t 
   if (owned) {
     if (Result<void> done = Own(draft, owner, group); !done) return done;
   }
-  if (rename(draft.c_str(), work().c_str()) != 0) return DiskError(work(), errno);
+  if (rename(draft.c_str(), work().c_str()) != 0) return SystemError(work());
   return {};
 }
 
@@ -138,14 +95,14 @@ void ReplicaDir::Settle() const { WetSign(path_ / "wet").Dry(work()); }
 Result<std::string> ReplicaDir::ReadSpec() const { return ReadFile(path_ / "spec", 16 << 20); }
 
 std::uint32_t ReplicaDir::ReadRestarts() const {
-  const std::string text = ReadFile(path_ / "restarts").value_or("");
+  const std::string text = ReadFile(path_ / "restarts", kNoteBytesMax).value_or("");
   std::uint32_t value = 0;
   std::from_chars(text.data(), text.data() + text.size(), value);
   return value;
 }
 
 std::optional<Endpoint> ReplicaDir::ReadAddress() const {
-  const Result<std::string> text = ReadFile(path_ / "address");
+  const Result<std::string> text = ReadFile(path_ / "address", kNoteBytesMax);
   if (!text) return std::nullopt;
   // A container that names no port has port 0, which Parse refuses. Other services still call it at its address.
   const bool portless = text->ends_with(":0");
@@ -155,10 +112,10 @@ std::optional<Endpoint> ReplicaDir::ReadAddress() const {
   return address ? std::optional(*address) : std::nullopt;
 }
 
-fs::path ReplicaDir::ReadCgroup() const { return ReadFile(path_ / "cgroup").value_or(""); }
+fs::path ReplicaDir::ReadCgroup() const { return ReadFile(path_ / "cgroup", kNoteBytesMax).value_or(""); }
 
 std::optional<ShimPids> ReplicaDir::ReadPids() const {
-  std::istringstream text(ReadFile(path_ / "pid").value_or(""));
+  std::istringstream text(ReadFile(path_ / "pid", kNoteBytesMax).value_or(""));
   ShimPids pids;
   text >> pids.child.pid >> pids.child.start >> pids.shim.pid >> pids.shim.start;
   if (!text || pids.child.pid <= 1 || pids.shim.pid <= 1) return std::nullopt;
@@ -166,7 +123,7 @@ std::optional<ShimPids> ReplicaDir::ReadPids() const {
 }
 
 std::optional<ReplicaEnd> ReplicaDir::ReadEnd() const {
-  std::istringstream text(ReadFile(path_ / "exit").value_or(""));
+  std::istringstream text(ReadFile(path_ / "exit", kNoteBytesMax).value_or(""));
   std::string kind;
   ReplicaEnd end;
   if (!(text >> kind)) return std::nullopt;
@@ -186,11 +143,11 @@ WallMs ReplicaDir::StartedMs() const {
 void ReplicaDir::WriteAddress(const Endpoint& address) const {
   // Lost only if the disk is full, and then an adopted replica is found without its address and probed in
   // vain.
-  (void)WriteFile(path_ / "address", address.ToString(), false);
+  (void)ReplaceFile(path_ / "address", address.ToString(), 0640);
 }
 
 void ReplicaDir::WriteCgroup(const fs::path& group) const {
-  (void)WriteFile(path_ / "cgroup", group.string(), false);
+  (void)ReplaceFile(path_ / "cgroup", group.string(), 0640);
 }
 
 bool ReplicaDir::IsLocked() const {

@@ -95,9 +95,4 @@ class ReplicaDir {
   std::filesystem::path path_;
 };
 
-// Whole file; error when it cannot be read or is larger than max_bytes.
-Result<std::string> ReadFile(const std::filesystem::path& path, std::size_t max_bytes = 1 << 20);
-// Replaces the file in one step; with `sync` it and its name are on disk before this returns.
-Result<void> WriteFile(const std::filesystem::path& path, const std::string& bytes, bool sync);
-
 }  // namespace hs

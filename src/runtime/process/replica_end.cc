@@ -2,6 +2,7 @@
 
 #include <signal.h>
 
+#include "runtime/os/files.h"
 #include "runtime/process/cgroup.h"
 #include "runtime/process/environment.h"
 #include "runtime/process/proc_tree.h"
@@ -25,7 +26,7 @@ ReplicaEnd EndOf(ReplicaId id, const ServiceSpec& spec, const ReplicaDir& dir, c
 }
 
 void NoteEnd(const ReplicaDir& dir, const ReplicaEnd& end) {
-  if (end.exit_code == 0 && end.term_signal == 0) (void)WriteFile(dir.path() / "done", "", false);
+  if (end.exit_code == 0 && end.term_signal == 0) (void)ReplaceFile(dir.path() / "done", "", 0640);
 }
 
 bool IsDone(const ReplicaDir& dir) { return ReadFile(dir.path() / "done").has_value(); }

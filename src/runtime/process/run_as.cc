@@ -7,19 +7,12 @@
 #include <string.h>
 #include <unistd.h>
 
-#include <charconv>
 #include <string_view>
 #include <vector>
 
+#include "base/text.h"
+
 namespace hs {
-namespace {
-
-bool ParseNumber(const std::string& text, unsigned& value) {
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-  return error == std::errc() && end == text.data() + text.size() && !text.empty();
-}
-
-}  // namespace
 
 Result<RunAs> ResolveUser(const std::string& user) {
   RunAs run_as;
@@ -27,7 +20,7 @@ Result<RunAs> ResolveUser(const std::string& user) {
   const std::size_t colon = user.find(':');
   const std::string name = user.substr(0, colon);
   unsigned number = 0;
-  const bool numeric = ParseNumber(name, number);
+  const bool numeric = ReadInteger(name, number);
   const passwd* entry = numeric ? getpwuid(number) : getpwnam(name.c_str());
   if (entry == nullptr && !numeric)
     return BadInput(fmt::format("user {}: there is no such user on this box", name));
@@ -42,7 +35,7 @@ Result<RunAs> ResolveUser(const std::string& user) {
   }
   if (colon != std::string::npos) {
     const std::string group = user.substr(colon + 1);
-    if (ParseNumber(group, number)) {
+    if (ReadInteger(group, number)) {
       run_as.gid = number;
     } else if (const struct group* found = getgrnam(group.c_str())) {
       run_as.gid = found->gr_gid;
@@ -61,11 +54,11 @@ Result<RunAs> ResolveUser(const std::string& user) {
 
 int SignalNumber(const std::string& name) {
   unsigned number = 0;
-  if (ParseNumber(name, number))
+  if (ReadInteger(name, number))
     return number < static_cast<unsigned>(SIGRTMAX) ? static_cast<int>(number) : 0;
   const std::string bare = name.starts_with("SIG") ? name.substr(3) : name;
   constexpr std::string_view kRealTime = "RTMIN+";  // systemd as process 1 ends by SIGRTMIN+3
-  if (bare.starts_with(kRealTime) && ParseNumber(bare.substr(kRealTime.size()), number))
+  if (bare.starts_with(kRealTime) && ReadInteger(bare.substr(kRealTime.size()), number))
     return number < static_cast<unsigned>(SIGRTMAX - SIGRTMIN) ? SIGRTMIN + static_cast<int>(number) : 0;
   for (int signal = 1; signal < SIGRTMIN; ++signal) {
     const char* abbreviation = sigabbrev_np(signal);

@@ -2,10 +2,9 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <utility>
 
-#include "runtime/data/talk/xml.h"
+#include "base/text.h"
 
 namespace hs {
 namespace {
@@ -15,22 +14,18 @@ constexpr std::array kTransientStatuses{408, 429, 500, 502, 503, 504};
 
 }  // namespace
 
-std::string FirstElement(std::string_view answer, std::string_view name) {
-  auto texts = s3::Elements(answer, name);
-  return texts.empty() ? std::string() : std::move(texts.front());
-}
+s3::Xml XmlOfAnswer(std::string_view answer) { return s3::ParseXml(answer).value_or(s3::Xml{}); }
 
 Result<BucketPage> ReadPage(std::string_view answer) {
   const auto no_list = Fail(Reaction::kRetryLater, "the store's answer is not a whole list of objects");
-  const std::string truncated = FirstElement(answer, "IsTruncated");
-  if (s3::Blocks(answer, "ListBucketResult").size() != 1 || (truncated != "true" && truncated != "false"))
+  const s3::Xml xml = XmlOfAnswer(answer);
+  const std::string truncated = xml.First("IsTruncated");
+  if (xml.All("ListBucketResult").size() != 1 || (truncated != "true" && truncated != "false"))
     return no_list;
-  BucketPage page{{}, truncated == "true", FirstElement(answer, "NextContinuationToken")};
-  for (const std::string& object : s3::Blocks(answer, "Contents")) {
-    BucketRow row{FirstElement(object, "Key")};
-    const std::string size = FirstElement(object, "Size");
-    const auto [end, failure] = std::from_chars(size.data(), size.data() + size.size(), row.size);
-    if (row.key.empty() || failure != std::errc() || end != size.data() + size.size()) return no_list;
+  BucketPage page{{}, truncated == "true", xml.First("NextContinuationToken")};
+  for (const s3::Xml* object : xml.All("Contents")) {
+    BucketRow row{object->First("Key")};
+    if (row.key.empty() || !ReadInteger(object->First("Size"), row.size)) return no_list;
     page.rows.push_back(std::move(row));
   }
   if (page.more && page.rows.empty() && page.token.empty()) return no_list;
@@ -38,8 +33,9 @@ Result<BucketPage> ReadPage(std::string_view answer) {
 }
 
 Error StoreRefusal(int status, std::string_view answer, std::string_view region) {
-  const std::string code = FirstElement(answer, "Code");
-  const std::string words = FirstElement(answer, "Message").substr(0, kStoreWordsMax);
+  const s3::Xml xml = XmlOfAnswer(answer);
+  const std::string code = xml.First("Code");
+  const std::string words = xml.First("Message").substr(0, kStoreWordsMax);
   Error error{Reaction::kRetryLater, "the store answered with status " + std::to_string(status)};
   if (!words.empty()) error.message += ": " + words;
   if (error.message.ends_with('.')) error.message.pop_back();

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "base/result.h"
+#include "runtime/data/talk/xml.h"
 
 namespace hs {
 
@@ -22,8 +23,8 @@ struct BucketPage {
 // Reads an answer to ListObjectsV2. Anything but a whole list is an error, never an empty page.
 Result<BucketPage> ReadPage(std::string_view answer);
 
-// The text of the first element with this name; empty: there is none.
-std::string FirstElement(std::string_view answer, std::string_view name);
+// Without elements where the answer is not well-formed XML, so absence of an element proves nothing.
+s3::Xml XmlOfAnswer(std::string_view answer);
 
 // The error for a status that the request does not accept, with the store's own words.
 //   kFixInput    the store says that the key or the upload does not exist

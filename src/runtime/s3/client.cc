@@ -4,22 +4,18 @@
 #include <sys/stat.h>
 
 #include <algorithm>
-#include <cerrno>
 #include <cstring>
 #include <fstream>
 #include <iterator>
 
 #include "runtime/data/talk/xml.h"
 #include "runtime/os/fd.h"
+#include "runtime/os/files.h"
 
 namespace hs {
 namespace {
 
 constexpr std::uint64_t kS3PartsMax = 10'000;  // of one upload, by the S3 API
-
-std::unexpected<Error> LocalFileError(const std::filesystem::path& file) {
-  return Fail(Reaction::kRetryLater, file.string() + ": " + std::strerror(errno));
-}
 
 Result<void> WithoutAnswer(const Result<S3Answer>& answer) {
   if (!answer) return std::unexpected(answer.error());
@@ -81,7 +77,7 @@ Result<void> S3Client::Put(const std::string& key, const std::filesystem::path& 
                            const std::string& sha256) const {
   const Fd in(::open(file.c_str(), O_RDONLY | O_CLOEXEC));
   struct stat facts {};
-  if (!in || ::fstat(in.get(), &facts) != 0) return LocalFileError(file);
+  if (!in || ::fstat(in.get(), &facts) != 0) return SystemError(file);
   const FileRange content{in.get(), 0, static_cast<std::uint64_t>(facts.st_size)};
   if (content.size <= kS3PartSize)
     return WithoutAnswer(
@@ -89,7 +85,7 @@ Result<void> S3Client::Put(const std::string& key, const std::filesystem::path& 
 
   const auto begun = transport_->Call({.method = "POST", .key = key, .query = {{"uploads", ""}}});
   if (!begun) return std::unexpected(begun.error());
-  const std::string upload = FirstElement(begun->body, "UploadId");
+  const std::string upload = XmlOfAnswer(begun->body).First("UploadId");
   if (upload.empty()) return Fail(Reaction::kRetryLater, "the store began no multipart upload");
   Result<void> put = PutParts(key, upload, content);
   if (put) return put;
@@ -123,7 +119,7 @@ Result<void> S3Client::PutParts(const std::string& key, const std::string& uploa
                         .query = {{"uploadId", upload}},
                         .headers = {{"content-type", "application/xml"}},
                         .body = "<CompleteMultipartUpload>" + parts + "</CompleteMultipartUpload>"});
-  if (done && s3::Blocks(done->body, "CompleteMultipartUploadResult").empty())
+  if (done && !XmlOfAnswer(done->body).Has("CompleteMultipartUploadResult"))
     return Fail(Reaction::kRetryLater, "the store did not confirm the multipart upload");
   return WithoutAnswer(done);
 }
@@ -137,9 +133,10 @@ Result<void> S3Client::AbortUploads(const std::string& prefix,
                                     const std::function<bool(const std::string& key)>& ours) const {
   const auto listed = transport_->Call({.method = "GET", .query = {{"prefix", prefix}, {"uploads", ""}}});
   if (!listed) return std::unexpected(listed.error());
-  for (const std::string& upload : s3::Blocks(listed->body, "Upload")) {
-    const std::string key = FirstElement(upload, "Key");
-    const std::string id = FirstElement(upload, "UploadId");
+  const s3::Xml list = XmlOfAnswer(listed->body);
+  for (const s3::Xml* upload : list.All("Upload")) {
+    const std::string key = upload->First("Key");
+    const std::string id = upload->First("UploadId");
     if (id.empty() || !ours(key)) continue;
     if (auto aborted = Abort(key, id); !aborted) return aborted;
   }
@@ -157,13 +154,13 @@ Result<void> S3Client::Get(const std::string& key, const std::filesystem::path& 
     out.write(piece.data(), static_cast<std::streamsize>(*got));
   }
   out.close();
-  if (!out) return LocalFileError(file);
+  if (!out) return SystemError(file);
   return {};
 }
 
 Result<bool> S3Client::Equals(const std::string& key, const std::filesystem::path& file) const {
   std::ifstream in(file, std::ios::binary);
-  if (!in) return LocalFileError(file);
+  if (!in) return SystemError(file);
   S3Download download = Download(key);
   std::string theirs(kS3Piece, '\0');
   std::string ours(kS3Piece, '\0');
@@ -172,7 +169,7 @@ Result<bool> S3Client::Equals(const std::string& key, const std::filesystem::pat
     if (!got) return std::unexpected(got.error());
     if (*got == 0) return in.peek() == std::ifstream::traits_type::eof();
     in.read(ours.data(), static_cast<std::streamsize>(*got));
-    if (in.bad()) return LocalFileError(file);
+    if (in.bad()) return SystemError(file);
     if (!in || std::memcmp(ours.data(), theirs.data(), *got) != 0) return false;
   }
 }

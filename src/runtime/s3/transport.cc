@@ -1,7 +1,5 @@
 #include "runtime/s3/transport.h"
 
-#include <openssl/evp.h>
-#include <openssl/hmac.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -11,10 +9,9 @@
 #include <ctime>
 
 #include "base/backoff.h"
+#include "base/encoding.h"
 #include "runtime/crypto/primitives.h"
-#include "runtime/data/talk/base64.h"
 #include "runtime/data/talk/digest.h"
-#include "runtime/data/talk/xml.h"
 #include "runtime/s3/answers.h"
 
 namespace hs {
@@ -22,14 +19,6 @@ namespace {
 
 constexpr std::size_t kStoreAnswerMax = 16u << 20;
 constexpr Duration kFirstRetryPause = 250ms;
-
-std::string HmacSha256(std::string_view key, std::string_view text) {
-  unsigned char out[EVP_MAX_MD_SIZE];
-  unsigned size = 0;
-  HMAC(EVP_sha256(), key.data(), static_cast<int>(key.size()),
-       reinterpret_cast<const unsigned char*>(text.data()), text.size(), out, &size);
-  return {reinterpret_cast<const char*>(out), size};
-}
 
 // 20261224T101500Z
 std::string SigningMoment() {
@@ -71,7 +60,7 @@ Result<void> AddDigests(S3Request& request) {
   add(request.body);
   if (auto read = ForEachPiece(request.content, add); !read) return read;
   if (request.sha256.empty()) request.sha256 = sha256.FinishDigest().Hex();
-  if (request.method == "PUT") request.headers["content-md5"] = s3::Base64Of(md5.Finish());
+  if (request.method == "PUT") request.headers["content-md5"] = Base64Of(md5.Finish());
   return {};
 }
 
@@ -139,9 +128,8 @@ HttpHeaders S3Transport::SignedHeaders(const S3Request& request, const std::stri
   }
   const std::string mac =
       HmacSha256(key, "AWS4-HMAC-SHA256\n" + moment + "\n" + scope + "\n" + Sha256(canonical).Hex());
-  headers["authorization"] =
-      "AWS4-HMAC-SHA256 Credential=" + keys_.id + "/" + scope + ", SignedHeaders=" + names +
-      ", Signature=" + HexOf(reinterpret_cast<const std::uint8_t*>(mac.data()), mac.size());
+  headers["authorization"] = "AWS4-HMAC-SHA256 Credential=" + keys_.id + "/" + scope +
+                             ", SignedHeaders=" + names + ", Signature=" + HexOf(mac);
   headers["user-agent"] = "homeostat";
   return {headers.begin(), headers.end()};
 }
@@ -181,7 +169,7 @@ Result<S3Answer> S3Transport::CallOnce(const S3Request& request) {
     return broken(all.error().message);
   }
   // CompleteMultipartUpload sends its status first, and may then fail.
-  if (!accepted || !s3::Blocks(body, "Error").empty())
+  if (!accepted || XmlOfAnswer(body).Has("Error"))
     return std::unexpected(StoreRefusal(head->status, body, head->Header("x-amz-bucket-region")));
   return S3Answer{std::move(*head), std::move(body), nullptr};
 }

@@ -6,28 +6,12 @@
 #include <limits>
 #include <string>
 
+#include "base/text.h"
+
 namespace hs {
 namespace {
 
 constexpr std::uint64_t kMost = std::numeric_limits<std::uint64_t>::max();
-
-// Takes the first line off `text`, without its newline.
-std::string_view TakeLine(std::string_view& text) {
-  const auto end = text.find('\n');
-  const auto line = text.substr(0, end);
-  text.remove_prefix(end == std::string_view::npos ? text.size() : end + 1);
-  return line;
-}
-
-// Takes the first word off `line`; empty when there is none.
-std::string_view TakeWord(std::string_view& line) {
-  const auto begin = line.find_first_not_of(" \t\n");
-  if (begin == std::string_view::npos) return line = {};
-  const auto end = line.find_first_of(" \t\n", begin);
-  const auto word = line.substr(begin, end == std::string_view::npos ? end : end - begin);
-  line.remove_prefix(end == std::string_view::npos ? line.size() : end);
-  return word;
-}
 
 // Digits only; beyond the type's range it is the type's greatest.
 std::optional<std::uint64_t> Number(std::string_view word) {
@@ -96,7 +80,7 @@ std::optional<CpuTicks> ParseStat(std::string_view text) {
   CpuTicks ticks;
   bool whole = false;
   while (!text.empty()) {
-    auto line = TakeLine(text);
+    auto line = TakeUpTo(text, '\n');
     const auto word = TakeWord(line);
     if (word == "cpu") {
       // user nice system idle, then iowait irq softirq steal on every kernel of this century
@@ -122,7 +106,7 @@ std::optional<MemInfo> ParseMemInfo(std::string_view text) {
   std::optional<std::uint64_t> total;
   std::optional<std::uint64_t> available;
   while (!text.empty() && !(total && available)) {
-    auto line = TakeLine(text);
+    auto line = TakeUpTo(text, '\n');
     const auto name = TakeWord(line);
     if (name == "MemTotal:") total = TakeNumber(line);
     if (name == "MemAvailable:") available = TakeNumber(line);
@@ -135,7 +119,7 @@ std::optional<PressureText> ParsePressure(std::string_view text) {
   PressureText pressure;
   bool some = false;
   while (!text.empty()) {
-    auto line = TakeLine(text);
+    auto line = TakeUpTo(text, '\n');
     const auto kind = TakeWord(line);
     if (kind == "some") some = ReadStall(line, pressure.some_avg10, pressure.some_total_us);
     if (kind == "full") ReadStall(line, pressure.full_avg10, pressure.full_total_us);
@@ -148,7 +132,7 @@ std::optional<NetTotals> ParseNetDev(std::string_view text) {
   NetTotals outer, inner;
   bool has_outer = false, has_inner = false, has_loopback = false;
   while (!text.empty()) {
-    const auto line = TakeLine(text);
+    const auto line = TakeUpTo(text, '\n');
     const auto colon = line.find(':');
     if (colon == std::string_view::npos) continue;  // the two lines of headings
     auto head = line.substr(0, colon);
@@ -171,7 +155,7 @@ std::optional<NetTotals> ParseNetDev(std::string_view text) {
 }
 
 std::optional<DeviceTotals> ParseBlockStat(std::string_view text) {
-  const auto fields = TakeNumbers<10>(TakeLine(text), 10);
+  const auto fields = TakeNumbers<10>(TakeUpTo(text, '\n'), 10);
   if (!fields) return std::nullopt;
   constexpr std::uint64_t kSector = 512;  // of this file, whatever the device's is
   return DeviceTotals{Multiply((*fields)[2], kSector), Multiply((*fields)[6], kSector), (*fields)[9]};
@@ -213,7 +197,7 @@ std::optional<std::uint64_t> ParseResidentPages(std::string_view text) {
 
 std::optional<std::uint64_t> ParseKeyed(std::string_view text, std::string_view name) {
   while (!text.empty()) {
-    auto line = TakeLine(text);
+    auto line = TakeUpTo(text, '\n');
     if (TakeWord(line) == name) return TakeNumber(line);
   }
   return std::nullopt;

@@ -7,14 +7,10 @@
 #include <cmath>
 #include <limits>
 
+#include "base/text.h"
+
 namespace hs {
 namespace {
-
-std::string_view WithoutBlanks(std::string_view text) {
-  const auto first = text.find_first_not_of(" \t\r");
-  if (first == std::string_view::npos) return {};
-  return text.substr(first, text.find_last_not_of(" \t\r") - first + 1);
-}
 
 // Behind the labels, whose quoted values may hold anything; npos where they do not end.
 std::size_t EndOfLabels(std::string_view text) {
@@ -47,16 +43,16 @@ Result<double> FindMetric(std::string_view text, std::string_view name) {
   bool found = false;
   while (!text.empty()) {
     const std::size_t end = text.find('\n');
-    const std::string_view line = WithoutBlanks(text.substr(0, end));
+    const std::string_view line = Trim(text.substr(0, end));
     text.remove_prefix(end == std::string_view::npos ? text.size() : end + 1);
     if (!line.starts_with(name)) continue;
     std::string_view rest = line.substr(name.size());
     if (rest.empty() || (rest[0] != '{' && rest[0] != ' ' && rest[0] != '\t')) continue;  // a longer name
-    rest = WithoutBlanks(rest);
+    rest = Trim(rest);
     if (rest.starts_with('{')) {
       const std::size_t labels = EndOfLabels(rest);
       if (labels == std::string_view::npos) return BadInput(fmt::format("the labels of {} do not end", name));
-      rest = WithoutBlanks(rest.substr(labels));
+      rest = Trim(rest.substr(labels));
     }
     const std::string_view word = rest.substr(0, rest.find_first_of(" \t"));
     double value = 0;

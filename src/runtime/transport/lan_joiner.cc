@@ -6,6 +6,7 @@
 #include <chrono>
 
 #include "runtime/crypto/primitives.h"
+#include "runtime/os/clock.h"
 #include "runtime/transport/lan_words.h"
 
 namespace hs {
@@ -13,8 +14,6 @@ namespace {
 
 // Answers come within milliseconds; the last questions are more than enough.
 constexpr std::size_t kNoncesKept = 4;
-
-Time MonoNow() { return Time(std::chrono::steady_clock::now().time_since_epoch()); }
 
 }  // namespace
 
@@ -47,7 +46,7 @@ class LanJoiner::Impl : public std::enable_shared_from_this<LanJoiner::Impl> {
 
  private:
   void Step(const LanSearch::Input& input) {
-    for (const LanSearch::Output& output : search_.Step(MonoNow(), input)) {
+    for (const LanSearch::Output& output : search_.Step(MonotonicNow(), input)) {
       if (std::holds_alternative<LanSearch::Ask>(output)) Ask();
     }
     timer_.expires_at(std::chrono::steady_clock::time_point(search_.NextDeadline().time_since_epoch()));

@@ -5,6 +5,7 @@
 #include <poll.h>
 
 #include "base/check.h"
+#include "runtime/os/files.h"
 #include "runtime/transport/tls.h"
 #include "runtime/tunnel/files/folder.h"
 
@@ -37,9 +38,9 @@ std::unexpected<Error> LinkEnded() {
 
 Result<Keys> LoadKeys(const std::string& data_dir) {
   Identity identity;
-  identity.node_key_pem = ReadWhole(data_dir + "/node.key").value_or("");
-  identity.node_certificate_pem = ReadWhole(data_dir + "/node.crt").value_or("");
-  identity.authority.certificate_pem = ReadWhole(data_dir + "/ca.crt").value_or("");
+  identity.node_key_pem = ReadFile(data_dir + "/node.key").value_or("");
+  identity.node_certificate_pem = ReadFile(data_dir + "/node.crt").value_or("");
+  identity.authority.certificate_pem = ReadFile(data_dir + "/ca.crt").value_or("");
   const auto context = MakeTlsContext(identity);
   if (!context) return std::unexpected(context.error());
   SSL_CTX* raw = (*context)->native_handle();

@@ -8,6 +8,7 @@
 #include <thread>
 
 #include "runtime/data/talk/hand_over.h"
+#include "runtime/os/files.h"
 #include "runtime/transport/sockets.h"
 #include "runtime/tunnel/files/folder.h"
 #include "runtime/tunnel/listeners.h"
@@ -82,7 +83,7 @@ class Server {
   Result<void> Read() {
     Settings next = *shared_->settings.Get();
     Result<void> outcome;
-    if (auto world = ParseWorld(ReadWhole(PathOf(kWorldFile)).value_or(""))) {
+    if (auto world = ParseWorld(ReadFile(PathOf(kWorldFile)).value_or(""))) {
       next.world = *std::move(world);
     } else {
       outcome = BadInput(PathOf(kWorldFile) + " is missing or damaged: the agent writes it when it runs");
@@ -113,7 +114,7 @@ class Server {
       if (bound) agent_ = *std::move(bound);
     }
     listeners_.Follow(shared_->settings.Get()->files.reaches);
-    if (auto told = ReplaceFile(PathOf(kStateFile), listeners_.StateText()); !told)
+    if (auto told = UpdateFile(PathOf(kStateFile), listeners_.StateText()); !told)
       shared_->log.Tell(kStateFile, told.error().message);
   }
 

@@ -14,6 +14,7 @@
 #include "runtime/bundle/helper.h"
 #include "runtime/container/volumes.h"
 #include "runtime/exec/exec_session.h"
+#include "runtime/os/files.h"
 #include "runtime/os/spawn.h"
 #include "runtime/volumes/drafts.h"
 #include "runtime/volumes/volume_handler_impl.h"

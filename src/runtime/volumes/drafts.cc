@@ -8,20 +8,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "runtime/os/files.h"
 #include "runtime/os/run.h"
 
 namespace hs {
 
 namespace fs = std::filesystem;
-
-Result<void> SyncFolder(const fs::path& folder) {
-  const int fd = open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-  const bool synced = fd >= 0 && fsync(fd) == 0;
-  const int error = errno;
-  if (fd >= 0) close(fd);
-  if (synced) return {};
-  return Fail(Reaction::kRetryLater, fmt::format("{}: {}", folder.string(), strerror(error)));
-}
 
 bool HasContent(const fs::path& volume) {
   std::error_code error;

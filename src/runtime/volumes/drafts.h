@@ -7,7 +7,6 @@
 
 namespace hs {
 
-Result<void> SyncFolder(const std::filesystem::path& folder);
 // Also true when the folder cannot be read.
 bool HasContent(const std::filesystem::path& volume);
 

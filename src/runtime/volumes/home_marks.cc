@@ -5,6 +5,7 @@
 #include <fstream>
 #include <system_error>
 
+#include "runtime/os/files.h"
 #include "runtime/process/replica_dir.h"
 
 namespace hs {

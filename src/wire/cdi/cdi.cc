@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "base/text.h"
 #include "wire/compose/yaml_tree.h"
 #include "wire/names.h"
 
@@ -72,9 +73,7 @@ class SpecReader {
     const std::string text = Word(map, key, false);
     if (text.empty()) return;
     std::uint32_t number = 0;
-    const auto [end, failure] = std::from_chars(text.data(), text.data() + text.size(), number);
-    if (failure != std::errc() || end != text.data() + text.size())
-      Fault(map, fmt::format("{}: \"{}\" is not a number", key, text));
+    if (!ReadInteger(text, number)) Fault(map, fmt::format("{}: \"{}\" is not a number", key, text));
     out = number;
   }
 

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/text.h"
 #include "core/model/ports.h"
 #include "wire/compose/connect.h"
 #include "wire/compose/load.h"
@@ -150,12 +151,8 @@ class ProjectReader {
     if (asked.empty()) {
       const auto given = reader_.options().variables.find("COMPOSE_PROFILES");
       const std::string all = given == reader_.options().variables.end() ? "" : given->second;
-      for (std::size_t begin = 0; begin <= all.size();) {
-        const std::size_t end = std::min(all.find(',', begin), all.size());
-        std::string& profile = asked.emplace_back(all.substr(begin, end - begin));
-        profile.erase(0, profile.find_first_not_of(" \t"));
-        profile.erase(profile.find_last_not_of(" \t") + 1);
-        begin = end + 1;
+      for (const std::string_view profile : Split(all, ',')) {
+        asked.emplace_back(Trim(profile, " \t"));
       }
     }
     const auto wanted = [&](const std::string& profile) {

@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "base/hash.h"
+#include "base/text.h"
 #include "core/volumes/paths.h"
 #include "wire/names.h"
 
@@ -21,8 +22,7 @@ constexpr std::string_view kOneFileSuffix = ".-file";
 std::string VolumeOf(std::string_view stack, std::string_view path) {
   std::string name = fmt::format("{}.", stack);
   for (std::string_view rest = path; !rest.empty();) {
-    const std::string_view part = rest.substr(0, rest.find('/'));
-    rest.remove_prefix(std::min(rest.size(), part.size() + 1));
+    const std::string_view part = TakeUpTo(rest, '/');
     for (const char c : part == ".." ? std::string_view("up") : part) {
       if (c == '.') name += '.';  // doubled, so that a.b is not a/b
       name += IsWord({&c, 1}, "_-.", 1) ? c : '_';

@@ -4,6 +4,7 @@
 #include <array>
 #include <iterator>
 
+#include "base/text.h"
 #include "core/model/route_rules.h"
 #include "wire/compose/url_text.h"
 #include "wire/names.h"
@@ -34,32 +35,19 @@ bool SaysHarmless(std::string_view name) {
   });
 }
 
-// The parts of a list with commas.
-std::vector<std::string> Parts(std::string_view list) {
-  std::vector<std::string> parts;
-  while (!list.empty()) {
-    const std::string_view part = list.substr(0, list.find(','));
-    list.remove_prefix(std::min(list.size(), part.size() + 1));
-    const std::size_t first = part.find_first_not_of(" \t");
-    if (first != std::string_view::npos)
-      parts.emplace_back(part.substr(first, part.find_last_not_of(" \t") - first + 1));
-  }
-  return parts;
-}
-
 // A list of a middleware, unless another one before has set the same: both would have to let a request through.
 bool SetOnce(std::string_view list, std::vector<std::string>& to) {
   if (!to.empty()) return false;
-  to = Parts(list);
+  to = SplitList(list, ',', " \t");
   return !to.empty();
 }
 
 }  // namespace
 
 bool AreForSome(std::string_view entry_points) {
-  const std::vector<std::string> names = Parts(entry_points);
+  const std::vector<std::string> names = SplitList(entry_points, ',', " \t");
   return !names.empty() && std::ranges::all_of(names, [](const std::string& name) {
-    return SaysSelective(InSmallLetters(name)) || name.find("local") != std::string::npos;
+    return SaysSelective(Lower(name)) || name.find("local") != std::string::npos;
   });
 }
 
@@ -103,7 +91,8 @@ bool Middlewares::AddOne(const Settings& settings, Passage& passage) {
   if (has("forwardauth")) {
     if (!rule.ask.empty()) return false;
     rule.ask = UrlInAscii(std::string(value("forwardauth.address")));
-    std::ranges::move(Parts(value("forwardauth.authresponseheaders")), std::back_inserter(rule.ask_headers));
+    std::ranges::move(SplitList(value("forwardauth.authresponseheaders"), ',', " \t"),
+                      std::back_inserter(rule.ask_headers));
     if (rule.ask.empty()) return false;
   }
   // An own page for some errors: for who has not logged in, the one where that is done.
@@ -112,7 +101,7 @@ bool Middlewares::AddOne(const Settings& settings, Passage& passage) {
   if (value("errors.status").find("401") != std::string_view::npos && query.starts_with('/') &&
       query.ends_with(kWanted))
     passage.page = InAscii(query.substr(0, query.size() - kWanted.size()));
-  std::ranges::move(Parts(value("stripprefix.prefixes")), std::back_inserter(passage.strips));
+  std::ranges::move(SplitList(value("stripprefix.prefixes"), ',', " \t"), std::back_inserter(passage.strips));
   return WhyNoRule(rule).empty() &&
          std::ranges::all_of(rule.users, [](const std::string& user) { return WhyNoUser(user).empty(); });
 }
@@ -125,8 +114,8 @@ Passage Middlewares::PassageOf(std::string_view names) const {
 }
 
 void Middlewares::Add(std::string_view names, int depth, Passage& passage) const {
-  for (const std::string& written : Parts(names)) {
-    const std::string name = InSmallLetters(written);
+  for (const std::string& written : SplitList(names, ',', " \t")) {
+    const std::string name = Lower(written);
     const std::string bare = name.substr(0, name.find('@'));
     if (bare.empty()) continue;
     const bool here = !name.ends_with("@file") && !name.ends_with("@internal");

@@ -5,6 +5,7 @@
 #include <iterator>
 #include <map>
 
+#include "base/text.h"
 #include "core/model/route_rules.h"
 #include "wire/compose/draft.h"
 #include "wire/compose/url_text.h"
@@ -80,7 +81,7 @@ RuleRead ReadRule(std::string rule) {
   if (paths.empty()) paths.emplace_back("/");
   for (const std::string& host : hosts) {
     const auto take = [&](const std::string& path, std::vector<HttpRoute>& to) {
-      const HttpRoute route{InSmallLetters(host), path};
+      const HttpRoute route{Lower(host), path};
       IsPlain(route) ? to.push_back(route) : void(read.known = false);
     };
     for (const std::string& path : paths) take(path, read.routes);
@@ -100,8 +101,7 @@ void GetCertificates(Draft& draft) {
 std::string RuleOfFirstVersion(std::string_view text) {
   std::string rule;
   while (!text.empty()) {
-    const std::string_view part = text.substr(0, text.find(';'));
-    text.remove_prefix(std::min(text.size(), part.size() + 1));
+    const std::string_view part = TakeUpTo(text, ';');
     const std::size_t colon = std::min(part.find(':'), part.size());
     std::string quoted(part.substr(std::min(part.size(), colon + 1)));
     std::erase(quoted, ' ');
@@ -125,7 +125,7 @@ std::string RuleOfFirstVersion(std::string_view text) {
 // How Traefik speaks with a service's replicas. `key` is in small letters.
 void ReadBalancerLabel(Draft& draft, const std::string& key, const std::string& value, const Spot& spot) {
   if (!key.starts_with("traefik.") || key.starts_with("traefik.tcp.")) return;
-  const std::string word = InSmallLetters(value);
+  const std::string word = Lower(value);
   if (key.ends_with(".loadbalancer.server.scheme") || key == "traefik.protocol") {
     if (word == "h2c") draft.spec.http_protocol = HttpProtocol::kH2c;
     if (word == "https")
@@ -161,7 +161,7 @@ void ReadRouteLabels(Draft& draft, const Spot& spot) {
   std::uint16_t port = 0;
   const std::vector<KeyValue> labels = draft.reader.KeyValues(spot);
   for (const KeyValue& label : labels) {
-    const std::string key = InSmallLetters(label.key);
+    const std::string key = Lower(label.key);
     const std::string value = label.value.value_or("");
     const auto is = [&](std::string_view begin, std::string_view end) {
       return key.starts_with(begin) && key.ends_with(end);
@@ -182,7 +182,7 @@ void ReadRouteLabels(Draft& draft, const Spot& spot) {
   if (!enabled || !draft.container || draft.x_http) return;
   if (port != 0) draft.spec.container->port = port;
   for (const KeyValue& label : labels)
-    ReadBalancerLabel(draft, InSmallLetters(label.key), label.value.value_or(""), label.spot);
+    ReadBalancerLabel(draft, Lower(label.key), label.value.value_or(""), label.spot);
   std::vector<std::pair<Spot, HttpRoute>> routes;
   std::vector<HttpRoute> closed;
   for (const Rule& rule : rules) {
@@ -237,13 +237,12 @@ void ReadMiddlewares(Reader& reader, const YamlNode& service, Middlewares& middl
     if (entry.key != "labels") continue;
     for (const YamlEntry& label : entry.value->map) {
       if (label.value->kind == YamlNode::Kind::kScalar)
-        middlewares.Take(InSmallLetters(label.key), reader.Filled(*label.value));
+        middlewares.Take(Lower(label.key), reader.Filled(*label.value));
     }
     for (const YamlPtr& label : entry.value->list) {
       const std::string text = reader.Filled(*label);
       const std::size_t equals = std::min(text.find('='), text.size());
-      middlewares.Take(InSmallLetters(text.substr(0, equals)),
-                       text.substr(std::min(equals + 1, text.size())));
+      middlewares.Take(Lower(text.substr(0, equals)), text.substr(std::min(equals + 1, text.size())));
     }
   }
 }
@@ -254,7 +253,7 @@ void ReadRouteVariables(Draft& draft, const Spot& spot) {
     return found == draft.variables.end() ? std::string() : found->second;
   };
   if (draft.spec.http) return;
-  const std::string hosts = InSmallLetters(value("VIRTUAL_HOST"));
+  const std::string hosts = Lower(value("VIRTUAL_HOST"));
   static const std::vector<std::string> kPrivate{"127.0.0.0/8", "10.0.0.0/8", "172.16.0.0/12",
                                                  "192.168.0.0/16"};
   const bool is_private = value("NETWORK_ACCESS") == "internal";

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "base/text.h"
 #include "core/model/architecture.h"
 #include "wire/compose/draft.h"
 #include "wire/compose/scale_reader.h"
@@ -214,7 +215,7 @@ class LifeReader {
   }
 
   static std::string InLowerCase(std::string text) {
-    for (char& c : text) c = static_cast<char>(c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c);
+    text = Lower(text);
     return text;
   }
 

@@ -5,9 +5,9 @@
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <charconv>
 #include <map>
 
+#include "base/text.h"
 #include "core/volumes/mount_changes.h"
 #include "core/volumes/shared_mounts.h"
 #include "wire/compose/draft.h"
@@ -90,8 +90,7 @@ class MountReader {
       std::string user, group;
       std::string_view options = colon == std::string::npos ? "" : std::string_view(text).substr(colon + 1);
       while (!options.empty()) {
-        const std::string_view option = options.substr(0, options.find(','));
-        options.remove_prefix(std::min(options.size(), option.size() + 1));
+        const std::string_view option = TakeUpTo(options, ',');
         if (option.starts_with("size=")) {
           const auto bytes = ParseBytes(option.substr(5));
           if (!bytes) return reader_.Problem(spot, bytes.error().message);
@@ -167,9 +166,7 @@ class MountReader {
     std::string_view digits = text;
     if (digits.starts_with("0o")) digits.remove_prefix(2);
     std::uint32_t mode = 0;
-    const auto [end, failure] =
-        std::from_chars(digits.data(), digits.data() + digits.size(), mode, decimal ? 10 : 8);
-    if (failure != std::errc() || end != digits.data() + digits.size() || mode > 07777)
+    if (!ReadInteger(digits, mode, decimal ? 10 : 8) || mode > 07777)
       reader_.Problem(spot, fmt::format("\"{}\" is not a file's mode such as 0440", text));
     return mode;
   }
@@ -217,11 +214,7 @@ class MountReader {
     const auto text = reader_.NonEmpty(spot);
     if (!text) return;
     std::vector<std::string> parts;
-    for (std::size_t begin = 0; begin <= text->size();) {
-      const std::size_t colon = std::min(text->find(':', begin), text->size());
-      parts.push_back(text->substr(begin, colon - begin));
-      begin = colon + 1;
-    }
+    for (const std::string_view part : Split(*text, ':')) parts.emplace_back(part);
     if (parts[0].size() == 1 && parts.size() > 1 &&
         (parts[1].starts_with('\\') || parts[1].starts_with('/')) && parts.size() > 2 &&
         parts[2].starts_with('/'))
@@ -257,8 +250,7 @@ class MountReader {
     constexpr std::string_view kSilent[] = {"z",          "Z",     "cached", "delegated",
                                             "consistent", "rbind", "bind",   "U"};
     while (!options.empty()) {
-      const std::string_view option = options.substr(0, options.find(','));
-      options.remove_prefix(std::min(options.size(), option.size() + 1));
+      const std::string_view option = TakeUpTo(options, ',');
       if (option == "ro") {
         mount.read_only = true;
       } else if (option == "rw") {

@@ -9,7 +9,7 @@ namespace {
 
 constexpr std::size_t kLabelMax = 63;
 
-char Lower(char c) { return static_cast<char>(c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c); }
+char LowerLetter(char c) { return static_cast<char>(c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c); }
 
 }  // namespace
 
@@ -21,7 +21,7 @@ std::string LabelOf(std::string_view name, const std::function<bool(const std::s
   std::string label;
   for (const char c : name) {
     const bool joint = c == '_' || c == '.' || c == '-';
-    if (!joint || !label.empty()) label += joint ? '-' : Lower(c);
+    if (!joint || !label.empty()) label += joint ? '-' : LowerLetter(c);
   }
   while (label.ends_with('-')) label.pop_back();
   label = label.substr(0, kLabelMax);
@@ -34,7 +34,7 @@ std::string LabelOf(std::string_view name, const std::function<bool(const std::s
 std::string StackNameOf(std::string_view directory) {
   std::string name;
   for (char c : directory) {
-    c = Lower(c);
+    c = LowerLetter(c);
     if ((c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || (c == '-' && !name.empty())) name += c;
   }
   return name.substr(0, kLabelMax);

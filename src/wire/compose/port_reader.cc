@@ -5,6 +5,7 @@
 #include <set>
 
 #include "base/hash.h"
+#include "base/text.h"
 #include "wire/compose/draft.h"
 
 namespace hs::compose {
@@ -92,8 +93,7 @@ class PortReader {
   }
 
   bool Protocol(const Spot& spot, std::string_view written, PublishedPort& port) {
-    std::string protocol(written);
-    for (char& c : protocol) c = static_cast<char>(c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c);
+    std::string protocol = Lower(written);
     port.udp = protocol == "udp";
     if (port.udp && !draft_.container) {
       reader_.Problem(spot, "udp is not supported for a plain process; doors carry HTTP and TCP");

@@ -7,6 +7,7 @@
 #include <charconv>
 #include <tuple>
 
+#include "base/text.h"
 #include "wire/compose/command_words.h"
 #include "wire/compose/dotenv.h"
 #include "wire/names.h"
@@ -173,8 +174,7 @@ std::optional<std::string> Reader::NonEmpty(const Spot& spot) {
 std::optional<bool> Reader::Bool(const Spot& spot) {
   const auto text = Text(spot);
   if (!text) return std::nullopt;
-  std::string word;
-  for (char c : *text) word += static_cast<char>(c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c);
+  std::string word = Lower(*text);
   if (word == "true" || word == "yes" || word == "y" || word == "on") return true;
   if (word == "false" || word == "no" || word == "n" || word == "off") return false;
   Problem(spot, fmt::format("must be true or false, not \"{}\"", Shown(*text)));
@@ -398,8 +398,7 @@ std::string JoinPath(std::string_view a, std::string_view b) {
   std::vector<std::string_view> parts;
   const bool absolute = whole.starts_with('/');
   for (std::string_view rest = whole; !rest.empty();) {
-    const std::string_view part = rest.substr(0, rest.find('/'));
-    rest.remove_prefix(std::min(rest.size(), part.size() + 1));
+    const std::string_view part = TakeUpTo(rest, '/');
     if (part.empty() || part == ".") continue;
     if (part != "..") {
       parts.push_back(part);

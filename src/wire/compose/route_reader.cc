@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <sstream>
 
+#include "base/text.h"
 #include "core/model/hosts.h"
 #include "core/model/route_rules.h"
 #include "wire/compose/draft.h"
@@ -54,7 +55,7 @@ class RouteReader {
              if (name.contains('*'))
                return reader_.Problem(at, "has a * that is not its whole first label, as in *.example.com");
              if (name.empty() || !IsWord(name, ".-", 253)) return reader_.Problem(at, "is not a host's name");
-             hosts.push_back(InSmallLetters(std::move(host)));
+             hosts.push_back(Lower(std::move(host)));
            }
          }},
         {"path", [&](const Spot& at) { Set(UrlPath(reader_, at), rule.route.path); }},
@@ -94,7 +95,7 @@ class RouteReader {
   }
 
   void Protocol(const Spot& spot) {
-    const std::string word = InSmallLetters(reader_.Text(spot).value_or("http"));
+    const std::string word = Lower(reader_.Text(spot).value_or("http"));
     if (word != "http" && word != "h2c") return reader_.Problem(spot, "must be http, or h2c for gRPC");
     spec_.http_protocol = word == "h2c" ? HttpProtocol::kH2c : HttpProtocol::kHttp1;
   }
@@ -157,7 +158,7 @@ class RouteReader {
           {"cert", [&](const Spot& at) { SetPath(at, certificate); }},
           {"key", [&](const Spot& at) { SetPath(at, key); }},
           {"secret", [&](const Spot& at) { Set(reader_.NonEmpty(at), tls.certificate); }},
-          {"dns", [&](const Spot& at) { tls.dns = InSmallLetters(reader_.NonEmpty(at).value_or("")); }},
+          {"dns", [&](const Spot& at) { tls.dns = Lower(reader_.NonEmpty(at).value_or("")); }},
           {"keys", [&](const Spot& at) { Set(reader_.NonEmpty(at), tls.dns_keys); }},
           {"hsts",
            [&](const Spot& at) {

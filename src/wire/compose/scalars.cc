@@ -7,6 +7,8 @@
 #include <charconv>
 #include <utility>
 
+#include "base/text.h"
+
 namespace hs::compose {
 namespace {
 
@@ -87,8 +89,7 @@ Result<std::uint64_t> ParseBytes(std::string_view text) {
   std::uint64_t millionths = 0;
   if (!TakeDecimal(rest, millionths)) return wrong();
   if (rest.starts_with(' ')) rest.remove_prefix(1);
-  std::string unit;
-  for (char c : rest) unit += static_cast<char>(c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c);
+  std::string unit = Lower(rest);
   // g, gb, gi and gib are the same.
   if (unit.ends_with('b')) unit.pop_back();
   if (unit.size() == 2 && unit[1] == 'i') unit.pop_back();

@@ -1,8 +1,8 @@
 #include "wire/compose/stored_reader.h"
 
-#include <charconv>
 #include <utility>
 
+#include "base/text.h"
 #include "core/intent/keys.h"
 #include "core/volumes/mount_changes.h"
 #include "wire/names.h"
@@ -20,9 +20,7 @@ void ReadStoredDigest(Reader& reader, const Spot& spot, Digest& out) {
 
 void ReadStoredMode(Reader& reader, const Spot& spot, std::uint32_t& mode) {
   const std::string text = reader.Text(spot).value_or("0");
-  const auto [end, failure] = std::from_chars(text.data(), text.data() + text.size(), mode, 8);
-  if (failure != std::errc() || end != text.data() + text.size() || mode > 07777)
-    reader.Problem(spot, "is not a file's mode such as 0440");
+  if (!ReadInteger(text, mode, 8) || mode > 07777) reader.Problem(spot, "is not a file's mode such as 0440");
 }
 
 template <typename Fits>

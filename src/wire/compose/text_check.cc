@@ -6,6 +6,7 @@
 #include <array>
 #include <optional>
 
+#include "base/text.h"
 #include "wire/compose/compose.h"
 
 namespace hs::compose {
@@ -107,8 +108,7 @@ std::vector<Suspect> FindSuspects(std::string_view text) {
   std::vector<Suspect> suspects;
   if (text.starts_with("\ufeff")) text.remove_prefix(3);  // a byte order mark
   for (int number = 1; !text.empty() && suspects.size() < kSuspectsMax; ++number) {
-    const std::string_view line = text.substr(0, text.find('\n'));
-    text.remove_prefix(std::min(text.size(), line.size() + 1));
+    const std::string_view line = TakeUpTo(text, '\n');
     if (const auto found = FindSuspect(line, number)) suspects.push_back(*found);
   }
   return suspects;

@@ -3,9 +3,9 @@
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <cctype>
 #include <vector>
 
+#include "base/text.h"
 #include "wire/names.h"
 
 namespace hs::compose {
@@ -13,22 +13,11 @@ namespace {
 
 constexpr std::size_t kOptionsMax = 4000;  // the kernel takes a page
 
-std::vector<std::string> Split(const std::string& options) {
-  std::vector<std::string> words;
-  for (std::size_t begin = 0; begin < options.size();) {
-    const std::size_t end = std::min(options.find(',', begin), options.size());
-    if (end > begin) words.push_back(options.substr(begin, end - begin));
-    begin = end + 1;
-  }
-  return words;
-}
-
 void Append(const std::string& word, std::string& options) { options += (options.empty() ? "" : ",") + word; }
 
 // password=, pass=, secret=
 bool HasPassword(const std::string& option) {
-  std::string key = option.substr(0, option.find('='));
-  std::ranges::transform(key, key.begin(), [](unsigned char c) { return std::tolower(c); });
+  std::string key = Lower(option.substr(0, option.find('=')));
   return key.size() < option.size() && (key.find("pass") != std::string::npos || key == "secret");
 }
 
@@ -44,7 +33,7 @@ void ReadNetworkVolume(Reader& reader, const Spot& spot, const std::string& type
   volume.type = type;
   volume.device = device.empty() ? "none" : device;
   std::string address;
-  for (const std::string& option : Split(options)) {
+  for (const std::string& option : SplitList(options, ',', "")) {
     if (nfs && option.starts_with("addr=")) {
       address = option.substr(5);
     } else {
@@ -82,7 +71,7 @@ void ApplyOptions(Reader& reader, const Spot& spot, const std::map<std::string, 
   };
   const std::string type = option("type");
   const std::string device = option("device");
-  const std::vector<std::string> words = Split(option("o"));
+  const std::vector<std::string> words = SplitList(option("o"), ',', "");
   const bool bind =
       std::ranges::any_of(words, [](const std::string& word) { return word == "bind" || word == "rbind"; });
   if (type == "tmpfs") {

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <optional>
 
+#include "base/text.h"
 #include "base/to_utf8.h"
 #include "wire/elsewhere/docker.h"
 #include "wire/elsewhere/kube_parts.h"
@@ -44,8 +45,7 @@ Result<std::string> PlainText(const UnitText& text) {
   std::erase(*plain, '\r');
   std::size_t number = 1;
   for (std::string_view rest = *plain; !rest.empty(); ++number) {
-    const std::string_view line = rest.substr(0, rest.find('\n'));
-    rest.remove_prefix(std::min(rest.size(), line.size() + 1));
+    const std::string_view line = TakeUpTo(rest, '\n');
     if (IsText(line, line.size())) continue;
     if (line[line.find_first_not_of(" \t")] != '#' || line.contains(kFromShell))
       return BadInput(fmt::format("{}:{}: this line is not written in UTF-8; save the file as UTF-8",

@@ -6,6 +6,7 @@
 #include <map>
 #include <set>
 
+#include "base/text.h"
 #include "wire/elsewhere/field.h"
 #include "wire/elsewhere/routers.h"
 #include "wire/elsewhere/service.h"
@@ -213,7 +214,7 @@ class ContainerReader {
       Line("shm_size", SizeText(bytes));
     std::vector<std::string> limits;
     for (const Field& limit : host_["Ulimits"].Items()) {
-      std::string name = InSmallLetters(limit["Name"].Text());
+      std::string name = Lower(limit["Name"].Text());
       if (name.starts_with("rlimit_")) name.erase(0, 7);
       if (limit["Soft"].Number() == kPodmanLimit && limit["Name"].Peek().starts_with("RLIMIT_") &&
           limit["Hard"].Number())

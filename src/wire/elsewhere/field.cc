@@ -3,22 +3,14 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
 #include <iterator>
 #include <set>
 
+#include "base/text.h"
 #include "wire/names.h"
 
 namespace hs::elsewhere {
 namespace {
-
-template <typename T>
-std::optional<T> Parsed(std::string_view text) {
-  T number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (error != std::errc() || end != text.data() + text.size()) return std::nullopt;
-  return number;
-}
 
 bool Fits(std::string_view pattern, std::string_view path, const TreeNode& node) {
   if (const std::size_t equals = pattern.find('='); equals != pattern.npos) {
@@ -120,7 +112,7 @@ std::string Field::Or(std::string_view otherwise) const {
 bool Field::Is(std::string_view text) const { return Peek() == text && Text() == text; }
 
 bool Field::Yes() const {
-  const std::string word = InSmallLetters(std::string(Peek().substr(0, 6)));
+  const std::string word = Lower(std::string(Peek().substr(0, 6)));
   const bool yes = word == "true" || word == "yes" || word == "on";
   if (yes || word == "false" || word == "no" || word == "off") node_->taken = true;
   return yes;
@@ -129,7 +121,7 @@ bool Field::Yes() const {
 std::optional<int> Field::Number() const { return NumberOf(Peek()) ? NumberOf(Text()) : std::nullopt; }
 
 std::optional<long long> Field::Whole() const {
-  return Parsed<long long>(Peek()) ? Parsed<long long>(Text()) : std::nullopt;
+  return ParseInteger<long long>(Peek()) ? ParseInteger<long long>(Text()) : std::nullopt;
 }
 
 std::string Field::Count(int otherwise) const { return std::to_string(Number().value_or(otherwise)); }
@@ -181,18 +173,6 @@ std::vector<std::string> Field::Untaken(std::string_view root, const Harmless& h
   return texts;
 }
 
-std::optional<int> NumberOf(std::string_view text) { return Parsed<int>(text); }
-
-std::vector<std::string> SplitAt(std::string_view text, char at) {
-  std::vector<std::string> parts;
-  while (!text.empty()) {
-    const std::string_view part = text.substr(0, text.find(at));
-    text.remove_prefix(std::min(text.size(), part.size() + 1));
-    const std::size_t first = part.find_first_not_of(" \t\r\n");
-    if (first != part.npos)
-      parts.emplace_back(part.substr(first, part.find_last_not_of(" \t\r\n") - first + 1));
-  }
-  return parts;
-}
+std::optional<int> NumberOf(std::string_view text) { return ParseInteger<int>(text); }
 
 }  // namespace hs::elsewhere

@@ -60,7 +60,5 @@ class Field {
 };
 
 std::optional<int> NumberOf(std::string_view text);
-// The parts between `at`, without blanks around them and without empty ones.
-std::vector<std::string> SplitAt(std::string_view text, char at);
 
 }  // namespace hs::elsewhere

@@ -5,6 +5,7 @@
 #include <set>
 #include <tuple>
 
+#include "base/text.h"
 #include "wire/elsewhere/kube_parts.h"
 #include "wire/names.h"
 #include "wire/units/plain_service.h"
@@ -83,7 +84,7 @@ class Reach {
   static bool IsForSome(const Object& object) {
     if (!object.body["spec"]["loadBalancerSourceRanges"].Items().empty()) return true;
     return std::ranges::any_of(object.body["metadata"]["annotations"].Entries(), [](const auto& hint) {
-      const std::string value = InSmallLetters(std::string(hint.second.Peek()));
+      const std::string value = Lower(std::string(hint.second.Peek()));
       const auto has = [&](std::string_view word) { return hint.first.contains(word); };
       return value == "internal" ||
              (value != "false" && (has("internal") || has("source-ranges") || has("allow") ||

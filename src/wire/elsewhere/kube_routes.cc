@@ -5,6 +5,7 @@
 #include <map>
 #include <optional>
 
+#include "base/text.h"
 #include "wire/elsewhere/kube_parts.h"
 #include "wire/elsewhere/routers.h"
 #include "wire/elsewhere/routes.h"
@@ -72,14 +73,14 @@ constexpr std::string_view kKeepsOut[] = {"auth",     "allowlist", "whitelist", 
                                           "internal", "private",   "vpn",       "tailscale"};
 
 bool HasOneOf(std::string_view text, std::span<const std::string_view> words) {
-  const std::string small = InSmallLetters(std::string(text));
+  const std::string small = Lower(text);
   return std::ranges::any_of(words, [&](std::string_view word) { return small.contains(word); });
 }
 
 bool MayKeepOut(std::string_view key, std::string_view value) {
   const std::size_t slash = key.find('/');
   const std::string_view word = key.substr(slash + 1);
-  if (word == "router.entrypoints") return !ArePublic(SplitAt(value, ','));
+  if (word == "router.entrypoints") return !ArePublic(SplitList(value, ','));
   if (word == "router.tls.options") return true;  // they may ask for a client certificate
   if (word == "ingress.class" || word == "scheme") return HasOneOf(value, kKeepsOut);
   if (!HasOneOf(key.substr(0, slash), kProxies)) return HasOneOf(word, kKeepsOut);
@@ -203,17 +204,17 @@ class RouteReader {
     const Field hints = object_->body["metadata"]["annotations"];
     if (word == "whitelist-source-range" || word == "allowlist-source-range") {
       if (!route.from.empty()) return false;
-      route.from = SplitAt(value.Text(), ',');
+      route.from = SplitList(value.Text(), ',');
     } else if (word == "auth-type" && value.Is("basic")) {
       route.users = Users(hints[std::string(kNginx) + "auth-secret"].Text(), "auth");
       return !route.users.empty();
     } else if (word == "auth-url" && value.Peek().starts_with("http://") && !value.Peek().contains('$')) {
       route.ask = value.Text();
-      route.ask_headers = SplitAt(hints[std::string(kNginx) + "auth-response-headers"].Text(), ',');
+      route.ask_headers = SplitList(hints[std::string(kNginx) + "auth-response-headers"].Text(), ',');
     } else if (word == "rewrite-target") {
       Rewrite(value.Text(), path, route);
     } else if (key == std::string(kTraefik) + "middlewares") {
-      for (const std::string& name : SplitAt(value.Text(), ',')) {
+      for (const std::string& name : SplitList(value.Text(), ',')) {
         const auto known = middlewares_.find(name);
         route.middlewares.push_back(
             Guard(route, known == middlewares_.end() ? nullptr : known->second, name));
@@ -251,7 +252,7 @@ class RouteReader {
         all_.DataOf("Secret", space == "default" ? "" : space, secret.substr(slash + 1));
     if (data == nullptr || !data->contains(key)) return {};
     const std::string text = data->at(key).Take();
-    return IsText(text, text.size()) ? SplitAt(text, '\n') : std::vector<std::string>();
+    return IsText(text, text.size()) ? SplitList(text, '\n') : std::vector<std::string>();
   }
 
   // The namespace that a reference names, else `own`.

@@ -8,6 +8,7 @@
 #include <set>
 #include <utility>
 
+#include "base/text.h"
 #include "wire/names.h"
 #include "wire/units/compose_text.h"
 #include "wire/units/plain_service.h"
@@ -48,7 +49,7 @@ std::vector<std::pair<std::string, Field>> EntriesOfBlocks(Field blocks) {
 
 // local/a, ./local/a and /local/a/ are one path of the task.
 std::string InTask(std::string_view path) {
-  std::vector<std::string> parts = SplitAt(path, '/');
+  std::vector<std::string> parts = SplitList(path, '/');
   std::erase(parts, ".");
   return fmt::format("{}", fmt::join(parts, "/"));
 }
@@ -185,7 +186,7 @@ class TaskReader {
       settings.push_back(fmt::format("{}: {}", QuotedKey(name), Quoted(value.Text())));
     if (!settings.empty()) Line("sysctls", fmt::format("{{{}}}", fmt::join(settings, ", ")));
     for (const auto& [name, value] : EntriesOfBlocks(config_["ulimit"]))
-      if (const auto both = SplitAt(value.Text(), ':'); !both.empty())
+      if (const auto both = SplitList(value.Text(), ':'); !both.empty())
         limits.push_back(fmt::format("{}: {{soft: {}, hard: {}}}", QuotedKey(name), Quoted(both.front()),
                                      Quoted(both.back())));
     if (!limits.empty()) Line("ulimits", fmt::format("{{{}}}", fmt::join(limits, ", ")));
@@ -253,7 +254,7 @@ class TaskReader {
       }
       std::vector<std::string> targets;
       for (const std::string& volume : Words(container_ ? config_["volumes"] : Field())) {
-        const std::vector<std::string> parts = SplitAt(volume, ':');
+        const std::vector<std::string> parts = SplitList(volume, ':');
         if (parts.size() < 2 || !(path + "/").starts_with(InTask(parts[0]) + "/")) continue;
         targets.push_back("/" + InTask(parts[1] + path.substr(InTask(parts[0]).size())));
         filled_volumes_.insert(volume);
@@ -271,11 +272,11 @@ class TaskReader {
   }
 
   void Variables(const std::string& path, std::string_view text) {
-    for (const std::string& whole : SplitAt(text, '\n')) {
+    for (const std::string& whole : SplitList(text, '\n')) {
       if (whole.starts_with('#')) continue;
       const std::string_view line = std::string_view(whole).substr(whole.starts_with("export ") ? 7 : 0);
       const std::size_t equals = line.find('=');
-      const std::vector<std::string> name = SplitAt(line.substr(0, equals), ' ');
+      const std::vector<std::string> name = SplitList(line.substr(0, equals), ' ');
       if (equals == line.npos || name.size() != 1 || !IsWord(name[0], "_.-/", 256)) {
         Note(fmt::format("without the line `{}` of {}", whole, path));
         continue;
@@ -346,7 +347,7 @@ class TaskReader {
 
   // urlprefix-HOST/PATH and options. Any other option than `strip` may keep requests out, or send them elsewhere.
   void OfFabio(const std::string& tag, int port) {
-    const std::vector<std::string> words = SplitAt(tag, ' ');
+    const std::vector<std::string> words = SplitList(tag, ' ');
     const std::string place = words[0].substr(std::string_view("urlprefix-").size());
     const std::size_t slash = std::min(place.find('/'), place.size());
     Route& route = routes_.emplace_back(

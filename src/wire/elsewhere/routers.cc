@@ -9,6 +9,7 @@
 #include <span>
 #include <utility>
 
+#include "base/text.h"
 #include "wire/elsewhere/field.h"
 #include "wire/names.h"
 
@@ -41,20 +42,20 @@ bool IsAmong(std::string_view word, std::span<const std::string_view> words) {
 
 bool HasEntry(const std::vector<std::string>& entry_points, std::span<const std::string_view> names) {
   return std::ranges::any_of(entry_points, [&](const std::string& written) {
-    std::string name = InSmallLetters(written);
+    std::string name = Lower(written);
     std::erase_if(name, [](char c) { return c == '-' || c == '_'; });
     return IsAmong(name, names);
   });
 }
 
-std::string KeyOfTag(const std::string& tag) { return InSmallLetters(tag.substr(0, tag.find('='))); }
+std::string KeyOfTag(const std::string& tag) { return Lower(tag.substr(0, tag.find('='))); }
 std::string ValueOfTag(const std::string& tag) {
   return tag.substr(std::min(KeyOfTag(tag).size() + 1, tag.size()));
 }
 
 // The name under which labels define it; empty: it is defined elsewhere.
 std::string NameInLabels(const std::string& reference) {
-  const std::string name = InSmallLetters(reference);
+  const std::string name = Lower(reference);
   const std::size_t at = name.find('@');
   return at == std::string::npos || IsAmong(name.substr(at + 1), kLabelProviders) ? name.substr(0, at) : "";
 }
@@ -67,7 +68,7 @@ struct LabelGroup {
     const auto found = values.find(key);
     return found == values.end() ? "" : found->second;
   }
-  std::vector<std::string> List(std::string_view key) const { return SplitAt((*this)[key], ','); }
+  std::vector<std::string> List(std::string_view key) const { return SplitList((*this)[key], ','); }
 };
 using LabelGroups = std::map<std::string, LabelGroup>;  // by name
 
@@ -230,7 +231,7 @@ void NarrowFrontends(Service& service) {
     if (at == std::string::npos || key.starts_with("traefik.http.")) continue;
     const std::string word = key.substr(at + std::string_view(".frontend.").size());
     const bool open = word == "entrypoints"
-                          ? ArePublic(SplitAt(ValueOfTag(tag), ','))
+                          ? ArePublic(SplitList(ValueOfTag(tag), ','))
                           : std::ranges::any_of(kFrontendForAll, [&](std::string_view begin) {
                               return word.starts_with(begin);
                             });
@@ -255,7 +256,7 @@ bool ArePublic(const std::vector<std::string>& entry_points) {
          HasEntry(entry_points, kSecureEntries);
 }
 
-bool LetsAllIn(std::string_view kind) { return IsAmong(InSmallLetters(std::string(kind)), kKindsForAll); }
+bool LetsAllIn(std::string_view kind) { return IsAmong(Lower(kind), kKindsForAll); }
 
 std::vector<std::string> ArgumentsOf(std::string_view rule, std::string_view call) {
   std::vector<std::string> arguments;
@@ -274,7 +275,7 @@ void NarrowRouters(const std::vector<Service*>& services) {
   for (std::size_t place = 0; place < services.size(); ++place) {
     AddGroups(*services[place], kMiddlewareLabel, middlewares);
     for (const std::string& tag : services[place]->tags)
-      for (const std::string& host : ArgumentsOf(tag, "Host(")) by_host[InSmallLetters(host)].insert(place);
+      for (const std::string& host : ArgumentsOf(tag, "Host(")) by_host[Lower(host)].insert(place);
   }
   std::vector<std::pair<std::size_t, std::string>> closed;
   for (std::size_t place = 0; place < services.size(); ++place) {
@@ -287,7 +288,7 @@ void NarrowRouters(const std::vector<Service*>& services) {
     if (ArgumentsOf(rule, "PathPrefix(").empty() && ArgumentsOf(rule, "Path(").empty()) continue;
     std::set<std::size_t> others;
     for (const std::string& host : ArgumentsOf(rule, "Host(")) {
-      const std::set<std::size_t>& places = by_host[InSmallLetters(host)];
+      const std::set<std::size_t>& places = by_host[Lower(host)];
       others.insert(places.begin(), places.end());
     }
     others.erase(owner);

@@ -6,6 +6,7 @@
 #include <map>
 #include <set>
 
+#include "base/text.h"
 #include "core/model/route_rules.h"
 #include "wire/elsewhere/routers.h"
 #include "wire/names.h"
@@ -85,7 +86,7 @@ class Settlement {
   explicit Settlement(Shared& shared) : shared_(shared) {}
 
   void Take(Route& route) {
-    route.host = InSmallLetters(route.host);
+    route.host = Lower(route.host);
     if (route.why_not.empty()) route.why_not = WhyNoRoute(route);
     Service* const service = route.service;
     if (route.why_not.empty() && route.port > 0 && service->door_port > 0 && service->door_port != route.port)
@@ -163,7 +164,7 @@ class Settlement {
     for (const std::string& host : ArgumentsOf(route.rule, "Host("))
       for (const std::string& path : ArgumentsOf(route.rule, "PathPrefix(")) {
         const Route part{
-            .origin = route.origin, .host = InSmallLetters(host), .path = path, .for_some = IsGuarded(route)};
+            .origin = route.origin, .host = Lower(host), .path = path, .for_some = IsGuarded(route)};
         const Route* const wider = Nearest(PlaceOf(part)).first;
         if (wider != nullptr && wider->service != route.service) Close(part);
       }

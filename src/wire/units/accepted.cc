@@ -7,6 +7,7 @@
 #include <map>
 #include <vector>
 
+#include "base/text.h"
 #include "wire/compose/compose.h"
 #include "wire/units/compose_text.h"
 
@@ -126,8 +127,7 @@ Result<std::string> MakeAccepted(std::string file, const ConvertOptions& options
     FileLines lines(file);
     bool changed = false;
     for (std::string_view rest = parsed.error().message; !rest.empty();) {
-      const std::string_view problem = rest.substr(0, rest.find('\n'));  // file:LINE:COLUMN: why
-      rest.remove_prefix(std::min(rest.size(), problem.size() + 1));
+      const std::string_view problem = TakeUpTo(rest, '\n');  // file:LINE:COLUMN: why
       std::size_t line = 0;
       if (problem.starts_with(fmt::format("{}:", kFileName)))
         std::from_chars(problem.data() + kFileName.size() + 1, problem.data() + problem.size(), line);

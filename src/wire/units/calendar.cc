@@ -4,9 +4,10 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <utility>
 #include <vector>
+
+#include "base/text.h"
 
 namespace hs {
 namespace {
@@ -24,23 +25,6 @@ constexpr std::array<std::pair<std::string_view, std::string_view>, 9> kNamedTim
 }};
 constexpr std::array<std::string_view, 7> kDays{"mon", "tue", "wed", "thu", "fri", "sat", "sun"};
 
-std::vector<std::string_view> Split(std::string_view text, char at) {
-  std::vector<std::string_view> parts;
-  for (;;) {
-    const std::size_t end = text.find(at);
-    parts.push_back(text.substr(0, end));
-    if (end == std::string_view::npos) return parts;
-    text.remove_prefix(end + 1);
-  }
-}
-
-std::optional<unsigned> NumberIn(std::string_view text) {
-  unsigned number = 0;
-  const auto [end, failure] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (text.empty() || failure != std::errc() || end != text.data() + text.size()) return std::nullopt;
-  return number;
-}
-
 // 0/15, 8..17, 01,15 or *. `first` and `last`: of this field.
 std::optional<std::string> FieldOf(std::string_view text, unsigned first, unsigned last) {
   std::string field;
@@ -48,14 +32,14 @@ std::optional<std::string> FieldOf(std::string_view text, unsigned first, unsign
     const std::size_t slash = part.find('/');
     const std::string_view range = part.substr(0, slash);
     const std::size_t dots = range.find("..");
-    const auto begin = NumberIn(range.substr(0, dots));
+    const auto begin = ParseInteger<unsigned>(range.substr(0, dots));
     if (!field.empty()) field += ',';
     if (range == "*") {
       field += '*';
     } else if (!begin) {
       return std::nullopt;
     } else if (dots != std::string_view::npos) {
-      const auto end = NumberIn(range.substr(dots + 2));
+      const auto end = ParseInteger<unsigned>(range.substr(dots + 2));
       if (!end) return std::nullopt;
       field += fmt::format("{}-{}", *begin, *end);
     } else if (slash == std::string_view::npos) {
@@ -64,7 +48,7 @@ std::optional<std::string> FieldOf(std::string_view text, unsigned first, unsign
       field += *begin == first ? "*" : fmt::format("{}-{}", *begin, last);
     }
     if (slash == std::string_view::npos) continue;
-    const auto step = NumberIn(part.substr(slash + 1));
+    const auto step = ParseInteger<unsigned>(part.substr(slash + 1));
     if (!step) return std::nullopt;
     field += fmt::format("/{}", *step);
   }
@@ -72,8 +56,7 @@ std::optional<std::string> FieldOf(std::string_view text, unsigned first, unsign
 }
 
 std::optional<unsigned> DayOf(std::string_view name) {
-  std::string small(name.substr(0, 3));
-  for (char& c : small) c = static_cast<char>(c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c);
+  std::string small = Lower(name.substr(0, 3));
   const auto found = std::ranges::find(kDays, small);
   if (found == kDays.end()) return std::nullopt;
   return static_cast<unsigned>(found - kDays.begin()) + 1;
@@ -104,7 +87,7 @@ struct Fields {
 // HOUR:MINUTE, and seconds that are none.
 void TakeTime(std::string_view word, Fields& fields) {
   const auto parts = Split(word, ':');
-  if (parts.size() > 3 || (parts.size() == 3 && NumberIn(parts[2]) != 0u)) fields.hour.reset();
+  if (parts.size() > 3 || (parts.size() == 3 && ParseInteger<unsigned>(parts[2]) != 0u)) fields.hour.reset();
   if (!fields.hour) return;
   fields.hour = FieldOf(parts[0], 0, 23);
   fields.minute = FieldOf(parts[1], 0, 59);
@@ -173,7 +156,7 @@ std::optional<std::uint64_t> SecondsOfSpan(std::string_view span) {
     const std::size_t digits = std::min(span.find_first_not_of("0123456789", at), span.size());
     const std::size_t word = std::min(span.find_first_not_of(' ', digits), span.size());
     const std::size_t end = std::min(span.find_first_of(" 0123456789", word), span.size());
-    const auto number = NumberIn(span.substr(at, digits - at));
+    const auto number = ParseInteger<unsigned>(span.substr(at, digits - at));
     const auto* unit =
         std::ranges::find(kUnits, span.substr(word, end - word), &decltype(kUnits)::value_type::first);
     if (!number || unit == kUnits.end()) return std::nullopt;

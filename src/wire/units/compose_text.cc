@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/text.h"
 #include "wire/names.h"
 
 namespace hs {
@@ -38,7 +39,7 @@ std::string InQuotes(std::string_view text, bool has_variables) {
   }
   constexpr std::string_view kMeanMore[] = {"true", "false", "null", "yes", "no", "on", "off", "y", "n"};
   const bool plain = IsWord(text, "_./-", 4096) && !std::string_view("-._0123456789").contains(text[0]) &&
-                     std::ranges::find(kMeanMore, InSmallLetters(quoted)) == std::end(kMeanMore);
+                     std::ranges::find(kMeanMore, Lower(quoted)) == std::end(kMeanMore);
   return plain ? quoted : "\"" + WithoutLineEnds(std::move(quoted)) + "\"";
 }
 
@@ -69,8 +70,7 @@ std::string QuotedText(std::string_view text, std::size_t depth) {
   if (!text.ends_with('\n')) lines += '-';
   if (text.ends_with("\n\n")) lines += '+';
   while (!text.empty()) {
-    const std::string_view line = text.substr(0, text.find('\n'));
-    text.remove_prefix(std::min(text.size(), line.size() + 1));
+    const std::string_view line = TakeUpTo(text, '\n');
     lines += '\n';
     if (!line.empty()) lines.append(depth + 2, ' ');
     for (const char c : line) lines.append(c == '$' ? 2 : 1, c);

@@ -7,6 +7,7 @@
 #include <map>
 #include <set>
 
+#include "base/text.h"
 #include "core/intent/schedule.h"
 #include "wire/names.h"
 #include "wire/units/accepted.h"
@@ -124,8 +125,7 @@ void SetVariable(std::vector<std::pair<std::string, std::string>>& variables, co
 
 std::string ServiceNameOf(std::string_view text) {
   std::string name;
-  for (const char c : InSmallLetters(std::string(text.substr(0, 60))))
-    name += IsWord({&c, 1}, "", 1) ? c : '-';
+  for (const char c : Lower(std::string(text.substr(0, 60)))) name += IsWord({&c, 1}, "", 1) ? c : '-';
   while (name.starts_with('-')) name.erase(0, 1);
   while (name.ends_with('-')) name.pop_back();
   return name.empty() ? "task" : name;

@@ -5,6 +5,7 @@
 #include <array>
 #include <optional>
 
+#include "base/text.h"
 #include "wire/names.h"
 #include "wire/units/plain_service.h"
 
@@ -12,19 +13,6 @@ namespace hs {
 namespace {
 
 constexpr std::string_view kBlank = " \t";
-
-// The next word, cut off.
-std::string_view Next(std::string_view& rest) {
-  rest.remove_prefix(std::min(rest.find_first_not_of(kBlank), rest.size()));
-  const std::string_view word = rest.substr(0, rest.find_first_of(kBlank));
-  rest.remove_prefix(word.size());
-  return word;
-}
-
-std::string_view Trim(std::string_view text) {
-  text.remove_prefix(std::min(text.find_first_not_of(kBlank), text.size()));
-  return text.substr(0, text.find_last_not_of(" \t\r") + 1);
-}
 
 constexpr std::string_view kWrappers[] = {"sh",     "bash", "/bin/sh", "/bin/bash", "nice",
                                           "ionice", "env",  "exec",    "python3",   "/usr/bin/python3",
@@ -41,10 +29,10 @@ std::string NameOf(std::string_view command) {
     const std::size_t end = std::min(command.find_first_of(";&|"), command.size());
     std::string_view part = command.substr(0, end);
     command.remove_prefix(std::min(command.find_first_not_of(";&|", end), command.size()));
-    std::string_view word = Next(part);
+    std::string_view word = TakeWord(part, kBlank);
     if (word.empty() || among(word, kPrelude)) continue;
     while (among(word, kWrappers) || word.starts_with('-') || word.find('=') != std::string_view::npos)
-      word = Next(part);
+      word = TakeWord(part, kBlank);
     word.remove_prefix(word.rfind('/') + 1);
     if (const std::size_t dot = word.rfind('.'); dot != std::string_view::npos && dot > 0)
       word = word.substr(0, dot);
@@ -97,17 +85,18 @@ bool TakeSetting(std::string_view line, Settings& settings) {
 
 // A copy of a file in /etc/cron.d has a user in each line too. `mail -s` is a program, though a user has this name.
 bool BeginsWithUser(std::string_view command, const ConvertOptions& options) {
-  const std::string word(Next(command));
-  const std::string_view next = Next(command);
+  const std::string word(TakeWord(command, kBlank));
+  const std::string_view next = TakeWord(command, kBlank);
   if (next.empty() || std::string_view("-<>|&;").contains(next[0])) return false;
   return word == "root" || word == "www-data" || (options.home_of && !options.home_of(word).empty());
 }
 
 // `deploy /srv/report` may be a user and a program, or a program and a file.
 bool MayBeginWithUser(std::string_view command) {
-  const std::string_view word = Next(command);
+  const std::string_view word = TakeWord(command, kBlank);
   return IsWord(word, "_-", 32) && word != "cd" &&
-         std::ranges::find(kWrappers, word) == std::end(kWrappers) && Next(command).starts_with('/');
+         std::ranges::find(kWrappers, word) == std::end(kWrappers) &&
+         TakeWord(command, kBlank).starts_with('/');
 }
 
 }  // namespace
@@ -125,15 +114,16 @@ std::vector<PlainService> ServicesOfCrontab(const UnitText& crontab, const Conve
     if (line.empty() || line.starts_with('#') || TakeSetting(line, settings)) continue;
     const std::string_view whole = line;
     PlainService service;
-    const std::string_view first = Next(line);
+    const std::string_view first = TakeWord(line, kBlank);
     service.schedule = first;
-    for (int i = 1; i < 5 && !first.starts_with('@'); ++i) service.schedule += " " + std::string(Next(line));
+    for (int i = 1; i < 5 && !first.starts_with('@'); ++i)
+      service.schedule += " " + std::string(TakeWord(line, kBlank));
     if (has_user) {
-      service.user = Next(line);
+      service.user = TakeWord(line, kBlank);
     } else if (owner != std::string_view::npos) {
       service.user = path.substr(owner + std::string_view("/crontabs/").size());
     } else if (BeginsWithUser(line, options)) {
-      service.user = Next(line);
+      service.user = TakeWord(line, kBlank);
       service.notes.push_back(service.user + " is taken for its user, as in /etc/cron.d");
     } else if (MayBeginWithUser(line)) {
       service.notes.emplace_back(

@@ -7,6 +7,7 @@
 #include <optional>
 #include <set>
 
+#include "base/text.h"
 #include "wire/compose/dotenv.h"
 #include "wire/names.h"
 #include "wire/units/calendar.h"
@@ -53,12 +54,6 @@ const std::set<std::string_view> kHarmlessSettings{"Description",
                                                    "StandardError=syslog",
                                                    "StandardError=inherit"};
 
-std::string_view Cut(std::string_view text) {
-  constexpr std::string_view kAround = " \t\r";
-  text.remove_prefix(std::min(text.find_first_not_of(kAround), text.size()));
-  return text.substr(0, text.find_last_not_of(kAround) + 1);
-}
-
 // /etc/systemd/system/shop.service.d/more.conf belongs to shop.service.
 std::string NameOfUnit(std::string_view path) {
   if (const std::size_t folder = path.rfind(".d/"); folder != std::string_view::npos)
@@ -78,15 +73,15 @@ void ReadUnit(const UnitText& file, Units& units) {
       section = line.substr(1, line.size() - 2);
     } else if (equals != line.npos) {
       unit->settings.push_back(
-          {section, std::string(Cut(line.substr(0, equals))), std::string(Cut(line.substr(equals + 1)))});
-    } else if (!Cut(line).empty()) {
+          {section, std::string(Trim(line.substr(0, equals))), std::string(Trim(line.substr(equals + 1)))});
+    } else if (!Trim(line).empty()) {
       unit->settings.push_back({section, fmt::format("the line `{}`", line), "?"});
     }
     joined.clear();
   };
   for (std::string_view rest = file.text; !rest.empty();) {
     const bool first = rest.size() == file.text.size();
-    const std::string_view line = Cut(rest.substr(0, rest.find('\n')));
+    const std::string_view line = Trim(rest.substr(0, rest.find('\n')));
     rest.remove_prefix(std::min(rest.find('\n'), rest.size() - 1) + 1);
     // Comments name other files too, such as /etc/shop.conf.
     const bool of_unit = line.contains("/systemd/") && (!line.ends_with(".conf") || line.contains(".d/"));

@@ -11,16 +11,14 @@
 #include "app/cli/answer_codes.h"
 #include "app/cli/verbs.h"
 #include "app/cli/words.h"
+#include "base/encoding.h"
 #include "core/intent/key_leader.h"
+#include "runtime/os/clock.h"
 
 namespace hs {
 namespace {
 
 constexpr auto kRotateLook = std::chrono::milliseconds(300);
-
-Time MonotonicNow() {
-  return Time(std::chrono::duration_cast<Duration>(std::chrono::steady_clock::now().time_since_epoch()));
-}
 
 class Rotation {
  public:
@@ -32,7 +30,7 @@ class Rotation {
       const json::value nodes = ParseBody(context_.Get("/v1/nodes"));
       HttpCall call;
       call.method = "DELETE";
-      call.target = "/v1/nodes/" + PercentEncode(word) + "?force=1";
+      call.target = "/v1/nodes/" + PercentEncoded(word) + "?force=1";
       const HttpReply reply = context_.Raw(call);
       // By an earlier start of this.
       const bool was_removed = CodeOfError(reply) == ReasonCode::kRemovedAlready;
@@ -198,7 +196,7 @@ class Rotation {
   void EndTokens() {
     const json::value tokens = ParseBody(context_.Get("/v1/tokens"));
     for (const json::value& token : tokens.as_array())
-      context_.Call("DELETE", "/v1/tokens/" + PercentEncode(Word(token, "id")), "");
+      context_.Call("DELETE", "/v1/tokens/" + PercentEncoded(Word(token, "id")), "");
   }
 
   // The box that is asked has just started: it may want to meet others before it writes.

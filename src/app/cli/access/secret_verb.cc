@@ -12,15 +12,16 @@
 #include "api/find.h"
 #include "app/cli/verbs.h"
 #include "app/cli/words.h"
+#include "base/encoding.h"
+#include "runtime/os/files.h"
 
 namespace hs {
 namespace {
 
-std::string ReadAll(const std::string& path) {
+std::string ReadSecretText(const std::string& path) {
   if (path == "-") return {std::istreambuf_iterator<char>(std::cin), {}};
-  std::ifstream file(path, std::ios::binary);
-  if (!file) throw CliError(path + ": cannot be read; to type it, write - and end with Ctrl-D");
-  return {std::istreambuf_iterator<char>(file), {}};
+  if (auto text = ReadFile(path)) return *std::move(text);
+  throw CliError(path + ": cannot be read; to type it, write - and end with Ctrl-D");
 }
 
 void PrintSecrets(CliContext& context) {
@@ -40,7 +41,7 @@ void PrintSecrets(CliContext& context) {
 }  // namespace
 
 std::string PutSecret(CliContext& context, const std::string& name, const std::string& text) {
-  return context.Call("PUT", "/v1/secrets/" + PercentEncode(name), text);
+  return context.Call("PUT", "/v1/secrets/" + PercentEncoded(name), text);
 }
 
 void AddSecretVerb(CLI::App& app, CliContext& context) {
@@ -54,11 +55,12 @@ void AddSecretVerb(CLI::App& app, CliContext& context) {
   auto* create = secret->add_subcommand("create", "Create or change a secret; services that use it restart");
   create->add_option("NAME", *name, "as the compose file calls it")->required();
   create->add_option("FILE", *file, "where it is; - is the standard input")->required();
-  create->callback([&context, name, file] { PrintNote(context, PutSecret(context, *name, ReadAll(*file))); });
+  create->callback(
+      [&context, name, file] { PrintNote(context, PutSecret(context, *name, ReadSecretText(*file))); });
   auto* remove = secret->add_subcommand("rm", "Remove a secret that nobody uses");
   remove->add_option("NAME", *name, "as secret ls shows it")->required();
   remove->callback([&context, name] {
-    PrintNote(context, context.Call("DELETE", "/v1/secrets/" + PercentEncode(*name), ""));
+    PrintNote(context, context.Call("DELETE", "/v1/secrets/" + PercentEncoded(*name), ""));
   });
 }
 

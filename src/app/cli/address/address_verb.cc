@@ -12,6 +12,7 @@
 
 #include "app/cli/answer_codes.h"
 #include "app/cli/words.h"
+#include "base/encoding.h"
 #include "core/address/floating_address.h"
 
 namespace hs {
@@ -64,7 +65,7 @@ void AddFloatingAddress(CliContext& context, const std::string& text, const std:
   const std::string says = address->ToString() + ": " + Word(row, "says");
   // A box would take it when that machine is switched off for a moment.
   if (is_new && Word(row, "state") == "in-use") {
-    context.Call("DELETE", "/v1/addresses/" + PercentEncode(address->ip.ToString()), "");
+    context.Call("DELETE", "/v1/addresses/" + PercentEncoded(address->ip.ToString()), "");
     throw CliError(says + ". It was not added");
   }
   context.exit_code = Word(row, "state") == "held" ? 0 : 2;
@@ -111,7 +112,7 @@ void AddAddressVerb(CLI::App& app, CliContext& context) {
   remove->add_option("ADDRESS", *address, "as address ls shows it")->required();
   remove->callback([&context, address] {
     const std::string answer =
-        context.Call("DELETE", "/v1/addresses/" + PercentEncode(address->substr(0, address->find('/'))), "");
+        context.Call("DELETE", "/v1/addresses/" + PercentEncoded(address->substr(0, address->find('/'))), "");
     PrintLine(context.options.json ? answer : Word(ParseBody(answer), "note"));
   });
 }

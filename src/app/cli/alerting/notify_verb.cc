@@ -6,6 +6,7 @@
 
 #include "app/cli/verbs.h"
 #include "app/cli/words.h"
+#include "base/encoding.h"
 
 namespace hs {
 namespace {
@@ -59,7 +60,7 @@ void AddNotifyVerb(CLI::App& app, CliContext& context) {
   auto name = std::make_shared<std::string>();
   remove->add_option("ADDRESS", *name, "as ls shows it")->required();
   remove->callback([&context, name] {
-    const std::string answer = context.Call("DELETE", "/v1/notify/" + PercentEncode(*name), "");
+    const std::string answer = context.Call("DELETE", "/v1/notify/" + PercentEncoded(*name), "");
     PrintLine(context.options.json ? answer : Word(ParseBody(answer), "note"));
   });
   notify->add_subcommand("test", "Send a test message to each recipient")->callback([&context] {

@@ -11,6 +11,7 @@
 
 #include "app/cli/volumes/volume_talk.h"
 #include "app/cli/words.h"
+#include "base/encoding.h"
 
 namespace hs {
 namespace {
@@ -33,7 +34,7 @@ json::value FirstBackupState(CliContext& context, const std::string& path) {
 }
 
 void BackUpNow(CliContext& context, const BackupNowFlags& flags) {
-  const std::string path = "/v1/volumes/" + PercentEncode(flags.volume) + "/backups/now";
+  const std::string path = "/v1/volumes/" + PercentEncoded(flags.volume) + "/backups/now";
   json::value state = FirstBackupState(context, path);
   if (const std::string refusal = Word(state, "refusal"); !refusal.empty()) throw CliError(refusal);
   std::vector<std::string> stops;

@@ -15,6 +15,7 @@
 #include "app/cli/data/data_files.h"
 #include "app/cli/volumes/volume_talk.h"
 #include "app/cli/words.h"
+#include "base/encoding.h"
 #include "runtime/data/talk/digest.h"
 #include "runtime/os/fd.h"
 

@@ -13,6 +13,7 @@
 #include "app/cli/data/data_copy.h"
 #include "app/cli/data/data_files.h"
 #include "app/cli/words.h"
+#include "base/encoding.h"
 #include "base/hash.h"
 #include "core/data/object.h"
 #include "runtime/data/talk/digest.h"

@@ -13,7 +13,9 @@
 #include "app/cli/data/data_copy.h"
 #include "app/cli/verbs.h"
 #include "app/cli/words.h"
+#include "base/encoding.h"
 #include "runtime/data/json_text.h"
+#include "runtime/os/files.h"
 
 namespace hs {
 namespace {
@@ -126,9 +128,8 @@ std::string ReadKeys(const std::string& file) {
         "--keys names a file with aws_access_key_id = ... and aws_secret_access_key = ...; - is the standard "
         "input");
   if (file == "-") return {std::istreambuf_iterator<char>(std::cin), {}};
-  std::ifstream in(file, std::ios::binary);
-  if (!in) throw CliError("cannot read " + file);
-  return {std::istreambuf_iterator<char>(in), {}};
+  if (auto keys = ReadFile(file)) return *std::move(keys);
+  throw CliError("cannot read " + file);
 }
 
 std::uint64_t NumberIn(const json::value& state, const char* key) {

@@ -18,6 +18,7 @@
 
 #include "api/exec/exec_frames.h"
 #include "app/cli/answer_codes.h"
+#include "base/encoding.h"
 
 namespace hs {
 namespace {
@@ -160,7 +161,7 @@ std::string RefusalText(const HttpReply& reply) {
 
 ExecEnd TalkToReplica(CliContext& context, const ExecTalk& talk) {
   ExecCommand order = talk.order;
-  order.name = PercentEncode(order.name);
+  order.name = PercentEncoded(order.name);
   const winsize size = SizeOfTerminal();
   order.rows = size.ws_row;
   order.columns = size.ws_col;

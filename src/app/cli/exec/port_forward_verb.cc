@@ -11,7 +11,6 @@
 #include <CLI/CLI.hpp>
 #include <atomic>
 #include <boost/asio/ip/tcp.hpp>
-#include <charconv>
 #include <exception>
 #include <memory>
 #include <thread>
@@ -21,6 +20,7 @@
 #include "app/cli/exec/exec_verbs.h"
 #include "app/cli/volumes/volume_talk.h"
 #include "app/cli/words.h"
+#include "base/text.h"
 #include "runtime/os/fd.h"
 
 namespace hs {
@@ -44,8 +44,7 @@ struct ForwardedPort {
 ForwardedPort ReadForwardedPort(const std::string& subject, const std::string& word) {
   const auto number = [&word](std::string_view text, std::uint16_t least) {
     std::uint16_t port = 0;
-    const auto [end, bad] = std::from_chars(text.data(), text.data() + text.size(), port);
-    if (bad != std::errc() || end != text.data() + text.size() || port < least)
+    if (!ReadInteger(text, port) || port < least)
       throw CliError(
           fmt::format("'{}' is not valid: give PORT or LOCAL:REMOTE, with ports from 1 to 65535", word));
     return port;

@@ -7,8 +7,6 @@
 
 #include <CLI/CLI.hpp>
 #include <chrono>
-#include <fstream>
-#include <iterator>
 #include <thread>
 
 #include "app/cli/jobs/job_files.h"
@@ -16,6 +14,8 @@
 #include "app/cli/jobs/job_talk.h"
 #include "app/cli/verbs.h"
 #include "app/cli/words.h"
+#include "base/encoding.h"
+#include "runtime/os/files.h"
 #include "wire/codec.h"
 
 namespace hs {
@@ -24,9 +24,7 @@ namespace {
 constexpr auto kDataPatience = std::chrono::seconds(60);  // of a box that has just started
 
 ServiceSpec ReadService() {
-  std::ifstream file("../spec", std::ios::binary);
-  const std::string bytes(std::istreambuf_iterator<char>(file), {});
-  auto service = DecodeServiceSpec(bytes);
+  auto service = DecodeServiceSpec(ReadFile("../spec").value_or(""));
   if (!service || JobWords(service->command) == 0)
     throw CliError("drive: the agent starts it for services with x-job");
   return *std::move(service);
@@ -73,7 +71,7 @@ void AwaitData(CliContext& context) {
 // This version of the service is still asked for: the driver moves to another box, or this one ends. In doubt it is.
 bool IsWanted(CliContext& context, const ServiceSpec& service) {
   HttpCall call;
-  call.target = "/v1/inspect/" + PercentEncode(service.name);
+  call.target = "/v1/inspect/" + PercentEncoded(service.name);
   try {
     const HttpReply reply = context.Raw(call);
     if (reply.status != 200) return reply.status != 404;

@@ -8,6 +8,7 @@
 #include "app/cli/times.h"
 #include "app/cli/verbs.h"
 #include "app/cli/words.h"
+#include "base/encoding.h"
 
 namespace hs {
 namespace {
@@ -44,7 +45,7 @@ ReportService ServiceOf(CliContext& context, const json::value& row, std::int64_
   ReportService service{Word(row, "service"), {}, {}};
   service.state = fmt::format("{} of {} replicas are healthy", Word(row, "healthy"), Word(row, "desired"));
   const auto history = ParseBody(
-      context.Get(fmt::format("/v1/services/{}/history?since={}&step={}", PercentEncode(service.name),
+      context.Get(fmt::format("/v1/services/{}/history?since={}&step={}", PercentEncoded(service.name),
                               since_s, std::max<std::int64_t>(1, since_s / kPoints))));
   for (const ChartPlan& plan : kChartPlans) {
     ReportChart chart{plan.title, {}};

@@ -10,6 +10,8 @@
 
 #include <chrono>
 
+#include "runtime/os/files.h"
+
 namespace hs {
 namespace {
 
@@ -24,16 +26,6 @@ termios g_before;
 bool g_has_termios = false;
 volatile sig_atomic_t g_resized = 0;
 
-void WriteAll(const char* bytes, std::size_t size) {
-  while (size > 0) {
-    const ssize_t n = write(STDOUT_FILENO, bytes, size);
-    if (n < 0 && errno == EINTR) continue;
-    if (n <= 0) return;
-    bytes += n;
-    size -= static_cast<std::size_t>(n);
-  }
-}
-
 // Both only call what may be called in a signal handler (signal-safety(7)).
 void Enter() {
   if (g_has_termios) {
@@ -43,11 +35,11 @@ void Enter() {
     keys.c_cc[VTIME] = 0;
     tcsetattr(STDIN_FILENO, TCSANOW, &keys);
   }
-  WriteAll(kEnter, sizeof kEnter - 1);
+  WriteAll(STDOUT_FILENO, kEnter);
 }
 
 void Leave() {
-  WriteAll(kLeave, sizeof kLeave - 1);
+  WriteAll(STDOUT_FILENO, kLeave);
   if (g_has_termios) tcsetattr(STDIN_FILENO, TCSANOW, &g_before);
 }
 
@@ -111,7 +103,7 @@ void Terminal::Show(const std::vector<std::string>& lines) {
     out += lines[i] + "\033[K";
   }
   out += "\033[J";
-  WriteAll(out.data(), out.size());
+  WriteAll(STDOUT_FILENO, out);
 }
 
 // Keys without a letter send an escape, a bracket and more at once; a person who presses Esc sends nothing more. Zero: a key that

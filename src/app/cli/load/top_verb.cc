@@ -15,6 +15,7 @@
 #include "app/cli/load/top_screen.h"
 #include "app/cli/verbs.h"
 #include "app/cli/words.h"
+#include "base/encoding.h"
 
 namespace hs {
 namespace {
@@ -162,7 +163,7 @@ class Choice {
 TopDetail AskDetail(CliContext& context, const TopRow& row, bool output, std::size_t lines) {
   TopDetail detail{.row = row, .output = output};
   HttpCall call;
-  const std::string name = PercentEncode(row.name);
+  const std::string name = PercentEncoded(row.name);
   call.target = output ? fmt::format("/v1/logs/{}?n={}", name, lines) : "/v1/why/" + name;
   const HttpReply reply = context.Raw(call);
   if (reply.status != 200) {

@@ -7,7 +7,6 @@
 #include <CLI/CLI.hpp>
 #include <algorithm>
 #include <charconv>
-#include <chrono>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -19,7 +18,9 @@
 #include "api/logs/log_json.h"
 #include "app/cli/times.h"
 #include "app/cli/words.h"
+#include "base/encoding.h"
 #include "core/model/format.h"
+#include "runtime/os/clock.h"
 
 namespace hs {
 namespace {
@@ -52,8 +53,7 @@ std::string LogLinesWanted(const LogsFlags& flags) {
 
 WallMs LogsSince(const std::string& text) {
   if (text.empty()) return 0;
-  const auto now = std::chrono::system_clock::now().time_since_epoch();
-  const auto since = ParseSince(text, std::chrono::duration_cast<std::chrono::milliseconds>(now).count());
+  const auto since = ParseSince(text, WallNow());
   if (!since) throw CliError("--since: " + since.error().message);
   return *since;
 }
@@ -148,12 +148,12 @@ void PrintLogs(CliContext& context, const LogsFlags& flags) {
                           [](char c) { return static_cast<unsigned char>(c) < ' ' || c == '\x7f'; }))
     throw CliError("--grep: the text has a tab or another control character; search for a part without it");
   std::vector<std::string> names;
-  for (const std::string& word : flags.names) names.push_back(PercentEncode(word));
+  for (const std::string& word : flags.names) names.push_back(PercentEncoded(word));
   LogPrinter printer(flags, context.options.json);
   std::string more = flags.follow ? "&follow=1" : "";
   const std::string version = Word(ParseBody(context.Get("/v1/version")), "version");
   if (FormatOfVersion(version) >= kFormatWithLogSearch) {
-    more += "&notes=1" + (flags.grep.empty() ? "" : "&grep=" + PercentEncode(flags.grep));
+    more += "&notes=1" + (flags.grep.empty() ? "" : "&grep=" + PercentEncoded(flags.grep));
   } else if (names.size() > 1 || !flags.grep.empty()) {
     throw CliError(
         fmt::format("the box that was asked runs version {}, which knows neither --grep nor several names; "

@@ -2,7 +2,6 @@
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
-#include <chrono>
 #include <utility>
 #include <vector>
 
@@ -10,6 +9,8 @@
 #include "app/cli/times.h"
 #include "app/cli/verbs.h"
 #include "app/cli/words.h"
+#include "base/encoding.h"
+#include "runtime/os/clock.h"
 
 namespace hs {
 namespace {
@@ -33,12 +34,6 @@ class Lines {
   std::function<void(std::string_view)> take_;
   std::string rest_;
 };
-
-WallMs WallNow() {
-  return std::chrono::duration_cast<std::chrono::milliseconds>(
-             std::chrono::system_clock::now().time_since_epoch())
-      .count();
-}
 
 WallMs SinceOf(const std::string& text) {
   if (text.empty()) return 0;
@@ -77,7 +72,7 @@ void FollowEvents(CliContext& context, const std::string& query, WallMs since) {
 
 void ShowEvents(CliContext& context, const EventFlags& flags) {
   const WallMs since = SinceOf(flags.since);
-  const std::string query = flags.subject.empty() ? "" : "&subject=" + PercentEncode(flags.subject);
+  const std::string query = flags.subject.empty() ? "" : "&subject=" + PercentEncoded(flags.subject);
   if (flags.follow) return FollowEvents(context, query, SinceLast(context, flags.count, query, since));
   const std::string body =
       context.Get(fmt::format("/v1/events?n={}&since_ms={}{}", flags.count, since, query));

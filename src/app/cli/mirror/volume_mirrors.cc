@@ -8,6 +8,7 @@
 #include "app/cli/verbs.h"
 #include "app/cli/volumes/volume_talk.h"
 #include "app/cli/words.h"
+#include "base/encoding.h"
 
 namespace hs {
 namespace {
@@ -17,7 +18,7 @@ constexpr Duration kWriterNewsTime = 15s;  // in which the node that is asked he
 constexpr Duration kTakeoverTime = 2min;   // a check of the file system included
 
 std::string MirrorPage(const std::string& volume, const char* page) {
-  return "/v1/volumes/" + PercentEncode(volume) + "/" + page;
+  return "/v1/volumes/" + PercentEncoded(volume) + "/" + page;
 }
 
 std::string OrderTo(const std::string& box) { return json::serialize(json::object{{"to", JsonText(box)}}); }
@@ -50,7 +51,7 @@ void AwaitWriter(CliContext& context, const std::string& volume, const std::stri
 bool MoveMirroredVolume(CliContext& context, const std::string& volume, const std::string& box, bool yes) {
   HttpCall call;
   call.method = "GET";
-  call.target = MirrorPage(volume, "writer") + "?to=" + PercentEncode(box);
+  call.target = MirrorPage(volume, "writer") + "?to=" + PercentEncoded(box);
   const HttpReply reply = context.Raw(call);
   if (reply.status == 404) return false;  // also from a node of version 0.2
   if (reply.status != 200) throw CliError(ErrorText(reply));
@@ -66,7 +67,7 @@ bool MoveMirroredVolume(CliContext& context, const std::string& volume, const st
 
 void TakeOverVolume(CliContext& context, const std::string& volume, const std::string& box, bool yes) {
   const json::value offer = ParseBody(
-      context.Get(MirrorPage(volume, "takeover") + (box.empty() ? "" : "?to=" + PercentEncode(box))));
+      context.Get(MirrorPage(volume, "takeover") + (box.empty() ? "" : "?to=" + PercentEncoded(box))));
   const std::string what =
       fmt::format("{} takes over {}. {}", Word(offer, "node"), volume, Word(offer, "loss"));
   yes ? PrintError(what + ".\n") : AskToGoOn(what);

@@ -9,6 +9,7 @@
 
 #include "app/cli/verbs.h"
 #include "app/cli/words.h"
+#include "base/encoding.h"
 
 namespace hs {
 namespace {
@@ -21,7 +22,7 @@ constexpr auto kAnswerWait = std::chrono::seconds(10);  // for an agent that res
 
 // What the node that is asked says of the drained box; throws where it cannot say it.
 json::value AskDrain(CliContext& context, const std::string& node) {
-  const json::value shown = ParseBody(context.Get("/v1/inspect/" + PercentEncode(node)));
+  const json::value shown = ParseBody(context.Get("/v1/inspect/" + PercentEncoded(node)));
   if (const auto* drain = shown.as_object().if_contains("drain")) return *drain;
   const std::string state = Word(shown, "state");
   if (state != "alive") throw CliError(fmt::format("{} is {}", node, state));
@@ -77,7 +78,7 @@ void AddDrainVerb(CLI::App& app, CliContext& context) {
       ->excludes(undoes);
   drain->callback([&context, node, undo, wait] {
     const std::string body =
-        context.Call(*undo ? "DELETE" : "PUT", "/v1/nodes/" + PercentEncode(*node) + "/drain", "");
+        context.Call(*undo ? "DELETE" : "PUT", "/v1/nodes/" + PercentEncoded(*node) + "/drain", "");
     if (!context.options.json) PrintLine(Word(ParseBody(body), "note"));
     if (*wait) return AwaitOff(context, *node);
     if (context.options.json) return PrintLine(body);

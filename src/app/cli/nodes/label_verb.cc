@@ -11,6 +11,7 @@
 
 #include "app/cli/client_verbs.h"
 #include "app/cli/words.h"
+#include "base/encoding.h"
 
 namespace hs {
 namespace {
@@ -62,7 +63,7 @@ std::string UnchangedLabel(const json::value& before, const json::value& now, co
 void LabelNode(CliContext& context, const LabelWords& words) {
   const json::object changes = LabelChanges(words);
   const json::value nodes = ParseBody(context.Get("/v1/nodes"));
-  const std::string answer = context.Call("POST", "/v1/nodes/" + PercentEncode(words.node) + "/labels",
+  const std::string answer = context.Call("POST", "/v1/nodes/" + PercentEncoded(words.node) + "/labels",
                                           json::serialize(json::object{{"labels", changes}}));
   if (context.options.json) PrintLine(answer);
   const std::string written = Word(ParseBody(answer), "written");

@@ -16,6 +16,7 @@
 
 #include "app/cli/words.h"
 #include "runtime/os/fd.h"
+#include "runtime/os/files.h"
 #include "runtime/process/replica_dir.h"
 
 namespace hs {
@@ -24,16 +25,6 @@ namespace {
 constexpr Duration kAgentLook = 200ms;
 constexpr Duration kAgentSilenceMax = 15s;
 constexpr int kLooksAfterKill = 25;
-
-// Processes end while /proc is read, so errors only shorten the list.
-std::vector<std::filesystem::path> PathsIn(const std::filesystem::path& directory) {
-  std::vector<std::filesystem::path> paths;
-  std::error_code error;
-  for (std::filesystem::directory_iterator it(directory, error), end; !error && it != end;
-       it.increment(error))
-    paths.push_back(it->path());
-  return paths;
-}
 
 // By /proc, since a full disk may have kept the holder from writing its pid into the file.
 void KillHolderOf(const std::filesystem::path& lock) {

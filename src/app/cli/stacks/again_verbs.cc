@@ -10,6 +10,7 @@
 #include "app/cli/volumes/deploy_volumes.h"
 #include "app/cli/volumes/folder_removals.h"
 #include "app/cli/words.h"
+#include "base/encoding.h"
 #include "core/model/format.h"
 
 namespace hs {
@@ -31,7 +32,7 @@ void AddAgainVerbs(CLI::App& app, CliContext& context) {
   rollback->add_flag("-y,--yes", *yes, "do not ask before a mount shows other content or loses files");
   rollback->callback([&context, stack, revision, no_wait, yes] {
     const std::string body = *revision == 0 ? "" : fmt::format("{{\"revision\":{}}}", *revision);
-    const std::string target = WithAuthor(context, "/v1/stacks/" + PercentEncode(*stack) + "/rollback");
+    const std::string target = WithAuthor(context, "/v1/stacks/" + PercentEncoded(*stack) + "/rollback");
     // A later node names the files itself, with all else that the rollback loses.
     if (FormatOfVersion(Word(ParseBody(context.Get("/v1/version")), "version")) <= kFormatThird)
       ConfirmLosses({}, RemovalsOfRollback(context, *stack, *revision), *yes);

@@ -12,6 +12,7 @@
 
 #include "app/cli/stacks/rollout_words.h"
 #include "app/cli/words.h"
+#include "base/encoding.h"
 
 namespace hs {
 namespace {
@@ -36,11 +37,11 @@ void ShowRollout(const json::value& progress, RolloutLines& shown) {
 
 std::string ProgressTarget(const Awaited& awaited, const std::string& stamp) {
   std::vector<std::string> query;
-  if (!stamp.empty()) query.push_back("stamp=" + PercentEncode(stamp));
+  if (!stamp.empty()) query.push_back("stamp=" + PercentEncoded(stamp));
   if (!awaited.new_revision) query.emplace_back("levels=1");
   if (!awaited.only.empty())
-    query.push_back("only=" + PercentEncode(fmt::format("{}", fmt::join(awaited.only, ","))));
-  return fmt::format("/v1/stacks/{}/progress?{}", PercentEncode(awaited.stack), fmt::join(query, "&"));
+    query.push_back("only=" + PercentEncoded(fmt::format("{}", fmt::join(awaited.only, ","))));
+  return fmt::format("/v1/stacks/{}/progress?{}", PercentEncoded(awaited.stack), fmt::join(query, "&"));
 }
 
 // How long it must have been healthy before what is said of the doors counts.

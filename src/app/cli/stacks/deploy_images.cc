@@ -4,6 +4,7 @@
 
 #include "app/cli/scratch_dir.h"
 #include "app/cli/words.h"
+#include "base/encoding.h"
 #include "core/model/architecture.h"
 #include "runtime/image/bring.h"
 
@@ -11,7 +12,7 @@ namespace hs {
 
 std::optional<FetchedImage> FetchPushed(CliContext& context, const ImageName& name) {
   HttpCall call;
-  call.target = "/v1/images/" + PercentEncode(name.Full());
+  call.target = "/v1/images/" + PercentEncoded(name.Full());
   const HttpReply reply = context.Raw(call);
   if (reply.status == 404) return std::nullopt;
   if (reply.status != 200)

@@ -5,6 +5,7 @@
 #include "app/cli/stacks/ready_stack.h"
 #include "app/cli/times.h"
 #include "app/cli/verbs.h"
+#include "base/encoding.h"
 
 namespace hs {
 namespace {
@@ -26,7 +27,7 @@ void Deploy(CliContext& context, const DeployFlags& flags) {
   // A node of version 0.2 takes no query, and asks for no confirmation.
   const bool confirms = !stack.query.empty() && (flags.yes || !stack.mount_changes.empty());
   const std::string answer = context.Call(
-      "PUT", "/v1/stacks/" + PercentEncode(stack.name) + stack.query + (confirms ? "&confirm=1" : ""),
+      "PUT", "/v1/stacks/" + PercentEncoded(stack.name) + stack.query + (confirms ? "&confirm=1" : ""),
       stack.body);
   AwaitStack(context, {stack.name, stack.only}, answer,
              flags.no_wait ? std::nullopt : std::optional(*timeout));

@@ -7,6 +7,7 @@
 #include "app/cli/stacks/ready_stack.h"
 #include "app/cli/stacks/stack_verbs.h"
 #include "app/cli/words.h"
+#include "base/encoding.h"
 
 namespace hs {
 namespace {
@@ -42,7 +43,7 @@ std::vector<std::string> PlannedChangesOf(CliContext& context, const json::value
 }  // namespace
 
 void ShowDeployedFile(CliContext& context, const std::string& stack) {
-  json::value file = ParseBody(context.Get("/v1/stacks/" + PercentEncode(stack) + "/compose"));
+  json::value file = ParseBody(context.Get("/v1/stacks/" + PercentEncoded(stack) + "/compose"));
   json::array& inexact = file.at("inexact").as_array();
   try {
     if (inexact.empty()) {

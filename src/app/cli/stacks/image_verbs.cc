@@ -13,6 +13,7 @@
 #include "app/cli/stacks/deploy_images.h"
 #include "app/cli/verbs.h"
 #include "app/cli/words.h"
+#include "base/encoding.h"
 #include "runtime/image/fetch.h"
 #include "runtime/image/reference.h"
 #include "runtime/image/stores.h"
@@ -35,7 +36,7 @@ std::map<std::pair<std::string, std::string>, ImageUse> ImagesInUse(CliContext& 
   std::map<std::pair<std::string, std::string>, ImageUse> images;
   const json::value stacks = ParseBody(context.Get("/v1/stacks"));
   for (const auto& stack : stacks.as_array()) {
-    const json::value spec = ParseBody(context.Get("/v1/stacks/" + PercentEncode(Word(stack, "stack"))));
+    const json::value spec = ParseBody(context.Get("/v1/stacks/" + PercentEncoded(Word(stack, "stack"))));
     for (const auto& service : spec.at("services").as_array()) {
       const auto* container = service.as_object().if_contains("container");
       if (container == nullptr) continue;
@@ -115,7 +116,7 @@ void PushImages(CliContext& context, const std::string& word) {
     for (const auto& [digest, file] : image->files) UploadBundle(context, digest, file);
     json::array layers;
     for (const Digest& layer : image->layers.layers) layers.push_back(JsonText(layer.Hex()));
-    context.Call("PUT", "/v1/images/" + PercentEncode(name->Full()),
+    context.Call("PUT", "/v1/images/" + PercentEncoded(name->Full()),
                  json::serialize(json::object{{"digest", JsonText(image->digest.Hex())},
                                               {"architecture", JsonText(image->layers.architecture)},
                                               {"layers", std::move(layers)},
@@ -160,7 +161,7 @@ void AddImageVerbs(CLI::App& app, CliContext& context) {
   forget->callback([&context, pushed] {
     const auto name = ParseImageName(*pushed);
     if (!name) throw CliError(name.error().message);
-    const std::string body = context.Call("DELETE", "/v1/images/" + PercentEncode(name->Full()), "");
+    const std::string body = context.Call("DELETE", "/v1/images/" + PercentEncoded(name->Full()), "");
     PrintNote(context, body);
   });
 

@@ -6,6 +6,7 @@
 
 #include "app/cli/context.h"
 #include "app/cli/words.h"
+#include "base/encoding.h"
 #include "runtime/os/run.h"
 
 namespace hs {
@@ -36,7 +37,7 @@ std::string OriginQuery(const std::filesystem::path& directory, bool named_by_fo
   std::string query = named_by_folder ? "?named_by_folder=1" : "?named_by_folder=0";
   const auto add = [&](const char* key, std::string value) {
     std::erase_if(value, [](unsigned char c) { return c < ' ' || c == 0x7f; });
-    if (!value.empty()) query += std::string("&") + key + "=" + PercentEncode(value);
+    if (!value.empty()) query += std::string("&") + key + "=" + PercentEncoded(value);
   };
   std::error_code unknown;
   add("directory", std::filesystem::weakly_canonical(directory, unknown).string());

@@ -3,10 +3,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include <chrono>
 #include <filesystem>
-#include <fstream>
-#include <iterator>
 #include <set>
 
 #include "api/stacks/stack_json.h"
@@ -17,9 +14,12 @@
 #include "app/cli/stacks/origin_query.h"
 #include "app/cli/stacks/stack_verbs.h"
 #include "app/cli/words.h"
+#include "base/encoding.h"
 #include "core/model/format.h"
 #include "runtime/certificates/lego.h"
 #include "runtime/crypto/site_certificate.h"
+#include "runtime/os/clock.h"
+#include "runtime/os/files.h"
 #include "wire/compose/compose.h"
 
 namespace hs {
@@ -39,16 +39,14 @@ ComposeProject ReadProject(const ComposeSources& sources, const std::vector<std:
 std::string TextOfSecret(const std::filesystem::path& directory, const SecretSource& secret) {
   const auto read = [&](const std::string& name) -> std::string {
     const std::filesystem::path path = directory / name;
-    std::ifstream file(path, std::ios::binary);
-    if (!file) throw CliError(fmt::format("{}: {} cannot be read", secret.place, path.string()));
-    return {std::istreambuf_iterator<char>(file), {}};
+    if (auto text = ReadFile(path)) return *std::move(text);
+    throw CliError(fmt::format("{}: {} cannot be read", secret.place, path.string()));
   };
   std::string text = read(secret.path);
   if (secret.host.empty()) return text;
   if (!secret.key_path.empty()) text += "\n" + read(secret.key_path);
-  const auto now = std::chrono::duration_cast<std::chrono::milliseconds>(
-      std::chrono::system_clock::now().time_since_epoch());
-  if (const auto good = CheckSiteCertificate(text, secret.host, now.count()); !good)
+  const WallMs now = WallNow();
+  if (const auto good = CheckSiteCertificate(text, secret.host, now); !good)
     throw CliError(fmt::format("{}: {} {}", secret.place, secret.path, good.error().message));
   return text;
 }
@@ -113,7 +111,7 @@ ReadyStack MakeReady(CliContext& context, const ComposeSources& sources, bool up
   if (KnowsStackQueries(version))
     query = OriginQuery(project.directory, compose.named_by_folder) + "&" + ByQuery() +
             RemovalsCheckedQuery(version);
-  if (!only.empty()) query += "&only=" + PercentEncode(fmt::format("{}", fmt::join(only, ",")));
+  if (!only.empty()) query += "&only=" + PercentEncoded(fmt::format("{}", fmt::join(only, ",")));
   const std::vector<SentFolder> folders = volumes.Folders(compose);
   std::vector<NextSeed> seeds;
   for (const SentFolder& folder : folders) {

@@ -6,6 +6,7 @@
 #include <sstream>
 
 #include "app/cli/words.h"
+#include "base/encoding.h"
 
 namespace hs {
 namespace {
@@ -34,7 +35,7 @@ std::string FitToColumns(std::string_view text, std::size_t columns) {
 }
 
 std::vector<WallMs> EndsOfRuns(CliContext& context, const std::string& replica) {
-  const json::value events = ParseBody(context.Get("/v1/events?subject=" + PercentEncode(replica)));
+  const json::value events = ParseBody(context.Get("/v1/events?subject=" + PercentEncoded(replica)));
   std::vector<WallMs> ends;
   for (const json::value& event : events.as_array()) {
     const std::string kind = Word(event, "kind");
@@ -47,7 +48,8 @@ std::vector<WallMs> EndsOfRuns(CliContext& context, const std::string& replica) 
 // There is an earlier revision that did not fail.
 bool HasWayBack(CliContext& context, const std::string& stack) {
   try {
-    const json::value revisions = ParseBody(context.Get("/v1/stacks/" + PercentEncode(stack) + "/revisions"));
+    const json::value revisions =
+        ParseBody(context.Get("/v1/stacks/" + PercentEncoded(stack) + "/revisions"));
     return std::ranges::any_of(revisions.as_array(), [](const json::value& revision) {
       return Word(revision, "outcome") == "replaced";
     });
@@ -113,7 +115,7 @@ std::vector<std::string> LastRunOf(const std::vector<LogLine>& log, const std::v
 void TellLastLines(CliContext& context, const std::string& replica) {
   try {
     const std::vector<WallMs> ends = EndsOfRuns(context, replica);
-    std::istringstream rows(context.Get("/v1/logs/" + PercentEncode(replica) + "?n=100"));
+    std::istringstream rows(context.Get("/v1/logs/" + PercentEncoded(replica) + "?n=100"));
     std::vector<LogLine> log;
     for (std::string row; std::getline(rows, row);) {
       if (auto line = LogLineFromJson(row)) log.push_back(*std::move(line));

@@ -14,6 +14,7 @@
 
 #include "app/cli/stacks/compose_file.h"
 #include "app/cli/words.h"
+#include "base/encoding.h"
 #include "wire/compose/names.h"
 
 namespace hs {
@@ -181,7 +182,7 @@ class StackScope {
     if (word.contains('/') && !word.starts_with(named_ + "/")) throw NotInStack(word);
     if (const auto own = context_.FindService(named_ + "/" + word)) return own->service;
     HttpCall call;
-    call.target = "/v1/inspect/" + PercentEncode(word);
+    call.target = "/v1/inspect/" + PercentEncoded(word);
     const HttpReply reply = context_.Raw(call);
     if (reply.status == 404) return word;  // an ended replica, or a mistake that the verb names
     if (reply.status != 200) throw CliError(ErrorText(reply));

@@ -12,6 +12,7 @@
 
 #include "api/find.h"
 #include "app/cli/words.h"
+#include "base/encoding.h"
 
 namespace hs {
 namespace {
@@ -25,7 +26,7 @@ std::string ImagesCell(const json::value& revision) {
 }
 
 void ShowHistory(CliContext& context, const std::string& stack) {
-  const std::string body = context.Get("/v1/stacks/" + PercentEncode(stack) + "/revisions");
+  const std::string body = context.Get("/v1/stacks/" + PercentEncoded(stack) + "/revisions");
   if (context.options.json) return PrintLine(body);
   const json::value revisions = ParseBody(body);
   std::vector<std::vector<std::string>> rows;
@@ -42,7 +43,7 @@ void ShowHistory(CliContext& context, const std::string& stack) {
 }  // namespace
 
 std::string ServiceOrStack::Path() const {
-  return service.empty() ? "/v1/stacks/" + PercentEncode(stack) : "/v1/services/" + PercentEncode(service);
+  return service.empty() ? "/v1/stacks/" + PercentEncoded(stack) : "/v1/services/" + PercentEncoded(service);
 }
 
 ServiceOrStack FindServiceOrStack(CliContext& context, const std::string& word) {
@@ -77,7 +78,7 @@ std::string ByQuery() {
   std::array<char, 256> host{};
   if (::gethostname(host.data(), host.size() - 1) == 0) user += std::string("@") + host.data();
   std::erase_if(user, [](unsigned char c) { return c < 0x20 || c == 0x7f; });
-  return "by=" + PercentEncode(user);
+  return "by=" + PercentEncoded(user);
 }
 
 std::string WithAuthor(CliContext& context, const std::string& target) {

@@ -15,6 +15,7 @@
 #include <vector>
 
 #include "app/cli/context.h"
+#include "runtime/os/files.h"
 #include "wire/elsewhere/convert.h"
 #include "wire/units/accepted.h"
 
@@ -60,10 +61,8 @@ std::optional<std::string> ReadSmallFile(const std::string& path) {
   constexpr std::size_t kBytesMax = 1 << 20;
   std::error_code error;
   if (!std::filesystem::is_regular_file(path, error)) return std::nullopt;
-  std::ifstream file(path, std::ios::binary);
-  std::string text = ReadUpTo(file, kBytesMax);
-  if (!file.is_open() || file.bad() || text.size() > kBytesMax) return std::nullopt;
-  return text;
+  auto text = ReadFile(path, kBytesMax);
+  return text ? std::optional(*std::move(text)) : std::nullopt;
 }
 
 }  // namespace

@@ -9,6 +9,7 @@
 #include "app/cli/data/data_client.h"
 #include "app/cli/verbs.h"
 #include "app/cli/words.h"
+#include "base/encoding.h"
 
 namespace hs {
 namespace {
@@ -251,7 +252,7 @@ std::vector<std::string> ObjectsAt(CliContext& context, const std::string& targe
   const std::string folder = target == kJobs ? ".jobs/def/" : "";
   std::vector<std::string> names;
   try {
-    const json::value rows = ParseBody(DataClient(context).Call("GET", target + PercentEncode(typed)));
+    const json::value rows = ParseBody(DataClient(context).Call("GET", target + PercentEncoded(typed)));
     for (const auto& row : rows.as_array()) names.push_back(Word(row, "name").substr(folder.size()));
   } catch (const std::exception&) {
     // The same holds here.

@@ -11,6 +11,7 @@
 #include "app/cli/answer_codes.h"
 #include "app/cli/volumes/volume_talk.h"
 #include "app/cli/words.h"
+#include "base/encoding.h"
 #include "runtime/image/image_volumes.h"
 
 namespace hs {
@@ -80,7 +81,7 @@ const std::set<std::string>& DeployVolumes::Stored() {
 const StackSpec& DeployVolumes::Present(const std::string& stack) {
   if (present_) return *present_;
   HttpCall call;
-  call.target = "/v1/stacks/" + PercentEncode(stack);
+  call.target = "/v1/stacks/" + PercentEncoded(stack);
   const HttpReply reply = context_.Raw(call);
   if (reply.status == 404) return present_.emplace();
   if (reply.status != 200) throw CliError(ErrorText(reply));

@@ -10,6 +10,7 @@
 
 #include "app/cli/scratch_dir.h"
 #include "app/cli/words.h"
+#include "base/encoding.h"
 #include "core/model/format.h"
 #include "runtime/container/seed_bundle.h"
 #include "runtime/os/run.h"
@@ -81,7 +82,7 @@ std::vector<FolderRemoval> FolderRemovals(CliContext& context, const std::vector
 std::vector<FolderRemoval> RemovalsOfRollback(CliContext& context, const std::string& stack,
                                               std::uint64_t revision) {
   HttpCall call;
-  call.target = "/v1/stacks/" + PercentEncode(stack) + "/revisions";
+  call.target = "/v1/stacks/" + PercentEncoded(stack) + "/revisions";
   const HttpReply reply = context.Raw(call);
   if (reply.status == 404) return {};  // the rollback says so
   if (reply.status != 200) throw CliError(ErrorText(reply));

@@ -17,6 +17,7 @@
 
 #include "api/exec/exec_frames.h"
 #include "app/cli/words.h"
+#include "base/encoding.h"
 
 namespace hs {
 namespace {
@@ -146,7 +147,7 @@ bool IsWrittenInPlace(const std::string& path) {
 void CopyVolume(CliContext& context, const VolumeTalk& talk) {
   HttpCall call;
   call.method = "POST";
-  call.target = "/v1/volumes/" + PercentEncode(talk.volume) + "/copy";
+  call.target = "/v1/volumes/" + PercentEncoded(talk.volume) + "/copy";
   call.body = talk.order;
   std::shared_ptr<ArchiveSender> sender;
   call.talk = [&](const asio::any_io_executor& executor) {

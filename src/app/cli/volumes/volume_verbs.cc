@@ -22,6 +22,7 @@
 #include "app/cli/verbs.h"
 #include "app/cli/volumes/volume_talk.h"
 #include "app/cli/words.h"
+#include "base/encoding.h"
 #include "base/size_text.h"
 #include "runtime/bundle/helper.h"
 #include "runtime/os/fd.h"
@@ -294,7 +295,7 @@ std::string RemoveVolume(CliContext& context, const std::string& volume, const s
   const auto give_up = std::chrono::steady_clock::now() + std::chrono::seconds(60);
   HttpCall call;
   call.method = "DELETE";
-  call.target = "/v1/volumes/" + PercentEncode(volume) + query;
+  call.target = "/v1/volumes/" + PercentEncoded(volume) + query;
   while (true) {
     const HttpReply reply = context.Raw(call);
     if (reply.status == 200) return reply.body;
@@ -324,7 +325,7 @@ void AddVolumeVerb(CLI::App& app, CliContext& context) {
   auto* only = rm->add_option("--box", flags->box, "only on this box, for a path that several boxes have");
   rm->callback([&context, flags, only] {
     const std::string body =
-        RemoveVolume(context, flags->volume, only->count() > 0 ? "?box=" + PercentEncode(flags->box) : "");
+        RemoveVolume(context, flags->volume, only->count() > 0 ? "?box=" + PercentEncoded(flags->box) : "");
     PrintNote(context, body);
   });
   auto* create = verb("create", "Make an empty volume, for a compose file that calls it external");

@@ -4,6 +4,7 @@
 
 #include "app/cli/jobs/job_talk.h"
 #include "app/cli/words.h"
+#include "base/encoding.h"
 #include "core/jobs/job.h"
 
 namespace hs {
@@ -59,8 +60,8 @@ std::optional<ShownJob> FindJob(CliContext& context, const std::string& id) {
 
 json::array EventsOf(CliContext& context, const std::string& subject) {
   json::array newest;
-  const json::value events =
-      ParseBody(context.Get(fmt::format("/v1/events?n={}&subject={}", kEventsShown, PercentEncode(subject))));
+  const json::value events = ParseBody(
+      context.Get(fmt::format("/v1/events?n={}&subject={}", kEventsShown, PercentEncoded(subject))));
   for (const auto& event : events.as_array()) newest.insert(newest.begin(), event);
   return newest;
 }
@@ -109,7 +110,7 @@ std::optional<json::value> WhyData(CliContext& context, const std::string& subje
 
 void AddJobOf(CliContext& context, json::value& why) {
   HttpCall call;
-  call.target = "/v1/inspect/" + PercentEncode(Word(why, "subject"));
+  call.target = "/v1/inspect/" + PercentEncoded(Word(why, "subject"));
   const HttpReply reply = context.Raw(call);
   if (reply.status != 200) return;
   const json::value about = ParseBody(reply.body);

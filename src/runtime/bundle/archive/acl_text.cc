@@ -11,6 +11,7 @@
 #include <map>
 #include <vector>
 
+#include "base/text.h"
 #include "runtime/bundle/archive/tar_format.h"
 #include "wire/names.h"
 

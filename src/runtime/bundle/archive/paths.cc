@@ -1,3 +1,4 @@
+#include "base/text.h"
 #include "runtime/bundle/archive/archive.h"
 #include "runtime/bundle/archive/tar_format.h"
 

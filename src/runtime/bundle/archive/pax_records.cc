@@ -5,6 +5,7 @@
 #include <charconv>
 #include <cstdlib>
 
+#include "base/text.h"
 #include "runtime/bundle/archive/acl_text.h"
 #include "runtime/bundle/archive/tar_format.h"
 

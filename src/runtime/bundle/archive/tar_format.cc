@@ -3,7 +3,8 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <charconv>
+
+#include "base/text.h"
 
 namespace hs::bundle {
 
@@ -78,15 +79,8 @@ TarBlock SealBlock(std::uint64_t digest) {
 
 std::optional<std::uint64_t> ParseDecimal(std::string_view text) {
   std::uint64_t number = 0;
-  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (error != std::errc() || end != text.data() + text.size() || number > INT64_MAX) return std::nullopt;
+  if (!ReadInteger(text, number) || number > INT64_MAX) return std::nullopt;
   return number;
-}
-
-std::string_view TakeUpTo(std::string_view& text, char separator) {
-  const std::string_view part = text.substr(0, text.find(separator));
-  text.remove_prefix(std::min(text.size(), part.size() + 1));
-  return part;
 }
 
 }  // namespace hs::bundle

@@ -65,7 +65,5 @@ TarBlock SealBlock(std::uint64_t digest);
 
 // Nothing: it is not all digits, or it is above the largest size of a file.
 std::optional<std::uint64_t> ParseDecimal(std::string_view text);
-// Removes and returns what stands before the next `separator`, and removes that too.
-std::string_view TakeUpTo(std::string_view& text, char separator);
 
 }  // namespace hs::bundle

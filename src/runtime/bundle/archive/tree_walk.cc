@@ -10,6 +10,7 @@
 #include <algorithm>
 #include <memory>
 
+#include "base/text.h"
 #include "runtime/bundle/archive/tar_format.h"
 
 namespace hs::bundle {

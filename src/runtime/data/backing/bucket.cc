@@ -7,6 +7,7 @@
 #include <optional>
 #include <thread>
 
+#include "base/encoding.h"
 #include "runtime/crypto/primitives.h"
 
 namespace hs {
@@ -93,7 +94,7 @@ Result<BucketPage> Bucket::List(const std::string& folder, const std::string& af
 }
 
 Result<void> Bucket::Try() const {
-  const std::string word = HexOf(reinterpret_cast<const std::uint8_t*>(RandomBytes(8).data()), 8);
+  const std::string word = HexOf(RandomBytes(8));
   const HeldContent there(scratch_());
   std::ofstream(there.file()) << word;
   const std::string key = prefix_ + ".try/" + word;

@@ -7,6 +7,7 @@
 
 #include "base/backoff.h"
 #include "base/hash.h"
+#include "runtime/os/files.h"
 #include "wire/data/record_codec.h"
 
 namespace hs {
@@ -327,9 +328,7 @@ Result<void> BackingUploader::ReadRecords(const Bucket& bucket, std::vector<Foun
   const auto outcomes = bucket.Run(calls);
   for (std::size_t i = 0; i < outcomes.size(); ++i) {
     if (!outcomes[i] && outcomes[i].error().reaction != Reaction::kFixInput) return outcomes[i];
-    std::ifstream in(files[i].file(), std::ios::binary);
-    const std::string bytes(std::istreambuf_iterator<char>(in), {});
-    const auto record = DecodeRecord(bytes);
+    const auto record = DecodeRecord(ReadFile(files[i].file()).value_or(""));
     const bool good = outcomes[i] && record && record->digest == asked[i]->record.digest;
     unreadable_ = unreadable_ || (outcomes[i] && !good);
     asked[i]->record = good ? *record : ObjectRecord{};

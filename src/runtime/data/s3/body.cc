@@ -3,8 +3,8 @@
 #include <utility>
 #include <vector>
 
+#include "base/encoding.h"
 #include "base/ids.h"
-#include "runtime/data/talk/base64.h"
 
 namespace hs::s3 {
 
@@ -43,7 +43,7 @@ Answered<void> BodyReader::Prepare(std::string algorithm, bool own_checksum) {
 Answered<void> BodyReader::Verify() {
   const HttpHead& head = request_.head;
   const std::string md5 = md5_running_.Finish();
-  md5_ = HexOf(reinterpret_cast<const std::uint8_t*>(md5.data()), md5.size());
+  md5_ = HexOf(md5);
   checksum_ = checksum_running_.Finish();
   if (const auto length = head.Header("x-amz-decoded-content-length");
       !length.empty() && length != std::to_string(size_))
@@ -85,7 +85,7 @@ std::ptrdiff_t BodyReader::operator()(char* into, std::size_t size) {
   return verified ? 0 : -1;
 }
 
-Answered<std::string> ReadXmlBody(const Request& request, bool own_checksum) {
+Answered<Xml> ReadXmlBody(const Request& request, bool own_checksum) {
   constexpr std::size_t kXmlMax = 4U << 20;
   BodyReader body(request, "", own_checksum);
   std::string xml;
@@ -93,7 +93,10 @@ Answered<std::string> ReadXmlBody(const Request& request, bool own_checksum) {
   while (xml.size() <= kXmlMax) {
     const std::ptrdiff_t got = body(piece.data(), piece.size());
     if (got < 0) return std::unexpected(*body.fault());
-    if (got == 0) return xml;
+    if (got == 0) {
+      if (auto document = ParseXml(xml)) return *std::move(document);
+      return Refusal(400, "MalformedXML", "the body is not well-formed XML, or has a DTD");
+    }
     xml.append(piece, 0, static_cast<std::size_t>(got));
   }
   return Refusal(400, "MaxMessageLengthExceeded", "the body is longer than 4 MiB");

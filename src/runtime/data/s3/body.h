@@ -8,6 +8,7 @@
 
 #include "runtime/data/s3/checksum.h"
 #include "runtime/data/s3/request.h"
+#include "runtime/data/talk/xml.h"
 
 namespace hs::s3 {
 
@@ -43,6 +44,6 @@ class BodyReader {
 };
 
 // All of a body of at most 4 MiB.
-Answered<std::string> ReadXmlBody(const Request& request, bool own_checksum = true);
+Answered<Xml> ReadXmlBody(const Request& request, bool own_checksum = true);
 
 }  // namespace hs::s3

@@ -3,6 +3,7 @@
 #include <iterator>
 #include <limits>
 
+#include "base/encoding.h"
 #include "runtime/data/s3/door.h"
 #include "runtime/data/talk/xml.h"
 
@@ -56,11 +57,11 @@ Result<Listing> ListPage(ObjectStore& objects, const std::string& prefix, std::s
 std::string OwnerXml() { return "<Owner>" + Tag("ID", kOwnerId) + "</Owner>"; }
 
 // The body of PutBucketAcl that means `private`: the owner has full control, and there is no other grant.
-bool GrantsOnlyOwner(const std::string& xml) {
-  const auto grants = Blocks(xml, "Grant");
-  return !grants.empty() && std::ranges::all_of(grants, [](const std::string& grant) {
-    return Elements(grant, "ID") == std::vector{std::string(kOwnerId)} &&
-           Elements(grant, "Permission") == std::vector<std::string>{"FULL_CONTROL"};
+bool GrantsOnlyOwner(const Xml& xml) {
+  const auto grants = xml.All("Grant");
+  return !grants.empty() && std::ranges::all_of(grants, [](const Xml* grant) {
+    return grant->Texts("ID") == std::vector{std::string(kOwnerId)} &&
+           grant->Texts("Permission") == std::vector<std::string>{"FULL_CONTROL"};
   });
 }
 
@@ -119,7 +120,7 @@ bool Door::MakeBucket(Request& request) {
   if (!xml) return SendError(request.http, xml.error());
   // Any LocationConstraint means this cluster.
   for (const char* element : {"Tags", "Bucket", "Location"}) {
-    if (!Blocks(*xml, element).empty())
+    if (xml->Has(element))
       return SendError(request.http, Fault{501, "NotImplemented",
                                            std::string(element) + " is not implemented for buckets"});
   }
@@ -132,7 +133,7 @@ bool Door::MakeBucket(Request& request) {
 bool Door::PutBucketAcl(Request& request) {
   const auto xml = ReadXmlBody(request);
   if (!xml) return SendError(request.http, xml.error());
-  if (xml->empty() ? request.head.Header("x-amz-acl").empty() : !GrantsOnlyOwner(*xml))
+  if (xml->children.empty() ? request.head.Header("x-amz-acl").empty() : !GrantsOnlyOwner(*xml))
     return SendError(request.http,
                      Fault{501, "NotImplemented", "only the access list private is implemented"});
   return request.http.Respond(200, {}, "");
@@ -209,21 +210,20 @@ bool Door::DeleteMany(Request& request) {
   const auto xml = ReadXmlBody(request);
   if (!xml) return SendError(request.http, xml.error());
   std::vector<std::string> keys;
-  for (const std::string& block : Blocks(*xml, "Object")) {
-    const auto versions = Elements(block, "VersionId");
+  for (const Xml* block : xml->All("Object")) {
+    const auto versions = block->Texts("VersionId");
     const bool plain =
         std::ranges::all_of(versions, [](const std::string& id) { return id == "null" || id.empty(); }) &&
-        Blocks(block, "ETag").empty() && Blocks(block, "Size").empty() &&
-        Blocks(block, "LastModifiedTime").empty();
+        !block->Has("ETag") && !block->Has("Size") && !block->Has("LastModifiedTime");
     if (!plain)
       return SendError(request.http, Fault{501, "NotImplemented",
                                            "versions and conditions are not implemented in DeleteObjects"});
-    const auto key = Elements(block, "Key");
+    const auto key = block->Texts("Key");
     if (key.size() != 1) return SendError(request.http, Fault{400, "MalformedXML", "an Object has one Key"});
     keys.push_back(key.front());
   }
   if (keys.empty()) return SendError(request.http, Fault{400, "MalformedXML", "no object is named"});
-  const bool quiet = Elements(*xml, "Quiet") == std::vector<std::string>{"true"};
+  const bool quiet = xml->Texts("Quiet") == std::vector<std::string>{"true"};
   std::string out = "<DeleteResult>";
   for (const std::string& key : keys) {
     const std::string name = request.bucket + "/" + key;

@@ -1,25 +1,14 @@
 #include "runtime/data/s3/checksum.h"
 
-#include <openssl/evp.h>
-
 #include <algorithm>
 #include <utility>
 
-#include "runtime/data/talk/base64.h"
+#include "base/encoding.h"
+#include "base/text.h"
 #include "runtime/data/talk/xml.h"
 
 namespace hs::s3 {
 namespace {
-
-std::string BytesOfBase64(std::string_view text) {
-  std::string bytes(text.size(), '\0');
-  const int size =
-      EVP_DecodeBlock(reinterpret_cast<unsigned char*>(bytes.data()),
-                      reinterpret_cast<const unsigned char*>(text.data()), static_cast<int>(text.size()));
-  // It decodes padding as zeros.
-  bytes.resize(static_cast<std::size_t>(std::max<std::ptrdiff_t>(size - std::ranges::count(text, '='), 0)));
-  return bytes;
-}
 
 std::string CrcText(const Crc& crc, std::uint64_t value) {
   std::string bytes;
@@ -44,8 +33,7 @@ void Checksum::AddTo(HttpHeaders& headers) const {
 }
 
 std::string AlgorithmOf(std::string_view name) {
-  std::string algorithm(name);
-  for (char& c : algorithm) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c;
+  std::string algorithm = Lower(name);
   return algorithm;
 }
 
@@ -86,13 +74,14 @@ Checksum JoinChecksums(const std::string& algorithm, bool composite, const std::
   const Crc* crc = CrcOf(algorithm);
   if (composite || crc == nullptr) {
     RunningChecksum running(algorithm);
-    for (const PartChecksum& part : parts) running.Add(BytesOfBase64(part.value));
+    for (const PartChecksum& part : parts) running.Add(ParseBase64(part.value).value_or(""));
     return {algorithm, running.Finish().value + "-" + std::to_string(parts.size())};
   }
   std::uint64_t whole = 0;
   for (const PartChecksum& part : parts) {
     std::uint64_t value = 0;
-    for (const char byte : BytesOfBase64(part.value)) value = value << 8 | static_cast<unsigned char>(byte);
+    for (const char byte : ParseBase64(part.value).value_or(""))
+      value = value << 8 | static_cast<unsigned char>(byte);
     whole = crc->Combine(whole, value, part.size);
   }
   return {algorithm, CrcText(*crc, whole)};

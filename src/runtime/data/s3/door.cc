@@ -1,9 +1,9 @@
 #include "runtime/data/s3/door.h"
 
 #include <algorithm>
-#include <charconv>
 #include <ctime>
 
+#include "base/text.h"
 #include "runtime/crypto/primitives.h"
 #include "runtime/data/talk/xml.h"
 
@@ -57,9 +57,7 @@ Answered<std::size_t> CountIn(const HttpTargetParts& target, const std::string& 
   const std::string text = target.Get(key);
   if (text.empty()) return most;
   std::size_t count = 0;
-  const auto [end, failure] = std::from_chars(text.data(), text.data() + text.size(), count);
-  if (failure != std::errc() || end != text.data() + text.size())
-    return Refusal(400, "InvalidArgument", key + " is no number");
+  if (!ReadInteger(text, count)) return Refusal(400, "InvalidArgument", key + " is no number");
   return std::min(count, most);
 }
 

@@ -14,6 +14,7 @@
 #include "runtime/data/s3/body.h"
 #include "runtime/data/s3/request.h"
 #include "runtime/data/s3_keys.h"
+#include "runtime/data/talk/xml.h"
 
 namespace hs::s3 {
 
@@ -63,7 +64,7 @@ class Door {
   Result<std::string> ReadSmall(const ObjectRecord& record);
   Answered<Upload> FindUpload(const Request& request);
   Answered<UploadOutcome> ClaimOutcome(const std::string& upload, UploadOutcome wanted);
-  Answered<ObjectRecord> JoinParts(const Request& request, Upload& upload, const std::string& xml);
+  Answered<ObjectRecord> JoinParts(const Request& request, Upload& upload, const Xml& xml);
 
   // ---- objects.cc
   bool Get(Request& request);

@@ -3,6 +3,7 @@
 #include <array>
 #include <functional>
 
+#include "base/encoding.h"
 #include "core/data/s3_conditions.h"
 #include "runtime/data/range.h"
 #include "runtime/data/s3/door.h"

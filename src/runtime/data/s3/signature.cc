@@ -8,6 +8,8 @@
 #include <chrono>
 #include <cstring>
 
+#include "base/encoding.h"
+#include "base/text.h"
 #include "runtime/crypto/primitives.h"
 
 namespace hs::s3 {
@@ -16,35 +18,13 @@ namespace {
 constexpr std::string_view kAlgorithm = "AWS4-HMAC-SHA256";
 constexpr std::size_t kChunkMax = 16u << 20;
 
-std::string Hmac(std::string_view key, std::string_view text) {
-  unsigned char out[EVP_MAX_MD_SIZE];
-  unsigned size = 0;
-  HMAC(EVP_sha256(), key.data(), static_cast<int>(key.size()),
-       reinterpret_cast<const unsigned char*>(text.data()), text.size(), out, &size);
-  return {reinterpret_cast<const char*>(out), size};
-}
-
-std::string HexText(std::string_view bytes) {
-  return HexOf(reinterpret_cast<const std::uint8_t*>(bytes.data()), bytes.size());
-}
-
-std::vector<std::string> SplitAt(std::string_view text, char mark) {
-  std::vector<std::string> parts;
-  while (true) {
-    const std::size_t end = text.find(mark);
-    parts.emplace_back(text.substr(0, end));
-    if (end == std::string_view::npos) return parts;
-    text.remove_prefix(end + 1);
-  }
-}
-
 // KEY/20261224/REGION/s3/aws4_request
 bool TakeCredential(std::string_view text, Claim& claim) {
   const std::size_t slash = text.find('/');
   if (slash == std::string_view::npos || slash == 0) return false;
   claim.key_id = text.substr(0, slash);
   claim.scope = text.substr(slash + 1);
-  return SplitAt(claim.scope, '/').size() == 4;
+  return Split(claim.scope, '/').size() == 4;
 }
 
 std::optional<Claim> ReadHeaderClaim(const HttpHead& head) {
@@ -53,13 +33,10 @@ std::optional<Claim> ReadHeaderClaim(const HttpHead& head) {
   text.remove_prefix(kAlgorithm.size());
   Claim claim;
   bool known = false;
-  for (const std::string& part : SplitAt(text, ',')) {
-    const std::size_t start = std::min(part.find_first_not_of(' '), part.size());
-    const std::size_t equals = std::min(part.find('='), part.size());
-    const std::string name = part.substr(start, equals - start);
-    const std::string value = part.substr(std::min(equals + 1, part.size()));
+  for (std::string_view value : Split(text, ',')) {
+    const std::string_view name = Trim(TakeUpTo(value, '='), " ");
     if (name == "Credential") known = TakeCredential(value, claim);
-    if (name == "SignedHeaders") claim.headers = SplitAt(value, ';');
+    if (name == "SignedHeaders") claim.headers = SplitList(value, ';', "");
     if (name == "Signature") claim.signature = value;
   }
   claim.moment = head.Header("x-amz-date");
@@ -95,7 +72,7 @@ std::optional<Claim> ReadClaim(const HttpHead& head, const HttpTargetParts& targ
   Claim claim;
   if (!TakeCredential(target.Get("X-Amz-Credential"), claim)) return std::nullopt;
   claim.moment = target.Get("X-Amz-Date");
-  claim.headers = SplitAt(target.Get("X-Amz-SignedHeaders"), ';');
+  claim.headers = SplitList(target.Get("X-Amz-SignedHeaders"), ';', "");
   claim.signature = target.Get("X-Amz-Signature");
   claim.payload = "UNSIGNED-PAYLOAD";
   const std::string expires = target.Get("X-Amz-Expires");
@@ -122,15 +99,12 @@ std::string OldSignatureOf(const OldClaim& claim, const std::string& secret, con
   unsigned size = 0;
   HMAC(EVP_sha1(), secret.data(), static_cast<int>(secret.size()),
        reinterpret_cast<const unsigned char*>(text.data()), text.size(), mac, &size);
-  std::string out((size + 2) / 3 * 4 + 1, '\0');
-  EVP_EncodeBlock(reinterpret_cast<unsigned char*>(out.data()), mac, static_cast<int>(size));
-  out.pop_back();  // the zero that it writes at the end
-  return out;
+  return Base64Of({reinterpret_cast<const char*>(mac), size});
 }
 
 std::string SigningKey(const std::string& secret, const std::string& scope) {
   std::string key = "AWS4" + secret;
-  for (const std::string& part : SplitAt(scope, '/')) key = Hmac(key, part);
+  for (const std::string_view part : Split(scope, '/')) key = HmacSha256(key, part);
   return key;
 }
 
@@ -146,7 +120,7 @@ std::string SignatureOf(const Claim& claim, const std::string& signing_key, cons
   request += "\n" + names + "\n" + claim.payload;
   const std::string text =
       std::string(kAlgorithm) + "\n" + claim.moment + "\n" + claim.scope + "\n" + Sha256(request).Hex();
-  return HexText(Hmac(signing_key, text));
+  return HexOf(HmacSha256(signing_key, text));
 }
 
 std::optional<std::int64_t> SecondsOf(const std::string& moment) {
@@ -218,7 +192,7 @@ bool ChunkReader::NextChunk() {
     const std::size_t mark = line->find(kMark);
     const std::string text = "AWS4-HMAC-SHA256-PAYLOAD" + scope_line_ + previous_ + "\n" + Sha256("").Hex() +
                              "\n" + Sha256(chunk_).Hex();
-    previous_ = HexText(Hmac(signing_key_, text));
+    previous_ = HexOf(HmacSha256(signing_key_, text));
     if (mark == std::string::npos || !SecretsEqual(line->substr(mark + kMark.size()), previous_))
       return false;
   }
@@ -239,12 +213,10 @@ bool ChunkReader::ReadTrailers() {
   }
   std::erase_if(rest, [](char c) { return c == '\r' || c == ' '; });
   std::string canonical, signature;
-  for (const std::string& line : SplitAt(rest, '\n')) {
-    if (line.empty()) continue;
+  for (const std::string& line : SplitList(rest, '\n', "")) {
     const std::size_t colon = line.find(':');
     if (colon == std::string::npos) return false;
-    std::string name = line.substr(0, colon);
-    for (char& c : name) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c;
+    std::string name = Lower(line.substr(0, colon));
     if (name == "x-amz-trailer-signature") {
       signature = line.substr(colon + 1);
       continue;
@@ -255,7 +227,7 @@ bool ChunkReader::ReadTrailers() {
   if (!is_signed_ || trailers_.empty()) return true;
   const std::string text =
       "AWS4-HMAC-SHA256-TRAILER" + scope_line_ + previous_ + "\n" + Sha256(canonical).Hex();
-  return SecretsEqual(signature, HexText(Hmac(signing_key_, text)));
+  return SecretsEqual(signature, HexOf(HmacSha256(signing_key_, text)));
 }
 
 std::ptrdiff_t ChunkReader::operator()(char* into, std::size_t size) {

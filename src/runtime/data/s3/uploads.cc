@@ -2,11 +2,12 @@
 // core/data/multipart.h decides what a request does.
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <functional>
 #include <limits>
 #include <tuple>
 
+#include "base/encoding.h"
+#include "base/text.h"
 #include "runtime/crypto/primitives.h"
 #include "runtime/data/s3/door.h"
 #include "runtime/data/talk/xml.h"
@@ -24,9 +25,7 @@ constexpr const char* kComposite = "COMPOSITE";
 
 std::optional<std::uint32_t> PartNumber(const std::string& text) {
   std::uint32_t number = 0;
-  const auto [end, failure] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (failure != std::errc() || end != text.data() + text.size() || number == 0 || number > kPartNumberMax)
-    return std::nullopt;
+  if (!ReadInteger(text, number) || number == 0 || number > kPartNumberMax) return std::nullopt;
   return number;
 }
 
@@ -47,20 +46,20 @@ std::unexpected<Fault> NoSuchUpload() {
 struct NamedPart {
   std::uint32_t number = 0;
   std::string md5;
-  std::string xml;
+  const Xml* xml = nullptr;
 };
 
-Answered<std::vector<NamedPart>> ReadNamedParts(const std::string& xml) {
+Answered<std::vector<NamedPart>> ReadNamedParts(const Xml& xml) {
   std::vector<NamedPart> parts;
-  for (std::string& block : Blocks(xml, "Part")) {
-    const auto numbers = Elements(block, "PartNumber");
-    auto etags = Elements(block, "ETag");
+  for (const Xml* block : xml.All("Part")) {
+    const auto numbers = block->Texts("PartNumber");
+    auto etags = block->Texts("ETag");
     const auto number = numbers.empty() ? std::nullopt : PartNumber(numbers.front());
     if (!number || etags.empty()) return Refusal(400, "InvalidPart", "a part has no number or no ETag");
     if (!parts.empty() && parts.back().number >= *number)
       return Refusal(400, "InvalidPartOrder", "the parts are not in the order of their numbers");
     std::erase(etags.front(), '"');
-    parts.push_back({*number, std::move(etags.front()), std::move(block)});
+    parts.push_back({*number, std::move(etags.front()), block});
   }
   if (parts.empty()) return Refusal(400, "MalformedXML", "no part is named");
   return parts;
@@ -74,8 +73,7 @@ std::string EtagOfParts(const std::vector<NamedPart>& parts) {
     running.Add({reinterpret_cast<const char*>(md5.data()), md5.size()});
   }
   const std::string sum = running.Finish();
-  return HexOf(reinterpret_cast<const std::uint8_t*>(sum.data()), sum.size()) + "-" +
-         std::to_string(parts.size());
+  return HexOf(sum) + "-" + std::to_string(parts.size());
 }
 
 // Each checksum that a completion names for a part. The part is read again for one that was not kept with it.
@@ -83,7 +81,7 @@ Answered<void> CheckNamedChecksums(ObjectStore& objects, const NamedPart& named,
   const std::string number = std::to_string(named.number);
   std::size_t checked = 0;
   for (const char* algorithm : {"crc32", "crc32c", "crc64nvme", "sha1", "sha256"}) {
-    const auto said = Elements(named.xml, "Checksum" + Checksum{algorithm, ""}.Name());
+    const auto said = named.xml->Texts("Checksum" + Checksum{algorithm, ""}.Name());
     checked += said.size();
     if (said.empty()) continue;
     Checksum own = ChecksumIn(part.about);
@@ -100,7 +98,7 @@ Answered<void> CheckNamedChecksums(ObjectStore& objects, const NamedPart& named,
       return Refusal(400, "InvalidPart", "part " + number + " has another checksum");
   }
   std::size_t given = 0;
-  for (std::size_t at = 0; (at = named.xml.find("</Checksum", at)) != std::string::npos; ++at) ++given;
+  for (const Xml& field : named.xml->children) given += field.name.starts_with("Checksum") ? 1 : 0;
   if (given > checked)
     return Refusal(501, "NotImplemented", "a checksum of part " + number + " is not implemented");
   return {};
@@ -189,7 +187,7 @@ bool Door::StartUpload(Request& request) {
     return SendError(request.http,
                      Fault{400, "InvalidRequest", "this checksum type does not go with this algorithm"});
   const std::string random = RandomBytes(8);
-  const std::string upload = HexOf(reinterpret_cast<const std::uint8_t*>(random.data()), random.size());
+  const std::string upload = HexOf(random);
   // Of what it is, then what the client says of it.
   const std::string words = request.Name() + "\n" + AboutOf(request.head, "") + ChecksumLine(plan);
   const auto put = objects_.Put({{UploadMarkName(upload), words, {}, kCopies}});
@@ -236,7 +234,7 @@ bool Door::TakePart(Request& request) {
 }
 
 // A request that is refused for its own content leaves the upload open.
-Answered<ObjectRecord> Door::JoinParts(const Request& request, Upload& upload, const std::string& xml) {
+Answered<ObjectRecord> Door::JoinParts(const Request& request, Upload& upload, const Xml& xml) {
   const auto named = ReadNamedParts(xml);
   if (!named) return std::unexpected(named.error());
   const std::string etag = EtagOfParts(*named);

@@ -8,6 +8,7 @@
 #include <cstdio>
 #include <cstring>
 
+#include "runtime/os/files.h"
 #include "runtime/os/unix_socket.h"
 
 namespace hs {
@@ -71,12 +72,7 @@ void SendNews(const std::string& path, std::string_view bytes) {
 
 Fd MemoryOf(std::string_view bytes) {
   Fd memory(::memfd_create("homeostat", MFD_CLOEXEC));
-  while (memory && !bytes.empty()) {
-    const ssize_t wrote = ::write(memory.get(), bytes.data(), bytes.size());
-    if (wrote <= 0) return {};
-    bytes.remove_prefix(static_cast<std::size_t>(wrote));
-  }
-  return memory;
+  return memory && WriteAll(memory.get(), bytes) ? std::move(memory) : Fd();
 }
 
 std::string ReadMemory(int file) {

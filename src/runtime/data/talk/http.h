@@ -1,7 +1,6 @@
 // HTTP/1.1 on a connection that blocks, for both sides: heads, and bodies piece by piece.
 //
-// Bodies are framed by Content-Length or in chunks. Heads are at most 32 KiB. What is not plain HTTP/1.1 is refused:
-// folded lines, two lengths, a length beside chunks. (RFC 9112)
+// Bodies are framed by Content-Length or in chunks. runtime/http/parser/parser.h says what is refused.
 #pragma once
 
 #include <cstdint>
@@ -11,28 +10,12 @@
 #include <string>
 #include <string_view>
 #include <utility>
-#include <vector>
 
 #include "base/result.h"
 #include "runtime/data/talk/stream.h"
+#include "runtime/http/parser/parser.h"
 
 namespace hs {
-
-using HttpHeaders = std::vector<std::pair<std::string, std::string>>;
-
-struct HttpHead {
-  std::string method;                   // of a request
-  std::string target;                   // as it was sent
-  int status = 0;                       // of an answer
-  HttpHeaders headers;                  // names in small letters
-  std::optional<std::uint64_t> length;  // of the body; nothing: in chunks, or up to the end of the connection
-  bool keep_alive = true;
-  std::string_view Header(std::string_view name) const;  // empty when absent
-};
-
-// `%41+` as `A+`; nothing when it is not well-formed. In a query a plus is a blank.
-std::optional<std::string> PercentDecoded(std::string_view text, bool query = false);
-std::string PercentEncoded(std::string_view text, std::string_view plain = "-._~");
 
 // The path of a target, and its query decoded.
 struct HttpTargetParts {
@@ -71,16 +54,15 @@ class HttpConnection {
   bool Finish();
 
   // The last request was answered, its body read, and the other side wants to go on.
-  bool reusable() const { return keep_alive_ && body_ended_ && !broken_ && !unanswered_; }
+  bool reusable() const { return keep_alive_ && BodyEnded() && !broken_ && !unanswered_; }
   ByteStream& stream() { return *stream_; }
 
  private:
-  Result<std::optional<std::string>> ReadHeadText();
-  Result<void> ReadHeaders(std::string_view text, HttpHead& head);
-  void StartBody(const HttpHead& head);
+  bool BodyEnded() const { return !parser_ || parser_->ended; }
   bool Fill();
-  std::optional<std::string> ReadLine();
-  bool NextChunk();
+  Result<bool> Parse(HttpParser& parser);
+  Result<std::optional<HttpHead>> ReadHead(HttpParser::Kind kind);
+  void StartMessage(std::string line, const HttpHeaders& headers, std::optional<std::uint64_t> length);
   std::ptrdiff_t ReadRaw(char* into, std::size_t size);
   void Linger();
   bool Send(std::string_view bytes);
@@ -89,10 +71,8 @@ class HttpConnection {
   std::unique_ptr<ByteStream> stream_;
   std::string buffer_;  // came, and not read yet
   std::size_t at_ = 0;
-  std::uint64_t left_ = 0;  // of the body, or of its chunk
-  bool chunked_in_ = false;
-  bool until_end_ = false;  // an answer without a length
-  bool body_ended_ = true;
+  std::unique_ptr<HttpParser> parser_;  // of the message whose head came last
+  bool body_broke_ = false;
   bool expects_go_on_ = false;  // the client waits for a word before it sends its body
   bool chunked_out_ = false;
   bool unanswered_ = false;
@@ -101,7 +81,5 @@ class HttpConnection {
   bool broken_ = false;
   bool answering_head_ = false;
 };
-
-const char* StatusWords(int status);
 
 }  // namespace hs

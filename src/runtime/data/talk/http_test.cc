@@ -62,7 +62,10 @@ TEST(HttpConnection, RefusesWhatIsNotPlainHttp) {
            "nonsense\r\n\r\n",
            "GET /\r\n\r\n",
            "GET / HTTP/1.1\r\nContent-Length: 1\r\nContent-Length: 2\r\n\r\n",
+           "GET / HTTP/1.1\r\nContent-Length: 1\r\nContent-Length: 1\r\n\r\n",
+           "GET / HTTP/1.1\r\nContent-Length: 1, 1\r\n\r\n",
            "GET / HTTP/1.1\r\nContent-Length: -1\r\n\r\n",
+           "GET / HTTP/1.1\r\nTransfer-Encoding: gzip, chunked\r\n\r\n",
            "GET / HTTP/1.1\r\nContent-Length: 1\r\nTransfer-Encoding: chunked\r\n\r\n",
            "GET / HTTP/1.1\r\nTransfer-Encoding: gzip\r\n\r\n",
            "GET / HTTP/1.1\r\nA: b\r\n folded\r\n\r\n",
@@ -81,6 +84,22 @@ TEST(HttpConnection, ABodyThatEndsHalfwayIsNoBody) {
   ASSERT_TRUE(*chunked.http.ReadRequest());
   EXPECT_FALSE(chunked.http.ReadAll(100).has_value());
   EXPECT_FALSE(chunked.http.reusable());
+}
+
+TEST(HttpConnection, ChunksMayArriveInAnyPiecesAndTheirLinesHaveALimit) {
+  const std::string head = "PUT / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n";
+  const auto body_of = [&](const std::string& chunks, std::size_t piece) {
+    Talk talk(head + chunks, piece);
+    EXPECT_TRUE(*talk.http.ReadRequest());
+    return talk.http.ReadAll(9).value_or("refused");
+  };
+  for (const std::size_t piece : {1, 2, 3, 5, 100}) {
+    EXPECT_EQ(body_of("0\r\n\r\n", piece), "");
+    EXPECT_EQ(body_of("1\r\na\r\n0\r\nTrailer: b\r\n\r\n", piece), "a");
+    EXPECT_EQ(body_of("1\r\nab\r\n0\r\n\r\n", piece), "refused");
+    EXPECT_EQ(body_of("1\r\na\r\n0\r\n", piece), "refused");
+  }
+  EXPECT_EQ(body_of("1;" + std::string(40'000, 'x') + "\r\na\r\n0\r\n\r\n", 4096), "refused");
 }
 
 TEST(HttpConnection, SaysGoOnOnlyWhenTheBodyIsWanted) {
@@ -120,7 +139,6 @@ TEST(SplitTarget, DecodesPathAndQuery) {
   EXPECT_FALSE(SplitTarget("/a%2"));
   EXPECT_FALSE(SplitTarget("/a%zz"));
   EXPECT_FALSE(SplitTarget("http://elsewhere/"));
-  EXPECT_EQ(PercentEncoded("a b/ü"), "a%20b%2F%C3%BC");
 }
 
 }  // namespace

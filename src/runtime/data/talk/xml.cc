@@ -1,57 +1,51 @@
 #include "runtime/data/talk/xml.h"
 
-#include <algorithm>
-#include <array>
-#include <charconv>
-#include <utility>
+#include <expat.h>
+
+#include <climits>
+#include <memory>
+
+#include "base/text.h"
 
 namespace hs::s3 {
 namespace {
 
-constexpr std::array<std::pair<std::string_view, char>, 5> kEntities{
-    {{"&amp;", '&'}, {"&lt;", '<'}, {"&gt;", '>'}, {"&quot;", '"'}, {"&apos;", '\''}}};
+constexpr std::size_t kXmlDepthMax = 16;
+constexpr std::size_t kXmlElementsMax = 200'000;  // an upload has at most 10,000 parts, and a list 1,000 rows
 
-std::string Resolved(std::string_view text) {
-  std::string out;
-  while (!text.empty()) {
-    bool entity = false;
-    for (const auto& [word, letter] : kEntities) {
-      if (!text.starts_with(word)) continue;
-      out += letter;
-      text.remove_prefix(word.size());
-      entity = true;
-      break;
-    }
-    if (entity) continue;
-    if (text.starts_with("&#")) {  // Go's encoder writes both quotes so: &#34; and &#39;
-      const char* const end = text.data() + std::min(text.find(';'), text.size());
-      const bool hex = text.substr(2).starts_with('x');
-      unsigned code = 0;
-      const auto read = std::from_chars(text.data() + (hex ? 3 : 2), end, code, hex ? 16 : 10);
-      const bool whole = read.ptr == end && end != text.data() + text.size();
-      if (whole && code > 0 && code < 0x80) {
-        out += static_cast<char>(code);
-        text.remove_prefix(static_cast<std::size_t>(end - text.data()) + 1);
-        continue;
-      }
-    }
-    out += text.front();
-    text.remove_prefix(1);
+struct XmlReader {
+  XML_Parser parser;
+  std::vector<Xml> open;  // the document, and the elements that have not ended
+  std::size_t elements = 0;
+
+  static XmlReader& Of(void* data) { return *static_cast<XmlReader*>(data); }
+  static void Start(void* data, const char* name, const char**) {
+    XmlReader& reader = Of(data);
+    if (reader.open.size() > kXmlDepthMax || ++reader.elements > kXmlElementsMax)
+      XML_StopParser(reader.parser, XML_FALSE);
+    reader.open.push_back({name});
   }
-  return out;
-}
+  static void End(void* data, const char*) {
+    std::vector<Xml>& open = Of(data).open;
+    open[open.size() - 2].children.push_back(std::move(open.back()));
+    open.pop_back();
+  }
+  static void Text(void* data, const char* text, int size) {
+    Of(data).open.back().text.append(text, static_cast<std::size_t>(size));
+  }
+  static void Doctype(void* data, const char*, const char*, const char*, int) {
+    XML_StopParser(Of(data).parser, XML_FALSE);
+  }
+};
 
 }  // namespace
 
 std::string Escaped(std::string_view text) {
+  constexpr std::string_view kSpecial = "&<>\"'";
+  constexpr std::string_view kEntities[] = {"&amp;", "&lt;", "&gt;", "&quot;", "&apos;"};
   std::string out;
-  for (const char c : text) {
-    bool entity = false;
-    for (const auto& [word, letter] : kEntities) {
-      if (c == letter) out += word, entity = true;
-    }
-    if (!entity) out += c;
-  }
+  for (const char& c : text)
+    out += kSpecial.contains(c) ? kEntities[kSpecial.find(c)] : std::string_view(&c, 1);
   return out;
 }
 
@@ -59,27 +53,40 @@ std::string Tag(std::string_view name, std::string_view text) {
   return "<" + std::string(name) + ">" + Escaped(text) + "</" + std::string(name) + ">";
 }
 
-std::vector<std::string> Blocks(std::string_view xml, std::string_view name) {
-  std::vector<std::string> blocks;
-  const std::string open = "<" + std::string(name);
-  const std::string close = "</" + std::string(name) + ">";
-  for (std::size_t at = xml.find(open); at != std::string_view::npos; at = xml.find(open, at + 1)) {
-    const std::size_t behind = at + open.size();
-    // <Key is not <KeyCount
-    if (behind >= xml.size() || (xml[behind] != '>' && xml[behind] != ' ')) continue;
-    const std::size_t start = xml.find('>', behind);
-    const std::size_t end = xml.find(close, behind);
-    if (start == std::string_view::npos || end == std::string_view::npos || end < start) break;
-    blocks.emplace_back(xml.substr(start + 1, end - start - 1));
-    at = end;
+std::vector<const Xml*> Xml::All(std::string_view wanted) const {
+  std::vector<const Xml*> found;
+  for (const Xml& child : children) {
+    if (child.name == wanted) found.push_back(&child);
+    for (const Xml* below : child.All(wanted)) found.push_back(below);
   }
-  return blocks;
+  return found;
 }
 
-std::vector<std::string> Elements(std::string_view xml, std::string_view name) {
-  std::vector<std::string> texts = Blocks(xml, name);
-  for (std::string& text : texts) text = Resolved(text);
+std::vector<std::string> Xml::Texts(std::string_view wanted) const {
+  std::vector<std::string> texts;
+  for (const Xml* element : All(wanted)) texts.push_back(element->text);
   return texts;
+}
+
+std::string Xml::First(std::string_view wanted) const {
+  const auto found = All(wanted);
+  return found.empty() ? "" : found.front()->text;
+}
+
+std::optional<Xml> ParseXml(std::string_view text) {
+  text = Trim(text);  // a store may send blanks while it joins the parts of an upload
+  if (text.empty()) return Xml{};
+  const std::unique_ptr<XML_ParserStruct, decltype(&XML_ParserFree)> parser(XML_ParserCreate(nullptr),
+                                                                            XML_ParserFree);
+  if (!parser || text.size() > INT_MAX) return std::nullopt;
+  XmlReader reader{parser.get(), std::vector<Xml>(1)};
+  XML_SetUserData(parser.get(), &reader);
+  XML_SetElementHandler(parser.get(), XmlReader::Start, XmlReader::End);
+  XML_SetCharacterDataHandler(parser.get(), XmlReader::Text);
+  XML_SetStartDoctypeDeclHandler(parser.get(), XmlReader::Doctype);
+  if (XML_Parse(parser.get(), text.data(), static_cast<int>(text.size()), XML_TRUE) != XML_STATUS_OK)
+    return std::nullopt;
+  return std::move(reader.open.front());
 }
 
 }  // namespace hs::s3

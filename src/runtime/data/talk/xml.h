@@ -1,6 +1,7 @@
-// The little XML that S3 speaks.
+// The little XML that S3 speaks. Expat reads it.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -9,9 +10,22 @@ namespace hs::s3 {
 
 std::string Escaped(std::string_view text);
 std::string Tag(std::string_view name, std::string_view text);  // escaped
-// The contents of all elements of this name, in order, entities resolved. Attributes are passed over.
-std::vector<std::string> Elements(std::string_view xml, std::string_view name);
-// The same with inner XML as it is, for elements that hold others.
-std::vector<std::string> Blocks(std::string_view xml, std::string_view name);
+
+// An element without its attributes. A document is an element without a name.
+struct Xml {
+  std::string name;
+  std::string text;
+  std::vector<Xml> children;
+
+  // The elements below this one that have the name, at any depth and in order.
+  std::vector<const Xml*> All(std::string_view wanted) const;
+  std::vector<std::string> Texts(std::string_view wanted) const;
+  std::string First(std::string_view wanted) const;  // its text; empty: there is none
+  bool Has(std::string_view wanted) const { return !All(wanted).empty(); }
+};
+
+// Nothing: it is not well-formed, is nested deeper than 16, or has a DTD, which could declare entities.
+// Blank text is a document without elements.
+std::optional<Xml> ParseXml(std::string_view text);
 
 }  // namespace hs::s3

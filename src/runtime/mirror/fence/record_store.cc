@@ -10,7 +10,7 @@
 #include <ctime>
 
 #include "runtime/mirror/agent/mirror_paths.h"
-#include "runtime/mirror/fence/small_files.h"
+#include "runtime/os/files.h"
 
 namespace hs::mirror {
 namespace {
@@ -24,7 +24,7 @@ Result<void> OverwriteSynced(const std::string& path, const std::string& text) {
   const auto size = static_cast<ssize_t>(text.size());
   if (!file || ::pwrite(file.get(), text.data(), text.size(), 0) != size ||
       ::ftruncate(file.get(), size) != 0 || ::fsync(file.get()) != 0)
-    return SystemFault(path);
+    return SystemError(path);
   return {};
 }
 
@@ -39,7 +39,7 @@ Fd LockState(const Place& place, int how) {
 
 std::optional<LocalState> LoadState(const Place& place) {
   const Fd lock = LockState(place, LOCK_SH);
-  const auto text = ReadSmallFile(place.File("state"));
+  const auto text = ReadFile(place.File("state"));
   return text ? DecodeLocalState(*text) : std::nullopt;
 }
 
@@ -54,7 +54,7 @@ Result<void> StoreState(const Place& place, const LocalState& state) {
   if (auto written = OverwriteSynced(spare, text); !written) return written;
   Fd lock = LockState(place, LOCK_EX);
   if (::renameat2(AT_FDCWD, spare.c_str(), AT_FDCWD, path.c_str(), RENAME_EXCHANGE) != 0) {
-    if (std::rename(spare.c_str(), path.c_str()) != 0) return SystemFault(path);
+    if (std::rename(spare.c_str(), path.c_str()) != 0) return SystemError(path);
     (void)OverwriteSynced(spare, text);
   }
   lock.Close();

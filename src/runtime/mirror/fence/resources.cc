@@ -10,7 +10,7 @@
 
 #include "base/hash.h"
 #include "runtime/mirror/agent/mirror_paths.h"
-#include "runtime/mirror/fence/small_files.h"
+#include "runtime/os/files.h"
 
 namespace hs::mirror {
 namespace {
@@ -32,7 +32,7 @@ Fd LockRunFolder() {
 }
 
 std::string PresentHelper() {
-  const std::string text = ReadSmallFile(kHelperParameter).value_or("");
+  const std::string text = ReadFile(kHelperParameter).value_or("");
   return text.substr(0, text.find('\n'));
 }
 
@@ -46,8 +46,8 @@ std::string Place::Resource() const { return fmt::format("homeostat-{}-{:08x}", 
 Result<void> Register(const Registration& registration) {
   const Fd lock = LockRunFolder();
   const Place& place = registration.place;
-  return ReplaceSmallFile(RunFile(place.Resource()),
-                          fmt::format("{} {} {}", registration.minor, place.id, place.data_dir), Synced::kNo);
+  return ReplaceFile(RunFile(place.Resource()),
+                     fmt::format("{} {} {}", registration.minor, place.id, place.data_dir));
 }
 
 void Unregister(const Place& place) {
@@ -60,7 +60,7 @@ void Unregister(const Place& place) {
 
 std::optional<Registration> FindRegistration(const std::string& resource) {
   if (!resource.starts_with("homeostat-")) return std::nullopt;
-  std::istringstream text(ReadSmallFile(RunFile(resource)).value_or(""));
+  std::istringstream text(ReadFile(RunFile(resource)).value_or(""));
   Registration found;
   if (!(text >> found.minor >> found.place.id >> std::ws) || !std::getline(text, found.place.data_dir, '\0'))
     return std::nullopt;
@@ -82,27 +82,27 @@ Result<void> InstallHelper(const std::string& program) {
   if (Registrations().empty()) return {};
   std::error_code ignored;
   if (std::filesystem::read_symlink(kHelperLink, ignored) != program) {
-    if (::access(program.c_str(), X_OK) != 0) return SystemFault(program);
+    if (::access(program.c_str(), X_OK) != 0) return SystemError(program);
     const std::string draft = std::string(kHelperLink) + ".new";
     ::unlink(draft.c_str());
     if (::symlink(program.c_str(), draft.c_str()) != 0 || std::rename(draft.c_str(), kHelperLink) != 0)
-      return SystemFault(kHelperLink);
+      return SystemError(kHelperLink);
   }
   const std::string present = PresentHelper();
   if (present == kHelperLink) return {};
-  if (auto kept = ReplaceSmallFile(kFormerHelper, present, Synced::kNo); !kept) return kept;
+  if (auto kept = ReplaceFile(kFormerHelper, present); !kept) return kept;
   return WriteInPlace(kHelperParameter, kHelperLink);
 }
 
 std::string FormerHelper() {
-  const std::string former = ReadSmallFile(kFormerHelper).value_or("");
+  const std::string former = ReadFile(kFormerHelper).value_or("");
   return former.empty() ? "/sbin/drbdadm" : former;
 }
 
 void SetForcing(const Place& place, bool forcing) {
   const std::string path = RunFile(place.Resource() + ".forcing");
   if (forcing) {
-    (void)ReplaceSmallFile(path, "", Synced::kNo);
+    (void)ReplaceFile(path, "");
   } else {
     ::unlink(path.c_str());
   }

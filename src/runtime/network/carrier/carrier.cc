@@ -10,7 +10,6 @@
 #include <chrono>
 #include <cstdio>
 #include <cstring>
-#include <fstream>
 #include <iterator>
 #include <optional>
 #include <thread>
@@ -20,6 +19,7 @@
 #include "runtime/network/carrier/tun_device.h"
 #include "runtime/network/carrier/udp_ports.h"
 #include "runtime/network/carrier/ways.h"
+#include "runtime/os/files.h"
 #include "runtime/transport/gossip_seal.h"
 
 namespace hs {
@@ -42,18 +42,9 @@ constexpr int kAtOnce = 16;  // reads of up to 64 KB in one direction, before th
 // Under one key AES-GCM then keeps an attacker's advantage below 2^-57, as TLS 1.3 does.
 constexpr std::uint64_t kSealsPerKey = 1U << 27;
 
-std::string ReadAll(const std::string& path) {
-  std::ifstream file(path, std::ios::binary);
-  return {std::istreambuf_iterator<char>(file), {}};
-}
-
 // `told`: what the file has.
 void Tell(const std::string& path, std::string text, std::string& told) {
-  if (text == told) return;
-  std::ofstream file(path + ".new", std::ios::binary | std::ios::trunc);
-  file << text;
-  file.close();
-  if (file && std::rename((path + ".new").c_str(), path.c_str()) == 0) told = std::move(text);
+  if (text != told && ReplaceFile(path, text, 0666)) told = std::move(text);
 }
 
 void AppendKey(std::string& bytes, Key key) {
@@ -126,7 +117,7 @@ struct PacketCarrier::Impl {
 
   // The cluster may have changed its keys.
   void ReadKey() {
-    const std::string read = ReadAll(dir + "/../gossip.key");
+    const std::string read = ReadFile(dir + "/../gossip.key").value_or("");
     if (read.empty() || self == 0) return;
     if (read != secret) opener.emplace(read, orders.node, RandomBootId(), kCarrierPurpose);
     if (read != secret || seals >= kSealsPerKey) {
@@ -143,7 +134,7 @@ struct PacketCarrier::Impl {
     if (const Result<void> kept = tun.Keep(orders, changed); !kept && !orders.to.empty())
       troubles.push_back(cut_off + kept.error().message +
                          ". Give the box a tun device, as with `modprobe tun`");
-    const Endpoint wanted = Endpoint::Parse(ReadAll(dir + "/inbound")).value_or(Endpoint{});
+    const Endpoint wanted = Endpoint::Parse(ReadFile(dir + "/inbound").value_or("")).value_or(Endpoint{});
     if (wanted && (wanted != at || udp.fd() < 0) && !udp.Open(at = wanted) && !orders.to.empty())
       troubles.push_back(cut_off + "UDP port " + at.ToString() +
                          " cannot be opened: " + std::strerror(errno));
@@ -152,7 +143,7 @@ struct PacketCarrier::Impl {
   }
 
   void ReadOrders() {
-    std::string text = ReadAll(dir + "/carrier");
+    std::string text = ReadFile(dir + "/carrier").value_or("");
     if (text == orders_text) return;
     orders_text = std::move(text);
     orders = ParseOrders(orders_text);

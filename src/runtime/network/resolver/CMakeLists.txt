@@ -3,7 +3,7 @@
 find_package(fmt REQUIRED)
 find_package(OpenSSL REQUIRED)
 find_package(Threads REQUIRED)
-hs_library(hs_resolver DEPS hs_unix_socket Threads::Threads SKIP main.cc)
+hs_library(hs_resolver DEPS hs_base hs_unix_socket Threads::Threads SKIP main.cc)
 add_executable(homeostat-resolver main.cc ../carrier/carrier.cc ../carrier/box_socket.cc ../carrier/tun_device.cc
                ../carrier/udp_ports.cc ../netlink.cc ../../transport/gossip_seal.cc ../../crypto/primitives.cc)
-target_link_libraries(homeostat-resolver PRIVATE hs_resolver hs_carrier hs_base fmt::fmt OpenSSL::Crypto)
+target_link_libraries(homeostat-resolver PRIVATE hs_resolver hs_carrier hs_os fmt::fmt OpenSSL::Crypto)

@@ -4,6 +4,8 @@
 #include <map>
 #include <utility>
 
+#include "base/text.h"
+
 namespace hs::dns {
 namespace {
 
@@ -160,13 +162,6 @@ std::string WithRecords(std::string_view message, const Question& question, std:
 
 }  // namespace
 
-std::string LowerCase(std::string_view name) {
-  std::string lower(name);
-  for (char& c : lower)
-    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c + ('a' - 'A'));
-  return lower;
-}
-
 std::optional<Question> ReadQuestion(std::string_view message) {
   if (message.size() < kHeader || (NumberAt(message, 2) & kIsAnswer) != 0 || NumberAt(message, 4) != 1)
     return std::nullopt;
@@ -185,7 +180,7 @@ std::optional<Question> ReadQuestion(std::string_view message) {
   question.type = NumberAt(message, at + 1);
   if (NumberAt(message, at + 3) != kClassInternet) return std::nullopt;
   question.end = at + 5;
-  question.name = LowerCase(question.name);
+  question.name = Lower(question.name);
   return question;
 }
 
@@ -236,7 +231,7 @@ Verdict Judge(std::string_view message, std::string_view reply) {
   const std::uint16_t code = flags & kCodeBits;
   if (NumberAt(reply, 0) != question->id || (flags & kIsAnswer) == 0) return Verdict::kUnrelated;
   const auto asked = [&](std::string_view bytes) { return bytes.substr(kHeader, question->end - kHeader); };
-  const bool repeats = NumberAt(reply, 4) == 1 && LowerCase(asked(reply)) == LowerCase(asked(message));
+  const bool repeats = NumberAt(reply, 4) == 1 && Lower(asked(reply)) == Lower(asked(message));
   const bool refuses = code == kCodeNotImplemented || code == kCodeRefused;
   const bool may_omit = refuses || code == kCodeFormatError || code == kCodeServerFailure;
   if (!repeats && !(may_omit && NumberAt(reply, 4) == 0)) return Verdict::kUnrelated;

@@ -54,6 +54,4 @@ std::optional<std::string> AnswerByAlias(std::string_view message, const Questio
 // `reply`, or as many of its answers as fit the client's datagram, marked as truncated.
 std::string FitDatagram(std::string_view message, const Question& question, std::string reply);
 
-std::string LowerCase(std::string_view name);
-
 }  // namespace hs::dns

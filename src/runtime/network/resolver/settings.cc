@@ -6,6 +6,7 @@
 #include <charconv>
 #include <sstream>
 
+#include "base/text.h"
 #include "runtime/network/resolver/message.h"
 
 namespace hs::dns {
@@ -26,7 +27,7 @@ bool IsServerAddress(const std::string& word) {
 
 std::vector<std::string> DomainsOf(std::vector<std::string> words) {
   for (std::string& word : words) {
-    word = LowerCase(word);
+    word = Lower(word);
     if (word.ends_with('.')) word.pop_back();
     if (word.starts_with('.')) word.erase(0, 1);
   }

@@ -4,7 +4,6 @@
 #include <sys/un.h>
 
 #include <algorithm>
-#include <array>
 #include <cctype>
 #include <cerrno>
 #include <cstdlib>
@@ -40,35 +39,6 @@ bool ProgramRuns(const std::string& data_dir) {
   struct flock whole {};
   whole.l_type = F_WRLCK;
   return lock && ::fcntl(lock.get(), F_OFD_GETLK, &whole) == 0 && whole.l_type != F_UNLCK;
-}
-
-std::optional<std::string> ReadWhole(const std::string& path) {
-  const Fd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
-  if (!file) return std::nullopt;
-  std::string text;
-  std::array<char, 4096> piece{};
-  while (true) {
-    const ssize_t got = ::read(file.get(), piece.data(), piece.size());
-    if (got < 0) return std::nullopt;
-    if (got == 0) return text;
-    text.append(piece.data(), static_cast<std::size_t>(got));
-  }
-}
-
-Result<void> ReplaceFile(const std::string& path, std::string_view content) {
-  if (ReadWhole(path) == content) return {};
-  std::string draft = path.substr(0, path.rfind('/')) + "/.draft-XXXXXX";
-  const Fd file(::mkostemp(draft.data(), O_CLOEXEC));
-  bool good = static_cast<bool>(file);
-  while (good && !content.empty()) {
-    const ssize_t wrote = ::write(file.get(), content.data(), content.size());
-    good = wrote > 0;
-    if (good) content.remove_prefix(static_cast<std::size_t>(wrote));
-  }
-  if (good && ::rename(draft.c_str(), path.c_str()) == 0) return {};
-  const std::string cause = std::strerror(errno);
-  if (file) ::unlink(draft.c_str());
-  return Fail(Reaction::kRetryLater, path + " cannot be written: " + cause);
 }
 
 Result<void> CheckLocalAddress(const std::string& text) {

@@ -29,11 +29,6 @@ inline std::string FolderOf(const std::string& data_dir) { return data_dir + "/t
 bool IsName(std::string_view name);
 bool ProgramRuns(const std::string& data_dir);
 
-// Nothing: errno says why.
-std::optional<std::string> ReadWhole(const std::string& path);
-// Atomically, with mode 0600 and without a sync. A file with this content stays untouched.
-Result<void> ReplaceFile(const std::string& path, std::string_view content);
-
 Result<void> CheckLocalAddress(const std::string& text);
 
 struct LocalAddress {

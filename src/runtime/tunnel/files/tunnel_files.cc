@@ -9,6 +9,7 @@
 #include <set>
 #include <sstream>
 
+#include "runtime/os/files.h"
 #include "runtime/os/run.h"
 #include "runtime/tunnel/files/folder.h"
 
@@ -40,7 +41,7 @@ Result<void> Check(const TunnelReach& reach) {
 
 Result<void> Store(const std::string& data_dir, const std::string& file, const std::string& text) {
   ::mkdir(tunnel::FolderOf(data_dir).c_str(), 0700);
-  return tunnel::ReplaceFile(tunnel::FolderOf(data_dir) + "/" + file, text);
+  return UpdateFile(tunnel::FolderOf(data_dir) + "/" + file, text);
 }
 
 Result<void> Erase(const std::string& data_dir, std::string_view name, std::string_view end) {
@@ -97,9 +98,9 @@ Result<Entry> Parse(std::string name, const std::string& text) {
 template <typename Entry>
 Result<void> ReadInto(std::vector<Entry>& entries, std::vector<std::string>& damaged,
                       const std::string& path) {
-  const auto text = tunnel::ReadWhole(path);
+  const auto text = ReadFile(path);
   if (!text && (errno == ENOENT || errno == EISDIR)) return {};
-  if (!text) return Fail(Reaction::kRetryLater, path + " cannot be read: " + std::strerror(errno));
+  if (!text) return SystemError(path + " cannot be read");
   auto entry = Parse<Entry>(std::filesystem::path(path).stem(), *text);
   if (entry) {
     entries.push_back(*std::move(entry));
@@ -177,8 +178,7 @@ Result<TunnelFiles> ReadTunnelFiles(const std::string& data_dir) {
 
 Result<void> CheckReach(const std::string& data_dir, std::string_view name) {
   if (!tunnel::ProgramRuns(data_dir)) return Fail(Reaction::kRetryLater, "homeostat-tunnel does not run");
-  std::istringstream lines(
-      tunnel::ReadWhole(tunnel::FolderOf(data_dir) + "/" + tunnel::kStateFile).value_or(""));
+  std::istringstream lines(ReadFile(tunnel::FolderOf(data_dir) + "/" + tunnel::kStateFile).value_or(""));
   for (std::string line; std::getline(lines, line);) {
     if (line == name) return {};
     if (line.starts_with(std::string(name) + " "))

@@ -6,6 +6,7 @@
 #include <filesystem>
 #include <fstream>
 
+#include "runtime/os/files.h"
 #include "runtime/tunnel/files/folder.h"
 #include "runtime/tunnel/files/world.h"
 
@@ -46,7 +47,7 @@ TEST_F(TunnelFolder, OnlyNamesAndLocalAddressesAreWritten) {
 
 TEST_F(TunnelFolder, AFileThatWasCutShortOffersNothing) {
   ASSERT_TRUE(WriteOffer(data_, {"a", "/run/server", {NodeId{{1}}}}));
-  const std::string path = data_ + "/tunnel/a.offer", whole = tunnel::ReadWhole(path).value();
+  const std::string path = data_ + "/tunnel/a.offer", whole = ReadFile(path).value();
   for (std::size_t size = 0; size < whole.size(); ++size) {
     std::ofstream(path) << whole.substr(0, size);
     EXPECT_THAT(ReadTunnelFiles(data_)->offers, ElementsAre()) << size;
