@@ -1,5 +1,5 @@
-# Mechanisms do not include each other: model/ holds what they share, worker/, controller/ and node/
-# compose them.
+# Mechanisms do not include each other: model/ holds what they share, and worker/, controller/, node/ and
+# box/ compose them.
 add_subdirectory(model)
 foreach(mechanism address alerting doctor firewall install membership health routing intent observation leadership regions control placement
                   network door certificates engines bus fence data jobs volumes backup mirror helper)
@@ -8,3 +8,4 @@ endforeach()
 add_subdirectory(worker)
 add_subdirectory(controller)
 add_subdirectory(node)
+add_subdirectory(box)

@@ -11,9 +11,10 @@
 #include <string>
 #include <vector>
 
+#include "core/box/box.h"
 #include "core/intent/key_change.h"
 #include "core/intent/start_notes.h"
-#include "core/node/node.h"
+#include "sim/host_facts.h"
 
 namespace hs::sim {
 
@@ -69,11 +70,13 @@ struct Host {
   bool powered = true;
   std::uint32_t power_losses = 0;
   bool paused = false;
-  bool killed_whole = false;   // the agent with its work and its helpers; until the next agent starts
-  std::unique_ptr<Node> node;  // null: no agent runs
-  std::uint32_t life = 0;   // raised when the agent starts or ends: what was meant for an earlier one is void
-  std::deque<Input> inbox;  // arrived while paused
-  Time tick_at = kNever;    // when the pending tick event fires
+  bool killed_whole = false;  // the agent with its work and its helpers; until the next agent starts
+  HostFacts facts;
+  std::unique_ptr<hs::Box> box;  // null: no agent runs
+  const Node* node = nullptr;    // of `box`
+  std::uint32_t life = 0;  // raised when the agent starts or ends: what was meant for an earlier one is void
+  std::deque<BoxInput> inbox;  // arrived while paused
+  Time tick_at = kNever;       // when the pending tick event fires
 
   // Nobody can connect to it; a datagram reaches it where its own to the same box came from, for 30 s.
   bool behind_nat = false;
@@ -85,6 +88,11 @@ struct Host {
   std::map<NodeId, std::vector<HostIndex>> detours;  // relays to peers that it does not reach directly
   std::set<HostIndex> lines;                         // kept to these relays
 
+  // As of its agent's last round of that engine; empty before the first.
+  const EngineFacts& FactsOf(Engine engine) const {
+    static const EngineFacts none;
+    return box ? box->engines().FactsOf(engine) : none;
+  }
   bool Running() const { return powered && node != nullptr; }
   bool Thinking() const { return Running() && !paused; }
 };

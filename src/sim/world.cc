@@ -99,7 +99,7 @@ Now World::NowOf(const Host& host) const {
   return {now_, kWallStart + ToMs(now_.time_since_epoch()) + ToMs(host.wall_skew)};
 }
 
-void World::Deliver(HostIndex index, std::uint32_t life, Input input) {
+void World::Deliver(HostIndex index, std::uint32_t life, BoxInput input) {
   Host& host = *hosts_[index];
   if (host.life != life || !host.Running()) return;
   if (host.paused) {
@@ -109,31 +109,46 @@ void World::Deliver(HostIndex index, std::uint32_t life, Input input) {
   Step(host, input);
 }
 
-void World::Step(Host& host, const Input& input) {
+void World::Answer(HostIndex index, BoxInput input) {
+  At(now_, [this, index, life = hosts_[index]->life, held = std::make_shared<BoxInput>(std::move(input))] {
+    Deliver(index, life, std::move(*held));
+  });
+}
+
+void World::Step(Host& host, const BoxInput& input) {
   ++steps_;
   Fold(static_cast<std::uint64_t>(now_.time_since_epoch().count()));
-  Fold(host.index * 64 + input.index());
-  for (Watcher* watcher : watchers_) watcher->OnInput(now_, host, input);
-  Outputs outputs = host.node->Step(NowOf(host), input);
+  const Input* of_node = std::get_if<Input>(&input);
+  Fold(host.index * 128 + (of_node != nullptr ? of_node->index() : 64 + input.index()));
+  for (Watcher* watcher : watchers_) {
+    if (of_node != nullptr) watcher->OnInput(now_, host, *of_node);
+  }
+  BoxOutputs outputs = host.box->Step(NowOf(host), input);
   const std::uint32_t life = host.life;
-  for (Output& output : outputs) {
-    Fold(output.index());
-    for (Watcher* watcher : watchers_) watcher->OnOutput(now_, host, output);
-    CarryOut(host, output);
+  for (BoxOutput& effect : outputs) {
+    if (Output* output = std::get_if<Output>(&effect)) {
+      Fold(output->index());
+      for (Watcher* watcher : watchers_) watcher->OnOutput(now_, host, *output);
+      CarryOut(host, *output);
+    } else {
+      Fold(64 + effect.index());
+      for (Watcher* watcher : watchers_) watcher->OnEffect(now_, host, effect);
+      CarryOutEffect(host, effect);
+    }
     if (host.life != life) return;
   }
   ArmTick(host);
 }
 
 void World::ArmTick(Host& host) {
-  const Time due = std::max(host.node->NextDeadline(), now_);
+  const Time due = std::max(host.box->NextDeadline(), now_);
   if (due == kNever || due >= host.tick_at) return;
   host.tick_at = due;
   At(due, [this, index = host.index, life = host.life, due] {
     Host& target = *hosts_[index];
     if (target.life != life || target.tick_at != due) return;  // an earlier tick took its place
     target.tick_at = kNever;
-    if (target.Thinking() && target.node->NextDeadline() > now_) {
+    if (target.Thinking() && target.box->NextDeadline() > now_) {
       ArmTick(target);
     } else {
       Deliver(index, life, Tick{});
@@ -177,7 +192,12 @@ void World::StartAgent(HostIndex index) {
   boot.asks_lan = host.asks_lan;
   boot.seed = prng_.Next();
   host.disk.start = NextDiskStart(host.disk.start, boot.node, boot.boot_id, boot.documents);
-  host.node = std::make_unique<Node>(options_.tunables, std::move(boot), NowOf(host), &host.disk.start);
+  BoxBoot parts{.door = {IpAddress::V4(0, 0, 0, 0), host.meta.door.port}, .etcd = options_.etcd};
+  for (Watcher* watcher : watchers_) watcher->OnBoot(host, parts);
+  host.facts.boxes = static_cast<std::uint32_t>(hosts_.size());
+  host.box = std::make_unique<hs::Box>(options_.tunables, std::move(boot), parts, host.facts, NowOf(host),
+                                       &host.disk.start);
+  host.node = &host.box->node();
   host.born = now_;
   for (Watcher* watcher : watchers_) watcher->OnStarted(now_, host);
   Deliver(index, host.life, Tick{});
@@ -198,7 +218,8 @@ void World::EndAgent(Host& host, bool kernel_tells) {
   }
   ++host.life;
   host.detours.clear();
-  host.node.reset();
+  host.node = nullptr;
+  host.box.reset();
   host.inbox.clear();
   host.tick_at = kNever;
   for (const auto& [peer, known] : links_of_[host.index]) {
@@ -228,9 +249,9 @@ void World::ResumeAgent(HostIndex index) {
   if (!host.paused) return;
   host.paused = false;
   if (!host.Running()) return;
-  std::deque<Input> inbox = std::exchange(host.inbox, {});
+  std::deque<BoxInput> inbox = std::exchange(host.inbox, {});
   const std::uint32_t life = host.life;
-  for (Input& input : inbox) Deliver(index, life, std::move(input));
+  for (BoxInput& input : inbox) Deliver(index, life, std::move(input));
   if (host.life == life && host.Running()) Deliver(index, life, Tick{});
   for (Watcher* watcher : watchers_) {
     if (host.Thinking()) watcher->OnResumed(now_, host);

@@ -1,4 +1,4 @@
-// A cluster in virtual time: the real Node logic on simulated boxes, disks, processes and wires.
+// A cluster in virtual time: the real Box on simulated boxes, disks, processes and wires.
 //
 // One event queue, ordered by (time, number of insertion), and generators seeded from one number: the same
 // options give the same course of events, bit for bit, which digest() proves. Faults are methods a person or
@@ -29,6 +29,7 @@ struct WorldOptions {
   NetworkOptions network;
   std::vector<std::string> zones;  // label `zone` of host i: zones[i % size]; empty: no label
   std::size_t behind_nat = 0;      // of the last hosts, each behind a NAT of its own
+  EngineRules etcd = kEtcdRules;
 };
 
 // Sees what happens. Called before an output is carried out and after the step that made it.
@@ -37,8 +38,11 @@ class Watcher {
   virtual ~Watcher() = default;
   virtual void OnInput(Time, const Host&, const Input&) {}
   virtual void OnOutput(Time, const Host&, const Output&) {}
-  virtual void OnStarted(Time, const Host&) {}  // an agent started; its BootState has been handed over
-  virtual void OnResumed(Time, const Host&) {}  // a paused agent runs again, and its timers are due
+  // An output beyond the node's contract. The world itself only stores documents; the model of a feature does the rest.
+  virtual void OnEffect(Time, const Host&, const BoxOutput&) {}
+  virtual void OnBoot(const Host&, BoxBoot&) {}  // an agent is about to start
+  virtual void OnStarted(Time, const Host&) {}   // an agent started; its BootState has been handed over
+  virtual void OnResumed(Time, const Host&) {}   // a paused agent runs again, and its timers are due
 };
 
 class World {
@@ -51,6 +55,7 @@ class World {
   Host& host(HostIndex index) { return *hosts_[index]; }
   Network& network() { return network_; }
   const Network& network() const { return network_; }
+  const EngineRules& etcd_rules() const { return options_.etcd; }
   const Tunables& tunables() const { return options_.tunables; }
   HostIndex IndexOf(NodeId id) const;
   // The box with this address; none: nobody lives there.
@@ -64,7 +69,9 @@ class World {
   // Runs until `done` holds, looking every `step`; false when `limit` passes first.
   bool RunUntilTrue(Duration limit, const std::function<bool()>& done, Duration step = 100ms);
   // Hands an input to the agent of a box, if one runs: what its sensors measured, say.
-  void Feed(HostIndex index, Input input) { Deliver(index, hosts_[index]->life, std::move(input)); }
+  void Feed(HostIndex index, BoxInput input) { Deliver(index, hosts_[index]->life, std::move(input)); }
+  // Answers an output of the agent that runs now, after its present step.
+  void Answer(HostIndex index, BoxInput input);
   // Calls `action` at `at`, as part of the world's course.
   void At(Time at, Action action);
   // A call from one agent to another gets through, and each takes the keys that the other one shows.
@@ -126,10 +133,11 @@ class World {
   };
 
   Now NowOf(const Host& host) const;
-  void Deliver(HostIndex index, std::uint32_t life, Input input);
-  void Step(Host& host, const Input& input);
+  void Deliver(HostIndex index, std::uint32_t life, BoxInput input);
+  void Step(Host& host, const BoxInput& input);
   void ArmTick(Host& host);
   void CarryOut(Host& host, Output& output);
+  void CarryOutEffect(Host& host, BoxOutput& output);
 
   void SendDatagramFrom(Host& host, SendDatagram& send);
   void AskLanFrom(Host& host);

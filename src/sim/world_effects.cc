@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/overloaded.h"
+#include "core/intent/keys.h"
 #include "sim/world.h"
 
 namespace hs::sim {
@@ -64,6 +65,25 @@ void World::CarryOut(Host& host, Output& output) {
                  [&](AskLan&) { AskLanFrom(host); },
              },
              output);
+}
+
+void World::CarryOutEffect(Host& host, BoxOutput& output) {
+  auto* store = std::get_if<StoreDocuments>(&output);
+  const auto* draw = std::get_if<DrawSecrets>(&output);
+  if (store == nullptr && draw == nullptr) return;
+  StoreDocuments work = store != nullptr ? std::move(*store) : StoreDocuments{};
+  for (const std::string& name : draw != nullptr ? draw->names : std::vector<std::string>()) {
+    SecretDoc secret{name, std::to_string(prng_.Next()), {}};
+    secret.mark.bytes[0] = static_cast<std::uint8_t>(1 + prng_.Below(255));
+    work.documents.emplace_back(SecretKey(name), std::move(secret));
+  }
+  At(now_,
+     [this, index = host.index, life = host.life, held = std::make_shared<StoreDocuments>(std::move(work))] {
+       if (hosts_[index]->life != life) return;
+       Write(index, std::move(held->documents), [this, index, id = held->id](const Result<Stamp>& written) {
+         if (id != 0) Answer(index, DocumentsStored{id, written ? "" : written.error().message});
+       });
+     });
 }
 
 void World::CheckDisk(HostIndex index, std::uint32_t life) {

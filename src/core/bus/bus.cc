@@ -19,6 +19,12 @@ std::optional<EngineState> StateOfServer(const EngineFacts& facts, const Seat& s
 
 }  // namespace
 
+bool HasListeners(const BusSettings& settings) {
+  return std::ranges::any_of(settings.stacks, [](const BusStack& stack) {
+    return std::ranges::any_of(stack.users, &BusUser::events);
+  });
+}
+
 std::map<std::string, std::string> BusAccounts(const std::vector<BusStack>& stacks) {
   std::map<std::string, std::vector<const BusStack*>> on_network;
   std::vector<const BusStack*> by_age;

@@ -34,6 +34,15 @@ struct BusStack {
   friend bool operator==(const BusStack&, const BusStack&) = default;
 };
 
+struct BusSettings {
+  std::string secret;            // of the servers
+  std::vector<BusStack> stacks;  // with their secrets
+  friend bool operator==(const BusSettings&, const BusSettings&) = default;
+};
+
+// A service subscribes to the cluster's events.
+bool HasListeners(const BusSettings& settings);
+
 // By stack: the account of NATS in which its subjects are. Stacks that share a network, also by way of other stacks in
 // `stacks`, have one account. It is named after the oldest of them, so a new stack disconnects no client of an older one.
 std::map<std::string, std::string> BusAccounts(const std::vector<BusStack>& stacks);

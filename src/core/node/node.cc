@@ -23,13 +23,11 @@ Node::Node(const Tunables& tunables, BootState boot, Now now, const DiskStart* d
     : impl_(std::make_unique<Impl>(tunables, std::move(boot), now, disk)) {}
 Node::~Node() = default;
 Outputs Node::Step(Now now, const Input& input) { return impl_->Step(now, input); }
-bool Node::SayBox(Labels labels, std::vector<Condition> troubles) {
-  return impl_->SayBox(std::move(labels), std::move(troubles));
-}
 Time Node::NextDeadline() const { return impl_->NextDeadline(); }
 NodeView Node::View(Now now, DocumentsSeen* seen) const { return impl_->View(now, seen); }
 const MemberTable& Node::Members() const { return impl_->Members(); }
 const std::vector<DesiredService>& Node::Services() const { return impl_->Services(); }
+std::uint64_t Node::MemberChanges() const { return impl_->MemberChanges(); }
 const SteadyState& Node::Steady() const { return impl_->Steady(); }
 WallMs Node::MedianWall(Now now) const { return impl_->MedianWall(now); }
 std::uint64_t Node::IntentDigest() const { return impl_->IntentDigest(); }

@@ -36,15 +36,13 @@ class Node {
   Node& operator=(const Node&) = delete;
 
   Outputs Step(Now now, const Input& input);
-  // What this box has: all its labels, and what is wrong with it, in words. Returns whether that is news, which the next Step
-  // tells.
-  bool SayBox(Labels labels, std::vector<Condition> troubles);
   // When Step(now, Tick{}) is due next; may be in the past.
   Time NextDeadline() const;
 
   NodeView View(Now now, DocumentsSeen* seen = nullptr) const;
   // Parts of the view that need no copy; valid until the next Step.
   const MemberTable& Members() const;
+  std::uint64_t MemberChanges() const;  // rises with each change of a member's state or metadata
   const std::vector<DesiredService>& Services() const;
   const SteadyState& Steady() const;  // as last judged: a moment old during a burst of news
   WallMs MedianWall(Now now) const;   // the members' median clock
@@ -65,8 +63,6 @@ class Node {
   EngineFacts FactsOf(Engine engine) const;
   // The services with `x-singleton: fence` of which this box has a replica, running or not; sorted.
   std::vector<std::string> FencedServices() const;
-  // Which of them may start. Returns whether that is news, which the next Step acts on.
-  bool SayFences(std::vector<FenceHold> holds);
   // More than half of the boxes that count are here.
   bool InGreaterPart() const;
   // As this node supervises them: a replica that waits for its volume to be read in serves here, but not in the report.

@@ -7,7 +7,6 @@
 namespace hs {
 
 std::vector<std::string> Node::FencedServices() const { return impl_->FencedServices(); }
-bool Node::SayFences(std::vector<FenceHold> holds) { return impl_->SayFences(std::move(holds)); }
 
 std::vector<std::string> Node::Impl::FencedServices() const {
   std::set<std::string> names;
@@ -18,10 +17,9 @@ std::vector<std::string> Node::Impl::FencedServices() const {
   return {names.begin(), names.end()};
 }
 
-bool Node::Impl::SayFences(std::vector<FenceHold> holds) {
-  if (holds == fences_) return false;
-  fences_ = std::move(holds);
-  return dirty_.statuses = true;
+void Node::Impl::Apply(const FencesSeen& input) {
+  fences_ = input.holds;
+  dirty_.statuses = true;
 }
 
 // Empty: nothing of the fence keeps it from starting. The lease is the box's, so its replicas take turns.

@@ -56,7 +56,6 @@ class Node::Impl {
   Impl(const Tunables& tunables, BootState boot, Now now, const DiskStart* disk);
 
   Outputs Step(Now now, const Input& input);
-  bool SayBox(Labels labels, std::vector<Condition> troubles);
   Time NextDeadline() const;
   NodeView View(Now now, DocumentsSeen* seen) const;
   const Document* FindDocument(const std::string& key) const;
@@ -67,6 +66,7 @@ class Node::Impl {
   const std::vector<ServiceLevel>& Levels() const;
   std::vector<MetricTarget> MetricTargets() const;
   const MemberTable& Members() const { return membership_.members(); }
+  std::uint64_t MemberChanges() const { return member_changes_; }
   const std::vector<DesiredService>& Services() const { return wanted_.services(); }
   const SteadyState& Steady() const { return steady_; }
   WallMs MedianWall(Now now) const { return intent_.MedianNow(now.wall_ms); }
@@ -86,7 +86,6 @@ class Node::Impl {
   std::vector<ReplicaStatus> OwnReplicas() const { return supervisor_.statuses(); }
   EngineFacts FactsOf(Engine engine) const;
   std::vector<std::string> FencedServices() const;
-  bool SayFences(std::vector<FenceHold> holds);
   const std::vector<MirrorOrder>& MirrorOrders() const { return mirror_orders_; }
   mirror::World MirrorWorld() const;
   std::string WhyMirrorBars(const std::string& volume) const {
@@ -134,8 +133,8 @@ class Node::Impl {
   void Apply(const SiteTroubles& input);
   void Apply(const MirrorsSeen& input);
   void Apply(const EnginesSeen& input);
-  void Apply(const BoxSeen& input) { SayBox(input.labels, input.troubles); }
-  void Apply(const FencesSeen& input) { SayFences(input.holds); }
+  void Apply(const BoxSeen& input);
+  void Apply(const FencesSeen& input);
   void Apply(const Happened& input) { Emit(input.decision); }
   void Apply(const LoadMeasured& input);
   void Apply(const LeaveRequested& input);
@@ -289,6 +288,7 @@ class Node::Impl {
   // Who is here, and how to reach them:
   Membership membership_;
   MemberNews member_news_;
+  std::uint64_t member_changes_ = 1;
   NameClaim name_;
   Routing routing_;
   Carrier carrier_;

@@ -240,7 +240,8 @@ void Node::Impl::Apply(const DoorStatus& input) {
   Emit({ok ? "door.ok" : "door.failed", meta_.name, ok ? "the door serves its table" : input.error});
 }
 
-bool Node::Impl::SayBox(Labels labels, std::vector<Condition> troubles) {
+void Node::Impl::Apply(const BoxSeen& input) {
+  Labels labels = input.labels;
   if (shutdown_.IsAsked()) labels = WithShutdown(std::move(labels));
   if (claim_) labels = WithStartRank(std::move(labels), claim_->rank());
   const bool relabelled = labels != meta_.labels;
@@ -250,14 +251,13 @@ bool Node::Impl::SayBox(Labels labels, std::vector<Condition> troubles) {
     meta_.labels = std::move(labels);
     AsMember(Membership::SetMeta{meta_});
   }
-  if (troubles == box_troubles_) return news;
-  const auto before = std::exchange(box_troubles_, std::move(troubles));
+  if (input.troubles == box_troubles_) return;
+  const auto before = std::exchange(box_troubles_, input.troubles);
   dirty_.statuses = true;
   for (const Condition& trouble : box_troubles_) {
     if (std::ranges::find(before, trouble) == before.end())
       Emit({"node.trouble", meta_.name, trouble.message});
   }
-  return true;
 }
 
 void Node::Impl::Apply(const Unreadable& input) {

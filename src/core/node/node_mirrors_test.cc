@@ -18,7 +18,7 @@ class NodeMirrors : public NodeFixture {
   // Box 0 cannot mirror. `writer_` runs the service, and `follower_` is in step.
   void Begin(const ServiceSpec& db = Mirrored()) {
     GrowTo(3);
-    for (const int i : {1, 2}) node(i).SayBox({{kMirrorLabel, kMirrorLabelValue}}, {});
+    for (const int i : {1, 2}) Hand(i, BoxSeen{{{kMirrorLabel, kMirrorLabelValue}}});
     Run(2s);
     Deploy(0, {db});
     ASSERT_TRUE(RunUntil([&] { return !node(0).MirrorOrders().empty(); }, 10s));

@@ -38,8 +38,7 @@ class NodeRevisions : public NodeFixture {
   void GrantLeases() {
     for (int i = 0; i < 3; ++i) {
       if (node(i).FencedServices().empty()) continue;
-      node(i).SayFences({{.service = "db", .allows_start = true}});
-      Hand(i, Tick{});
+      Hand(i, FencesSeen{{{.service = "db", .allows_start = true}}});
     }
     Run(1s);
   }

@@ -60,7 +60,7 @@ TEST_F(NodeVolumes, ABoxThatIsBackAloneAsksTheOthersFirstAndNotForEver) {
 
 TEST_F(NodeVolumes, ANewVolumeIsMadeWhereItsServiceHasItsDevice) {
   GrowTo(3);
-  for (int i = 0; i < 3; ++i) node(i).SayBox({}, {});
+  for (int i = 0; i < 3; ++i) Hand(i, BoxSeen{});
   ServiceSpec db = Database();
   db.container.emplace().devices = {{"/dev/radio", "/dev/radio", ""}};
   Deploy(0, {db});
@@ -75,8 +75,7 @@ TEST_F(NodeVolumes, ANewVolumeIsMadeWhereItsServiceHasItsDevice) {
   EXPECT_EQ(Starter(), -1);
   EXPECT_FALSE(PlaceKnownTo(0)) << "no box has the device yet";
   const int home = (first + 1) % 3;
-  node(home).SayBox({{"devices", "radio"}}, {});
-  Hand(home, Tick{});
+  Hand(home, BoxSeen{{{"devices", "radio"}}});
   ASSERT_TRUE(RunUntil([&] { return Starter() >= 0; }, 30s));
   EXPECT_EQ(Starter(), home);
   EXPECT_EQ(PlaceKnownTo(0), IdOf(home));

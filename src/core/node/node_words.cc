@@ -53,6 +53,7 @@ void Node::Impl::Reach(const RoutingInput& input) {
 void Node::Impl::On(const Membership::MemberChanged& change) {
   const auto& [before, after, cause, first_hand] = change;
   dirty_.members = members_moved_ = true;
+  ++member_changes_;
   if (formats_.Concerns(before ? &*before : nullptr, after)) dirty_.versions = true;
   ways_.MembersChanged();
   if (map_.Note(membership_.members(), before, after)) words_.Stale();

@@ -10,7 +10,6 @@
 #include <utility>
 
 #include "core/door/door_table.h"
-#include "core/intent/box_labels.h"
 #include "core/intent/closed_ports.h"
 #include "core/intent/keys.h"
 #include "core/intent/start_notes.h"
@@ -91,7 +90,6 @@ Agent::~Agent() {
   lan_.reset();
   joins_.reset();
   telemetry_.reset();
-  sites_.reset();
   door_.reset();
   one_offs_.reset();
   loads_.reset();
@@ -200,11 +198,7 @@ Result<void> Agent::StartNode(Entry entry, StoreContent content) {
   door_config.worker = FindWorkerUser();
   door_config.node = identity_.node.Hex();
   door_ = std::make_unique<HaproxyDoor>(
-      loop_, door_config,
-      [this](const DoorStatus& status) {
-        door_down_ = status.down;
-        Feed(status);
-      },
+      loop_, door_config, [this](const DoorStatus& status) { Feed(status); },
       [this](const std::string& server) {
         // All of a removed stack are idle at the same look.
         if (const auto id = ReplicaOf(server))
@@ -222,12 +216,8 @@ Result<void> Agent::StartNode(Entry entry, StoreContent content) {
   sense_.emplace(directory_.path());
   for (const std::string& words : sense_->Missing()) Log("load: {}", words);
 
-  MakeBus();
-  StartAddresses(content.documents);
+  bus_ = std::make_unique<BusHost>(DataPath(), identity_.node);
   MemberMeta meta = MakeMeta(*ports);
-  // From the first message on: work that needs such a label would leave a box without it.
-  const auto note = std::ranges::find(content.documents, LabelNoteKey(identity_.node), &Document::key);
-  if (note != content.documents.end()) meta.labels = WithGivenLabels(meta.labels, LabelsOfNote(&*note));
   const Result<std::uint16_t> names_port = StartNames(door_config, *ports);
   if (!names_port) return std::unexpected(names_port.error());
   meta.inbound_names = *names_port;
@@ -244,7 +234,6 @@ Result<void> Agent::StartNode(Entry entry, StoreContent content) {
   AdoptSeededVolumes(directory_.path(), content.documents);
   volumes_ = MakeVolumeHandler(content.documents);
   copies_ = std::make_unique<BackupIo>(loop_, HandsForCopies());
-  backups_ = std::make_unique<BoxBackups>(identity_.node);
   trials_ = std::make_unique<TrialRunner>(loop_, HostForTrials());
   loads_ = std::make_unique<DumpLoader>(loop_);
   BootState boot;
@@ -286,10 +275,10 @@ Result<void> Agent::StartNode(Entry entry, StoreContent content) {
   boot.asks_lan = options_.discovery;
   boot.seed = RandomU64();
   const DiskStart start = KeepDiskStart(directory_, identity_, boot.documents);
-  node_ = std::make_unique<Node>(options_.tunables, std::move(boot), ReadClocks(), &start);
-  StartSites();
+  const BoxBoot parts = MakeParts(boot.documents);
+  box_ = std::make_unique<Box>(options_.tunables, std::move(boot), parts, facts_, ReadClocks(), &start);
+  node_ = &box_->node();
   StartNotify();
-  StartEngines();
   return {};
 }
 
@@ -450,7 +439,7 @@ Result<void> Agent::Run() {
   OnSignal();
   boost::asio::post(loop_, [this] {
     Feed(Tick{});
-    LookAtBus();
+    TellBox();
     SettleFormat();
     for (std::string& words : std::exchange(unreadable_, {}))
       Feed(Unreadable{identity_.node, std::move(words)});
@@ -486,8 +475,9 @@ void Agent::ArmFootprint(Duration wait) {
 
 // ------------------------------------------------------------------------------------------------ loop
 
-void Agent::Feed(Input input) {
-  if (std::holds_alternative<BundleReady>(input) || std::holds_alternative<Persisted>(input)) UnpackLater();
+void Agent::Feed(BoxInput input) {
+  const Input* news = std::get_if<Input>(&input);
+  if (std::get_if<BundleReady>(news) != nullptr || std::get_if<Persisted>(news) != nullptr) UnpackLater();
   inputs_.push_back(std::move(input));
   if (feeding_) return;  // an output of the step under way caused it
   feeding_ = true;
@@ -496,18 +486,16 @@ void Agent::Feed(Input input) {
     inputs_.push_front(BoxSlept{});
   }
   while (!inputs_.empty()) {
-    const Input next = std::move(inputs_.front());
+    const BoxInput next = std::move(inputs_.front());
     inputs_.pop_front();
-    for (Output& output : node_->Step(ReadClocks(), next)) CarryOut(output);
+    for (BoxOutput& output : box_->Step(ReadClocks(), next)) CarryOut(output);
   }
   feeding_ = false;
   ArmTimer();
-  ArmAddresses();
-  ArmEngines();
 }
 
 void Agent::ArmTimer() {
-  const Time due = node_->NextDeadline();
+  const Time due = box_->NextDeadline();
   if (due == timer_at_) return;
   timer_at_ = due;
   timer_armed_ = ReadClocks().mono;

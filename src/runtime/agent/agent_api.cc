@@ -92,7 +92,7 @@ NodeView Agent::Glance() {
 
 void Agent::Write(std::vector<std::pair<std::string, DocumentBody>> documents, std::string author,
                   std::function<void(Result<Stamp>)> done) {
-  bus_->AddSecrets(documents);
+  AddBusSecrets(*node_, ReadClocks(), documents);
   // A deploy brings all secrets of its file as text. One with the same text is not written again: `secret ls` says when it
   // changed. What comes sealed is written always: after a change of keys only the seal is another one.
   std::set<std::string> same;

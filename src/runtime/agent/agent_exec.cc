@@ -152,7 +152,7 @@ void Agent::LookAtOneOffs() {
       const VolumeDoc* place = PlaceOfVolume(*node_, volume);
       if (place == nullptr || place->box != identity_.node || place->state != VolumeState::kHere)
         return fmt::format("its volume {} is no longer on its box", volume);
-      if (std::string why = WhyMirrorEnds(volume); !why.empty()) return why;
+      if (std::string why = box_->mirrors().WhyUsersEnd(volume); !why.empty()) return why;
     }
     return {};
   });

@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "core/intent/bonds.h"
-#include "core/intent/box_labels.h"
 #include "core/intent/closed_ports.h"
 #include "core/intent/keys.h"
 #include "core/intent/mirror_notes.h"
@@ -16,7 +15,7 @@
 #include "core/model/places.h"
 #include "core/model/shim_port.h"
 #include "runtime/agent/agent_impl.h"
-#include "runtime/bus/bus_host.h"
+#include "runtime/agent/tunnel_program.h"
 #include "runtime/container/config.h"
 #include "runtime/crypto/secret_box.h"
 #include "runtime/volumes/home_marks.h"
@@ -73,13 +72,11 @@ Labels Agent::OwnLabels() {
     labels[kOneOffVolumesLabel] = std::move(used);
   labels.erase(kMirrorLabel);
   if (CanKeepMirrors()) labels[kMirrorLabel] = kMirrorLabelValue;
-  if (!floating_->label().empty()) labels[kAddressLabel] = floating_->label();
   labels.erase(kShimPortLabel);
   if (const Endpoint shims = processes_ ? processes_->ShimPort() : Endpoint{};
       shims.port != 0 && shims.ip == advertised_.ip)
     labels[kShimPortLabel] = std::to_string(shims.port);
-  if (node_ == nullptr) return labels;
-  return WithGivenLabels(std::move(labels), LabelsOfNote(node_->FindDocument(LabelNoteKey(identity_.node))));
+  return labels;
 }
 
 void Agent::LookAtDevices() {
@@ -97,11 +94,8 @@ void Agent::TellBox() {
   std::ranges::move(names_->network()->Troubles(), std::back_inserter(troubles));
   for (const std::string& problem : devices_.problems())
     troubles.push_back({problem, {ReasonCode::kDeviceFile}});
-  if (!bus_->trouble().empty()) troubles.push_back(bus_->trouble());
   if (!surveyor_.trouble().empty()) troubles.push_back({surveyor_.trouble(), {ReasonCode::kDiskLow}});
-  troubles.insert(troubles.end(), floating_->troubles().begin(), floating_->troubles().end());
-  std::ranges::move(MirrorTroubles(), std::back_inserter(troubles));
-  if (node_->SayBox(std::move(labels), std::move(troubles))) Feed(Tick{});
+  Feed(BoxSeen{std::move(labels), std::move(troubles)});
 }
 
 ProcessHostOptions Agent::HostingOf(const MemberMeta& meta) {
@@ -143,7 +137,10 @@ ProcessHostOptions Agent::HostingOf(const MemberMeta& meta) {
   hosting.unpack_layer = unpacking(&BundleStore::UnpackLayer);
   hosting.detach = [network = names_->network()](ReplicaId id) { network->Detach(id); };
   hosting.reachable = [this](const std::string& service) { return door_->Serves(service); };
-  hosting.admits = [this](const ServiceSpec& spec) { return bus_->Admits(ReadClocks().mono, spec); };
+  hosting.admits = [this](const ServiceSpec& spec) {
+    if (spec.bus) streams_->LookUnlessRunning();  // for the front that the last try has asked for
+    return bus_->Admits(ReadClocks().mono, *box_, spec);
+  };
   hosting.variables = [this](const ServiceSpec& spec) { return bus_->VariablesOf(spec); };
   hosting.attach = [network = names_->network(), open_bus = bus_->FrontOpener()](
                        ReplicaId id, const ServiceSpec& spec,
@@ -192,9 +189,7 @@ std::unique_ptr<VolumeHandler> Agent::MakeVolumeHandler(const std::vector<Docume
   };
   hands.load = [this](const std::string& volume, const std::filesystem::path& draft,
                       std::shared_ptr<ByteSink> out) { return LoadDump(volume, draft, std::move(out)); };
-  hands.kept = [this](const std::string& volume, const std::string& kept) {
-    StepBackups(VolumeKept{volume, kept});
-  };
+  hands.kept = [this](const std::string& volume, const std::string& kept) { Feed(VolumeKept{volume, kept}); };
   hands.place = [this](const std::string& name) {
     const Document* document = node_->FindDocument(VolumeKey(name));
     const auto* volume = document == nullptr ? nullptr : std::get_if<VolumeDoc>(&document->body);

@@ -12,9 +12,8 @@
 #include <set>
 #include <string>
 
+#include "core/box/box.h"
 #include "core/membership/address_watch.h"
-#include "core/node/box_backups.h"
-#include "core/node/node.h"
 #include "core/observation/history.h"
 #include "runtime/address/address_host.h"
 #include "runtime/agent/clock.h"
@@ -28,16 +27,19 @@
 #include "runtime/backup/trial_runner.h"
 #include "runtime/backup/verb_runner.h"
 #include "runtime/bundle/bundle.h"
-#include "runtime/certificates/certificate_renewer.h"
+#include "runtime/bus/bus_host.h"
+#include "runtime/certificates/certificate_orders.h"
 #include "runtime/container/devices.h"
 #include "runtime/crypto/data_dir.h"
 #include "runtime/door/door.h"
 #include "runtime/door/telemetry.h"
+#include "runtime/engines/engine_host.h"
 #include "runtime/exec/one_offs.h"
 #include "runtime/http/backend.h"
 #include "runtime/http/client.h"
 #include "runtime/http/server.h"
 #include "runtime/logs/log_pruner.h"
+#include "runtime/mirror/agent/mirror_program.h"
 #include "runtime/network/port_guard.h"
 #include "runtime/network/service_names.h"
 #include "runtime/paste/paste_handler.h"
@@ -61,9 +63,7 @@
 
 namespace hs {
 
-class EngineHost;
 class TunnelProgram;
-class BusHost;
 class CallTelemetry;
 
 class Agent : public ApiBackend {
@@ -115,6 +115,36 @@ class Agent : public ApiBackend {
   void FetchFrom(NodeId node, std::string target, std::shared_ptr<ByteSink> sink) override;
 
  private:
+  // agent_facts.cc
+  class Facts final : public BoxFacts {
+   public:
+    explicit Facts(Agent& agent) : agent_(agent) {}
+    std::vector<std::string> Folders() const override;
+    bool HasContent(const std::string& volume) const override;
+    bool IsGone(const std::string& volume, const Stamp& stamp) const override;
+    std::vector<std::string> Users(const std::string& volume) const override;
+    bool IsCopied(const std::string& volume) const override;
+    bool IsInUse(const std::string& volume) const override;
+    bool IsLinked(const std::string& volume, const std::string& mirror) const override;
+    std::string MirrorLack() const override { return agent_.mirrors_.lack; }
+    std::uint32_t ClusterBoxes() const override;
+    Result<std::string> Open(const SecretDoc& secret) const override;
+    Result<CertificateClerk::Span> SpanOf(const std::string& pem, const std::string& host) const override;
+    std::string Thumbprint(const std::string& account_key) const override;
+
+   private:
+    Agent& agent_;
+  };
+  struct Mirrors {
+    std::unique_ptr<MirrorProgram> program;
+    std::optional<std::map<std::string, std::string>> links;  // as they are on the disk; none: not known
+    std::string link_error;
+    std::string lack;  // why this box cannot keep a side of a mirror
+    std::optional<Time> lack_seen;
+  };
+
+  std::filesystem::path DataPath() const { return std::filesystem::absolute(directory_.path()); }
+
   // ---- start (agent.cc)
   Result<void> OpenSockets();
   Result<void> StartNode(Entry entry, StoreContent content);
@@ -133,7 +163,7 @@ class Agent : public ApiBackend {
   void OnSignal();
 
   // ---- loop (agent.cc)
-  void Feed(Input input);
+  void Feed(BoxInput input);
   void ArmTimer();
   void ArmSense();
   void ArmFootprint(Duration wait);
@@ -147,7 +177,8 @@ class Agent : public ApiBackend {
   void TakeLoad(const std::vector<ServiceLoad>& doors, const MetricReader::Round& metrics);
 
   // ---- outputs (agent_outputs.cc)
-  void CarryOut(Output& output);
+  void CarryOut(BoxOutput& output);
+  void Do(Output& output);
   void Do(SendDatagram& output);
   void Do(SendLink& output);
   void Do(HoldLinks& output);
@@ -166,7 +197,7 @@ class Agent : public ApiBackend {
   void Do(ProbeReplica& output) { processes_->Probe(output); }
   void Do(FetchBundle& output);
   void Do(DropBundle& output);
-  void Do(DropVolume& output);
+  void Do(DropVolume& output) { volumes_->Drop(output.name, output.erase); }
   void Do(ApplyDoor& output);
   void Do(Reply& output);
   void Do(EmitEvent& output);
@@ -179,9 +210,7 @@ class Agent : public ApiBackend {
   void TellWays();
   void Renumber(ReplicaId id);
   void ApplyDoorTable();
-  void StartSites();
   void StartNotify();
-  void SettleSites();
   Endpoint PortOf(NodeId node, TunnelService service) const;
   bool IsMember(TlsStream& stream, NodeId node) const;
   std::vector<Endpoint> WhereToJoin();
@@ -204,28 +233,34 @@ class Agent : public ApiBackend {
   DataWorld LookAtWorld();
   // ---- streams of engines (agent_streams.cc)
   void StartStreams();
-  // ---- the bus (agent_bus.cc)
-  void MakeBus();
-  void LookAtBus();
-  // ---- copies of volumes (agent_copies.cc)
+  // ---- outputs of the box's other parts (agent_parts.cc)
+  BoxBoot MakeParts(const std::vector<Document>& documents);
+  void Do(StoreDocuments& output);
+  void Do(DrawSecrets& output);
+  void Do(LookAtAddresses& output);
+  void Do(KeepAddresses& output);
+  void Do(FollowEngine& output) { engines_->Do(output); }
+  void Do(WriteFence& output) { engines_->Do(output); }
+  void Do(CallFence& output) { engines_->Do(output); }
+  void Do(ForgetFence& output) { engines_->Do(output); }
+  void Do(ServeBus& output);
   CopyHands HandsForCopies();
-  void LookAtCopies();
-  void StepBackups(const BoxBackups::Input& input);
-  void KeepFormer(const std::string& volume);
-  void RenewLeases();
-  // ---- mirrored volumes (agent_mirrors.cc)
-  struct Mirrors;
-  Mirrors& OwnMirrors();
+  void Do(BackupTask& output) { copies_->Start(output); }
+  void Do(DropDraft& output) { copies_->Drop(output.role); }
+  // After a failure the folder stays as it is. No service uses it, and a later look finds it again.
+  void Do(KeepFormerVolume& output) { (void)copies_->KeepFormer(output.volume); }
+  void Do(MarkVolumeHome& output);
+  void Do(CompareFolder& output);
+  void Do(RenewLeases& output);
   void StartMirrors();
-  void StopMirrors(std::function<void()> done);
-  void LookAtMirrors();
   bool CanKeepMirrors();
-  std::vector<Condition> MirrorTroubles();
-  bool IsVolumeInUse(const std::string& volume) const;
-  Result<void> LinkMirrors();
-  // Why nothing may begin to use the volume here, and why what uses it has to end; empty: there is no reason.
+  void Do(LinkMirrors& output);
+  void Do(SweepMirrorFolders& output);
+  // Why nothing may begin to use the volume here; empty: there is no reason.
   std::string WhyMirrorBars(const std::string& volume);
-  std::string WhyMirrorEnds(const std::string& volume);
+  void Do(SecureDoor& output) { door_->Secure(std::move(output.sites)); }
+  void Do(RequestCertificate& output) { orders_->Do(output); }
+  void Do(TryDnsProvider& output) { orders_->Do(output); }
   // ---- tests and restores of backups (agent_trials.cc)
   const DesiredService* ServiceWithCopiesOf(const std::string& volume) const;
   TrialOrder OrderOfTrial(const ServiceSpec& spec, const std::string& volume);
@@ -245,16 +280,6 @@ class Agent : public ApiBackend {
   Labels OwnLabels();
   void LookAtDevices();
   void TellBox();
-  // ---- floating addresses (agent_addresses.cc)
-  void StartAddresses(const std::vector<Document>& documents);
-  void ArmAddresses();
-  void SetAddressTimer(Time due);
-  void StepAddresses();
-  // ---- etcd, the bus and fences (agent_engines.cc)
-  void StartEngines();
-  void ArmEngines();
-  void SetEngineTimer(Time due);
-  void CloseEngines();
   // ---- layers of images (agent_layers.cc)
   void UnpackLater();
   void UnpackImages();
@@ -278,8 +303,10 @@ class Agent : public ApiBackend {
   bool ends_soon_ = false;  // and starts again, with other keys
   std::shared_ptr<TlsContext> tls_;
 
-  std::unique_ptr<Node> node_;
-  DocumentsSeen documents_;  // all requests share them
+  Facts facts_{*this};
+  std::unique_ptr<Box> box_;
+  const Node* node_ = nullptr;  // of `box_`
+  DocumentsSeen documents_;     // all requests share them
   std::unique_ptr<Store> store_;
   std::unique_ptr<GossipSocket> gossip_;
   std::unique_ptr<LinkHost> links_;
@@ -301,25 +328,17 @@ class Agent : public ApiBackend {
   Time devices_seen_{};
   std::uint64_t devices_asked_ = 0;  // digest of the documents that ask for them
   std::unique_ptr<BackupIo> copies_;
-  std::unique_ptr<BoxBackups> backups_;
   int trial_looks_ = 0;
   std::unique_ptr<TrialRunner> trials_;
   std::unique_ptr<DumpLoader> loads_;
   std::unique_ptr<BackupVerbRunner> backup_verbs_;  // made at its first use, since it has threads
   std::unique_ptr<HaproxyDoor> door_;
-  bool door_down_ = false;  // as it was told last
   bool door_has_services_ = false;
   std::optional<AddressHost> floating_;
-  boost::asio::steady_timer floating_timer_{loop_};
-  Time floating_at_ = kNever;
-  std::shared_ptr<EngineHost> engines_;
-  boost::asio::steady_timer engines_timer_{loop_};
-  Time engines_at_ = kNever;
-  std::uint64_t engines_digest_ = 0;  // of the documents at the last look
+  std::unique_ptr<EngineHost> engines_;
   std::unique_ptr<Notifier> notify_;
   std::unique_ptr<PasteHandler> pasted_;
-  std::unique_ptr<CertificateRenewer> sites_;
-  std::vector<Condition> site_problems_;
+  std::optional<CertificateOrders> orders_;
   std::unique_ptr<ServiceNames> names_;
   std::shared_ptr<CallTelemetry> calls_;
   std::shared_ptr<const CallTotalsByPair> call_totals_;
@@ -329,13 +348,13 @@ class Agent : public ApiBackend {
   std::unique_ptr<HttpServer> http_;
   std::unique_ptr<DataProgram> data_;
   std::shared_ptr<TunnelProgram> streams_;
-  std::shared_ptr<BusHost> bus_;
-  std::shared_ptr<Mirrors> mirrors_;
+  std::unique_ptr<BusHost> bus_;
+  Mirrors mirrors_;
   DataWorld world_;  // as it was told last
   std::uint64_t world_digest_ = 0;
   Time world_read_{};
 
-  std::deque<Input> inputs_;
+  std::deque<BoxInput> inputs_;
   bool feeding_ = false;
   Duration asleep_ = TimeAsleep();
   boost::asio::steady_timer timer_{loop_};

@@ -23,7 +23,11 @@ constexpr Duration kSavePeersPause = 100ms;
 
 }  // namespace
 
-void Agent::CarryOut(Output& output) {
+void Agent::CarryOut(BoxOutput& output) {
+  std::visit([this](auto& value) { Do(value); }, output);
+}
+
+void Agent::Do(Output& output) {
   std::visit([this](auto& value) { Do(value); }, output);
 }
 
@@ -56,7 +60,6 @@ void Agent::Do(Persist& output) {
     const DiskFault fault = FaultIn(why);
     Feed(PersistFailed{id, why, fault == DiskFault::kNone ? DiskFault::kFailing : fault});
   };
-  for (const Document& document : output.documents) floating_->Note(document);
   Format format = kFormatFirst;
   for (const Document& document : output.documents) format = std::max(format, FormatOf(document.body));
   if (format > identity_.format) {
@@ -151,9 +154,8 @@ void Agent::EndWithBox() {
 
 // Unlike after a signal, the door goes as well.
 void Agent::Do(Gone& output) {
-  floating_->Close();
   if (output.error.empty() && IsShuttingDown(*node_->Members().at(identity_.node).meta)) {
-    boost::asio::post(loop_, [this] { StopMirrors([this] { EndWithBox(); }); });
+    boost::asio::post(loop_, [this] { mirrors_.program->Shutdown([this] { EndWithBox(); }); });
     return;
   }
   if (!output.error.empty()) {
@@ -163,7 +165,7 @@ void Agent::Do(Gone& output) {
                                              "(or empty this one) and --join TOKEN");
   }
   const auto end = [this] {
-    CloseEngines();
+    engines_->Close();
     guard_->Remove();
     door_->Shutdown([this] {
       names_->Shutdown([this] {
@@ -177,7 +179,7 @@ void Agent::Do(Gone& output) {
       });
     });
   };
-  boost::asio::post(loop_, [this, end] { StopMirrors(end); });
+  boost::asio::post(loop_, [this, end] { mirrors_.program->Shutdown(end); });
 }
 
 void Agent::Do(AskLan&) {
@@ -228,16 +230,6 @@ class BundleSink : public ByteSink {
 }  // namespace
 
 // At once, since a fetch of the same bundle may follow.
-void Agent::Do(DropVolume& output) {
-  if (output.erase) LookAtMirrors();
-  const Document* document = node_->FindDocument(VolumeKey(output.name));
-  const auto* volume = document == nullptr ? nullptr : std::get_if<VolumeDoc>(&document->body);
-  const bool moves = volumes_->IsCopied(output.name);
-  if (volume != nullptr && (!volume->copy.empty() || (!output.erase && !moves)))
-    return KeepFormer(output.name);
-  volumes_->Drop(output.name, output.erase);
-}
-
 void Agent::Do(DropBundle& output) {
   if (const auto removed = bundles_->Remove(output.digest); !removed)
     Log("bundle {} could not be removed: {}", output.digest.Short(), removed.error().message);

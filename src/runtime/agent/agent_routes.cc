@@ -10,6 +10,7 @@
 #include "runtime/agent/log.h"
 #include "runtime/agent/tunnel_program.h"
 #include "runtime/crypto/secret_box.h"
+#include "runtime/crypto/site_certificate.h"
 
 namespace hs {
 
@@ -100,28 +101,6 @@ void Agent::Do(UseDetours& output) {
   for (const NodeId& peer : dialing_out) links_->GiveUpDials(peer);
 }
 
-void Agent::StartSites() {
-  CertificateRenewer::Cluster cluster;
-  cluster.find = [this](const std::string& name) -> const SecretDoc* {
-    const Document* document = node_->FindDocument(SecretKey(name));
-    return document == nullptr ? nullptr : std::get_if<SecretDoc>(&document->body);
-  };
-  cluster.open = [this](const SecretDoc& secret) { return OpenSecret(SecretsOf(identity_), secret); };
-  cluster.keep = [this](const std::string& name, std::string text, std::function<void(std::string)> done) {
-    Write({{SecretKey(name), SecretDoc{name, std::move(text), {}}}}, "",
-          [name, done = std::move(done)](const Result<Stamp>& written) {
-            if (!written) Log("the secret {} could not be kept: {}", name, written.error().message);
-            done(written ? "" : "it could not be stored: " + written.error().message);
-          });
-  };
-  sites_ = std::make_unique<CertificateRenewer>(loop_, directory_.PathOf("acme"), options_.acme_server,
-                                                std::move(cluster), [this](DoorSites sites) {
-                                                  if (sites.problems != site_problems_)
-                                                    Feed(SiteTroubles{site_problems_ = sites.problems});
-                                                  door_->Secure(std::move(sites));
-                                                });
-}
-
 ApiResponse Agent::Certificates() {
   return CertificatesShown(
       View(), [this](const SecretDoc& secret, const std::string& host) -> Result<CertificateDates> {
@@ -151,13 +130,6 @@ void Agent::StartNotify() {
       });
 }
 
-void Agent::SettleSites() {
-  if (sites_ == nullptr) return;
-  const Now now = ReadClocks();
-  sites_->Step(now.mono, node_->MedianWall(now), door_table_,
-               node_->following().controller == identity_.node);
-}
-
 void Agent::Do(UseLines& output) { own_lines_->Keep(output.relays); }
 
 void Agent::Do(ApplyDoor& output) {
@@ -185,7 +157,6 @@ void Agent::ApplyDoorTable() {
       server.names_port = names.port;
     }
   }
-  SettleSites();
   TellWays();
   names_->Apply(table);
   table = ForDoor(std::move(table), door_endpoint_.port);

@@ -104,8 +104,8 @@ void Agent::ArmSense() {
     if (surveyor_.Look(ReadClocks().mono)) devices_seen_ = {};  // its trouble is told with theirs
     log_pruner_.Look(ReadClocks().mono);
     LookAtDevices();
-    LookAtCopies();
-    LookAtMirrors();
+    copies_->Beat();
+    Feed(Pulse{});
     LookAtOneOffs();
     LookAtTrials();
     KeepSocket();
@@ -137,7 +137,6 @@ void Agent::MeasureLoad(Time due) {
   const Time now = ReadClocks().mono;
   lag_.Ran(due, due, now);
   CheckDisk(false);
-  SettleSites();
   LocalLoad load = sense_->Measure(now, processes_->Running());
   load.agent.lag_max_s = ToSeconds(lag_.Take());
   if (load.interval_s > 0) {

@@ -1,4 +1,4 @@
-// Carries out what core/node/box_backups.h decides: runs `by` and `back`, moves backups between this box and their places,
+// Carries out what core/box/box_backups.h decides: runs `by` and `back`, moves backups between this box and their places,
 // and renames the folders of volumes. It decides nothing.
 //
 // Files of a running service are never copied: the service writes a dump itself, or stands still while they are packed.

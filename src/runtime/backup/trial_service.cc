@@ -36,6 +36,8 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr Duration kTrialProbePause = 500ms;
+constexpr Duration kRecoveryWait = 30s;
+constexpr Duration kRecoveryPause = 2s;
 constexpr std::size_t kTrialLinesShown = 10;
 
 // Runs a program that reads the copy.
@@ -144,7 +146,13 @@ class TrialReplica {
     if (!backup) return std::unexpected(backup.error());
     const auto by = host_.ExecRequest(order_.id, WithPipefail(plan.by, PipeFailure::kFailsScript), "", false);
     if (!by) return std::unexpected(by.error());
-    const auto again = MeasureTrialResult(*by);
+    // A server that was killed at the end of its grace period listens while it recovers, and refuses clients.
+    const Time limit = MonotonicNow() + kRecoveryWait;
+    Result<DumpMeter> again = MeasureTrialResult(*by);
+    while (!again && ended_.empty() && MonotonicNow() < limit) {
+      loop_.run_for(kRecoveryPause);
+      again = MeasureTrialResult(*by);
+    }
     if (!again) return std::unexpected(again.error());
     return ProveRestore(*backup, *again);
   }

@@ -4,15 +4,12 @@
 
 #include <algorithm>
 
-#include "core/intent/bus_notes.h"
-#include "core/node/bus_facts.h"
+#include "core/intent/keys.h"
 #include "runtime/crypto/primitives.h"
 
 namespace hs {
 namespace {
 
-constexpr Duration kBusReadInterval = 1s;
-constexpr Duration kSecretWait = 5s;  // for a secret that may be on its way, before another one is drawn
 constexpr Duration kAdmitWait = 30s;
 constexpr Duration kOutageWait = 10s;  // of a replica for a bus that was open
 constexpr Duration kLoginWait = 2s;
@@ -25,106 +22,42 @@ bool UsesBus(const StackSpec& revision) { return std::ranges::any_of(revision.se
 
 }  // namespace
 
-BusHost::BusHost(const std::string& data_dir, NodeId self, Hands hands)
-    : data_dir_(data_dir),
-      self_(self),
-      hands_(std::move(hands)),
-      shared_(std::make_shared<BusShared>(data_dir, self)) {}
-
-std::unique_ptr<EngineDriver> BusHost::MakeDriver() const {
-  return std::make_unique<NatsDriver>(data_dir_, self_, shared_);
-}
-
-const SecretDoc* BusHost::FindNote(const std::string& name) const {
-  const Document* document = hands_.find(SecretKey(name));
-  return document == nullptr ? nullptr : std::get_if<SecretDoc>(&document->body);
+SecretDoc DrawBusSecret(const std::string& name, WallMs now) {
+  return {name, fmt::format("{:016} {}", now, Base64UrlOf(RandomBytes(32))), {}};
 }
 
 // In front, since the last document of a write gives its answer.
-void BusHost::AddMissing(const std::string& stack, Writes& writes) const {
-  for (const std::string& name : {BusSecretOf(stack), std::string(kBusSecret)}) {
-    const std::string key = SecretKey(name);
-    if (FindNote(name) != nullptr || std::ranges::count(writes, key, &Writes::value_type::first) > 0)
-      continue;
-    const std::string text = fmt::format("{:016} {}", hands_.wall(), Base64UrlOf(RandomBytes(32)));
-    writes.emplace(writes.begin(), key, SecretDoc{name, text, {}});
-  }
-}
-
-void BusHost::AddSecrets(Writes& writes) const {
+void AddBusSecrets(const Node& node, Now now, Writes& writes) {
   std::set<std::string> stacks;
   for (const auto& [key, body] : writes) {
     const auto* revision = std::get_if<StackSpec>(&body);
     if (revision != nullptr && UsesBus(*revision)) stacks.insert(revision->name);
   }
-  for (const std::string& stack : stacks) AddMissing(stack, writes);
+  for (const std::string& stack : stacks) {
+    for (const std::string& name : MissingBusSecrets(node.AllDocuments(), stack)) {
+      if (std::ranges::count(writes, SecretKey(name), &Writes::value_type::first) == 0)
+        writes.emplace(writes.begin(), SecretKey(name), DrawBusSecret(name, node.MedianWall(now)));
+    }
+  }
 }
 
-// A secret that is missing or cannot be opened stays as it was known.
-void BusHost::ReadSettings(Time now, const NodeView& view, bool decides) {
-  const auto text_of = [this](const std::string& name, const std::string& before) {
-    const SecretDoc* note = FindNote(name);
-    return note == nullptr ? before : hands_.open(*note).value_or(before);
-  };
-  BusSettings settings{text_of(kBusSecret, settings_.secret), BusStacksOf(view)};
-  Writes missing;
-  for (BusStack& stack : settings.stacks) {
-    const auto before = std::ranges::find(settings_.stacks, stack.name, &BusStack::name);
-    stack.secret = text_of(BusSecretOf(stack.name), before == settings_.stacks.end() ? "" : before->secret);
-    AddMissing(stack.name, missing);
-  }
-  // One side of a cut removed the stack, and the other side deployed it again.
-  lacking_since_ = missing.empty() ? kNever : std::min(lacking_since_, now);
-  if (decides && lacking_since_ != kNever && now - lacking_since_ > kSecretWait) {
-    lacking_since_ = kNever;
-    hands_.write(std::move(missing));
-  }
-  std::erase_if(settings.stacks, [](const BusStack& stack) { return stack.secret.empty(); });
-  settings_ = std::move(settings);
-  const std::lock_guard lock(shared_->mutex);
-  if (!settings_.secret.empty()) shared_->settings = settings_;
+BusHost::BusHost(const std::string& data_dir, NodeId self)
+    : data_dir_(data_dir), self_(self), shared_(std::make_shared<BusShared>(data_dir, self)) {}
+
+std::unique_ptr<EngineDriver> BusHost::MakeDriver() const {
+  return std::make_unique<NatsDriver>(data_dir_, self_, shared_);
 }
 
-void BusHost::Look(Time now) {
-  const bool changed = std::exchange(digest_, hands_.digest()) != hands_.digest();
-  const auto asks = [](const DesiredService& service) { return service.spec.bus; };
-  if (!in_use_ && !(changed && std::ranges::any_of(hands_.services(), asks))) return;
-  hands_.need_tunnel();
-  const bool reads = changed || now >= next_read_;
-  if (!reads && !reporting_.follows_events()) return;
-  const NodeView view = hands_.view();
-  EngineFacts facts = hands_.facts();
-  if (reads) {
-    next_read_ = now + kBusReadInterval;
-    ReadSettings(now, view, facts.decides);
-  }
-  if (facts.need.empty()) facts.need = Need();
-  in_use_ = IsAtWork(facts);
-  standing_ = StandingOf(kBusRules, facts);
-  const auto unable = [](const EngineBox& box) {
-    return box.status && box.status->why_code == ReasonCode::kProgramMissing;
-  };
-  no_box_able_ = !facts.boxes.empty() && std::ranges::all_of(facts.boxes, unable);
-  const EngineBox* own = BoxOf(facts, self_);
-  const auto serving = std::ranges::count(standing_.members, true, &EngineHealth::Place::serves);
-  const bool is_short =
-      standing_.needed && std::cmp_less(serving, kBusRules.members) &&
-      std::cmp_less(std::ranges::count_if(facts.boxes, std::not_fn(unable)), kBusRules.members);
-  trouble_ = is_short && own != nullptr && unable(*own)
-                 ? fmt::format("the bus needs a server on this box, and {}", kNatsMissing)
-                 : "";
-  const bool has_server = std::ranges::count(standing_.members, self_, &EngineHealth::Place::box) > 0;
-  reporting_.Look(view, settings_, has_server, BusReporter(facts) == self_);
+void BusHost::Serve(Now now, const Node& node, ServeBus serve) {
+  settings_ = std::move(serve.settings);
+  if (const std::lock_guard lock(shared_->mutex); !settings_.secret.empty()) shared_->settings = settings_;
+  reporting_.Look(node.View(now), settings_, serve.has_server, serve.reports);
   for (auto it = admissions_.begin(); it != admissions_.end();) {
     Admission& admission = it->second;
-    const bool idle = now - admission.asked > kAskedPause;
+    const bool idle = now.mono - admission.asked > kAskedPause;
     if (idle) admission.call.Take();
     it = idle && !admission.call.busy() ? admissions_.erase(it) : std::next(it);
   }
-}
-
-std::string BusHost::Need() const {
-  return settings_.stacks.empty() ? "" : settings_.stacks.front().users.front().service + " uses the bus";
 }
 
 std::optional<BusLogin> BusHost::LoginOf(const std::string& service, bool listener) const {
@@ -159,11 +92,11 @@ bool BusHost::Prove(Time now, const std::string& service, Admission& admission) 
   return false;
 }
 
-Result<void> BusHost::Admits(Time now, const ServiceSpec& spec) {
+Result<void> BusHost::Admits(Time now, const Box& box, const ServiceSpec& spec) {
   if (!spec.bus) return {};
-  if (digest_ != hands_.digest()) Look(now);
+  const EngineHealth& health = box.bus().health();
   const auto is_it = [&](const DesiredService& service) { return service.spec.name == spec.name; };
-  if (std::ranges::none_of(hands_.services(), is_it) && !LoginOf(spec.name))
+  if (std::ranges::none_of(box.node().Services(), is_it) && !LoginOf(spec.name))
     return BadInput("the service was removed");
   Admission& admission = admissions_[spec.name];
   if (now - std::exchange(admission.asked, now) > kAskedPause) admission.since = now;
@@ -173,10 +106,10 @@ Result<void> BusHost::Admits(Time now, const ServiceSpec& spec) {
   }
   const Duration waited = now - std::min(admission.since, now);
   // The service may have other work, and its client connects when the bus is back.
-  if (standing_.generation != 0 && waited > kOutageWait && LoginOf(spec.name)) return {};
-  const bool gives_up = waited > kAdmitWait || (no_box_able_ && standing_.generation == 0);
+  if (health.generation != 0 && waited > kOutageWait && LoginOf(spec.name)) return {};
+  const bool gives_up = waited > kAdmitWait || (box.bus().no_box_able() && health.generation == 0);
   return Fail(gives_up ? Reaction::kFixInput : Reaction::kRetryLater,
-              "it cannot reach the bus: " + (standing_.why.empty() ? admission.why : standing_.why));
+              "it cannot reach the bus: " + (health.why.empty() ? admission.why : health.why));
 }
 
 std::map<std::string, std::string> BusHost::VariablesOf(const ServiceSpec& spec) const {

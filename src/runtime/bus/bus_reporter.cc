@@ -11,12 +11,6 @@ namespace {
 
 constexpr Duration kPublishWait = 2s;
 
-bool HasListeners(const BusSettings& settings) {
-  return std::ranges::any_of(settings.stacks, [](const BusStack& stack) {
-    return std::ranges::any_of(stack.users, &BusUser::events);
-  });
-}
-
 }  // namespace
 
 void BusReporting::Look(const NodeView& view, const BusSettings& settings, bool has_server, bool reports) {

@@ -9,8 +9,8 @@
 
 #include "api/logs/event_tail.h"
 #include "runtime/bus/nats_config.h"
+#include "runtime/bus/side_call.h"
 #include "runtime/bus/subject_counter.h"
-#include "runtime/engines/side_call.h"
 
 namespace hs {
 
@@ -20,7 +20,6 @@ class BusReporting {
   void Look(const NodeView& view, const BusSettings& settings, bool has_server, bool reports);
   // Once a second: `metric` of each service whose subject was counted since the last call. Sorted.
   std::vector<ServiceLoad> TakeLoads();
-  bool follows_events() const { return tail_.has_value(); }
 
  private:
   void Publish(const std::string& address, const BusLogin& login);

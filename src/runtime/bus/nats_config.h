@@ -23,12 +23,6 @@ BusAddresses BusAddressesOf(NodeId self);
 // Where the tunnel of `self` leads to the route port of `peer`.
 std::string BusRouteAddress(NodeId self, NodeId peer);
 
-struct BusSettings {
-  std::string secret;            // of the servers
-  std::vector<BusStack> stacks;  // with their secrets
-  friend bool operator==(const BusSettings&, const BusSettings&) = default;
-};
-
 BusLogin LoginOfService(const BusStack& stack, const std::string& service);
 // May subscribe to the cluster's events, which are in an account of their own, and do nothing else.
 BusLogin LoginOfListener(const BusStack& stack, const std::string& service);

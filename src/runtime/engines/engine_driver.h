@@ -1,6 +1,6 @@
 // What is particular to one governed engine: its program, its files, and how its members are asked.
 //
-// engine_host.h steps the life cycle and calls the driver, one call at a time, off the agent's loop. A call may block for a few
+// engine_host.h calls the driver, one call at a time, off the agent's loop. A call may block for a few
 // seconds. Destroying a driver leaves its member running, and the next driver adopts it.
 #pragma once
 
@@ -14,16 +14,14 @@ namespace hs {
 class EngineDriver {
  public:
   struct Seen {
-    EngineStatus status;                  // the host fills in `engine` and `knows`
+    EngineStatus status;                  // without `engine` and `knows`
     std::optional<EngineListing> listed;  // of an exclusive engine, where this node decides
     std::vector<Decision> decisions;
   };
 
   virtual ~EngineDriver() = default;
 
-  // Does this box's DutyOf (core/engines/life_cycle_member.h), and carries out `change`. It is called one to five times a second
-  // while the engine is needed, a roster is not over, or the last status named a generation; else once for each change of
-  // the rosters, and once after the agent's start if there are rosters.
+  // FollowEngine of core/box/contract.h. core/box/box_engines.h says how often it is called.
   virtual Seen Follow(const EngineFacts& facts, const std::optional<EngineChange>& change) = 0;
   // The box leaves the cluster: stops the member, and removes all that the driver made.
   virtual void Leave() = 0;

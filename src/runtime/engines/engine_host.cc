@@ -1,92 +1,99 @@
 #include "runtime/engines/engine_host.h"
 
-#include <algorithm>
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
-#include "core/intent/engine_notes.h"
+#include <algorithm>
+#include <boost/asio/post.hpp>
+#include <cerrno>
+#include <cstring>
+#include <utility>
+
+#include "runtime/agent/clock.h"
+#include "runtime/engines/etcd_driver.h"
+#include "runtime/engines/fence_file.h"
+#include "runtime/os/fd.h"
 
 namespace hs {
 namespace {
 
-constexpr Duration kRoundPauseBusy = 200ms;  // while members come or go
-constexpr Duration kRoundPause = 1s;
-constexpr Duration kFenceLook = 100ms;
+constexpr Duration kFenceCallTimeout = 4s;
+
+std::optional<FenceKey> CallForFence(EtcdClient& client, const CallFence& call) {
+  const std::string key = "fence/" + call.service;
+  const auto& expected = call.ask.expected;
+  const EtcdAnswer answer =
+      expected ? client.Swap(key, {.generation = expected->generation, .revision = expected->revision},
+                             call.ask.value, kFenceCallTimeout)
+               : client.Get(key, kFenceCallTimeout);
+  if (answer.outcome == EtcdOutcome::kUnknown || answer.outcome == EtcdOutcome::kNoEtcd) return std::nullopt;
+  return FenceKey{answer.generation, answer.revision, answer.value};
+}
+
+// Why it failed; empty: it did not.
+std::string WriteFenceFile(const std::filesystem::path& path, Time until) {
+  ::mkdir(path.parent_path().c_str(), 0700);
+  const std::string text =
+      fmt::format("{:020}\n", std::max<std::int64_t>(0, ToMs(until.time_since_epoch() - kMonotonicShift)));
+  const Fd file(::open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
+  if (file && ::pwrite(file.get(), text.data(), text.size(), 0) == static_cast<ssize_t>(text.size()))
+    return {};
+  return fmt::format("x-singleton: fence: {} cannot be written: {}", path.string(), std::strerror(errno));
+}
 
 }  // namespace
 
-void EngineHost::Add(EngineRules rules, std::unique_ptr<EngineDriver> driver) {
-  engines_.emplace_back(rules, std::move(driver));
+EngineHost::EngineHost(boost::asio::io_context& loop, std::string data_directory,
+                       std::unique_ptr<EngineDriver> bus, std::function<void(BoxInput)> answer)
+    : loop_(loop),
+      data_directory_(std::move(data_directory)),
+      answer_(std::move(answer)),
+      engines_{Governed{std::make_unique<EtcdDriver>(data_directory_)}, Governed{std::move(bus)}} {}
+
+// Where no thread can be made, the work runs here.
+std::future<void> EngineHost::Beside(std::function<BoxInput()> work) {
+  std::future<void> call =
+      std::async(std::launch::async | std::launch::deferred, [this, work = std::move(work)] {
+        boost::asio::post(loop_, [this, result = work()] { answer_(result); });
+      });
+  if (call.wait_for(0s) == std::future_status::deferred) call.wait();
+  return call;
 }
 
-bool EngineHost::IsActive(const Governed& engine) {
-  return IsAtWork(engine.facts) || (engine.status && engine.status->generation != 0);
-}
-
-void EngineHost::BeginRound(Now now, Governed& engine) {
-  const EngineFacts before = std::exchange(engine.facts, hands_.facts(engine.rules.engine));
-  if (before.rosters != engine.facts.rosters) engine.listed.reset();  // it may be older than they are
-  LifeCycle::Actions actions =
-      engine.cycle.Step(now, engine.facts, std::exchange(engine.listed, std::nullopt));
-  auto documents = RosterWrites(engine.rules.engine, actions.write, actions.forget);
-  engine.changed = !documents.empty() || actions.change || before.rosters != engine.facts.rosters;
-  if (!documents.empty()) {
-    engine.writing = true;
-    hands_.write(std::move(documents), [&engine] { engine.writing = false; });
-  }
-  for (Decision& decision : actions.decisions) hands_.feed(Happened{std::move(decision)});
-  const std::uint64_t mark = RostersMark(engine.facts.rosters);
-  if (std::exchange(engine.followed, mark) == mark && !IsActive(engine)) {
-    engine.status.reset();
-    return;
-  }
-  engine.call.Start([driver = engine.driver.get(), facts = engine.facts, change = actions.change] {
-    return driver->Follow(facts, change);
+void EngineHost::Do(FollowEngine& follow) {
+  if (closed_) return;
+  Governed& engine = engines_.at(static_cast<std::size_t>(follow.engine));
+  engine.call = Beside([driver = engine.driver.get(), order = std::move(follow)]() -> BoxInput {
+    EngineDriver::Seen seen = driver->Follow(order.facts, order.change);
+    return EngineFollowed{order.engine, std::move(seen.status), std::move(seen.listed),
+                          std::move(seen.decisions)};
   });
 }
 
-void EngineHost::EndRound(Time now, Governed& engine, EngineDriver::Seen seen) {
-  seen.status.engine = engine.rules.engine;
-  seen.status.knows = engine.followed;
-  engine.status = std::move(seen.status);
-  engine.listed = std::move(seen.listed);
-  if (!IsActive(engine)) engine.status.reset();
-  for (Decision& decision : seen.decisions) hands_.feed(Happened{std::move(decision)});
-  const Roster* live = LiveRoster(engine.facts.rosters);
-  const bool moves = live != nullptr && (live->phase == RosterPhase::kSeeding ||
-                                         !std::ranges::all_of(live->seats, &Seat::votes));
-  engine.next_round = now + (moves || engine.changed ? kRoundPauseBusy : kRoundPause);
+void EngineHost::Do(WriteFence& write) {
+  answer_(
+      FenceWritten{write.service, WriteFenceFile(FenceFile(data_directory_, write.service), write.until)});
 }
 
-void EngineHost::Step() {
-  next_step_ = kNever;
+void EngineHost::Do(CallFence& call) {
   if (closed_) return;
-  const Now now = hands_.now();
-  std::vector<EngineStatus> statuses;
-  for (Governed& engine : engines_) {
-    if (auto seen = engine.call.Take()) EndRound(now.mono, engine, *std::move(seen));
-    if (!engine.call.busy() && !engine.writing && (now.mono >= engine.next_round || !IsActive(engine)))
-      BeginRound(now, engine);
-    if (engine.call.busy() || engine.writing) {
-      next_step_ = std::min(next_step_, now.mono + kSideCallLook);
-    } else if (IsActive(engine)) {
-      next_step_ = std::min(next_step_, engine.next_round);
-    }
-    if (engine.status) statuses.push_back(*engine.status);
-  }
-  if (statuses != told_) hands_.feed(EnginesSeen{told_ = std::move(statuses)});
+  FenceClient& client = fences_.try_emplace(call.service, data_directory_).first->second;
+  client.call = Beside([&etcd = client.etcd, order = std::move(call)]() -> BoxInput {
+    return FenceCalled{order.service, CallForFence(etcd, order)};
+  });
+}
 
-  const std::vector<std::string> fenced = hands_.fenced();
-  if (fenced.empty() && fences_.idle()) return;
-  std::vector<Decision> decisions;
-  std::vector<FenceHold> holds = fences_.Step(hands_.now().mono, fenced, engines_.front().facts, decisions);
-  for (Decision& decision : decisions) hands_.feed(Happened{std::move(decision)});
-  hands_.say_fences(std::move(holds));
-  next_step_ = std::min(next_step_, now.mono + (fences_.busy() ? kSideCallLook : kFenceLook));
+void EngineHost::Do(ForgetFence& forget) {
+  ::unlink(FenceFile(data_directory_, forget.service).c_str());
+  fences_.erase(forget.service);
 }
 
 void EngineHost::Close() {
   closed_ = true;
   for (Governed& engine : engines_) {
-    engine.call.Wait();
+    if (engine.call.valid()) engine.call.wait();
     engine.driver->Leave();
   }
 }

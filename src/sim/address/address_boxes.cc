@@ -11,8 +11,7 @@ namespace {
 
 using DoorAnswer = AddressElection::DoorAnswer;
 
-constexpr Duration kAddressQuietStep = 100ms;
-constexpr Duration kAddressBusyStep = 15ms;
+constexpr Duration kKernelLook = 100ms;
 constexpr Duration kSilentDoorTime = 1200ms;
 constexpr Duration kRenewerTakesOver = 1s;
 
@@ -21,8 +20,7 @@ constexpr Duration kRenewerTakesOver = 1s;
 AddressBoxes::AddressBoxes(World& world, const IpAddress& ip, Prng prng, Hooks hooks)
     : world_(world), ip_(ip), prng_(prng), hooks_(std::move(hooks)), boxes_(world.size()) {
   world.Watch(this);
-  for (HostIndex index = 0; index < world.size(); ++index)
-    world.At(world.now() + prng_.Between(1ms, kAddressQuietStep), [this, index] { Tick(index); });
+  EachLook();
 }
 
 bool AddressBoxes::DoorAnswers(HostIndex index) const {
@@ -30,93 +28,80 @@ bool AddressBoxes::DoorAnswers(HostIndex index) const {
   return host.powered && !host.killed_whole && world_.now() >= boxes_[index].door_down_until;
 }
 
-void AddressBoxes::OnStarted(Time, const Host& host) { StepAgent(host.index, true); }
-
-void AddressBoxes::Tick(HostIndex index) {
+bool AddressBoxes::IsLeaving(HostIndex index) const {
   const Host& host = world_.host(index);
-  if (host.Thinking()) {
-    StepAgent(index, false);
-  } else {
-    StepKernel(index);
-  }
-  NoteFirstWord(index);
-  const Box& box = boxes_[index];
-  const bool busy = host.Thinking() && box.election && box.election->IsBusy();
-  world_.At(world_.now() + (busy ? kAddressBusyStep : kAddressQuietStep), [this, index] { Tick(index); });
+  if (!host.Running()) return false;
+  const Document* drain = host.node->FindDocument(DrainKey(host.disk.node));
+  return (drain != nullptr && !drain->IsTombstone()) ||
+         IsShuttingDown(*host.node->Members().at(host.disk.node).meta);
 }
 
-// The next agent begins with this metadata, so its first word claims what the kernel has.
-void AddressBoxes::NoteFirstWord(HostIndex index) {
-  const Box& box = boxes_[index];
-  const AddressClaim claim{.state = box.term ? ClaimState::kHolding : ClaimState::kStarting,
-                           .term = box.term.value_or(0)};
-  AppendClaim(world_.host(index).meta.labels[kAddressLabel] = "", ip_, claim);
+std::optional<AddressClaim> AddressBoxes::ClaimOn(HostIndex index) const {
+  const Host& host = world_.host(index);
+  return host.Running() ? ClaimOf(host.node->Members().at(host.disk.node).meta->labels, ip_) : std::nullopt;
+}
+
+void AddressBoxes::OnBoot(const Host& host, BoxBoot& boot) {
+  StepKernel(host.index);
+  Box& box = boxes_[host.index];
+  box.heard.reset();
+  box.door.reset();
+  box.command_ends = kNever;
+  std::vector<Document> documents;
+  for (const auto& [key, document] : host.disk.documents) documents.push_back(document);
+  boot.addresses = Look(host.index, AddressesAmong(documents));
+}
+
+void AddressBoxes::OnOutput(Time, const Host& host, const Output& output) {
+  const auto* emit = std::get_if<EmitEvent>(&output);
+  if (emit != nullptr && emit->event.kind == "address.taken") hooks_.takes(host.index, emit->event.cause);
+}
+
+void AddressBoxes::OnEffect(Time now, const Host& host, const BoxOutput& output) {
+  if (const auto* look = std::get_if<LookAtAddresses>(&output))
+    world_.Answer(host.index, Look(host.index, look->addresses));
+  const auto* keep = std::get_if<KeepAddresses>(&output);
+  if (keep == nullptr) return;
+  Box& box = boxes_[host.index];
+  box.term = keep->rows.empty() ? std::nullopt : keep->rows.front().term;
+  box.renewer = box.term.has_value();
+  box.renewed = now;
+  if (keep->rows.empty()) return;
+  CarryOut(host.index, keep->rows.front());
+  world_.Answer(host.index, AddressesKept{});
+}
+
+void AddressBoxes::EachLook() {
+  for (HostIndex index = 0; index < world_.size(); ++index) {
+    if (!world_.host(index).Thinking()) StepKernel(index);
+  }
+  world_.At(world_.now() + kKernelLook, [this] { EachLook(); });
 }
 
 void AddressBoxes::StepKernel(HostIndex index) {
   const Host& host = world_.host(index);
   Box& box = boxes_[index];
-  if (host.node == nullptr) box.election.reset();
-  if (!host.powered || host.killed_whole) box.renewer = false;
+  const bool lost_power = std::exchange(box.power_losses, host.power_losses) != host.power_losses;
+  if (lost_power || host.killed_whole) box.renewer = false;
   if (box.renewer && !DoorAnswers(index)) box.term.reset();
   if (box.renewer) box.renewed = std::max(box.renewed, world_.now() - kRenewerTakesOver);
-  if (!host.powered || world_.now() - box.renewed > kAddressLifetime) box.term.reset();
+  if (lost_power || world_.now() - box.renewed > kAddressLifetime) box.term.reset();
 }
 
-AddressElection::Input AddressBoxes::InputOf(HostIndex index, const FloatingAddress& address, bool first) {
-  const Host& host = world_.host(index);
-  const Time now = world_.now();
+AddressesSeen AddressBoxes::Look(HostIndex index, const std::vector<FloatingAddress>& addresses) {
+  AddressesSeen seen{.door_refuses = !DoorAnswers(index), .door_has_services = true};
+  if (addresses.empty()) return seen;
   Box& box = boxes_[index];
-  AddressElection::Input input{.address = address};
-  if (now - host.born < world_.tunables().start_patience) input.ability = ClaimState::kStarting;
-  if (first) return input;
-  if (!DoorAnswers(index)) input.ability = ClaimState::kDoorDown;
-  const Document* drain = host.node->FindDocument(DrainKey(host.disk.node));
-  input.leaving = box.leaving = (drain != nullptr && !drain->IsTombstone()) ||
-                                IsShuttingDown(*host.node->Members().at(host.disk.node).meta);
-  input.greater_part = host.node->InGreaterPart();
-  for (const auto& [id, member] : host.node->Members()) {
-    if (id != host.disk.node)
-      input.peers.push_back(
-          {id, member.meta->name, member.state, member.state_since, ClaimOf(member.meta->labels, ip_)});
-  }
-  input.heard = std::exchange(box.heard, std::nullopt);
-  if (now >= box.door_at) input.door = std::exchange(box.door, std::nullopt);
-  if (now >= box.command_ends) {
+  AddressSeen& row = seen.rows.emplace_back(AddressSeen{.address = addresses.front(), .term = box.term});
+  row.heard = std::exchange(box.heard, std::nullopt);
+  if (world_.now() >= box.door_at) row.door = std::exchange(box.door, std::nullopt);
+  if (world_.now() >= box.command_ends) {
     box.command_ends = kNever;
-    input.command_end =
+    row.command_end =
         prng_.Chance(0.8) ? Result<void>() : Fail(Reaction::kRetryLater, "the provider is busy");
-    if (input.command_end->has_value()) provider_ = index;
+    if (row.command_end->has_value()) provider_ = index;
   }
-  return input;
-}
-
-void AddressBoxes::StepAgent(HostIndex index, bool first) {
-  Host& host = world_.host(index);
-  Box& box = boxes_[index];
-  const Document* note = host.node->FindDocument(SecretKey(AddressNoteName(ip_)));
-  const auto address = note == nullptr ? std::nullopt : ReadAddressNote(*note);
-  if (!address) {
-    box = {.door_down_until = box.door_down_until};
-    return;
-  }
-  if (!box.election || box.life != host.life) {
-    box = {.life = host.life, .term = box.term, .door_down_until = box.door_down_until};
-    box.election.emplace(host.disk.node, host.born, box.term);
-  }
-  const AddressElection::Actions actions = box.election->Step(world_.now(), InputOf(index, *address, first));
-  const AddressClaim claim = box.election->claim();
-  box.term = claim.Holds() ? std::optional(claim.term) : std::nullopt;
-  box.renewer = claim.Holds();
-  box.renewed = world_.now();
-  CarryOut(index, *address, actions);
-  Labels labels = host.meta.labels;
-  AppendClaim(labels[kAddressLabel] = "", ip_, claim);
-  if (host.node->SayBox(std::move(labels), {}) && !first) world_.Feed(index, hs::Tick{});
-  for (const Decision& decision : actions.decisions) {
-    if (decision.kind == "address.taken") hooks_.takes(index, decision.cause);
-    if (!first) world_.Feed(index, Happened{decision});
-  }
+  return seen;
 }
 
 std::optional<HostIndex> AddressBoxes::WhoAnswers(HostIndex asker) const {
@@ -128,30 +113,29 @@ std::optional<HostIndex> AddressBoxes::WhoAnswers(HostIndex asker) const {
   return std::nullopt;
 }
 
-void AddressBoxes::CarryOut(HostIndex index, const FloatingAddress& address,
-                            const AddressElection::Actions& actions) {
+void AddressBoxes::CarryOut(HostIndex index, const AddressWork& work) {
   Box& box = boxes_[index];
   const Time now = world_.now();
-  for (HostIndex other = 0; actions.announce && other < boxes_.size(); ++other) {
+  for (HostIndex other = 0; work.announce && other < boxes_.size(); ++other) {
     if (other == index || !world_.network().Open(index, other)) continue;
     Box& hearer = boxes_[other];
     hearer.heard = {world_.host(index).meta.name};
     if (!world_.host(other).Thinking() && hearer.renewer) hearer.term.reset();
   }
-  const std::optional<HostIndex> answers =
-      actions.probe || actions.ask_door ? WhoAnswers(index) : std::nullopt;
-  if (actions.probe && answers) box.heard = {world_.host(*answers).meta.name};
-  if (actions.ask_door) {
+  const std::optional<HostIndex> answers = work.probe || work.ask_door ? WhoAnswers(index) : std::nullopt;
+  if (work.probe && answers) box.heard = {world_.host(*answers).meta.name};
+  if (work.ask_door) {
     // With a provider the holder's own address is asked, else the floating one.
-    const std::optional<HostIndex> door = address.has_command ? world_.IndexOf(actions.ask_door) : answers;
+    const std::optional<HostIndex> door =
+        work.address.has_command ? world_.IndexAt(work.ask_door.ip) : answers;
     const bool reached = door && world_.host(*door).powered && world_.network().OpenBothWays(index, *door);
     box.door = !reached             ? DoorAnswer::kSilent
                : DoorAnswers(*door) ? DoorAnswer::kAnswers
                                     : DoorAnswer::kRefuses;
     box.door_at = reached ? now : now + kSilentDoorTime;
   }
-  if (!box.election->AwaitsCommand()) box.command_ends = kNever;
-  if (!actions.run_command) return;
+  if (!work.awaits_command) box.command_ends = kNever;
+  if (!work.command) return;
   box.command_ends = now + prng_.Between(50ms, 2s);
   hooks_.runs_command(index);
 }

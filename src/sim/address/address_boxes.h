@@ -1,6 +1,6 @@
-// One floating address on the simulated boxes: what runtime/address does around core/address, with a kernel, a door and a provider.
+// One floating address on the simulated boxes: carries out the work of each Box, with a kernel, a door and a provider.
 //
-// The kernel has the address while the election holds it. Without an agent the renewer keeps it until the door fails or another
+// The kernel has the address while the Box holds it. Without an agent the renewer keeps it until the door fails or another
 // machine announces it. Announcements and probes cross every wire that is open; they take no detours.
 #pragma once
 
@@ -17,13 +17,11 @@ namespace hs::sim {
 class AddressBoxes : public Watcher {
  public:
   struct Box {
-    std::optional<AddressElection> election;  // of the agent that runs
-    std::uint32_t life = 0;                   // of that agent
-    std::optional<std::uint32_t> term;        // the kernel has the address
+    std::optional<std::uint32_t> term;  // the kernel has the address
     Time renewed{};
     bool renewer = false;
     Time door_down_until{};
-    bool leaving = false;
+    std::uint32_t power_losses = 0;
 
     // On their way to the election.
     std::optional<AddressElection::Heard> heard;
@@ -39,21 +37,25 @@ class AddressBoxes : public Watcher {
   // Watches the world from now on. The address counts on a box once it has its note.
   AddressBoxes(World& world, const IpAddress& ip, Prng prng, Hooks hooks);
 
-  void OnStarted(Time now, const Host& host) override;
+  void OnBoot(const Host& host, BoxBoot& boot) override;
+  void OnOutput(Time now, const Host& host, const Output& output) override;
+  void OnEffect(Time now, const Host& host, const BoxOutput& output) override;
 
   const Box& box(HostIndex index) const { return boxes_[index]; }
   bool DoorAnswers(HostIndex index) const;
+  // Its agent knows that the box is drained or shuts down.
+  bool IsLeaving(HostIndex index) const;
+  // As its agent publishes it.
+  std::optional<AddressClaim> ClaimOn(HostIndex index) const;
   void FailDoor(HostIndex index, Time until) { boxes_[index].door_down_until = until; }
   // The box of the last command that succeeded.
   std::optional<HostIndex> provider_routes_to() const { return provider_; }
 
  private:
-  void Tick(HostIndex index);
-  void StepAgent(HostIndex index, bool first);
+  void EachLook();
   void StepKernel(HostIndex index);
-  void NoteFirstWord(HostIndex index);
-  AddressElection::Input InputOf(HostIndex index, const FloatingAddress& address, bool first);
-  void CarryOut(HostIndex index, const FloatingAddress& address, const AddressElection::Actions& actions);
+  AddressesSeen Look(HostIndex index, const std::vector<FloatingAddress>& addresses);
+  void CarryOut(HostIndex index, const AddressWork& work);
   // Another box that has the address, and answers this one.
   std::optional<HostIndex> WhoAnswers(HostIndex asker) const;
 

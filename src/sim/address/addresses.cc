@@ -39,7 +39,8 @@ Addresses::Addresses(World& world, Ledger& ledger, Prng prng, bool has_command,
       thought_at_(world.size()),
       cut_at_(world.size() * world.size()) {
   const SecretDoc note = AddressNote(SimulatedAddress(has_command));
-  ledger.Write(0, {{SecretKey(note.name), note}});
+  const SecretDoc command{AddressCommandName(SimulatedAddress(has_command).ip), "route", note.mark};
+  ledger.Write(0, {{SecretKey(command.name), command}, {SecretKey(note.name), note}});
   Look();
 }
 
@@ -54,7 +55,7 @@ void Addresses::Look() {
   for (HostIndex index = 0; index < world_.size(); ++index) {
     const AddressBoxes::Box& box = boxes_.box(index);
     if (world_.host(index).Thinking()) thought_at_[index] = now;
-    if (!box.term || box.leaving || !boxes_.DoorAnswers(index) ||
+    if (!box.term || boxes_.IsLeaving(index) || !boxes_.DoorAnswers(index) ||
         now - thought_at_[index] > kAddressAgentAwayMax)
       unfit_at_[index] = now;
     for (HostIndex other = 0; other < world_.size(); ++other) {
@@ -72,7 +73,7 @@ void Addresses::CheckTake(HostIndex taker, const std::string& cause) {
         cut_at_[taker * world_.size() + holder] > calm_since)
       continue;
     // What has changed since the last look.
-    if (boxes_.box(holder).leaving || !boxes_.DoorAnswers(holder) ||
+    if (boxes_.IsLeaving(holder) || !boxes_.DoorAnswers(holder) ||
         !world_.network().OpenBothWays(taker, holder))
       continue;
     Violate(world_.host(taker).meta.name + " takes it from " + world_.host(holder).meta.name +
@@ -91,9 +92,8 @@ std::vector<HostIndex> Addresses::Holders() const {
 bool Addresses::IsSettled() const {
   const std::vector<HostIndex> holders = Holders();
   if (holders.size() != 1 || !boxes_.DoorAnswers(holders.front())) return false;
-  const AddressBoxes::Box& box = boxes_.box(holders.front());
-  if (!box.election || box.election->claim().state != ClaimState::kHolding || box.election->claim().untold)
-    return false;
+  const auto claim = boxes_.ClaimOn(holders.front());
+  if (!claim || claim->state != ClaimState::kHolding || claim->untold) return false;
   return !has_command_ || boxes_.provider_routes_to() == holders.front();
 }
 

@@ -14,14 +14,16 @@ constexpr Duration kBusQuiet = 30s;
 
 }  // namespace
 
-BusService::BusService(World& world, Ledger& ledger, EngineHosts& engines, Prng prng,
-                       std::map<std::string, std::uint64_t>& counts)
-    : world_(world), ledger_(ledger), engines_(engines), prng_(prng), counts_(counts), boxes_(world.size()) {
+BusService::BusService(World& world, Ledger& ledger, Prng prng, std::map<std::string, std::uint64_t>& counts)
+    : world_(world), ledger_(ledger), prng_(prng), counts_(counts), boxes_(world.size()) {
+  world.Watch(this);
   Write(0, true);
-  engines.Add(kBusRules, kBusLook,
-              [this](HostIndex host, const EngineFacts&, const std::optional<EngineChange>&) {
-                return EngineHosts::Seen{Follow(host), {}};
-              });
+}
+
+void BusService::OnEffect(Time /*now*/, const Host& host, const BoxOutput& output) {
+  const auto* follow = std::get_if<FollowEngine>(&output);
+  if (follow != nullptr && follow->engine == Engine::kBus)
+    world_.Answer(host.index, EngineFollowed{Engine::kBus, Follow(host.index)});
 }
 
 void BusService::Write(HostIndex host, bool deploys) {
@@ -62,10 +64,8 @@ bool BusService::Calls(HostIndex from, HostIndex to) const {
 
 EngineStatus BusService::Follow(HostIndex host) {
   BoxPart& box = boxes_[host];
-  if (box.life != world_.host(host).life) box = {.life = world_.host(host).life};
   const EngineFacts& facts = FactsOf(host);
-  EngineStatus status{
-      .engine = Engine::kBus, .state = EngineState::kIdle, .knows = RostersMark(facts.rosters)};
+  EngineStatus status{.state = EngineState::kIdle};
   const Roster* live = LiveRoster(facts.rosters);
   const Seat* seat = live == nullptr ? nullptr : SeatOf(*live, facts.self);
   if (seat == nullptr) {

@@ -18,15 +18,16 @@
 
 #include "core/bus/bus.h"
 #include "sim/checkers.h"
-#include "sim/engines/engine_hosts.h"
 
 namespace hs::sim {
 
-class BusService {
+class BusService : public Watcher {
  public:
   // `counts`: what was exercised, by name.
-  BusService(World& world, Ledger& ledger, EngineHosts& engines, Prng prng,
-             std::map<std::string, std::uint64_t>& counts);
+  BusService(World& world, Ledger& ledger, Prng prng, std::map<std::string, std::uint64_t>& counts);
+
+  void OnStarted(Time /*now*/, const Host& host) override { boxes_[host.index] = {}; }
+  void OnEffect(Time now, const Host& host, const BoxOutput& output) override;
 
   void Schedule(Time end);
   // Checks through `host`.
@@ -35,12 +36,11 @@ class BusService {
 
  private:
   struct BoxPart {
-    std::uint32_t life = 0;
     std::optional<BusRouteJudge> server;
     Time unrouted_until{};
   };
 
-  const EngineFacts& FactsOf(HostIndex host) const { return engines_.FactsOf(Engine::kBus, host); }
+  const EngineFacts& FactsOf(HostIndex host) const { return world_.host(host).FactsOf(Engine::kBus); }
   EngineStatus Follow(HostIndex host);
   bool Calls(HostIndex from, HostIndex to) const;
   void Write(HostIndex host, bool deploys);
@@ -48,7 +48,6 @@ class BusService {
 
   World& world_;
   Ledger& ledger_;
-  EngineHosts& engines_;
   Prng prng_;
   std::map<std::string, std::uint64_t>& counts_;
   std::vector<BoxPart> boxes_;

@@ -4,22 +4,19 @@
 #include "core/intent/keys.h"
 
 namespace hs::sim {
-namespace {
 
-constexpr Duration kEtcdRoundPause = 500ms;
+EngineRules RandomEtcdRules(Prng prng) {
+  EngineRules rules = kEtcdRules;
+  rules.replace_after = prng.Between(3s, 20s);
+  rules.linger = prng.Between(1s, 5s);
+  return rules;
+}
 
-}  // namespace
-
-EtcdCluster::EtcdCluster(World& world, Ledger& ledger, EngineHosts& engines, Prng prng)
-    : world_(world), ledger_(ledger), engines_(engines), prng_(prng), model_(world) {
-  // Shorter than the faults last, so that members are replaced and generations end among them.
-  rules_.replace_after = prng_.Between(3s, 20s);
-  rules_.linger = prng_.Between(1s, 5s);
+EtcdCluster::EtcdCluster(World& world, Ledger& ledger, Prng prng)
+    : world_(world), ledger_(ledger), prng_(prng), model_(world) {
   failed_changes_ = prng_.Chance(0.5) ? 0.3 * prng_.Unit() : 0;
-  engines.Add(rules_, kEtcdRoundPause,
-              [this](HostIndex host, const EngineFacts& facts, const std::optional<EngineChange>& change) {
-                return Follow(host, facts, change);
-              });
+  for (HostIndex i = 0; i < world.size(); ++i) ids_.insert(world.host(i).disk.node);
+  world.Watch(this);
 }
 
 void EtcdCluster::Report(const std::string& what) {
@@ -27,15 +24,16 @@ void EtcdCluster::Report(const std::string& what) {
     violations_.push_back(std::to_string(ToSeconds(world_.now().time_since_epoch()) - 3600) + " s: " + what);
 }
 
-EngineHosts::Seen EtcdCluster::Follow(HostIndex host, const EngineFacts& facts,
-                                      const std::optional<EngineChange>& change) {
-  ids_.insert(facts.self);
-  EngineHosts::Seen seen{model_.Follow(host, facts), {}};
-  if (change && !prng_.Chance(failed_changes_)) model_.Change(host, *change);
+void EtcdCluster::OnEffect(Time /*now*/, const Host& host, const BoxOutput& output) {
+  const auto* follow = std::get_if<FollowEngine>(&output);
+  if (follow == nullptr || follow->engine != Engine::kEtcd) return;
+  const EngineFacts& facts = follow->facts;
+  EngineFollowed followed{Engine::kEtcd, model_.Follow(host.index, facts)};
+  if (follow->change && !prng_.Chance(failed_changes_)) model_.Change(host.index, *follow->change);
   const Roster* open = OpenRoster(facts.rosters);
-  if (open != nullptr && facts.decides) seen.listed = model_.List(host, open->generation);
+  if (open != nullptr && facts.decides) followed.listed = model_.List(host.index, open->generation);
   if (model_.Deciders() > 1) Report("two generations of etcd can decide");
-  return seen;
+  world_.Answer(host.index, std::move(followed));
 }
 
 void EtcdCluster::Schedule(Time end) {
@@ -57,9 +55,9 @@ void EtcdCluster::Heal(HostIndex host) {
 }
 
 std::string EtcdCluster::WhyNotWhole(HostIndex host) const {
-  const EngineHealth standing = StandingOf(rules_, FactsOf(host));
+  const EngineHealth standing = StandingOf(world_.etcd_rules(), FactsOf(host));
   if (!standing.serves) return "etcd does not serve: " + standing.why;
-  if (!standing.warning.empty() || standing.members.size() != rules_.members)
+  if (!standing.warning.empty() || standing.members.size() != world_.etcd_rules().members)
     return "etcd is not whole: " + standing.warning;
   return {};
 }

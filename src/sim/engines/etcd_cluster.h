@@ -12,14 +12,19 @@
 #include <vector>
 
 #include "sim/checkers.h"
-#include "sim/engines/engine_hosts.h"
 #include "sim/engines/etcd_model.h"
 
 namespace hs::sim {
 
-class EtcdCluster {
+// Shorter than the faults last, so that members are replaced and generations end among them.
+EngineRules RandomEtcdRules(Prng prng);
+
+class EtcdCluster : public Watcher {
  public:
-  EtcdCluster(World& world, Ledger& ledger, EngineHosts& engines, Prng prng);
+  EtcdCluster(World& world, Ledger& ledger, Prng prng);
+
+  void OnStarted(Time /*now*/, const Host& host) override { ids_.insert(host.disk.node); }
+  void OnEffect(Time now, const Host& host, const BoxOutput& output) override;
 
   void Schedule(Time end);
   // Ends its faults, and removes the boxes that are gone through `host`.
@@ -30,19 +35,15 @@ class EtcdCluster {
   void AwaitEnd(Duration limit);
 
   EtcdModel& model() { return model_; }
-  const EngineFacts& FactsOf(HostIndex host) const { return engines_.FactsOf(Engine::kEtcd, host); }
+  const EngineFacts& FactsOf(HostIndex host) const { return world_.host(host).FactsOf(Engine::kEtcd); }
   const std::vector<std::string>& violations() const { return violations_; }
 
  private:
-  EngineHosts::Seen Follow(HostIndex host, const EngineFacts& facts,
-                           const std::optional<EngineChange>& change);
   void Report(const std::string& what);
 
   World& world_;
   Ledger& ledger_;
-  EngineHosts& engines_;
   Prng prng_;
-  EngineRules rules_ = kEtcdRules;
   EtcdModel model_;
   std::set<NodeId> ids_;  // that any box has had
   double failed_changes_ = 0;

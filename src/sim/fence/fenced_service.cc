@@ -14,9 +14,8 @@ constexpr Duration kFencedWriteTime = 5s;  // until a write is in force on all b
 
 }  // namespace
 
-FencedService::FencedService(World& world, Ledger& ledger, EtcdCluster& etcd, Prng prng,
-                             std::map<std::string, std::uint64_t>& counts)
-    : world_(world), ledger_(ledger), etcd_(etcd), prng_(prng), counts_(counts), boxes_(world.size()) {
+FencedService::FencedService(World& world, Ledger& ledger, EtcdCluster& etcd, Prng prng)
+    : world_(world), ledger_(ledger), etcd_(etcd), prng_(prng), boxes_(world.size()) {
   world.Watch(this);
   if (prng_.Chance(0.6)) Write(0, true);
   EachLook();
@@ -56,10 +55,7 @@ void FencedService::Act(Time end) {
 
 void FencedService::EachLook() {
   running_ = 0;
-  for (HostIndex host = 0; host < world_.size(); ++host) {
-    running_ += EndExpired(host);
-    if (world_.host(host).Thinking()) Lease(host);
-  }
+  for (HostIndex host = 0; host < world_.size(); ++host) running_ += EndExpired(host);
   if (running_ > 1) Report(std::string(kFencedName) + " runs " + std::to_string(running_) + " times");
   world_.At(world_.now() + kFencedLook, [this] { EachLook(); });
 }
@@ -83,36 +79,25 @@ std::size_t FencedService::EndExpired(HostIndex host) {
   return box.watched.size();
 }
 
-void FencedService::Lease(HostIndex host) {
-  Host& at = world_.host(host);
-  AgentPart& agent = boxes_[host].agent;
-  if (agent.life != at.life) agent = {.life = at.life};
-  const bool wanted = !at.node->FencedServices().empty();
-  if (!agent.lease && !wanted) return;
-  if (!agent.lease) agent.lease.emplace(at.disk.node, BootId{at.life});
-  const EngineFacts& facts = etcd_.FactsOf(host);
-  const Roster* open = OpenRoster(facts.rosters);
-  if (auto ask = agent.lease->Step(world_.now(), wanted, open)) {
-    const Duration there = prng_.Chance(lost_answers_) ? prng_.Between(1ms, 2s) : Duration(2ms);
-    const Duration back = prng_.Chance(lost_answers_) ? prng_.Between(1ms, 2s) : Duration(2ms);
-    world_.At(world_.now() + there, [this, host, &agent, life = at.life, back, ask = *std::move(ask),
-                                     generation = etcd_.model().Known(host)] {
-      std::optional<FenceKey> key = etcd_.model().Call(host, generation, ask);
-      if (prng_.Chance(lost_answers_)) key.reset();
-      world_.At(world_.now() + back, [this, &agent, life, key] {
-        if (agent.life == life) agent.lease->Answered(world_.now(), key);
-      });
-    });
+void FencedService::OnEffect(Time now, const Host& host, const BoxOutput& output) {
+  const HostIndex index = host.index;
+  if (const auto* write = std::get_if<WriteFence>(&output)) {
+    boxes_[index].until = write->until;
+    world_.Answer(index, FenceWritten{write->service, ""});
   }
-  boxes_[host].until = agent.lease->until().value_or(boxes_[host].until);
-  if (auto news = agent.lease->TakeNews(world_.now(), kFencedName, facts)) {
-    ++counts_["etcd: " + news->kind];
-    world_.Feed(host, Happened{*std::move(news)});
-  }
-  std::vector<FenceHold> holds;
-  if (wanted) holds.push_back(agent.lease->HoldOf(world_.now(), kFencedName, facts));
-  if (agent.lease->IsDone()) agent.lease.reset();
-  if (at.Thinking() && at.node->SayFences(std::move(holds))) world_.Feed(host, Tick{});
+  if (std::holds_alternative<ForgetFence>(output)) boxes_[index].until = {};
+  const auto* call = std::get_if<CallFence>(&output);
+  if (call == nullptr) return;
+  const Duration there = prng_.Chance(lost_answers_) ? prng_.Between(1ms, 2s) : Duration(2ms);
+  const Duration back = prng_.Chance(lost_answers_) ? prng_.Between(1ms, 2s) : Duration(2ms);
+  world_.At(now + there,
+            [this, index, life = host.life, back, ask = call->ask, generation = etcd_.model().Known(index)] {
+              std::optional<FenceKey> key = etcd_.model().Call(index, generation, ask);
+              if (prng_.Chance(lost_answers_)) key.reset();
+              world_.At(world_.now() + back, [this, index, life, key] {
+                if (world_.host(index).life == life) world_.Feed(index, FenceCalled{kFencedName, key});
+              });
+            });
 }
 
 std::string FencedService::WhyUnwell(HostIndex host) const {

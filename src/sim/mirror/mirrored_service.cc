@@ -28,7 +28,7 @@ MirroredService::MirroredService(World& world, Ledger& ledger, EtcdCluster& etcd
   for (HostIndex i = 0; i < world.size(); ++i) {
     Host& host = world.host(i);
     host.meta.labels[kMirrorLabel] = kMirrorLabelValue;
-    if (host.Thinking() && host.node->SayBox(host.meta.labels, {})) world.Feed(i, Tick{});
+    world.Feed(i, BoxSeen{host.meta.labels});
   }
   EachLook();
   Deploy(0, prng_.Chance(0.7));
@@ -114,7 +114,7 @@ void MirroredService::FindUsers(HostIndex host) {
     if (!process.alive || process.spec.name != kMirroredName) continue;
     if (auto known = before.extract(process.pid)) {
       box.users.insert(std::move(known));
-    } else if (at.Running() && !at.node->WhyMirrorBars(kMirroredVolume).empty()) {
+    } else if (at.Running() && !at.box->mirrors().WhyBarred(kMirroredVolume).empty()) {
       // The agent asks this before it makes the process.
       world_.At(world_.now(), [this, host, replica = id, pid = process.pid] {
         const auto& processes = world_.host(host).processes;
@@ -134,6 +134,9 @@ void MirroredService::FindUsers(HostIndex host) {
   }
   for (const auto& [pid, mirror] : before)
     if (mirror != nullptr) mirror->Close(host, kMirroredVolume);
+  std::set<std::string>& in_use = world_.host(host).facts.in_use;
+  in_use.clear();
+  if (!box.users.empty()) in_use.insert(kMirroredVolume);
 }
 
 void MirroredService::WriteRows(HostIndex host) {
@@ -161,8 +164,7 @@ void MirroredService::Exchange(HostIndex host) {
   for (const auto& [id, status] : box.statuses) statuses.push_back(status);
   if (statuses != box.heard) world_.Feed(host, MirrorsSeen{box.heard = std::move(statuses)});
   if (!at.Thinking()) return;
-  mirror::World next = at.node->MirrorWorld();
-  if (!box.users.empty()) next.in_use = {kMirroredVolume};
+  mirror::World next = at.box->mirrors().World();
   if (next == box.told) return;
   for (const MirrorOrder& order : next.orders) {
     std::unique_ptr<MirrorHosts>& mirror = mirrors_[order.id];

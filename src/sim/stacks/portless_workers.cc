@@ -17,7 +17,7 @@ PortlessWorkers::PortlessWorkers(World& world, Ledger& ledger, Prng prng,
   for (HostIndex i = 0; i < world.size(); ++i) {
     Host& host = world.host(i);
     host.meta.labels[kShimPortLabel] = std::to_string(i % 3 == 1 ? kOpenShimPort - 1 : kOpenShimPort);
-    if (host.Thinking() && host.node->SayBox(host.meta.labels, {})) world.Feed(i, Tick{});
+    world.Feed(i, BoxSeen{host.meta.labels});
   }
 }
 

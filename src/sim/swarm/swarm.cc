@@ -40,6 +40,7 @@ WorldOptions DrawWorld(std::uint64_t seed, const SwarmOptions& options, Prng& pr
   world.network.latency_min = prng.Between(50us, 500us);
   world.network.latency_max =
       world.network.latency_min + prng.Between(100us, prng.Chance(0.2) ? Duration(30ms) : Duration(2ms));
+  world.etcd = RandomEtcdRules(Prng(Mix64(seed ^ 0xe7cdULL)));
   if (Draws(seed, Feature::kZones)) world.zones = {"a", "b", "c"};
   if (Draws(seed, Feature::kRegions)) {
     Prng sizes = GeneratorOf(seed, Feature::kRegions);
@@ -61,6 +62,21 @@ class EventKeeper : public Watcher {
 
  private:
   std::vector<std::string>& events_;
+};
+
+// Counts the events of engines and fences, by engine and kind.
+class EngineEvents : public Watcher {
+ public:
+  explicit EngineEvents(std::map<std::string, std::uint64_t>& counts) : counts_(counts) {}
+  void OnOutput(Time, const Host&, const Output& output) override {
+    const auto* emit = std::get_if<EmitEvent>(&output);
+    if (emit == nullptr) return;
+    if (emit->event.kind.starts_with("engine.")) ++counts_[emit->event.subject + ": " + emit->event.kind];
+    if (emit->event.kind.starts_with("fence.")) ++counts_["etcd: " + emit->event.kind];
+  }
+
+ private:
+  std::map<std::string, std::uint64_t>& counts_;
 };
 
 // The world and the checkers of one seed, and its phases in their order.
@@ -93,7 +109,7 @@ class SeedRun {
   SingletonChecker singletons_{world_};
   ReleaseChecker second_deploys_;
   EventKeeper events_{result_.events};
-  EngineHosts engines_{world_, counts_};
+  EngineEvents engine_events_{counts_};
   ObjectUsers objects_;
   bool had_regions_ = false;
   bool switches_calls_ = false;  // as the faults begin
@@ -130,6 +146,7 @@ SeedRun::SeedRun(std::uint64_t seed, const SwarmOptions& options)
   world_.Watch(&allotments_);
   world_.Watch(&singletons_);
   world_.Watch(&second_deploys_);
+  world_.Watch(&engine_events_);
   if (options.keep_events) world_.Watch(&events_);
 }
 
@@ -176,11 +193,11 @@ void SeedRun::BeginFeatures() {
   if (Has(kReleases)) releases_.emplace(world_, ledger_, PrngOf(kReleases));
   if (Has(kPaths)) paths_.emplace(world_, ledger_, PrngOf(kPaths), counts_);
   if (Has(kPortlessWorkers)) workers_.emplace(world_, ledger_, PrngOf(kPortlessWorkers), counts_);
-  if (Has(kFences) || Has(kMirrors)) etcd_.emplace(world_, ledger_, engines_, prng_.Fork());
+  if (Has(kFences) || Has(kMirrors)) etcd_.emplace(world_, ledger_, prng_.Fork());
   if (Has(kMirrors)) mirrored_.emplace(world_, ledger_, *etcd_, PrngOf(kMirrors), counts_);
   if (Has(kBackups)) databases_.emplace(world_, ledger_, PrngOf(kBackups), counts_).Begin();
-  if (Has(kFences)) fenced_.emplace(world_, ledger_, *etcd_, PrngOf(kFences), counts_);
-  if (Has(kBus)) bus_.emplace(world_, ledger_, engines_, PrngOf(kBus), counts_);
+  if (Has(kFences)) fenced_.emplace(world_, ledger_, *etcd_, PrngOf(kFences));
+  if (Has(kBus)) bus_.emplace(world_, ledger_, PrngOf(kBus), counts_);
   if (Has(kSchedules)) runs_.emplace(world_, ledger_, PrngOf(kSchedules), counts_);
   if (Has(kReplicaAddresses)) containers_.emplace(world_, ledger_, PrngOf(kReplicaAddresses), counts_);
   if (Has(kReboots)) reboots_.emplace(world_, ledger_, PrngOf(kReboots), counts_);

@@ -19,7 +19,7 @@ PathWriters::PathWriters(World& world, Ledger& ledger, Prng prng,
   for (HostIndex i = 0; i < world.size(); ++i) {
     Host& host = world.host(i);
     host.meta.labels[kHostPathsLabel] = kHostPathsAllowed;
-    if (host.Thinking() && host.node->SayBox(host.meta.labels, {})) world.Feed(i, Tick{});
+    world.Feed(i, BoxSeen{host.meta.labels});
   }
 }
 

@@ -33,12 +33,12 @@ std::vector<std::string> VolumeHosts::Box::Folders() const {
   return names;
 }
 
-std::vector<std::string> VolumeHosts::Box::Users(const std::string& volume) const {
+std::vector<std::string> VolumeHosts::Box::Users(Time now, const std::string& volume) const {
   std::vector<std::string> users;
   for (const auto& [replica, writer] : writers) {
     if (writer.volume == volume) users.push_back(ReplicaName(writer.service, replica));
   }
-  if (world->now() < start_asked + kStartTime) users.emplace_back("a replica that starts");
+  if (now < start_asked + kStartTime) users.emplace_back("a replica that starts");
   return users;
 }
 
@@ -51,7 +51,10 @@ VolumeHosts::VolumeHosts(World& world, VolumeChecker& checker, Prng prng,
       stores_(world, checker),
       boxes_(world.size()) {
   for (HostIndex i = 0; i < world.size(); ++i) {
-    boxes_[i].world = &world;
+    world.host(i).facts.folders = [this, i] { return boxes_[i].Folders(); };
+    world.host(i).facts.users = [this, i](const std::string& volume) {
+      return boxes_[i].Users(world_.now(), volume);
+    };
     boxes_[i].id = world.host(i).disk.node;
   }
   world.Watch(this);
@@ -76,10 +79,16 @@ void VolumeHosts::OnOutput(Time now, const Host& host, const Output& output) {
     boxes_[host.index].start_asked = now;
   if (const auto* drop = std::get_if<DropVolume>(&output))
     Later(host.index, 0s, [this, index = host.index, name = drop->name] { KeepFormer(index, name); });
+  const auto* emit = std::get_if<EmitEvent>(&output);
+  if (emit == nullptr) return;
+  if (emit->event.kind == "copy.made") ++counts_["backups made"];
+  if (emit->event.kind == "volume.back" && emit->event.cause.find("backups/") != std::string::npos)
+    ++counts_["restores"];
 }
 
 void VolumeHosts::OnStarted(Time /*now*/, const Host& host) {
   Box& box = boxes_[host.index];
+  box.drafts = {};
   if (std::exchange(box.id, host.disk.node) != host.disk.node) box.folders.clear();
   const auto lives = [](const auto& entry) { return entry.second.alive; };
   if (host.life == 1 || std::ranges::any_of(host.processes, lives)) return;
@@ -127,8 +136,8 @@ void VolumeHosts::EachSecond() {
   FindWriters();
   for (HostIndex i = 0; i < world_.size(); ++i) {
     WriteRows(i);
+    if (world_.host(i).Thinking()) world_.Feed(i, Pulse{});
     KeepLease(i);
-    if (world_.host(i).Thinking()) Step(i, Tick{});
   }
   world_.At(world_.now() + 1s, [this] { EachSecond(); });
 }
@@ -159,9 +168,6 @@ void VolumeHosts::WriteRows(HostIndex host) {
 void VolumeHosts::KeepLease(HostIndex host) {
   Host& at = world_.host(host);
   Box& box = boxes_[host];
-  const auto has_copies = [](const DesiredService& service) { return !service.spec.copies.empty(); };
-  if (at.Thinking() && std::ranges::any_of(at.node->Services(), has_copies))
-    box.lease = std::max(box.lease, at.node->LeasedUntil({world_.now(), 0}));
   if (box.lease == Time{} || world_.now() <= box.lease) return;
   std::vector<ReplicaId> ending;
   for (const auto& [id, process] : at.processes) {
@@ -172,33 +178,22 @@ void VolumeHosts::KeepLease(HostIndex host) {
 
 // ------------------------------------------------------------------------------------------------ the agent's part
 
-void VolumeHosts::Step(HostIndex host, const BoxBackups::Input& input) {
-  const Host& at = world_.host(host);
-  Box& box = boxes_[host];
-  if (std::exchange(box.life, at.life) != at.life) {
-    box.backups.emplace(at.disk.node);
-    box.drafts = {};
-  }
+void VolumeHosts::OnEffect(Time /*now*/, const Host& host, const BoxOutput& output) {
+  const HostIndex index = host.index;
   const auto carry_out = Overloaded{
-      [&](BackupTask& task) { Begin(host, task); },
-      [&](DropDraft& drop) { DraftOf(host, drop.role).reset(); },
-      [&](WriteVolumeDoc& write) {
-        checker_.OnNoted(host, write.document);
-        world_.Write(host, {{VolumeKey(write.document.name), write.document}}, [](const Result<Stamp>&) {});
+      [&](const BackupTask& task) { Begin(index, task); },
+      [&](const DropDraft& drop) { DraftOf(index, drop.role).reset(); },
+      [&](const StoreDocuments& store) {
+        for (const auto& [key, body] : store.documents) {
+          if (const auto* volume = std::get_if<VolumeDoc>(&body)) checker_.OnNoted(index, *volume);
+        }
       },
-      [&](KillReplica& kill) { world_.EndProcess(host, kill.id, 0, SIGKILL); },
-      [&](KeepFormerVolume& keep) { KeepFormer(host, keep.volume); },
-      [&](MarkVolumeHome&) {},
-      [&](CompareFolder& folder) { Compare(host, folder); },
-      [&](Decision& decision) {
-        if (decision.kind == "copy.made") ++counts_["backups made"];
-        if (decision.kind == "volume.back" && decision.cause.find("backups/") != std::string::npos)
-          ++counts_["restores"];
-        world_.Feed(host, Happened{std::move(decision)});
-      },
+      [&](const KeepFormerVolume& keep) { KeepFormer(index, keep.volume); },
+      [&](const CompareFolder& folder) { Compare(index, folder); },
+      [&](const RenewLeases& leases) { boxes_[index].lease = std::max(boxes_[index].lease, leases.until); },
+      [](const auto&) {},
   };
-  const Now now{world_.now(), world_.TrueWall() + ToMs(at.wall_skew)};
-  for (BackupOutput& output : box.backups->Step(now, *at.node, box, input)) std::visit(carry_out, output);
+  std::visit(carry_out, output);
 }
 
 void VolumeHosts::ChangeFolder(HostIndex host, const std::string& volume) {
@@ -213,7 +208,7 @@ void VolumeHosts::Compare(HostIndex host, const CompareFolder& folder) {
     const auto found = boxes_[host].folders.find(folder.volume);
     const bool absent = found == boxes_[host].folders.end();
     const bool equal = !absent && found->second->rows.empty();
-    Step(host, FolderCompared{folder.volume, equal ? folder.seed : Digest{}, absent});
+    world_.Answer(host, FolderCompared{folder.volume, equal ? folder.seed : Digest{}, absent});
   });
 }
 
@@ -224,7 +219,7 @@ void VolumeHosts::KeepFormer(HostIndex host, const std::string& volume) {
   const std::string kept = volume + ".kept-" + std::to_string(++kept_);
   folder.key() = kept;
   folders.insert(std::move(folder));
-  Step(host, VolumeKept{volume, kept});
+  world_.Answer(host, VolumeKept{volume, kept});
 }
 
 void VolumeHosts::Later(HostIndex host, Duration delay, std::function<void()> action) {
@@ -239,7 +234,7 @@ void VolumeHosts::Later(HostIndex host, Duration delay, std::function<void()> ac
 void VolumeHosts::Begin(HostIndex host, const BackupTask& task) {
   if (const auto* feed = std::get_if<FeedBackup>(&task.work)) return Feed(host, task.role, feed->replica);
   Later(host, world_.host(host).disk_delay + prng_.Between(1ms, 300ms), [this, host, task] {
-    Step(host, BackupTaskDone{task.role, Finish(host, task)});
+    world_.Answer(host, BackupTaskDone{task.role, Finish(host, task)});
   });
 }
 
@@ -257,10 +252,10 @@ void VolumeHosts::Feed(HostIndex host, BackupRole role, ReplicaId replica) {
     const bool lives = present.contains(replica) && present.at(replica).pid == reader.pid;
     if (!lives || world_.host(host).disk_full || prng_.Chance(faults_.broken_feed)) {
       ++counts_["restores that broke off"];
-      return Step(host, BackupTaskDone{role, TaskFails("it ended with code 1")});
+      return world_.Answer(host, BackupTaskDone{role, TaskFails("it ended with code 1")});
     }
     reader.folder->rows.insert(reader.folder->rows.end(), rest.begin(), rest.end());
-    Step(host, BackupTaskDone{role, {}});
+    world_.Answer(host, BackupTaskDone{role, {}});
   });
 }
 

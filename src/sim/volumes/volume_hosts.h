@@ -1,6 +1,6 @@
 // The folders of volumes on the simulated boxes, the processes that write them, and the I/O of backups.
 //
-// Each agent runs the real BoxBackups. This file is to it what runtime/backup is on a real box, and decides nothing.
+// This file gives each Box its Pulse, and carries out its backups as runtime/backup does on a real box. It decides nothing.
 //
 // A process with a volume is a database: it writes one durable row a second while it serves. What `back` reads in is not
 // durable until the volume is synced, and a box that restarts drops the rest. An archive is taken in an instant.
@@ -17,7 +17,6 @@
 #include <string>
 #include <vector>
 
-#include "core/node/box_backups.h"
 #include "sim/backup/backup_stores.h"
 #include "sim/volumes/volume_checker.h"
 
@@ -41,6 +40,7 @@ class VolumeHosts : public Watcher {
 
   void OnInput(Time now, const Host& host, const Input& input) override;
   void OnOutput(Time now, const Host& host, const Output& output) override;
+  void OnEffect(Time now, const Host& host, const BoxOutput& output) override;
   void OnStarted(Time now, const Host& host) override;
 
   void SetFaults(const BackupFaults& faults) { faults_ = faults; }
@@ -61,22 +61,15 @@ class VolumeHosts : public Watcher {
     std::shared_ptr<Folder> folder;  // stays the same when it is renamed
     bool serves = false;
   };
-  struct Box final : BackupHost {
-    std::vector<std::string> Folders() const override;
-    bool HasContent(const std::string& volume) const override { return folders.contains(volume); }
-    bool IsGone(const std::string& /*volume*/, const Stamp& /*stamp*/) const override { return false; }
-    std::vector<std::string> Users(const std::string& volume) const override;
-    bool IsCopied(const std::string& /*volume*/) const override { return false; }
-    std::uint32_t ClusterBoxes() const override { return static_cast<std::uint32_t>(world->size()); }
+  struct Box {
+    std::vector<std::string> Folders() const;
+    std::vector<std::string> Users(Time now, const std::string& volume) const;
 
-    const World* world = nullptr;
     NodeId id;
     std::map<std::string, std::shared_ptr<Folder>> folders;
     std::map<ReplicaId, Writer> writers;
     Time start_asked{};  // of the last process with a volume
     Time lease{};
-    std::uint32_t life = 0;  // of the agent that `backups` belongs to
-    std::optional<BoxBackups> backups;
     std::array<std::optional<StoredBackup>, 2> drafts;  // by role
   };
 
@@ -84,7 +77,6 @@ class VolumeHosts : public Watcher {
   void FindWriters();
   void WriteRows(HostIndex host);
   void KeepLease(HostIndex host);
-  void Step(HostIndex host, const BoxBackups::Input& input);
   void Compare(HostIndex host, const CompareFolder& folder);
   void KeepFormer(HostIndex host, const std::string& volume);
   // Calls `action` while the present agent of the box runs, after `delay` at the earliest.

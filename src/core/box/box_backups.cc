@@ -1,4 +1,4 @@
-#include "core/node/box_backups.h"
+#include "core/box/box_backups.h"
 
 #include <algorithm>
 #include <iterator>
@@ -28,12 +28,12 @@ bool IsMirrored(const Node& node, const std::string& volume) {
   return MirrorOfVolume(node.MirrorOrders(), volume) != nullptr;
 }
 
-bool IsInUse(const BackupHost& host, const std::string& volume) {
+bool IsInUse(const BoxFacts& host, const std::string& volume) {
   return host.IsCopied(volume) || !host.Users(volume).empty();
 }
 
 // The replicas that run with the volume. One of an earlier version of its service may have another volume.
-std::vector<ReplicaStatus> RunningWith(const Node& node, const BackupHost& host, const std::string& volume) {
+std::vector<ReplicaStatus> RunningWith(const Node& node, const BoxFacts& host, const std::string& volume) {
   const std::vector<std::string> users = host.Users(volume);
   if (users.empty()) return {};
   std::vector<ReplicaStatus> replicas = node.OwnReplicas();
@@ -75,7 +75,7 @@ bool HasPlaceOutside(const Node& node, const std::string& volume) {
 
 bool NeedsLease(const ServiceSpec& spec) { return StopsInCut(spec) && !spec.copies.empty(); }
 
-BackupOutputs BoxBackups::Step(Now now, const Node& node, const BackupHost& host, const Input& input) {
+BackupOutputs BoxBackups::Step(Now now, const Node& node, const BoxFacts& host, const Input& input) {
   now.wall_ms = node.MedianWall(now);
   if (const auto* kept = std::get_if<VolumeKept>(&input)) {
     Kept(node, *kept);
@@ -99,7 +99,7 @@ BackupOutputs BoxBackups::Step(Now now, const Node& node, const BackupHost& host
 void BoxBackups::Add(BackupOutputs outputs) { std::ranges::move(outputs, std::back_inserter(outputs_)); }
 
 // Folders that no service uses, since the cluster has a volume of that name on another box: left by a cut, for example.
-void BoxBackups::LookAtStrays(const Node& node, const BackupHost& host) {
+void BoxBackups::LookAtStrays(const Node& node, const BoxFacts& host) {
   for (const std::string& name : host.Folders()) {
     const VolumeDoc* volume = VolumeAt(node, name);
     if (volume == nullptr || volume->box == self_ || IsHold(name)) continue;
@@ -116,7 +116,7 @@ void BoxBackups::LookAtStrays(const Node& node, const BackupHost& host) {
 }
 
 // Notes which volumes are here. One whose folder is gone begins again from its newest backup.
-void BoxBackups::LookAtHomes(const Node& node, const BackupHost& host) {
+void BoxBackups::LookAtHomes(const Node& node, const BoxFacts& host) {
   for (const DesiredService& service : node.Services()) {
     for (const std::string& name : BindingVolumes(service.spec)) {
       const VolumeDoc* volume = VolumeAt(node, name);
@@ -132,7 +132,7 @@ void BoxBackups::LookAtHomes(const Node& node, const BackupHost& host) {
   }
 }
 
-void BoxBackups::LookAtReturns(Now now, const Node& node, const BackupHost& host) {
+void BoxBackups::LookAtReturns(Now now, const Node& node, const BoxFacts& host) {
   ReturnDuties returns;
   // An unused volume waits for the first service that mounts it. Only a place outside can have a backup to begin from.
   std::set<std::string> begin_empty;
@@ -173,7 +173,7 @@ void BoxBackups::LookAtReturns(Now now, const Node& node, const BackupHost& host
   Add(restorer_.Step(now, returns));
 }
 
-void BoxBackups::LookAtCopies(Now now, const Node& node, const BackupHost& host) {
+void BoxBackups::LookAtCopies(Now now, const Node& node, const BoxFacts& host) {
   const auto is_here = [&](const std::string& name) {
     const VolumeDoc* volume = VolumeAt(node, name);
     return volume == nullptr || (volume->box == self_ && volume->state == VolumeState::kHere);
@@ -220,7 +220,7 @@ bool BoxBackups::HasOpenRequest(Now now, const Node& node) const {
   });
 }
 
-void BoxBackups::LookAtFolders(Now now, const Node& node, const BackupHost& host) {
+void BoxBackups::LookAtFolders(Now now, const Node& node, const BoxFacts& host) {
   std::vector<CompareFolder> folders;
   std::set<std::string> bonds;
   for (const DesiredService& service : node.Services()) {
@@ -236,7 +236,7 @@ void BoxBackups::LookAtFolders(Now now, const Node& node, const BackupHost& host
   if (auto next = folders_.Next(now.mono, folders)) outputs_.emplace_back(*std::move(next));
 }
 
-void BoxBackups::Compared(Now now, const Node& node, const BackupHost& host, const FolderCompared& result) {
+void BoxBackups::Compared(Now now, const Node& node, const BoxFacts& host, const FolderCompared& result) {
   const std::string& name = result.volume;
   const VolumeDoc note = FolderNote(name, self_, folders_.Compared(now.mono, result));
   const VolumeDoc* volume = VolumeAt(node, name);

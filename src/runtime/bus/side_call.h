@@ -9,9 +9,6 @@
 
 namespace hs {
 
-// How often the loop looks while a call is under way.
-inline constexpr Duration kSideCallLook = 20ms;
-
 template <typename Answer>
 class SideCall {
  public:
@@ -24,9 +21,6 @@ class SideCall {
   std::optional<Answer> Take() {
     if (!busy() || future_.wait_for(0s) == std::future_status::timeout) return std::nullopt;
     return future_.get();
-  }
-  void Wait() {
-    if (busy()) future_.get();
   }
 
  private:

@@ -1,0 +1,1 @@
+hs_library(hs_box BATCH 12 DEPS hs_node hs_address_rules hs_certificate_rules)

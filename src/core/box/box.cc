@@ -1,0 +1,184 @@
+#include "core/box/box.h"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "base/overloaded.h"
+#include "core/intent/bonds.h"
+#include "core/intent/box_labels.h"
+#include "core/intent/keys.h"
+
+namespace hs {
+namespace {
+
+// `note`: the labels that people gave the box.
+Labels AllLabels(Labels own, const std::string& claims, const Document* note) {
+  if (!claims.empty()) own[kAddressLabel] = claims;
+  return WithGivenLabels(std::move(own), LabelsOfNote(note));
+}
+
+}  // namespace
+
+Box::Box(const Tunables& tunables, BootState boot, const BoxBoot& box, const BoxFacts& facts, Now now,
+         const DiskStart* disk)
+    : self_(boot.node),
+      facts_(facts),
+      seen_{boot.meta.labels},
+      addresses_(boot, box, tunables.start_patience, now.mono, outputs_),
+      fences_(boot.boot_id),
+      node_(tunables, WithOwnLabels(std::move(boot)), now, disk),
+      engines_(box.etcd),
+      backups_(self_),
+      mirrors_(self_, node_, facts) {}
+
+// From the first message on: work that needs a given label would leave a box without it.
+BootState Box::WithOwnLabels(BootState boot) {
+  const auto note = std::ranges::find(boot.documents, LabelNoteKey(self_), &Document::key);
+  told_.labels = AllLabels(seen_.labels, addresses_.label(), note == boot.documents.end() ? nullptr : &*note);
+  boot.meta.labels = told_.labels;
+  return boot;
+}
+
+Time Box::PartsDeadline() const {
+  return std::min(
+      {addresses_.NextDeadline(), engines_.NextDeadline(), fences_.NextDeadline(), bus_.NextDeadline()});
+}
+
+BoxOutputs Box::Step(Now now, const BoxInput& input) {
+  const Turn turn{now, self_, node_, facts_, outputs_, news_, writes_};
+  const auto take = Overloaded{
+      [&](const Input& of_node) { Take(turn, of_node); },
+      [&](const Pulse&) { OnPulse(turn); },
+      [&](const DocumentsStored& stored) {
+        engines_.Stored(now.mono, stored.id);
+        certificates_.Stored(stored);
+      },
+      [&](const AddressesSeen& seen) { addresses_.Seen(turn, seen); },
+      [&](const AddressesKept& kept) {
+        const auto before = std::pair(addresses_.label(), addresses_.troubles());
+        addresses_.Kept(turn, kept);
+        if (before != std::pair(addresses_.label(), addresses_.troubles())) TellBox(turn, false);
+      },
+      [&](const EngineFollowed& followed) { engines_.Followed(turn, followed); },
+      [&](const FenceWritten& written) { fences_.Written(turn, written, engines_.FactsOf(Engine::kEtcd)); },
+      [&](const FenceCalled& called) { fences_.Called(now.mono, called); },
+      [&](const BackupTaskDone& done) { StepBackups(turn, done); },
+      [&](const VolumeKept& kept) { StepBackups(turn, kept); },
+      [&](const FolderCompared& compared) { StepBackups(turn, compared); },
+      [&](const CertificateIssued& issued) { certificates_.Issued(turn, issued); },
+      [&](const DnsProviderTried& tried) { certificates_.Tried(now.mono, tried); },
+  };
+  std::visit(take, input);
+  // Timers wait for a Tick, so that all that has queued up behind a stall is heard first.
+  const auto* of_node = std::get_if<Input>(&input);
+  if (of_node != nullptr && std::holds_alternative<Tick>(*of_node)) StepDueParts(turn);
+  for (; !news_.empty(); news_.pop_front()) StepNode(turn, news_.front());
+  return std::exchange(outputs_, {});
+}
+
+void Box::Take(const Turn& turn, const Input& input) {
+  const Time now = turn.now.mono;
+  if (const auto* seen = std::get_if<BoxSeen>(&input)) {
+    seen_ = *seen;
+    return TellBox(turn, true);
+  }
+  const bool is_first = member_changes_ == 0;
+  if (std::holds_alternative<Tick>(input) && !is_first && node_.NextDeadline() > now &&
+      PartsDeadline() <= now)
+    return;
+  if (const auto* door = std::get_if<DoorStatus>(&input)) addresses_.SetDoorDown(door->down);
+  if (const auto* seen = std::get_if<MirrorsSeen>(&input)) {
+    mirrors_.Seen(seen->mirrors);
+    mirrors_.Look(turn);
+  }
+  StepNode(turn, input);
+}
+
+void Box::StepNode(const Turn& turn, const Input& input) {
+  const Time now = turn.now.mono;
+  Outputs outputs = node_.Step(turn.now, input);
+  const bool documents = std::exchange(documents_digest_, node_.IntentDigest()) != node_.IntentDigest();
+  const bool members = std::exchange(member_changes_, node_.MemberChanges()) != node_.MemberChanges();
+  if (documents || members) addresses_.Wake(now, node_);
+  if (documents) engines_.Wake(now);
+  if (documents) bus_.Wake(now, node_);
+  if (IsAtWork(engines_.FactsOf(Engine::kEtcd))) fences_.Wake(now);
+  if (mirrors_.IsStale()) mirrors_.Look(turn);  // before any start that needs the links
+  outputs_.reserve(outputs_.size() + outputs.size());
+  for (Output& output : outputs) PassOn(turn, std::move(output));
+}
+
+// What a part has to do about an output of the node comes before it.
+void Box::PassOn(const Turn& turn, Output output) {
+  if (const auto* door = std::get_if<ApplyDoor>(&output)) {
+    certificates_.SetTable(door->table);
+    certificates_.Step(turn);
+  } else if (const auto* start = std::get_if<StartReplica>(&output)) {
+    if (start->spec->bus && bus_.IsStale()) bus_.Step(turn);
+  } else if (const auto* drop = std::get_if<DropVolume>(&output)) {
+    if (drop->erase) mirrors_.Look(turn);
+    const VolumeDoc* volume = FindVolume(node_.AllDocuments(), drop->name);
+    const bool moves = facts_.IsCopied(drop->name);
+    if (volume != nullptr && (!volume->copy.empty() || (!drop->erase && !moves)))
+      return turn.Do(KeepFormerVolume{drop->name});
+  } else if (std::holds_alternative<Gone>(output)) {
+    addresses_.Close(turn);
+  }
+  outputs_.emplace_back(std::move(output));
+}
+
+void Box::StepDueParts(const Turn& turn) {
+  const Time now = turn.now.mono;
+  if (addresses_.NextDeadline() <= now) {
+    const bool had_claims = !addresses_.label().empty();
+    addresses_.Step(turn);
+    if (had_claims && addresses_.label().empty()) TellBox(turn, false);
+  }
+  if (bus_.NextDeadline() <= now) bus_.Step(turn);
+  if (engines_.NextDeadline() <= now) {
+    engines_.Step(turn, bus_.Need());
+    if (IsAtWork(engines_.FactsOf(Engine::kEtcd))) fences_.Wake(now);
+  }
+  if (fences_.NextDeadline() <= now) fences_.Step(turn, engines_.FactsOf(Engine::kEtcd));
+}
+
+void Box::OnPulse(const Turn& turn) {
+  certificates_.Step(turn);
+  TellBox(turn, false);
+  RenewVolumeLeases(turn);
+  StepBackups(turn, Tick{});
+  mirrors_.Look(turn);
+}
+
+void Box::StepBackups(const Turn& turn, const BoxBackups::Input& input) {
+  const auto pass_on = Overloaded{
+      [&](WriteVolumeDoc& write) {
+        turn.Store({{VolumeKey(write.document.name), write.document}});
+      },
+      [&](Decision& decision) { turn.Tell(std::move(decision)); },
+      [&](auto& effect) { turn.Do(std::move(effect)); },
+  };
+  for (BackupOutput& output : backups_.Step(turn.now, node_, facts_, input)) std::visit(pass_on, output);
+}
+
+void Box::RenewVolumeLeases(const Turn& turn) {
+  RenewLeases leases;
+  for (const DesiredService& service : node_.Services()) {
+    if (!service.spec.copies.empty()) leases.leased[service.spec.name] = NeedsLease(service.spec);
+  }
+  if (leases.leased.empty()) return;
+  leases.until = node_.LeasedUntil(turn.now);
+  turn.Do(std::move(leases));
+}
+
+void Box::TellBox(const Turn& turn, bool always) {
+  BoxSeen all{AllLabels(seen_.labels, addresses_.label(), node_.FindDocument(LabelNoteKey(self_))),
+              seen_.troubles};
+  if (!bus_.trouble().empty()) all.troubles.push_back(bus_.trouble());
+  std::ranges::copy(addresses_.troubles(), std::back_inserter(all.troubles));
+  std::ranges::move(mirrors_.Troubles(), std::back_inserter(all.troubles));
+  if (always || all != told_) turn.news.emplace_back(told_ = std::move(all));
+}
+
+}  // namespace hs

@@ -1,0 +1,70 @@
+// Everything that one box decides: the node, and the parts that act on what the node knows. The same object runs under runtime/
+// and under sim/, which only carry its outputs out. The contract is core/box/contract.h. Not thread-safe.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <string>
+
+#include "core/box/box_addresses.h"
+#include "core/box/box_backups.h"
+#include "core/box/box_bus.h"
+#include "core/box/box_certificates.h"
+#include "core/box/box_engines.h"
+#include "core/box/box_fences.h"
+#include "core/box/box_mirrors.h"
+
+namespace hs {
+
+class Box {
+ public:
+  // `facts` outlives the Box. `disk`: as for Node.
+  Box(const Tunables& tunables, BootState boot, const BoxBoot& box, const BoxFacts& facts, Now now,
+      const DiskStart* disk = nullptr);
+
+  BoxOutputs Step(Now now, const BoxInput& input);
+  // When Step(now, Tick{}) is due next; may be in the past.
+  Time NextDeadline() const { return std::min(node_.NextDeadline(), PartsDeadline()); }
+
+  // Valid until the next Step.
+  const Node& node() const { return node_; }
+  const BoxEngines& engines() const { return engines_; }
+  const BoxBus& bus() const { return bus_; }
+  const BoxMirrors& mirrors() const { return mirrors_; }
+
+ private:
+  BootState WithOwnLabels(BootState boot);
+  Time PartsDeadline() const;
+  void Take(const Turn& turn, const Input& input);
+  void StepNode(const Turn& turn, const Input& input);
+  void PassOn(const Turn& turn, Output output);
+  void StepDueParts(const Turn& turn);
+  void OnPulse(const Turn& turn);
+  void StepBackups(const Turn& turn, const BoxBackups::Input& input);
+  void RenewVolumeLeases(const Turn& turn);
+  // `always`: also when nothing has changed.
+  void TellBox(const Turn& turn, bool always);
+
+  const NodeId self_;
+  const BoxFacts& facts_;
+  BoxOutputs outputs_;
+  std::deque<Input> news_;
+  std::uint64_t writes_ = 0;
+  BoxSeen seen_;  // by the caller
+  BoxSeen told_;  // to the node, with what the parts add
+
+  BoxAddresses addresses_;  // before the node, whose first message has their claims
+  BoxFences fences_;
+  Node node_;
+  BoxEngines engines_;
+  BoxBus bus_;
+  BoxBackups backups_;
+  BoxMirrors mirrors_;
+  BoxCertificates certificates_;
+
+  // As of the node's last step.
+  std::uint64_t documents_digest_ = 0;
+  std::uint64_t member_changes_ = 0;  // 0: it has had none
+};
+
+}  // namespace hs

@@ -1,0 +1,77 @@
+// The floating addresses on one box: gathers the facts for each election (core/address), and says what the kernel is to do.
+//
+// A round has two outputs, each with its answer: LookAtAddresses, then KeepAddresses. The claims are published only after the
+// second answer, so they never say that an address is held which the kernel refused.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/box/turn.h"
+
+namespace hs {
+
+// At most kFloatingAddressesMax.
+std::vector<FloatingAddress> AddressesAmong(const std::vector<Document>& documents);
+
+class BoxAddresses {
+ public:
+  // Adopts what the kernel has, so that the node's first message claims it. The first round's work goes to `outputs`.
+  BoxAddresses(const BootState& boot, const BoxBoot& box, Duration start_patience, Time now,
+               BoxOutputs& outputs);
+
+  // Members or documents have changed.
+  void Wake(Time now, const Node& node);
+  // DoorStatus::down. The door may accept connections all the same.
+  void SetDoorDown(bool down) { door_down_ = down; }
+  Time NextDeadline() const { return in_round_ ? kNever : next_round_; }
+  void Step(const Turn& turn);
+  void Seen(const Turn& turn, const AddressesSeen& seen);
+  void Kept(const Turn& turn, const AddressesKept& kept);
+  // Gives all addresses up for good.
+  void Close(const Turn& turn);
+
+  // For kAddressLabel; empty without addresses.
+  const std::string& label() const { return label_; }
+  const std::vector<Condition>& troubles() const { return troubles_; }
+
+ private:
+  struct Entry {
+    AddressElection election;
+    std::optional<Result<void>> command_end = {};  // of a command that could not be opened
+    std::string failure = {};                      // of the last call of the kernel
+    Time failed_until{};
+  };
+
+  // `turn` is null at the start, when there is no node yet.
+  KeepAddresses Elect(Time now, const AddressesSeen& seen, const Turn* turn);
+  void NoteDoor(Time now, const AddressesSeen& seen);
+  ClaimState AbilityFor(Time now, const Entry& entry, const AddressSeen& row,
+                        const AddressesSeen& seen) const;
+  void Publish(Time now, const std::string& renewer_error);
+
+  const NodeId self_;
+  const std::string name_;
+  const Endpoint door_;
+  const Time started_;
+  const Duration start_patience_;  // it takes no address before it has had this long to find the members
+  bool closed_;
+
+  std::map<IpAddress, Entry> entries_;
+  bool in_round_ = false;
+  Time next_round_ = kNever;
+  std::vector<Decision> decisions_;  // of the round under way
+
+  bool tries_door_;  // in the round under way
+  Time door_tried_;
+  bool door_seen_ = false;  // it has accepted a connection in this life of the agent
+  Time door_missed_since_ = kNever;
+  bool door_down_ = false;
+
+  std::string label_;
+  std::vector<Condition> troubles_;
+};
+
+}  // namespace hs

@@ -1,0 +1,48 @@
+// The backups and restores of one box. It reads from the node what is due here, and runs the scheduler and the restorer
+// (core/backup). It also finds volumes whose folder is gone, and folders whose volume is on another box,
+// and notes whether folders without backups are unchanged.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "core/backup/backup_scheduler.h"
+#include "core/backup/restorer.h"
+#include "core/box/contract.h"
+#include "core/node/node.h"
+
+namespace hs {
+
+// Its replicas end when their box is cut off: core/worker/lease.h.
+bool NeedsLease(const ServiceSpec& spec);
+
+class BoxBackups {
+ public:
+  // A Tick is due once a second.
+  using Input = std::variant<Tick, BackupTaskDone, VolumeKept, FolderCompared>;
+
+  explicit BoxBackups(NodeId self) : self_(self), scheduler_(self) {}
+  BackupOutputs Step(Now now, const Node& node, const BoxFacts& host, const Input& input);
+
+ private:
+  void LookAtStrays(const Node& node, const BoxFacts& host);
+  void LookAtHomes(const Node& node, const BoxFacts& host);
+  void LookAtReturns(Now now, const Node& node, const BoxFacts& host);
+  void LookAtCopies(Now now, const Node& node, const BoxFacts& host);
+  void LookAtFolders(Now now, const Node& node, const BoxFacts& host);
+  void Compared(Now now, const Node& node, const BoxFacts& host, const FolderCompared& result);
+  bool HasOpenRequest(Now now, const Node& node) const;
+  void Kept(const Node& node, const VolumeKept& kept);
+  void Add(BackupOutputs outputs);
+
+  NodeId self_;
+  BackupScheduler scheduler_;
+  Restorer restorer_;
+  FolderWatch folders_;
+  std::uint64_t ticks_ = 0;
+  BackupOutputs outputs_;
+};
+
+}  // namespace hs

@@ -1,0 +1,47 @@
+// The bus as one box sees it: which services use it, their secrets, and whether it serves.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "core/box/turn.h"
+#include "core/engines/life_cycle_status.h"
+
+namespace hs {
+
+// The names of the secrets that the stack needs for the bus, and that no document has.
+std::vector<std::string> MissingBusSecrets(const Documents& documents, const std::string& stack);
+
+class BoxBus {
+ public:
+  // The documents have changed.
+  void Wake(Time now, const Node& node);
+  Time NextDeadline() const { return next_step_; }
+  void Step(const Turn& turn);
+  // The documents have changed since the last Step.
+  bool IsStale() const { return stale_; }
+
+  const EngineHealth& health() const { return health_; }
+  // No box has the server's program.
+  bool no_box_able() const { return no_box_able_; }
+  // As EngineFacts::need, also for replicas of earlier versions.
+  std::string Need() const;
+  // What a person has to do on this box; empty: nothing.
+  const std::string& trouble() const { return trouble_; }
+
+ private:
+  void ReadSettings(const Turn& turn, bool decides);
+
+  BusSettings settings_;
+  EngineHealth health_;
+  bool no_box_able_ = false;
+  bool in_use_ = true;  // the first Step finds out
+  bool stale_ = true;
+  Time next_step_{};
+  Time next_read_{};
+  Time lacking_since_ = kNever;  // a secret is missing
+  std::string trouble_;
+};
+
+}  // namespace hs

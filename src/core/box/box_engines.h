@@ -1,0 +1,59 @@
+// The governed engines on one box: steps the life cycle of each (core/engines), writes its rosters, and has its member follow.
+//
+// An engine has one round under way at most. It has one to five rounds a second while it is needed, a roster is not over, or
+// its last status named a generation. Otherwise it has one for each change of the documents.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/box/turn.h"
+
+namespace hs {
+
+class BoxEngines {
+ public:
+  explicit BoxEngines(const EngineRules& etcd) : engines_{Governed(etcd), Governed(kBusRules)} {}
+
+  // The documents have changed, and may have brought a need or a roster.
+  void Wake(Time now);
+  Time NextDeadline() const { return next_step_; }
+  // `bus_need`: as EngineFacts::need, also for replicas of earlier versions.
+  void Step(const Turn& turn, const std::string& bus_need);
+  void Followed(const Turn& turn, EngineFollowed followed);
+  void Stored(Time now, std::uint64_t id);
+
+  // As of the engine's last round; empty before its first.
+  const EngineFacts& FactsOf(Engine engine) const {
+    return engines_.at(static_cast<std::size_t>(engine)).facts;
+  }
+
+ private:
+  struct Governed {
+    explicit Governed(const EngineRules& rules) : engine(rules.engine), cycle(rules) {}
+    bool IsActive() const { return IsAtWork(facts) || (status && status->generation != 0); }
+
+    Engine engine;
+    LifeCycle cycle;
+    EngineFacts facts;
+    std::optional<EngineListing> listed;
+    std::optional<EngineStatus> status;
+    std::uint64_t followed = RostersMark({});
+    Time next_round{};
+    bool following = false;
+    std::uint64_t write = 0;  // the id of the one under way
+    bool changed = false;     // the last round wrote or changed something
+  };
+
+  static void BeginRound(const Turn& turn, Governed& engine, EngineFacts facts);
+  void TellStatuses(const Turn& turn);
+
+  std::array<Governed, 2> engines_;  // by Engine
+  std::vector<EngineStatus> told_;
+  Time next_step_ = kNever;
+};
+
+}  // namespace hs

@@ -1,0 +1,48 @@
+// The leases of one box's services with `x-singleton: fence` (core/fence/fence.h).
+//
+// The shims know each new end of a lease before the node may start a replica by it, and before the key is freed.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/box/turn.h"
+
+namespace hs {
+
+class BoxFences {
+ public:
+  explicit BoxFences(BootId boot) : boot_(boot) {}
+
+  // The node has had an input, which may have brought a fenced replica.
+  void Wake(Time now);
+  Time NextDeadline() const { return next_step_; }
+  void Step(const Turn& turn, const EngineFacts& etcd);
+  void Written(const Turn& turn, const FenceWritten& written, const EngineFacts& etcd);
+  void Called(Time now, FenceCalled called);
+
+ private:
+  struct Entry {
+    FenceLease lease;
+    bool wanted = false;
+    std::optional<FenceCalled> answer = {};   // that the lease has not seen yet
+    std::optional<FenceLease::Ask> ask = {};  // that waits for the shims
+    std::optional<Time> writing = {};
+    std::optional<Time> written = {};
+    std::optional<FenceHold> hold = {};  // while it is wanted
+  };
+
+  // `error`: why the shims do not know the lease's end.
+  static void Conclude(const Turn& turn, const std::string& service, Entry& entry, const std::string& error,
+                       const EngineFacts& etcd);
+  void TellHolds(const Turn& turn);
+
+  const BootId boot_;
+  std::map<std::string, Entry> entries_;
+  std::vector<FenceHold> told_;
+  Time next_step_ = kNever;
+};
+
+}  // namespace hs

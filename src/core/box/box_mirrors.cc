@@ -1,0 +1,127 @@
+#include "core/box/box_mirrors.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "core/intent/keys.h"
+#include "core/intent/mirror_notes.h"
+#include "core/model/mirror_postponed.h"
+#include "core/worker/mirror_facts.h"
+
+namespace hs {
+namespace {
+
+bool IsMounted(const MirrorStatus* status, const std::string& volume) {
+  return status != nullptr && std::ranges::count(status->volumes, volume) > 0;
+}
+
+bool IsUsedPlain(const MirrorStatus* status, const std::string& volume) {
+  return status != nullptr && StaysPlain(*status) && !IsMounted(status, volume);
+}
+
+std::string GoneBeforeMirror(const std::string& volume) {
+  return "the volume " + volume +
+         " has no folder on this box any more: mount its disk, or remove x-survive and put a backup there";
+}
+
+}  // namespace
+
+const MirrorStatus* BoxMirrors::StatusOf(const std::string& volume) const {
+  const MirrorOrder* order = MirrorOfVolume(node_.MirrorOrders(), volume);
+  return order == nullptr ? nullptr : FindMirrorStatus(statuses_, order->id);
+}
+
+// Its plain folder was on this box, and is neither there nor in the mirror. It must not begin empty.
+bool BoxMirrors::IsGoneBeforeMirror(const MirrorStatus* status, const std::string& volume) const {
+  if (IsMounted(status, volume)) return false;
+  const Document* place = node_.FindDocument(VolumeKey(volume));
+  return place != nullptr && facts_.IsGone(volume, place->stamp);
+}
+
+mirror::World BoxMirrors::World() const {
+  mirror::World world = node_.MirrorWorld();
+  for (const MirrorOrder& order : world.orders) {
+    const MirrorStatus* status = FindMirrorStatus(statuses_, order.id);
+    for (const std::string& volume : order.volumes) {
+      if (facts_.IsInUse(volume)) world.in_use.push_back(volume);
+      if (IsGoneBeforeMirror(status, volume)) std::erase(world.placed_here, volume);
+    }
+  }
+  std::ranges::sort(world.in_use);
+  return world;
+}
+
+std::string BoxMirrors::WhyBarred(const std::string& volume) const {
+  if (std::string why = node_.WhyMirrorBars(volume); !why.empty()) return why;
+  const MirrorStatus* status = StatusOf(volume);
+  return IsUsedPlain(status, volume) && IsGoneBeforeMirror(status, volume) ? GoneBeforeMirror(volume) : "";
+}
+
+// A writer that holds its writes may go on in a moment.
+std::string BoxMirrors::WhyUsersEnd(const std::string& volume) const {
+  const MirrorStatus* status = StatusOf(volume);
+  if (status == nullptr || status->state == MirrorState::kHeld) return {};
+  return node_.WhyMirrorBars(volume);
+}
+
+std::vector<Condition> BoxMirrors::Troubles() const {
+  std::set<Condition> troubles;
+  for (const DesiredService& service : node_.Services()) {
+    const Bond& bond = service.bond;
+    if (!bond.survives || bond.box != self_ || MirrorOfVolume(node_.MirrorOrders(), bond.volume) != nullptr)
+      continue;
+    if (const std::string lack = facts_.MirrorLack(); !lack.empty())
+      troubles.insert({"the volume " + bond.volume + " has x-survive and is not mirrored: " + lack,
+                       {ReasonCode::kVolumeUnprotected, bond.volume}});
+  }
+  for (const MirrorOrder& order : node_.MirrorOrders()) {
+    const MirrorStatus* status = FindMirrorStatus(statuses_, order.id);
+    if (status == nullptr || status->state != MirrorState::kWriting) continue;
+    for (const std::string& volume : order.volumes) {
+      if (IsGoneBeforeMirror(status, volume))
+        troubles.insert({GoneBeforeMirror(volume), {ReasonCode::kVolumeUnprotected, volume}});
+    }
+  }
+  return {troubles.begin(), troubles.end()};
+}
+
+// A follower has its links before it needs them, since its disk may be full by then. A link stays as long as the order has
+// its volume.
+LinkMirrors BoxMirrors::Links() const {
+  LinkMirrors links;
+  std::map<std::string, std::string> mounted;
+  for (const MirrorOrder& order : orders_) {
+    const MirrorStatus* status = FindMirrorStatus(statuses_, order.id);
+    for (const std::string& volume : order.volumes) {
+      if (IsUsedPlain(status, volume)) continue;
+      if (facts_.IsLinked(volume, order.id) ||
+          (status != nullptr && status->state == MirrorState::kFollowing))
+        links.mirrors.try_emplace(volume, order.id);
+      if (IsMounted(status, volume)) mounted.try_emplace(volume, order.id);
+    }
+  }
+  for (auto& [volume, id] : mounted) links.mirrors[volume] = std::move(id);
+  return links;
+}
+
+void BoxMirrors::Look(const Turn& turn) {
+  orders_ = node_.MirrorOrders();
+  turn.Do(Links());
+  const auto swept = std::exchange(swept_, {});
+  for (const MirrorStatus& status : statuses_) {
+    if (status.state != MirrorState::kWriting) continue;
+    std::vector<std::string>& removed = swept_[status.id];
+    for (const std::string& volume : status.volumes) {
+      const Document* place = node_.FindDocument(VolumeKey(volume));
+      if (place != nullptr && place->IsTombstone() && !facts_.IsInUse(volume) &&
+          MirrorOfVolume(orders_, volume) == nullptr)
+        removed.push_back(volume);
+    }
+    const auto before = swept.find(status.id);
+    if (before == swept.end() || !std::ranges::includes(before->second, removed))
+      turn.Do(SweepMirrorFolders{status.id, removed});
+  }
+}
+
+}  // namespace hs

@@ -1,0 +1,37 @@
+// What a part of the Box reads and where it puts its outputs, during one Step. For the files of this folder.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <string>
+#include <utility>
+
+#include "core/box/contract.h"
+#include "core/intent/notes.h"
+#include "core/node/node.h"
+
+namespace hs {
+
+struct Turn {
+  Now now;  // by this box's own clocks
+  NodeId self;
+  const Node& node;
+  const BoxFacts& facts;
+  BoxOutputs& outputs;
+  std::deque<Input>& news;  // for the node, which takes them before the Step ends
+  std::uint64_t& writes;    // the id of the last StoreDocuments
+
+  Now MedianNow() const { return {now.mono, node.MedianWall(now)}; }
+  // Null: there is none.
+  const SecretDoc* Secret(const std::string& name) const { return FindSecret(node.AllDocuments(), name); }
+
+  void Do(BoxOutput output) const { outputs.push_back(std::move(output)); }
+  void Tell(Decision decision) const { news.emplace_back(Happened{std::move(decision)}); }
+  // Returns the id that its DocumentsStored will have.
+  std::uint64_t Store(Writes documents) const {
+    Do(StoreDocuments{++writes, std::move(documents)});
+    return writes;
+  }
+};
+
+}  // namespace hs
