@@ -111,9 +111,10 @@ bool IsPlain(const json::value& value) { return !value.is_array() && !value.is_o
 std::string Scalar(const json::value& value) {
   if (!value.is_string()) return json::serialize(value);
   const std::string text = Text(value.as_string());
-  constexpr std::string_view kPlain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_./-";
-  const bool plain = text.find_first_not_of(kPlain) == std::string::npos && !text.starts_with('-') &&
-                     text.find_first_not_of("0123456789.-") != std::string::npos;
+  constexpr std::string_view kUnquotedLetters =
+      "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_./-";
+  const bool plain = text.find_first_not_of(kUnquotedLetters) == std::string::npos &&
+                     !text.starts_with('-') && text.find_first_not_of("0123456789.-") != std::string::npos;
   const bool word = text == "true" || text == "false" || text == "null" || text == "yes" || text == "no";
   return plain && !word ? text : json::serialize(value);
 }
