@@ -104,6 +104,19 @@ TEST(Api, ServicesCountDesiredRunningHealthy) {
             R"("image":"","ports":[],"urls":[],"since_ms":1600000000000,"stopped":false,"failed":false}])");
 }
 
+TEST(Api, AServiceThatLacksReplicasOnlyForNowIsPending) {
+  auto view = TestView();
+  for (DesiredService& service : view.services) service.replicas = 0, service.fixed = true;
+  const auto pending = [&](std::size_t row) {
+    return Body(Ask(view, "GET", "/v1/services")).at(row).as_object().contains("pending");
+  };
+  EXPECT_FALSE(pending(0)) << "scaled to 0";
+  view.services[0].held = true;
+  view.services[1].fixed = false;
+  EXPECT_TRUE(pending(0)) << "its volume is copied";
+  EXPECT_TRUE(pending(1)) << "it has no level yet";
+}
+
 TEST(Api, StatusSaysSteadyForHowLongAndWhatIsShort) {
   auto view = TestView();
   view.steady.shortages = {{"api", 1, "no box has 64 GiB"}};

@@ -30,6 +30,16 @@ test $new = no || echo initial >$1/seen/rows
 touch $1/ran
 exec /usr/bin/python3 -c 'import socket, time; server = socket.create_server(("127.41.128.200", 0)); time.sleep(1000)'
 """
+# It is healthy at once, and gives its rows only after it has recovered them.
+RECOVERS = """
+import os, sys, time
+rows = sys.argv[1] + "/seen/rows"
+if os.path.exists(rows):
+    os.rename(rows, rows + ".log")
+    time.sleep(3)
+    os.rename(rows + ".log", rows)
+time.sleep(1000)
+"""
 WHOLE, FIRST_ROW, APPENDS = "cat >$1/seen/rows", "sed -n 1p >$1/seen/rows", "cat >>$1/seen/rows"
 HANGS = "head -n 500 >$1/seen/rows; touch $1/begun; sleep 1000"
 ROWS = "".join(f"row {n}\n" for n in range(1001))
@@ -101,6 +111,13 @@ class RestoreProofs(ClusterCase):
         self.assertIn(f"volume rm {kept}", said)
         self.assertEqual((self.volume.parent / kept / "rows").read_text(), NEWER)
         self.cluster.cli("volume", "rm", kept)
+
+    def test_the_proof_waits_for_a_server_that_recovers(self) -> None:
+        self.back.write_text(WHOLE)
+        (self.folder / "server.py").write_text(RECOVERS)
+        self.deploy(f"/usr/bin/python3 {self.folder}/server.py {self.folder}")
+        self.event("copy.made")
+        self.backup_verb(0, "test", self.volume.name)
 
     def test_a_restore_changes_nothing_if_it_is_interrupted(self) -> None:
         self.back.write_text(WHOLE)
