@@ -88,6 +88,12 @@ void SafetyChecker::CheckStop(Time now, const Host& host, ReplicaId id) {
   };
   if (std::ranges::any_of(BindingVolumes(process->second.spec), is_mirrored))
     return;  // its mirror may stop it without an order: MirroredService judges it
+  const auto is_being_restored = [&](const std::string& name) {
+    const VolumeDoc* volume = FindVolume(host.node->AllDocuments(), name);
+    return volume != nullptr && volume->box == host.disk.node && volume->state == VolumeState::kComing;
+  };
+  if (std::ranges::any_of(BindingVolumes(process->second.spec), is_being_restored))
+    return;  // a restore that broke off ends it, and it has served no request: VolumeChecker judges it
   if (!sightings_.contains({id, host.index}))
     return;  // nobody has ever found it healthy: nothing is lost with it
   if (!stopping_.insert({host.index, id}).second) return;  // judged when it was first asked

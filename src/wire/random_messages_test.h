@@ -400,7 +400,7 @@ class RandomMessages {
         break;
       case RecordKind::kRegionReport:
         body = RegionReport{Number<RegionId>(), Plan(), List<Shortage>(3, [this] { return Short(); }),
-                            List<std::string>(3, [this] { return Words(); })};
+                            List<Condition>(3, [this] { return Words(); })};
         break;
       case RecordKind::kReach:
         body = Reach();

@@ -273,7 +273,7 @@ TEST(Why, ARolloutThatStoppedBeforeThePresentRevisionIsAnOldStory) {
                                                TestNode(1),
                                                "rollout.stopped",
                                                "api",
-                                               cause,
+                                               "api-000000a9",
                                                {ReasonCode::kReplicaFailed, "api-000000a9"}}));
   EXPECT_EQ(CauseOf(view, "api").find("redeploy stopped"), std::string::npos);
 }
