@@ -37,8 +37,13 @@ class AddressCase(ClusterCase):
                 node.start(join=self.cluster.token)
         self.cluster.wait_members(self.SIZE, PATIENCE)
         for ip in {row["address"].split("/")[0] for node in self.cluster.nodes for row in node.get("/v1/addresses")}:
-            self.cluster.wait(lambda ip=ip: self.cluster.cli("address", "rm", ip), PATIENCE, f"{ip} is removed")
+            # A removal may take effect although its answer is a failure.
+            self.cluster.wait(lambda ip=ip: self.address("rm", ip).returncode == 0 or not self.is_listed(ip), PATIENCE,
+                              f"{ip} is removed")
             self.wait(lambda ip=ip: not self.net.holders(ip), f"no box has {ip}")
+
+    def is_listed(self, ip):
+        return any(row["address"].startswith(ip + "/") for node in self.cluster.nodes for row in node.get("/v1/addresses"))
 
     def wait(self, condition, what):
         return self.cluster.wait(condition, PATIENCE, what, every=0.1)
