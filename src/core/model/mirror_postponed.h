@@ -1,6 +1,6 @@
 // A change between plain and mirrored that lacks room is postponed, and the services run on with what they have.
 //
-// The copy says so in its status. It goes on only after its agent has heard that it no longer does.
+// The mirror side reports that in `why_code`. It resumes the change only after its agent has seen the code cleared.
 #pragma once
 
 #include "core/model/mirror.h"
