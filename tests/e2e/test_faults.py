@@ -1,5 +1,7 @@
 """Boxes, agents and replicas that die: what is lost (nothing that was acknowledged) and what comes back (all of it)."""
 
+import contextlib
+import http.client
 import ipaddress
 import os
 import re
@@ -203,14 +205,21 @@ class Losses(ClusterCase):
         self.wait_healthy("echo", 3)
         first, _, silent = self.cluster.nodes
         self.wait_door(first)
+        host, port = first.door.split(":")
+        burst = [self.enterContext(contextlib.closing(http.client.HTTPConnection(host, port, timeout=PATIENCE))) for _ in range(40)]
         with self.load(first, rate=40) as load:  # each request has 10 s
             settle(1)
+            for client in burst:
+                client.connect()
             try:
                 silent.signal_box(signal.SIGSTOP)
+                for client in burst:  # more than the door has connections to that box: it begins new ones
+                    client.request("GET", "/")
                 self.cluster.wait(lambda: [m["state"] for m in self.cluster.members(first) if m["name"] == silent.name] ==
                                   ["unreachable"], PATIENCE, "its silence is noticed")
                 settle(1)
                 result = load.stop()
+                self.assertEqual({client.getresponse().status for client in burst}, {200})
             finally:
                 silent.signal_box(signal.SIGCONT)
         self.assert_none_failed(result)

@@ -7,6 +7,7 @@
 
 #include "base/text.h"
 #include "core/control/limit.h"
+#include "runtime/door/sessions.h"
 
 namespace hs {
 
@@ -45,7 +46,7 @@ void Adjust(std::vector<std::string>& out, const std::string& id, const ServerRu
   // Moved to a tunnel: the direct path is cut, and what was sent over it waits in vain.
   const IpAddress here = IpAddress::V4(127, 0, 0, 1);
   if (want.tls && want.address.ip == here && have.address.ip != here) {
-    out.push_back(fmt::format("shutdown sessions server {}", id));
+    out.push_back(fmt::format("{}{}", kShutdownSessions, id));
   }
   if (have.weight != want.weight) out.push_back(fmt::format("set server {} weight {}", id, want.weight));
   if (have.state == want.state) return;
@@ -58,7 +59,7 @@ void Adjust(std::vector<std::string>& out, const std::string& id, const ServerRu
       return;
     case ServerState::kDown:
       out.push_back(fmt::format("set server {} state maint", id));
-      out.push_back(fmt::format("shutdown sessions server {}", id));
+      out.push_back(fmt::format("{}{}", kShutdownSessions, id));
       return;
   }
 }

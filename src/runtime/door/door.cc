@@ -29,6 +29,7 @@
 #include "runtime/door/processes.h"
 #include "runtime/door/refusals.h"
 #include "runtime/door/renewals.h"
+#include "runtime/door/sessions.h"
 #include "runtime/door/starting.h"
 #include "runtime/os/files.h"
 #include "runtime/os/spawn.h"
@@ -529,16 +530,23 @@ awaitable<void> HaproxyDoor::Impl::Adjust(const DoorTable& table, const HaproxyP
 awaitable<bool> HaproxyDoor::Impl::Tell(const std::vector<std::string>& commands,
                                         const HaproxyProcesses& processes, Round& round) {
   for (const std::string& command : commands) {
+    if (command.starts_with(kShutdownSessions)) {
+      const std::string server = command.substr(kShutdownSessions.size());
+      const Result<void> ended =
+          co_await ShutdownSessions(MasterSocketPath(config), "@1", server, kAskTimeout);
+      if (!ended) {
+        round.Failed(ended.error(), kRetry);
+        co_return false;
+      }
+      for (const pid_t old : processes.old_workers)
+        (void)co_await ShutdownSessions(MasterSocketPath(config), fmt::format("@!{}", old), server,
+                                        kAskTimeout);
+      continue;
+    }
     const Result<std::string> done = co_await AskWorker(command);
     if (!done) {
       round.Failed(done.error(), kRetry);
       co_return false;
-    }
-    if (command.starts_with("shutdown sessions")) {
-      for (const pid_t old : processes.old_workers) {
-        (void)co_await AskHaproxy(MasterSocketPath(config), fmt::format("@!{} {}", old, command),
-                                  kAskTimeout);
-      }
     }
     if (IsAccepted(command, *done)) continue;
     if (command.starts_with("del server")) {
