@@ -25,7 +25,7 @@ struct Xml {
 };
 
 // Nothing: it is not well-formed, is nested deeper than 16, or has a DTD, which could declare entities.
-// Blank text is a document without elements.
+// Blank text is a document without elements. Control characters in an element's text are accepted, as S3 sends them.
 std::optional<Xml> ParseXml(std::string_view text);
 
 }  // namespace hs::s3

@@ -28,6 +28,15 @@ TEST(Xml, AKeyIsWhatTheClientMeant) {
       ElementsAre(" é<"));
 }
 
+TEST(Xml, AKeyWithAControlCharacterDoesNotSpoilTheList) {
+  EXPECT_THAT(Elements("<a><Key>x&#1;&#x1F;\x02&#65;</Key><Key>y</Key></a>", "Key"),
+              ElementsAre("x\x01\x1f\x02"
+                          "A",
+                          "y"));
+  EXPECT_THAT(Elements("<Key>&#xFDD1;</Key>", "Key"), ElementsAre("\uFDD1"));
+  EXPECT_FALSE(ParseXml("<Key>&#xFDD1;&#1;</Key>")) << "the two cannot be told apart";
+}
+
 TEST(Xml, RefusesADtdAndNestingOrElementsWithoutBounds) {
   const auto times = [](int count, const std::string& text) {
     std::string all;
