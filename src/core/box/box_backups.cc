@@ -28,10 +28,6 @@ bool IsMirrored(const Node& node, const std::string& volume) {
   return MirrorOfVolume(node.MirrorOrders(), volume) != nullptr;
 }
 
-bool IsInUse(const BoxFacts& host, const std::string& volume) {
-  return host.IsCopied(volume) || !host.Users(volume).empty();
-}
-
 // The replicas that run with the volume. One of an earlier version of its service may have another volume.
 std::vector<ReplicaStatus> RunningWith(const Node& node, const BoxFacts& host, const std::string& volume) {
   const std::vector<std::string> users = host.Users(volume);
@@ -110,7 +106,7 @@ void BoxBackups::LookAtStrays(const Node& node, const BoxFacts& host) {
     const auto has_own = [&](const DesiredService& service) {
       return service.spec.global && std::ranges::count(service.spec.mounts, name, &Mount::source) > 0;
     };
-    if (std::ranges::none_of(node.Services(), has_own) && !IsInUse(host, name))
+    if (std::ranges::none_of(node.Services(), has_own) && !host.IsInUse(name))
       outputs_.emplace_back(KeepFormerVolume{name});
   }
 }
@@ -125,7 +121,7 @@ void BoxBackups::LookAtHomes(const Node& node, const BoxFacts& host) {
       const Stamp stamp = node.FindDocument(VolumeKey(name))->stamp;
       outputs_.emplace_back(MarkVolumeHome{name, stamp});
       if (std::ranges::count(service.spec.copies, name, &CopyPlan::volume) == 0) continue;
-      if (!host.IsGone(name, stamp) || IsInUse(host, name)) continue;
+      if (!host.IsGone(name, stamp) || host.IsInUse(name)) continue;
       outputs_.emplace_back(
           WriteVolumeDoc{{.name = name, .box = self_, .state = VolumeState::kComing, .before = self_}});
     }
@@ -166,7 +162,7 @@ void BoxBackups::LookAtReturns(Now now, const Node& node, const BoxFacts& host) 
       for (const ReplicaStatus& user : users) duty.users.push_back(user.id);
       duty.replica = ServingAmong(users, service.spec.name);
       duty.has_content = host.HasContent(name);
-      duty.in_use = IsInUse(host, name);
+      duty.in_use = host.IsInUse(name);
       returns.in_greater_part = node.InGreaterPart();
     }
   }
@@ -246,7 +242,7 @@ void BoxBackups::Compared(Now now, const Node& node, const BoxFacts& host, const
   const bool known = noted != nullptr && *noted == note;
   if (!result.absent || !host.IsGone(name, place->stamp)) {
     if (!known) outputs_.emplace_back(WriteVolumeDoc{note});
-  } else if (known && !IsInUse(host, name)) {
+  } else if (known && !host.IsInUse(name)) {
     // The disk has lost an unchanged folder. Under a new document it is made again.
     outputs_.emplace_back(WriteVolumeDoc{{.name = name, .box = self_, .before = self_}});
   }

@@ -16,12 +16,12 @@ constexpr WallMs kBoxWall = 1'700'000'000'000;
 
 // A secret is its own text. A certificate is "pem of HOST".
 struct PlainFacts final : BoxFacts {
-  std::vector<std::string> Folders() const override { return {}; }
+  std::vector<std::string> Folders() const override { return folders; }
   bool HasContent(const std::string& /*volume*/) const override { return false; }
   bool IsGone(const std::string& /*volume*/, const Stamp& /*stamp*/) const override { return false; }
   std::vector<std::string> Users(const std::string& /*volume*/) const override { return {}; }
   bool IsCopied(const std::string& /*volume*/) const override { return false; }
-  bool IsInUse(const std::string& /*volume*/) const override { return false; }
+  bool IsInUse(const std::string& /*volume*/) const override { return in_use; }
   bool IsLinked(const std::string& /*volume*/, const std::string& /*mirror*/) const override { return false; }
   std::string MirrorLack() const override { return {}; }
   std::uint32_t ClusterBoxes() const override { return 1; }
@@ -31,6 +31,9 @@ struct PlainFacts final : BoxFacts {
     return CertificateClerk::Span{kBoxWall, kBoxWall + ToMs(90 * 24h)};
   }
   std::string Thumbprint(const std::string& key) const override { return key.empty() ? "" : "print"; }
+
+  std::vector<std::string> folders;
+  bool in_use = false;
 };
 
 // One box alone, whose disk and kernel answer at once.
@@ -89,6 +92,7 @@ class BoxTest : public ::testing::Test {
 
   NodeId self_{{1}};
   bool kernel_refuses_ = false;
+  PlainFacts facts_;
 
  private:
   Now Clocks() const { return {now_, kBoxWall + ToMs(now_.time_since_epoch())}; }
@@ -117,7 +121,6 @@ class BoxTest : public ::testing::Test {
     }
   }
 
-  PlainFacts facts_;
   Time now_{1h};
   std::unique_ptr<Box> box_;
   std::deque<BoxInput> inputs_;
@@ -154,6 +157,19 @@ TEST_F(BoxTest, AnAddressIsClaimedOnlyWhileTheKernelTakesItAndItsNoteExists) {
   Run(1s);
   EXPECT_EQ(OwnClaim(), std::nullopt);
   EXPECT_TRUE(All<KeepAddresses>().back().rows.empty());
+}
+
+TEST_F(BoxTest, AStrayFolderIsNotRenamedWhileAOneOffCommandOrARestoreUsesIt) {
+  facts_.folders = {"data"};
+  facts_.in_use = true;  // by no replica and no transfer
+  Start();
+  Write(VolumeKey("data"), VolumeDoc{"data", NodeId{{2}}});
+  Run(90s);
+  EXPECT_TRUE(All<KeepFormerVolume>().empty());
+  facts_.in_use = false;
+  Run(60s);
+  ASSERT_FALSE(All<KeepFormerVolume>().empty());
+  EXPECT_EQ(All<KeepFormerVolume>().back().volume, "data");
 }
 
 TEST_F(BoxTest, TheDoorGetsAnOrderedCertificateOnlyIfItFitsItsHost) {
