@@ -1,17 +1,19 @@
 // What the API server needs from the agent.
 #include <boost/asio/post.hpp>
-#include <boost/asio/steady_timer.hpp>
 #include <set>
 
 #include "api/backup/dump_order.h"
+#include "api/certificates/certificates.h"
 #include "core/intent/keys.h"
 #include "runtime/agent/agent_impl.h"
 #include "runtime/agent/clock.h"
+#include "runtime/agent/log.h"
 #include "runtime/bus/bus_host.h"
-#include "runtime/container/seed_bundle.h"
 #include "runtime/crypto/secret_box.h"
+#include "runtime/crypto/site_certificate.h"
+#include "runtime/data/talk/hand_over.h"
 #include "runtime/exec/exec_session.h"
-#include "runtime/http/client.h"
+#include "runtime/http/data_pages.h"
 #include "runtime/http/holders.h"
 #include "runtime/logs/log_sender.h"
 #include "wire/codec.h"
@@ -19,31 +21,13 @@
 namespace hs {
 namespace {
 
-constexpr Duration kSecondCopyWait = 3s;
-constexpr Duration kSecondCopyLook = 20ms;
-
 const std::string kForgotten(JoinToken::kSecretBytes, '\0');  // in place of a secret
-
-bool HeldElsewhere(const NodeView& view, const Digest& digest) {
-  bool others = false;
-  for (const Member& member : view.members) {
-    if (member.id == view.self || !IsPresent(member.state)) continue;
-    others = true;
-    const auto report = view.reports.find(member.id);
-    if (report == view.reports.end()) continue;
-    const auto& held = std::get<NodeReport>(*report->second).bundles;
-    if (std::binary_search(held.begin(), held.end(), digest)) return true;
-  }
-  return !others;  // alone: there is no second copy to wait for
-}
 
 }  // namespace
 
 NodeView Agent::View() {
-  NodeView view = node_->View(ReadClocks(), &documents_);
-  view.local_load = load_;
-  view.door_totals = door_totals_;
-  view.call_totals = call_totals_;
+  NodeView view = driver_.View();
+  meter_->AddTotalsTo(view);
   view.has_text = [keys = SecretsOf(identity_)](const SecretDoc& secret, std::string_view text) {
     const auto opened = OpenSecret(keys, secret);
     return opened && *opened == text;
@@ -61,24 +45,6 @@ void Agent::Plan(PlanCommand command, std::function<void(ApiResponse)> done) {
   for (auto& [key, body] : command.documents) Seal(body);
   boost::asio::post(logs_, [this, done, plan = std::make_shared<const PlanCommand>(std::move(command))] {
     boost::asio::post(loop_, [done, shown = PlanShown(*plan)] { done(shown); });
-  });
-}
-
-void Agent::FindRemovals(std::vector<SeedChange> changes, std::string volumes,
-                         std::function<void(std::vector<FolderRemoval>)> done) {
-  boost::asio::post(unpacking_, [this, changes = std::move(changes), volumes = std::move(volumes), done,
-                                 store = *bundles_, scratch = directory_.PathOf("compared")] {
-    const SeedSources sources{
-        [&](const Digest& seed) { return FilesOfSeedBundle(store.Path(seed), scratch); }};
-    std::vector<FolderRemoval> removals;
-    for (const SeedChange& change : changes) {
-      try {
-        if (auto removal = RemovalBy(change, volumes, sources)) removals.push_back(*std::move(removal));
-      } catch (const std::exception&) {  // another box's report is malformed
-        removals.push_back({change.volume, {}, 0});
-      }
-    }
-    boost::asio::post(loop_, [done, removals] { done(removals); });
   });
 }
 
@@ -110,9 +76,7 @@ void Agent::Write(std::vector<std::pair<std::string, DocumentBody>> documents, s
     documents.erase(std::remove_if(documents.begin(), documents.end() - 1,
                                    [&](const auto& each) { return same.contains(each.first); }),
                     documents.end() - 1);
-  const RequestId request{++next_request_};
-  requests_[request] = std::move(done);
-  Feed(ClientWrite{request, std::move(documents), std::move(author)});
+  driver_.Write(std::move(documents), std::move(author), std::move(done));
 }
 
 std::optional<TokenDoc> Agent::FindToken(const std::string& id) const {
@@ -195,73 +159,12 @@ void Agent::CreateToken(const CreateTokenCommand& command, std::string author,
 }
 
 std::optional<std::filesystem::path> Agent::BundleFile(Digest digest) {
-  if (!bundles_->Has(digest)) return std::nullopt;
-  return bundles_->Path(digest);
-}
-
-// Answered when a second node holds the bundle as well, or after a while: what was uploaded must outlive this
-// box.
-void Agent::AdoptBundle(Digest digest, std::filesystem::path file, std::function<void(Result<void>)> done) {
-  boost::asio::post(disk_, [this, digest, file, done] {
-    const Result<void> added = bundles_->AddDraft(file, digest);
-    std::error_code ignored;
-    std::filesystem::remove(file, ignored);
-    boost::asio::post(loop_, [this, digest, done, added] {
-      if (!added) {
-        DoubtDisk(added.error().message);
-        return done(added);
-      }
-      Feed(BundleReady{digest});
-      auto timer = std::make_shared<boost::asio::steady_timer>(loop_);
-      auto look = std::make_shared<std::function<void()>>();
-      const Time give_up = ReadClocks().mono + kSecondCopyWait;
-      *look = [this, digest, done, timer, give_up, weak = std::weak_ptr(look)] {
-        if (HeldElsewhere(View(), digest) || ReadClocks().mono >= give_up) return done({});
-        timer->expires_after(kSecondCopyLook);
-        timer->async_wait([keep = weak.lock()](const boost::system::error_code& failure) {
-          if (!failure) (*keep)();
-        });
-      };
-      (*look)();
-    });
-  });
+  if (!bundles_->store().Has(digest)) return std::nullopt;
+  return bundles_->store().Path(digest);
 }
 
 void Agent::ReadLogs(const ReadLogsCommand& command, std::shared_ptr<ByteSink> sink) {
   SendLogPart(loop_, logs_, directory_.path(), command, std::move(sink));
-}
-
-void Agent::FetchFrom(NodeId node, std::string target, std::shared_ptr<ByteSink> sink) {
-  HttpCall call;
-  call.target = std::move(target);
-  CallNode(node, std::move(call), std::move(sink));
-}
-
-// By the way that reaches it now.
-void Agent::CallNode(NodeId node, HttpCall call, std::shared_ptr<ByteSink> sink) {
-  Endpoint address = tunnels_->For(node, TunnelService::kAgent);
-  if (!address) address = node_->AddressOf(node);
-  if (!address) return sink->End();
-  FetchFromNode(
-      loop_.get_executor(), tls_,
-      [this, node](TlsStream& stream) {
-        const auto peer = PeerOf(stream, identity_.cluster);
-        return peer && peer->node == node;
-      },
-      address, std::move(call), std::move(sink));
-}
-
-// A call on which both sides speak on. Returns where this side's words go.
-std::shared_ptr<ByteSink> Agent::Converse(NodeId node, std::string target, std::string body,
-                                          std::shared_ptr<ByteSink> out) {
-  auto in = std::make_shared<StreamQueue>(loop_.get_executor());
-  HttpCall call;
-  call.method = "POST";
-  call.target = std::move(target);
-  call.body = std::move(body);
-  call.talk = [in](const auto&) { return in; };
-  CallNode(node, std::move(call), std::move(out));
-  return in;
 }
 
 std::shared_ptr<ByteSink> Agent::CopyVolume(const CopyVolumeCommand& command, std::shared_ptr<ByteSink> out) {
@@ -286,8 +189,42 @@ std::shared_ptr<ByteSink> Agent::CopyVolume(const CopyVolumeCommand& command, st
       return StartExec(loop_, std::unexpected(load.error()), std::nullopt, std::move(out));
   }
   if (command.box == identity_.node) return volumes_->Copy(command, std::move(out));
-  return Converse(command.box, "/v1/volumes/" + command.volumes.front() + "/copy", CopyVolumeText(command),
-                  std::move(out));
+  return transport_->Converse(command.box, "/v1/volumes/" + command.volumes.front() + "/copy",
+                              CopyVolumeText(command), std::move(out));
+}
+
+void Agent::AskData(AskDataCommand command, std::function<void(ApiResponse)> done) {
+  const std::string socket = directory_.path() + "/data/" + kPeopleSocket;
+  AskDataProgram(loop_.get_executor(), socket, std::move(command), std::move(done));
+}
+
+ApiResponse Agent::Certificates() {
+  return CertificatesShown(
+      View(), [this](const SecretDoc& secret, const std::string& host) -> Result<CertificateDates> {
+        const Result<std::string> text = OpenSecret(SecretsOf(identity_), secret);
+        if (!text) return BadInput("cannot be opened on this box: " + text.error().message);
+        const Result<CertificateSpan> span = CheckSiteCertificate(*text, host, 0);
+        if (!span) return std::unexpected(span.error());
+        return CertificateDates{span->from_ms, span->until_ms};
+      });
+}
+
+void Agent::StartNotify() {
+  Notifier::Cluster cluster;
+  cluster.view = [this] { return View(); };
+  cluster.open = [this](const SecretDoc& secret) { return OpenSecret(SecretsOf(identity_), secret); };
+  cluster.keep = [this](SecretDoc document) {
+    std::string key = SecretKey(document.name);
+    Write({{std::move(key), std::move(document)}}, "", [](const Result<Stamp>& written) {
+      if (!written) Log("the record of sent alerts could not be stored: {}", written.error().message);
+    });
+  };
+  notify_ = std::make_unique<Notifier>(loop_, directory_.PathOf("notify"), std::move(cluster));
+  pasted_ = std::make_unique<PasteHandler>(
+      loop_, directory_.PathOf("pasted"), [this](Digest digest) { return UploadPath(digest); },
+      [this](Digest digest, std::filesystem::path file, std::function<void(Result<void>)> done) {
+        AdoptBundle(digest, std::move(file), std::move(done));
+      });
 }
 
 }  // namespace hs

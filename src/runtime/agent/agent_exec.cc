@@ -67,7 +67,7 @@ const DesiredService* ServiceCalled(const Node& node, const std::string& name) {
 
 std::shared_ptr<ByteSink> Agent::Exec(const ExecCommand& command, std::shared_ptr<ByteSink> out) {
   if (command.node != identity_.node)
-    return Converse(command.node, ExecTarget(command), ExecText(command), std::move(out));
+    return transport_->Converse(command.node, ExecTarget(command), ExecText(command), std::move(out));
   if (command.work == ExecWork::kExec) {
     const std::optional<TerminalSize> terminal =
         command.tty ? std::optional(TerminalSize{command.rows, command.columns}) : std::nullopt;
@@ -93,7 +93,7 @@ std::unique_ptr<OneOffs> Agent::MakeOneOffs(const MemberMeta& meta) {
     if (service == nullptr) return BadInput("the service was removed");
     StartReplica order{{}, std::make_shared<const ServiceSpec>(service->spec)};
     const ServiceSpec& spec = *order.spec;
-    if (!std::ranges::all_of(CodeOf(spec), [this](const Digest& digest) { return bundles_->Has(digest); }))
+    if (!bundles_->HasCodeOf(spec))
       return Fail(Reaction::kRetryLater, "its image or bundle has not arrived on its box");
     if (std::string why = volumes_->WhyBarred(spec); !why.empty())
       return Fail(Reaction::kRetryLater, std::move(why));
@@ -152,7 +152,7 @@ void Agent::LookAtOneOffs() {
       const VolumeDoc* place = PlaceOfVolume(*node_, volume);
       if (place == nullptr || place->box != identity_.node || place->state != VolumeState::kHere)
         return fmt::format("its volume {} is no longer on its box", volume);
-      if (std::string why = box_->mirrors().WhyUsersEnd(volume); !why.empty()) return why;
+      if (std::string why = driver_.box().mirrors().WhyUsersEnd(volume); !why.empty()) return why;
     }
     return {};
   });

@@ -6,16 +6,14 @@
 #include "runtime/crypto/secret_box.h"
 #include "runtime/crypto/site_certificate.h"
 #include "runtime/mirror/agent/mirror_paths.h"
+#include "runtime/os/files.h"
 #include "runtime/volumes/home_marks.h"
 
 namespace hs {
 
 std::vector<std::string> Agent::Facts::Folders() const {
   std::vector<std::string> names;
-  std::error_code error;
-  for (std::filesystem::directory_iterator it(agent_.DataPath() / "volumes", error), end; !error && it != end;
-       it.increment(error))
-    names.push_back(it->path().filename());
+  for (const auto& path : PathsIn(agent_.DataPath() / "volumes")) names.push_back(path.filename());
   return names;
 }
 
@@ -46,7 +44,7 @@ bool Agent::Facts::IsLinked(const std::string& volume, const std::string& mirror
 std::uint32_t Agent::Facts::ClusterBoxes() const {
   const auto holds_objects = [](const WorldBox& box) { return !box.left && !box.drained; };
   return static_cast<std::uint32_t>(
-      std::max<std::ptrdiff_t>(std::ranges::count_if(agent_.LookAtWorld().boxes, holds_objects), 1));
+      std::max<std::ptrdiff_t>(std::ranges::count_if(agent_.data_->LookAtWorld().boxes, holds_objects), 1));
 }
 
 Result<std::string> Agent::Facts::Open(const SecretDoc& secret) const {

@@ -2,19 +2,16 @@
 #include <fmt/format.h>
 
 #include <boost/asio/post.hpp>
-#include <fstream>
 #include <utility>
 
 #include "core/intent/bonds.h"
 #include "core/intent/closed_ports.h"
 #include "core/intent/keys.h"
 #include "core/intent/mirror_notes.h"
-#include "core/model/architecture.h"
-#include "core/model/devices.h"
-#include "core/model/host_paths.h"
 #include "core/model/places.h"
 #include "core/model/shim_port.h"
 #include "runtime/agent/agent_impl.h"
+#include "runtime/agent/log.h"
 #include "runtime/agent/tunnel_program.h"
 #include "runtime/container/config.h"
 #include "runtime/crypto/secret_box.h"
@@ -27,7 +24,6 @@ namespace {
 constexpr const char* kVolumeGone =
     "the folder of its volume {0} is gone from this box: mount its disk, or put a backup there: homeostat "
     "volume import {0} FILE";
-constexpr Duration kDevicesSeen = 5s;  // a stick that was plugged in, a driver that was installed
 
 // One that was on this box and is not on its disk any more. It must not begin empty.
 std::string GoneVolumeOf(const Node& node, const ServiceSpec& spec, const std::filesystem::path& data_dir) {
@@ -39,39 +35,13 @@ std::string GoneVolumeOf(const Node& node, const ServiceSpec& spec, const std::f
   return {};
 }
 
-// Without the file servers that replicas have mounted below the data directory.
-std::string ServedPaths(const std::filesystem::path& data_dir) {
-  const std::string own = " " + std::filesystem::absolute(data_dir).string() + "/";
-  std::ifstream table("/proc/self/mounts");
-  std::string mounts;
-  for (std::string line; std::getline(table, line);) {
-    if (!line.contains(own)) mounts += line + "\n";
-  }
-  return ServedPathsIn(mounts);
-}
-
 }  // namespace
 
 // As given, and those that come by themselves.
 Labels Agent::OwnLabels() {
-  std::set<std::string> asked;
-  if (node_ != nullptr) {
-    for (const DesiredService& service : node_->Services()) {
-      for (const Constraint& constraint : service.spec.constraints) {
-        if (constraint.label == kDeviceOfBox) asked.insert(constraint.value);
-      }
-    }
-  }
-  Labels labels = options_.labels;
-  labels[kArchitectureLabel] = OwnArchitecture();
-  labels.merge(devices_.Look(asked));
-  if (options_.allow_host_paths) labels[kHostPathsLabel] = kHostPathsAllowed;
-  if (std::string served = options_.allow_host_paths ? ServedPaths(directory_.path()) : ""; !served.empty())
-    labels[kServedPathsLabel] = std::move(served);
+  Labels labels = labels_.Read(node_);
   if (std::string used = one_offs_ ? OneOffVolumesText(one_offs_->Volumes()) : ""; !used.empty())
     labels[kOneOffVolumesLabel] = std::move(used);
-  labels.erase(kMirrorLabel);
-  if (CanKeepMirrors()) labels[kMirrorLabel] = kMirrorLabelValue;
   labels.erase(kShimPortLabel);
   if (const Endpoint shims = processes_ ? processes_->ShimPort() : Endpoint{};
       shims.port != 0 && shims.ip == advertised_.ip)
@@ -79,22 +49,13 @@ Labels Agent::OwnLabels() {
   return labels;
 }
 
-void Agent::LookAtDevices() {
-  const Time now = ReadClocks().mono;
-  if (std::exchange(devices_asked_, node_->IntentDigest()) == node_->IntentDigest() &&
-      now - devices_seen_ < kDevicesSeen)
-    return;
-  devices_seen_ = now;
-  TellBox();
-}
-
 void Agent::TellBox() {
   Labels labels = OwnLabels();
   std::vector<Condition> troubles;
-  std::ranges::move(names_->network()->Troubles(), std::back_inserter(troubles));
-  for (const std::string& problem : devices_.problems())
+  std::ranges::move(proxies_->names().network()->Troubles(), std::back_inserter(troubles));
+  for (const std::string& problem : labels_.device_problems())
     troubles.push_back({problem, {ReasonCode::kDeviceFile}});
-  if (!surveyor_.trouble().empty()) troubles.push_back({surveyor_.trouble(), {ReasonCode::kDiskLow}});
+  if (!disk_.trouble().empty()) troubles.push_back({disk_.trouble(), {ReasonCode::kDiskLow}});
   Feed(BoxSeen{std::move(labels), std::move(troubles)});
 }
 
@@ -112,7 +73,7 @@ ProcessHostOptions Agent::HostingOf(const MemberMeta& meta) {
   hosting.decode_spec = [](std::string_view bytes) { return DecodeServiceSpec(bytes); };
   // A damaged bundle is fetched again.
   const auto unpacking = [this](auto unpack) {
-    return [this, unpack, store = *bundles_](const Digest& digest, const auto& target) {
+    return [this, unpack, store = bundles_->store()](const Digest& digest, const auto& target) {
       Result<void> unpacked = (store.*unpack)(digest, target);
       if (!unpacked && !store.Has(digest)) {
         boost::asio::post(loop_,
@@ -135,14 +96,14 @@ ProcessHostOptions Agent::HostingOf(const MemberMeta& meta) {
     return OpenSecret(keys, secret);
   };
   hosting.unpack_layer = unpacking(&BundleStore::UnpackLayer);
-  hosting.detach = [network = names_->network()](ReplicaId id) { network->Detach(id); };
-  hosting.reachable = [this](const std::string& service) { return door_->Serves(service); };
+  hosting.detach = [network = proxies_->names().network()](ReplicaId id) { network->Detach(id); };
+  hosting.reachable = [this](const std::string& service) { return proxies_->door().Serves(service); };
   hosting.admits = [this](const ServiceSpec& spec) {
     if (spec.bus) streams_->LookUnlessRunning();  // for the front that the last try has asked for
-    return bus_->Admits(ReadClocks().mono, *box_, spec);
+    return bus_->Admits(ReadClocks().mono, driver_.box(), spec);
   };
   hosting.variables = [this](const ServiceSpec& spec) { return bus_->VariablesOf(spec); };
-  hosting.attach = [network = names_->network(), open_bus = bus_->FrontOpener()](
+  hosting.attach = [network = proxies_->names().network(), open_bus = bus_->FrontOpener()](
                        ReplicaId id, const ServiceSpec& spec,
                        const std::string& hostname) -> Result<ContainerNetwork> {
     const Result<Attachment> attached = network->Attach(id, spec, hostname);
@@ -207,6 +168,22 @@ std::unique_ptr<VolumeHandler> Agent::MakeVolumeHandler(const std::vector<Docume
     return CopyVolume(command, std::move(out));
   };
   return std::make_unique<VolumeHandler>(loop_, std::move(hands), std::move(holds));
+}
+
+// A program has told its address to others, so only a new start gives it another one. One that would stay ended runs on.
+void Agent::Renumber(ReplicaId id) {
+  const std::vector<RunningReplica> running = processes_->Running();
+  const auto replica = std::ranges::find(running, id, &RunningReplica::id);
+  if (replica == running.end()) return;
+  const auto& services = node_->Services();
+  const auto service =
+      std::ranges::find(services, replica->service,
+                        [](const DesiredService& one) -> const std::string& { return one.spec.name; });
+  if (service == services.end() || service->spec.restart.when == RestartWhen::kNo ||
+      service->spec.restart.max_attempts != 0)
+    return;
+  Log("{} is restarted: a replica on another box has the same address", ReplicaName(replica->service, id));
+  processes_->Kill({id});
 }
 
 }  // namespace hs

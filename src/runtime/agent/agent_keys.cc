@@ -3,31 +3,23 @@
 // A step is on disk as a whole, and the agent then starts again with what it finds there, as it does after an upgrade:
 // HAProxy and the replicas go on meanwhile.
 #include <boost/asio/steady_timer.hpp>
-#include <filesystem>
 
 #include "core/intent/box_keys.h"
 #include "core/intent/keys.h"
-#include "core/network/names.h"
 #include "runtime/agent/agent_impl.h"
 #include "runtime/agent/clock.h"
 #include "runtime/agent/log.h"
 #include "runtime/crypto/byte_io.h"
 #include "runtime/crypto/primitives.h"
 #include "runtime/crypto/secret_box.h"
-#include "runtime/door/files.h"
 #include "runtime/http/collector.h"
-#include "runtime/os/files.h"
 
 namespace hs {
 namespace {
 
-namespace fs = std::filesystem;
-
 constexpr Duration kAnswerFirst = 300ms;  // before the agent ends
 constexpr Duration kAwake = 2s;           // until others have met this agent again
-constexpr std::chrono::seconds kReloaded{3};
 constexpr std::size_t kPemMax = 16 << 10;
-constexpr std::string_view kTrusted = "trusted-";
 
 std::string NameOf(const ClusterKeys& keys) { return FingerprintOf(keys.authority.certificate_pem).Hex(); }
 
@@ -48,19 +40,6 @@ std::optional<ClusterKeys> DecodeKeys(std::string_view text) {
   keys.authority.key_pem = reader.String(kPemMax);
   keys.gossip_secret = reader.String(64);
   return reader.AtEnd() ? std::optional(std::move(keys)) : std::nullopt;
-}
-
-// HAProxy's configuration names the file of trusted CAs, and each set of them has a file of its own. Where that was just
-// written, HAProxy may still be about to read it.
-bool HasRead(const std::string& dir, const std::string& trusted) {
-  DoorConfig config;
-  config.dir = dir;
-  const std::string text = ReadFile(ConfigPath(config)).value_or("");
-  if (text.find(" ca-file ") == std::string::npos || RunningMaster(config) == 0) return true;
-  if (text.find("/" + fs::path(trusted).filename().string() + " ") == std::string::npos) return false;
-  std::error_code unknown;
-  const auto written = fs::last_write_time(ConfigPath(config), unknown);
-  return !unknown && fs::file_time_type::clock::now() - written > kReloaded;
 }
 
 }  // namespace
@@ -94,32 +73,8 @@ JoinService Agent::MakeJoinService() {
 BoxKeys Agent::OwnKeys() const {
   BoxKeys keys{.box = identity_.node.Hex(), .uses = FingerprintOf(identity_.authority.certificate_pem).Hex()};
   if (identity_.other) (identity_.other->former ? keys.former : keys.next) = NameOf(identity_.other->keys);
-  keys.settled = !ends_soon_ && ReadClocks().mono - born_ > kAwake &&
-                 HasRead(directory_.PathOf("door"), TrustedFile()) &&
-                 (!HasNames(door_table_) || HasRead(directory_.PathOf("names"), TrustedFile()));
+  keys.settled = !ends_soon_ && ReadClocks().mono - born_ > kAwake && proxies_->HaveReadAuthorities();
   return keys;
-}
-
-// HAProxy reads the CAs at a start and a reload, and reloads where its configuration changes: so each set of them has a
-// name of its own.
-std::string Agent::TrustedFile() const {
-  if (!identity_.other) return directory_.PathOf("ca.crt");
-  const char* which = identity_.other->former ? "after-" : "before-";
-  return directory_.PathOf(std::string(kTrusted) + which + NameOf(identity_.other->keys) + ".crt");
-}
-
-Result<void> Agent::WriteTrustedFile() const {
-  std::error_code ignored;
-  std::vector<fs::path> old;
-  for (fs::directory_iterator it(directory_.path(), ignored), end; !ignored && it != end;
-       it.increment(ignored)) {
-    if (it->path().filename().string().starts_with(kTrusted)) old.push_back(it->path());
-  }
-  for (const fs::path& file : old) fs::remove(file, ignored);
-  if (!identity_.other) return {};
-  const std::string both =
-      identity_.authority.certificate_pem + identity_.other->keys.authority.certificate_pem;
-  return directory_.Write(fs::path(TrustedFile()).filename().string(), both);
 }
 
 // True: other keys are on the disk than this agent has.
@@ -199,7 +154,6 @@ void Agent::AskAboutKeys(NodeId whom, ChangeKeysCommand command, std::function<v
   const Document* known = node_->FindDocument(NodeKey(whom));
   if (member == node_->Members().end() || known == nullptr || known->IsTombstone()) return done(silent());
   const MemberMeta& meta = *member->second.meta;
-  const Endpoint tunnel = tunnels_->For(whom, TunnelService::kAgent);
   if (FormatOfVersion(meta.version) < kFormatSecond) {
     return done(ErrorResponse(409, meta.name + " runs homeostat " + meta.version +
                                        ", which cannot change keys: install " +
@@ -213,12 +167,10 @@ void Agent::AskAboutKeys(NodeId whom, ChangeKeysCommand command, std::function<v
     call.method = "POST";
     call.body = ChangeKeysText(command);
   }
-  FetchFromNode(
-      loop_.get_executor(), tls_, [this, whom](TlsStream& stream) { return IsMember(stream, whom); },
-      tunnel ? tunnel : meta.address, std::move(call),
-      std::make_shared<Collector>([done, silent](std::string text) {
-        done(text.empty() ? silent() : ApiResponse{200, std::move(text)});
-      }));
+  transport_->CallMember(member->second, std::move(call),
+                         std::make_shared<Collector>([done, silent](std::string text) {
+                           done(text.empty() ? silent() : ApiResponse{200, std::move(text)});
+                         }));
 }
 
 }  // namespace hs

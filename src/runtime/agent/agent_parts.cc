@@ -23,7 +23,6 @@ namespace {
 
 // Members refuse metadata with more than 64 labels, and the agent adds some of its own.
 constexpr std::size_t kLabelsBesideAddressesMax = 56;
-constexpr Duration kMirrorLackSeen = 10s;  // a package that was installed
 
 }  // namespace
 
@@ -69,7 +68,7 @@ void Agent::Do(DrawSecrets& output) {
 
 void Agent::Do(LookAtAddresses& output) {
   AddressesSeen seen = floating_->Look(ReadClocks().mono, output);
-  seen.door_has_services = door_has_services_;
+  seen.door_has_services = proxies_->door_has_services();
   Feed(std::move(seen));
 }
 
@@ -142,36 +141,14 @@ void Agent::Do(RenewLeases& output) {
 
 void Agent::StartMirrors() {
   MirrorProgram::Calls calls;
-  calls.look = [this] { return box_->mirrors().World(); };
+  calls.look = [this] { return driver_.box().mirrors().World(); };
   calls.seen = [this](std::vector<MirrorStatus> statuses) {
     Feed(MirrorsSeen{std::move(statuses)});
     LookAtOneOffs();
   };
   calls.tell = [this](Decision news) { Feed(Happened{std::move(news)}); };
-  mirrors_.program = std::make_unique<MirrorProgram>(
-      loop_, DataPath(), options_.program_dir + "/homeostat-mirror", std::move(calls));
-}
-
-bool Agent::CanKeepMirrors() {
-  const auto survives = [](const DesiredService& service) { return service.bond.survives; };
-  const bool asked = node_ != nullptr &&
-                     (!node_->MirrorOrders().empty() || std::ranges::any_of(node_->Services(), survives));
-  // Also unasked, but seldom: the first deploy finds the label in place.
-  const Time now = ReadClocks().mono;
-  if (!mirrors_.lack_seen || now - *mirrors_.lack_seen >= kMirrorLackSeen * (asked ? 1 : 6)) {
-    mirrors_.lack_seen = now;
-    mirrors_.lack = WhyCannotMirror();
-  }
-  return mirrors_.lack.empty();
-}
-
-void Agent::Do(LinkMirrors& output) {
-  if (mirrors_.links == output.mirrors) return;
-  std::map<std::string, std::string> mounts;
-  for (const auto& [volume, id] : output.mirrors) mounts[volume] = MirrorMount(DataPath(), id);
-  const Result<void> linked = LinkMirroredVolumes(DataPath(), mounts);
-  mirrors_.links = linked ? std::optional(std::move(output.mirrors)) : std::nullopt;
-  mirrors_.link_error = linked ? "" : linked.error().message;
+  mirrors_ = std::make_unique<MirrorProgram>(loop_, DataPath(), options_.program_dir + "/homeostat-mirror",
+                                             std::move(calls));
 }
 
 // The agent's end does not wait for this thread.
@@ -180,10 +157,10 @@ void Agent::Do(SweepMirrorFolders& output) {
 }
 
 std::string Agent::WhyMirrorBars(const std::string& volume) {
-  if (std::string why = box_->mirrors().WhyBarred(volume); !why.empty()) return why;
+  if (std::string why = driver_.box().mirrors().WhyBarred(volume); !why.empty()) return why;
   const bool concerned =
       MirrorOfVolume(node_->MirrorOrders(), volume) != nullptr || IsInMirror(directory_.path(), volume);
-  return concerned ? mirrors_.link_error : "";
+  return concerned ? mirror_links_.error() : "";
 }
 
 }  // namespace hs

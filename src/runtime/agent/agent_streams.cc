@@ -17,14 +17,14 @@ void Agent::StartStreams() {
       world.peers.try_emplace(node, peer);
     };
     for (const auto& [id, member] : node_->Members()) {
-      const Endpoint detour = id == identity_.node ? Endpoint{} : tunnels_->For(id, TunnelService::kAgent);
+      const Endpoint detour = id == identity_.node ? Endpoint{} : transport_->TunnelTo(id);
       // A box without work counts as dead while its agent restarts, and its tunnel goes on.
       const bool missed = member.state == MemberState::kUnreachable;
       add(id, {{}, detour ? detour : member.meta->address, static_cast<bool>(detour), missed});
     }
     // Streams go on to boxes that this agent has not met since its start.
     for (const auto& [id, peer] : before.peers) add(id, peer);
-    for (const auto& [id, address] : former_peers_) add(id, {.address = address});
+    for (const auto& [id, address] : store_->former_peers()) add(id, {.address = address});
     return world;
   });
 }

@@ -79,7 +79,7 @@ Result<DumpLoad> Agent::PlanDumpLoad(const std::string& volume) {
   const ServiceSpec spec = service->spec;
   const CopyPlan& plan = *std::ranges::find(spec.copies, volume, &CopyPlan::volume);
   if (plan.back.empty() || plan.by.empty()) return BadInput("its x-copies need `by` and `back`, or `dump`");
-  if (!std::ranges::all_of(CodeOf(spec), [this](const Digest& digest) { return bundles_->Has(digest); }))
+  if (!bundles_->HasCodeOf(spec))
     return BadInput(
         fmt::format("the image or bundle of {} is not on its box: start the service first", spec.name));
   for (const std::string& name : BindingVolumes(spec)) {

@@ -1,4 +1,5 @@
-// What the agent tells homeostat-data of the cluster.
+#include "runtime/agent/data_host.h"
+
 #include <algorithm>
 
 #include "api/jobs/job_ends.h"
@@ -6,12 +7,9 @@
 #include "core/intent/holdings_notes.h"
 #include "core/intent/keys.h"
 #include "core/node/object_holders.h"
-#include "runtime/agent/agent_impl.h"
 #include "runtime/agent/clock.h"
 #include "runtime/agent/log.h"
 #include "runtime/crypto/secret_box.h"
-#include "runtime/data/talk/hand_over.h"
-#include "runtime/http/data_pages.h"
 
 namespace hs {
 namespace {
@@ -38,11 +36,21 @@ std::uint64_t MarkOfMembers(const MemberTable& members, const std::vector<Detour
 
 }  // namespace
 
-void Agent::StartData() {
+DataHost::DataHost(BoxDriver& box, const AgentOptions& options, const std::string& data_dir,
+                   const Identity& identity, Endpoint advertised, bool formed, StateWriter& state,
+                   Transport& transport, WriteDocuments write)
+    : box_(box),
+      node_(&box.node()),
+      identity_(identity),
+      advertised_(advertised),
+      formed_(formed),
+      state_(state),
+      transport_(transport),
+      write_(std::move(write)) {
   world_.self = identity_.node;
   world_.cluster = identity_.cluster;
-  world_.s3 = options_.s3.value_or(Endpoint{});
-  world_.quota = options_.data_quota;
+  world_.s3 = options.s3.value_or(Endpoint{});
+  world_.quota = options.data_quota;
   DataProgram::Cluster cluster;
   cluster.glance = [this, notes_at = Time{}](bool rests) mutable {
     const Time now = ReadClocks().mono;
@@ -51,7 +59,7 @@ void Agent::StartData() {
       Writes due = DueHoldingsNotes(node_->Members(), node_->AllDocuments(), identity_.node, rests, controls);
       if (!due.empty()) {
         notes_at = now + kNotesAgain;
-        Write(std::move(due), "", [](const Result<Stamp>&) {});
+        write_(std::move(due), "", [](const Result<Stamp>&) {});
       }
     }
     const auto has = [this](const std::string& key) {
@@ -65,32 +73,27 @@ void Agent::StartData() {
                           now - node_->Members().at(identity_.node).state_since >= kMeetWithin;
     return DataProgram::Glance{
         NeedsDataProgram(world_.s3, world_.backing, has(DrainKey(identity_.node))), informed,
-        node_->IntentDigest() + MarkOfMembers(node_->Members(), detours_, identity_.node)};
+        node_->IntentDigest() + MarkOfMembers(node_->Members(), transport_.detours(), identity_.node)};
   };
   cluster.look = [this] { return LookAtWorld(); };
   cluster.tell = [this](Decision news) {
     if (news.kind == kHoldingsNews) {
       if (!node_->SpeaksForDisk()) return;
       const HoldingsNote note{identity_.node, advertised_, std::move(news.cause)};
-      return Write({{HoldingsKey(note.box), DocumentOf(note)}}, "", [this](const Result<Stamp>&) {
+      return write_({{HoldingsKey(note.box), DocumentOf(note)}}, "", [this](const Result<Stamp>&) {
         if (data_) data_->LookSoon();
       });
     }
-    auto done = news.kind == "job.done" ? DoneByJob(View(), news) : std::nullopt;
-    Feed(Happened{std::move(news)});
-    if (done) Write({*std::move(done)}, "", [](const Result<Stamp>&) {});
+    auto done = news.kind == "job.done" ? DoneByJob(box_.View(), news) : std::nullopt;
+    box_.Feed(Happened{std::move(news)});
+    if (done) write_({*std::move(done)}, "", [](const Result<Stamp>&) {});
   };
-  data_ = std::make_unique<DataProgram>(loop_, directory_.path(), options_.program_dir + "/homeostat-data",
+  data_ = std::make_unique<DataProgram>(box.loop(), data_dir, options.program_dir + "/homeostat-data",
                                         std::move(cluster));
 }
 
-void Agent::AskData(AskDataCommand command, std::function<void(ApiResponse)> done) {
-  const std::string socket = directory_.path() + "/data/" + kPeopleSocket;
-  AskDataProgram(loop_.get_executor(), socket, std::move(command), std::move(done));
-}
-
 // Documents are copied only when one changed.
-void Agent::ReadWorldDocuments(const Now& now) {
+void DataHost::ReadWorldDocuments(const Now& now) {
   const std::uint64_t digest = node_->IntentDigest();
   if (digest == world_digest_ && now.mono < world_read_ + kClockLook) return;
   world_digest_ = digest;
@@ -116,16 +119,16 @@ void Agent::ReadWorldDocuments(const Now& now) {
   world_.backing.ends = ends && !world_.backing.place.empty();
 }
 
-DataWorld Agent::LookAtWorld() {
+DataWorld DataHost::LookAtWorld() {
   const Now now = ReadClocks();
   ReadWorldDocuments(now);
   const MemberTable& members = node_->Members();
-  std::erase_if(former_peers_, [&](const auto& peer) { return members.contains(peer.first); });
-  const RememberedBoxes remembered{former_peers_, now.mono - members.at(identity_.node).state_since};
+  state_.ForgetMetPeers();
+  const RememberedBoxes remembered{state_.former_peers(), now.mono - members.at(identity_.node).state_since};
   world_.boxes = ObjectHolders(now.mono, members, node_->AllDocuments(), remembered);
   for (WorldBox& box : world_.boxes) {
     if (box.id == identity_.node || !members.contains(box.id)) continue;
-    if (const Endpoint tunnel = tunnels_->For(box.id, TunnelService::kAgent)) box.address = tunnel;
+    if (const Endpoint tunnel = transport_.TunnelTo(box.id)) box.address = tunnel;
   }
   return world_;
 }

@@ -1,0 +1,43 @@
+#include "runtime/agent/disk_watch.h"
+
+#include <boost/asio/post.hpp>
+
+#include "runtime/agent/disk_check.h"
+
+namespace hs {
+
+void DiskWatch::Start(NodeId self) {
+  self_ = self;
+  for (Decision& decision : std::exchange(room_made_, {})) box_.Feed(Happened{std::move(decision)});
+  Check(true);
+}
+
+// Something is written only when there is reason to doubt.
+void DiskWatch::Check(bool test) {
+  const bool doubted = box_.node().Members().at(self_).meta->roles.disk != DiskFault::kNone;
+  if (!test && !doubted) return box_.Feed(LookAtDisk(path_));
+  if (std::exchange(tests_disk_, true)) return;
+  boost::asio::post(thread_, [this] {
+    const DiskChecked check = TestDisk(path_);
+    if (check.written) FillReserve(path_);
+    if (check.fault == DiskFault::kFull) DrawOnReserve(path_);
+    boost::asio::post(box_.loop(), [this, check] {
+      tests_disk_ = false;
+      box_.Feed(check);
+    });
+  });
+}
+
+// Before the failure itself is told: whoever hears of that should know that it is the disk's.
+void DiskWatch::Doubt(const std::string& reason) {
+  const DiskFault fault = FaultIn(reason);
+  if (fault != DiskFault::kNone) box_.Feed(DiskChecked{.fault = fault, .reason = reason});
+}
+
+bool DiskWatch::Survey() {
+  const bool changed = surveyor_.Look(ReadClocks().mono);
+  log_pruner_.Look(ReadClocks().mono);
+  return changed;
+}
+
+}  // namespace hs

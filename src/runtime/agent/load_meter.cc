@@ -1,0 +1,175 @@
+#include "runtime/agent/load_meter.h"
+
+#include <algorithm>
+#include <set>
+
+#include "api/load/loads.h"
+#include "core/door/near_replicas.h"
+#include "core/observation/load_book.h"
+#include "runtime/agent/log.h"
+
+namespace hs {
+namespace {
+
+void KeepNode(History& history, Time now, const LocalLoad& load) {
+  const auto add = [&](std::string_view name, double value) { history.Add(now, name, value); };
+  const auto add_stall = [&](std::string_view name, const std::optional<Stall>& stall) {
+    if (stall) add(name, stall->some);
+  };
+  add("node.cpu_cores", load.cpu.used_cores);
+  add("node.cpu_iowait_cores", load.cpu.iowait_cores);
+  add("node.cpu_stolen_cores", load.cpu.stolen_cores);
+  add("node.memory_available_bytes", static_cast<double>(load.memory.available_bytes));
+  add("node.disk_free_bytes", static_cast<double>(load.disk.free_bytes));
+  if (const auto& device = load.disk.device) {
+    add("node.disk_read_bytes_s", device->read_bytes_per_s);
+    add("node.disk_write_bytes_s", device->write_bytes_per_s);
+    add("node.disk_busy", device->busy);
+  }
+  add("node.net_receive_bytes_s", load.net.receive_bytes_per_s);
+  add("node.net_transmit_bytes_s", load.net.transmit_bytes_per_s);
+  add("node.net_receive_packets_s", load.net.receive_packets_per_s);
+  add("node.net_transmit_packets_s", load.net.transmit_packets_per_s);
+  add_stall("node.pressure_cpu", load.cpu.stall);
+  add_stall("node.pressure_memory", load.memory.stall);
+  add_stall("node.pressure_io", load.disk.stall);
+  add("agent.lag_ms", load.agent.lag_max_s * 1e3);
+  add("agent.cpu_cores", load.agent.used_cores);
+  add("agent.memory_bytes", static_cast<double>(load.agent.resident_bytes));
+}
+
+void KeepReplicas(History& history, Time now, const LocalLoad& load) {
+  for (const ReplicaMeasure& replica : load.replicas) {
+    const std::string name = "replica." + ReplicaName(replica.service, replica.id);
+    history.Add(now, name + ".cpu_cores", replica.used_cores);
+    history.Add(now, name + ".memory_bytes", static_cast<double>(replica.memory_bytes));
+    if (replica.health_s) history.Add(now, name + ".health_ms", *replica.health_s * 1e3);
+  }
+}
+
+// A service that never had traffic gets no series of it: zeros by the thousand would push out what is
+// measured.
+void KeepServices(History& history, Time now, const std::vector<ServiceLoad>& services,
+                  const std::vector<ServiceLevel>& levels) {
+  for (const ServiceLoad& load : services) {
+    const std::string prefix = "service." + load.service;
+    const auto add = [&](const char* what, double value) {
+      const std::string name = prefix + what;
+      if (value > 0 || history.Has(name)) history.Add(now, name, value);
+    };
+    add(".arrivals_s", load.arrivals_s);
+    add(".completions_s", load.completions_s);
+    add(".refused_s", load.refused_s);
+    add(".errors_s", load.errors_s);
+    // What its replicas are known to carry together.
+    const auto level = std::ranges::lower_bound(levels, load.service, {}, &ServiceLevel::service);
+    if (level != levels.end() && level->service == load.service)
+      add(".capacity_s", level->per_replica_s * load.replicas);
+    add(".in_flight", load.in_flight);
+    add(".queued", load.queued);
+    add(".replicas", load.replicas);
+    add(".cpu_cores", load.cpu);
+    add(".memory_bytes", static_cast<double>(load.memory_bytes));
+    if (load.metric_replicas > 0) add(".metric", load.metric);
+    // Without a response there is no time: a gap, not a zero.
+    if (const auto p50 = LatencyQuantileMs(load.latency, 0.5)) add(".p50_ms", *p50);
+    if (const auto p99 = LatencyQuantileMs(load.latency, 0.99)) add(".p99_ms", *p99);
+  }
+}
+
+// A container calls from its own address. Plain processes all call from the gateway's, which names a service only where
+// this box runs one such service.
+CallerNames CallersAmong(const std::vector<ReplicaStatus>& replicas,
+                         const std::vector<DesiredService>& services, const IpAddress& gateway) {
+  CallerNames callers;
+  std::set<std::string> plain;
+  for (const ReplicaStatus& replica : replicas) {
+    const auto service =
+        std::ranges::lower_bound(services, replica.service, {},
+                                 [](const DesiredService& of) -> const std::string& { return of.spec.name; });
+    if (service == services.end() || service->spec.name != replica.service) continue;
+    const ServiceSpec& spec = service->spec;
+    if (spec.networks.empty() || !spec.network_mode.empty()) continue;
+    if (spec.container) {
+      callers[replica.address.ip.ToString()] = spec.name;
+    } else {
+      plain.insert(spec.name);
+    }
+  }
+  callers[gateway.ToString()] = plain.size() == 1 ? *plain.begin() : "";
+  return callers;
+}
+
+}  // namespace
+
+Result<void> LoadMeter::Open() {
+  if (auto opened = telemetry_.Open([this] { proxies_.door().LookAtLimits(); }); !opened) return opened;
+  for (const std::string& words : sense_.Missing()) Log("load: {}", words);
+  return {};
+}
+
+void LoadMeter::Measure(Time now, const std::vector<RunningReplica>& running, BusHost& bus) {
+  LocalLoad load = sense_.Measure(now, running);
+  load.agent.lag_max_s = ToSeconds(box_.lag().Take());
+  if (load.interval_s > 0) {
+    KeepNode(history_, now, load);
+    KeepReplicas(history_, now, load);
+  }
+  const bool has_rates = load.interval_s > 0;
+  load_ = std::make_shared<const LocalLoad>(std::move(load));
+  LookAtCalls(now);
+  // A door that does not tell makes the whole node silent: its traffic must not look as if it had ended.
+  auto take = [this, &bus, has_rates, metrics = metrics_.Next(box_.node().MetricTargets())](
+                  const std::optional<std::vector<ServiceLoad>>& doors) {
+    if (doors && telemetry_.traffic().inbound_moved()) proxies_.door().LookAtLimits();
+    // At rest nothing is copied.
+    const DoorTotalsByService& totals = telemetry_.traffic().totals();
+    if (doors && (!doors->empty() || door_totals_ == nullptr || door_totals_->size() != totals.size()))
+      door_totals_ = std::make_shared<const DoorTotalsByService>(totals);
+    if (has_rates && doors) TakeLoad(*doors, metrics, bus);
+  };
+  const bool publishes = std::ranges::any_of(box_.node().Services(), [](const DesiredService& service) {
+    return service.spec.container && !service.spec.ports.empty();
+  });
+  telemetry_.Measure(std::move(take), publishes ? directory_.PathOf("names") : "");
+}
+
+void LoadMeter::TakeLoad(const std::vector<ServiceLoad>& doors, const MetricReader::Round& metrics,
+                         BusHost& bus) {
+  LoadReport own{{ToNodeLoad(self_, *load_)}, ToServiceLoads(*load_)};
+  AddTo(own, LoadReport{{}, doors});
+  AddTo(own, LoadReport{{}, metrics.loads});
+  const std::vector<CallLoad>* rates = calls_->Rates(ReadClocks().mono);
+  own.nodes.front().counts_calls = rates != nullptr;
+  if (rates != nullptr) own.calls = *rates;
+  AddTo(own, LoadReport{{}, bus.TakeLoads()});
+  box_.Feed(LoadMeasured{own, metrics.problems});
+  // Of all nodes on the controller; elsewhere of those that report to this one, or of itself.
+  const LoadReport known = box_.node().Loads(ReadClocks());
+  KeepServices(history_, ReadClocks().mono, known.nodes.empty() ? own.services : known.services,
+               box_.node().Levels());
+}
+
+void LoadMeter::LookAtCalls(Time now) {
+  NamesProxy& proxy = proxies_.names().proxy();
+  if (calls_ == nullptr) {
+    CallTelemetry::Sources sources;
+    sources.table = [&proxy]() -> const NamesTable& { return proxy.table(); };
+    sources.callers = [this, &proxy] {
+      return CallersAmong(box_.node().OwnReplicas(), box_.node().Services(), proxy.table().gateway);
+    };
+    calls_ = std::make_unique<CallTelemetry>(box_.loop(), directory_.PathOf("names"), std::move(sources));
+  }
+  calls_->Look(now);
+  call_totals_ = calls_->totals();
+  if (!proxy.table().gateway.IsUnspecified())
+    proxy.SetBusy(BusyServices(proxy.table().busy, ToServiceLoads(*load_), box_.node().Services()));
+}
+
+void LoadMeter::AddTotalsTo(NodeView& view) const {
+  view.local_load = load_;
+  view.door_totals = door_totals_;
+  view.call_totals = call_totals_;
+}
+
+}  // namespace hs

@@ -1,0 +1,46 @@
+// Measures the box, its replicas and its proxies for the node, and keeps an hour of the results.
+//
+// It also tells the proxy between services which replicas are busy. Views share the results, which never change once made.
+#pragma once
+
+#include "core/observation/history.h"
+#include "runtime/agent/proxies.h"
+#include "runtime/bus/bus_host.h"
+#include "runtime/door/call_telemetry.h"
+#include "runtime/door/telemetry.h"
+#include "runtime/sense/metric_reader.h"
+#include "runtime/sense/sense.h"
+
+namespace hs {
+
+class LoadMeter {
+ public:
+  // The door must be prepared.
+  LoadMeter(BoxDriver& box, Proxies& proxies, const DataDir& directory, NodeId self)
+      : box_(box), proxies_(proxies), directory_(directory), self_(self) {}
+
+  Result<void> Open();
+  // Once a second. The node gets the load when the door has answered, so `bus` must outlive the meter.
+  void Measure(Time now, const std::vector<RunningReplica>& running, BusHost& bus);
+  void AddTotalsTo(NodeView& view) const;
+  const History& history() const { return history_; }
+
+ private:
+  void LookAtCalls(Time now);
+  void TakeLoad(const std::vector<ServiceLoad>& doors, const MetricReader::Round& metrics, BusHost& bus);
+
+  BoxDriver& box_;
+  Proxies& proxies_;
+  const DataDir& directory_;
+  const NodeId self_;
+  Sense sense_{directory_.path()};
+  MetricReader metrics_{box_.loop()};
+  History history_;
+  std::shared_ptr<const LocalLoad> load_;                   // of the last second; null: none yet
+  std::shared_ptr<const DoorTotalsByService> door_totals_;  // the same
+  std::shared_ptr<const CallTotalsByPair> call_totals_;
+  std::unique_ptr<CallTelemetry> calls_;  // from the first Measure on
+  DoorTelemetry telemetry_{box_.loop(), proxies_.door_config(), [] { return ReadClocks().mono; }};
+};
+
+}  // namespace hs

@@ -1,0 +1,192 @@
+#include "runtime/agent/proxies.h"
+
+#include <algorithm>
+#include <thread>
+
+#include "core/door/door_need.h"
+#include "core/door/door_table.h"
+#include "core/network/names.h"
+#include "runtime/agent/log.h"
+#include "runtime/door/files.h"
+#include "runtime/os/files.h"
+
+namespace hs {
+namespace {
+
+constexpr std::chrono::seconds kReloaded{3};
+constexpr std::string_view kTrusted = "trusted-";
+
+// What belongs to the usual ports of a door.
+Endpoint TlsDoorOf(const Endpoint& door) {
+  if (door.port == 80) return {door.ip, 443};
+  if (door.port == kDefaultDoorPort) return {door.ip, kDefaultTlsDoorPort};
+  return {};
+}
+
+// HAProxy's configuration names the file of trusted CAs, and each set of them has a file of its own. Where that was just
+// written, HAProxy may still be about to read it.
+bool HasRead(const std::string& dir, const std::string& trusted) {
+  DoorConfig config;
+  config.dir = dir;
+  const std::string text = ReadFile(ConfigPath(config)).value_or("");
+  if (text.find(" ca-file ") == std::string::npos || RunningMaster(config) == 0) return true;
+  if (text.find("/" + std::filesystem::path(trusted).filename().string() + " ") == std::string::npos)
+    return false;
+  std::error_code unknown;
+  const auto written = std::filesystem::last_write_time(ConfigPath(config), unknown);
+  return !unknown && std::filesystem::file_time_type::clock::now() - written > kReloaded;
+}
+
+}  // namespace
+
+Result<DoorPorts> Proxies::PrepareDoor(const AgentOptions& options, const Endpoint& door,
+                                       const Endpoint& listen) {
+  if (auto written = MakeDoorKey("door.pem", false); !written) return std::unexpected(written.error());
+  config_.dir = directory_.PathOf("door");
+  config_.door = door;
+  config_.tls_door = options.tls_door.value_or(TlsDoorOf(door));
+  config_.trusted_proxies = options.trusted_proxies;
+  config_.threads = options.door_threads != 0 ? options.door_threads
+                                              : std::clamp(std::thread::hardware_concurrency() / 2, 1U, 8U);
+  config_.inbound_ip = listen.ip;
+  config_.inbound_first = static_cast<std::uint16_t>(listen.port + 1);
+  config_.certificate_pem = directory_.PathOf("door.pem");
+  config_.ca_pem = TrustedFile();
+  config_.worker = FindWorkerUser();
+  config_.node = identity_.node.Hex();
+  door_ = std::make_unique<HaproxyDoor>(
+      box_.loop(), config_, [this](const DoorStatus& status) { box_.Feed(status); },
+      [this](const std::string& server) {
+        // All of a removed stack are idle at the same look.
+        if (const auto id = ReplicaOf(server))
+          names_->WhenIdle(server,
+                           [this, id = *id] { idle_.Do([this, id] { box_.Feed(ReplicaIdle{id}); }); });
+      },
+      [this](const std::string& server) {
+        if (const auto id = ReplicaOf(server)) box_.Feed(ReplicaBusy{*id});
+      });
+  return door_->Prepare();
+}
+
+// Connections between services have a HAProxy, a port and a certificate of their own.
+Result<std::uint16_t> Proxies::PrepareNames(const DoorPorts& ports, const std::string& program_dir) {
+  if (auto written = MakeDoorKey("names.pem", true); !written) return std::unexpected(written.error());
+  NamesConfig config{.haproxy = config_};
+  config.haproxy.dir = directory_.PathOf("names");
+  config.haproxy.certificate_pem = directory_.PathOf("names.pem");
+  config.publishes = static_cast<bool>(config_.door);
+  config.haproxy.inbound_first = static_cast<std::uint16_t>(std::max(ports.http, ports.tcp) + 1);
+  names_ = std::make_unique<ServiceNames>(box_.loop(), std::move(config), [](const std::string& problem) {
+    if (!problem.empty()) Log("names of services: {}", problem);
+  });
+  NetworkOptions network;
+  network.dir = directory_.PathOf("network");
+  network.node = identity_.node;
+  network.resolver = program_dir + "/homeostat-resolver";
+  return names_->Prepare(std::move(network));
+}
+
+// HAProxy proves to other boxes' that it is this box's, with a key that is worth nothing anywhere else: agents know a node
+// by the key in its document. HAProxy reads certificate and key from one file.
+Result<void> Proxies::MakeDoorKey(const std::string& file, bool below) {
+  if (auto written = WriteTrustedFile(); !written) return written;
+  const std::string key = GenerateKeyPem();
+  const Result<std::string> open = PublicKeyPemOf(key);
+  const Result<std::string> certificate =
+      open ? IssueNodeCertificate(identity_.authority, identity_.cluster, identity_.node, *open, below)
+           : open;
+  if (!certificate) return std::unexpected(certificate.error());
+  return directory_.Write(file, *certificate + key);
+}
+
+// HAProxy reads the CAs at a start and a reload, and reloads where its configuration changes: so each set of them has a
+// name of its own.
+std::string Proxies::TrustedFile() const {
+  if (!identity_.other) return directory_.PathOf("ca.crt");
+  const char* which = identity_.other->former ? "after-" : "before-";
+  return directory_.PathOf(std::string(kTrusted) + which +
+                           FingerprintOf(identity_.other->keys.authority.certificate_pem).Hex() + ".crt");
+}
+
+Result<void> Proxies::WriteTrustedFile() const {
+  std::error_code ignored;
+  for (const auto& file : PathsIn(directory_.path())) {
+    if (file.filename().string().starts_with(kTrusted)) std::filesystem::remove(file, ignored);
+  }
+  if (!identity_.other) return {};
+  const std::string both =
+      identity_.authority.certificate_pem + identity_.other->keys.authority.certificate_pem;
+  return directory_.Write(std::filesystem::path(TrustedFile()).filename().string(), both);
+}
+
+bool Proxies::HaveReadAuthorities() const {
+  return HasRead(directory_.PathOf("door"), TrustedFile()) &&
+         (!HasNames(table_) || HasRead(directory_.PathOf("names"), TrustedFile()));
+}
+
+void Proxies::Do(ApplyDoor& output) {
+  table_ = *output.table;
+  Apply();
+}
+
+void Proxies::Apply() {
+  const std::vector<Detour>& detours = transport_.detours();
+  DoorTable table = table_;
+  for (DoorService& service : table.services) {
+    for (DoorServer& server : service.servers) {
+      const auto node = server.tls ? NodeId::FromHex(server.name) : std::nullopt;
+      if (!node || std::ranges::find(detours, *node, &Detour::peer) == detours.end()) continue;
+      const bool tcp =
+          std::ranges::any_of(service.ports, [](const PublishedPort& port) { return !port.http; });
+      const Endpoint http = transport_.TunnelTo(*node, TunnelService::kInboundHttp);
+      const Endpoint bytes = tcp ? transport_.TunnelTo(*node, TunnelService::kInboundTcp) : Endpoint{};
+      const Endpoint names =
+          service.networks.empty() ? Endpoint{} : transport_.TunnelTo(*node, TunnelService::kInboundNames);
+      if (!http || (tcp && !bytes)) continue;
+      server.address = http;
+      if (tcp) server.tcp_port = bytes.port;
+      server.names_port = names.port;
+    }
+  }
+  TellWays();
+  names_->Apply(table);
+  table = ForDoor(std::move(table), config_.door.port);
+  has_services_ = !table.services.empty();
+  const bool needed = NeedsHaproxy(box_.node().Services(), table, static_cast<bool>(config_.door));
+  door_->Apply(std::move(table), needed);
+}
+
+// With each table, and each second.
+void Proxies::TellWays() {
+  if (!HasNames(table_)) return;
+  constexpr Duration kLostAfter = 20s;  // connections outlast a shorter cut
+  const Time now = ReadClocks().mono;
+  const Member* const self = box_.node().Members().Find(identity_.node);
+  const std::vector<Detour>& detours = transport_.detours();
+  std::vector<CarrierBox> boxes;
+  for (const auto& [id, member] : box_.node().Members()) {
+    if (member.state == MemberState::kLeft) continue;
+    const MemberMeta& meta = *member.meta;
+    CarrierBox box{
+        .id = id,
+        .address = {meta.address.ip, meta.inbound_names},
+        .old = FormatOfVersion(meta.version) <= kFormatSecond,
+        .dials_out = meta.dials_out,
+        // A box behind NAT pings its relays, so that they know where it is.
+        .watched = self != nullptr && std::ranges::binary_search(self->meta->relays, id),
+        .name = BoxName(member),
+        .lost = member.state == MemberState::kUnreachable && now - member.state_since >= kLostAfter};
+    const auto detour = std::ranges::lower_bound(detours, box.id, {}, &Detour::peer);
+    if (detour != detours.end() && detour->peer == id) {
+      for (const auto& relay : detour->relays) box.detour.push_back(relay.first);
+    }
+    boxes.push_back(std::move(box));
+  }
+  names_->See(std::move(boxes), box_.node().DatagramsRelayed());
+}
+
+void Proxies::Shutdown(std::function<void()> done) {
+  door_->Shutdown([this, done = std::move(done)] { names_->Shutdown(done); });
+}
+
+}  // namespace hs
