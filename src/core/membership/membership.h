@@ -190,6 +190,8 @@ class Membership {
   Time NextDeadline() const;
 
   const MemberTable& members() const { return members_; }  // others and self
+  SetDigests digests() const { return {intent_digest_, observation_digest_, region_digest_}; }
+  bool prompt() const { return lateness_.prompt(); }
   const Member& self() const { return At(self_); }
   std::vector<NodeId> PresentIds() const;  // sorted; includes self unless it left
   std::size_t PresentCount() const { return present_.size() + 1; }

@@ -9,9 +9,6 @@
 namespace hs {
 namespace {
 
-// The writes of start notes count from here. Nobody waits for their answers.
-constexpr std::uint64_t kStartRequests = std::uint64_t{7} << 61;
-
 bool MountsBoxData(const ServiceSpec& spec) {
   return std::ranges::any_of(spec.mounts, [](const Mount& mount) {
     return (mount.kind == MountKind::kVolume && !mount.source.empty()) ||
@@ -21,11 +18,8 @@ bool MountsBoxData(const ServiceSpec& spec) {
 
 }  // namespace
 
-const Documents& Node::AllDocuments() const { return impl_->AllDocuments(); }
-bool Node::SpeaksForDisk() const { return impl_->SpeaksForDisk(); }
-
-bool Node::Impl::SpeaksForDisk() const {
-  return !(claim_ && claim_->IsDoubted()) && !departure_.FollowsNobody();
+bool Node::SpeaksForDisk() const {
+  return !(impl_->claim_ && impl_->claim_->IsDoubted()) && !impl_->departure_.FollowsNobody();
 }
 
 bool Node::Impl::AwaitsDiskClaim(const ServiceSpec& spec) const {
@@ -52,12 +46,10 @@ void Node::Impl::SettleDiskClaim() {
   const auto note =
       claim_->Step({.now = now_.mono,
                     .noted = StartNoteIn(FindDocument(StartKey(self_))),
-                    .compared = (agreed_ || IsOnlyBox()) && !removed_.contains(self_),
+                    .compared = (sync_.agreed() || IsOnlyBox()) && !excluded_.removed().contains(self_),
                     .has_data = HasDataOnDisk(),
                     .ending = shutdown_.IsAsked() || departure_.stage() != Departure::Stage::kStaying});
-  if (note)
-    Intend(ClientWrite{RequestId{kStartRequests + ++start_writes_},
-                       {{StartKey(self_), DocumentOf(self_, *note)}}});
+  if (note) Write({{StartKey(self_), DocumentOf(self_, *note)}});
   if (Labels labels = WithStartRank(meta_.labels, claim_->rank()); labels != meta_.labels) {
     meta_.labels = std::move(labels);
     AsMember(Membership::SetMeta{meta_});

@@ -11,12 +11,7 @@
 
 namespace hs {
 
-// A node that leaves waits for the successors of its members, but not for one that fails again and again.
-bool Node::Impl::HandsSeatsOver() {
-  constexpr Duration kHandOverMax = 90s;
-  parting_since_ =
-      departure_.stage() == Departure::Stage::kDraining ? std::min(parting_since_, now_.mono) : kNever;
-  if (parting_since_ == kNever || now_.mono > parting_since_ + kHandOverMax) return false;
+bool Node::Impl::HandsSeatsOver() const {
   return IsSeatMoving(kEtcdRules, FactsOf(Engine::kEtcd), self_) ||
          IsSeatMoving(kBusRules, FactsOf(Engine::kBus), self_);
 }
@@ -32,13 +27,13 @@ EngineFacts Node::Impl::FactsOf(Engine engine) const {
   add(RosterKeys(engine));
   add(SecretKey(kMirrorNotes));
   EngineFacts facts{.need = EngineNeed(engine, wanted_.asked(), sources.documents),
-                    .decides = (map_.Several() ? Stewards() : Leads()) && intent_known_,
+                    .decides = (regions_.map().Several() ? Stewards() : Leads()) && sync_.known(),
                     .self = self_};
   const auto is_roster = [](const Document* document) { return ReadRoster(*document).has_value(); };
   if (facts.need.empty() && std::ranges::none_of(sources.documents, is_roster)) return facts;
   add("node/");
-  facts.partial = map_.Several() && !ExcerptsArrive(membership_.members());
-  if (map_.Several()) sources.summaries = See().summaries;
+  facts.partial = regions_.map().Several() && !ExcerptsArrive(membership_.members());
+  if (regions_.map().Several()) sources.summaries = See().summaries;
   const auto reports = board_.Reports();
   sources.find = [this](const std::string& key) { return FindDocument(key); };
   sources.report = [&](NodeId id) {
@@ -46,7 +41,7 @@ EngineFacts Node::Impl::FactsOf(Engine engine) const {
     return found == reports.end() ? nullptr : found->second.get();
   };
   sources.counts = [this](NodeId id) {
-    return !membership_.members().contains(id) && steady_view_.Counts(id);
+    return !membership_.members().contains(id) && steady_.view().Counts(id);
   };
   for (const auto& [id, member] : membership_.members()) sources.members.push_back(&member);
   GatherEngineFacts(engine, sources, facts);

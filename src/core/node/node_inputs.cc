@@ -4,16 +4,8 @@
 
 #include "core/model/shutdown_label.h"
 #include "core/node/node_impl.h"
-#include "core/node/object_holders.h"
 
 namespace hs {
-namespace {
-
-// Of the writes that a leaving node makes for itself. Nobody waits for their answers.
-constexpr RequestId kDrainRequest{~std::uint64_t{0}};
-constexpr RequestId kGiveUpRequest{~std::uint64_t{0} - 2};
-
-}  // namespace
 
 void Node::Impl::Apply(const Tick&) {
   const Time now = now_.mono;
@@ -22,19 +14,19 @@ void Node::Impl::Apply(const Tick&) {
   if (intent_.NextDeadline() <= now) Intend(Tick{});
   if (board_.NextDeadline() <= now) Observe(Tick{});
   if (supervisor_.NextDeadline() <= now) Supervise(Tick{});
-  if (routing_.NextDeadline() <= now) Reach(RoutingTick{});
+  if (router_.routing().NextDeadline() <= now) Reach(RoutingTick{});
   if (lan_.NextDeadline() <= now) Search(Tick{});
-  if (leadership_.NextDeadline() <= now) lead_at_ = now;
+  roles_.OnTick(now);
 }
 
 // ------------------------------------------------------------------------------------------------ messages
 
 void Node::Impl::Apply(const DatagramReceived& input) {
-  if (removed_.contains(input.from)) return;
+  if (excluded_.removed().contains(input.from)) return;
   if (input.from == self_) return AsMember(input);  // a copy of this node, or its former life
-  if (routing_.AnyDialsOut()) way_out_.Note(now_.mono, membership_.members(), input.from, input.address);
+  router_.NoteSource(now_.mono, input);
   if (const auto* relayed = std::get_if<Relayed>(&input.message.body)) return HearRelayed(input, *relayed);
-  if (routing_.InTrouble(input.from)) Reach(HeardDirectly{input.from});
+  if (router_.routing().InTrouble(input.from)) Reach(HeardDirectly{input.from});
   if (const auto* ping = std::get_if<PathPing>(&input.message.body))
     return SendOver(input.from, {}, GossipMessage{.body = PathPong{ping->sequence}});
   if (const auto* pong = std::get_if<PathPong>(&input.message.body))
@@ -45,8 +37,8 @@ void Node::Impl::Apply(const DatagramReceived& input) {
 // The sender of a datagram is proven; that the source said it rests on the relay's word, as all news does that members
 // pass on (docs/decisions/relays-and-encryption.md).
 void Node::Impl::HearRelayed(const DatagramReceived& datagram, const Relayed& relayed) {
-  if (removed_.contains(relayed.source)) return;
-  CarryDecision decision = carrier_.Step(now_.mono, membership_.members(), datagram.from, relayed);
+  if (excluded_.removed().contains(relayed.source)) return;
+  CarryDecision decision = router_.Relay(now_.mono, datagram.from, relayed);
   if (auto* on = std::get_if<CarryOn>(&decision)) {
     if (const Endpoint address = AddressOf(on->next))
       outputs_.emplace_back(SendDatagram{on->next, address, GossipMessage{.body = std::move(on->message)}});
@@ -72,19 +64,19 @@ void Node::Impl::Hear(const DatagramReceived& datagram, bool straight) {
 
 void Node::Impl::SendOver(NodeId to, const std::vector<NodeId>& relays, GossipMessage message) {
   message.wall_ms = now_.wall_ms;
-  SendDatagram datagram = way_out_.Over(membership_.members(), to, relays, std::move(message));
+  SendDatagram datagram = router_.Over(to, relays, std::move(message));
   if (datagram.address) outputs_.emplace_back(std::move(datagram));
 }
 
 void Node::Impl::Apply(const LinkUp& input) {
-  if (removed_.contains(input.peer)) return;
+  if (excluded_.removed().contains(input.peer)) return;
   AsMember(input);
   Intend(input);
   Observe(input);
 }
 
 void Node::Impl::Apply(const LinkDown& input) {
-  if (input.end == LinkEnd::kTimeout && routing_.ForLinks(input.peer).empty())
+  if (input.end == LinkEnd::kTimeout && router_.routing().ForLinks(input.peer).empty())
     Reach(DirectSilence{input.peer});
   AsMember(input);
   Intend(input);
@@ -92,7 +84,7 @@ void Node::Impl::Apply(const LinkDown& input) {
 }
 
 void Node::Impl::Apply(const LinkReceived& input) {
-  if (removed_.contains(input.from)) return;
+  if (excluded_.removed().contains(input.from)) return;
   struct Visitor {
     Impl& node;
     NodeId from;
@@ -100,7 +92,7 @@ void Node::Impl::Apply(const LinkReceived& input) {
       node.AsMember(from, message);
       if (std::exchange(node.table_known_, true)) return;
       node.dirty_.members = node.dirty_.names = true;
-      node.lead_at_ = node.now_.mono;
+      node.roles_.ElectSoon(node.now_.mono);
     }
     void operator()(const DocumentPush& message) { node.Intend(DocumentsReceived{from, message}); }
     void operator()(const DocumentOffer& message) { node.Intend(DocumentOfferReceived{from, message}); }
@@ -147,30 +139,6 @@ void Node::Impl::TakeEarlyWrites() {
   for (const ClientWrite& write : std::exchange(early_writes_, {})) Take(write);
 }
 
-void Node::Impl::Apply(const LeaveRequested& input) {
-  if (input.returns) return BeginShutdown(input.at_once);
-  if (shutdown_.IsAsked() || !departure_.Ask(input.at_once)) return;
-  dirty_.statuses = true;  // for the start note
-  Emit({"member.leaving", meta_.name,
-        input.at_once ? "asked to leave at once: it stops what it runs"
-                      : "asked to leave: it moves its work to other nodes first"});
-  if (!input.at_once) Intend(ClientWrite{kDrainRequest, {{DrainKey(self_), DrainOrder{self_}}}});
-  // The API has made sure that other boxes have its objects, or that a person gave them up.
-  if (Writes writes = input.at_once ? GiveUpObjects(intent_.documents(), self_) : Writes{}; !writes.empty())
-    Intend(ClientWrite{kGiveUpRequest, std::move(writes)});
-}
-
-// A node that already stops its work to leave for good goes on with that.
-void Node::Impl::BeginShutdown(bool at_once) {
-  if (departure_.FollowsNobody()) return;
-  if (!shutdown_.Ask(now_.mono + (at_once ? Duration{} : tunables_.rollout_deadline))) return;
-  dirty_.statuses = true;  // for the start note
-  Emit({"member.shutdown", meta_.name, "its box shuts down: work moves to other boxes, and the rest stops"});
-  Supervise(BoxShutsDown{StopOrderOf(wanted_.services(), supervisor_)});
-  meta_.labels = WithShutdown(meta_.labels);
-  AsMember(Membership::SetMeta{meta_});
-}
-
 // ------------------------------------------------------------------------------------------------ this box
 
 void Node::Impl::Apply(const Persisted& input) { Intend(input); }
@@ -180,23 +148,15 @@ void Node::Impl::Apply(const PersistFailed& input) {
 }
 
 void Node::Impl::Apply(const DiskChecked& input) {
-  const bool was_tight = disk_.tight();
-  const bool changed = disk_.Step(now_.mono, input);
-  if (disk_.tight() && !was_tight) dirty_.bundles = true;
+  const bool was_tight = roles_.disk().tight();
+  const bool changed = roles_.Note(now_.mono, input);
+  if (roles_.disk().tight() && !was_tight) dirty_.bundles = true;
   if (!changed) return;
-  lead_at_ = now_.mono;
   dirty_.statuses = true;
-  const bool well = disk_.fault() == DiskFault::kNone;
-  Emit({well ? "disk.ok" : "disk.failed", meta_.name, well ? disk_.cause() : disk_.Trouble()});
+  const bool well = roles_.disk().fault() == DiskFault::kNone;
+  Emit(
+      {well ? "disk.ok" : "disk.failed", meta_.name, well ? roles_.disk().cause() : roles_.disk().Trouble()});
 }
-
-void Node::Impl::Apply(const ReplicaStarted& input) { Supervise(input); }
-void Node::Impl::Apply(const ReplicaStartFailed& input) { Supervise(input); }
-void Node::Impl::Apply(const ReplicaExited& input) { Supervise(input); }
-void Node::Impl::Apply(const ProbeResult& input) { Supervise(input); }
-void Node::Impl::Apply(const ReplicaIdle& input) { Supervise(input); }
-
-void Node::Impl::Apply(const ReplicaBusy& input) { Supervise(input); }
 
 void Node::Impl::Apply(const BundleReady& input) {
   if (shelf_.Add(input.digest)) dirty_.statuses = true;
@@ -214,17 +174,19 @@ void Node::Impl::Apply(const BundleFailed& input) {
 }
 
 void Node::Impl::Apply(const SiteTroubles& input) {
-  for (const Condition& trouble : input.troubles) {
-    if (std::ranges::count(site_troubles_, trouble) == 0)
-      Emit({"door.certificate", meta_.name, trouble.message});
-  }
-  site_troubles_ = input.troubles;
+  for (const Condition& trouble : own_report_.SetSiteTroubles(input.troubles))
+    Emit({"door.certificate", meta_.name, trouble.message});
   dirty_.statuses = true;
 }
 
 void Node::Impl::Apply(const MirrorsSeen& input) {
-  mirrors_ = input.mirrors;
+  mirrors_.SetStatuses(input.mirrors);
   own_report_.SetMirrors(input.mirrors);
+  dirty_.statuses = true;
+}
+
+void Node::Impl::Apply(const FencesSeen& input) {
+  held_.SetFences(input.holds);
   dirty_.statuses = true;
 }
 
@@ -245,19 +207,16 @@ void Node::Impl::Apply(const BoxSeen& input) {
   if (shutdown_.IsAsked()) labels = WithShutdown(std::move(labels));
   if (claim_) labels = WithStartRank(std::move(labels), claim_->rank());
   const bool relabelled = labels != meta_.labels;
-  const bool news = !std::exchange(devices_known_, true) || relabelled;
+  const bool news = held_.NoteDevicesKnown() || relabelled;
   dirty_.statuses = dirty_.statuses || news;  // what waits for a device
   if (relabelled) {
     meta_.labels = std::move(labels);
     AsMember(Membership::SetMeta{meta_});
   }
-  if (input.troubles == box_troubles_) return;
-  const auto before = std::exchange(box_troubles_, input.troubles);
+  if (input.troubles == own_report_.box_troubles()) return;
   dirty_.statuses = true;
-  for (const Condition& trouble : box_troubles_) {
-    if (std::ranges::find(before, trouble) == before.end())
-      Emit({"node.trouble", meta_.name, trouble.message});
-  }
+  for (const Condition& trouble : own_report_.SetBoxTroubles(input.troubles))
+    Emit({"node.trouble", meta_.name, trouble.message});
 }
 
 void Node::Impl::Apply(const Unreadable& input) {

@@ -7,19 +7,20 @@
 
 namespace hs {
 
-std::vector<MetricTarget> Node::Impl::MetricTargets() const {
-  return MetricTargetsOf(supervisor_.statuses(), wanted_.asked());
+std::vector<MetricTarget> Node::MetricTargets() const {
+  return MetricTargetsOf(impl_->supervisor_.statuses(), impl_->wanted_.asked());
 }
 
-const std::vector<ServiceLevel>& Node::Impl::Levels() const {
+const std::vector<ServiceLevel>& Node::Levels() const {
   static const std::vector<ServiceLevel> kNone;
-  return controller_ && controller_->steward ? controller_->steward->levels.levels() : kNone;
+  const auto& controller = impl_->controller_;
+  return controller && controller->steward ? controller->steward->levels.levels() : kNone;
 }
 
 void Node::Impl::Apply(const LoadMeasured& input) {
   EmitAll(metrics_.Step(now_.mono, NameOf(self_), input.metric_problems, supervisor_.statuses(),
                         wanted_.asked()));
-  if (!IsIdle(input.report) || !input.report.calls.empty()) requests_at_ = now_.mono;
+  if (!IsIdle(input.report) || !input.report.calls.empty()) door_.NoteTraffic(now_.mono);
   SettleWatchedPaths(door_.table());
   LoadReport report = input.report;
   for (NodeLoad& node : report.nodes) node.documents = intent_.digest();
@@ -28,49 +29,38 @@ void Node::Impl::Apply(const LoadMeasured& input) {
 
 void Node::Impl::Gather(NodeId from, const LoadReport& report) {
   if (from != self_) {
-    for (const NodeLoad& node : report.nodes) {
-      if (agreement_.HeardByLoads(node.node, node.documents)) steady_pace_.Stale();
-    }
-    load_book_.Take(now_.mono, from, report);
+    for (const NodeLoad& node : report.nodes) steady_.HeardByLoads(node.node, node.documents);
+    loads_.Take(now_.mono, from, report);
     return PassOn(false);
   }
   // Our own second is over.
-  if (!report.nodes.empty() && strain_.Step(report.nodes.front())) {
-    Emit({strain_.strained() ? "node.strained" : "node.relieved", meta_.name, strain_.cause()});
-    lead_at_ = now_.mono;
-  }
-  const MonitorView* watcher = WatcherOf(region_, self_);
-  if (watcher == nullptr || watcher->monitor == self_) {
-    load_book_.Take(now_.mono, self_, report);
-  } else if (load_told_.IsTime(now_.mono, report)) {
-    SendLoad(watcher->monitor, report);
-  }
+  if (!report.nodes.empty() && roles_.Note(now_.mono, report.nodes.front()))
+    Emit({roles_.strain().strained() ? "node.strained" : "node.relieved", meta_.name,
+          roles_.strain().cause()});
+  SendLoad(loads_.TakeOwn(now_.mono, roles_.region(), report), report);
   PassOn(true);
 }
 
 void Node::Impl::PassOn(bool own_moment) {
   const Time now = now_.mono;
-  const auto own = std::ranges::find(region_.monitors, self_, &MonitorView::monitor);
-  if (monitor_ && monitor_->summed.IsTime(now, load_book_, own_moment, &own->watches)) {
-    const LoadReport sum = load_book_.SumOf(now, own->watches);
-    if (!sum.nodes.empty() && monitor_->told.IsTime(now, sum)) {
-      if (region_.controller != self_) SendLoad(region_.controller, sum);
-      if (region_.standby != self_) SendLoad(region_.standby, sum);
+  if (const auto sum = loads_.DueSum(now, own_moment)) {
+    for (const NodeId to : {roles_.region().controller, roles_.region().standby}) {
+      if (to != self_) SendLoad(to, *sum);
     }
   }
-  if (!controller_ || !controller_->loads_summed.IsTime(now, load_book_, own_moment, nullptr)) return;
+  if (!controller_ || !controller_->loads_summed.IsTime(now, loads_.book(), own_moment, nullptr)) return;
   if (controller_->steward) return See().KnowsWhatRuns() ? MoveLevels() : void();
-  const LoadReport sum = load_book_.Sum(now);
-  if (!sum.nodes.empty() && controller_->loads_told.IsTime(now, sum)) SendLoad(steward_, sum);
+  const LoadReport sum = loads_.book().Sum(now);
+  if (!sum.nodes.empty() && controller_->loads_told.IsTime(now, sum)) SendLoad(regions_.steward(), sum);
 }
 
 void Node::Impl::MoveLevels() {
-  const LoadReport load = load_book_.Sum(now_.mono);
+  const LoadReport load = loads_.book().Sum(now_.mono);
   EmitAll(controller_->steward->levels.Step(See(), load, memory_.starts));
   if (ApplyLevels()) PlanNow();
   PullWriter::Outcome pulls = controller_->steward->pulls.Step(See(), load);
   EmitAll(std::move(pulls.events));
-  WriteAsController(std::move(pulls.writes));
+  Write(std::move(pulls.writes));
 }
 
 void Node::Impl::SendLoad(NodeId to, const LoadReport& report) {

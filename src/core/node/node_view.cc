@@ -77,12 +77,12 @@ NodeView Node::Impl::View(Now now, DocumentsSeen* seen) const {
   view.wall_ms = intent_.MedianNow(now.wall_ms);
   view.cluster = cluster_;
   view.self = self_;
-  view.controller = region_.controller;
-  view.term = region_.term;
+  view.controller = roles_.region().controller;
+  view.term = roles_.region().term;
   view.tunables = tunables_;
-  view.region = map_.own();
-  view.steward = steward_;
-  if (map_.Several()) view.regions = RegionsSeen(sight);
+  view.region = regions_.map().own();
+  view.steward = regions_.steward();
+  if (regions_.map().Several()) view.regions = RegionsSeen(sight);
   for (const auto& [id, member] : membership_.members()) view.members.push_back(member);
   const bool known =
       seen != nullptr && seen->digest == intent_.digest() && seen->list.size() == intent_.documents().size();
@@ -106,14 +106,14 @@ NodeView Node::Impl::View(Now now, DocumentsSeen* seen) const {
     service.replicas = level == levels.end() ? wanted_.services()[i].replicas : level->second.wanted;
   }
   view.reports = board_.Reports();
-  view.slices = board_.Slices(region_.controller);
+  view.slices = board_.Slices(roles_.region().controller);
   if (orders_.slice())
     view.slices[self_] = orders_.slice();  // a new controller may not have written ours yet
   view.events = board_.Events();
-  view.steady = steady_pace_.stale() ? JudgeSteady(sight, steady_, share_.Knows(map_.own())) : steady_;
+  view.steady = steady_.Fresh(sight, share_.Knows(regions_.map().own()));
   view.intent_digest = intent_.digest();
-  view.links = LinksOf(sight, routing_);
-  LoadReport load = load_book_.Sum(now.mono);
+  view.links = LinksOf(sight, router_.routing());
+  LoadReport load = loads_.book().Sum(now.mono);
   view.calls = std::move(load.calls);
   for (NodeLoad& node : load.nodes) view.loads.emplace(node.node, node);
   for (ServiceLoad& service : load.services) {

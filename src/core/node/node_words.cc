@@ -2,7 +2,6 @@
 #include <utility>
 
 #include "core/intent/document_news.h"
-#include "core/leadership/look_again.h"
 #include "core/node/node_impl.h"
 #include "core/worker/newcomer.h"
 #include "core/worker/replica_news.h"
@@ -12,6 +11,8 @@ namespace {
 
 // A question over relays was sent at most this long before its answer: later ones count as lost.
 constexpr Duration kDetourMax = 5s;
+// The node's own writes count from here. Each needs its own number, since the one before may be under way.
+constexpr std::uint64_t kOwnRequests = std::uint64_t{3} << 62;
 
 }  // namespace
 
@@ -44,21 +45,19 @@ void Node::Impl::Observe(NodeId from, const RecordOffer& offer) {
 void Node::Impl::Supervise(const SupervisorInput& input) { Carry(supervisor_.Step(now_, input)); }
 void Node::Impl::Search(const LanSearch::Input& input) { Carry(lan_.Step(now_.mono, input)); }
 void Node::Impl::Weigh(const EvidenceInput& input) { Carry(evidence_.Step(now_.mono, input)); }
-void Node::Impl::Reach(const RoutingInput& input) {
-  Carry(routing_.Step(now_.mono, membership_.members(), input));
-}
+void Node::Impl::Reach(const RoutingInput& input) { Carry(router_.Step(now_.mono, input)); }
 
 // ------------------------------------------------------------------------------------------------ membership
 
 void Node::Impl::On(const Membership::MemberChanged& change) {
   const auto& [before, after, cause, first_hand] = change;
-  dirty_.members = members_moved_ = true;
+  dirty_.members = true;
+  steady_.MembersChanged();
   ++member_changes_;
-  if (formats_.Concerns(before ? &*before : nullptr, after)) dirty_.versions = true;
-  ways_.MembersChanged();
-  if (map_.Note(membership_.members(), before, after)) words_.Stale();
-  if (const auto pause = PauseBeforeLook(region_, self_, before, after))
-    lead_at_ = std::min(lead_at_, now_.mono + *pause);
+  if (excluded_.formats().Concerns(before ? &*before : nullptr, after)) dirty_.versions = true;
+  router_.Note(before, after);
+  regions_.Note(before, after);
+  roles_.Note(now_.mono, before, after);
   if (after.id == self_) {
     if (!before || after.incarnation.boot <= before->incarnation.boot) return;
     // An old copy of this node's disk was put back, or started elsewhere: what it says now must count for more than what
@@ -74,7 +73,6 @@ void Node::Impl::On(const Membership::MemberChanged& change) {
   TellPeer(change);
   if ((before ? before->incarnation.boot : 1) < after.incarnation.boot)
     Observe(LaterLife{after.id, after.incarnation.boot});
-  if (!before || before->meta->address != after.meta->address) ways_.AddressChanged();
   if (ConcernsOurDoor(change)) dirty_.serving = true;
   const bool was_present = before && IsPresent(before->state);
   if (was_present != IsPresent(after.state) || (before && before->meta->name != after.meta->name))
@@ -92,10 +90,10 @@ void Node::Impl::On(const Membership::MemberChanged& change) {
   if (IsPresent(after.state)) {
     memory_.last_words.erase(after.id);
   } else {
-    agreement_.Forget(after.id);
-    load_book_.Forget(after.id);
-    serving_.Forget(after.id);
-    way_out_.Forget(after.id);
+    steady_.Forget(after.id);
+    loads_.Forget(after.id);
+    door_.Forget(after.id);
+    router_.Forget(after.id);
   }
 }
 
@@ -117,11 +115,11 @@ void Node::Impl::TellPeer(const Membership::MemberChanged& change) {
 // another region is said by the summary of the node that claims it.
 bool Node::Impl::ConcernsOurDoor(const Membership::MemberChanged& change) const {
   const NodeId id = change.after.id;
-  if (!map_.Several() || map_.Here(membership_.members()).contains(id)) {
+  if (!regions_.map().Several() || regions_.map().Here(membership_.members()).contains(id)) {
     const auto report = board_.Report(id);
     if (report == nullptr || std::get<NodeReport>(*report).replicas.empty()) return false;
   }
-  return !change.before || ConcernsDoor(*change.before, change.after, map_.Several());
+  return !change.before || ConcernsDoor(*change.before, change.after, regions_.map().Several());
 }
 
 // What a box ran when it died, and how that was.
@@ -139,23 +137,19 @@ void Node::Impl::On(const Membership::ClockSample& sample) {
 
 // This node's documents are those of a member that has them all.
 void Node::Impl::Agree() {
-  newcomer_ = false;
-  intent_known_ = true;
-  if (!std::exchange(agreed_, true)) dirty_.statuses = true;
+  if (sync_.Agree()) dirty_.statuses = true;
   lease_.Agreed();
 }
 
 void Node::Impl::On(const Membership::PeerDigests& digests) {
-  if (agreement_.HeardByGossip(digests.peer, digests.intent)) steady_pace_.Stale();
-  const bool nothing_to_compare = documents_lost_ && intent_.documents().empty();
+  steady_.HeardByGossip(digests.peer, digests.intent);
   const bool same = digests.intent == intent_.digest();
-  if (newcomer_ && same && !nothing_to_compare) newcomer_ = !VouchesForDocuments(See(), digests.peer);
-  // While other boxes join, news never ends, and a difference of the digests would not be acted on for seconds.
-  if (const Endpoint address =
-          newcomer_ && !same && intent_.documents().empty() ? AddressOf(digests.peer) : Endpoint{};
-      address && !std::exchange(asked_for_documents_, true))
+  if (same) {
+    if (sync_.HeardSame([&] { return VouchesForDocuments(See(), digests.peer); })) Agree();
+  } else if (const Endpoint address = AddressOf(digests.peer); address && sync_.HeardOther()) {
+    // While other boxes join, news never ends, and a difference of the digests would not be acted on for seconds.
     outputs_.emplace_back(SendLink{digests.peer, address, DocumentOffer{true, {}, {}}});
-  if (same && !nothing_to_compare && !newcomer_) Agree();
+  }
   if (same || digests.worth_comparing) Intend(IntentDigestHeard{digests.peer, digests.intent});
   if (digests.worth_comparing) Observe(BoardDigestHeard{digests.peer, digests.observation, digests.region});
 }
@@ -170,7 +164,7 @@ void Node::Impl::On(const Membership::IdentityConflict& conflict) {
 void Node::Impl::On(const Membership::PingAnswered& answered) {
   lease_.Answered(now_.mono - answered.round_trip);
   // Where the question went by a relay, the time is that of the relay.
-  if (hears_straight_ && routing_.ForDatagrams(answered.peer).empty())
+  if (hears_straight_ && router_.routing().ForDatagrams(answered.peer).empty())
     Reach(AnsweredDirectly{answered.peer, answered.round_trip});
 }
 
@@ -198,14 +192,14 @@ void Node::Impl::On(const AnsweredByDetour& answered) {
 }
 
 void Node::Impl::On(const RouteChanged& change) {
-  const bool back = change.after.empty() && !routing_.InTrouble(change.peer);
+  const bool back = change.after.empty() && !router_.routing().InTrouble(change.peer);
   Decision news{back                   ? "route.direct"
                 : change.after.empty() ? "route.lost"
                                        : "route.detour",
                 NameOf(change.peer), "from " + meta_.name + ": " + change.cause};
   const Member* peer = membership_.members().Find(change.peer);
   const bool dials_out = peer != nullptr && peer->meta->dials_out;
-  ways_.IsForAll(now_.mono, routing_, dials_out) ? Emit(std::move(news)) : Note(std::move(news));
+  router_.IsForAll(now_.mono, dials_out) ? Emit(std::move(news)) : Note(std::move(news));
 }
 
 // ------------------------------------------------------------------------------------------------ intent
@@ -248,10 +242,10 @@ void Node::Impl::On(const RecordChanged& change) {
     case RecordKind::kNodeReport:
       dirty_.reports = true;
       if (!std::get<NodeReport>(*change.record.body).bundles.empty()) dirty_.bundles = true;
-      if (serving_.Note(change.record)) dirty_.serving = true;
+      if (door_.Concerns(change.record)) dirty_.serving = true;
       return;
     case RecordKind::kRegionReport:
-      if (map_.Several() && serving_.Note(change.record)) dirty_.serving = true;
+      if (regions_.map().Several() && door_.Concerns(change.record)) dirty_.serving = true;
       [[fallthrough]];
     case RecordKind::kPlanSlice:
       dirty_.plans = true;
@@ -268,7 +262,7 @@ void Node::Impl::On(const RecordChanged& change) {
 void Node::Impl::On(const ReplicaChanged& change) {
   dirty_.statuses = true;
   // A node that gives its work away is a worker until the last of it is gone.
-  if (!change.after && supervisor_.statuses().empty()) lead_at_ = now_.mono;
+  if (!change.after && supervisor_.statuses().empty()) roles_.ElectSoon(now_.mono);
   if (auto news = NewsOf(change)) Emit(std::move(*news));
 }
 
@@ -276,13 +270,18 @@ void Node::Impl::On(const NodeProvenDead& proof) { AsMember(Membership::MarkDead
 void Node::Impl::On(const VerdictChanged&) { PlanSoon(); }
 
 void Node::Impl::On(const NeedBundle& need) {
-  outputs_.emplace_back(shelf_.Fetch(membership_.members(), board_, map_.Several(), need.digest, prng_));
+  outputs_.emplace_back(
+      shelf_.Fetch(membership_.members(), board_, regions_.map().Several(), need.digest, prng_));
 }
 
 // ------------------------------------------------------------------------------------------------ telling
 
 void Node::Impl::Publish(RecordKind kind, std::uint64_t sub, RecordBody body) {
   Observe(hs::Publish{kind, sub, std::make_shared<const RecordBody>(std::move(body))});
+}
+
+void Node::Impl::Write(Writes writes) {
+  if (!writes.empty()) Intend(ClientWrite{RequestId{kOwnRequests + ++own_writes_}, std::move(writes)});
 }
 
 // By the clocks of all: with a calendar a year ahead this node's events would outlive everybody's.

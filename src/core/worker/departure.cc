@@ -1,5 +1,6 @@
 #include "core/worker/departure.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace hs {
@@ -7,6 +8,7 @@ namespace {
 
 // Nothing ran here for this long, since the drain is known: no order to start something is still on its way.
 constexpr Duration kQuietBeforeGoing = 500ms;
+constexpr Duration kHandOverMax = 90s;
 
 }  // namespace
 
@@ -14,6 +16,11 @@ bool Departure::Ask(bool at_once) {
   if (stage_ >= Stage::kStopping || (stage_ == Stage::kDraining && !at_once)) return false;
   stage_ = at_once ? Stage::kStopping : Stage::kDraining;
   return true;
+}
+
+bool Departure::WaitsForSuccessors(Time now) {
+  draining_since_ = stage_ == Stage::kDraining ? std::min(draining_since_, now) : kNever;
+  return draining_since_ != kNever && now <= draining_since_ + kHandOverMax;
 }
 
 Departure::Next Departure::Step(const Input& input) {

@@ -28,6 +28,8 @@ class Departure {
 
   // True when that changes anything.
   bool Ask(bool at_once);
+  // To be asked before each Step(). A node that drains waits for the successors of its engines' members, but only 90 s.
+  bool WaitsForSuccessors(Time now);
   Next Step(const Input& input);
 
   // Plans are followed no more.
@@ -41,7 +43,8 @@ class Departure {
 
   Stage stage_ = Stage::kStaying;
   bool drain_seen_ = false;  // of kDraining
-  Time quiet_at_ = kNever;   // nothing has been running here for long enough by then
+  Time draining_since_ = kNever;
+  Time quiet_at_ = kNever;  // nothing has been running here for long enough by then
 };
 
 }  // namespace hs

@@ -51,6 +51,14 @@ std::shared_ptr<const DoorTable> DoorKeeper::Take(Time now, DoorTable table) {
   return table_;
 }
 
+// A box that fell has no door that serves. A restarted agent finds one: until the others have said what they run, its own
+// table would name only this box's replicas, and taking the others out would refuse requests that the door can serve.
+std::shared_ptr<const DoorTable> DoorKeeper::Build(const Sight& sight, const std::set<NodeId>& removed) {
+  if (told_ || box_fell_ || sight.KnowsWhatRuns()) return Take(sight.now, DoorTableOf(sight, removed));
+  Wait(std::max(sight.started, sight.map.own_since()) + sight.tunables.start_patience);
+  return nullptr;
+}
+
 void HideFillingServices(const Documents& documents, const std::vector<DesiredService>& wanted,
                          std::vector<DoorService>& services) {
   for (const DesiredService& one : wanted) {

@@ -17,6 +17,12 @@ bool OwnReport::SetDoorError(const std::string& error, const std::vector<std::st
   return std::exchange(door_error_, error) != error;
 }
 
+std::vector<Condition> OwnReport::Replace(std::vector<Condition>& list, std::vector<Condition> all) {
+  const auto before = std::exchange(list, all);
+  std::erase_if(all, [&](const Condition& trouble) { return std::ranges::count(before, trouble) > 0; });
+  return all;
+}
+
 bool OwnReport::AddTrouble(Time now, const std::string& words) {
   const bool known = troubles_.contains(words);
   if (!known && troubles_.size() >= kTroublesMax) return false;
@@ -38,6 +44,8 @@ std::optional<NodeReport> OwnReport::Complete(NodeReport report) {
   report.mirrors = mirrors_;
   report.engines = engines_;
   report.containment = containment_;
+  report.troubles.insert(report.troubles.end(), site_troubles_.begin(), site_troubles_.end());
+  report.troubles.insert(report.troubles.end(), box_troubles_.begin(), box_troubles_.end());
   for (const auto& [words, until] : troubles_) report.troubles.push_back(words);
   std::ranges::sort(report.troubles);
   for (const auto& [role, held] : roles_) report.roles.push_back(held);

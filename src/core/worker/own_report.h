@@ -22,6 +22,13 @@ class OwnReport {
   bool SetDoorError(const std::string& error, const std::vector<std::string>& services = {});
   bool AddTrouble(Time now, const std::string& words);
   bool EndTroubles(Time now);
+  // Each replaces its whole list, and returns the troubles that are new in it.
+  std::vector<Condition> SetSiteTroubles(const std::vector<Condition>& all) {
+    return Replace(site_troubles_, all);
+  }
+  std::vector<Condition> SetBoxTroubles(const std::vector<Condition>& all) {
+    return Replace(box_troubles_, all);
+  }
   void TakeRole(RoleHeld held) { roles_[held.role] = std::move(held); }
   void DropRole(Role role) { roles_.erase(role); }
   void SetMirrors(std::vector<MirrorStatus> mirrors) { mirrors_ = std::move(mirrors); }
@@ -31,17 +38,20 @@ class OwnReport {
   // it was last said.
   std::optional<NodeReport> Complete(NodeReport report);
 
-  const std::string& door_error() const { return door_error_; }
-  const std::vector<MirrorStatus>& mirrors() const { return mirrors_; }
+  const std::vector<Condition>& box_troubles() const { return box_troubles_; }
   Time NextDeadline() const { return troubles_at_; }
 
  private:
+  static std::vector<Condition> Replace(std::vector<Condition>& list, std::vector<Condition> all);
+
   const std::string containment_;
   std::string door_error_;
   std::vector<std::string> door_services_;
   std::map<Role, RoleHeld> roles_;
   std::vector<MirrorStatus> mirrors_;
   std::vector<EngineStatus> engines_;
+  std::vector<Condition> site_troubles_;
+  std::vector<Condition> box_troubles_;
   std::map<std::string, Time> troubles_;  // until when each is told
   Time troubles_at_ = kNever;             // the first of them ends
   std::optional<NodeReport> said_;

@@ -106,7 +106,15 @@ SteadyState JudgeSteady(const Sight& sight, const SteadyState& before, bool shar
   return state;
 }
 
-bool SteadyPace::IsTime(Time now, std::size_t members_present) {
+void SteadyTracker::Judge(const Sight& sight, bool share_known, const std::set<NodeId>& removed) {
+  const bool was_steady = state_.steady;
+  state_ = JudgeSteady(sight, state_, share_known);
+  if (std::exchange(members_changed_, false) || (state_.steady && !was_steady))
+    view_.Observe(sight.now, sight.members, removed, state_.steady);
+}
+
+bool SteadyTracker::IsTime(Time now, std::size_t members_present) {
+  if (view_.NextDeadline() <= now) members_changed_ = stale_ = true;
   if (!stale_) return false;
   const Duration pause = kSteadyPausePerMember * static_cast<std::int64_t>(members_present);
   judge_at_ =

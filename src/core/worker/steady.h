@@ -12,16 +12,41 @@ namespace hs {
 // `share_known`: somebody has said what this region may have.
 SteadyState JudgeSteady(const Sight& sight, const SteadyState& before, bool share_known);
 
-// When to judge: every member's every word may change the answer, so in a burst of news it is looked at with pauses.
-class SteadyPace {
+// The last judgement, and the boxes that count for majorities, which follow from it.
+//
+// Invariant: news that may change the judgement makes it stale. A burst of news is judged with pauses.
+class SteadyTracker {
  public:
+  // `peers`: of earlier starts.
+  SteadyTracker(NodeId self, const std::vector<std::pair<NodeId, Endpoint>>& peers, Time now)
+      : view_(self, peers) {
+    state_.since = now;
+  }
+
   void Stale() { stale_ = true; }
-  bool stale() const { return stale_; }
-  // Whether to judge now; then the answer counts as fresh.
+  void MembersChanged() { members_changed_ = true; }
+  // A member holds the documents with this digest.
+  void HeardByGossip(NodeId id, std::uint64_t digest) { stale_ |= agreement_.HeardByGossip(id, digest); }
+  void HeardByLoads(NodeId id, std::uint64_t digest) { stale_ |= agreement_.HeardByLoads(id, digest); }
+  void Forget(NodeId id) { agreement_.Forget(id); }
+
+  // True: Judge() must follow.
   bool IsTime(Time now, std::size_t members_present);
+  void Judge(const Sight& sight, bool share_known, const std::set<NodeId>& removed);
   Time NextDeadline() const { return judge_at_; }
 
+  const SteadyState& state() const { return state_; }  // may be stale
+  SteadyState Fresh(const Sight& sight, bool share_known) const {
+    return stale_ ? JudgeSteady(sight, state_, share_known) : state_;
+  }
+  const SteadyView& view() const { return view_; }
+  const Agreement& agreement() const { return agreement_; }
+
  private:
+  SteadyState state_;
+  SteadyView view_;
+  Agreement agreement_;
+  bool members_changed_ = true;  // since `view_` saw them
   bool stale_ = true;
   Time judge_at_ = kNever;
   Time judged_at_{};

@@ -1,0 +1,57 @@
+// Whether this node may act on its documents, which may be old or incomplete after a start.
+//
+// Invariants:
+//  1. known() and agreed() never turn false again, and agreed() implies known().
+//  2. A node that started without documents agrees only with a member that vouches for them (core/worker/newcomer.h).
+//  3. A node that found replicas but no documents does not take its empty store for the truth.
+#pragma once
+
+#include <functional>
+#include <utility>
+
+#include "core/worker/wanted.h"
+
+namespace hs {
+
+class DocumentSync {
+ public:
+  // Both references outlive it. `has_peers`, `has_replicas`: at the start.
+  DocumentSync(const Documents& documents, const Wanted& wanted, Time started, bool has_peers,
+               bool has_replicas)
+      : documents_(documents),
+        wanted_(wanted),
+        started_(started),
+        lost_(documents.empty() && has_replicas),
+        newcomer_(documents.empty() && has_peers) {}
+
+  // A member's documents equal this node's. True: Agree() is due.
+  bool HeardSame(const std::function<bool()>& vouches) const;
+  // A member has other documents. True, once: ask it for all of them.
+  bool HeardOther() { return newcomer_ && documents_.empty() && !std::exchange(asked_, true); }
+  // In a steady cluster with all members present, those that run replicas hold the same documents too.
+  bool IsVouchedForByAll() const { return newcomer_ && !lost_; }
+  // True the first time.
+  bool Agree();
+  // No other member is present, or none has agreed in time.
+  void GoOnAlone() { known_ = known_ || !LacksWhatWasAsked(); }
+
+  // A node that never found its documents equal to another's acts on what it has after 30 s.
+  bool ActsAlone(Time now) const;
+  bool known() const { return known_; }  // Sight::intent_known
+  bool agreed() const { return agreed_; }
+  bool lost() const { return lost_; }
+
+ private:
+  bool LacksWhatWasAsked() const;
+
+  const Documents& documents_;
+  const Wanted& wanted_;
+  const Time started_;
+  const bool lost_;  // work ran here at the start, and not one document was on the disk
+  bool newcomer_;    // it started without documents, and no member has vouched for them
+  bool asked_ = false;
+  bool known_ = false;
+  bool agreed_ = false;
+};
+
+}  // namespace hs

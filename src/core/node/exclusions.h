@@ -1,0 +1,29 @@
+// The boxes that get no work, and the boxes that are no longer trusted.
+//
+// Invariant: a box whose version is too old for the documents counts as drained.
+#pragma once
+
+#include <set>
+#include <vector>
+
+#include "core/worker/format_watch.h"
+
+namespace hs {
+
+class Exclusions {
+ public:
+  // Each returns whether its set has changed. `news` gets the members that are newly too old.
+  bool ReadDrained(const Documents& documents, const MemberTable& members, std::vector<Decision>& news);
+  bool ReadRemoved(const Documents& documents);
+
+  const std::set<NodeId>& drained() const { return drained_; }
+  const std::set<NodeId>& removed() const { return removed_; }  // by people
+  const FormatWatch& formats() const { return formats_; }
+
+ private:
+  FormatWatch formats_;
+  std::set<NodeId> drained_;
+  std::set<NodeId> removed_;
+};
+
+}  // namespace hs

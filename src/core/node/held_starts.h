@@ -1,0 +1,53 @@
+// Starts that the supervisor has ordered and that may not leave the node yet.
+//
+// Invariant: a held start is released or given up exactly once. Until then the supervisor sees a replica that is prepared.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/worker/supervisor.h"
+#include "core/worker/wanted.h"
+
+namespace hs {
+
+class HeldStarts {
+ public:
+  // All references outlive it. `own`: this box's labels.
+  HeldStarts(const Supervisor& supervisor, const Wanted& wanted, const Labels& own)
+      : supervisor_(supervisor), wanted_(wanted), labels_(own) {}
+
+  // Adds the held starts that may start to `outputs`, and takes from it those that may not. `given_up` gets held replicas that
+  // are stopping. Returns whether anything changed.
+  bool Sift(Outputs& outputs, const std::function<bool(const StartReplica&)>& may_start,
+            std::vector<ReplicaId>& given_up);
+  // Null: it is not held.
+  StartReplica* Find(ReplicaId id);
+  const std::map<ReplicaId, StartReplica>& all() const { return held_; }
+
+  void SetFences(std::vector<FenceHold> holds) { fences_ = std::move(holds); }
+  // The labels now say which devices there are. True the first time.
+  bool NoteDevicesKnown() { return !std::exchange(devices_known_, true); }
+
+  // Empty: `x-singleton: fence` does not keep it from starting.
+  std::string WhyFenced(const StartReplica& start) const;
+  // Another replica on this box may write to the same place.
+  bool HasRival(const StartReplica& start) const;
+  // Null: none.
+  const std::string* DeviceMissedBy(const StartReplica& start) const;
+
+ private:
+  bool MayRun(const ReplicaStatus& status) const;
+
+  const Supervisor& supervisor_;
+  const Wanted& wanted_;
+  const Labels& labels_;
+  std::map<ReplicaId, StartReplica> held_;
+  std::vector<FenceHold> fences_;
+  bool devices_known_ = false;
+};
+
+}  // namespace hs

@@ -1,0 +1,60 @@
+// Collects load reports and paces them on their way from a node to its monitor, and from a monitor to the controller.
+//
+// Invariant: a monitor's pace starts anew each time that this node takes the role.
+#pragma once
+
+#include <algorithm>
+#include <optional>
+
+#include "core/leadership/leadership.h"
+#include "core/observation/load_pace.h"
+
+namespace hs {
+
+class LoadRelay {
+ public:
+  explicit LoadRelay(NodeId self) : self_(self) {}
+
+  // After each election.
+  void Follow(const RegionView& region) {
+    const auto own = std::ranges::find(region.monitors, self_, &MonitorView::monitor);
+    if (own == region.monitors.end()) return monitor_.reset();
+    if (!monitor_) monitor_.emplace();
+    monitor_->watches = own->watches;
+  }
+  void Take(Time now, NodeId from, const LoadReport& report) { book_.Take(now, from, report); }
+  void Forget(NodeId id) { book_.Forget(id); }
+  // This node's own second. Returns the monitor that is to get it now; zero: none.
+  NodeId TakeOwn(Time now, const RegionView& region, const LoadReport& report) {
+    const MonitorView* watcher = WatcherOf(region, self_);
+    if (watcher != nullptr && watcher->monitor != self_)
+      return told_.IsTime(now, report) ? watcher->monitor : NodeId{};
+    Take(now, self_, report);
+    return {};
+  }
+  // The sum of the watched nodes, when it is due for the controller and its stand-by.
+  std::optional<LoadReport> DueSum(Time now, bool own_moment) {
+    if (!monitor_ || !monitor_->summed.IsTime(now, book_, own_moment, &monitor_->watches))
+      return std::nullopt;
+    LoadReport sum = book_.SumOf(now, monitor_->watches);
+    if (sum.nodes.empty() || !monitor_->told.IsTime(now, sum)) return std::nullopt;
+    return sum;
+  }
+
+  bool monitors() const { return monitor_.has_value(); }
+  const LoadBook& book() const { return book_; }
+
+ private:
+  struct Monitor {
+    std::vector<NodeId> watches;  // sorted
+    SumPace summed;
+    TellPace told;
+  };
+
+  const NodeId self_;
+  LoadBook book_;
+  TellPace told_;  // to this node's monitor
+  std::optional<Monitor> monitor_;
+};
+
+}  // namespace hs

@@ -1,0 +1,63 @@
+// Mirrored volumes on this box: their orders, and the replicas that have to stop or to be kept from doors.
+//
+// Invariant: a mirror that holds its writes hides its services 3 s after Step() first sees that, and NextDeadline() says when.
+#pragma once
+
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "core/controller/memory.h"
+#include "core/worker/mirror_gate.h"
+#include "core/worker/mirror_orders.h"
+#include "core/worker/sight.h"
+#include "core/worker/supervisor.h"
+
+namespace hs {
+
+namespace mirror {
+struct World;
+}
+
+class LocalMirrors {
+ public:
+  // All references outlive it.
+  LocalMirrors(NodeId self, const MemberMeta& meta, const Documents& documents, const Wanted& wanted)
+      : self_(self), meta_(meta), documents_(documents), wanted_(wanted) {}
+
+  void ReadOrders();
+  void SetStatuses(const std::vector<MirrorStatus>& statuses) { mirrors_ = statuses; }
+  // True: orders may have to be written, and Look() must follow.
+  bool Step(Time now);
+  // `informed`: this box has compared its documents with the others'.
+  MirrorOrderWriter::Outcome Look(const Sight& sight, bool informed);
+  Time NextDeadline() const { return look_at_; }
+
+  MirrorFacts Facts() const;
+  const std::vector<MirrorOrder>& orders() const { return orders_; }
+  const std::vector<Condition>& troubles() const { return writer_.troubles(); }
+  // The running replicas that have lost their volumes.
+  VolumesWithdrawn Withdrawn(const Supervisor& supervisor) const;
+  // Why doors and names must not lead to a replica here, whatever its checks say; empty: they may.
+  std::string WhyHidden(Time now, const ServiceSpec& spec) const;
+  std::set<std::string> ServicesToMove(const Sight& sight, bool informed) const;
+  bool IsCopyNeeded(const Sight& sight, bool informed) const;
+  mirror::World World(const Sight& sight, const ControlMemory& memory, const std::set<NodeId>& removed) const;
+
+ private:
+  template <typename Use>
+  auto WithCluster(const Sight& sight, bool informed, Use use) const;
+
+  const NodeId self_;
+  const MemberMeta& meta_;
+  const Documents& documents_;
+  const Wanted& wanted_;
+  std::vector<MirrorOrder> orders_;    // of all mirrors
+  std::vector<MirrorStatus> mirrors_;  // of this box
+  MirrorOrderWriter writer_;
+  Time look_at_ = kNever;
+  std::map<std::string, Time> hidden_from_;  // by mirror that holds its writes: when doors drop its services
+};
+
+}  // namespace hs

@@ -1,0 +1,54 @@
+// The regions of the cluster as this node sees them: their map, their summaries, and the reports that it keeps.
+//
+// Invariant: summaries and scope are worked out again after each change of the map that bears on them.
+#pragma once
+
+#include <optional>
+#include <vector>
+
+#include "core/regions/region_words.h"
+#include "core/worker/region_scope.h"
+
+namespace hs {
+
+class RegionTracker {
+ public:
+  // Both references outlive it.
+  RegionTracker(NodeId self, const MemberTable& members, const Board& board)
+      : members_(members), board_(board), map_(self) {}
+
+  void Note(const std::optional<Member>& before, const Member& after) {
+    if (map_.Note(members_, before, after)) words_.Stale();
+  }
+  // True when the regions have changed. The home of this node may then be another region, which is to be entered.
+  bool Divide(Time now, std::size_t present, std::size_t region_max) {
+    if (!map_.IsToBeDivided()) return false;
+    scope_.Stale();
+    return map_.Divide(now, members_, present, region_max);
+  }
+  void Enter(Time now, RegionId region) { map_.Enter(now, region); }
+  // Nothing when the same reports are kept and the same links held as before.
+  std::optional<RegionScope::Change> Rescope(Time now) {
+    if (map_.Gather(members_)) scope_.Stale();
+    if (!map_.Several() && scope_.IsEmpty()) return std::nullopt;
+    return scope_.Step(now, members_, map_, Summaries());
+  }
+  void FindSteward(NodeId controller) { steward_ = map_.FindSteward(members_, controller); }
+
+  const RegionMap& map() const { return map_; }
+  NodeId steward() const { return steward_; }  // zero: not known at the moment
+  // Valid until the board or the members change.
+  const std::vector<const RegionReport*>& Summaries() const {
+    return words_.Read(board_.regions_version(), board_.records(), members_);
+  }
+
+ private:
+  const MemberTable& members_;
+  const Board& board_;
+  RegionMap map_;
+  mutable RegionWords words_;  // a cache
+  RegionScope scope_;
+  NodeId steward_;
+};
+
+}  // namespace hs

@@ -1,0 +1,48 @@
+// The roles in this node's region as it elects them, and its own fitness for a role.
+//
+// Invariant: a change of its strain, its disk or a member that matters makes an election due.
+#pragma once
+
+#include <algorithm>
+#include <optional>
+#include <set>
+
+#include "core/health/disk_gauge.h"
+#include "core/health/strain.h"
+#include "core/leadership/leadership.h"
+
+namespace hs {
+
+class Roles {
+ public:
+  Roles(const Tunables& tunables, NodeId self, Time now) : self_(self), leadership_(tunables, self, now) {}
+
+  // Each returns whether the fitness has changed.
+  bool Note(Time now, const NodeLoad& own) { return ElectIf(strain_.Step(own), now); }
+  bool Note(Time now, const DiskChecked& check) { return ElectIf(disk_.Step(now, check), now); }
+  void Note(Time now, const std::optional<Member>& before, const Member& after);
+  void OnTick(Time now) { ElectIf(leadership_.NextDeadline() <= now, now); }
+  void ElectSoon(Time now) { elect_at_ = now; }
+
+  bool IsElectionDue(Time now) const { return elect_at_ <= now; }
+  // The outcome's view becomes region().
+  LeadershipOutcome Elect(Time now, const MemberTable& here, RegionId region, const std::set<NodeId>& drained,
+                          bool table_known, bool holds_work);
+  Time NextDeadline() const { return std::min(elect_at_, leadership_.NextDeadline()); }
+
+  const RegionView& region() const { return region_; }
+  const StrainGauge& strain() const { return strain_; }
+  const DiskGauge& disk() const { return disk_; }
+
+ private:
+  bool ElectIf(bool changed, Time now);
+
+  const NodeId self_;
+  Leadership leadership_;
+  Time elect_at_{};
+  RegionView region_;
+  StrainGauge strain_;
+  DiskGauge disk_;
+};
+
+}  // namespace hs
