@@ -224,11 +224,14 @@ struct FencesSeen {
   std::vector<FenceHold> holds;
 };
 
+// Renews the lease that Node::LeasedUntil() gives; every few seconds while a service has copies. It has no outputs.
+struct LeaseDue {};
+
 using Input = std::variant<Tick, DatagramReceived, LinkUp, LinkDown, LinkReceived, ConnectOutcome, Persisted,
                            PersistFailed, ClientWrite, ReplicaStarted, ReplicaStartFailed, ReplicaExited,
                            ProbeResult, ReplicaIdle, BundleReady, BundleFailed, DoorStatus, LoadMeasured,
                            LeaveRequested, Unreadable, LanHeard, DiskChecked, BoxSlept, ReplicaBusy,
-                           SiteTroubles, Happened, MirrorsSeen, EnginesSeen, BoxSeen, FencesSeen>;
+                           SiteTroubles, Happened, MirrorsSeen, EnginesSeen, BoxSeen, FencesSeen, LeaseDue>;
 
 // --------------------------------------------------------------------------------------------------- outputs
 

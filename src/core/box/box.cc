@@ -168,7 +168,8 @@ void Box::RenewVolumeLeases(const Turn& turn) {
     if (!service.spec.copies.empty()) leases.leased[service.spec.name] = NeedsLease(service.spec);
   }
   if (leases.leased.empty()) return;
-  leases.until = node_.LeasedUntil(turn.now);
+  node_.Step(turn.now, LeaseDue{});
+  leases.until = node_.LeasedUntil();
   turn.Do(std::move(leases));
 }
 

@@ -7,7 +7,7 @@
 // The caller's duties, beside those of core/contract.h and core/backup/backup_tasks.h:
 //  1. An output that names an answer gets exactly one, never within the Step that gave it.
 //  2. Pulse comes once a second. BoxSeen comes after the first Tick, and whenever it may have changed.
-//  3. EnginesSeen, FencesSeen and SiteTroubles are never handed in: the Box makes them.
+//  3. EnginesSeen, FencesSeen, LeaseDue and SiteTroubles are never handed in: the Box makes them.
 //  4. BoxFacts answers at once, and tells what is true at that moment.
 #pragma once
 

@@ -34,7 +34,7 @@ LoadReport Node::Loads(Now now) const { return impl_->loads_.book().Sum(now.mono
 const Document* Node::FindDocument(const std::string& key) const { return impl_->FindDocument(key); }
 const Documents& Node::AllDocuments() const { return impl_->intent_.documents(); }
 Endpoint Node::AddressOf(NodeId node) const { return impl_->AddressOf(node); }
-Time Node::LeasedUntil(Now now) { return impl_->lease_.Until(now.mono, impl_->Presence()); }
+Time Node::LeasedUntil() const { return impl_->lease_.until(); }
 std::uint64_t Node::DatagramsRelayed() const { return impl_->router_.relayed(); }
 const std::vector<MirrorOrder>& Node::MirrorOrders() const { return impl_->mirrors_.orders(); }
 std::string Node::WhyMirrorBars(const std::string& volume) const {
@@ -211,6 +211,10 @@ bool Node::Impl::HoldBackStarts() {
 
 Outputs Node::Impl::Step(Now now, const Input& input) {
   HS_CHECK(now.mono >= now_.mono);
+  if (std::holds_alternative<LeaseDue>(input)) {
+    lease_.Until(now.mono, Presence());
+    return {};
+  }
   now_ = now;
   std::visit([this](const auto& value) { Apply(value); }, input);
   do {

@@ -57,8 +57,8 @@ class Node {
   // What it decides on the levels of services; empty unless it decides. Valid until the next Step.
   const std::vector<ServiceLevel>& Levels() const;
   // Replicas with `x-singleton: pause` whose volume has copies are to be ended at this time, unless it moves on. Zero: what
-  // was said before holds.
-  Time LeasedUntil(Now now);
+  // was said before holds. LeaseDue renews it.
+  Time LeasedUntil() const;
   // What this node knows of a governed engine (core/node/engine_facts.cc). Without a need and without rosters it has no boxes.
   EngineFacts FactsOf(Engine engine) const;
   // The services with `x-singleton: fence` of which this box has a replica, running or not; sorted.

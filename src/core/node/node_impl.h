@@ -101,6 +101,7 @@ class Node::Impl {
   void Apply(const Unreadable& input);
   void Apply(const LanHeard& input);
   void Apply(const DiskChecked& input);
+  void Apply(const LeaseDue&) {}  // Step() takes it, and settles nothing
   void Apply(const BoxSlept& input) { AsMember(input); }
   void Hear(const DatagramReceived& datagram, bool straight);
   void HearRelayed(const DatagramReceived& datagram, const Relayed& relayed);
