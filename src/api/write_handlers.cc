@@ -214,7 +214,8 @@ ApiResult DeployStack(const NodeView& view, const StackSpec& asked, std::vector<
   }
   for (const std::string& remark : writer.remarks()) command.note += "; " + remark;
   for (const auto& service : stack.services) {
-    if (StopIn(DocumentAt(view, ScaleKey(service.name)), DocumentAt(view, StopKey(stack.name, service.name))))
+    if (StopIn(DocumentAt(view, ScaleKey(service.name)),
+               DocumentAt(view, StopNote(stack.name, service.name).Key())))
       command.note += fmt::format("; {0} stays stopped (homeostat start {0} starts it)", service.name);
     else if (HasLive(view, ScaleKey(service.name)))
       command.note +=
@@ -375,9 +376,9 @@ ApiResult DeleteNode(const RouteCall& call) {
   WriteCommand command;
   command.documents.emplace_back(NodeKey(id), std::monostate{});
   for (auto& write : ObjectWritesOfRemoval(view, id)) command.documents.push_back(std::move(write));
-  if (HasLive(view, StartKey(id))) command.documents.emplace_back(StartKey(id), std::monostate{});
+  if (HasLive(view, StartNoteOf(id).Key())) command.documents.push_back(StartNoteOf(id).Remove());
   if (HasLive(view, DrainKey(id))) command.documents.emplace_back(DrainKey(id), std::monostate{});
-  if (HasLive(view, LabelNoteKey(id))) command.documents.emplace_back(LabelNoteKey(id), std::monostate{});
+  if (HasLive(view, LabelNote(id).Key())) command.documents.push_back(LabelNote(id).Remove());
   command.note = fmt::format("{} is removed: its key is no longer trusted", name);
   if (!stored.empty()) command.note += "; the cluster no longer has what is on it: " + stored;
   if (!objects_survive) command.note += "; objects that only it had are given up";
@@ -395,10 +396,10 @@ ApiResult PostRestored(const RouteCall& call) {
   if (!IsPresent(box.state))
     return ErrorResponse(
         409, fmt::format("{} does not answer: start it from the restored disk first", box.meta->name));
-  if (StartRankOf(*box.meta).claimed || !HasLive(call.view, StartKey(box.id)))
+  if (StartRankOf(*box.meta).claimed || !HasLive(call.view, StartNoteOf(box.id).Key()))
     return ErrorResponse(409, fmt::format("{} uses the data on its disk already", box.meta->name));
   WriteCommand command;
-  command.documents.emplace_back(StartKey(box.id), std::monostate{});
+  command.documents.push_back(StartNoteOf(box.id).Remove());
   command.note = fmt::format("{} uses the data on the disk that it runs from, at {}", box.meta->name,
                              box.meta->address.ToString());
   return command;

@@ -10,8 +10,8 @@
 #include "api/stacks/revisions.h"
 #include "api/stacks/stack_history.h"
 #include "core/intent/keys.h"
-#include "core/intent/pushed_images.h"
 #include "core/model/mounts.h"
+#include "core/model/notes.h"
 
 namespace hs {
 namespace {
@@ -117,7 +117,7 @@ ApiResult GetSecrets(const RouteCall& call) {
   json::array out;
   for (const Document& document : call.view.documents) {
     const auto* secret = std::get_if<SecretDoc>(&document.body);
-    if (secret == nullptr || IsPushedImage(*secret)) continue;
+    if (secret == nullptr || IsNote(secret->name)) continue;
     json::array users;
     for (const std::string& user : UsersOfSecret(call.view, secret->name)) users.push_back(JsonText(user));
     out.push_back(json::object{{"secret", JsonText(secret->name)},

@@ -277,7 +277,7 @@ ApiResult PostAddress(const RouteCall& call) {
     command.documents.emplace_back(SecretKey(name), std::monostate{});
     command.note += "; its former command is removed";
   }
-  command.documents.emplace_back(SecretKey(AddressNoteName(address->ip)), AddressNote(*address));
+  command.documents.emplace_back(AddressNote(address->ip).Key(), AddressNote(*address));
   return command;
 }
 
@@ -287,7 +287,7 @@ ApiResult DeleteAddress(const RouteCall& call) {
   if (!address)
     return ErrorResponse(404, fmt::format("no floating address '{}'; homeostat address ls lists them", word));
   WriteCommand command;
-  command.documents.emplace_back(SecretKey(AddressNoteName(address->ip)), std::monostate{});
+  command.documents.push_back(AddressNote(address->ip).Remove());
   if (const std::string key = SecretKey(AddressCommandName(address->ip)); HasLive(call.view, key))
     command.documents.emplace_back(key, std::monostate{});
   command.note = address->ToString() + " is removed";

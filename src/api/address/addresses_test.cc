@@ -18,7 +18,7 @@ class Addresses : public testing::Test {
  protected:
   Addresses() {
     const FloatingAddress asked = *ParseFloatingAddress("192.0.2.10/24");
-    const Document note{SecretKey(AddressNoteName(asked.ip)), {}, AddressNote(asked)};
+    const Document note{AddressNote(asked.ip).Key(), {}, AddressNote(asked)};
     view_.documents.push_back(note);
     address_ = *ReadAddressNote(note);
     for (std::size_t i = 0; i < 3; ++i) Say(i, ClaimState::kOffNetwork);

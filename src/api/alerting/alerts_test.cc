@@ -11,6 +11,7 @@
 #include "api/handlers.h"
 #include "core/data/store_address.h"
 #include "core/intent/keys.h"
+#include "core/model/notes.h"
 
 namespace hs {
 namespace {

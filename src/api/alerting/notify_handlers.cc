@@ -58,7 +58,7 @@ ApiResult PostNotify(const RouteCall& call) {
   if (!read) return ErrorResponse(read.error());
   const NotifyAddress address{read->kind, NameFor(AddressesOf(call.view), read->host)};
   WriteCommand command;
-  command.documents.emplace_back(SecretKey(DocumentName(address)), SecretDoc{DocumentName(address), url, {}});
+  command.documents.push_back(AlertTargetNote(address).Write({.url = url}));
   command.note = fmt::format(
       "{} gets alerts about problems that need a person; homeostat notify test  tries it", address.name);
   return command;
@@ -70,7 +70,7 @@ ApiResult DeleteNotify(const RouteCall& call) {
   const auto address = std::ranges::find(there, name, &NotifyAddress::name);
   if (address == there.end()) return NoAddress(there, name);
   WriteCommand command;
-  command.documents.emplace_back(SecretKey(DocumentName(*address)), std::monostate{});
+  command.documents.push_back(AlertTargetNote(*address).Remove());
   std::vector<FailingAddress> failing = FailingOf(call.view);
   if (std::erase_if(failing, [&](const FailingAddress& each) { return each.name == name; }) > 0) {
     const SecretDoc left = PackFailing(failing);

@@ -8,16 +8,11 @@
 
 #include "api/json.h"
 #include "api/routes.h"
-#include "base/hash.h"
 #include "base/text.h"
-#include "core/intent/keys.h"
 
 namespace hs {
 namespace {
 
-constexpr std::string_view kAddress = ".notify-";
-constexpr std::string_view kTold = ".told";
-constexpr std::string_view kFailing = ".untold";
 constexpr NotifyKind kNotifyKinds[] = {NotifyKind::kWebhook, NotifyKind::kSlack, NotifyKind::kNtfy,
                                        NotifyKind::kMail};
 constexpr std::size_t kUrlMax = 2000;
@@ -29,22 +24,11 @@ std::optional<NotifyKind> KindOf(std::string_view word) {
   return std::nullopt;
 }
 
-// A mark says that it need not be sealed.
-SecretDoc OpenDocument(std::string_view name, const json::value& content) {
-  SecretDoc document{std::string(name), json::serialize(content), {}};
-  std::uint64_t print = Hash64(document.sealed) | 1;
-  for (std::uint8_t& byte : document.mark.bytes) {
-    byte = static_cast<std::uint8_t>(print);
-    print = Mix64(print);
-  }
-  return document;
-}
-
-json::array ListIn(const NodeView& view, std::string_view name) {
-  const auto found = std::ranges::find(view.documents, SecretKey(name), &Document::key);
-  const auto* document = found == view.documents.end() ? nullptr : std::get_if<SecretDoc>(&found->body);
+json::array ListIn(const NodeView& view, const TypedNote<AlertingList>& note) {
+  const auto found = std::ranges::find(view.documents, note.Key(), &Document::key);
+  const auto list = TypedNote<AlertingList>::Read(found == view.documents.end() ? nullptr : &*found);
   json::error_code code;
-  const json::value content = document == nullptr ? json::value() : json::parse(document->sealed, code);
+  const json::value content = list ? json::parse(list->json, code) : json::value();
   return !code && content.is_array() ? content.get_array() : json::array();
 }
 
@@ -145,20 +129,16 @@ const char* ToString(NotifyKind kind) {
   return "?";
 }
 
-std::string DocumentName(const NotifyAddress& address) {
-  return fmt::format("{}{}.{}", kAddress, ToString(address.kind), address.name);
+TypedNote<AlertTarget> AlertTargetNote(const NotifyAddress& address) {
+  return AlertTargetNote(AlertTarget{ToString(address.kind), address.name});
 }
 
 std::vector<NotifyAddress> AddressesOf(const NodeView& view) {
   std::vector<NotifyAddress> addresses;
   for (const Document& document : view.documents) {
-    const auto* secret = std::get_if<SecretDoc>(&document.body);
-    if (secret == nullptr || !secret->name.starts_with(kAddress)) continue;
-    const std::string_view rest = std::string_view(secret->name).substr(kAddress.size());
-    const std::size_t dot = rest.find('.');
-    const auto kind = KindOf(rest.substr(0, dot));
-    if (kind && dot != std::string_view::npos)
-      addresses.push_back({*kind, std::string(rest.substr(dot + 1))});
+    const auto target = TypedNote<AlertTarget>::Read(&document);
+    if (const auto kind = target ? KindOf(target->kind) : std::nullopt)
+      addresses.push_back({*kind, target->name});
   }
   return addresses;
 }
@@ -205,7 +185,7 @@ Result<NotifyUrl> ReadNotifyUrl(std::string_view url, std::string_view kind) {
 
 std::vector<ToldAlert> ToldOf(const NodeView& view) {
   std::vector<ToldAlert> told;
-  for (const json::value& entry : ListIn(view, kTold))
+  for (const json::value& entry : ListIn(view, SentAlertsNote()))
     told.push_back({WordIn(entry, "key"), WordIn(entry, "title"), TimeIn(entry)});
   return told;
 }
@@ -216,12 +196,12 @@ SecretDoc PackTold(const std::vector<ToldAlert>& told) {
     list.push_back(json::object{
         {"key", SafeText(alert.key)}, {"title", SafeText(alert.title)}, {"since_ms", alert.since_ms}});
   }
-  return OpenDocument(kTold, list);
+  return SentAlertsNote().Body({json::serialize(list)});
 }
 
 std::vector<FailingAddress> FailingOf(const NodeView& view) {
   std::vector<FailingAddress> failing;
-  for (const json::value& entry : ListIn(view, kFailing))
+  for (const json::value& entry : ListIn(view, FailingAddressesNote()))
     failing.push_back({WordIn(entry, "address"), WordIn(entry, "error"), TimeIn(entry)});
   return failing;
 }
@@ -246,7 +226,7 @@ SecretDoc PackFailing(const std::vector<FailingAddress>& failing) {
                                 {"error", SafeText(address.error)},
                                 {"since_ms", address.since_ms}});
   }
-  return OpenDocument(kFailing, list);
+  return FailingAddressesNote().Body({json::serialize(list)});
 }
 
 }  // namespace hs

@@ -1,6 +1,6 @@
 // Where people are told of troubles, and what they were told: the documents of `notify`.
 //
-// All are kept as secrets whose names begin with a dot, which no secret's name does (core/intent/pushed_images.h). An address
+// All are notes (core/model/notes.h). An address
 // is sealed, since it is a password in many cases; its document's name says its kind and what people call it. What was told,
 // and which addresses do not take it, is open: any node shows it, and the next controller goes on from it. Pure.
 #pragma once
@@ -12,6 +12,7 @@
 
 #include "base/result.h"
 #include "core/alerting/alert_book.h"
+#include "core/model/notes.h"
 #include "core/node/view.h"
 
 namespace hs {
@@ -24,8 +25,7 @@ struct NotifyAddress {
   std::string name;  // hooks.slack.com; of a second one hooks.slack.com-2
   friend bool operator==(const NotifyAddress&, const NotifyAddress&) = default;
 };
-// Of its document, as SecretKey takes it.
-std::string DocumentName(const NotifyAddress& address);
+TypedNote<AlertTarget> AlertTargetNote(const NotifyAddress& address);
 std::vector<NotifyAddress> AddressesOf(const NodeView& view);
 
 // Checks a URL that a person gave. `kind`: a word of ToString, or empty: known by the URL.

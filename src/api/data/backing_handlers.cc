@@ -1,19 +1,14 @@
 // The store behind the cluster (`data backing`): its address and keys are a sealed document. How far it is, the data
 // programs know.
-#include <algorithm>
-
+#include "api/find.h"
 #include "api/handlers.h"
 #include "api/json.h"
 #include "core/data/store_address.h"
 #include "core/intent/keys.h"
+#include "core/model/notes.h"
 
 namespace hs {
 namespace {
-
-bool IsThere(const NodeView& view, std::string_view name) {
-  const auto found = std::ranges::find(view.documents, SecretKey(name), &Document::key);
-  return found != view.documents.end() && !found->IsTombstone();
-}
 
 ApiResponse NoBacking() {
   return ErrorResponse(404,
@@ -35,8 +30,7 @@ ApiResult PutBacking(const RouteCall& call) {
   if (const auto address = ReadStoreAddress(place); !address) return ErrorResponse(address.error());
   if (const auto read = ReadStoreKeys(keys); !read) return ErrorResponse(read.error());
   WriteCommand command;
-  if (IsThere(call.view, kBackingEnds))
-    command.documents.emplace_back(SecretKey(kBackingEnds), std::monostate{});
+  if (HasLive(call.view, BackingEndsNote().Key())) command.documents.push_back(BackingEndsNote().Remove());
   command.documents.emplace_back(SecretKey(kBackingSecret),
                                  SecretDoc{std::string(kBackingSecret), place + "\n" + keys, {}});
   command.note = "all objects are kept in " + place + "; homeostat data backing  shows how far it is";
@@ -44,20 +38,17 @@ ApiResult PutBacking(const RouteCall& call) {
 }
 
 ApiResult PostBackingEnd(const RouteCall& call) {
-  if (!IsThere(call.view, kBackingSecret)) return NoBacking();
-  SecretDoc mark{std::string(kBackingEnds), "yes", {}};
-  mark.mark.bytes[0] = 1;  // it need not be sealed
+  if (!HasLive(call.view, SecretKey(kBackingSecret))) return NoBacking();
   WriteCommand command;
-  command.documents.emplace_back(SecretKey(kBackingEnds), std::move(mark));
+  command.documents.push_back(BackingEndsNote().Write({}));
   command.note = "all objects come back to the boxes";
   return command;
 }
 
 ApiResult DeleteBacking(const RouteCall& call) {
-  if (!IsThere(call.view, kBackingSecret)) return NoBacking();
+  if (!HasLive(call.view, SecretKey(kBackingSecret))) return NoBacking();
   WriteCommand command;
-  if (IsThere(call.view, kBackingEnds))
-    command.documents.emplace_back(SecretKey(kBackingEnds), std::monostate{});
+  if (HasLive(call.view, BackingEndsNote().Key())) command.documents.push_back(BackingEndsNote().Remove());
   command.documents.emplace_back(SecretKey(kBackingSecret), std::monostate{});
   command.note = "objects are kept on the boxes alone";
   return command;

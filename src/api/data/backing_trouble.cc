@@ -6,6 +6,7 @@
 
 #include "core/data/store_address.h"
 #include "core/intent/keys.h"
+#include "core/model/notes.h"
 
 namespace hs {
 

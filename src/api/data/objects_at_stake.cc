@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "core/intent/holdings_notes.h"
+#include "core/model/notes.h"
 #include "core/node/object_holders.h"
 
 namespace hs {
@@ -13,7 +13,7 @@ namespace {
 // The part of a view that concerns objects. Empty where the cluster never had one.
 struct ObjectFacts {
   explicit ObjectFacts(const NodeView& view) {
-    const std::string notes = HoldingsKeys();
+    const std::string notes = TypedNote<HoldingsNote>::Keys();
     const auto first = std::ranges::lower_bound(view.documents, notes, {}, &Document::key);
     if (first == view.documents.end() || !first->key.starts_with(notes)) return;
     for (const Member& member : view.members) members.emplace(member.id, member);
@@ -60,7 +60,7 @@ Result<void> CheckObjectsSurviveLeaving(const NodeView& view, bool at_once) {
 Writes ObjectWritesOfRemoval(const NodeView& view, NodeId box) {
   const ObjectFacts facts(view);
   Writes writes = GiveUpObjects(facts.documents, box);
-  const std::string own = HoldingsKey(box);
+  const std::string own = HoldingsNoteOf(box).Key();
   std::erase_if(writes, [&](const auto& write) { return write.first == own; });
   if (facts.documents.contains(own)) writes.emplace_back(own, std::monostate{});
   return writes;

@@ -88,7 +88,7 @@ bool AddLogNames(const NodeView& view, const std::string& word, ReadLogsCommand&
 WallMs OwnLogsBegin(const NodeView& view, const std::string& word) {
   const DesiredService* service = FindService(view, ServiceMeant(view, word));
   const std::string stack = service != nullptr ? service->stack : word.substr(0, word.find('/'));
-  const Document* first = DocumentAt(view, AuthorKey({stack, 1}));
+  const Document* first = DocumentAt(view, AuthorNote({stack, 1}).Key());
   if (first == nullptr || FindStack(view, stack) == nullptr) return 0;
   const WallMs deployed_ms = (first->IsTombstone() ? first->seen : first->stamp).wall_ms;
   WallMs begin_ms = 0;

@@ -169,7 +169,7 @@ ApiResult GetVolumeWriter(const RouteCall& call) {
   const Document* place = DocumentAt(view, VolumeKey(volume));
   const auto* placed = place == nullptr ? nullptr : std::get_if<VolumeDoc>(&place->body);
   const NodeId writer = placed != nullptr && placed->box == mirror->Writer() ? placed->box : NodeId{};
-  NodeId next = MirrorMoveIn(DocumentAt(view, MirrorMoveKey(mirror->order.id)));
+  NodeId next = MirrorMoveIn(DocumentAt(view, MirrorMoveNote(mirror->order.id).Key()));
   if (mirror->order.writer) next = mirror->order.writer;
   const MirrorStatus* there = mirror->On(next);
   json::array services;
@@ -191,7 +191,8 @@ ApiResult PostVolumeMove(const RouteCall& call) {
   if (!found) return ErrorResponse(found.error());
   const Member& box = **found;
   const NodeId writer = mirror->Writer();
-  const bool under_way = static_cast<bool>(MirrorMoveIn(DocumentAt(view, MirrorMoveKey(mirror->order.id))));
+  const bool under_way =
+      static_cast<bool>(MirrorMoveIn(DocumentAt(view, MirrorMoveNote(mirror->order.id).Key())));
   std::string why = WhyUnfitForMirror(box, BoxesClosedToWork(view), mirror->Services());
   if (box.state != MemberState::kAlive) why = fmt::format("{} is {}", BoxName(box), ToString(box.state));
   if (box.id == writer && !under_way) why = fmt::format("{} is on {} already", volume, BoxName(box));
@@ -199,7 +200,7 @@ ApiResult PostVolumeMove(const RouteCall& call) {
   if (!writer) why = fmt::format("no box writes {} now; homeostat status says why", volume);
   if (!why.empty()) return ErrorResponse(409, why);
   WriteCommand command;
-  command.documents.emplace_back(MirrorMoveKey(mirror->order.id), MirrorMoveNote(mirror->order.id, box.id));
+  command.documents.push_back(MirrorMoveNote(mirror->order.id).Write({box.id}));
   command.note = std::ranges::count(mirror->order.boxes, box.id) > 0
                      ? fmt::format("{} takes over {} with the copy that it has", BoxName(box), volume)
                      : fmt::format("{} gets a copy of {} first; until that is whole, {} has the only one",

@@ -10,9 +10,9 @@
 #include "api/alerting/alerts.h"
 #include "api/call_test.h"
 #include "api/load/metrics.h"
-#include "core/intent/engine_notes.h"
 #include "core/intent/keys.h"
 #include "core/intent/mirror_notes.h"
+#include "core/model/notes.h"
 
 namespace hs {
 namespace {
@@ -56,10 +56,11 @@ struct MirrorScene {
     for (const VolumeDoc& volume : volumes) put(VolumeKey(volume.name), volume);
     if (ordered) put(MirrorKey(order.id), MirrorNote(order));
     if (states.size() < 3) return documents;
-    const SecretDoc roster = RosterNote({.generation = kGeneration,
-                                         .phase = RosterPhase::kOpen,
-                                         .seats = {{1, TestNode(1)}, {2, TestNode(2)}, {3, TestNode(3)}},
-                                         .number_last = 3});
+    const SecretDoc roster = RosterNote(Engine::kEtcd, kGeneration)
+                                 .Body({.generation = kGeneration,
+                                        .phase = RosterPhase::kOpen,
+                                        .seats = {{1, TestNode(1)}, {2, TestNode(2)}, {3, TestNode(3)}},
+                                        .number_last = 3});
     put(SecretKey(roster.name), roster);
     return documents;
   }

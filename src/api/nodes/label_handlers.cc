@@ -30,7 +30,7 @@ ApiResult PostLabels(const RouteCall& call) {
                                           "upgrade it first",
                                           meta.name, meta.version));
   }
-  const auto note = std::ranges::find(call.view.documents, LabelNoteKey(id), &Document::key);
+  const auto note = std::ranges::find(call.view.documents, LabelNote(id).Key(), &Document::key);
   Labels given = LabelsOfNote(note == call.view.documents.end() ? nullptr : &*note);
   Labels all = meta.labels;
   std::vector<std::string> told;
@@ -61,7 +61,7 @@ ApiResult PostLabels(const RouteCall& call) {
         fmt::format("{} would have more than 48 labels or about 512 bytes of them: remove some", meta.name));
   }
   WriteCommand command;
-  command.documents.emplace_back(LabelNoteKey(id), LabelNote(id, meta.name, given));
+  command.documents.push_back(LabelNote(id).Write({meta.name, given}));
   command.note = fmt::format("labels of {}: {}", meta.name, fmt::join(told, ", "));
   return command;
 }

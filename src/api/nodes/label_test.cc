@@ -22,7 +22,7 @@ TEST(BoxLabels, ACommandChangesOnlyTheLabelsThatItNames) {
   NodeView view = TestView();
   view.documents.push_back(NoteWritten(LabelN2(view, R"({"disk":"ssd","rack":"a=b"})")));
   const Document note = NoteWritten(LabelN2(view, R"({"disk":null,"zone":"z","never":null})"));
-  EXPECT_EQ(note.key, LabelNoteKey(TestNode(2)));
+  EXPECT_EQ(note.key, LabelNote(TestNode(2)).Key());
   EXPECT_EQ(LabelsOfNote(&note), (Labels{{"rack", "a=b"}, {"zone", "z"}}));
 }
 

@@ -67,13 +67,13 @@ ApiResult PostRollback(const RouteCall& call) {
     if (revision.number == *asked) to = &revision;
     kept += fmt::format("{}{} ({}{})", kept.empty() ? "" : ", ", revision.number,
                         WhenText(revision.document->stamp.wall_ms),
-                        FailureOf(documents, revision.id()) == nullptr ? "" : ", failed");
+                        FailureOf(documents, revision.id()) ? ", failed" : "");
   }
   if (to == nullptr && !passed.empty()) {
-    return ErrorResponse(404,
-                         fmt::format("{0} has no earlier revision that worked: revision {1} failed ({2}). "
-                                     "Nothing was changed; homeostat rollback {0} {1} deploys it anyway",
-                                     stack, passed.front(), *FailureOf(documents, {stack, passed.front()})));
+    return ErrorResponse(
+        404, fmt::format("{0} has no earlier revision that worked: revision {1} failed ({2}). "
+                         "Nothing was changed; homeostat rollback {0} {1} deploys it anyway",
+                         stack, passed.front(), FailureOf(documents, {stack, passed.front()})->cause));
   }
   if (to == nullptr) {
     return ErrorResponse(

@@ -6,7 +6,7 @@
 #include "api/handlers.h"
 #include "api/json.h"
 #include "core/intent/keys.h"
-#include "core/intent/pushed_images.h"
+#include "core/model/notes.h"
 
 namespace hs {
 namespace {
@@ -50,7 +50,7 @@ Result<PushedImage> ReadPushed(const std::string& name, const std::string& text)
 }
 
 const Document* FindPushed(const NodeView& view, const std::string& image) {
-  const auto found = std::ranges::find(view.documents, SecretKey(PushedImageName(image)), &Document::key);
+  const auto found = std::ranges::find(view.documents, ImageNote(image).Key(), &Document::key);
   return found == view.documents.end() || found->IsTombstone() ? nullptr : &*found;
 }
 
@@ -64,8 +64,7 @@ ApiResponse NoImage(const std::string& image) {
 ApiResult GetPushedImages(const RouteCall& call) {
   json::array out;
   for (const Document& document : call.view.documents) {
-    const auto* secret = std::get_if<SecretDoc>(&document.body);
-    const auto image = secret == nullptr ? std::nullopt : UnpackPushedImage(*secret);
+    const auto image = TypedNote<PushedImage>::Read(&document);
     if (image) out.push_back(PushedJson(*image, document.stamp.wall_ms));
   }
   return ApiResponse{200, json::serialize(out), "application/json"};
@@ -74,7 +73,7 @@ ApiResult GetPushedImages(const RouteCall& call) {
 ApiResult GetPushedImage(const RouteCall& call) {
   const Document* document = FindPushed(call.view, call.path.at("image"));
   if (document == nullptr) return NoImage(call.path.at("image"));
-  const auto image = UnpackPushedImage(std::get<SecretDoc>(document->body));
+  const auto image = TypedNote<PushedImage>::Read(document);
   if (!image) return ErrorResponse(500, "the pushed image cannot be read: push it again");
   json::object out = PushedJson(*image, document->stamp.wall_ms);
   out["config"] = SafeText(image->config);
@@ -85,7 +84,7 @@ ApiResult PutPushedImage(const RouteCall& call) {
   const auto image = ReadPushed(call.path.at("image"), call.request.body);
   if (!image) return ErrorResponse(image.error());
   WriteCommand command;
-  command.documents.emplace_back(SecretKey(PushedImageName(image->name)), PackPushedImage(*image));
+  command.documents.push_back(ImageNote(image->name).Write(*image));
   command.bundles = image->layers;
   command.note = fmt::format("every box knows {}", image->name);
   return command;
@@ -95,7 +94,7 @@ ApiResult DeletePushedImage(const RouteCall& call) {
   const std::string& name = call.path.at("image");
   if (FindPushed(call.view, name) == nullptr) return NoImage(name);
   WriteCommand command;
-  command.documents.emplace_back(SecretKey(PushedImageName(name)), std::monostate{});
+  command.documents.push_back(ImageNote(name).Remove());
   command.note = fmt::format("{} is removed; replicas that use it keep running", name);
   return command;
 }

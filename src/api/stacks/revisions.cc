@@ -8,9 +8,9 @@
 #include "core/intent/format_check.h"
 #include "core/intent/keys.h"
 #include "core/intent/origin.h"
-#include "core/intent/own_addresses_note.h"
 #include "core/intent/versions.h"
 #include "core/model/members.h"
+#include "core/model/notes.h"
 
 namespace hs {
 namespace {
@@ -147,23 +147,22 @@ Result<void> NoteOrigin(const RouteCall& call, const StackSpec& stack, WriteComm
   };
   const Origin from{word("directory"), word("root_commit"), word("remote"), word("path")};
   if (from.directory.empty()) return {};
-  const std::string text = ToText(from);
-  if (text.size() > kOriginBytesMax)
+  const auto note = OriginNote(stack.name);
+  if (note.Body(from).sealed.size() > kOriginBytesMax)
     return BadInput("the path of the compose file is longer than 8192 bytes");
   const Documents documents = DocumentMap(call.view);
-  const std::string* before = OriginOf(documents, stack.name);
+  const std::optional<Origin> before = note.In(documents);
   if (const Document* deployed = FindStack(call.view, stack.name);
       deployed != nullptr && call.HasFlag("named_by_folder")) {
-    const Origin deployed_from = before == nullptr ? Origin{} : OriginFromText(*before);
+    const Origin deployed_from = before.value_or(Origin{});
     const auto& written =
         std::get<StackSpec>(command.documents.back().second);  // with its names in the cluster
     if (auto same = CheckSameProject(std::get<StackSpec>(deployed->body), deployed_from, written, from);
         !same)
       return same;
   }
-  if ((before != nullptr && *before == text) || !AllKeepNotes(call.view, documents)) return {};
-  const SecretDoc note = OriginNote(stack.name, text);
-  command.documents.emplace(command.documents.begin(), SecretKey(note.name), note);
+  if (before == from || !AllKeepNotes(call.view, documents)) return {};
+  command.documents.insert(command.documents.begin(), note.Write(from));
   return {};
 }
 
@@ -177,8 +176,7 @@ void NoteOwnAddresses(const NodeView& view, WriteCommand& command) {
   StackSpec third_format;
   third_format.services.emplace_back().dnsrr = true;
   if (!AllKnowFormatOf(third_format, view, documents)) return;
-  const SecretDoc note = OwnAddressesNote(stack.name);
-  command.documents.emplace(command.documents.begin(), SecretKey(note.name), note);
+  command.documents.insert(command.documents.begin(), OwnAddressesNote(stack.name).Write({}));
 }
 
 }  // namespace hs

@@ -54,13 +54,13 @@ RevisionOutcome OutcomeOfNewest(const NodeView& view, const Revision& newest) {
 
 // A revision for other services carries a failed version along, so `rollback` skips it. It has not failed itself.
 RevisionOutcome OutcomeOfFormer(const NodeView& view, const Documents& documents, const Revision& revision) {
-  const std::string* cause = FailureOf(documents, revision.id());
-  if (cause == nullptr) return {"replaced"};
+  const auto failure = FailureOf(documents, revision.id());
+  if (!failure) return {"replaced"};
   const std::set<std::string> meant = ServicesMeantBy(view, revision.id());
   const bool carried = std::ranges::any_of(revision.spec().services, [&](const ServiceSpec& spec) {
-    return cause->starts_with(spec.name + " ") && !IsAmong(spec, meant);
+    return failure->cause.starts_with(spec.name + " ") && !IsAmong(spec, meant);
   });
-  return carried ? RevisionOutcome{"replaced"} : RevisionOutcome{"failed", *cause};
+  return carried ? RevisionOutcome{"replaced"} : RevisionOutcome{"failed", failure->cause};
 }
 
 // A deploy of the text takes passwords and secrets from the present revision.
@@ -91,6 +91,11 @@ std::vector<std::string> WhatTheTextLacks(const Documents& documents, const Revi
   return lacks;
 }
 
+RevisionAuthor AuthorOf(const NodeView& view, const RevisionId& revision) {
+  return TypedNote<RevisionAuthor>::Read(DocumentAt(view, AuthorNote(revision).Key()))
+      .value_or(RevisionAuthor{});
+}
+
 }  // namespace
 
 const Document* DocumentAt(const NodeView& view, const std::string& key) {
@@ -105,12 +110,12 @@ std::uint64_t RevisionOf(const Document& stack) {
 
 WallMs DeployedAt(const NodeView& view, const Document& stack) {
   const Document* note =
-      DocumentAt(view, AuthorKey({std::get<StackSpec>(stack.body).name, RevisionOf(stack)}));
+      DocumentAt(view, AuthorNote({std::get<StackSpec>(stack.body).name, RevisionOf(stack)}).Key());
   return note == nullptr || note->IsTombstone() ? stack.stamp.wall_ms : note->stamp.wall_ms;
 }
 
 std::set<std::string> ServicesMeantBy(const NodeView& view, const RevisionId& revision) {
-  const std::string action = AuthorIn(DocumentAt(view, AuthorKey(revision))).action;
+  const std::string action = AuthorOf(view, revision).action;
   if (!action.starts_with("deploy ") && !action.starts_with("restart ")) return {};
   return WordsBetweenCommas(action.substr(action.find(' ') + 1));
 }
@@ -118,17 +123,16 @@ std::set<std::string> ServicesMeantBy(const NodeView& view, const RevisionId& re
 void NoteAuthor(const RouteCall& call, const std::string& action, ApiResult& result) {
   auto* command = std::get_if<WriteCommand>(&result);
   if (command == nullptr || !AllKeepNotes(call.view, DocumentMap(call.view))) return;
-  std::vector<SecretDoc> notes;
+  Writes notes;
   for (const auto& [key, body] : command->documents) {
     const auto* stack = std::get_if<StackSpec>(&body);
     if (stack == nullptr || HasLive(call.view, key)) continue;
-    notes.push_back(AuthorNote({stack->name, ParseKey(key)->revision}, {PersonOf(call), action}));
+    notes.push_back(AuthorNote({stack->name, ParseKey(key)->revision}).Write({PersonOf(call), action}));
   }
   // In front: the write is answered with the stamp of the last document.
-  for (const SecretDoc& note : notes) {
-    const std::string key = SecretKey(note.name);
-    std::erase_if(command->documents, [&](const auto& write) { return write.first == key; });
-    command->documents.emplace(command->documents.begin(), key, note);
+  for (const auto& note : notes) {
+    std::erase_if(command->documents, [&](const auto& write) { return write.first == note.first; });
+    command->documents.insert(command->documents.begin(), note);
   }
 }
 
@@ -142,7 +146,7 @@ std::optional<ApiResponse> RefuseIfDeployedMeanwhile(const RouteCall& call, cons
   if (number == *expected) return std::nullopt;
   if (newest == nullptr)
     return ErrorResponse(409, fmt::format("{} was removed meanwhile. Nothing was changed", stack));
-  const std::string person = AuthorIn(DocumentAt(call.view, AuthorKey({stack, number}))).person;
+  const std::string person = AuthorOf(call.view, {stack, number}).person;
   return ErrorResponse(409, fmt::format("{} was deployed meanwhile: its newest revision is {}{}, and this "
                                         "change is based on {}. Nothing was changed",
                                         stack, number, person.empty() ? "" : ", by " + person, *expected));
@@ -197,7 +201,7 @@ ApiResult GetRevisions(const RouteCall& call) {
           folders[SafeText(mount.source)] = JsonText(mount.content.Hex());
       }
     }
-    const RevisionAuthor author = AuthorIn(DocumentAt(call.view, AuthorKey(revision.id())));
+    const RevisionAuthor author = AuthorOf(call.view, revision.id());
     out.push_back(json::object{{"revision", revision.number},
                                {"at_ms", DeployedAt(call.view, *revision.document)},
                                {"by", SafeText(author.person)},

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "api/routes.h"
-#include "core/intent/command_notes.h"
+#include "core/intent/notes.h"
 
 namespace hs {
 

@@ -17,7 +17,7 @@ namespace {
 std::optional<StoppedService> StopOf(const NodeView& view, const DesiredService& service) {
   const Document* scale = DocumentAt(view, ScaleKey(service.spec.name));
   if (scale == nullptr) return std::nullopt;
-  return StopIn(scale, DocumentAt(view, StopKey(service.stack, service.spec.name)));
+  return StopIn(scale, DocumentAt(view, StopNote(service.stack, service.spec.name).Key()));
 }
 
 std::optional<std::uint32_t> LevelByCommand(const NodeView& view, const DesiredService& service) {
@@ -66,7 +66,7 @@ ApiResult PostStop(const RouteCall& call) {
         StopOf(call.view, *service).value_or(StoppedService{LevelByCommand(call.view, *service)});
     if (stopped.level == 0u) stopped.level.reset();  // `start` has to start something
     command.documents.emplace_back(ScaleKey(name), ScaleOverride{name, 0});
-    command.documents.emplace_back(StopKey(service->stack, name), StopNote(service->stack, name, stopped));
+    command.documents.push_back(StopNote(service->stack, name).Write(stopped));
   }
   command.note = fmt::format("{} stops; its volumes stay", NameInPath(call));
   return command;
@@ -87,7 +87,7 @@ ApiResult PostStart(const RouteCall& call) {
     const bool fits = level && (*level == 1 || !alone);
     command.documents.emplace_back(ScaleKey(name),
                                    fits ? DocumentBody(ScaleOverride{name, *level}) : DocumentBody());
-    if (const std::string key = StopKey(service->stack, name); HasLive(call.view, key))
+    if (const std::string key = StopNote(service->stack, name).Key(); HasLive(call.view, key))
       command.documents.emplace_back(key, std::monostate{});
     started.push_back(name + " starts " + LevelInWords(spec, fits ? level : std::nullopt));
   }

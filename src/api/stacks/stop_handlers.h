@@ -1,4 +1,4 @@
-// stop and start, of a service or of all services of a stack (core/intent/command_notes.h).
+// stop and start, of a service or of all services of a stack (core/intent/notes.h).
 #pragma once
 
 #include "api/routes.h"

@@ -57,7 +57,7 @@ std::string DataInWords(const NodeView& view, NodeId box, const std::vector<cons
     if (volume != nullptr && volume->box == box && !IsHold(volume->name) &&
         !IsVolumeMirrored(view, volume->name))
       add(WholeVolume(volume->name));
-    if (const auto record = PathRecordIn(document); record && record->box == box)
+    if (const auto record = TypedNote<PathRecord>::Read(&document); record && record->box == box)
       add(PlaceOfPathName(record->path));
   }
   const Member* member = FindMember(view, box);
@@ -127,7 +127,7 @@ ApiResult ReleasePath(const NodeView& view, const std::string& path, const std::
     if (is_here(record) && !users.ending.empty())
       return ErrorResponse(503, fmt::format("{} is still stopping on {}: try again; nothing was changed",
                                             users.ending.front(), box));
-    command.documents.emplace_back(PathNoteKey(record), std::monostate{});
+    command.documents.push_back(PathNote(record).Remove());
     boxes.insert(box);
   }
   command.note = fmt::format(

@@ -14,7 +14,7 @@ class StoredData : public ::testing::Test {
  protected:
   PathRecord AddPath(const std::string& service, std::uint8_t box) {
     const PathRecord record{service, "/srv/db", TestNode(box), true};
-    view_.documents.push_back({.key = PathNoteKey(record), .body = PathNote(record)});
+    view_.documents.push_back({.key = PathNote(record).Key(), .body = PathNote(record).Body(record)});
     return record;
   }
   // The refusal; empty: there is none.
@@ -42,7 +42,7 @@ TEST_F(StoredData, APathIsReleasedOnOneOfTwoBoxes) {
   EXPECT_EQ(StatusOf(Ask(view_, "DELETE", path + "?box=")), 400) << "a variable that is not set";
   ASSERT_EQ(Refusal("DELETE", path + "?box=n3"), "");
   EXPECT_EQ(std::get<WriteCommand>(Ask(view_, "DELETE", path + "?box=n3")).documents,
-            (Writes{{PathNoteKey(idle), std::monostate{}}}));
+            (Writes{{PathNote(idle).Key(), std::monostate{}}}));
 }
 
 TEST_F(StoredData, AVolumeIsNotRemovedOnOneBoxOnly) {

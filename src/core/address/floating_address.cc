@@ -5,12 +5,9 @@
 #include <charconv>
 
 #include "base/hash.h"
-#include "base/ids.h"
 
 namespace hs {
 namespace {
-
-constexpr std::string_view kWithCommand = " by";
 
 bool BitOf(const IpAddress& ip, int index) { return (ip.bytes[index / 8] >> (7 - index % 8) & 1) != 0; }
 
@@ -69,28 +66,16 @@ Result<FloatingAddress> ParseFloatingAddress(std::string_view text) {
   return address;
 }
 
-std::string AddressNoteName(const IpAddress& ip) {
-  return std::string(kAddressNotes) + HexOf(ip.bytes.data(), ip.bytes.size());
-}
-
-std::string AddressCommandName(const IpAddress& ip) { return AddressNoteName(ip) + ".by"; }
-
 SecretDoc AddressNote(const FloatingAddress& address) {
-  SecretDoc note{AddressNoteName(address.ip), address.ToString(), {}};
-  if (address.has_command) note.sealed += kWithCommand;
-  note.mark.bytes.fill(1);  // a document with a mark is not sealed when it is written
-  return note;
+  return AddressNote(address.ip).Body({address.ip, address.bits, address.has_command});
 }
 
 std::optional<FloatingAddress> ReadAddressNote(const Document& document) {
-  const auto* note = std::get_if<SecretDoc>(&document.body);
-  if (note == nullptr || !note->name.starts_with(kAddressNotes)) return std::nullopt;
-  std::string_view text = note->sealed;
-  const bool has_command = text.ends_with(kWithCommand);
-  if (has_command) text.remove_suffix(kWithCommand.size());
-  auto address = ParseFloatingAddress(text);
-  if (!address || note->name != AddressNoteName(address->ip)) return std::nullopt;
-  address->has_command = has_command;
+  const auto added = TypedNote<AddedAddress>::Read(&document);
+  if (!added) return std::nullopt;
+  auto address = ParseFloatingAddress(FloatingAddress{added->ip, added->bits}.ToString());
+  if (!address) return std::nullopt;
+  address->has_command = added->has_command;
   address->version = static_cast<std::uint16_t>(
       Hash64(fmt::format("{} {}", document.stamp.wall_ms, document.stamp.logical)));
   return *address;

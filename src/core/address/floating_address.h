@@ -1,6 +1,6 @@
 // A floating address as people write it, and the documents that keep it.
 //
-// An address is a note (core/intent/notes.h). Its command may hold a provider's token, so it is a second, sealed document.
+// An address is a note (core/model/notes.h). Its command may hold a provider's token, so it is a second, sealed document.
 #pragma once
 
 #include <cstddef>
@@ -11,12 +11,11 @@
 
 #include "base/endpoint.h"
 #include "base/result.h"
-#include "core/model/document.h"
+#include "core/model/notes.h"
 
 namespace hs {
 
 inline constexpr std::size_t kFloatingAddressesMax = 8;  // each takes room in every member's metadata
-inline constexpr std::string_view kAddressNotes = ".address-";
 
 struct FloatingAddress {
   IpAddress ip;
@@ -41,8 +40,6 @@ inline Condition AddressTrouble(const IpAddress& ip, const Condition& trouble) {
   return {AddressTrouble(ip) + trouble.message, {code, ip.ToString()}};
 }
 
-std::string AddressNoteName(const IpAddress& ip);
-std::string AddressCommandName(const IpAddress& ip);
 SecretDoc AddressNote(const FloatingAddress& address);
 // Nothing for any other document.
 std::optional<FloatingAddress> ReadAddressNote(const Document& document);

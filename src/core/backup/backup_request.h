@@ -12,14 +12,11 @@
 #include <string_view>
 
 #include "base/time.h"
-#include "core/model/document.h"
+#include "core/model/notes.h"
 
 namespace hs {
 
 inline constexpr Duration kRequestLife = 1min;
-
-inline std::string BackupRequestOf(const std::string& volume) { return "..-request." + volume; }
-inline std::string BackupAnswerOf(const std::string& volume) { return "..-answer." + volume; }
 
 enum class RequestState : std::uint8_t { kNone, kAsked, kVoid, kTaken, kDone, kFailed };
 

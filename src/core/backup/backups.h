@@ -15,6 +15,7 @@
 
 #include "base/time.h"
 #include "core/model/document.h"
+#include "core/model/notes.h"
 #include "core/model/workload.h"
 
 namespace hs {
@@ -35,9 +36,6 @@ std::string_view BackupFileName(std::string_view name);
 // The date in the name, in whole seconds; 0: it is not the name of a backup.
 WallMs BackupTime(std::string_view name);
 bool IsDump(std::string_view name);
-
-// The name of the VolumeDoc about the newest good backup that reached all its places. No volume's name begins with a dot.
-inline std::string GoodBackupNoteOf(const std::string& volume) { return "..." + volume; }
 
 // Of a note about a backup: there was one, and none is left. A note with a date and no name is about a dispute.
 inline bool SaysNoBackup(const VolumeDoc& note) { return note.copy.empty() && note.copied_ms == 0; }

@@ -15,6 +15,7 @@
 #include "base/time.h"
 #include "core/backup/backups.h"
 #include "core/model/document.h"
+#include "core/model/notes.h"
 #include "core/model/workload.h"
 
 namespace hs {
@@ -39,8 +40,6 @@ TrialResult JudgeTrial(const HealthCheck& check, std::string_view copy, const Re
 // One sentence.
 std::string DescribeTrial(const std::string& volume, const TrialResult& result);
 
-// The name of the VolumeDoc that keeps the last result. No volume's name begins with a dot.
-inline std::string TrialNoteOf(const std::string& volume) { return "...." + volume; }
 // Shortens a cause that does not fit.
 VolumeDoc NoteOfTrial(const std::string& volume, NodeId box, const TrialResult& result);
 // Nothing for null. An outcome that this version does not know counts as failed.

@@ -34,7 +34,7 @@ Box::Box(const Tunables& tunables, BootState boot, const BoxBoot& box, const Box
 
 // From the first message on: work that needs a given label would leave a box without it.
 BootState Box::WithOwnLabels(BootState boot) {
-  const auto note = std::ranges::find(boot.documents, LabelNoteKey(self_), &Document::key);
+  const auto note = std::ranges::find(boot.documents, LabelNote(self_).Key(), &Document::key);
   told_.labels = AllLabels(seen_.labels, addresses_.label(), note == boot.documents.end() ? nullptr : &*note);
   boot.meta.labels = told_.labels;
   return boot;
@@ -174,7 +174,7 @@ void Box::RenewVolumeLeases(const Turn& turn) {
 }
 
 void Box::TellBox(const Turn& turn, bool always) {
-  BoxSeen all{AllLabels(seen_.labels, addresses_.label(), node_.FindDocument(LabelNoteKey(self_))),
+  BoxSeen all{AllLabels(seen_.labels, addresses_.label(), node_.FindDocument(LabelNote(self_).Key())),
               seen_.troubles};
   if (!bus_.trouble().empty()) all.troubles.push_back(bus_.trouble());
   std::ranges::copy(addresses_.troubles(), std::back_inserter(all.troubles));

@@ -27,8 +27,7 @@ void AddAddress(const Document& document, std::vector<FloatingAddress>& addresse
 
 std::vector<FloatingAddress> AddressesOf(const Node& node) {
   std::vector<FloatingAddress> addresses;
-  for (const auto& [key, document] :
-       DocumentsUnder(node.AllDocuments(), SecretKey(std::string(kAddressNotes))))
+  for (const auto& [key, document] : DocumentsUnder(node.AllDocuments(), TypedNote<AddedAddress>::Keys()))
     AddAddress(document, addresses);
   return addresses;
 }

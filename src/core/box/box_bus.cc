@@ -5,7 +5,7 @@
 #include <set>
 #include <utility>
 
-#include "core/intent/bus_notes.h"
+#include "core/model/notes.h"
 #include "core/node/bus_facts.h"
 
 namespace hs {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/intent/engine_notes.h"
+#include "core/model/notes.h"
 
 namespace hs {
 namespace {
@@ -38,7 +38,11 @@ void BoxEngines::BeginRound(const Turn& turn, Governed& engine, EngineFacts fact
   if (moved) engine.listed.reset();  // it may be older than the rosters
   LifeCycle::Actions actions =
       engine.cycle.Step(turn.MedianNow(), engine.facts, std::exchange(engine.listed, std::nullopt));
-  Writes documents = RosterWrites(engine.engine, actions.write, actions.forget);
+  Writes documents;
+  for (const Roster& roster : actions.write)
+    documents.push_back(RosterNote(engine.engine, roster.generation).Write(roster));
+  for (const std::uint64_t generation : actions.forget)
+    documents.push_back(RosterNote(engine.engine, generation).Remove());
   engine.changed = !documents.empty() || actions.change || moved;
   if (!documents.empty()) engine.write = turn.Store(std::move(documents));
   for (Decision& decision : actions.decisions) turn.Tell(std::move(decision));

@@ -129,7 +129,7 @@ class BoxTest : public ::testing::Test {
 };
 
 TEST_F(BoxTest, ItsFirstMessageClaimsWhatTheKernelHasAndHasTheGivenLabels) {
-  Start({Stored(AddressNote(Floating())), Stored(LabelNote(self_, "box", {{"rack", "r1"}}))},
+  Start({Stored(AddressNote(Floating())), Stored(LabelNote(self_).Body({"box", {{"rack", "r1"}}}))},
         {.rows = {{.address = Floating(), .term = 7}}});
   EXPECT_EQ(OwnClaim(), ClaimState::kHolding);
   EXPECT_EQ(OwnLabels().at("rack"), "r1");

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "core/intent/pull_notes.h"
+#include "core/model/notes.h"
 
 namespace hs {
 namespace {
@@ -38,10 +38,10 @@ PullWriter::Outcome PullWriter::Step(const Sight& sight, const LoadReport& load)
   for (PullChange& change :
        rule_.Step({sight.now, sight.members, sight.wanted.services(), running}, *std::move(means))) {
     const std::string& service = change.decision.subject;
-    std::string key = PullKey(change.stack, service);
+    std::string key = PullNote(change.stack, service).Key();
     const auto note = sight.documents.find(key);
     if (change.pull) {
-      outcome.writes.emplace_back(std::move(key), PullNote(change.stack, service, *change.pull));
+      outcome.writes.emplace_back(std::move(key), PullNote(change.stack, service).Body(*change.pull));
     } else if (note != sight.documents.end() && !note->second.IsTombstone()) {
       outcome.writes.emplace_back(std::move(key), std::monostate{});
     } else {

@@ -2,7 +2,7 @@
 //
 // The statement: every object on this box is on at least CopiesAtLeast() boxes, not counting those in `without`.
 // The box weakens it before it stores an object that would break it. Only repair strengthens it, after it has looked at every
-// object. The cluster keeps it as a note (core/intent/holdings_notes.h). Pure.
+// object. The cluster keeps it as a note (core/model/notes.h). Pure.
 #pragma once
 
 #include <cstdint>

@@ -27,9 +27,4 @@ struct StoreAddress {
 // s3://BUCKET/PREFIX of letters, digits, and -._/
 Result<StoreAddress> ReadStoreAddress(std::string_view place);
 
-// The documents of `data backing`, kept as secrets are (core/intent/pushed_images.h): the address and, below it, the keys;
-// and a mark that everything comes back to the boxes.
-inline constexpr std::string_view kBackingSecret = ".backing";
-inline constexpr std::string_view kBackingEnds = ".backing-ends";
-
 }  // namespace hs

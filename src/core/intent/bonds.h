@@ -27,12 +27,6 @@ std::vector<std::string> BindingVolumes(const ServiceSpec& spec);
 std::vector<std::string> VolumesBeside(const std::vector<DesiredService>& services,
                                        const std::string& volume);
 
-// The name of the document with which a box holds the volume. No volume's name begins with a dot.
-inline std::string HoldOf(const std::string& volume) { return "." + volume; }
-inline bool IsHold(std::string_view name) { return name.starts_with('.'); }
-// The name of the document about the newest copy of a volume (VolumeDoc::copy): `box` made it. `before` is that box too if
-// it ends the volume's services by itself when it is cut off (core/worker/lease.h).
-inline std::string CopyNoteOf(const std::string& volume) { return ".." + volume; }
 // Null: there is none.
 const VolumeDoc* FindVolume(const Documents& documents, const std::string& name);
 // Whether the box that has the volume holds it. What another box says counts no more.

@@ -85,7 +85,7 @@ TEST(BondsTest, APathThatItsOnlyReplicaWroteHoldsAServiceAlsoWhenItsVolumeIsElse
   other.bytes[0] = 4;
   const PathRecord record{"db", "/srv/my db", box, true};
   const Documents documents{
-      {PathNoteKey(record), {.key = PathNoteKey(record), .body = PathNote(record)}},
+      {PathNote(record).Key(), {.key = PathNote(record).Key(), .body = PathNote(record).Body(record)}},
       {VolumeKey("data"), {.key = VolumeKey("data"), .body = VolumeDoc{"data", other}}}};
   for (const std::vector<std::string>& volumes : {std::vector<std::string>{}, {"data"}}) {
     std::vector<DesiredService> services = {With("db", volumes)};

@@ -2,9 +2,7 @@
 
 #include <algorithm>
 #include <utility>
-#include <variant>
 
-#include "core/intent/keys.h"
 #include "core/model/devices.h"
 #include "core/model/host_paths.h"
 
@@ -16,8 +14,6 @@ constexpr std::size_t kPeoplesLabelsMax = 48;
 constexpr std::size_t kPeoplesLabelBytesMax = 512;  // as for `up --label`
 constexpr std::size_t kLabelFrameBytes = 6;
 
-std::string LabelNoteName(NodeId node) { return std::string(kLabelNotes) + node.Hex(); }
-
 // Roles, architecture, access to the box's paths, and devices: nvidia.com/gpu.
 bool IsAgentsLabel(std::string_view key) {
   return key.starts_with("homeostat.") || key == kHostPathsLabel || key == kDevicesLabel || key.contains('/');
@@ -25,32 +21,9 @@ bool IsAgentsLabel(std::string_view key) {
 
 }  // namespace
 
-std::string LabelNoteKey(NodeId node) { return SecretKey(LabelNoteName(node)); }
-
-// The node's name, then KEY=VALUE, a line each.
-SecretDoc LabelNote(NodeId node, std::string_view node_name, const Labels& labels) {
-  SecretDoc note{LabelNoteName(node), std::string(node_name), {}};
-  for (const auto& [key, value] : labels) note.sealed += "\n" + key + "=" + value;
-  note.mark.bytes.fill(1);  // a document with a mark is not sealed
-  return note;
-}
-
 Labels LabelsOfNote(const Document* note) {
-  const auto* body = note == nullptr ? nullptr : std::get_if<SecretDoc>(&note->body);
-  Labels labels;
-  if (body == nullptr) return labels;
-  const std::string& text = body->sealed;
-  for (std::size_t at = text.find('\n'); at != std::string::npos;) {
-    const std::size_t begin = at + 1;
-    at = text.find('\n', begin);
-    const std::string line = text.substr(begin, at - begin);
-    const std::size_t equals = line.find('=');
-    if (equals != std::string::npos) labels[line.substr(0, equals)] = line.substr(equals + 1);
-  }
-  return labels;
+  return TypedNote<GivenLabels>::Read(note).value_or(GivenLabels{}).labels;
 }
-
-std::string NodeNameOfNote(const SecretDoc& note) { return note.sealed.substr(0, note.sealed.find('\n')); }
 
 Result<void> CheckGivenLabel(std::string_view key, std::string_view value) {
   // `upgrade` logs in where the label ssh says.

@@ -1,4 +1,4 @@
-// Labels that people give a box by a command. They are kept in one note (notes.h) for each box, and the box itself adds them to
+// Labels that people give a box by a command. They are kept in one note (core/model/notes.h) for each box, and the box itself adds them to
 // the labels of its settings. Pure functions.
 //
 // Labels that grant a right or state a fact of the hardware stay the box's own: no note sets them, whichever node wrote it.
@@ -8,18 +8,13 @@
 #include <string_view>
 
 #include "base/result.h"
-#include "core/model/document.h"
 #include "core/model/member.h"
+#include "core/model/notes.h"
 
 namespace hs {
 
-inline constexpr std::string_view kLabelNotes = ".labels-";  // begins their names; the node's id follows
-
-std::string LabelNoteKey(NodeId node);
-SecretDoc LabelNote(NodeId node, std::string_view node_name, const Labels& labels);
 // None for null or a tombstone.
 Labels LabelsOfNote(const Document* note);
-std::string NodeNameOfNote(const SecretDoc& note);
 
 // Whether a command may set this label.
 Result<void> CheckGivenLabel(std::string_view key, std::string_view value);

@@ -7,12 +7,11 @@
 #include <tuple>
 
 #include "core/intent/bonds.h"
-#include "core/intent/command_notes.h"
-#include "core/intent/pull_notes.h"
-#include "core/intent/pushed_images.h"
+#include "core/intent/notes.h"
 #include "core/intent/schedule.h"
 #include "core/intent/versions.h"
 #include "core/model/mounts.h"
+#include "core/model/notes.h"
 #include "core/model/places.h"
 #include "core/model/ports.h"
 
@@ -67,7 +66,7 @@ void KeepOffAllBoxesIfStopped(const Documents& documents, DesiredService& servic
     const auto found = documents.find(key);
     return found == documents.end() ? nullptr : &found->second;
   };
-  if (StopIn(at(ScaleKey(service.spec.name)), at(StopKey(service.stack, service.spec.name))))
+  if (StopIn(at(ScaleKey(service.spec.name)), at(StopNote(service.stack, service.spec.name).Key())))
     service.spec.constraints.push_back({"node.id", NodeId{}.Hex(), true});
 }
 
@@ -251,7 +250,7 @@ std::vector<DesiredService> ServicesOf(std::vector<Stack> stacks, const Document
                        scale != nullptr || !spec.scale};
       if (specs != nullptr) specs->try_emplace(entry->second.hash, spec);
       entry->second.number = newest.number;
-      entry->second.pull = PullOf(documents, stack.name, spec.name);
+      entry->second.pull = PullNote(stack.name, spec.name).In(documents);
       if (spec.global) KeepOffAllBoxesIfStopped(documents, entry->second);
       // Under a new name it takes over from what it was called before. Not where both would write the same data or
       // need the same port of a box.
@@ -279,14 +278,6 @@ std::vector<DesiredService> ServicesOf(std::vector<Stack> stacks, const Document
 
 }  // namespace
 
-std::ranges::subrange<Documents::const_iterator> DocumentsUnder(const Documents& documents,
-                                                                std::string_view prefix) {
-  const auto begin = documents.lower_bound(std::string(prefix));
-  auto end = begin;
-  while (end != documents.end() && end->first.starts_with(prefix)) ++end;
-  return {begin, end};
-}
-
 Asked WhatIsAsked(const Documents& documents) {
   Asked asked;
   std::vector<Stack> stacks = StacksOf(documents);
@@ -298,12 +289,9 @@ Asked WhatIsAsked(const Documents& documents) {
   }
   asked.services = ServicesOf(std::move(stacks), documents, &asked.specs);
   // So that the layers of images which were pushed stay.
-  for (const auto& [key, document] : DocumentsUnder(documents, SecretKey("."))) {
-    const auto* secret = std::get_if<SecretDoc>(&document.body);
-    const auto image = secret == nullptr ? std::nullopt : UnpackPushedImage(*secret);
-    if (!image) continue;
+  for (const PushedImage& image : TypedNote<PushedImage>::All(documents)) {
     ServiceSpec spec;
-    spec.container.emplace().layers = {{image->architecture, image->layers}};
+    spec.container.emplace().layers = {{image.architecture, image.layers}};
     asked.specs.try_emplace(HashOf(spec), spec);
   }
   return asked;
@@ -356,7 +344,7 @@ Writes DeployWrites(const Documents& documents, const StackSpec& stack, std::int
   for (const Revision& revision : stacks[stack.name]) {
     const bool needed = describes_more(revision);
     const bool restarted = revision.spec() != newer.spec() && AreTheSame(documents, revision, newer);
-    const bool counts = !restarted && FailureOf(documents, revision.id()) == nullptr;
+    const bool counts = !restarted && !FailureOf(documents, revision.id());
     newer = revision;
     ++all;
     counted += counts ? 1 : 0;

@@ -6,7 +6,6 @@
 #pragma once
 
 #include <map>
-#include <ranges>
 #include <set>
 #include <string>
 #include <string_view>
@@ -22,10 +21,6 @@
 namespace hs {
 
 using Writes = std::vector<std::pair<std::string, DocumentBody>>;
-
-// Those whose keys begin with `prefix`, in the order of their keys.
-std::ranges::subrange<Documents::const_iterator> DocumentsUnder(const Documents& documents,
-                                                                std::string_view prefix);
 
 struct Revision {
   std::uint64_t number = 0;

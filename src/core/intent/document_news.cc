@@ -1,8 +1,7 @@
 #include "core/intent/document_news.h"
 
-#include "core/intent/bonds.h"
-#include "core/intent/box_labels.h"
 #include "core/intent/closed_ports.h"
+#include "core/model/notes.h"
 
 namespace hs {
 
@@ -37,7 +36,7 @@ std::optional<Decision> NewsOf(const DocumentChanged& change, const ParsedKey& k
       return either("intent.quota-removed", "intent.quota", "the quota was removed", "a quota was set");
     case KeyKind::kVolume:
       // Of copies and of what they are used for tells the one who does it.
-      if (subject.starts_with(CopyNoteOf(""))) return std::nullopt;
+      if (IsVolumeNote(subject)) return std::nullopt;
       if (const auto* volume = std::get_if<VolumeDoc>(&change.after.body);
           volume != nullptr && !volume->copy.empty())
         return std::nullopt;
@@ -48,16 +47,15 @@ std::optional<Decision> NewsOf(const DocumentChanged& change, const ParsedKey& k
       return either("volume.removed", "volume.placed", "it belongs to no box any more",
                     "it is placed on the box that runs its service");
     case KeyKind::kSecret:
-      if (subject.starts_with(".notify-"))
-        return Decision{gone ? "notify.removed" : "notify.added", subject.substr(subject.find('.', 1) + 1),
+      if (const auto target = TypedNote<AlertTarget>::About(change.key))
+        return Decision{gone ? "notify.removed" : "notify.added", target->name,
                         gone ? "it gets no more alerts" : "it gets alerts from now on"};
-      if (const auto* note = std::get_if<SecretDoc>(&change.after.body);
-          note != nullptr && subject.starts_with(kLabelNotes))
-        return Decision{"intent.labels", NodeNameOfNote(*note), "its labels were changed"};
-      if (subject.starts_with('.') && !subject.starts_with(".image-")) return std::nullopt;
-      if (subject.starts_with('.'))
+      if (const auto given = TypedNote<GivenLabels>::Read(&change.after))
+        return Decision{"intent.labels", given->box_name, "its labels were changed"};
+      if (TypedNote<PushedImage>::About(change.key))
         return either("image.forgotten", "image.pushed", "a pushed image was removed",
                       "an image was pushed: every box knows it by its name");
+      if (IsNote(subject)) return std::nullopt;
       return either("secret.removed", "secret.kept", "the secret was removed",
                     "a secret was made or changed; services that use it start again");
     case KeyKind::kFallback: {

@@ -8,11 +8,9 @@
 #include <string>
 #include <variant>
 
-#include "core/model/document.h"
+#include "core/model/notes.h"
 
 namespace hs {
-
-inline std::string FolderNoteOf(const std::string& volume) { return "..-folder." + volume; }
 
 // `seed`: what the folder equals; zero: nothing.
 inline VolumeDoc FolderNote(const std::string& volume, NodeId box, const Digest& seed) {

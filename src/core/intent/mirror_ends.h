@@ -1,7 +1,7 @@
 // Where the volumes of a mirror are after its end, whatever a former writer has written since. Pure functions.
 //
 // A writer that was cut off at a forced takeover goes on writing the order, and the later write of a key wins. So the end also has a
-// key that only its own lineage writes: `.mirror-ID.end-LINEAGE`. The highest lineage counts, and the order is void beside it.
+// key that only its own lineage writes. The highest lineage counts, and the order is void beside it.
 // Boxes catch up in the order of keys, so they have this note before the documents of the volumes.
 #pragma once
 

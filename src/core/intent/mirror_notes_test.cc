@@ -18,7 +18,8 @@ MirrorOrder FullMirrorOrder() {
 TEST(MirrorNotes, AnOrderIsReadAsItWasWrittenAndVersion02RefusesIt) {
   const MirrorOrder order = FullMirrorOrder();
   const Document note{.key = MirrorKey(order.id), .body = MirrorNote(order)};
-  const Document move{.key = MirrorMoveKey(order.id), .body = MirrorMoveNote(order.id, order.writer)};
+  const Document move{.key = MirrorMoveNote(order.id).Key(),
+                      .body = MirrorMoveNote(order.id).Body({order.writer})};
   EXPECT_EQ(MirrorOrders({{note.key, note}, {move.key, move}}), std::vector{order});
   EXPECT_EQ(MirrorMoveIn(&move), order.writer);
   for (const Document* document : {&note, &move}) {
@@ -33,7 +34,7 @@ TEST(MirrorNotes, AnOrderThatWouldLeadOutOfItsFolderIsNone) {
   with_id.id = "0123456789abcde.";
   for (const MirrorOrder& order : {with_path, with_id}) {
     const Document note{.body = MirrorNote(order)};
-    EXPECT_FALSE(MirrorOrderIn(&note));
+    EXPECT_FALSE(TypedNote<MirrorOrder>::Read(&note));
   }
 }
 

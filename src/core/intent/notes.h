@@ -1,28 +1,14 @@
-// Notes about stacks and their revisions: which revision failed, the secrets that it ran with, where the stack came from.
-//
-// A note is a document of the kind of secrets whose name begins with a dot. Version 0.2 keeps such documents whole and reads
-// none of them, so they need no new format (core/model/format.h). Pure functions.
+// What secrets and the notes about stacks (core/model/notes.h) say, taken together with the documents that they are about.
+// Pure functions.
 #pragma once
 
-#include <cstdint>
-#include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 
-#include "core/model/document.h"
+#include "core/model/notes.h"
 
 namespace hs {
-
-using Documents = std::map<std::string, Document>;
-
-struct RevisionId {
-  std::string stack;
-  std::uint64_t number = 0;  // 0: one that is not written yet
-};
-
-// The beginning of the keys of all notes about a stack, and of those about one of its revisions.
-std::string NotesOf(std::string_view stack);
-std::string NotesOf(const RevisionId& revision);
 
 // Null: there is none, or it was removed.
 const SecretDoc* FindSecret(const Documents& documents, std::string_view name);
@@ -40,19 +26,11 @@ const SecretDoc* SecretWithMark(const Documents& documents, std::string_view nam
 // As it was before it was kept.
 SecretDoc Unkept(const SecretDoc& secret);
 
-// The name of the secret whose text a document holds, which is part of its seal.
-inline std::string_view NameOfText(std::string_view document) {
-  constexpr std::string_view kKept = ".secret.";
-  const std::size_t at = document.starts_with(".stack-") ? document.find(kKept) : std::string_view::npos;
-  return at == std::string_view::npos ? document : document.substr(at + kKept.size());
-}
+// Why the revision had not come to run when the next one replaced it. Nothing: it had, or that is not known.
+std::optional<FailedRevision> FailureOf(const Documents& documents, const RevisionId& revision);
 
-// Why the revision had not come to run when the next one replaced it; null: it had, or that is not known.
-SecretDoc FailureNote(const RevisionId& revision, std::string_view cause);
-const std::string* FailureOf(const Documents& documents, const RevisionId& revision);
-
-// core/intent/origin.h has what the text says.
-SecretDoc OriginNote(std::string_view stack, std::string_view text);
-const std::string* OriginOf(const Documents& documents, std::string_view stack);
+// `stop` is a scale override of 0, which every version honours, and after it a StopNote. A later scale command makes the note
+// void. `scale`, `note`: those two documents, or null. Nothing: the service is not stopped.
+std::optional<StoppedService> StopIn(const Document* scale, const Document* note);
 
 }  // namespace hs

@@ -89,20 +89,6 @@ bool IsSameProject(const StackSpec& deployed, const Origin& deployed_from, const
 
 }  // namespace
 
-std::string ToText(const Origin& origin) {
-  return origin.directory + "\n" + origin.root_commit + "\n" + origin.remote + "\n" + origin.path;
-}
-
-Origin OriginFromText(std::string_view text) {
-  Origin origin;
-  for (std::string* field : {&origin.directory, &origin.root_commit, &origin.remote, &origin.path}) {
-    const std::size_t end = std::min(text.find('\n'), text.size());
-    *field = text.substr(0, end);
-    text.remove_prefix(std::min(end + 1, text.size()));
-  }
-  return origin;
-}
-
 Result<void> CheckSameProject(const StackSpec& deployed, const Origin& deployed_from, const StackSpec& stack,
                               const Origin& from) {
   if (IsSameProject(deployed, deployed_from, stack, from)) return {};

@@ -7,25 +7,11 @@
 // Pure functions.
 #pragma once
 
-#include <string>
-#include <string_view>
-
 #include "base/result.h"
+#include "core/model/notes.h"
 #include "core/model/workload.h"
 
 namespace hs {
-
-// Where a compose file lay. Empty fields are not known; none has a line break.
-struct Origin {
-  std::string directory;    // absolute
-  std::string root_commit;  // of its git repository; a shallow clone does not know it
-  std::string remote;       // of that repository, as OWNER/NAME
-  std::string path;         // of the directory in that repository
-  friend bool operator==(const Origin&, const Origin&) = default;
-};
-
-std::string ToText(const Origin& origin);
-Origin OriginFromText(std::string_view text);
 
 // For a stack that is called after its folder. The error names both projects and the way out.
 Result<void> CheckSameProject(const StackSpec& deployed, const Origin& deployed_from, const StackSpec& stack,

@@ -71,7 +71,8 @@ TEST(Origin, AnotherProjectIsRefusedAndAnotherCloneIsNot) {
     if (!same) {
       EXPECT_THAT(same.error().message, ::testing::HasSubstr("--name NAME")) << row.why;
     }
-    EXPECT_EQ(OriginFromText(ToText(row.after)), row.after) << row.why;
+    const Document note{.body = OriginNote(row.name).Body(row.after)};
+    EXPECT_EQ(TypedNote<Origin>::Read(&note), row.after) << row.why;
   }
 }
 

@@ -1,56 +1,10 @@
 #include "core/intent/path_notes.h"
 
 #include <algorithm>
-#include <sstream>
 
-#include "base/hash.h"
 #include "core/model/places.h"
 
 namespace hs {
-namespace {
-
-constexpr std::string_view kPathNotes = ".path-";
-
-std::string PathNoteName(const PathRecord& record) {
-  const std::string subject = record.service + " " + (record.binds ? "" : record.box.Hex()) + record.path;
-  return std::string(kPathNotes) + std::to_string(Hash64(subject));
-}
-
-}  // namespace
-
-std::string PathNoteKey(const PathRecord& record) { return SecretKey(PathNoteName(record)); }
-
-SecretDoc PathNote(const PathRecord& record) {
-  SecretDoc note{
-      PathNoteName(record),
-      (record.binds ? "only " : "each ") + record.box.Hex() + " " + record.service + " " + record.path,
-      {}};
-  note.mark.bytes.fill(1);  // a document with a mark is not sealed
-  return note;
-}
-
-std::optional<PathRecord> PathRecordIn(const Document& document) {
-  const auto* note = std::get_if<SecretDoc>(&document.body);
-  if (note == nullptr || !note->name.starts_with(kPathNotes)) return std::nullopt;
-  std::istringstream text(note->sealed);
-  PathRecord record;
-  std::string kind, hex;
-  text >> kind >> hex >> record.service >> std::ws;
-  std::getline(text, record.path);
-  const auto box = NodeId::FromHex(hex);
-  if (!box || !IsPathName(record.path)) return std::nullopt;
-  record.box = *box;
-  record.binds = kind == "only";
-  return record;
-}
-
-std::vector<PathRecord> PathRecords(const Documents& documents) {
-  std::vector<PathRecord> records;
-  for (const auto& [key, document] : DocumentsUnder(documents, SecretKey(kPathNotes))) {
-    if (auto record = PathRecordIn(document)) records.push_back(*std::move(record));
-  }
-  return records;
-}
 
 std::vector<PathRecord> BindingRecords(const std::vector<PathRecord>& records, const ServiceSpec& spec) {
   std::vector<PathRecord> own;

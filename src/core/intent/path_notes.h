@@ -13,12 +13,9 @@
 
 namespace hs {
 
-// A service has one binding record for a path in the whole cluster, and one of the other kind for each box.
-std::string PathNoteKey(const PathRecord& record);
-SecretDoc PathNote(const PathRecord& record);
-// Nothing: it is another document.
-std::optional<PathRecord> PathRecordIn(const Document& document);
-std::vector<PathRecord> PathRecords(const Documents& documents);
+inline std::vector<PathRecord> PathRecords(const Documents& documents) {
+  return TypedNote<PathRecord>::All(documents);
+}
 
 // The binding records of the service itself about paths that it mounts. A global or a mirrored service has none.
 std::vector<PathRecord> BindingRecords(const std::vector<PathRecord>& records, const ServiceSpec& spec);

@@ -1,5 +1,3 @@
-#include "core/intent/pushed_images.h"
-
 #include <gtest/gtest.h>
 
 #include "core/intent/desired.h"
@@ -15,15 +13,20 @@ Digest Layer(std::uint8_t number) {
 
 TEST(PushedImages, ComeOutOfTheirDocumentAsTheyWentIn) {
   const PushedImage image{"localhost/shop:1", Layer(1), "amd64", {Layer(2), Layer(3)}, R"({"config":{}})"};
-  SecretDoc document = PackPushedImage(image);
-  EXPECT_EQ(UnpackPushedImage(document), image);
+  SecretDoc document = ImageNote(image.name).Body(image);
+  const auto read = [](const SecretDoc& body) {
+    const Document note{.body = body};
+    return TypedNote<PushedImage>::Read(&note);
+  };
+  EXPECT_EQ(read(document), image);
   document.sealed.pop_back();
-  EXPECT_EQ(UnpackPushedImage(document), std::nullopt) << "cut off";
-  EXPECT_EQ(UnpackPushedImage({"password", "1:a1:b0:1:d", {}}), std::nullopt);
+  EXPECT_EQ(read(document), std::nullopt) << "cut off";
+  EXPECT_EQ(read({"password", "1:a1:b0:1:d", {}}), std::nullopt);
 }
 
 TEST(PushedImages, TheirLayersAreNeededBeforeAnybodyRunsThem) {
-  const SecretDoc document = PackPushedImage({"localhost/shop:1", Layer(1), "amd64", {Layer(2)}, "{}"});
+  const SecretDoc document =
+      ImageNote("localhost/shop:1").Body({"localhost/shop:1", Layer(1), "amd64", {Layer(2)}, "{}"});
   const std::string key = SecretKey(document.name);
   const Asked asked = WhatIsAsked({{key, {.key = key, .body = document}}});
   ASSERT_EQ(asked.specs.size(), 1U);

@@ -145,8 +145,8 @@ bool RevisionWriter::Revise(const StackSpec& stack, const std::vector<SecretDoc>
       return false;
     }
     if (const std::string cause = facts_.failure ? facts_.failure(stack.name) : ""; !cause.empty()) {
-      const SecretDoc note = FailureNote(newest.id(), cause);
-      Put(SecretKey(note.name), note);
+      const auto note = FailureNote(newest.id());
+      Put(note.Key(), note.Body({cause}));
     }
   }
   const RevisionId next{stack.name, NextRevisionOf(documents_, stack.name)};
@@ -168,7 +168,7 @@ const Revision* RevisionToGoBackTo(const Documents& documents, const std::vector
                                    std::vector<std::uint64_t>& passed) {
   for (const Revision& revision : revisions) {
     if (AreTheSame(documents, revision, revisions.front())) continue;
-    if (FailureOf(documents, revision.id()) == nullptr) return &revision;
+    if (!FailureOf(documents, revision.id())) return &revision;
     passed.push_back(revision.number);
   }
   return nullptr;

@@ -167,7 +167,7 @@ TEST_F(Revisions, NotesAboutARevisionThatLostAConflictDoNotCountForTheWinner) {
   Apply(other_side.writes());
   EXPECT_EQ(Wanted().number, 2u);
   EXPECT_EQ(TextFor(Wanted().spec), "x");
-  EXPECT_EQ(FailureOf(documents_, {"shop", 2}), nullptr);
+  EXPECT_FALSE(FailureOf(documents_, {"shop", 2}));
 }
 
 }  // namespace

@@ -5,7 +5,7 @@
 
 #include "base/hash.h"
 #include "core/intent/bonds.h"
-#include "core/intent/bus_notes.h"
+#include "core/model/notes.h"
 
 namespace hs {
 namespace {

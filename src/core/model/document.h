@@ -175,7 +175,7 @@ struct DesiredService {
   // of them serves until this one does.
   std::vector<std::string> succeeds;
   WallMs scheduled_ms = 0;     // spec.cron: times of the schedule up to here are dealt with
-  std::optional<Pull> pull{};  // core/intent/pull_notes.h
+  std::optional<Pull> pull{};  // core/model/notes.h
   bool held = false;           // `replicas` is 0 while one of its volumes is copied or restored
   friend bool operator==(const DesiredService&, const DesiredService&) = default;
 };

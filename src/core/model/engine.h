@@ -50,7 +50,7 @@ enum class RosterPhase : std::uint8_t {
   kOver = 3,    // it can decide nothing any more
 };
 
-// The members of an engine that were seeded together, and their successors. It is kept as a note (core/intent/engine_notes.h).
+// The members of an engine that were seeded together, and their successors. It is kept as a note (core/model/notes.h).
 struct Roster {
   Engine engine = Engine::kEtcd;
   std::uint64_t generation = 0;  // greater for each set of members that is seeded anew, without data

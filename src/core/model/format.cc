@@ -10,6 +10,7 @@
 #include "base/ids.h"
 #include "core/model/fields.h"
 #include "core/model/hosts.h"
+#include "core/model/notes.h"
 
 namespace hs {
 namespace {
@@ -121,9 +122,8 @@ Format FormatOf(const DocumentBody& body) {
 std::string WhatNeeds(const DocumentBody& body, Format format) {
   if (format == kFormatLatest) return FirstUse(body, FirstFieldOfFormat4);
   if (format == kFormatThird) {
-    const auto* note = std::get_if<SecretDoc>(&body);  // core/intent/mirror_notes.h
-    if (note != nullptr && note->name.starts_with(".mirror-") && !note->sealed.starts_with("ended "))
-      return "a volume is mirrored";
+    const auto* note = std::get_if<SecretDoc>(&body);
+    if (note != nullptr && IsAboutLiveMirror(*note)) return "a volume is mirrored";
     return FirstUse(body, FirstFieldOfFormat3);
   }
   if (format != kFormatSecond) return {};

@@ -3,8 +3,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "core/intent/bus_notes.h"
 #include "core/intent/desired.h"
+#include "core/model/notes.h"
 
 namespace hs {
 namespace {

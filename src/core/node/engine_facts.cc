@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <map>
 
-#include "core/intent/engine_notes.h"
 #include "core/intent/keys.h"
 #include "core/intent/mirror_notes.h"
 #include "core/model/format.h"
+#include "core/model/notes.h"
 #include "core/model/shutdown_label.h"
 #include "core/regions/excerpts.h"
 
@@ -47,14 +47,16 @@ std::string EngineNeed(Engine engine, const std::vector<DesiredService>& service
       return spec.name + " has x-survive";
     }
   }
-  const auto is_mirror = [](const Document* document) { return MirrorOrderIn(document).has_value(); };
+  const auto is_mirror = [](const Document* document) {
+    return TypedNote<MirrorOrder>::Read(document).has_value();
+  };
   return engine == Engine::kEtcd && std::ranges::any_of(documents, is_mirror) ? "a volume is mirrored" : "";
 }
 
 void GatherEngineFacts(Engine engine, const EngineSources& sources, EngineFacts& facts) {
   std::map<NodeId, EngineBox> boxes;
   for (const Document* document : sources.documents) {
-    auto roster = ReadRoster(*document);
+    auto roster = TypedNote<Roster>::Read(document);
     if (roster && roster->engine == engine) facts.rosters.push_back(*std::move(roster));
   }
   std::ranges::sort(facts.rosters, {}, &Roster::generation);

@@ -2,8 +2,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/intent/holdings_notes.h"
 #include "core/intent/keys.h"
+#include "core/model/notes.h"
 #include "core/node/node_impl.h"
 
 namespace hs {
@@ -28,7 +28,9 @@ bool Node::Impl::AwaitsDiskClaim(const ServiceSpec& spec) const {
 
 // Each of these needs format 2 already, so the note raises no cluster's format.
 bool Node::Impl::HasDataOnDisk() const {
-  if (FindDocument(StartKey(self_)) != nullptr || FindDocument(HoldingsKey(self_)) != nullptr) return true;
+  if (FindDocument(StartNoteOf(self_).Key()) != nullptr ||
+      FindDocument(HoldingsNoteOf(self_).Key()) != nullptr)
+    return true;
   const auto is_here = [this](const auto& entry) {
     const auto* volume = std::get_if<VolumeDoc>(&entry.second.body);
     return volume != nullptr && volume->box == self_;
@@ -45,11 +47,11 @@ void Node::Impl::SettleDiskClaim() {
   const DiskClaim::Status before = claim_->status();
   const auto note =
       claim_->Step({.now = now_.mono,
-                    .noted = StartNoteIn(FindDocument(StartKey(self_))),
+                    .noted = StartNoteOf(self_).In(intent_.documents()),
                     .compared = (sync_.agreed() || IsOnlyBox()) && !excluded_.removed().contains(self_),
                     .has_data = HasDataOnDisk(),
                     .ending = shutdown_.IsAsked() || departure_.stage() != Departure::Stage::kStaying});
-  if (note) Write({{StartKey(self_), DocumentOf(self_, *note)}});
+  if (note) Write({StartNoteOf(self_).Write(*note)});
   if (Labels labels = WithStartRank(meta_.labels, claim_->rank()); labels != meta_.labels) {
     meta_.labels = std::move(labels);
     AsMember(Membership::SetMeta{meta_});

@@ -2,9 +2,9 @@
 #include <algorithm>
 
 #include "core/bus/bus.h"
-#include "core/intent/engine_notes.h"
 #include "core/intent/keys.h"
 #include "core/intent/mirror_notes.h"
+#include "core/model/notes.h"
 #include "core/node/engine_facts.h"
 #include "core/node/node_impl.h"
 #include "core/regions/excerpts.h"
@@ -24,12 +24,15 @@ EngineFacts Node::Impl::FactsOf(Engine engine) const {
     for (const auto& [key, document] : DocumentsUnder(intent_.documents(), prefix))
       sources.documents.push_back(&document);
   };
-  add(RosterKeys(engine));
-  add(SecretKey(kMirrorNotes));
+  add(TypedNote<Roster>::Keys());
+  add(TypedNote<MirrorOrder>::Keys());
   EngineFacts facts{.need = EngineNeed(engine, wanted_.asked(), sources.documents),
                     .decides = (regions_.map().Several() ? Stewards() : Leads()) && sync_.known(),
                     .self = self_};
-  const auto is_roster = [](const Document* document) { return ReadRoster(*document).has_value(); };
+  const auto is_roster = [engine](const Document* document) {
+    const auto roster = TypedNote<Roster>::Read(document);
+    return roster && roster->engine == engine;
+  };
   if (facts.need.empty() && std::ranges::none_of(sources.documents, is_roster)) return facts;
   add("node/");
   facts.partial = regions_.map().Several() && !ExcerptsArrive(membership_.members());

@@ -4,9 +4,9 @@
 #include <map>
 
 #include "core/data/coverage.h"
-#include "core/intent/holdings_notes.h"
 #include "core/intent/keys.h"
 #include "core/model/format.h"
+#include "core/model/notes.h"
 
 namespace hs {
 namespace {
@@ -42,7 +42,22 @@ WorldBox BoxOfMember(Time now, const MemberTable& members, const Documents& docu
 }
 
 std::pair<std::string, DocumentBody> NoteWrite(const HoldingsNote& note) {
-  return {HoldingsKey(note.box), DocumentOf(note)};
+  return HoldingsNoteOf(note.box).Write(note);
+}
+
+bool IsNoted(const Documents& documents, const HoldingsNote& note) {
+  const auto [key, body] = NoteWrite(note);
+  const auto found = documents.find(key);
+  return found != documents.end() && found->second.body == body;
+}
+
+// Sorted by box. Notes of boxes that were removed are left out.
+std::vector<HoldingsNote> HoldingsNotes(const Documents& documents) {
+  std::vector<HoldingsNote> notes = TypedNote<HoldingsNote>::All(documents);
+  std::erase_if(notes, [&](const HoldingsNote& note) {
+    return BodyUnder<NodeDoc>(documents, NodeKey(note.box)) == nullptr;
+  });
+  return notes;
 }
 
 }  // namespace
@@ -129,22 +144,21 @@ Writes GiveUpObjects(const Documents& documents, NodeId box) {
 Writes DueHoldingsNotes(const MemberTable& members, const Documents& documents, NodeId self, bool rests,
                         bool controls) {
   // A cluster that never had an object keeps no notes, and so keeps the format of its documents.
-  if (DocumentsUnder(documents, HoldingsKeys()).empty()) return {};
+  if (DocumentsUnder(documents, TypedNote<HoldingsNote>::Keys()).empty()) return {};
   Writes writes;
   if (rests) {
     const HoldingsNote nothing{self, members.at(self).meta->address, ToText(Holdings{})};
-    const auto* own = BodyUnder<SecretDoc>(documents, HoldingsKey(self));
-    if (own == nullptr || *own != DocumentOf(nothing)) writes.push_back(NoteWrite(nothing));
+    if (!IsNoted(documents, nothing)) writes.push_back(NoteWrite(nothing));
   }
   if (!controls) return writes;
   for (const auto& [id, member] : members) {
     if (StatesHoldings(member) || BodyUnder<NodeDoc>(documents, NodeKey(id)) == nullptr) continue;
     const HoldingsNote unknown{id, member.meta->address, ""};
-    const auto* noted = BodyUnder<SecretDoc>(documents, HoldingsKey(id));
-    if (member.state == MemberState::kDead && (noted == nullptr || *noted != DocumentOf(unknown)))
+    const bool noted = HoldingsNoteOf(id).In(documents).has_value();
+    if (member.state == MemberState::kDead && !IsNoted(documents, unknown))
       writes.push_back(NoteWrite(unknown));
-    if (noted != nullptr && (IsPresent(member.state) || member.state == MemberState::kLeft))
-      writes.emplace_back(HoldingsKey(id), std::monostate{});
+    if (noted && (IsPresent(member.state) || member.state == MemberState::kLeft))
+      writes.push_back(HoldingsNoteOf(id).Remove());
   }
   return writes;
 }

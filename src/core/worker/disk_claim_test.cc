@@ -14,7 +14,7 @@ class DiskClaiming : public ::testing::Test {
     return id;
   }
   static std::vector<Document> Stored(const StartNote& note) {
-    return {{.key = StartKey(Box()), .body = DocumentOf(Box(), note)}};
+    return {{.key = StartNoteOf(Box()).Key(), .body = StartNoteOf(Box()).Body(note)}};
   }
   // The status so long after a start, once the documents are compared.
   static Status After(Duration running, const DiskStart& disk, const Endpoint& address,

@@ -6,7 +6,7 @@
 
 #include "core/door/door_table.h"
 #include "core/intent/bonds.h"
-#include "core/intent/own_addresses_note.h"
+#include "core/model/notes.h"
 #include "core/network/kept_addresses.h"
 #include "core/network/peers.h"
 
@@ -82,7 +82,7 @@ DoorTable DoorTableOf(const Sight& sight, const std::set<NodeId>& removed) {
                                     .reports = reports,
                                     .summed = ServingElsewhere(sight, reports)});
   HideFillingServices(sight.documents, sight.wanted.services(), table.services);
-  const auto keeps = [&](const std::string& stack) { return !HasOwnAddresses(sight.documents, stack); };
+  const auto keeps = [&](const std::string& stack) { return !OwnAddressesNote(stack).In(sight.documents); };
   GiveKeptAddresses(keeps, table.services);
   table.refused.assign(removed.begin(), removed.end());
   return table;

@@ -173,7 +173,7 @@ class MirrorOrderWriter::Pass {
     std::erase_if(own, [&](const std::string& volume) { return facts_.PlaceOf(volume) != facts_.self; });
     std::ranges::move(MirrorEndWrites(next_.id, facts_.self, own, status.record.lineage),
                       std::back_inserter(outcome_.writes));
-    if (AskedMove()) outcome_.writes.emplace_back(MirrorMoveKey(next_.id), std::monostate{});
+    if (AskedMove()) outcome_.writes.push_back(MirrorMoveNote(next_.id).Remove());
     Tell("mirror.ended", "it is a plain volume on " + Name(facts_.self) + " again");
   }
 
@@ -234,14 +234,16 @@ class MirrorOrderWriter::Pass {
     return !next_.volumes.empty();
   }
 
-  NodeId AskedMove() const { return MirrorMoveIn(DocumentAt(facts_.documents, MirrorMoveKey(next_.id))); }
+  NodeId AskedMove() const {
+    return MirrorMoveIn(DocumentAt(facts_.documents, MirrorMoveNote(next_.id).Key()));
+  }
 
   // The box where a person wants it, or the one that has another volume of its services. Zero: this one is right.
   NodeId WantedWriter(const MirrorStatus& status) {
     if (const NodeId asked = AskedMove()) {
       const std::string why = asked == facts_.self ? "" : WhyNoTarget(asked);
       if (asked != facts_.self && why.empty()) return asked;
-      outcome_.writes.emplace_back(MirrorMoveKey(next_.id), std::monostate{});
+      outcome_.writes.push_back(MirrorMoveNote(next_.id).Remove());
       if (!why.empty()) Tell("mirror.not-moved", "it stays on " + Name(facts_.self) + ": " + why);
     }
     for (const std::string& volume : VolumesOfAll(services_)) {

@@ -168,7 +168,7 @@ TEST_F(MirrorOrdering, AFollowerMayLeaveOnceItIsReplacedOrNoBoxCanReplaceIt) {
 
 TEST_F(MirrorOrdering, AMoveToAThirdBoxCopiesFirstAndEndsWhenThatBoxIsLost) {
   Mirror();
-  Put(MirrorMoveKey(order().id), MirrorMoveNote(order().id, Id(4)));
+  Put(MirrorMoveNote(order().id).Key(), MirrorMoveNote(order().id).Body({Id(4)}));
   Look();
   EXPECT_EQ(order().boxes, Boxes(1, 4));
   EXPECT_FALSE(order().writer);
@@ -178,7 +178,7 @@ TEST_F(MirrorOrdering, AMoveToAThirdBoxCopiesFirstAndEndsWhenThatBoxIsLost) {
   members_[Id(4)].state = MemberState::kDead;
   Look();
   EXPECT_FALSE(order().writer);
-  EXPECT_TRUE(documents_.at(MirrorMoveKey(order().id)).IsTombstone());
+  EXPECT_TRUE(documents_.at(MirrorMoveNote(order().id).Key()).IsTombstone());
 }
 
 TEST_F(MirrorOrdering, TheWriterCorrectsDocumentsUnlessANewerWriterIsInSight) {
@@ -247,7 +247,7 @@ TEST_F(MirrorOrdering, AVolumeLeavesByTheEndOfItsMirrorAndTheOthersGetANewOne) {
 
 TEST_F(MirrorOrdering, AFormerWriterThatHearsOfTheEndBeforeTheNewPlaceMakesNoEmptyVolume) {
   const std::string id = "00000000000000aa";
-  Put(MirrorKey(id), MirrorEndNote(id, Id(2), {"data"}));
+  Put(MirrorKey(id), MirrorEndNote({.id = id}).Body({.box = Id(2), .volumes = {"data"}}));
   EXPECT_EQ(RemovedMirrors(documents_), VolumeNames{id});
   EXPECT_EQ(Look(), 0);
   Deploy({Db("db", {"data"}, 0)});
@@ -265,7 +265,7 @@ TEST_F(MirrorOrdering, AWriterThatLivedThroughAForcedTakeoverClaimsNothingAfterT
   EXPECT_EQ(RemovedMirrors(documents_), VolumeNames{id});
   Look();
   EXPECT_EQ(Facts().PlaceOf("data"), Id(2));
-  EXPECT_FALSE(MirrorOrderIn(&documents_.at(MirrorKey(id))));
+  EXPECT_FALSE(TypedNote<MirrorOrder>::Read(&documents_.at(MirrorKey(id))));
   for (const auto& [key, body] : MirrorEndWrites(id, Id(1), {"data"}, 0)) Put(key, body);
   EXPECT_FALSE(IsPlaceOutdated(documents_, "data", Id(2))) << "an end on the wrong side does not count";
   Put(VolumeKey("data"), MirrorClaim(id, "data", Id(1)));

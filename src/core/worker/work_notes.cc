@@ -70,9 +70,9 @@ std::optional<ClientWrite> WorkNotes::Step(Time now, NodeId self, const Document
     }
     if (!work.paths) continue;
     for (const PathRecord& record : work.paths(*spec)) {
-      std::string key = PathNoteKey(record);
+      std::string key = PathNote(record).Key();
       if (BodyOf(documents, key) == nullptr)
-        write(std::move(key), PathNote(record), record.binds && is_one_of_several());
+        write(std::move(key), PathNote(record).Body(record), record.binds && is_one_of_several());
     }
   }
   if (due.empty()) return std::nullopt;
@@ -122,10 +122,11 @@ bool AreVolumesHere(const IntentStore& intent, NodeId self, const ServiceSpec& s
 
 bool ArePathsHere(const IntentStore& intent, const std::vector<PathRecord>& due) {
   return std::ranges::all_of(due, [&](const PathRecord& record) {
-    const std::string key = PathNoteKey(record);
+    const std::string key = PathNote(record).Key();
     const auto note = intent.documents().find(key);
-    return !record.binds || (note != intent.documents().end() && PathRecordIn(note->second) == record &&
-                             !intent.IsBeingWritten(key));
+    return !record.binds ||
+           (note != intent.documents().end() && TypedNote<PathRecord>::Read(&note->second) == record &&
+            !intent.IsBeingWritten(key));
   });
 }
 

@@ -136,7 +136,7 @@ std::unique_ptr<VolumeHandler> Agent::MakeVolumeHandler(const std::vector<Docume
   for (const Document& document : documents) {
     const auto* volume = std::get_if<VolumeDoc>(&document.body);
     if (volume != nullptr && volume->box == identity_.node && IsHold(volume->name) &&
-        !volume->name.starts_with(CopyNoteOf("")))
+        !IsVolumeNote(volume->name))
       holds.push_back(volume->name.substr(1));
   }
   VolumeHands hands;

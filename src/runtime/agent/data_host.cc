@@ -4,8 +4,8 @@
 
 #include "api/jobs/job_ends.h"
 #include "core/data/store_address.h"
-#include "core/intent/holdings_notes.h"
 #include "core/intent/keys.h"
+#include "core/model/notes.h"
 #include "core/node/object_holders.h"
 #include "runtime/agent/clock.h"
 #include "runtime/agent/log.h"
@@ -80,7 +80,7 @@ DataHost::DataHost(BoxDriver& box, const AgentOptions& options, const std::strin
     if (news.kind == kHoldingsNews) {
       if (!node_->SpeaksForDisk()) return;
       const HoldingsNote note{identity_.node, advertised_, std::move(news.cause)};
-      return write_({{HoldingsKey(note.box), DocumentOf(note)}}, "", [this](const Result<Stamp>&) {
+      return write_({HoldingsNoteOf(note.box).Write(note)}, "", [this](const Result<Stamp>&) {
         if (data_) data_->LookSoon();
       });
     }
@@ -110,7 +110,7 @@ void DataHost::ReadWorldDocuments(const Now& now) {
     if (token != nullptr && token->admin) world_.tokens.push_back(*token);
     if (const auto* access = std::get_if<AccessDoc>(&document.body)) world_.accesses.push_back(*access);
     const auto* secret = std::get_if<SecretDoc>(&document.body);
-    ends = ends || (secret != nullptr && secret->name == kBackingEnds);
+    ends = ends || TypedNote<BackingEnds>::Read(&document).has_value();
     if (secret == nullptr || secret->name != kBackingSecret) continue;
     const auto text = OpenSecret(SecretsOf(identity_), *secret);
     if (!text) Log("data backing: {}", text.error().message);

@@ -182,7 +182,7 @@ boost::asio::awaitable<std::string> Notifier::Send(NotifyAddress address, AlertM
   const std::string curl = FindProgram("curl");
   if (curl.empty()) co_return "curl is not installed on the box that sends alerts: apt-get install curl";
   const NodeView view = cluster_.view();
-  const auto document = std::ranges::find(view.documents, SecretKey(DocumentName(address)), &Document::key);
+  const auto document = std::ranges::find(view.documents, AlertTargetNote(address).Key(), &Document::key);
   const auto* secret = document == view.documents.end() ? nullptr : std::get_if<SecretDoc>(&document->body);
   if (secret == nullptr) co_return "it was removed";
   const Result<std::string> url = cluster_.open(*secret);

@@ -13,7 +13,7 @@
 #include "api/stacks/stack_json.h"
 #include "api/volumes/volume_checks.h"
 #include "core/intent/keys.h"
-#include "core/intent/pushed_images.h"
+#include "core/model/notes.h"
 #include "core/volumes/mount_changes.h"
 #include "runtime/image/image_volumes.h"
 
@@ -21,11 +21,10 @@ namespace hs {
 namespace {
 
 Result<std::optional<FetchedImage>> FindPushed(const NodeView& view, const ImageName& name) {
-  const std::string key = SecretKey(PushedImageName(name.Full()));
+  const std::string key = ImageNote(name.Full()).Key();
   const auto found = std::ranges::find(view.documents, key, &Document::key);
-  const auto* secret = found == view.documents.end() ? nullptr : std::get_if<SecretDoc>(&found->body);
-  if (secret == nullptr) return std::optional<FetchedImage>();
-  const auto pushed = UnpackPushedImage(*secret);
+  if (found == view.documents.end() || found->IsTombstone()) return std::optional<FetchedImage>();
+  const auto pushed = TypedNote<PushedImage>::Read(&*found);
   auto config = pushed ? ParseImageConfig(pushed->config) : Result<ImageConfig>(BadInput(""));
   if (!config) return BadInput(fmt::format("the pushed image {} cannot be read: push it again", name.Full()));
   FetchedImage image;

@@ -6,7 +6,7 @@
 #include "core/data/coverage.h"
 #include "core/data/put.h"
 #include "core/data/repair.h"
-#include "core/intent/holdings_notes.h"
+#include "core/model/notes.h"
 #include "core/node/object_holders.h"
 
 namespace hs::sim {
@@ -36,7 +36,7 @@ DataWorld ObjectBoxes::ViewOf(const Host& host) const {
 void ObjectBoxes::Publish(NodeId box) {
   const HoldingsNote note{box, world_.host(world_.IndexOf(box)).address,
                           ToText(*trackers_.at(box).statement())};
-  notes_[HoldingsKey(box)].body = DocumentOf(note);
+  notes_[HoldingsNoteOf(box).Key()].body = HoldingsNoteOf(box).Body(note);
   notes_[NodeKey(box)].body = NodeDoc{.node = box};
 }
 

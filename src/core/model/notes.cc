@@ -1,0 +1,366 @@
+// The names and texts of notes. Released versions read them, so none may change: notes_test.cc has the bytes.
+#include "core/model/notes.h"
+
+#include <algorithm>
+
+#include "base/hash.h"
+#include "core/model/format.h"
+#include "core/model/places.h"
+#include "core/model/text_form.h"
+
+namespace hs {
+namespace {
+
+// A note while it is printed or parsed.
+struct Envelope {
+  TextForm subject;  // what follows the prefix of its kind in its name
+  TextForm text;
+  Digest mark;  // a document with a mark is not sealed when it is written
+};
+
+constexpr std::string_view kStackNotes = ".stack-", kMirrorNotes = ".mirror-", kMirrorEnded = "ended ";
+
+// The table: for each kind the prefix of its names, and how its fields are laid out.
+template <typename Value>
+constexpr std::string_view kNotePrefix = kStackNotes;
+// True where it would be dangerous to take a damaged note for none. The fields that cannot be read are then empty.
+template <typename Value>
+constexpr bool kCountsIfDamaged = false;
+
+void LayOut(Envelope& note, FailedRevision& failed) { note.text("{*}", failed.cause); }
+
+void LayOut(Envelope& note, RevisionAuthor& author) { note.text("{}\n{*}", author.person, author.action); }
+
+template <>
+constexpr bool kCountsIfDamaged<Origin> = true;
+void LayOut(Envelope& note, Origin& origin) {
+  note.text("{}\n{}\n{}\n{}", origin.directory, origin.root_commit, origin.remote, origin.path);
+}
+
+template <>
+constexpr bool kCountsIfDamaged<HasOwnAddresses> = true;
+void LayOut(Envelope& note, HasOwnAddresses& /*value*/) { note.text("own"); }
+
+template <>
+constexpr bool kCountsIfDamaged<StoppedService> = true;
+void LayOut(Envelope& note, StoppedService& stopped) {
+  std::uint32_t level = stopped.level.value_or(0);
+  if (!note.text.If(stopped.level.has_value(), "{}", level)) return note.text("auto");
+  stopped.level = level;
+}
+
+void LayOut(Envelope& note, Pull& pull) {
+  note.text("{} {} {} {} {}\n{*}", pull.toward, pull.box, pull.most, pull.bytes_s, pull.percent, pull.zone);
+}
+
+template <>
+constexpr std::string_view kNotePrefix<GivenLabels> = ".labels-";
+template <>
+constexpr bool kCountsIfDamaged<GivenLabels> = true;
+void LayOut(Envelope& note, GivenLabels& given) {
+  std::vector<std::pair<std::string, std::string>> lines(given.labels.begin(), given.labels.end());
+  note.text("{}", given.box_name);
+  note.text.Each(lines, [&](auto& line) { note.text("\n{}={}", line.first, line.second); });
+  given.labels = Labels(lines.begin(), lines.end());
+}
+
+template <>
+constexpr std::string_view kNotePrefix<StartNote> = ".start-";
+void LayOut(Envelope& note, StartNote& start) {
+  note.text("{} {} {}", start.serial, start.writer.value, start.address);
+}
+
+template <>
+constexpr std::string_view kNotePrefix<HoldingsNote> = ".objects-";
+template <>
+constexpr bool kCountsIfDamaged<HoldingsNote> = true;
+void LayOut(Envelope& note, HoldingsNote& holdings) {
+  note.subject("{}", holdings.box);
+  note.text("{}\n{*}", holdings.address, holdings.text);
+}
+
+template <>
+constexpr std::string_view kNotePrefix<Roster> = ".engine-";
+void LayOut(Envelope& note, Roster& roster) {
+  constexpr std::size_t kSeatsMax = 16;
+  note.text("{} {} {} {} {}", roster.engine, roster.generation, roster.phase, roster.number_last,
+            roster.rested);
+  note.text.Each(roster.seats, [&](Seat& seat) {
+    note.text(" {} {} {}", seat.number, seat.box, seat.votes);
+    note.text.Need(seat.number <= roster.number_last);
+  });
+  note.text.Need(roster.engine <= Engine::kBus && roster.phase <= RosterPhase::kOver &&
+                 roster.generation > 0 && roster.generation <= std::uint64_t{1} << 62 &&
+                 roster.number_last <= 1U << 31 && roster.seats.size() <= kSeatsMax);
+  note.subject((roster.engine == Engine::kEtcd ? "etcd." : "bus.") + std::to_string(roster.generation));
+  note.subject.Need(note.subject.AtEnd());
+}
+
+template <>
+constexpr std::string_view kNotePrefix<PathRecord> = ".path-";
+void LayOut(Envelope& note, PathRecord& record) {
+  std::string kind = record.binds ? "only" : "each";
+  note.text("{} {} {} {}", kind, record.box, record.service, record.path);
+  note.text.Need(IsPathName(record.path));
+  record.binds = kind == "only";
+}
+
+// The id and the volumes become parts of paths, and the id a part of DRBD's names.
+template <>
+constexpr std::string_view kNotePrefix<MirrorOrder> = kMirrorNotes;
+void LayOut(Envelope& note, MirrorOrder& order) {
+  note.subject("{*}", order.id);
+  note.subject.Need(order.id.size() == 16 &&
+                    order.id.find_first_not_of("0123456789abcdef") == std::string::npos);
+  note.text.Keyed("origin", order.origin);
+  note.text.Keyed("volume", order.volumes);
+  note.text.Keyed("box", order.boxes);
+  note.text.Keyed("writer", order.writer);
+  note.text.Keyed("epoch", order.writer_epoch);
+  note.text.Keyed("forced", order.forced);
+  note.text.Keyed("ends", order.ends);
+  note.text.Keyed("made", order.made);
+  std::ranges::sort(order.volumes);
+  std::ranges::sort(order.boxes);
+  note.text.Need(order.origin && !order.boxes.empty() && order.boxes.size() <= 2 && order.boxes.front());
+  for (const std::string& volume : order.volumes)
+    note.text.Need(!volume.empty() && !volume.starts_with('.') && !volume.contains('/'));
+}
+
+template <>
+constexpr std::string_view kNotePrefix<WantedWriter> = kMirrorNotes;
+void LayOut(Envelope& note, WantedWriter& wanted) { note.text("{}", wanted.box); }
+
+template <>
+constexpr std::string_view kNotePrefix<EndedMirror> = kMirrorNotes;
+void LayOut(Envelope& note, EndedMirror& end) {
+  std::uint64_t lineage = end.lineage.value_or(0);
+  if (note.subject.If(end.lineage.has_value(), "{}.end-{}", end.id, lineage)) {
+    end.lineage = lineage;
+  } else {
+    note.subject("{}", end.id);
+  }
+  note.text(kMirrorEnded);
+  note.text("{}\n", end.box);
+  note.text.Keyed("volume", end.volumes);
+}
+
+template <>
+constexpr std::string_view kNotePrefix<PushedImage> = ".image-";
+void LayOut(Envelope& note, PushedImage& image) {
+  std::string layers;
+  for (const Digest& layer : image.layers) layers.append(layer.bytes.begin(), layer.bytes.end());
+  for (std::string* field : {&image.name, &image.architecture, &layers, &image.config})
+    note.text.Counted(*field);
+  note.text.Need(layers.size() % Digest::kBytes == 0);
+  image.layers.resize(layers.size() / Digest::kBytes);
+  for (std::size_t i = 0; i < image.layers.size(); ++i)
+    std::copy_n(&layers[i * Digest::kBytes], Digest::kBytes, image.layers[i].bytes.begin());
+  std::swap(note.mark, image.digest);  // the mark is the digest, in either direction
+}
+
+template <>
+constexpr std::string_view kNotePrefix<AddedAddress> = ".address-";
+void LayOut(Envelope& note, AddedAddress& address) {
+  note.text("{}/{}", address.ip, address.bits);
+  address.has_command = note.text.If(address.has_command, " by");
+  note.text.Need(note.text.AtEnd());
+  note.subject(HexOf(address.ip.bytes.data(), address.ip.bytes.size()));
+  note.subject.Need(note.subject.AtEnd());
+}
+
+template <>
+constexpr std::string_view kNotePrefix<BackingEnds> = ".backing-ends";
+template <>
+constexpr bool kCountsIfDamaged<BackingEnds> = true;
+void LayOut(Envelope& note, BackingEnds& /*value*/) {
+  note.text("yes");
+  note.mark = Digest{{1}};
+}
+
+template <>
+constexpr std::string_view kNotePrefix<AlertingList> = ".";
+void LayOut(Envelope& note, AlertingList& list) {
+  note.text("{*}", list.json);
+  std::uint64_t print = Hash64(list.json) | 1;
+  for (std::uint8_t& byte : note.mark.bytes)
+    byte = static_cast<std::uint8_t>(std::exchange(print, Mix64(print)));
+}
+
+template <>
+constexpr std::string_view kNotePrefix<AlertTarget> = ".notify-";
+void LayOut(Envelope& note, AlertTarget& target) {
+  note.subject("{}.{}", target.kind, target.name);
+  note.text("{*}", target.url);
+  note.mark = {};
+}
+
+template <typename Value>
+TypedNote<Value> NoteWithSubject(std::string_view subject) {
+  return {std::string(kNotePrefix<Value>).append(subject)};
+}
+
+// For a kind whose LayOut has its subject.
+template <typename Value>
+TypedNote<Value> NoteFor(Value value) {
+  Envelope note;
+  LayOut(note, value);
+  return NoteWithSubject<Value>(note.subject.printed());
+}
+
+std::string KeyOfNote(std::string_view name) { return "quota/" + LaterSubject("secret", name); }
+
+std::string HashInHex(std::string_view text) {
+  const std::uint64_t print = Hash64(text);
+  std::uint8_t bytes[8];
+  for (int i = 0; i < 8; ++i) bytes[i] = static_cast<std::uint8_t>(print >> (56 - 8 * i));
+  return HexOf(bytes, sizeof bytes);
+}
+
+// Short, since only the first 46 characters of a long subject stand in its key.
+std::string NameBelow(std::string_view stack) { return std::string(kStackNotes) + HashInHex(stack) + "."; }
+std::string NameBelow(const RevisionId& revision) {
+  return NameBelow(revision.stack) + std::to_string(revision.number) + ".";
+}
+
+}  // namespace
+
+std::ranges::subrange<Documents::const_iterator> DocumentsUnder(const Documents& documents,
+                                                                std::string_view prefix) {
+  const auto begin = documents.lower_bound(std::string(prefix));
+  auto end = begin;
+  while (end != documents.end() && end->first.starts_with(prefix)) ++end;
+  return {begin, end};
+}
+
+template <typename Value>
+std::string TypedNote<Value>::Key() const {
+  return KeyOfNote(name);
+}
+
+template <typename Value>
+SecretDoc TypedNote<Value>::Body(Value value) const {
+  Envelope note;
+  note.mark.bytes.fill(1);
+  LayOut(note, value);
+  return {name, note.text.printed(), note.mark};
+}
+
+template <typename Value>
+std::optional<Value> TypedNote<Value>::In(const Documents& documents) const {
+  const auto found = documents.find(Key());
+  return Read(found == documents.end() ? nullptr : &found->second);
+}
+
+template <typename Value>
+std::optional<Value> TypedNote<Value>::Read(const Document* document) {
+  const auto* body = document == nullptr ? nullptr : std::get_if<SecretDoc>(&document->body);
+  if (body == nullptr || !body->name.starts_with(kNotePrefix<Value>)) return std::nullopt;
+  Envelope note{TextForm(std::string_view(body->name).substr(kNotePrefix<Value>.size())),
+                TextForm(body->sealed), body->mark};
+  Value value{};
+  LayOut(note, value);
+  if (!note.subject.good() || !(note.text.good() || kCountsIfDamaged<Value>)) return std::nullopt;
+  return value;
+}
+
+template <typename Value>
+std::string TypedNote<Value>::Keys() {
+  return KeyOfNote(kNotePrefix<Value>);
+}
+
+template <typename Value>
+std::vector<Value> TypedNote<Value>::All(const Documents& documents) {
+  std::vector<Value> values;
+  for (const auto& [key, document] : DocumentsUnder(documents, Keys())) {
+    if (auto value = Read(&document)) values.push_back(*std::move(value));
+  }
+  return values;
+}
+
+template <typename Value>
+std::optional<Value> TypedNote<Value>::About(std::string_view key) {
+  const std::string keys = Keys();
+  if (!key.starts_with(keys)) return std::nullopt;
+  Envelope note{TextForm(key.substr(keys.size())), TextForm(""), {}};
+  Value value{};
+  LayOut(note, value);
+  return note.subject.good() ? std::optional(std::move(value)) : std::nullopt;
+}
+
+template struct TypedNote<FailedRevision>;
+template struct TypedNote<RevisionAuthor>;
+template struct TypedNote<Origin>;
+template struct TypedNote<HasOwnAddresses>;
+template struct TypedNote<StoppedService>;
+template struct TypedNote<Pull>;
+template struct TypedNote<GivenLabels>;
+template struct TypedNote<StartNote>;
+template struct TypedNote<HoldingsNote>;
+template struct TypedNote<Roster>;
+template struct TypedNote<PathRecord>;
+template struct TypedNote<MirrorOrder>;
+template struct TypedNote<WantedWriter>;
+template struct TypedNote<EndedMirror>;
+template struct TypedNote<PushedImage>;
+template struct TypedNote<AddedAddress>;
+template struct TypedNote<BackingEnds>;
+template struct TypedNote<AlertingList>;
+template struct TypedNote<AlertTarget>;
+
+std::string NotesOfStacks() { return KeyOfNote(kStackNotes); }
+std::string NotesOf(std::string_view stack) { return KeyOfNote(NameBelow(stack)); }
+std::string NotesOf(const RevisionId& revision) { return KeyOfNote(NameBelow(revision)); }
+
+TypedNote<FailedRevision> FailureNote(const RevisionId& revision) { return {NameBelow(revision) + "failed"}; }
+TypedNote<RevisionAuthor> AuthorNote(const RevisionId& revision) { return {NameBelow(revision) + "author"}; }
+TypedNote<Origin> OriginNote(std::string_view stack) { return {NameBelow(stack) + "origin"}; }
+TypedNote<HasOwnAddresses> OwnAddressesNote(std::string_view stack) {
+  return {NameBelow(stack) + "addresses"};
+}
+TypedNote<StoppedService> StopNote(std::string_view stack, std::string_view service) {
+  return {NameBelow(stack) + "stop-" + std::string(service)};
+}
+TypedNote<Pull> PullNote(std::string_view stack, std::string_view service) {
+  return {NameBelow(stack) + "pull-" + std::string(service)};
+}
+
+TypedNote<GivenLabels> LabelNote(NodeId box) { return NoteWithSubject<GivenLabels>(box.Hex()); }
+TypedNote<StartNote> StartNoteOf(NodeId box) { return NoteWithSubject<StartNote>(box.Hex()); }
+TypedNote<HoldingsNote> HoldingsNoteOf(NodeId box) { return NoteWithSubject<HoldingsNote>(box.Hex()); }
+TypedNote<Roster> RosterNote(Engine engine, std::uint64_t generation) {
+  return NoteFor(Roster{.engine = engine, .generation = generation});
+}
+TypedNote<PathRecord> PathNote(const PathRecord& record) {
+  const std::string subject = record.service + " " + (record.binds ? "" : record.box.Hex()) + record.path;
+  return NoteWithSubject<PathRecord>(std::to_string(Hash64(subject)));
+}
+
+TypedNote<MirrorOrder> MirrorOrderNote(const std::string& id) { return NoteWithSubject<MirrorOrder>(id); }
+TypedNote<WantedWriter> MirrorMoveNote(std::string_view id) {
+  return NoteWithSubject<WantedWriter>(std::string(id) + ".to");
+}
+TypedNote<EndedMirror> MirrorEndNote(const EndedMirror& end) { return NoteFor(end); }
+bool IsAboutLiveMirror(const SecretDoc& note) {
+  return note.name.starts_with(kMirrorNotes) && !note.sealed.starts_with(kMirrorEnded);
+}
+
+TypedNote<PushedImage> ImageNote(std::string_view image) {
+  return NoteWithSubject<PushedImage>(HashInHex(image));
+}
+TypedNote<AddedAddress> AddressNote(const IpAddress& ip) { return NoteFor(AddedAddress{.ip = ip}); }
+TypedNote<BackingEnds> BackingEndsNote() { return NoteWithSubject<BackingEnds>(""); }
+TypedNote<AlertingList> SentAlertsNote() { return NoteWithSubject<AlertingList>("told"); }
+TypedNote<AlertingList> FailingAddressesNote() { return NoteWithSubject<AlertingList>("untold"); }
+TypedNote<AlertTarget> AlertTargetNote(const AlertTarget& target) { return NoteFor(target); }
+
+std::string BusSecretOf(std::string_view stack) { return NameBelow(stack) + "bus"; }
+std::string AddressCommandName(const IpAddress& ip) { return AddressNote(ip).name + ".by"; }
+std::string KeptSecretName(const RevisionId& revision, std::string_view secret) {
+  return NameBelow(revision) + "secret." + std::string(secret);
+}
+std::string BroughtSecretName(const RevisionId& revision, std::string_view secret) {
+  return NameBelow(revision) + "own.secret." + std::string(secret);
+}
+
+}  // namespace hs

@@ -1,0 +1,243 @@
+// Every kind of note: a fact that the cluster keeps beside what people asked for. Pure functions.
+//
+// A note is named by its kind and subject, and has a typed value:
+//
+//   writes.push_back(PullNote("shop", "web").Write(pull));
+//   const std::optional<Pull> pull = PullNote("shop", "web").In(documents);
+//
+// Released versions keep a note as a secret whose name begins with a dot. Only this module knows those names and texts. A document
+// holds the bytes as they came, so a note that this version cannot read is stored and flooded unchanged.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <ranges>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "base/endpoint.h"
+#include "core/model/document.h"
+#include "core/model/engine.h"
+#include "core/model/member.h"
+#include "core/model/mirror.h"
+#include "core/model/path_record.h"
+
+namespace hs {
+
+using Documents = std::map<std::string, Document>;
+
+// Those whose keys begin with `prefix`, in the order of their keys.
+std::ranges::subrange<Documents::const_iterator> DocumentsUnder(const Documents& documents,
+                                                                std::string_view prefix);
+
+template <typename Value>
+struct TypedNote {
+  std::string name;
+
+  std::string Key() const;
+  SecretDoc Body(Value value) const;
+  std::pair<std::string, DocumentBody> Write(Value value) const { return {Key(), Body(std::move(value))}; }
+  std::pair<std::string, DocumentBody> Remove() const { return {Key(), std::monostate{}}; }
+  std::optional<Value> In(const Documents& documents) const;
+
+  // Nothing for null, a tombstone, another kind, or a text that cannot be read. The kinds about stacks share one beginning of
+  // their names, so the caller must have found such a document by its key.
+  static std::optional<Value> Read(const Document* document);
+  // The beginning of the keys of this kind, and all of it that can be read, in the order of keys.
+  static std::string Keys();
+  static std::vector<Value> All(const Documents& documents);
+  // A value with only the fields that the key tells: all that a tombstone has. Nothing for another kind.
+  static std::optional<Value> About(std::string_view key);
+};
+
+inline bool IsNote(std::string_view secret) { return secret.starts_with('.'); }
+
+// ------------------------------------------------------------------------------------------------ stacks
+
+struct RevisionId {
+  std::string stack;
+  std::uint64_t number = 0;  // 0: one that is not written yet
+};
+
+// The beginning of the keys of the notes about all stacks, one stack, and one revision. They are removed with it.
+std::string NotesOfStacks();
+std::string NotesOf(std::string_view stack);
+std::string NotesOf(const RevisionId& revision);
+
+// The revision had not come to run when the next one replaced it.
+struct FailedRevision {
+  std::string cause;
+};
+TypedNote<FailedRevision> FailureNote(const RevisionId& revision);
+
+struct RevisionAuthor {
+  std::string person;  // one line; empty: not recorded
+  std::string action;  // deploy, rollback to 3, restart web
+};
+TypedNote<RevisionAuthor> AuthorNote(const RevisionId& revision);
+
+// Where a compose file lay (core/intent/origin.h). Empty fields are not known; none has a line break.
+struct Origin {
+  std::string directory;    // absolute
+  std::string root_commit;  // of its git repository; a shallow clone does not know it
+  std::string remote;       // of that repository, as OWNER/NAME
+  std::string path;         // of the directory in that repository
+  friend bool operator==(const Origin&, const Origin&) = default;
+};
+TypedNote<Origin> OriginNote(std::string_view stack);
+
+// The stack has none of the addresses of version 0.2 (core/network/kept_addresses.h).
+struct HasOwnAddresses {};
+TypedNote<HasOwnAddresses> OwnAddressesNote(std::string_view stack);
+
+struct StoppedService {
+  std::optional<std::uint32_t> level;  // of a scale command before `stop`; none: its stack says it
+};
+TypedNote<StoppedService> StopNote(std::string_view stack, std::string_view service);
+
+// A pull is a document so that every controller places by it, also one that has measured nothing yet.
+TypedNote<Pull> PullNote(std::string_view stack, std::string_view service);
+
+// ------------------------------------------------------------------------------------------------ boxes
+
+// Labels that people gave a box by a command (core/intent/box_labels.h).
+struct GivenLabels {
+  std::string box_name;
+  Labels labels;
+};
+TypedNote<GivenLabels> LabelNote(NodeId box);
+
+// The last start of a box that the cluster knows (core/worker/disk_claim.h).
+struct StartNote {
+  std::uint64_t serial = 0;  // one more with each write; 0: there was none
+  BootId writer;
+  Endpoint address;
+  friend bool operator==(const StartNote&, const StartNote&) = default;
+};
+TypedNote<StartNote> StartNoteOf(NodeId box);
+
+// What a box states about its objects (core/data/holdings.h). It stays until a person removes the box.
+struct HoldingsNote {
+  NodeId box;
+  Endpoint address;
+  std::string text;  // the statement; empty: the box is of a release that makes none
+  friend bool operator==(const HoldingsNote&, const HoldingsNote&) = default;
+};
+TypedNote<HoldingsNote> HoldingsNoteOf(NodeId box);
+
+// One for each generation, so that a rival never overwrites another.
+TypedNote<Roster> RosterNote(Engine engine, std::uint64_t generation);
+
+// A service has one binding record for a path in the whole cluster, and one of the other kind for each box.
+TypedNote<PathRecord> PathNote(const PathRecord& record);
+
+// ------------------------------------------------------------------------------------------------ mirrors
+
+TypedNote<MirrorOrder> MirrorOrderNote(const std::string& id);
+inline std::string MirrorKey(const std::string& id) { return MirrorOrderNote(id).Key(); }
+inline SecretDoc MirrorNote(const MirrorOrder& order) { return MirrorOrderNote(order.id).Body(order); }
+
+// The box that `volume move` asked for.
+struct WantedWriter {
+  NodeId box;
+};
+TypedNote<WantedWriter> MirrorMoveNote(std::string_view id);
+
+// `box` has made plain volumes of a mirror (core/intent/mirror_ends.h).
+struct EndedMirror {
+  std::string id;
+  std::optional<std::uint64_t> lineage;  // none: the note takes the place of the order
+  NodeId box;
+  std::vector<std::string> volumes;
+};
+TypedNote<EndedMirror> MirrorEndNote(const EndedMirror& end);
+
+// Whether it is a note about a mirror that has not ended, readable or not. Version 0.2 must refuse those (format.h).
+bool IsAboutLiveMirror(const SecretDoc& note);
+
+// ------------------------------------------------------------------------------------------------ the cluster
+
+// An image that was brought in without a registry. Its layers are bundles, and no box removes them while the note is there.
+struct PushedImage {
+  std::string name;  // in full: docker.io/library/shop:1
+  Digest digest;     // of its manifest
+  std::string architecture;
+  std::vector<Digest> layers;  // the lowest first
+  std::string config;          // as the image has it, in JSON
+  friend bool operator==(const PushedImage&, const PushedImage&) = default;
+};
+TypedNote<PushedImage> ImageNote(std::string_view image);
+
+// A floating address (core/address/floating_address.h).
+struct AddedAddress {
+  IpAddress ip;
+  int bits = 0;
+  bool has_command = false;
+};
+TypedNote<AddedAddress> AddressNote(const IpAddress& ip);
+
+// All objects come back from the backing store to the boxes.
+struct BackingEnds {};
+TypedNote<BackingEnds> BackingEndsNote();
+
+// The alerts that were sent and have not ended, and the addresses that refuse them (api/alerting/notify_state.h).
+struct AlertingList {
+  std::string json;
+};
+TypedNote<AlertingList> SentAlertsNote();
+TypedNote<AlertingList> FailingAddressesNote();
+
+// ------------------------------------------------------------------------------------------------ sealed notes
+// The runtime seals and opens these like any secret, by name. No command lists them.
+
+// Where alerts go. The URL is often a password.
+struct AlertTarget {
+  std::string kind;
+  std::string name;
+  std::string url;  // only for writing
+};
+TypedNote<AlertTarget> AlertTargetNote(const AlertTarget& target);
+
+// The address of the backing store and, below it, its keys.
+inline constexpr std::string_view kBackingSecret = ".backing";
+// The passwords of the bus's servers and agents are derived from the first, those of a stack's services from the second.
+inline constexpr const char* kBusSecret = ".bus-servers";
+std::string BusSecretOf(std::string_view stack);
+// The command of a floating address may hold a provider's token.
+std::string AddressCommandName(const IpAddress& ip);
+// The text that a secret had for a revision (core/intent/notes.h).
+std::string KeptSecretName(const RevisionId& revision, std::string_view secret);
+std::string BroughtSecretName(const RevisionId& revision, std::string_view secret);
+// The name of the secret whose text a document holds, which is part of its seal.
+inline std::string_view NameOfText(std::string_view document) {
+  constexpr std::string_view kKept = ".secret.";
+  const std::size_t at = document.starts_with(".stack-") ? document.find(kKept) : std::string_view::npos;
+  return at == std::string_view::npos ? document : document.substr(at + kKept.size());
+}
+
+// ------------------------------------------------------------------------------------------------ volumes
+// These are VolumeDocs. No volume's name begins with a dot.
+
+// A box holds the volume while it is copied.
+inline std::string HoldOf(const std::string& volume) { return "." + volume; }
+// True for all names of this section.
+inline bool IsHold(std::string_view name) { return name.starts_with('.'); }
+// True for all of them but HoldOf.
+inline bool IsVolumeNote(std::string_view name) { return name.starts_with(".."); }
+// The newest copy of a volume (VolumeDoc::copy): `box` made it. `before` is that box too if it ends the volume's services
+// by itself when it is cut off (core/worker/lease.h).
+inline std::string CopyNoteOf(const std::string& volume) { return ".." + volume; }
+// The newest good backup that reached all its places.
+inline std::string GoodBackupNoteOf(const std::string& volume) { return "..." + volume; }
+// The result of the last test of a backup (core/backup/trial.h).
+inline std::string TrialNoteOf(const std::string& volume) { return "...." + volume; }
+// core/intent/folder_notes.h
+inline std::string FolderNoteOf(const std::string& volume) { return "..-folder." + volume; }
+// core/backup/backup_request.h
+inline std::string BackupRequestOf(const std::string& volume) { return "..-request." + volume; }
+inline std::string BackupAnswerOf(const std::string& volume) { return "..-answer." + volume; }
+
+}  // namespace hs
