@@ -427,6 +427,14 @@ TEST(Api, TextThatIsNoUtf8StillMakesJson) {
   EXPECT_EQ(events.at(0).at("cause").as_string(), "said \xef\xbf\xbd\xef\xbf\xbd(\xef\xbf\xbd\xef\xbf\xbd");
 }
 
+TEST(Api, AnEventCarriesItsCode) {
+  auto view = TestView();
+  view.events = {TestEvent("backup.gone", "web", "reworded", {ReasonCode::kBackupGone, "data"})};
+  const auto events = Body(Ask(view, "GET", "/v1/events"));
+  EXPECT_EQ(events.at(0).at("code").as_string(), "backup-gone");
+  EXPECT_EQ(events.at(0).at("about").as_string(), "data");
+}
+
 TEST(Api, AnEmptyViewAnswersEverything) {
   const NodeView view;
   for (const auto& row : RouteTable()) {

@@ -44,11 +44,14 @@ json::string SafeText(std::string_view text) {
 }
 
 json::object EventJson(const Event& event) {
-  return {{"at_ms", event.at_ms},
-          {"node", event.node.Hex()},
-          {"kind", SafeText(event.kind)},
-          {"subject", SafeText(event.subject)},
-          {"cause", SafeText(event.cause)}};
+  json::object out{{"at_ms", event.at_ms},
+                   {"node", event.node.Hex()},
+                   {"kind", SafeText(event.kind)},
+                   {"subject", SafeText(event.subject)},
+                   {"cause", SafeText(event.cause)}};
+  AddCode(out, event.reason.code);
+  if (!event.reason.about.empty()) out["about"] = SafeText(event.reason.about);
+  return out;
 }
 
 json::array ShortagesJson(const std::vector<Shortage>& shortages) {

@@ -25,6 +25,7 @@
 #include "core/intent/keys.h"
 #include "core/intent/own_names.h"
 #include "core/intent/quota.h"
+#include "core/intent/revision_record.h"
 #include "core/intent/start_notes.h"
 #include "core/jobs/service_runs.h"
 #include "core/model/start_label.h"
@@ -150,7 +151,7 @@ ApiResult PutStack(const RouteCall& call) {
       RestoreSecrets(present == nullptr ? StackSpec{} : std::get<StackSpec>(present->body), *stack);
   if (!restored) return ErrorResponse(restored.error());
   ApiResult result = DeployStack(call.view, *stack, std::move(secrets), 0, untouched);
-  NoteAuthor(call, only.empty() ? "deploy" : fmt::format("deploy {}", fmt::join(only, ",")), result);
+  NoteAuthor(call, ActionFor("deploy", only), result);
   if (auto* command = std::get_if<WriteCommand>(&result)) {
     command->conditional = call.query.contains("if_revision");
     if (const auto same = CheckUntouched(call.view, untouched, *command); !same)
@@ -168,7 +169,8 @@ ApiResult PutStack(const RouteCall& call) {
 }
 
 ApiResult DeployStack(const NodeView& view, const StackSpec& asked, std::vector<SecretDoc> secrets,
-                      std::uint64_t again, const std::set<std::string>& untouched) {
+                      std::uint64_t again, const std::set<std::string>& untouched,
+                      const std::string& headline) {
   const Documents documents = DocumentMap(view);
   StackSpec stack = WithOwnNames(documents, asked);
   const Document* present = FindStack(view, stack.name);
@@ -208,6 +210,7 @@ ApiResult DeployStack(const NodeView& view, const StackSpec& asked, std::vector<
   }
   command.note = fmt::format("{} is accepted with {} service{}", stack.name, stack.services.size(),
                              stack.services.size() == 1 ? "" : "s");
+  if (!headline.empty()) command.note = headline;
   if (!changed) command.note += "; it is the same as the present revision, so there is no new one";
   for (const std::string& job : dependents) {
     if (!untouched.contains(job)) command.note += "; " + job + " runs again after the job it waits for";

@@ -155,10 +155,7 @@ int Rehearse(const RehearseWords& words) {
   const auto rehearsal = sim::Rehearse(*options);
   if (!rehearsal) return fail(rehearsal.error());
   PrintTable(*rehearsal, words.per_replica);
-  for (const std::string& line : rehearsal->events) {
-    if (line.find(" scale.") != std::string::npos || line.find(" plan.short") != std::string::npos)
-      fmt::print("  {}\n", line);
-  }
+  for (const std::string& line : rehearsal->events) fmt::print("  {}\n", line);
   if (words.csv.empty()) return 0;
   const auto written = WriteCsv(words.csv, *rehearsal, words.per_replica);
   return written ? 0 : fail(written.error());

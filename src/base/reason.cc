@@ -11,9 +11,10 @@ constexpr std::string_view kReasonNames[] = {
     "shim-port-refuses", "volume-backup", "replica-failed", "replica-ended", "job-ended", "disk-fault",
     "disk-low", "certificate", "device-file", "volume-unprotected", "address-trouble", "address-shared",
     "address-command-fails", "drained-keeps", "door-down", "door-service", "service-waits", "box-awaited",
-    "extra-line", "loses-requests", "removed-already", "mounts-unconfirmed", "request-unknown"};
+    "extra-line", "loses-requests", "removed-already", "mounts-unconfirmed", "request-unknown", "run-failed",
+    "backup-gone", "too-many-nodes"};
 // clang-format on
-static_assert(std::size(kReasonNames) == static_cast<std::size_t>(ReasonCode::kRequestUnknown) + 1);
+static_assert(std::size(kReasonNames) == static_cast<std::size_t>(ReasonCode::kTooManyNodes) + 1);
 
 }  // namespace
 

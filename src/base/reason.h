@@ -23,11 +23,11 @@ enum class ReasonCode : std::uint8_t {
   kStaysPlain = 4,
   kStaysMirrored = 5,
   // Events.
-  kShimPortRefuses = 6,
-  kVolumeBackup = 7,   // the volume that is backed up or restored
-  kReplicaFailed = 8,  // the replica that stopped a rollout
-  kReplicaEnded = 9,   // how it ended, for people
-  kJobEnded = 10,      // the job's id
+  kShimPortRefuses = 6,  // the name of the box
+  kVolumeBackup = 7,     // the volume that is backed up or restored; the backup that it came back from
+  kReplicaFailed = 8,    // the replica that stopped a rollout
+  kReplicaEnded = 9,     // how it ended, for people
+  kJobEnded = 10,        // the job's id
   // Troubles of a box.
   kDiskFault = 11,
   kDiskLow = 12,
@@ -51,6 +51,11 @@ enum class ReasonCode : std::uint8_t {
   kRemovedAlready = 26,
   kMountsUnconfirmed = 27,
   kRequestUnknown = 28,  // the box is too old for it
+  // Events.
+  kRunFailed = 29,   // a replica that is not restarted ended without success
+  kBackupGone = 30,  // the volume
+  // Compose files.
+  kTooManyNodes = 31,  // the file as a whole is too large, whichever line the error names
 };
 
 // A number or name of a later release gives kNone.

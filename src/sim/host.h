@@ -32,7 +32,6 @@ struct Process {
   int term_signal = 0;
   Time listens_at;
   WallMs started_ms = 0;
-  Time last_healthy{};  // truth, for the checkers
 
   bool Answers(Time now) const { return alive && now >= listens_at; }
 };

@@ -168,7 +168,6 @@ void World::ProbeProcess(Host& host, const ProbeReplica& probe) {
     Host& target = *hosts_[index];
     const auto found = target.processes.find(probe.id);
     const bool healthy = found != target.processes.end() && found->second.Answers(now_);
-    if (healthy) found->second.last_healthy = now_;
     Deliver(index, life,
             ProbeResult{probe.id, probe.probe, healthy, healthy ? "" : "connection refused", probe.address});
   });

@@ -212,6 +212,7 @@ static void Pack(const RegionReport& in, pb::RegionReport& out) {
     packed.set_missing(shortage.missing);
     packed.set_reason(CleanText(shortage.reason, kWordsMax));
     packed.set_of(static_cast<std::uint32_t>(shortage.of));
+    packed.set_limit(CleanText(shortage.limit, kWordsMax));
   }
   PackConditions(in.pending, released::ReasonOfPending, *out.mutable_pending(),
                  *out.mutable_pending_reasons());
@@ -244,6 +245,8 @@ static void Unpack(const pb::Shortage& in, Shortage& out, Check& check) {
   check.TakeServiceName(in.service(), out.service, "service");
   out.missing = in.missing();
   check.TakeText(in.reason(), kWordsMax, out.reason, "reason");
+  check.TakeText(in.limit(), kWordsMax, out.limit, "limit");
+  if (out.limit.empty()) out.limit = released::LimitOfShortage(out.reason);
   // A kind that a newer node knows has its words.
   if (in.of() <= static_cast<std::uint32_t>(ShortOf::kVolume)) out.of = static_cast<ShortOf>(in.of());
 }

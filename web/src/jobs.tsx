@@ -112,14 +112,11 @@ export function JobPage({ name }: { name: string }) {
         {job.state !== 'done' && <Actions label={`Actions for ${job.job}`} actions={[job.ended_ms === 0 ? stopAction(job) : retryAction(job)]} />}
       </section>
       {full && full.failures.length > 0 && <Failures job={full} />}
-      {full && full.under_way.length > 0 && <Lines title="Under way, the longest first" lines={[...full.under_way].sort((a, b) => secondsIn(b) - secondsIn(a))} />}
+      {full && full.under_way.length > 0 && <Lines title="Under way, the longest first" lines={full.under_way} />}
       {full && full.notes.length > 0 && <Lines title="What happened" lines={[...full.notes].reverse()} />}
     </>
   )
 }
-
-// `logs/a.txt for 31 s on box2, which has a copy of it`
-const secondsIn = (line: string): number => Number(/ for (\d+) s on /.exec(line)?.[1] ?? 0)
 
 function Lines({ title, lines }: { title: string; lines: string[] }) {
   return <section><h2>{title}</h2><ul class="plain">{lines.slice(0, SHOWN_MAX).map((line) => <li key={line}>{line}</li>)}</ul></section>

@@ -7,9 +7,8 @@ const FAILURE = new RegExp(`^(${[
 ].join('|')})$`)
 const ROUTINE = /^(plan\.(first|start|stop|keep|move)|replica\.(running|gone)|bundle\.(new|dropped)|volume\.(chosen|placed|held|free))$/
 
-// A replica that is not restarted is done however it ended.
-export const isFailure = ({ kind, cause }: Happening): boolean =>
-  FAILURE.test(kind) || (kind === 'replica.done' && /\b(code [1-9]|signal|killed)/.test(cause))
+// A replica that is not restarted is done however it ended, so only its code shows a failure.
+export const isFailure = ({ kind, code }: Happening): boolean => FAILURE.test(kind) || code === 'run-failed'
 
 // Routine events that follow each other become one list. Everything else keeps its place.
 export function withRoutineFolded(events: readonly Told[]): (Told | Told[])[] {

@@ -103,7 +103,7 @@ void test('routine steps in a row are one, and a failure is never among them', (
   const rows = withRoutineFolded(['plan.start', 'replica.running', 'replica.backoff', 'plan.stop', 'plan.lost', 'some.news'].map((kind) => of(kind)))
   assert.deepEqual(rows.map((row) => (Array.isArray(row) ? routineWords(row) : `${row.kind} ${isFailure(row)}`)),
     ['2 routine steps for web', 'replica.backoff true', 'plan.stop false', 'plan.lost true', 'some.news false'])
-  assert.deepEqual([of('replica.done', 'exited with code 0'), of('replica.done', 'exited with code 3'), of('backup.test-failed')].map(isFailure), [false, true, true])
+  assert.deepEqual([of('replica.done', 'exited with code 0'), { ...of('replica.done'), code: 'run-failed' }, of('backup.test-failed')].map(isFailure), [false, true, true])
 })
 
 void test('a service whose rollout failed is not green, though all its replicas are healthy', () => {

@@ -84,7 +84,7 @@ export interface Replica {
 }
 
 // Something that the cluster saw or decided.
-export interface Happening { at_ms: number; node: string; kind: string; subject: string; cause: string }
+export interface Happening { at_ms: number; node: string; kind: string; subject: string; cause: string; code?: string; about?: string }
 
 export interface State {
   status?: Status

@@ -138,7 +138,7 @@ function Backups({ volume, users, onEnded }: { volume: string; users: string[]; 
   const store = useStore()
   const now = store.now()
   const path = `/v1/volumes/${encodeURIComponent(volume)}/backups`
-  const made = store.state.events.findLast(({ kind, cause }) => (kind.startsWith('copy.') || kind === 'backup.gone') && `${cause} `.includes(` ${volume} `))?.at_ms
+  const made = store.state.events.findLast(({ kind, about }) => (kind.startsWith('copy.') || kind === 'backup.gone') && about === volume)?.at_ms
   const { answer, failure } = useAnswer<{ backups: Backup[]; incomplete: string }>(path, `${made ?? 0} ${store.connection.origin}`, LIST_WAIT)
   const { answer: work } = useAnswer<Work>(`${path}/work`, useTick(WORK_PAUSE))
   const [begun, setBegun] = useState(false)

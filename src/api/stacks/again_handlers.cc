@@ -12,6 +12,7 @@
 #include "api/stacks/stop_handlers.h"
 #include "api/volumes/volume_checks.h"
 #include "core/intent/keys.h"
+#include "core/intent/revision_record.h"
 #include "core/intent/schedule.h"
 #include "core/intent/versions.h"
 #include "core/jobs/job.h"
@@ -82,7 +83,8 @@ ApiResult PostRollback(const RouteCall& call) {
   }
   if (const auto there = CheckVolumesRemain(documents, *to, revisions.front()); !there)
     return ErrorResponse(409, there.error().message);
-  ApiResult result = DeployStack(call.view, to->spec(), {}, to->number);
+  ApiResult result = DeployStack(call.view, to->spec(), {}, to->number, {},
+                                 fmt::format("{} goes back to revision {}", stack, to->number));
   NoteAuthor(call, fmt::format("rollback to {}", to->number), result);
   if (auto* command = std::get_if<WriteCommand>(&result)) {
     if (const Document* present = FindStack(call.view, stack);
@@ -90,8 +92,6 @@ ApiResult PostRollback(const RouteCall& call) {
       if (const auto stay = CheckMountsStay(std::get<StackSpec>(present->body), to->spec()); !stay)
         return ErrorResponse(409, stay.error().message, stay.error().code);
     }
-    const std::size_t remarks = std::min(command->note.find("; "), command->note.size());
-    command->note.replace(0, remarks, fmt::format("{} goes back to revision {}", stack, to->number));
     if (!passed.empty())
       command->note += fmt::format("; skipped because they failed: {}", fmt::join(passed, ", "));
   }
@@ -106,7 +106,7 @@ ApiResult PostRestart(const RouteCall& call) {
   if (IsStopped(call.view, *service))
     return ErrorResponse(409, fmt::format("{0} is stopped: homeostat start {0} starts it", name));
   ApiResult result = RestartServices(call.view, {service});
-  NoteAuthor(call, "restart " + name, result);
+  NoteAuthor(call, ActionFor("restart", {name}), result);
   if (auto* command = std::get_if<WriteCommand>(&result)) {
     // By a schedule, a run that is done is not repeated: this is another one.
     if (const auto& cron = service->spec.cron)

@@ -14,6 +14,7 @@
 #include "core/health/evidence.h"
 #include "core/intent/bonds.h"
 #include "core/intent/keys.h"
+#include "core/intent/revision_record.h"
 #include "core/model/mounts.h"
 
 namespace hs {
@@ -273,15 +274,13 @@ void LookAtDoors(const NodeView& view, std::string_view stack, Progress& progres
 }
 
 std::string WhyNotRunning(const NodeView& view, const DesiredService& service) {
-  const std::string& name = service.spec.name;
-  if (!service.fallback.empty()) return name + " went back to the version before";
+  if (!service.fallback.empty()) return "went back to the version before";
   if (service.done || service.replicas == 0) return {};
   const Level level = LevelOf(view, service, service.revision);
   const std::string trouble = level.trouble.empty() ? "" : ": " + level.trouble;
-  if (WaitsForTheEndOf(view, service) != nullptr) return name + " did not complete" + trouble;
+  if (WaitsForTheEndOf(view, service) != nullptr) return "did not complete" + trouble;
   const bool replaces = level.lasting > 0 && level.healthy < service.replicas;
-  if (replaces || (level.healthy == 0 && level.starting > 0))
-    return name + " did not become healthy" + trouble;
+  if (replaces || (level.healthy == 0 && level.starting > 0)) return "did not become healthy" + trouble;
   return {};
 }
 
@@ -442,7 +441,8 @@ std::string WhyNotRolledOut(const NodeView& view, std::string_view stack) {
   for (const bool first : {true, false}) {
     for (const DesiredService& service : view.services) {
       if (service.stack != stack || service.spec.cron || IsAmong(service.spec, meant) != first) continue;
-      if (std::string why = WhyNotRunning(view, service); !why.empty()) return why;
+      if (const std::string why = WhyNotRunning(view, service); !why.empty())
+        return FailureOfService(service.spec.name, why);
     }
   }
   return {};

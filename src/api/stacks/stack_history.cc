@@ -13,6 +13,7 @@
 #include "api/stacks/stack_file.h"
 #include "base/text.h"
 #include "core/intent/keys.h"
+#include "core/intent/revision_record.h"
 #include "core/intent/revision_writer.h"
 #include "core/model/mounts.h"
 
@@ -58,7 +59,7 @@ RevisionOutcome OutcomeOfFormer(const NodeView& view, const Documents& documents
   if (!failure) return {"replaced"};
   const std::set<std::string> meant = ServicesMeantBy(view, revision.id());
   const bool carried = std::ranges::any_of(revision.spec().services, [&](const ServiceSpec& spec) {
-    return failure->cause.starts_with(spec.name + " ") && !IsAmong(spec, meant);
+    return ServiceOfFailure(failure->cause) == spec.name && !IsAmong(spec, meant);
   });
   return carried ? RevisionOutcome{"replaced"} : RevisionOutcome{"failed", failure->cause};
 }
@@ -115,9 +116,7 @@ WallMs DeployedAt(const NodeView& view, const Document& stack) {
 }
 
 std::set<std::string> ServicesMeantBy(const NodeView& view, const RevisionId& revision) {
-  const std::string action = AuthorOf(view, revision).action;
-  if (!action.starts_with("deploy ") && !action.starts_with("restart ")) return {};
-  return WordsBetweenCommas(action.substr(action.find(' ') + 1));
+  return ServicesOfAction(AuthorOf(view, revision).action);
 }
 
 void NoteAuthor(const RouteCall& call, const std::string& action, ApiResult& result) {

@@ -95,6 +95,7 @@ TEST(WhyNode, ADrainedBoxThatKeepsAVolumeIsNamedWithWhatToDo) {
   view.documents.push_back({.key = DrainKey(TestNode(2)), .body = DrainOrder{TestNode(2)}});
   const auto troubles = AllTroubles(view);
   ASSERT_EQ(troubles.size(), 1u);
+  EXPECT_EQ(troubles[0].reason.code, ReasonCode::kDrainedKeeps);
   EXPECT_EQ(
       ToText(troubles[0]),
       "n2: is drained and keeps web, since the volume shop_data is there: 'homeostat volume move shop_data "

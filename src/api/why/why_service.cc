@@ -272,15 +272,6 @@ std::string UnattendedWords(const std::string& name, const Unattended& found) {
       name, box);
 }
 
-// "1 of 2 wanted: no box has room" without its count, which the sentence before has.
-std::string_view WithoutCount(std::string_view reason) {
-  constexpr std::string_view kCounted = " wanted: ";
-  const std::size_t at = reason.find(kCounted);
-  const bool counted = at != std::string_view::npos &&
-                       reason.substr(0, at).find_first_not_of("0123456789 of") == std::string_view::npos;
-  return counted ? reason.substr(at + kCounted.size()) : reason;
-}
-
 Finding Find(const NodeView& view, const DesiredService& service, int chain) {
   const std::string& name = service.spec.name;
   Finding found;
@@ -295,8 +286,9 @@ Finding Find(const NodeView& view, const DesiredService& service, int chain) {
     found.advice = {"homeostat logs " + name + "  shows the logs of the new version",
                     "deploy a fixed version, or the previous one"};
   } else if (shortage != nullptr) {
-    found.cause = fmt::format("{} of {} replicas of {} cannot be placed: {}", shortage->missing,
-                              count.desired, name, WithoutCount(shortage->reason));
+    found.cause =
+        fmt::format("{} of {} replicas of {} cannot be placed: {}", shortage->missing, count.desired, name,
+                    shortage->limit.empty() ? shortage->reason : shortage->limit);
     found.advice = ShortageAdvice(view, service, *shortage);
   } else if (const ReplicaStatus* failed = service.spec.cron ? FailedRun(view, service) : nullptr) {
     found.cause = ScheduleWords(view, service, failed);

@@ -100,7 +100,8 @@ TEST(Why, WithoutRoomItSaysWhoGoesFirstAndWhichBoxIsDrained) {
   auto view = TestView();
   view.services[1].spec.priority = 800;
   view.services[1].spec.reserve.cpu_millicores = 1000;
-  view.steady.shortages = {{"api", 1, "1 of 2 wanted: no box has room for one more"}};
+  view.steady.shortages = {{"api", 1, "1 of 2 wanted: no box has room for one more", ShortOf::kRoom,
+                            "no box has room for one more"}};
   EXPECT_EQ(CauseOf(view, "api"), "1 of 2 replicas of api cannot be placed: no box has room for one more");
   EXPECT_EQ(Explain(view, "api")->advice.at(0),
             "raise its x-priority, or ask for less of web (x-priority 800)");
@@ -134,6 +135,7 @@ TEST(Why, AServiceThatLosesRequestsIsNotAsAsked) {
   load.refused_s = 40;
   EXPECT_EQ(CauseOf(view, "web"),
             "web refuses 40.0 of 120.0 requests/s: that is more than its 2 replicas can answer");
+  EXPECT_EQ(Explain(view, "web")->code, ReasonCode::kLosesRequests);
   EXPECT_EQ(Explain(view, "web")->advice.at(0), "run more replicas: homeostat scale web=3");
   view.services[1].fixed = false;
   view.services[1].spec.scale = ScaleSpec{.min = 1, .max = 2};

@@ -256,12 +256,14 @@ TEST(AddressElection, AnAddressOfAnotherMachineIsNotTakenAndALaterOneIsReported)
   EXPECT_EQ(lan.takes, 0);
   EXPECT_EQ(lan.boxes[0].claim->state, ClaimState::kInUse);
   EXPECT_THAT(MessagesOf(lan.boxes[0].agent->Troubles()), ElementsAre(HasSubstr("stranger already has it")));
+  EXPECT_EQ(lan.boxes[0].agent->Troubles().at(0).reason.code, ReasonCode::kAddressTrouble);
   lan.stranger = false;
   lan.Settle();
   EXPECT_THAT(lan.boxes[0].agent->Troubles(), IsEmpty());
   lan.stranger = true;
   lan.Settle();
   EXPECT_THAT(MessagesOf(lan.boxes[0].agent->Troubles()), ElementsAre(HasSubstr("stranger has it too")));
+  EXPECT_EQ(lan.boxes[0].agent->Troubles().at(0).reason.code, ReasonCode::kAddressShared);
   lan.stranger = false;
   lan.Settle();
   EXPECT_THAT(lan.boxes[0].agent->Troubles(), IsEmpty());
@@ -273,6 +275,7 @@ TEST(AddressElection, TheCommandIsRepeatedUntilItSucceedsAndAgainAfterAChange) {
   const std::size_t holder = lan.Settle();
   EXPECT_GE(lan.commands.size(), 3u);
   EXPECT_TRUE(lan.boxes[holder].claim->untold);
+  EXPECT_EQ(lan.boxes[holder].agent->Troubles().at(0).reason.code, ReasonCode::kAddressCommandFails);
   lan.command_fails = false;
   lan.Run(40s);
   EXPECT_FALSE(lan.boxes[holder].claim->untold);

@@ -102,9 +102,11 @@ void BackupScheduler::Recount(Now now) {
   const VolumeDoc& after = duty_.note.box ? note : good;
   if (after.copied_ms >= before.copied_ms || before.copy.empty()) return;
   outputs_.emplace_back(Decision{
-      "backup.gone", duty_.service,
+      "backup.gone",
+      duty_.service,
       before.copy + " was removed or cannot be reached: " + (after.copy.empty() ? "no backup" : after.copy) +
-          " counts for " + volume});
+          " counts for " + volume,
+      {ReasonCode::kBackupGone, volume}});
 }
 
 void BackupScheduler::On(Now /*now*/, const ForgetBackups& input) { known_.erase(input.volume); }

@@ -53,7 +53,7 @@ void Restorer::Track(Now now, const ReturnDuties& input) {
         outputs_.emplace_back(Decision{"volume.back",
                                        duty.service,
                                        "the volume " + volume.name + " is here" + how + volume.copy,
-                                       {ReasonCode::kVolumeBackup, volume.name}});
+                                       {ReasonCode::kVolumeBackup, volume.name, volume.copy}});
       continue;
     }
     Restore& restore = restores_[volume.name];

@@ -26,10 +26,6 @@ class CapacityLearner {
 
   // Requests a second that one replica can complete; absent while nothing has been seen.
   std::optional<double> PerReplica() const;
-  // Mean response time while nothing waited, in seconds.
-  std::optional<double> UnloadedResponse() const { return unloaded_; }
-  // The last second was at the limit.
-  bool AtLimit() const { return at_limit_; }
   // Squared coefficient of variation of the service times; 1 until known.
   double ServiceVariability() const { return variability_; }
 

@@ -92,10 +92,7 @@ std::optional<ScaleSample> SampleOf(const DesiredService& service, const LevelsI
   sample.completions = load->completions_s;
   sample.in_flight = load->in_flight;
   sample.queued = sample.backlog = load->queued;
-  if (!load->latency.empty()) {
-    sample.response_mean_s = LatencyMean(load->latency);
-    sample.response_p99_s = LatencyQuantile(load->latency, 0.99);
-  }
+  if (!load->latency.empty()) sample.response_mean_s = LatencyMean(load->latency);
   if (load->replicas > 0) sample.cpu_share = load->cpu / CoresOf(service, load->replicas);
   if (ScalesByWork(service.spec)) sample.in_flight = WorkInFlight(*load, sample);
   // A metric that some replicas do not give would be read as a falling queue.

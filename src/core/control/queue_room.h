@@ -41,7 +41,6 @@ class QueueRoom {
   // The room from now on. The first call only remembers.
   std::uint32_t Step(Time now, const QueueTick& tick);
   std::uint32_t room() const { return room_; }
-  bool stands() const { return stands_; }
 
  private:
   bool seen_ = false;

@@ -40,7 +40,6 @@ struct ScaleSample {
   // What was still waiting when the second ended: work that is owed on top of new arrivals.
   double backlog = 0;
   std::optional<double> response_mean_s;  // of those completed
-  std::optional<double> response_p99_s;
   // CPU used by the healthy replicas over what they may use: 1 is all of it.
   std::optional<double> cpu_share;
   std::optional<double> app_metric;  // summed over the replicas

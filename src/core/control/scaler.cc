@@ -86,11 +86,6 @@ void Scaler::SetGoal(const ScaleGoal& goal) {
   goal_ = goal;
 }
 
-void Scaler::SetLevel(Time now, std::int64_t level) {
-  level_ = level;
-  blind_ = now;
-}
-
 std::optional<double> Scaler::capacity() const {
   if (goal_.target == ScaleGoal::Target::kAutomatic) return capacity_.PerReplica();
   return goal_.target_value;

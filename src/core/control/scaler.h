@@ -43,8 +43,6 @@ class Scaler {
   // What is asked for has changed: the level is brought within the new bounds with the next Step, learned
   // capacity and history stay.
   void SetGoal(const ScaleGoal& goal);
-  // A person or another controller set the level: carry on from there.
-  void SetLevel(Time now, std::int64_t level);
 
   std::int64_t level() const { return level_; }
   // Load per second one replica is taken to bear; absent while unknown.
@@ -52,8 +50,6 @@ class Scaler {
   const DemandEstimate& demand() const { return demand_.Now(); }
   // Replicas needed as of the last sample, not rounded.
   double need() const { return need_; }
-  // The same as the default safety has it.
-  double usual_need() const { return usual_need_; }
   Duration down_window() const { return down_window_; }  // of the default safety
 
  private:

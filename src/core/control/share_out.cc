@@ -135,30 +135,29 @@ std::string Needs(const ShareRequest& request) {
   return request.cpu_millicores == 0 ? memory : cores + " and " + memory;
 }
 
-std::string ShortageWords(const Row& row, const ClassQuotas& quotas) {
+std::string LimitWords(const Row& row, const ClassQuotas& quotas) {
   const ShareRequest& request = row.request;
   const ClassQuota& quota = quotas[static_cast<std::size_t>(request.work_class)];
-  const std::string head = fmt::format("{} of {} wanted: ", row.level, std::max(request.min, request.demand));
   switch (row.limit) {
     case Limit::kNone:
       return "";
     case Limit::kMax:
-      return head + fmt::format("its maximum is {}", request.max);
+      return fmt::format("its maximum is {}", request.max);
     case Limit::kCores:
-      return head + fmt::format("the quota of {} cores for {} has no room for one more at priority {}",
-                                static_cast<double>(*quota.cpu_millicores) / 1000, NameOf(request.work_class),
-                                request.priority);
+      return fmt::format("the quota of {} cores for {} has no room for one more at priority {}",
+                         static_cast<double>(*quota.cpu_millicores) / 1000, NameOf(request.work_class),
+                         request.priority);
     case Limit::kMemory:
-      return head + fmt::format("the quota of {} for {} has no room for one more at priority {}",
-                                SizeText(*quota.memory_bytes), NameOf(request.work_class), request.priority);
+      return fmt::format("the quota of {} for {} has no room for one more at priority {}",
+                         SizeText(*quota.memory_bytes), NameOf(request.work_class), request.priority);
     case Limit::kReplicas:
-      return head + fmt::format("the quota of {} replicas for {} has no room for one more at priority {}",
-                                *quota.replicas, NameOf(request.work_class), request.priority);
+      return fmt::format("the quota of {} replicas for {} has no room for one more at priority {}",
+                         *quota.replicas, NameOf(request.work_class), request.priority);
     case Limit::kBoxes:
-      return head + fmt::format("no box has room for one more, which needs {}, at priority {}",
-                                Needs(request), request.priority);
+      return fmt::format("no box has room for one more, which needs {}, at priority {}", Needs(request),
+                         request.priority);
   }
-  return head;
+  return "";
 }
 
 }  // namespace
@@ -182,44 +181,9 @@ std::vector<ShareGrant> ShareOut(std::vector<ShareRequest> requests, const Class
     const std::int64_t wanted = std::max(row.request.min, row.request.demand);
     if (row.limit == Limit::kNone && row.level < wanted) row.limit = Limit::kMax;
     grants.push_back({row.request.service, row.level, std::max<std::int64_t>(0, wanted - row.level),
-                      row.limit, row.level < wanted ? ShortageWords(row, quotas) : ""});
+                      row.limit, row.level < wanted ? LimitWords(row, quotas) : ""});
   }
   return grants;
-}
-
-Result<void> CheckMinimums(const std::vector<ShareRequest>& requests, const ClassQuotas& quotas) {
-  for (std::size_t index = 0; index < kWorkClasses; ++index) {
-    Used used;
-    std::string replicas, cores, memory;  // the sums as people would write them
-    for (const ShareRequest& request : requests) {
-      if (static_cast<std::size_t>(request.work_class) != index || request.min <= 0) continue;
-      const auto count = static_cast<std::uint64_t>(request.min);
-      used.replicas += count;
-      used.cpu_millicores += count * request.cpu_millicores;
-      used.memory_bytes += count * request.memory_bytes;
-      const std::string_view plus = replicas.empty() ? "" : " + ";
-      replicas += fmt::format("{}{} {}", plus, request.service, count);
-      cores += fmt::format("{}{} {} x {}", plus, request.service, count,
-                           static_cast<double>(request.cpu_millicores) / 1000);
-      memory += fmt::format("{}{} {} x {}", plus, request.service, count, SizeText(request.memory_bytes));
-    }
-    const ClassQuota& quota = quotas[index];
-    const std::string_view name = NameOf(static_cast<WorkClass>(index));
-    if (quota.replicas && used.replicas > *quota.replicas) {
-      return BadInput(fmt::format("the minimums of {} need {} replicas ({}), the quota is {}", name,
-                                  used.replicas, replicas, *quota.replicas));
-    }
-    if (quota.cpu_millicores && used.cpu_millicores > *quota.cpu_millicores) {
-      return BadInput(fmt::format("the minimums of {} need {} cores ({}), the quota is {}", name,
-                                  static_cast<double>(used.cpu_millicores) / 1000, cores,
-                                  static_cast<double>(*quota.cpu_millicores) / 1000));
-    }
-    if (quota.memory_bytes && used.memory_bytes > *quota.memory_bytes) {
-      return BadInput(fmt::format("the minimums of {} need {} ({}), the quota is {}", name,
-                                  SizeText(used.memory_bytes), memory, SizeText(*quota.memory_bytes)));
-    }
-  }
-  return {};
 }
 
 }  // namespace hs

@@ -69,14 +69,11 @@ struct ShareGrant {
   std::int64_t level = 0;
   std::int64_t short_by = 0;  // below what was wanted (the larger of min and demand)
   Limit limit = Limit::kNone;
-  std::string reason;  // for people, when short
+  std::string reason;  // the limit for people, when short
 };
 
 // One grant per request, by name.
 std::vector<ShareGrant> ShareOut(std::vector<ShareRequest> requests, const ClassQuotas& quotas,
                                  std::vector<BoxRoom> boxes);
-
-// Refuses minimums that a quota cannot hold, with the arithmetic. For deploy, before anything is accepted.
-Result<void> CheckMinimums(const std::vector<ShareRequest>& requests, const ClassQuotas& quotas);
 
 }  // namespace hs

@@ -103,15 +103,6 @@ TEST(ShareOut, QuotasOfAClassHoldEvenAgainstMinimumsAndNameThemselves) {
   EXPECT_EQ(grants.at("b").level, 5);
 }
 
-TEST(ShareOut, MinimumsAboveAQuotaAreRefusedWithTheArithmetic) {
-  const std::vector<ShareRequest> requests = {Want("web", 500, 3, 3), Want("api", 500, 2, 2)};
-  const auto refused = CheckMinimums(requests, {ClassQuota{.cpu_millicores = 4000}, {}});
-  ASSERT_FALSE(refused);
-  EXPECT_EQ(refused.error().message,
-            "the minimums of services need 5 cores (web 3 x 1 + api 2 x 1), the quota is 4");
-  EXPECT_TRUE(CheckMinimums(requests, {ClassQuota{.cpu_millicores = 5000, .replicas = 5}, {}}));
-}
-
 // Whatever is asked for: no quota, maximum or box is exceeded, who is short says why, and the order in which
 // services are listed does not matter.
 TEST(ShareOut, PropertiesOfRandomShortages) {

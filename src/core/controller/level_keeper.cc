@@ -1,5 +1,7 @@
 #include "core/controller/level_keeper.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <map>
 #include <utility>
@@ -117,16 +119,16 @@ std::vector<Decision> LevelKeeper::Grant(const Sight& sight, std::vector<Service
     const auto granted = static_cast<std::uint32_t>(grant.level);
     auto level = std::ranges::lower_bound(levels, grant.service, {}, &ServiceLevel::service);
     const bool scaled = level != levels.end() && level->service == grant.service;
+    const auto asked = static_cast<std::uint32_t>(grant.level + grant.short_by);
+    const std::string reason =
+        grant.short_by > 0 ? fmt::format("{} of {} wanted: {}", granted, asked, grant.reason) : "";
     if (grant.short_by > 0) {
-      withheld_.push_back({grant.service, static_cast<std::uint32_t>(grant.short_by), grant.reason,
-                           complete ? ShortBy(grant.limit) : ShortOf::kRoom});
-      if (!scaled) {
-        const auto asked = static_cast<std::uint32_t>(grant.level + grant.short_by);
-        level = levels.insert(level, ServiceLevel{grant.service, asked, granted, 0, grant.reason});
-      }
+      withheld_.push_back({grant.service, static_cast<std::uint32_t>(grant.short_by), reason,
+                           complete ? ShortBy(grant.limit) : ShortOf::kRoom, grant.reason});
+      if (!scaled) level = levels.insert(level, ServiceLevel{grant.service, asked, granted, 0, reason});
       const auto had = before.find(grant.service);
       if (had != before.end() && granted < had->second)
-        news.push_back({"scale.yield", grant.service, grant.reason});
+        news.push_back({"scale.yield", grant.service, reason});
     } else if (!scaled) {
       continue;
     }

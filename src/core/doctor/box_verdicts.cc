@@ -142,11 +142,9 @@ void JudgeKernel(const BoxFacts& box, Findings& out) {
 // Two other boxes may be enough for the cluster, so it is wrong only where a copy depends on it.
 void JudgeMirrors(const MirrorFacts& mirrors, Findings& out) {
   if (mirrors.why_unable.empty() || (!mirrors.has_copies && !mirrors.wanted)) return;
-  const std::size_t end = std::min(mirrors.why_unable.find(". "), mirrors.why_unable.size());
-  out.push_back(
-      {mirrors.has_copies ? Severity::kWrong : Severity::kNote, "kernel", "drbd",
-       "this box cannot keep a copy of a volume with x-survive: " + mirrors.why_unable.substr(0, end),
-       mirrors.why_unable.substr(std::min(end + 2, mirrors.why_unable.size()))});
+  out.push_back({mirrors.has_copies ? Severity::kWrong : Severity::kNote, "kernel", "drbd",
+                 "this box cannot keep a copy of a volume with x-survive: " + mirrors.why_unable,
+                 mirrors.remedy});
 }
 
 void JudgeDisk(const BoxFacts& box, Findings& out) {

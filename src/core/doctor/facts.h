@@ -103,7 +103,8 @@ struct FirewallFacts {
 };
 
 struct MirrorFacts {
-  std::string why_unable;  // with the remedy; empty: the box can keep copies
+  std::string why_unable;  // empty: the box can keep copies
+  std::string remedy;
   bool has_copies = false;
   bool wanted = false;  // the cluster has a volume with x-survive
 };

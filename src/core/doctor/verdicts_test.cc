@@ -44,7 +44,7 @@ void Expect(const Facts& healthy, Findings (*judge)(const Facts&), const std::ve
 
 TEST(Doctor, ABoxThatCannotMirrorIsNamedOnlyWhereThatMatters) {
   const BoxFacts unable{
-      .mirrors = {.why_unable = "drbd-utils is not installed. Run: apt install drbd-utils"}};
+      .mirrors = {.why_unable = "drbd-utils is not installed", .remedy = "Run: apt install drbd-utils"}};
   Expect<BoxFacts>(
       unable, JudgeBox,
       {{"the cluster has a mirror",

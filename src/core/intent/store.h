@@ -132,8 +132,6 @@ class IntentStore {
   bool IsClockKnown() const;
   // By this node, and not yet answered.
   bool IsBeingWritten(const std::string& key) const;
-  // Writes not yet answered.
-  std::size_t writes_open() const { return writes_.size(); }
 
  private:
   // Documents on their way to the disk, and who waits for them.
@@ -212,7 +210,6 @@ class IntentStore {
   void Acknowledge(NodeId to, const Stamp& stamp);
   void SendOffer(NodeId to, bool reply_wanted);
   void SendDocuments(NodeId to, const std::vector<Document>& documents, bool flood, NodeId ack_to);
-  void CompareNotes(Now now);
   void YieldToFloor(Now now, const DocumentOffer& offer);
   void RaiseFloor(const Stamp& floor, std::vector<Document> dropped = {});
   Document Erased(Now now, Documents::const_iterator document);

@@ -433,10 +433,11 @@ std::vector<JobCoordinator::UnderWay> JobCoordinator::Under(Time now, std::size_
   std::vector<UnderWay> found;
   for (const Box& box : boxes_) {
     for (const auto& [task, run] : box.runs) {
-      if (found.size() >= limit) return found;
+      if (found.size() >= limit) break;
       if (run.runs) found.push_back({task, box.id, now - run.since, run.elsewhere});
     }
   }
+  std::ranges::stable_sort(found, std::greater(), &UnderWay::runs);
   return found;
 }
 

@@ -89,6 +89,16 @@ TEST(JobCoordinator, AReportThatComesTwiceCountsOnce) {
   EXPECT_THAT(coordinator.Step(kStart + 1s, Idle(kA)).run, ElementsAre(0));
 }
 
+TEST(JobCoordinator, AnExtraLineStopsTheJobWhateverItsWords) {
+  JobCoordinator coordinator({}, 1000);
+  coordinator.Step(kStart, ReachableBoxes{{kA}});
+  coordinator.Step(kStart, Idle(kA));
+  BoxReport report = Ended(kA, 0, TaskResult::kFailed, "reworded");
+  report.ended.back().code = ReasonCode::kExtraLine;
+  coordinator.Step(kStart, report);
+  EXPECT_EQ(coordinator.Progress(kStart).stop_code, ReasonCode::kExtraLine);
+}
+
 TEST(JobCoordinator, ACommandThatNoBoxHasStopsTheJob) {
   JobCoordinator coordinator({}, 1000);
   coordinator.Step(kStart, ReachableBoxes{{kA, kB}});

@@ -195,7 +195,6 @@ class Membership {
   const Member& self() const { return At(self_); }
   std::vector<NodeId> PresentIds() const;  // sorted; includes self unless it left
   std::size_t PresentCount() const { return present_.size() + 1; }
-  int health_score() const { return health_; }  // 0: all well; Lifeguard's local health
   // How late each wake on the way of an answer may be.
   Duration lateness() const { return lateness_.value(); }
   // Equal on two nodes that see the same present members in the same incarnations.

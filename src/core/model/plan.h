@@ -69,6 +69,7 @@ struct Shortage {
   std::uint32_t missing = 0;
   std::string reason;
   ShortOf of = ShortOf::kRoom;
+  std::string limit = {};  // `reason` without the count of replicas that opens it; empty: it has no count
   friend bool operator==(const Shortage&, const Shortage&) = default;
 };
 

@@ -107,7 +107,7 @@ Inventory TakeInventory(const ReconcileInput& input, const Fleet& fleet) {
         if (report != nullptr && entry.status == nullptr && !pause) gone_by = ", and had not heard of it";
         if (verdict == WorkVerdict::kSilent && !pause) gone_by = " and all its ports are silent";
         if (verdict == WorkVerdict::kRefused) {
-          if (HasShimPort(input, entry)) reason.code = ReasonCode::kShimPortRefuses;
+          if (HasShimPort(input, entry)) reason = {ReasonCode::kShimPortRefuses, BoxName(member)};
           gone_by = reason ? " and the port of its shims refuses" : " and the replica's port refuses";
         }
       }

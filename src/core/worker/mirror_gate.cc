@@ -13,7 +13,7 @@ bool HasFolder(const MirrorStatus& status, const std::string& volume) {
   return std::ranges::count(status.volumes, volume) > 0;
 }
 
-// The words continue "its volume NAME".
+// The words continue "the volume NAME".
 MirrorVerdict VerdictWithoutOrder(const MirrorFacts& facts, const std::string& volume) {
   if (IsPlaceOutdated(facts.documents, volume, facts.self))
     return {MirrorAccess::kKill, "is a plain volume on another box"};
@@ -77,7 +77,7 @@ MirrorVerdict VerdictOnVolume(const MirrorFacts& facts, const std::string& volum
   const MirrorOrder* order = facts.OrderOf(volume);
   MirrorVerdict verdict =
       order == nullptr ? VerdictWithoutOrder(facts, volume) : VerdictByOrder(facts, *order, volume);
-  if (verdict.access != MirrorAccess::kOpen) verdict.why = "its volume " + volume + " " + verdict.why;
+  if (verdict.access != MirrorAccess::kOpen) verdict.why = "the volume " + volume + " " + verdict.why;
   return verdict;
 }
 

@@ -48,7 +48,7 @@ TEST_F(MirrorGate, APlainFolderOnABoxWithoutACopyIsStale) {
 }
 
 TEST_F(MirrorGate, ANewVolumeWaitsForItsMirrorUnlessTheBoxCannotMakeOne) {
-  EXPECT_EQ(VerdictOnVolume(Facts(), "data").why, "its volume data is about to be mirrored");
+  EXPECT_EQ(VerdictOnVolume(Facts(), "data").why, "the volume data is about to be mirrored");
   Meta(1).labels.clear();
   EXPECT_EQ(VerdictOnVolume(Facts(), "data").access, MirrorAccess::kOpen);
 }

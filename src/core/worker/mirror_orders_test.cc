@@ -55,6 +55,7 @@ TEST_F(MirrorOrdering, ABoxThatCouldNotRunTheServiceGetsNoCopyAndIsNamed) {
               ::testing::ElementsAre(::testing::AllOf(
                   HasSubstr("n2 cannot mirror (it needs the package drbd-utils"),
                   HasSubstr("n3 does not meet the constraints of db"), HasSubstr("has room"))));
+  EXPECT_EQ(writer_.troubles().at(0).reason.code, ReasonCode::kVolumeUnprotected);
   Meta(2).labels[kMirrorLabel] = "yes";
   Look();
   EXPECT_EQ(order().boxes, Boxes(1, 2));

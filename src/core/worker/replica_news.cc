@@ -7,9 +7,10 @@ std::optional<Decision> NewsOf(const ReplicaChanged& change) {
   const std::string name = ReplicaName(status.service, status.id);
   if (!change.after) return Decision{"replica.gone", name, change.cause};
   if (!change.before || change.before->state != status.state) {
-    const bool ended = status.state == ReplicaState::kBackoff;
-    return Decision{std::string("replica.") + ToString(status.state), name, change.cause,
-                    ended ? Reason{ReasonCode::kReplicaEnded, status.last_error} : Reason{}};
+    Reason reason;
+    if (status.state == ReplicaState::kBackoff) reason = {ReasonCode::kReplicaEnded, status.last_error};
+    if (status.state == ReplicaState::kDone && !HasSucceeded(status)) reason = {ReasonCode::kRunFailed};
+    return Decision{std::string("replica.") + ToString(status.state), name, change.cause, std::move(reason)};
   }
   if (change.before->health != status.health && status.health == Health::kUnhealthy)
     return Decision{"replica.unhealthy", name, change.cause};

@@ -181,8 +181,7 @@ std::shared_ptr<ByteSink> Agent::CopyVolume(const CopyVolumeCommand& command, st
   }
   if (command.box == identity_.node && command.work != VolumeWork::kReceive) {
     if (const std::string why = WhyMirrorBars(command.volumes.front()); !why.empty())
-      return StartExec(loop_, BadInput(why.starts_with("its ") ? "the " + why.substr(4) : why), std::nullopt,
-                       std::move(out));
+      return StartExec(loop_, BadInput(why), std::nullopt, std::move(out));
   }
   if (command.box == identity_.node && IsDumpOrder(command)) {  // before the service stops for it
     if (const auto load = PlanDumpLoad(command.volumes.front()); !load)

@@ -86,7 +86,9 @@ BoxFacts LookAtBox(const Setup& setup, const std::stop_token& stop) {
   BoxFacts box{.root = ::geteuid() == 0};
   box.programs = LookForPrograms(stop);
   if (box.root) box.kernel = LookAtKernel();
-  box.mirrors = {.why_unable = WhyCannotMirror(), .has_copies = !MirrorsOnDisk(setup.data_dir).empty()};
+  const MirrorLack lack = LackForMirrors();
+  box.mirrors = {
+      .why_unable = lack.cause, .remedy = lack.remedy, .has_copies = !MirrorsOnDisk(setup.data_dir).empty()};
   box.disk = LookAtDataDisk(setup.data_dir);
   if (const auto fault = setup.door ? TryBind(PortUse::kDoor, setup.door, setup.data_dir) : std::nullopt)
     box.ports.push_back(*fault);

@@ -19,9 +19,7 @@ class Storyteller : public Watcher {
     const auto* told = std::get_if<EmitEvent>(&output);
     if (told == nullptr || at < begin_) return;
     const Event& event = told->event;
-    const bool decision = event.kind.starts_with("scale.") || event.kind.starts_with("plan.") ||
-                          event.kind.starts_with("role.");
-    if (!decision) return;
+    if (!event.kind.starts_with("scale.") && event.kind != "plan.short") return;
     lines.push_back(std::to_string(std::chrono::duration_cast<std::chrono::seconds>(at - begin_).count()) +
                     " " + event.kind + " " + event.subject + ": " + event.cause);
   }

@@ -38,7 +38,7 @@ struct RehearsalSecond {
 
 struct Rehearsal {
   std::vector<RehearsalSecond> seconds;
-  std::vector<std::string> events;  // decisions on levels and losses: `SECOND kind subject: cause`
+  std::vector<std::string> events;  // decisions on levels, and shortages: `SECOND kind subject: cause`
 };
 
 // Response times of the seconds in [from, to).

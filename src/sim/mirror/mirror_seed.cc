@@ -213,7 +213,7 @@ class MirrorSeed {
   bool FollowAdvice() {
     for (std::size_t box = 0; box < cluster_.size(); ++box) {
       const MirrorStatus status = cluster_.StatusOf(box);
-      if (status.copy < MirrorCopy::kOld || status.why.find("volume takeover") == std::string::npos) continue;
+      if (status.copy < MirrorCopy::kOld || !status.why.contains("homeostat volume takeover ")) continue;
       Note(box, "person takes over");
       if (!mirror::Has(cluster_.order().boxes, SmallCluster::IdOf(box)))
         cluster_.SetBoxes(box, box == 0 ? 1 : 0);

@@ -61,7 +61,6 @@ class SmallCluster : public Surroundings {
   MirrorChecker& checker() { return checker_; }
   const MirrorOrder& order() const { return order_; }
   std::size_t size() const { return boxes_.size(); }
-  bool IsPowered(std::size_t box) const { return boxes_.at(box).powered; }
   static NodeId IdOf(std::size_t box);
   MirrorStatus StatusOf(std::size_t box) const { return boxes_.at(box).status.value_or(MirrorStatus{}); }
   bool Is(std::size_t box, MirrorState state) const {

@@ -57,7 +57,7 @@ void PortlessWorkers::OnOutput(Time /*now*/, const Host& host, const Output& out
   ++counts_["workers replaced by their shim port"];
   for (HostIndex i = 0; i < world_.size(); ++i) {
     const Host& box = world_.host(i);
-    if (!emit->event.cause.starts_with(box.meta.name + " ")) continue;
+    if (emit->event.reason.about != box.meta.name) continue;
     for (const auto& [id, process] : box.processes) {
       if (process.alive && starts_[{i, id}] == 1 && ReplicaName(process.spec.name, id) == emit->event.subject)
         violations_.push_back(host.meta.name + " takes " + emit->event.subject +

@@ -82,7 +82,7 @@ void VolumeHosts::OnOutput(Time now, const Host& host, const Output& output) {
   const auto* emit = std::get_if<EmitEvent>(&output);
   if (emit == nullptr) return;
   if (emit->event.kind == "copy.made") ++counts_["backups made"];
-  if (emit->event.kind == "volume.back" && emit->event.cause.find("backups/") != std::string::npos)
+  if (emit->event.kind == "volume.back" && emit->event.reason.other.contains("backups/"))
     ++counts_["restores"];
 }
 

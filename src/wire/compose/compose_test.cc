@@ -387,6 +387,7 @@ TEST(Compose, BombsAreRefused) {
     for (int j = 0; j < 10; ++j) text += "*a" + std::to_string(i - 1) + (j < 9 ? ", " : "]\n");
   }
   EXPECT_THAT(Why(text), HasSubstr("unfolds to more than 100000 nodes"));
+  EXPECT_EQ(Parse(text).error().code, ReasonCode::kTooManyNodes);
   EXPECT_THAT(Why(std::string(100'000, '[')), HasSubstr("c.yaml:"));
   EXPECT_THAT(Why("a: " + std::string(65, '[') + std::string(65, ']')), HasSubstr("nested too deeply"));
   std::string nested = "x";

@@ -139,7 +139,8 @@ Result<YamlPtr> ParseText(std::string_view text, std::string_view file_name, int
   if (tree) return std::move(*tree);
   const YamlFault& fault = tree.error();
   return BadInput(fmt::format("{}:{}:{}: {}", file_name, fault.mark.line, fault.mark.column,
-                              fault.by_parser ? Plainly(fault, text) : fault.why));
+                              fault.by_parser ? Plainly(fault, text) : fault.why),
+                  fault.code);
 }
 
 }  // namespace hs::compose

@@ -21,6 +21,7 @@ constexpr std::size_t kDepthMax = 64;
 struct Stop {
   Mark mark;
   std::string why;
+  ReasonCode code = ReasonCode::kNone;
 };
 
 Mark MarkOf(const YAML::Mark& mark, int file = 0) { return {mark.line + 1, mark.column + 1, file}; }
@@ -146,7 +147,8 @@ class TreeBuilder : public YAML::EventHandler {
     Frame& frame = frames_.back();
     YamlNode& parent = *frame.node;
     parent.size += value->size;
-    if (parent.size > kNodesMax) throw Stop{mark, "the file unfolds to more than 100000 nodes"};
+    if (parent.size > kNodesMax)
+      throw Stop{mark, "the file unfolds to more than 100000 nodes", ReasonCode::kTooManyNodes};
     if (parent.kind == YamlNode::Kind::kList) {
       parent.list.push_back(value);
       return;
@@ -202,7 +204,7 @@ std::expected<YamlPtr, YamlFault> ParseYaml(std::string_view text, int file) {
     while (parser.HandleNextDocument(builder)) {
     }
   } catch (const Stop& stop) {
-    return std::unexpected(YamlFault{stop.mark, stop.why});
+    return std::unexpected(YamlFault{stop.mark, stop.why, false, stop.code});
   } catch (const YAML::Exception& error) {
     return std::unexpected(
         YamlFault{error.mark.is_null() ? Mark{1, 1} : MarkOf(error.mark), error.msg, true});

@@ -12,6 +12,8 @@
 #include <string_view>
 #include <vector>
 
+#include "base/reason.h"
+
 namespace hs::compose {
 
 struct YamlNode;
@@ -49,6 +51,7 @@ struct YamlFault {
   Mark mark;
   std::string why;
   bool by_parser = false;  // in its own words, which text_check.h puts plainly
+  ReasonCode code = ReasonCode::kNone;
 };
 
 std::expected<YamlPtr, YamlFault> ParseYaml(std::string_view text, int file);

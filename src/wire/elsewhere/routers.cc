@@ -159,8 +159,10 @@ class Routers {
     if (!router["tls.options"].empty()) chain.why_closed = "its TLS options may ask for a client certificate";
     const std::string wider = WhyWider(router);
     const std::string why = wider.empty() ? chain.why_closed : wider;
+    const bool has_note = router["middlewares"].contains(kClosingMiddleware);  // it was closed before
     if (!IsSecure(router)) {
       const bool twice = secure_rules_.contains(rule);  // the one for HTTPS decides
+      if (twice && has_note && wider.empty()) return Erase(begin + "rule");
       if (twice && !why.empty()) return Remove(begin, rule + " for plain HTTP", why);
       if (!twice && chain.redirects && (!entry_points.empty() || !secure_rules_.empty()))
         return Remove(begin, rule, "it only redirects to HTTPS");
@@ -170,7 +172,7 @@ class Routers {
     if (chain.why_closed.empty() && chain.used.empty() && !rule.contains("ClientIP"))
       return Remove(begin, rule, why);
     closed_.push_back(rule);
-    if (router["middlewares"].contains(kClosingMiddleware)) return;
+    if (has_note) return;
     service_.notes.push_back(
         fmt::format("without the route {}: {}. The middleware {} closes it", rule, why, kClosingMiddleware));
     std::vector<std::string> guards = router.List("middlewares");
@@ -203,8 +205,7 @@ class Routers {
   }
 
   void Remove(const std::string& begin, const std::string& rule, const std::string& why) {
-    if (!why.contains(kClosingMiddleware))
-      service_.notes.push_back(fmt::format("without the route {}: {}", rule, why));
+    service_.notes.push_back(fmt::format("without the route {}: {}", rule, why));
     Erase(begin + "rule");
   }
 

@@ -165,6 +165,11 @@ TEST(EveryFormat, SizesAreBounded) {
   std::string pods;
   for (int n = 0; n <= 1024; ++n) pods += PodWith("p" + std::to_string(n), "tty: true");
   EXPECT_THAT(Made(pods), HasSubstr(std::string(kStillRefused) + "services: has more than 1024 services"));
+  std::string warning;
+  EXPECT_TRUE(ComposeOf(std::vector<UnitText>{{"in", pods}},
+                        {.warn = [&](const std::string& text) { warning = text; }}));
+  EXPECT_THAT(warning,
+              testing::StartsWith("`homeostat config` refuses this file: services: has more than 1024"));
   std::string bomb = PodWith("a", "tty: true") + "a: &a " + std::string(1 << 20, 'x') + "\nb: [*a";
   for (int n = 0; n < 500; ++n) bomb += ", *a";
   EXPECT_THAT(Made(bomb + "]\n"), HasSubstr("unfolds to more than"));

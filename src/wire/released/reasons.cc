@@ -14,6 +14,17 @@ std::string Between(std::string_view sentence, std::string_view begin, std::stri
   return sentence.contains(end) ? std::string(sentence.substr(0, sentence.find(end))) : "";
 }
 
+// What follows the first `mark`. Empty: there is none.
+std::string After(std::string_view sentence, std::string_view mark) {
+  return sentence.contains(mark) ? std::string(sentence.substr(sentence.find(mark) + mark.size())) : "";
+}
+
+bool IsFailedEnd(std::string_view cause) {
+  const std::string code = After(cause, "code ");
+  return (!code.empty() && code[0] >= '1' && code[0] <= '9') || cause.contains("signal") ||
+         cause.contains("killed");
+}
+
 Reason About(ReasonCode code, std::string about) {
   return about.empty() ? Reason{} : Reason{code, std::move(about)};
 }
@@ -21,7 +32,12 @@ Reason About(ReasonCode code, std::string about) {
 }  // namespace
 
 Reason ReasonOfEvent(std::string_view kind, std::string_view cause) {
-  if (kind == "plan.lost" && cause.ends_with("the port of its shims refuses")) return {kShimPortRefuses};
+  if (kind == "plan.lost" && cause.ends_with("the port of its shims refuses"))
+    return {kShimPortRefuses, Between(cause, "", " ")};
+  if (kind == "replica.done") return {IsFailedEnd(cause) ? kRunFailed : kNone};
+  if (kind == "backup.gone") return About(kBackupGone, After(cause, " counts for "));
+  if (kind == "volume.back" && cause.starts_with("the volume "))
+    return {kVolumeBackup, Between(cause, "the volume ", " "), After(cause, " is here as it was in ")};
   if (kind.starts_with("copy.") || kind.starts_with("volume."))
     return About(kVolumeBackup, Between(cause, "the volume ", " "));
   if (kind == "rollout.stopped") return About(kReplicaFailed, FailedReplicaIn(cause));
@@ -86,6 +102,12 @@ std::vector<std::string> ServicesOfDoorError(std::string_view error) {
     error.remove_prefix(std::min(end + 2, error.size()));
   }
   return services;
+}
+
+std::string LimitOfShortage(std::string_view reason) {
+  const std::string count = Between(reason, "", " wanted: ");
+  const bool counted = !count.empty() && count.find_first_not_of("0123456789 of") == std::string::npos;
+  return counted ? After(reason, " wanted: ") : "";
 }
 
 std::string FailedReplicaIn(std::string_view cause) { return Between(cause, "new replica ", " "); }

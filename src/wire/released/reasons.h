@@ -22,6 +22,8 @@ Reason ReasonOfEngine(std::string_view why);
 ReasonCode CodeOfTask(std::string_view words);  // also of a job that was stopped
 // As NodeReport::door_services.
 std::vector<std::string> ServicesOfDoorError(std::string_view error);
+// As Shortage::limit.
+std::string LimitOfShortage(std::string_view reason);
 // Of a stopped rollout. Documents have no field for it, since these versions must keep them whole.
 std::string FailedReplicaIn(std::string_view cause);
 

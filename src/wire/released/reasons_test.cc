@@ -17,13 +17,23 @@ TEST(ReleasedReasons, Events) {
     const char *kind, *cause;
     Reason reason;
   } rows[] = {
-      {"plan.lost", "n2 is agent-down and the port of its shims refuses", {kShimPortRefuses}},
+      {"plan.lost", "n2 is agent-down and the port of its shims refuses", {kShimPortRefuses, "n2"}},
       {"plan.lost", "n2 is agent-down and the replica's port refuses", {}},
       {"copy.made", "the volume shop_db was copied to backups/shop_db/1.tar", {kVolumeBackup, "shop_db"}},
       {"copy.failed", "the volume shop_db could not be copied: exit code 1", {kVolumeBackup, "shop_db"}},
       {"volume.waits",
        "the volume db cannot begin from its newest copy yet: no answer",
        {kVolumeBackup, "db"}},
+      {"volume.back",
+       "the volume db is here as it was in backups/db/1.tar",
+       {kVolumeBackup, "db", "backups/db/1.tar"}},
+      {"volume.back", "the volume db is here, and did not begin from a copy", {kVolumeBackup, "db"}},
+      {"backup.gone",
+       "backups/db/1.tar was removed or cannot be reached: no backup counts for db",
+       {kBackupGone, "db"}},
+      {"replica.done", "exited with code 0 after 801 ms", {}},
+      {"replica.done", "exited with code 3 after 2 s", {kRunFailed}},
+      {"replica.done", "was killed by signal 9 after 2 s", {kRunFailed}},
       {"volume.returns", "n2 is lost (it was removed): it comes back on n1", {}},
       {"rollout.stopped", "new replica web-0000002a on n1 has ended", {kReplicaFailed, "web-0000002a"}},
       {"replica.backoff", "exited with code 1; started again in 2 s", {kReplicaEnded, "exited with code 1"}},
@@ -96,6 +106,12 @@ TEST(ReleasedReasons, ADoorsErrorConcernsAllServicesUnlessEachPartNamesOne) {
   EXPECT_THAT(ServicesOfDoorError(two), testing::ElementsAre("web", "db"));
   EXPECT_THAT(ServicesOfDoorError(two + "; HAProxy does not answer"), testing::IsEmpty());
   EXPECT_THAT(ServicesOfDoorError(""), testing::IsEmpty());
+}
+
+TEST(ReleasedReasons, TheLimitOfAShortageFollowsItsCount) {
+  EXPECT_EQ(LimitOfShortage("1 of 2 wanted: its maximum is 1"), "its maximum is 1");
+  EXPECT_EQ(LimitOfShortage("the redeploy stopped: 1 of 2 wanted: no"), "");
+  EXPECT_EQ(LimitOfShortage("no box has the label gpu"), "");
 }
 
 TEST(ReleasedReasons, AnswersOfTheApi) {

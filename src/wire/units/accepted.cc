@@ -109,8 +109,10 @@ ComposeOptions OptionsToCheck(const ConvertOptions& options) {
   return checked;
 }
 
-std::string WithWarning(std::string file, std::string_view why) {
-  file.insert(file.find('\n') + 1, Comment(0, fmt::format("{}{}", kStillRefused.substr(2), why)));
+std::string WithWarning(std::string file, std::string_view why, const ConvertOptions& options) {
+  const std::string comment = Comment(0, fmt::format("{}{}", kStillRefused.substr(2), why));
+  if (options.warn) options.warn(comment.substr(2, comment.size() - 3));  // without "# " and the line end
+  file.insert(file.find('\n') + 1, comment);
   return file;
 }
 
@@ -121,7 +123,7 @@ Result<std::string> MakeAccepted(std::string file, const ConvertOptions& options
   std::string first, why;
   for (int round = 0; round < kRoundsMax; ++round) {
     if (file.size() > kComposeBytesMax)
-      return WithWarning(std::move(file), "it has more than 1 MiB. Convert fewer files at a time.");
+      return WithWarning(std::move(file), "it has more than 1 MiB. Convert fewer files at a time.", options);
     const auto parsed = ParseCompose(file, kFileName, checked);
     if (parsed) return file;
     FileLines lines(file);
@@ -134,13 +136,13 @@ Result<std::string> MakeAccepted(std::string file, const ConvertOptions& options
       if (line == 0) continue;
       why = problem.substr(problem.find(' ') + 1);
       if (first.empty()) first = why;
-      if (why.find("unfolds to more") == why.npos) changed |= lines.LeaveOut(line - 1, why);
+      if (parsed.error().code != ReasonCode::kTooManyNodes) changed |= lines.LeaveOut(line - 1, why);
     }
     if (!changed) break;
     if (!lines.HasService()) return BadInput("no service is left that could run here: " + first);
     file = lines.Text();
   }
-  return WithWarning(std::move(file), why + ". Convert fewer files at a time.");
+  return WithWarning(std::move(file), why + ". Convert fewer files at a time.", options);
 }
 
 }  // namespace hs

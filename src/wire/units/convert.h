@@ -28,6 +28,8 @@ struct ConvertOptions {
   std::function<std::string(const std::string& user)> home_of;
   // A small file of the box, such as an EnvironmentFile; nothing: it cannot be read. Empty: no file is looked at.
   std::function<std::optional<std::string>(const std::string& path)> read = {};
+  // Gets the reason when `config` would refuse the result. Empty: only the result names it.
+  std::function<void(const std::string& warning)> warn = {};
 };
 
 // Fails where there is nothing to take over.

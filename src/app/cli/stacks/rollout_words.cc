@@ -34,6 +34,18 @@ std::string FitToColumns(std::string_view text, std::size_t columns) {
   return out;
 }
 
+// Each run takes another time, as in "exited with code 1 after 23 ms". A duration is a number and its unit.
+std::string UpToDuration(const std::string& text) {
+  constexpr std::string_view kUnits[] = {"ms", "s", "min", "h", "d"};
+  for (std::size_t at = 0; (at = text.find_first_of("0123456789", at)) != std::string::npos;) {
+    const std::size_t end = std::min(text.find_first_not_of("0123456789. ", at), text.size());
+    const std::string unit = text.substr(end, text.find_first_of(" ,;)", end) - end);
+    if (std::ranges::count(kUnits, unit) > 0) return text.substr(0, at);
+    at = end;
+  }
+  return text;
+}
+
 std::vector<WallMs> EndsOfRuns(CliContext& context, const std::string& replica) {
   const json::value events = ParseBody(context.Get("/v1/events?subject=" + PercentEncoded(replica)));
   std::vector<WallMs> ends;
@@ -87,8 +99,7 @@ std::string RolloutLines::InLog(const std::vector<std::string>& lines) {
     if (open != std::string::npos) {
       const std::size_t colon = line.rfind(": ");
       const std::size_t begin = (colon == std::string::npos ? open : std::max(open, colon)) + 2;
-      // Each run takes another time: "exited with code 1 after 23 ms".
-      const std::string trouble = line.substr(begin, line.find(" after ", begin) - begin);
+      const std::string trouble = UpToDuration(line.substr(begin));
       news = told_.insert(line.substr(0, line.find(' ')) + "\n" + trouble).second || news;
     }
     if (news) out += FitToColumns(line, std::string::npos) + "\n";

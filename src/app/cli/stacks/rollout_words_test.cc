@@ -19,6 +19,8 @@ TEST(RolloutLines, ALogGetsEachStateAndEachTroubleOnce) {
   EXPECT_EQ(lines.InLog({"web  starting (exited with code 2)"}), "web  starting (exited with code 2)\n");
   EXPECT_NE(lines.InLog({"db  starting (exited with code 1 after 23 ms)"}), "");
   EXPECT_EQ(lines.InLog({"db  starting (exited with code 1 after 47 ms)"}), "");
+  EXPECT_EQ(lines.InLog({"db  starting (exited with code 1 after 1.5 s)"}), "");
+  EXPECT_NE(lines.InLog({"db  starting (exited with code 2 after 1.5 s)"}), "");
 }
 
 TEST(RolloutLines, ATerminalGetsLinesThatNeitherWrapNorScrollAway) {

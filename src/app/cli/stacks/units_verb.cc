@@ -17,7 +17,6 @@
 #include "app/cli/context.h"
 #include "runtime/os/files.h"
 #include "wire/elsewhere/convert.h"
-#include "wire/units/accepted.h"
 
 namespace hs {
 namespace {
@@ -82,11 +81,10 @@ void AddConvertVerb(CLI::App& app) {
       bytes += texts.emplace_back(ReadText(path, kConvertBytesMax - bytes)).text.size();
       if (bytes > kConvertBytesMax) break;
     }
-    const auto made = ComposeOf(texts, {ZoneOfBox(), HomeOf, ReadSmallFile});
+    const auto warn = [](const std::string& warning) { std::cerr << "homeostat: " << warning << "\n"; };
+    const auto made = ComposeOf(texts, {ZoneOfBox(), HomeOf, ReadSmallFile, warn});
     if (!made) throw CliError(made.error().message);
     std::cout << *made;
-    const std::string_view second = std::string_view(*made).substr(made->find('\n') + 1);
-    if (second.starts_with(kStillRefused)) std::cerr << "homeostat:" << second.substr(1, second.find('\n'));
   });
 }
 

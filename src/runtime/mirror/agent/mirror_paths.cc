@@ -13,24 +13,24 @@
 namespace hs {
 namespace {
 
-std::string WhyNoDrbdModule() {
-  constexpr const char* kOnly84 =
-      "its kernel has DRBD 9, and mirrors need the DRBD 8.4 that comes with Linux. Remove the package "
-      "drbd-dkms, and reboot";
+MirrorLack LackOfDrbdModule() {
+  MirrorLack other_version{"its kernel has DRBD 9, and mirrors need the DRBD 8.4 that comes with Linux",
+                           "Remove the package drbd-dkms, and reboot"};
   if (std::string word, version; std::ifstream("/proc/drbd") >> word >> version)
-    return version.starts_with("8.4") ? "" : kOnly84;
+    return version.starts_with("8.4") ? MirrorLack{} : other_version;
   utsname system{};
   ::uname(&system);
   std::ifstream modules(std::string("/lib/modules/") + system.release + "/modules.dep");
   for (std::string line; std::getline(modules, line);) {
     if (line.substr(0, line.find(':')).find("/drbd.ko") == std::string::npos) continue;
-    if (!line.starts_with("kernel/")) return kOnly84;
-    return FindProgram("modprobe").empty() ? "modprobe is not installed. Run: apt install kmod" : "";
+    if (!line.starts_with("kernel/")) return other_version;
+    return FindProgram("modprobe").empty() ? MirrorLack{"modprobe is not installed", "Run: apt install kmod"}
+                                           : MirrorLack{};
   }
-  return std::string("its kernel ") + system.release +
-         " has no module drbd. After an upgrade of the kernel, reboot. Otherwise boot Debian's standard "
-         "kernel; on "
-         "Ubuntu, install linux-modules-extra";
+  return {
+      std::string("its kernel ") + system.release + " has no module drbd",
+      "After an upgrade of the kernel, reboot. Otherwise boot Debian's standard kernel; on Ubuntu, install "
+      "linux-modules-extra"};
 }
 
 }  // namespace
@@ -43,10 +43,6 @@ std::string MirrorFolder(const std::string& data_dir, std::string_view id) {
 
 std::string MirrorMount(const std::string& data_dir, std::string_view id) {
   return MirrorFolder(data_dir, id) + "/mount";
-}
-
-std::string MirroredVolumeFolder(const std::string& data_dir, std::string_view id, std::string_view volume) {
-  return MirrorMount(data_dir, id) + "/" + std::string(volume);
 }
 
 std::vector<std::string> MirrorsOnDisk(const std::string& data_dir) {
@@ -68,13 +64,18 @@ Fd ListenAsMirrorProgram(const std::string& data_dir) {
   return BindUnix(MirrorsFolder(data_dir) + "/socket", SOCK_STREAM);
 }
 
-std::string WhyCannotMirror() {
-  if (::geteuid() != 0) return "its agent does not run as root. Start the agent as root";
-  if (std::string why = WhyNoDrbdModule(); !why.empty()) return why;
+MirrorLack LackForMirrors() {
+  if (::geteuid() != 0) return {"its agent does not run as root", "Start the agent as root"};
+  if (MirrorLack lack = LackOfDrbdModule(); !lack.cause.empty()) return lack;
   if (FindProgram("drbdsetup").empty() || FindProgram("drbdmeta").empty())
-    return "drbd-utils is not installed. Run: apt install --no-install-recommends drbd-utils";
-  if (FindProgram("mke2fs").empty()) return "e2fsprogs is not installed. Run: apt install e2fsprogs";
+    return {"drbd-utils is not installed", "Run: apt install --no-install-recommends drbd-utils"};
+  if (FindProgram("mke2fs").empty()) return {"e2fsprogs is not installed", "Run: apt install e2fsprogs"};
   return {};
+}
+
+std::string WhyCannotMirror() {
+  const MirrorLack lack = LackForMirrors();
+  return lack.cause.empty() ? "" : lack.cause + ". " + lack.remedy;
 }
 
 }  // namespace hs

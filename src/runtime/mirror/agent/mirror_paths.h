@@ -15,9 +15,8 @@ namespace hs {
 // The disk survey and backups skip this folder: every access below a held mount blocks.
 std::string MirrorsFolder(const std::string& data_dir);
 std::string MirrorFolder(const std::string& data_dir, std::string_view id);
+// Use a volume below it only while the status says kWriting and lists the volume. Never create it or its parents.
 std::string MirrorMount(const std::string& data_dir, std::string_view id);
-// Use it only while the status says kWriting and lists the volume. Never create it or its parents.
-std::string MirroredVolumeFolder(const std::string& data_dir, std::string_view id, std::string_view volume);
 // The ids of the mirrors that have a folder on this box, sorted.
 std::vector<std::string> MirrorsOnDisk(const std::string& data_dir);
 
@@ -26,7 +25,13 @@ Fd ConnectToMirrorProgram(const std::string& data_dir);
 // For that program.
 Fd ListenAsMirrorProgram(const std::string& data_dir);
 
-// Empty: this box can keep a copy. Else the cause and the remedy. It loads no module and runs no program.
+struct MirrorLack {
+  std::string cause;  // empty: this box can keep a copy
+  std::string remedy;
+};
+// It loads no module and runs no program.
+MirrorLack LackForMirrors();
+// The same as one text; empty: nothing lacks.
 std::string WhyCannotMirror();
 
 }  // namespace hs

@@ -130,14 +130,6 @@ Result<void> WriteReach(const std::string& data_dir, const TunnelReach& reach) {
   return Store(data_dir, reach.name + std::string(tunnel::kReachEnd), text + "offer " + reach.offer + "\n");
 }
 
-Result<void> RemoveOffer(const std::string& data_dir, std::string_view name) {
-  return Erase(data_dir, name, tunnel::kOfferEnd);
-}
-
-Result<void> RemoveReach(const std::string& data_dir, std::string_view name) {
-  return Erase(data_dir, name, tunnel::kReachEnd);
-}
-
 Result<void> SetTunnels(const std::string& data_dir, std::string_view prefix,
                         const std::vector<TunnelOffer>& offers, const std::vector<TunnelReach>& reaches) {
   auto surplus = ListFolder(data_dir);

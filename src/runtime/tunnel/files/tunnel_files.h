@@ -63,9 +63,6 @@ struct TunnelFiles {
 // kFixInput: a bad name or address. kRetryLater: the disk refuses.
 Result<void> WriteOffer(const std::string& data_dir, const TunnelOffer& offer);
 Result<void> WriteReach(const std::string& data_dir, const TunnelReach& reach);
-// Success also when there is none.
-Result<void> RemoveOffer(const std::string& data_dir, std::string_view name);
-Result<void> RemoveReach(const std::string& data_dir, std::string_view name);
 // Makes these the only offers and reaches whose names start with `prefix`.
 Result<void> SetTunnels(const std::string& data_dir, std::string_view prefix,
                         const std::vector<TunnelOffer>& offers, const std::vector<TunnelReach>& reaches);
