@@ -128,7 +128,7 @@ const DesiredService* FindService(const NodeView& view, std::string_view name) {
 std::string ServiceMeant(const NodeView& view, const std::string& word) {
   if (FindService(view, word) != nullptr) return word;
   const auto short_name = [](const DesiredService& service) -> const std::string& {
-    return service.spec.short_name.empty() ? service.spec.name : service.spec.short_name;
+    return NameInFile(service.spec);
   };
   std::vector<std::string> found;
   for (const DesiredService& service : view.services) {
@@ -452,6 +452,14 @@ std::string WhenText(WallMs wall_ms) {
   std::tm parts{};
   if (wall_ms <= 0 || ::gmtime_r(&seconds, &parts) == nullptr) return "an unknown time";
   return fmt::format("{:%Y-%m-%d %H:%M:%S} UTC", parts);
+}
+
+std::set<NodeId> BoxesClosedToWork(const NodeView& view) {
+  std::set<NodeId> nodes;
+  for (const Member& member : view.members) {
+    if (IsDrained(view, member.id) || IsBarred(member.meta->labels, Role::kWorker)) nodes.insert(member.id);
+  }
+  return nodes;
 }
 
 }  // namespace hs

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -94,5 +95,8 @@ std::vector<const Event*> EventsAbout(const NodeView& view, const std::vector<st
 
 // There is a document with this key, and it was not removed.
 bool HasLive(const NodeView& view, const std::string& key);
+
+// Those that are drained, or barred from work by a label.
+std::set<NodeId> BoxesClosedToWork(const NodeView& view);
 
 }  // namespace hs

@@ -69,4 +69,21 @@ void AddCode(json::object& object, ReasonCode code) {
   if (code != ReasonCode::kNone) object["code"] = JsonText(ToString(code));
 }
 
+std::string TextMember(const json::object& object, const char* key) {
+  const auto* value = object.if_contains(key);
+  return value != nullptr && value->is_string() ? Text(value->get_string()) : "";
+}
+
+json::array JsonTexts(const std::vector<std::string>& texts) {
+  json::array out;
+  for (const std::string& text : texts) out.push_back(JsonText(text));
+  return out;
+}
+
+json::array SafeTexts(const std::vector<std::string>& texts) {
+  json::array out;
+  for (const std::string& text : texts) out.push_back(SafeText(text));
+  return out;
+}
+
 }  // namespace hs

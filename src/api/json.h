@@ -19,6 +19,11 @@ inline json::string JsonText(std::string_view text) { return json::string(text.d
 // Text of unknown origin may hold bytes that are no UTF-8, which JSON cannot carry: they become U+FFFD.
 json::string SafeText(std::string_view text);
 
+json::array JsonTexts(const std::vector<std::string>& texts);
+json::array SafeTexts(const std::vector<std::string>& texts);
+// Empty where the member is absent or no text.
+std::string TextMember(const json::object& object, const char* key);
+
 json::object EventJson(const Event& event);
 json::array ShortagesJson(const std::vector<Shortage>& shortages);
 

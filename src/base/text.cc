@@ -50,4 +50,8 @@ std::string_view TakeWord(std::string_view& text, std::string_view blanks) {
   return word;
 }
 
+std::string Plural(std::size_t count, const char* noun) {
+  return std::to_string(count) + " " + noun + (count == 1 ? "" : "s");
+}
+
 }  // namespace hs

@@ -18,6 +18,9 @@ std::string_view Trim(std::string_view text, std::string_view blanks = kWhitespa
 std::string Lower(std::string_view text);
 std::string Upper(std::string_view text);
 
+// "1 replica", "2 replicas"
+std::string Plural(std::size_t count, const char* noun);
+
 // Every part, also empty ones: n separators give n + 1 parts.
 std::vector<std::string_view> Split(std::string_view text, char separator);
 // The parts without `blanks` at their ends. Empty parts are left out.

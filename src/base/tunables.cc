@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <charconv>
 
-#include "base/check.h"
 #include "base/hash.h"
 
 namespace hs {

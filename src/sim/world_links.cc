@@ -2,7 +2,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/check.h"
 #include "core/model/shim_port.h"
 #include "sim/stacks/portless_workers.h"
 #include "sim/world.h"

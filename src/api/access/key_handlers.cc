@@ -1,5 +1,4 @@
 // Changing the cluster's keys: one step of one box at a time (core/intent/key_change.h).
-#include <fmt/format.h>
 
 #include <algorithm>
 
@@ -13,11 +12,6 @@ namespace {
 
 constexpr KeyWork kKeyWorks[] = {KeyWork::kDraw, KeyWork::kTake, KeyWork::kUse, KeyWork::kSeal,
                                  KeyWork::kDrop};
-
-std::string WordOf(const json::object& object, const char* key) {
-  const auto* value = object.if_contains(key);
-  return value != nullptr && value->is_string() ? Text(value->get_string()) : "";
-}
 
 }  // namespace
 
@@ -35,12 +29,14 @@ ApiResult PostKeys(const RouteCall& call) {
   const auto body = BodyObject(call, {"work", "keys", "from", "given"});
   if (!body) return ErrorResponse(body.error());
   const auto* work =
-      std::ranges::find(kKeyWorks, WordOf(*body, "work"), [](KeyWork each) { return ToString(each); });
+      std::ranges::find(kKeyWorks, TextMember(*body, "work"), [](KeyWork each) { return ToString(each); });
   if (work == std::end(kKeyWorks))
     return ErrorResponse(400, "\"work\" must be draw, take, use, seal or drop");
-  ChangeKeysCommand command{
-      .node = (*node)->id, .work = *work, .keys = WordOf(*body, "keys"), .given = WordOf(*body, "given")};
-  if (const std::string from = WordOf(*body, "from"); !from.empty()) {
+  ChangeKeysCommand command{.node = (*node)->id,
+                            .work = *work,
+                            .keys = TextMember(*body, "keys"),
+                            .given = TextMember(*body, "given")};
+  if (const std::string from = TextMember(*body, "from"); !from.empty()) {
     const auto giver = FindNode(call.view, from);
     if (!giver) return ErrorResponse(404, giver.error().message);
     command.from = (*giver)->id;

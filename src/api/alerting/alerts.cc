@@ -15,7 +15,6 @@
 #include "api/why/why.h"
 #include "base/size_text.h"
 #include "core/health/disk_use.h"
-#include "core/leadership/roles.h"
 
 namespace hs {
 namespace {

@@ -117,12 +117,6 @@ ApiResult ToReplica(const RouteCall& call, ExecCommand order) {
   return order;
 }
 
-json::array WordsJson(const std::vector<std::string>& words) {
-  json::array list;
-  for (const std::string& word : words) list.push_back(JsonText(word));
-  return list;
-}
-
 }  // namespace
 
 std::string ExecTarget(const ExecCommand& order) {
@@ -140,12 +134,12 @@ std::string ExecText(const ExecCommand& order) {
   if (order.work == ExecWork::kCopyIn)
     return json::serialize(json::object{
         {"to", JsonText(order.path)}, {"source", JsonText(order.source)}, {"archive", order.keeps_owners}});
-  return json::serialize(json::object{{"command", WordsJson(order.command)},
+  return json::serialize(json::object{{"command", JsonTexts(order.command)},
                                       {"tty", order.tty},
                                       {"user", JsonText(order.user)},
                                       {"rows", order.rows},
                                       {"columns", order.columns},
-                                      {"env", WordsJson(order.environment)},
+                                      {"env", JsonTexts(order.environment)},
                                       {"workdir", JsonText(order.directory)}});
 }
 

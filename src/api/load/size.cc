@@ -1,5 +1,4 @@
 // How many boxes: the fewest, what present demand takes, the most that would ever be used.
-#include <fmt/format.h>
 
 #include <algorithm>
 #include <cmath>
@@ -81,12 +80,6 @@ void RaiseForFailover(Sizes& sizes, std::int64_t boxes) {
   sizes.unplug.resize(std::min(sizes.unplug.size(), spare));
 }
 
-json::array Names(const std::vector<std::string>& names) {
-  json::array out;
-  for (const std::string& name : names) out.push_back(SafeText(name));
-  return out;
-}
-
 }  // namespace
 
 ApiResult GetSize(const RouteCall& call) {
@@ -129,7 +122,7 @@ ApiResult GetSize(const RouteCall& call) {
                    {"demand", sizes.demand},
                    {"maximum", sizes.maximum},
                    {"short_by", sizes.short_by},
-                   {"unplug", Names(sizes.unplug)},
+                   {"unplug", SafeTexts(sizes.unplug)},
                    {"short", ShortagesJson(view.steady.shortages)},
                    {"cpu_millicores", json::object{{"wanted", cpu}, {"there", cpu_room}}},
                    {"memory_bytes", json::object{{"wanted", memory}, {"there", memory_room}}},

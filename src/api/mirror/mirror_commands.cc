@@ -68,14 +68,6 @@ class CommandedMirror {
   const NodeView& view_;
 };
 
-std::set<NodeId> BoxesClosedToWork(const NodeView& view) {
-  std::set<NodeId> closed;
-  for (const Member& member : view.members) {
-    if (IsDrained(view, member.id) || IsBarred(member.meta->labels, Role::kWorker)) closed.insert(member.id);
-  }
-  return closed;
-}
-
 ApiResponse NotMirrored(const std::string& volume) {
   return ErrorResponse(404,
                        fmt::format("no mirrored volume '{}'; homeostat volume ls lists volumes", volume));

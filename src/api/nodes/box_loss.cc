@@ -6,7 +6,6 @@
 #include <algorithm>
 #include <map>
 #include <set>
-#include <string_view>
 
 #include "api/backup/backup_test_results.h"
 #include "api/backup/return_remarks.h"

@@ -23,11 +23,6 @@ json::object PushedJson(const PushedImage& image, WallMs at_ms) {
                       {"at_ms", at_ms}};
 }
 
-std::string TextIn(const json::object& object, const char* key) {
-  const auto* value = object.if_contains(key);
-  return value != nullptr && value->is_string() ? Text(value->get_string()) : "";
-}
-
 Result<PushedImage> ReadPushed(const std::string& name, const std::string& text) {
   json::error_code code;
   const json::value value = json::parse(text, code);
@@ -35,9 +30,9 @@ Result<PushedImage> ReadPushed(const std::string& name, const std::string& text)
   const auto* layers = body == nullptr ? nullptr : body->if_contains("layers");
   if (layers == nullptr || !layers->is_array())
     return BadInput(R"(the body must be {"digest", "architecture", "layers", "config"})");
-  const auto digest = Digest::FromHex(TextIn(*body, "digest"));
+  const auto digest = Digest::FromHex(TextMember(*body, "digest"));
   PushedImage image{
-      name, digest.value_or(Digest{}), TextIn(*body, "architecture"), {}, TextIn(*body, "config")};
+      name, digest.value_or(Digest{}), TextMember(*body, "architecture"), {}, TextMember(*body, "config")};
   if (!image.digest) return BadInput("digest must be 64 hexadecimal digits");
   if (image.config.size() > kConfigBytesMax)
     return BadInput("the image's configuration is longer than 400 KiB");

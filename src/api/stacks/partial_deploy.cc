@@ -15,10 +15,6 @@
 namespace hs {
 namespace {
 
-const std::string& NameInFile(const ServiceSpec& spec) {
-  return spec.short_name.empty() ? spec.name : spec.short_name;
-}
-
 Result<void> CheckNeedsAreDeployed(StackSpec& stack) {
   const auto lacks = [&](const std::string& name) {
     return std::ranges::find(stack.services, name, &ServiceSpec::name) == stack.services.end();

@@ -1,5 +1,4 @@
 // What a deploy would do: its documents are laid over those that are there, and the controller's rules play it through.
-#include <fmt/format.h>
 
 #include <algorithm>
 #include <utility>
@@ -14,7 +13,6 @@
 #include "api/volumes/place_users.h"
 #include "core/intent/desired.h"
 #include "core/intent/path_notes.h"
-#include "core/leadership/roles.h"
 #include "core/model/devices.h"
 #include "core/placement/foresight.h"
 
@@ -53,14 +51,6 @@ ServiceSpec AsWritten(const DesiredService& service) {
            (constraint.label == "node.id" && constraint.value == service.bond.box.Hex());
   });
   return spec;
-}
-
-std::set<NodeId> NotForWork(const NodeView& view) {
-  std::set<NodeId> nodes;
-  for (const Member& member : view.members) {
-    if (IsDrained(view, member.id) || IsBarred(member.meta->labels, Role::kWorker)) nodes.insert(member.id);
-  }
-  return nodes;
 }
 
 // What happens to the replicas of one service.
@@ -195,7 +185,7 @@ ApiResponse PlanShown(const PlanCommand& command) {
     if (const auto* slice = body == nullptr ? nullptr : std::get_if<PlanSlice>(body.get()))
       slices.emplace(node, *slice);
   }
-  const std::set<NodeId> drained = NotForWork(view);
+  const std::set<NodeId> drained = BoxesClosedToWork(view);
   Foresight foresight(view.now, view.tunables, members, drained, std::move(reports), std::move(slices));
   // What is under way already is no news of this deploy.
   const std::vector<PathRecord> paths = PathRecords(DocumentMap(view));

@@ -16,13 +16,9 @@ constexpr const char* kPreamble =
     "# As deployed, with what the images say: command, variables, user, health check.\n"
     "# x-stored names what the cluster keeps. Each (hidden) stands for the deployed password.\n";
 
-const std::string& KeyOfService(const ServiceSpec& spec) {
-  return spec.short_name.empty() ? spec.name : spec.short_name;
-}
-
-std::string KeyOfService(const StackSpec& stack, const std::string& name) {
+std::string NameInFile(const StackSpec& stack, const std::string& name) {
   const auto found = std::ranges::find(stack.services, name, &ServiceSpec::name);
-  return found == stack.services.end() ? name : KeyOfService(*found);
+  return found == stack.services.end() ? name : NameInFile(*found);
 }
 
 std::string Thousandths(std::uint32_t value) { return value == 0 ? "" : fmt::format("{}", value / 1000.0); }
@@ -61,7 +57,8 @@ void WriteProgram(const ServiceSpec& spec, json::object& out) {
     PutText(out, "image", spec.container->image);
     out["entrypoint"] = json::array{};
   }
-  out["command"] = Texts({spec.command.begin() + static_cast<std::ptrdiff_t>(job_words), spec.command.end()});
+  out["command"] =
+      JsonTexts({spec.command.begin() + static_cast<std::ptrdiff_t>(job_words), spec.command.end()});
   if (job_words > 0) out["x-job"] = JobEntry(spec.command, job_words);
   Put(out, "environment", Pairs(spec.environment));
   PutText(out, "working_dir", spec.working_dir);
@@ -80,7 +77,7 @@ void WriteHealth(const ServiceSpec& spec, json::object& out) {
   if (!ours && !health.command.empty()) {
     std::vector<std::string> test = health.command;
     test.insert(test.begin(), "CMD");
-    entry["test"] = Texts(test);
+    entry["test"] = JsonTexts(test);
   }
   Put(entry, "disable", health.kind == HealthKind::kNone);
   const Duration usual = spec.container && !ours ? Duration(30s) : HealthCheck{}.interval;
@@ -94,7 +91,7 @@ void WriteHealth(const ServiceSpec& spec, json::object& out) {
 // `hostname` is a name of the service on its networks too, unless it was filled in from a template or taken.
 bool HostnameIsKnown(const ServiceSpec& spec) {
   const std::string& name = spec.container->hostname;
-  return name == KeyOfService(spec) || name.contains("{{") ||
+  return name == NameInFile(spec) || name.contains("{{") ||
          std::ranges::all_of(
              spec.networks, [&](const NetworkUse& use) { return std::ranges::count(use.aliases, name) > 0; });
 }
@@ -105,7 +102,7 @@ void WriteContainer(const StackSpec& stack, const ServiceSpec& spec, json::objec
   if (container.digest) stored["image"] = JsonText(container.digest.Hex());
   const std::string owner = NetworkOwnerOf(spec);
   PutText(out, "network_mode",
-          owner.empty() ? spec.network_mode : Text(kNetworkOf) + KeyOfService(stack, owner));
+          owner.empty() ? spec.network_mode : Text(kNetworkOf) + NameInFile(stack, owner));
   PutText(HostnameIsKnown(spec) ? out : stored, "hostname", container.hostname);
   json::array hosts, devices, security;
   for (const auto& [name, address] : container.hosts) hosts.push_back(JsonText(name + "=" + address));
@@ -119,14 +116,14 @@ void WriteContainer(const StackSpec& stack, const ServiceSpec& spec, json::objec
   if (container.no_new_privileges) security.emplace_back("no-new-privileges");
   if (container.seccomp_off) security.emplace_back("seccomp:unconfined");
   Put(out, "extra_hosts", std::move(hosts));
-  Put(out, "dns", Texts(container.dns));
-  Put(out, "dns_search", Texts(container.dns_search));
-  Put(out, "dns_opt", Texts(container.dns_options));
+  Put(out, "dns", JsonTexts(container.dns));
+  Put(out, "dns_search", JsonTexts(container.dns_search));
+  Put(out, "dns_opt", JsonTexts(container.dns_options));
   Put(out, "devices", std::move(devices));
   Put(out, "security_opt", std::move(security));
-  Put(out, "cap_add", Texts(container.cap_add));
-  Put(out, "cap_drop", Texts(container.cap_drop));
-  Put(out, "group_add", Texts(container.groups));
+  Put(out, "cap_add", JsonTexts(container.cap_add));
+  Put(out, "cap_drop", JsonTexts(container.cap_drop));
+  Put(out, "group_add", JsonTexts(container.groups));
   Put(out, "privileged", container.privileged);
   Put(out, "read_only", container.read_only);
   Put(out, "init", container.init);
@@ -159,7 +156,7 @@ void WriteDependencies(const StackSpec& stack, const ServiceSpec& spec, json::ob
     entry["condition"] = kConditions[static_cast<std::size_t>(dependency.condition)];
     if (dependency.optional) entry["required"] = false;
     Put(entry, "restart", dependency.restart);
-    all[KeyOfService(stack, dependency.service)] = std::move(entry);
+    all[NameInFile(stack, dependency.service)] = std::move(entry);
   }
   Put(out, "depends_on", std::move(all));
 }
@@ -285,7 +282,7 @@ std::string FileText(const StackSpec& stack) {
     WriteOwnKeys(*spec, out);
     if (spec->bundle) stored["bundle"] = JsonText(spec->bundle.Hex());
     Put(out, "x-stored", std::move(stored));
-    services[KeyOfService(*spec)] = std::move(out);
+    services[NameInFile(*spec)] = std::move(out);
   }
   json::object& networks = declared.networks.all();
   if (const json::value* usual = networks.if_contains("default");

@@ -39,12 +39,12 @@ json::object RouteEntry(const ServiceSpec& spec, const HttpRoute& route) {
   const auto rule = std::ranges::find(spec.route_rules, route, &RouteRule::route);
   if (rule == spec.route_rules.end()) return out;
   const auto [ask, page] = QuestionOf(*rule);
-  Put(out, "users", Texts(rule->users));
-  Put(out, "from", Texts(rule->from));
+  Put(out, "users", JsonTexts(rule->users));
+  Put(out, "from", JsonTexts(rule->from));
   PutText(out, "strip", rule->strip);
   PutText(out, "ask", Text(ask));
   PutText(out, "ask_page", Text(page));
-  Put(out, "ask_headers", Texts(rule->ask_headers));
+  Put(out, "ask_headers", JsonTexts(rule->ask_headers));
   PutText(out, "redirect", rule->redirect);
   return out;
 }
@@ -84,7 +84,7 @@ void WriteNetworks(const ServiceSpec& spec, bool joins_default, Declared& declar
     Put(network, "enable_ipv6", use.ipv6);
     Put(options, "com.docker.network.driver.mtu", use.mtu);
     Put(network, "driver_opts", std::move(options));
-    Put(aliases, "aliases", Texts(use.aliases));
+    Put(aliases, "aliases", JsonTexts(use.aliases));
     const std::string key = declared.networks.KeyOf(use.name, std::move(network));
     aliased = aliased || !aliases.empty();
     uses[key] = std::move(aliases);
@@ -114,7 +114,7 @@ void WriteEntrances(const ServiceSpec& spec, bool joins_default, Declared& decla
   if (spec.container && spec.container->port != 0 && !spec.http) {
     const std::uint16_t port = spec.container->port;
     if (spec.ports.empty() || spec.ports.front().target != port || spec.ports.front().udp || port == 443)
-      out["expose"] = Texts({std::to_string(port)});
+      out["expose"] = JsonTexts({std::to_string(port)});
   }
   Put(out, "x-inner-ports", std::move(inner));
   WriteRoutes(spec, out);

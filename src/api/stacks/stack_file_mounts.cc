@@ -108,8 +108,8 @@ void WriteCopies(const CopyPlan& plan, Declared& declared) {
   PutSpan(out, "test", plan.test_every);
   PutText(out, "dump", plan.dump);
   if (plan.dump.empty()) {
-    Put(out, "by", Texts(plan.by));
-    Put(out, "back", Texts(plan.back));
+    Put(out, "by", JsonTexts(plan.by));
+    Put(out, "back", JsonTexts(plan.back));
   }
   const std::string key = declared.volumes.KeyOf(plan.volume);
   declared.volumes.all()[key].as_object()["x-copies"] = std::move(out);

@@ -33,7 +33,6 @@ void WriteMounts(const ServiceSpec& spec, Declared& declared, json::object& out)
 // `ports`, `expose`, `x-inner-ports`, `x-http` and `networks`. `joins_default`: a service without networks gets the default one.
 void WriteEntrances(const ServiceSpec& spec, bool joins_default, Declared& declared, json::object& out);
 
-json::array Texts(const std::vector<std::string>& texts);
 json::string Span(Duration span);            // 90s, 5m, 250ms
 json::value Bytes(std::uint64_t bytes);      // 64m, 1000
 std::string Yaml(const json::object& file);  // with each $ doubled

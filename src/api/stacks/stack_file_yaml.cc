@@ -75,12 +75,6 @@ std::string Yaml(const json::object& file) {
   return out;
 }
 
-json::array Texts(const std::vector<std::string>& texts) {
-  json::array out;
-  for (const std::string& text : texts) out.push_back(JsonText(text));
-  return out;
-}
-
 json::string Span(Duration span) {
   if (span % 1s != 0s) return JsonText(fmt::format("{}ms", span / 1ms));
   if (span == 0s || span % 1min != 0s) return JsonText(fmt::format("{}s", span / 1s));

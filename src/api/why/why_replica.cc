@@ -2,7 +2,6 @@
 #include <fmt/format.h>
 
 #include "api/why/why_parts.h"
-#include "core/model/devices.h"
 
 namespace hs {
 

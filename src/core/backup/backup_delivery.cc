@@ -1,7 +1,6 @@
 #include "core/backup/backup_delivery.h"
 
 #include <algorithm>
-#include <optional>
 
 #include "base/size_text.h"
 

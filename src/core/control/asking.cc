@@ -72,10 +72,4 @@ std::vector<NamedBox> BoxesOf(Time now, const MemberTable& members, const std::s
   return boxes;
 }
 
-std::vector<BoxRoom> RoomsOf(const std::vector<NamedBox>& boxes) {
-  std::vector<BoxRoom> rooms;
-  for (const NamedBox& box : boxes) rooms.push_back(box.room);
-  return rooms;
-}
-
 }  // namespace hs

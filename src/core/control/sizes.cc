@@ -26,12 +26,6 @@ std::int64_t Take(BoxRoom& room, const ShareRequest& request, std::int64_t wante
   return static_cast<std::int64_t>(fit);
 }
 
-std::vector<BoxRoom> Rooms(const std::vector<NamedBox>& boxes) {
-  std::vector<BoxRoom> rooms;
-  for (const NamedBox& box : boxes) rooms.push_back(box.room);
-  return rooms;
-}
-
 class Packing {
  public:
   // Largest requests first, by the greater of their shares of all the CPU and of all the memory asked for.
@@ -79,7 +73,7 @@ class Packing {
   // The same as Fits where each may run, on all boxes but those that are `gone`.
   static bool FitsInPlace(const std::vector<NamedBox>& boxes, const Order& order,
                           const std::vector<bool>& gone, Levels levels) {
-    auto rooms = Rooms(boxes);
+    auto rooms = RoomsOf(boxes);
     for (const auto& [choice, request] : order) {
       std::int64_t left = levels(*request);
       for (std::size_t i = 0; i < boxes.size() && left > 0; ++i) {
@@ -129,7 +123,7 @@ Sizes ComputeSizes(const std::vector<ShareRequest>& requests, std::vector<NamedB
   const Packing packing(requests);
   const BoxRoom middle = boxes[boxes.size() / 2].room;
   const auto of = [&](std::int64_t count) {
-    auto rooms = Rooms(boxes);
+    auto rooms = RoomsOf(boxes);
     rooms.resize(static_cast<std::size_t>(count), middle);
     return rooms;
   };
@@ -143,7 +137,7 @@ Sizes ComputeSizes(const std::vector<ShareRequest>& requests, std::vector<NamedB
 
   const Packing::Order order = packing.ByChoice(boxes);
   std::vector<bool> gone(boxes.size());
-  auto left = Rooms(boxes);
+  auto left = RoomsOf(boxes);
   const std::size_t last = boxes.size() - std::min(boxes.size(), kUnplugTriesMax);
   for (std::size_t i = boxes.size(); i-- > last && left.size() > 1;) {
     auto without = left;
@@ -159,6 +153,12 @@ Sizes ComputeSizes(const std::vector<ShareRequest>& requests, std::vector<NamedB
     sizes.unplug.push_back(boxes[i].name);
   }
   return sizes;
+}
+
+std::vector<BoxRoom> RoomsOf(const std::vector<NamedBox>& boxes) {
+  std::vector<BoxRoom> rooms;
+  for (const NamedBox& box : boxes) rooms.push_back(box.room);
+  return rooms;
 }
 
 }  // namespace hs

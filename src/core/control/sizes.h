@@ -23,6 +23,7 @@ struct NamedBox {
   bool irreplaceable = false;      // it has what no other box has, such as a volume
   std::set<std::string> barred{};  // services that may not run there
 };
+std::vector<BoxRoom> RoomsOf(const std::vector<NamedBox>& boxes);
 
 struct Sizes {
   // Boxes that hold every minimum after any one of them is lost; 0 when no number does (a replica is larger

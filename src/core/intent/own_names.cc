@@ -11,10 +11,6 @@ namespace {
 
 constexpr std::size_t kLabelMax = 63;
 
-const std::string& NameAtHome(const ServiceSpec& spec) {
-  return spec.short_name.empty() ? spec.name : spec.short_name;
-}
-
 std::string OwnName(const std::string& stack, const std::string& service,
                     const std::set<std::string>& taken) {
   for (int n = 1;; ++n) {
@@ -33,14 +29,14 @@ StackSpec WithOwnNames(const Documents& documents, StackSpec stack) {
     if (service.stack != stack.name) {
       others.insert(service.spec.name);
     } else {
-      given.emplace(NameAtHome(service.spec), service.spec.name);
+      given.emplace(NameInFile(service.spec), service.spec.name);
     }
   }
   std::set<std::string> taken = others;
   for (const ServiceSpec& spec : stack.services) taken.insert(spec.name);
   std::map<std::string, std::string> renamed;
   for (ServiceSpec& spec : stack.services) {
-    const std::string home = NameAtHome(spec);
+    const std::string home = NameInFile(spec);
     const auto before = given.find(home);
     std::string name = before == given.end() ? spec.name : before->second;
     if (others.contains(name)) name = OwnName(stack.name, home, taken);

@@ -4,6 +4,7 @@
 #include <tuple>
 
 #include "base/hash.h"
+#include "base/text.h"
 
 namespace hs {
 namespace {
@@ -23,13 +24,9 @@ std::uint64_t Draw(NodeId id, std::uint64_t salt) {
   return CombineHash(CombineHash(kName, salt), id.Prefix64());
 }
 
-std::string Count(std::size_t count, const char* thing) {
-  return std::to_string(count) + " " + thing + (count == 1 ? "" : "s");
-}
-
 std::string Needs(const RoleRow& row, std::size_t members) {
-  return Count(members, "member") + (members == 1 ? " needs " : " need ") +
-         Count(row.demand(members), ToString(row.role));
+  return Plural(members, "member") + (members == 1 ? " needs " : " need ") +
+         Plural(row.demand(members), ToString(row.role));
 }
 
 }  // namespace
@@ -321,7 +318,7 @@ std::string Leadership::WhyGiven(const Look& look, Role role, const RegionView& 
       return "its door was closed";
     case Role::kMonitor:
       if (!unfit.empty()) return unfit + " and others are fit";
-      return Count(watched, "member") + " need " + Count(row.demand(watched), "monitor") +
+      return Plural(watched, "member") + " need " + Plural(row.demand(watched), "monitor") +
              ", and there are " + std::to_string(view.monitors.size()) + " others";
     case Role::kStandby:
       if (view.controller == self_) return "it controls now";

@@ -1,5 +1,7 @@
 #include "core/model/door.h"
 
+#include <algorithm>
+
 namespace hs {
 
 const char* ToString(ServerState state) {
@@ -12,6 +14,11 @@ const char* ToString(ServerState state) {
       return "down";
   }
   return "?";
+}
+
+const DoorService* FindInDoor(const DoorTable& table, const std::string& name) {
+  const auto found = std::ranges::lower_bound(table.services, name, {}, &DoorService::name);
+  return found != table.services.end() && found->name == name ? &*found : nullptr;
 }
 
 }  // namespace hs

@@ -77,4 +77,7 @@ struct DoorSites {
   friend bool operator==(const DoorSites&, const DoorSites&) = default;
 };
 
+// Null: the table has no service of that name.
+const DoorService* FindInDoor(const DoorTable& table, const std::string& name);
+
 }  // namespace hs

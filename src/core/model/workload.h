@@ -338,6 +338,11 @@ struct ReplicaStatus {
   friend bool operator==(const ReplicaStatus&, const ReplicaStatus&) = default;
 };
 
+// As its compose file calls it.
+inline const std::string& NameInFile(const ServiceSpec& spec) {
+  return spec.short_name.empty() ? spec.name : spec.short_name;
+}
+
 inline bool HasSucceeded(const ReplicaStatus& status) {
   return status.state == ReplicaState::kDone && status.health == Health::kHealthy;
 }

@@ -19,7 +19,7 @@ constexpr Duration kTimeToJoinEmpty = 30s;
 
 // Its command names the other as host of a URL: nats://user:password@nats-1:6222.
 bool LeadsTo(const ServiceSpec& spec, const ServiceSpec& other) {
-  const std::string& name = other.short_name.empty() ? other.name : other.short_name;
+  const std::string& name = NameInFile(other);
   return std::ranges::any_of(spec.command, [&](const std::string& word) {
     for (std::size_t at = word.find("://"); at != word.npos; at = word.find("://", at + 1)) {
       if (word.substr(0, at).ends_with("http") || word.substr(0, at).ends_with("https")) continue;

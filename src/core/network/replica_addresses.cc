@@ -42,17 +42,12 @@ void VisitFarClaims(NodeId self, const DoorService& service, const std::set<Node
   }
 }
 
-const DoorService* ServiceNamed(const DoorTable& table, const std::string& name) {
-  const auto found = std::ranges::lower_bound(table.services, name, {}, &DoorService::name);
-  return found != table.services.end() && found->name == name ? &*found : nullptr;
-}
-
 using AddressOwners = std::map<std::uint32_t, AddressClaim>;
 
 void AddOwn(const DoorTable& table, const OwnReplica& replica, AddressOwners& owners, AddressMap& map) {
   const AddressClaim claim{false, 0, map.self};
   AddressClaim& owner = owners.try_emplace(replica.address, claim).first->second;
-  const DoorService* const service = ServiceNamed(table, replica.service);
+  const DoorService* const service = FindInDoor(table, replica.service);
   if (owner.Beats(claim)) {
     const bool runs =
         service != nullptr && std::ranges::any_of(service->replicas, [&](const DoorReplica& one) {

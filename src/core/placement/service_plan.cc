@@ -29,10 +29,6 @@ BoxIndex QuarantinedWriter(Time now, const Fleet& fleet, const Bond& bond, const
 
 }  // namespace
 
-std::string Plural(std::uint32_t count, const char* noun) {
-  return std::to_string(count) + " " + noun + (count == 1 ? "" : "s");
-}
-
 void ServicePlan::Stay(Piece& piece, std::string cause) {
   piece.leaving = false;
   piece.keeper = ReplicaId{};

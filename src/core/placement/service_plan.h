@@ -7,14 +7,12 @@
 
 #include <algorithm>
 
+#include "base/text.h"
 #include "core/model/places.h"
 #include "core/placement/gathering.h"
 #include "core/placement/inventory.h"
 
 namespace hs {
-
-// "2 replicas"
-std::string Plural(std::uint32_t count, const char* noun);
 
 // It ended too often, or has not been healthy for too long.
 bool HasFailed(const ReconcileInput& input, const Piece& piece);

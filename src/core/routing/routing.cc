@@ -3,9 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/hash.h"
-#include "base/overloaded.h"
-
 namespace hs {
 namespace {
 

@@ -14,11 +14,6 @@ bool HasRunningReplica(const DoorService& service) {
   });
 }
 
-const DoorService* FindInDoor(const DoorTable& table, const std::string& name) {
-  const auto found = std::ranges::lower_bound(table.services, name, {}, &DoorService::name);
-  return found != table.services.end() && found->name == name ? &*found : nullptr;
-}
-
 bool IsAway(const std::string& name, const std::vector<DesiredService>& wanted, const DoorTable& table) {
   const auto found = std::ranges::lower_bound(
       wanted, name, {}, [](const DesiredService& one) -> const std::string& { return one.spec.name; });

@@ -10,7 +10,6 @@
 #include "core/intent/keys.h"
 #include "runtime/backup/trial_program.h"
 #include "runtime/os/files.h"
-#include "runtime/process/replica_dir.h"
 
 namespace hs {
 namespace {

@@ -15,7 +15,6 @@
 #include "runtime/door/files.h"
 #include "runtime/os/files.h"
 #include "runtime/os/spawn.h"
-#include "runtime/tunnel/files/folder.h"
 
 namespace hs {
 namespace {

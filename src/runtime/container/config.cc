@@ -98,18 +98,12 @@ std::set<std::string> Capabilities(const ContainerSpec& spec, std::uint64_t avai
   return result;
 }
 
-json::array Texts(const std::vector<std::string>& words) {
-  json::array texts;
-  for (const std::string& word : words) texts.push_back(JsonText(word));
-  return texts;
-}
-
 json::object MountOf(std::string_view target, std::string_view type, std::string_view source,
                      const std::vector<std::string>& options) {
   return {{"destination", JsonText(target)},
           {"type", JsonText(type)},
           {"source", JsonText(source)},
-          {"options", Texts(options)}};
+          {"options", JsonTexts(options)}};
 }
 
 const char* PropagationAt(const ServiceSpec& spec, const std::string& target) {
@@ -185,7 +179,8 @@ json::array MountsOf(const ServiceSpec& spec, const ContainerPlace& place) {
 json::object HooksOf(const CdiEdits& given) {
   json::object hooks;
   for (const CdiHook& hook : given.hooks) {
-    json::object one{{"path", JsonText(hook.path)}, {"args", Texts(hook.args)}, {"env", Texts(hook.env)}};
+    json::object one{
+        {"path", JsonText(hook.path)}, {"args", JsonTexts(hook.args)}, {"env", JsonTexts(hook.env)}};
     if (hook.timeout_s != 0) one["timeout"] = hook.timeout_s;
     json::value& moment = hooks[hook.moment];
     if (!moment.is_array()) moment = json::array();
@@ -262,8 +257,8 @@ json::object ProcessOf(const ServiceSpec& spec, const ContainerPlace& place) {
   json::object process{
       {"terminal", place.terminal},
       {"user", std::move(user)},
-      {"args", Texts(command)},
-      {"env", Texts(EnvironmentOf(place))},
+      {"args", JsonTexts(command)},
+      {"env", JsonTexts(EnvironmentOf(place))},
       {"cwd", JsonText(spec.working_dir.empty() ? "/" : spec.working_dir)},
       {"capabilities",
        json::object{{"bounding", capabilities}, {"effective", capabilities}, {"permitted", capabilities}}},

@@ -7,7 +7,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <optional>
 #include <sstream>
 
 #include "base/text.h"

@@ -6,7 +6,6 @@
 #include <sys/socket.h>
 
 #include <cstring>
-#include <string_view>
 
 #include "runtime/network/netlink.h"
 #include "runtime/os/fd.h"

@@ -1,6 +1,5 @@
 #include "runtime/door/door_files.h"
 
-#include "runtime/door/files.h"
 #include "runtime/door/header_limit.h"
 #include "runtime/door/rules.h"
 #include "runtime/door/sticky.h"

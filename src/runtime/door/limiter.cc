@@ -9,7 +9,6 @@
 #include <string_view>
 
 #include "base/text.h"
-#include "runtime/door/commands.h"
 
 namespace hs {
 

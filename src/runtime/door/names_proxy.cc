@@ -23,7 +23,6 @@
 #include "runtime/door/starting.h"
 #include "runtime/os/files.h"
 #include "runtime/os/spawn.h"
-#include "runtime/process/proc_tree.h"
 #include "runtime/transport/sockets.h"
 
 namespace hs {

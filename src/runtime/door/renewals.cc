@@ -6,7 +6,6 @@
 #include <utility>
 
 #include "runtime/door/control.h"
-#include "runtime/door/files.h"
 #include "runtime/os/files.h"
 
 namespace hs {

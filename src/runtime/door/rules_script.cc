@@ -6,7 +6,6 @@
 
 #include "base/text.h"
 #include "core/model/route_rules.h"
-#include "runtime/door/files.h"
 #include "runtime/door/rules.h"
 #include "runtime/os/files.h"
 

@@ -18,6 +18,7 @@
 #include "runtime/http/parser/beast.h"
 #include "runtime/http/talk.h"
 #include "runtime/http/watchdog.h"
+#include "runtime/os/asio_address.h"
 #include "runtime/transport/tls.h"
 
 namespace hs {
@@ -31,15 +32,6 @@ namespace http = boost::beast::http;
 using boost::system::error_code;
 
 constexpr std::size_t kErrorBodyMax = 1 << 20;
-
-asio::ip::tcp::endpoint ToAsio(const Endpoint& endpoint) {
-  if (endpoint.ip.IsV4()) {
-    asio::ip::address_v4::bytes_type v4;
-    std::copy(endpoint.ip.bytes.begin() + 12, endpoint.ip.bytes.end(), v4.begin());
-    return {asio::ip::address_v4(v4), endpoint.port};
-  }
-  return {asio::ip::address_v6(endpoint.ip.bytes), endpoint.port};
-}
 
 // One request and its answer on an established stream.
 template <typename Stream>

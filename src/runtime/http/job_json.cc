@@ -3,15 +3,6 @@
 #include "api/json.h"
 
 namespace hs {
-namespace {
-
-json::array JsonList(const std::vector<std::string>& lines) {
-  json::array list;
-  for (const std::string& line : lines) list.push_back(SafeText(line));
-  return list;
-}
-
-}  // namespace
 
 std::string JobStateWord(const ShownJob& job) {
   if (job.state.ended == 0) return "running";
@@ -24,7 +15,7 @@ std::string JobJson(const ShownJob& job, bool details) {
   json::object out{{"job", SafeText(job.spec.id)},
                    {"state", SafeText(JobStateWord(job))},
                    {"service", SafeText(job.spec.service)},
-                   {"command", JsonList(job.spec.command)},
+                   {"command", SafeTexts(job.spec.command)},
                    {"over", SafeText(job.spec.glob)},
                    {"to", SafeText(job.spec.to)},
                    {"tasks", progress.tasks},
@@ -39,9 +30,9 @@ std::string JobJson(const ShownJob& job, bool details) {
                    {"ended_ms", job.state.ended / 1000}};
   if (progress.left >= 0s) out["left_ms"] = ToMs(progress.left);
   if (details) {
-    out["under_way"] = JsonList(job.state.running);
-    out["notes"] = JsonList(job.state.notes);
-    out["failures"] = JsonList(job.state.failures);
+    out["under_way"] = SafeTexts(job.state.running);
+    out["notes"] = SafeTexts(job.state.notes);
+    out["failures"] = SafeTexts(job.state.failures);
   }
   return json::serialize(out);
 }

@@ -9,7 +9,6 @@
 #include "runtime/network/network_impl.h"
 #include "runtime/os/files.h"
 #include "runtime/process/one_off_id.h"
-#include "runtime/process/replica_dir.h"
 
 namespace hs {
 namespace {

@@ -7,7 +7,6 @@
 #include "base/prng.h"
 #include "core/model/container.h"
 #include "core/model/members.h"
-#include "core/network/kept_addresses.h"
 #include "core/network/names.h"
 #include "runtime/network/container_routes.h"
 #include "runtime/network/names_files.h"
@@ -16,7 +15,6 @@
 #include "runtime/network/resolv_files.h"
 #include "runtime/os/files.h"
 #include "runtime/process/one_off_id.h"
-#include "runtime/process/replica_dir.h"
 
 namespace hs {
 namespace {

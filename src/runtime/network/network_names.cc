@@ -1,5 +1,4 @@
 // Names of services, on this box: their addresses, who may use them, and what the resolver reads.
-#include <fmt/format.h>
 #include <net/if.h>
 #include <sys/time.h>
 #include <unistd.h>
@@ -21,7 +20,6 @@
 #include "runtime/os/files.h"
 #include "runtime/os/unix_socket.h"
 #include "runtime/process/one_off_id.h"
-#include "runtime/process/replica_dir.h"
 
 namespace hs {
 namespace {

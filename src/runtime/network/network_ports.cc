@@ -2,7 +2,6 @@
 #include <algorithm>
 #include <iterator>
 
-#include "runtime/door/files.h"
 #include "runtime/network/ipv6.h"
 #include "runtime/network/network_impl.h"
 #include "runtime/os/files.h"

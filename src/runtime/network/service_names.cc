@@ -6,7 +6,6 @@
 
 #include "core/network/names.h"
 #include "runtime/os/files.h"
-#include "runtime/process/replica_dir.h"
 
 namespace hs {
 namespace {

@@ -1,7 +1,5 @@
 #include "runtime/process/environment.h"
 
-#include <map>
-
 namespace hs {
 namespace {
 

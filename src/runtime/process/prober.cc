@@ -17,6 +17,7 @@
 #include <memory>
 
 #include "runtime/http/parser/beast.h"
+#include "runtime/os/asio_address.h"
 #include "runtime/os/fd.h"
 #include "runtime/os/spawn.h"
 #include "runtime/process/proc_tree.h"
@@ -39,12 +40,6 @@ constexpr Duration kCheckEndWait = 1s;
 constexpr std::size_t kWordsKept = 256;
 
 const IpAddress kLocalhost = IpAddress::V4(127, 0, 0, 1);
-
-tcp::endpoint ToAsio(const Endpoint& address) {
-  if (!address.ip.IsV4()) return {asio::ip::address_v6(address.ip.bytes), address.port};
-  const auto& b = address.ip.bytes;
-  return {asio::ip::address_v4({b[12], b[13], b[14], b[15]}), address.port};
-}
 
 // Calls `expired` once after `timeout`, and after a moment's grace when the timer itself was late.
 void Arm(asio::steady_timer& timer, Duration timeout, std::function<void()> expired) {

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "runtime/http/parser/beast.h"
+#include "runtime/os/asio_address.h"
 #include "runtime/sense/prometheus.h"
 
 namespace hs {
@@ -25,12 +26,6 @@ constexpr Duration kTimeout = 800ms;
 constexpr std::size_t kBodyMax = 1024 * 1024;
 constexpr std::size_t kHeaderMax = 16 * 1024;
 const IpAddress kLocalhost = IpAddress::V4(127, 0, 0, 1);
-
-tcp::endpoint ToAsio(const Endpoint& address) {
-  if (!address.ip.IsV4()) return {asio::ip::address_v6(address.ip.bytes), address.port};
-  const auto& b = address.ip.bytes;
-  return {asio::ip::address_v4({b[12], b[13], b[14], b[15]}), address.port};
-}
 
 }  // namespace
 

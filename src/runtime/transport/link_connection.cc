@@ -22,13 +22,6 @@ constexpr std::size_t kKeepBufferBytes = 64 * 1024;
 
 }  // namespace
 
-tcp::endpoint ToAsio(const Endpoint& endpoint) {
-  const SocketAddress address = ToSocketAddress(endpoint, FamilyOf(endpoint));
-  tcp::endpoint result;
-  std::memcpy(result.data(), &address.storage, address.size);
-  return result;
-}
-
 LinkEnd LinkEndOf(const ErrorCode& failure, bool ready) {
   namespace error = boost::asio::error;
   if (failure == error::connection_refused) return LinkEnd::kRefused;

@@ -18,6 +18,7 @@
 
 #include "core/contract.h"
 #include "runtime/crypto/byte_io.h"
+#include "runtime/os/asio_address.h"
 #include "runtime/transport/tls.h"
 
 namespace hs {
@@ -130,8 +131,6 @@ class LinkConnection : public std::enable_shared_from_this<LinkConnection> {
 
 // What an error of the system says about the peer.
 LinkEnd LinkEndOf(const boost::system::error_code& failure, bool ready);
-
-boost::asio::ip::tcp::endpoint ToAsio(const Endpoint& endpoint);
 
 // Options every connection between nodes gets: no delay, and dead peers noticed by the kernel as well.
 void TuneSocket(int fd);

@@ -4,18 +4,13 @@
 #include <charconv>
 #include <cmath>
 
+#include "base/text.h"
 #include "sim/load/table_dates.h"
 
 namespace hs::sim {
 namespace {
 
 bool IsDigit(char c) { return c >= '0' && c <= '9'; }
-
-std::string Lower(std::string_view text) {
-  std::string out(text);
-  for (char& c : out) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-  return out;
-}
 
 // What a dashboard writes behind a rate, or nothing; the factor is that of K and the like.
 std::optional<double> FactorOf(std::string_view unit) {

@@ -11,7 +11,6 @@
 #include "wire/elsewhere/routers.h"
 #include "wire/names.h"
 #include "wire/units/compose_text.h"
-#include "wire/units/plain_service.h"
 
 namespace hs::elsewhere {
 namespace {

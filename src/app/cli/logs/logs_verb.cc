@@ -51,13 +51,6 @@ std::string LogLinesWanted(const LogsFlags& flags) {
   return std::to_string(count);
 }
 
-WallMs LogsSince(const std::string& text) {
-  if (text.empty()) return 0;
-  const auto since = ParseSince(text, WallNow());
-  if (!since) throw CliError("--since: " + since.error().message);
-  return *since;
-}
-
 // UTF-8 text that cannot drive a terminal. Colours and a last carriage return are left out. Other control characters but the
 // tab are spelled out.
 std::string HarmlessLogText(std::string_view text) {
@@ -192,6 +185,13 @@ void AddLogsVerb(CLI::App& app, CliContext& context) {
   logs->add_option("--grep", flags->grep, "only lines that contain this text, in the same case");
   logs->add_flag("-t,--timestamps", flags->timestamps, "show the time of each line, in UTC");
   logs->callback([&context, flags] { PrintLogs(context, *flags); });
+}
+
+WallMs LogsSince(const std::string& text) {
+  if (text.empty()) return 0;
+  const auto since = ParseSince(text, WallNow());
+  if (!since) throw CliError("--since: " + since.error().message);
+  return *since;
 }
 
 }  // namespace hs

@@ -7,4 +7,7 @@ namespace hs {
 
 void AddLogsVerb(CLI::App& app, CliContext& context);
 
+// The value of --since; 0 for none. Throws CliError.
+WallMs LogsSince(const std::string& text);
+
 }  // namespace hs

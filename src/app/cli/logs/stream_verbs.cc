@@ -6,11 +6,9 @@
 #include <vector>
 
 #include "app/cli/logs/logs_verb.h"
-#include "app/cli/times.h"
 #include "app/cli/verbs.h"
 #include "app/cli/words.h"
 #include "base/encoding.h"
-#include "runtime/os/clock.h"
 
 namespace hs {
 namespace {
@@ -34,13 +32,6 @@ class Lines {
   std::function<void(std::string_view)> take_;
   std::string rest_;
 };
-
-WallMs SinceOf(const std::string& text) {
-  if (text.empty()) return 0;
-  const auto since = ParseSince(text, WallNow());
-  if (!since) throw CliError("--since: " + since.error().message);
-  return *since;
-}
 
 struct EventFlags {
   std::string subject;
@@ -71,7 +62,7 @@ void FollowEvents(CliContext& context, const std::string& query, WallMs since) {
 }
 
 void ShowEvents(CliContext& context, const EventFlags& flags) {
-  const WallMs since = SinceOf(flags.since);
+  const WallMs since = LogsSince(flags.since);
   const std::string query = flags.subject.empty() ? "" : "&subject=" + PercentEncoded(flags.subject);
   if (flags.follow) return FollowEvents(context, query, SinceLast(context, flags.count, query, since));
   const std::string body =

@@ -12,12 +12,10 @@
 #include <cstring>
 #include <string>
 #include <thread>
-#include <vector>
 
 #include "app/cli/words.h"
 #include "runtime/os/fd.h"
 #include "runtime/os/files.h"
-#include "runtime/process/replica_dir.h"
 
 namespace hs {
 namespace {

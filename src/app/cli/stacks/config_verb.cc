@@ -4,6 +4,7 @@
 #include <CLI/CLI.hpp>
 
 #include "api/access/hidden.h"
+#include "api/json.h"
 #include "api/stacks/stack_json.h"
 #include "app/cli/stacks/compose_file.h"
 #include "app/cli/stacks/stack_verbs.h"
@@ -12,12 +13,6 @@
 
 namespace hs {
 namespace {
-
-json::array TextsJson(const std::vector<std::string>& texts) {
-  json::array out;
-  for (const std::string& text : texts) out.push_back(JsonText(text));
-  return out;
-}
 
 json::array PairsJson(const std::vector<std::pair<std::string, std::string>>& pairs, bool secrets) {
   json::array out;
@@ -28,8 +23,8 @@ json::array PairsJson(const std::vector<std::pair<std::string, std::string>>& pa
 
 json::object ImageJson(const ImageSource& image, bool secrets) {
   json::object out{{"reference", JsonText(image.reference)}};
-  if (image.entrypoint) out["entrypoint"] = TextsJson(*image.entrypoint);
-  if (image.command) out["command"] = TextsJson(*image.command);
+  if (image.entrypoint) out["entrypoint"] = JsonTexts(*image.entrypoint);
+  if (image.command) out["command"] = JsonTexts(*image.command);
   if (!image.platform.empty()) out["platform"] = JsonText(image.platform);
   if (image.pull_always) out["pull_always"] = true;
   if (image.build) {
@@ -77,8 +72,8 @@ json::object ProjectJson(const ComposeFile& file, bool secrets) {
   }
   out["seeds"] = std::move(seeds);
   out["secrets"] = std::move(secret_files);
-  out["warnings"] = TextsJson(file.warnings);
-  out["missing"] = TextsJson(file.missing);
+  out["warnings"] = JsonTexts(file.warnings);
+  out["missing"] = JsonTexts(file.missing);
   return out;
 }
 

@@ -16,10 +16,6 @@
 namespace hs {
 namespace {
 
-const std::string& AsInFile(const ServiceSpec& spec) {
-  return spec.short_name.empty() ? spec.name : spec.short_name;
-}
-
 void DropSourcesOfOthers(ComposeFile& compose) {
   std::set<std::string> services, secrets;
   for (const ServiceSpec& spec : compose.stack.services) {
@@ -58,8 +54,8 @@ void KeepOnly(const std::vector<std::string>& names, const StackSpec& present, C
   std::vector<std::string> all;
   std::map<std::string, std::string> in_file;  // ServiceSpec::name, by that in the cluster
   for (const ServiceSpec& spec : services) {
-    all.push_back(AsInFile(spec));
-    const auto deployed = std::ranges::find(present.services, AsInFile(spec), AsInFile);
+    all.push_back(NameInFile(spec));
+    const auto deployed = std::ranges::find(present.services, NameInFile(spec), NameInFile);
     if (deployed != present.services.end()) in_file[deployed->name] = spec.name;
   }
   for (const std::string& name : names) {
@@ -68,7 +64,7 @@ void KeepOnly(const std::vector<std::string>& names, const StackSpec& present, C
                                compose.stack.name, fmt::join(all, ", ")));
   }
   const auto is_named = [&](const ServiceSpec& spec) {
-    return std::ranges::count(names, AsInFile(spec)) > 0;
+    return std::ranges::count(names, NameInFile(spec)) > 0;
   };
   std::erase_if(services, [&](const ServiceSpec& spec) { return !is_named(spec); });
   DropSourcesOfOthers(compose);

@@ -1,6 +1,5 @@
 #include "base/text.h"
 #include "runtime/bundle/archive/archive.h"
-#include "runtime/bundle/archive/tar_format.h"
 
 namespace hs::bundle {
 namespace {

@@ -12,7 +12,6 @@
 #include "base/hash.h"
 #include "base/text.h"
 #include "runtime/bundle/archive/acl_text.h"
-#include "runtime/bundle/archive/tar_format.h"
 #include "wire/names.h"
 
 namespace hs::bundle {
