@@ -17,7 +17,7 @@
 #include "api/data/objects_at_stake.h"
 #include "api/mirror/mirror_views.h"
 #include "api/stacks/outage.h"
-#include "core/intent/bonds.h"
+#include "core/intent/affinity_groups.h"
 #include "core/intent/closed_ports.h"
 #include "core/intent/keys.h"
 #include "core/model/places.h"
@@ -232,8 +232,8 @@ namespace {
 std::vector<NodesSaying> HeldByVolumes(const NodeView& view) {
   std::vector<NodesSaying> held;
   for (const DesiredService& service : view.services) {
-    const NodeId box = service.bond.box;
-    const std::string& volume = service.bond.volume;
+    const NodeId box = service.group.box;
+    const std::string& volume = service.group.volume;
     const NodeReport* report = box ? ReportOf(view, box) : nullptr;
     if (report == nullptr || !IsDrained(view, box)) continue;
     if (std::ranges::find(report->replicas, service.spec.name, &ReplicaStatus::service) ==

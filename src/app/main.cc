@@ -7,7 +7,7 @@
 #include "app/install/verbs.h"
 #include "app/own_verbs.h"
 #include "runtime/address/renewer.h"
-#include "runtime/backup/trial_program.h"
+#include "runtime/backup/backup_test_program.h"
 #include "runtime/crypto/openssl_setup.h"
 
 namespace {
@@ -25,7 +25,7 @@ void HoldStandardFiles() {
 int main(int argc, char** argv) {
   HoldStandardFiles();
   hs::IgnoreOpensslConfiguration();
-  if (argc == 2 && argv[1] == hs::kTrialFlag) return hs::RunTrialProgram();
+  if (argc == 2 && argv[1] == hs::kBackupTestFlag) return hs::RunBackupTestProgram();
   if (argc == 3 && argv[1] == hs::kRenewerFlag) return hs::RunAddressRenewer(argv[2]);
   const auto own = [](CLI::App& app, int& exit_code) {
     hs::AddUpVerb(app, exit_code);

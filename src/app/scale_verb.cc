@@ -7,7 +7,7 @@
 #include <string>
 #include <thread>
 
-#include "app/crew/crew.h"
+#include "app/batch_pool/batch_pool.h"
 #include "app/own_verbs.h"
 #include "sim/membership/scale.h"
 
@@ -42,10 +42,10 @@ int RunScaleTable(const std::vector<std::size_t>& sizes, std::uint64_t seed, boo
     options.nodes = nodes;
     options.seed = seed;
     options.cpu_seconds = CpuSeconds;
-    Crew crew(nodes < kNodesForThreads ? 1
-                                       : std::clamp(std::thread::hardware_concurrency(), 1u, kThreadsMax));
-    options.parts = crew.size();
-    options.together = [&crew](const Crew::Work& work) { crew.Do(work); };
+    BatchPool batch_pool(
+        nodes < kNodesForThreads ? 1 : std::clamp(std::thread::hardware_concurrency(), 1u, kThreadsMax));
+    options.parts = batch_pool.size();
+    options.together = [&batch_pool](const BatchPool::Work& work) { batch_pool.Do(work); };
     const double began = CpuSeconds();
     if (verbose) {
       options.say = [began](const std::string& words) {

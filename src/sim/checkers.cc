@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <variant>
 
-#include "core/intent/bonds.h"
+#include "core/intent/affinity_groups.h"
 #include "core/intent/mirror_notes.h"
 #include "core/model/places.h"
 #include "core/model/shutdown_label.h"
@@ -77,7 +77,7 @@ void SafetyChecker::CheckFollowing(Time now, const Host& host) {
   before = {following.plan, following.controller};
 }
 
-// A replica that answers is asked to stop only by an explicit order, whose keeper is healthy, or with enough
+// A replica that answers is asked to stop only by an explicit order, whose survivor is healthy, or with enough
 // left.
 void SafetyChecker::CheckStop(Time now, const Host& host, ReplicaId id) {
   const auto process = host.processes.find(id);
@@ -100,14 +100,14 @@ void SafetyChecker::CheckStop(Time now, const Host& host, ReplicaId id) {
   const std::string name = ReplicaName(process->second.spec.name, id);
   const PlanSlice* slice = host.node->Slice();
   const Assignment* order = slice == nullptr ? nullptr : Find(*slice, id);
-  if (order == nullptr || !order->stop_keeper) {
+  if (order == nullptr || !order->stop_survivor) {
     Report(now, host, "stops " + name + ", which answers, without an order");
     return;
   }
-  if (order->stop_keeper != id) {
-    for (auto keeper = sightings_.lower_bound({order->stop_keeper, 0});
-         keeper != sightings_.end() && keeper->first.first == order->stop_keeper; ++keeper) {
-      if (now - keeper->second.healthy_at <= kKnowledgeAge) return;
+  if (order->stop_survivor != id) {
+    for (auto survivor = sightings_.lower_bound({order->stop_survivor, 0});
+         survivor != sightings_.end() && survivor->first.first == order->stop_survivor; ++survivor) {
+      if (now - survivor->second.healthy_at <= kKnowledgeAge) return;
     }
     Report(now, host,
            "stops " + name + " though its keeper has not been healthy for " +

@@ -96,7 +96,7 @@ static void Pack(const Assignment& in, pb::Assignment& out) {
   out.set_replica(in.replica.value);
   out.set_service(in.service);
   out.set_spec(in.spec.value);
-  out.set_stop_keeper(in.stop_keeper.value);
+  out.set_stop_survivor(in.stop_survivor.value);
   out.set_cause(CleanText(in.cause, kWordsMax));
   out.set_replaces(in.replaces.value);
 }
@@ -106,7 +106,7 @@ static void Unpack(const pb::Assignment& in, Assignment& out, Check& check) {
   out.replica = ReplicaId{in.replica()};
   check.TakeServiceName(in.service(), out.service, "service");
   out.spec = SpecHash{in.spec()};
-  out.stop_keeper = ReplicaId{in.stop_keeper()};
+  out.stop_survivor = ReplicaId{in.stop_survivor()};
   check.TakeText(in.cause(), kWordsMax, out.cause, "cause");
   out.replaces = ReplicaId{in.replaces()};
 }
@@ -160,7 +160,7 @@ static void Pack(const ServiceInRegion& in, pb::ServiceInRegion& out) {
   out.set_healthy(in.healthy);
   out.set_starting(in.starting);
   out.set_draining(in.draining);
-  out.set_keeper(in.keeper.value);
+  out.set_survivor(in.survivor.value);
   for (const ServiceAtNode& at : in.nodes) {
     auto& packed = *out.add_nodes();
     packed.set_node(BytesOf(at.node));
@@ -193,7 +193,7 @@ static void Unpack(const pb::ServiceInRegion& in, ServiceInRegion& out, Check& c
   check.TakeNumber(in.healthy(), kReplicasWantedMax, out.healthy, "healthy");
   check.TakeNumber(in.starting(), kReplicasWantedMax, out.starting, "starting");
   check.TakeNumber(in.draining(), kReplicasWantedMax, out.draining, "draining");
-  out.keeper = ReplicaId{in.keeper()};
+  out.survivor = ReplicaId{in.survivor()};
   UnpackList(in.nodes(), out.nodes, kMembersMax, "nodes", check);
   NeedAscending(out.nodes, "nodes", check, [](const ServiceAtNode& at) { return at.node; });
 }
@@ -346,7 +346,7 @@ static void PackEngine(const EngineStatus& in, pb::EngineStatus& out) {
   out.set_generation(in.generation);
   out.set_state(static_cast<std::uint32_t>(in.state));
   out.set_why(CleanText(in.why, kWordsMax));
-  out.set_seat(in.seat);
+  out.set_member(in.member);
   out.set_knows(in.knows);
   PackReasonOf({in.why_code}, released::ReasonOfEngine(in.why), out);
 }
@@ -363,7 +363,7 @@ static void UnpackEngines(const pb::NodeReport& in, std::vector<EngineStatus>& o
     out.push_back({.engine = static_cast<Engine>(engine.engine()),
                    .generation = engine.generation(),
                    .state = static_cast<EngineState>(engine.state()),
-                   .seat = engine.seat(),
+                   .member = engine.member(),
                    .knows = engine.knows()});
     check.TakeText(engine.why(), kWordsMax, out.back().why, "why");
     out.back().why_code = UnpackReasonOf(engine, released::ReasonOfEngine(out.back().why), check).code;

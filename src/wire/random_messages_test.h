@@ -264,7 +264,7 @@ class RandomMessages {
     for (auto& [name, level] : levels) report.levels.push_back(level);
     std::map<std::string, ServiceInRegion> services;
     for (std::size_t i = Count(3); i > 0; --i) {
-      ServiceInRegion service{.service = Name(), .keeper = ReplicaId{prng_.Next()}};
+      ServiceInRegion service{.service = Name(), .survivor = ReplicaId{prng_.Next()}};
       service.healthy = static_cast<std::uint32_t>(prng_.Below(1000));
       service.starting = static_cast<std::uint32_t>(prng_.Below(1000));
       service.draining = static_cast<std::uint32_t>(prng_.Below(1000));

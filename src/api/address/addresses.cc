@@ -79,31 +79,31 @@ std::string SomeBoxes(std::vector<std::string> names) {
   return fmt::format("{}{}", fmt::join(names, ", "), more == 0 ? "" : fmt::format(" and {} more", more));
 }
 
-void ExplainHeld(const NodeView& view, AddressStatus& standing) {
-  const FloatingAddress& address = standing.address;
+void ExplainHeld(const NodeView& view, AddressStatus& health) {
+  const FloatingAddress& address = health.address;
   std::vector<std::string> names;
-  for (const Member* holder : standing.holders) names.push_back(holder->meta->name);
-  standing.says = "held by " + SomeBoxes(names);
+  for (const Member* holder : health.holders) names.push_back(holder->meta->name);
+  health.says = "held by " + SomeBoxes(names);
   if (names.size() > 1) {
-    standing.state = "contested";
-    standing.says += "; all but one are about to give it up";
+    health.state = "contested";
+    health.says += "; all but one are about to give it up";
     return;
   }
-  const Member& holder = *standing.holders.front();
+  const Member& holder = *health.holders.front();
   const AddressClaim claim = *ClaimOf(holder.meta->labels, address.ip);
   const std::string troubles = AddressTroublesOf(view, holder, address.ip);
-  standing.state = claim.version != address.version ? "pending" : claim.untold ? "telling" : "held";
-  if (claim.version != address.version) standing.says += ", which has not received the latest change";
-  if (claim.state == ClaimState::kGiving) standing.says += " until another box can take it";
-  if (claim.untold && troubles.empty()) standing.says += "; its command has not succeeded yet";
-  if (ReportsOfAddress(view, holder, address.ip, ReasonCode::kAddressShared)) standing.state = "in-use";
+  health.state = claim.version != address.version ? "pending" : claim.untold ? "telling" : "held";
+  if (claim.version != address.version) health.says += ", which has not received the latest change";
+  if (claim.state == ClaimState::kGiving) health.says += " until another box can take it";
+  if (claim.untold && troubles.empty()) health.says += "; its command has not succeeded yet";
+  if (ReportsOfAddress(view, holder, address.ip, ReasonCode::kAddressShared)) health.state = "in-use";
   if (ReportsOfAddress(view, holder, address.ip, ReasonCode::kAddressCommandFails))
-    standing.code = ReasonCode::kAddressCommandFails;
-  standing.says += troubles;
+    health.code = ReasonCode::kAddressCommandFails;
+  health.says += troubles;
 }
 
-void ExplainUnheld(const NodeView& view, AddressStatus& standing) {
-  const FloatingAddress& address = standing.address;
+void ExplainUnheld(const NodeView& view, AddressStatus& health) {
+  const FloatingAddress& address = health.address;
   std::map<std::string, std::vector<std::string>> boxes_by_reason;
   const Member* in_use = nullptr;
   const Member* absent = nullptr;
@@ -128,36 +128,35 @@ void ExplainUnheld(const NodeView& view, AddressStatus& standing) {
       soon = soon || claim->state == ClaimState::kReady || claim->state == ClaimState::kStarting;
       if (claim->state == ClaimState::kInUse) in_use = &member;
       const std::string advice = AdviceForClaim(claim->state, address);
-      if (!advice.empty() && std::ranges::count(standing.advice, advice) == 0)
-        standing.advice.push_back(advice);
+      if (!advice.empty() && std::ranges::count(health.advice, advice) == 0) health.advice.push_back(advice);
     }
     boxes_by_reason[reason].push_back(member.meta->name);
   }
   if (in_use != nullptr) {
     const std::string troubles = AddressTroublesOf(view, *in_use, address.ip);
     // The machine may be a holder whose agent is away.
-    standing.state = absent != nullptr ? "unattended" : troubles.empty() ? "pending" : "in-use";
-    standing.says = fmt::format("no box holds it: {} finds that another machine answers for it{}",
-                                in_use->meta->name, troubles);
+    health.state = absent != nullptr ? "unattended" : troubles.empty() ? "pending" : "in-use";
+    health.says = fmt::format("no box holds it: {} finds that another machine answers for it{}",
+                              in_use->meta->name, troubles);
   } else {
-    standing.state = absent != nullptr ? "unattended" : soon ? "pending" : "unheld";
-    standing.says = "no box holds it";
+    health.state = absent != nullptr ? "unattended" : soon ? "pending" : "unheld";
+    health.says = "no box holds it";
     for (const auto& [reason, boxes] : boxes_by_reason)
-      standing.says += "; " + SomeBoxes(boxes) + ": " + reason;
+      health.says += "; " + SomeBoxes(boxes) + ": " + reason;
   }
   if (absent == nullptr) return;
-  standing.says = fmt::format("{} held it, and is {}; {}", absent->meta->name, ToString(absent->state),
-                              soon ? "another box takes it when that door stops answering" : standing.says);
+  health.says = fmt::format("{} held it, and is {}; {}", absent->meta->name, ToString(absent->state),
+                            soon ? "another box takes it when that door stops answering" : health.says);
 }
 
-AddressStatus StandingOfAddress(const NodeView& view, const FloatingAddress& address) {
-  AddressStatus standing{address, ""};
+AddressStatus StatusOfAddress(const NodeView& view, const FloatingAddress& address) {
+  AddressStatus health{address, ""};
   for (const Member& member : view.members) {
     const auto claim = ClaimOf(member.meta->labels, address.ip);
-    if (IsPresent(member.state) && claim && claim->Holds()) standing.holders.push_back(&member);
+    if (IsPresent(member.state) && claim && claim->Holds()) health.holders.push_back(&member);
   }
-  standing.holders.empty() ? ExplainUnheld(view, standing) : ExplainHeld(view, standing);
-  return standing;
+  health.holders.empty() ? ExplainUnheld(view, health) : ExplainHeld(view, health);
+  return health;
 }
 
 Result<void> CheckNewAddress(const NodeView& view, const FloatingAddress& address) {
@@ -184,22 +183,22 @@ Result<void> CheckNewAddress(const NodeView& view, const FloatingAddress& addres
 }  // namespace
 
 std::vector<AddressStatus> AddressStatuses(const NodeView& view) {
-  std::vector<AddressStatus> standings;
+  std::vector<AddressStatus> healths;
   for (const FloatingAddress& address : FloatingAddressesOf(view)) {
-    standings.push_back(StandingOfAddress(view, address));
-    if (standings.size() <= kFloatingAddressesMax) continue;
-    standings.back().state = "unheld";  // both sides of a cut have added some
-    standings.back().says =
+    healths.push_back(StatusOfAddress(view, address));
+    if (healths.size() <= kFloatingAddressesMax) continue;
+    healths.back().state = "unheld";  // both sides of a cut have added some
+    healths.back().says =
         fmt::format("no box holds it: a cluster has at most {} addresses", kFloatingAddressesMax);
   }
-  return standings;
+  return healths;
 }
 
 std::vector<NodesSaying> AddressTroubles(const NodeView& view) {
   std::vector<NodesSaying> troubles;
-  for (const AddressStatus& standing : AddressStatuses(view)) {
-    if (standing.state == "unheld" || standing.state == "unattended")
-      troubles.push_back({standing.says, {"address " + standing.address.ip.ToString()}});
+  for (const AddressStatus& health : AddressStatuses(view)) {
+    if (health.state == "unheld" || health.state == "unattended")
+      troubles.push_back({health.says, {"address " + health.address.ip.ToString()}});
   }
   return troubles;
 }
@@ -207,48 +206,48 @@ std::vector<NodesSaying> AddressTroubles(const NodeView& view) {
 std::optional<Why> WhyAddress(const NodeView& view, std::string_view subject) {
   const auto address = FindFloatingAddress(view, subject);
   if (!address) return std::nullopt;
-  const auto standings = AddressStatuses(view);
-  const AddressStatus& standing =
-      *std::ranges::find(standings, address->ip, [](const AddressStatus& each) { return each.address.ip; });
+  const auto healths = AddressStatuses(view);
+  const AddressStatus& health =
+      *std::ranges::find(healths, address->ip, [](const AddressStatus& each) { return each.address.ip; });
   const std::string ip = address->ip.ToString();
-  Why why{address->ToString(), address->ToString() + ": " + standing.says, standing.advice, {}};
+  Why why{address->ToString(), address->ToString() + ": " + health.says, health.advice, {}};
   const Event* taken = NewestEvent(view, {ip}, "address.taken");
-  if (standing.IsWell() && taken != nullptr && taken->node == standing.holders.front()->id)
+  if (health.IsWell() && taken != nullptr && taken->node == health.holders.front()->id)
     why.cause += fmt::format("; taken at {} by {}", WhenText(taken->at_ms), taken->cause);
   AddEvents(view, {ip}, why);
   return why;
 }
 
 void AddressMetrics(const NodeView& view, Exposition& out) {
-  const std::vector<AddressStatus> standings = AddressStatuses(view);
-  if (standings.empty()) return;
+  const std::vector<AddressStatus> healths = AddressStatuses(view);
+  if (healths.empty()) return;
   out.Gauge("homeostat_address_state", "1 for the state of a floating address, 0 for the others.");
-  for (const AddressStatus& standing : standings) {
-    const std::string ip = standing.address.ip.ToString();
+  for (const AddressStatus& health : healths) {
+    const std::string ip = health.address.ip.ToString();
     for (const char* state : {"held", "telling", "contested", "unattended", "in-use", "pending", "unheld"})
-      out.Sample({{"address", ip}, {"state", state}}, standing.state == state ? 1 : 0);
+      out.Sample({{"address", ip}, {"state", state}}, health.state == state ? 1 : 0);
   }
   out.Gauge("homeostat_address_held_here", "1 on the node that holds a floating address.");
-  for (const AddressStatus& standing : standings) {
-    const bool here = std::ranges::count(standing.holders, view.self, &Member::id) > 0;
-    out.Sample({{"address", standing.address.ip.ToString()}}, here ? 1 : 0);
+  for (const AddressStatus& health : healths) {
+    const bool here = std::ranges::count(health.holders, view.self, &Member::id) > 0;
+    out.Sample({{"address", health.address.ip.ToString()}}, here ? 1 : 0);
   }
 }
 
 ApiResult GetAddresses(const RouteCall& call) {
   json::array rows;
-  for (const AddressStatus& standing : AddressStatuses(call.view)) {
+  for (const AddressStatus& health : AddressStatuses(call.view)) {
     json::array advice;
-    for (const std::string& line : standing.advice) advice.push_back(SafeText(line));
-    const bool one = standing.holders.size() == 1;
+    for (const std::string& line : health.advice) advice.push_back(SafeText(line));
+    const bool one = health.holders.size() == 1;
     rows.push_back(json::object{
-        {"address", JsonText(standing.address.ToString())},
-        {"state", JsonText(standing.state)},
-        {"holder", one ? json::value(SafeText(standing.holders.front()->meta->name)) : json::value(nullptr)},
-        {"by", standing.address.has_command},
-        {"says", SafeText(standing.says)},
+        {"address", JsonText(health.address.ToString())},
+        {"state", JsonText(health.state)},
+        {"holder", one ? json::value(SafeText(health.holders.front()->meta->name)) : json::value(nullptr)},
+        {"by", health.address.has_command},
+        {"says", SafeText(health.says)},
         {"advice", std::move(advice)}});
-    AddCode(rows.back().as_object(), standing.code);
+    AddCode(rows.back().as_object(), health.code);
   }
   return ApiResponse{200, json::serialize(rows), "application/json"};
 }
@@ -291,7 +290,7 @@ ApiResult DeleteAddress(const RouteCall& call) {
   if (const std::string key = SecretKey(AddressCommandName(address->ip)); HasLive(call.view, key))
     command.documents.emplace_back(key, std::monostate{});
   command.note = address->ToString() + " is removed";
-  if (StandingOfAddress(call.view, *address).state == "unattended")
+  if (StatusOfAddress(call.view, *address).state == "unattended")
     command.note += "; its last holder may keep it until the agent there is back";
   return command;
 }

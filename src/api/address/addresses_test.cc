@@ -28,9 +28,9 @@ class Addresses : public testing::Test {
     AppendClaim(label, address_.ip, {state, 1, untold, address_.version});
     view_.members[member].meta.Edit().labels[kAddressLabel] = label;
   }
-  std::string Standing() const {
-    const AddressStatus standing = AddressStatuses(view_).at(0);
-    return std::string(standing.state) + ": " + standing.says;
+  std::string State() const {
+    const AddressStatus health = AddressStatuses(view_).at(0);
+    return std::string(health.state) + ": " + health.says;
   }
 
   NodeView view_ = TestView();
@@ -39,14 +39,14 @@ class Addresses : public testing::Test {
 
 TEST_F(Addresses, HeldIsSaidOnlyOfAPresentHolderWhoseCommandHasSucceeded) {
   view_.members[2].meta.Edit().version = "0.2.0";
-  EXPECT_EQ(Standing(),
+  EXPECT_EQ(State(),
             "unheld: no box holds it; n1, n2: it has no working interface on that network; n3: version 0.2.0 "
             "holds no "
             "addresses");
   EXPECT_THAT(CauseOf(view_, "cluster"), testing::HasSubstr("address 192.0.2.10: no box holds it"));
   EXPECT_EQ(std::ranges::count(FindAlerts(view_, {}), "address/192.0.2.10", &Alert::key), 1);
   Say(1, ClaimState::kHolding, true);
-  EXPECT_EQ(Standing(), "telling: held by n2; its command has not succeeded yet");
+  EXPECT_EQ(State(), "telling: held by n2; its command has not succeeded yet");
   Say(1, ClaimState::kHolding);
   EXPECT_EQ(CauseOf(view_, "192.0.2.10"), "192.0.2.10/24: held by n2");
   view_.self = TestNode(2);
@@ -54,7 +54,7 @@ TEST_F(Addresses, HeldIsSaidOnlyOfAPresentHolderWhoseCommandHasSucceeded) {
               testing::HasSubstr("homeostat_address_held_here{address=\"192.0.2.10\"} 1\n"));
   view_.members[1].state = MemberState::kAgentDown;
   EXPECT_THAT(MetricsText(view_), testing::HasSubstr("{address=\"192.0.2.10\",state=\"held\"} 0\n"));
-  EXPECT_THAT(Standing(), testing::StartsWith("unattended: n2 held it, and is agent-down"));
+  EXPECT_THAT(State(), testing::StartsWith("unattended: n2 held it, and is agent-down"));
 }
 
 TEST_F(Addresses, OnlyAnAdminChangesThemAndBadInputWritesNothing) {

@@ -123,15 +123,15 @@ void AddCopies(const NodeView& view, const std::vector<ToldAlert>& told, std::ve
   }
 }
 
-void AddTrials(const NodeView& view, std::vector<Alert>& alerts) {
-  for (const FailedTrial& trial : FailedTrials(view)) {
-    alerts.push_back(
-        {.key = "backup-test/" + trial.volume,
-         .title = fmt::format("{}: a backup failed its test", trial.service),
-         .cause = DescribeTrial(trial.volume, trial.result),
-         .advice = "homeostat backup test " + trial.volume + "  repeats it, and shows the service's logs",
-         .since_ms = trial.result.at_ms,
-         .patience = 0s});
+void AddBackupTests(const NodeView& view, std::vector<Alert>& alerts) {
+  for (const FailedBackupTest& backup_test : FailedBackupTests(view)) {
+    alerts.push_back({.key = "backup-test/" + backup_test.volume,
+                      .title = fmt::format("{}: a backup failed its test", backup_test.service),
+                      .cause = DescribeBackupTest(backup_test.volume, backup_test.result),
+                      .advice = "homeostat backup test " + backup_test.volume +
+                                "  repeats it, and shows the service's logs",
+                      .since_ms = backup_test.result.at_ms,
+                      .patience = 0s});
   }
 }
 
@@ -234,14 +234,14 @@ void AddObjects(const NodeView& view, std::vector<Alert>& alerts) {
 }
 
 void AddAddresses(const NodeView& view, std::vector<Alert>& alerts) {
-  for (const AddressStatus& standing : AddressStatuses(view)) {
-    if (standing.IsWell()) continue;
-    const std::string ip = standing.address.ip.ToString();
+  for (const AddressStatus& health : AddressStatuses(view)) {
+    if (health.IsWell()) continue;
+    const std::string ip = health.address.ip.ToString();
     const auto last = EventsAbout(view, {ip}, 1);
     alerts.push_back({.key = "address/" + ip,
                       .title = fmt::format("the address {} may not reach a door", ip),
-                      .cause = standing.says,
-                      .advice = standing.advice.empty() ? "" : standing.advice.front(),
+                      .cause = health.says,
+                      .advice = health.advice.empty() ? "" : health.advice.front(),
                       .since_ms = last.empty() ? view.wall_ms : last.front()->at_ms});
   }
 }
@@ -253,7 +253,7 @@ std::vector<Alert> FindAlerts(const NodeView& view, const std::vector<ToldAlert>
   AddServices(view, alerts);
   AddRuns(view, told, alerts);
   AddCopies(view, told, alerts);
-  AddTrials(view, alerts);
+  AddBackupTests(view, alerts);
   AddMirrorAlerts(view, alerts);
   AddEngineAlerts(view, alerts);
   AddBoxes(view, told, alerts);

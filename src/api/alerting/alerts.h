@@ -1,10 +1,10 @@
 // What of the cluster only a person can put right, for `notify`. What heals by itself is not here, or has a patience that
-// lets it (core/alerting/alert_book.h). Pure.
+// lets it (core/alerting/alert_tracker.h). Pure.
 #pragma once
 
 #include <vector>
 
-#include "core/alerting/alert_book.h"
+#include "core/alerting/alert_tracker.h"
 #include "core/node/view.h"
 
 namespace hs {

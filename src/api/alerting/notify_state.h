@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "base/result.h"
-#include "core/alerting/alert_book.h"
+#include "core/alerting/alert_tracker.h"
 #include "core/model/notes.h"
 #include "core/node/view.h"
 

@@ -11,7 +11,7 @@
 #include "api/json.h"
 #include "core/backup/backup_request.h"
 #include "core/backup/backups.h"
-#include "core/intent/bonds.h"
+#include "core/intent/affinity_groups.h"
 #include "core/intent/keys.h"
 #include "core/model/format.h"
 

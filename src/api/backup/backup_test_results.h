@@ -5,22 +5,22 @@
 #include <string>
 #include <vector>
 
-#include "core/backup/trial.h"
+#include "core/backup/backup_tests.h"
 #include "core/node/view.h"
 
 namespace hs {
 
-std::optional<TrialResult> LastTrial(const NodeView& view, const std::string& volume);
+std::optional<BackupTestResult> LastBackupTest(const NodeView& view, const std::string& volume);
 
-struct FailedTrial {
+struct FailedBackupTest {
   std::string service;
   std::string volume;
-  TrialResult result;
+  BackupTestResult result;
 };
 // Of volumes that are tested on a schedule.
-std::vector<FailedTrial> FailedTrials(const NodeView& view);
+std::vector<FailedBackupTest> FailedBackupTests(const NodeView& view);
 
 // {volume, result, copy, cause, at_ms, text}
-std::string TrialJson(const std::string& volume, const TrialResult& result);
+std::string BackupTestJson(const std::string& volume, const BackupTestResult& result);
 
 }  // namespace hs

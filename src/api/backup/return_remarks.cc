@@ -24,7 +24,7 @@ std::string NeedWords(const Constraint& need) {
 }
 
 // "/data in db"
-std::string WhereMounted(const BondedServices& services, const std::string& volume) {
+std::string WhereMounted(const GroupedServices& services, const std::string& volume) {
   for (const DesiredService* service : services) {
     for (const Mount& mount : service->spec.mounts) {
       if (mount.kind == MountKind::kVolume && mount.source == volume)
@@ -34,7 +34,7 @@ std::string WhereMounted(const BondedServices& services, const std::string& volu
   return {};
 }
 
-void AddReturnRemarks(const NodeView& view, const Documents& documents, const BondedServices& services,
+void AddReturnRemarks(const NodeView& view, const Documents& documents, const GroupedServices& services,
                       std::vector<std::string>& remarks) {
   std::vector<std::string> names;
   for (const DesiredService* service : services) names.push_back(service->spec.name);
@@ -68,8 +68,8 @@ void AddReturnRemarks(const NodeView& view, const Documents& documents, const Bo
 
 }  // namespace
 
-std::string WhyNoOtherBox(const NodeView& view, const BondedServices& services) {
-  const NodeId home = services.front()->bond.box;
+std::string WhyNoOtherBox(const NodeView& view, const GroupedServices& services) {
+  const NodeId home = services.front()->group.box;
   std::vector<const Member*> boxes;
   for (const Member& member : view.members) {
     if (IsPresent(member.state)) boxes.push_back(&member);
@@ -108,12 +108,12 @@ std::vector<std::string> ReturnRemarks(const NodeView& view, const Writes& write
   const Documents documents = DocumentsAfter(view, writes);
   const std::vector<DesiredService> after = DesiredServices(documents);
   std::vector<std::string> remarks;
-  std::set<std::string> bonds;
+  std::set<std::string> groups;
   for (const DesiredService& service : after) {
-    if (service.stack != stack || service.bond.name.empty() || !bonds.insert(service.bond.name).second)
+    if (service.stack != stack || service.group.name.empty() || !groups.insert(service.group.name).second)
       continue;
-    const BondedServices bonded = BondedWith(after, service);
-    if (AsksForBackups(bonded)) AddReturnRemarks(view, documents, bonded, remarks);
+    const GroupedServices in_group = GroupedWith(after, service);
+    if (AsksForBackups(in_group)) AddReturnRemarks(view, documents, in_group, remarks);
   }
   return remarks;
 }

@@ -11,7 +11,7 @@
 namespace hs {
 
 // Why no box but that of their volumes may run them; empty: one may, or the cluster has one box. Room is not looked at.
-std::string WhyNoOtherBox(const NodeView& view, const BondedServices& services);
+std::string WhyNoOtherBox(const NodeView& view, const GroupedServices& services);
 
 // `writes`: of the deploy. One clause each, without a full stop.
 std::vector<std::string> ReturnRemarks(const NodeView& view, const Writes& writes, std::string_view stack);

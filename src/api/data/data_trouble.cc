@@ -6,7 +6,7 @@
 
 #include "api/backup/backup_test_results.h"
 #include "core/backup/backups.h"
-#include "core/intent/bonds.h"
+#include "core/intent/affinity_groups.h"
 #include "core/intent/keys.h"
 
 namespace hs {
@@ -62,8 +62,8 @@ std::vector<NodesSaying> ObjectTroubles(const NodeView& view) {
 std::vector<NodesSaying> DataTroubles(const NodeView& view) {
   std::vector<NodesSaying> troubles = ObjectTroubles(view);
   AddFailedCopies(view, troubles);
-  for (const FailedTrial& trial : FailedTrials(view))
-    troubles.push_back({DescribeTrial(trial.volume, trial.result), {trial.service}});
+  for (const FailedBackupTest& backup_test : FailedBackupTests(view))
+    troubles.push_back({DescribeBackupTest(backup_test.volume, backup_test.result), {backup_test.service}});
   return troubles;
 }
 

@@ -17,29 +17,29 @@ constexpr Duration kEnginePatience = 10min;
 
 struct NamedEngine {
   std::string name;
-  EngineHealth standing;
+  EngineHealth health;
 };
 
 std::vector<NamedEngine> EnginesInUse(const NodeView& view) {
   std::vector<NamedEngine> engines{
-      {"etcd", EtcdStanding(view)},
-      {"bus", StandingOf({.engine = Engine::kBus}, FactsOf(Engine::kBus, view))}};
+      {"etcd", HealthOfEtcd(view)},
+      {"bus", HealthOfEngine({.engine = Engine::kBus}, FactsOf(Engine::kBus, view))}};
   std::erase_if(engines, [](const NamedEngine& engine) {
-    return !engine.standing.needed && engine.standing.members.empty();
+    return !engine.health.needed && engine.health.members.empty();
   });
   return engines;
 }
 
 // What follows the engine's name: "serves on box1, box2, box3".
-std::string EngineInWords(const std::string& name, const EngineHealth& standing) {
-  if (!standing.needed) return "is needed no more, and ends";
-  std::string words = standing.why.empty() ? standing.warning : standing.why;
+std::string EngineInWords(const std::string& name, const EngineHealth& health) {
+  if (!health.needed) return "is needed no more, and ends";
+  std::string words = health.why.empty() ? health.warning : health.why;
   for (const std::string& subject : {name + " ", "the " + name + " "}) {
     if (words.starts_with(subject)) return words.substr(subject.size());
   }
-  if (!standing.serves) return "does not serve: " + words;
+  if (!health.serves) return "does not serve: " + words;
   std::vector<std::string> serving;
-  for (const EngineHealth::Place& member : standing.members) {
+  for (const EngineHealth::Place& member : health.members) {
     if (member.serves) serving.push_back(member.name);
   }
   std::ranges::sort(serving);
@@ -50,19 +50,19 @@ std::string EngineInWords(const std::string& name, const EngineHealth& standing)
 
 void AddEnginesJson(const NodeView& view, json::object& out) {
   json::array rows;
-  for (const auto& [name, standing] : EnginesInUse(view)) {
+  for (const auto& [name, health] : EnginesInUse(view)) {
     json::array members;
-    for (const EngineHealth::Place& member : standing.members) {
+    for (const EngineHealth::Place& member : health.members) {
       members.push_back(json::object{{"node", SafeText(member.name)},
                                      {"serves", member.serves},
                                      {"votes", member.votes},
                                      {"why", SafeText(member.why)}});
     }
     rows.push_back(json::object{{"engine", JsonText(name)},
-                                {"needed", standing.needed},
-                                {"serves", standing.serves},
+                                {"needed", health.needed},
+                                {"serves", health.serves},
                                 {"members", std::move(members)},
-                                {"says", SafeText(EngineInWords(name, standing))}});
+                                {"says", SafeText(EngineInWords(name, health))}});
   }
   if (!rows.empty()) out["engines"] = std::move(rows);
 }
@@ -71,23 +71,23 @@ void EngineMetrics(const NodeView& view, Exposition& out) {
   const std::vector<NamedEngine> engines = EnginesInUse(view);
   if (engines.empty()) return;
   out.Gauge("homeostat_engine_serves", "1 while etcd has a majority, or the bus has a member that serves.");
-  for (const auto& [name, standing] : engines) out.Sample({{"engine", name}}, standing.serves ? 1 : 0);
+  for (const auto& [name, health] : engines) out.Sample({{"engine", name}}, health.serves ? 1 : 0);
   out.Gauge("homeostat_engine_member_serves", "Of each member of etcd and of the bus: 1 while it serves.");
-  for (const auto& [name, standing] : engines) {
-    std::map<std::string, bool> serves;  // a box has two seats while its member is replaced
-    for (const EngineHealth::Place& member : standing.members) serves[member.name] |= member.serves;
+  for (const auto& [name, health] : engines) {
+    std::map<std::string, bool> serves;  // a box has two members while one replaces the other
+    for (const EngineHealth::Place& member : health.members) serves[member.name] |= member.serves;
     for (const auto& [node, does] : serves) out.Sample({{"engine", name}, {"node", node}}, does ? 1 : 0);
   }
 }
 
 void AddEngineAlerts(const NodeView& view, std::vector<Alert>& alerts) {
   if (RegionsHideEngines(view)) return;
-  for (const auto& [name, standing] : EnginesInUse(view)) {
+  for (const auto& [name, health] : EnginesInUse(view)) {
     // Two boxes have no etcd, and `deploy` has said so.
-    if (!standing.needed || standing.serves || (standing.absent && name == "etcd")) continue;
+    if (!health.needed || health.serves || (health.absent && name == "etcd")) continue;
     alerts.push_back({.key = "engine/" + name,
                       .title = fmt::format("{} does not serve", name == "etcd" ? name : "the " + name),
-                      .cause = standing.why,
+                      .cause = health.why,
                       .advice = "homeostat status  shows its members",
                       .since_ms = view.wall_ms,
                       .patience = kEnginePatience});
@@ -97,7 +97,7 @@ void AddEngineAlerts(const NodeView& view, std::vector<Alert>& alerts) {
 std::vector<NodeId> BoxesOfEngines(const NodeView& view) {
   std::vector<NodeId> boxes;
   for (const NamedEngine& engine : EnginesInUse(view)) {
-    for (const EngineHealth::Place& member : engine.standing.members) boxes.push_back(member.box);
+    for (const EngineHealth::Place& member : engine.health.members) boxes.push_back(member.box);
   }
   return boxes;
 }

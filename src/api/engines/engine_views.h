@@ -5,7 +5,7 @@
 
 #include "api/json.h"
 #include "api/load/exposition.h"
-#include "core/alerting/alert_book.h"
+#include "core/alerting/alert_tracker.h"
 #include "core/node/view.h"
 
 namespace hs {

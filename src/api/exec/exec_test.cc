@@ -83,7 +83,7 @@ TEST(OneOff, RunsWhereItsDataIsAndElseOnABoxThatCan) {
   view.services[0].spec.constraints = {{"node.labels.rack", "r3", true}};
   EXPECT_EQ(box(), TestNode(3)) << "without replicas its constraints count";
   view.services[0].spec.constraints.clear();
-  view.services[0].bond = {"/data", TestNode(2), "data"};
+  view.services[0].group = {"/data", TestNode(2), "data"};
   EXPECT_EQ(box(), NodeId{}) << "the box of its volume is too old";
   view.members[1].meta.Edit().version = "0.3.0";
   EXPECT_EQ(box(), TestNode(2));

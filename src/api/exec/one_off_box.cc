@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "api/find.h"
-#include "core/intent/bonds.h"
+#include "core/intent/affinity_groups.h"
 #include "core/jobs/job.h"
 #include "core/model/places.h"
 #include "core/placement/fleet.h"
@@ -27,11 +27,11 @@ Result<NodeId> BoxForOneOff(const NodeView& view, const DesiredService& service)
   for (const ReplicaRow& row : ReplicasOf(view, spec.name)) hosts.insert(row.node);
   // Services that share a volume or a network have one box, also before a document says which.
   for (const DesiredService& other : view.services) {
-    if (service.bond.name.empty() || other.bond.name != service.bond.name) continue;
+    if (service.group.name.empty() || other.group.name != service.group.name) continue;
     for (const ReplicaRow& row : ReplicasOf(view, other.spec.name)) hosts.insert(row.node);
   }
-  if (service.bond.box) hosts = {service.bond.box};
-  const bool bound = !hosts.empty() && (!PlacesOfService(spec).empty() || !service.bond.name.empty());
+  if (service.group.box) hosts = {service.group.box};
+  const bool bound = !hosts.empty() && (!PlacesOfService(spec).empty() || !service.group.name.empty());
 
   std::vector<const Member*> boxes;
   for (const Member& member : view.members) {

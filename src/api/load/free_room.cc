@@ -48,7 +48,7 @@ bool FreeRoom::TakeOn(NodeId box, const DesiredService& service) {
   ServiceSpec wish;
   wish.container = service.spec.container;
   wish.constraints = service.spec.constraints;
-  if (service.bond.box && !wish.constraints.empty()) wish.constraints.pop_back();
+  if (service.group.box && !wish.constraints.empty()) wish.constraints.pop_back();
   if (!Fleet::Matches(*found->second.member, wish)) return false;
   TakeReserve(room, reserve);
   return true;

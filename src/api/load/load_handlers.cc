@@ -188,7 +188,7 @@ std::optional<std::int64_t> QuerySeconds(const RouteCall& call, const char* key,
 
 }  // namespace
 
-// The controller hears of all, and of several the steward; others know their own box, so they ask it. `local`
+// The controller hears of all, and of several the region leader; others know their own box, so they ask it. `local`
 // stops a question from going round when two nodes take each other for the controller.
 ApiResult GetTop(const RouteCall& call) {
   const NodeView& view = call.view;

@@ -22,7 +22,7 @@ std::map<std::string, ServiceLoad> ServiceLoadsOf(const NodeView& view) {
 }
 
 std::optional<NodeId> HearsAll(const NodeView& view) {
-  const NodeId knows = view.regions.empty() ? view.controller : view.steward;
+  const NodeId knows = view.regions.empty() ? view.controller : view.region_leader;
   const Member* member = FindMember(view, knows);
   if (member == nullptr || knows == view.self || !IsPresent(member->state)) return std::nullopt;
   return knows;

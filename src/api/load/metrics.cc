@@ -86,22 +86,23 @@ void BackupMetrics(const NodeView& view, Exposition& out) {
   for (const auto& [volume, age] : ages) out.Sample({{"volume", volume}}, age);
 }
 
-void TrialMetrics(const NodeView& view, Exposition& out) {
-  std::map<std::string, TrialResult> trials;  // by volume
+void BackupTestMetrics(const NodeView& view, Exposition& out) {
+  std::map<std::string, BackupTestResult> backup_tests;  // by volume
   for (const auto& service : view.services) {
     for (const CopyPlan& plan : service.spec.copies) {
-      if (const auto last = LastTrial(view, plan.volume)) trials.emplace(plan.volume, *last);
+      if (const auto last = LastBackupTest(view, plan.volume)) backup_tests.emplace(plan.volume, *last);
     }
   }
-  if (trials.empty()) return;
+  if (backup_tests.empty()) return;
   out.Gauge("homeostat_backup_test_result",
             "1 for the result of the last test of a volume's copy, 0 for the others.");
-  for (const auto& [volume, last] : trials) {
-    for (const auto outcome : {TrialOutcome::kPassed, TrialOutcome::kUnchecked, TrialOutcome::kFailed})
+  for (const auto& [volume, last] : backup_tests) {
+    for (const auto outcome :
+         {BackupTestOutcome::kPassed, BackupTestOutcome::kUnchecked, BackupTestOutcome::kFailed})
       out.Sample({{"volume", volume}, {"result", ToString(outcome)}}, last.outcome == outcome ? 1 : 0);
   }
   out.Gauge("homeostat_backup_test_age_seconds", "Time since the last test of a volume's copy ended.");
-  for (const auto& [volume, last] : trials)
+  for (const auto& [volume, last] : backup_tests)
     out.Sample({{"volume", volume}}, BackupAgeSeconds(last.at_ms, view.wall_ms));
 }
 
@@ -113,7 +114,7 @@ std::string MetricsText(const NodeView& view) {
   ReplicaMetrics(view, out);
   ControlMetrics(view, out);
   BackupMetrics(view, out);
-  TrialMetrics(view, out);
+  BackupTestMetrics(view, out);
   MirrorMetrics(view, out);
   EngineMetrics(view, out);
   AddressMetrics(view, out);

@@ -68,7 +68,7 @@ bool KeepCopiesAndMembers(const NodeView& view, std::vector<NamedBox>& boxes) {
   }
   for (NamedBox& box : boxes) box.irreplaceable = box.irreplaceable || std::ranges::count(kept, box.id) > 0;
   return std::ranges::any_of(view.services, [](const DesiredService& service) {
-    return service.bond.survives || service.spec.singleton == Singleton::kFence;
+    return service.group.survives || service.spec.singleton == Singleton::kFence;
   });
 }
 

@@ -10,7 +10,7 @@
 #include "api/json.h"
 #include "api/mirror/mirror_health.h"
 #include "api/stacks/stack_history.h"
-#include "core/intent/bonds.h"
+#include "core/intent/affinity_groups.h"
 #include "core/intent/mirror_notes.h"
 #include "core/leadership/roles.h"
 
@@ -57,7 +57,7 @@ class CommandedMirror {
   std::vector<const DesiredService*> Services() const {
     std::vector<const DesiredService*> services;
     for (const DesiredService& service : view_.services) {
-      if (std::ranges::count(order.volumes, service.bond.volume) > 0) services.push_back(&service);
+      if (std::ranges::count(order.volumes, service.group.volume) > 0) services.push_back(&service);
     }
     return services;
   }
@@ -110,10 +110,10 @@ Result<NodeId> TakerOf(const NodeView& view, const CommandedMirror& mirror, cons
                     NodeName(view, writer), volume));
   }
   // DRBD would not let the other copy write.
-  const std::vector<MirrorHealth> standings = HealthOfMirrors(view);
-  if (const MirrorHealth* standing = StandingOfVolume(standings, volume);
-      standing != nullptr && standing->condition == MirrorCondition::kUnattended)
-    return BadInput(standing->says);
+  const std::vector<MirrorHealth> healths = HealthOfMirrors(view);
+  if (const MirrorHealth* health = HealthOfVolume(healths, volume);
+      health != nullptr && health->condition == MirrorCondition::kUnattended)
+    return BadInput(health->says);
   if (asked.empty()) return BestCopyOf(view, mirror);
   const auto found = FindNode(view, asked);
   if (!found) return std::unexpected(found.error());
@@ -276,7 +276,7 @@ SecondBox SecondBoxIn(const NodeView& view, NodeId writer,
   // Those that run already have their room.
   std::map<SpecHash, ServiceSpec> specs;
   for (const DesiredService& service : view.services) {
-    if (services.empty() || service.bond.name != services.front()->bond.name)
+    if (services.empty() || service.group.name != services.front()->group.name)
       specs.emplace(service.hash, service.spec);
   }
   return ChooseSecondBox(

@@ -143,7 +143,7 @@ TEST_F(MirrorCommands, ADeploySaysWhenTheClusterGetsNoEtcd) {
   for (Member& member : view_.members) member.meta.Edit().version = "0.3.0";
   EXPECT_THAT(remarks(), ::testing::ElementsAre(Says("starts no etcd: billing will not start")));
   EXPECT_THAT(Remarks(1), Says("starts no etcd, so a person takes over"));
-  EXPECT_THAT(EtcdStanding(view_).why, Says("does not start in a cluster with regions"));
+  EXPECT_THAT(HealthOfEtcd(view_).why, Says("does not start in a cluster with regions"));
   view_.regions.clear();
   view_.members.pop_back();
   EXPECT_THAT(remarks(), ::testing::ElementsAre(Says("needs three boxes with etcd, and the cluster has 2")));

@@ -11,7 +11,7 @@
 #include "api/load/free_room.h"
 #include "api/stacks/stack_history.h"
 #include "base/size_text.h"
-#include "core/intent/bonds.h"
+#include "core/intent/affinity_groups.h"
 #include "core/intent/keys.h"
 #include "core/intent/mirror_notes.h"
 #include "core/model/mirror_postponed.h"
@@ -77,18 +77,17 @@ std::string CopyInWords(const MirrorSideHealth& copy) {
   return fmt::format("{} {}{}{}", copy.name, does, why.empty() ? "" : ": ", why);
 }
 
-std::string AllCopiesInWords(const MirrorHealth& standing, std::size_t first) {
+std::string AllCopiesInWords(const MirrorHealth& health, std::size_t first) {
   std::vector<std::string> words;
-  for (std::size_t i = first; i < standing.copies.size(); ++i)
-    words.push_back(CopyInWords(standing.copies[i]));
+  for (std::size_t i = first; i < health.copies.size(); ++i) words.push_back(CopyInWords(health.copies[i]));
   return words.empty() ? "no other box has a copy" : fmt::format("{}", fmt::join(words, "; "));
 }
 
 // Returns the newest record. An order may be stale, so the boxes that records name are asked too.
-MirrorRecord FindCopies(const NodeView& view, const MirrorOrder& order, MirrorHealth& standing) {
-  std::vector<MirrorSideHealth>& copies = standing.copies;
+MirrorRecord FindCopies(const NodeView& view, const MirrorOrder& order, MirrorHealth& health) {
+  std::vector<MirrorSideHealth>& copies = health.copies;
   const auto add = [&](NodeId box) {
-    if (box && standing.CopyOn(box) == nullptr) copies.push_back(CopyOfMirror(view, order.id, box));
+    if (box && health.CopyOn(box) == nullptr) copies.push_back(CopyOfMirror(view, order.id, box));
   };
   for (const NodeId box : order.boxes) add(box);
   MirrorRecord record;
@@ -108,121 +107,119 @@ MirrorRecord FindCopies(const NodeView& view, const MirrorOrder& order, MirrorHe
 }
 
 // Null: there is none.
-const MirrorSideHealth* EqualCopy(const MirrorHealth& standing) {
-  const bool writes = standing.has_writer && IsIn(standing.copies.front(), MirrorState::kWriting);
-  if (standing.condition == MirrorCondition::kPlain) return nullptr;
-  if (!writes && standing.condition != MirrorCondition::kUnattended) return nullptr;
-  const auto found = std::ranges::find_if(standing.copies, [](const MirrorSideHealth& copy) {
+const MirrorSideHealth* EqualCopy(const MirrorHealth& health) {
+  const bool writes = health.has_writer && IsIn(health.copies.front(), MirrorState::kWriting);
+  if (health.condition == MirrorCondition::kPlain) return nullptr;
+  if (!writes && health.condition != MirrorCondition::kUnattended) return nullptr;
+  const auto found = std::ranges::find_if(health.copies, [](const MirrorSideHealth& copy) {
     return copy.recorded && IsIn(copy, MirrorState::kFollowing);
   });
-  return found == standing.copies.end() ? nullptr : &*found;
+  return found == health.copies.end() ? nullptr : &*found;
 }
 
-void TakeFigures(MirrorHealth& standing) {
-  const MirrorStatus& own = *standing.copies.front().status;
-  standing.size_bytes = own.size_bytes;
-  standing.used_bytes = own.used_bytes;
-  for (const MirrorSideHealth& copy : standing.copies) {
+void TakeFigures(MirrorHealth& health) {
+  const MirrorStatus& own = *health.copies.front().status;
+  health.size_bytes = own.size_bytes;
+  health.used_bytes = own.used_bytes;
+  for (const MirrorSideHealth& copy : health.copies) {
     if (copy.status == nullptr) continue;
-    standing.behind_bytes =
-        std::max(standing.behind_bytes, std::min(copy.status->behind_bytes, own.size_bytes));
-    if (copy.status->compared_ms <= standing.compared_ms) continue;
-    standing.compared_ms = copy.status->compared_ms;
-    standing.differed_bytes = copy.status->differed_bytes;
+    health.behind_bytes = std::max(health.behind_bytes, std::min(copy.status->behind_bytes, own.size_bytes));
+    if (copy.status->compared_ms <= health.compared_ms) continue;
+    health.compared_ms = copy.status->compared_ms;
+    health.differed_bytes = copy.status->differed_bytes;
   }
 }
 
 // While the first copy is written.
-void DescribeSecondCopy(MirrorHealth& standing) {
-  standing.condition = MirrorCondition::kAlone;
-  const MirrorSideHealth& writer = standing.copies.front();
+void DescribeSecondCopy(MirrorHealth& health) {
+  health.condition = MirrorCondition::kAlone;
+  const MirrorSideHealth& writer = health.copies.front();
   const auto behind = std::ranges::find_if(
-      standing.copies, [](const MirrorSideHealth& copy) { return IsIn(copy, MirrorState::kCatchingUp); });
+      health.copies, [](const MirrorSideHealth& copy) { return IsIn(copy, MirrorState::kCatchingUp); });
   std::string second;
-  if (const MirrorSideHealth* equal = EqualCopy(standing); equal != nullptr && standing.differed_bytes > 0) {
-    standing.condition = MirrorCondition::kDiffers;
+  if (const MirrorSideHealth* equal = EqualCopy(health); equal != nullptr && health.differed_bytes > 0) {
+    health.condition = MirrorCondition::kDiffers;
     second = fmt::format("the copy on {} differed in {} when compared at {}, and {}", equal->name,
-                         SizeText(standing.differed_bytes), WhenText(standing.compared_ms),
-                         standing.behind_bytes == 0 ? "was repaired" : "is being repaired");
-    standing.advice.push_back("check the disks and the memory of both boxes, and test a backup");
+                         SizeText(health.differed_bytes), WhenText(health.compared_ms),
+                         health.behind_bytes == 0 ? "was repaired" : "is being repaired");
+    health.advice.push_back("check the disks and the memory of both boxes, and test a backup");
   } else if (equal != nullptr) {
-    standing.condition = MirrorCondition::kEqual;
+    health.condition = MirrorCondition::kEqual;
     second = fmt::format(
         "the copy on {} is equal, {}", equal->name,
-        standing.compared_ms == 0 ? "not compared yet" : "compared at " + WhenText(standing.compared_ms));
-  } else if (behind != standing.copies.end()) {
-    standing.condition = MirrorCondition::kCatchingUp;
+        health.compared_ms == 0 ? "not compared yet" : "compared at " + WhenText(health.compared_ms));
+  } else if (behind != health.copies.end()) {
+    health.condition = MirrorCondition::kCatchingUp;
     second = fmt::format("the copy on {} catches up, and lacks at most {} of {}", behind->name,
-                         SizeText(standing.behind_bytes), SizeText(standing.size_bytes));
+                         SizeText(health.behind_bytes), SizeText(health.size_bytes));
   } else {
-    second = AllCopiesInWords(standing, 1);
+    second = AllCopiesInWords(health, 1);
   }
-  standing.says = fmt::format("{} writes; {}", writer.name, second);
-  if (!writer.status->why.empty()) standing.says += "; " + writer.status->why;
-  standing.why_not = second;
+  health.says = fmt::format("{} writes; {}", writer.name, second);
+  if (!writer.status->why.empty()) health.says += "; " + writer.status->why;
+  health.why_not = second;
 }
 
 // A follower reports a lost connection within seconds, so its word shows that the kernel of a silent writer runs.
-bool IsUnattended(const NodeView& view, const MirrorHealth& standing) {
-  const Member* writer = FindMember(view, standing.copies.front().box);
+bool IsUnattended(const NodeView& view, const MirrorHealth& health) {
+  const Member* writer = FindMember(view, health.copies.front().box);
   if (writer == nullptr || IsPresent(writer->state)) return false;
   if (writer->state == MemberState::kUnreachable && view.now - writer->state_since < 10s) return false;
-  return std::ranges::any_of(standing.copies, [](const MirrorSideHealth& copy) {
+  return std::ranges::any_of(health.copies, [](const MirrorSideHealth& copy) {
     return copy.recorded && IsIn(copy, MirrorState::kFollowing);
   });
 }
 
 void DescribeMirror(const NodeView& view, const MirrorOrder& order, const MirrorRecord& record,
-                    MirrorHealth& standing) {
-  const MirrorSideHealth& first = standing.copies.front();
-  standing.has_writer = IsIn(first, MirrorState::kWriting) || IsIn(first, MirrorState::kHeld) ||
-                        IsIn(first, MirrorState::kYielding);
-  if (standing.has_writer) TakeFigures(standing);
+                    MirrorHealth& health) {
+  const MirrorSideHealth& first = health.copies.front();
+  health.has_writer = IsIn(first, MirrorState::kWriting) || IsIn(first, MirrorState::kHeld) ||
+                      IsIn(first, MirrorState::kYielding);
+  if (health.has_writer) TakeFigures(health);
   const std::string why =
       first.status == nullptr || first.status->why.empty() ? "" : ": " + first.status->why;
-  if (const auto far = std::ranges::find(standing.copies, "unknown", &MirrorSideHealth::state);
-      far != standing.copies.end()) {
-    standing.condition = MirrorCondition::kUnknown;
-    standing.says = far->name + " is in another region; homeostat volume ls asks it";
+  if (const auto far = std::ranges::find(health.copies, "unknown", &MirrorSideHealth::state);
+      far != health.copies.end()) {
+    health.condition = MirrorCondition::kUnknown;
+    health.says = far->name + " is in another region; homeostat volume ls asks it";
   } else if (IsIn(first, MirrorState::kHeld)) {
-    standing.condition = MirrorCondition::kHeld;
-    standing.says =
-        fmt::format("writes are held on {}{}; {}", first.name, why, AllCopiesInWords(standing, 1));
-  } else if (IsUnattended(view, standing)) {
-    standing.condition = MirrorCondition::kUnattended;
-    standing.says = fmt::format(
+    health.condition = MirrorCondition::kHeld;
+    health.says = fmt::format("writes are held on {}{}; {}", first.name, why, AllCopiesInWords(health, 1));
+  } else if (IsUnattended(view, health)) {
+    health.condition = MirrorCondition::kUnattended;
+    health.says = fmt::format(
         "{0} still has the volume, and its agent does not answer; the copy on {1} is connected and equal. "
         "What runs on "
         "{0} goes on writing, and nothing restarts it or takes over. Start the agent, or switch {0} off",
-        first.name, EqualCopy(standing)->name);
+        first.name, EqualCopy(health)->name);
   } else if (first.status != nullptr && StaysPlain(*first.status)) {
-    standing.condition = MirrorCondition::kPlain;
-    standing.says = first.status->why;
-    standing.postponed = true;
+    health.condition = MirrorCondition::kPlain;
+    health.says = first.status->why;
+    health.postponed = true;
   } else if (first.status != nullptr && StaysMirrored(*first.status)) {
-    standing.postponed = true;
-    return DescribeSecondCopy(standing);
-  } else if (order.ends && (standing.has_writer || IsIn(first, MirrorState::kEnded))) {
-    standing.condition = MirrorCondition::kChanging;
-    standing.says = fmt::format("the mirror ends, and {} keeps plain volumes{}", first.name, why);
+    health.postponed = true;
+    return DescribeSecondCopy(health);
+  } else if (order.ends && (health.has_writer || IsIn(first, MirrorState::kEnded))) {
+    health.condition = MirrorCondition::kChanging;
+    health.says = fmt::format("the mirror ends, and {} keeps plain volumes{}", first.name, why);
   } else if (IsIn(first, MirrorState::kYielding)) {
-    standing.condition = MirrorCondition::kChanging;
-    standing.says = fmt::format("{} stops its services and hands the volume over{}", first.name, why);
-  } else if (standing.has_writer) {
-    return DescribeSecondCopy(standing);
+    health.condition = MirrorCondition::kChanging;
+    health.says = fmt::format("{} stops its services and hands the volume over{}", first.name, why);
+  } else if (health.has_writer) {
+    return DescribeSecondCopy(health);
   } else if (record.epoch == 0 && (IsIn(first, MirrorState::kPreparing) || first.state == "unreported")) {
-    standing.condition = MirrorCondition::kPreparing;
-    standing.says = first.name + " prepares the mirror" + why;
+    health.condition = MirrorCondition::kPreparing;
+    health.says = first.name + " prepares the mirror" + why;
   } else {
-    standing.condition = MirrorCondition::kNoWriter;
-    standing.says = "no box writes; " + AllCopiesInWords(standing, 0);
+    health.condition = MirrorCondition::kNoWriter;
+    health.says = "no box writes; " + AllCopiesInWords(health, 0);
   }
-  standing.why_not = standing.says;
+  health.why_not = health.says;
 }
 
 // Empty: all its services could start there. Takes their room.
-std::string WhyNoRoom(const MirrorHealth& standing, const MirrorSideHealth& copy, FreeRoom& room) {
-  for (const DesiredService* service : standing.services) {
+std::string WhyNoRoom(const MirrorHealth& health, const MirrorSideHealth& copy, FreeRoom& room) {
+  for (const DesiredService* service : health.services) {
     for (std::uint32_t i = 0; i < service->replicas; ++i) {
       if (!room.TakeOn(copy.box, *service))
         return fmt::format("{} has an equal copy, but lacks the room for {} or may not run it", copy.name,
@@ -248,9 +245,9 @@ std::string WhyEtcdCannotDecide(const NodeView& view, const EngineHealth& etcd, 
   return "etcd has no majority without " + lost.name;
 }
 
-void JudgeWithoutEqualCopy(MirrorHealth& standing) {
-  for (MirrorSideHealth& copy : standing.copies) {
-    copy.loses_data = &copy == &standing.copies.front() || (copy.recorded && !standing.has_writer);
+void JudgeWithoutEqualCopy(MirrorHealth& health) {
+  for (MirrorSideHealth& copy : health.copies) {
+    copy.loses_data = &copy == &health.copies.front() || (copy.recorded && !health.has_writer);
     if (!copy.loses_data) continue;
     copy.survival = Survival::kNot;
     copy.cost = "stops until you act: no other copy of its volume is known to be equal";
@@ -259,34 +256,33 @@ void JudgeWithoutEqualCopy(MirrorHealth& standing) {
 
 // `room`: what is free after other mirrors of the same writer have failed over.
 void JudgeLosses(const NodeView& view, const EngineHealth& etcd, const MirrorRecord& record, FreeRoom& room,
-                 MirrorHealth& standing) {
-  if (EqualCopy(standing) == nullptr) return JudgeWithoutEqualCopy(standing);
-  MirrorSideHealth& writer = standing.copies.front();
-  MirrorSideHealth& equal =
-      *std::ranges::find(standing.copies, EqualCopy(standing)->box, &MirrorSideHealth::box);
-  standing.survival = Survival::kByItself;
-  standing.why_not.clear();
+                 MirrorHealth& health) {
+  if (EqualCopy(health) == nullptr) return JudgeWithoutEqualCopy(health);
+  MirrorSideHealth& writer = health.copies.front();
+  MirrorSideHealth& equal = *std::ranges::find(health.copies, EqualCopy(health)->box, &MirrorSideHealth::box);
+  health.survival = Survival::kByItself;
+  health.why_not.clear();
   const auto judge = [&](MirrorSideHealth& lost, Survival survival, const std::string& why,
                          const std::string& until) {
     if (why.empty()) return;
     lost.survival = survival;
     lost.cost = fmt::format("stops until you {}: {}", until, why);
-    if (survival <= standing.survival) return;
-    standing.survival = survival;
-    standing.why_not = why;
+    if (survival <= health.survival) return;
+    health.survival = survival;
+    health.why_not = why;
   };
   const auto takeover = [&](const MirrorSideHealth& next) {
-    return fmt::format("run 'homeostat volume takeover {} --to {}'", standing.volumes.front(), next.name);
+    return fmt::format("run 'homeostat volume takeover {} --to {}'", health.volumes.front(), next.name);
   };
   writer.cost = fmt::format("stops for some seconds, then starts on {} with all synced writes", equal.name);
   judge(writer, Survival::kByCommand, WhyEtcdCannotDecide(view, etcd, record, writer), takeover(equal));
-  judge(writer, Survival::kNot, WhyNoRoom(standing, equal, room), "act");
+  judge(writer, Survival::kNot, WhyNoRoom(health, equal, room), "act");
   if (record.generation != 0)
     judge(equal, Survival::kByCommand, WhyEtcdCannotDecide(view, etcd, record, equal), takeover(writer));
 }
 
 // The box of the volumes reports why they have no mirror, or no second copy.
-void AddRemediesOf(const NodeView& view, NodeId box, MirrorHealth& standing) {
+void AddRemediesOf(const NodeView& view, NodeId box, MirrorHealth& health) {
   const Member* member = FindMember(view, box);
   const NodeReport* report = ReportOf(view, box);
   if (member == nullptr || member->state != MemberState::kAlive || report == nullptr) return;
@@ -294,24 +290,24 @@ void AddRemediesOf(const NodeView& view, NodeId box, MirrorHealth& standing) {
     const auto names = [&](const std::string& volume) {
       return trouble.reason.Is(ReasonCode::kVolumeUnprotected, volume);
     };
-    if (std::ranges::any_of(standing.volumes, names)) standing.advice.push_back(trouble.message);
+    if (std::ranges::any_of(health.volumes, names)) health.advice.push_back(trouble.message);
   }
 }
 
-MirrorHealth PlainStanding(const NodeView& view, const std::vector<const DesiredService*>& services) {
-  MirrorHealth standing{.services = services};
+MirrorHealth HealthOfPlainVolumes(const NodeView& view, const std::vector<const DesiredService*>& services) {
+  MirrorHealth health{.services = services};
   std::set<std::string> volumes;
   for (const DesiredService* service : services) {
     for (const std::string& volume : BindingVolumes(service->spec)) volumes.insert(volume);
   }
-  standing.volumes.assign(volumes.begin(), volumes.end());
-  const Member* box = FindMember(view, services.front()->bond.box);
-  standing.says = "it is not mirrored yet";
+  health.volumes.assign(volumes.begin(), volumes.end());
+  const Member* box = FindMember(view, services.front()->group.box);
+  health.says = "it is not mirrored yet";
   if (box != nullptr && !CanMirror(*box->meta))
-    standing.says = fmt::format("it is not mirrored: {} cannot keep a mirror", box->meta->name);
-  if (box != nullptr) AddRemediesOf(view, box->id, standing);
-  standing.why_not = standing.says;
-  return standing;
+    health.says = fmt::format("it is not mirrored: {} cannot keep a mirror", box->meta->name);
+  if (box != nullptr) AddRemediesOf(view, box->id, health);
+  health.why_not = health.says;
+  return health;
 }
 
 }  // namespace
@@ -331,61 +327,62 @@ const MirrorSideHealth* MirrorHealth::CopyOn(NodeId box) const {
 
 std::vector<MirrorHealth> HealthOfMirrors(const NodeView& view, const EngineHealth& etcd) {
   const std::vector<MirrorOrder> orders = MirrorOrdersAmong(view.documents);
-  std::map<std::string, std::vector<const DesiredService*>> groups;  // by bond
-  std::map<std::string, std::string> mirror_of;                      // the order's id, by bond
+  std::map<std::string, std::vector<const DesiredService*>> groups;  // by affinity group
+  std::map<std::string, std::string> mirror_of;                      // the order's id, by affinity group
   for (const DesiredService& service : view.services) {
-    if (service.bond.name.empty()) continue;
-    groups[service.bond.name].push_back(&service);
+    if (service.group.name.empty()) continue;
+    groups[service.group.name].push_back(&service);
     for (const std::string& volume : BindingVolumes(service.spec)) {
-      if (const MirrorOrder* order = MirrorOfVolume(orders, volume)) mirror_of[service.bond.name] = order->id;
+      if (const MirrorOrder* order = MirrorOfVolume(orders, volume))
+        mirror_of[service.group.name] = order->id;
     }
   }
-  std::vector<MirrorHealth> standings;
+  std::vector<MirrorHealth> healths;
   std::optional<FreeRoom> free;
   std::map<NodeId, FreeRoom> free_without;  // by writer
   for (const MirrorOrder& order : orders) {
     if (order.volumes.empty()) continue;
-    MirrorHealth standing{.id = order.id, .volumes = order.volumes};
-    for (const auto& [bond, id] : mirror_of) {
+    MirrorHealth health{.id = order.id, .volumes = order.volumes};
+    for (const auto& [group, id] : mirror_of) {
       if (id == order.id)
-        standing.services.insert(standing.services.end(), groups[bond].begin(), groups[bond].end());
+        health.services.insert(health.services.end(), groups[group].begin(), groups[group].end());
     }
-    const MirrorRecord record = FindCopies(view, order, standing);
-    if (standing.copies.empty()) continue;
-    DescribeMirror(view, order, record, standing);
-    AddRemediesOf(view, standing.copies.front().box, standing);
+    const MirrorRecord record = FindCopies(view, order, health);
+    if (health.copies.empty()) continue;
+    DescribeMirror(view, order, record, health);
+    AddRemediesOf(view, health.copies.front().box, health);
     if (!free) free.emplace(view);
-    JudgeLosses(view, etcd, record,
-                free_without.try_emplace(standing.copies.front().box, *free).first->second, standing);
-    standings.push_back(std::move(standing));
+    JudgeLosses(view, etcd, record, free_without.try_emplace(health.copies.front().box, *free).first->second,
+                health);
+    healths.push_back(std::move(health));
   }
-  for (const auto& [bond, services] : groups) {
-    if (!services.front()->bond.survives || mirror_of.contains(bond)) continue;
-    if (MirrorHealth plain = PlainStanding(view, services); !plain.volumes.empty())
-      standings.push_back(std::move(plain));
+  for (const auto& [group, services] : groups) {
+    if (!services.front()->group.survives || mirror_of.contains(group)) continue;
+    if (MirrorHealth plain = HealthOfPlainVolumes(view, services); !plain.volumes.empty())
+      healths.push_back(std::move(plain));
   }
-  std::ranges::sort(standings, {}, &MirrorHealth::volumes);
-  return standings;
+  std::ranges::sort(healths, {}, &MirrorHealth::volumes);
+  return healths;
 }
 
 std::vector<MirrorHealth> HealthOfMirrors(const NodeView& view) {
   const bool asked =
-      std::ranges::any_of(view.services, [](const DesiredService& one) { return one.bond.survives; });
+      std::ranges::any_of(view.services, [](const DesiredService& one) { return one.group.survives; });
   if (!asked && MirrorOrdersAmong(view.documents).empty()) return {};
-  return HealthOfMirrors(view, EtcdStanding(view));
+  return HealthOfMirrors(view, HealthOfEtcd(view));
 }
 
-const MirrorHealth* StandingOfVolume(const std::vector<MirrorHealth>& standings, std::string_view volume) {
+const MirrorHealth* HealthOfVolume(const std::vector<MirrorHealth>& healths, std::string_view volume) {
   const auto found = std::ranges::find_if(
-      standings, [&](const MirrorHealth& each) { return std::ranges::count(each.volumes, volume) > 0; });
-  return found == standings.end() ? nullptr : &*found;
+      healths, [&](const MirrorHealth& each) { return std::ranges::count(each.volumes, volume) > 0; });
+  return found == healths.end() ? nullptr : &*found;
 }
 
-const MirrorHealth* StandingOfService(const std::vector<MirrorHealth>& standings,
-                                      const DesiredService& service) {
+const MirrorHealth* HealthOfMirroredService(const std::vector<MirrorHealth>& healths,
+                                            const DesiredService& service) {
   const auto found = std::ranges::find_if(
-      standings, [&](const MirrorHealth& each) { return std::ranges::count(each.services, &service) > 0; });
-  return found == standings.end() ? nullptr : &*found;
+      healths, [&](const MirrorHealth& each) { return std::ranges::count(each.services, &service) > 0; });
+  return found == healths.end() ? nullptr : &*found;
 }
 
 }  // namespace hs

@@ -82,8 +82,8 @@ std::vector<MirrorHealth> HealthOfMirrors(const NodeView& view, const EngineHeal
 std::vector<MirrorHealth> HealthOfMirrors(const NodeView& view);
 
 // Null: the volume is a plain one, as asked.
-const MirrorHealth* StandingOfVolume(const std::vector<MirrorHealth>& standings, std::string_view volume);
-const MirrorHealth* StandingOfService(const std::vector<MirrorHealth>& standings,
-                                      const DesiredService& service);
+const MirrorHealth* HealthOfVolume(const std::vector<MirrorHealth>& healths, std::string_view volume);
+const MirrorHealth* HealthOfMirroredService(const std::vector<MirrorHealth>& healths,
+                                            const DesiredService& service);
 
 }  // namespace hs

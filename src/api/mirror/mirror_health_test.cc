@@ -56,12 +56,13 @@ struct MirrorScene {
     for (const VolumeDoc& volume : volumes) put(VolumeKey(volume.name), volume);
     if (ordered) put(MirrorKey(order.id), MirrorNote(order));
     if (states.size() < 3) return documents;
-    const SecretDoc roster = RosterNote(Engine::kEtcd, kGeneration)
-                                 .Body({.generation = kGeneration,
-                                        .phase = RosterPhase::kOpen,
-                                        .seats = {{1, TestNode(1)}, {2, TestNode(2)}, {3, TestNode(3)}},
-                                        .number_last = 3});
-    put(SecretKey(roster.name), roster);
+    const SecretDoc member_list =
+        MemberListNote(Engine::kEtcd, kGeneration)
+            .Body({.generation = kGeneration,
+                   .phase = MemberListPhase::kOpen,
+                   .members = {{1, TestNode(1)}, {2, TestNode(2)}, {3, TestNode(3)}},
+                   .number_last = 3});
+    put(SecretKey(member_list.name), member_list);
     return documents;
   }
 
@@ -80,14 +81,14 @@ struct MirrorScene {
       meta.capacity = {1000, box == 2 ? follower_memory_bytes : 1ULL << 30};
       NodeReport report;
       for (const DesiredService& service : view.services) {
-        if (service.bond.box == TestNode(box))
+        if (service.group.box == TestNode(box))
           report.replicas.push_back(TestReplica(service, box, ReplicaState::kRunning, Health::kHealthy));
       }
       if (box <= 2) report.mirrors = {box == 1 ? writer : follower};
       report.engines = {
           states.size() < 3
               ? EngineStatus{.state = EngineState::kIdle}
-              : EngineStatus{.generation = kGeneration, .state = EngineState::kServing, .seat = box}};
+              : EngineStatus{.generation = kGeneration, .state = EngineState::kServing, .member = box}};
       view.reports[TestNode(box)] = std::make_shared<const RecordBody>(std::move(report));
     }
     return view;
@@ -233,10 +234,10 @@ TEST(MirrorHealth, TwoMirrorsOfOneWriterShareTheRoomOfTheOtherBox) {
     report.mirrors[1].id = second.id;
     view.reports[TestNode(box)] = std::make_shared<const RecordBody>(std::move(report));
   }
-  const std::vector<MirrorHealth> standings = HealthOfMirrors(view);
-  ASSERT_EQ(standings.size(), 2u);
-  EXPECT_EQ(standings[0].survival, Survival::kByItself);
-  EXPECT_EQ(standings[1].survival, Survival::kNot);
+  const std::vector<MirrorHealth> healths = HealthOfMirrors(view);
+  ASSERT_EQ(healths.size(), 2u);
+  EXPECT_EQ(healths[0].survival, Survival::kByItself);
+  EXPECT_EQ(healths[1].survival, Survival::kNot);
 }
 
 TEST(MirrorHealth, TheLossOfABoxCostsDataOnlyWithoutAnEqualCopy) {

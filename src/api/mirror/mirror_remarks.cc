@@ -11,14 +11,14 @@
 #include "api/mirror/mirror_commands.h"
 #include "api/stacks/revisions.h"
 #include "api/stacks/stack_history.h"
-#include "core/intent/bonds.h"
+#include "core/intent/affinity_groups.h"
 #include "core/intent/mirror_notes.h"
 #include "core/node/engine_facts.h"
 
 namespace hs {
 namespace {
 
-// The services of one bond.
+// The services of one affinity group.
 struct RemarkedGroup {
   std::vector<const DesiredService*> services;
   std::vector<std::string> names;
@@ -28,8 +28,8 @@ struct RemarkedGroup {
 std::map<std::string, RemarkedGroup> RemarkedGroups(const std::vector<DesiredService>& services) {
   std::map<std::string, RemarkedGroup> groups;
   for (const DesiredService& service : services) {
-    if (service.bond.name.empty()) continue;
-    RemarkedGroup& group = groups[service.bond.name];
+    if (service.group.name.empty()) continue;
+    RemarkedGroup& group = groups[service.group.name];
     group.services.push_back(&service);
     group.names.push_back(service.spec.name);
     for (std::string& volume : BindingVolumes(service.spec)) group.volumes.insert(std::move(volume));
@@ -41,7 +41,7 @@ std::set<std::string> VolumesWantedPlain(const std::vector<DesiredService>& serv
   std::set<std::string> plain;
   for (const DesiredService& service : services) {
     for (const Mount& mount : service.spec.mounts) {
-      if (mount.kind == MountKind::kVolume && !service.bond.survives) plain.insert(mount.source);
+      if (mount.kind == MountKind::kVolume && !service.group.survives) plain.insert(mount.source);
     }
   }
   return plain;
@@ -50,8 +50,8 @@ std::set<std::string> VolumesWantedPlain(const std::vector<DesiredService>& serv
 // Empty: the group goes on, or has no data yet.
 std::string StopRemark(const NodeView& view, const RemarkedGroup& group,
                        const std::vector<MirrorOrder>& orders, const std::set<std::string>& plain) {
-  const Bond& bond = group.services.front()->bond;
-  const Member* home = FindMember(view, bond.box);
+  const AffinityGroup& affinity_group = group.services.front()->group;
+  const Member* home = FindMember(view, affinity_group.box);
   const auto is_plain = [&](const std::string& volume) { return plain.contains(volume); };
   std::vector<std::string> in, out;
   for (const std::string& volume : group.volumes) {
@@ -64,9 +64,9 @@ std::string StopRemark(const NodeView& view, const RemarkedGroup& group,
     }
   }
   if (in.empty() && out.empty()) return {};
-  const char* where = out.empty()     ? "into a mirror"
-                      : bond.survives ? "into a new mirror"
-                                      : "out of its mirror";
+  const char* where = out.empty()               ? "into a mirror"
+                      : affinity_group.survives ? "into a new mirror"
+                                                : "out of its mirror";
   const std::vector<std::string>& copied = out.empty() ? in : out;
   std::vector<std::string> names;
   for (const DesiredService* service : group.services) {
@@ -84,12 +84,13 @@ std::string LackRemark(const NodeView& view, const RemarkedGroup& group, const s
     if (plain.contains(volume))
       return fmt::format("{} is not mirrored, since a service with deploy.mode: global mounts it", volume);
   }
-  const Bond& bond = group.services.front()->bond;
-  if (bond.standby) return {};
-  const Member* home = FindMember(view, bond.box);
+  const AffinityGroup& affinity_group = group.services.front()->group;
+  if (affinity_group.standby) return {};
+  const Member* home = FindMember(view, affinity_group.box);
   if (home != nullptr && !CanMirror(*home->meta))
     return fmt::format("{} is not mirrored: {}", names, WhyUnfitForMirror(*home, {}, {}));
-  const SecondBox first = bond.box ? SecondBox{bond.box, {}} : SecondBoxIn(view, {}, group.services);
+  const SecondBox first =
+      affinity_group.box ? SecondBox{affinity_group.box, {}} : SecondBoxIn(view, {}, group.services);
   if (!first.box) return fmt::format("{} is not mirrored: {}", names, first.why_not);
   const SecondBox second = SecondBoxIn(view, first.box, group.services);
   return second.box ? "" : fmt::format("{} gets no second copy yet: {}", names, second.why_not);
@@ -101,7 +102,7 @@ void AddEtcdRemarks(const NodeView& view, bool survives, const std::vector<std::
   const auto boxes = std::ranges::count_if(view.members, [&](const Member& box) {
     return box.state != MemberState::kLeft && !IsRemoved(view, box.id);
   });
-  const bool has_etcd = (survives || !fenced.empty()) && EtcdStanding(view).generation != 0;
+  const bool has_etcd = (survives || !fenced.empty()) && HealthOfEtcd(view).generation != 0;
   const bool too_large = RegionsHideEngines(view) && !has_etcd;
   constexpr const char* kNoEtcd = "a cluster with regions and a box before version 0.4 starts no etcd";
   if (survives && too_large)
@@ -133,7 +134,7 @@ std::vector<std::string> MirrorRemarks(const NodeView& view, const std::vector<D
   for (const auto& [name, group] : RemarkedGroups(after)) {
     if (std::ranges::count(group.services, stack, &DesiredService::stack) == 0) continue;
     remarks.push_back(StopRemark(view, group, orders, plain));
-    if (!group.services.front()->bond.survives) continue;
+    if (!group.services.front()->group.survives) continue;
     survives = true;
     remarks.push_back(LackRemark(view, group, plain));
   }

@@ -10,7 +10,7 @@
 #include "api/mirror/survival.h"
 #include "api/stacks/stack_history.h"
 #include "api/why/why_parts.h"
-#include "core/intent/bonds.h"
+#include "core/intent/affinity_groups.h"
 #include "core/intent/keys.h"
 
 namespace hs {
@@ -55,7 +55,7 @@ WallMs MirrorTroubledSince(const NodeView& view, const MirrorHealth& mirror) {
 
 bool IsAskedFor(const MirrorHealth& mirror) {
   return std::ranges::any_of(mirror.services,
-                             [](const DesiredService* service) { return service->bond.survives; });
+                             [](const DesiredService* service) { return service->group.survives; });
 }
 
 template <typename Value>
@@ -213,7 +213,7 @@ std::optional<Why> WhyVolume(const NodeView& view, std::string_view name) {
   std::vector<std::string> subjects{why.subject};
   const std::vector<MirrorHealth> mirrors = HealthOfMirrors(view);
   const Document* document = DocumentAt(view, VolumeKey(why.subject));
-  if (const MirrorHealth* mirror = StandingOfVolume(mirrors, name)) {
+  if (const MirrorHealth* mirror = HealthOfVolume(mirrors, name)) {
     why.cause = why.subject + ": " + mirror->says;
     why.advice = mirror->advice;
     for (std::string& line : LossesInWords(*mirror)) why.advice.push_back(std::move(line));
@@ -237,7 +237,7 @@ std::optional<Why> WhyVolume(const NodeView& view, std::string_view name) {
 
 void AddMirrorToWhy(const NodeView& view, const DesiredService& service, Why& why) {
   const std::vector<MirrorHealth> mirrors = HealthOfMirrors(view);
-  const MirrorHealth* mirror = StandingOfService(mirrors, service);
+  const MirrorHealth* mirror = HealthOfMirroredService(mirrors, service);
   if (mirror == nullptr) return;
   const MirrorCondition condition = mirror->condition;
   const bool stops = condition == MirrorCondition::kHeld || condition == MirrorCondition::kNoWriter ||

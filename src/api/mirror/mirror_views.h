@@ -10,7 +10,7 @@
 #include "api/load/exposition.h"
 #include "api/mirror/mirror_health.h"
 #include "api/why/why.h"
-#include "core/alerting/alert_book.h"
+#include "core/alerting/alert_tracker.h"
 
 namespace hs {
 

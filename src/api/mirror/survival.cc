@@ -8,14 +8,14 @@
 
 #include "api/find.h"
 #include "api/nodes/box_loss.h"
-#include "core/intent/bonds.h"
+#include "core/intent/affinity_groups.h"
 #include "core/node/engine_facts.h"
 
 namespace hs {
 namespace {
 
 bool AsksToSurvive(const DesiredService& service) {
-  return service.spec.survive > 0 || service.bond.survives;
+  return service.spec.survive > 0 || service.group.survives;
 }
 
 void Worsen(StackSurvival& survival, Survives survives, std::string says) {
@@ -76,9 +76,9 @@ std::vector<StackSurvival> SurvivalOf(const NodeView& view, const std::vector<Mi
   for (const DesiredService& service : view.services) {
     const auto stack = stacks.find(service.stack);
     if (stack == stacks.end()) continue;
-    boxes.insert(service.bond.box);
-    const MirrorHealth* mirror = StandingOfService(mirrors, service);
-    if (mirror != nullptr && service.bond.survives) AddMirrorTo(stack->second, *mirror);
+    boxes.insert(service.group.box);
+    const MirrorHealth* mirror = HealthOfMirroredService(mirrors, service);
+    if (mirror != nullptr && service.group.survives) AddMirrorTo(stack->second, *mirror);
   }
   for (const ReplicaRow& row : ReplicasOf(view)) {
     const DesiredService* service = FindService(view, row.status->service);
@@ -101,7 +101,7 @@ std::vector<StackSurvival> SurvivalOf(const NodeView& view, const std::vector<Mi
 
 std::vector<StackSurvival> SurvivalOf(const NodeView& view) {
   if (std::ranges::none_of(view.services, AsksToSurvive)) return {};
-  const EngineHealth etcd = EtcdStanding(view);
+  const EngineHealth etcd = HealthOfEtcd(view);
   return SurvivalOf(view, HealthOfMirrors(view, etcd), etcd);
 }
 

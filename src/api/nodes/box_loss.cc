@@ -15,7 +15,7 @@
 #include "api/stacks/revisions.h"
 #include "core/backup/backup_delivery.h"
 #include "core/backup/backups.h"
-#include "core/intent/bonds.h"
+#include "core/intent/affinity_groups.h"
 #include "core/intent/path_notes.h"
 #include "core/model/places.h"
 #include "core/node/engine_facts.h"
@@ -39,13 +39,13 @@ class LossSurvey {
     }
     for (const Document& document : view.documents) {
       const auto* volume = std::get_if<VolumeDoc>(&document.body);
-      if (volume != nullptr && !IsHold(volume->name) && !HasCopies(StandingOfVolume(mirrors, volume->name)))
+      if (volume != nullptr && !IsHold(volume->name) && !HasCopies(HealthOfVolume(mirrors, volume->name)))
         volumes_[volume->box].push_back(volume);
     }
     for (const DesiredService& service : view.services) {
       for (const CopyPlan& plan : service.spec.copies) plans_[plan.volume] = &plan;
       if (!service.spec.copies.empty()) {
-        for (const VolumeOutlook& outlook : OutlookOf(documents_, BondedWith(view.services, service))) {
+        for (const VolumeOutlook& outlook : OutlookOf(documents_, GroupedWith(view.services, service))) {
           if (outlook.way == ReturnWay::kFromDeployedFiles) unchanged_.insert(outlook.volume);
         }
       }
@@ -108,8 +108,10 @@ class LossSurvey {
                  ? "only one box holds each backup, which may be this one"
                  : "its backups survive only if " + plan.outside + " is mounted from another machine";
     }
-    const auto trial = LastTrial(view_, volume);
-    return trial && trial->outcome == TrialOutcome::kFailed ? "its backup failed the last test" : "";
+    const auto backup_test = LastBackupTest(view_, volume);
+    return backup_test && backup_test->outcome == BackupTestOutcome::kFailed
+               ? "its backup failed the last test"
+               : "";
   }
 
   Loss OfVolume(const std::string& volume) const {
@@ -152,20 +154,20 @@ class LossSurvey {
     for (const PathRecord& record : BindingRecords(PathRecords(documents_), service.spec)) {
       if (record.box == box) return stays("the path " + record.path + " is on that box");
     }
-    const BondedServices bonded = BondedWith(view_.services, service);
-    for (const VolumeOutlook& outlook : OutlookOf(documents_, bonded)) {
-      if (!outlook.Returns() && AsksForBackups(bonded)) return stays(WhyNoReturn(outlook));
+    const GroupedServices in_group = GroupedWith(view_.services, service);
+    for (const VolumeOutlook& outlook : OutlookOf(documents_, in_group)) {
+      if (!outlook.Returns() && AsksForBackups(in_group)) return stays(WhyNoReturn(outlook));
       if (outlook.way != ReturnWay::kFromDeployedFiles && !HasBackup(outlook.volume))
         return stays("the volume " + outlook.volume + " is on that box");
     }
     if (present_ < 3) return stays("a backup is restored automatically only with three boxes or more");
-    if (const std::string why = WhyNoOtherBox(view_, bonded); !why.empty()) return stays(why);
+    if (const std::string why = WhyNoOtherBox(view_, in_group); !why.empty()) return stays(why);
     if (!rooms.TakeElsewhere(box, service)) return stays("no other box can run it");
-    if (!EndInCut(bonded))
+    if (!EndInCut(in_group))
       return stays("it starts from its backup on another box once you remove the dead one");
     return {LossKind::kInterruption, "", name,
             fmt::format("{} stops for {} s or more, then starts from its backup on another box.", name,
-                        ToMs(ReturnDelay(bonded)) / 1000)};
+                        ToMs(ReturnDelay(in_group)) / 1000)};
   }
 
   static void AddFolders(const ServiceSpec& spec, std::vector<Loss>& losses) {
@@ -189,8 +191,8 @@ class LossSurvey {
       if (elsewhere == 0) add(LossKind::kOutage, " stops: it runs on no other box.");
       return;
     }
-    if (HasCopies(StandingOfService(mirrors_, service))) return;
-    if (service.bond.box) return losses.push_back(OfBound(service, box, rooms));
+    if (HasCopies(HealthOfMirroredService(mirrors_, service))) return;
+    if (service.group.box) return losses.push_back(OfBound(service, box, rooms));
     std::uint32_t replaced = 0;
     while (replaced < here && rooms.TakeElsewhere(box, service)) ++replaced;
     if (elsewhere + replaced == 0)
@@ -269,7 +271,7 @@ std::set<std::string> WithBackups(const NodeView& view, const std::vector<std::s
 }
 
 std::vector<BoxLoss> LossesOf(const NodeView& view) {
-  const EngineHealth etcd = EtcdStanding(view);
+  const EngineHealth etcd = HealthOfEtcd(view);
   return LossesOf(view, HealthOfMirrors(view, etcd), etcd);
 }
 

@@ -10,9 +10,9 @@
 #include "api/backup/return_remarks.h"
 #include "api/call_test.h"
 #include "api/data/data_trouble.h"
+#include "core/backup/backup_tests.h"
 #include "core/backup/backups.h"
-#include "core/backup/trial.h"
-#include "core/intent/bonds.h"
+#include "core/intent/affinity_groups.h"
 #include "core/intent/folder_notes.h"
 #include "core/intent/keys.h"
 
@@ -108,7 +108,7 @@ TEST(BoxLoss, ABackupCountsOnlyIfItIsThereOutlivesTheBoxAndHasNotFailedItsTest) 
       {[](LossScene& s) { s.boxes = 1, s.spec.copies[0].outside = "s3://b/p"; }, "n1 writes: "},
       {[](LossScene& s) {
          s.volumes.push_back(
-             NoteOfTrial("data", TestNode(1), {TrialOutcome::kFailed, "x", "exit 1", 70'000}));
+             NoteOfBackupTest("data", TestNode(1), {BackupTestOutcome::kFailed, "x", "exit 1", 70'000}));
        },
        "n1 data: All of the volume data: its backup failed the last test"},
       {[](LossScene&) {}, "n1 outage: db stops until you act: it starts from its backup on another box once"},

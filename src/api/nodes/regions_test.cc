@@ -21,7 +21,7 @@ NodeView ViewOfTwoRegions() {
   view.region = 1;
   RegionReport summary;
   summary.region = 2;
-  ServiceInRegion web{.service = "web", .healthy = 1, .keeper = ReplicaId{7}};
+  ServiceInRegion web{.service = "web", .healthy = 1, .survivor = ReplicaId{7}};
   web.nodes = {{.node = TestNode(3), .staying = 1, .running = 1, .well = 1}};
   summary.services = {web};
   view.regions = {{.region = 1, .controller = TestNode(1), .members = 2, .ask = TestNode(1)},
@@ -30,7 +30,7 @@ NodeView ViewOfTwoRegions() {
                    .members = 1,
                    .ask = TestNode(3),
                    .summary = std::make_shared<const RecordBody>(summary)}};
-  view.steward = TestNode(3);
+  view.region_leader = TestNode(3);
   return view;
 }
 
@@ -60,7 +60,7 @@ TEST(Regions, CountsAreServedFromSummaries) {
   EXPECT_NE(BodyOf(AskRegions(view, "/v1/status")).find("\"regions\":2"), std::string::npos);
 }
 
-TEST(Regions, TheStewardKnowsAllLoads) {
+TEST(Regions, TheRegionLeaderKnowsAllLoads) {
   const ApiResult result = AskRegions(ViewOfTwoRegions(), "/v1/top");
   const auto* ask = std::get_if<AskNodeCommand>(&result);
   ASSERT_NE(ask, nullptr);

@@ -39,20 +39,20 @@ bool IsWanted(const DesiredService& service) {
 }
 
 bool HoldsVolumeOf(const Member& box, const DesiredService& service) {
-  return service.bond.box == box.id && !service.bond.volume.empty() && IsWanted(service);
+  return service.group.box == box.id && !service.group.volume.empty() && IsWanted(service);
 }
 
 // Why the service cannot go elsewhere; empty: it can.
 std::string WhyKept(const NodeView& view, const Fleet& fleet, const Member& box,
                     const DesiredService& service) {
-  if (HoldsVolumeOf(box, service) && IsVolumeMirrored(view, service.bond.volume))
+  if (HoldsVolumeOf(box, service) && IsVolumeMirrored(view, service.group.volume))
     return {};  // its copy tells
-  if (HoldsVolumeOf(box, service) && IsPathName(service.bond.volume))
+  if (HoldsVolumeOf(box, service) && IsPathName(service.group.volume))
     return fmt::format("its path {0} is there: stop it, copy the files, and run 'homeostat volume rm {0}'",
-                       service.bond.volume);
+                       service.group.volume);
   if (HoldsVolumeOf(box, service))
     return fmt::format("its volume {0} is there, and 'homeostat volume move {0} NODE' takes both elsewhere",
-                       service.bond.volume);
+                       service.group.volume);
   if (!IsWanted(service) || service.spec.global) return {};
   if (!fleet.AnyOpen(service.spec)) return fleet.WhyNot(service.spec).why;
   const Shortage* shortage = ShortageOf(view, service);
@@ -75,7 +75,7 @@ void AddWorkThere(const NodeView& view, const Member& box, const NodeReport& rep
     const Assignment& order = orders->assignments[i];
     const bool known =
         std::ranges::find(report.replicas, order.replica, &ReplicaStatus::id) != report.replicas.end();
-    if (!order.stop_keeper && !known) names.insert(order.service);
+    if (!order.stop_survivor && !known) names.insert(order.service);
   }
   if (names.empty()) return;
   const DrainedPlaces places(view);
@@ -116,13 +116,13 @@ void AddObjectsThere(const NodeView& view, const Member& box, bool alone, std::v
 
 void AddMembersThere(const NodeView& view, const Member& box, std::vector<StillThere>& left) {
   const EngineFacts facts = FactsOf(Engine::kEtcd, view);
-  const EngineHealth etcd = StandingOf(kEtcdRules, facts);
-  if (IsSeatMoving(kEtcdRules, facts, box.id)) {
+  const EngineHealth etcd = HealthOfEngine(kEtcdRules, facts);
+  if (IsMemberMoving(kEtcdRules, facts, box.id)) {
     left.push_back({"its member of etcd moves to another box"});
   } else if (etcd.needed && KeepsMajority(etcd, {}) && !KeepsMajority(etcd, {box.id})) {
     left.push_back({"etcd has no majority without its member", true});
   }
-  if (IsSeatMoving(kBusRules, FactsOf(Engine::kBus, view), box.id))
+  if (IsMemberMoving(kBusRules, FactsOf(Engine::kBus, view), box.id))
     left.push_back({"its member of the bus moves to another box"});
 }
 
@@ -141,10 +141,10 @@ std::vector<StillThere> StillOn(const NodeView& view, const Member& box) {
   AddMirrorsThere(view, box, left);
   AddObjectsThere(view, box, alone, left);
   AddMembersThere(view, box, left);
-  for (const AddressStatus& standing : AddressStatuses(view)) {
-    if (std::ranges::count(standing.holders, box.id, &Member::id) == 0) continue;
-    const bool stays = standing.holders.size() == 1;
-    left.push_back({"it holds the address " + standing.address.ip.ToString() +
+  for (const AddressStatus& health : AddressStatuses(view)) {
+    if (std::ranges::count(health.holders, box.id, &Member::id) == 0) continue;
+    const bool stays = health.holders.size() == 1;
+    left.push_back({"it holds the address " + health.address.ip.ToString() +
                         (stays ? ", which no other box has taken" : " until the next holder is ready"),
                     stays});
   }

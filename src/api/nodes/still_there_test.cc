@@ -33,7 +33,7 @@ TEST_F(StillThereTest, ABoxThatRunsAndHoldsNothingMayBeSwitchedOff) {
 }
 
 TEST_F(StillThereTest, WhatCannotLeaveIsNamedFirstWithTheReason) {
-  view_.services[1].bond = {"web", TestNode(2), "shop_data"};
+  view_.services[1].group = {"web", TestNode(2), "shop_data"};
   EXPECT_EQ(
       Text(),
       "must stay on: web stays, since its volume shop_data is there, and 'homeostat volume move shop_data "

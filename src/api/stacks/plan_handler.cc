@@ -48,7 +48,7 @@ ServiceSpec AsWritten(const DesiredService& service) {
   ServiceSpec spec = service.spec;
   std::erase_if(spec.constraints, [&](const Constraint& constraint) {
     return constraint.label == kDeviceOfBox ||
-           (constraint.label == "node.id" && constraint.value == service.bond.box.Hex());
+           (constraint.label == "node.id" && constraint.value == service.group.box.Hex());
   });
   return spec;
 }

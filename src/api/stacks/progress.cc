@@ -12,7 +12,7 @@
 #include "api/why/why_parts.h"
 #include "core/door/door_errors.h"
 #include "core/health/evidence.h"
-#include "core/intent/bonds.h"
+#include "core/intent/affinity_groups.h"
 #include "core/intent/keys.h"
 #include "core/intent/revision_record.h"
 #include "core/model/mounts.h"

@@ -4,7 +4,7 @@
 
 #include "api/call_test.h"
 #include "api/find.h"
-#include "core/intent/bonds.h"
+#include "core/intent/affinity_groups.h"
 #include "core/intent/keys.h"
 
 namespace hs {

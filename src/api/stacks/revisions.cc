@@ -4,7 +4,7 @@
 
 #include "api/find.h"
 #include "api/stacks/progress.h"
-#include "core/intent/bonds.h"
+#include "core/intent/affinity_groups.h"
 #include "core/intent/format_check.h"
 #include "core/intent/keys.h"
 #include "core/intent/origin.h"

@@ -10,7 +10,7 @@
 #include "api/json.h"
 #include "api/mirror/mirror_commands.h"
 #include "api/stacks/revisions.h"
-#include "core/intent/bonds.h"
+#include "core/intent/affinity_groups.h"
 #include "core/intent/path_notes.h"
 #include "core/model/host_paths.h"
 #include "core/placement/fleet.h"
@@ -29,7 +29,7 @@ bool IsToldToStop(const NodeView& view, const ReplicaRow& row) {
   const auto slice = view.slices.find(row.node);
   const auto* orders = slice == view.slices.end() ? nullptr : std::get_if<PlanSlice>(slice->second.get());
   return orders != nullptr && std::ranges::any_of(orders->assignments, [&](const Assignment& order) {
-           return order.replica == row.status->id && order.stop_keeper;
+           return order.replica == row.status->id && order.stop_survivor;
          });
 }
 
@@ -150,7 +150,7 @@ std::string DataLeftBehind(const NodeView& view, bool at_once) {
     const DesiredService* service = FindService(view, row.status->service);
     if (service == nullptr || service->replicas == 0 || service->spec.cron || IsToldToStop(view, row))
       continue;
-    if (service->bond.box == view.self) awaited.push_back(&service->spec);
+    if (service->group.box == view.self) awaited.push_back(&service->spec);
   }
   return DataInWords(view, view.self, awaited);
 }

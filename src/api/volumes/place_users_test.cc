@@ -59,7 +59,7 @@ TEST_F(StoredData, ABoxLeavesItsDataBehindOnlyAfterAConfirmation) {
   EXPECT_EQ(Refusal("POST", "/v1/leave?shutdown=1&now=1"), "") << "it stays a member";
 
   Api().mounts = {{.source = "rows", .target = "/data"}};
-  view_.services[0].bond = {"/rows", TestNode(1), "rows"};
+  view_.services[0].group = {"/rows", TestNode(1), "rows"};
   EXPECT_EQ(Refusal("POST", "/v1/leave"), "") << "it waits until the volume is moved";
   EXPECT_THAT(Refusal("POST", "/v1/leave?now=1"), ::testing::HasSubstr("the volume rows"));
   AddPath("former", 1);

@@ -18,7 +18,7 @@
 #include "api/volumes/place_users.h"
 #include "core/backup/backup_request.h"
 #include "core/backup/backups.h"
-#include "core/intent/bonds.h"
+#include "core/intent/affinity_groups.h"
 #include "core/intent/folder_notes.h"
 #include "core/intent/keys.h"
 #include "core/intent/path_notes.h"
@@ -128,13 +128,13 @@ std::string WhyNotOn(const NodeView& view, const Member& box, const std::vector<
     if (!uses) continue;
     ServiceSpec spec = service.spec;
     for (const PathRecord& record : BindingRecords(PathRecords(DocumentMap(view)), spec)) {
-      if (record.box == box.id || service.bond.survives) continue;
+      if (record.box == box.id || service.group.survives) continue;
       return fmt::format(
           "{0} also has data in {1} on {2}, which stays there: stop {0}, copy those files, and run "
           "homeostat volume rm {1} --box {2}",
           spec.name, record.path, NodeName(view, record.box));
     }
-    if (service.bond.box) spec.constraints.pop_back();  // to the box where it is now
+    if (service.group.box) spec.constraints.pop_back();  // to the box where it is now
     if (!Fleet::Matches(box, spec))
       return fmt::format("{} may not run on {}: its placement constraints exclude that box", spec.name,
                          box.meta->name);
@@ -214,9 +214,9 @@ ApiResult GetVolumes(const RouteCall& call) {
                                {"node", JsonText(NodeName(call.view, volume->box))},
                                {"state", JsonText(StateOf(call.view, volume->box))},
                                {"services", std::move(users)}});
-    if (const auto trial = LastTrial(call.view, volume->name))
-      out.back().as_object()["last_test"] = json::parse(TrialJson(volume->name, *trial));
-    if (const MirrorHealth* mirror = StandingOfVolume(mirrors, volume->name)) {
+    if (const auto backup_test = LastBackupTest(call.view, volume->name))
+      out.back().as_object()["last_test"] = json::parse(BackupTestJson(volume->name, *backup_test));
+    if (const MirrorHealth* mirror = HealthOfVolume(mirrors, volume->name)) {
       out.back().as_object()["mirror"] = MirrorJson(*mirror);
       out.back().as_object()["has_backup"] = backed_up.contains(volume->name);
       // No box walks a mirror's file system, because that blocks while writes are held.
@@ -302,7 +302,7 @@ ApiResult DeleteVolume(const RouteCall& call) {
     return ErrorResponse(409, fmt::format("{} is being copied: wait until that has ended", name));
   WriteCommand command;
   command.documents.emplace_back(VolumeKey(name), std::monostate{});
-  for (const std::string& note : {CopyNoteOf(name), GoodBackupNoteOf(name), TrialNoteOf(name),
+  for (const std::string& note : {CopyNoteOf(name), GoodBackupNoteOf(name), BackupTestNoteOf(name),
                                   FolderNoteOf(name), BackupRequestOf(name), BackupAnswerOf(name)}) {
     if (FindVolume(call.view, note) != nullptr)
       command.documents.emplace_back(VolumeKey(note), std::monostate{});

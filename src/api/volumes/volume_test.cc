@@ -22,7 +22,7 @@ NodeView WithVolumes() {
     if (service.spec.name != "api") continue;
     service.spec.mounts = {{.source = "data", .target = "/data"}};
     service.spec.constraints = {{"node.labels.rack", "r3", false}, {"node.id", TestNode(1).Hex(), true}};
-    service.bond = {"/data", TestNode(1), "data"};
+    service.group = {"/data", TestNode(1), "data"};
   }
   return view;
 }

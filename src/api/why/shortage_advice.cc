@@ -46,7 +46,7 @@ std::vector<std::string> DeviceAdvice(const NodeView& view, const DesiredService
   const bool offered = std::ranges::any_of(view.members, [&](const Member& member) {
     return IsPresent(member.state) && HasDevice(member.meta->labels, device);
   });
-  if (!IsDeviceName(device) || (offered && !service.bond.box)) return advice;
+  if (!IsDeviceName(device) || (offered && !service.group.box)) return advice;
   for (const Member& member : view.members) {
     const NodeReport* report = IsPresent(member.state) ? ReportOf(view, member.id) : nullptr;
     if (report == nullptr) continue;
@@ -62,9 +62,9 @@ std::vector<std::string> DeviceAdvice(const NodeView& view, const DesiredService
   if (kind == "amd.com/gpu") command = "amd-ctk cdi generate --output=/etc/cdi/amd.json";
   advice.push_back(
       fmt::format("on the box that has it, install its driver, and generate its CDI file: {}", command));
-  if (service.bond.box)
+  if (service.group.box)
     advice.push_back(fmt::format("or move its volume to a box that offers it: homeostat volume move {} NODE",
-                                 service.bond.volume));
+                                 service.group.volume));
   return advice;
 }
 
@@ -73,26 +73,26 @@ std::vector<std::string> VolumeAdvice(const NodeView& view, const DesiredService
     const auto document = std::ranges::find(view.documents, key, &Document::key);
     return document != view.documents.end() && !document->IsTombstone();
   };
-  const std::string& volume = service.bond.volume;
+  const std::string& volume = service.group.volume;
   if (volume.empty() || IsPathName(volume)) {
     return {"bring that box back, or let the service run there: nothing else has the files of the path",
             fmt::format("or start with what another box has at that path: homeostat volume rm {}",
                         volume.empty() ? "PATH" : volume)};
   }
   const Documents documents = DocumentMap(view);
-  std::string restored = service.bond.volume;
-  for (const VolumeOutlook& outlook : OutlookOf(documents, BondedWith(view.services, service))) {
+  std::string restored = service.group.volume;
+  for (const VolumeOutlook& outlook : OutlookOf(documents, GroupedWith(view.services, service))) {
     if (outlook.backup != nullptr) restored = outlook.volume;
     if (outlook.Returns() || !has(VolumeKey(outlook.volume))) continue;
     return {"bring that box back: nothing else has what is in the volume",
             fmt::format("or, if the box is gone for good, start with an empty one: homeostat volume rm {}",
                         outlook.volume)};
   }
-  if (!has(NodeKey(service.bond.box))) return {};  // it was removed, and the volume comes back
+  if (!has(NodeKey(service.group.box))) return {};  // it was removed, and the volume comes back
   return {"bring that box back: it has the newest data",
           fmt::format("or, if the box is gone for good, remove it, and the volume {} is restored elsewhere "
                       "from its newest backup: homeostat nodes rm {}",
-                      restored, NodeName(view, service.bond.box))};
+                      restored, NodeName(view, service.group.box))};
 }
 
 }  // namespace
@@ -122,7 +122,7 @@ std::vector<std::string> ShortageAdvice(const NodeView& view, const DesiredServi
       for (const Constraint& one : service.spec.constraints) {
         if (one.label == kDeviceOfBox) {
           std::ranges::move(DeviceAdvice(view, service, one.value), std::back_inserter(advice));
-        } else if (one.label == "node.id" && one.value == service.bond.box.Hex()) {
+        } else if (one.label == "node.id" && one.value == service.group.box.Hex()) {
           continue;                                         // its volume is there
         } else if (one.label.ends_with(kHostPathsLabel)) {  // nobody wrote it: it comes with the mount
           advice.emplace_back(

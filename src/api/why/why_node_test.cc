@@ -90,7 +90,7 @@ TEST(WhyNode, ADoorThatDoesNotWorkIsSaidBeforeTheRole) {
 
 TEST(WhyNode, ADrainedBoxThatKeepsAVolumeIsNamedWithWhatToDo) {
   auto view = TestView();
-  view.services[1].bond = {"web", TestNode(2), "shop_data"};
+  view.services[1].group = {"web", TestNode(2), "shop_data"};
   EXPECT_TRUE(AllTroubles(view).empty());
   view.documents.push_back({.key = DrainKey(TestNode(2)), .body = DrainOrder{TestNode(2)}});
   const auto troubles = AllTroubles(view);

@@ -96,7 +96,7 @@ std::optional<Why> WhyReplica(const NodeView& view, std::string_view name) {
   if (const auto row = FindReplica(view, name)) {
     why.cause = ReplicaCause(view, *row);
     ReplicaAdvice(view, *row, why);
-    const bool stops = assignment != nullptr && assignment->stop_keeper;
+    const bool stops = assignment != nullptr && assignment->stop_survivor;
     if (stops) {
       why.cause += "; it is to stop: " + assignment->cause;
     } else if (assignment != nullptr && !assignment->cause.empty()) {

@@ -173,7 +173,7 @@ std::string SafetyWords(const NodeView& view, const DesiredService& service) {
 std::string MetricWords(const NodeView& view, const DesiredService& service) {
   const ScaleSpec& scale = *service.spec.scale;
   if (scale.target == ScaleTarget::kSubject) {
-    const std::string why = StandingOf(kBusRules, FactsOf(Engine::kBus, view)).why;
+    const std::string why = HealthOfEngine(kBusRules, FactsOf(Engine::kBus, view)).why;
     return why.empty() ? ""
                        : fmt::format("scaling is paused, because {} is not counted: {}", scale.metric, why);
   }

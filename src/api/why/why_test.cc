@@ -112,7 +112,7 @@ TEST(Why, WithoutRoomItSaysWhoGoesFirstAndWhichBoxIsDrained) {
 TEST(Why, AVolumeWithACopyIsNotGivenUpWithItsBox) {
   auto view = TestView();
   const NodeId lost = TestNode(9);  // of a cluster that was restored: no member has met it
-  view.services[0].bond = {.name = "shop_data", .box = lost, .volume = "shop_data"};
+  view.services[0].group = {.name = "shop_data", .box = lost, .volume = "shop_data"};
   view.services[0].spec.mounts = {{.source = "shop_data", .target = "/data"}};
   view.services[0].spec.copies = {{.volume = "shop_data", .every = 1h}};
   view.documents.push_back({.key = VolumeKey("shop_data"), .body = VolumeDoc{"shop_data", lost}});

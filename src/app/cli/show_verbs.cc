@@ -164,7 +164,7 @@ std::string DrainLines(CliContext& context) {
 }
 
 // Floating addresses, mirrors, what stacks survive, and engines. A key without rows is left out.
-std::string StandingLines(const json::value& status) {
+std::string StatusLines(const json::value& status) {
   const auto rows = [&](const char* key) {
     const auto* list = status.as_object().if_contains(key);
     return list == nullptr ? json::array() : list->as_array();
@@ -196,7 +196,7 @@ void ShowStatus(CliContext& context, bool check) {
                      Word(status, "door").empty() ? "none" : Word(status, "door"), Word(status, "nodes"),
                      drained.empty() ? "" : ", drained: " + drained, away.empty() ? "" : ", away: " + away,
                      Word(status, "services"));
-  out += StandingLines(status);
+  out += StatusLines(status);
   if (!drained.empty()) out += DrainLines(context);
   out += fmt::format("control   {}\n",
                      Word(status, "controller").empty() ? "no controller known" : Word(status, "controller"));

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "core/controller/return_rule.h"
-#include "core/intent/bonds.h"
+#include "core/intent/affinity_groups.h"
 #include "core/intent/folder_notes.h"
 #include "core/intent/keys.h"
 #include "core/intent/mirror_notes.h"
@@ -218,11 +218,12 @@ bool BoxBackups::HasOpenRequest(Now now, const Node& node) const {
 
 void BoxBackups::LookAtFolders(Now now, const Node& node, const BoxFacts& host) {
   std::vector<CompareFolder> folders;
-  std::set<std::string> bonds;
+  std::set<std::string> groups;
   for (const DesiredService& service : node.Services()) {
-    if (service.spec.copies.empty() || service.bond.box != self_ || !bonds.insert(service.bond.name).second)
+    if (service.spec.copies.empty() || service.group.box != self_ ||
+        !groups.insert(service.group.name).second)
       continue;
-    for (CompareFolder& folder : FoldersWithoutBackups(BondedWith(node.Services(), service))) {
+    for (CompareFolder& folder : FoldersWithoutBackups(GroupedWith(node.Services(), service))) {
       const VolumeDoc* volume = VolumeAt(node, folder.volume);
       if (volume != nullptr && volume->box == self_ && !IsMirrored(node, folder.volume) &&
           !host.IsCopied(folder.volume))

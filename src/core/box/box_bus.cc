@@ -68,7 +68,7 @@ void BoxBus::Step(const Turn& turn) {
   }
   if (facts.need.empty()) facts.need = Need();
   in_use_ = IsAtWork(facts);
-  health_ = StandingOf(kBusRules, facts);
+  health_ = HealthOfEngine(kBusRules, facts);
   no_box_able_ = !facts.boxes.empty() && std::ranges::all_of(facts.boxes, LacksNats);
   const EngineBox* own = BoxOf(facts, turn.self);
   const auto serving = std::ranges::count(health_.members, true, &EngineHealth::Place::serves);

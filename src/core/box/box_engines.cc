@@ -33,20 +33,20 @@ void BoxEngines::Step(const Turn& turn, const std::string& bus_need) {
 }
 
 void BoxEngines::BeginRound(const Turn& turn, Governed& engine, EngineFacts facts) {
-  const bool moved = facts.rosters != engine.facts.rosters;
+  const bool moved = facts.member_lists != engine.facts.member_lists;
   engine.facts = std::move(facts);
-  if (moved) engine.listed.reset();  // it may be older than the rosters
+  if (moved) engine.listed.reset();  // it may be older than the member lists
   LifeCycle::Actions actions =
       engine.cycle.Step(turn.MedianNow(), engine.facts, std::exchange(engine.listed, std::nullopt));
   Writes documents;
-  for (const Roster& roster : actions.write)
-    documents.push_back(RosterNote(engine.engine, roster.generation).Write(roster));
+  for (const MemberList& member_list : actions.write)
+    documents.push_back(MemberListNote(engine.engine, member_list.generation).Write(member_list));
   for (const std::uint64_t generation : actions.forget)
-    documents.push_back(RosterNote(engine.engine, generation).Remove());
+    documents.push_back(MemberListNote(engine.engine, generation).Remove());
   engine.changed = !documents.empty() || actions.change || moved;
   if (!documents.empty()) engine.write = turn.Store(std::move(documents));
   for (Decision& decision : actions.decisions) turn.Tell(std::move(decision));
-  const std::uint64_t mark = RostersMark(engine.facts.rosters);
+  const std::uint64_t mark = MemberListsMark(engine.facts.member_lists);
   if (std::exchange(engine.followed, mark) == mark && !engine.IsActive()) return engine.status.reset();
   engine.following = true;
   turn.Do(FollowEngine{engine.engine, engine.facts, actions.change});
@@ -61,9 +61,9 @@ void BoxEngines::Followed(const Turn& turn, EngineFollowed followed) {
   engine.listed = std::move(followed.listed);
   if (!engine.IsActive()) engine.status.reset();
   for (Decision& decision : followed.decisions) turn.Tell(std::move(decision));
-  const Roster* live = LiveRoster(engine.facts.rosters);
-  const bool moves = live != nullptr && (live->phase == RosterPhase::kSeeding ||
-                                         !std::ranges::all_of(live->seats, &Seat::votes));
+  const MemberList* live = LiveMemberList(engine.facts.member_lists);
+  const bool moves = live != nullptr && (live->phase == MemberListPhase::kSeeding ||
+                                         !std::ranges::all_of(live->members, &EngineMember::votes));
   engine.next_round = turn.now.mono + (moves || engine.changed ? kRoundPauseBusy : kRoundPause);
   // The documents may have changed during the round.
   next_step_ = std::min(next_step_, engine.IsActive() ? engine.next_round : turn.now.mono);

@@ -1,6 +1,6 @@
-// The governed engines on one box: steps the life cycle of each (core/engines), writes its rosters, and has its member follow.
+// The governed engines on one box: steps the life cycle of each (core/engines), writes its member lists, and has its member follow.
 //
-// An engine has one round under way at most. It has one to five rounds a second while it is needed, a roster is not over, or
+// An engine has one round under way at most. It has one to five rounds a second while it is needed, a member list is not over, or
 // its last status named a generation. Otherwise it has one for each change of the documents.
 #pragma once
 
@@ -18,7 +18,7 @@ class BoxEngines {
  public:
   explicit BoxEngines(const EngineRules& etcd) : engines_{Governed(etcd), Governed(kBusRules)} {}
 
-  // The documents have changed, and may have brought a need or a roster.
+  // The documents have changed, and may have brought a need or a member list.
   void Wake(Time now);
   Time NextDeadline() const { return next_step_; }
   // `bus_need`: as EngineFacts::need, also for replicas of earlier versions.
@@ -41,7 +41,7 @@ class BoxEngines {
     EngineFacts facts;
     std::optional<EngineListing> listed;
     std::optional<EngineStatus> status;
-    std::uint64_t followed = RostersMark({});
+    std::uint64_t followed = MemberListsMark({});
     Time next_round{};
     bool following = false;
     std::uint64_t write = 0;  // the id of the one under way

@@ -23,7 +23,7 @@ void BoxFences::Step(const Turn& turn, const EngineFacts& etcd) {
     entry.wanted = std::ranges::binary_search(services, service);
     if (!entry.wanted) entry.hold.reset();
     if (const auto answer = std::exchange(entry.answer, std::nullopt)) entry.lease.Answered(now, answer->key);
-    entry.ask = entry.lease.Step(now, entry.wanted, OpenRoster(etcd.rosters));
+    entry.ask = entry.lease.Step(now, entry.wanted, OpenMemberList(etcd.member_lists));
     if (const std::optional<Time> until = entry.lease.until(); until && until != entry.written) {
       entry.writing = until;
       turn.Do(WriteFence{service, *until});

@@ -68,12 +68,13 @@ std::string BoxMirrors::WhyUsersEnd(const std::string& volume) const {
 std::vector<Condition> BoxMirrors::Troubles() const {
   std::set<Condition> troubles;
   for (const DesiredService& service : node_.Services()) {
-    const Bond& bond = service.bond;
-    if (!bond.survives || bond.box != self_ || MirrorOfVolume(node_.MirrorOrders(), bond.volume) != nullptr)
+    const AffinityGroup& group = service.group;
+    if (!group.survives || group.box != self_ ||
+        MirrorOfVolume(node_.MirrorOrders(), group.volume) != nullptr)
       continue;
     if (const std::string lack = facts_.MirrorLack(); !lack.empty())
-      troubles.insert({"the volume " + bond.volume + " has x-survive and is not mirrored: " + lack,
-                       {ReasonCode::kVolumeUnprotected, bond.volume}});
+      troubles.insert({"the volume " + group.volume + " has x-survive and is not mirrored: " + lack,
+                       {ReasonCode::kVolumeUnprotected, group.volume}});
   }
   for (const MirrorOrder& order : node_.MirrorOrders()) {
     const MirrorStatus* status = FindMirrorStatus(statuses_, order.id);

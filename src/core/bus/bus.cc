@@ -9,9 +9,9 @@
 namespace hs {
 namespace {
 
-// Nothing: the box is away. A box that has not reported on this seat yet is about to start its server.
-std::optional<EngineState> StateOfServer(const EngineFacts& facts, const Seat& seat) {
-  const EngineBox* box = BoxOf(facts, seat.box);
+// Nothing: the box is away. A box that has not reported on this member yet is about to start its server.
+std::optional<EngineState> StateOfServer(const EngineFacts& facts, const EngineMember& member) {
+  const EngineBox* box = BoxOf(facts, member.box);
   if (box == nullptr || !box->present) return std::nullopt;
   return !box->status || box->status->state == EngineState::kIdle ? EngineState::kStarting
                                                                   : box->status->state;
@@ -49,40 +49,40 @@ std::map<std::string, std::string> BusAccounts(const std::vector<BusStack>& stac
 }
 
 std::vector<NodeId> BusServersFor(const EngineFacts& facts) {
-  const Roster* live = LiveRoster(facts.rosters);
+  const MemberList* live = LiveMemberList(facts.member_lists);
   if (live == nullptr) return {};
-  std::vector<Seat> seats = live->seats;
-  std::ranges::sort(seats, {}, [&](const Seat& seat) {
-    return std::tuple(StateOfServer(facts, seat) != EngineState::kServing, seat.box != facts.self,
-                      RendezvousDraw(facts.self.Prefix64(), seat.box));
+  std::vector<EngineMember> members = live->members;
+  std::ranges::sort(members, {}, [&](const EngineMember& member) {
+    return std::tuple(StateOfServer(facts, member) != EngineState::kServing, member.box != facts.self,
+                      RendezvousDraw(facts.self.Prefix64(), member.box));
   });
   std::vector<NodeId> boxes;
-  for (const Seat& seat : seats) boxes.push_back(seat.box);
+  for (const EngineMember& member : members) boxes.push_back(member.box);
   return boxes;
 }
 
 NodeId BusReporter(const EngineFacts& facts) {
-  const Roster* live = LiveRoster(facts.rosters);
+  const MemberList* live = LiveMemberList(facts.member_lists);
   if (live == nullptr) return {};
-  for (const Seat& seat : live->seats) {
+  for (const EngineMember& member : live->members) {
     // A server in another region counts as serving. Otherwise each region with a server would have a reporter.
-    if (StateOfServer(facts, seat) == EngineState::kServing || IsInAnotherRegion(facts, seat.box))
-      return seat.box;
+    if (StateOfServer(facts, member) == EngineState::kServing || IsInAnotherRegion(facts, member.box))
+      return member.box;
   }
   return {};
 }
 
 EngineState BusRouteJudge::Step(Time now, const EngineFacts& facts, std::size_t routes) {
-  const Roster& roster = *LiveRoster(facts.rosters);
-  const std::uint32_t own = SeatOf(roster, facts.self)->number;
+  const MemberList& member_list = *LiveMemberList(facts.member_lists);
+  const std::uint32_t own = MemberOn(member_list, facts.self)->number;
   std::size_t serving = 0, starting = 0;
   bool yields = false;
-  for (const Seat& seat : roster.seats) {
-    if (seat.number == own) continue;
-    const auto state = StateOfServer(facts, seat);
+  for (const EngineMember& member : member_list.members) {
+    if (member.number == own) continue;
+    const auto state = StateOfServer(facts, member);
     serving += state == EngineState::kServing;
     starting += state == EngineState::kStarting;
-    yields = yields || (state == EngineState::kServing && (seat.number < own || !served_));
+    yields = yields || (state == EngineState::kServing && (member.number < own || !served_));
   }
   apart_since_ = routes < serving + (served_ ? 0 : starting) ? std::min(apart_since_, now) : kNever;
   if (apart_since_ != kNever) {

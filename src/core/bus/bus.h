@@ -1,6 +1,6 @@
 // The bus: which stacks share their subjects, when a server counts as serving, and which server a box uses. Pure functions.
 //
-// The life cycle (life_cycle.h) decides where the servers run. They keep no data, so a box runs one while it has a seat.
+// The life cycle (life_cycle.h) decides where the servers run. They keep no data, so a box runs one while it has a member.
 #pragma once
 
 #include <map>
@@ -61,7 +61,7 @@ class BusRouteJudge {
  public:
   // `served`: it has clients already.
   explicit BusRouteJudge(bool served = false) : served_(served) {}
-  // kStarting, kServing or kStalled. This box has a seat in the live roster.
+  // kStarting, kServing or kStalled. This box has a member in the live member list.
   EngineState Step(Time now, const EngineFacts& facts, std::size_t routes);
 
  private:

@@ -14,14 +14,14 @@ using ::testing::Pair;
 
 NodeId BusBox(std::uint8_t number) { return NodeId{{number}}; }
 
-// Box N has seat N, and reports states[N - 1]. Nothing: it is away.
+// Box N has the member number N, and reports states[N - 1]. Nothing: it is away.
 EngineFacts BusFacts(std::uint8_t self, const std::vector<std::optional<EngineState>>& states) {
   EngineFacts facts{.need = "web uses the bus", .self = BusBox(self)};
-  facts.rosters.push_back({.engine = Engine::kBus, .generation = 7, .phase = RosterPhase::kOpen});
+  facts.member_lists.push_back({.engine = Engine::kBus, .generation = 7, .phase = MemberListPhase::kOpen});
   std::uint8_t number = 0;
   for (const auto& state : states) {
     ++number;
-    facts.rosters[0].seats.push_back({number, BusBox(number)});
+    facts.member_lists[0].members.push_back({number, BusBox(number)});
     facts.boxes.push_back({.id = BusBox(number), .present = state.has_value()});
     if (state) facts.boxes.back().status = EngineStatus{Engine::kBus, 7, *state, "", number};
   }
@@ -70,12 +70,12 @@ TEST(Bus, ABoxOfAnotherRegionDoesNotSayThatItIsDown) {
   facts.partial = true;
   facts.boxes[0].name = "box1";
   facts.boxes[0].status.reset();
-  const EngineHealth standing = StandingOf(kBusRules, facts);
-  EXPECT_FALSE(standing.serves) << "nothing shows that it does";
-  EXPECT_EQ(standing.why, "");
-  EXPECT_EQ(standing.warning, "bus runs in another region: ask box1 whether it serves");
+  const EngineHealth health = HealthOfEngine(kBusRules, facts);
+  EXPECT_FALSE(health.serves) << "nothing shows that it does";
+  EXPECT_EQ(health.why, "");
+  EXPECT_EQ(health.warning, "bus runs in another region: ask box1 whether it serves");
   facts.boxes[0].present = false;
-  EXPECT_THAT(StandingOf(kBusRules, facts).why, testing::StartsWith("bus does not serve"));
+  EXPECT_THAT(HealthOfEngine(kBusRules, facts).why, testing::StartsWith("bus does not serve"));
 }
 
 TEST(Bus, AServerServesOnlyWithItsRoutesOrAsTheOlderOne) {

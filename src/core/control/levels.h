@@ -87,7 +87,7 @@ class Levels {
   std::map<std::string, Entry> scalers_;
 };
 
-// How many replicas there are to be of each asked() service, by the levels of the steward. A level of a fixed service that
+// How many replicas there are to be of each asked() service, by the levels of the region leader. A level of a fixed service that
 // wants another number is older than the documents. Where nobody remembers a level (a new stack, or all agents were down
 // at once), what runs is kept until there is something measured to judge it by; `count` says what runs.
 std::vector<std::uint32_t> ReplicasByLevels(

@@ -23,11 +23,11 @@ constexpr Duration kPlanPauseMax = 250ms;
 constexpr Duration kWriteAgainAfter = 10s;
 
 // Whether this part of the cluster is the greater one, and since when this node, as its controller, has seen so.
-SteadyView::Standing StandingOf(const Sight& sight, ControlMemory& memory) {
-  SteadyView::Standing standing = sight.steady_view.StandingOf(sight.members);
-  if (!standing.Majority()) memory.minority_seen_at = sight.now;
-  standing.since = memory.minority_seen_at;
-  return standing;
+SteadyView::Presence PresenceOf(const Sight& sight, ControlMemory& memory) {
+  SteadyView::Presence presence = sight.steady_view.PresenceOf(sight.members);
+  if (!presence.Majority()) memory.minority_seen_at = sight.now;
+  presence.since = memory.minority_seen_at;
+  return presence;
 }
 
 // Services of which as many replicas as are wanted ran to their end, in all regions together.
@@ -83,8 +83,8 @@ Controller::Outcome Controller::Plan(const Sight& sight, const Input& input, Con
   memory.health.Observe(sight.now, reports, paced);
 
   Divider::Outcome divided;
-  const bool divides = steward && sight.map.Several();
-  if (divides) divided = steward->divider.Step(sight, division_);
+  const bool divides = region_leader && sight.map.Several();
+  if (divides) divided = region_leader->divider.Step(sight, division_);
   if (divided.own != nullptr) share.Take(*divided.own, {sight.region.term, sight.self, division_});
 
   PlanDraft draft = Draft(sight, input, reports, memory, share, prng);
@@ -92,28 +92,28 @@ Controller::Outcome Controller::Plan(const Sight& sight, const Input& input, Con
   std::ranges::move(MirrorsPending(MirrorOrders(sight.documents), sight.Here(), reports),
                     std::back_inserter(draft.pending));
   plan_at_ = std::min({plan_at_, divided.look_again_at, draft.look_again_at});
-  VolumeReturn::Outcome back = returns_.Look(sight, reports, StandingOf(sight, memory).Majority());
+  VolumeReturn::Outcome back = returns_.Look(sight, reports, PresenceOf(sight, memory).Majority());
   plan_at_ = std::min(plan_at_, back.look_again_at);
   for (Shortage& shortage : draft.shortages) {
     const auto wait = back.waits.find(shortage.service);
     if (wait != back.waits.end() && shortage.of == ShortOf::kVolume) shortage.reason += "; " + wait->second;
   }
-  if (steward) std::ranges::copy(steward->levels.withheld(), std::back_inserter(draft.shortages));
+  if (region_leader) std::ranges::copy(region_leader->levels.withheld(), std::back_inserter(draft.shortages));
   std::ranges::stable_sort(draft.shortages, {}, &Shortage::service);
   DealMaximums(sight, share, draft);
 
   RegionReport report = SummaryOf(sight, draft, reports);
-  if (steward) {
-    report.levels = steward->levels.levels();
+  if (region_leader) {
+    report.levels = region_leader->levels.levels();
   } else {
     for (auto& [service, level] : PublishedLevels(sight)) report.levels.push_back(std::move(level));
   }
   if (sight.map.Several()) report.follows = dealt_for_;
   if (divides) {
-    report.division = steward->divider.shares();
+    report.division = region_leader->divider.shares();
     report.division_sequence = division_;
   }
-  PlanUpdate update = book_.Apply(sight.region.term, draft, std::move(report), sight.Here(), reports);
+  PlanUpdate update = table_.Apply(sight.region.term, draft, std::move(report), sight.Here(), reports);
   Outcome outcome{NewsOf(sight, std::move(update.decisions)), std::move(update.changed), {}, {}};
   const auto write = [&](SpecHash version, std::string key, DocumentBody body) {
     Time& written = written_[version];
@@ -126,7 +126,7 @@ Controller::Outcome Controller::Plan(const Sight& sight, const Input& input, Con
   for (const DoneDoc& done : DoneIn(sight, draft)) write(done.spec, DoneKey(done.service), done);
   std::ranges::move(back.writes, std::back_inserter(outcome.writes));
   std::ranges::move(back.events, std::back_inserter(outcome.events));
-  Timetable::Outcome due = timetable_.Look(sight, reports, StandingOf(sight, memory));
+  Timetable::Outcome due = timetable_.Look(sight, reports, PresenceOf(sight, memory));
   std::ranges::move(due.writes, std::back_inserter(outcome.writes));
   std::ranges::move(due.events, std::back_inserter(outcome.events));
   plan_at_ = std::min(plan_at_, due.look_again_at);
@@ -136,7 +136,7 @@ Controller::Outcome Controller::Plan(const Sight& sight, const Input& input, Con
 
 PlanDraft Controller::Draft(const Sight& sight, const Input& input, const NodeReports& reports,
                             ControlMemory& memory, const ShareOfRegion& share, Prng& prng) {
-  const KnownSlices previous = book_.Known(sight.Slices());
+  const KnownSlices previous = table_.Known(sight.Slices());
   const std::set<NodeId> not_for_work = sight.NotForWork();
   std::vector<DesiredService> here;  // as many as this region may have of each
   if (sight.map.Several()) here = sight.wanted.services();
@@ -154,17 +154,17 @@ PlanDraft Controller::Draft(const Sight& sight, const Input& input, const NodeRe
                       .health = memory.health,
                       .moves = memory.moves,
                       .faults = memory.faults,
-                      .standing = StandingOf(sight, memory),
+                      .presence = PresenceOf(sight, memory),
                       .intent_known = sight.intent_known,
                       .unmet = input.unmet,
                       .on_trial = memory.on_trial};
   look.paths = PathRecords(sight.documents);
-  look.runs_unconfirmed = confirmations_.Lacking(sight, look.standing);
+  look.runs_unconfirmed = confirmations_.Lacking(sight, look.presence);
   if (!look.runs_unconfirmed.empty())
     plan_at_ = std::min(plan_at_, sight.now + sight.tunables.probe_interval / 2);
   if (sight.map.Several()) {
     here = share.Services(sight, CountStaying(look));
-    look.keepers_elsewhere = KeepersElsewhere(sight);
+    look.survivors_elsewhere = SurvivorsElsewhere(sight);
   }
   PlanDraft draft = Reconcile(look, prng);
   memory.moves.Note(sight.now, draft.moves_begun, draft.moves_failed);
@@ -186,10 +186,10 @@ void Controller::DealMaximums(const Sight& sight, const ShareOfRegion& share, Pl
     if (!IsPresent(member.state)) continue;
     Allotments::Carrier carrier{.node = id};
     const auto seen = reports.find(id);
-    const auto slice = book_.slices().find(id);
+    const auto slice = table_.slices().find(id);
     if (seen != reports.end() && seen->second.boot >= member.incarnation.boot) {
       carrier.held = seen->second.report->allotments;
-      carrier.acked = slice != book_.slices().end() && slice->second.stamp.term == sight.region.term &&
+      carrier.acked = slice != table_.slices().end() && slice->second.stamp.term == sight.region.term &&
                       seen->second.report->plan == slice->second.stamp;
     }
     carriers.push_back(std::move(carrier));

@@ -15,21 +15,21 @@
 #include "base/prng.h"
 #include "core/control/allotments.h"
 #include "core/controller/memory.h"
+#include "core/controller/region_leader.h"
 #include "core/controller/region_share.h"
 #include "core/controller/region_voice.h"
 #include "core/controller/run_confirmations.h"
-#include "core/controller/steward.h"
 #include "core/controller/timetable.h"
 #include "core/controller/volume_return.h"
 #include "core/observation/load_pace.h"
-#include "core/placement/plan_book.h"
+#include "core/placement/plan_table.h"
 
 namespace hs {
 
 class Controller {
  public:
   // Plans at once: what is to run may be another thing to this node than to the controller before it.
-  Controller(NodeId self, Time now) : book_(self), plan_at_(now) {}
+  Controller(NodeId self, Time now) : table_(self), plan_at_(now) {}
 
   struct Input {
     const std::map<ReplicaId, WorkVerdict>& evidence;  // of replicas on boxes without an agent
@@ -56,11 +56,11 @@ class Controller {
   RegionVoice& voice() { return voice_; }
 
   // The region is another now: the others are another's to plan for.
-  void KeepOnly(const MemberTable& here) { book_.KeepOnly(here); }
+  void KeepOnly(const MemberTable& here) { table_.KeepOnly(here); }
 
-  std::optional<Steward> steward;  // while this node is it
-  SumPace loads_summed;            // of the region
-  TellPace loads_told;             // to the steward
+  std::optional<RegionLeader> region_leader;  // while this node is it
+  SumPace loads_summed;                       // of the region
+  TellPace loads_told;                        // to the region leader
 
  private:
   bool MustWaitForReports(const Sight& sight) const;
@@ -69,7 +69,7 @@ class Controller {
   void DealMaximums(const Sight& sight, const ShareOfRegion& share, PlanDraft& draft);
   std::vector<Decision> NewsOf(const Sight& sight, std::vector<Decision> decisions);
 
-  PlanBook book_;
+  PlanTable table_;
   Allotments dealer_;
   PlanStamp dealt_for_;  // whose maximums this region's nodes hold by now
   RegionVoice voice_;

@@ -52,12 +52,12 @@ std::map<std::string, ServiceLevel> LevelsByService(const std::vector<ServiceLev
 
 std::map<std::string, ServiceLevel> PublishedLevels(const Sight& sight) {
   const RegionReport* newest = nullptr;
-  const auto stewards = sight.Stewards() ? nullptr : sight.board.Region(sight.steward);
+  const auto region_leaders = sight.RegionLeaders() ? nullptr : sight.board.Region(sight.region_leader);
   for (const auto& [key, record] : sight.board.RecordsOf(RecordKind::kRegionReport)) {
     const auto& report = std::get<RegionReport>(*record.body);
     if (newest == nullptr || newest->stamp < report.stamp) newest = &report;
   }
-  if (stewards != nullptr) newest = &std::get<RegionReport>(*stewards);
+  if (region_leaders != nullptr) newest = &std::get<RegionReport>(*region_leaders);
   return newest == nullptr ? std::map<std::string, ServiceLevel>{} : LevelsByService(newest->levels);
 }
 
@@ -107,21 +107,21 @@ std::uint32_t EndedElsewhere(const Sight& sight, const std::string& name) {
   return ended;
 }
 
-std::map<std::string, ReplicaId> KeepersElsewhere(const Sight& sight) {
-  std::map<std::string, ReplicaId> keepers;
+std::map<std::string, ReplicaId> SurvivorsElsewhere(const Sight& sight) {
+  std::map<std::string, ReplicaId> survivors;
   ForOtherRegions(sight, [&](const RegionReport& summary) {
     for (const ServiceInRegion& service : summary.services) {
-      if (service.keeper) keepers.emplace(service.service, service.keeper);
+      if (service.survivor) survivors.emplace(service.service, service.survivor);
     }
   });
   for (const DesiredService& service : sight.wanted.services()) {
     if (service.replicas == 0) {
-      keepers.erase(service.spec.name);
+      survivors.erase(service.spec.name);
     } else {
-      keepers.try_emplace(service.spec.name);
+      survivors.try_emplace(service.spec.name);
     }
   }
-  return keepers;
+  return survivors;
 }
 
 }  // namespace hs

@@ -36,6 +36,6 @@ std::vector<Allotment> AllotmentsHere(const Sight& sight, bool with_silent);
 std::uint32_t EndedElsewhere(const Sight& sight, const std::string& service);
 
 // Of services that are wanted in other regions: a healthy replica there, or zero where none is known.
-std::map<std::string, ReplicaId> KeepersElsewhere(const Sight& sight);
+std::map<std::string, ReplicaId> SurvivorsElsewhere(const Sight& sight);
 
 }  // namespace hs

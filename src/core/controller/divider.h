@@ -1,4 +1,4 @@
-// The steward of a large cluster says how many of each service, and how much of each hard maximum, every region has.
+// The region leader of a large cluster says how many of each service, and how much of each hard maximum, every region has.
 #pragma once
 
 #include <cstdint>
@@ -20,8 +20,8 @@ class Divider {
     Time look_again_at = kNever;
     const RegionShare* own = nullptr;  // of this node's region; null: nothing could be divided yet
   };
-  // Before each plan of the steward for its own region. `sequence`: of the last division in this term; every change gets a
-  // greater one, also of a steward that was another's for a while.
+  // Before each plan of the region leader for its own region. `sequence`: of the last division in this term; every change gets a
+  // greater one, also of a region leader that was another's for a while.
   Outcome Step(const Sight& sight, std::uint64_t& sequence);
 
   const std::vector<RegionShare>& shares() const { return shares_; }  // sorted by region

@@ -7,17 +7,17 @@
 
 #include "core/control/start_times.h"
 #include "core/model/messages.h"
-#include "core/placement/fault_book.h"
+#include "core/placement/fault_tracker.h"
 #include "core/placement/health_watch.h"
-#include "core/placement/move_book.h"
+#include "core/placement/move_tracker.h"
 
 namespace hs {
 
 struct ControlMemory {
   explicit ControlMemory(const Tunables& tunables) : moves(tunables) {}
 
-  MoveBook moves;               // which services must not be moved again soon
-  FaultBook faults;             // on which boxes which versions do not start
+  MoveTracker moves;            // which services must not be moved again soon
+  FaultTracker faults;          // on which boxes which versions do not start
   HealthWatch health;           // since when replicas have been ailing
   std::set<SpecHash> on_trial;  // PlanDraft::on_trial
   StartTimes starts;            // how long services take to start

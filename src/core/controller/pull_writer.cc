@@ -32,7 +32,7 @@ std::map<std::string, CountByNode> RunningByService(const Sight& sight) {
 PullWriter::Outcome PullWriter::Step(const Sight& sight, const LoadReport& load) {
   std::optional<LoadMeans> means = minute_.Step(sight.now, sight.members, load);
   // The smaller part of a cut cluster sees a part of the traffic, and its note would hold for all when the cut heals.
-  if (!means || !sight.intent_known || !sight.steady_view.StandingOf(sight.members).Majority()) return {};
+  if (!means || !sight.intent_known || !sight.steady_view.PresenceOf(sight.members).Majority()) return {};
   const auto running = RunningByService(sight);
   Outcome outcome;
   for (PullChange& change :

@@ -1,4 +1,4 @@
-// The steward's part in following traffic: it takes the means of the load, asks placement/pull_rule.h, and writes the notes.
+// The region leader's part in following traffic: it takes the means of the load, asks placement/pull_rule.h, and writes the notes.
 #pragma once
 
 #include <vector>

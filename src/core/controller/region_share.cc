@@ -21,13 +21,13 @@ bool ShareOfRegion::Read(const Sight& sight) {
     *this = {};
     return false;
   }
-  if (sight.Stewards() || !sight.steward) return false;
-  const auto body = sight.board.Region(sight.steward);
+  if (sight.RegionLeaders() || !sight.region_leader) return false;
+  const auto body = sight.board.Region(sight.region_leader);
   if (body == nullptr) return false;
   const auto& report = std::get<RegionReport>(*body);
   const auto share = std::ranges::find(report.division, sight.map.own(), &RegionShare::region);
   if (share == report.division.end()) return false;
-  const PlanStamp stamp{report.stamp.term, sight.steward, report.division_sequence};
+  const PlanStamp stamp{report.stamp.term, sight.region_leader, report.division_sequence};
   if (follows_ == stamp && share_ == *share) return false;
   const bool same_reign =
       Knows(sight.map.own()) && follows_.term == stamp.term && follows_.controller == stamp.controller;

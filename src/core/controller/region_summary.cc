@@ -22,8 +22,8 @@ void AddReplica(const ReplicaStatus& status, bool present, bool leaving, Service
   const bool going =
       leaving || status.state == ReplicaState::kDraining || status.state == ReplicaState::kStopping;
   ++(going ? service.draining : IsServing(status) ? service.healthy : service.starting);
-  if (!going && IsServing(status) && (!service.keeper || status.id < service.keeper))
-    service.keeper = status.id;
+  if (!going && IsServing(status) && (!service.survivor || status.id < service.survivor))
+    service.survivor = status.id;
 }
 
 }  // namespace
@@ -40,7 +40,7 @@ RegionReport SummaryOf(const Sight& sight, const PlanDraft& draft, const NodeRep
   std::set<ReplicaId> leaving;
   for (const auto& [node, assignments] : draft.nodes) {
     for (const Assignment& assignment : assignments) {
-      if (assignment.stop_keeper) {
+      if (assignment.stop_survivor) {
         leaving.insert(assignment.replica);
       } else {
         ++at[assignment.service][node].staying;

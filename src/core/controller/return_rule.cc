@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "core/backup/backups.h"
-#include "core/intent/bonds.h"
+#include "core/intent/affinity_groups.h"
 #include "core/intent/folder_notes.h"
 
 namespace hs {
@@ -39,16 +39,16 @@ ReturnWay WayOfBackups(const Documents& documents, const CopyPlan& plan, const V
 
 }  // namespace
 
-BondedServices BondedWith(const std::vector<DesiredService>& services, const DesiredService& service) {
-  if (service.bond.name.empty()) return {&service};
-  BondedServices bonded;
+GroupedServices GroupedWith(const std::vector<DesiredService>& services, const DesiredService& service) {
+  if (service.group.name.empty()) return {&service};
+  GroupedServices in_group;
   for (const DesiredService& other : services) {
-    if (other.bond.name == service.bond.name) bonded.push_back(&other);
+    if (other.group.name == service.group.name) in_group.push_back(&other);
   }
-  return bonded;
+  return in_group;
 }
 
-std::vector<std::string> VolumesOf(const BondedServices& services) {
+std::vector<std::string> VolumesOf(const GroupedServices& services) {
   std::set<std::string> names;
   for (const DesiredService* service : services) {
     for (std::string& name : BindingVolumes(service->spec)) names.insert(std::move(name));
@@ -56,7 +56,7 @@ std::vector<std::string> VolumesOf(const BondedServices& services) {
   return {names.begin(), names.end()};
 }
 
-const CopyPlan* CopyPlanOf(const BondedServices& services, const std::string& volume) {
+const CopyPlan* CopyPlanOf(const GroupedServices& services, const std::string& volume) {
   for (const DesiredService* service : services) {
     const auto& copies = service->spec.copies;
     const auto plan = std::ranges::find(copies, volume, &CopyPlan::volume);
@@ -65,15 +65,15 @@ const CopyPlan* CopyPlanOf(const BondedServices& services, const std::string& vo
   return nullptr;
 }
 
-bool AsksForBackups(const BondedServices& services) {
+bool AsksForBackups(const GroupedServices& services) {
   return std::ranges::any_of(services,
                              [](const DesiredService* service) { return !service->spec.copies.empty(); });
 }
 
-std::vector<CompareFolder> FoldersWithoutBackups(const BondedServices& services) {
+std::vector<CompareFolder> FoldersWithoutBackups(const GroupedServices& services) {
   std::vector<CompareFolder> folders;
   // A look into a mirror blocks while its writes are held.
-  if (!AsksForBackups(services) || services.front()->bond.survives) return folders;
+  if (!AsksForBackups(services) || services.front()->group.survives) return folders;
   std::vector<const ServiceSpec*> specs;
   for (const DesiredService* service : services) specs.push_back(&service->spec);
   for (const std::string& volume : VolumesOf(services)) {
@@ -83,7 +83,7 @@ std::vector<CompareFolder> FoldersWithoutBackups(const BondedServices& services)
   return folders;
 }
 
-std::vector<VolumeOutlook> OutlookOf(const Documents& documents, const BondedServices& services) {
+std::vector<VolumeOutlook> OutlookOf(const Documents& documents, const GroupedServices& services) {
   const std::vector<CompareFolder> folders = FoldersWithoutBackups(services);
   std::vector<VolumeOutlook> outlooks;
   for (const std::string& volume : VolumesOf(services)) {
@@ -124,15 +124,15 @@ std::string WhyNoReturn(const VolumeOutlook& outlook) {
   return {};
 }
 
-ServiceSpec NeedsOf(const BondedServices& services) {
+ServiceSpec NeedsOf(const GroupedServices& services) {
   ServiceSpec all;
-  all.name = services.front()->bond.name;
-  const std::string old_box = services.front()->bond.box.Hex();
+  all.name = services.front()->group.name;
+  const std::string old_box = services.front()->group.box.Hex();
   for (const DesiredService* service : services) {
     all.reserve.cpu_millicores += service->spec.reserve.cpu_millicores;
     all.reserve.memory_bytes += service->spec.reserve.memory_bytes;
     std::vector<Constraint> constraints = service->spec.constraints;
-    // The last one is the bond's. An equal one before it is the file's, and stays.
+    // The last one is the affinity group's. An equal one before it is the file's, and stays.
     if (!constraints.empty() && constraints.back() == Constraint{"node.id", old_box, true})
       constraints.pop_back();
     all.constraints.insert(all.constraints.end(), constraints.begin(), constraints.end());
@@ -140,13 +140,13 @@ ServiceSpec NeedsOf(const BondedServices& services) {
   return all;
 }
 
-bool EndInCut(const BondedServices& services) {
+bool EndInCut(const GroupedServices& services) {
   return std::ranges::all_of(services, [](const DesiredService* service) {
     return StopsInCut(service->spec) && !service->spec.copies.empty();
   });
 }
 
-Duration ReturnDelay(const BondedServices& services) {
+Duration ReturnDelay(const GroupedServices& services) {
   Duration after = 0s;
   for (const DesiredService* service : services) {
     for (const CopyPlan& plan : service->spec.copies)

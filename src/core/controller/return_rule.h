@@ -15,16 +15,16 @@
 
 namespace hs {
 
-// Services of one bond (core/intent/bonds.h).
-using BondedServices = std::vector<const DesiredService*>;
-BondedServices BondedWith(const std::vector<DesiredService>& services, const DesiredService& service);
+// Services of one affinity group (core/intent/affinity_groups.h).
+using GroupedServices = std::vector<const DesiredService*>;
+GroupedServices GroupedWith(const std::vector<DesiredService>& services, const DesiredService& service);
 // Sorted, and each once.
-std::vector<std::string> VolumesOf(const BondedServices& services);
+std::vector<std::string> VolumesOf(const GroupedServices& services);
 // Null: the volume has no x-copies.
-const CopyPlan* CopyPlanOf(const BondedServices& services, const std::string& volume);
-bool AsksForBackups(const BondedServices& services);
+const CopyPlan* CopyPlanOf(const GroupedServices& services, const std::string& volume);
+bool AsksForBackups(const GroupedServices& services);
 // The folders that need no backup while they are unchanged.
-std::vector<CompareFolder> FoldersWithoutBackups(const BondedServices& services);
+std::vector<CompareFolder> FoldersWithoutBackups(const GroupedServices& services);
 
 enum class ReturnWay : std::uint8_t {
   kFromBackup,
@@ -45,15 +45,15 @@ struct VolumeOutlook {
   bool Returns() const { return way == ReturnWay::kFromBackup || way == ReturnWay::kFromDeployedFiles; }
 };
 // One for each of VolumesOf.
-std::vector<VolumeOutlook> OutlookOf(const Documents& documents, const BondedServices& services);
+std::vector<VolumeOutlook> OutlookOf(const Documents& documents, const GroupedServices& services);
 // One clause; empty: it returns.
 std::string WhyNoReturn(const VolumeOutlook& outlook);
 
 // What the new box must have: room for all, and their constraints but for the one to the present box.
-ServiceSpec NeedsOf(const BondedServices& services);
+ServiceSpec NeedsOf(const GroupedServices& services);
 // They end by themselves on a box that is cut off, so no person has to confirm its loss.
-bool EndInCut(const BondedServices& services);
+bool EndInCut(const GroupedServices& services);
 // How long the box must have been away.
-Duration ReturnDelay(const BondedServices& services);
+Duration ReturnDelay(const GroupedServices& services);
 
 }  // namespace hs

@@ -11,16 +11,16 @@ constexpr std::size_t kDigestsKept = 64;
 
 }  // namespace
 
-std::set<std::string> RunConfirmations::Lacking(const Sight& sight, const SteadyView::Standing& standing) {
+std::set<std::string> RunConfirmations::Lacking(const Sight& sight, const SteadyView::Presence& presence) {
   std::map<std::string, Run> before = std::exchange(runs_, {});
   std::set<std::string> lacking;
-  if (!standing.Majority()) return lacking;  // nothing starts, and what was confirmed is outdated
+  if (!presence.Majority()) return lacking;  // nothing starts, and what was confirmed is outdated
   // A controller hears its own region only.
   const std::size_t boxes =
       sight.map.Several()
           ? static_cast<std::size_t>(std::ranges::count_if(
                 sight.Here(), [](const auto& entry) { return IsPresent(entry.second.state); }))
-          : standing.counted;
+          : presence.counted;
   for (const DesiredService& service : sight.wanted.services()) {
     if (!service.spec.cron || service.spec.singleton != Singleton::kPause || service.done) continue;
     Run& run = runs_[service.spec.name] = std::move(before[service.spec.name]);

@@ -19,7 +19,7 @@ namespace hs {
 class RunConfirmations {
  public:
   // The services whose run is due and must not start yet.
-  std::set<std::string> Lacking(const Sight& sight, const SteadyView::Standing& standing);
+  std::set<std::string> Lacking(const Sight& sight, const SteadyView::Presence& presence);
 
  private:
   struct Run {

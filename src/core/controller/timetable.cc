@@ -69,12 +69,12 @@ WallMs Timetable::DealtWithUntil(const Sight& sight, const DesiredService& servi
 }
 
 Timetable::Outcome Timetable::Look(const Sight& sight, const NodeReports& reports,
-                                   const SteadyView::Standing& standing) {
+                                   const SteadyView::Presence& presence) {
   Outcome outcome;
-  if (!sight.Stewards() || !sight.intent_known) return outcome;
+  if (!sight.RegionLeaders() || !sight.intent_known) return outcome;
   NoteCalendar(sight);
   // The smaller part of a cut knows nothing of the runs in the greater one, also for a moment after they meet.
-  const bool knows_runs = standing.Majority() && sight.now >= standing.since + sight.tunables.start_patience;
+  const bool knows_runs = presence.Majority() && sight.now >= presence.since + sight.tunables.start_patience;
   for (const DesiredService& service : sight.wanted.asked()) {
     if (!service.spec.cron) continue;
     if (service.spec.singleton == Singleton::kPause && !knows_runs) continue;

@@ -31,7 +31,7 @@ class Timetable {
     Time look_again_at = kNever;
   };
   // Nothing on a node that does not decide for the whole cluster, or does not know all documents yet.
-  Outcome Look(const Sight& sight, const NodeReports& reports, const SteadyView::Standing& standing);
+  Outcome Look(const Sight& sight, const NodeReports& reports, const SteadyView::Presence& presence);
 
  private:
   // A schedule that goes on from an earlier time than its documents say.

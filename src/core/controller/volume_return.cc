@@ -4,7 +4,7 @@
 #include <set>
 #include <utility>
 
-#include "core/intent/bonds.h"
+#include "core/intent/affinity_groups.h"
 #include "core/intent/mirror_notes.h"
 #include "core/model/shutdown_label.h"
 #include "core/placement/fleet.h"
@@ -92,7 +92,7 @@ std::string AgeWords(WallMs span_ms) {
 std::map<std::string, VolumeReturn::Group> VolumeReturn::GroupsOf(const Sight& sight) {
   std::map<std::string, Group> groups;
   for (const DesiredService& service : sight.wanted.asked()) {
-    if (service.bond.box) groups[service.bond.name].services.push_back(&service);
+    if (service.group.box) groups[service.group.name].services.push_back(&service);
   }
   for (auto at = groups.begin(); at != groups.end();) {
     Group& group = at->second;
@@ -184,9 +184,9 @@ NodeId VolumeReturn::ChooseBox(const Sight& sight, const NodeReports& reports, c
 
 VolumeReturn::Outcome VolumeReturn::Look(const Sight& sight, const NodeReports& reports, bool greater_part) {
   Outcome outcome;
-  if (!sight.Stewards() || !sight.intent_known) return outcome;
-  for (auto& [bond, group] : GroupsOf(sight)) {
-    const NodeId box = group.services.front()->bond.box;
+  if (!sight.RegionLeaders() || !sight.intent_known) return outcome;
+  for (auto& [affinity_group, group] : GroupsOf(sight)) {
+    const NodeId box = group.services.front()->group.box;
     const std::optional<Absence> absence = AbsenceOf(sight, box);
     if (!absence) continue;
     const auto wait = [&, &group = group](const std::string& words, Time until = kNever) {
@@ -216,7 +216,7 @@ VolumeReturn::Outcome VolumeReturn::Look(const Sight& sight, const NodeReports& 
       wait("no box can take it from " + copy + ": " + why_not);
       continue;
     }
-    Time& written = written_[bond];
+    Time& written = written_[affinity_group];
     if (written != Time{} && sight.now < written + kAgainAfter) continue;
     written = sight.now;
     for (const VolumeDoc* lost : group.volumes) {

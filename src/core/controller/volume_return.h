@@ -46,7 +46,7 @@ class VolumeReturn {
     bool removed = false;  // it was here until people removed it
   };
   struct Group {
-    BondedServices services;
+    GroupedServices services;
     std::vector<const VolumeDoc*> volumes;           // theirs
     std::map<std::string, const VolumeDoc*> copies;  // by volume: the newest. An unchanged folder has none
   };
@@ -66,7 +66,7 @@ class VolumeReturn {
                           std::string& why_not);
 
   std::map<NodeId, Absence> away_;
-  std::map<std::string, Time> written_;  // by bond
+  std::map<std::string, Time> written_;  // by affinity group
 };
 
 // "40 s", "12 min", "3 h", "2 days"

@@ -50,7 +50,7 @@ int DoorSees(MemberState state) {
 
 }  // namespace
 
-bool ServingBook::Note(const Record& record) {
+bool ServingTracker::Note(const Record& record) {
   const bool region = record.key.kind == RecordKind::kRegionReport;
   const std::uint64_t hash = region ? HashOfServing(record, std::get<RegionReport>(*record.body))
                                     : HashOfServing(record, std::get<NodeReport>(*record.body));

@@ -11,7 +11,7 @@
 namespace hs {
 
 // Remembers what doors saw in each report and in each region's summary.
-class ServingBook {
+class ServingTracker {
  public:
   // `record`: a node's report or a region's. Whether a door sees something else in it than before.
   bool Note(const Record& record);

@@ -11,30 +11,30 @@ Record ReportOf(ReplicaStatus status) {
   return {{RecordKind::kNodeReport, {}, 0}, {1, 1}, std::make_shared<const RecordBody>(std::move(report))};
 }
 
-TEST(ServingBook, OnlyWhatServesConcernsDoors) {
-  ServingBook book;
+TEST(ServingTracker, OnlyWhatServesConcernsDoors) {
+  ServingTracker table;
   ReplicaStatus status{.id = ReplicaId{1}, .service = "web", .state = ReplicaState::kPreparing};
-  book.Note(ReportOf(status));
+  table.Note(ReportOf(status));
   status.state = ReplicaState::kStarting;
-  EXPECT_FALSE(book.Note(ReportOf(status))) << "nobody can reach it yet";
+  EXPECT_FALSE(table.Note(ReportOf(status))) << "nobody can reach it yet";
   status.address = {IpAddress::V4(10, 77, 0, 2), 0};
-  EXPECT_TRUE(book.Note(ReportOf(status))) << "its peers may";
+  EXPECT_TRUE(table.Note(ReportOf(status))) << "its peers may";
   status.health = Health::kUnhealthy;
-  EXPECT_FALSE(book.Note(ReportOf(status)));
+  EXPECT_FALSE(table.Note(ReportOf(status)));
   status.health = Health::kHealthy;
   status.state = ReplicaState::kRunning;
-  EXPECT_TRUE(book.Note(ReportOf(status)));
+  EXPECT_TRUE(table.Note(ReportOf(status)));
   status.restarts = 3;
-  EXPECT_FALSE(book.Note(ReportOf(status)));
+  EXPECT_FALSE(table.Note(ReportOf(status)));
   status.address.port = 80;
-  EXPECT_TRUE(book.Note(ReportOf(status))) << "it listens elsewhere";
+  EXPECT_TRUE(table.Note(ReportOf(status))) << "it listens elsewhere";
   status.id = ReplicaId{2};
-  EXPECT_TRUE(book.Note(ReportOf(status))) << "another one took its place";
+  EXPECT_TRUE(table.Note(ReportOf(status))) << "another one took its place";
   status.health = Health::kUnhealthy;
-  EXPECT_TRUE(book.Note(ReportOf(status)));
+  EXPECT_TRUE(table.Note(ReportOf(status)));
 }
 
-TEST(ServingBook, ASuspectedBoxStaysInTheDoors) {
+TEST(ServingTracker, ASuspectedBoxStaysInTheDoors) {
   Member before;
   Member after = before;
   after.state = MemberState::kSuspect;
@@ -50,7 +50,7 @@ TEST(ServingBook, ASuspectedBoxStaysInTheDoors) {
   EXPECT_TRUE(ConcernsDoor(before, after, true)) << "another may speak for it now";
 }
 
-TEST(ServingBook, ABoxThatListensElsewhereConcernsDoors) {
+TEST(ServingTracker, ABoxThatListensElsewhereConcernsDoors) {
   for (const auto& move :
        {+[](MemberMeta& meta) { meta.address.port = 1; }, +[](MemberMeta& meta) { meta.inbound_http = 1; },
         +[](MemberMeta& meta) { meta.inbound_tcp = 1; }, +[](MemberMeta& meta) { meta.inbound_names = 1; }}) {

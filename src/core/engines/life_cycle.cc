@@ -13,7 +13,7 @@ constexpr Duration kReportsWait = 2s;   // for boxes to say whether they can run
 constexpr Duration kFounderWait = 10s;  // for the last founder, once a majority serves
 constexpr Duration kCloseWait = 10s;    // for a listing, before an unneeded engine is ended without one
 
-bool IsOver(const Roster& roster) { return roster.phase == RosterPhase::kOver; }
+bool IsOver(const MemberList& member_list) { return member_list.phase == MemberListPhase::kOver; }
 
 }  // namespace
 
@@ -27,7 +27,11 @@ LifeCycle::Actions LifeCycle::Step(Now now, const EngineFacts& facts,
 
 LifeCycle::Round::Round(LifeCycle& cycle, Now now, const EngineFacts& facts,
                         const std::optional<EngineListing>& listed)
-    : cycle_(cycle), rules_(cycle.rules_), now_(now), facts_(facts), live_(LiveRoster(facts.rosters)) {
+    : cycle_(cycle),
+      rules_(cycle.rules_),
+      now_(now),
+      facts_(facts),
+      live_(LiveMemberList(facts.member_lists)) {
   if (listed && live_ != nullptr && listed->generation == live_->generation) listed_ = &*listed;
 }
 
@@ -38,9 +42,9 @@ void LifeCycle::Round::Watch() {
     cycle_.waiting_since_ = kNever;
     cycle_.live_since_ = now_.mono;
   }
-  std::vector<Roster> others = facts_.rosters;
-  std::erase_if(others, [&](const Roster& roster) { return roster.generation == generation; });
-  const std::uint64_t mark = RostersMark(others);
+  std::vector<MemberList> others = facts_.member_lists;
+  std::erase_if(others, [&](const MemberList& member_list) { return member_list.generation == generation; });
+  const std::uint64_t mark = MemberListsMark(others);
   if (std::exchange(cycle_.others_mark_, mark) != mark) cycle_.others_since_ = now_.mono;
   cycle_.unneeded_since_ = facts_.need.empty() ? std::min(cycle_.unneeded_since_, now_.mono) : kNever;
   std::erase_if(cycle_.failed_at_,
@@ -49,33 +53,33 @@ void LifeCycle::Round::Watch() {
 
   // While no member serves, nothing tells a bad one from the others.
   const bool any_serves =
-      std::ranges::any_of(live_->seats, [this](const Seat& seat) { return Serves(seat); });
+      std::ranges::any_of(live_->members, [this](const EngineMember& member) { return Serves(member); });
   std::map<std::uint32_t, Time> ailing;
-  for (const Seat& seat : live_->seats) {
-    const EngineBox* box = BoxOf(facts_, seat.box);
+  for (const EngineMember& member : live_->members) {
+    const EngineBox* box = BoxOf(facts_, member.box);
     const bool unseen = box != nullptr && box->present && !box->status;
-    if (unseen || Serves(seat) || (rules_.exclusive && !any_serves)) continue;
-    const auto before = cycle_.ailing_since_.find(seat.number);
-    ailing[seat.number] = before == cycle_.ailing_since_.end() ? now_.mono : before->second;
+    if (unseen || Serves(member) || (rules_.exclusive && !any_serves)) continue;
+    const auto before = cycle_.ailing_since_.find(member.number);
+    ailing[member.number] = before == cycle_.ailing_since_.end() ? now_.mono : before->second;
   }
   cycle_.ailing_since_ = std::move(ailing);
 }
 
 void LifeCycle::Round::Decide() {
-  if (TidyRosters()) return;
+  if (TidyMemberLists()) return;
   if (live_ == nullptr) return Seed();
-  if (live_->phase == RosterPhase::kSeeding) return Open();
-  if (!EndUnneeded() && !EndLost() && !FollowListing()) ChangeSeats();
+  if (live_->phase == MemberListPhase::kSeeding) return Open();
+  if (!EndUnneeded() && !EndLost() && !FollowListing()) ChangeMembers();
 }
 
 void LifeCycle::Round::Say(const char* what, std::string cause) {
   actions_.decisions.push_back({std::string("engine.") + what, ToString(rules_.engine), std::move(cause)});
 }
 
-void LifeCycle::Round::Enter(Roster roster, RosterPhase phase, std::string cause) {
-  if (phase == RosterPhase::kEnding && !rules_.exclusive) phase = RosterPhase::kOver;
-  roster.phase = phase;
-  actions_.write.push_back(std::move(roster));
+void LifeCycle::Round::Enter(MemberList member_list, MemberListPhase phase, std::string cause) {
+  if (phase == MemberListPhase::kEnding && !rules_.exclusive) phase = MemberListPhase::kOver;
+  member_list.phase = phase;
+  actions_.write.push_back(std::move(member_list));
   constexpr const char* kWords[] = {"seeded", "opened", "ending", "ended"};
   Say(kWords[static_cast<std::size_t>(phase)], std::move(cause));
 }
@@ -86,24 +90,25 @@ bool LifeCycle::Round::HasWaited(Duration wait) {
 }
 
 // Ends rivals and finishes endings. Returns whether it changed anything.
-bool LifeCycle::Round::TidyRosters() {
-  const Roster* open = OpenRoster(facts_.rosters);
-  for (const Roster& roster : facts_.rosters) {
-    if (IsOver(roster)) {
-      if (open != nullptr && roster.generation < open->generation)
-        actions_.forget.push_back(roster.generation);
-    } else if (roster.phase == RosterPhase::kEnding) {
-      if (UnconfirmedBoxes(facts_, roster).size() <= 1)
-        Enter(roster, RosterPhase::kOver, "too few boxes can still have a member for it to decide anything");
-    } else if (&roster != live_ || (open == nullptr && &roster != &facts_.rosters.back())) {
-      Enter(roster, RosterPhase::kEnding, "another set of members was seeded at the same time");
+bool LifeCycle::Round::TidyMemberLists() {
+  const MemberList* open = OpenMemberList(facts_.member_lists);
+  for (const MemberList& member_list : facts_.member_lists) {
+    if (IsOver(member_list)) {
+      if (open != nullptr && member_list.generation < open->generation)
+        actions_.forget.push_back(member_list.generation);
+    } else if (member_list.phase == MemberListPhase::kEnding) {
+      if (UnconfirmedBoxes(facts_, member_list).size() <= 1)
+        Enter(member_list, MemberListPhase::kOver,
+              "too few boxes can still have a member for it to decide anything");
+    } else if (&member_list != live_ || (open == nullptr && &member_list != &facts_.member_lists.back())) {
+      Enter(member_list, MemberListPhase::kEnding, "another set of members was seeded at the same time");
     }
   }
   return !actions_.write.empty() || !actions_.forget.empty();
 }
 
 void LifeCycle::Round::Seed() {
-  if (facts_.need.empty() || !std::ranges::all_of(facts_.rosters, IsOver) ||
+  if (facts_.need.empty() || !std::ranges::all_of(facts_.member_lists, IsOver) ||
       (rules_.exclusive && !IsGreaterPart(facts_))) {
     cycle_.waiting_since_ = kNever;
     return;
@@ -111,57 +116,60 @@ void LifeCycle::Round::Seed() {
   const auto is_silent = [](const EngineBox& box) { return box.present && !box.status; };
   if (!HasWaited(kReportsWait) && std::ranges::any_of(facts_.boxes, is_silent)) return;
   // The calendar keeps it above generations whose notes were lost, and the low bits tell rivals apart.
-  const std::uint64_t floor = facts_.rosters.empty() ? 0 : (facts_.rosters.back().generation >> 12) + 1;
+  const std::uint64_t floor =
+      facts_.member_lists.empty() ? 0 : (facts_.member_lists.back().generation >> 12) + 1;
   const std::uint64_t high = std::max(floor, static_cast<std::uint64_t>(std::max<WallMs>(now_.wall_ms, 1)));
-  Roster roster{.engine = rules_.engine, .generation = high << 12 | (facts_.self.Prefix64() & 0xfff)};
+  MemberList member_list{.engine = rules_.engine,
+                         .generation = high << 12 | (facts_.self.Prefix64() & 0xfff)};
   std::string names;
-  while (roster.seats.size() < rules_.members) {
-    const EngineBox* box = BestBox(roster.seats);
+  while (member_list.members.size() < rules_.members) {
+    const EngineBox* box = BestBox(member_list.members);
     if (box == nullptr) break;
-    roster.seats.push_back({++roster.number_last, box->id});
+    member_list.members.push_back({++member_list.number_last, box->id});
     names += (names.empty() ? "" : ", ") + box->name;
   }
-  if (roster.seats.size() < rules_.members_min) return;
-  Enter(std::move(roster), RosterPhase::kSeeding, facts_.need + ": members start on " + names);
+  if (member_list.members.size() < rules_.members_min) return;
+  Enter(std::move(member_list), MemberListPhase::kSeeding, facts_.need + ": members start on " + names);
 }
 
 void LifeCycle::Round::Open() {
   if (facts_.need.empty()) {
     if (now_.mono >= cycle_.unneeded_since_ + rules_.linger)
-      Enter(*live_, RosterPhase::kEnding, "nothing needs it any more");
+      Enter(*live_, MemberListPhase::kEnding, "nothing needs it any more");
     return;
   }
   const auto serving = static_cast<std::size_t>(
-      std::ranges::count_if(live_->seats, [this](const Seat& seat) { return Serves(seat); }));
-  if (rules_.exclusive ? serving * 2 <= live_->seats.size() : serving == 0) {
+      std::ranges::count_if(live_->members, [this](const EngineMember& member) { return Serves(member); }));
+  if (rules_.exclusive ? serving * 2 <= live_->members.size() : serving == 0) {
     if (now_.mono < cycle_.live_since_ + rules_.replace_after) return;
-    for (const Seat& seat : live_->seats) {
-      const EngineStatus* status = StatusOf(seat);
-      if (status == nullptr || status->state == EngineState::kUnable) cycle_.failed_at_[seat.box] = now_.mono;
+    for (const EngineMember& member : live_->members) {
+      const EngineStatus* status = StatusOf(member);
+      if (status == nullptr || status->state == EngineState::kUnable)
+        cycle_.failed_at_[member.box] = now_.mono;
     }
     return Enter(
-        *live_, RosterPhase::kEnding,
+        *live_, MemberListPhase::kEnding,
         "its members did not come to serve within " + std::to_string(rules_.replace_after / 1s) + " s");
   }
-  if (serving < live_->seats.size() && !HasWaited(kFounderWait)) return;
+  if (serving < live_->members.size() && !HasWaited(kFounderWait)) return;
   if (rules_.exclusive) {
-    const auto may_decide = [this](const Roster& other) { return &other != live_ && !IsOver(other); };
-    const std::uint64_t mark = RostersMark(facts_.rosters);
+    const auto may_decide = [this](const MemberList& other) { return &other != live_ && !IsOver(other); };
+    const std::uint64_t mark = MemberListsMark(facts_.member_lists);
     const auto knows = [mark](const EngineBox& box) { return box.status && box.status->knows == mark; };
-    if (std::ranges::any_of(facts_.rosters, may_decide) ||
+    if (std::ranges::any_of(facts_.member_lists, may_decide) ||
         static_cast<std::size_t>(std::ranges::count_if(facts_.boxes, knows)) * 2 <= facts_.boxes.size())
       return;
   }
-  Roster roster = *live_;
-  roster.rested = facts_.rosters.size() == 1 || now_.mono >= cycle_.others_since_ + kEngineRest;
-  Enter(std::move(roster), RosterPhase::kOpen,
-        std::to_string(serving) + " of " + std::to_string(live_->seats.size()) + " members serve");
+  MemberList member_list = *live_;
+  member_list.rested = facts_.member_lists.size() == 1 || now_.mono >= cycle_.others_since_ + kEngineRest;
+  Enter(std::move(member_list), MemberListPhase::kOpen,
+        std::to_string(serving) + " of " + std::to_string(live_->members.size()) + " members serve");
 }
 
-// Each of these returns whether it has dealt with the open roster for this step.
+// Each of these returns whether it has dealt with the open member list for this step.
 bool LifeCycle::Round::EndUnneeded() {
   if (listed_ != nullptr && listed_->gate == EngineListing::Gate::kClosed) {
-    Enter(*live_, RosterPhase::kOver, "nothing needed it, and its majority has closed it");
+    Enter(*live_, MemberListPhase::kOver, "nothing needed it, and its majority has closed it");
     return true;
   }
   if (!facts_.need.empty() || now_.mono < cycle_.unneeded_since_ + rules_.linger) return false;
@@ -169,7 +177,7 @@ bool LifeCycle::Round::EndUnneeded() {
     actions_.change = EngineChange{EngineChange::Kind::kClose, live_->generation, {}};
   } else if (!rules_.exclusive ||
              (IsGreaterPart(facts_) && now_.mono >= cycle_.unneeded_since_ + rules_.linger + kCloseWait)) {
-    Enter(*live_, RosterPhase::kEnding, "nothing needs it any more");
+    Enter(*live_, MemberListPhase::kEnding, "nothing needs it any more");
   }
   return true;
 }
@@ -178,18 +186,18 @@ bool LifeCycle::Round::EndLost() {
   std::size_t voters = 0;
   std::size_t left = 0;
   std::string causes;
-  for (const Seat& seat : live_->seats) {
-    if (rules_.exclusive && !seat.votes) continue;
+  for (const EngineMember& member : live_->members) {
+    if (rules_.exclusive && !member.votes) continue;
     ++voters;
-    if (FaultOf(seat) < Fault::kLost) {
+    if (FaultOf(member) < Fault::kLost) {
       ++left;
     } else {
-      causes += (causes.empty() ? "" : "; ") + WhyGoes(seat);
+      causes += (causes.empty() ? "" : "; ") + WhyGoes(member);
     }
   }
   if (listed_ != nullptr || (rules_.exclusive ? left * 2 > voters : left > 0)) return false;
   if (!rules_.exclusive || IsGreaterPart(facts_))
-    Enter(*live_, RosterPhase::kEnding, "it cannot serve again, and its data is given up: " + causes);
+    Enter(*live_, MemberListPhase::kEnding, "it cannot serve again, and its data is given up: " + causes);
   return true;
 }
 
@@ -200,32 +208,34 @@ const char* ToString(EngineState state) {
   return kWords[static_cast<std::size_t>(state)];
 }
 
-const Roster* OpenRoster(const std::vector<Roster>& rosters) {
-  const auto found = std::ranges::find(rosters.rbegin(), rosters.rend(), RosterPhase::kOpen, &Roster::phase);
-  return found == rosters.rend() ? nullptr : &*found;
+const MemberList* OpenMemberList(const std::vector<MemberList>& member_lists) {
+  const auto found = std::ranges::find(member_lists.rbegin(), member_lists.rend(), MemberListPhase::kOpen,
+                                       &MemberList::phase);
+  return found == member_lists.rend() ? nullptr : &*found;
 }
 
-const Roster* LiveRoster(const std::vector<Roster>& rosters) {
-  if (const Roster* open = OpenRoster(rosters)) return open;
-  const auto found =
-      std::ranges::find(rosters.rbegin(), rosters.rend(), RosterPhase::kSeeding, &Roster::phase);
-  return found == rosters.rend() ? nullptr : &*found;
+const MemberList* LiveMemberList(const std::vector<MemberList>& member_lists) {
+  if (const MemberList* open = OpenMemberList(member_lists)) return open;
+  const auto found = std::ranges::find(member_lists.rbegin(), member_lists.rend(), MemberListPhase::kSeeding,
+                                       &MemberList::phase);
+  return found == member_lists.rend() ? nullptr : &*found;
 }
 
-const Seat* SeatOf(const Roster& roster, NodeId box) {
-  const auto found = std::ranges::find(roster.seats, box, &Seat::box);
-  return found == roster.seats.end() ? nullptr : &*found;
+const EngineMember* MemberOn(const MemberList& member_list, NodeId box) {
+  const auto found = std::ranges::find(member_list.members, box, &EngineMember::box);
+  return found == member_list.members.end() ? nullptr : &*found;
 }
 
-std::uint64_t RostersMark(const std::vector<Roster>& rosters) {
+std::uint64_t MemberListsMark(const std::vector<MemberList>& member_lists) {
   std::uint64_t mark = 0;
-  for (const Roster& roster : rosters)
-    mark = CombineHash(CombineHash(mark, roster.generation), static_cast<std::uint64_t>(roster.phase));
+  for (const MemberList& member_list : member_lists)
+    mark =
+        CombineHash(CombineHash(mark, member_list.generation), static_cast<std::uint64_t>(member_list.phase));
   return mark | 1;
 }
 
 bool IsAtWork(const EngineFacts& facts) {
-  return !facts.need.empty() || !std::ranges::all_of(facts.rosters, IsOver);
+  return !facts.need.empty() || !std::ranges::all_of(facts.member_lists, IsOver);
 }
 
 const EngineBox* BoxOf(const EngineFacts& facts, NodeId id) {
@@ -238,8 +248,8 @@ bool IsGreaterPart(const EngineFacts& facts) {
          facts.boxes.size();
 }
 
-std::vector<const EngineBox*> UnconfirmedBoxes(const EngineFacts& facts, const Roster& ending) {
-  const std::uint64_t mark = RostersMark(facts.rosters);
+std::vector<const EngineBox*> UnconfirmedBoxes(const EngineFacts& facts, const MemberList& ending) {
+  const std::uint64_t mark = MemberListsMark(facts.member_lists);
   std::vector<const EngineBox*> boxes;
   for (const EngineBox& box : facts.boxes) {
     if (!box.status || box.status->knows != mark || box.status->generation == ending.generation)

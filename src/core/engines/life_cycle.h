@@ -1,12 +1,12 @@
 // The life cycle of a governed engine: when its members are seeded, joined, replaced and removed, and on which boxes.
 //
-// One node decides: the controller, or the steward where there are regions. It writes rosters. Every box follows the rosters
+// One node decides: the controller, or the region leader where there are regions. It writes member lists. Every box follows the member lists
 // (life_cycle_member.h) and reports an EngineStatus. For an exclusive engine:
-//  1. A generation opens only when all earlier ones are over, and more than half of all boxes report the same rosters. Two
+//  1. A generation opens only when all earlier ones are over, and more than half of all boxes report the same member lists. Two
 //     parts of a cut therefore never both open one.
 //  2. A generation is over when it was closed through its own majority, or when at most one box may still have a member of it.
 //     A box that a person removed counts as having none.
-//  3. The engine's own list of members is the truth, and the roster is a copy of it. At least two members vote.
+//  3. The engine's own list of members is the truth, and the note is a copy of it. At least two members vote.
 #pragma once
 
 #include <cstdint>
@@ -26,7 +26,7 @@ struct EngineRules {
   std::uint32_t members = 3;      // where there are boxes for them
   std::uint32_t members_min = 1;  // with fewer able boxes, none is seeded
   // It agrees by majority, and two generations must never both serve. The caller gives `listed`, and carries out `change`.
-  // Otherwise the roster is the list of members, each part of a cut changes it, and lost members are followed by new ones at once.
+  // Otherwise only the note lists the members, each part of a cut changes it, and lost members are followed by new ones at once.
   bool exclusive = false;
   Duration replace_after = 60s;  // a member's box is away, or its member does not serve while the others do
   Duration linger = 10s;         // from the last need to the end
@@ -43,8 +43,8 @@ struct EngineBox {
   std::string name;
   std::string zone;
   bool present = false;
-  bool leaving = false;                // drained: it gives its seat to another box, if there is one
-  bool unfit = false;                  // it gets no new seat: it shuts down, or its disk takes no writes
+  bool leaving = false;                // drained: it gives its member to another box, if there is one
+  bool unfit = false;                  // it gets no new member: it shuts down, or its disk takes no writes
   std::optional<EngineStatus> status;  // of a present box; nothing: its report has not arrived
 };
 
@@ -57,7 +57,7 @@ struct EngineListing {
   };  // clients are served while it is open; it opens once
   std::uint64_t generation = 0;
   Gate gate = Gate::kNew;
-  std::vector<Seat> seats;  // sorted
+  std::vector<EngineMember> members;  // sorted
   friend bool operator==(const EngineListing&, const EngineListing&) = default;
 };
 
@@ -66,16 +66,16 @@ struct EngineChange {
   enum class Kind : std::uint8_t { kOpen, kClose, kAdd, kPromote, kRemove };
   Kind kind = Kind::kOpen;
   std::uint64_t generation = 0;
-  Seat seat;
+  EngineMember member;
   friend bool operator==(const EngineChange&, const EngineChange&) = default;
 };
 
 // What a node knows of one engine. core/node/engine_facts.h gathers it.
 struct EngineFacts {
-  std::string need;              // what needs the engine, such as "db has x-survive"; empty: nothing
-  std::vector<Roster> rosters;   // sorted by generation
-  std::vector<EngineBox> boxes;  // sorted by id
-  bool decides = false;          // this node is the one that decides
+  std::string need;                      // what needs the engine, such as "db has x-survive"; empty: nothing
+  std::vector<MemberList> member_lists;  // sorted by generation
+  std::vector<EngineBox> boxes;          // sorted by id
+  bool decides = false;                  // this node is the one that decides
   NodeId self;
   bool partial = false;  // only the boxes of one region have a status: a box runs a version before 0.4
 };
@@ -83,7 +83,7 @@ struct EngineFacts {
 class LifeCycle {
  public:
   struct Actions {
-    std::vector<Roster> write;
+    std::vector<MemberList> write;
     std::vector<std::uint64_t> forget;  // generations whose notes are deleted
     std::optional<EngineChange> change;
     std::vector<Decision> decisions;
@@ -91,45 +91,45 @@ class LifeCycle {
 
   explicit LifeCycle(EngineRules rules) : rules_(rules) {}
 
-  // On every node, a few times a second while there is a need or a roster that is not over. What it wrote must be in `facts`
-  // at the next step, or have failed. `listed` is of the OpenRoster, and was read after the last change was carried out.
+  // On every node, a few times a second while there is a need or a member list that is not over. What it wrote must be in `facts`
+  // at the next step, or have failed. `listed` is of the OpenMemberList, and was read after the last change was carried out.
   Actions Step(Now now, const EngineFacts& facts, const std::optional<EngineListing>& listed = {});
 
  private:
   class Round;
 
   EngineRules rules_;
-  std::uint64_t watched_ = 0;  // the generation of the live roster
+  std::uint64_t watched_ = 0;  // the generation of the live member list
   Time live_since_{};
-  std::map<std::uint32_t, Time> ailing_since_;  // its seats that do not serve
+  std::map<std::uint32_t, Time> ailing_since_;  // its members that do not serve
   Time waiting_since_ = kNever;    // for the reports of boxes before a seeding, or for the last founder
-  std::uint64_t others_mark_ = 0;  // of all other rosters
+  std::uint64_t others_mark_ = 0;  // of all other member lists
   Time others_since_{};
   std::map<NodeId, Time> failed_at_;  // boxes whose member was removed because it did not serve
   Time unneeded_since_ = kNever;
-  std::uint32_t changed_seat_ = 0;  // by the last change, which had this cause:
+  std::uint32_t changed_member_ = 0;  // by the last change, which had this cause:
   std::string cause_;
 };
 
 const char* ToString(Engine engine);  // etcd, bus
 const char* ToString(EngineState state);
 
-// The roster that clients use; null: none is open.
-const Roster* OpenRoster(const std::vector<Roster>& rosters);
-// The roster whose members run: the open one, else the newest that is seeded; null: none.
-const Roster* LiveRoster(const std::vector<Roster>& rosters);
+// The member list that clients use; null: none is open.
+const MemberList* OpenMemberList(const std::vector<MemberList>& member_lists);
+// The member list whose members run: the open one, else the newest that is seeded; null: none.
+const MemberList* LiveMemberList(const std::vector<MemberList>& member_lists);
 // Null: the box has none.
-const Seat* SeatOf(const Roster& roster, NodeId box);
+const EngineMember* MemberOn(const MemberList& member_list, NodeId box);
 // Equal for boxes that know the same generations in the same phases. Never 0.
-std::uint64_t RostersMark(const std::vector<Roster>& rosters);
+std::uint64_t MemberListsMark(const std::vector<MemberList>& member_lists);
 
-// The engine is needed, or a roster is not over: boxes report a status.
+// The engine is needed, or a member list is not over: boxes report a status.
 bool IsAtWork(const EngineFacts& facts);
 // Null: it has left or was removed.
 const EngineBox* BoxOf(const EngineFacts& facts, NodeId id);
 // More than half of the boxes are present.
 bool IsGreaterPart(const EngineFacts& facts);
-// The boxes that may still run a member of a roster that ends.
-std::vector<const EngineBox*> UnconfirmedBoxes(const EngineFacts& facts, const Roster& ending);
+// The boxes that may still run a member of a member list that ends.
+std::vector<const EngineBox*> UnconfirmedBoxes(const EngineFacts& facts, const MemberList& ending);
 
 }  // namespace hs

@@ -1,4 +1,4 @@
-// What one box does about its member of a governed engine, given the rosters. Pure functions.
+// What one box does about its member of a governed engine, given the member lists. Pure functions.
 #pragma once
 
 #include <cstdint>
@@ -9,27 +9,27 @@
 namespace hs {
 
 // The member whose data a box has. Zeros: none.
-struct HeldSeat {
+struct HeldMember {
   std::uint64_t generation = 0;
   std::uint32_t number = 0;
-  friend bool operator==(const HeldSeat&, const HeldSeat&) = default;
+  friend bool operator==(const HeldMember&, const HeldMember&) = default;
 };
 
 struct MemberDuty {
   enum class Kind : std::uint8_t {
     kNone,
-    kFound,  // start without data, together with the other seats of the roster
+    kFound,  // start without data, together with the other members of the member list
     kJoin,   // start without data, and get it from the members that run
     kRun,    // keep it running on the data that is here
     kErase,  // stop it, and erase its data; then ask again
-    kLost,   // its seat votes and its data is gone: an exclusive engine must not start it again
+    kLost,   // its member votes and its data is gone: an exclusive engine must not start it again
   };
   Kind kind = Kind::kNone;
-  HeldSeat seat;
+  HeldMember member;
   friend bool operator==(const MemberDuty&, const MemberDuty&) = default;
 };
 
-// Data is erased only on a roster that says so. A roster that is missing or older than the member erases nothing.
-MemberDuty DutyOf(NodeId self, const std::vector<Roster>& rosters, HeldSeat held);
+// Data is erased only on a member list that says so. A member list that is missing or older than the member erases nothing.
+MemberDuty DutyOf(NodeId self, const std::vector<MemberList>& member_lists, HeldMember held);
 
 }  // namespace hs

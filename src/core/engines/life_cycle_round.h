@@ -19,39 +19,39 @@ class LifeCycle::Round {
   Actions TakeActions() { return std::move(actions_); }
 
  private:
-  // Why a seat should go to another box; the later, the more urgent.
+  // Why a member should go to another box; the later, the more urgent.
   enum class Fault : std::uint8_t { kNone, kCrowded, kLeaving, kOverdue, kLost, kGone };
 
   // ---- generations (life_cycle.cc)
-  bool TidyRosters();
+  bool TidyMemberLists();
   void Seed();
   void Open();
   bool EndUnneeded();
   bool EndLost();
-  void Enter(Roster roster, RosterPhase phase, std::string cause);
+  void Enter(MemberList member_list, MemberListPhase phase, std::string cause);
   void Say(const char* what, std::string cause);
   bool HasWaited(Duration wait);
 
-  // ---- seats (life_cycle_seats.cc)
+  // ---- members (life_cycle_changes.cc)
   bool FollowListing();
-  void ChangeSeats();
-  void Replace(const Seat& worst);
-  void Change(EngineChange::Kind kind, const Seat& seat, std::string cause);
-  void WriteSeats(std::vector<Seat> seats);
-  const EngineStatus* StatusOf(const Seat& seat) const;
-  bool Serves(const Seat& seat) const;
-  bool OthersServe(const Seat& seat) const;
-  Fault FaultOf(const Seat& seat) const;
-  std::string WhyGoes(const Seat& seat) const;
+  void ChangeMembers();
+  void Replace(const EngineMember& worst);
+  void Change(EngineChange::Kind kind, const EngineMember& member, std::string cause);
+  void WriteMembers(std::vector<EngineMember> members);
+  const EngineStatus* StatusOf(const EngineMember& member) const;
+  bool Serves(const EngineMember& member) const;
+  bool OthersServe(const EngineMember& member) const;
+  Fault FaultOf(const EngineMember& member) const;
+  std::string WhyGoes(const EngineMember& member) const;
   std::string NameOfBox(NodeId id) const;
-  std::size_t SeatsInZone(const std::vector<Seat>& seats, const std::string& zone) const;
-  const EngineBox* BestBox(const std::vector<Seat>& taken, NodeId replaced = {}) const;
+  std::size_t MembersInZone(const std::vector<EngineMember>& members, const std::string& zone) const;
+  const EngineBox* BestBox(const std::vector<EngineMember>& taken, NodeId replaced = {}) const;
 
   LifeCycle& cycle_;
   const EngineRules& rules_;
   const Now now_;
   const EngineFacts& facts_;
-  const Roster* const live_;
+  const MemberList* const live_;
   const EngineListing* listed_ = nullptr;  // of `live_`
   Actions actions_;
 };

@@ -39,17 +39,18 @@ std::vector<std::string> UnableBoxes(const EngineFacts& facts) {
   return words;
 }
 
-EngineHealth::Place PlaceOfSeat(const EngineFacts& facts, const Roster& roster, const Seat& seat) {
-  const EngineBox* box = BoxOf(facts, seat.box);
-  EngineHealth::Place place{seat.box, box != nullptr ? box->name : seat.box.Short(), seat.votes};
+EngineHealth::Place PlaceOfMember(const EngineFacts& facts, const MemberList& member_list,
+                                  const EngineMember& member) {
+  const EngineBox* box = BoxOf(facts, member.box);
+  EngineHealth::Place place{member.box, box != nullptr ? box->name : member.box.Short(), member.votes};
   if (box == nullptr) {
     place.why = "the box has left or was removed";
   } else if (!box->present) {
     place.why = "the box is away";
-  } else if (IsInAnotherRegion(facts, seat.box)) {
+  } else if (IsInAnotherRegion(facts, member.box)) {
     place.why = "the box is in another region";
-  } else if (!box->status || box->status->generation != roster.generation ||
-             box->status->seat != seat.number) {
+  } else if (!box->status || box->status->generation != member_list.generation ||
+             box->status->member != member.number) {
     place.why = "its member has not started yet";
   } else {
     place.serves = box->status->state == EngineState::kServing;
@@ -60,10 +61,10 @@ EngineHealth::Place PlaceOfSeat(const EngineFacts& facts, const Roster& roster, 
 
 std::string WhyNoneIsOpen(const EngineRules& rules, const EngineFacts& facts) {
   const std::string name = ToString(rules.engine);
-  for (const Roster& roster : facts.rosters) {
-    if (roster.phase != RosterPhase::kEnding) continue;
+  for (const MemberList& member_list : facts.member_lists) {
+    if (member_list.phase != MemberListPhase::kEnding) continue;
     std::vector<std::string> away;
-    for (const EngineBox* box : UnconfirmedBoxes(facts, roster)) {
+    for (const EngineBox* box : UnconfirmedBoxes(facts, member_list)) {
       if (!box->present) away.push_back(box->name);
     }
     if (away.size() <= 1) return "the former members of " + name + " are stopping";
@@ -79,7 +80,7 @@ std::string WhyNoneIsOpen(const EngineRules& rules, const EngineFacts& facts) {
   const std::vector<std::string> unable = UnableBoxes(facts);
   const std::string causes = unable.empty() ? "" : "; " + FewOf(unable, "; ");
   const std::size_t able = facts.boxes.size() - away.size() - unable.size();
-  if (LiveRoster(facts.rosters) != nullptr || able >= rules.members_min)
+  if (LiveMemberList(facts.member_lists) != nullptr || able >= rules.members_min)
     return name + " is starting" + causes;
   const std::string count = name + " needs " + std::to_string(rules.members_min) +
                             (rules.members_min == 1 ? " box" : " boxes") + ", and " + std::to_string(able) +
@@ -95,25 +96,27 @@ bool IsInAnotherRegion(const EngineFacts& facts, NodeId box) {
   return facts.partial && found != nullptr && found->present && !found->status;
 }
 
-EngineHealth StandingOf(const EngineRules& rules, const EngineFacts& facts) {
-  EngineHealth standing;
-  standing.needed = !facts.need.empty();
-  standing.absent = std::ranges::all_of(
-      facts.rosters, [](const Roster& roster) { return roster.phase == RosterPhase::kOver; });
-  if (const Roster* live = LiveRoster(facts.rosters)) {
-    for (const Seat& seat : live->seats) standing.members.push_back(PlaceOfSeat(facts, *live, seat));
+EngineHealth HealthOfEngine(const EngineRules& rules, const EngineFacts& facts) {
+  EngineHealth health;
+  health.needed = !facts.need.empty();
+  health.absent = std::ranges::all_of(facts.member_lists, [](const MemberList& member_list) {
+    return member_list.phase == MemberListPhase::kOver;
+  });
+  if (const MemberList* live = LiveMemberList(facts.member_lists)) {
+    for (const EngineMember& member : live->members)
+      health.members.push_back(PlaceOfMember(facts, *live, member));
   }
-  const Roster* open = OpenRoster(facts.rosters);
+  const MemberList* open = OpenMemberList(facts.member_lists);
   if (open == nullptr) {
-    if (standing.needed) standing.why = WhyNoneIsOpen(rules, facts);
-    return standing;
+    if (health.needed) health.why = WhyNoneIsOpen(rules, facts);
+    return health;
   }
-  standing.generation = open->generation;
+  health.generation = open->generation;
   std::size_t serving = 0;
   std::vector<std::string> faults = {};
   std::vector<std::string> away;
   std::vector<std::string> elsewhere;
-  for (const EngineHealth::Place& place : standing.members) {
+  for (const EngineHealth::Place& place : health.members) {
     serving += place.serves;
     if (!place.serves) faults.push_back(place.name + ": " + place.why);
     const EngineBox* box = BoxOf(facts, place.box);
@@ -121,44 +124,44 @@ EngineHealth StandingOf(const EngineRules& rules, const EngineFacts& facts) {
     if (IsInAnotherRegion(facts, place.box)) elsewhere.push_back(place.name);
   }
   // A member serves only with its majority, also where the others' reports are not here.
-  standing.serves = rules.exclusive && !facts.partial ? KeepsMajority(standing, {}) : serving > 0;
+  health.serves = rules.exclusive && !facts.partial ? KeepsMajority(health, {}) : serving > 0;
   const std::string name = ToString(rules.engine);
-  if (!standing.serves && !rules.exclusive && !elsewhere.empty()) {
-    standing.warning = name + " runs in another region: ask " + elsewhere.front() + " whether it serves";
-  } else if (!standing.serves) {
-    if (!standing.needed) return standing;
-    standing.why = name + (rules.exclusive ? " has no majority (" : " does not serve (") +
-                   FewOf(faults, "; ") + ")" + (away.empty() ? "" : ": " + AwayRemedy(away));
+  if (!health.serves && !rules.exclusive && !elsewhere.empty()) {
+    health.warning = name + " runs in another region: ask " + elsewhere.front() + " whether it serves";
+  } else if (!health.serves) {
+    if (!health.needed) return health;
+    health.why = name + (rules.exclusive ? " has no majority (" : " does not serve (") + FewOf(faults, "; ") +
+                 ")" + (away.empty() ? "" : ": " + AwayRemedy(away));
   } else if (serving < rules.members && !facts.partial && (rules.exclusive || !faults.empty())) {
     if (faults.empty()) faults = UnableBoxes(facts);
-    standing.warning = name + " serves with " + std::to_string(serving) + " of " +
-                       std::to_string(std::max<std::size_t>(rules.members_min, standing.members.size())) +
-                       " members" + (faults.empty() ? ": add a box" : " (" + FewOf(faults, "; ") + ")");
+    health.warning = name + " serves with " + std::to_string(serving) + " of " +
+                     std::to_string(std::max<std::size_t>(rules.members_min, health.members.size())) +
+                     " members" + (faults.empty() ? ": add a box" : " (" + FewOf(faults, "; ") + ")");
   }
-  return standing;
+  return health;
 }
 
-bool IsSeatMoving(const EngineRules& rules, const EngineFacts& facts, NodeId box) {
-  const Roster* open = OpenRoster(facts.rosters);
-  if (open == nullptr || SeatOf(*open, box) == nullptr) return false;
-  const EngineHealth standing = StandingOf(rules, facts);
+bool IsMemberMoving(const EngineRules& rules, const EngineFacts& facts, NodeId box) {
+  const MemberList* open = OpenMemberList(facts.member_lists);
+  if (open == nullptr || MemberOn(*open, box) == nullptr) return false;
+  const EngineHealth health = HealthOfEngine(rules, facts);
   const auto is_well = [](const EngineHealth::Place& place) { return place.serves || !place.votes; };
   const auto could_take_it = [&](const EngineBox& other) {
     return !other.leaving && !other.unfit && other.status && other.status->state == EngineState::kIdle;
   };
-  if (!standing.needed || !standing.serves) return false;
-  return open->seats.size() > rules.members || !std::ranges::all_of(open->seats, &Seat::votes) ||
-         (std::ranges::all_of(standing.members, is_well) && std::ranges::any_of(facts.boxes, could_take_it));
+  if (!health.needed || !health.serves) return false;
+  return open->members.size() > rules.members || !std::ranges::all_of(open->members, &EngineMember::votes) ||
+         (std::ranges::all_of(health.members, is_well) && std::ranges::any_of(facts.boxes, could_take_it));
 }
 
-bool KeepsMajority(const EngineHealth& standing, const std::vector<NodeId>& lost) {
+bool KeepsMajority(const EngineHealth& health, const std::vector<NodeId>& lost) {
   std::size_t voters = 0;
   std::size_t left = 0;
-  for (const EngineHealth::Place& place : standing.members) {
+  for (const EngineHealth::Place& place : health.members) {
     voters += place.votes;
     left += place.votes && place.serves && std::ranges::count(lost, place.box) == 0;
   }
-  return standing.generation != 0 && left * 2 > voters;
+  return health.generation != 0 && left * 2 > voters;
 }
 
 }  // namespace hs

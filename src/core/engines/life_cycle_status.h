@@ -29,12 +29,12 @@ struct EngineHealth {
 // The box is present, and its status does not come here.
 bool IsInAnotherRegion(const EngineFacts& facts, NodeId box);
 
-EngineHealth StandingOf(const EngineRules& rules, const EngineFacts& facts);
+EngineHealth HealthOfEngine(const EngineRules& rules, const EngineFacts& facts);
 
 // Whether an exclusive engine would still have its majority without these boxes.
-bool KeepsMajority(const EngineHealth& standing, const std::vector<NodeId>& lost);
+bool KeepsMajority(const EngineHealth& health, const std::vector<NodeId>& lost);
 
 // Whether the member on a drained box is about to be replaced, so that the box should stay on for that.
-bool IsSeatMoving(const EngineRules& rules, const EngineFacts& facts, NodeId box);
+bool IsMemberMoving(const EngineRules& rules, const EngineFacts& facts, NodeId box);
 
 }  // namespace hs

@@ -20,7 +20,7 @@ NodeId EngineNode(int number) {
   return id;
 }
 
-// Boxes b1, b2, ... that follow the rosters at once, and an engine that carries out every change.
+// Boxes b1, b2, ... that follow the member lists at once, and an engine that carries out every change.
 struct EngineScene {
   explicit EngineScene(int boxes, EngineRules with = kEtcdRules) : rules(with), cycle(with) {
     facts = {.need = "db needs it", .decides = true, .self = EngineNode(1)};
@@ -29,61 +29,64 @@ struct EngineScene {
   }
 
   EngineBox& Box(NodeId id) { return *std::ranges::find(facts.boxes, id, &EngineBox::id); }
-  const Roster& Newest() const { return facts.rosters.back(); }
-  NodeId Seated(std::size_t index) const { return Newest().seats.at(index).box; }
+  const MemberList& Newest() const { return facts.member_lists.back(); }
+  NodeId WithMember(std::size_t index) const { return Newest().members.at(index).box; }
   void Remove(NodeId id) {
     std::erase_if(facts.boxes, [&](const EngineBox& box) { return box.id == id; });
   }
-  EngineHealth Standing() const { return StandingOf(rules, facts); }
+  EngineHealth Health() const { return HealthOfEngine(rules, facts); }
 
   bool HasMajority() const {
-    const auto there = [&](const Seat& seat) {
-      const EngineBox* box = BoxOf(facts, seat.box);
-      return seat.votes && box != nullptr && box->present && held.contains(seat.box) &&
-             held.at(seat.box) == HeldSeat{listing.generation, seat.number};
+    const auto there = [&](const EngineMember& member) {
+      const EngineBox* box = BoxOf(facts, member.box);
+      return member.votes && box != nullptr && box->present && held.contains(member.box) &&
+             held.at(member.box) == HeldMember{listing.generation, member.number};
     };
-    return std::ranges::count_if(listing.seats, there) * 2 >
-           std::ranges::count_if(listing.seats, &Seat::votes);
+    return std::ranges::count_if(listing.members, there) * 2 >
+           std::ranges::count_if(listing.members, &EngineMember::votes);
   }
 
   void Follow(EngineBox& box) {
     box.status.reset();
     if (!box.present) return;
-    MemberDuty duty = DutyOf(box.id, facts.rosters, held[box.id]);
-    if (duty.kind == MemberDuty::Kind::kErase) duty = DutyOf(box.id, facts.rosters, held[box.id] = {});
+    MemberDuty duty = DutyOf(box.id, facts.member_lists, held[box.id]);
+    if (duty.kind == MemberDuty::Kind::kErase) duty = DutyOf(box.id, facts.member_lists, held[box.id] = {});
     EngineState state = !rules.exclusive || HasMajority() ? EngineState::kServing : EngineState::kStalled;
     if (duty.kind == MemberDuty::Kind::kNone) state = EngineState::kIdle;
     if (duty.kind == MemberDuty::Kind::kLost) state = EngineState::kLost;
-    if (state != EngineState::kLost) held[box.id] = duty.seat;
-    box.status = {rules.engine, duty.seat.generation, state,
-                  "",           duty.seat.number,     RostersMark(facts.rosters)};
+    if (state != EngineState::kLost) held[box.id] = duty.member;
+    box.status = {rules.engine, duty.member.generation, state,
+                  "",           duty.member.number,     MemberListsMark(facts.member_lists)};
     if (edit) edit(box);
   }
 
   void CarryOut(const EngineChange& change) {
     changes.push_back(change.kind);
-    const auto seat = std::ranges::find(listing.seats, change.seat.number, &Seat::number);
+    const auto member = std::ranges::find(listing.members, change.member.number, &EngineMember::number);
     if (change.kind == ChangeKind::kOpen) listing.gate = EngineListing::Gate::kOpen;
     if (change.kind == ChangeKind::kClose) listing.gate = EngineListing::Gate::kClosed;
-    if (change.kind == ChangeKind::kPromote) seat->votes = true;
-    if (change.kind == ChangeKind::kRemove) listing.seats.erase(seat);
-    if (change.kind == ChangeKind::kAdd) listing.seats.push_back(change.seat);
+    if (change.kind == ChangeKind::kPromote) member->votes = true;
+    if (change.kind == ChangeKind::kRemove) listing.members.erase(member);
+    if (change.kind == ChangeKind::kAdd) listing.members.push_back(change.member);
   }
 
   void Run(Duration span) {
     for (const Time end = now + span; now < end; now += 500ms) {
       for (EngineBox& box : facts.boxes) Follow(box);
-      const bool lists = rules.exclusive && OpenRoster(facts.rosters) != nullptr && HasMajority();
+      const bool lists = rules.exclusive && OpenMemberList(facts.member_lists) != nullptr && HasMajority();
       const auto actions = cycle.Step({now, 1000}, facts, lists ? std::optional(listing) : std::nullopt);
       if (actions.change) CarryOut(*actions.change);
-      for (const Roster& roster : actions.write) {
-        if (roster.phase == RosterPhase::kSeeding) listing = {roster.generation, {}, roster.seats};
-        std::erase_if(facts.rosters, [&](const Roster& old) { return old.generation == roster.generation; });
-        facts.rosters.push_back(roster);
+      for (const MemberList& member_list : actions.write) {
+        if (member_list.phase == MemberListPhase::kSeeding)
+          listing = {member_list.generation, {}, member_list.members};
+        std::erase_if(facts.member_lists,
+                      [&](const MemberList& old) { return old.generation == member_list.generation; });
+        facts.member_lists.push_back(member_list);
       }
       for (const std::uint64_t generation : actions.forget)
-        std::erase_if(facts.rosters, [&](const Roster& old) { return old.generation == generation; });
-      std::ranges::sort(facts.rosters, {}, &Roster::generation);
+        std::erase_if(facts.member_lists,
+                      [&](const MemberList& old) { return old.generation == generation; });
+      std::ranges::sort(facts.member_lists, {}, &MemberList::generation);
       for (const Decision& decision : actions.decisions)
         events += decision.kind + ": " + decision.cause + "\n";
     }
@@ -93,7 +96,7 @@ struct EngineScene {
   LifeCycle cycle;
   EngineFacts facts;
   EngineListing listing;
-  std::map<NodeId, HeldSeat> held;
+  std::map<NodeId, HeldMember> held;
   std::function<void(EngineBox&)> edit;  // of its status
   std::vector<ChangeKind> changes;
   std::string events;
@@ -104,10 +107,10 @@ TEST(LifeCycle, ThreeMembersAreSeededInThreeZonesAndThenNothingHappens) {
   EngineScene scene(7);
   for (std::size_t i = 0; i < 7; ++i) scene.facts.boxes[i].zone = i < 5 ? "a" : i == 5 ? "b" : "c";
   scene.Run(5min);
-  EXPECT_TRUE(scene.Standing().serves);
-  EXPECT_EQ(scene.Newest().seats.size(), 3U);
-  EXPECT_NE(SeatOf(scene.Newest(), EngineNode(6)), nullptr);
-  EXPECT_NE(SeatOf(scene.Newest(), EngineNode(7)), nullptr);
+  EXPECT_TRUE(scene.Health().serves);
+  EXPECT_EQ(scene.Newest().members.size(), 3U);
+  EXPECT_NE(MemberOn(scene.Newest(), EngineNode(6)), nullptr);
+  EXPECT_NE(MemberOn(scene.Newest(), EngineNode(7)), nullptr);
   EXPECT_EQ(scene.changes, std::vector{ChangeKind::kOpen});
   EXPECT_TRUE(scene.Newest().rested);
 }
@@ -137,30 +140,31 @@ TEST(LifeCycle, NoEtcdIsSeededWithoutANeedThreeAbleBoxesAndTheGreaterPart) {
     EngineScene scene(row.boxes);
     row.change(scene);
     scene.Run(1min);
-    EXPECT_TRUE(scene.facts.rosters.empty()) << row.why;
-    EXPECT_THAT(scene.Standing().why, HasSubstr(row.why));
+    EXPECT_TRUE(scene.facts.member_lists.empty()) << row.why;
+    EXPECT_THAT(scene.Health().why, HasSubstr(row.why));
   }
 }
 
-TEST(LifeCycle, AGenerationOpensOnlyWhenMoreThanHalfOfTheBoxesKnowNoOtherRosters) {
+TEST(LifeCycle, AGenerationOpensOnlyWhenMoreThanHalfOfTheBoxesKnowNoOtherMemberLists) {
   EngineScene scene(6);
   scene.edit = [](EngineBox& box) { box.status->knows += box.id > EngineNode(3) ? 2 : 0; };
   scene.Run(2min);
-  EXPECT_EQ(scene.Newest().phase, RosterPhase::kSeeding);
+  EXPECT_EQ(scene.Newest().phase, MemberListPhase::kSeeding);
   scene.edit = [](EngineBox& box) { box.status->knows += box.id > EngineNode(4) ? 2 : 0; };
   scene.Run(1s);
-  EXPECT_EQ(scene.Newest().phase, RosterPhase::kOpen);
+  EXPECT_EQ(scene.Newest().phase, MemberListPhase::kOpen);
 }
 
 TEST(LifeCycle, ARivalThatIsSeededBesideAnOpenGenerationEnds) {
   EngineScene scene(4);
   scene.Run(10s);
-  const Roster open = scene.Newest();
-  scene.facts.rosters.push_back({.generation = open.generation + 1, .seats = open.seats, .number_last = 3});
+  const MemberList open = scene.Newest();
+  scene.facts.member_lists.push_back(
+      {.generation = open.generation + 1, .members = open.members, .number_last = 3});
   scene.Run(10s);
-  EXPECT_EQ(scene.facts.rosters.front(), open);
-  EXPECT_EQ(scene.Newest().phase, RosterPhase::kOver);
-  EXPECT_TRUE(scene.Standing().serves);
+  EXPECT_EQ(scene.facts.member_lists.front(), open);
+  EXPECT_EQ(scene.Newest().phase, MemberListPhase::kOver);
+  EXPECT_TRUE(scene.Health().serves);
 }
 
 TEST(LifeCycle, AMemberGoesOnlyAfterItsSuccessorVotes) {
@@ -178,95 +182,96 @@ TEST(LifeCycle, AMemberGoesOnlyAfterItsSuccessorVotes) {
     EngineScene scene(4);
     scene.Run(10s);
     scene.changes.clear();
-    const NodeId victim = scene.Seated(1);
+    const NodeId victim = scene.WithMember(1);
     row.change(scene, victim);
     scene.Run(row.not_before);
     EXPECT_TRUE(scene.changes.empty()) << row.cause;
     scene.Run(5min);
     EXPECT_EQ(scene.changes, (std::vector{ChangeKind::kAdd, ChangeKind::kPromote, ChangeKind::kRemove}));
-    EXPECT_EQ(SeatOf(scene.Newest(), victim), nullptr);
+    EXPECT_EQ(MemberOn(scene.Newest(), victim), nullptr);
     EXPECT_THAT(scene.events, HasSubstr(row.cause));
-    EXPECT_EQ(scene.Standing().warning, "");
+    EXPECT_EQ(scene.Health().warning, "");
   }
 }
 
-TEST(LifeCycle, WithThreeBoxesALostMemberGetsANewSeatAndADrainedOrAbsentOneStays) {
+TEST(LifeCycle, WithThreeBoxesALostMemberGetsANewMemberAndADrainedOrAbsentOneStays) {
   EngineScene scene(3);
   scene.Run(10s);
-  const NodeId box = scene.Seated(0);
+  const NodeId box = scene.WithMember(0);
   scene.Box(box).leaving = true;
   scene.Run(2min);
   scene.Box(box).present = false;
   scene.Run(2min);
   EXPECT_EQ(scene.changes, std::vector{ChangeKind::kOpen});
-  EXPECT_THAT(scene.Standing().warning, HasSubstr("serves with 2 of 3 members"));
+  EXPECT_THAT(scene.Health().warning, HasSubstr("serves with 2 of 3 members"));
   scene.Box(box).present = true;
   scene.held[box] = {};
   scene.Run(10s);
-  EXPECT_EQ(scene.held[box], (HeldSeat{scene.Newest().generation, 4}));
-  EXPECT_EQ(scene.Standing().warning, "");
+  EXPECT_EQ(scene.held[box], (HeldMember{scene.Newest().generation, 4}));
+  EXPECT_EQ(scene.Health().warning, "");
 }
 
-TEST(LifeCycle, ADrainedBoxIsToStayOnWhileAnotherOneTakesItsSeat) {
+TEST(LifeCycle, ADrainedBoxIsToStayOnWhileAnotherOneTakesItsMember) {
   for (const int boxes : {3, 4}) {
     EngineScene scene(boxes);
     scene.Run(10s);
-    const NodeId box = scene.Seated(0);
+    const NodeId box = scene.WithMember(0);
     scene.Box(box).leaving = true;
     for (int step = 0; step < 20; ++step) {
-      const bool seated = SeatOf(scene.Newest(), box) != nullptr;
-      EXPECT_EQ(IsSeatMoving(scene.rules, scene.facts, box), boxes == 4 && seated) << boxes << " " << step;
+      const bool with_member = MemberOn(scene.Newest(), box) != nullptr;
+      EXPECT_EQ(IsMemberMoving(scene.rules, scene.facts, box), boxes == 4 && with_member)
+          << boxes << " " << step;
       scene.Run(500ms);
     }
   }
 }
 
-TEST(LifeCycle, ABoxInANewZoneTakesASeatFromACrowdedOne) {
+TEST(LifeCycle, ABoxInANewZoneTakesAMemberFromACrowdedOne) {
   EngineScene scene(3);
   scene.facts.boxes[0].zone = "a";
   scene.Run(10s);
   scene.facts.boxes.push_back({.id = EngineNode(4), .name = "b4", .zone = "c", .present = true});
   scene.Run(1min);
   EXPECT_EQ(scene.changes.size(), 4U);
-  EXPECT_NE(SeatOf(scene.Newest(), EngineNode(1)), nullptr);
-  EXPECT_NE(SeatOf(scene.Newest(), EngineNode(4)), nullptr);
+  EXPECT_NE(MemberOn(scene.Newest(), EngineNode(1)), nullptr);
+  EXPECT_NE(MemberOn(scene.Newest(), EngineNode(4)), nullptr);
 }
 
 TEST(LifeCycle, AMajorityThatIsAwayIsNotReplacedUntilAPersonRemovesIt) {
   EngineScene scene(7);
   scene.Run(10s);
-  const Roster first = scene.Newest();
-  for (const std::size_t i : {0U, 1U}) scene.Box(first.seats[i].box).present = false;
+  const MemberList first = scene.Newest();
+  for (const std::size_t i : {0U, 1U}) scene.Box(first.members[i].box).present = false;
   scene.Run(30min);
-  EXPECT_EQ(scene.facts.rosters, std::vector{first});
-  EXPECT_THAT(scene.Standing().why, HasSubstr("homeostat nodes rm " + scene.Box(first.seats[0].box).name));
-  scene.Remove(first.seats[0].box);
+  EXPECT_EQ(scene.facts.member_lists, std::vector{first});
+  EXPECT_THAT(scene.Health().why, HasSubstr("homeostat nodes rm " + scene.Box(first.members[0].box).name));
+  scene.Remove(first.members[0].box);
   scene.Run(5min);
-  EXPECT_EQ(scene.facts.rosters, std::vector{first});
-  scene.Remove(first.seats[1].box);
+  EXPECT_EQ(scene.facts.member_lists, std::vector{first});
+  scene.Remove(first.members[1].box);
   scene.Run(10s);
-  EXPECT_EQ(scene.facts.rosters.size(), 1U);
-  EXPECT_GT(scene.Standing().generation, first.generation);
+  EXPECT_EQ(scene.facts.member_lists.size(), 1U);
+  EXPECT_GT(scene.Health().generation, first.generation);
   EXPECT_FALSE(scene.Newest().rested);
 }
 
 TEST(LifeCycle, AnEndingWaitsWhileTwoBoxesMayStillRunMembers) {
   EngineScene scene(7);
   scene.Run(10s);
-  const Roster first = scene.Newest();
+  const MemberList first = scene.Newest();
   std::vector<NodeId> away;
   for (EngineBox& box : scene.facts.boxes) {
     scene.held[box.id] = {};
-    if (SeatOf(first, box.id) != nullptr || away.size() == 2) continue;
-    box.present = false;  // this node's roster may be old, and these its successors
+    if (MemberOn(first, box.id) != nullptr || away.size() == 2) continue;
+    box.present = false;  // this node's member list may be old, and these its successors
     away.push_back(box.id);
   }
   scene.Run(5min);
-  EXPECT_EQ(scene.Newest().phase, RosterPhase::kEnding);
-  EXPECT_THAT(scene.Standing().why, HasSubstr("may still run on boxes that are away"));
+  EXPECT_EQ(scene.Newest().phase, MemberListPhase::kEnding);
+  EXPECT_THAT(scene.Health().why, HasSubstr("may still run on boxes that are away"));
   scene.Box(away[0]).present = true;
   scene.Run(10s);
-  EXPECT_GT(scene.Standing().generation, first.generation);
+  EXPECT_GT(scene.Health().generation, first.generation);
 }
 
 TEST(LifeCycle, AnUnneededEngineIsClosedAndErasedAndGrowsAgain) {
@@ -275,51 +280,51 @@ TEST(LifeCycle, AnUnneededEngineIsClosedAndErasedAndGrowsAgain) {
   const std::uint64_t first = scene.Newest().generation;
   scene.facts.need = "";
   scene.Run(9s);
-  EXPECT_TRUE(scene.Standing().serves);
+  EXPECT_TRUE(scene.Health().serves);
   scene.Run(1min);
   EXPECT_EQ(scene.listing.gate, EngineListing::Gate::kClosed);
-  EXPECT_TRUE(scene.Standing().absent);
-  for (const auto& [box, held] : scene.held) EXPECT_EQ(held, HeldSeat{});
+  EXPECT_TRUE(scene.Health().absent);
+  for (const auto& [box, held] : scene.held) EXPECT_EQ(held, HeldMember{});
   scene.facts.need = "again";
   scene.Run(10s);
-  EXPECT_GT(scene.Standing().generation, first);
+  EXPECT_GT(scene.Health().generation, first);
   EXPECT_TRUE(scene.Newest().rested);
 }
 
 TEST(LifeCycle, AnEngineThatIsNotExclusiveGrowsWithTheBoxesAndRegrowsAtOnce) {
   EngineScene scene(1, {.engine = Engine::kBus});
   scene.Run(5s);
-  const std::uint64_t first = scene.Standing().generation;
+  const std::uint64_t first = scene.Health().generation;
   EXPECT_NE(first, 0U);
   for (const int i : {2, 3, 4}) scene.facts.boxes.push_back({.id = EngineNode(i), .present = true});
   scene.Run(10s);
-  EXPECT_EQ(scene.Newest().seats.size(), 3U);
-  EXPECT_TRUE(std::ranges::all_of(scene.Newest().seats, &Seat::votes));
-  for (const Seat& seat : scene.Newest().seats) scene.Remove(seat.box);
+  EXPECT_EQ(scene.Newest().members.size(), 3U);
+  EXPECT_TRUE(std::ranges::all_of(scene.Newest().members, &EngineMember::votes));
+  for (const EngineMember& member : scene.Newest().members) scene.Remove(member.box);
   scene.Run(5s);
-  EXPECT_GT(scene.Standing().generation, first);
+  EXPECT_GT(scene.Health().generation, first);
 }
 
-TEST(LifeCycle, ABoxErasesItsMemberOnlyOnARosterThatSaysSo) {
+TEST(LifeCycle, ABoxErasesItsMemberOnlyOnAMemberListThatSaysSo) {
   const NodeId self = EngineNode(1);
-  const auto roster = [](std::uint64_t generation, RosterPhase phase, std::uint32_t last) {
-    return Roster{
-        .generation = generation, .phase = phase, .seats = {{1, EngineNode(2)}}, .number_last = last};
+  const auto member_list = [](std::uint64_t generation, MemberListPhase phase, std::uint32_t last) {
+    return MemberList{
+        .generation = generation, .phase = phase, .members = {{1, EngineNode(2)}}, .number_last = last};
   };
   const struct {
-    std::vector<Roster> rosters;
+    std::vector<MemberList> member_lists;
     bool erases;
     const char* why;
   } rows[] = {
       {{}, false, "the documents are lost"},
-      {{roster(5, RosterPhase::kOpen, 3)}, false, "the roster is older than the seat"},
-      {{roster(6, RosterPhase::kSeeding, 3)}, false, "a rival that has not opened"},
-      {{roster(5, RosterPhase::kOpen, 4)}, true, "the seat was removed"},
-      {{roster(5, RosterPhase::kEnding, 3)}, true, "its generation ends"},
-      {{roster(6, RosterPhase::kOpen, 3)}, true, "a later one has opened"},
+      {{member_list(5, MemberListPhase::kOpen, 3)}, false, "the roster is older than the seat"},
+      {{member_list(6, MemberListPhase::kSeeding, 3)}, false, "a rival that has not opened"},
+      {{member_list(5, MemberListPhase::kOpen, 4)}, true, "the seat was removed"},
+      {{member_list(5, MemberListPhase::kEnding, 3)}, true, "its generation ends"},
+      {{member_list(6, MemberListPhase::kOpen, 3)}, true, "a later one has opened"},
   };
   for (const auto& row : rows) {
-    EXPECT_EQ(DutyOf(self, row.rosters, {5, 4}).kind,
+    EXPECT_EQ(DutyOf(self, row.member_lists, {5, 4}).kind,
               row.erases ? MemberDuty::Kind::kErase : MemberDuty::Kind::kRun)
         << row.why;
   }

@@ -20,13 +20,13 @@ NodeId FenceLease::Holder() const {
   return seen_ ? NodeId::FromHex(seen_->value.substr(0, 2 * NodeId::kBytes)).value_or(NodeId{}) : NodeId{};
 }
 
-bool FenceLease::MayTake(Time now, const Roster* open) const {
+bool FenceLease::MayTake(Time now, const MemberList* open) const {
   if (!seen_) return false;
   if (Holder() == self_ || seen_->value == kFenceFree || now >= seen_since_ + kFenceWait) return true;
   return seen_->revision == 0 && open != nullptr && open->generation == seen_->generation && open->rested;
 }
 
-std::optional<FenceLease::Ask> FenceLease::Step(Time now, bool wanted, const Roster* open) {
+std::optional<FenceLease::Ask> FenceLease::Step(Time now, bool wanted, const MemberList* open) {
   done_ = false;
   if (asked_) return std::nullopt;
   if (wanted) {
@@ -86,7 +86,7 @@ FenceHold FenceLease::HoldOf(Time now, std::string service, const EngineFacts& f
   const std::string wait = std::to_string(kFenceWait / 1s) + " s";
   std::string why = "x-singleton: fence waits for its lease";
   if (!answers_) {
-    const std::string cause = StandingOf(kEtcdRules, facts).why;
+    const std::string cause = HealthOfEngine(kEtcdRules, facts).why;
     why += ": " + (cause.empty() ? "etcd has not answered this box yet" : cause);
   } else if (Holder() && Holder() != self_) {
     const EngineBox* box = BoxOf(facts, Holder());

@@ -41,9 +41,9 @@ class FenceLease {
   // `boot` tells this agent's values from those of earlier ones.
   FenceLease(NodeId self, BootId boot) : self_(self), boot_(boot) {}
 
-  // `wanted`: a replica of the service is on this box, running or not. `open`: the roster, or null. Each Ask is followed by one
+  // `wanted`: a replica of the service is on this box, running or not. `open`: the member list, or null. Each Ask is followed by one
   // Answered, and no other Ask comes before.
-  std::optional<Ask> Step(Time now, bool wanted, const Roster* open);
+  std::optional<Ask> Step(Time now, bool wanted, const MemberList* open);
   // The key after the call, whether the swap won or lost. Nothing: etcd did not answer.
   void Answered(Time now, const std::optional<FenceKey>& key);
 
@@ -58,7 +58,7 @@ class FenceLease {
 
  private:
   NodeId Holder() const;
-  bool MayTake(Time now, const Roster* open) const;
+  bool MayTake(Time now, const MemberList* open) const;
 
   NodeId self_;
   BootId boot_;

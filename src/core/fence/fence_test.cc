@@ -15,7 +15,7 @@ struct FenceScene {
 
   // One call, if the lease has one, whose answer takes `delay`.
   void Ask(FenceLease& lease, bool wanted = true, bool answered = true, Duration delay = 0s) {
-    const auto ask = lease.Step(now, wanted, &roster);
+    const auto ask = lease.Step(now, wanted, &member_list);
     if (!ask) return;
     const bool refused = ask->expected && ask->expected->generation != key.generation;
     if (ask->expected && !refused && ask->expected->revision == key.revision)
@@ -36,7 +36,7 @@ struct FenceScene {
   }
 
   Time now = Time{} + 1h;
-  Roster roster{.generation = 1, .phase = RosterPhase::kOpen, .rested = true};
+  MemberList member_list{.generation = 1, .phase = MemberListPhase::kOpen, .rested = true};
   FenceKey key{.generation = 1};
   FenceLease a{Id(1), BootId{1}};
   FenceLease b{Id(2), BootId{2}};
@@ -93,7 +93,7 @@ TEST(Fence, ANewGenerationWaitsOutTheLeasesOfTheOldOne) {
   FenceScene scene;
   scene.TimeToTake(scene.a);
   scene.Ask(scene.b);
-  scene.roster = {.generation = 2, .phase = RosterPhase::kOpen};
+  scene.member_list = {.generation = 2, .phase = MemberListPhase::kOpen};
   scene.key = {.generation = 2};
   const Duration wait = scene.TimeToTake(scene.b);
   EXPECT_GE(wait, kFenceWait);

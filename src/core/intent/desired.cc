@@ -6,7 +6,7 @@
 #include <set>
 #include <tuple>
 
-#include "core/intent/bonds.h"
+#include "core/intent/affinity_groups.h"
 #include "core/intent/notes.h"
 #include "core/intent/schedule.h"
 #include "core/intent/versions.h"

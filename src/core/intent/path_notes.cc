@@ -28,7 +28,7 @@ std::vector<PathRecord> RecordsDue(const std::vector<DesiredService>& asked, con
   if (service == asked.end()) return due;
   const bool alone = service->replicas <= 1 && service->spec.replicas <= 1 && !service->spec.scale;
   // A mirror must fail over, whatever else its services write.
-  const bool binds = alone && !service->bond.survives;
+  const bool binds = alone && !service->group.survives;
   for (const DataPlace& place : PlacesOfService(version)) {
     if (place.kind == PlaceKind::kBoxPath && place.writes && !IsServed(place, labels))
       due.push_back({version.name, place.Name(), box, binds});

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "base/hash.h"
-#include "core/intent/bonds.h"
+#include "core/intent/affinity_groups.h"
 #include "core/model/notes.h"
 
 namespace hs {

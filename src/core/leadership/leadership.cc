@@ -74,7 +74,7 @@ const RoleClaim& Leadership::ClaimOf(const Member& member) const {
 
 // Strain and its disk are each node's own word and drains are documents: on these all agree. Quarantine is an
 // opinion.
-Standing Leadership::StandingOf(const Look& look, const Member& member) const {
+Fitness Leadership::FitnessOf(const Look& look, const Member& member) const {
   const RoleClaim& claim = ClaimOf(member);
   return {.strained = claim.strained,
           .quarantined = member.quarantined_until > look.now,
@@ -166,7 +166,7 @@ std::vector<NodeId> Leadership::Relieved(const Look& look) const {
   if (row.hand_over != HandOver::kWhenClaimed) return relieved;
   for (const auto& [id, member] : look.input.members) {
     if (!IsPresent(member.state) || IsBarred(member.meta->labels, row.role)) continue;
-    if ((StandingOf(look, member).bits() & row.unfit & ~kUnfitQuarantined) != 0) relieved.push_back(id);
+    if ((FitnessOf(look, member).bits() & row.unfit & ~kUnfitQuarantined) != 0) relieved.push_back(id);
   }
   return relieved;
 }
@@ -234,7 +234,7 @@ RoleClaim Leadership::OwnClaim(const Look& look, const RegionView& view) const {
   RoleClaim own = own_;
   const Member* self = look.Find(self_);
   const RoleRow& worker = RowOf(Role::kWorker);
-  const Unfit unfit = Standing{.drained = look.input.drained.contains(self_)}.bits() & worker.unfit;
+  const Unfit unfit = Fitness{.drained = look.input.drained.contains(self_)}.bits() & worker.unfit;
   const bool fit = unfit == 0 && (self == nullptr || !IsBarred(self->meta->labels, worker.role));
   own.worker = fit || (own.worker && worker.hand_over == HandOver::kWhenPutDown && look.input.holds_work);
   own.door = self != nullptr && self->meta->door.port != 0;
@@ -256,12 +256,12 @@ std::string Leadership::PassedOver(const Look& look, const RoleRow& row) const {
   std::size_t named = 0;
   for (const auto& [id, member] : look.input.members) {
     if (id == self_ || !IsPresent(member.state)) continue;
-    const Standing standing = StandingOf(look, member);
+    const Fitness fitness = FitnessOf(look, member);
     const bool barred = IsBarred(member.meta->labels, row.role);
-    if (!barred && (standing.bits() & row.unfit) == 0) continue;
+    if (!barred && (fitness.bits() & row.unfit) == 0) continue;
     if (++named > kPassedOverNamed) continue;
     words += (named == 1 ? "; not " : ", ") + BoxName(member) + " (" +
-             (barred ? "barred by its labels" : Describe(standing)) + ")";
+             (barred ? "barred by its labels" : Describe(fitness)) + ")";
   }
   if (named > kPassedOverNamed) words += " and " + std::to_string(named - kPassedOverNamed) + " more";
   return words;
@@ -292,9 +292,9 @@ std::string Leadership::WhyTaken(const Look& look, Role role, const RegionView& 
                           elected_by_;
       const Member* before = look.Find(view_.controller);
       if (before != nullptr && view_.controller != self_) {
-        const std::string standing = Describe(StandingOf(look, *before));
+        const std::string fitness = Describe(FitnessOf(look, *before));
         words += "; " + BoxName(*before) + ", which had it, is " +
-                 (IsPresent(before->state) && !standing.empty() ? standing : ToString(before->state));
+                 (IsPresent(before->state) && !fitness.empty() ? fitness : ToString(before->state));
       }
       return words + PassedOver(look, row);
     }
@@ -305,12 +305,12 @@ std::string Leadership::WhyTaken(const Look& look, Role role, const RegionView& 
 std::string Leadership::WhyGiven(const Look& look, Role role, const RegionView& view,
                                  std::size_t watched) const {
   const RoleRow& row = RowOf(role);
-  Standing standing{.strained = own_.strained, .disk = own_.disk};
+  Fitness fitness{.strained = own_.strained, .disk = own_.disk};
   if (const Member* self = look.Find(self_)) {
-    standing = StandingOf(look, *self);
+    fitness = FitnessOf(look, *self);
     if (IsBarred(self->meta->labels, role)) return "its labels bar it from the role";
   }
-  const std::string unfit = (standing.bits() & row.unfit) == 0 ? "" : "this node is " + Describe(standing);
+  const std::string unfit = (fitness.bits() & row.unfit) == 0 ? "" : "this node is " + Describe(fitness);
   switch (role) {
     case Role::kWorker:
       return unfit.empty() ? "its labels bar it from the role" : unfit + " and its work is with others";
@@ -348,7 +348,7 @@ LeadershipOutcome Leadership::Step(Time now, const LeadershipInput& input) {
   for (const auto& [id, member] : input.members) {
     if (member.state != MemberState::kDead && member.state != MemberState::kLeft) watched.push_back(id);
     if (!IsPresent(member.state)) continue;
-    look.present.push_back({&member, Draw(id, 0), StandingOf(look, member).bits(),
+    look.present.push_back({&member, Draw(id, 0), FitnessOf(look, member).bits(),
                             member.state == MemberState::kSuspect, now - member.alive_since < kYouth});
   }
   RegionView view;

@@ -102,7 +102,7 @@ class Leadership {
   std::string WhyGiven(const Look& look, Role role, const RegionView& view, std::size_t watched) const;
   std::string PassedOver(const Look& look, const RoleRow& row) const;
   const RoleClaim& ClaimOf(const Member& member) const;
-  Standing StandingOf(const Look& look, const Member& member) const;
+  Fitness FitnessOf(const Look& look, const Member& member) const;
 
   const NodeId self_;
   const Time patience_until_;

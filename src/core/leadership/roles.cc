@@ -88,17 +88,17 @@ bool IsBarred(const Labels& labels, Role role) {
   return SaysNever(labels, role) || (role == Role::kStandby && SaysNever(labels, Role::kController));
 }
 
-std::string Describe(Standing standing) {
+std::string Describe(Fitness fitness) {
   std::string words;
   const auto add = [&](bool holds, const char* word) {
     if (holds) words += (words.empty() ? "" : " and ") + std::string(word);
   };
-  add(standing.strained, "overloaded");
-  add(standing.quarantined, "in quarantine");
-  add(standing.drained, "drained");
-  add(standing.disk == DiskFault::kFull, "out of disk space");
-  add(standing.disk == DiskFault::kReadOnly, "on a read-only disk");
-  add(standing.disk == DiskFault::kFailing, "on a failing disk");
+  add(fitness.strained, "overloaded");
+  add(fitness.quarantined, "in quarantine");
+  add(fitness.drained, "drained");
+  add(fitness.disk == DiskFault::kFull, "out of disk space");
+  add(fitness.disk == DiskFault::kReadOnly, "on a read-only disk");
+  add(fitness.disk == DiskFault::kFailing, "on a failing disk");
   return words;
 }
 

@@ -53,7 +53,7 @@ const RoleRow& RowOf(Role role);
 bool IsBarred(const Labels& labels, Role role);
 
 // What a member is now, of what may count against it.
-struct Standing {
+struct Fitness {
   bool strained = false;
   bool quarantined = false;
   bool drained = false;
@@ -66,6 +66,6 @@ struct Standing {
 
 // What goes between "NAME is " and a full stop: "overloaded and in quarantine"; empty when nothing counts
 // against it.
-std::string Describe(Standing standing);
+std::string Describe(Fitness fitness);
 
 }  // namespace hs

@@ -51,7 +51,7 @@
 #include "core/contract.h"
 #include "core/membership/gossip_queue.h"
 #include "core/membership/lateness.h"
-#include "core/membership/peer_book.h"
+#include "core/membership/peer_table.h"
 #include "core/membership/probe_order.h"
 #include "core/membership/refusals.h"
 #include "core/membership/ring.h"
@@ -245,8 +245,8 @@ class Membership {
     NodeId target;
   };
   using Slot = MemberTable::Slot;
-  using Card = PeerBook::Card;
-  using Folder = PeerBook::Folder;
+  using Card = PeerTable::Card;
+  using Folder = PeerTable::Folder;
   using Witnesses = SharedValue<std::vector<NodeId>>;
   struct Attempt {
     NodeId target;
@@ -302,7 +302,7 @@ class Membership {
   std::size_t Limit() const;
   Duration Scaled(Duration base) const { return base * (1 + health_); }
   void AddHealth(int delta);
-  // Of members; others have no place in the book.
+  // Of members; others have no place in the table.
   Card& CardOf(NodeId id) { return peers_.CardOf(SlotOf(id)); }
   Folder& FolderOf(NodeId id) { return peers_.FolderOf(SlotOf(id)); }
   Slot SlotOf(NodeId id) const;
@@ -423,7 +423,7 @@ class Membership {
   std::vector<Output> out_;
 
   MemberTable members_;
-  PeerBook peers_;
+  PeerTable peers_;
   LastHeard heard_;
   std::map<NodeId, Time> strangers_;  // when a table was last sent to who is no member
   std::set<NodeId> removed_;
@@ -432,7 +432,7 @@ class Membership {
   std::vector<NodeId> disputes_;  // of the table being read: whom it calls gone, to be followed up; sorted
   std::uint64_t digest_ = 0;
   GossipQueue queue_;
-  RefusalBook refusals_;
+  RefusalTracker refusals_;
   Timers timers_;
   Timers::Handle retry_;  // the one of kind kRetry
   Timers::Handle age_;

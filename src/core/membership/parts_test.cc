@@ -8,7 +8,7 @@
 
 #include "core/membership/gossip_queue.h"
 #include "core/membership/mini_network.h"
-#include "core/membership/peer_book.h"
+#include "core/membership/peer_table.h"
 #include "core/membership/probe_order.h"
 #include "core/membership/quarantine.h"
 #include "core/membership/refusals.h"
@@ -253,31 +253,31 @@ TEST(Ring, WalksTheHashesOfThoseWhoCountBothWays) {
   }
 }
 
-TEST(PeerBook, FoldersAreMadeOnDemandAndCleanWhenReused) {
-  PeerBook book;
-  EXPECT_EQ(book.Find(5), nullptr);
-  EXPECT_EQ(book.CardOf(5).heard_at, Time{});
-  PeerBook::Folder& folder = book.FolderOf(5);
+TEST(PeerTable, FoldersAreMadeOnDemandAndCleanWhenReused) {
+  PeerTable table;
+  EXPECT_EQ(table.Find(5), nullptr);
+  EXPECT_EQ(table.CardOf(5).heard_at, Time{});
+  PeerTable::Folder& folder = table.FolderOf(5);
   folder.claim_rounds = 2;
-  book.CardOf(5).heard_at = kFirst;
-  for (std::uint32_t slot = 0; slot < 500; ++slot) book.FolderOf(slot).next_retry = kFirst;
-  EXPECT_EQ(book.Find(5), &folder) << "a folder never moves";
+  table.CardOf(5).heard_at = kFirst;
+  for (std::uint32_t slot = 0; slot < 500; ++slot) table.FolderOf(slot).next_retry = kFirst;
+  EXPECT_EQ(table.Find(5), &folder) << "a folder never moves";
   EXPECT_EQ(folder.claim_rounds, 2);
-  book.Forget(5);
-  EXPECT_EQ(book.Find(5), nullptr);
-  EXPECT_EQ(book.CardOf(5).heard_at, Time{});
-  EXPECT_EQ(book.FolderOf(700).claim_rounds, 0);
+  table.Forget(5);
+  EXPECT_EQ(table.Find(5), nullptr);
+  EXPECT_EQ(table.CardOf(5).heard_at, Time{});
+  EXPECT_EQ(table.FolderOf(700).claim_rounds, 0);
 }
 
-TEST(RefusalBook, CountsOneLifeAndForgets) {
-  RefusalBook book;
-  book.Add(Id(1), Id(2), 7, kFirst);
-  book.Add(Id(1), Id(3), 7, kFirst + 1s);
-  EXPECT_EQ(book.Witnesses(Id(1), 7, kFirst + 1s).size(), 2U);
-  EXPECT_TRUE(book.Witnesses(Id(1), 8, kFirst + 1s).empty());
-  EXPECT_EQ(book.Witnesses(Id(1), 7, kFirst + RefusalBook::kClaimLife + 500ms).size(), 1U);
-  book.Withdraw(Id(1), Id(3));
-  EXPECT_FALSE(book.Has(Id(1), Id(3), 7, kFirst + 1s));
+TEST(RefusalTracker, CountsOneLifeAndForgets) {
+  RefusalTracker table;
+  table.Add(Id(1), Id(2), 7, kFirst);
+  table.Add(Id(1), Id(3), 7, kFirst + 1s);
+  EXPECT_EQ(table.Witnesses(Id(1), 7, kFirst + 1s).size(), 2U);
+  EXPECT_TRUE(table.Witnesses(Id(1), 8, kFirst + 1s).empty());
+  EXPECT_EQ(table.Witnesses(Id(1), 7, kFirst + RefusalTracker::kClaimLife + 500ms).size(), 1U);
+  table.Withdraw(Id(1), Id(3));
+  EXPECT_FALSE(table.Has(Id(1), Id(3), 7, kFirst + 1s));
 }
 
 TEST(Quarantine, TheFirstReturnIsFreeThenItDoublesAndIsForgiven) {

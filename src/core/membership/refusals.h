@@ -13,7 +13,7 @@
 
 namespace hs {
 
-class RefusalBook {
+class RefusalTracker {
  public:
   // Long enough for a second witness to be asked and to try; short enough that an agent which came back is
   // not condemned by an old statement and a new one together.

@@ -147,13 +147,13 @@ struct Document {
 };
 
 // Services that share a volume, or the network of one of them, run on one box.
-struct Bond {
+struct AffinityGroup {
   std::string name;    // the same for all of them: the first of their volumes or services; empty: it is free
   NodeId box;          // that has their volumes; zero: there are none yet
   std::string volume;  // one that is there
   bool survives = false;  // one of them has x-survive, and they have a volume
   NodeId standby;         // the other box with a copy of their mirror, where their room is kept; zero: none
-  friend bool operator==(const Bond&, const Bond&) = default;
+  friend bool operator==(const AffinityGroup&, const AffinityGroup&) = default;
 };
 
 // What intent asks of one service now: the newest live revision of its stack with the overrides applied.
@@ -165,7 +165,7 @@ struct DesiredService {
   std::uint32_t replicas = 0;  // the scale override if there is one, else spec.replicas; the controller puts
                                // the level it grants in its place
   bool fixed = true;           // no x-scale, or overridden: `replicas` is what is wanted
-  Bond bond;
+  AffinityGroup group;
   bool done = false;         // DoneDoc
   std::uint64_t number = 0;  // of the revision
   SpecHash before;  // where the update policy asks for it: the version that ran before this one; else zero

@@ -20,7 +20,7 @@ enum class EngineState : std::uint8_t {
   kServing = 2,
   kStalled = 3,  // it runs, and reaches too few of the other members to serve
   kIdle = 4,     // the box could run a member, and has none
-  kLost = 5,     // the box has a seat, and the member's data is gone or unusable
+  kLost = 5,     // the box has a member, and the member's data is gone or unusable
 };
 
 // What a box says of an engine. Every box does so while the engine is needed or has members.
@@ -28,22 +28,22 @@ struct EngineStatus {
   Engine engine = Engine::kEtcd;
   std::uint64_t generation = 0;  // of its member; 0: it has no member, and no data of one
   EngineState state = EngineState::kUnable;
-  std::string why;          // it does not serve, with the remedy; empty: it serves
-  std::uint32_t seat = 0;   // of its member
-  std::uint64_t knows = 0;  // RostersMark of the rosters that it has on its disk and has acted on
+  std::string why;           // it does not serve, with the remedy; empty: it serves
+  std::uint32_t member = 0;  // the number of its member
+  std::uint64_t knows = 0;   // MemberListsMark of the member lists that it has on its disk and has acted on
   ReasonCode why_code = ReasonCode::kNone;
   friend bool operator==(const EngineStatus&, const EngineStatus&) = default;
 };
 
-// One member. A box whose member lost its data gets a seat with a new number.
-struct Seat {
+// A box whose member lost its data gets a new member, with a new number.
+struct EngineMember {
   std::uint32_t number = 0;  // from 1; rises within a generation
   NodeId box;
   bool votes = true;  // false: it still catches up
-  friend auto operator<=>(const Seat&, const Seat&) = default;
+  friend auto operator<=>(const EngineMember&, const EngineMember&) = default;
 };
 
-enum class RosterPhase : std::uint8_t {
+enum class MemberListPhase : std::uint8_t {
   kSeeding = 0,  // the members start, and nobody may use them yet
   kOpen = 1,
   kEnding = 2,  // the members stop and erase their data; some may not know yet
@@ -51,14 +51,14 @@ enum class RosterPhase : std::uint8_t {
 };
 
 // The members of an engine that were seeded together, and their successors. It is kept as a note (core/model/notes.h).
-struct Roster {
+struct MemberList {
   Engine engine = Engine::kEtcd;
   std::uint64_t generation = 0;  // greater for each set of members that is seeded anew, without data
-  RosterPhase phase = RosterPhase::kSeeding;
-  std::vector<Seat> seats;        // sorted
-  std::uint32_t number_last = 0;  // of all seats that it has had
-  bool rested = false;            // when it opened, no other generation had served for kEngineRest
-  friend bool operator==(const Roster&, const Roster&) = default;
+  MemberListPhase phase = MemberListPhase::kSeeding;
+  std::vector<EngineMember> members;  // sorted
+  std::uint32_t number_last = 0;      // of all members that it has had
+  bool rested = false;                // when it opened, no other generation had served for kEngineRest
+  friend bool operator==(const MemberList&, const MemberList&) = default;
 };
 
 // What a box may do about a service with `x-singleton: fence` (core/fence/fence.h).

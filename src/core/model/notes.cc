@@ -80,19 +80,20 @@ void LayOut(Envelope& note, HoldingsNote& holdings) {
 }
 
 template <>
-constexpr std::string_view kNotePrefix<Roster> = ".engine-";
-void LayOut(Envelope& note, Roster& roster) {
-  constexpr std::size_t kSeatsMax = 16;
-  note.text("{} {} {} {} {}", roster.engine, roster.generation, roster.phase, roster.number_last,
-            roster.rested);
-  note.text.Each(roster.seats, [&](Seat& seat) {
-    note.text(" {} {} {}", seat.number, seat.box, seat.votes);
-    note.text.Need(seat.number <= roster.number_last);
+constexpr std::string_view kNotePrefix<MemberList> = ".engine-";
+void LayOut(Envelope& note, MemberList& member_list) {
+  constexpr std::size_t kEngineMembersMax = 16;
+  note.text("{} {} {} {} {}", member_list.engine, member_list.generation, member_list.phase,
+            member_list.number_last, member_list.rested);
+  note.text.Each(member_list.members, [&](EngineMember& member) {
+    note.text(" {} {} {}", member.number, member.box, member.votes);
+    note.text.Need(member.number <= member_list.number_last);
   });
-  note.text.Need(roster.engine <= Engine::kBus && roster.phase <= RosterPhase::kOver &&
-                 roster.generation > 0 && roster.generation <= std::uint64_t{1} << 62 &&
-                 roster.number_last <= 1U << 31 && roster.seats.size() <= kSeatsMax);
-  note.subject((roster.engine == Engine::kEtcd ? "etcd." : "bus.") + std::to_string(roster.generation));
+  note.text.Need(member_list.engine <= Engine::kBus && member_list.phase <= MemberListPhase::kOver &&
+                 member_list.generation > 0 && member_list.generation <= std::uint64_t{1} << 62 &&
+                 member_list.number_last <= 1U << 31 && member_list.members.size() <= kEngineMembersMax);
+  note.subject((member_list.engine == Engine::kEtcd ? "etcd." : "bus.") +
+               std::to_string(member_list.generation));
   note.subject.Need(note.subject.AtEnd());
 }
 
@@ -297,7 +298,7 @@ template struct TypedNote<Pull>;
 template struct TypedNote<GivenLabels>;
 template struct TypedNote<StartNote>;
 template struct TypedNote<HoldingsNote>;
-template struct TypedNote<Roster>;
+template struct TypedNote<MemberList>;
 template struct TypedNote<PathRecord>;
 template struct TypedNote<MirrorOrder>;
 template struct TypedNote<WantedWriter>;
@@ -328,8 +329,8 @@ TypedNote<Pull> PullNote(std::string_view stack, std::string_view service) {
 TypedNote<GivenLabels> LabelNote(NodeId box) { return NoteWithSubject<GivenLabels>(box.Hex()); }
 TypedNote<StartNote> StartNoteOf(NodeId box) { return NoteWithSubject<StartNote>(box.Hex()); }
 TypedNote<HoldingsNote> HoldingsNoteOf(NodeId box) { return NoteWithSubject<HoldingsNote>(box.Hex()); }
-TypedNote<Roster> RosterNote(Engine engine, std::uint64_t generation) {
-  return NoteFor(Roster{.engine = engine, .generation = generation});
+TypedNote<MemberList> MemberListNote(Engine engine, std::uint64_t generation) {
+  return NoteFor(MemberList{.engine = engine, .generation = generation});
 }
 TypedNote<PathRecord> PathNote(const PathRecord& record) {
   const std::string subject = record.service + " " + (record.binds ? "" : record.box.Hex()) + record.path;

@@ -129,7 +129,7 @@ struct HoldingsNote {
 TypedNote<HoldingsNote> HoldingsNoteOf(NodeId box);
 
 // One for each generation, so that a rival never overwrites another.
-TypedNote<Roster> RosterNote(Engine engine, std::uint64_t generation);
+TypedNote<MemberList> MemberListNote(Engine engine, std::uint64_t generation);
 
 // A service has one binding record for a path in the whole cluster, and one of the other kind for each box.
 TypedNote<PathRecord> PathNote(const PathRecord& record);
@@ -232,8 +232,8 @@ inline bool IsVolumeNote(std::string_view name) { return name.starts_with("..");
 inline std::string CopyNoteOf(const std::string& volume) { return ".." + volume; }
 // The newest good backup that reached all its places.
 inline std::string GoodBackupNoteOf(const std::string& volume) { return "..." + volume; }
-// The result of the last test of a backup (core/backup/trial.h).
-inline std::string TrialNoteOf(const std::string& volume) { return "...." + volume; }
+// The result of the last test of a backup (core/backup/backup_tests.h).
+inline std::string BackupTestNoteOf(const std::string& volume) { return "...." + volume; }
 // core/intent/folder_notes.h
 inline std::string FolderNoteOf(const std::string& volume) { return "..-folder." + volume; }
 // core/backup/backup_request.h

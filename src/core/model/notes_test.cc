@@ -72,10 +72,10 @@ TEST_F(NoteBytes, AboutBoxes) {
          "box1\nrack=a=b\nzone=z 1");
   Expect(StartNoteOf(box_a_), {7, BootId{99}, address_}, ".start-" + a_, "7 99 10.0.0.1:7700");
   Expect(HoldingsNoteOf(box_a_), {box_a_, address_, "1 2\n3"}, ".objects-" + a_, "10.0.0.1:7700\n1 2\n3");
-  Expect(RosterNote(Engine::kBus, 12),
-         {Engine::kBus, 12, RosterPhase::kEnding, {{2, box_a_}, {7, box_b_, false}}, 9, true},
+  Expect(MemberListNote(Engine::kBus, 12),
+         {Engine::kBus, 12, MemberListPhase::kEnding, {{2, box_a_}, {7, box_b_, false}}, 9, true},
          ".engine-bus.12", "1 12 2 9 1 2 " + a_ + " 1 7 " + b_ + " 0");
-  Expect(RosterNote(Engine::kEtcd, 1), {.generation = 1}, ".engine-etcd.1", "0 1 0 0 0");
+  Expect(MemberListNote(Engine::kEtcd, 1), {.generation = 1}, ".engine-etcd.1", "0 1 0 0 0");
   const PathRecord only{"db", "/srv/my data", box_a_, true}, each{"db", "/srv", box_a_, false};
   Expect(PathNote(only), only, ".path-2960038358464102616", "only " + a_ + " db /srv/my data");
   Expect(PathNote(each), each, ".path-6038653542117987809", "each " + a_ + " db /srv");
@@ -124,8 +124,8 @@ TEST_F(NoteBytes, AboutTheCluster) {
 
 TEST_F(NoteBytes, AboutVolumes) {
   EXPECT_EQ(
-      (std::vector{HoldOf("v"), CopyNoteOf("v"), GoodBackupNoteOf("v"), TrialNoteOf("v"), FolderNoteOf("v"),
-                   BackupRequestOf("v"), BackupAnswerOf("v")}),
+      (std::vector{HoldOf("v"), CopyNoteOf("v"), GoodBackupNoteOf("v"), BackupTestNoteOf("v"),
+                   FolderNoteOf("v"), BackupRequestOf("v"), BackupAnswerOf("v")}),
       (std::vector<std::string>{".v", "..v", "...v", "....v", "..-folder.v", "..-request.v", "..-answer.v"}));
 }
 

@@ -23,10 +23,10 @@ struct Assignment {
   ReplicaId replica;
   std::string service;
   SpecHash spec;
-  // Zero: run it. Otherwise stop it, as soon as this keeper is seen healthy by the stopping node itself. A
-  // stop that needs no keeper (scaled down, service removed, node drained with nothing to replace) names the
+  // Zero: run it. Otherwise stop it, as soon as this survivor is seen healthy by the stopping node itself. A
+  // stop that needs no survivor (scaled down, service removed, node drained with nothing to replace) names the
   // replica itself.
-  ReplicaId stop_keeper;
+  ReplicaId stop_survivor;
   std::string cause;  // why this node, or why it stops
   // A move: the replica that stops once this one is healthy. Zero: it takes nobody's place.
   ReplicaId replaces{};

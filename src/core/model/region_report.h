@@ -30,7 +30,7 @@ struct ServiceInRegion {
   std::uint32_t healthy = 0;
   std::uint32_t starting = 0;
   std::uint32_t draining = 0;
-  ReplicaId keeper;                  // one that is healthy and stays; zero: none
+  ReplicaId survivor;                // one that is healthy and stays; zero: none
   std::vector<ServiceAtNode> nodes;  // sorted by node
   friend bool operator==(const ServiceInRegion&, const ServiceInRegion&) = default;
 };
@@ -59,7 +59,7 @@ struct RegionReport {
   std::vector<ServiceInRegion> services;  // sorted by service
   std::vector<Allotment> held;            // by all its nodes together; sorted by subject
   PlanStamp follows;                      // the division by which its nodes hold their parts
-  std::vector<RegionShare> division;      // of the steward: among all regions; sorted by region
+  std::vector<RegionShare> division;      // of the region leader: among all regions; sorted by region
   std::uint64_t division_sequence = 0;    // of its last change, in the stamp's term
   std::uint64_t documents = 0;  // digest of the intent that all its present nodes hold; 0: not known
   std::vector<ReportExcerpt> excerpts;

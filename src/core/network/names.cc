@@ -38,12 +38,12 @@ bool IsBytes(const PublishedPort& port) { return !port.http && !port.udp; }
 
 }  // namespace
 
-NameBook NamesFor(const DoorTable& table, const DoorService& caller) {
-  NameBook own;
-  NameBook others;
+NameTable NamesFor(const DoorTable& table, const DoorService& caller) {
+  NameTable own;
+  NameTable others;
   for (const DoorService& service : table.services) {
-    NameBook& book = service.stack == caller.stack ? own : others;
-    for (const std::string& name : NamesOf(service, caller)) book[name].push_back(service.name);
+    NameTable& tracker = service.stack == caller.stack ? own : others;
+    for (const std::string& name : NamesOf(service, caller)) tracker[name].push_back(service.name);
   }
   own.merge(others);
   return own;

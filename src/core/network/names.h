@@ -4,7 +4,7 @@
 // that they have there.
 //
 // Invariants:
-//  1. Two services without a common network are in neither's book. A service is always in its own.
+//  1. Two services without a common network are in neither's table. A service is always in its own.
 //  2. Where services of several stacks have the same name on a shared network, the caller's own stack wins.
 //     Within a stack a name may mean several services, as an alias that they share does.
 //  3. A pure function of the table; sorted.
@@ -20,9 +20,9 @@
 namespace hs {
 
 // Name, in lower case -> unique names of the services that it means.
-using NameBook = std::map<std::string, std::vector<std::string>>;
+using NameTable = std::map<std::string, std::vector<std::string>>;
 
-NameBook NamesFor(const DoorTable& table, const DoorService& caller);
+NameTable NamesFor(const DoorTable& table, const DoorService& caller);
 
 // Whether `name`, one of the service's, stands for the addresses of its replicas: tasks.NAME, and all with dnsrr.
 bool NamesReplicas(const DoorService& service, const std::string& name);

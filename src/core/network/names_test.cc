@@ -26,7 +26,7 @@ DoorService Routed(DoorService service, HttpRoute route) {
   return service;
 }
 
-NameBook BookOf(const DoorTable& table, const std::string& name) {
+NameTable NameTableOf(const DoorTable& table, const std::string& name) {
   return NamesFor(table, *std::ranges::find(table.services, name, &DoorService::name));
 }
 
@@ -35,11 +35,11 @@ TEST(Names, AServiceIsKnownByEachOfItsNamesToThoseOnItsNetwork) {
                          Service("shop", "web", {{"shop_back", {}, false}, {"shop_front", {}, false}}),
                          Service("shop", "proxy", {{"shop_front", {}, false}})},
                         {}};
-  const NameBook web = BookOf(table, "shop-web");
+  const NameTable web = NameTableOf(table, "shop-web");
   for (const char* name : {"db", "postgres", "shop_db", "db.shop", "tasks.db", "tasks.shop_db"})
     EXPECT_THAT(web.at(name), ElementsAre("shop-DB")) << name;
   EXPECT_THAT(web.at("web"), ElementsAre("shop-web")) << "itself";
-  const NameBook proxy = BookOf(table, "shop-proxy");
+  const NameTable proxy = NameTableOf(table, "shop-proxy");
   EXPECT_THAT(proxy, Contains(Key("web")));
   EXPECT_THAT(proxy, Not(Contains(Key("db"))));
 }
@@ -49,11 +49,11 @@ TEST(Names, OnASharedNetworkTheOwnStackComesFirst) {
   const DoorTable table{{Service("blog", "web", shared), Service("shop", "web", shared),
                          Service("shop", "worker", shared), Service("edge", "traefik", shared)},
                         {}};
-  EXPECT_THAT(BookOf(table, "blog-web").at("web"), ElementsAre("blog-web"));
-  EXPECT_THAT(BookOf(table, "shop-web").at("web"), ElementsAre("shop-web"));
-  EXPECT_THAT(BookOf(table, "shop-web").at("web.blog"), ElementsAre("blog-web"));
-  EXPECT_THAT(BookOf(table, "shop-web").at("app"), ElementsAre("shop-web", "shop-worker"));
-  EXPECT_THAT(BookOf(table, "edge-traefik").at("web"), ElementsAre("blog-web", "shop-web"));
+  EXPECT_THAT(NameTableOf(table, "blog-web").at("web"), ElementsAre("blog-web"));
+  EXPECT_THAT(NameTableOf(table, "shop-web").at("web"), ElementsAre("shop-web"));
+  EXPECT_THAT(NameTableOf(table, "shop-web").at("web.blog"), ElementsAre("blog-web"));
+  EXPECT_THAT(NameTableOf(table, "shop-web").at("app"), ElementsAre("shop-web", "shop-worker"));
+  EXPECT_THAT(NameTableOf(table, "edge-traefik").at("web"), ElementsAre("blog-web", "shop-web"));
 }
 
 TEST(Names, AReplicaIsFoundByItselfUnderItsOwnNames) {
@@ -107,7 +107,7 @@ TEST(Names, TheFirstThatPublishesTheDoorsPortGetsWhatNoRouteClaims) {
 TEST(Names, AServiceWithoutNetworksIsKnownToItselfAlone) {
   const DoorTable table{{Service("old", "a", {}), Service("old", "b", {})}, {}};
   EXPECT_FALSE(HasNames(table));
-  EXPECT_THAT(BookOf(table, "old-a"), Not(Contains(Key("b"))));
+  EXPECT_THAT(NameTableOf(table, "old-a"), Not(Contains(Key("b"))));
 }
 
 }  // namespace

@@ -43,7 +43,7 @@ std::string EngineNeed(Engine engine, const std::vector<DesiredService>& service
       if (spec.bus) return spec.name + " uses the bus";
     } else if (spec.singleton == Singleton::kFence) {
       return spec.name + " has x-singleton: fence";
-    } else if (service.bond.survives) {
+    } else if (service.group.survives) {
       return spec.name + " has x-survive";
     }
   }
@@ -56,17 +56,17 @@ std::string EngineNeed(Engine engine, const std::vector<DesiredService>& service
 void GatherEngineFacts(Engine engine, const EngineSources& sources, EngineFacts& facts) {
   std::map<NodeId, EngineBox> boxes;
   for (const Document* document : sources.documents) {
-    auto roster = TypedNote<Roster>::Read(document);
-    if (roster && roster->engine == engine) facts.rosters.push_back(*std::move(roster));
+    auto member_list = TypedNote<MemberList>::Read(document);
+    if (member_list && member_list->engine == engine) facts.member_lists.push_back(*std::move(member_list));
   }
-  std::ranges::sort(facts.rosters, {}, &Roster::generation);
+  std::ranges::sort(facts.member_lists, {}, &MemberList::generation);
   for (const Document* document : sources.documents) {
     const auto* node = std::get_if<NodeDoc>(&document->body);
     if (node == nullptr) continue;
-    const auto has_seat = [&](const Roster& roster) {
-      return roster.phase != RosterPhase::kOver && SeatOf(roster, node->node) != nullptr;
+    const auto has_engine_member = [&](const MemberList& member_list) {
+      return member_list.phase != MemberListPhase::kOver && MemberOn(member_list, node->node) != nullptr;
     };
-    if (sources.counts(node->node) || std::ranges::any_of(facts.rosters, has_seat))
+    if (sources.counts(node->node) || std::ranges::any_of(facts.member_lists, has_engine_member))
       boxes[node->node] = {.id = node->node, .name = node->name};
   }
   const auto excerpts = ExcerptsByBox(sources.summaries);
@@ -108,7 +108,7 @@ EngineFacts FactsOf(Engine engine, const NodeView& view) {
                     .partial = RegionsHideEngines(view) && !view.joined};
   GatherEngineFacts(engine, sources, facts);
   // The node that would open it has the reports of one region, also where this view has all.
-  if (engine == Engine::kEtcd && OpenRoster(facts.rosters) == nullptr)
+  if (engine == Engine::kEtcd && OpenMemberList(facts.member_lists) == nullptr)
     facts.partial = RegionsHideEngines(view);
   return facts;
 }

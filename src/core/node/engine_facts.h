@@ -17,14 +17,14 @@ struct EngineSources {
   std::function<const RecordBody*(NodeId)> report;
   std::vector<const RegionReport*> summaries;  // their excerpts stand in for the reports of other regions
   std::function<bool(NodeId)> counts;          // a box that is no member as far as this node knows
-  std::vector<const Document*> documents;      // at least those of nodes, rosters and mirrors
+  std::vector<const Document*> documents;      // at least those of nodes, member lists and mirrors
   std::vector<const Member*> members;
 };
 
 // EngineFacts::need.
 std::string EngineNeed(Engine engine, const std::vector<DesiredService>& services,
                        const std::vector<const Document*>& documents);
-// Adds the rosters and the boxes.
+// Adds the member lists and the boxes.
 void GatherEngineFacts(Engine engine, const EngineSources& sources, EngineFacts& facts);
 
 // There are regions, and a box of an older version keeps the status of engines from crossing them.
@@ -33,8 +33,8 @@ bool RegionsHideEngines(const NodeView& view);
 EngineFacts FactsOf(Engine engine, const NodeView& view);
 
 // Whether etcd has a majority, and on which boxes.
-inline EngineHealth EtcdStanding(const NodeView& view) {
-  return StandingOf(kEtcdRules, FactsOf(Engine::kEtcd, view));
+inline EngineHealth HealthOfEtcd(const NodeView& view) {
+  return HealthOfEngine(kEtcdRules, FactsOf(Engine::kEtcd, view));
 }
 
 }  // namespace hs

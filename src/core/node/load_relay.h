@@ -22,8 +22,8 @@ class LoadRelay {
     if (!monitor_) monitor_.emplace();
     monitor_->watches = own->watches;
   }
-  void Take(Time now, NodeId from, const LoadReport& report) { book_.Take(now, from, report); }
-  void Forget(NodeId id) { book_.Forget(id); }
+  void Take(Time now, NodeId from, const LoadReport& report) { table_.Take(now, from, report); }
+  void Forget(NodeId id) { table_.Forget(id); }
   // This node's own second. Returns the monitor that is to get it now; zero: none.
   NodeId TakeOwn(Time now, const RegionView& region, const LoadReport& report) {
     const MonitorView* watcher = WatcherOf(region, self_);
@@ -34,15 +34,15 @@ class LoadRelay {
   }
   // The sum of the watched nodes, when it is due for the controller and its stand-by.
   std::optional<LoadReport> DueSum(Time now, bool own_moment) {
-    if (!monitor_ || !monitor_->summed.IsTime(now, book_, own_moment, &monitor_->watches))
+    if (!monitor_ || !monitor_->summed.IsTime(now, table_, own_moment, &monitor_->watches))
       return std::nullopt;
-    LoadReport sum = book_.SumOf(now, monitor_->watches);
+    LoadReport sum = table_.SumOf(now, monitor_->watches);
     if (sum.nodes.empty() || !monitor_->told.IsTime(now, sum)) return std::nullopt;
     return sum;
   }
 
   bool monitors() const { return monitor_.has_value(); }
-  const LoadBook& book() const { return book_; }
+  const LoadTable& table() const { return table_; }
 
  private:
   struct Monitor {
@@ -52,7 +52,7 @@ class LoadRelay {
   };
 
   const NodeId self_;
-  LoadBook book_;
+  LoadTable table_;
   TellPace told_;  // to this node's monitor
   std::optional<Monitor> monitor_;
 };

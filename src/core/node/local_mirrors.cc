@@ -102,7 +102,7 @@ bool LocalMirrors::Step(Time now) {
     if (from > now) look_at_ = std::min(look_at_, from);
   }
   const auto is_here = [this](const DesiredService& service) {
-    return service.bond.survives && service.bond.box == self_;
+    return service.group.survives && service.group.box == self_;
   };
   return !mirrors_.empty() || !writer_.troubles().empty() ||
          std::ranges::any_of(wanted_.services(), is_here) || !VoidOrderWrites(documents_).empty();

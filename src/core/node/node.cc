@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/intent/bonds.h"
+#include "core/intent/affinity_groups.h"
 #include "core/intent/format_check.h"
 #include "core/intent/path_notes.h"
 #include "core/mirror/world.h"
@@ -30,7 +30,7 @@ Format Node::DocumentsFormat() const { return impl_->excluded_.formats().format(
 const std::vector<Allotment>& Node::Held() const { return impl_->orders_.allotments(); }
 const PlanSlice* Node::Slice() const { return impl_->Slice(); }
 Following Node::following() const { return {impl_->roles_.region().controller, impl_->orders_.stamp()}; }
-LoadReport Node::Loads(Now now) const { return impl_->loads_.book().Sum(now.mono); }
+LoadReport Node::Loads(Now now) const { return impl_->loads_.table().Sum(now.mono); }
 const Document* Node::FindDocument(const std::string& key) const { return impl_->FindDocument(key); }
 const Documents& Node::AllDocuments() const { return impl_->intent_.documents(); }
 Endpoint Node::AddressOf(NodeId node) const { return impl_->AddressOf(node); }
@@ -83,7 +83,7 @@ Node::Impl::Impl(const Tunables& tunables, BootState boot, Now now, const DiskSt
       supervisor_(tunables, boot.node, MarkDone(std::move(boot.replicas), intent_.documents()), prng_.Fork(),
                   now),
       orders_(boot.node),
-      shelf_(tunables_, boot.node, boot.bundles),
+      local_bundles_(tunables_, boot.node, boot.bundles),
       mirrors_(boot.node, meta_, intent_.documents(), wanted_),
       held_(supervisor_, wanted_, meta_.labels),
       own_report_(std::move(boot.containment)),
@@ -240,7 +240,7 @@ Time Node::Impl::NextDeadline() const {
                    door_.NextDeadline(),
                    steady_.NextDeadline(),
                    early_writes_.empty() ? kNever : started_ + tunables_.start_patience,
-                   shelf_.NextDeadline(),
+                   local_bundles_.NextDeadline(),
                    departure_.NextDeadline(),
                    NameDeadline(),
                    notes_.NextDeadline(),
@@ -262,7 +262,7 @@ Sight Node::Impl::See() const {
           .table_known = table_known_,
           .region = roles_.region(),
           .map = regions_.map(),
-          .steward = regions_.steward(),
+          .region_leader = regions_.region_leader(),
           .summaries = regions_.Summaries(),
           .board = board_,
           .documents = intent_.documents(),

@@ -59,7 +59,7 @@ class Node {
   // Replicas with `x-singleton: pause` whose volume has copies are to be ended at this time, unless it moves on. Zero: what
   // was said before holds. LeaseDue renews it.
   Time LeasedUntil() const;
-  // What this node knows of a governed engine (core/node/engine_facts.cc). Without a need and without rosters it has no boxes.
+  // What this node knows of a governed engine (core/node/engine_facts.cc). Without a need and without member lists it has no boxes.
   EngineFacts FactsOf(Engine engine) const;
   // The services with `x-singleton: fence` of which this box has a replica, running or not; sorted.
   std::vector<std::string> FencedServices() const;

@@ -56,7 +56,7 @@ void Node::Impl::SettleLeadership() {
     controller_.emplace(self_, now_.mono);
     share_.ReadAnew();
   }
-  SettleSteward();
+  SettleRegionLeader();
   if (outcome.own == meta_.roles) return;
   meta_.roles = outcome.own;
   AsMember(Membership::SetMeta{meta_});
@@ -74,14 +74,14 @@ void Node::Impl::SettleLeadership() {
   }
 }
 
-void Node::Impl::SettleSteward() {
-  regions_.FindSteward(roles_.region().controller);
+void Node::Impl::SettleRegionLeader() {
+  regions_.FindRegionLeader(roles_.region().controller);
   if (!controller_) return;
-  std::optional<Steward>& steward = controller_->steward;
-  if (!Stewards()) return steward.reset();
-  if (steward) return;
-  steward.emplace();
-  EmitAll(steward->levels.Open(See()));
+  std::optional<RegionLeader>& region_leader = controller_->region_leader;
+  if (!RegionLeaders()) return region_leader.reset();
+  if (region_leader) return;
+  region_leader.emplace();
+  EmitAll(region_leader->levels.Open(See()));
   ApplyLevels();
 }
 
@@ -105,8 +105,8 @@ void Node::Impl::SettlePlan() {
 
 void Node::Impl::Plan() {
   // Quotas come and go, and boxes with them, also where nothing is measured.
-  const auto& steward = controller_->steward;
-  if (steward && steward->levels.IsOverdue(now_.mono) && See().KnowsWhatRuns()) MoveLevels();
+  const auto& region_leader = controller_->region_leader;
+  if (region_leader && region_leader->levels.IsOverdue(now_.mono) && See().KnowsWhatRuns()) MoveLevels();
   if (ActsAlone()) sync_.GoOnAlone();
   Controller::Input input{.evidence = evidence_.verdicts()};
   for (const NodeId& id : company_.unseen()) {

@@ -11,9 +11,9 @@
 
 namespace hs {
 
-bool Node::Impl::HandsSeatsOver() const {
-  return IsSeatMoving(kEtcdRules, FactsOf(Engine::kEtcd), self_) ||
-         IsSeatMoving(kBusRules, FactsOf(Engine::kBus), self_);
+bool Node::Impl::HandsMembersOver() const {
+  return IsMemberMoving(kEtcdRules, FactsOf(Engine::kEtcd), self_) ||
+         IsMemberMoving(kBusRules, FactsOf(Engine::kBus), self_);
 }
 
 EngineFacts Node::FactsOf(Engine engine) const { return impl_->FactsOf(engine); }
@@ -24,16 +24,16 @@ EngineFacts Node::Impl::FactsOf(Engine engine) const {
     for (const auto& [key, document] : DocumentsUnder(intent_.documents(), prefix))
       sources.documents.push_back(&document);
   };
-  add(TypedNote<Roster>::Keys());
+  add(TypedNote<MemberList>::Keys());
   add(TypedNote<MirrorOrder>::Keys());
   EngineFacts facts{.need = EngineNeed(engine, wanted_.asked(), sources.documents),
-                    .decides = (regions_.map().Several() ? Stewards() : Leads()) && sync_.known(),
+                    .decides = (regions_.map().Several() ? RegionLeaders() : Leads()) && sync_.known(),
                     .self = self_};
-  const auto is_roster = [engine](const Document* document) {
-    const auto roster = TypedNote<Roster>::Read(document);
-    return roster && roster->engine == engine;
+  const auto is_member_list = [engine](const Document* document) {
+    const auto member_list = TypedNote<MemberList>::Read(document);
+    return member_list && member_list->engine == engine;
   };
-  if (facts.need.empty() && std::ranges::none_of(sources.documents, is_roster)) return facts;
+  if (facts.need.empty() && std::ranges::none_of(sources.documents, is_member_list)) return facts;
   add("node/");
   facts.partial = regions_.map().Several() && !ExcerptsArrive(membership_.members());
   if (regions_.map().Several()) sources.summaries = See().summaries;

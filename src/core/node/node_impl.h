@@ -29,11 +29,11 @@
 #include "core/node/roles.h"
 #include "core/observation/board.h"
 #include "core/routing/router.h"
-#include "core/worker/bundle_shelf.h"
 #include "core/worker/departure.h"
 #include "core/worker/disk_claim.h"
-#include "core/worker/door_keeper.h"
+#include "core/worker/door_updater.h"
 #include "core/worker/lease.h"
+#include "core/worker/local_bundles.h"
 #include "core/worker/metric_watch.h"
 #include "core/worker/orders.h"
 #include "core/worker/own_report.h"
@@ -108,7 +108,7 @@ class Node::Impl {
   void Take(const ClientWrite& write);
   void TakeEarlyWrites();
 
-  // ---- measurements: from nodes to monitors, on to the controller, on to the steward (node_loads.cc)
+  // ---- measurements: from nodes to monitors, on to the controller, on to the region leader (node_loads.cc)
   void Gather(NodeId from, const LoadReport& report);
   void PassOn(bool own_moment);
   void MoveLevels();
@@ -175,7 +175,7 @@ class Node::Impl {
   void EnterRegion(RegionId region);
   void SettleScope();
   void SettleLeadership();
-  void SettleSteward();
+  void SettleRegionLeader();
   void PlanSoon();
   void PlanNow();
   void SettlePlan();
@@ -184,7 +184,7 @@ class Node::Impl {
 
   // ---- the work on this box (node_work.cc)
   void SettleSlice(bool specs);
-  void SettleKeepers(const RecordBody* standing = nullptr);
+  void SettleSurvivors(const RecordBody* presence = nullptr);
   void SettleBundles();
   void SettleNotes();
   std::vector<PathRecord> PathsToRecord(const ServiceSpec& spec) const;
@@ -207,7 +207,7 @@ class Node::Impl {
 
   bool HoldBackStarts();
   std::string WhyHeldBack(const ServiceSpec& spec) const;
-  bool HandsSeatsOver() const;
+  bool HandsMembersOver() const;
   bool ActsAlone() const { return sync_.ActsAlone(now_.mono); }
   bool IsOnlyBox() const;
   bool KnowsPlaces() const;
@@ -218,14 +218,14 @@ class Node::Impl {
   const PlanSlice* Slice() const {
     return orders_.slice() ? &std::get<PlanSlice>(*orders_.slice()) : nullptr;
   }
-  SteadyView::Standing Presence() const { return steady_.view().StandingOf(membership_.members()); }
+  SteadyView::Presence Presence() const { return steady_.view().PresenceOf(membership_.members()); }
   // A cluster of one has nobody to hear.
   bool HasHeardOthers() const { return lease_.agrees() || Presence().counted <= 1; }
   std::vector<SecretDoc> SecretsOf(const ServiceSpec& spec) const;
   Sight See() const;
   std::map<std::string, ServiceLevel> LevelsNow(const Sight& sight) const;
   bool Leads() const { return roles_.region().controller == self_; }
-  bool Stewards() const { return Leads() && regions_.steward() == self_; }
+  bool RegionLeaders() const { return Leads() && regions_.region_leader() == self_; }
   void Agree();
   void SendOver(NodeId to, const std::vector<NodeId>& relays, GossipMessage message);
   void Publish(RecordKind kind, std::uint64_t sub, RecordBody body);
@@ -276,14 +276,14 @@ class Node::Impl {
   // What every node does:
   Supervisor supervisor_;
   Orders orders_;
-  BundleShelf shelf_;
+  LocalBundles local_bundles_;
   WorkNotes notes_;
   VolumeLease lease_;
   std::optional<DiskClaim> claim_;
   LocalMirrors mirrors_;
   HeldStarts held_;
   OwnReport own_report_;
-  DoorKeeper door_;
+  DoorUpdater door_;
   MetricWatch metrics_;
   LoadRelay loads_;
   Departure departure_;

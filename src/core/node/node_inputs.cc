@@ -159,12 +159,12 @@ void Node::Impl::Apply(const DiskChecked& input) {
 }
 
 void Node::Impl::Apply(const BundleReady& input) {
-  if (shelf_.Add(input.digest)) dirty_.statuses = true;
+  if (local_bundles_.Add(input.digest)) dirty_.statuses = true;
   Supervise(input);
 }
 
 void Node::Impl::Apply(const BundleFailed& input) {
-  if (shelf_.Lose(input.digest)) {
+  if (local_bundles_.Lose(input.digest)) {
     Emit({"bundle.lost", input.digest.Short(), input.reason + "; it is fetched again"});
     dirty_.statuses = true;
   } else {

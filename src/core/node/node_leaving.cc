@@ -35,7 +35,7 @@ void Node::Impl::BeginShutdown(bool at_once) {
 void Node::Impl::SettleParting() {
   const bool removed = excluded_.removed().contains(self_);
   const auto here = supervisor_.statuses();
-  const bool hands_over = departure_.WaitsForSuccessors(now_.mono) && HandsSeatsOver();
+  const bool hands_over = departure_.WaitsForSuccessors(now_.mono) && HandsMembersOver();
   const bool keeps_copy = departure_.stage() == Departure::Stage::kDraining &&
                           (mirrors_.IsCopyNeeded(See(), KnowsPlaces()) ||
                            HasObjectsToMove(membership_.members(), intent_.documents(), self_));

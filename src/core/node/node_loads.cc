@@ -1,5 +1,5 @@
 // What was measured, on its way: from each node to its monitor, summed up there, on to the controller and its stand-by,
-// and from there to the steward.
+// and from there to the region leader.
 #include <algorithm>
 #include <utility>
 
@@ -14,7 +14,7 @@ std::vector<MetricTarget> Node::MetricTargets() const {
 const std::vector<ServiceLevel>& Node::Levels() const {
   static const std::vector<ServiceLevel> kNone;
   const auto& controller = impl_->controller_;
-  return controller && controller->steward ? controller->steward->levels.levels() : kNone;
+  return controller && controller->region_leader ? controller->region_leader->levels.levels() : kNone;
 }
 
 void Node::Impl::Apply(const LoadMeasured& input) {
@@ -48,17 +48,17 @@ void Node::Impl::PassOn(bool own_moment) {
       if (to != self_) SendLoad(to, *sum);
     }
   }
-  if (!controller_ || !controller_->loads_summed.IsTime(now, loads_.book(), own_moment, nullptr)) return;
-  if (controller_->steward) return See().KnowsWhatRuns() ? MoveLevels() : void();
-  const LoadReport sum = loads_.book().Sum(now);
-  if (!sum.nodes.empty() && controller_->loads_told.IsTime(now, sum)) SendLoad(regions_.steward(), sum);
+  if (!controller_ || !controller_->loads_summed.IsTime(now, loads_.table(), own_moment, nullptr)) return;
+  if (controller_->region_leader) return See().KnowsWhatRuns() ? MoveLevels() : void();
+  const LoadReport sum = loads_.table().Sum(now);
+  if (!sum.nodes.empty() && controller_->loads_told.IsTime(now, sum)) SendLoad(regions_.region_leader(), sum);
 }
 
 void Node::Impl::MoveLevels() {
-  const LoadReport load = loads_.book().Sum(now_.mono);
-  EmitAll(controller_->steward->levels.Step(See(), load, memory_.starts));
+  const LoadReport load = loads_.table().Sum(now_.mono);
+  EmitAll(controller_->region_leader->levels.Step(See(), load, memory_.starts));
   if (ApplyLevels()) PlanNow();
-  PullWriter::Outcome pulls = controller_->steward->pulls.Step(See(), load);
+  PullWriter::Outcome pulls = controller_->region_leader->pulls.Step(See(), load);
   EmitAll(std::move(pulls.events));
   Write(std::move(pulls.writes));
 }

@@ -24,12 +24,12 @@ void Node::Impl::Settle() {
     if (membership_.PresentCount() == 1 && table_known_) sync_.GoOnAlone();
     if (dirty.members || dirty.plans) SettleRegion();
     if (roles_.IsElectionDue(now)) SettleLeadership();
-    if (dirty.members || dirty.plans) SettleSteward();
-    if (dirty.plans && !Stewards()) ApplyLevels();
+    if (dirty.members || dirty.plans) SettleRegionLeader();
+    if (dirty.plans && !RegionLeaders()) ApplyLevels();
     if ((dirty.members || dirty.plans) && share_.Read(See())) PlanNow();
     if (dirty.members || dirty.reports) WatchEvidence();
     if (dirty.members || dirty.plans || dirty.documents) SettleSlice(dirty.documents);
-    if (dirty.members || dirty.plans || dirty.reports) SettleKeepers();
+    if (dirty.members || dirty.plans || dirty.reports) SettleSurvivors();
     if (dirty.bundles || dirty.documents || dirty.statuses) SettleBundles();
     if (dirty.documents || dirty.statuses) SettleDiskClaim();
     if (dirty.documents || dirty.statuses) SettleNotes();
@@ -42,7 +42,7 @@ void Node::Impl::Settle() {
       door_.Soon(now, membership_.PresentCount());
   }
   if (evidence_.NextDeadline() <= now) WatchEvidence();
-  if (shelf_.NextDeadline() <= now) SettleBundles();
+  if (local_bundles_.NextDeadline() <= now) SettleBundles();
   if (notes_.NextDeadline() <= now) SettleNotes();
   if (NameDeadline() <= now) SettleName();
   if (controller_) SettlePlan();
@@ -66,8 +66,8 @@ void Node::Impl::SettleServices() {
     return service.spec.singleton == Singleton::kPause;
   });
   if (membership_.prompt() != pauses) AsMember(Membership::SetPrompt{pauses});
-  if (controller_ && controller_->steward)
-    controller_->steward->levels.DocumentsChanged(asked_anew ? &wanted_.asked() : nullptr);
+  if (controller_ && controller_->region_leader)
+    controller_->region_leader->levels.DocumentsChanged(asked_anew ? &wanted_.asked() : nullptr);
   steady_.MembersChanged();  // whoever was removed is a document
   ApplyLevels();
   if (!excluded_.ReadRemoved(documents)) return;
@@ -105,8 +105,8 @@ void Node::Impl::SettleDrains() {
 }
 
 std::map<std::string, ServiceLevel> Node::Impl::LevelsNow(const Sight& sight) const {
-  const bool ours = controller_ && controller_->steward;
-  return ours ? LevelsByService(controller_->steward->levels.levels()) : PublishedLevels(sight);
+  const bool ours = controller_ && controller_->region_leader;
+  return ours ? LevelsByService(controller_->region_leader->levels.levels()) : PublishedLevels(sight);
 }
 
 // The services as they are to be now; whether that is news.

@@ -81,7 +81,7 @@ NodeView Node::Impl::View(Now now, DocumentsSeen* seen) const {
   view.term = roles_.region().term;
   view.tunables = tunables_;
   view.region = regions_.map().own();
-  view.steward = regions_.steward();
+  view.region_leader = regions_.region_leader();
   if (regions_.map().Several()) view.regions = RegionsSeen(sight);
   for (const auto& [id, member] : membership_.members()) view.members.push_back(member);
   const bool known =
@@ -113,7 +113,7 @@ NodeView Node::Impl::View(Now now, DocumentsSeen* seen) const {
   view.steady = steady_.Fresh(sight, share_.Knows(regions_.map().own()));
   view.intent_digest = intent_.digest();
   view.links = LinksOf(sight, router_.routing());
-  LoadReport load = loads_.book().Sum(now.mono);
+  LoadReport load = loads_.table().Sum(now.mono);
   view.calls = std::move(load.calls);
   for (NodeLoad& node : load.nodes) view.loads.emplace(node.node, node);
   for (ServiceLoad& service : load.services) {

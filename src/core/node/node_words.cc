@@ -271,7 +271,7 @@ void Node::Impl::On(const VerdictChanged&) { PlanSoon(); }
 
 void Node::Impl::On(const NeedBundle& need) {
   outputs_.emplace_back(
-      shelf_.Fetch(membership_.members(), board_, regions_.map().Several(), need.digest, prng_));
+      local_bundles_.Fetch(membership_.members(), board_, regions_.map().Several(), need.digest, prng_));
 }
 
 // ------------------------------------------------------------------------------------------------ telling

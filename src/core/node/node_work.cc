@@ -14,28 +14,28 @@ void Node::Impl::SettleSlice(bool specs) {
   auto taken = orders_.Take(board_.Slice(roles_.region().controller, self_), roles_.region().term,
                             wanted_.specs(), specs);
   if (!taken) return;
-  // Orders are weighed at once, and by the health of the keepers that they name as it is now.
-  SettleKeepers(taken->before.get());
+  // Orders are weighed at once, and by the health of the survivors that they name as it is now.
+  SettleSurvivors(taken->before.get());
   Supervise(taken->order);
 }
 
-// Only keepers that our own orders name matter to us, and those of the slice whose orders stand until the next is handed
+// Only survivors that our own orders name matter to us, and those of the slice whose orders stand until the next is handed
 // over.
-void Node::Impl::SettleKeepers(const RecordBody* standing) {
+void Node::Impl::SettleSurvivors(const RecordBody* standing) {
   if (!orders_.slice()) return;
-  Supervise(HealthyKeepers(KeepersNamed({orders_.slice().get(), standing}), board_, membership_.members(),
-                           See().summaries));
+  Supervise(HealthySurvivors(SurvivorsNamed({orders_.slice().get(), standing}), board_, membership_.members(),
+                             See().summaries));
 }
 
 void Node::Impl::SettleBundles() {
   const std::set<Digest> needed = BundlesNeeded(wanted_.specs(), supervisor_);
-  for (auto& output : shelf_.Step({.now = now_.mono,
+  for (auto& output : local_bundles_.Step({.now = now_.mono,
                       .members = membership_.members(),
                       .board = board_,
                       .regional = regions_.map().Several(),
                       .needed = needed,
                       .tight = roles_.disk().tight()},
-                                  prng_)) {
+                                          prng_)) {
     if (auto* fetch = std::get_if<FetchBundle>(&output)) {
       outputs_.emplace_back(std::move(*fetch));
       continue;
@@ -104,7 +104,7 @@ void Node::Impl::SettleReport() {
     status.SetError(std::move(lacks));
   }
   report.plan = orders_.stamp();
-  report.bundles.assign(shelf_.held().begin(), shelf_.held().end());
+  report.bundles.assign(local_bundles_.held().begin(), local_bundles_.held().end());
   report.allotments = orders_.allotments();
   for (const Condition& trouble : mirrors_.troubles()) report.troubles.push_back(trouble);
   if (claim_ && claim_->IsDoubted()) report.troubles.push_back(claim_->Trouble(meta_.name));

@@ -33,10 +33,10 @@ class RegionTracker {
     if (!map_.Several() && scope_.IsEmpty()) return std::nullopt;
     return scope_.Step(now, members_, map_, Summaries());
   }
-  void FindSteward(NodeId controller) { steward_ = map_.FindSteward(members_, controller); }
+  void FindRegionLeader(NodeId controller) { region_leader_ = map_.FindRegionLeader(members_, controller); }
 
   const RegionMap& map() const { return map_; }
-  NodeId steward() const { return steward_; }  // zero: not known at the moment
+  NodeId region_leader() const { return region_leader_; }  // zero: not known at the moment
   // Valid until the board or the members change.
   const std::vector<const RegionReport*>& Summaries() const {
     return words_.Read(board_.regions_version(), board_.records(), members_);
@@ -48,7 +48,7 @@ class RegionTracker {
   RegionMap map_;
   mutable RegionWords words_;  // a cache
   RegionScope scope_;
-  NodeId steward_;
+  NodeId region_leader_;
 };
 
 }  // namespace hs

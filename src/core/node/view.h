@@ -58,7 +58,7 @@ struct NodeView {
   // While there are several regions; of all but its own, `reports` and `slices` are not here, and summaries
   // say the rest.
   RegionId region = 0;
-  NodeId steward;                   // who says how many there are of each service
+  NodeId region_leader;             // who says how many there are of each service
   std::vector<RegionSeen> regions;  // in order of place; empty: there is one
   bool joined = false;          // by whoever asked the other regions: their reports and slices are here too
   std::vector<Member> members;  // sorted by id; includes self

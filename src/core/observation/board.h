@@ -7,7 +7,7 @@
 //  1. Per key the greatest version wins, in whatever order and however often records come.
 //  2. Only the owner makes versions. What others claim in our name from a life not later than this one is
 //     ignored.
-//  3. Events are bounded to `events_kept` (event_book.h), and count in the digest by the last of each owner
+//  3. Events are bounded to `events_kept` (event_table.h), and count in the digest by the last of each owner
 //     alone, so that boards which dropped different old events still agree. An offer names only the last
 //     event of each life of an owner, and is answered with those after it.
 //  4. Bodies are shared, never copied or changed.
@@ -42,7 +42,7 @@
 #include "base/tunables.h"
 #include "core/contract.h"
 #include "core/model/messages.h"
-#include "core/observation/event_book.h"
+#include "core/observation/event_table.h"
 
 namespace hs {
 
@@ -249,7 +249,7 @@ class Board {
   std::uint64_t regions_version_ = 0;
   BoardRegion region_;
   std::vector<std::uint64_t> region_prefixes_;  // of its members' ids, as slices are keyed; sorted
-  EventBook events_;
+  EventTable events_;
   std::uint64_t sequence_ = 0;
   std::uint64_t event_number_ = 0;
   std::uint64_t refused_ = 0;

@@ -15,10 +15,10 @@ bool TellPace::IsTime(Time now, const LoadReport& report) {
   return true;
 }
 
-bool SumPace::IsTime(Time now, const LoadBook& book, bool own_moment, const std::vector<NodeId>* senders) {
+bool SumPace::IsTime(Time now, const LoadTable& table, bool own_moment, const std::vector<NodeId>* senders) {
   const Duration since = now - at_;
-  const bool busy = book.AnyBusy(now, senders);
-  const bool ends = book.EndsRound(now, senders);
+  const bool busy = table.AnyBusy(now, senders);
+  const bool ends = table.EndsRound(now, senders);
   if (ends && busy_ && since < kLoadInterval / 4) return false;
   if (!ends && (!own_moment || (busy && !overdue_ && since < kLoadInterval * 3 / 2))) return false;
   at_ = now;

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "core/observation/load_book.h"
+#include "core/observation/load_table.h"
 
 namespace hs {
 
@@ -27,7 +27,7 @@ class TellPace {
 class SumPace {
  public:
   // `own_moment`: this node's own second is over. `senders`, sorted: whose words are summed up; null: all.
-  bool IsTime(Time now, const LoadBook& book, bool own_moment, const std::vector<NodeId>* senders);
+  bool IsTime(Time now, const LoadTable& table, bool own_moment, const std::vector<NodeId>* senders);
 
  private:
   Time at_{};

@@ -33,9 +33,9 @@ TEST(TellPace, OtherDocumentsAreToldAtOnce) {
 
 TEST(SumPace, SumsWhatIdleNodesSaidAtItsOwnMoment) {
   SumPace pace;
-  LoadBook book;
-  EXPECT_FALSE(pace.IsTime(Time{1h}, book, false, nullptr));
-  EXPECT_TRUE(pace.IsTime(Time{1h}, book, true, nullptr));
+  LoadTable table;
+  EXPECT_FALSE(pace.IsTime(Time{1h}, table, false, nullptr));
+  EXPECT_TRUE(pace.IsTime(Time{1h}, table, true, nullptr));
 }
 
 }  // namespace

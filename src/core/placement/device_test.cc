@@ -13,11 +13,11 @@ void Has(World& w, int n, const std::string& label, const std::string& devices) 
   w.members[Box(n)].meta.Edit().labels[label] = devices;
 }
 
-// As core/intent/bonds.h has it.
-void Ask(World& w, const std::string& device, const std::string& bond = "") {
+// As core/intent/affinity_groups.h has it.
+void Ask(World& w, const std::string& device, const std::string& group = "") {
   w.Want(w.Spec("web", "1"), 1);
   w.services.back().spec.constraints.push_back({"node.device", device, true});
-  w.services.back().bond.name = bond;
+  w.services.back().group.name = group;
 }
 
 int HomeOf(const World& w, const std::string& service = "web") {
@@ -50,11 +50,11 @@ TEST(DeviceTest, APathMakesABoxTheBetterPlace) {
   }
 }
 
-// With a bond, such as for a volume: nothing else holds it where it could not start.
+// With an affinity group, such as for a volume: nothing else holds it where it could not start.
 TEST(DeviceTest, WhatDoesNotStartWithoutItsDeviceGoesWhereThatIs) {
-  for (const char* bond : {"", "/data"}) {
+  for (const char* group : {"", "/data"}) {
     World w(3);
-    Ask(w, "/dev/ttyUSB0", bond);
+    Ask(w, "/dev/ttyUSB0", group);
     for (int n = 1; n <= 3; ++n) w.full_boxes.insert(Box(n));
     w.Round();
     w.Round();
@@ -64,8 +64,8 @@ TEST(DeviceTest, WhatDoesNotStartWithoutItsDeviceGoesWhereThatIs) {
     w.full_boxes.erase(Box(other));
     Has(w, other, "devices", "ttyUSB0");
     w.Settle();
-    EXPECT_EQ(w.On(other), 1) << bond;
-    EXPECT_EQ(w.On(first), 0) << bond;
+    EXPECT_EQ(w.On(other), 1) << group;
+    EXPECT_EQ(w.On(first), 0) << group;
   }
 }
 
@@ -93,7 +93,7 @@ TEST(DeviceTest, AServiceOfEachBoxLeavesOutThoseWithoutItsDevice) {
 TEST(DeviceTest, ItStaysWithWhatMustBeBesideItAndRuns) {
   World w(3);
   w.Want(w.Spec("db", "1"), 1);
-  w.services.back().bond.name = "/data";
+  w.services.back().group.name = "/data";
   w.Settle();
   const int home = HomeOf(w, "db");
   w.full_boxes.insert(Box(home));

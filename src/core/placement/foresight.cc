@@ -48,8 +48,8 @@ bool Foresight::CarryOut(NodeReport& report, const std::vector<Assignment>& assi
   bool changed = false;
   for (const Assignment& order : assignments) {
     const auto status = std::ranges::find(report.replicas, order.replica, &ReplicaStatus::id);
-    if (order.stop_keeper) {
-      const bool may_stop = order.stop_keeper == order.replica || IsHealthy(order.stop_keeper);
+    if (order.stop_survivor) {
+      const bool may_stop = order.stop_survivor == order.replica || IsHealthy(order.stop_survivor);
       if (status == report.replicas.end() || !may_stop) continue;
       // One that came and went meanwhile is nobody's news.
       if (started_.erase(order.replica) == 0) stopped_[order.replica] = order.cause;

@@ -54,8 +54,8 @@ class Foresight {
   std::map<NodeId, PlanSlice> slices_;
   std::map<ReplicaId, std::string> started_, stopped_;  // why
   HealthWatch health_;
-  MoveBook moves_;
-  FaultBook faults_;
+  MoveTracker moves_;
+  FaultTracker faults_;
   Prng prng_{1};
 };
 

@@ -12,7 +12,7 @@ namespace {
 struct Question {
   explicit Question(World& world)
       : foresight(world.now, world.tunables, world.members, world.drained, world.reports,
-                  world.book.slices()) {}
+                  world.table.slices()) {}
   Foresight::Outcome Ask(const World& world) { return foresight.Ask(world.services, world.specs); }
   Foresight foresight;
 };

@@ -10,7 +10,7 @@ namespace hs {
 bool IsBoundToBox(const DesiredService& service) {
   const ServiceSpec& spec = service.spec;
   if (spec.global || spec.cron) return false;
-  return !MayMove(spec) || !service.bond.name.empty() ||
+  return !MayMove(spec) || !service.group.name.empty() ||
          std::ranges::any_of(spec.constraints, [](const Constraint& constraint) {
            return constraint.equal && (constraint.label == "node.hostname" || constraint.label == "node.id");
          });

@@ -122,7 +122,7 @@ TEST(Gathering, ANewVersionAndALostZoneNeedNoMoves) {
   EXPECT_EQ(w.Healthy("web"), 6);
 }
 
-TEST(Gathering, TheStewardGivesRegionsTheirSharesByIt) {
+TEST(Gathering, TheRegionLeaderGivesRegionsTheirSharesByIt) {
   ZonedWorld w(6);
   w.PullTo(1, "a");
   std::map<std::string, CountByNode> occupied;

@@ -94,7 +94,7 @@ Inventory TakeInventory(const ReconcileInput& input, const Fleet& fleet) {
     std::size_t waited_for = 0;
     for (const Entry& entry : Join(report, slice)) {
       ServicePieces& service = inventory.services[ServiceOf(entry)];
-      const bool stop = entry.prior != nullptr && entry.prior->stop_keeper;
+      const bool stop = entry.prior != nullptr && entry.prior->stop_survivor;
       const WorkVerdict verdict = VerdictOn(input, entry.id);
       // Two of these would be worse than one that nobody looks after.
       const bool pause = paused.contains(ServiceOf(entry));

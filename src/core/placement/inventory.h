@@ -28,7 +28,7 @@ struct Piece {
   bool going = false;                     // the fleet has been told that its room will be free
   bool hearsay = false;                   // said by a box that we have not heard since our own start
   // Decided by the service's plan:
-  ReplicaId keeper;  // set when leaving
+  ReplicaId survivor;  // set when leaving
   std::string cause;
 
   // Nobody leaves for one that we know from hearsay.
@@ -43,7 +43,7 @@ struct Piece {
   }
   // It is to go though nobody was named who stands in for it, and still runs.
   bool MayStay() const {
-    return leaving && !Signalled() && status != nullptr && prior != nullptr && prior->stop_keeper == id;
+    return leaving && !Signalled() && status != nullptr && prior != nullptr && prior->stop_survivor == id;
   }
   // It ended and is not started again: it holds nothing of its box.
   bool Ended() const { return status != nullptr && status->state == ReplicaState::kDone; }

@@ -20,7 +20,7 @@ Resources ReserveOfAllReplicas(const DesiredService& service) {
 
 std::string WhyUnfitForService(const Member& box, const DesiredService& service) {
   ServiceSpec spec = service.spec;
-  if (service.bond.box && !spec.constraints.empty()) spec.constraints.pop_back();  // to its present box
+  if (service.group.box && !spec.constraints.empty()) spec.constraints.pop_back();  // to its present box
   if (LacksVariant(spec, box.meta->labels)) return " cannot run the image of " + spec.name;
   if (!Fleet::Matches(box, spec)) return " does not meet the constraints of " + spec.name;
   for (const Constraint& constraint : spec.constraints) {
@@ -80,8 +80,8 @@ std::string WhyUnfitForMirror(const Member& box, const std::set<NodeId>& closed,
 
 void ReserveOnStandbys(const std::vector<DesiredService>& services, Fleet& fleet) {
   for (const DesiredService& service : services) {
-    if (!service.bond.standby) continue;
-    const BoxIndex box = fleet.Find(service.bond.standby);
+    if (!service.group.standby) continue;
+    const BoxIndex box = fleet.Find(service.group.standby);
     const Resources all = ReserveOfAllReplicas(service);
     if (box != kNoBox && all != Resources{}) fleet.Reserve(box, all);
   }
@@ -103,7 +103,7 @@ SecondBox ChooseSecondBox(const SecondBoxSearch& search) {
   ReserveWhatRuns(search, fleet);
   ServiceSpec all;
   for (const DesiredService* service : search.services) {
-    all.name = service->bond.name;
+    all.name = service->group.name;
     all.reserve.cpu_millicores += ReserveOfAllReplicas(*service).cpu_millicores;
     all.reserve.memory_bytes += ReserveOfAllReplicas(*service).memory_bytes;
   }

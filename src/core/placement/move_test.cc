@@ -58,7 +58,7 @@ TEST(Move, SaysWhatItReadAndWhomItReplaces) {
   const auto move = std::ranges::find(w.update.decisions, "plan.move", &Decision::kind);
   EXPECT_THAT(move->cause,
               HasSubstr("moved here from n1 to spread the work: 4 of web on the box of n1, 0 on that of n2"));
-  const auto& assignments = w.book.slices().at(Box(2)).assignments;
+  const auto& assignments = w.table.slices().at(Box(2)).assignments;
   ASSERT_EQ(assignments.size(), 1u);
   EXPECT_TRUE(assignments[0].replaces);
   for (int i = 0; i < 10 && w.Decided("plan.stop") == 0; ++i) w.Round();
@@ -190,10 +190,10 @@ TEST(Move, TheOnlyReplicaInARegionMovesWhenAnotherRegionHasOne) {
   w.Settle();
   w.AddBox(2);
   w.now += 1h;
-  const auto moves = [&](ReplicaId keeper) {
+  const auto moves = [&](ReplicaId survivor) {
     const NodeReports seen = w.Seen();
-    const KnownSlices known = w.book.Known({});
-    return Reconcile(w.InputOf(seen, known, {{"a", keeper}}), w.prng).moves_begun.size();
+    const KnownSlices known = w.table.Known({});
+    return Reconcile(w.InputOf(seen, known, {{"a", survivor}}), w.prng).moves_begun.size();
   };
   EXPECT_EQ(moves({}), 0) << "no other region has a healthy one";
   EXPECT_EQ(moves(ReplicaId{7}), 1);
@@ -371,7 +371,7 @@ TEST(Move, RandomFleetsComeToPeaceWithinOneOfEven) {
     w.Settle();
     for (const int n : away) {
       w.AddBox(n);
-      w.book = PlanBook{Box(1)};  // somebody else controls by now, who looks at what runs
+      w.table = PlanTable{Box(1)};  // somebody else controls by now, who looks at what runs
     }
     SettleWithMoves(w);
     for (int i = 0; i < services; ++i) EXPECT_LE(Spread(w, boxes, "s" + std::to_string(i)), 1);

@@ -219,7 +219,7 @@ TEST_F(Order, AVolumeHasOneWriterWhateverTheServicesAreCalled) {
       w_->services.clear();
       if (!described) w_->specs.clear();
       w_->Want(spec, 1);
-      w_->services[0].bond = {"/data", Box(1), "data"};
+      w_->services[0].group = {"/data", Box(1), "data"};
     };
     want_only("db");
     w_->Settle();

@@ -1,4 +1,4 @@
-// Where the replicas of all services would be if one controller placed them: how the steward finds out how
+// Where the replicas of all services would be if one controller placed them: how the region leader finds out how
 // many each region should have.
 //
 // Intuition: a map with pins in it. Pins are taken out where there are too many, put in where some are

@@ -48,7 +48,7 @@ std::map<std::string, TrafficPattern> PatternsOf(const PullInput& input, const L
 bool Locate(const PullInput& input, const DesiredService& service, Pull& pull) {
   const DesiredService* bound = ServiceNamed(input, pull.toward);
   if (bound == nullptr) return false;
-  NodeId box = bound->bond.box;
+  NodeId box = bound->group.box;
   const auto runs = input.occupied.find(pull.toward);
   if (!box && runs != input.occupied.end() && runs->second.size() == 1) box = runs->second.begin()->first;
   const Member* member = input.members.Find(box);
@@ -235,7 +235,7 @@ std::vector<PullChange> PullRule::Step(const PullInput& input, LoadMeans means) 
       continue;
     Followed& followed = services_[name];
     followed.stack = service.stack;
-    // A write was lost, or the steward of another part wrote later.
+    // A write was lost, or the region leader of another part wrote later.
     const std::string toward = service.pull ? service.pull->toward : "";
     if (std::exchange(followed.toward, toward) != toward) followed.watch = {};
     if (input.now - followed.changed_at > kPullChangesForgotten) followed.changes = 0;

@@ -10,7 +10,7 @@
 //  6. A place above 90 % of its CPU for three minutes gives up one replica.
 //  7. A place that lacked room gets more replicas when its use has been 30 points lower for three minutes.
 //
-// A new steward leaves a pull as it is if the first pattern that it sees agrees. Pure.
+// A new region leader leaves a pull as it is if the first pattern that it sees agrees. Pure.
 #pragma once
 
 #include <map>

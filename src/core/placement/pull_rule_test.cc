@@ -20,8 +20,8 @@ class PullRuleTest : public testing::Test {
       occupied["web"][Box(n)] = 1;
     }
     for (const char* name : {"cache", "db1", "db2", "web"}) w.Want(w.Spec(name, "1"), 3);
-    w.services[1].bond = {"one", Box(1), "one"};
-    w.services[2].bond = {"two", Box(2), "two"};
+    w.services[1].group = {"one", Box(1), "one"};
+    w.services[2].group = {"two", Box(2), "two"};
   }
   void Calls(double db1, double db2, double cache = 0) {
     means.bytes_s = {
@@ -98,7 +98,7 @@ TEST_F(PullRuleTest, ALoadThatSwingsIsFollowedEverLess) {
   EXPECT_EQ(changes, 3) << "in two hours";
 }
 
-TEST_F(PullRuleTest, ANewStewardLeavesItAsItIs) {
+TEST_F(PullRuleTest, ANewRegionLeaderLeavesItAsItIs) {
   Calls(9, 1);
   Minutes(3);
   rule = {};
@@ -119,7 +119,7 @@ TEST_F(PullRuleTest, ALostWriteIsMadeAgain) {
 TEST_F(PullRuleTest, FollowsTheBoundServiceAndEndsWithIt) {
   Calls(9, 1);
   Minutes(3);
-  w.services[1].bond.box = Box(3);
+  w.services[1].group.box = Box(3);
   EXPECT_EQ(Minutes(1), 1);
   EXPECT_EQ(pull()->zone, "c");
   w.services.erase(w.services.begin() + 1);

@@ -40,10 +40,10 @@ std::string WhyHoldStarts(const ReconcileInput& input, const Inventory& inventor
 // A former writer of a mirror writes nothing more, and may hang in the kernel for ever. Its successor does not wait for it.
 void StopFormerWriters(const DesiredService& service, const Fleet& fleet, ServicePieces& found,
                        PlanDraft& draft) {
-  if (!service.bond.box || (!service.bond.survives && !service.bond.standby)) return;
+  if (!service.group.box || (!service.group.survives && !service.group.standby)) return;
   std::erase_if(found.pieces, [&](const Piece& piece) {
     const NodeId box = fleet.MemberOf(piece.box).id;
-    if (box == service.bond.box || piece.Ended()) return false;
+    if (box == service.group.box || piece.Ended()) return false;
     const std::string cause = "its volume is on another box";
     draft.nodes[box].push_back({piece.id, service.spec.name, piece.spec, piece.id, cause});
     if (!piece.leaving)

@@ -7,7 +7,7 @@
 //
 // Invariants (Plans in the design):
 //  1. Absence stops nothing: everything known to run on a box that is not lost is in that box's list.
-//  2. Every stop names a keeper: a healthy replica of the same service that stays, or itself where nothing
+//  2. Every stop names a survivor: a healthy replica of the same service that stays, or itself where nothing
 //     has to take over (scaled down, service removed).
 //  3. Stops leave at least as many healthy replicas as asked for (replicas that have long been failing are
 //     not waited for when a box is drained).
@@ -20,7 +20,7 @@
 //  7. A move for balance starts before it stops: the newcomer's assignment names whom it replaces, and that
 //     one stops once the newcomer is healthy. It begins only where all of the service is well, makes the
 //     spread strictly more even (fleet.h, FindMove), and is not begun again soon when it failed
-//     (move_book.h). A move toward a service's pull (gathering.h) takes the same steps.
+//     (move_tracker.h). A move toward a service's pull (gathering.h) takes the same steps.
 #pragma once
 
 #include <map>
@@ -39,9 +39,9 @@
 #include "core/model/plan.h"
 #include "core/model/report.h"
 #include "core/model/workload.h"
-#include "core/placement/fault_book.h"
+#include "core/placement/fault_tracker.h"
 #include "core/placement/health_watch.h"
-#include "core/placement/move_book.h"
+#include "core/placement/move_tracker.h"
 #include "core/placement/steady_view.h"
 
 namespace hs {
@@ -61,16 +61,16 @@ struct ReconcileInput {
   const KnownSlices& previous;
   const std::map<ReplicaId, WorkVerdict>& evidence;  // of replicas on agent-down boxes
   const HealthWatch& health;
-  const MoveBook& moves;
-  const FaultBook& faults;
+  const MoveTracker& moves;
+  const FaultTracker& faults;
   // Whether this part of the cluster is the greater one: for services with `x-singleton: pause`.
-  SteadyView::Standing standing{1, 1};
+  SteadyView::Presence presence{1, 1};
   // This node's documents have been compared with the others'. Until then nothing is stopped or redeployed,
   // since what looks removed may only not have arrived.
   bool intent_known = true;
   // Of services that are wanted in other regions: a healthy replica there, or zero where none is known. It is
-  // the keeper of the last one that goes here.
-  std::map<std::string, ReplicaId> keepers_elsewhere{};
+  // the survivor of the last one that goes here.
+  std::map<std::string, ReplicaId> survivors_elsewhere{};
   // Names of boxes that this node's disk remembers and that it has not met since its start.
   std::vector<std::string> unmet{};
   // PlanDraft::on_trial of the plan before.
@@ -99,7 +99,7 @@ struct PlanDraft {
   std::vector<StoppedRollout> stopped_rollouts;
   std::vector<Decision> decisions;  // what differs from `previous`
   std::vector<SpecHash> moves_begun, moves_failed;
-  std::vector<FaultBook::Fault> faults;
+  std::vector<FaultTracker::Fault> faults;
   std::vector<FallbackDoc> fallbacks;  // to be written
   // By service that is to run to its end and has not yet: how many of its replicas ended well.
   std::map<std::string, std::uint32_t> ended;

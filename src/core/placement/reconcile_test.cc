@@ -23,9 +23,9 @@ TEST(Reconcile, StartsWhatIsWantedSpreadOverTheBoxesAndThenDoesNothing) {
   for (int n = 1; n <= 3; ++n) EXPECT_EQ(w.On(n), 2);
   EXPECT_EQ(w.Healthy("web"), 6);
   EXPECT_TRUE(w.update.report.pending.empty()) << w.update.report.pending.front().message;
-  const auto slices = w.book.slices();
+  const auto slices = w.table.slices();
   for (int i = 0; i < 5; ++i) w.Round();
-  EXPECT_EQ(w.book.slices(), slices);
+  EXPECT_EQ(w.table.slices(), slices);
   EXPECT_TRUE(w.update.decisions.empty());
 }
 
@@ -236,7 +236,7 @@ TEST(Reconcile, ReplicasNobodyPlannedAreAdopted) {
   w.Want(w.Spec("web", "1"), 2);
   w.Settle();
   const auto before = w.Where();
-  w.book = PlanBook{Box(2)};  // another controller that knows only reports
+  w.table = PlanTable{Box(2)};  // another controller that knows only reports
   w.Settle();
   EXPECT_EQ(w.Where(), before);
 }
@@ -268,7 +268,7 @@ TEST(Reconcile, FromAnyHistoryItReachesTheSameCountsAndRests) {
           w.Want(w.Spec(names[chaos.Below(2)], std::to_string(chaos.Below(3))), chaos.Below(6));
           break;
         case 5:
-          w.book = PlanBook{Box(1 + static_cast<int>(chaos.Below(5)))};
+          w.table = PlanTable{Box(1 + static_cast<int>(chaos.Below(5)))};
           break;
         default:
           break;

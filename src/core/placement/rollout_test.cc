@@ -30,7 +30,7 @@ class Rollout : public ::testing::Test {
   // Those of this version that were told to start, of all those there.
   std::vector<ReplicaId> Of(const char* version) {
     std::vector<ReplicaId> ids;
-    for (const auto& [node, slice] : w_->book.slices()) {
+    for (const auto& [node, slice] : w_->table.slices()) {
       for (const Assignment& assignment : slice.assignments) {
         if (assignment.spec == HashOf(Version(version))) ids.push_back(assignment.replica);
       }

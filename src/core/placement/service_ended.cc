@@ -50,7 +50,7 @@ void ServicePlan::StopFormer() {
             former ? "replaced by the new version, which ran to its end" : "another replica ran to its end");
       draft_.decisions.push_back({"plan.stop", ReplicaName(service_->spec.name, piece.id), piece.cause});
     }
-    if (piece.leaving) piece.keeper = piece.id;
+    if (piece.leaving) piece.survivor = piece.id;
   }
 }
 

@@ -17,7 +17,7 @@ bool ServicePlan::MustStopFirst() const {
     return NetworkOwnerOf(entry.second.wanted->spec) == spec.name;
   };
   const bool lends_port =
-      spec.container && spec.container->port != 0 && std::ranges::any_of(standings_, uses_it);
+      spec.container && spec.container->port != 0 && std::ranges::any_of(outlines_, uses_it);
   const bool shares_ports =
       (lends_port || !NetworkOwnerOf(spec).empty()) && spec.update.order == UpdateOrder::kAutomatic;
   return StopsFirst(spec, service_->replicas) || RunsToItsEnd() || shares_ports;
@@ -36,7 +36,8 @@ bool ServicePlan::RunGoesOn() const {
 void ServicePlan::LeaveForNew(Piece& piece) {
   std::string cause = "replaced by the new version, which starts when it has stopped";
   if (Astray(piece)) {
-    cause = IsPathName(service_->bond.volume) ? "its path is on another box" : "its volume is on another box";
+    cause =
+        IsPathName(service_->group.volume) ? "its path is on another box" : "its volume is on another box";
   } else if (fleet_.Drained(piece.box)) {
     cause = BoxName(fleet_.MemberOf(piece.box)) + " is drained or barred from work";
   } else if (IsAtFault(piece)) {
@@ -93,7 +94,7 @@ void ServicePlan::DecideInPlace() {
       Start(*old, HashOf(*old), target - there, "replaces a lost replica of the running version: ");
     }
   }
-  if (counts.leaving + started_ > 0) standings_.at(service_->spec.name).changes = true;
+  if (counts.leaving + started_ > 0) outlines_.at(service_->spec.name).changes = true;
 }
 
 void ServicePlan::DecideOnEach() {
@@ -144,7 +145,7 @@ void ServicePlan::DecideOnEach() {
     Assignment assignment{.replica = {},
                           .service = spec.name,
                           .spec = starts == &spec ? service_->hash : HashOf(*starts),
-                          .stop_keeper = {},
+                          .stop_survivor = {},
                           .cause = "one on each box"};
     Put(box, *starts, std::move(assignment));
   }

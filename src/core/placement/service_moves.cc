@@ -69,8 +69,8 @@ void ServicePlan::BeginMove() {
   if (std::ranges::find(draft_.moves_failed, service_->hash) != draft_.moves_failed.end()) return;
   std::optional<ServiceSpec> narrower;
   if (!input_.faults.IsEmpty() || faulty_ != kNoBox) narrower = WhereItMayRun(spec, service_->hash);
-  const auto keeper = input_.keepers_elsewhere.find(spec.name);
-  const bool runs_elsewhere = keeper != input_.keepers_elsewhere.end() && keeper->second;
+  const auto survivor = input_.survivors_elsewhere.find(spec.name);
+  const bool runs_elsewhere = survivor != input_.survivors_elsewhere.end() && survivor->second;
   const auto move = GatheringOf(PullInForce(*service_))
                         .FindMove(narrower ? *narrower : spec, spread_,
                                   input_.now - input_.tunables.move_settle, runs_elsewhere);
@@ -84,13 +84,13 @@ void ServicePlan::BeginMove() {
   }
   // The newest of that box: the others have served for longer. Not one that another's stop still waits for.
   const Piece* moved = nullptr;
-  std::set<ReplicaId> keepers;
+  std::set<ReplicaId> survivors;
   for (const Piece& piece : found_->pieces) {
-    if (piece.leaving && piece.prior != nullptr) keepers.insert(piece.prior->stop_keeper);
+    if (piece.leaving && piece.prior != nullptr) survivors.insert(piece.prior->stop_survivor);
   }
   const auto age = [](const Piece& piece) { return std::pair(piece.status->since_ms, piece.id); };
   for (const Piece& piece : found_->pieces) {
-    if (piece.leaving || piece.box != move->from || keepers.contains(piece.id)) continue;
+    if (piece.leaving || piece.box != move->from || survivors.contains(piece.id)) continue;
     if (moved == nullptr || age(piece) > age(*moved)) moved = &piece;
   }
   if (moved == nullptr) {
@@ -98,7 +98,7 @@ void ServicePlan::BeginMove() {
     return;
   }
   Assignment assignment{
-      .replica = {}, .service = spec.name, .spec = service_->hash, .stop_keeper = {}, .cause = {}};
+      .replica = {}, .service = spec.name, .spec = service_->hash, .stop_survivor = {}, .cause = {}};
   assignment.replaces = moved->id;
   assignment.cause = "moved here from " + BoxName(fleet_.MemberOf(move->from)) +
                      (move->for_traffic ? " to be " : " to spread the work: ") + move->why;

@@ -8,16 +8,16 @@
 namespace hs {
 
 void ServicePlan::SurveyVersions(const DesiredService& service, const ServicePieces& found) {
-  Standing& standing = standings_.at(service.spec.name);
-  standing.wanted = &service;
+  Outline& outline = outlines_.at(service.spec.name);
+  outline.wanted = &service;
   for (const Piece& piece : found.pieces) {
     if (piece.spec != service.hash) {
-      standing.old_stays = standing.old_stays || (!piece.leaving && !piece.Ended());
+      outline.old_stays = outline.old_stays || (!piece.leaving && !piece.Ended());
       if (!piece.Ended()) outgoing_.push_back({service.spec.name, piece.spec, piece.box});
     } else if (!piece.leaving) {
-      standing.new_healthy = standing.new_healthy || piece.Healthy();
-      standing.new_started = standing.new_started || (piece.status != nullptr && piece.status->pid != 0);
-      standing.new_failed = standing.new_failed || (piece.Ailing() && HasFailed(input_, piece));
+      outline.new_healthy = outline.new_healthy || piece.Healthy();
+      outline.new_started = outline.new_started || (piece.status != nullptr && piece.status->pid != 0);
+      outline.new_failed = outline.new_failed || (piece.Ailing() && HasFailed(input_, piece));
     }
   }
   for (const Dependency& dependency : service.spec.depends_on) {
@@ -36,9 +36,9 @@ bool ServicePlan::RunsToItsEnd() const {
 // `first`: nothing of the waiting service runs or ran.
 ServicePlan::Wait ServicePlan::WaitFor(const Dependency& dependency, bool first) const {
   const std::string& name = dependency.service;
-  const auto found = standings_.find(name);
-  if (found == standings_.end()) return dependency.optional ? Wait{} : Wait{name + ", which is not deployed"};
-  const Standing& other = found->second;
+  const auto found = outlines_.find(name);
+  if (found == outlines_.end()) return dependency.optional ? Wait{} : Wait{name + ", which is not deployed"};
+  const Outline& other = found->second;
   if (dependency.condition == DependencyCondition::kCompleted) {
     // The version that stands in for a failed one is done, but has not done the failed one's work.
     const bool fell_back = !other.wanted->fallback.empty();
@@ -46,8 +46,8 @@ ServicePlan::Wait ServicePlan::WaitFor(const Dependency& dependency, bool first)
     const bool failed = other.new_failed || fell_back;
     return failed && dependency.optional ? Wait{} : Wait{name + " to end", failed ? name : ""};
   }
-  const auto elsewhere = input_.keepers_elsewhere.find(name);
-  const bool runs_elsewhere = elsewhere != input_.keepers_elsewhere.end() && elsewhere->second;
+  const auto elsewhere = input_.survivors_elsewhere.find(name);
+  const bool runs_elsewhere = elsewhere != input_.survivors_elsewhere.end() && elsewhere->second;
   if (other.done || (other.new_failed && dependency.optional)) return {};
   if (first ? other.new_failed && other.healthy : other.wanted->replicas == 0) return {};
   const std::string failed = other.new_failed ? name : "";
@@ -62,8 +62,8 @@ std::vector<Dependency> ServicePlan::IndirectDependenciesOf(const ServiceSpec& s
   std::vector<Dependency> all = spec.depends_on;
   std::set<std::string> followed{spec.name};
   for (std::size_t i = 0; i < all.size(); ++i) {
-    const auto other = standings_.find(all[i].service);
-    if (other == standings_.end() || all[i].optional || !followed.insert(other->first).second) continue;
+    const auto other = outlines_.find(all[i].service);
+    if (other == outlines_.end() || all[i].optional || !followed.insert(other->first).second) continue;
     std::ranges::copy_if(other->second.wanted->spec.depends_on, std::back_inserter(all),
                          [&](const Dependency& further) { return further.service != spec.name; });
   }
@@ -78,12 +78,12 @@ ServicePlan::Wait ServicePlan::WaitForDependencies() const {
   const Counts counts = Count();
   if ((ran && counts.old == 0) || counts.good >= service_->replicas || !service_->fallback.empty()) return {};
   std::vector<Dependency> dependencies = service_->spec.depends_on;
-  if (const std::string owner = NetworkOwnerOf(service_->spec); standings_.contains(owner))
+  if (const std::string owner = NetworkOwnerOf(service_->spec); outlines_.contains(owner))
     dependencies.push_back({.service = owner});
   // A service between them may be unchanged, and then waits for nothing itself.
   for (const Dependency& further : IndirectDependenciesOf(service_->spec)) {
-    const auto other = standings_.find(further.service);
-    if (other != standings_.end() &&
+    const auto other = outlines_.find(further.service);
+    if (other != outlines_.end() &&
         (further.condition == DependencyCondition::kCompleted || other->second.old_stays))
       dependencies.push_back(further);
   }
@@ -104,8 +104,8 @@ ServicePlan::Wait ServicePlan::WaitForPredecessors() const {
   if (!found_->pieces.empty()) return {};
   for (const Outgoing& going : outgoing_) {
     if (going.service == own.name || std::ranges::count(service_->succeeds, going.service) > 0) continue;
-    const auto successor = standings_.find(going.service);
-    const bool removed = successor == standings_.end();
+    const auto successor = outlines_.find(going.service);
+    const bool removed = successor == outlines_.end();
     // It would wait for this service in turn.
     if (!removed && DependsOn(successor->second.wanted->spec, own.name)) continue;
     const auto spec = input_.specs.find(going.spec);
@@ -147,8 +147,8 @@ bool ServicePlan::WasAwaited(const std::string& service) const {
 // With `depends_on.NAME.restart`, the service whose new version has to serve first; empty: there is none to wait for.
 std::string ServicePlan::AwaitedVersion() const {
   for (const Dependency& dependency : service_->spec.depends_on) {
-    const auto found = standings_.find(dependency.service);
-    if (dependency.restart && found != standings_.end() && !found->second.done && !found->second.renewed)
+    const auto found = outlines_.find(dependency.service);
+    if (dependency.restart && found != outlines_.end() && !found->second.done && !found->second.renewed)
       return dependency.service;
   }
   return {};

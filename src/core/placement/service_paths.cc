@@ -1,6 +1,6 @@
 // Where a new replica goes that mounts paths of a box: to the box that has the data, or the services that share it.
 //
-// A service's own binding record is part of its bond (core/intent/bonds.h). These rules cover the rest, and stop nothing.
+// A service's own binding record is part of its affinity group (core/intent/affinity_groups.h). These rules cover the rest, and stop nothing.
 #include <algorithm>
 
 #include "core/model/places.h"
@@ -45,7 +45,7 @@ const PathRecord* ServicePlan::RecordToFollow(const std::vector<DataPlace>& path
 
 // The box of a service that writes what this one mounts, or mounts what this one writes. Zero: there is none.
 NodeId ServicePlan::BoxOfSharer(const std::vector<DataPlace>& paths) const {
-  for (const auto& [name, other] : standings_) {
+  for (const auto& [name, other] : outlines_) {
     if (name == service_->spec.name || other.wanted->spec.global) continue;
     std::vector<DataPlace> theirs;
     AddBoxPaths(other.wanted->spec, theirs);
@@ -77,9 +77,9 @@ void ServicePlan::FindBoxOfPaths() {
   if (service_->spec.global || BoundTo()) return;
   std::vector<DataPlace> paths;
   AddBoxPaths(service_->spec, paths);
-  if (!service_->bond.name.empty()) {
-    for (const auto& [name, other] : standings_) {
-      if (other.wanted->bond.name == service_->bond.name) AddBoxPaths(other.wanted->spec, paths);
+  if (!service_->group.name.empty()) {
+    for (const auto& [name, other] : outlines_) {
+      if (other.wanted->group.name == service_->group.name) AddBoxPaths(other.wanted->spec, paths);
     }
   }
   if (paths.empty()) return;
@@ -103,7 +103,7 @@ BoxIndex ServicePlan::BoxWithItsFiles(const ServiceSpec& place) const {
     const auto shows = [&](const DataPlace& own) { return ShareBytes(own, PlaceOfPathName(record.path)); };
     const auto old = [&](const Piece& piece) { return piece.box == box && !piece.leaving && !Good(piece); };
     if (box == kNoBox || std::ranges::none_of(places, shows) ||
-        std::ranges::count(standings_.at(place.name).boxes, box) > std::ranges::count_if(found_->pieces, old))
+        std::ranges::count(outlines_.at(place.name).boxes, box) > std::ranges::count_if(found_->pieces, old))
       continue;
     ServiceSpec there = place;
     there.constraints.push_back({"node.id", record.box.Hex(), true});

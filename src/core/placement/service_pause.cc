@@ -15,14 +15,14 @@ Duration PauseWait(const Tunables& tunables, const ServiceSpec& spec) {
 
 // In the smaller part of a cut cluster a service that may not run twice stops and does not start.
 bool ServicePlan::Paused() {
-  if (service_->spec.singleton != Singleton::kPause || input_.standing.Majority() || service_->replicas == 0)
+  if (service_->spec.singleton != Singleton::kPause || input_.presence.Majority() || service_->replicas == 0)
     return false;
-  const std::string cause = "x-singleton: pause, and " + input_.standing.Words() + ", not more than half";
+  const std::string cause = "x-singleton: pause, and " + input_.presence.Words() + ", not more than half";
   for (Piece& piece : found_->pieces) {
-    const bool told = piece.prior != nullptr && piece.prior->stop_keeper == piece.id;
+    const bool told = piece.prior != nullptr && piece.prior->stop_survivor == piece.id;
     if (!input_.intent_known && !told) continue;
     piece.leaving = true;
-    piece.keeper = piece.id;
+    piece.survivor = piece.id;
     if (!told) {
       piece.cause = cause;
       draft_.decisions.push_back({"plan.pause", ReplicaName(service_->spec.name, piece.id), cause});
@@ -43,7 +43,7 @@ bool ServicePlan::Paused() {
 bool ServicePlan::AwaitsTheOtherPart() {
   if (service_->spec.singleton != Singleton::kPause) return false;
   // Who has just come back may run it and not have said so yet.
-  if (input_.now < input_.standing.since + input_.tunables.start_patience) {
+  if (input_.now < input_.presence.since + input_.tunables.start_patience) {
     Await("x-singleton: pause waits for boxes that just joined to report what they run");
     return true;
   }

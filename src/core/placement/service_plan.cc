@@ -20,8 +20,9 @@ bool CannotRun(const Piece& piece) {
 }
 
 // A quarantine keeps work off a box that has flapped. It must not delay a failover: no other box can run the service.
-BoxIndex QuarantinedWriter(Time now, const Fleet& fleet, const Bond& bond, const ServiceSpec& spec) {
-  const BoxIndex box = bond.standby ? fleet.Find(bond.box) : kNoBox;
+BoxIndex QuarantinedWriter(Time now, const Fleet& fleet, const AffinityGroup& group,
+                           const ServiceSpec& spec) {
+  const BoxIndex box = group.standby ? fleet.Find(group.box) : kNoBox;
   if (box == kNoBox || fleet.Drained(box) || !fleet.Fits(box, spec)) return kNoBox;
   const Member& member = fleet.MemberOf(box);
   return member.state == MemberState::kAlive && member.quarantined_until > now ? box : kNoBox;
@@ -31,7 +32,7 @@ BoxIndex QuarantinedWriter(Time now, const Fleet& fleet, const Bond& bond, const
 
 void ServicePlan::Stay(Piece& piece, std::string cause) {
   piece.leaving = false;
-  piece.keeper = ReplicaId{};
+  piece.survivor = ReplicaId{};
   piece.cause = std::move(cause);
   fleet_.Add(spread_, piece.box);
 }
@@ -104,7 +105,7 @@ void ServicePlan::TakeBackStops() {
            std::make_tuple(!Good(*b), !b->Healthy(), b->id);
   });
   for (Piece* piece : open) {
-    // One that serves also needs a keeper that does.
+    // One that serves also needs a survivor that does.
     const bool only_here = service_->replicas == 0 && OnlyHere();
     const bool irreplaceable = piece->Healthy() && !any_healthy && (service_->replicas > 0 || only_here);
     if (stay >= service_->replicas && !irreplaceable) continue;
@@ -117,7 +118,7 @@ void ServicePlan::TakeBackStops() {
   }
 }
 
-// One id on several boxes (a copied directory, a disk that was put back), all healthy: none can be the keeper
+// One id on several boxes (a copied directory, a disk that was put back), all healthy: none can be the survivor
 // of another.
 bool ServicePlan::AllAreTwins() const {
   const auto& pieces = found_->pieces;
@@ -148,7 +149,7 @@ void ServicePlan::Start(const ServiceSpec& spec, SpecHash hash, std::uint32_t co
     const BoxIndex near = former != kNoBox ? kNoBox : gathering.PlaceNear(place, spread_);
     BoxIndex box = former != kNoBox ? former : near;
     if (box == kNoBox) box = fleet_.Place(place, spread_);
-    if (box == kNoBox) box = QuarantinedWriter(input_.now, fleet_, service_->bond, place);
+    if (box == kNoBox) box = QuarantinedWriter(input_.now, fleet_, service_->group, place);
     if (box == kNoBox) {
       const Counts counts = Count();
       if (counts.old > 0 && counts.stay + counts.leaving + started_ > service_->replicas)
@@ -161,7 +162,8 @@ void ServicePlan::Start(const ServiceSpec& spec, SpecHash hash, std::uint32_t co
       draft_.shortages.push_back({spec.name, count - unattended, WhyNoPlace(none), none.of});
       return;
     }
-    Assignment assignment{.replica = {}, .service = spec.name, .spec = hash, .stop_keeper = {}, .cause = {}};
+    Assignment assignment{
+        .replica = {}, .service = spec.name, .spec = hash, .stop_survivor = {}, .cause = {}};
     const auto crowding = fleet_.Crowding(spread_, box);
     assignment.cause = std::string(what) + "fewest replicas of " + spec.name + peers + " in its zone (" +
                        std::to_string(crowding[0]) + ") and on it (" + std::to_string(crowding[3]) +
@@ -171,17 +173,17 @@ void ServicePlan::Start(const ServiceSpec& spec, SpecHash hash, std::uint32_t co
     if (former != kNoBox || path_box_)
       assignment.cause = std::string(what) + "the files of its path are there";
     Put(box, spec, std::move(assignment));
-    // The first replica of a bond chooses the box for the others.
-    if (!service_->bond.name.empty()) place = WhereItMayRun(spec, hash);
+    // The first replica of an affinity group chooses the box for the others.
+    if (!service_->group.name.empty()) place = WhereItMayRun(spec, hash);
   }
 }
 
 // A new replica with an id of its own on the box.
 void ServicePlan::Put(BoxIndex box, const ServiceSpec& spec, Assignment assignment) {
   while (!assignment.replica) assignment.replica = ReplicaId{prng_.Next()};
-  if (!service_->bond.name.empty()) seats_.try_emplace(service_->bond.name, fleet_.MemberOf(box).id);
+  if (!service_->group.name.empty()) members_.try_emplace(service_->group.name, fleet_.MemberOf(box).id);
   fleet_.Add(spread_, box);
-  standings_.at(spec.name).boxes.push_back(box);
+  outlines_.at(spec.name).boxes.push_back(box);
   fleet_.Reserve(box, spec.reserve);
   if (spec.cron) fleet_.MarkGoing(box, spec.reserve);
   draft_.decisions.push_back({assignment.replaces ? "plan.move" : "plan.start",
@@ -192,7 +194,7 @@ void ServicePlan::Put(BoxIndex box, const ServiceSpec& spec, Assignment assignme
 }
 
 // Somebody else is healthy, under an id of his own.
-bool ServicePlan::HasKeeper(const Piece& victim) const {
+bool ServicePlan::HasSurvivor(const Piece& victim) const {
   return std::ranges::any_of(found_->pieces, [&](const Piece& piece) {
     return !piece.leaving && piece.Healthy() && piece.id != victim.id;
   });
@@ -200,8 +202,8 @@ bool ServicePlan::HasKeeper(const Piece& victim) const {
 
 // Other regions are to have it and none has a healthy one: they may have lost theirs since that was decided.
 bool ServicePlan::OnlyHere() const {
-  const auto elsewhere = input_.keepers_elsewhere.find(service_->spec.name);
-  return elsewhere != input_.keepers_elsewhere.end() && !elsewhere->second;
+  const auto elsewhere = input_.survivors_elsewhere.find(service_->spec.name);
+  return elsewhere != input_.survivors_elsewhere.end() && !elsewhere->second;
 }
 
 // Ids that several boxes say they run.
@@ -237,7 +239,7 @@ Piece* ServicePlan::NextVictim(const Counts& counts, const std::set<ReplicaId>& 
     if (good ? counts.good <= target : covered < healthy_floor + 1) continue;
     if (piece.Healthy() && (counts.healthy < healthy_floor + 1 || (target > 0 && counts.healthy < 2)))
       continue;
-    if (piece.Healthy() && target > 0 && !HasKeeper(piece)) continue;
+    if (piece.Healthy() && target > 0 && !HasSurvivor(piece)) continue;
     if (piece.Healthy() && target == 0 && OnlyHere()) continue;
     // A redeploy that has stopped keeps its old replicas, but for those above the wanted number.
     if (failed_ != nullptr && piece.spec != service_->hash && piece.Healthy() &&
@@ -281,36 +283,36 @@ void ServicePlan::ChooseStops() {
 }
 
 // A healthy replica that stays: of the wanted version, on another box, and the same as before where possible.
-ReplicaId ServicePlan::KeeperFor(const Piece& victim) const {
+ReplicaId ServicePlan::SurvivorFor(const Piece& victim) const {
   if (service_->replicas == 0) {
-    const auto elsewhere = input_.keepers_elsewhere.find(service_->spec.name);
-    const bool known = elsewhere != input_.keepers_elsewhere.end() && elsewhere->second;
+    const auto elsewhere = input_.survivors_elsewhere.find(service_->spec.name);
+    const bool known = elsewhere != input_.survivors_elsewhere.end() && elsewhere->second;
     return known ? elsewhere->second : victim.id;
   }
-  const ReplicaId before = victim.prior == nullptr ? ReplicaId{} : victim.prior->stop_keeper;
+  const ReplicaId before = victim.prior == nullptr ? ReplicaId{} : victim.prior->stop_survivor;
   // Of a move: the one that took its place.
   for (const Piece& piece : found_->pieces) {
     const bool successor = piece.prior != nullptr && piece.prior->replaces == victim.id;
     if (successor && !piece.leaving && piece.Healthy()) return piece.id;
   }
   using Key = std::tuple<bool, bool, bool, std::uint64_t>;
-  ReplicaId keeper;
+  ReplicaId survivor;
   Key best{};
   for (const Piece& piece : found_->pieces) {
-    // One id on two boxes (a copied directory): an order that names itself as its keeper would wait for
+    // One id on two boxes (a copied directory): an order that names itself as its survivor would wait for
     // nobody.
     if (piece.leaving || !piece.Healthy() || piece.id == victim.id) continue;
     const Key key{Good(piece), piece.id == before, piece.box != victim.box,
                   Mix64(piece.id.value ^ victim.id.value)};
-    if (!keeper || key > best) std::tie(keeper, best) = std::tuple(piece.id, key);
+    if (!survivor || key > best) std::tie(survivor, best) = std::tuple(piece.id, key);
   }
-  return keeper ? keeper : victim.id;
+  return survivor ? survivor : victim.id;
 }
 
 void ServicePlan::Emit(const std::string& name, std::vector<Piece>& pieces) {
   for (Piece& piece : pieces) {
     draft_.nodes[fleet_.MemberOf(piece.box).id].push_back(
-        {piece.id, name, piece.spec, piece.keeper, std::move(piece.cause),
+        {piece.id, name, piece.spec, piece.survivor, std::move(piece.cause),
          piece.prior == nullptr ? ReplicaId{} : piece.prior->replaces});
   }
 }
@@ -358,14 +360,14 @@ void ServicePlan::SayPending() {
 
 void ServicePlan::Remove(std::string_view name, std::vector<Piece>& pieces) {
   const std::string service(name);
-  const Standing* heir = Heir(service);
+  const Outline* heir = Heir(service);
   const std::set<ReplicaId> in_the_way =
       heir == nullptr || !input_.intent_known ? std::set<ReplicaId>{} : InTheWayOf(*heir, pieces);
   for (Piece& piece : pieces) {
     if (!piece.Ended()) outgoing_.push_back({service, piece.spec, piece.box});
-    const bool was_leaving = piece.prior != nullptr && piece.prior->stop_keeper;
+    const bool was_leaving = piece.prior != nullptr && piece.prior->stop_survivor;
     if (!input_.intent_known) {
-      piece.keeper = was_leaving ? piece.prior->stop_keeper : ReplicaId{};
+      piece.survivor = was_leaving ? piece.prior->stop_survivor : ReplicaId{};
       piece.cause = piece.prior != nullptr ? piece.prior->cause
                                            : "found running; the documents may not all be here yet";
       continue;
@@ -375,7 +377,7 @@ void ServicePlan::Remove(std::string_view name, std::vector<Piece>& pieces) {
       piece.cause = "it serves until " + heirs_.at(service) + " does, which takes over from it";
       continue;
     }
-    piece.keeper = heir != nullptr && heir->keeper ? heir->keeper : piece.id;
+    piece.survivor = heir != nullptr && heir->survivor ? heir->survivor : piece.id;
     piece.cause = "service " + service + " is no longer asked for" +
                   (makes_room ? ", and " + heirs_.at(service) + " has no room beside it" : "");
     if (!was_leaving) draft_.decisions.push_back({"plan.stop", ReplicaName(service, piece.id), piece.cause});
@@ -402,7 +404,7 @@ void ServicePlan::Decide(const DesiredService& service, ServicePieces& found) {
   started_ = 0;
   spread_ = fleet_.NewSpread();
   for (Piece& piece : found.pieces) {
-    const bool was_run = piece.prior != nullptr && !piece.prior->stop_keeper;
+    const bool was_run = piece.prior != nullptr && !piece.prior->stop_survivor;
     if (piece.leaving) {
       piece.cause = piece.prior != nullptr && !was_run ? piece.prior->cause : "it was stopping already";
     } else {
@@ -420,7 +422,7 @@ void ServicePlan::Decide(const DesiredService& service, ServicePieces& found) {
   if (service.spec.global || MustStopFirst()) {
     service.spec.global ? DecideOnEach() : DecideInPlace();
     for (Piece& piece : found.pieces) {
-      if (piece.leaving) piece.keeper = piece.id;
+      if (piece.leaving) piece.survivor = piece.id;
     }
     SayPending();
     return Emit(service.spec.name, found.pieces);
@@ -446,7 +448,7 @@ void ServicePlan::Decide(const DesiredService& service, ServicePieces& found) {
   ChooseStops();
   BeginMove();
   for (Piece& piece : found.pieces) {
-    if (piece.leaving) piece.keeper = KeeperFor(piece);
+    if (piece.leaving) piece.survivor = SurvivorFor(piece);
   }
   SayPending();
   Emit(service.spec.name, found.pieces);

@@ -1,4 +1,4 @@
-// One service: which of its replicas stay, which go with which keeper, and how many new ones start.
+// One service: which of its replicas stay, which go with which survivor, and how many new ones start.
 //
 // Words used here: a replica *stays* unless it is leaving. It is *good* when it stays, is of the wanted
 // version, not on a drained box and not stranded; all others that stay are *passing*: they serve until a good
@@ -55,13 +55,13 @@ class ServicePlan {
     std::uint32_t of_new = 0;
     std::uint32_t of_old = 0;
   };
-  struct Standing {
+  struct Outline {
     const DesiredService* wanted = nullptr;
     bool healthy = false, done = false;
     bool new_started = false, new_healthy = false, new_failed = false;  // a replica of the wanted version
     bool old_stays = false;  // a replica of another version runs, and is not told to stop
     bool serves = false;     // all that can be healthy is, and something is
-    ReplicaId keeper;        // one that is healthy
+    ReplicaId survivor;      // one that is healthy
     bool renewed = false;    // all there is of it is of the wanted version, and one of them is healthy
     const DesiredService* absent = nullptr;  // itself, while it has no replica and needs room for one
     const DesiredService* member = nullptr;  // itself, if it may be one of a database's cluster
@@ -93,15 +93,15 @@ class ServicePlan {
   void Stay(Piece& piece, std::string cause);
   void Leave(Piece& piece, std::string cause);
 
-  // service_bonds.cc: which services must be together, or take over from one another
+  // service_affinity.cc: which services must be together, or take over from one another
   NodeId BoundTo() const;  // zero: it is free
   bool HasReported(NodeId box) const;
   bool Astray(const Piece& piece) const;
   ServiceSpec InItsPlace(const ServiceSpec& spec) const;
   std::string WhyNoPlace(Fleet::NoPlace& none) const;
-  const Standing* Heir(const std::string& service) const;
-  std::set<ReplicaId> InTheWayOf(const Standing& heir, const std::vector<Piece>& pieces);
-  bool IsFellow(const Standing& other) const;
+  const Outline* Heir(const std::string& service) const;
+  std::set<ReplicaId> InTheWayOf(const Outline& heir, const std::vector<Piece>& pieces);
+  bool IsFellow(const Outline& other) const;
   std::string AwaitedMember() const;
   bool SpreadFellows();
 
@@ -176,14 +176,14 @@ class ServicePlan {
   void FinishMoves();
   void BeginMove();
   Gathering GatheringOf(const Pull* pull) const {
-    return {fleet_, *service_, pull, input_.keepers_elsewhere.contains(service_->spec.name)};
+    return {fleet_, *service_, pull, input_.survivors_elsewhere.contains(service_->spec.name)};
   }
   std::set<ReplicaId> Twins() const;
   Piece* NextVictim(const Counts& counts, const std::set<ReplicaId>& twins);
-  bool HasKeeper(const Piece& victim) const;
+  bool HasSurvivor(const Piece& victim) const;
   bool AllAreTwins() const;
   bool OnlyHere() const;
-  ReplicaId KeeperFor(const Piece& victim) const;
+  ReplicaId SurvivorFor(const Piece& victim) const;
   void Emit(const std::string& name, std::vector<Piece>& pieces);  // takes the causes along
   void SayPending();
 
@@ -193,8 +193,8 @@ class ServicePlan {
   const std::string& hold_starts_;
   std::int64_t moves_under_way_;
   PlanDraft& draft_;
-  std::map<std::string, Standing> standings_;  // by service
-  std::map<std::string, NodeId> seats_;        // by bond: where the first of them runs
+  std::map<std::string, Outline> outlines_;  // by service
+  std::map<std::string, NodeId> members_;    // by affinity group: where the first of them runs
   std::map<std::string, std::string>
       heirs_;                           // by service that is not wanted any more: who takes over from it
   std::set<std::string> awaited_ends_;  // services that others wait for to complete

@@ -20,7 +20,7 @@ TEST(Singleton, PauseStopsItInTheSmallerPartSayingWhy) {
   w.Want(Single(w, Singleton::kPause), 1);
   w.Settle();
   ASSERT_EQ(w.Healthy("web"), 1);
-  w.standing = {2, 4};
+  w.presence = {2, 4};
   w.Plan();
   ASSERT_EQ(w.Decided("plan.pause"), 1);
   EXPECT_THAT(w.update.decisions.front().cause, HasSubstr("2 of 4 boxes are here, not more than half"));
@@ -29,7 +29,7 @@ TEST(Singleton, PauseStopsItInTheSmallerPartSayingWhy) {
   w.Settle();
   EXPECT_EQ(w.Healthy("web"), 0);
   EXPECT_TRUE(w.update.report.pending.empty()) << "paused is steady";
-  w.standing = {3, 4};
+  w.presence = {3, 4};
   w.Settle();
   EXPECT_EQ(w.Healthy("web"), 1);
 }
@@ -38,7 +38,7 @@ TEST(Singleton, RunBothRunsInEveryPart) {
   for (const Singleton singleton : {Singleton::kNone, Singleton::kRunBoth}) {
     World w(3);
     w.Want(Single(w, singleton), 1);
-    w.standing = {1, 4};
+    w.presence = {1, 4};
     w.Settle();
     EXPECT_EQ(w.Healthy("web"), 1);
   }
@@ -75,7 +75,7 @@ TEST(Singleton, TheGreaterPartWaitsUntilTheOtherMustHaveStoppedIt) {
 TEST(Singleton, PauseWaitsToHearWhatThoseRunThatHaveJustCome) {
   World w(3);
   w.Want(Single(w, Singleton::kPause), 1);
-  w.standing = {2, 3, w.now};
+  w.presence = {2, 3, w.now};
   w.Plan();
   EXPECT_EQ(w.Decided("plan.start"), 0);
   w.now += w.tunables.start_patience;
@@ -99,7 +99,7 @@ TEST(Singleton, PauseDoesNotDoubleWhatAnswersWithoutAnAgent) {
   EXPECT_EQ(w.Decided("plan.start"), 1);
 }
 
-TEST(Singleton, AfterHealingTheSurplusStopsOnceTheKeeperIsHealthy) {
+TEST(Singleton, AfterHealingTheSurplusStopsOnceTheSurvivorIsHealthy) {
   World w(2);
   w.Want(Single(w, Singleton::kRunBoth), 1);
   w.Settle();

@@ -43,13 +43,13 @@ void SteadyView::Observe(Time now, const MemberTable& members, const std::set<No
   }
 }
 
-SteadyView::Standing SteadyView::StandingOf(const MemberTable& members) const {
-  Standing standing{0, counted_.size()};
+SteadyView::Presence SteadyView::PresenceOf(const MemberTable& members) const {
+  Presence presence{0, counted_.size()};
   for (const auto& [id, silent] : counted_) {
     const auto member = members.find(id);
-    standing.here += member != members.end() && IsPresent(member->second.state) ? 1 : 0;
+    presence.here += member != members.end() && IsPresent(member->second.state) ? 1 : 0;
   }
-  return standing;
+  return presence;
 }
 
 bool SteadyView::Complete(const MemberTable& members, bool long_ago) const {
@@ -63,7 +63,7 @@ bool SteadyView::Complete(const MemberTable& members, bool long_ago) const {
   return true;
 }
 
-std::string SteadyView::Standing::Words() const {
+std::string SteadyView::Presence::Words() const {
   return std::to_string(here) + " of " + std::to_string(counted) + (counted == 1 ? " box is" : " boxes are") +
          " here";
 }

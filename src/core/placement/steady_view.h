@@ -37,14 +37,14 @@ class SteadyView {
   void Observe(Time now, const MemberTable& members, const std::set<NodeId>& removed, bool steady);
   Time NextDeadline() const { return newcomer_counts_at_; }
 
-  struct Standing {
+  struct Presence {
     std::size_t here = 0;     // of those that count
     std::size_t counted = 0;  // at least 1
     Time since{};             // of the majority, when there is one; filled in by whoever watches it
     bool Majority() const { return here * 2 > counted; }
     std::string Words() const;  // 2 of 5 boxes are here
   };
-  Standing StandingOf(const MemberTable& members) const;
+  Presence PresenceOf(const MemberTable& members) const;
 
   bool Counts(NodeId id) const { return counted_.contains(id); }
 

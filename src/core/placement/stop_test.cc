@@ -1,4 +1,4 @@
-// What is stopped and what is not: surplus, drains, scaling down, and the keeper that each stop names.
+// What is stopped and what is not: surplus, drains, scaling down, and the survivor that each stop names.
 #include <gtest/gtest.h>
 
 #include <map>
@@ -11,7 +11,7 @@
 namespace hs {
 namespace {
 
-TEST(Stop, ABoxThatReturnsWithItsWorkBringsSurplusThatStopsWithAKeeper) {
+TEST(Stop, ABoxThatReturnsWithItsWorkBringsSurplusThatStopsWithASurvivor) {
   World w(3);
   w.Want(w.Spec("web", "1"), 3);
   w.Settle();
@@ -22,11 +22,11 @@ TEST(Stop, ABoxThatReturnsWithItsWorkBringsSurplusThatStopsWithAKeeper) {
   w.SetState(2, MemberState::kAlive);
   w.Plan();
   ASSERT_EQ(w.Decided("plan.stop"), 1);
-  for (const auto& [node, slice] : w.book.slices()) {
+  for (const auto& [node, slice] : w.table.slices()) {
     for (const Assignment& a : slice.assignments) {
-      if (!a.stop_keeper) continue;
-      EXPECT_NE(a.stop_keeper, a.replica);
-      EXPECT_TRUE(w.HealthyAnywhere(a.stop_keeper));
+      if (!a.stop_survivor) continue;
+      EXPECT_NE(a.stop_survivor, a.replica);
+      EXPECT_TRUE(w.HealthyAnywhere(a.stop_survivor));
     }
   }
   w.Settle();
@@ -46,7 +46,8 @@ TEST(Stop, ANewControllerStopsNobodyForOneItHasNotHeard) {
   w.members[Box(2)].seen_this_run = false;
   w.Plan();
   for (int n : {1, 3}) {
-    for (const Assignment& a : w.book.slices().at(Box(n)).assignments) EXPECT_FALSE(a.stop_keeper) << a.cause;
+    for (const Assignment& a : w.table.slices().at(Box(n)).assignments)
+      EXPECT_FALSE(a.stop_survivor) << a.cause;
   }
   w.healthy_min = 100;
   w.SetState(2, MemberState::kAlive);
@@ -66,29 +67,29 @@ TEST(Stop, AReportOfAnEarlierLifeDoesNotCount) {
   w.SetState(2, MemberState::kAlive);
   const NodeReports seen = w.Seen();
   w.members[Box(2)].incarnation.boot = 9;
-  const KnownSlices known = w.book.Known({});
+  const KnownSlices known = w.table.Known({});
   const PlanDraft draft = Reconcile(w.InputOf(seen, known), w.prng);
   for (const auto& [node, assignments] : draft.nodes) {
-    for (const auto& a : assignments) EXPECT_FALSE(a.stop_keeper) << a.cause;
+    for (const auto& a : assignments) EXPECT_FALSE(a.stop_survivor) << a.cause;
   }
 }
 
-TEST(Stop, OneIdOnTwoBoxesIsNotItsOwnKeeper) {
+TEST(Stop, OneIdOnTwoBoxesIsNotItsOwnSurvivor) {
   World w(2);
   const ServiceSpec web = w.Spec("web", "1");
   w.Want(web, 2);
   w.Settle();
   // A copied data directory: the second box runs the first one's replica, and not its own.
   w.reports[Box(2)].replicas = w.reports[Box(1)].replicas;
-  w.book = PlanBook{Box(1)};
+  w.table = PlanTable{Box(1)};
   for (int i = 0; i < 30; ++i) {
     if (i == 15) {
       EXPECT_EQ(w.Healthy("web"), 2);
       w.Want(web, 1);
     }
     w.Round();
-    for (const auto& [node, slice] : w.book.slices()) {
-      for (const Assignment& a : slice.assignments) EXPECT_NE(a.stop_keeper, a.replica);
+    for (const auto& [node, slice] : w.table.slices()) {
+      for (const Assignment& a : slice.assignments) EXPECT_NE(a.stop_survivor, a.replica);
     }
   }
   EXPECT_GE(w.Healthy("web"), 1);
@@ -100,7 +101,7 @@ TEST(Stop, OfTwinsOneIsLeftAlsoWhenAnotherVersionIsWanted) {
     w.Want(w.Spec("web", "1"), 2);
     w.Settle();
     w.reports[Box(2)].replicas = w.reports[Box(1)].replicas;
-    w.book = PlanBook{Box(1)};
+    w.table = PlanTable{Box(1)};
     w.Want(w.Spec("web", version), 1);
     for (int i = 0; i < 60; ++i) {
       w.Round();
@@ -118,36 +119,38 @@ TEST(Stop, TheLastOfARegionStaysUntilAnotherRegionHasAHealthyOne) {
   w.Settle();
   w.Want(web, 0);
   const NodeReports seen = w.Seen();
-  const auto keepers_of_stops = [&](std::map<std::string, ReplicaId> elsewhere) {
-    const KnownSlices known = w.book.Known({});
+  const auto survivors_of_stops = [&](std::map<std::string, ReplicaId> elsewhere) {
+    const KnownSlices known = w.table.Known({});
     const PlanDraft draft = Reconcile(w.InputOf(seen, known, std::move(elsewhere)), w.prng);
-    std::vector<ReplicaId> keepers;
+    std::vector<ReplicaId> survivors;
     for (const auto& [node, assignments] : draft.nodes) {
       for (const auto& a : assignments) {
-        if (a.stop_keeper) keepers.push_back(a.stop_keeper);
+        if (a.stop_survivor) survivors.push_back(a.stop_survivor);
       }
     }
-    return keepers;
+    return survivors;
   };
-  EXPECT_EQ(keepers_of_stops({{"web", ReplicaId{}}}).size(), 0u) << "wanted elsewhere, and not healthy there";
-  EXPECT_EQ(keepers_of_stops({{"web", ReplicaId{77}}}), std::vector<ReplicaId>{ReplicaId{77}});
-  EXPECT_EQ(keepers_of_stops({}).size(), 1u) << "wanted nowhere";
+  EXPECT_EQ(survivors_of_stops({{"web", ReplicaId{}}}).size(), 0u)
+      << "wanted elsewhere, and not healthy there";
+  EXPECT_EQ(survivors_of_stops({{"web", ReplicaId{77}}}), std::vector<ReplicaId>{ReplicaId{77}});
+  EXPECT_EQ(survivors_of_stops({}).size(), 1u) << "wanted nowhere";
 
   // Told to go because another region had one, which then was lost.
-  PlanSlice told = w.book.slices().begin()->second;
-  for (const auto& [node, slice] : w.book.slices()) {
+  PlanSlice told = w.table.slices().begin()->second;
+  for (const auto& [node, slice] : w.table.slices()) {
     if (!slice.assignments.empty()) told = slice;
   }
   ASSERT_EQ(told.assignments.size(), 1u);
-  told.assignments[0].stop_keeper = ReplicaId{77};
-  w.book = PlanBook{Box(1)};
+  told.assignments[0].stop_survivor = ReplicaId{77};
+  w.table = PlanTable{Box(1)};
   KnownSlices known;
   known[told.node] = &told;
   const auto draft = [&](std::map<std::string, ReplicaId> elsewhere) {
     return Reconcile(w.InputOf(seen, known, std::move(elsewhere)), w.prng);
   };
-  EXPECT_EQ(draft({{"web", ReplicaId{78}}}).nodes[told.node].at(0).stop_keeper, ReplicaId{78});
-  EXPECT_FALSE(draft({{"web", ReplicaId{}}}).nodes[told.node].at(0).stop_keeper) << "it is the last one now";
+  EXPECT_EQ(draft({{"web", ReplicaId{78}}}).nodes[told.node].at(0).stop_survivor, ReplicaId{78});
+  EXPECT_FALSE(draft({{"web", ReplicaId{}}}).nodes[told.node].at(0).stop_survivor)
+      << "it is the last one now";
 }
 
 TEST(Stop, WhatGoesWithoutAnybodyInItsPlaceCountsAsStayingWhereNobodySaysHowManyAreWanted) {
@@ -155,19 +158,19 @@ TEST(Stop, WhatGoesWithoutAnybodyInItsPlaceCountsAsStayingWhereNobodySaysHowMany
   w.Want(w.Spec("web", "1"), 2);
   w.Settle();
   const NodeReports seen = w.Seen();
-  std::map<NodeId, PlanSlice> slices = w.book.slices();
+  std::map<NodeId, PlanSlice> slices = w.table.slices();
   KnownSlices known;
   for (auto& [node, slice] : slices) known[node] = &slice;
   const auto staying = [&] { return CountStaying(w.InputOf(seen, known)).at("web"); };
   Assignment& one = slices.at(Box(1)).assignments.at(0);
-  one.stop_keeper = one.replica;
+  one.stop_survivor = one.replica;
   EXPECT_EQ(staying(), 2u) << "an order of which nobody knows what it was for";
   w.services.at(0).replicas = 0;
   EXPECT_EQ(staying(), 1u) << "it was for this";
   w.services.at(0).replicas = 2;
-  one.stop_keeper = slices.at(Box(2)).assignments.at(0).replica;
+  one.stop_survivor = slices.at(Box(2)).assignments.at(0).replica;
   EXPECT_EQ(staying(), 1u) << "the other one stands in for it";
-  one.stop_keeper = one.replica;
+  one.stop_survivor = one.replica;
   w.reports[Box(1)].replicas.at(0).state = ReplicaState::kStopping;
   EXPECT_EQ(staying(), 1u) << "too late";
 }
@@ -214,7 +217,7 @@ TEST(Stop, ScalingDownStopsAilingOnesFirstThenTheMostCrowdedBox) {
   EXPECT_GE(w.On(2), 1);
 }
 
-TEST(Stop, ScaledToNothingOrRemovedItStopsWithoutAKeeper) {
+TEST(Stop, ScaledToNothingOrRemovedItStopsWithoutASurvivor) {
   for (const bool removed : {false, true}) {
     World w(2);
     w.Want(w.Spec("web", "1"), 3);
@@ -226,7 +229,7 @@ TEST(Stop, ScaledToNothingOrRemovedItStopsWithoutAKeeper) {
     }
     w.Settle();
     EXPECT_TRUE(w.Where().empty());
-    for (const auto& [node, slice] : w.book.slices()) EXPECT_TRUE(slice.assignments.empty());
+    for (const auto& [node, slice] : w.table.slices()) EXPECT_TRUE(slice.assignments.empty());
     EXPECT_TRUE(w.update.report.pending.empty());
   }
 }

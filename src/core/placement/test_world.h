@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "core/placement/health_watch.h"
-#include "core/placement/plan_book.h"
+#include "core/placement/plan_table.h"
 #include "core/placement/reconcile.h"
 
 namespace hs {
@@ -45,13 +45,13 @@ class World {
   std::set<SpecHash> crashing;      // versions that do so everywhere
   std::set<ReplicaId> ended;        // those that ran to their end
   bool intent_known = true;
-  SteadyView::Standing standing{1, 1};
+  SteadyView::Presence presence{1, 1};
   bool boxes_act = true;
   HealthWatch watch;
-  MoveBook moves{tunables};
-  FaultBook faults;
+  MoveTracker moves{tunables};
+  FaultTracker faults;
   std::set<SpecHash> on_trial;
-  PlanBook book{Box(1)};
+  PlanTable table{Box(1)};
   Prng prng{7};
   PlanDraft draft;
   PlanUpdate update;
@@ -96,7 +96,7 @@ class World {
   ReconcileInput InputOf(const NodeReports& seen, const KnownSlices& known,
                          std::map<std::string, ReplicaId> elsewhere = {}) const {
     return {now,   started_at, tunables, members, drained, services, specs,        seen,
-            known, evidence,   watch,    moves,   faults,  standing, intent_known, std::move(elsewhere),
+            known, evidence,   watch,    moves,   faults,  presence, intent_known, std::move(elsewhere),
             unmet, on_trial};
   }
   void Plan() {
@@ -104,26 +104,26 @@ class World {
     std::set<SpecHash> paced;
     for (const DesiredService& service : services) paced.insert(service.hash);
     watch.Observe(now, seen, paced);
-    const KnownSlices known = book.Known({});
+    const KnownSlices known = table.Known({});
     draft = Reconcile(InputOf(seen, known), prng);
     moves.Note(now, draft.moves_begun, draft.moves_failed);
     on_trial = draft.on_trial;
     faults.Note(now, draft.faults);
-    update = book.Apply(1, draft, {}, members, seen);
+    update = table.Apply(1, draft, {}, members, seen);
   }
   void Act() {
-    for (const auto& [node, slice] : book.slices()) {
+    for (const auto& [node, slice] : table.slices()) {
       if (!IsPresent(members[node].state)) continue;
       NodeReport& report = reports[node];
       std::map<ReplicaId, ReplicaStatus> own;
       for (const auto& status : report.replicas) own[status.id] = status;
       for (const Assignment& a : slice.assignments) {
         auto it = own.find(a.replica);
-        if (a.stop_keeper) {
+        if (a.stop_survivor) {
           if (it == own.end()) continue;
           if (it->second.state == ReplicaState::kStopping) {
             own.erase(it);
-          } else if (a.stop_keeper == a.replica || HealthyAnywhere(a.stop_keeper)) {
+          } else if (a.stop_survivor == a.replica || HealthyAnywhere(a.stop_survivor)) {
             it->second.state = ReplicaState::kStopping;
           }
           continue;

@@ -1,4 +1,4 @@
-// How many replicas of each service each region has: by the steward, the one controller that divides.
+// How many replicas of each service each region has: by the region leader, the one controller that divides.
 //
 // Intuition: the head nurse who lends staff between wards. Where one is short, somebody is sent at once; to
 // even things out a ward first gets one more, and only when that one stands there may another ward let one
@@ -8,7 +8,7 @@
 //  1. In a settled state the shares of a service add up to what is wanted of it.
 //  2. A share is lowered only where enough healthy ones are left in all regions, or where what is lowered
 //     is not healthy anyway; so nothing is stopped for a division before its successor is healthy.
-//  3. A region that is new here starts with what it has: a split, a merger, a change of steward moves
+//  3. A region that is new here starts with what it has: a split, a merger, a change of region leader moves
 //     nothing.
 //  4. One replica of a service moves between regions at a time, and only when all of it is well; when it does
 //     not get healthy there, it is taken back and not tried again for a while.

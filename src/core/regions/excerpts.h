@@ -1,6 +1,6 @@
 // The status of engines and mirrors across regions. Pure functions.
 //
-// A node's report stays in its region. But etcd starts only when more than half of all boxes report the same rosters, and the
+// A node's report stays in its region. But etcd starts only when more than half of all boxes report the same member lists, and the
 // two sides of a mirror can be in different regions. So each controller puts that part of the reports into its summary.
 //
 // An excerpt may be late or missing, as a report may. Both only delay a decision.

@@ -22,7 +22,7 @@ class Excerpts : public testing::Test {
 
   const NodeReport idle_{.engines = {{.state = EngineState::kIdle, .knows = 7}}};
   const NodeReport serving_{.mirrors = {{.id = "0123456789abcdef", .state = MirrorState::kWriting}},
-                            .engines = {{.generation = 5, .state = EngineState::kServing, .seat = 1}}};
+                            .engines = {{.generation = 5, .state = EngineState::kServing, .member = 1}}};
   MemberTable members_;
   NodeReports reports_;
   std::map<int, NodeReport> bodies_;

@@ -91,23 +91,23 @@ bool RegionMap::Gather(const MemberTable& members) {
   return true;
 }
 
-NodeId RegionMap::FindSteward(const MemberTable& members, NodeId controller) {
+NodeId RegionMap::FindRegionLeader(const MemberTable& members, NodeId controller) {
   if (leaves_.front() == own_) return controller;
   if (std::exchange(look_first_, false)) first_controller_ = FirstController(members);
   return first_controller_;
 }
 
 NodeId RegionMap::FirstController(const MemberTable& members) const {
-  NodeId steward;
+  NodeId region_leader;
   Term term = 0;
   for (const auto& [id, member] : members) {
     const RoleClaim& roles = member.meta->roles;
     if (!roles.controller || !IsPresent(member.state)) continue;
     if (!Contains(leaves_.front(), PlaceOf(members, member))) continue;
-    if (std::tie(roles.term, id) > std::tie(term, steward))
-      std::tie(term, steward) = std::tie(roles.term, id);
+    if (std::tie(roles.term, id) > std::tie(term, region_leader))
+      std::tie(term, region_leader) = std::tie(roles.term, id);
   }
-  return steward;
+  return region_leader;
 }
 
 }  // namespace hs

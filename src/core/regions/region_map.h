@@ -45,7 +45,7 @@ class RegionMap {
 
   // The controller of the first region, which divides among all: it is no role of its own. `controller`: of this
   // region. Zero: nobody claims it at the moment.
-  NodeId FindSteward(const MemberTable& members, NodeId controller);
+  NodeId FindRegionLeader(const MemberTable& members, NodeId controller);
 
  private:
   void NotePlace(const MemberTable& members, const Member& member);

@@ -51,18 +51,18 @@ TEST(RegionMap, ALargeClusterIsDividedAndEveryMemberIsInOneRegion) {
   EXPECT_FALSE(cluster.map.Gather(cluster.members)) << "nobody came or went";
 }
 
-TEST(RegionMap, TheControllerOfTheFirstRegionIsTheSteward) {
+TEST(RegionMap, TheControllerOfTheFirstRegionIsTheRegionLeader) {
   MappedCluster cluster(40);
   cluster.Divide(16);
   cluster.map.Enter(Time{1h}, cluster.map.leaves().back());
-  EXPECT_EQ(cluster.map.FindSteward(cluster.members, MappedCluster::IdNo(1)), NodeId{})
+  EXPECT_EQ(cluster.map.FindRegionLeader(cluster.members, MappedCluster::IdNo(1)), NodeId{})
       << "nobody claims it yet";
   for (auto&& [id, member] : cluster.members) {
     if (cluster.map.Of(cluster.members, id) != cluster.map.leaves().front()) continue;
     const Member before = member;
     member.meta.Edit().roles.controller = true;
     EXPECT_TRUE(cluster.map.Note(cluster.members, before, member));
-    EXPECT_EQ(cluster.map.FindSteward(cluster.members, MappedCluster::IdNo(1)), id);
+    EXPECT_EQ(cluster.map.FindRegionLeader(cluster.members, MappedCluster::IdNo(1)), id);
     return;
   }
   FAIL() << "the first region is empty";

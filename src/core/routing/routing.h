@@ -40,7 +40,7 @@
 #include "core/model/member.h"
 #include "core/model/messages.h"
 #include "core/model/report.h"
-#include "core/routing/loss_book.h"
+#include "core/routing/loss_tracker.h"
 
 namespace hs {
 
@@ -236,7 +236,7 @@ class Routing {
   FlatMap<NodeId, Time> watched_;  // by when to ask
   FlatMap<NodeId, Duration> round_trips_;
   std::map<NodeId, Flap> flaps_;
-  LossBook losses_;  // of direct paths
+  LossTracker losses_;  // of direct paths
   std::map<NodeId, std::shared_ptr<const RecordBody>> said_;
   std::size_t detours_ = 0;
   std::size_t dialers_ = 0;  // present members that dial out

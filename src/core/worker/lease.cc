@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/intent/bonds.h"
+#include "core/intent/affinity_groups.h"
 #include "core/intent/folder_notes.h"
 
 namespace hs {
@@ -13,8 +13,8 @@ constexpr Duration kDocumentsTime = 3s;  // in which members that have met compa
 
 }  // namespace
 
-Time VolumeLease::Until(Time now, const SteadyView::Standing& standing) {
-  if (standing.counted <= 1) {  // nobody else could have the volume
+Time VolumeLease::Until(Time now, const SteadyView::Presence& presence) {
+  if (presence.counted <= 1) {  // nobody else could have the volume
     agrees_ = true;
     return until_ = now + kLeaseTime;
   }
@@ -23,7 +23,7 @@ Time VolumeLease::Until(Time now, const SteadyView::Standing& standing) {
   // Others may have taken over meanwhile: their documents say so.
   if (until_ != Time{} && until_ < now && !std::exchange(lapsed_, true)) agrees_ = false;
   if (until_ <= now) held_since_ = now;
-  if (agrees_ && standing.Majority()) until_ = std::max(until_, answered_ + kLeaseTime);
+  if (agrees_ && presence.Majority()) until_ = std::max(until_, answered_ + kLeaseTime);
   lapsed_ = lapsed_ && until_ < now;
   return until_;
 }

@@ -29,7 +29,7 @@ class VolumeLease {
 
   // To be asked every few seconds while there is such a service. Zero: nothing is known yet, and what was said before
   // holds.
-  Time Until(Time now, const SteadyView::Standing& standing);
+  Time Until(Time now, const SteadyView::Presence& presence);
   Time until() const { return until_; }  // as of the last Until()
   // Whether such a service may start, as of the last Until(). The first members that a box meets after a cut may know as
   // little as it does, so the lease must have held for a few seconds.

@@ -2,14 +2,14 @@
 
 #include <gtest/gtest.h>
 
-#include "core/intent/bonds.h"
+#include "core/intent/affinity_groups.h"
 
 namespace hs {
 namespace {
 
 constexpr Time kStart = Time{} + 1000s;
-constexpr SteadyView::Standing kGreater{3, 5};
-constexpr SteadyView::Standing kLesser{2, 5};
+constexpr SteadyView::Presence kGreater{3, 5};
+constexpr SteadyView::Presence kLesser{2, 5};
 
 NodeId Id(std::uint8_t n) {
   NodeId id;

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <set>
 
-#include "core/intent/bonds.h"
+#include "core/intent/affinity_groups.h"
 #include "core/intent/mirror_notes.h"
 #include "core/model/places.h"
 
@@ -44,22 +44,22 @@ NodeId MirrorFacts::PlaceOf(const std::string& volume) const {
 }
 
 std::vector<const DesiredService*> MirrorFacts::ServicesOf(const MirrorOrder& order) const {
-  std::set<std::string> bonds;
+  std::set<std::string> groups;
   for (const DesiredService& service : services) {
     const auto mounts = [&](const std::string& volume) { return MountsVolume(service.spec, volume); };
-    if (!service.bond.name.empty() && std::ranges::any_of(order.volumes, mounts))
-      bonds.insert(service.bond.name);
+    if (!service.group.name.empty() && std::ranges::any_of(order.volumes, mounts))
+      groups.insert(service.group.name);
   }
   std::vector<const DesiredService*> bound;
   for (const DesiredService& service : services) {
-    if (bonds.contains(service.bond.name)) bound.push_back(&service);
+    if (groups.contains(service.group.name)) bound.push_back(&service);
   }
   return bound;
 }
 
 bool MirrorFacts::IsWantedPlain(const std::string& volume) const {
   return std::ranges::any_of(services, [&](const DesiredService& service) {
-    return !service.bond.survives && MountsVolume(service.spec, volume);
+    return !service.group.survives && MountsVolume(service.spec, volume);
   });
 }
 

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "base/hash.h"
-#include "core/intent/bonds.h"
+#include "core/intent/affinity_groups.h"
 #include "core/intent/mirror_ends.h"
 #include "core/intent/mirror_notes.h"
 #include "core/model/mirror_postponed.h"
@@ -72,9 +72,9 @@ class MirrorOrderWriter::Pass {
         LookAt(order, *status);
     }
     if (!cluster_.informed) return std::move(outcome_);
-    std::set<std::string> bonds;
+    std::set<std::string> groups;
     for (const DesiredService& service : facts_.services) {
-      if (service.bond.survives && bonds.insert(service.bond.name).second) Begin(service);
+      if (service.group.survives && groups.insert(service.group.name).second) Begin(service);
     }
     return std::move(outcome_);
   }
@@ -92,7 +92,7 @@ class MirrorOrderWriter::Pass {
   void Begin(const DesiredService& first) {
     services_.clear();
     for (const DesiredService& service : facts_.services) {
-      if (service.bond.name == first.bond.name) services_.push_back(&service);
+      if (service.group.name == first.group.name) services_.push_back(&service);
     }
     next_ = {};
     for (const std::string& volume : VolumesOfAll(services_)) {
@@ -101,9 +101,9 @@ class MirrorOrderWriter::Pass {
     }
     if (next_.volumes.empty()) return;
     // A write that is repeated has the same id.
-    std::string& id = writer_.ids_[first.bond.name];
+    std::string& id = writer_.ids_[first.group.name];
     for (WallMs at_ms = cluster_.wall_ms; id.empty() || facts_.documents.contains(MirrorKey(id)); ++at_ms)
-      id = NewMirrorId(at_ms, first.bond.name + facts_.self.Hex());
+      id = NewMirrorId(at_ms, first.group.name + facts_.self.Hex());
     next_.id = id;
     next_.origin = facts_.self;
     const NodeId other = Search().box;

@@ -47,7 +47,7 @@ class MirrorOrderWriter {
 
   std::map<std::string, Doubt> doubts_;  // by mirror
   std::map<std::string, std::string>
-      ids_;                         // by bond: of a new mirror, until its order is among the documents
+      ids_;  // by affinity group: of a new mirror, until its order is among the documents
   std::map<NodeId, Time> avoided_;  // boxes that could not keep a copy, and until when they get none
   Writes awaited_;                  // written, and not among the documents yet
   Time awaited_until_{};

@@ -16,7 +16,7 @@ TEST_F(MirrorOrdering, ServicesThatShareVolumesGetOneMirrorWithItsSecondCopyInAn
   EXPECT_EQ(Look(), 1);
   EXPECT_EQ(order().volumes, (VolumeNames{"data", "dumps"}));
   EXPECT_EQ(order().boxes, Boxes(1, 3));
-  EXPECT_EQ(services_[0].bond.standby, Id(3));
+  EXPECT_EQ(services_[0].group.standby, Id(3));
   EXPECT_EQ(Look(), 0);
 }
 

@@ -4,7 +4,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "core/intent/bonds.h"
+#include "core/intent/affinity_groups.h"
 #include "core/intent/mirror_notes.h"
 #include "core/worker/mirror_gate.h"
 #include "core/worker/mirror_orders.h"

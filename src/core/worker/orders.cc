@@ -23,37 +23,38 @@ std::optional<Orders::Taken> Orders::Take(const std::shared_ptr<const RecordBody
   return taken;
 }
 
-std::set<ReplicaId> KeepersNamed(const std::vector<const RecordBody*>& slices) {
+std::set<ReplicaId> SurvivorsNamed(const std::vector<const RecordBody*>& slices) {
   std::set<ReplicaId> named;
   for (const RecordBody* slice : slices) {
     if (slice == nullptr) continue;
     for (const Assignment& assignment : std::get<PlanSlice>(*slice).assignments) {
-      if (assignment.stop_keeper && assignment.stop_keeper != assignment.replica)
-        named.insert(assignment.stop_keeper);
+      if (assignment.stop_survivor && assignment.stop_survivor != assignment.replica)
+        named.insert(assignment.stop_survivor);
     }
   }
   return named;
 }
 
-KeeperHealth HealthyKeepers(const std::set<ReplicaId>& named, const Board& board, const MemberTable& members,
-                            const std::vector<const RegionReport*>& summaries) {
-  KeeperHealth keepers;
-  if (named.empty()) return keepers;
+SurvivorHealth HealthySurvivors(const std::set<ReplicaId>& named, const Board& board,
+                                const MemberTable& members,
+                                const std::vector<const RegionReport*>& summaries) {
+  SurvivorHealth survivors;
+  if (named.empty()) return survivors;
   for (const auto& [key, record] : board.RecordsOf(RecordKind::kNodeReport)) {
     const auto& replicas = std::get<NodeReport>(*record.body).replicas;
     if (replicas.empty()) continue;
     const Member* member = members.Find(key.owner);
     if (member == nullptr || !IsPresent(member->state)) continue;
     for (const ReplicaStatus& status : replicas) {
-      if (named.contains(status.id) && IsServing(status)) keepers.healthy.insert(status.id);
+      if (named.contains(status.id) && IsServing(status)) survivors.healthy.insert(status.id);
     }
   }
   for (const RegionReport* summary : summaries) {
     for (const ServiceInRegion& service : summary->services) {
-      if (named.contains(service.keeper)) keepers.healthy.insert(service.keeper);
+      if (named.contains(service.survivor)) survivors.healthy.insert(service.survivor);
     }
   }
-  return keepers;
+  return survivors;
 }
 
 }  // namespace hs

@@ -43,10 +43,11 @@ class Orders {
   std::vector<Allotment> allotments_;
 };
 
-// The keepers that these slices name for other replicas. Null ones are passed over.
-std::set<ReplicaId> KeepersNamed(const std::vector<const RecordBody*>& slices);
+// The survivors that these slices name for other replicas. Null ones are passed over.
+std::set<ReplicaId> SurvivorsNamed(const std::vector<const RecordBody*>& slices);
 // Which of them are seen healthy: on present members of this region, or by the word of another region.
-KeeperHealth HealthyKeepers(const std::set<ReplicaId>& named, const Board& board, const MemberTable& members,
-                            const std::vector<const RegionReport*>& summaries);
+SurvivorHealth HealthySurvivors(const std::set<ReplicaId>& named, const Board& board,
+                                const MemberTable& members,
+                                const std::vector<const RegionReport*>& summaries);
 
 }  // namespace hs

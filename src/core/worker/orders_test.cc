@@ -45,13 +45,13 @@ TEST(Orders, TakeNoMoreOfAMaximumFromANewController) {
   EXPECT_EQ(orders.allotments(), (std::vector<Allotment>{{"service.web", 4}})) << "another one may not";
 }
 
-TEST(Orders, NameTheKeepersOfOthersOnly) {
+TEST(Orders, NameTheSurvivorsOfOthersOnly) {
   PlanSlice slice;
-  slice.assignments.push_back({.replica = ReplicaId{1}, .stop_keeper = ReplicaId{2}});
-  slice.assignments.push_back({.replica = ReplicaId{3}, .stop_keeper = ReplicaId{3}});
+  slice.assignments.push_back({.replica = ReplicaId{1}, .stop_survivor = ReplicaId{2}});
+  slice.assignments.push_back({.replica = ReplicaId{3}, .stop_survivor = ReplicaId{3}});
   slice.assignments.push_back({.replica = ReplicaId{4}});
   const RecordBody body = slice;
-  EXPECT_EQ(KeepersNamed({&body, nullptr}), std::set<ReplicaId>{ReplicaId{2}});
+  EXPECT_EQ(SurvivorsNamed({&body, nullptr}), std::set<ReplicaId>{ReplicaId{2}});
 }
 
 }  // namespace

@@ -14,7 +14,7 @@ constexpr Duration kRoomPatience = 5s;
 constexpr Duration kLastReportTime = 500ms;
 
 bool HasOtherPlace(const Sight& sight, const std::set<NodeId>& closed, const DesiredService& service) {
-  if (service.spec.global || service.bond.box) return false;
+  if (service.spec.global || service.group.box) return false;
   return std::ranges::any_of(sight.members, [&](const auto& entry) {
     const auto& [id, member] = entry;
     return id != sight.self && IsPresent(member.state) && !closed.contains(id) &&
@@ -64,7 +64,7 @@ std::set<std::string> ServicesToMove(const Sight& sight, const Supervisor& here,
   std::set<ReplicaId> ordered;
   if (slice != nullptr) {
     for (const Assignment& assignment : slice->assignments) {
-      if (assignment.stop_keeper) ordered.insert(assignment.replica);
+      if (assignment.stop_survivor) ordered.insert(assignment.replica);
     }
   }
   std::set<std::string> staying;

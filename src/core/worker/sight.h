@@ -34,7 +34,7 @@ struct Sight {
 
   const RegionView& region;  // as this node elects
   const RegionMap& map;
-  NodeId steward;  // zero: not known at the moment
+  NodeId region_leader;  // zero: not known at the moment
   const std::vector<const RegionReport*>& summaries;
 
   const Board& board;
@@ -46,7 +46,7 @@ struct Sight {
 
   bool Leads() const { return region.controller == self; }
   // Whether it decides how many there are of each service, in all regions together.
-  bool Stewards() const { return Leads() && steward == self; }
+  bool RegionLeaders() const { return Leads() && region_leader == self; }
   // The members that this node's controller plans for.
   const MemberTable& Here() const { return map.Here(members); }
 

@@ -138,14 +138,14 @@ void Supervisor::Apply(Now now, const SliceReceived& input) {
   for (auto& [id, own] : owns_) {
     const auto order = orders.find(id);
     if (order != orders.end()) {
-      own.stop_keeper = order->second->stop_keeper;
+      own.stop_survivor = order->second->stop_survivor;
       own.stop_cause = order->second->cause;
     } else if (own.status.state != ReplicaState::kStopping) {
-      own.stop_keeper = {};  // whoever governs now did not ask for it
+      own.stop_survivor = {};  // whoever governs now did not ask for it
     }
   }
   for (const auto& [id, order] : orders) {
-    if (!id || order->stop_keeper || owns_.contains(id)) continue;
+    if (!id || order->stop_survivor || owns_.contains(id)) continue;
     const auto spec = input.specs.find(id);
     if (spec == input.specs.end() || HashOf(spec->second) != order->spec) continue;
     Own own;
@@ -160,7 +160,7 @@ void Supervisor::Apply(Now now, const SliceReceived& input) {
   }
 }
 
-void Supervisor::Apply(Now, const KeeperHealth& input) { healthy_ = input.healthy; }
+void Supervisor::Apply(Now, const SurvivorHealth& input) { healthy_ = input.healthy; }
 
 void Supervisor::Apply(Now now, const ReplicaStarted& input) {
   Own* own = Find(input.id);
@@ -206,7 +206,7 @@ void Supervisor::Apply(Now now, const ReplicaExited& input) {
   const Duration window = own->spec.restart.window;
   if (window > 0s && now.mono - own->up_since >= window) own->attempts = 0;
   // One that ends by itself while it drains for a shutdown has its result.
-  const bool told_to_go = IsEnding(own->status.state) && (own->stop_keeper || !StopsAll());
+  const bool told_to_go = IsEnding(own->status.state) && (own->stop_survivor || !StopsAll());
   if (own->terminating || told_to_go || !StaysEnded(*own, clean)) return Ended(now, *own, what);
   own->signal_at = kNever;
   own->process = Process::kNone;
@@ -272,14 +272,14 @@ void Supervisor::Advance(Now now, Own& own) {
 void Supervisor::WeighStop(Now now, Own& own) {
   if (shutdown_ && WeighShutdown(now, own)) return;
   const bool allowed =
-      own.stop_keeper && (own.stop_keeper == own.status.id || healthy_.contains(own.stop_keeper));
+      own.stop_survivor && (own.stop_survivor == own.status.id || healthy_.contains(own.stop_survivor));
   if (allowed && !IsEnding(own.status.state)) {
     BeginStop(now, own);
   } else if (!allowed && own.status.state == ReplicaState::kDraining) {
     own.signal_at = kNever;
     Enter(now, own, ReplicaState::kRunning,
-          own.stop_keeper ? "its successor is no longer healthy here: the drain is cancelled"
-                          : "the order to stop was withdrawn: the drain is cancelled");
+          own.stop_survivor ? "its successor is no longer healthy here: the drain is cancelled"
+                            : "the order to stop was withdrawn: the drain is cancelled");
   }
 }
 
@@ -353,7 +353,7 @@ void Supervisor::Ended(Now now, Own& own, const std::string& what) {
   own.probe = 0;
   own.status.pid = 0;
   own.status.health = Health::kUnknown;
-  if (stopped && own.stop_keeper) {
+  if (stopped && own.stop_survivor) {
     own.cause = own.stop_cause + "; " + what;
     own.gone = true;
     outputs_.push_back(ForgetReplica{own.status.id});
@@ -486,7 +486,7 @@ void Supervisor::Enter(Now now, Own& own, ReplicaState state, std::string cause)
   own.cause = std::move(cause);
 }
 
-// What it knew of the keepers when it fell asleep may be long untrue: every drain waits its whole time again.
+// What it knew of the survivors when it fell asleep may be long untrue: every drain waits its whole time again.
 // What passed while this agent slept counts for nothing: neither a drain nor a proof of life.
 void Supervisor::AfterSleep(Now now) {
   for (auto& [id, own] : owns_) {

@@ -5,14 +5,14 @@
 // hours (she may have been asleep), and lets someone go only when the one who takes over is seen well.
 //
 //   kPreparing -> kStarting -> kRunning -> kDraining -> kStopping -> forgotten
-//        ^            |           |            (a stop was ordered and its keeper is healthy here)
+//        ^            |           |            (a stop was ordered and its survivor is healthy here)
 //        +- kBackoff <+-----------+            (exit, failed start, or unhealthy for too long; without end)
 //
 // Where its restart policy says so, one that exits is kDone instead, and stays there until it is told to go.
 //
 // Invariants:
-//  1. Nothing stops but by an explicit order, and only while its keeper is in the set of healthy replicas.
-//     A drain whose keeper falls ill, or whose order is withdrawn, is taken back; a signal once sent is not.
+//  1. Nothing stops but by an explicit order, and only while its survivor is in the set of healthy replicas.
+//     A drain whose survivor falls ill, or whose order is withdrawn, is taken back; a signal once sent is not.
 //     The exceptions are a box that shuts down (supervisor_shutdown.cc), VolumesWithdrawn, and SpecRevised.
 //  2. A replica has at most one process: StartReplica goes out only when the last one's end (or failure)
 //     was told.
@@ -51,7 +51,7 @@ struct SliceReceived {
 };
 
 // All replicas of the cluster that this node sees healthy on present members; the whole set each time.
-struct KeeperHealth {
+struct SurvivorHealth {
   std::set<ReplicaId> healthy;
 };
 
@@ -91,7 +91,7 @@ struct SpecRevised {
 
 // BundleReady is also handed in once for each bundle found on disk at the start.
 using SupervisorInput =
-    std::variant<Tick, SliceReceived, KeeperHealth, OthersAway, ReplicaStarted, ReplicaStartFailed,
+    std::variant<Tick, SliceReceived, SurvivorHealth, OthersAway, ReplicaStarted, ReplicaStartFailed,
                  ReplicaExited, ProbeResult, ReplicaIdle, ReplicaBusy, BundleReady, BundleFailed,
                  BundleDropped, BoxShutsDown, VolumesWithdrawn, SpecRevised>;
 
@@ -148,7 +148,7 @@ class Supervisor {
     std::uint32_t attempts = 0;               // starts that ended early, in a row
     bool fenced = false;                      // its process was started with `x-singleton: fence`
 
-    ReplicaId stop_keeper;  // zero: no order to stop
+    ReplicaId stop_survivor;  // zero: no order to stop
     std::string stop_cause;
     Time signal_at = kNever;   // end of the drain
     bool idle = false;         // which came before its time, since nothing was left
@@ -174,7 +174,7 @@ class Supervisor {
 
   void Apply(Now, const Tick&) {}
   void Apply(Now now, const SliceReceived& input);
-  void Apply(Now now, const KeeperHealth& input);
+  void Apply(Now now, const SurvivorHealth& input);
   void Apply(Now, const OthersAway& input) { needing_others_ = input.needed_by; }
   void Apply(Now now, const ReplicaStarted& input);
   void Apply(Now now, const ReplicaStartFailed& input);

@@ -39,8 +39,8 @@ class SupervisorTest : public ::testing::Test {
   void Slice(std::vector<std::pair<ReplicaId, ReplicaId>> orders) {
     SliceReceived input;
     input.slice.node = self_;
-    for (const auto& [id, keeper] : orders) {
-      input.slice.assignments.push_back({id, "web", HashOf(spec_), keeper, "test"});
+    for (const auto& [id, survivor] : orders) {
+      input.slice.assignments.push_back({id, "web", HashOf(spec_), survivor, "test"});
       input.specs[id] = spec_;
     }
     Give(input);
@@ -176,13 +176,13 @@ TEST_F(SupervisorTest, AbsenceFromASliceStopsNothing) {
   EXPECT_EQ(Web().state, ReplicaState::kRunning);
 }
 
-TEST_F(SupervisorTest, StopsOnlyWhileItsKeeperIsHealthy) {
+TEST_F(SupervisorTest, StopsOnlyWhileItsSurvivorIsHealthy) {
   RunHealthy();
   Slice({{kWeb, kOther}});
   EXPECT_EQ(Web().state, ReplicaState::kRunning);
-  Give(KeeperHealth{{kOther}});
+  Give(SurvivorHealth{{kOther}});
   EXPECT_EQ(Web().state, ReplicaState::kDraining);
-  Give(KeeperHealth{{}});
+  Give(SurvivorHealth{{}});
   EXPECT_EQ(Web().state, ReplicaState::kRunning) << "a drain whose keeper falls ill is taken back";
   After(tunables_.drain_wait);
   EXPECT_TRUE(All<SignalReplica>().empty());
@@ -191,9 +191,9 @@ TEST_F(SupervisorTest, StopsOnlyWhileItsKeeperIsHealthy) {
 TEST_F(SupervisorTest, AnAgentThatSleptThroughADrainDrainsAgain) {
   RunHealthy();
   Slice({{kWeb, kOther}});
-  Give(KeeperHealth{{kOther}});
+  Give(SurvivorHealth{{kOther}});
   ASSERT_EQ(Web().state, ReplicaState::kDraining);
-  After(tunables_.drain_wait + 30s);  // stopped: the keeper may have died meanwhile
+  After(tunables_.drain_wait + 30s);  // stopped: the survivor may have died meanwhile
   EXPECT_TRUE(All<SignalReplica>().empty());
   Awake(tunables_.drain_wait);
   EXPECT_EQ(All<SignalReplica>().size(), 1u);
@@ -518,8 +518,8 @@ TEST_F(SupervisorTest, AUserOfAnotherServicesNetworkWaitsForItAndFollowsItsNextR
   const auto order = [&](std::vector<std::pair<ReplicaId, ReplicaId>> vpns) {
     SliceReceived input{.slice = {.node = self_, .assignments = {{kWeb, "web", HashOf(spec_)}}}};
     input.specs[kWeb] = spec_;
-    for (const auto& [id, keeper] : vpns) {
-      input.slice.assignments.push_back({id, "vpn", HashOf(vpn), keeper});
+    for (const auto& [id, survivor] : vpns) {
+      input.slice.assignments.push_back({id, "vpn", HashOf(vpn), survivor});
       input.specs[id] = vpn;
     }
     Give(input);

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/intent/bonds.h"
+#include "core/intent/affinity_groups.h"
 #include "core/intent/path_notes.h"
 #include "core/model/devices.h"
 
@@ -106,7 +106,7 @@ const std::string* MissedDevice(const std::vector<DesiredService>& services, con
                                 const Labels& own) {
   const auto asked =
       std::ranges::find(services, service, [](const DesiredService& each) { return each.spec.name; });
-  if (asked == services.end() || asked->bond.box || BindingVolumes(asked->spec).empty()) return nullptr;
+  if (asked == services.end() || asked->group.box || BindingVolumes(asked->spec).empty()) return nullptr;
   for (const Constraint& constraint : asked->spec.constraints) {
     if (constraint.label == kDeviceOfBox && SurelyLacks(own, constraint.value)) return &constraint.value;
   }

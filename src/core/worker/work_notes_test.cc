@@ -83,7 +83,7 @@ TEST_F(WorkNotesTest, ABoxWithoutTheDeviceLeavesTheVolumeToOthers) {
   EXPECT_EQ(MissedDevice({asked}, "migrate", {{"devices", "dri,radio"}}), nullptr);
   EXPECT_EQ(MissedDevice({asked}, "migrate", {{"devices", "dri,..."}}), nullptr)
       << "it may have found no room";
-  asked.bond.box = self_;
+  asked.group.box = self_;
   EXPECT_EQ(MissedDevice({asked}, "migrate", {}), nullptr) << "the volume is here already";
 }
 

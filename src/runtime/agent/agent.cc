@@ -151,8 +151,8 @@ Result<void> Agent::StartNode(Entry entry, StoreContent content) {
 
   AdoptSeededVolumes(directory_.path(), content.documents);
   volumes_ = MakeVolumeHandler(content.documents);
-  copies_ = std::make_unique<BackupIo>(loop_, HandsForCopies());
-  trials_ = std::make_unique<TrialRunner>(loop_, HostForTrials());
+  copies_ = std::make_unique<BackupIo>(loop_, EffectsForBackups());
+  backup_tests_ = std::make_unique<BackupTestRunner>(loop_, HostForBackupTests());
   loads_ = std::make_unique<DumpLoader>(loop_);
   BootState boot;
   boot.cluster = identity_.cluster;

@@ -175,7 +175,7 @@ std::shared_ptr<ByteSink> Agent::CopyVolume(const CopyVolumeCommand& command, st
       const auto plan = std::ranges::find(plans, command.volumes.front(), &CopyPlan::volume);
       if (plan != plans.end()) found = *plan;
       if (plan != plans.end() && command.work == VolumeWork::kTest)
-        return StartTrial(service.spec, found, std::move(out));
+        return StartBackupTest(service.spec, found, std::move(out));
     }
     return copies_->ShowOutside(command, found, std::move(out));
   }

@@ -7,7 +7,7 @@
 
 #include "api/exec/exec_frames.h"
 #include "api/stacks/revisions.h"
-#include "core/intent/bonds.h"
+#include "core/intent/affinity_groups.h"
 #include "core/intent/keys.h"
 #include "core/intent/notes.h"
 #include "core/model/mounts.h"

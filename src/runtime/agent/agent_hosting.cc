@@ -4,7 +4,7 @@
 #include <boost/asio/post.hpp>
 #include <utility>
 
-#include "core/intent/bonds.h"
+#include "core/intent/affinity_groups.h"
 #include "core/intent/closed_ports.h"
 #include "core/intent/keys.h"
 #include "core/intent/mirror_notes.h"
@@ -139,35 +139,37 @@ std::unique_ptr<VolumeHandler> Agent::MakeVolumeHandler(const std::vector<Docume
         !IsVolumeNote(volume->name))
       holds.push_back(volume->name.substr(1));
   }
-  VolumeHands hands;
-  hands.self = identity_.node;
-  hands.data_dir = std::filesystem::absolute(directory_.path());
-  hands.helper = options_.program_dir + "/homeostat-bundle";
-  hands.users = [this](const std::string& volume) { return processes_->UsersOf(volume); };
-  hands.one_offs = [this](const std::string& volume) {
+  VolumeEffects effects;
+  effects.self = identity_.node;
+  effects.data_dir = std::filesystem::absolute(directory_.path());
+  effects.helper = options_.program_dir + "/homeostat-bundle";
+  effects.users = [this](const std::string& volume) { return processes_->UsersOf(volume); };
+  effects.one_offs = [this](const std::string& volume) {
     std::vector<std::string> users = one_offs_->UsersOf(volume);
     return users.empty() ? loads_->UsersOf(volume) : users;
   };
-  hands.load = [this](const std::string& volume, const std::filesystem::path& draft,
-                      std::shared_ptr<ByteSink> out) { return LoadDump(volume, draft, std::move(out)); };
-  hands.kept = [this](const std::string& volume, const std::string& kept) { Feed(VolumeKept{volume, kept}); };
-  hands.place = [this](const std::string& name) {
+  effects.load = [this](const std::string& volume, const std::filesystem::path& draft,
+                        std::shared_ptr<ByteSink> out) { return LoadDump(volume, draft, std::move(out)); };
+  effects.kept = [this](const std::string& volume, const std::string& kept) {
+    Feed(VolumeKept{volume, kept});
+  };
+  effects.place = [this](const std::string& name) {
     const Document* document = node_->FindDocument(VolumeKey(name));
     const auto* volume = document == nullptr ? nullptr : std::get_if<VolumeDoc>(&document->body);
     return volume == nullptr ? NodeId{} : volume->box;
   };
-  hands.is_unused = [this](const std::string& name, NodeId box) {
+  effects.is_unused = [this](const std::string& name, NodeId box) {
     const Document* document = node_->FindDocument(VolumeKey(name));
     const auto* volume = document == nullptr ? nullptr : std::get_if<VolumeDoc>(&document->body);
     const auto member = node_->Members().find(box);
     return volume != nullptr && IsUnused(*volume) && member != node_->Members().end() &&
            FormatOfVersion(member->second.meta->version) > kFormatThird;
   };
-  hands.write = [this](auto writes, auto done) { Write(std::move(writes), "", std::move(done)); };
-  hands.ask = [this](NodeId, const CopyVolumeCommand& command, std::shared_ptr<ByteSink> out) {
+  effects.write = [this](auto writes, auto done) { Write(std::move(writes), "", std::move(done)); };
+  effects.ask = [this](NodeId, const CopyVolumeCommand& command, std::shared_ptr<ByteSink> out) {
     return CopyVolume(command, std::move(out));
   };
-  return std::make_unique<VolumeHandler>(loop_, std::move(hands), std::move(holds));
+  return std::make_unique<VolumeHandler>(loop_, std::move(effects), std::move(holds));
 }
 
 // A program has told its address to others, so only a new start gives it another one. One that would stay ended runs on.

@@ -24,8 +24,8 @@
 #include "runtime/agent/options.h"
 #include "runtime/alerting/notifier.h"
 #include "runtime/backup/backup_io.h"
+#include "runtime/backup/backup_test_runner.h"
 #include "runtime/backup/dump_loader.h"
-#include "runtime/backup/trial_runner.h"
 #include "runtime/backup/verb_runner.h"
 #include "runtime/bus/bus_host.h"
 #include "runtime/certificates/certificate_orders.h"
@@ -195,7 +195,7 @@ class Agent : public ApiBackend {
   void Do(CallFence& output) { engines_->Do(output); }
   void Do(ForgetFence& output) { engines_->Do(output); }
   void Do(ServeBus& output);
-  CopyHands HandsForCopies();
+  BackupEffects EffectsForBackups();
   void Do(BackupTask& output) { copies_->Start(output); }
   void Do(DropDraft& output) { copies_->Drop(output.role); }
   // After a failure the folder stays as it is. No service uses it, and a later look finds it again.
@@ -211,17 +211,17 @@ class Agent : public ApiBackend {
   void Do(SecureDoor& output) { proxies_->door().Secure(std::move(output.sites)); }
   void Do(RequestCertificate& output) { orders_->Do(output); }
   void Do(TryDnsProvider& output) { orders_->Do(output); }
-  // ---- tests and restores of backups (agent_trials.cc)
+  // ---- tests and restores of backups (agent_backup_tests.cc)
   const DesiredService* ServiceWithCopiesOf(const std::string& volume) const;
-  TrialOrder OrderOfTrial(const ServiceSpec& spec, const std::string& volume);
-  Result<void> OpenSecretsOf(TrialOrder& order);
+  BackupTestOrder OrderOfBackupTest(const ServiceSpec& spec, const std::string& volume);
+  Result<void> OpenSecretsOf(BackupTestOrder& order);
   Result<DumpLoad> PlanDumpLoad(const std::string& volume);
   std::shared_ptr<ByteSink> LoadDump(const std::string& volume, const std::filesystem::path& draft,
                                      std::shared_ptr<ByteSink> out);
-  std::shared_ptr<ByteSink> StartTrial(const ServiceSpec& spec, const CopyPlan& plan,
-                                       std::shared_ptr<ByteSink> out);
-  TrialHost HostForTrials();
-  void LookAtTrials();
+  std::shared_ptr<ByteSink> StartBackupTest(const ServiceSpec& spec, const CopyPlan& plan,
+                                            std::shared_ptr<ByteSink> out);
+  BackupTestHost HostForBackupTests();
+  void LookAtBackupTests();
   // ---- one-off commands (agent_exec.cc)
   std::unique_ptr<OneOffs> MakeOneOffs(const MemberMeta& meta);
   Result<void> ClaimVolume(const ServiceSpec& spec, const std::string& volume);
@@ -258,8 +258,8 @@ class Agent : public ApiBackend {
   std::unique_ptr<VolumeHandler> volumes_;
   std::optional<PortGuard> guard_;
   std::unique_ptr<BackupIo> copies_;
-  int trial_looks_ = 0;
-  std::unique_ptr<TrialRunner> trials_;
+  int backup_test_looks_ = 0;
+  std::unique_ptr<BackupTestRunner> backup_tests_;
   std::unique_ptr<DumpLoader> loads_;
   std::unique_ptr<BackupVerbRunner> backup_verbs_;  // made at its first use, since it has threads
   std::optional<AddressHost> floating_;

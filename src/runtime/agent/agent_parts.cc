@@ -84,7 +84,7 @@ void Agent::Do(ServeBus& output) {
 
 // -------------------------------------------------------------------------------------------------- backups
 
-CopyHands Agent::HandsForCopies() {
+BackupEffects Agent::EffectsForBackups() {
   return {.data_dir = DataPath(),
           .helper = options_.program_dir + "/homeostat-bundle",
           .self = identity_.node,

@@ -1,6 +1,6 @@
 // The agent's pulse: once a second it measures the load, and looks at each of its parts.
 
-#include "core/observation/load_book.h"
+#include "core/observation/load_table.h"
 #include "runtime/agent/agent_impl.h"
 #include "runtime/agent/clock.h"
 #include "runtime/agent/log.h"
@@ -35,7 +35,7 @@ void Agent::ArmSense() {
     copies_->Beat();
     Feed(Pulse{});
     LookAtOneOffs();
-    LookAtTrials();
+    LookAtBackupTests();
     KeepSocket();
     if (!KeepsAddress()) return;
     ArmSense();

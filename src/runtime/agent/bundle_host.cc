@@ -109,7 +109,7 @@ void BundleHost::UnpackImages() {
   if (!containers->WhyNot().empty()) return;
   const NodeView view = box_.View();
   for (const DesiredService& service : view.services) {
-    if (!service.spec.container || (IsBound(service.spec) && service.bond.standby != view.self)) continue;
+    if (!service.spec.container || (IsBound(service.spec) && service.group.standby != view.self)) continue;
     std::vector<Digest> layers = ContainerRunner::LayersOf(service.spec);
     // Up to the first that is missing, whose arrival calls again.
     layers.erase(std::ranges::find_if(layers, [&](const Digest& digest) { return !store_.Has(digest); }),

@@ -46,11 +46,11 @@ bool MayHaveStore(const std::string& folder) {
 struct DataProgram::Impl : std::enable_shared_from_this<Impl> {
   using Watched = boost::asio::posix::stream_descriptor;
 
-  Impl(boost::asio::io_context& loop, std::string node_dir, std::string path, Cluster hands)
+  Impl(boost::asio::io_context& loop, std::string node_dir, std::string path, Cluster effects)
       : dir(std::move(node_dir)),
         folder(dir + "/data"),
         program(std::move(path)),
-        cluster(std::move(hands)),
+        cluster(std::move(effects)),
         timer(loop),
         news(loop),
         people(loop) {}

@@ -52,7 +52,7 @@ Labels LabelReader::Read(const Node* node) {
 }
 
 bool LabelReader::CanKeepMirrors(const Node* node) {
-  const auto survives = [](const DesiredService& service) { return service.bond.survives; };
+  const auto survives = [](const DesiredService& service) { return service.group.survives; };
   const bool asked =
       node != nullptr && (!node->MirrorOrders().empty() || std::ranges::any_of(node->Services(), survives));
   // Also unasked, but seldom: the first deploy finds the label in place.

@@ -5,7 +5,7 @@
 
 #include "api/load/loads.h"
 #include "core/door/near_replicas.h"
-#include "core/observation/load_book.h"
+#include "core/observation/load_table.h"
 #include "runtime/agent/log.h"
 
 namespace hs {

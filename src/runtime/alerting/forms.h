@@ -8,7 +8,7 @@
 #include <string_view>
 
 #include "api/alerting/notify_state.h"
-#include "core/alerting/alert_book.h"
+#include "core/alerting/alert_tracker.h"
 
 namespace hs {
 

@@ -53,7 +53,7 @@ void Notifier::Look(Time now, bool decides) {
     // A call that is under way may still succeed, and the next controller has to know that.
     if (std::exchange(decides_, false))
       std::erase_if(calls_, [](const Call& call) { return !call.under_way; });
-    book_.reset();
+    table_.reset();
     return;
   }
   if (now < look_at_) return;
@@ -61,14 +61,14 @@ void Notifier::Look(Time now, bool decides) {
   const bool idle = AddressesOf(view).empty();
   look_at_ = now + (idle ? kLookIdle : kLookEvery);
   if (idle) return calls_.clear();
-  if (!view.regions.empty() && view.steward != view.self) return;
+  if (!view.regions.empty() && view.region_leader != view.self) return;
   // The controller before this one may be in the middle of a call. The next look knows how it ended.
   if (!std::exchange(decides_, true)) return;
-  if (!book_) {
-    book_.emplace(*awake_since_);
+  if (!table_) {
+    table_.emplace(*awake_since_);
     told_ = ToldOf(view);
   }
-  TakeOver(view, book_->Step(now, view.wall_ms, FindAlerts(view, told_), told_));
+  TakeOver(view, table_->Step(now, view.wall_ms, FindAlerts(view, told_), told_));
   CallNext(now);
 }
 

@@ -1,4 +1,4 @@
-// Sends what the alert book says to all addresses, from the one node that decides for the cluster.
+// Sends what the alert tracker says to all addresses, from the one node that decides for the cluster.
 //
 // Like a telephone exchange at night: the porter says whom to call, and a line that is busy is called again, later and later,
 // without keeping the others waiting.
@@ -20,7 +20,7 @@
 
 #include "api/alerting/notify_state.h"
 #include "base/result.h"
-#include "core/alerting/alert_book.h"
+#include "core/alerting/alert_tracker.h"
 #include "core/node/view.h"
 
 namespace hs {
@@ -67,7 +67,7 @@ class Notifier {
   boost::asio::io_context& io_;
   const std::string directory_;
   const Cluster cluster_;
-  std::optional<AlertBook> book_;  // while this node decides
+  std::optional<AlertTracker> table_;  // while this node decides
   std::optional<Time> awake_since_;
   bool decides_ = false;
   Time look_at_{};

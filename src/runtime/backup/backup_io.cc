@@ -58,10 +58,10 @@ bool HasVolumeContent(const fs::path& data_dir, const std::string& volume) {
   return error ? error != std::errc::no_such_file_or_directory : !empty;
 }
 
-BackupIo::BackupIo(boost::asio::io_context& loop, CopyHands hands)
-    : loop_(loop), hands_(std::move(hands)), beside_(loop) {
+BackupIo::BackupIo(boost::asio::io_context& loop, BackupEffects effects)
+    : loop_(loop), effects_(std::move(effects)), beside_(loop) {
   std::error_code ignored;
-  fs::remove_all(hands_.data_dir / "copies", ignored);  // what an earlier agent left half done
+  fs::remove_all(effects_.data_dir / "copies", ignored);  // what an earlier agent left half done
 }
 
 void BackupIo::Start(const BackupTask& task) {
@@ -76,7 +76,7 @@ void BackupIo::Start(const BackupTask& task) {
                                              : places.List(list.place, stop);
                        },
                        [this, role](BackupResult result) {
-                         hands_.done({role, std::move(result)});
+                         effects_.done({role, std::move(result)});
                        });
                  },
                  [&](const FetchBackup& fetch) {
@@ -95,7 +95,7 @@ void BackupIo::Start(const BackupTask& task) {
                    });
                  },
                  [&](const UnpackBackup&) {
-                   Beside(role, [helper = hands_.helper, copy = DraftOf(role),
+                   Beside(role, [helper = effects_.helper, copy = DraftOf(role),
                                  beside = At(".copy-" + volume + "-back"), folder = At(volume)](Stop stop) {
                      return Unpack(helper, copy, beside, folder, stop);
                    });
@@ -115,7 +115,7 @@ void BackupIo::Start(const BackupTask& task) {
 
 void BackupIo::Beside(BackupRole role, std::function<Result<void>(const std::stop_token&)> work) {
   beside_.Do(std::move(work), [this, role](const Result<void>& done) {
-    hands_.done({role, done ? BackupResult() : std::unexpected(done.error())});
+    effects_.done({role, done ? BackupResult() : std::unexpected(done.error())});
   });
 }
 
@@ -128,7 +128,7 @@ std::function<void(std::string)> BackupIo::Ending(BackupRole role) {
       SlotOf(role).out.reset();
       const std::shared_ptr<ByteSink> talk = std::exchange(SlotOf(role).talk, nullptr);
       if (talk && !why.empty()) talk->End();  // the program may still be at it, and the service wait for that
-      hands_.done({role, why.empty() ? BackupResult() : Fail(Reaction::kRetryLater, why)});
+      effects_.done({role, why.empty() ? BackupResult() : Fail(Reaction::kRetryLater, why)});
     });
   };
 }
@@ -143,19 +143,19 @@ void BackupIo::Make(const BackupTask& task, ReplicaId replica) {
   Slot& slot = SlotOf(task.role);
   slot.out = CatchOutput(file, Ending(task.role));
   if (task.plan.by.empty()) {
-    CopyVolumeCommand order{.work = VolumeWork::kRead, .box = hands_.self, .volumes = {task.plan.volume}};
+    CopyVolumeCommand order{.work = VolumeWork::kRead, .box = effects_.self, .volumes = {task.plan.volume}};
     order.pack = "zstd";
-    slot.talk = hands_.copy(order, slot.out);
+    slot.talk = effects_.copy(order, slot.out);
     return;
   }
-  slot.talk = hands_.run(replica, WithPipefail(task.plan.by, PipeFailure::kFailsScript), slot.out);
+  slot.talk = effects_.run(replica, WithPipefail(task.plan.by, PipeFailure::kFailsScript), slot.out);
   if (slot.talk) slot.talk->Write(ExecFrame('e', ""));
 }
 
 void BackupIo::Feed(const BackupTask& task, ReplicaId replica) {
   if (task.plan.by.empty()) return Ending(task.role)("a restore by `back` cannot be proven without `by`");
   beside_.Do(
-      [root = hands_.process_of(replica), draft = DraftOf(task.role)](const std::stop_token& stop) {
+      [root = effects_.process_of(replica), draft = DraftOf(task.role)](const std::stop_token& stop) {
         if (root != 0) AwaitRealServer(root, stop);
         return MeasureDump(draft, stop);
       },
@@ -174,7 +174,7 @@ void BackupIo::RunBack(const BackupTask& task, ReplicaId replica, const DumpMete
     });
   };
   Slot& slot = SlotOf(task.role);
-  slot.talk = hands_.run(replica, hands_.back_of(task.plan), CatchOutput(-1, fed));
+  slot.talk = effects_.run(replica, effects_.back_of(task.plan), CatchOutput(-1, fed));
   if (!slot.talk) return;
   PumpFile(slot.draft, 'i', slot.talk, [talk = slot.talk](bool whole) {
     if (whole) talk->Write(ExecFrame('e', ""));
@@ -191,12 +191,12 @@ void BackupIo::Prove(const BackupTask& task, ReplicaId replica, const DumpMeter&
   };
   Slot& slot = SlotOf(task.role);
   slot.out = CatchOutput(-1, judge, [again](std::string_view piece) { again->Take(piece); });
-  slot.talk = hands_.run(replica, WithPipefail(task.plan.by, PipeFailure::kFailsScript), slot.out);
+  slot.talk = effects_.run(replica, WithPipefail(task.plan.by, PipeFailure::kFailsScript), slot.out);
   if (slot.talk) slot.talk->Write(ExecFrame('e', ""));
 }
 
 void BackupIo::Compare(const CompareFolder& folder, std::function<void(FolderCompared)> done) {
-  if (!comparer_) comparer_ = std::make_unique<FolderComparer>(loop_, hands_.data_dir);
+  if (!comparer_) comparer_ = std::make_unique<FolderComparer>(loop_, effects_.data_dir);
   comparer_->Compare(folder, std::move(done));
 }
 
@@ -210,8 +210,8 @@ void BackupIo::Beat() {
 // A folder that cannot be made shows when the draft is written.
 fs::path BackupIo::NewDraft() {
   std::error_code ignored;
-  fs::create_directories(hands_.data_dir / "copies", ignored);
-  return hands_.data_dir / "copies" / fmt::format("draft-{}", ++drafts_);
+  fs::create_directories(effects_.data_dir / "copies", ignored);
+  return effects_.data_dir / "copies" / fmt::format("draft-{}", ++drafts_);
 }
 
 const fs::path& BackupIo::DraftOf(BackupRole role) {
@@ -232,15 +232,15 @@ void BackupIo::Drop(BackupRole role) {
 }
 
 Result<void> BackupIo::KeepFormer(const std::string& volume) {
-  if (!HasVolumeContent(hands_.data_dir, volume)) return {};
+  if (!HasVolumeContent(effects_.data_dir, volume)) return {};
   std::error_code error;
-  const std::string name = KeptVolumeName(hands_.data_dir, volume);
+  const std::string name = KeptVolumeName(effects_.data_dir, volume);
   fs::rename(At(volume), At(name), error);
   if (error) {
     return Fail(Reaction::kRetryLater,
                 fmt::format("what {} has cannot be set aside: {}", At(volume).string(), error.message()));
   }
-  hands_.kept(volume, name);
+  effects_.kept(volume, name);
   return {};
 }
 
@@ -248,10 +248,10 @@ Result<OutsideCopies> BackupIo::OutsideOf(const CopyPlan& plan) const {
   if (plan.outside.empty()) return BadInput("its x-copies name no place outside the cluster");
   std::string keys;
   if (plan.outside.starts_with('/')) {
-    if (!hands_.allow_host_paths)
+    if (!effects_.allow_host_paths)
       return BadInput("copies go to a folder of this box, and it was started without --allow-host-paths");
   } else {
-    auto text = hands_.secret(plan.keys);
+    auto text = effects_.secret(plan.keys);
     if (!text) return std::unexpected(text.error());
     keys = *std::move(text);
   }
@@ -259,7 +259,7 @@ Result<OutsideCopies> BackupIo::OutsideOf(const CopyPlan& plan) const {
 }
 
 BackupPlaces BackupIo::PlacesOf(const CopyPlan& plan) const {
-  return {plan, InsideCopies(hands_.data_dir), OutsideOf(plan)};
+  return {plan, InsideCopies(effects_.data_dir), OutsideOf(plan)};
 }
 
 std::shared_ptr<ByteSink> BackupIo::ShowOutside(const CopyVolumeCommand& command, const CopyPlan& plan,

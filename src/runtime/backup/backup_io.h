@@ -26,7 +26,7 @@
 
 namespace hs {
 
-struct CopyHands {
+struct BackupEffects {
   std::filesystem::path data_dir;
   std::filesystem::path helper;  // the program homeostat-bundle
   NodeId self;
@@ -51,7 +51,7 @@ bool HasVolumeContent(const std::filesystem::path& data_dir, const std::string& 
 
 class BackupIo {
  public:
-  BackupIo(boost::asio::io_context& loop, CopyHands hands);
+  BackupIo(boost::asio::io_context& loop, BackupEffects effects);
 
   void Start(const BackupTask& task);
   void Drop(BackupRole role);
@@ -74,7 +74,7 @@ class BackupIo {
   };
 
   Slot& SlotOf(BackupRole role) { return slots_.at(static_cast<std::size_t>(role)); }
-  std::filesystem::path At(const std::string& volume) const { return hands_.data_dir / "volumes" / volume; }
+  std::filesystem::path At(const std::string& volume) const { return effects_.data_dir / "volumes" / volume; }
   std::filesystem::path NewDraft();
   const std::filesystem::path& DraftOf(BackupRole role);
   Result<OutsideCopies> OutsideOf(const CopyPlan& plan) const;
@@ -88,7 +88,7 @@ class BackupIo {
   std::function<void(std::string)> Ending(BackupRole role);
 
   boost::asio::io_context& loop_;
-  const CopyHands hands_;
+  const BackupEffects effects_;
   std::array<Slot, 2> slots_;  // by role
   std::uint64_t drafts_ = 0;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);

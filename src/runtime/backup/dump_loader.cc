@@ -9,13 +9,13 @@
 
 #include "api/exec/exec_frames.h"
 #include "core/model/places.h"
-#include "runtime/backup/trial_program.h"
+#include "runtime/backup/backup_test_program.h"
 
 namespace hs {
 namespace {
 
-TrialEnd RunLoad(DumpLoad load, const std::stop_token& stop) {
-  TrialOrder& order = load.order;
+BackupTestEnd RunLoad(DumpLoad load, const std::stop_token& stop) {
+  BackupTestOrder& order = load.order;
   if (load.attach) {
     const ServiceSpec& spec = order.spec;
     Result<ContainerNetwork> network = ContainerNetwork{};
@@ -24,7 +24,7 @@ TrialEnd RunLoad(DumpLoad load, const std::stop_token& stop) {
     if (!network) return {std::unexpected(network.error())};
     order.network = *std::move(network);
   }
-  return RunTrial(order, *load.containers, stop);
+  return RunBackupTest(order, *load.containers, stop);
 }
 
 }  // namespace
@@ -34,10 +34,10 @@ class DumpLoader::Session final : public ByteSink, public std::enable_shared_fro
   Session(DumpLoader& loader, DumpLoad load, std::shared_ptr<ByteSink> out)
       : loader_(loader), load_(std::move(load)), out_(std::move(out)) {}
 
-  const TrialOrder& order() const { return load_.order; }
+  const BackupTestOrder& order() const { return load_.order; }
 
   void Open() {
-    const auto path = MakeTrialFolder(order());
+    const auto path = MakeBackupTestFolder(order());
     if (!path) return Conclude(std::unexpected(path.error()));
     file_.open(*path, std::ios::binary);
   }
@@ -70,15 +70,15 @@ class DumpLoader::Session final : public ByteSink, public std::enable_shared_fro
     loader_.beside_.Do(
         [load = load_, received, given_up = given_up_](const std::stop_token& agent_ends) mutable {
           const std::stop_callback forward(agent_ends, [&given_up] { given_up.request_stop(); });
-          TrialEnd end = received ? RunLoad(load, given_up.get_token()) : TrialEnd{received};
-          RemoveTrial(load.order.data_dir, load.order.node, load.order.id);
+          BackupTestEnd end = received ? RunLoad(load, given_up.get_token()) : BackupTestEnd{received};
+          RemoveBackupTest(load.order.data_dir, load.order.node, load.order.id);
           load.detach(load.order.id);
           return end;
         },
-        [self = shared_from_this()](const TrialEnd& end) { self->Tell(end); });
+        [self = shared_from_this()](const BackupTestEnd& end) { self->Tell(end); });
   }
 
-  void Tell(const TrialEnd& end) {
+  void Tell(const BackupTestEnd& end) {
     std::erase(loader_.sessions_, shared_from_this());
     const std::shared_ptr<ByteSink> out = std::exchange(out_, nullptr);
     if (!end.output.empty()) out->Write(ExecFrame('n', "the last output of the service:\n" + end.output));
@@ -106,7 +106,7 @@ std::shared_ptr<ByteSink> DumpLoader::Start(DumpLoad load, std::shared_ptr<ByteS
 std::vector<std::string> DumpLoader::UsersOf(const std::string& volume) const {
   std::vector<std::string> users;
   for (const auto& session : sessions_) {
-    const TrialOrder& order = session->order();
+    const BackupTestOrder& order = session->order();
     if (order.volume != volume && MountsVolume(order.spec, volume))
       users.push_back("backup restore " + order.volume);
   }

@@ -1,4 +1,4 @@
-// Makes a new volume out of a dump, for `backup restore`: takes the dump from the caller, and runs the program of a trial on it.
+// Makes a new volume out of a dump, for `backup restore`: takes the dump from the caller, and runs the program of a backup test on it.
 //
 // The old volume is not touched here. runtime/volumes stops its services before, and exchanges the two afterwards.
 // One thread, that of the io_context; what blocks runs beside it.
@@ -10,14 +10,14 @@
 #include <string>
 #include <vector>
 
+#include "runtime/backup/backup_test_order.h"
 #include "runtime/backup/side_work.h"
-#include "runtime/backup/trial_order.h"
 #include "runtime/http/backend.h"
 
 namespace hs {
 
 struct DumpLoad {
-  TrialOrder order;  // without `network`
+  BackupTestOrder order;  // without `network`
   std::shared_ptr<ContainerRunner> containers;
   AttachContainer attach;  // empty: the service gets no network
   std::function<void(ReplicaId)> detach;

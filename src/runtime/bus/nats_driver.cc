@@ -34,9 +34,9 @@ EngineDriver::Seen NatsDriver::Follow(const EngineFacts& facts, const std::optio
   Seen seen;
   // A front that cannot be written keeps the one before, and the next look tries again.
   (void)(IsAtWork(facts) ? shared_->fronts.Follow(BusServersFor(facts)) : shared_->fronts.RemoveAll());
-  const Roster* live = LiveRoster(facts.rosters);
-  const Seat* seat = live == nullptr ? nullptr : SeatOf(*live, self_);
-  if (seat == nullptr) {
+  const MemberList* live = LiveMemberList(facts.member_lists);
+  const EngineMember* member = live == nullptr ? nullptr : MemberOn(*live, self_);
+  if (member == nullptr) {
     Remove();
     seen.status.state = EngineState::kIdle;
     if (FindProgram("nats-server").empty())
@@ -45,10 +45,10 @@ EngineDriver::Seen NatsDriver::Follow(const EngineFacts& facts, const std::optio
     return seen;
   }
   std::vector<NodeId> peers;
-  for (const Seat& other : live->seats) {
+  for (const EngineMember& other : live->members) {
     if (other.box != self_) peers.push_back(other.box);
   }
-  seen.status = {.generation = live->generation, .state = EngineState::kUnable, .seat = seat->number};
+  seen.status = {.generation = live->generation, .state = EngineState::kUnable, .member = member->number};
   Result<void> carried = KeepTunnels(peers);
   Keep(facts, peers, seen);
   if (carried) carried = KeepTunnels(peers);

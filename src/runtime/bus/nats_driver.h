@@ -1,4 +1,4 @@
-// This box's part in the bus as a governed engine: its server if it has a seat, the routes, and the fronts.
+// This box's part in the bus as a governed engine: its server if it has a member, the routes, and the fronts.
 #pragma once
 
 #include <memory>

@@ -16,8 +16,8 @@
 #include "runtime/doctor/box_facts.h"
 #include "runtime/doctor/filter_facts.h"
 #include "runtime/doctor/kernel_facts.h"
+#include "runtime/doctor/member_list.h"
 #include "runtime/doctor/probes.h"
-#include "runtime/doctor/roster.h"
 #include "runtime/mirror/agent/mirror_paths.h"
 #include "runtime/os/files.h"
 #include "runtime/transport/lan_socket.h"
@@ -72,7 +72,7 @@ std::vector<UsedPort> PortsToOpen(const Setup& setup, const ListedBox* running) 
   return ports;
 }
 
-FirewallFacts FirewallOf(const Setup& setup, const Roster* local) {
+FirewallFacts FirewallOf(const Setup& setup, const MemberList* local) {
   const std::vector<UsedPort> ports = PortsToOpen(setup, local == nullptr ? nullptr : &local->asked);
   if (!ports.empty() && ::geteuid() != 0) return {.error = "only root may read its rules"};
   // Without any IPv4 route, the address that others would use is not known.
@@ -112,8 +112,8 @@ bool IsHiddenFromUser(const std::string& data_dir) {
 }
 
 // Whether the node that answered lives in this directory.
-bool LivesIn(const std::string& data_dir, const Roster& answered) {
-  const Result<Roster> there = AskForRoster(UnixTarget{data_dir + "/api.sock"}, {});
+bool LivesIn(const std::string& data_dir, const MemberList& answered) {
+  const Result<MemberList> there = AskForMemberList(UnixTarget{data_dir + "/api.sock"}, {});
   return there && there->asked.id == answered.asked.id;
 }
 
@@ -134,20 +134,20 @@ Result<std::vector<ListedBox>> Chosen(const std::vector<ListedBox>& all,
 
 Result<Examination> Examine(const Setup& given, const HttpTarget& node,
                             const std::vector<std::string>& boxes) {
-  Result<Roster> roster = AskForRoster(node, {});
+  Result<MemberList> member_list = AskForMemberList(node, {});
   const bool by_socket = std::holds_alternative<UnixTarget>(node);
-  const bool local = roster && (by_socket || HasAddress(roster->asked.path.address.ip));
-  Setup setup = local ? AsRunning(given, roster->asked) : given;
+  const bool local = member_list && (by_socket || HasAddress(member_list->asked.path.address.ip));
+  Setup setup = local ? AsRunning(given, member_list->asked) : given;
   if (local && by_socket)
     setup.data_dir = std::filesystem::absolute(std::get<UnixTarget>(node).socket).parent_path();
-  const bool own_directory = local && (by_socket || LivesIn(setup.data_dir, *roster));
+  const bool own_directory = local && (by_socket || LivesIn(setup.data_dir, *member_list));
   const bool foreign = IsHiddenFromUser(setup.data_dir) || IsHiddenFromUser("/var/lib/homeostat");
 
   ClusterFacts cluster;
-  if (roster) {
-    std::vector<ListedBox> others = roster->others;
+  if (member_list) {
+    std::vector<ListedBox> others = member_list->others;
     if (!local) {  // the node that was asked is one of the others, and its detours are not ours
-      others.push_back(roster->asked);
+      others.push_back(member_list->asked);
       for (ListedBox& box : others) box.path.detour_there = box.path.detour_back = "";
     }
     const Result<std::vector<ListedBox>> chosen = Chosen(others, boxes);
@@ -158,11 +158,11 @@ Result<Examination> Examine(const Setup& given, const HttpTarget& node,
     cluster = TryPaths(source, *chosen, kBoxesMax);
   } else if (!by_socket || !boxes.empty() || foreign ||
              ::access((setup.data_dir + "/identity").c_str(), F_OK) == 0) {
-    cluster.error = roster.error().message;  // otherwise this box is in no cluster yet
+    cluster.error = member_list.error().message;  // otherwise this box is in no cluster yet
   }
 
   BoxFacts box = LookAtBox(setup, {});
-  box.mirrors.wanted = local && roster->has_mirrors;
+  box.mirrors.wanted = local && member_list->has_mirrors;
   box.foreign_node = foreign || (local && !box.root);
   for (BindFault& fault : box.ports) {
     if (local && !own_directory && fault.program == "haproxy")
@@ -174,13 +174,13 @@ Result<Examination> Examine(const Setup& given, const HttpTarget& node,
   for (const PortUse use : {PortUse::kApi, PortUse::kGossip})
     if (const auto fault = local ? std::nullopt : TryBind(use, setup.listen, setup.data_dir))
       box.ports.push_back(*fault);
-  box.firewall = FirewallOf(setup, local ? &*roster : nullptr);
+  box.firewall = FirewallOf(setup, local ? &*member_list : nullptr);
   const auto agents = [](const BindFault& fault) { return fault.program == "homeostat"; };
-  if (!roster && by_socket && ::access(std::get<UnixTarget>(node).socket.c_str(), F_OK) == 0 &&
+  if (!member_list && by_socket && ::access(std::get<UnixTarget>(node).socket.c_str(), F_OK) == 0 &&
       std::erase_if(box.ports, agents) > 0) {
     Findings findings = JudgeBox(box);
     findings.push_back({Severity::kWrong, "path", "cluster",
-                        "the agent runs and does not answer: " + roster.error().message,
+                        "the agent runs and does not answer: " + member_list.error().message,
                         "Its work runs on meanwhile. Run: systemctl restart homeostat"});
     return Examination{std::move(findings), true, 0};
   }
@@ -205,22 +205,22 @@ void ExamineAtStart(const Setup& setup, const std::stop_token& stop,
   if (setup.listen.ip.IsLoopback()) return tell_wrong(JudgeBox(box));
 
   const HttpTarget node = UnixTarget{setup.data_dir + "/api.sock"};
-  Result<Roster> roster = AskForRoster(node, stop);
+  Result<MemberList> member_list = AskForMemberList(node, stop);
   if (stop.stop_requested()) return;
   if (box.root) Append(box.kernel, TryNetworks());
-  box.firewall = FirewallOf(setup, roster ? &*roster : nullptr);
+  box.firewall = FirewallOf(setup, member_list ? &*member_list : nullptr);
   tell_wrong(JudgeBox(box));
 
   std::mutex unused;
   std::unique_lock lock(unused);
   std::condition_variable_any().wait_for(lock, stop, kMembersKnownAfter, [] { return false; });
-  roster = AskForRoster(node, stop);
-  if (!roster || stop.stop_requested()) return;
+  member_list = AskForMemberList(node, stop);
+  if (!member_list || stop.stop_requested()) return;
   // The agent tells of absent boxes itself.
-  std::erase_if(roster->others,
+  std::erase_if(member_list->others,
                 [](const ListedBox& other) { return !other.path.present || other.path.dials_out; });
   tell_wrong(JudgePaths(TryPaths({setup.listen, ReadFile(setup.data_dir + "/gossip.key").value_or(""), stop},
-                                 roster->others, kBoxesAtStart)));
+                                 member_list->others, kBoxesAtStart)));
 }
 
 }  // namespace hs::doctor

@@ -59,10 +59,11 @@ Result<void> MakeEtcdFolder(const std::string& path) {
   return Fail(Reaction::kRetryLater, fmt::format("{} cannot be made: {}", path, std::strerror(errno)));
 }
 
-std::string EtcdPeers(const std::vector<Seat>& seats) {
+std::string EtcdPeers(const std::vector<EngineMember>& engine_members) {
   std::string peers;
-  for (const Seat& seat : seats)
-    peers += fmt::format("{}seat{}=unix://{}", peers.empty() ? "" : ",", seat.number, EtcdPeerSocket(seat));
+  for (const EngineMember& member : engine_members)
+    peers +=
+        fmt::format("{}seat{}=unix://{}", peers.empty() ? "" : ",", member.number, EtcdPeerSocket(member));
   return peers;
 }
 
@@ -80,17 +81,18 @@ EtcdDriver::EtcdDriver(std::string data_directory)
 
 // A member that has lost its log has forgotten its votes, so the file `seat` alone does not count.
 // A log that cannot be looked at is not known to be lost.
-Result<HeldSeat> EtcdDriver::Held() {
+Result<HeldMember> EtcdDriver::Held() {
   const std::string path = folder_ + "/data/seat";
   const Fd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
-  if (!file && errno == ENOENT) return HeldSeat{};
+  if (!file && errno == ENOENT) return HeldMember{};
   char text[64] = {};
   if (!file || ::read(file.get(), text, sizeof text - 1) < 0)
     return Fail(Reaction::kRetryLater, fmt::format("{} cannot be read: {}", path, std::strerror(errno)));
-  HeldSeat held;
-  if (!(std::istringstream(text) >> held.generation >> held.number)) return HeldSeat{};
+  HeldMember held;
+  if (!(std::istringstream(text) >> held.generation >> held.number)) return HeldMember{};
   std::error_code error;
-  return fs::exists(folder_ + "/data/member/wal", error) || error || process_.Pid() != 0 ? held : HeldSeat{};
+  return fs::exists(folder_ + "/data/member/wal", error) || error || process_.Pid() != 0 ? held
+                                                                                         : HeldMember{};
 }
 
 Result<void> EtcdDriver::Erase() {
@@ -115,32 +117,32 @@ void EtcdDriver::Leave() {
   fs::remove_all(former, ignored);
 }
 
-// The name of an offer has the generation, so a box with an old roster reaches no member of a new one.
-Result<void> EtcdDriver::KeepWays(const EngineFacts& facts, HeldSeat held) {
-  const Roster* live = LiveRoster(facts.rosters);
-  // The rosters here are older than the member, or lost.
+// The name of an offer has the generation, so a box with an old member list reaches no member of a new one.
+Result<void> EtcdDriver::KeepWays(const EngineFacts& facts, HeldMember held) {
+  const MemberList* live = LiveMemberList(facts.member_lists);
+  // The member lists here are older than the member, or lost.
   if (held.generation != 0 && (live == nullptr || live->generation < held.generation)) return {};
   if (auto made = MakeEtcdFolder(folder_); !made) return made;
   std::vector<TunnelOffer> offers;
   std::vector<TunnelReach> reaches;
-  std::vector<Seat> seats = live != nullptr ? live->seats : std::vector<Seat>{};
-  const bool is_member = live != nullptr && SeatOf(*live, facts.self) != nullptr;
+  std::vector<EngineMember> engine_members = live != nullptr ? live->members : std::vector<EngineMember>{};
+  const bool is_member = live != nullptr && MemberOn(*live, facts.self) != nullptr;
   const auto generation = live != nullptr ? live->generation : 0;
-  for (const Seat& seat : seats) {
+  for (const EngineMember& member : engine_members) {
     for (const bool peer : {false, true}) {
       const std::string name =
-          fmt::format("{}{}.{}.{}", kEtcdTunnels, generation, seat.number, peer ? "peer" : "client");
-      const std::string socket = folder_ + "/" + (peer ? EtcdPeerSocket(seat) : EtcdClientSocket(seat));
-      if (seat.box == facts.self) {
+          fmt::format("{}{}.{}.{}", kEtcdTunnels, generation, member.number, peer ? "peer" : "client");
+      const std::string socket = folder_ + "/" + (peer ? EtcdPeerSocket(member) : EtcdClientSocket(member));
+      if (member.box == facts.self) {
         offers.push_back({name, socket, {}});
       } else if (is_member || !peer) {
-        reaches.push_back({name, socket, seat.box, name});
+        reaches.push_back({name, socket, member.box, name});
       }
     }
   }
   if (auto set = SetTunnels(data_directory_, kEtcdTunnels, offers, reaches); !set) return set;
   const std::string members = folder_ + "/" + etcd::kMembersFile;
-  if (live != nullptr && live->phase == RosterPhase::kOpen)
+  if (live != nullptr && live->phase == MemberListPhase::kOpen)
     return UpdateFile(members, etcd::MembersText({live->generation, EtcdClientSockets(*live, facts.self)}),
                       0600, Synced::kYes);
   ::unlink(members.c_str());
@@ -148,21 +150,21 @@ Result<void> EtcdDriver::KeepWays(const EngineFacts& facts, HeldSeat held) {
 }
 
 Result<void> EtcdDriver::Start(const EngineFacts& facts, const MemberDuty& duty, const std::string& program) {
-  const Seat own{duty.seat.number, facts.self};
-  std::vector<Seat> peers = {own};  // etcd reads them from its data, if it has any
-  if (duty.kind == MemberDuty::Kind::kFound) peers = LiveRoster(facts.rosters)->seats;
+  const EngineMember own{duty.member.number, facts.self};
+  std::vector<EngineMember> peers = {own};  // etcd reads them from its data, if it has any
+  if (duty.kind == MemberDuty::Kind::kFound) peers = LiveMemberList(facts.member_lists)->members;
   if (duty.kind == MemberDuty::Kind::kJoin) {
-    const auto list = ListEtcd(folder_, *LiveRoster(facts.rosters), facts.self);
+    const auto list = ListEtcd(folder_, *LiveMemberList(facts.member_lists), facts.self);
     if (!list) return std::unexpected(list.error());
-    peers = list->listing.seats;
-    if (std::ranges::count(peers, Seat{own.number, own.box, false}) == 0)
+    peers = list->listing.members;
+    if (std::ranges::count(peers, EngineMember{own.number, own.box, false}) == 0)
       return Fail(Reaction::kRetryLater, "etcd does not list it as a member that catches up");
   }
   if (duty.kind != MemberDuty::Kind::kRun) {
     auto made = Erase();
     if (made) made = MakeEtcdFolder(folder_ + "/data");
     if (made)
-      made = UpdateFile(folder_ + "/data/seat", fmt::format("{} {}\n", duty.seat.generation, own.number),
+      made = UpdateFile(folder_ + "/data/seat", fmt::format("{} {}\n", duty.member.generation, own.number),
                         0600, Synced::kYes);
     if (!made) return made;
   }
@@ -175,7 +177,7 @@ Result<void> EtcdDriver::Start(const EngineFacts& facts, const MemberDuty& duty,
       "--listen-client-urls=unix://" + EtcdClientSocket(own),
       "--advertise-client-urls=unix://" + EtcdClientSocket(own),
       "--initial-cluster=" + EtcdPeers(peers),
-      fmt::format("--initial-cluster-token={}", duty.seat.generation),
+      fmt::format("--initial-cluster-token={}", duty.member.generation),
       fmt::format("--initial-cluster-state={}", duty.kind == MemberDuty::Kind::kFound ? "new" : "existing")};
   argv.insert(argv.end(), std::begin(kEtcdFlags), std::end(kEtcdFlags));
   // etcd 3.4 starts on arm64 only with the second one.
@@ -188,8 +190,8 @@ Result<void> EtcdDriver::Start(const EngineFacts& facts, const MemberDuty& duty,
   return process_.StartUnderLock({std::move(argv), std::move(environment)});
 }
 
-void EtcdDriver::Probe(const Seat& seat, EngineStatus& status) {
-  const auto gate = ReadEtcdGate(folder_, EtcdClientSocket(seat), status.generation);
+void EtcdDriver::Probe(const EngineMember& member, EngineStatus& status) {
+  const auto gate = ReadEtcdGate(folder_, EtcdClientSocket(member), status.generation);
   const Time now = ReadClocks().mono;
   process_.Look(gate ? HelperState::kServing : HelperState::kRunning);
   if (gate) {
@@ -209,7 +211,7 @@ void EtcdDriver::Probe(const Seat& seat, EngineStatus& status) {
 
 EngineStatus EtcdDriver::Keep(const EngineFacts& facts, const MemberDuty& duty,
                               std::vector<Decision>& decisions) {
-  EngineStatus status{.generation = duty.seat.generation, .seat = duty.seat.number};
+  EngineStatus status{.generation = duty.member.generation, .member = duty.member.number};
   const auto say = [&](EngineState state, std::string why) {
     status.state = state;
     status.why = std::move(why);
@@ -217,7 +219,7 @@ EngineStatus EtcdDriver::Keep(const EngineFacts& facts, const MemberDuty& duty,
   };
   const Result<std::string> program = FindEtcd();
   if (process_.Pid() != 0 && duty.kind == MemberDuty::Kind::kRun) {
-    Probe({duty.seat.number, facts.self}, status);
+    Probe({duty.member.number, facts.self}, status);
     return status;
   }
   if (process_.Pid() != 0 && !process_.Stop())
@@ -249,7 +251,7 @@ EngineStatus EtcdDriver::Keep(const EngineFacts& facts, const MemberDuty& duty,
 }
 
 void EtcdDriver::Govern(const EngineFacts& facts, const std::optional<EngineChange>& change, Seen& seen) {
-  const Roster* open = OpenRoster(facts.rosters);
+  const MemberList* open = OpenMemberList(facts.member_lists);
   const std::optional<EtcdList> before = std::exchange(list_, std::nullopt);
   if (!facts.decides || open == nullptr) return;
   std::string refusal;
@@ -272,24 +274,25 @@ void EtcdDriver::Govern(const EngineFacts& facts, const std::optional<EngineChan
 
 EngineDriver::Seen EtcdDriver::Follow(const EngineFacts& facts, const std::optional<EngineChange>& change) {
   Seen seen;
-  const Result<HeldSeat> found = Held();
+  const Result<HeldMember> found = Held();
   if (!found) {
     // It may have data of any generation, so it confirms no end.
-    const auto oldest = std::ranges::find_if(
-        facts.rosters, [](const Roster& roster) { return roster.phase != RosterPhase::kOver; });
-    seen.status = {.generation = oldest == facts.rosters.end() ? 0 : oldest->generation,
+    const auto oldest = std::ranges::find_if(facts.member_lists, [](const MemberList& member_list) {
+      return member_list.phase != MemberListPhase::kOver;
+    });
+    seen.status = {.generation = oldest == facts.member_lists.end() ? 0 : oldest->generation,
                    .why = found.error().message};
     Govern(facts, change, seen);
     return seen;
   }
-  HeldSeat held = *found;
-  MemberDuty duty = DutyOf(facts.self, facts.rosters, held);
+  HeldMember held = *found;
+  MemberDuty duty = DutyOf(facts.self, facts.member_lists, held);
   Result<void> ready;
   if (duty.kind == MemberDuty::Kind::kErase && (ready = Erase())) {
     seen.decisions.push_back(
         {"engine.erased", "etcd",
          OwnBoxName(facts) + " has no seat any more: its member has stopped, and its data is erased"});
-    duty = DutyOf(facts.self, facts.rosters, held = {});
+    duty = DutyOf(facts.self, facts.member_lists, held = {});
   }
   if (ready && held.generation == 0 && !IsAtWork(facts)) {
     Leave();
@@ -300,7 +303,7 @@ EngineDriver::Seen EtcdDriver::Follow(const EngineFacts& facts, const std::optio
     seen.status = Keep(facts, duty, seen.decisions);
   } else {
     seen.status = {
-        .generation = duty.seat.generation, .why = ready.error().message, .seat = duty.seat.number};
+        .generation = duty.member.generation, .why = ready.error().message, .member = duty.member.number};
   }
   Govern(facts, change, seen);
   return seen;

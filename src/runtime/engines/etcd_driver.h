@@ -1,4 +1,4 @@
-// This box's part in etcd: its member, if it has a seat, and the ways to the other members.
+// This box's part in etcd: its member, if it has one, and the ways to the other members.
 //
 // DATA/etcd/ has the sockets (etcd_admin.h), the clients' file `members`, and `data/`. That holds etcd's own files and `seat`,
 // which says whose they are. etcd listens on no TCP port.
@@ -23,12 +23,12 @@ class EtcdDriver : public EngineDriver {
   void Leave() override;
 
  private:
-  Result<HeldSeat> Held();
+  Result<HeldMember> Held();
   Result<void> Erase();
-  Result<void> KeepWays(const EngineFacts& facts, HeldSeat held);
+  Result<void> KeepWays(const EngineFacts& facts, HeldMember held);
   EngineStatus Keep(const EngineFacts& facts, const MemberDuty& duty, std::vector<Decision>& decisions);
   Result<void> Start(const EngineFacts& facts, const MemberDuty& duty, const std::string& program);
-  void Probe(const Seat& seat, EngineStatus& status);
+  void Probe(const EngineMember& member, EngineStatus& status);
   void Govern(const EngineFacts& facts, const std::optional<EngineChange>& change, Seen& seen);
 
   const std::string data_directory_;

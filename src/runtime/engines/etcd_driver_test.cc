@@ -52,14 +52,15 @@ class RealEtcd : public testing::Test {
   }
   bool SetGate(EngineChange::Kind kind, EngineListing::Gate gate) {
     return FollowUntil([&](const auto& seen) { return seen.listed && seen.listed->gate == gate; },
-                       EngineChange{kind, facts_.rosters.back().generation, {}});
+                       EngineChange{kind, facts_.member_lists.back().generation, {}});
   }
   bool Grow(std::uint64_t generation) {
-    facts_.rosters = {{.generation = generation, .seats = {{1, facts_.self}}, .number_last = 1}};
+    facts_.member_lists = {{.generation = generation, .members = {{1, facts_.self}}, .number_last = 1}};
     if (generation > 1)
-      facts_.rosters.insert(facts_.rosters.begin(), {.generation = 1, .phase = RosterPhase::kOver});
+      facts_.member_lists.insert(facts_.member_lists.begin(),
+                                 {.generation = 1, .phase = MemberListPhase::kOver});
     if (!Serves()) return false;
-    facts_.rosters.back().phase = RosterPhase::kOpen;
+    facts_.member_lists.back().phase = MemberListPhase::kOpen;
     return SetGate(EngineChange::Kind::kOpen, EngineListing::Gate::kOpen);
   }
 
@@ -118,13 +119,13 @@ TEST_F(RealEtcd, ASilentMemberIsPassedOverAndAMemberWithoutItsLogIsNotStarted) {
 
   Helper member({.pid_lock = data_ + "/etcd/lock"});
   ASSERT_TRUE(member.Stop());
-  const std::string seat = data_ + "/etcd/data/seat";
-  std::filesystem::rename(seat, seat + ".aside");
-  std::filesystem::create_directory(seat);
+  const std::string engine_member = data_ + "/etcd/data/seat";
+  std::filesystem::rename(engine_member, engine_member + ".aside");
+  std::filesystem::create_directory(engine_member);
   facts_.decides = false;
   EXPECT_EQ(driver_->Follow(facts_, {}).status.state, EngineState::kUnable) << "unreadable is not lost";
-  std::filesystem::remove(seat);
-  std::filesystem::rename(seat + ".aside", seat);
+  std::filesystem::remove(engine_member);
+  std::filesystem::rename(engine_member + ".aside", engine_member);
   std::filesystem::remove_all(data_ + "/etcd/data/member");
   EXPECT_TRUE(FollowUntil([](const auto& seen) { return seen.status.state == EngineState::kLost; }));
   EXPECT_EQ(member.Pid(), 0);

@@ -76,14 +76,14 @@ std::string ReferenceOf(const std::string& stack, const ServiceSpec& service, co
 class Carrier {
  public:
   Carrier(ComposeFile& compose, const std::filesystem::path& directory, const std::filesystem::path& scratch,
-          const ImageShelf& shelf)
+          const LocalImages& local_images)
       : compose_(compose),
         directory_(directory),
-        shelf_(shelf),
+        local_images_(local_images),
         fetcher_(scratch, [this](const Digest& digest) {
           const auto known = held_.find(digest);
           return known != held_.end() ? known->second
-                                      : held_.emplace(digest, shelf_.holds(digest)).first->second;
+                                      : held_.emplace(digest, local_images_.holds(digest)).first->second;
         }) {}
 
   Result<std::vector<std::string>> BringAll() {
@@ -101,8 +101,8 @@ class Carrier {
     for (ServiceSpec& service : compose_.stack.services) {
       const auto source = compose_.images.find(service.name);
       if (source == compose_.images.end()) continue;
-      const ServiceSpec* stored = FindStoredImage(shelf_.deployed.services, service);
-      if (stored == nullptr) stored = FindStoredImage(shelf_.earlier, service);
+      const ServiceSpec* stored = FindStoredImage(local_images_.deployed.services, service);
+      if (stored == nullptr) stored = FindStoredImage(local_images_.earlier, service);
       if (stored != nullptr && AsksForStoredImage(*stored, source->second, service)) {
         TakeStoredImage(*stored, service);
         as_written.emplace(&service, service.update);
@@ -127,9 +127,11 @@ class Carrier {
     service.container.emplace().image = ReferenceOf(compose_.stack.name, service, source);
     if (const std::string asked = PlatformOf(source).architecture; !asked.empty())
       service.constraints.push_back({kArchitectureOfBox, asked, true});
-    const auto deployed = std::ranges::find(shelf_.deployed.services, service.name, &ServiceSpec::name);
-    auto wanted = WantVariants(service, deployed == shelf_.deployed.services.end() ? nullptr : &*deployed,
-                               shelf_.boxes, OwnArchitecture());
+    const auto deployed =
+        std::ranges::find(local_images_.deployed.services, service.name, &ServiceSpec::name);
+    auto wanted =
+        WantVariants(service, deployed == local_images_.deployed.services.end() ? nullptr : &*deployed,
+                     local_images_.boxes, OwnArchitecture());
     if (!wanted) return std::unexpected(Placed(source, wanted.error()));
     return wanted;
   }
@@ -176,8 +178,8 @@ class Carrier {
     std::erase_if(service.constraints, [](const Constraint& one) { return one.label == kArchitectureOfBox; });
     // Variants that differ are format 3, which a box that says no architecture cannot keep.
     const bool may_differ =
-        !shelf_.for_job && JobWords(service.command) == 0 &&
-        std::ranges::none_of(shelf_.boxes, [](const Member& box) {
+        !local_images_.for_job && JobWords(service.command) == 0 &&
+        std::ranges::none_of(local_images_.boxes, [](const Member& box) {
           return box.state != MemberState::kLeft && ArchitectureOf(box.meta->labels).empty();
         });
     auto merged = MergeVariants(source, image.all, wanted.deployed, may_differ, service);
@@ -232,7 +234,7 @@ class Carrier {
       return false;
     };
     if (!source.pull_always) {
-      const auto store = shelf_.builds ? FindInStores(*name) : Result<std::string>();
+      const auto store = local_images_.builds ? FindInStores(*name) : Result<std::string>();
       if (!store)
         return BadInput(
             fmt::format("image {}: {}\nFix that, or set `pull_policy: always` to use the registry's image.",
@@ -242,7 +244,7 @@ class Carrier {
         if (!image) return std::unexpected(OfImage(reference, image.error()));
         if (fits(*image, kOfStore)) return ImageVariants{{*std::move(image)}, kOfStore, ""};
       }
-      auto pushed = shelf_.pushed(*name);
+      auto pushed = local_images_.pushed(*name);
       if (!pushed) return std::unexpected(pushed.error());
       if (pushed->has_value() && fits(**pushed, kAsPushed))
         return ImageVariants{{**std::move(pushed)}, kAsPushed, passed_over};
@@ -273,7 +275,7 @@ class Carrier {
   Result<void> HandOver(const FetchedImage& image) {
     for (const auto& [digest, file] : image.files) {
       if (std::exchange(held_[digest], true)) continue;
-      if (const auto taken = shelf_.take(digest, file); !taken) return std::unexpected(taken.error());
+      if (const auto taken = local_images_.take(digest, file); !taken) return std::unexpected(taken.error());
       std::error_code ignored;
       std::filesystem::remove(file, ignored);
     }
@@ -285,7 +287,7 @@ class Carrier {
 
   ComposeFile& compose_;
   const std::filesystem::path& directory_;
-  const ImageShelf& shelf_;
+  const LocalImages& local_images_;
   std::map<Digest, bool> held_;
   ImageFetcher fetcher_;
   std::map<ImageKey, ImageVariants> images_;
@@ -295,9 +297,10 @@ class Carrier {
 }  // namespace
 
 Result<std::vector<std::string>> BringImages(ComposeFile& compose, const std::filesystem::path& directory,
-                                             const std::filesystem::path& scratch, const ImageShelf& shelf) {
+                                             const std::filesystem::path& scratch,
+                                             const LocalImages& local_images) {
   if (compose.images.empty()) return std::vector<std::string>{};
-  return Carrier(compose, directory, scratch, shelf).BringAll();
+  return Carrier(compose, directory, scratch, local_images).BringAll();
 }
 
 }  // namespace hs

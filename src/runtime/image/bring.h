@@ -17,7 +17,7 @@
 
 namespace hs {
 
-struct ImageShelf {
+struct LocalImages {
   std::function<bool(const Digest&)> holds;  // whether the cluster has a layer
   // What somebody pushed under that name; nothing when nobody did.
   std::function<Result<std::optional<FetchedImage>>(const ImageName&)> pushed;
@@ -34,6 +34,7 @@ struct ImageShelf {
 // Fills in what services run. `directory`: where the paths in the file begin. `scratch`: empty, with room for an image.
 // Returns warnings. An error names the place in the file; nothing is changed then but for layers that were taken.
 Result<std::vector<std::string>> BringImages(ComposeFile& compose, const std::filesystem::path& directory,
-                                             const std::filesystem::path& scratch, const ImageShelf& shelf);
+                                             const std::filesystem::path& scratch,
+                                             const LocalImages& local_images);
 
 }  // namespace hs

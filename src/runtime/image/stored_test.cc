@@ -81,14 +81,14 @@ Result<StackSpec> ReadAgain(const std::string& text, StackSpec deployed) {
   if (!file) return std::unexpected(file.error());
   EXPECT_TRUE(file->bundles.empty() && file->contents.empty() && file->seeds.empty() &&
               file->secrets.empty());
-  ImageShelf shelf;
-  shelf.deployed = deployed;
-  shelf.builds = false;
-  shelf.pushed = [](const ImageName&) -> Result<std::optional<FetchedImage>> {
+  LocalImages local_images;
+  local_images.deployed = deployed;
+  local_images.builds = false;
+  local_images.pushed = [](const ImageName&) -> Result<std::optional<FetchedImage>> {
     return BadInput("an image is asked for");
   };
-  HideSecrets(shelf.deployed);
-  if (const auto told = BringImages(*file, {}, {}, shelf); !told) return std::unexpected(told.error());
+  HideSecrets(local_images.deployed);
+  if (const auto told = BringImages(*file, {}, {}, local_images); !told) return std::unexpected(told.error());
   PutParentsFirst(file->stack);
   AddImageVolumes(*file);
   if (const auto restored = RestoreSecrets(deployed, file->stack); !restored)

@@ -124,7 +124,7 @@ void NetworkHost::Impl::InstructCarrier() {
 
 bool NetworkHost::Impl::ReadPaths() {
   CarrierPaths found = carries ? ParsePaths(ReadFile(options.dir / "paths").value_or("")) : CarrierPaths{};
-  if (found.silent != paths.silent) books.clear();
+  if (found.silent != paths.silent) tables.clear();
   return std::exchange(paths, std::move(found)) != paths;
 }
 
@@ -182,7 +182,7 @@ void NetworkHost::See(std::vector<CarrierBox> boxes, bool relayed) {
   if (relayed) impl_->relays_until = now + kRelayLinger;
   EndCallsOfLostBoxes(impl_->options.node, impl_->boxes, boxes);
   if (std::exchange(impl_->boxes, std::move(boxes)) == impl_->boxes && !begins) return;
-  impl_->books.clear();
+  impl_->tables.clear();
   impl_->Refresh();
 }
 

@@ -176,7 +176,7 @@ Result<void> NetworkHost::Impl::Renumber(ReplicaId id, const ServiceSpec& spec) 
   }
   if (!done) RemoveNamespace(NamespaceOf(id));  // the next try starts afresh
   clashes_told.erase(id);
-  books.clear();
+  tables.clear();
   Refresh();
   return done;
 }
@@ -215,7 +215,7 @@ Result<Attachment> NetworkHost::Impl::AttachProcess(ReplicaId id, const ServiceS
   if (!kept) return std::unexpected(kept.error());
   attached.insert_or_assign(id, fresh);
   Refresh();
-  (void)BookOf(spec.name, IsOneOff(id));
+  (void)NameTableOf(spec.name, IsOneOff(id));
   WakeResolver();
   return attachment;
 }

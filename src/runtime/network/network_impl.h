@@ -54,7 +54,7 @@ struct NetworkHost::Impl {
   // ---- names (network_names.cc)
   IpAddress AddressOfService(const std::string& service) const;
   // The services that it may call; writes down by which names.
-  const std::set<std::string>& BookOf(const std::string& service, bool one_off);
+  const std::set<std::string>& NameTableOf(const std::string& service, bool one_off);
   // What `name`, which means `called`, gives to `caller`. `by_address`: the caller reaches the addresses of replicas.
   std::string AddressesOfName(const DoorService& caller, const std::string& name, const DoorService& called,
                               bool by_address) const;
@@ -115,7 +115,7 @@ struct NetworkHost::Impl {
   std::set<std::string> open;  // what the proxy has
   bool rules_known = false;    // the kernel has `rules`, and not an earlier agent's
   ServiceLines lines;
-  std::map<std::string, std::set<std::string>> books;  // by caller; of `table`
+  std::map<std::string, std::set<std::string>> tables;  // by caller; of `table`
   std::condition_variable told_more;
   bool awaits_ports = false;  // the proxy does not hold a port with `mode: host` yet
 

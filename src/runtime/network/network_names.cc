@@ -15,7 +15,7 @@
 #include "runtime/network/forwarding.h"
 #include "runtime/network/network_impl.h"
 #include "runtime/network/resolv_files.h"
-#include "runtime/network/resolver/books.h"
+#include "runtime/network/resolver/tables.h"
 #include "runtime/os/fd.h"
 #include "runtime/os/files.h"
 #include "runtime/os/unix_socket.h"
@@ -77,11 +77,11 @@ std::string NetworkHost::Impl::AddressesOfName(const DoorService& caller, const 
   return text;
 }
 
-const std::set<std::string>& NetworkHost::Impl::BookOf(const std::string& service, bool one_off) {
+const std::set<std::string>& NetworkHost::Impl::NameTableOf(const std::string& service, bool one_off) {
   const std::string file = one_off ? service + dns::kOneOffNames : service;
-  const auto [book, fresh] = books.try_emplace(file);
+  const auto [tracker, fresh] = tables.try_emplace(file);
   const DoorService* const caller = FindService(service);
-  if (!fresh || caller == nullptr) return book->second;
+  if (!fresh || caller == nullptr) return tracker->second;
   const bool by_address =
       caller->any_port && !one_off && std::ranges::none_of(addresses.lost, [&](const AddressClash& clash) {
         return clash.replica.service == service;
@@ -95,22 +95,22 @@ const std::set<std::string>& NetworkHost::Impl::BookOf(const std::string& servic
         found = found.value_or("") + AddressesOfName(*caller, name, *called, by_address);
     }
     if (found) text += name + (found->empty() ? " " : *found) + '\n';
-    book->second.insert(services.begin(), services.end());
+    tracker->second.insert(services.begin(), services.end());
   }
   const fs::path path = options.dir / "names" / file;
   if (ReadFile(path).value_or("") != text) (void)ReplaceFile(path, text, 0640);
-  return book->second;
+  return tracker->second;
 }
 
 void NetworkHost::Impl::FindCallers() {
   rules.reach.clear();
   rules.peers.clear();
   for (const auto& [id, replica] : attached) {
-    const std::set<std::string>& book =
-        BookOf(replica.service, IsOneOff(id));  // also where no rule follows from it
+    const std::set<std::string>& tracker =
+        NameTableOf(replica.service, IsOneOff(id));  // also where no rule follows from it
     if (!replica.HasAddress() || replica.host) continue;
     const DoorService* const caller = FindService(replica.service);
-    for (const std::string& name : book) {
+    for (const std::string& name : tracker) {
       const DoorService* const service = FindService(name);
       if (lines.Of(name) == 0 || service == nullptr) continue;
       const bool early = open.contains(name) && IsOpenToPeers(*service) && caller != nullptr &&
@@ -203,7 +203,7 @@ NamesTable NetworkHost::Name(const DoorTable& table, std::string& problem) {
   if (impl_->lines.Update(services, here))
     (void)ReplaceFile(impl_->options.dir / "lines", impl_->lines.Text(), 0640);
   impl_->table = table;
-  impl_->books.clear();
+  impl_->tables.clear();
   impl_->told_more.notify_all();
   // An agent without root runs no containers; it still passes on what others ask its processes.
   const Result<void> ready = geteuid() == 0 ? impl_->Prepare() : Result<void>{};

@@ -13,7 +13,7 @@
 
 #include "runtime/network/attached.h"
 #include "runtime/network/names_files.h"
-#include "runtime/network/resolver/books.h"
+#include "runtime/network/resolver/tables.h"
 #include "runtime/os/fd.h"
 #include "runtime/os/files.h"
 #include "runtime/process/proc_tree.h"

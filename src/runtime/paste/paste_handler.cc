@@ -46,15 +46,17 @@ void PasteHandler::Read(ReadComposeCommand command, std::function<void(ApiRespon
   std::thread([shared = shared_, busy = busy_, scratch = scratch_, asked, done] {
     std::error_code ignored;
     std::filesystem::create_directories(scratch, ignored);
-    ImageShelf shelf;
+    LocalImages local_images;
     // To say what the file means, no layer is needed.
-    shelf.holds = [&](const Digest& digest) { return !asked->brings || HasBundle(*asked->view, digest); };
-    shelf.take = [&](const Digest& digest, const std::filesystem::path& file) {
+    local_images.holds = [&](const Digest& digest) {
+      return !asked->brings || HasBundle(*asked->view, digest);
+    };
+    local_images.take = [&](const Digest& digest, const std::filesystem::path& file) {
       return Take(shared, digest, file);
     };
     ApiResponse answer;
     try {
-      answer = ReadPasted(*asked, scratch, std::move(shelf));
+      answer = ReadPasted(*asked, scratch, std::move(local_images));
     } catch (const std::exception& error) {  // of a thread of its own it would end the agent
       answer = ErrorResponse(500, error.what());
     }

@@ -87,7 +87,7 @@ Result<void> CheckVolumes(const NodeView& view, const ComposeFile& compose) {
 }  // namespace
 
 ApiResponse ReadPasted(const ReadComposeCommand& command, const std::filesystem::path& scratch,
-                       ImageShelf shelf) {
+                       LocalImages local_images) {
   ComposeOptions options;
   options.directory_name = command.name;
   options.disk.read = ReadTimeZone;
@@ -103,19 +103,20 @@ ApiResponse ReadPasted(const ReadComposeCommand& command, const std::filesystem:
                          "file refers to:\n{}",
                          fmt::join(needed, "\n")));
   }
-  shelf.builds = false;
+  local_images.builds = false;
   for (const Member& member : command.view->members) {
-    if (IsPresent(member.state) || !IsRemoved(*command.view, member.id)) shelf.boxes.push_back(member);
+    if (IsPresent(member.state) || !IsRemoved(*command.view, member.id)) local_images.boxes.push_back(member);
   }
-  shelf.deployed = PresentStack(*command.view, compose->stack.name);
-  HideSecrets(shelf.deployed);  // variants of a stored image go into the answer
+  local_images.deployed = PresentStack(*command.view, compose->stack.name);
+  HideSecrets(local_images.deployed);  // variants of a stored image go into the answer
   for (const Document& document : command.view->documents) {
     const auto* revision = std::get_if<StackSpec>(&document.body);
     if (revision == nullptr || revision->name != compose->stack.name) continue;
-    for (const ServiceSpec& service : revision->services) HideSecrets(shelf.earlier.emplace_back(service));
+    for (const ServiceSpec& service : revision->services)
+      HideSecrets(local_images.earlier.emplace_back(service));
   }
-  shelf.pushed = [&command](const ImageName& name) { return FindPushed(*command.view, name); };
-  const auto told = BringImages(*compose, {}, scratch, shelf);
+  local_images.pushed = [&command](const ImageName& name) { return FindPushed(*command.view, name); };
+  const auto told = BringImages(*compose, {}, scratch, local_images);
   if (!told) return ErrorResponse(told.error());
   PutParentsFirst(compose->stack);
   AddImageVolumes(*compose);

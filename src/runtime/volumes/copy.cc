@@ -9,7 +9,7 @@
 
 #include "api/backup/dump_order.h"
 #include "api/exec/exec_frames.h"
-#include "core/intent/bonds.h"
+#include "core/intent/affinity_groups.h"
 #include "core/intent/keys.h"
 #include "runtime/bundle/helper.h"
 #include "runtime/container/volumes.h"
@@ -80,7 +80,7 @@ class VolumeCopy final : public ByteSink, public std::enable_shared_from_this<Vo
     const std::string& name = command_.volumes.front();
     if (command_.running) return Work();
     for (const std::string& volume : command_.volumes) {
-      if (const auto users = handler_->hands.one_offs(volume); !users.empty())
+      if (const auto users = handler_->effects.one_offs(volume); !users.empty())
         return Tell(fmt::format("the one-off command {} uses {}; try again when it has ended", users.front(),
                                 volume));
     }
@@ -139,11 +139,11 @@ class VolumeCopy final : public ByteSink, public std::enable_shared_from_this<Vo
   void Hold() {
     std::vector<std::pair<std::string, DocumentBody>> documents;
     for (const std::string& name : command_.volumes) {
-      if (handler_->hands.place(name) == handler_->hands.self)  // else it is new, and nobody has it
-        documents.emplace_back(VolumeKey(HoldOf(name)), VolumeDoc{HoldOf(name), handler_->hands.self});
+      if (handler_->effects.place(name) == handler_->effects.self)  // else it is new, and nobody has it
+        documents.emplace_back(VolumeKey(HoldOf(name)), VolumeDoc{HoldOf(name), handler_->effects.self});
     }
     if (documents.empty()) return AwaitRest();
-    handler_->hands.write(std::move(documents), [self = shared_from_this()](const Result<Stamp>& written) {
+    handler_->effects.write(std::move(documents), [self = shared_from_this()](const Result<Stamp>& written) {
       if (!written) return self->GiveUp(written.error().message);
       self->AwaitRest();
     });
@@ -153,7 +153,7 @@ class VolumeCopy final : public ByteSink, public std::enable_shared_from_this<Vo
     if (gone_) return GiveUp("");
     std::vector<std::string> users;
     for (const std::string& name : command_.volumes) {
-      for (std::string& user : handler_->hands.users(name)) users.push_back(std::move(user));
+      for (std::string& user : handler_->effects.users(name)) users.push_back(std::move(user));
     }
     if (users.empty()) return Work();
     if (!std::exchange(said_, true)) Say(fmt::format("{} stops for the copy", fmt::join(users, ", ")));
@@ -166,7 +166,7 @@ class VolumeCopy final : public ByteSink, public std::enable_shared_from_this<Vo
   // Without them this box would take its copy for one that nobody wants.
   void AwaitNews(Clock::time_point since) {
     const bool known = std::ranges::all_of(command_.volumes, [this](const std::string& name) {
-      return handler_->hands.place(HoldOf(name)) && handler_->hands.place(name) != handler_->hands.self;
+      return handler_->effects.place(HoldOf(name)) && handler_->effects.place(name) != handler_->effects.self;
     });
     if (known) return Work();
     if (gone_ || Clock::now() - since > kKnownWait) return GiveUp("this box has not heard of the move");
@@ -195,8 +195,8 @@ class VolumeCopy final : public ByteSink, public std::enable_shared_from_this<Vo
   }
 
   bool IsElsewhere() const {
-    const NodeId box = handler_->hands.place(command_.volumes.front());
-    return box && box != handler_->hands.self;
+    const NodeId box = handler_->effects.place(command_.volumes.front());
+    return box && box != handler_->effects.self;
   }
 
   void PutInPlace() {
@@ -208,23 +208,23 @@ class VolumeCopy final : public ByteSink, public std::enable_shared_from_this<Vo
         [this, volume] {
           if (command_.work == VolumeWork::kReplace) return Exchange(draft_, volume);
           return RunBundleHelper(
-              handler_->hands.helper,
+              handler_->effects.helper,
               {"place", draft_.string(), volume.string(), command_.path,
                command_.contents ? "contents" : "thing", command_.archive ? "as-it-is" : "as-there"},
               -1);
         },
         [this] {
           const std::string& name = command_.volumes.front();
-          const bool is_new = !handler_->hands.place(name);
-          VolumeDoc document{name, handler_->hands.self};
-          if (!is_new && (IsElsewhere() || !handler_->hands.is_unused(name, document.box)))
+          const bool is_new = !handler_->effects.place(name);
+          VolumeDoc document{name, handler_->effects.self};
+          if (!is_new && (IsElsewhere() || !handler_->effects.is_unused(name, document.box)))
             return InPlace("");
           // As from `volume create`. It stays unused until a service mounts it, or something is put into it.
           if (is_new && !HasContent(handler_->At(name))) document.state = VolumeState::kComing;
-          handler_->hands.write({{VolumeKey(name), document}},
-                                [self = shared_from_this()](const Result<Stamp>& written) {
-                                  self->InPlace(written ? "" : written.error().message);
-                                });
+          handler_->effects.write({{VolumeKey(name), document}},
+                                  [self = shared_from_this()](const Result<Stamp>& written) {
+                                    self->InPlace(written ? "" : written.error().message);
+                                  });
         });
   }
 
@@ -233,7 +233,7 @@ class VolumeCopy final : public ByteSink, public std::enable_shared_from_this<Vo
     const std::string name = command_.volumes.front();
     const auto kept = std::make_shared<std::string>();
     OnDisk(
-        [name, volume, kept, fresh = draft_ / name, data_dir = handler_->hands.data_dir,
+        [name, volume, kept, fresh = draft_ / name, data_dir = handler_->effects.data_dir,
          spare = handler_->NewDraft(".old")] {
           if (!HasContent(volume)) return Exchange(fresh, volume);
           *kept = KeptVolumeName(data_dir, name);
@@ -241,7 +241,7 @@ class VolumeCopy final : public ByteSink, public std::enable_shared_from_this<Vo
         },
         [this, name, kept] {
           if (!kept->empty()) {
-            handler_->hands.kept(name, *kept);
+            handler_->effects.kept(name, *kept);
             Say(fmt::format("the former content is kept. To free its space: homeostat volume rm {}", *kept));
           }
           Finish("");
@@ -260,7 +260,7 @@ class VolumeCopy final : public ByteSink, public std::enable_shared_from_this<Vo
         [this]() -> Result<void> {
           for (const std::string& name : command_.volumes) {
             const std::ofstream mark(handler_->At(".arrived-" + name));
-            SetVolumeAside(handler_->hands.data_dir, name);
+            SetVolumeAside(handler_->effects.data_dir, name);
             std::error_code error;
             fs::rename(draft_ / name, handler_->At(name), error);
             if (error) return Fail(Reaction::kRetryLater, fmt::format("{}: {}", name, error.message()));
@@ -278,12 +278,12 @@ class VolumeCopy final : public ByteSink, public std::enable_shared_from_this<Vo
     std::vector<std::pair<std::string, DocumentBody>> documents;
     for (const std::string& name : command_.volumes) {
       VolumeDoc document{name, command_.to};
-      if (handler_->hands.is_unused(name, command_.to)) document.state = VolumeState::kComing;
+      if (handler_->effects.is_unused(name, command_.to)) document.state = VolumeState::kComing;
       documents.emplace_back(VolumeKey(name), std::move(document));
     }
-    handler_->hands.write(std::move(documents), [self = shared_from_this()](const Result<Stamp>& written) {
+    handler_->effects.write(std::move(documents), [self = shared_from_this()](const Result<Stamp>& written) {
       const auto& names = self->command_.volumes;
-      const auto& place = self->handler_->hands.place;
+      const auto& place = self->handler_->effects.place;
       const bool moved = std::ranges::all_of(
           names, [&](const std::string& name) { return place(name) == self->command_.to; });
       if (!moved) return self->GiveUp(written ? "another order came in between" : written.error().message);
@@ -425,7 +425,7 @@ void VolumeCopy::Attend(std::shared_ptr<ByteSink> program) {
 }
 
 void VolumeCopy::Work() {
-  const fs::path& helper = handler_->hands.helper;
+  const fs::path& helper = handler_->effects.helper;
   const std::string& name = command_.volumes.front();
   if (command_.work == VolumeWork::kRead)
     return Run({helper.string(), "save", handler_->At(name).string(),
@@ -439,17 +439,17 @@ void VolumeCopy::Work() {
   const fs::path replaced =
       command_.work == VolumeWork::kReplace && !IsDumpOrder(command_) ? handler_->At(name) : fs::path();
   OnDisk(
-      [draft = draft_, replaced, name, data_dir = handler_->hands.data_dir] {
+      [draft = draft_, replaced, name, data_dir = handler_->effects.data_dir] {
         const Result<void> mounted = CheckMirrorMounted(data_dir, name);
         return mounted ? MakeDraft(draft, replaced) : mounted;
       },
       [this] {
         if (IsDumpOrder(command_))
-          return Attend(handler_->hands.load(command_.volumes.front(), draft_,
-                                             std::make_shared<ProgramOut>(shared_from_this(), out_, 'o')));
-        std::vector<std::string> words{handler_->hands.helper.string(), "restore", draft_.string(), "-"};
+          return Attend(handler_->effects.load(command_.volumes.front(), draft_,
+                                               std::make_shared<ProgramOut>(shared_from_this(), out_, 'o')));
+        std::vector<std::string> words{handler_->effects.helper.string(), "restore", draft_.string(), "-"};
         if (command_.work == VolumeWork::kReceive) {
-          words = {handler_->hands.helper.string(), "receive", draft_.string(), command_.print};
+          words = {handler_->effects.helper.string(), "receive", draft_.string(), command_.print};
           words.insert(words.end(), command_.volumes.begin(), command_.volumes.end());
         }
         Run(std::move(words), out_);
@@ -457,7 +457,7 @@ void VolumeCopy::Work() {
 }
 
 std::vector<std::string> VolumeCopy::WordsToSend(const char* verb) const {
-  std::vector<std::string> words{handler_->hands.helper.string(), verb, handler_->At("").string()};
+  std::vector<std::string> words{handler_->effects.helper.string(), verb, handler_->At("").string()};
   words.insert(words.end(), command_.volumes.begin(), command_.volumes.end());
   return words;
 }
@@ -469,7 +469,7 @@ void VolumeCopy::SendAway(const std::string& print) {
   order.volumes = command_.volumes;
   order.print = print;
   remote_heard_ = Clock::now();
-  remote_ = handler_->hands.ask(command_.to, order, std::make_shared<RemoteOut>(shared_from_this()));
+  remote_ = handler_->effects.ask(command_.to, order, std::make_shared<RemoteOut>(shared_from_this()));
   if (finished_) return;  // no way leads there
   std::vector<std::string> save = WordsToSend("save");
   save.insert(save.begin() + 3, "-");

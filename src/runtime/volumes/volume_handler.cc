@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <thread>
 
-#include "core/intent/bonds.h"
+#include "core/intent/affinity_groups.h"
 #include "core/intent/keys.h"
 #include "core/model/places.h"
 #include "runtime/container/seeds.h"
@@ -27,10 +27,11 @@ constexpr int kLooksBeforeJudgement = 60;
 
 }  // namespace
 
-VolumeHandler::Impl::Impl(asio::io_context& io, VolumeHands the_hands, const std::vector<std::string>& holds)
+VolumeHandler::Impl::Impl(asio::io_context& io, VolumeEffects the_effects,
+                          const std::vector<std::string>& holds)
     : loop(io),
-      hands(std::move(the_hands)),
-      meter(io, hands.data_dir / "volumes"),
+      effects(std::move(the_effects)),
+      meter(io, effects.data_dir / "volumes"),
       unreleased_(holds.begin(), holds.end()) {
   std::error_code error;
   std::vector<fs::path> drafts;
@@ -84,12 +85,12 @@ void VolumeHandler::Impl::Release(const std::vector<std::string>& volumes, std::
   std::vector<std::pair<std::string, DocumentBody>> documents;
   for (const std::string& name : volumes) {
     taken.erase(name);
-    if (hands.place(HoldOf(name)) != hands.self) continue;
+    if (effects.place(HoldOf(name)) != effects.self) continue;
     unreleased_.insert(name);
     documents.emplace_back(VolumeKey(HoldOf(name)), std::monostate{});
   }
   if (documents.empty()) return then();
-  hands.write(std::move(documents), [then = std::move(then)](const Result<Stamp>&) { then(); });
+  effects.write(std::move(documents), [then = std::move(then)](const Result<Stamp>&) { then(); });
 }
 
 void VolumeHandler::Impl::Look() {
@@ -97,7 +98,7 @@ void VolumeHandler::Impl::Look() {
   if (looks_ % kLooksBetweenReleases == 1) {
     std::vector<std::string> still;
     for (const std::string& name : std::exchange(unreleased_, {})) {
-      if (!taken.contains(name) && hands.place(HoldOf(name)) == hands.self) still.push_back(name);
+      if (!taken.contains(name) && effects.place(HoldOf(name)) == effects.self) still.push_back(name);
     }
     if (!still.empty()) Release(still, [] {});
   }
@@ -109,9 +110,9 @@ void VolumeHandler::Impl::Look() {
 void VolumeHandler::Impl::LookAtArrivals() {
   for (auto at = arrived_.begin(); at != arrived_.end();) {
     const std::string name = at->first;
-    const NodeId box = hands.place(name);
-    const bool ours = box == hands.self;
-    const bool open = taken.contains(name) || (box && hands.place(HoldOf(name)) == box);
+    const NodeId box = effects.place(name);
+    const bool ours = box == effects.self;
+    const bool open = taken.contains(name) || (box && effects.place(HoldOf(name)) == box);
     at->second = open ? 0 : at->second + 1;
     if (!ours && at->second < kLooksBeforeJudgement) {
       ++at;
@@ -133,20 +134,20 @@ void VolumeHandler::Impl::Arrived(const std::string& volume) { arrived_[volume] 
 
 // At once: a service that is deployed next with a volume of this name must not find the old one.
 void VolumeHandler::Impl::Drop(const std::string& name, bool erase) {
-  const fs::path aside = SetVolumeAside(hands.data_dir, name);
+  const fs::path aside = SetVolumeAside(effects.data_dir, name);
   if (aside.empty()) return;
   if (!erase) {
     asides_[name] = aside;
     return;
   }
-  left_.push_back({name, AsWaste(aside), hands.users(name)});
+  left_.push_back({name, AsWaste(aside), effects.users(name)});
   EraseLeft();
 }
 
 // Replicas that are still ending write to it until they have.
 void VolumeHandler::Impl::EraseLeft() {
   std::erase_if(left_, [this](Left& left) {
-    const std::vector<std::string> users = hands.users(left.volume);
+    const std::vector<std::string> users = effects.users(left.volume);
     const auto uses = [&](const std::string& user) { return std::ranges::find(users, user) != users.end(); };
     if (std::ranges::any_of(left.users, uses)) return false;
     Erase(std::move(left.path));
@@ -168,8 +169,8 @@ void VolumeHandler::Impl::Stop() {
 
 // ------------------------------------------------------------------------------------------------ the handler
 
-VolumeHandler::VolumeHandler(asio::io_context& loop, VolumeHands hands, std::vector<std::string> holds)
-    : impl_(std::make_shared<Impl>(loop, std::move(hands), holds)) {}
+VolumeHandler::VolumeHandler(asio::io_context& loop, VolumeEffects effects, std::vector<std::string> holds)
+    : impl_(std::make_shared<Impl>(loop, std::move(effects), holds)) {}
 VolumeHandler::~VolumeHandler() { impl_->Stop(); }
 
 std::shared_ptr<ByteSink> VolumeHandler::Copy(const CopyVolumeCommand& command,
@@ -180,7 +181,7 @@ void VolumeHandler::Measure(std::function<void(VolumeSizes)> done) {
   impl_->meter.Measure(kMeasurePatience, std::move(done));
 }
 std::string VolumeHandler::FolderReport(const std::string& volume) const {
-  return SeedReportOf(impl_->hands.data_dir, volume);
+  return SeedReportOf(impl_->effects.data_dir, volume);
 }
 void VolumeHandler::Drop(const std::string& name, bool erase) { impl_->Drop(name, erase); }
 void VolumeHandler::Look() { impl_->Look(); }

@@ -1,6 +1,6 @@
 // Copies volumes of this box: out of it, into it, and to another box.
 //
-// What is copied is at rest. The box holds the volume first (core/intent/bonds.h), waits until no replica here has it,
+// What is copied is at rest. The box holds the volume first (core/intent/affinity_groups.h), waits until no replica here has it,
 // copies, and lets it go. Whatever ends early, the person who asked, this agent or another box, the volume is what it was
 // and its services start again.
 //
@@ -26,7 +26,7 @@
 
 namespace hs {
 
-struct VolumeHands {
+struct VolumeEffects {
   NodeId self;
   std::filesystem::path data_dir;
   std::filesystem::path helper;  // the program homeostat-bundle
@@ -58,7 +58,7 @@ struct VolumeHands {
 class VolumeHandler {
  public:
   // `holds`: volumes that an earlier agent of this box held.
-  VolumeHandler(boost::asio::io_context& loop, VolumeHands hands, std::vector<std::string> holds);
+  VolumeHandler(boost::asio::io_context& loop, VolumeEffects effects, std::vector<std::string> holds);
   ~VolumeHandler();
 
   // Frames of api/exec/exec_frames.h. From the person: i (the archive), e (its end), k (still here). To the person: o (the

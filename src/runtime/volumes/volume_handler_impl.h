@@ -14,9 +14,9 @@ namespace hs {
 
 class VolumeHandler::Impl : public std::enable_shared_from_this<Impl> {
  public:
-  Impl(boost::asio::io_context& io, VolumeHands the_hands, const std::vector<std::string>& holds);
+  Impl(boost::asio::io_context& io, VolumeEffects the_effects, const std::vector<std::string>& holds);
 
-  std::filesystem::path At(const std::string& name) const { return VolumeFolder(hands.data_dir, name); }
+  std::filesystem::path At(const std::string& name) const { return VolumeFolder(effects.data_dir, name); }
   std::filesystem::path NewDraft(const std::string& volume);
 
   // `work` on the thread for files, then `then` with its result on the loop.
@@ -38,7 +38,7 @@ class VolumeHandler::Impl : public std::enable_shared_from_this<Impl> {
   void Stop();
 
   boost::asio::io_context& loop;
-  const VolumeHands hands;
+  const VolumeEffects effects;
   VolumeMeter meter;
   std::set<std::string> taken;
   bool stopped = false;  // `hands` must not be used any more

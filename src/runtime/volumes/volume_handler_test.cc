@@ -14,7 +14,7 @@
 #include <optional>
 
 #include "api/exec/exec_frames.h"
-#include "core/intent/bonds.h"
+#include "core/intent/affinity_groups.h"
 #include "core/intent/keys.h"
 #include "runtime/http/collector.h"
 #include "runtime/http/stream_queue.h"
@@ -48,20 +48,20 @@ class VolumeHandlerTest : public ::testing::Test {
   }
 
   void Start(std::uint8_t box) {
-    VolumeHands hands;
-    hands.self = Box(box);
-    hands.data_dir = root_ / std::to_string(box);
-    fs::create_directories(hands.data_dir / "volumes");
-    hands.helper = HS_BUNDLE_HELPER;
-    hands.users = [this](const std::string&) {
+    VolumeEffects effects;
+    effects.self = Box(box);
+    effects.data_dir = root_ / std::to_string(box);
+    fs::create_directories(effects.data_dir / "volumes");
+    effects.helper = HS_BUNDLE_HELPER;
+    effects.users = [this](const std::string&) {
       if (stops_after_ > 0) --stops_after_;
       return stops_after_ > 0 ? std::vector<std::string>{"db-1"} : std::vector<std::string>{};
     };
-    hands.place = [this](const std::string& volume) {
+    effects.place = [this](const std::string& volume) {
       const auto found = documents_.find(VolumeKey(volume));
       return found == documents_.end() ? NodeId{} : found->second.box;
     };
-    hands.write = [this](const auto& writes, const auto& done) {
+    effects.write = [this](const auto& writes, const auto& done) {
       for (const auto& [key, body] : writes) {
         const auto* volume = std::get_if<VolumeDoc>(&body);
         history_ += (volume == nullptr ? "-" + key
@@ -78,15 +78,15 @@ class VolumeHandlerTest : public ::testing::Test {
       }
       boost::asio::post(loop_, [done] { done(Stamp{1, 0, {}}); });
     };
-    hands.ask = [this](NodeId to, const CopyVolumeCommand& order,
-                       std::shared_ptr<ByteSink> out) -> std::shared_ptr<ByteSink> {
+    effects.ask = [this](NodeId to, const CopyVolumeCommand& order,
+                         std::shared_ptr<ByteSink> out) -> std::shared_ptr<ByteSink> {
       if (to == Box(kSilentBox)) {
         to_asker_ = std::move(out);
         return std::make_shared<StreamQueue>(loop_.get_executor());
       }
       return handlers_.at(to.bytes[0])->Copy(order, std::move(out));
     };
-    handlers_[box] = std::make_unique<VolumeHandler>(loop_, std::move(hands), std::vector<std::string>{});
+    handlers_[box] = std::make_unique<VolumeHandler>(loop_, std::move(effects), std::vector<std::string>{});
   }
 
   void Fill(std::uint8_t box, const std::string& volume, const std::string& text) {

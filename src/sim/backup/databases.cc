@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "core/intent/bonds.h"
+#include "core/intent/affinity_groups.h"
 #include "core/intent/keys.h"
 #include "core/volumes/mount_changes.h"
 

@@ -59,16 +59,16 @@ bool BusService::Calls(HostIndex from, HostIndex to) const {
   if (!box.server || !world_.host(from).Thinking() || world_.now() < box.unrouted_until) return false;
   const EngineBox* other = BoxOf(FactsOf(from), world_.host(to).disk.node);
   return other != nullptr && other->present &&
-         SeatOf(*LiveRoster(FactsOf(from).rosters), other->id) != nullptr;
+         MemberOn(*LiveMemberList(FactsOf(from).member_lists), other->id) != nullptr;
 }
 
 EngineStatus BusService::Follow(HostIndex host) {
   BoxPart& box = boxes_[host];
   const EngineFacts& facts = FactsOf(host);
   EngineStatus status{.state = EngineState::kIdle};
-  const Roster* live = LiveRoster(facts.rosters);
-  const Seat* seat = live == nullptr ? nullptr : SeatOf(*live, facts.self);
-  if (seat == nullptr) {
+  const MemberList* live = LiveMemberList(facts.member_lists);
+  const EngineMember* member = live == nullptr ? nullptr : MemberOn(*live, facts.self);
+  if (member == nullptr) {
     box.server.reset();
     return status;
   }
@@ -77,27 +77,27 @@ EngineStatus BusService::Follow(HostIndex host) {
   for (HostIndex other = 0; other < world_.size(); ++other)
     routes += other != host && Calls(host, other) && Calls(other, host);
   status.generation = live->generation;
-  status.seat = seat->number;
+  status.member = member->number;
   status.state = box.server->Step(world_.now(), facts, routes);
   if (status.state == EngineState::kStalled) ++counts_["bus: looks at a stalled server"];
   return status;
 }
 
 std::string BusService::WhyUnwell(HostIndex host) const {
-  const EngineHealth standing = StandingOf(kBusRules, FactsOf(host));
+  const EngineHealth health = HealthOfEngine(kBusRules, FactsOf(host));
   const auto running =
       std::ranges::count_if(boxes_, [](const BoxPart& box) { return box.server.has_value(); });
-  const auto serving = std::ranges::count(standing.members, true, &EngineHealth::Place::serves);
-  if (!standing.serves) return "the bus does not serve: " + standing.why;
-  if (running != serving || std::cmp_not_equal(serving, standing.members.size()) ||
+  const auto serving = std::ranges::count(health.members, true, &EngineHealth::Place::serves);
+  if (!health.serves) return "the bus does not serve: " + health.why;
+  if (running != serving || std::cmp_not_equal(serving, health.members.size()) ||
       std::cmp_not_equal(serving, std::min<std::size_t>(kBusRules.members, world_.size())))
     return "the bus has " + std::to_string(running) + " servers, of which " + std::to_string(serving) +
            " serve";
   for (HostIndex other = 0; other < world_.size(); ++other) {
-    if (const std::string why = StandingOf(kBusRules, FactsOf(other)).why; !why.empty())
+    if (const std::string why = HealthOfEngine(kBusRules, FactsOf(other)).why; !why.empty())
       return "a box says that " + why;
     if (BusReporter(FactsOf(other)) != BusReporter(FactsOf(host))) return "boxes name different reporters";
-    if (std::ranges::count(standing.members, BusServersFor(FactsOf(other)).front(),
+    if (std::ranges::count(health.members, BusServersFor(FactsOf(other)).front(),
                            &EngineHealth::Place::box) == 0)
       return "a box tries a server that is gone";
   }
@@ -106,10 +106,10 @@ std::string BusService::WhyUnwell(HostIndex host) const {
 
 void BusService::Settle(HostIndex host, Duration limit) {
   Write(host, true);
-  // A roster may be whole for a moment on its way to a better one.
+  // A member list may be whole for a moment on its way to a better one.
   const auto rests = [&] {
-    const std::vector<Roster> rosters = FactsOf(host).rosters;
-    const auto moves = [&] { return FactsOf(host).rosters != rosters || !WhyUnwell(host).empty(); };
+    const std::vector<MemberList> member_lists = FactsOf(host).member_lists;
+    const auto moves = [&] { return FactsOf(host).member_lists != member_lists || !WhyUnwell(host).empty(); };
     return !world_.RunUntilTrue(kBusQuiet, moves, kBusLook);
   };
   for (const Time end = world_.now() + limit; !rests(); world_.RunFor(kBusLook)) {

@@ -1,12 +1,12 @@
 // One stack with x-bus that is deployed and removed, the servers that it needs, and their checker.
 //
 // Each agent runs the real life cycle and judges its routes. A server is a flag that ends with its agent. Two servers have a
-// route while each has the other in its roster and counts its box as present. Beside the world's faults, servers crash, and
+// route while each has the other in its member list and counts its box as present. Beside the world's faults, servers crash, and
 // the routes of a box fail for a time.
 //
 //  1. After the faults two servers serve, or one on a single box. All boxes name the same reporter, and try a server that
 //     serves first.
-//  2. No seat changes in the 30 s after that.
+//  2. No member changes in the 30 s after that.
 //  3. After the stack is removed, no box has a server.
 #pragma once
 

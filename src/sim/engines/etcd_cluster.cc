@@ -30,7 +30,7 @@ void EtcdCluster::OnEffect(Time /*now*/, const Host& host, const BoxOutput& outp
   const EngineFacts& facts = follow->facts;
   EngineFollowed followed{Engine::kEtcd, model_.Follow(host.index, facts)};
   if (follow->change && !prng_.Chance(failed_changes_)) model_.Change(host.index, *follow->change);
-  const Roster* open = OpenRoster(facts.rosters);
+  const MemberList* open = OpenMemberList(facts.member_lists);
   if (open != nullptr && facts.decides) followed.listed = model_.List(host.index, open->generation);
   if (model_.Deciders() > 1) Report("two generations of etcd can decide");
   world_.Answer(host.index, std::move(followed));
@@ -55,10 +55,10 @@ void EtcdCluster::Heal(HostIndex host) {
 }
 
 std::string EtcdCluster::WhyNotWhole(HostIndex host) const {
-  const EngineHealth standing = StandingOf(world_.etcd_rules(), FactsOf(host));
-  if (!standing.serves) return "etcd does not serve: " + standing.why;
-  if (!standing.warning.empty() || standing.members.size() != world_.etcd_rules().members)
-    return "etcd is not whole: " + standing.warning;
+  const EngineHealth health = HealthOfEngine(world_.etcd_rules(), FactsOf(host));
+  if (!health.serves) return "etcd does not serve: " + health.why;
+  if (!health.warning.empty() || health.members.size() != world_.etcd_rules().members)
+    return "etcd is not whole: " + health.warning;
   return {};
 }
 

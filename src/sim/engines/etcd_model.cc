@@ -4,12 +4,13 @@
 
 namespace hs::sim {
 
-HeldSeat EtcdModel::Held(HostIndex host) const {
-  return disks_[host].box == world_.host(host).disk.node ? disks_[host].held : HeldSeat{};
+HeldMember EtcdModel::Held(HostIndex host) const {
+  return disks_[host].box == world_.host(host).disk.node ? disks_[host].held : HeldMember{};
 }
 
-bool EtcdModel::Holds(HostIndex host, const EngineListing& listing, const Seat& seat) const {
-  return world_.host(host).disk.node == seat.box && Held(host) == HeldSeat{listing.generation, seat.number};
+bool EtcdModel::Holds(HostIndex host, const EngineListing& listing, const EngineMember& member) const {
+  return world_.host(host).disk.node == member.box &&
+         Held(host) == HeldMember{listing.generation, member.number};
 }
 
 std::vector<bool> EtcdModel::Reached(HostIndex from) const {
@@ -30,10 +31,11 @@ std::vector<bool> EtcdModel::Reached(HostIndex from) const {
 bool EtcdModel::HasMajority(const EngineListing& listing, const std::vector<bool>& among) const {
   std::size_t voters = 0;
   std::size_t there = 0;
-  for (const Seat& seat : listing.seats) {
-    if (!seat.votes) continue;
+  for (const EngineMember& member : listing.members) {
+    if (!member.votes) continue;
     ++voters;
-    for (HostIndex host = 0; host < world_.size(); ++host) there += among[host] && Holds(host, listing, seat);
+    for (HostIndex host = 0; host < world_.size(); ++host)
+      there += among[host] && Holds(host, listing, member);
   }
   return there * 2 > voters;
 }
@@ -62,40 +64,41 @@ bool EtcdModel::Decides(std::uint64_t generation) const {
 }
 
 void EtcdModel::KeepMembersFile(HostIndex host, const EngineFacts& facts) {
-  const Roster* live = LiveRoster(facts.rosters);
+  const MemberList* live = LiveMemberList(facts.member_lists);
   const std::uint64_t held = Held(host).generation;
   if (held != 0 && (live == nullptr || live->generation < held)) return;
-  const Roster* open = OpenRoster(facts.rosters);
+  const MemberList* open = OpenMemberList(facts.member_lists);
   if (open != nullptr && world_.host(host).disk_full) return;
   files_[host] = {facts.self, open != nullptr ? open->generation : 0};
 }
 
 EngineStatus EtcdModel::Follow(HostIndex host, const EngineFacts& facts) {
   using Kind = MemberDuty::Kind;
-  MemberDuty duty = DutyOf(facts.self, facts.rosters, Held(host));
+  MemberDuty duty = DutyOf(facts.self, facts.member_lists, Held(host));
   if (duty.kind == Kind::kErase) {
     LoseData(host);
-    duty = DutyOf(facts.self, facts.rosters, {});
+    duty = DutyOf(facts.self, facts.member_lists, {});
   }
   KeepMembersFile(host, facts);
-  const std::uint64_t generation = duty.seat.generation;
+  const std::uint64_t generation = duty.member.generation;
   EngineStatus status{
-      .generation = generation, .seat = duty.seat.number, .knows = RostersMark(facts.rosters)};
+      .generation = generation, .member = duty.member.number, .knows = MemberListsMark(facts.member_lists)};
   if (duty.kind == Kind::kNone || duty.kind == Kind::kLost) {
     status.state = duty.kind == Kind::kNone ? EngineState::kIdle : EngineState::kLost;
     return status;
   }
   if (duty.kind == Kind::kFound) {
-    generations_.try_emplace(generation,
-                             Generation{{generation, {}, LiveRoster(facts.rosters)->seats}, {generation}});
+    generations_.try_emplace(
+        generation, Generation{{generation, {}, LiveMemberList(facts.member_lists)->members}, {generation}});
   }
   const auto listing = List(host, generation);
   const auto lists = [&](bool votes) {
-    return listing && std::ranges::count(listing->seats, Seat{duty.seat.number, facts.self, votes}) > 0;
+    return listing &&
+           std::ranges::count(listing->members, EngineMember{duty.member.number, facts.self, votes}) > 0;
   };
   if (duty.kind != Kind::kRun) {
     if (world_.host(host).disk_full || (duty.kind == Kind::kJoin && !lists(false))) return status;
-    disks_[host] = {facts.self, duty.seat};
+    disks_[host] = {facts.self, duty.member};
   }
   status.state = lists(true)    ? EngineState::kServing
                  : lists(false) ? EngineState::kStarting
@@ -106,8 +109,8 @@ EngineStatus EtcdModel::Follow(HostIndex host, const EngineFacts& facts) {
 void EtcdModel::Change(HostIndex from, const EngineChange& change) {
   if (!List(from, change.generation)) return;
   EngineListing& listing = generations_.at(change.generation).listing;
-  std::vector<Seat>& seats = listing.seats;
-  const auto seat = std::ranges::find(seats, change.seat.number, &Seat::number);
+  std::vector<EngineMember>& members = listing.members;
+  const auto member = std::ranges::find(members, change.member.number, &EngineMember::number);
   switch (change.kind) {
     case EngineChange::Kind::kOpen:
       if (listing.gate == EngineListing::Gate::kNew) listing.gate = EngineListing::Gate::kOpen;
@@ -116,15 +119,16 @@ void EtcdModel::Change(HostIndex from, const EngineChange& change) {
       listing.gate = EngineListing::Gate::kClosed;
       return;
     case EngineChange::Kind::kAdd:  // etcd has one learner at a time
-      if (seat == seats.end() && std::ranges::all_of(seats, &Seat::votes)) seats.push_back(change.seat);
-      std::ranges::sort(seats);
+      if (member == members.end() && std::ranges::all_of(members, &EngineMember::votes))
+        members.push_back(change.member);
+      std::ranges::sort(members);
       return;
     case EngineChange::Kind::kPromote:
-      for (HostIndex host = 0; host < world_.size() && seat != seats.end(); ++host)
-        seat->votes = seat->votes || Holds(host, listing, *seat);
+      for (HostIndex host = 0; host < world_.size() && member != members.end(); ++host)
+        member->votes = member->votes || Holds(host, listing, *member);
       return;
     case EngineChange::Kind::kRemove:
-      if (seat != seats.end()) seats.erase(seat);
+      if (member != members.end()) members.erase(member);
       return;
   }
 }

@@ -32,7 +32,7 @@ class EtcdModel {
   // A client's call for the fence's key. Nothing: no answer.
   std::optional<FenceKey> Call(HostIndex from, std::uint64_t generation, const FenceLease::Ask& ask);
 
-  HeldSeat Held(HostIndex host) const;
+  HeldMember Held(HostIndex host) const;
   void LoseData(HostIndex host) { disks_[host] = {}; }
   // Generations that are open and have the data of a majority on some disks: each could decide if its boxes met.
   std::size_t Deciders() const;
@@ -40,7 +40,7 @@ class EtcdModel {
  private:
   struct MemberDisk {
     NodeId box;  // a box with a new disk has another id
-    HeldSeat held;
+    HeldMember held;
   };
   struct MembersFile {
     NodeId box;
@@ -54,7 +54,7 @@ class EtcdModel {
   void KeepMembersFile(HostIndex host, const EngineFacts& facts);
   std::vector<bool> Reached(HostIndex from) const;
   bool HasMajority(const EngineListing& listing, const std::vector<bool>& among) const;
-  bool Holds(HostIndex host, const EngineListing& listing, const Seat& seat) const;
+  bool Holds(HostIndex host, const EngineListing& listing, const EngineMember& member) const;
 
   const World& world_;
   std::vector<MemberDisk> disks_;

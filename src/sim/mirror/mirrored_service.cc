@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/intent/bonds.h"
+#include "core/intent/affinity_groups.h"
 #include "core/intent/keys.h"
 #include "core/intent/mirror_notes.h"
 #include "core/model/mirror_label.h"

@@ -32,8 +32,8 @@ CountByBox OpenBoxes(const World& world, const NodeView& view) {
   return open;
 }
 
-// The service is left as it is for ten minutes then (core/placement/move_book.h), longer than any run waits. So is a box on
-// which a version did not start (core/placement/fault_book.h).
+// The service is left as it is for ten minutes then (core/placement/move_tracker.h), longer than any run waits. So is a box on
+// which a version did not start (core/placement/fault_tracker.h).
 bool MoveFailed(const std::string& service, const NodeView& view) {
   return std::ranges::any_of(view.events, [&](const auto& body) {
     const auto& event = std::get<Event>(*body);

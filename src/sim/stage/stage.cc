@@ -239,7 +239,7 @@ void Stage::Obey(std::size_t index, const PlanSlice& slice) {
   extra.allotments = slice.allotments;
   for (const Assignment& assignment : slice.assignments) {
     const auto known = extra.replicas.find(assignment.replica);
-    if (assignment.stop_keeper) {
+    if (assignment.stop_survivor) {
       if (known == extra.replicas.end() || known->second.state == ReplicaState::kDraining) continue;
       known->second.state = ReplicaState::kDraining;
       Later(kDrain, [this, index, id = assignment.replica] {

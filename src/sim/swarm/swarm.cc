@@ -50,9 +50,9 @@ WorldOptions DrawWorld(std::uint64_t seed, const SwarmOptions& options, Prng& pr
   return world;
 }
 
-class EventKeeper : public Watcher {
+class EventRecorder : public Watcher {
  public:
-  explicit EventKeeper(std::vector<std::string>& events) : events_(events) {}
+  explicit EventRecorder(std::vector<std::string>& events) : events_(events) {}
   void OnOutput(Time now, const Host& host, const Output& output) override {
     const auto* emit = std::get_if<EmitEvent>(&output);
     if (emit == nullptr) return;
@@ -108,7 +108,7 @@ class SeedRun {
   AllotmentChecker allotments_{world_};
   SingletonChecker singletons_{world_};
   ReleaseChecker second_deploys_;
-  EventKeeper events_{result_.events};
+  EventRecorder events_{result_.events};
   EngineEvents engine_events_{counts_};
   ObjectUsers objects_;
   bool had_regions_ = false;

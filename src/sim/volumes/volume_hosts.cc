@@ -7,7 +7,7 @@
 
 #include "base/check.h"
 #include "base/overloaded.h"
-#include "core/intent/bonds.h"
+#include "core/intent/affinity_groups.h"
 #include "core/intent/keys.h"
 #include "sim/mirror/mirrored_service.h"
 

@@ -6,7 +6,7 @@
 
 #include "base/prng.h"
 #include "core/backup/backup_request.h"
-#include "core/intent/bonds.h"
+#include "core/intent/affinity_groups.h"
 #include "core/intent/keys.h"
 #include "sim/volumes/volume_hosts.h"
 #include "sim/world.h"

@@ -399,7 +399,7 @@ class PodReader {
     const std::string many = spec_[workload_.kind == "Job" ? "completions" : "replicas"].Count(1);
     if (many == "1") return;
     if (!service.once) service.deploy.emplace_back("replicas", many);
-    NameBond(service);
+    NameAffinityGroup(service);
   }
 
   const Object& workload_;

@@ -141,7 +141,7 @@ class Reach {
       resource["target"]["type"].Is("Utilization");
     }
     for (Service* service : found->second) {
-      NameBond(*service);
+      NameAffinityGroup(*service);
       if (!service->main) continue;
       std::erase_if(service->deploy, [](const auto& line) { return line.first == "replicas"; });
       service->lines.emplace_back(

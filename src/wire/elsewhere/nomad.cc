@@ -134,7 +134,7 @@ class JobReader {
                                  scaling["Max"].Count(1)));
     } else if (const int count = group["Count"].Number().value_or(1); count != 1) {
       if (!service.once) service.deploy.emplace_back("replicas", std::to_string(count));
-      NameBond(service);
+      NameAffinityGroup(service);
     }
   }
 

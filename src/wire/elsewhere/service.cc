@@ -134,7 +134,7 @@ void PutFirst(Service& service, int port) {
   std::rotate(service.ports.begin(), found, found + 1);
 }
 
-void NameBond(Service& service) {
+void NameAffinityGroup(Service& service) {
   if (service.main || (service.once && service.volumes.empty())) return;
   std::string note = fmt::format("because of it all replicas of {} run on one box; leave it out if you can",
                                  service.workload);

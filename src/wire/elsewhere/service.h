@@ -82,7 +82,7 @@ void Suspend(Service& service, const std::string& cron);
 // It is added if it is not there.
 void PutFirst(Service& service, int port);
 // With several replicas: a container beside the main one, or one that shares a volume with it, binds them all.
-void NameBond(Service& service);
+void NameAffinityGroup(Service& service);
 
 // The whole file. Of members but the first, only in what they differ from that.
 std::string Print(std::string_view origin, const std::string& stack, const std::vector<Service>& services,

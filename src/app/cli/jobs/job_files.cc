@@ -71,23 +71,23 @@ void SendJobImage(CliContext& context, DataClient& client, const std::string& re
   file.stack.services.push_back({.name = "task"});
   file.images.emplace(
       "task", ImageSource{.reference = reference, .command = spec.command, .platform = {}, .place = {}});
-  ImageShelf shelf;
-  shelf.boxes = FetchBoxes(context);
-  shelf.for_job = true;
-  shelf.holds = [&](const Digest& digest) { return IsThere(client, digest); };
-  shelf.pushed = [&](const ImageName& name) {
+  LocalImages local_images;
+  local_images.boxes = FetchBoxes(context);
+  local_images.for_job = true;
+  local_images.holds = [&](const Digest& digest) { return IsThere(client, digest); };
+  local_images.pushed = [&](const ImageName& name) {
     auto image = FetchPushed(context, name);
     for (std::size_t i = 0; image && i < image->layers.layers.size(); ++i)
       CarryLayer(context, client, image->layers.layers[i], scratch.path());
     return image;
   };
-  shelf.take = [&](const Digest& digest, const std::filesystem::path& path) -> Result<void> {
+  local_images.take = [&](const Digest& digest, const std::filesystem::path& path) -> Result<void> {
     SendJobFile(client, digest, path);
     return {};
   };
   const std::filesystem::path fetched = scratch.path() / "fetched";
   std::filesystem::create_directory(fetched);
-  const auto told = BringImages(file, ".", fetched, shelf);
+  const auto told = BringImages(file, ".", fetched, local_images);
   if (!told) throw CliError(told.error().message);
   for (const std::string& warning : *told) PrintError("homeostat: " + warning + "\n");
   const ServiceSpec& service = file.stack.services.front();

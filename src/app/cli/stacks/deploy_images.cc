@@ -81,16 +81,16 @@ std::vector<std::string> BringImages(CliContext& context, ComposeFile& compose,
                                      bool uploads) {
   if (compose.images.empty()) return {};
   const ScratchDir scratch("/var/tmp");  // images are large, and /tmp is memory on many boxes
-  ImageShelf shelf;
-  shelf.boxes = FetchBoxes(context);
-  shelf.deployed = deployed;
-  shelf.holds = [&](const Digest& digest) { return !uploads || IsHeld(context, digest); };
-  shelf.pushed = [&](const ImageName& name) { return FetchPushed(context, name); };
-  shelf.take = [&](const Digest& digest, const std::filesystem::path& file) -> Result<void> {
+  LocalImages local_images;
+  local_images.boxes = FetchBoxes(context);
+  local_images.deployed = deployed;
+  local_images.holds = [&](const Digest& digest) { return !uploads || IsHeld(context, digest); };
+  local_images.pushed = [&](const ImageName& name) { return FetchPushed(context, name); };
+  local_images.take = [&](const Digest& digest, const std::filesystem::path& file) -> Result<void> {
     UploadBundle(context, digest, file);
     return {};
   };
-  auto told = BringImages(compose, directory, scratch.path(), shelf);
+  auto told = BringImages(compose, directory, scratch.path(), local_images);
   if (!told) throw CliError(told.error().message);
   return *std::move(told);
 }

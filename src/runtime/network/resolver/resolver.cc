@@ -15,8 +15,8 @@
 #include <vector>
 
 #include "base/prng.h"
-#include "runtime/network/resolver/books.h"
 #include "runtime/network/resolver/search.h"
+#include "runtime/network/resolver/tables.h"
 #include "runtime/os/unix_socket.h"
 
 namespace hs::dns {

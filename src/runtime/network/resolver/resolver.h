@@ -1,6 +1,6 @@
 // Answers questions about names in containers, at 127.0.0.11 of each one's network.
 //
-// Names of the cluster are in the books (books.h). Everything else is asked of the container's `dns:`, or of
+// Names of the cluster are in files (tables.h). Everything else is asked of the container's `dns:`, or of
 // the box's own servers (upstream.h), with the box's search list (search.h). The box's resolv.conf is read for each question.
 // Each such lookup has a thread of its own, so a slow one delays no other.
 //

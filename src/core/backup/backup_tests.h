@@ -1,0 +1,94 @@
+// Decides about tests of backups: `backup test` restores the newest copy of a volume beside its service, and starts the service on it.
+//
+// Says when a backup test is due, which copy it takes, what the service may use in it, and what its outcome is. Pure.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/result.h"
+#include "base/time.h"
+#include "core/backup/backups.h"
+#include "core/model/document.h"
+#include "core/model/notes.h"
+#include "core/model/workload.h"
+
+namespace hs {
+
+enum class BackupTestOutcome : std::uint8_t {
+  kPassed,
+  kUnchecked,  // the service runs on the copy, and has no health check that could look at it
+  kFailed,
+};
+const char* ToString(BackupTestOutcome outcome);  // passed, unchecked, failed
+
+struct BackupTestResult {
+  BackupTestOutcome outcome = BackupTestOutcome::kFailed;
+  std::string copy;   // its file name; empty: none was found
+  std::string cause;  // kFailed
+  WallMs at_ms = 0;
+  friend bool operator==(const BackupTestResult&, const BackupTestResult&) = default;
+};
+
+BackupTestResult JudgeBackupTest(const HealthCheck& check, std::string_view copy, const Result<void>& ran,
+                                 WallMs now_ms);
+// One sentence.
+std::string DescribeBackupTest(const std::string& volume, const BackupTestResult& result);
+
+// Shortens a cause that does not fit.
+VolumeDoc NoteOfBackupTest(const std::string& volume, NodeId box, const BackupTestResult& result);
+// Nothing for null. An outcome that this version does not know counts as failed.
+std::optional<BackupTestResult> BackupTestInNote(const VolumeDoc* note);
+
+// From the start of one scheduled backup test to the next, at least.
+Duration BackupTestPause(const CopyPlan& plan);
+// A backup test that failed is repeated after BackupTestPause.
+bool IsBackupTestDue(const CopyPlan& plan, bool has_copy, const std::optional<BackupTestResult>& last,
+                     WallMs now_ms);
+
+// The copy that a restore would take. An error if that is not the newest one, or cannot be read back.
+Result<Backup> BackupToTry(const std::vector<Backup>& backups, const CopyPlan& plan, WallMs now_ms);
+
+inline constexpr std::size_t kEmptyDumpBytesMax = 512;
+// Whether it is blank, or nothing packed by gzip, zstd, xz or bzip2.
+bool IsEmptyDump(std::string_view dump);
+
+// The service without ports, networks, devices, file servers and privileges.
+ServiceSpec BackupTestSpec(ServiceSpec spec);
+// `backup restore` runs the service as a backup test does, on a new volume that then takes the place of the old one. It sees
+// its other volumes, whose changes are discarded, and has no ports. It can call other services where `back` is handwritten, or it mounts a file server.
+bool RestoreUsesNetwork(const ServiceSpec& spec, const CopyPlan& plan);
+ServiceSpec RestoreSpec(ServiceSpec spec, const CopyPlan& plan);
+std::set<std::string> OtherVolumes(const ServiceSpec& spec, const std::string& volume);
+// Bytes of files after the dump was read. The proof would pass on data that went into another volume, and is discarded.
+struct RestoredBytes {
+  std::uint64_t dump = 0;
+  std::uint64_t in_volume = 0;
+  std::map<std::string, std::uint64_t> discarded = {};  // by volume: its files that were written
+};
+// An error if the data is in another volume. Else a warning of what is discarded, which may be empty.
+Result<std::string> JudgeRestoredBytes(const RestoredBytes& bytes);
+// The volumes whose real content the backup test sees: those that the service only reads. All others begin as new ones.
+std::set<std::string> VolumesReadInBackupTest(const ServiceSpec& spec, const std::string& volume);
+
+// Decides from probes whether a service has become healthy. It must stay so for 2 s: database images answer for a
+// moment while they initialise, and a service may end just after its start.
+class BackupTestHealth {
+ public:
+  BackupTestHealth(const HealthCheck& check, Time start);
+
+  // Nothing: probe again.
+  std::optional<Result<void>> Probed(Time now, bool healthy, const std::string& detail);
+
+ private:
+  Duration patience_;
+  Time start_;
+  std::optional<Time> healthy_since_;
+};
+
+}  // namespace hs

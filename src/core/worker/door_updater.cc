@@ -1,0 +1,104 @@
+#include "core/worker/door_updater.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "core/door/door_table.h"
+#include "core/intent/affinity_groups.h"
+#include "core/model/notes.h"
+#include "core/network/kept_addresses.h"
+#include "core/network/peers.h"
+
+namespace hs {
+namespace {
+
+constexpr Duration kDoorPause = 5ms;
+constexpr Duration kDoorPausePerMember = 200us;
+constexpr Duration kDoorPauseMax = 25ms;
+
+// Of nodes whose own reports are not here.
+std::map<std::string_view, std::vector<SummedServer>> ServingElsewhere(const Sight& sight,
+                                                                       const DoorReports& reports) {
+  std::map<std::string_view, std::vector<SummedServer>> serving;
+  for (const RegionReport* summary : sight.summaries) {
+    for (const ServiceInRegion& service : summary->services) {
+      for (const ServiceAtNode& at : service.nodes) {
+        if (reports.contains(at.node)) continue;
+        const Member* member = sight.members.Find(at.node);
+        if (member == nullptr || member->state == MemberState::kDead || member->state == MemberState::kLeft)
+          continue;
+        serving[service.service].push_back({member, &at});
+      }
+    }
+  }
+  return serving;
+}
+
+}  // namespace
+
+void DoorUpdater::Soon(Time now, std::size_t members_present) {
+  const Duration pause = kDoorPausePerMember * static_cast<std::int64_t>(members_present);
+  due_at_ = std::min(due_at_, std::max(now, built_at_ + std::clamp(pause, kDoorPause, kDoorPauseMax)));
+}
+
+std::shared_ptr<const DoorTable> DoorUpdater::Take(Time now, DoorTable table) {
+  due_at_ = kNever;
+  built_at_ = now;
+  if (told_ && table == *table_) return nullptr;
+  told_ = true;
+  table_ = std::make_shared<const DoorTable>(std::move(table));
+  return table_;
+}
+
+// A box that fell has no door that serves. A restarted agent finds one: until the others have said what they run, its own
+// table would name only this box's replicas, and taking the others out would refuse requests that the door can serve.
+std::shared_ptr<const DoorTable> DoorUpdater::Build(const Sight& sight, const std::set<NodeId>& removed) {
+  if (told_ || box_fell_ || sight.KnowsWhatRuns()) return Take(sight.now, DoorTableOf(sight, removed));
+  Wait(std::max(sight.started, sight.map.own_since()) + sight.tunables.start_patience);
+  return nullptr;
+}
+
+void HideFillingServices(const Documents& documents, const std::vector<DesiredService>& wanted,
+                         std::vector<DoorService>& services) {
+  for (const DesiredService& one : wanted) {
+    const bool is_filled = std::ranges::any_of(one.spec.copies, [&](const CopyPlan& plan) {
+      const VolumeDoc* volume = FindVolume(documents, plan.volume);
+      return volume != nullptr && volume->state == VolumeState::kReading;
+    });
+    if (!is_filled) continue;
+    const auto service = std::ranges::find(services, one.spec.name, &DoorService::name);
+    if (service != services.end() && !IsClusterMember(*service)) std::erase_if(service->networks, IsOfPeers);
+  }
+}
+
+DoorTable DoorTableOf(const Sight& sight, const std::set<NodeId>& removed) {
+  DoorReports reports;
+  for (const auto& [key, record] : sight.board.RecordsOf(RecordKind::kNodeReport))
+    reports.try_emplace(key.owner, &std::get<NodeReport>(*record.body));
+  DoorTable table = BuildDoorTable({.self = sight.self,
+                                    .members = sight.members,
+                                    .services = sight.wanted.services(),
+                                    .reports = reports,
+                                    .summed = ServingElsewhere(sight, reports)});
+  HideFillingServices(sight.documents, sight.wanted.services(), table.services);
+  const auto keeps = [&](const std::string& stack) { return !OwnAddressesNote(stack).In(sight.documents); };
+  GiveKeptAddresses(keeps, table.services);
+  table.refused.assign(removed.begin(), removed.end());
+  return table;
+}
+
+std::vector<NodeId> BoxesBehind(const DoorTable& table) {
+  std::vector<NodeId> boxes;
+  for (const DoorService& service : table.services) {
+    for (const DoorServer& server : service.servers) {
+      if (!server.tls) continue;
+      if (const auto id = NodeId::FromHex(server.name)) boxes.push_back(*id);
+    }
+  }
+  std::ranges::sort(boxes);
+  boxes.erase(std::unique(boxes.begin(), boxes.end()), boxes.end());
+  return boxes;
+}
+
+}  // namespace hs

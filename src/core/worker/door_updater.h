@@ -1,0 +1,64 @@
+// When this node's door gets another table, and which it has.
+//
+// News comes in bursts: a table waits 5 to 25 ms for more, the longer the more members there are.
+#pragma once
+
+#include <memory>
+#include <set>
+#include <vector>
+
+#include "base/time.h"
+#include "core/door/serving.h"
+#include "core/model/door.h"
+#include "core/worker/sight.h"
+
+namespace hs {
+
+class DoorUpdater {
+ public:
+  // Whether a door sees something else than before in this report of a node or a region.
+  bool Concerns(const Record& record) { return serving_.Note(record); }
+  void Forget(NodeId id) { serving_.Forget(id); }
+  void ForgetReports() { serving_.ForgetReports(); }
+  // Something changed that the table is made of.
+  void Soon(Time now, std::size_t members_present);
+  // Too little is known to build one before then.
+  void Wait(Time until) { due_at_ = until; }
+
+  // A table that was just built. It comes back when it is another than the one in force.
+  std::shared_ptr<const DoorTable> Take(Time now, DoorTable table);
+
+  // Replicas were here, and none was alive at the start.
+  void BoxFell() { box_fell_ = true; }
+  // Take() of the table for what is seen now, unless the first table has to wait for the others' reports.
+  std::shared_ptr<const DoorTable> Build(const Sight& sight, const std::set<NodeId>& removed);
+
+  void NoteTraffic(Time now) { traffic_at_ = now; }
+  bool IsInUse(Time now) const { return now - traffic_at_ < 10min; }
+
+  bool told() const { return told_; }
+  const DoorTable& table() const { return *table_; }
+  Time NextDeadline() const { return due_at_; }
+
+ private:
+  std::shared_ptr<const DoorTable> table_ = std::make_shared<DoorTable>();
+  bool told_ = false;
+  Time due_at_ = kNever;
+  Time built_at_{};
+  Time traffic_at_{};
+  bool box_fell_ = false;
+  ServingTracker serving_;
+};
+
+// Peers reach a service before it is healthy, and a client with the database's image is one. So a service whose volume is
+// being filled from a dump has no peers. Members of a database's cluster keep theirs, as they start only together.
+void HideFillingServices(const Documents& documents, const std::vector<DesiredService>& wanted,
+                         std::vector<DoorService>& services);
+
+// The table for what is seen now. `removed`: members whose requests are refused.
+DoorTable DoorTableOf(const Sight& sight, const std::set<NodeId>& removed);
+
+// The other boxes that a door with this table sends requests to; sorted.
+std::vector<NodeId> BoxesBehind(const DoorTable& table);
+
+}  // namespace hs

@@ -1,0 +1,79 @@
+// Which bundles this node fetches, keeps and drops.
+//
+// Code is on every box before it is needed: a node fetches whatever a present member holds. Boxes that do not need it yet
+// take turns, as many at a time as have it: then each copy goes over its line once, and the number of holders doubles with
+// each turn. A bundle that no kept
+// revision and no replica here refers to is dropped after `bundle_keep`, by each node for itself. Where the disk has
+// little room left it goes at once; only what was never used stays, since a deploy uploads code before it says for what.
+//
+// It decides only what to fetch and to drop: the caller does both, and says when a bundle came or was lost.
+#pragma once
+
+#include <map>
+#include <set>
+#include <variant>
+#include <vector>
+
+#include "base/prng.h"
+#include "base/tunables.h"
+#include "core/contract.h"
+#include "core/observation/board.h"
+#include "core/worker/supervisor.h"
+
+namespace hs {
+
+class LocalBundles {
+ public:
+  struct Input {
+    Time now;
+    const MemberTable& members;
+    const Board& board;
+    bool regional = false;           // several regions: nobody here knows what the boxes of others hold
+    const std::set<Digest>& needed;  // by kept revisions and by replicas here
+    bool tight = false;              // the disk has little room left
+  };
+  using Output = std::variant<FetchBundle, DropBundle>;
+
+  LocalBundles(const Tunables& tunables, NodeId self, const std::vector<Digest>& held)
+      : tunables_(tunables), self_(self), held_(held.begin(), held.end()) {}
+
+  // True when that is news.
+  bool Add(const Digest& digest) { return held_.insert(digest).second; }
+  bool Lose(const Digest& digest);
+
+  // `prng` puts the holders in order, so that not everyone asks the first one.
+  std::vector<Output> Step(const Input& input, Prng& prng);
+  // Who may have it, whether it is due or not.
+  FetchBundle Fetch(const MemberTable& members, const Board& board, bool regional, const Digest& digest,
+                    Prng& prng) const;
+
+  Time NextDeadline() const { return look_at_; }
+  const std::set<Digest>& held() const { return held_; }
+
+ private:
+  struct Turn {
+    std::size_t holders = 0;
+    Time since{};  // that there are so many
+  };
+  bool IsOurTurn(const Input& input, const Digest& digest);
+  void FetchWhatOthersHold(const Input& input, Prng& prng, std::vector<Output>& outputs);
+  void FetchFromOtherRegions(const Input& input, Prng& prng, std::vector<Output>& outputs);
+  void DropUnused(const Input& input, std::vector<Output>& outputs);
+
+  const Tunables& tunables_;
+  const NodeId self_;
+  std::set<Digest> held_;
+  std::map<Digest, Time> fetching_;    // asked for, and when to ask again
+  std::map<Digest, Turn> turns_;       // not asked for yet: others go first
+  std::map<Digest, Time> idle_since_;  // held, and needed by nothing since
+  std::set<Digest> used_;              // held, and needed at some time
+  std::map<Digest, Time>
+      dropped_at_;  // so that it is not fetched again from a node that drops it a little later
+  Time look_at_ = kNever;
+};
+
+// By live revisions, and by replicas here. Those of other nodes have been unpacked there, and their own nodes keep what they
+// may have to unpack again.
+std::set<Digest> BundlesNeeded(const std::map<SpecHash, ServiceSpec>& live, const Supervisor& supervisor);
+
+}  // namespace hs

@@ -1,0 +1,146 @@
+// Tests and restores of backups: which service they run, and what it gets from this box.
+#include <fmt/format.h>
+#include <unistd.h>
+
+#include <algorithm>
+
+#include "api/find.h"
+#include "api/stacks/revisions.h"
+#include "core/backup/backup_tests.h"
+#include "core/intent/affinity_groups.h"
+#include "core/intent/keys.h"
+#include "core/intent/notes.h"
+#include "runtime/agent/agent_impl.h"
+#include "runtime/backup/backup_test_runner.h"
+#include "runtime/bus/bus_host.h"
+#include "runtime/crypto/primitives.h"
+#include "runtime/crypto/secret_box.h"
+#include "runtime/exec/exec_session.h"
+#include "runtime/process/environment.h"
+#include "runtime/process/one_off_id.h"
+
+namespace hs {
+namespace {
+
+constexpr int kLooksBetweenBackupTests = 5;  // seconds
+
+}  // namespace
+
+BackupTestHost Agent::HostForBackupTests() {
+  return {.data_dir = std::filesystem::absolute(directory_.path()),
+          .self = identity_.node,
+          .find = [this](const std::string& name) -> const VolumeDoc* {
+            const Document* document = node_->FindDocument(VolumeKey(name));
+            return document == nullptr ? nullptr : std::get_if<VolumeDoc>(&document->body);
+          },
+          .tell = [this](Decision decision) { Feed(Happened{std::move(decision)}); },
+          .write = [this](auto writes, auto done) { Write(std::move(writes), "", std::move(done)); }};
+}
+
+const DesiredService* Agent::ServiceWithCopiesOf(const std::string& volume) const {
+  const auto& services = node_->Services();
+  const auto found = std::ranges::find_if(services, [&](const DesiredService& service) {
+    return std::ranges::count(service.spec.copies, volume, &CopyPlan::volume) > 0;
+  });
+  return found == services.end() ? nullptr : &*found;
+}
+
+BackupTestOrder Agent::OrderOfBackupTest(const ServiceSpec& spec, const std::string& volume) {
+  BackupTestOrder order;
+  order.data_dir = std::filesystem::absolute(directory_.path());
+  order.program_dir = std::filesystem::absolute(options_.program_dir);
+  order.node = identity_.node;
+  order.node_name = NodeName(View(), identity_.node);
+  order.work_user = options_.work_user;
+  order.agent = getpid();
+  order.open_files = options_.replica_files;
+  order.allow_host_paths = options_.allow_host_paths;
+  order.volume = volume;
+  order.spec = spec;
+  return order;
+}
+
+Result<void> Agent::OpenSecretsOf(BackupTestOrder& order) {
+  const Documents documents = DocumentMap(View());
+  for (const Mount& mount : order.spec.mounts) {
+    const SecretDoc* secret =
+        mount.kind == MountKind::kSecret ? SecretWithMark(documents, mount.source, mount.content) : nullptr;
+    if (secret == nullptr) continue;
+    const Result<std::string> text = OpenSecret(SecretsOf(identity_), Unkept(*secret));
+    if (!text) return std::unexpected(text.error());
+    order.secrets.push_back({mount.source, *text, {}});
+  }
+  return {};
+}
+
+Result<DumpLoad> Agent::PlanDumpLoad(const std::string& volume) {
+  const DesiredService* service = ServiceWithCopiesOf(volume);
+  if (service == nullptr) return BadInput("no deployed service has it with x-copies");
+  const ServiceSpec spec = service->spec;
+  const CopyPlan& plan = *std::ranges::find(spec.copies, volume, &CopyPlan::volume);
+  if (plan.back.empty() || plan.by.empty()) return BadInput("its x-copies need `by` and `back`, or `dump`");
+  if (!bundles_->HasCodeOf(spec))
+    return BadInput(
+        fmt::format("the image or bundle of {} is not on its box: start the service first", spec.name));
+  for (const std::string& name : BindingVolumes(spec)) {
+    const VolumeDoc* place = HostForBackupTests().find(name);
+    if (place == nullptr || place->box != identity_.node || place->state != VolumeState::kHere)
+      return BadInput(fmt::format("the volume {} is not ready: homeostat why {}", name, spec.name));
+    if (std::string why = WhyMirrorBars(name); !why.empty()) return BadInput(std::move(why));
+    if (name != volume && volumes_->IsCopied(name))
+      return BadInput(fmt::format("the volume {} is being copied: try again after that", name));
+  }
+  const bool networked = RestoreUsesNetwork(spec, plan);
+  const Variables bus = networked ? bus_->VariablesOf(spec) : Variables();
+  BackupTestOrder order = OrderOfBackupTest(WithVariables(RestoreSpec(spec, plan), bus), volume);
+  if (const auto opened = OpenSecretsOf(order); !opened) return std::unexpected(opened.error());
+  order.id = OneOffId(RandomU64());
+  const ProcessHostOptions hosting = HostingOf(*node_->Members().at(identity_.node).meta);
+  return DumpLoad{std::move(order), processes_->containers(), networked ? hosting.attach : nullptr,
+                  hosting.detach};
+}
+
+std::shared_ptr<ByteSink> Agent::LoadDump(const std::string& volume, const std::filesystem::path& draft,
+                                          std::shared_ptr<ByteSink> out) {
+  Result<DumpLoad> load = PlanDumpLoad(volume);
+  if (!load) return StartExec(loop_, std::unexpected(load.error()), std::nullopt, std::move(out));
+  load->order.draft = draft;
+  return loads_->Start(*std::move(load), std::move(out));
+}
+
+std::shared_ptr<ByteSink> Agent::StartBackupTest(const ServiceSpec& spec, const CopyPlan& plan,
+                                                 std::shared_ptr<ByteSink> out) {
+  BackupTest backup_test{OrderOfBackupTest(spec, plan.volume), copies_->PlacesOf(plan),
+                         processes_->containers(), ""};
+  if (const auto opened = OpenSecretsOf(backup_test.order); !opened)
+    backup_test.problem = opened.error().message;
+  const NodeView view = View();
+  backup_tests_->Tick({view.now, view.wall_ms});
+  return backup_tests_->Start(std::move(backup_test), std::move(out));
+}
+
+void Agent::WorkOnBackups(const BackupCommand& command, std::function<void(ApiResponse)> done) {
+  if (!backup_verbs_) {
+    backup_verbs_ = std::make_unique<BackupVerbRunner>(
+        loop_, std::filesystem::absolute(options_.program_dir) / "homeostat",
+        std::filesystem::absolute(directory_.path()));
+  }
+  backup_verbs_->Do(command, std::move(done));
+}
+
+void Agent::LookAtBackupTests() {
+  const auto has_copies = [](const DesiredService& service) { return !service.spec.copies.empty(); };
+  if (++backup_test_looks_ % kLooksBetweenBackupTests != 0 ||
+      std::ranges::none_of(node_->Services(), has_copies))
+    return;
+  const NodeView view = node_->View(ReadClocks());
+  backup_tests_->Tick({view.now, view.wall_ms});
+  for (const DesiredService& service : node_->Services()) {
+    for (const CopyPlan& plan : service.spec.copies) {
+      if (backup_tests_->IsDue(plan))
+        return void(StartBackupTest(ServiceSpec(service.spec), CopyPlan(plan), nullptr));
+    }
+  }
+}
+
+}  // namespace hs
