@@ -164,6 +164,7 @@ PlanDraft Controller::Draft(const Sight& sight, const Input& input, const NodeRe
     plan_at_ = std::min(plan_at_, sight.now + sight.tunables.probe_interval / 2);
   if (sight.map.Several()) {
     here = share.Services(sight, CountStaying(look));
+    look.all_members = &sight.members;
     look.survivors_elsewhere = SurvivorsElsewhere(sight);
   }
   PlanDraft draft = Reconcile(look, prng);

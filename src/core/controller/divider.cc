@@ -8,6 +8,7 @@
 #include "core/control/asking.h"
 #include "core/controller/counts.h"
 #include "core/controller/region_share.h"
+#include "core/intent/path_notes.h"
 #include "core/intent/quota.h"
 #include "core/placement/fleet.h"
 #include "core/placement/outlook.h"
@@ -40,7 +41,8 @@ std::map<std::string, CountByNode> OutlookOf(const Sight& sight) {
                   .members = sight.members,
                   .drained = not_for_work,
                   .services = sight.wanted.services(),
-                  .occupied = occupied});
+                  .occupied = occupied,
+                  .paths = PathRecords(sight.documents)});
 }
 
 // What a region says of its share of one service.

@@ -4,6 +4,8 @@
 #include <algorithm>
 
 #include "core/intent/keys.h"
+#include "core/intent/path_notes.h"
+#include "core/model/host_paths.h"
 #include "core/node/engine_facts.h"
 #include "core/node/node_fixture_test.h"
 
@@ -21,6 +23,20 @@ class NodeRegionsTest : public NodeFixture {
     ASSERT_GT(ViewOf(0).regions.size(), 1U);
   }
   bool Leads(int i) { return ViewOf(i).controller == IdOf(i); }
+
+  // The boxes that report a replica of the service, also one that cannot start.
+  std::vector<int> BoxesOf(const std::string& service) {
+    std::vector<int> boxes;
+    for (const auto& [i, box] : boxes_) {
+      if (std::ranges::count(node(i).OwnReplicas(), service, &ReplicaStatus::service) > 0) boxes.push_back(i);
+    }
+    return boxes;
+  }
+  int BoxInOtherRegionThan(int i) {
+    int other = 0;
+    while (ViewOf(other).controller == ViewOf(i).controller) ++other;
+    return other;
+  }
 
   // When `i` put out its words on its region, each counted once however many heard it.
   std::vector<Time> WordsOf(int i) {
@@ -103,6 +119,62 @@ TEST_F(NodeRegionsTest, ADoorFollowsWhatTheSummaryOfAnotherRegionSaysOfItsBoxes)
   EXPECT_TRUE(offered());
   Write(far->first, DrainKey(IdOf(far->first)), DrainOrder{IdOf(far->first)});
   EXPECT_TRUE(RunUntil([&] { return !offered(); }, 30s));
+}
+
+TEST_F(NodeRegionsTest, ServicesFollowTheirVolumeToAnotherRegion) {
+  ServiceSpec writer = Service("db", 1), reader = Service("report", 1);
+  writer.mounts = {{.source = "data", .target = "/data"}};
+  reader.mounts = {{.source = "data", .target = "/data", .read_only = true}};
+  Write(0, VolumeKey("data"), VolumeDoc{.name = "data", .box = IdOf(0)});
+  Deploy(0, {writer, reader}, 2);
+  const auto are_on = [&](int i) {
+    return BoxesOf("db") == std::vector{i} && BoxesOf("report") == std::vector{i} && AllSteady();
+  };
+  ASSERT_TRUE(RunUntil([&] { return are_on(0); }, 30s));
+  const int home = BoxInOtherRegionThan(0);
+  Write(home, VolumeKey("data"), VolumeDoc{.name = "data", .box = IdOf(home)});
+  std::size_t writers_max = 0;
+  const auto have_moved = [&] {
+    writers_max = std::max(writers_max, BoxesOf("db").size());
+    return are_on(home);
+  };
+  EXPECT_TRUE(RunUntil(have_moved, 30s));
+  EXPECT_EQ(writers_max, 1U) << "the old replica stops first";
+}
+
+TEST_F(NodeRegionsTest, ARenamedServiceStartsInTheRegionThatHasItsPath) {
+  for (const auto& [i, box] : boxes_) Hand(i, BoxSeen{{{kHostPathsLabel, kHostPathsAllowed}}});
+  std::uint64_t revision = 1;
+  for (const int home : {0, BoxInOtherRegionThan(0)}) {
+    const PathRecord record{"former", "/srv/" + std::to_string(home), IdOf(home), true};
+    Write(home, PathNoteKey(record), PathNote(record));
+    Run(1s);
+    for (const char* name : {"a", "b"}) {
+      ServiceSpec renamed = Service(name + std::to_string(home), 1);
+      renamed.mounts = {{.kind = MountKind::kHostPath, .source = record.path, .target = "/data"}};
+      Deploy(0, {renamed}, ++revision);
+      EXPECT_TRUE(RunUntil([&] { return BoxesOf(renamed.name) == std::vector{home}; }, 20s)) << renamed.name;
+    }
+  }
+}
+
+TEST_F(NodeRegionsTest, AServiceFollowsANewConstraintToAnotherRegion) {
+  std::uint64_t revision = 1;
+  for (const UpdateOrder order : {UpdateOrder::kAutomatic, UpdateOrder::kStopFirst}) {
+    ServiceSpec api = Service("api" + std::to_string(revision), 1);
+    api.update.order = order;
+    std::size_t replicas_max = 0;
+    for (const int i : {0, BoxInOtherRegionThan(0)}) {
+      api.constraints = {{"node.id", IdOf(i).Hex(), true}};
+      Deploy(0, {api}, ++revision);
+      const auto has_moved = [&] {
+        replicas_max = std::max(replicas_max, BoxesOf(api.name).size());
+        return BoxesOf(api.name) == std::vector{i} && AllSteady();
+      };
+      EXPECT_TRUE(RunUntil(has_moved, 30s)) << api.name << " on n" << i;
+    }
+    EXPECT_EQ(replicas_max, order == UpdateOrder::kStopFirst ? 1U : 2U);
+  }
 }
 
 }  // namespace

@@ -1,8 +1,11 @@
 #include "core/placement/outlook.h"
 
 #include <algorithm>
+#include <optional>
 
+#include "core/model/in_place.h"
 #include "core/placement/fleet.h"
+#include "core/placement/followed_path.h"
 #include "core/placement/gathering.h"
 
 namespace hs {
@@ -39,7 +42,7 @@ class Map {
     if (const auto occupied = input_.occupied.find(spec.name); occupied != input_.occupied.end()) {
       for (const auto& [node, count] : occupied->second) {
         const BoxIndex box = fleet_.Find(node);
-        if (box == kNoBox || !Counts(box)) continue;
+        if (box == kNoBox || !Counts(box) || MustLeave(service, box)) continue;
         for (std::uint32_t i = 0; i < count; ++i, ++total) fleet_.Add(spread, box);
       }
     }
@@ -47,13 +50,15 @@ class Map {
     const Pull* const pull = PullInForce(service);
     const Gathering gathering(fleet_, service, pull != nullptr && !pull->zone.empty() ? pull : nullptr);
     for (; total > service.replicas; --total) Take(service, spread, MostCrowded(spread));
+    const std::optional<ServiceSpec> at_path = AtItsPath(service, spread, total);
+    const ServiceSpec& place = at_path ? *at_path : spec;
     for (; total < service.replicas; ++total) {
-      BoxIndex box = gathering.PlaceNear(spec, spread);
-      if (box == kNoBox) box = fleet_.Place(spec, spread);
+      BoxIndex box = gathering.PlaceNear(place, spread);
+      if (box == kNoBox) box = fleet_.Place(place, spread);
       if (box == kNoBox) break;
       Put(service, spread, box);
     }
-    for (std::uint32_t moves = 0; MayMove(spec) && moves < service.replicas; ++moves) {
+    for (std::uint32_t moves = 0; MayMove(spec) && !at_path && moves < service.replicas; ++moves) {
       const auto move = gathering.FindMove(spec, spread, input_.settled);
       if (!move) break;
       Take(service, spread, move->from);
@@ -67,6 +72,32 @@ class Map {
   }
 
  private:
+  // Its volume or its constraints name other boxes, and one of these takes work.
+  bool MustLeave(const DesiredService& service, BoxIndex box) const {
+    const ServiceSpec& spec = service.spec;
+    if (service.done || fleet_.Fits(box, spec)) return false;
+    // A single replica that stops first counts until its region has stopped it, or its successor would start beside it.
+    const bool stops_first = !service.group.box && spec.replicas <= 1 && StopsFirst(spec, service.replicas);
+    return !stops_first && fleet_.AnyOpen(spec);
+  }
+  // As ServicePlan::FindBoxOfPaths: the spec, bound to the box that has its path. Nothing: no record draws it.
+  std::optional<ServiceSpec> AtItsPath(const DesiredService& service, const Spread& spread,
+                                       std::uint32_t total) const {
+    if (service.spec.global || service.group.box) return std::nullopt;
+    std::vector<DataPlace> paths;
+    AddBoxPaths(service.spec, paths);
+    if (paths.empty()) return std::nullopt;
+    const auto runs_on = [&](BoxIndex box) { return spread.boxes[box] > 0; };
+    const PathRecord* record = RecordToFollow(input_.paths, paths, service.spec, fleet_, runs_on);
+    if (record == nullptr) return std::nullopt;
+    const BoxIndex home = fleet_.Find(record->box);
+    const bool runs_elsewhere = total > (home == kNoBox ? 0 : spread.boxes[home]);
+    if (service.replicas > 1 && runs_elsewhere && WrittenPlace(service.spec, PlaceKind::kBoxPath))
+      return std::nullopt;
+    ServiceSpec bound = service.spec;
+    bound.constraints.push_back({"node.id", record->box.Hex(), true});
+    return bound;
+  }
   BoxIndex MostCrowded(const Spread& spread) const {
     BoxIndex most = kNoBox;
     for (BoxIndex box = 0; box < fleet_.size(); ++box) {

@@ -16,6 +16,7 @@
 
 #include "core/model/document.h"
 #include "core/model/member.h"
+#include "core/model/path_record.h"
 
 namespace hs {
 
@@ -29,6 +30,7 @@ struct OutlookInput {
   const std::set<NodeId>& drained;
   const std::vector<DesiredService>& services;         // `replicas` is what is wanted
   const std::map<std::string, CountByNode>& occupied;  // by service: what is there, or starting
+  std::vector<PathRecord> paths{};
 };
 
 // By service. What finds no room is in no count.

@@ -78,6 +78,8 @@ struct ReconcileInput {
   // Services with `x-singleton: pause` whose run by a schedule is not known to the greater part yet.
   std::set<std::string> runs_unconfirmed{};
   std::vector<PathRecord> paths{};
+  // The members of all regions. Null: there is one region.
+  const MemberTable* all_members = nullptr;
   // The plan is for a cluster that is not there yet, so its causes leave the counts out.
   bool foreseen = false;
 };

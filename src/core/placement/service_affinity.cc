@@ -110,6 +110,16 @@ ServiceSpec ServicePlan::InItsPlace(const ServiceSpec& spec) const {
   return fleet_.AnyOpen(able) ? able : bound;
 }
 
+// It runs here, only a box of another region can take it, and it must stop before it starts there. This region's share
+// goes over once it is reported as missing. Other services get their successor first (core/regions/division.h).
+bool ServicePlan::MustLeaveRegion() const {
+  const ServiceSpec& spec = service_->spec;
+  if (input_.all_members == nullptr || found_->pieces.empty()) return false;
+  if (!service_->group.box && (spec.replicas > 1 || !MustStopFirst())) return false;
+  const ServiceSpec place = InItsPlace(spec);
+  return !fleet_.AnyOpen(place) && Fleet(input_.now, *input_.all_members, input_.drained).AnyOpen(place);
+}
+
 std::string ServicePlan::WhyNoPlace(Fleet::NoPlace& none) const {
   const NodeId home = followed_ != nullptr ? followed_->box : service_->group.box;
   if (!home) return std::move(none.why);
@@ -117,10 +127,12 @@ std::string ServicePlan::WhyNoPlace(Fleet::NoPlace& none) const {
   const BoxIndex box = fleet_.Find(home);
   const std::string head = (IsPathName(data) ? "its path " : "its volume ") + data + " is on ";
   none.of = ShortOf::kVolume;
-  if (box == kNoBox) return head + "a box that is no longer a member";
-  const Member& member = fleet_.MemberOf(box);
+  const Member* known = (input_.all_members != nullptr ? *input_.all_members : input_.members).Find(home);
+  if (known == nullptr) return head + "a box that is no longer a member";
+  const Member& member = *known;
   if (member.state != MemberState::kAlive)
     return head + BoxName(member) + ", which is " + ToString(member.state);
+  if (box == kNoBox) return head + BoxName(member) + ", which is in another region";
   if (LacksVariant(service_->spec, member.meta->labels)) {
     none.of = ShortOf::kFitting;
     return head + BoxName(member) + ", which cannot run an image for " +

@@ -55,7 +55,7 @@ void ServicePlan::DecideInPlace() {
   if (counts.old > 0 || IsOnTrial()) FindFailedRollout();
   if (input_.intent_known) {
     // Where nothing could take its place it stays: the box that has its volume is drained.
-    const bool replaceable = target == 0 || fleet_.AnyOpen(InItsPlace(service_->spec));
+    const bool replaceable = target == 0 || fleet_.AnyOpen(InItsPlace(service_->spec)) || MustLeaveRegion();
     if (!replaceable && counts.old > 0 && failed_ == nullptr) {
       Fleet::NoPlace none = fleet_.WhyNot(InItsPlace(service_->spec));
       draft_.shortages.push_back(

@@ -4,44 +4,10 @@
 #include <algorithm>
 
 #include "core/model/places.h"
+#include "core/placement/followed_path.h"
 #include "core/placement/service_plan.h"
 
 namespace hs {
-namespace {
-
-void AddBoxPaths(const ServiceSpec& spec, std::vector<DataPlace>& paths) {
-  for (DataPlace& place : PlacesOfService(spec)) {
-    if (place.kind == PlaceKind::kBoxPath) paths.push_back(std::move(place));
-  }
-}
-
-bool NamesItsBox(const ServiceSpec& spec) {
-  return std::ranges::any_of(spec.constraints, [](const Constraint& constraint) {
-    return constraint.equal && (constraint.label == "node.hostname" || constraint.label == "node.id");
-  });
-}
-
-}  // namespace
-
-// The record of a renamed service, or of one that shares the path. Constraints that exclude that box say that another
-// box's path is meant. Null: there is none.
-const PathRecord* ServicePlan::RecordToFollow(const std::vector<DataPlace>& paths) const {
-  const PathRecord* best = nullptr;
-  int best_rank = 0;
-  for (const PathRecord& record : input_.paths) {
-    const BoxIndex box = fleet_.Find(record.box);
-    if (!record.binds || (box == kNoBox ? NamesItsBox(service_->spec) : !fleet_.Fits(box, service_->spec)))
-      continue;
-    const bool runs_there = std::ranges::count(found_->pieces, box, &Piece::box) > 0;
-    for (const DataPlace& path : paths) {
-      const int rank = 1 + (path.Name() == record.path ? 2 : 0) + (runs_there ? 1 : 0);
-      if (rank <= best_rank || !ShareBytes(path, PlaceOfPathName(record.path))) continue;
-      best = &record;
-      best_rank = rank;
-    }
-  }
-  return best;
-}
 
 // The box of a service that writes what this one mounts, or mounts what this one writes. Zero: there is none.
 NodeId ServicePlan::BoxOfSharer(const std::vector<DataPlace>& paths) const {
@@ -83,7 +49,8 @@ void ServicePlan::FindBoxOfPaths() {
     }
   }
   if (paths.empty()) return;
-  const PathRecord* record = RecordToFollow(paths);
+  const auto runs_on = [&](BoxIndex box) { return std::ranges::count(found_->pieces, box, &Piece::box) > 0; };
+  const PathRecord* record = RecordToFollow(input_.paths, paths, service_->spec, fleet_, runs_on);
   const NodeId box = record != nullptr ? record->box : BoxOfSharer(paths);
   // Replicas that have written the path on other boxes keep their data.
   const auto elsewhere = [&](const Piece& piece) { return fleet_.MemberOf(piece.box).id != box; };

@@ -419,7 +419,7 @@ void ServicePlan::Decide(const DesiredService& service, ServicePieces& found) {
   if (service.done || Paused() || RunGoesOn()) return Emit(service.spec.name, found.pieces);
   SetAsideEnded();
   FindWhatIsAwaited();
-  if (service.spec.global || MustStopFirst()) {
+  if (service.spec.global || MustStopFirst() || MustLeaveRegion()) {
     service.spec.global ? DecideOnEach() : DecideInPlace();
     for (Piece& piece : found.pieces) {
       if (piece.leaving) piece.survivor = piece.id;

@@ -98,6 +98,7 @@ class ServicePlan {
   bool HasReported(NodeId box) const;
   bool Astray(const Piece& piece) const;
   ServiceSpec InItsPlace(const ServiceSpec& spec) const;
+  bool MustLeaveRegion() const;
   std::string WhyNoPlace(Fleet::NoPlace& none) const;
   const Outline* Heir(const std::string& service) const;
   std::set<ReplicaId> InTheWayOf(const Outline& heir, const std::vector<Piece>& pieces);
@@ -106,7 +107,6 @@ class ServicePlan {
   bool SpreadFellows();
 
   // service_paths.cc: those that mount paths of a box
-  const PathRecord* RecordToFollow(const std::vector<DataPlace>& paths) const;
   NodeId BoxOfSharer(const std::vector<DataPlace>& paths) const;
   void FindBoxOfPaths();
   BoxIndex BoxWithItsFiles(const ServiceSpec& place) const;
