@@ -147,7 +147,7 @@ TEST_F(NodeRegionsTest, ARenamedServiceStartsInTheRegionThatHasItsPath) {
   std::uint64_t revision = 1;
   for (const int home : {0, BoxInOtherRegionThan(0)}) {
     const PathRecord record{"former", "/srv/" + std::to_string(home), IdOf(home), true};
-    Write(home, PathNoteKey(record), PathNote(record));
+    Write(home, PathNote(record).Key(), PathNote(record).Body(record));
     Run(1s);
     for (const char* name : {"a", "b"}) {
       ServiceSpec renamed = Service(name + std::to_string(home), 1);

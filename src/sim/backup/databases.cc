@@ -140,13 +140,22 @@ void Databases::Settle(HostIndex host) {
   hosts_.stores().RemoveEmptyDumps();
   const Documents documents = DocumentsAt(world_, host);
   // `nodes rm` of boxes that have come back with a new disk. Until then they count against a majority, and keep their volumes.
+  const auto is_lost = [&](NodeId box) { return world_.host(world_.IndexOf(box)).disk.node != box; };
   for (const NodeId box : boxes_) {
-    if (world_.host(world_.IndexOf(box)).disk.node != box)
-      ledger_.Write(host, {{NodeKey(box), std::monostate{}}});
+    if (is_lost(box)) ledger_.Write(host, {{NodeKey(box), std::monostate{}}});
+  }
+  // `volume rm`: a first restore that was lost with its box has left no backup in the cluster. It then begins again.
+  const auto has_worked = [&] { return counts_.contains("rows written"); };
+  const VolumeDoc* volume = FindVolume(documents, plan_.volume);
+  if (!has_worked() && volume != nullptr && is_lost(volume->box) &&
+      FindVolume(documents, CopyNoteOf(plan_.volume)) == nullptr) {
+    ledger_.Write(host, {{VolumeKey(plan_.volume), std::monostate{}}});
+    ++counts_["volumes given up"];
   }
   // Nodes do not find that they agree while documents change every few seconds.
   plan_.every = 1h;
   Deploy(host, documents, NextVersion());
+  world_.RunUntilTrue(60s, has_worked);
 }
 
 }  // namespace hs::sim

@@ -51,9 +51,9 @@ void Starvation::Drill() {
   spec.health.kind = HealthKind::kNone;
   const auto kept = world_.tunables().revisions_kept;
   ledger_.Write(0, DeployWrites(DocumentsOnFirst(), {kStarvedStack, {spec}}, kept));
-  planned_at_ = world_.now();
+  changed_at_ = world_.now();
   judging_ = world_.RunUntilTrue(3min, [&] {
-    return world_.now() >= planned_at_ + kPlanRests && Converged(world_, false) && AllReplicasAreWell(world_);
+    return world_.now() >= changed_at_ + kPlanRests && Converged(world_, false) && AllReplicasAreWell(world_);
   });
   if (judging_) ++counts_["clusters whose agents were all starved"];
 
@@ -70,10 +70,13 @@ void Starvation::OnOutput(Time now, const Host& host, const Output& output) {
   const auto* emit = std::get_if<EmitEvent>(&output);
   if (emit == nullptr) return;
   const Event& event = emit->event;
-  const bool planned = event.kind == "plan.start" || event.kind == "plan.stop";
-  if (event.kind != "plan.lost" && (!planned || IsScheduled(*host.node, event.subject))) return;
-  planned_at_ = now;
-  if (judging_)
+  const bool planned = event.kind == "plan.start" || event.kind == "plan.stop" || event.kind == "plan.move";
+  // A move may have waited for this replica to be healthy.
+  const bool recovered = event.kind == "replica.running";
+  if (event.kind != "plan.lost" && ((!planned && !recovered) || IsScheduled(*host.node, event.subject)))
+    return;
+  changed_at_ = now;
+  if (judging_ && !recovered)
     violations_.push_back("agents were only starved, and " + host.meta.name + " says " + event.kind + " " +
                           event.subject + ": " + event.cause);
 }

@@ -1,6 +1,6 @@
 // All agents are short of CPU together: each runs only for an instant, at random moments.
 //
-// The checker allows no start and no stop of a replica meanwhile, nor in the 15 s after it. The runs of a schedule
+// The checker allows no start, stop or move of a replica meanwhile, nor in the 15 s after it. The runs of a schedule
 // start and stop by the clock.
 #pragma once
 
@@ -34,7 +34,7 @@ class Starvation : public Watcher {
   Prng prng_;
   std::map<std::string, std::uint64_t>& counts_;
   bool judging_ = false;
-  Time planned_at_{};  // the last start or stop
+  Time changed_at_{};  // the last start, stop, move or recovery
   std::vector<std::string> violations_;
 };
 

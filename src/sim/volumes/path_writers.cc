@@ -51,14 +51,28 @@ void PathWriters::Schedule(Time end) {
   });
 }
 
+bool PathWriters::HasLostDisk(NodeId box) const { return world_.host(world_.IndexOf(box)).disk.node != box; }
+
 void PathWriters::Settle(HostIndex host) {
-  // A box may have recorded the path and died before the start.
-  for (const PathRecord& record : PathRecords(DocumentsOn(host))) written_on_.insert(record.box);
+  // A box may have recorded the path and died before the start. If its disk is lost too, a person runs `volume rm`.
+  const bool has_started = !written_on_.empty();
+  for (const PathRecord& record : PathRecords(DocumentsOn(host))) {
+    if (!has_started && HasLostDisk(record.box)) {
+      ledger_.Write(host, {{PathNote(record).Key(), std::monostate{}}});
+    } else {
+      written_on_.insert(record.box);
+    }
+  }
   calm_ = true;
   for (int i = 0; i < 3; ++i) {
     Deploy(host);
     world_.RunFor(5s);
   }
+  // A path on two boxes or on a lost one needs a person.
+  const bool has_one_box = written_on_.size() == 1 && !HasLostDisk(*written_on_.begin());
+  if (has_one_box && !world_.RunUntilTrue(60s, [&] { return last_started_ == version_; }))
+    violations_.push_back("the last version of " + std::string(kPathWritersStack) +
+                          " does not start on the box of its path");
   ledger_.Write(host, RemoveStackWrites(DocumentsOn(host), kPathWritersStack));
 }
 
@@ -73,6 +87,7 @@ void PathWriters::OnOutput(Time /*now*/, const Host& host, const Output& output)
   if (calm_ && !written_on_.empty() && !written_on_.contains(host.disk.node))
     violations_.push_back(starts + ", though its path was written on another box");
   written_on_.insert(host.disk.node);
+  last_started_ = std::max<std::uint64_t>(last_started_, std::stoull(start->spec->command.back()));
   ++counts_["writers of a path started"];
 }
 

@@ -2,6 +2,7 @@
 //
 //  1. No replica starts on a box while another one that writes the path lives there.
 //  2. After the faults, new versions and new names start only on a box where the path was written before.
+//  3. After the faults, the last version does start there, if that is one box and it has kept its disk.
 //
 // During the faults both sides of a cut may begin the path, as they may begin a volume.
 #pragma once
@@ -34,12 +35,14 @@ class PathWriters : public Watcher {
  private:
   Documents DocumentsOn(HostIndex host) const;
   void Deploy(HostIndex host);
+  bool HasLostDisk(NodeId box) const;
 
   World& world_;
   Ledger& ledger_;
   Prng prng_;
   std::map<std::string, std::uint64_t>& counts_;
   std::uint64_t version_ = 0;
+  std::uint64_t last_started_ = 0;  // the highest version
   bool calm_ = false;
   std::set<NodeId> written_on_;
   std::vector<std::string> violations_;
