@@ -5,44 +5,13 @@
 #include <iterator>
 
 #include "core/jobs/job.h"
-#include "runtime/jobs/output.h"
 #include "runtime/os/clock.h"
-#include "runtime/os/files.h"
 
 namespace hs {
 namespace {
 
-constexpr Duration kRecruitEvery = 1s;
-constexpr Duration kReplacePatience = 30s;  // while boxes do not answer, or an earlier run does not end
 constexpr std::size_t kShownMax = 50;
-constexpr std::uint64_t kJobIsNew = 3600ULL * 1'000'000;  // microseconds
-constexpr std::size_t kNotesTold = 20;                    // of one job, as events
-
-std::uint64_t WallMicros() {
-  return static_cast<std::uint64_t>(std::chrono::system_clock::now().time_since_epoch() / 1us);
-}
-
-struct DoneRecords {
-  TaskSet tasks;
-  std::uint64_t retried = 0;  // when the newest record of a retry was written
-};
-
-// `box`: whose records; none: of all boxes.
-Result<DoneRecords> LoadDone(Objects& objects, const std::string& id, NodeId box = {}) {
-  DoneRecords done;
-  const std::string prefix = JobObject("done", id) + "/" + (box == NodeId{} ? "" : box.Hex() + "-");
-  const auto rows = ListEvery(objects, prefix);
-  if (!rows) return std::unexpected(rows.error());
-  for (const ObjectInfo& row : *rows) {
-    const auto text = ReadObject(objects, row.name);
-    if (!text && text.error().reaction != Reaction::kFixInput) return std::unexpected(text.error());
-    const auto set = text ? TaskSet::Parse(*text) : std::nullopt;
-    if (!set) continue;
-    for (const auto& [first, last] : set->ranges()) done.tasks.Add(first, last);
-    if (row.name.find(kRetryRecord) != std::string::npos) done.retried = std::max(done.retried, row.stamp);
-  }
-  return done;
-}
+constexpr std::size_t kNotesTold = 20;  // of one job, as events
 
 // For people a part is a task as any other.
 void AddParts(JobState& state, const JobState& parts) {
@@ -59,38 +28,6 @@ void AddParts(JobState& state, const JobState& parts) {
 }
 
 }  // namespace
-
-Result<std::string> ReadObject(Objects& objects, const std::string& name) {
-  const auto open = objects.Open(name);
-  if (!open) return std::unexpected(open.error());
-  return ReadFile((*open)->path());
-}
-
-Result<JobSpec> LoadJob(Objects& objects, const std::string& id) {
-  const auto text = ReadObject(objects, JobObject("def", id));
-  if (!text) {
-    if (text.error().reaction == Reaction::kFixInput) return BadInput("there is no job " + id);
-    return std::unexpected(text.error());
-  }
-  auto spec = ReadJob(*text);
-  if (!spec || spec->id != id) return BadInput("job " + id + " is not readable: a later release wrote it");
-  return *std::move(spec);
-}
-
-Result<std::vector<TaskInput>> LoadInputs(Objects& objects, const std::string& id) {
-  const auto text = ReadObject(objects, JobObject("in", id));
-  if (!text) return std::unexpected(text.error());
-  auto inputs = ReadInputs(*text);
-  if (!inputs) return BadInput("the inputs of job " + id + " are damaged");
-  return *std::move(inputs);
-}
-
-Result<std::optional<JobState>> LoadEnd(Objects& objects, const std::string& id) {
-  const auto text = ReadObject(objects, JobObject("end", id));
-  if (text) return ReadState(*text);
-  if (text.error().reaction == Reaction::kFixInput) return std::nullopt;
-  return std::unexpected(text.error());
-}
 
 Decision EndEvent(const ShownJob& job) {
   const JobProgress& progress = job.state.progress;
@@ -134,34 +71,23 @@ Coordination::~Coordination() {
 }
 
 Result<void> Coordination::Load() {
-  auto end = LoadEnd(objects_, spec_.id);
-  const auto done = LoadDone(objects_, spec_.id);
-  if (!done) return std::unexpected(done.error());
-  // Boxes that may have its end are away. One that has ended keeps no records of its tasks, and a new one has none yet.
-  retried_ = done->retried;
-  const bool goes_on = done->tasks.size() > 0 || WallMicros() < std::max(spec_.stamp, retried_) + kJobIsNew;
-  if (!end && !goes_on) return std::unexpected(end.error());
-  if (end && *end) {
-    end_ = *std::move(end);
-    ended_ = true;
-    return {};
-  }
-  if (spec_.over != JobOver::kNumbers) {
-    auto inputs = LoadInputs(objects_, spec_.id);
-    if (!inputs) return std::unexpected(inputs.error());
-    if (inputs->size() != spec_.tasks) return BadInput("the inputs of job " + spec_.id + " are damaged");
-    inputs_ = *std::move(inputs);
-  }
-  coordinator_.SetDone(done->tasks);
+  auto start = LoadStart(store_, spec_).Get();
+  if (!start) return std::unexpected(start.error());
+  retried_ = start->retried;
+  end_ = std::move(start->end);
+  ended_ = end_.has_value();
+  if (ended_) return {};
+  inputs_ = std::move(start->inputs);
+  coordinator_.SetDone(start->done);
   for (std::uint32_t task = 0; spec_.over == JobOver::kObjects && task < spec_.tasks; ++task) {
-    if (done->tasks.Has(task)) continue;
+    if (start->done.Has(task)) continue;
     const TaskInput& input = inputs_[task];
     coordinator_.SetInput(task,
                           input.object.empty() ? objects_.Holders(input.name)
                                                : objects_.HoldersAt(input.object, input.digest, input.from),
                           input.size);
   }
-  if (objects_.Stat(JobObject("stop", spec_.id))) Stop();
+  if (start->stopped) Stop();
   return {};
 }
 
@@ -173,7 +99,7 @@ JobOrder Coordination::Answer(const BoxReport& report) {
     order.order.over = true;
     return order;
   }
-  heard_[report.box] = now;
+  reporters_.Heard(report.box, now);
   order.order = coordinator_.Step(now, report);
   if (!inputs_.empty()) {
     for (const std::uint32_t task : order.order.run) order.inputs.push_back(inputs_[task]);
@@ -204,8 +130,7 @@ void Coordination::Recruit() {
     for (const DataMember& member : objects_.Members()) {
       {
         const std::lock_guard lock(mutex_);
-        const auto heard = heard_.find(member.id);
-        if (heard != heard_.end() && MonotonicNow() - heard->second < 2 * kRecruitEvery) continue;
+        if (!reporters_.NeedsInvitation(member.id, MonotonicNow())) continue;
       }
       // One that does not answer is asked again.
       if (member.present && !member.drained)
@@ -213,39 +138,25 @@ void Coordination::Recruit() {
     }
     for (std::thread& call : calls) call.join();
     std::unique_lock lock(mutex_);
-    changed_.wait_for(lock, kRecruitEvery, [&] { return ending_ || ended_; });
+    changed_.wait_for(lock, kInviteEvery, [&] { return ending_ || ended_; });
   }
 }
 
-// What boxes that reported and are gone now have recorded. Their last tasks may be done without a report of it.
-TaskSet Coordination::RecordedByLost(const ReachableBoxes& present) {
-  std::vector<NodeId> lost;
-  {
-    const std::lock_guard lock(mutex_);
-    std::erase_if(heard_, [&](const auto& entry) {
-      const bool gone = std::ranges::find(present.boxes, entry.first) == present.boxes.end();
-      if (gone) lost.push_back(entry.first);
-      return gone;
-    });
-  }
-  TaskSet tasks;
-  for (const NodeId box : lost) {
-    // Without the records those tasks run again.
-    const auto done = LoadDone(objects_, spec_.id, box);
-    if (!done) continue;
-    for (const auto& [first, last] : done->tasks.ranges()) tasks.Add(first, last);
-  }
-  return tasks;
+JobStore Coordination::StoreUntil(std::function<bool()> cancelled) {
+  return JobStore(objects_, [this, cancelled = std::move(cancelled)](Duration span) {
+    std::unique_lock lock(mutex_);
+    return changed_.wait_for(lock, span, cancelled);
+  });
 }
 
 void Coordination::Drive() {
   while (!ending_) {
-    ReachableBoxes present;
-    for (const DataMember& member : objects_.Members()) {
-      if (member.present) present.boxes.push_back(member.id);
-    }
-    const TaskSet left = RecordedByLost(present);
+    const ReachableBoxes present{store_.Present()};
     std::unique_lock lock(mutex_);
+    const std::vector<NodeId> lost = reporters_.TakeLost(present.boxes);
+    lock.unlock();
+    const TaskSet left = RecordedBy(store_, spec_.id, lost).Get();
+    lock.lock();
     coordinator_.SetDone(left);
     coordinator_.Step(MonotonicNow(), present);
     TellNotes();
@@ -265,16 +176,8 @@ Result<std::uint32_t> Coordination::Complete() {
   if (!spec_.reduce.empty()) {
     if (auto reduced = ReduceAll(); !reduced) return BadInput("--reduce: " + reduced.error().message);
   }
-  if (!spec_.replaces) return 0;
-  const auto cancelled = [this] { return ending_ || stopped_; };
-  const Time give_up = MonotonicNow() + kReplacePatience;
-  while (true) {
-    auto others = RemoveStaleResults(objects_, spec_, inputs_, cancelled);
-    if (others || others.error().reaction == Reaction::kFixInput) return others;
-    std::unique_lock lock(mutex_);
-    if (changed_.wait_for(lock, 200ms, cancelled) || MonotonicNow() > give_up)
-      return BadInput("results of earlier jobs are still below " + spec_.to + ": " + others.error().message);
-  }
+  JobStore store = StoreUntil([this] { return ending_ || stopped_; });
+  return ReplaceEarlierRuns(store, spec_, inputs_).Get();
 }
 
 // With the lock held.
@@ -292,47 +195,17 @@ void Coordination::TellNotes() {
 }
 
 void Coordination::WriteEnd(const Result<std::uint32_t>& others) {
-  JobState state = Show().state;
-  state.ended = WallMicros();
-  state.running.clear();
-  state.others = others.value_or(0);
-  if (!others) state.progress.stopped = others.error().message;
-  // A retry needs to know what is done.
-  while (!IsComplete(state)) {
-    if (auto done = LoadDone(objects_, spec_.id)) {
-      state.finished = std::move(done->tasks);
-      break;
-    }
-    std::unique_lock lock(mutex_);
-    if (changed_.wait_for(lock, 500ms, [&] { return ending_.load(); })) return;
-  }
-  const std::string text = StateText(state);
-  auto put = objects_.Put({{.name = JobObject("end", spec_.id), .bytes = text, .only_if_absent = true}});
-  while (!put) {
-    std::unique_lock lock(mutex_);
-    // The next coordinator needs the records.
-    if (changed_.wait_for(lock, 500ms, [&] { return ending_.load(); })) return;
-    lock.unlock();
-    put = objects_.Put({{.name = JobObject("end", spec_.id), .bytes = text, .only_if_absent = true}});
-  }
-  const bool first = put->front().written;
-  // Another coordinator was faster, and has tidied up by now.
-  if (const auto end = first ? std::nullopt : LoadEnd(objects_, spec_.id).value_or(std::nullopt); end)
-    state = *end;
-  if (first && !ending_ && spec_.over != JobOver::kParts) options_.tell(EndEvent({spec_, state}));
-  const bool complete = IsComplete(state);
+  JobStore store = StoreUntil([this] { return ending_.load(); });
+  const auto end = WriteJobEnd(store, spec_.id, Show().state, others).Get();
+  if (!end) return;
+  if (end->first && !ending_ && spec_.over != JobOver::kParts) options_.tell(EndEvent({spec_, end->state}));
   {
     const std::lock_guard lock(mutex_);
-    end_ = std::move(state);
+    end_ = end->state;
     ended_ = true;
   }
   changed_.notify_all();
-  // From here on nobody needs them. A retry needs the parts that are reduced.
-  for (const char* kind : {"done", "part"}) {
-    if (!complete && kind == std::string_view("part")) continue;
-    const auto records = objects_.List(JobObject(kind, spec_.id) + "/", "", kJobRowsMax);
-    for (std::size_t i = 0; records && i < records->size(); ++i) (void)objects_.Remove((*records)[i].name);
-  }
+  DropTaskRecords(store_, spec_.id, IsComplete(end->state)).Get();
 }
 
 // ---------------------------------------------------------------------------------------------------- for people

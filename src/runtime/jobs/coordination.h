@@ -5,7 +5,6 @@
 
 #include <atomic>
 #include <condition_variable>
-#include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -14,24 +13,12 @@
 #include <vector>
 
 #include "core/jobs/coordinator.h"
-#include "runtime/data/objects.h"
+#include "core/jobs/takeover.h"
+#include "runtime/jobs/job_store.h"
 #include "runtime/jobs/runner.h"
 #include "wire/jobs/job_words.h"
 
 namespace hs {
-
-inline constexpr std::size_t kJobRowsMax = 10'000;  // objects that are listed at a time
-
-// The content of a small object.
-Result<std::string> ReadObject(Objects& objects, const std::string& name);
-// By id; kFixInput: there is no such job.
-Result<JobSpec> LoadJob(Objects& objects, const std::string& id);
-// Of its tasks, where they are not numbers.
-Result<std::vector<TaskInput>> LoadInputs(Objects& objects, const std::string& id);
-// The record of a retry says which tasks were done by then. It lies among those of the boxes that run tasks.
-inline constexpr std::string_view kRetryRecord = "/retry-";
-// How it ended; nothing while it goes on.
-Result<std::optional<JobState>> LoadEnd(Objects& objects, const std::string& id);
 
 // Events are about the service whose job it is, or else about the job.
 inline std::string SubjectOf(const JobSpec& spec) {
@@ -60,13 +47,13 @@ class Coordination {
  private:
   Coordination(Objects& objects, JobSpec spec, RunnerOptions options);
   Result<void> Load();
-  void Drive();  // to its end
-  TaskSet RecordedByLost(const ReachableBoxes& present);
+  void Drive();    // to its end
   void Recruit();  // boxes that do not report yet
   Result<void> ReduceAll();
   // After the last task: reduces, and removes stale results. JobState::others, or why the job has not succeeded.
   Result<std::uint32_t> Complete();
   void WriteEnd(const Result<std::uint32_t>& others);
+  JobStore StoreUntil(std::function<bool()> cancelled);
   void TellNotes();  // those that are new, as events
   // In reduce_parts.cc.
   Result<std::vector<std::string>> DrawParts() const;
@@ -77,6 +64,7 @@ class Coordination {
   JobState StateNow() const;
 
   Objects& objects_;
+  JobStore store_{objects_};
   const JobSpec spec_;
   const RunnerOptions options_;
   std::vector<TaskInput> inputs_;
@@ -90,7 +78,7 @@ class Coordination {
   JobCoordinator coordinator_;
   std::optional<JobState> end_;
   std::optional<JobState> parts_;  // of the job that reduces the results in parts
-  std::map<NodeId, Time> heard_;
+  Reporters reporters_;
   std::size_t seen_notes_ = 0;
   std::size_t told_notes_ = 0;
   std::thread drive_;

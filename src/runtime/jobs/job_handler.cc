@@ -9,18 +9,12 @@
 
 #include "core/jobs/job.h"
 #include "core/jobs/recovery.h"
-#include "runtime/jobs/output.h"
 #include "runtime/jobs/task_end.h"
 #include "wire/data/packing.h"
 
 namespace hs {
 namespace {
 
-constexpr Duration kKeepEvery = 500ms;
-constexpr Duration kRemindEvery = 30s;   // beside each change of members
-constexpr Duration kRemindAgain = 3s;    // after a coordinator did not answer
-constexpr Duration kRemindedFor = 120s;  // the coordinator may hear of a change of members after the reminder
-constexpr Duration kEndsKnownFor = 1h;
 constexpr std::size_t kLogsMax = 4 << 20;
 
 // One that somebody typed: it becomes part of a name.
@@ -97,13 +91,7 @@ Result<std::string> JobHandler::Answer(NodeId from, std::string_view path, std::
 
 // ----------------------------------------------------------------------------------------------- between boxes
 
-NodeId JobHandler::CoordinatorNow(const std::string& id) const {
-  std::vector<NodeId> present;
-  for (const DataMember& member : objects_.Members()) {
-    if (member.present) present.push_back(member.id);
-  }
-  return CoordinatorOf(id, present);
-}
+NodeId JobHandler::CoordinatorNow(const std::string& id) const { return CoordinatorOf(id, store_.Present()); }
 
 Result<std::shared_ptr<Coordination>> JobHandler::Drive(const std::string& id) {
   const std::lock_guard one(taking_);
@@ -186,27 +174,27 @@ bool JobHandler::IsIdle() {
   const std::unique_lock taking(taking_, std::try_to_lock);
   if (!taking) return false;
   const std::lock_guard lock(mutex_);
-  return runners_.empty() && driven_.empty() && !reminded_ && !HasLayers();  // only Sweep() removes layers
+  return runners_.empty() && driven_.empty() && !takeovers_.reminded() &&
+         !HasLayers();  // only Sweep() removes layers
 }
 
 // ------------------------------------------------------------------------------------------------- what goes on
 
 void JobHandler::Keep() {
-  std::vector<NodeId> before;
-  std::chrono::steady_clock::time_point remind_at, doubt_at;
   while (true) {
     std::vector<std::unique_ptr<Runner>> over;
     std::vector<std::shared_ptr<Coordination>> given_up;
     {
       std::unique_lock lock(mutex_);
-      if (changed_.wait_for(lock, kKeepEvery, [&] { return ending_; })) return;
+      if (changed_.wait_for(lock, kTakeoverStep, [&] { return ending_; })) return;
       for (auto& [id, runner] : runners_) {
         if (runner->over()) over.push_back(std::move(runner));
       }
       std::erase_if(runners_, [](const auto& entry) { return entry.second == nullptr; });
-      // Later questions are answered from its records. A job that another box drives by now would be out of date here.
+      // Later questions are answered from its records.
       for (auto& [id, job] : driven_) {
-        const bool needed = !job->ended() && (CoordinatorNow(id) == objects_.Self() || job->AllDone());
+        const bool needed =
+            !job->ended() && KeepsDriving(id, job->AllDone(), store_.Present(), store_.Self());
         if (!needed && job.use_count() == 1) given_up.push_back(std::move(job));
       }
       std::erase_if(driven_, [](const auto& entry) { return entry.second == nullptr; });
@@ -214,93 +202,31 @@ void JobHandler::Keep() {
     // Without the lock: their threads may be waiting for it.
     over.clear();
     given_up.clear();
-    std::vector<NodeId> present;
-    for (const DataMember& member : objects_.Members()) {
-      if (member.present) present.push_back(member.id);
-    }
-    const auto now = std::chrono::steady_clock::now();
+    const std::vector<NodeId> present = store_.Present();
+    const Time now = store_.Now();
     if (present.empty()) continue;  // the agent has not told of any box yet
-    const bool changed = std::exchange(before, present) != present;
-    if (changed || now >= doubt_at) {
-      known_ends_.Doubt();
-      doubt_at = now + kEndsKnownFor;
-    }
-    if (changed || now >= remind_at) {
-      remind_at = now + (RemindCoordinators() ? kRemindEvery : kRemindAgain);
-      Sweep();
-    }
     std::unique_lock lock(mutex_);
-    const bool adopts = std::exchange(reminded_, false) || (changed && now < reminded_until_);
+    if (takeovers_.Step(now, present, known_ends_)) {
+      lock.unlock();
+      const bool all_answered = RemindCoordinators(store_, known_ends_).Get();
+      Sweep();
+      lock.lock();
+      takeovers_.Reminded(now, all_answered);
+    }
+    if (!takeovers_.TakeAdoption(now)) continue;
     lock.unlock();
-    if (adopts) Adopt(present);
+    const AdoptionPlan plan = FindOrphanedJobs(store_).Get();
+    for (const std::string& id : plan.drive) (void)Drive(id);
+    for (const std::string& id : plan.forget) ForgetJob(store_, id).Get();
   }
-}
-
-// Lists ask every box. So only a coordinator makes them, and only for a job that needs one.
-bool JobHandler::RemindCoordinators() {
-  const std::string prefix = JobObject("def", "");
-  std::map<std::string, std::uint64_t> held;
-  for (const ObjectInfo& row : objects_.Held(prefix)) held.emplace(row.name.substr(prefix.size()), row.stamp);
-  const std::vector<std::string> unknown = known_ends_.Unknown(held);
-  std::vector<std::string> names;
-  for (const std::string& id : unknown) names.push_back(JobObject("end", id));
-  const auto ends = objects_.Peek(names);
-  for (std::size_t i = 0; i < ends.size(); ++i) {
-    if (ends[i]) known_ends_.Note(unknown[i], ends[i]->stamp);
-  }
-  const auto now = static_cast<std::uint64_t>(std::chrono::system_clock::now().time_since_epoch() / 1us);
-  std::set<NodeId> silent;
-  for (const std::string& id : known_ends_.Due(now)) {
-    known_ends_.Note(id, 0);  // one that seems expired may have been retried
-    const NodeId coordinator = CoordinatorNow(id);
-    if (silent.contains(coordinator)) continue;
-    // An older release has no such page, and looks by itself.
-    const auto answer = objects_.Call(coordinator, "/jobs/adopt", id);
-    if (!answer && answer.error().reaction != Reaction::kFixInput) silent.insert(coordinator);
-  }
-  return silent.empty();
 }
 
 std::string JobHandler::TakeReminder(const std::string& id) {
   const std::lock_guard lock(mutex_);
   const auto job = driven_.find(id);
   if (job != driven_.end() && !job->second->ended()) return {};
-  reminded_ = true;
-  reminded_until_ = std::chrono::steady_clock::now() + kRemindedFor;
+  takeovers_.TakeReminder(store_.Now());
   return {};
-}
-
-// Jobs whose coordinator is gone, or that nobody drives since all boxes were off.
-void JobHandler::Adopt(const std::vector<NodeId>& present) {
-  const auto definitions = ListEvery(objects_, JobObject("def", ""));
-  const auto end_records = ListEvery(objects_, JobObject("end", ""));
-  if (!definitions || !end_records) return;
-  const auto id_of = [](const ObjectInfo& row) { return row.name.substr(row.name.rfind('/') + 1); };
-  std::vector<std::string> jobs;
-  std::map<std::string, std::uint64_t> ends;
-  for (const ObjectInfo& row : *definitions) jobs.push_back(id_of(row));
-  for (const ObjectInfo& row : *end_records) ends.emplace(id_of(row), row.stamp);
-  const auto now = static_cast<std::uint64_t>(std::chrono::system_clock::now().time_since_epoch() / 1us);
-  const AdoptionPlan plan = PlanAdoption(jobs, ends, present, objects_.Self(), now);
-  for (const std::string& id : plan.drive) (void)Drive(id);
-  for (const std::string& id : plan.forget) Forget(id);
-}
-
-// Its results stay. The end goes last: without it the job would run again.
-void JobHandler::Forget(const std::string& id) {
-  for (const char* kind : {"log", "part", "done"}) {
-    while (true) {
-      const auto rows = objects_.List(JobObject(kind, id) + "/", "", kJobRowsMax);
-      if (!rows) return;
-      if (rows->empty()) break;
-      for (const ObjectInfo& row : *rows) {
-        if (!objects_.Remove(row.name)) return;
-      }
-    }
-  }
-  for (const char* kind : {"stop", "in", "def", "end"}) {
-    if (!objects_.Remove(JobObject(kind, id))) return;
-  }
 }
 
 // ---------------------------------------------------------------------------------------------------- for people
@@ -317,20 +243,8 @@ Result<std::string> JobHandler::Submit(std::string_view body) {
   auto request = ResolveRequest(objects_, *std::move(asked));
   if (!request) return std::unexpected(request.error());
   JobSpec& spec = request->spec;
-  // The definition comes last: what it refers to is there then. Where two ask for the same id, the first one's counts.
-  if (!request->inputs.empty()) {
-    const std::string name = JobObject("in", spec.id);
-    auto put = objects_.Put({{.name = name, .bytes = InputsText(request->inputs), .only_if_absent = true}});
-    if (!put) return std::unexpected(put.error());
-    if (!put->front().written) {
-      const auto there = LoadInputs(objects_, spec.id);
-      if (!there) return std::unexpected(there.error());
-      spec.tasks = static_cast<std::uint32_t>(there->size());
-    }
-  }
-  auto put =
-      objects_.Put({{.name = JobObject("def", spec.id), .bytes = JobText(spec), .only_if_absent = true}});
-  if (!put) return std::unexpected(put.error());
+  if (auto defined = DefineJob(store_, spec, request->inputs).Get(); !defined)
+    return std::unexpected(defined.error());
   options_.tell({"job.started", SubjectOf(spec),
                  "job " + spec.id + ": " + std::to_string(spec.tasks) + " tasks" +
                      (spec.glob.empty() ? "" : " over " + spec.glob) + "; results go below " + spec.to});
@@ -373,7 +287,7 @@ Result<std::string> JobHandler::List(bool running) {
   for (const ObjectInfo& row : *rows) {
     const std::string id = row.name.substr(std::string_view(".jobs/def/").size());
     if (over.contains(JobObject("end", id)) || MainJob(id) != id) continue;
-    const auto end = LoadEnd(objects_, id);
+    const auto end = LoadEnd(store_, id).Get();
     const auto spec = LoadJob(objects_, id);
     if (!spec) continue;
     if (end && *end) {
@@ -423,10 +337,7 @@ Result<void> JobHandler::AddLogs(const JobSpec& spec, bool packed, std::string& 
 }
 
 Result<std::string> JobHandler::Stop(const std::string& id) {
-  const auto spec = LoadJob(objects_, id);
-  if (!spec) return std::unexpected(spec.error());
-  auto put = objects_.Put({{.name = JobObject("stop", id), .bytes = "stopped"}});
-  if (!put) return std::unexpected(put.error());
+  if (auto recorded = RecordStop(store_, id).Get(); !recorded) return std::unexpected(recorded.error());
   const NodeId coordinator = CoordinatorNow(id);
   if (coordinator != objects_.Self()) return objects_.Call(coordinator, "/jobs/stop", id);
   const auto job = Drive(id);

@@ -63,17 +63,14 @@ class JobHandler {
   Result<ShownJob> Look(const std::string& id);
   std::uint32_t WorkersFor(const std::string& id);
   void Keep();  // ends what is over, and takes over jobs without a coordinator
-  // Tells the coordinators of the jobs whose definitions this box holds. False: one did not answer.
-  bool RemindCoordinators();
   std::string TakeReminder(const std::string& id);
-  void Adopt(const std::vector<NodeId>& present);
-  void Forget(const std::string& id);
 
   bool HasLayers() const;
   // Removes files that came with jobs which are forgotten.
   void Sweep();
 
   Objects& objects_;
+  JobStore store_{objects_};
   LayerStore layers_;
   const RunnerOptions options_;
   CoresOfOthers cores_;
@@ -86,9 +83,8 @@ class JobHandler {
   std::mutex taking_;    // one job is taken over at a time
   std::mutex retrying_;  // and one is tried again; locked before `taking_`
   std::chrono::steady_clock::time_point swept_ = std::chrono::steady_clock::now();
-  std::chrono::steady_clock::time_point reminded_until_{};  // up to then a change of members starts Adopt()
-  bool reminded_ = false;                                   // since the last Adopt()
-  KnownEnds known_ends_;                                    // of the thread of Keep()
+  TakeoverSchedule takeovers_;
+  KnownEnds known_ends_;  // of the thread of Keep()
   std::thread keep_;
 };
 

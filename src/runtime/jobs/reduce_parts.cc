@@ -94,11 +94,8 @@ Result<void> Coordination::BeginParts(const std::vector<std::string>& firsts) {
 Result<JobState> Coordination::AwaitParts() {
   const std::string id = spec_.id + std::string(kPartsJob);
   while (true) {
-    std::vector<NodeId> present;
-    for (const DataMember& member : objects_.Members()) {
-      if (member.present) present.push_back(member.id);
-    }
-    const auto answer = objects_.Call(CoordinatorOf(id, present), stopped_ ? "/jobs/stop" : "/jobs/show", id);
+    const auto answer =
+        objects_.Call(CoordinatorOf(id, store_.Present()), stopped_ ? "/jobs/stop" : "/jobs/show", id);
     if (stopped_) return BadInput("stopped");
     const auto shown = answer ? ReadShown(*answer) : std::nullopt;
     std::unique_lock lock(mutex_);

@@ -9,7 +9,6 @@
 #include "core/jobs/job.h"
 #include "core/jobs/recovery.h"
 #include "runtime/jobs/job_handler.h"
-#include "runtime/jobs/output.h"
 
 namespace hs {
 namespace {
@@ -35,11 +34,29 @@ Result<void> EmptyLogs(Objects& objects, const ShownJob& job) {
   }
 }
 
+// kFixInput: an object whose pieces are not all `done` has changed, so the pieces would not fit together.
+Result<void> CheckSplitInputs(Objects& objects, const JobSpec& job, const std::vector<TaskInput>& inputs,
+                              const TaskSet& done) {
+  std::string_view checked;
+  for (std::uint32_t task = 0; task < inputs.size(); ++task) {
+    const TaskInput& piece = inputs[task];
+    if (piece.object.empty() || piece.object == checked || done.Has(task)) continue;
+    checked = piece.object;
+    const auto now = objects.Stat(piece.object);
+    if (!now && now.error().reaction != Reaction::kFixInput) return std::unexpected(now.error());
+    if (!now || now->digest != piece.digest)
+      return BadInput("job " + job.id + " cannot go on: '" + piece.object +
+                      "' was changed or removed after it was split into pieces. Run it again");
+  }
+  return {};
+}
+
 Result<TaskSet> TasksThatStayDone(Objects& objects, const ShownJob& job) {
   const auto inputs =
       job.spec.over == JobOver::kObjects ? LoadInputs(objects, job.spec.id) : std::vector<TaskInput>();
   if (!inputs) return std::unexpected(inputs.error());
-  const auto output = ReadOutput(objects, job.spec, *inputs);
+  JobStore store(objects);
+  const auto output = ReadOutput(store, job.spec, *inputs).Get();
   if (!output) return std::unexpected(output.error());
   auto done = PlanRetry(job.spec, job.state.finished, *output);
   if (!done) return done;

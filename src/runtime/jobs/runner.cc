@@ -10,14 +10,13 @@
 namespace hs {
 namespace {
 
-constexpr std::size_t kReadyMax = 256;        // inputs that are open ahead of time
-constexpr Duration kSlotAhead = 40ms;         // work that waits inside a slot
-constexpr std::size_t kSlotTasks = 1000;      // the same in tasks, at the most
-constexpr Duration kAskPause = 10ms;          // between two reports
-constexpr Duration kAskIdle = 250ms;          // the same while there is nothing to say
-constexpr Duration kGather = 30ms;            // that a result waits for others, while tasks are under way
-constexpr std::size_t kBatchMax = 2000;       // results that are committed together
-constexpr std::size_t kRecordMax = 8 * 1024;  // bytes; then another record begins
+constexpr std::size_t kReadyMax = 256;    // inputs that are open ahead of time
+constexpr Duration kSlotAhead = 40ms;     // work that waits inside a slot
+constexpr std::size_t kSlotTasks = 1000;  // the same in tasks, at the most
+constexpr Duration kAskPause = 10ms;      // between two reports
+constexpr Duration kAskIdle = 250ms;      // the same while there is nothing to say
+constexpr Duration kGather = 30ms;        // that a result waits for others, while tasks are under way
+constexpr std::size_t kBatchMax = 2000;   // results that are committed together
 constexpr int kFetchers = 2;
 
 Duration Since(std::chrono::steady_clock::time_point when) { return std::chrono::steady_clock::now() - when; }
@@ -244,37 +243,22 @@ void Runner::Commit() {
   }
 }
 
-// First the results, then the record that they are there.
 Result<void> Runner::Store(const std::vector<Finished>& batch, const std::vector<EndedTask>& ended) {
-  std::vector<NewObject> news;
+  std::vector<JobWrite> news;
   TaskSet done;
   for (std::size_t i = 0; i < batch.size(); ++i) {
     const Finished& each = batch[i];
     if (ended[i].result == TaskResult::kDone) {
       done.Add(ended[i].task);
-      news.push_back({.name = ResultName(spec_, ended[i].task, each.work.input.name),
-                      .bytes = each.answer.output,
-                      .file = each.answer.file,
-                      .copies = spec_.copies,
-                      .first_since = spec_.stamp});
+      JobWrite& result = news.emplace_back(committer_.ResultOf(ended[i].task, each.work.input.name));
+      result.bytes = each.answer.output;
+      result.file = each.answer.file;
     }
     const std::string log = LogText(each.answer, ended[i]);
     if (!log.empty())
       news.push_back({.name = LogName(spec_.id, ended[i].task), .bytes = log, .copies = spec_.copies});
   }
-  if (!news.empty()) {
-    if (auto put = objects_.Put(std::move(news)); !put) return std::unexpected(put.error());
-  }
-  if (done.size() == 0) return {};
-  for (const auto& [first, last] : done.ranges()) recorded_.Add(first, last);
-  std::string text = recorded_.Text();
-  const std::string name = JobObject("done", spec_.id) + "/" + objects_.Self().Hex() + "-" +
-                           std::to_string(started_us_) + "-" + std::to_string(record_);
-  const bool full = text.size() > kRecordMax;
-  auto put = objects_.Put({{.name = name, .bytes = std::move(text), .copies = std::max(spec_.copies, 2U)}});
-  if (!put) return std::unexpected(put.error());
-  if (full) ++record_, recorded_ = {};
-  return {};
+  return committer_.Commit(store_, news, done).Get();
 }
 
 // ---------------------------------------------------------------------------------------------------- orders
@@ -326,10 +310,6 @@ void Runner::Ask() {
   auto ready = LayOut(objects_, spec_, options_, dir_);
   while (!ending_ && !over_) {
     const auto began = std::chrono::steady_clock::now();
-    std::vector<NodeId> present;
-    for (const DataMember& member : objects_.Members()) {
-      if (member.present) present.push_back(member.id);
-    }
     JobReport report = MakeReport();
     if (!ready && ready.error().reaction == Reaction::kFixInput) {
       unfit_ = ready.error().message;
@@ -337,7 +317,8 @@ void Runner::Ask() {
       report.report.workers = 0;
       ready = LayOut(objects_, spec_, options_, dir_);
     }
-    const auto answer = objects_.Call(CoordinatorOf(spec_.id, present), "/jobs/ask", ReportText(report));
+    const auto answer =
+        objects_.Call(CoordinatorOf(spec_.id, store_.Present()), "/jobs/ask", ReportText(report));
     auto order = answer ? ReadOrder(*answer) : std::nullopt;
     const bool heard = order.has_value();
     if (!answer && answer.error().reaction == Reaction::kFixInput)

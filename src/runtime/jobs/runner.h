@@ -21,7 +21,7 @@
 #include <thread>
 #include <vector>
 
-#include "runtime/data/objects.h"
+#include "runtime/jobs/job_store.h"
 #include "runtime/jobs/pieces.h"
 #include "runtime/jobs/task_environment.h"
 #include "wire/jobs/job_words.h"
@@ -68,6 +68,7 @@ class Runner {
   void End(std::uint32_t task, TaskResult result, std::string words);
 
   Objects& objects_;
+  JobStore store_{objects_};
   const JobSpec spec_;
   const RunnerOptions options_;
   const std::function<std::uint32_t()> workers_;
@@ -90,9 +91,7 @@ class Runner {
   std::map<std::uint32_t, TaskSlot*> slots_;  // where the tasks are that have started
   std::set<std::uint32_t> abandoned_;         // of those, what is finished elsewhere
 
-  // The commit thread's: what its present record says, and which one that is.
-  TaskSet recorded_;
-  std::uint32_t record_ = 0;
+  ResultCommitter committer_{spec_, static_cast<std::uint64_t>(started_us_)};  // of the commit thread
   std::vector<std::thread> threads_;
 };
 

@@ -10,7 +10,6 @@
 #include "core/jobs/results.h"
 #include "core/jobs/text_input.h"
 #include "runtime/jobs/job_handler.h"
-#include "runtime/jobs/output.h"
 
 namespace hs {
 namespace {
@@ -125,7 +124,8 @@ Result<JobRequest> ResolveRequest(Objects& objects, JobRequest request) {
   spec.stamp = static_cast<std::uint64_t>(std::chrono::system_clock::now().time_since_epoch() / 1us);
   spec.replaces = false;
   if (own_prefix) return request;
-  if (auto claimed = ClaimOutput(objects, spec, request.inputs); !claimed)
+  JobStore store(objects);
+  if (auto claimed = ClaimOutput(store, spec, request.inputs).Get(); !claimed)
     return std::unexpected(claimed.error());
   return request;
 }

@@ -1,0 +1,26 @@
+// Reads and changes what lies below a job's output prefix. results.h decides what belongs to which job.
+//
+// Each job with a prefix that a person chose leaves a record, .jobs/out/HASH/STAMP, where HASH is that of the prefix.
+// The record outlives the job, and goes with the last of its results.
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "core/jobs/job_effects.h"
+
+namespace hs {
+
+// Of a new job: makes its stamp greater than that of everything below its prefix, sets `replaces`, and writes its record.
+// kFixInput: it would redo only a part of an earlier job.
+Async<Result<void>> ClaimOutput(JobEffects& box, JobSpec& job, const std::vector<TaskInput>& inputs);
+
+Async<Result<OutputReview>> ReadOutput(JobEffects& box, const JobSpec& job,
+                                       const std::vector<TaskInput>& inputs);
+
+// Of a job whose tasks are all done: stops earlier runs that still write, proves the job's results, and then removes the
+// stale ones. Tries for 30 s. The answer: how many other objects stay below the prefix, or why the job has not succeeded.
+Async<Result<std::uint32_t>> ReplaceEarlierRuns(JobEffects& box, const JobSpec& job,
+                                                const std::vector<TaskInput>& inputs);
+
+}  // namespace hs

@@ -1,0 +1,87 @@
+// When a box looks for jobs to take over, when it gives one up, and which boxes a coordinator invites or has lost.
+#pragma once
+
+#include <algorithm>
+#include <map>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "core/jobs/recovery.h"
+
+namespace hs {
+
+inline constexpr Duration kTakeoverStep = 500ms;  // between two calls of TakeoverSchedule::Step
+inline constexpr Duration kInviteEvery = 1s;
+
+// A job that another box drives by now would be out of date here. `all_done`: only its end is still to be written.
+inline bool KeepsDriving(std::string_view job, bool all_done, const std::vector<NodeId>& present,
+                         NodeId self) {
+  return all_done || CoordinatorOf(job, present) == self;
+}
+
+// The holders of a job's definition remind its coordinator, which then lists all jobs (job_records.h).
+class TakeoverSchedule {
+ public:
+  // True: call RemindCoordinators, and then Reminded.
+  bool Step(Time now, const std::vector<NodeId>& present, KnownEnds& known) {
+    changed_ = std::exchange(present_, present) != present;
+    if (changed_ || now >= doubt_at_) {
+      known.Doubt();
+      doubt_at_ = now + kEndsKnownFor;
+    }
+    return changed_ || now >= remind_at_;
+  }
+  void Reminded(Time now, bool all_answered) {
+    remind_at_ = now + (all_answered ? kRemindEvery : kRemindAgain);
+  }
+
+  // Another box says that a job needs this one, which does not drive it.
+  void TakeReminder(Time now) {
+    reminded_ = true;
+    reminded_until_ = now + kRemindedFor;
+  }
+  bool reminded() const { return reminded_; }
+  // After Step. True: call FindOrphanedJobs.
+  bool TakeAdoption(Time now) {
+    return std::exchange(reminded_, false) || (changed_ && now < reminded_until_);
+  }
+
+ private:
+  static constexpr Duration kRemindEvery = 30s;  // beside each change of members
+  static constexpr Duration kRemindAgain = 3s;   // after a coordinator did not answer
+  static constexpr Duration kRemindedFor =
+      120s;  // the coordinator may hear of a change of members after the reminder
+  static constexpr Duration kEndsKnownFor = 1h;
+
+  std::vector<NodeId> present_;
+  bool changed_ = false;  // at the last step
+  bool reminded_ = false;
+  Time remind_at_{};
+  Time doubt_at_{};
+  Time reminded_until_{};
+};
+
+// The boxes that report to a coordinator.
+class Reporters {
+ public:
+  void Heard(NodeId box, Time now) { heard_[box] = now; }
+  bool NeedsInvitation(NodeId box, Time now) const {
+    const auto heard = heard_.find(box);
+    return heard == heard_.end() || now - heard->second >= 2 * kInviteEvery;
+  }
+  // Those that have reported and are gone, each once.
+  std::vector<NodeId> TakeLost(const std::vector<NodeId>& present) {
+    std::vector<NodeId> lost;
+    for (const auto& [box, when] : heard_) {
+      if (std::ranges::count(present, box) == 0) lost.push_back(box);
+    }
+    for (const NodeId box : lost) heard_.erase(box);
+    return lost;
+  }
+
+ private:
+  std::map<NodeId, Time> heard_;
+};
+
+}  // namespace hs
