@@ -1,7 +1,6 @@
 #include "core/data/look.h"
 
 #include <algorithm>
-#include <utility>
 
 #include "core/data/coverage.h"
 
@@ -28,12 +27,11 @@ bool EndsLook(const ObjectRecord* newest, bool all_answered) {
   return all_answered && newest != nullptr && newest->kind != ObjectKind::kRemoved;
 }
 
-Result<void> CheckWhole(const DataWorld& world, std::string_view prefix, std::set<NodeId> unheard,
-                        std::uint32_t fewest_seen, const std::string& subject, const NameLister& list) {
+Result<void> CheckWhole(const DataWorld& world, std::string_view prefix, const std::set<NodeId>& unheard,
+                        std::uint32_t fewest_seen, const std::string& subject,
+                        const std::vector<std::string>& markers) {
   if (!world.self) return Fail(Reaction::kRetryLater, subject + "; this box does not know the cluster yet");
   if (MissingBoxes(world, unheard).empty()) return {};
-  std::vector<std::string> markers;
-  if (!prefix.starts_with('.')) markers = list(MarkersBelow(prefix), unheard);
   std::uint32_t fewest = std::min(FewestCopies(prefix, markers), fewest_seen);
   for (const WorldBox* box : AwaitedBoxes(world, unheard)) {
     if (box->holdings) fewest = FewerCopies(fewest, box->holdings->short_to);
@@ -42,20 +40,15 @@ Result<void> CheckWhole(const DataWorld& world, std::string_view prefix, std::se
 }
 
 Result<void> CheckLook(const DataWorld& world, std::string_view name, const ObjectRecord* newest,
-                       std::set<NodeId> unheard, const NameLister& list) {
+                       const std::set<NodeId>& unheard, const std::vector<std::string>& markers) {
   const std::string quoted = "'" + std::string(name) + "'";
   if (newest == nullptr || newest->kind == ObjectKind::kRemoved)
-    return CheckWhole(world, name, std::move(unheard), kCopiesMax, "no box that answers has " + quoted, list);
-  return CheckWhole(world, name, std::move(unheard), newest->copies, quoted + " may have a newer version",
-                    list);
+    return CheckWhole(world, name, unheard, kCopiesMax, "no box that answers has " + quoted, markers);
+  return CheckWhole(world, name, unheard, newest->copies, quoted + " may have a newer version", markers);
 }
 
-Result<void> CheckWeakening(const DataWorld& world, const ObjectRecord& object, const NameLister& list) {
-  const auto marker = MarkerFor(object);
-  if (!marker) return {};
-  std::set<NodeId> unheard;
-  const std::string folder = marker->name.substr(0, marker->name.size() - 1);
-  const std::vector<std::string> markers = list(folder, unheard);
+Result<void> CheckWeakening(const DataWorld& world, const ObjectRecord& object,
+                            const std::set<NodeId>& unheard, const std::vector<std::string>& markers) {
   const std::uint32_t former = FewestCopies(object.name, markers);
   if (markers.empty() || former <= object.copies) return {};
   std::uint32_t answering = 0;

@@ -2,16 +2,32 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "core/data/backing.h"
 #include "core/data/object.h"
 #include "core/data/world.h"
 
 namespace hs {
+
+// What a box says of one of its copies.
+struct LookRow {
+  ObjectRecord record;
+  bool cached = false;
+  InStore store = InStore::kNo;
+  friend bool operator==(const LookRow&, const LookRow&) = default;
+};
+using LookRows = std::vector<std::optional<LookRow>>;
+
+struct ListWord {
+  std::string prefix;
+  std::string after;
+  std::uint32_t limit = 0;
+};
 
 inline constexpr std::size_t kAskedFirst = 3;  // of the order of holders
 
@@ -22,21 +38,20 @@ std::vector<NodeId> FirstAsked(std::string_view name, const DataWorld& world, bo
 // silent one may have a newer version, and a removal must not hide one.
 bool EndsLook(const ObjectRecord* newest, bool all_answered);
 
-// The names below a prefix on all present boxes. Adds the boxes that do not answer to `unheard`.
-using NameLister =
-    std::function<std::vector<std::string>(const std::string& prefix, std::set<NodeId>& unheard)>;
-
 // kRetryLater: the missing boxes may hide an object below `prefix`, or a newer version of one (coverage.h).
+// `markers`: the names of those that the other boxes have.
 // `fewest_seen`: copies of the objects that were found. One that an older release put may have no marker yet.
-Result<void> CheckWhole(const DataWorld& world, std::string_view prefix, std::set<NodeId> unheard,
-                        std::uint32_t fewest_seen, const std::string& subject, const NameLister& list);
+Result<void> CheckWhole(const DataWorld& world, std::string_view prefix, const std::set<NodeId>& unheard,
+                        std::uint32_t fewest_seen, const std::string& subject,
+                        const std::vector<std::string>& markers);
 
 // The same for one name, of which all present boxes were asked. `newest`: what they have, or null.
 Result<void> CheckLook(const DataWorld& world, std::string_view name, const ObjectRecord* newest,
-                       std::set<NodeId> unheard, const NameLister& list);
+                       const std::set<NodeId>& unheard, const std::vector<std::string>& markers);
 
 // kRetryLater: `object` has fewer copies than its folder had so far, and too few boxes answer to take its marker. Readers
 // that trust the former number could miss both.
-Result<void> CheckWeakening(const DataWorld& world, const ObjectRecord& object, const NameLister& list);
+Result<void> CheckWeakening(const DataWorld& world, const ObjectRecord& object,
+                            const std::set<NodeId>& unheard, const std::vector<std::string>& markers);
 
 }  // namespace hs

@@ -15,21 +15,17 @@ DataWorld ThreeBoxesWith(std::size_t present) {
   return world;
 }
 
-NameLister Listing(const std::vector<std::string>& names) {
-  return [names](const std::string&, std::set<NodeId>&) { return names; };
-}
-
 TEST(Look, AFolderIsWeakenedOnlyWhereEveryReaderLearnsOfIt) {
   const ObjectRecord weaker{.name = "f/new", .copies = 2};
-  EXPECT_FALSE(CheckWeakening(ThreeBoxesWith(2), weaker, Listing({".folders/f/3"})));
-  EXPECT_TRUE(CheckWeakening(ThreeBoxesWith(3), weaker, Listing({".folders/f/5"})));
-  EXPECT_TRUE(CheckWeakening(ThreeBoxesWith(2), weaker, Listing({".folders/f/2", ".folders/f/3"})));
-  EXPECT_TRUE(CheckWeakening(ThreeBoxesWith(2), weaker, Listing({})));
+  EXPECT_FALSE(CheckWeakening(ThreeBoxesWith(2), weaker, {}, {".folders/f/3"}));
+  EXPECT_TRUE(CheckWeakening(ThreeBoxesWith(3), weaker, {}, {".folders/f/5"}));
+  EXPECT_TRUE(CheckWeakening(ThreeBoxesWith(2), weaker, {}, {".folders/f/2", ".folders/f/3"}));
+  EXPECT_TRUE(CheckWeakening(ThreeBoxesWith(2), weaker, {}, {}));
 }
 
 TEST(Look, ThreeCopiesAreWholeOnTheLastOfThreeBoxes) {
-  EXPECT_TRUE(CheckWhole(ThreeBoxesWith(1), "f/", {}, 3, "list", Listing({".folders/f/3"})));
-  EXPECT_FALSE(CheckWhole(ThreeBoxesWith(1), "f/", {}, 3, "list", Listing({".folders/f/2", ".folders/f/3"})));
+  EXPECT_TRUE(CheckWhole(ThreeBoxesWith(1), "f/", {}, 3, "list", {".folders/f/3"}));
+  EXPECT_FALSE(CheckWhole(ThreeBoxesWith(1), "f/", {}, 3, "list", {".folders/f/2", ".folders/f/3"}));
 }
 
 TEST(Look, ARemovalOrASilentHolderMakesAllBoxesBeAsked) {

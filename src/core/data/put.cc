@@ -29,6 +29,16 @@ Result<void> CheckCopies(const ObjectRecord& record, std::size_t made, const Dat
                                          (reasons.empty() ? "" : ": " + reasons));
 }
 
+ObjectVersion VersionFor(bool only_if_absent, std::uint64_t first_since, const ObjectVersion& before,
+                         std::uint64_t now_us) {
+  if (first_since > 0) return FirstVersion({first_since, 0}, now_us);
+  return only_if_absent ? FirstVersion(before, now_us) : NextVersion(before, now_us);
+}
+
+bool KeepsHeld(const ObjectRecord& held, const ObjectRecord& offered, bool only_if_absent) {
+  return Replaces(held, offered) || (only_if_absent && held.kind != ObjectKind::kRemoved && held != offered);
+}
+
 std::optional<ObjectVersion> VersionAbove(const ObjectRecord& better, bool first, std::uint64_t now_us) {
   if (!first) return NextVersion(better.version, now_us);
   if (better.kind != ObjectKind::kRemoved) return std::nullopt;

@@ -22,6 +22,14 @@ std::uint32_t CopiesNeeded(const ObjectRecord& record, const DataWorld& world);
 Result<void> CheckCopies(const ObjectRecord& record, std::size_t made, const DataWorld& world,
                          const std::string& why);
 
+// The version with which a put begins. `before`: the newest one that it has seen, or zero.
+// `first_since`: 0, or a time. The first put with that time wins over later ones with it, and over all before that time.
+ObjectVersion VersionFor(bool only_if_absent, std::uint64_t first_since, const ObjectVersion& before,
+                         std::uint64_t now_us);
+
+// Whether a box keeps the version that it has, and answers with it.
+bool KeepsHeld(const ObjectRecord& held, const ObjectRecord& offered, bool only_if_absent);
+
 // The version with which a put tries again after a box kept `better`. Nothing: `better` counts.
 // `first`: the first put of the name wins, unless it was removed.
 std::optional<ObjectVersion> VersionAbove(const ObjectRecord& better, bool first, std::uint64_t now_us);

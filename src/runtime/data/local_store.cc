@@ -8,6 +8,7 @@
 #include <fstream>
 
 #include "base/hash.h"
+#include "core/data/put.h"
 #include "runtime/data/talk/digest.h"
 #include "runtime/os/clock.h"
 #include "runtime/os/fd.h"
@@ -193,9 +194,7 @@ Result<std::vector<std::optional<ObjectRecord>>> LocalStore::Store(std::vector<N
     for (std::size_t i = 0; i < copies.size(); ++i) {
       NewCopy& copy = copies[i];
       const auto held = index.Find(copy.record.name);
-      const bool there = held && held->record.kind != ObjectKind::kRemoved;
-      if (held && (Replaces(held->record, copy.record) ||
-                   (copy.only_if_absent && there && held->record != copy.record))) {
+      if (held && KeepsHeld(held->record, copy.record, copy.only_if_absent)) {
         better[i] = held->record;
         if (PathOf(held->record) != PathOf(copy.record) || held->store == InStore::kOnly)
           gone.push_back(copy.record);

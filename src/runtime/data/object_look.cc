@@ -1,4 +1,4 @@
-// Finding objects: which versions there are, and where.
+// Asking boxes which versions they have, and answering them.
 #include <algorithm>
 #include <charconv>
 
@@ -10,12 +10,10 @@
 namespace hs {
 namespace {
 
-constexpr std::size_t kListMax = 10'000;
+constexpr std::size_t kListMax = ObjectDriver::kListMax;
 
-using Rows = std::vector<std::optional<LookRow>>;
-
-Rows LookHere(LocalStore& local_store, const std::vector<std::string>& names) {
-  Rows rows;
+LookRows LookHere(LocalStore& local_store, const std::vector<std::string>& names) {
+  LookRows rows;
   for (const std::string& name : names) {
     const auto held = local_store.Find(name);
     rows.push_back(held ? std::optional(LookRow{held->record, held->IsCached(), held->store}) : std::nullopt);
@@ -23,11 +21,12 @@ Rows LookHere(LocalStore& local_store, const std::vector<std::string>& names) {
   return rows;
 }
 
-void Note(std::optional<SeenObject>& seen, NodeId node, const LookRow& row) {
-  if (seen && Replaces(seen->record, row.record)) return;
-  if (!seen || Replaces(row.record, seen->record)) seen = SeenObject{row.record, {}, {}, {}};
-  const bool listed = row.store == InStore::kOnly;
-  (listed ? seen->listed : row.cached ? seen->cached : seen->holders).push_back(node);
+LookRows ListHere(LocalStore& local_store, const ListWord& list) {
+  LookRows rows;
+  for (HeldCopy& held :
+       local_store.List(list.prefix, list.after, std::min<std::size_t>(list.limit, kListMax)))
+    rows.push_back(LookRow{std::move(held.record), held.IsCached(), held.store});
+  return rows;
 }
 
 }  // namespace
@@ -46,92 +45,32 @@ ObjectInfo InfoOf(const SeenObject& seen) {
 std::vector<std::optional<SeenObject>> ObjectStore::LookAll(const std::vector<std::string>& names,
                                                             bool everywhere, std::size_t* unheard) {
   std::set<NodeId> boxes;
-  auto seen = AskHolders(names, everywhere, boxes);
+  auto seen = driver_.LookAll(names, everywhere, boxes).Get();
   if (unheard != nullptr) *unheard = boxes.size();
   return seen;
 }
 
-std::vector<std::optional<SeenObject>> ObjectStore::AskHolders(const std::vector<std::string>& names,
-                                                               bool everywhere, std::set<NodeId>& unheard) {
-  std::vector<std::optional<SeenObject>> seen(names.size());
-  const auto world = world_.Get();
-  const std::vector<NodeId> present = PresentBoxes(*world);
-  struct Question {
-    std::vector<std::string> names;
-    std::vector<std::size_t> places;
-    Rows rows;
-  };
-  const auto ask = [&](std::map<NodeId, Question>& questions) {
-    AtEachNode(questions, [&](NodeId node, Question& question) {
-      if (node == world->self) {
-        question.rows = LookHere(local_store_, question.names);
-        return;
-      }
-      const auto answer = peers_.Ask(node, kLookPath, EncodeNames(question.names));
-      auto rows = answer ? DecodeRows(*answer) : std::unexpected(answer.error());
-      if (rows) question.rows = std::move(*rows);
-    });
-    for (const auto& [node, question] : questions) {
-      if (question.rows.size() != question.names.size()) unheard.insert(node);
-      for (std::size_t i = 0; i < std::min(question.rows.size(), question.places.size()); ++i) {
-        if (question.rows[i]) Note(seen[question.places[i]], node, *question.rows[i]);
-      }
+Async<> ObjectStore::LookAt(std::map<NodeId, LookRequest>& requests) {
+  AtEachNode(requests, [this](NodeId node, LookRequest& request) {
+    if (node == Self()) {
+      request.rows = LookHere(local_store_, request.names);
+    } else if (const auto answer = peers_.Ask(node, kLookPath, EncodeNames(request.names))) {
+      request.rows = DecodeRows(*answer).value_or(LookRows());
     }
-  };
-  std::map<NodeId, Question> first;
-  const auto add = [&](std::map<NodeId, Question>& to, NodeId node, std::size_t place) {
-    to[node].names.push_back(names[place]);
-    to[node].places.push_back(place);
-  };
-  for (std::size_t i = 0; i < names.size(); ++i) {
-    for (const NodeId& node : FirstAsked(names[i], *world, everywhere)) add(first, node, i);
-  }
-  ask(first);
-  std::vector<bool> all_answered(names.size(), true);
-  for (const auto& [node, question] : first) {
-    if (question.rows.size() == question.names.size()) continue;
-    for (const std::size_t place : question.places) all_answered[place] = false;
-  }
-  // A copy may still be where the order of another day put it. One that was only read somewhere may be an old version.
-  std::map<NodeId, Question> later;
-  for (std::size_t i = 0; i < names.size(); ++i) {
-    const bool held = seen[i] && !(seen[i]->holders.empty() && seen[i]->listed.empty());
-    if (EndsLook(held ? &seen[i]->record : nullptr, all_answered[i])) continue;
-    for (const NodeId& node : present) {
-      const auto asked = first.find(node);
-      const bool knows_not = asked != first.end() && std::ranges::binary_search(asked->second.places, i);
-      if (!knows_not) add(later, node, i);
-    }
-  }
-  ask(later);
-  return seen;
+  });
+  co_return;
 }
 
-NameLister ObjectStore::Lister() {
-  return [this](const std::string& prefix, std::set<NodeId>& unheard) {
-    std::vector<std::string> names;
-    for (SeenObject& seen : AskAll(prefix, "", std::numeric_limits<std::uint32_t>::max(), unheard))
-      names.push_back(std::move(seen.record.name));
-    return names;
-  };
-}
-
-Result<SeenObject> ObjectStore::Look(std::string_view name, bool everywhere, std::string* doubt) {
-  std::set<NodeId> unheard;
-  const auto world = world_.Get();
-  for (const WorldBox& box : world->boxes) {
-    if (!box.present) unheard.insert(box.id);
-  }
-  auto seen = std::move(AskHolders({std::string(name)}, everywhere, unheard).front());
-  const bool there = seen && seen->record.kind != ObjectKind::kRemoved;
-  if (there && doubt == nullptr) return std::move(*seen);
-  const auto whole = CheckLook(*world, name, seen ? &seen->record : nullptr, std::move(unheard), Lister());
-  if (there) {
-    if (!whole) *doubt = whole.error().message;
-    return std::move(*seen);
-  }
-  if (!whole) return std::unexpected(whole.error());
-  return BadInput("there is no object '" + std::string(name) + "'");
+Async<> ObjectStore::ListAt(const ListWord& list, std::map<NodeId, Result<LookRows>>& answers) {
+  AtEachNode(answers, [this, &list](NodeId node, Result<LookRows>& rows) {
+    if (node == Self()) {
+      rows = ListHere(local_store_, list);
+      return;
+    }
+    const auto answer = peers_.Ask(node, kListPath, EncodeList(list));
+    rows = answer ? DecodeRows(*answer) : std::unexpected(answer.error());
+  });
+  co_return;
 }
 
 Result<ObjectInfo> ObjectStore::Stat(std::string_view name) {
@@ -151,65 +90,6 @@ Result<std::vector<ObjectRecord>> ObjectStore::Records(std::string_view prefix, 
   records.reserve(found.rows.size());
   for (SeenObject& seen : found.rows) records.push_back(std::move(seen.record));
   return records;
-}
-
-SeenObjects ObjectStore::Seen(std::string_view prefix, std::string_view after, std::size_t limit) {
-  std::set<NodeId> unheard;
-  std::vector<SeenObject> rows = AskAll(prefix, after, limit, unheard);
-  std::uint32_t fewest = kCopiesMax;
-  for (const SeenObject& row : rows) fewest = std::min(fewest, row.record.copies);
-  const std::string subject =
-      prefix.empty() ? "the list is not whole" : "the list of '" + std::string(prefix) + "' is not whole";
-  return {std::move(rows), CheckWhole(*world_.Get(), prefix, std::move(unheard), fewest, subject, Lister())};
-}
-
-// `unheard` gets every box that was not asked or did not answer: it may be back by the time the answer is judged.
-std::vector<SeenObject> ObjectStore::AskAll(std::string_view prefix, std::string_view after,
-                                            std::size_t limit, std::set<NodeId>& unheard) {
-  const auto world = world_.Get();
-  std::vector<SeenObject> found;
-  for (const WorldBox& box : world->boxes) {
-    if (!box.present) unheard.insert(box.id);
-  }
-  std::mutex unheard_mutex;
-  std::string from(after);
-  limit = std::max<std::size_t>(limit, 1);
-  while (found.size() < limit) {
-    const ListWord word{std::string(prefix), from,
-                        static_cast<std::uint32_t>(std::min(limit - found.size() + 16, kListMax))};
-    std::map<NodeId, Rows> answers;
-    for (const NodeId& node : PresentBoxes(*world)) answers[node];
-    answers[world->self];
-    AtEachNode(answers, [&](NodeId node, Rows& rows) {
-      if (node == world->self) {
-        for (HeldCopy& held : local_store_.List(word.prefix, word.after, word.limit))
-          rows.push_back(LookRow{std::move(held.record), held.IsCached(), held.store});
-        return;
-      }
-      const auto answer = peers_.Ask(node, kListPath, EncodeList(word));
-      auto decoded = answer ? DecodeRows(*answer) : std::unexpected(answer.error());
-      if (decoded) rows = std::move(*decoded);
-      const std::lock_guard lock(unheard_mutex);
-      if (!decoded) unheard.insert(node);
-    });
-    // Up to where the first box stopped, all that there is was told.
-    std::map<std::string, std::optional<SeenObject>> merged;
-    std::optional<std::string> end;
-    for (const auto& [node, rows] : answers) {
-      if (rows.size() >= word.limit && rows.back() && (!end || rows.back()->record.name < *end))
-        end = rows.back()->record.name;
-      for (const auto& row : rows) {
-        if (row) Note(merged[row->record.name], node, *row);
-      }
-    }
-    for (auto& [name, seen] : merged) {
-      if ((end && name > *end) || found.size() == limit) break;
-      if (seen->record.kind != ObjectKind::kRemoved) found.push_back(*std::move(seen));
-    }
-    if (!end) break;
-    from = *end;
-  }
-  return found;
 }
 
 Result<std::vector<ObjectInfo>> ObjectStore::List(std::string_view prefix, std::string_view after,
@@ -305,11 +185,7 @@ Result<std::string> ObjectStore::Answer(NodeId from, std::string_view path, std:
   if (path == kListPath) {
     const auto list = DecodeList(body);
     if (!list) return std::unexpected(list.error());
-    Rows rows;
-    for (HeldCopy& held :
-         local_store_.List(list->prefix, list->after, std::min<std::size_t>(list->limit, kListMax)))
-      rows.push_back(LookRow{std::move(held.record), held.IsCached(), held.store});
-    return EncodeRows(rows);
+    return EncodeRows(ListHere(local_store_, *list));
   }
   if (path == kRoomPath) {
     std::uint64_t bytes = 0;
@@ -329,7 +205,7 @@ Result<std::string> ObjectStore::Answer(NodeId from, std::string_view path, std:
     }
     const auto better = local_store_.Store(std::move(copies));
     if (!better) return std::unexpected(better.error());
-    Rows rows;
+    LookRows rows;
     for (const auto& record : *better)
       rows.push_back(record ? std::optional(LookRow{*record, false}) : std::nullopt);
     return EncodeRows(rows);

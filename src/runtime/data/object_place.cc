@@ -1,9 +1,8 @@
-// Giving copies to the boxes that should have them.
+// Sending copies to boxes.
 #include <fcntl.h>
 
 #include <algorithm>
 
-#include "core/data/coverage.h"
 #include "runtime/data/each_node.h"
 #include "runtime/data/object_store.h"
 #include "runtime/os/fd.h"
@@ -14,10 +13,9 @@ namespace {
 
 constexpr std::size_t kMessageMax = 8u << 20;  // of small objects
 constexpr std::size_t kPlacePiece = 256u << 10;
-constexpr int kVersionTries = 5;
 constexpr std::size_t kMarkedMax = 100'000;  // markers that are remembered as written
 
-Result<std::vector<std::optional<ObjectRecord>>> ReadBetter(const std::string& answer, std::size_t count) {
+StoreAnswers ReadBetter(const std::string& answer, std::size_t count) {
   auto rows = DecodeRows(answer);
   if (!rows) return std::unexpected(rows.error());
   if (rows->size() != count) return Fail(Reaction::kRetryLater, "the other box answered something else");
@@ -38,7 +36,7 @@ bool SendWhole(HttpConnection& http, int file) {
 
 }  // namespace
 
-ObjectStore::Answers ObjectStore::StoreHere(const Orders& orders) {
+StoreAnswers ObjectStore::StoreHere(const Placings& orders) {
   std::vector<NewCopy> copies;
   for (const Placing* order : orders) {
     NewCopy copy{order->record, order->bytes, {}, 0, order->only_if_absent};
@@ -57,7 +55,7 @@ ObjectStore::Answers ObjectStore::StoreHere(const Orders& orders) {
 }
 
 // A large one goes alone: its record, then its bytes.
-ObjectStore::Answers ObjectStore::StoreFile(NodeId node, const Placing& order) {
+StoreAnswers ObjectStore::StoreFile(NodeId node, const Placing& order) {
   const Fd file(::open(order.file.c_str(), O_RDONLY | O_CLOEXEC));
   if (!file) return Fail(Reaction::kRetryLater, "the content of " + order.record.name + " is gone");
   const std::string word = EncodeStores({{order.record, {}, order.only_if_absent}});
@@ -81,7 +79,7 @@ ObjectStore::Answers ObjectStore::StoreFile(NodeId node, const Placing& order) {
   }
 }
 
-ObjectStore::Answers ObjectStore::StoreAt(NodeId node, const Orders& orders) {
+StoreAnswers ObjectStore::StoreOn(NodeId node, const Placings& orders) {
   if (node == Self()) return StoreHere(orders);
   std::vector<std::optional<ObjectRecord>> better(orders.size());
   for (std::size_t i = 0; i < orders.size();) {
@@ -105,51 +103,12 @@ ObjectStore::Answers ObjectStore::StoreAt(NodeId node, const Orders& orders) {
   return better;
 }
 
-// The last box's words when one refused or was not reached.
-Result<void> ObjectStore::PlaceRound(std::map<NodeId, Orders>& orders) {
-  std::map<NodeId, std::pair<Orders, Answers>> work;
-  for (auto& [node, own] : orders) work.emplace(node, std::pair(std::move(own), Answers{}));
-  AtEachNode(work, [this](NodeId node, auto& entry) { entry.second = StoreAt(node, entry.first); });
-  Result<void> result;
-  const auto world = world_.Get();
-  for (auto& [node, entry] : work) {
-    auto& [own, answers] = entry;
-    if (!answers) {
-      const WorldBox* box = FindBox(*world, node);
-      const std::string who = (box == nullptr ? node.Short() : box->name) + ": ";
-      const std::string& why = answers.error().message;
-      result = Fail(answers.error().reaction, (why.starts_with(who) ? "" : who) + why);
-      continue;
-    }
-    for (std::size_t i = 0; i < own.size(); ++i) own[i]->tracker.Answered(node, std::move((*answers)[i]));
-  }
-  return result;
-}
-
-Result<void> ObjectStore::Place(const Orders& all) {
-  const auto world = world_.Get();
-  for (Placing* order : all) order->tracker = PutTracker(order->record, order->only_if_absent, *world);
-  Result<void> last;
-  while (true) {
-    std::map<NodeId, Orders> orders;
-    for (Placing* order : all) {
-      for (const NodeId& node : order->tracker.NextRound()) orders[node].push_back(order);
-    }
-    if (orders.empty()) break;
-    if (auto placed = PlaceRound(orders); !placed) {
-      last = placed;
-      refused_ = true;
-    }
-  }
-  for (const Placing* order : all) {
-    if (order->tracker.better()) continue;
-    const std::uint32_t made = order->tracker.copies();
-    if (made == 0) return last ? Fail(Reaction::kRetryLater, "no box that takes copies answers") : last;
-    if (order->accepts_fewer) continue;
-    if (auto enough = CheckCopies(order->record, made, *world, last ? "" : last.error().message); !enough)
-      return enough;
-  }
-  return {};
+Async<> ObjectStore::StoreAt(std::map<NodeId, StoreRequest>& requests) {
+  AtEachNode(requests, [this](NodeId node, StoreRequest& request) {
+    request.answers = StoreOn(node, request.placings);
+    if (!request.answers) refused_ = true;
+  });
+  co_return;
 }
 
 bool ObjectStore::IsMarked(const std::string& marker) {
@@ -157,96 +116,13 @@ bool ObjectStore::IsMarked(const std::string& marker) {
   return marked_.contains(marker);
 }
 
-Result<void> ObjectStore::MarkFolders(const std::vector<const ObjectRecord*>& records) {
-  std::map<std::string, Placing> markers;
-  for (const ObjectRecord* record : records) {
-    auto marker = MarkerFor(*record);
-    if (marker && !IsMarked(marker->name))
-      markers.try_emplace(marker->name, Placing{.record = *marker, .accepts_fewer = true});
-  }
-  if (markers.empty()) return {};
-  Orders orders;
-  for (auto& [name, placing] : markers) orders.push_back(&placing);
-  if (auto placed = Place(orders); !placed) return placed;
-  const auto world = world_.Get();
+void ObjectStore::NoteMarked(const std::string& marker) {
   const std::lock_guard lock(mutex_);
   if (marked_.size() >= kMarkedMax) marked_.clear();
-  for (const auto& [name, placing] : markers) {
-    if (placing.tracker.copies() >= CopiesNeeded(placing.record, *world)) marked_.insert(name);
-  }
-  return {};
+  marked_.insert(marker);
 }
 
-// A put is never older than what it replaces, whichever clock was wrong.
-Result<void> ObjectStore::PlaceNewest(const Orders& all) {
-  std::vector<const ObjectRecord*> records;
-  std::set<std::string> checked;  // markers
-  for (const Placing* order : all) {
-    records.push_back(&order->record);
-    const auto marker = MarkerFor(order->record);
-    if (!marker || IsMarked(marker->name) || !checked.insert(marker->name).second) continue;
-    if (auto safe = CheckWeakening(*world_.Get(), order->record, Lister()); !safe) return safe;
-  }
-  if (auto marked = MarkFolders(records); !marked) return marked;
-  Orders left = all;
-  for (int i = 0; i < kVersionTries && !left.empty(); ++i) {
-    if (auto placed = Place(left); !placed) return placed;
-    std::erase_if(left, [this](Placing* order) {
-      const auto& better = order->tracker.better();
-      const bool first = order->first || order->only_if_absent;
-      const auto version = better ? VersionAbove(*better, first, world_.NowUs()) : std::nullopt;
-      if (version) order->record.version = *version;
-      return !version;
-    });
-  }
-  if (!left.empty())
-    return Fail(Reaction::kRetryLater, left.front()->record.name + " is written by others all the time");
-  return {};
-}
-
-Result<PutResult> ObjectStore::PlaceOne(Placing placing) {
-  if (auto placed = PlaceNewest({&placing}); !placed) return std::unexpected(placed.error());
-  return ResultOf(placing);
-}
-
-Result<PutResult> ObjectStore::ResultOf(const Placing& placing) {
-  if (placing.tracker.better()) return FoundInstead(*placing.tracker.better(), placing.accepts_fewer);
-  return PutResult{placing.record, true, placing.tracker.copies()};
-}
-
-// What is there may come from an earlier try of the same put, which was told that it had too few copies.
-Result<PutResult> ObjectStore::FoundInstead(const ObjectRecord& record, bool accepts_fewer) {
-  const auto copies = EnsureCopies(record);
-  if (!copies && !accepts_fewer) return std::unexpected(copies.error());
-  return PutResult{record, false, copies.value_or(1)};
-}
-
-Result<std::uint32_t> ObjectStore::EnsureCopies(const ObjectRecord& record) {
-  const auto world = world_.Get();
-  const std::uint32_t needed = CopiesNeeded(record, *world);
-  const auto seen = LookAll({record.name}, needed > 2).front();
-  const bool same = seen && seen->record == record;
-  if ((seen && Replaces(seen->record, record)) || (same && !seen->listed.empty()))
-    return needed;  // or in the store
-  std::set<NodeId> holders;
-  if (same) holders.insert(seen->holders.begin(), seen->holders.end());
-  std::string why;
-  PutTracker tracker(record, false, *world);
-  for (auto round = tracker.NextRound(); !round.empty(); round = tracker.NextRound()) {
-    for (const NodeId& node : round) {
-      if (holders.size() >= needed || holders.contains(node)) continue;
-      const auto given = Give(node, {record});
-      if (given) holders.insert(node);
-      if (!given) why = given.error().message;
-    }
-  }
-  if (auto enough = CheckCopies(record, holders.size(), *world, why); !enough)
-    return std::unexpected(enough.error());
-  return static_cast<std::uint32_t>(holders.size());
-}
-
-Result<std::vector<std::optional<ObjectRecord>>> ObjectStore::Give(NodeId to,
-                                                                   const std::vector<ObjectRecord>& records) {
+StoreAnswers ObjectStore::Give(NodeId to, const std::vector<ObjectRecord>& records) {
   std::vector<Placing> placings;
   std::vector<HeldContent> contents;  // hold the files
   placings.reserve(records.size());
@@ -261,9 +137,9 @@ Result<std::vector<std::optional<ObjectRecord>>> ObjectStore::Give(NodeId to,
     }
     placings.push_back(std::move(placing));
   }
-  Orders orders;
+  Placings orders;
   for (Placing& placing : placings) orders.push_back(&placing);
-  return StoreAt(to, orders);
+  return StoreOn(to, orders);
 }
 
 }  // namespace hs

@@ -113,9 +113,8 @@ Result<Taken> TakePart(LocalStore& local_store, const ByteSource& source, LongDi
 
 ObjectVersion VersionOf(const PutOrder& order, const std::optional<SeenObject>& before,
                         std::uint64_t now_us) {
-  if (order.first_since > 0) return FirstVersion({order.first_since, 0}, now_us);
-  const ObjectVersion old = before ? before->record.version : ObjectVersion{};
-  return order.only_if_absent ? FirstVersion(old, now_us) : NextVersion(old, now_us);
+  return VersionFor(order.only_if_absent, order.first_since,
+                    before ? before->record.version : ObjectVersion{}, now_us);
 }
 
 Result<PutOrder> Admitted(PutOrder order) {
@@ -157,7 +156,7 @@ Result<PutResult> ObjectStore::PutParts(const PutOrder& order, const std::string
   const auto before = LookAll({order.name}).front();
   Placing placing;
   placing.only_if_absent = order.only_if_absent;
-  placing.first = order.first_since > 0;
+  placing.first_since = order.first_since;
   placing.accepts_fewer = order.accepts_fewer;
   placing.record = {order.name,
                     {},
@@ -200,7 +199,7 @@ Result<PutResult> ObjectStore::PutBytes(const PutOrder& order, const ByteSource&
   if (order.only_if_absent) {
     before = LookAll({order.name}).front();
     if (before && before->record.kind != ObjectKind::kRemoved)
-      return FoundInstead(before->record, order.accepts_fewer);
+      return driver_.FoundInstead(before->record, order.accepts_fewer).Get();
   }
   LongDigest whole;
   std::vector<ObjectPart> parts;
@@ -226,7 +225,7 @@ Result<PutResult> ObjectStore::PutBytes(const PutOrder& order, const ByteSource&
                       whole.FinishDigest(),
                       order.about ? order.about() : ""};
     placing.only_if_absent = order.only_if_absent;
-    placing.first = admitted->first_since > 0;
+    placing.first_since = admitted->first_since;
     placing.bytes = std::move(taken->bytes);
     if (taken->draft) placing.file = taken->draft->path();
     return PlaceOne(std::move(placing));
@@ -331,32 +330,16 @@ void ObjectStore::Forget(const std::string& upload, const std::string& name) {
 
 Result<std::vector<PutOutcome>> ObjectStore::Put(std::vector<NewObject> objects) {
   std::vector<PutOutcome> outcomes(objects.size());
-  std::vector<std::string> once;
   for (const NewObject& object : objects) {
     if (object.name.size() > kObjectNameMax || object.copies == 0 || object.copies > kCopiesMax)
       return BadInput("'" + object.name.substr(0, 80) +
                       "' cannot be put: its name is too long or its copies are not 1 to 64");
-    if (object.only_if_absent) once.push_back(object.name);
   }
-  auto there = once.empty() ? std::vector<std::optional<SeenObject>>() : LookAll(once);
   std::vector<Placing> placings;
   std::vector<std::size_t> places;
   placings.reserve(objects.size());
-  for (std::size_t i = 0, next_once = 0; i < objects.size(); ++i) {
+  for (std::size_t i = 0; i < objects.size(); ++i) {
     NewObject& object = objects[i];
-    const std::uint64_t now = world_.NowUs();
-    ObjectVersion version = NextVersion({}, now);
-    if (object.only_if_absent) {
-      const auto& seen = there[next_once++];
-      if (seen && seen->record.kind != ObjectKind::kRemoved) {
-        const auto found = FoundInstead(seen->record, object.accepts_fewer);
-        if (!found) return std::unexpected(found.error());
-        outcomes[i] = {seen->record.digest, false, found->copies};
-        continue;
-      }
-      version = FirstVersion(seen ? seen->record.version : ObjectVersion{}, now);
-    }
-    if (object.first_since > 0) version = FirstVersion({object.first_since, 0}, now);
     if (!object.file.empty() || object.bytes.size() > kSmallObject) {
       std::ifstream file(object.file, std::ios::binary);
       std::string_view left = object.bytes;
@@ -377,23 +360,19 @@ Result<std::vector<PutOutcome>> ObjectStore::Put(std::vector<NewObject> objects)
       continue;
     }
     Placing placing;
-    placing.record = {object.name,         version, ObjectKind::kWhole, object.copies, object.bytes.size(),
+    placing.record = {object.name,         {}, ObjectKind::kWhole, object.copies, object.bytes.size(),
                       Sha256(object.bytes)};
     placing.bytes = std::move(object.bytes);
     placing.only_if_absent = object.only_if_absent;
-    placing.first = object.first_since > 0;
+    placing.first_since = object.first_since;
     placing.accepts_fewer = object.accepts_fewer;
     placings.push_back(std::move(placing));
     places.push_back(i);
   }
-  Orders orders;
-  for (Placing& placing : placings) orders.push_back(&placing);
-  if (auto placed = PlaceNewest(orders); !placed) return std::unexpected(placed.error());
-  for (std::size_t i = 0; i < placings.size(); ++i) {
-    const auto put = ResultOf(placings[i]);
-    if (!put) return std::unexpected(put.error());
-    outcomes[places[i]] = {put->record.digest, put->written, put->copies};
-  }
+  const auto put = driver_.Put(placings).Get();
+  if (!put) return std::unexpected(put.error());
+  for (std::size_t i = 0; i < places.size(); ++i)
+    outcomes[places[i]] = {(*put)[i].record.digest, (*put)[i].written, (*put)[i].copies};
   return outcomes;
 }
 
@@ -407,15 +386,9 @@ std::vector<NodeId> ObjectStore::Holders(std::string_view name) const {
 }
 
 Result<void> ObjectStore::Remove(std::string_view name) {
-  const auto seen = Look(name);
-  // Boxes that do not answer would bring it back.
-  if (!seen && seen.error().reaction != Reaction::kFixInput) return std::unexpected(seen.error());
-  if (!seen) return {};
-  Placing placing;
-  placing.record = RemovalOf(seen->record, world_.NowUs());
-  const auto put = PlaceOne(std::move(placing));
-  if (!put) return std::unexpected(put.error());
-  if (seen->record.kind == ObjectKind::kParts) DropParts(seen->record.upload, seen->record.parts);
+  const auto removed = driver_.Remove(name).Get();
+  if (!removed) return std::unexpected(removed.error());
+  if (*removed && (*removed)->kind == ObjectKind::kParts) DropParts((*removed)->upload, (*removed)->parts);
   return {};
 }
 

@@ -1,7 +1,7 @@
 // Objects of the whole cluster, as any box serves them.
 //
-// Which boxes hold what follows from names (core/data/holders.h); this class asks them, gives them copies and fetches
-// from them. An object above kPartSize is a list of parts, each placed by itself. Thread-safe; every call blocks.
+// ObjectDriver decides which boxes are asked and what their answers mean. This class carries its requests out, and moves
+// the contents. An object above kPartSize is a list of parts, each placed by itself. Thread-safe; every call blocks.
 #pragma once
 
 #include <atomic>
@@ -12,9 +12,8 @@
 #include <mutex>
 #include <set>
 
-#include "core/data/look.h"
 #include "core/data/name_leases.h"
-#include "core/data/put.h"
+#include "core/data/object_driver.h"
 #include "runtime/data/local_store.h"
 #include "runtime/data/objects.h"
 #include "runtime/data/peers.h"
@@ -50,29 +49,10 @@ struct UnfinishedPut {
   LongDigest digest;              // of all of them
 };
 
-struct PutResult {
-  ObjectRecord record;       // what the name has now
-  bool written = true;       // false: only_if_absent, and there was one already
-  std::uint32_t copies = 0;  // durable now
-};
-
-// The newest version, and who has it.
-struct SeenObject {
-  ObjectRecord record;
-  std::vector<NodeId> holders;
-  std::vector<NodeId> cached;  // keep it because they read it
-  std::vector<NodeId> listed;  // have its record, and the content is in the store behind the cluster
-};
-
-struct SeenObjects {
-  std::vector<SeenObject> rows;
-  Result<void> whole;  // the error says which boxes' share is missing
-};
-
 // Keeps other conditional writes of a name out while it lives.
 using NameLease = std::shared_ptr<void>;
 
-class ObjectStore : public Objects {
+class ObjectStore : public Objects, public ObjectEffects {
  public:
   ObjectStore(LocalStore& local_store, const WorldBoard& world, Peers& peers)
       : local_store_(local_store), world_(world), peers_(peers) {}
@@ -95,6 +75,18 @@ class ObjectStore : public Objects {
   Result<std::string> Call(NodeId node, std::string_view path, std::string_view body) override;
   void Handle(std::string path, Handler handler) override { handlers_[std::move(path)] = std::move(handler); }
 
+  // ---- ObjectEffects
+  std::shared_ptr<const DataWorld> View() const override { return world_.Get(); }
+  std::uint64_t NowUs() const override { return world_.NowUs(); }
+  Async<> LookAt(std::map<NodeId, LookRequest>& requests) override;
+  Async<> ListAt(const ListWord& list, std::map<NodeId, Result<LookRows>>& answers) override;
+  Async<> StoreAt(std::map<NodeId, StoreRequest>& requests) override;
+  Async<StoreAnswers> GiveTo(NodeId box, const std::vector<ObjectRecord>& records) override {
+    co_return Give(box, records);
+  }
+  bool IsMarked(const std::string& marker) override;
+  void NoteMarked(const std::string& marker) override;
+
   // ---- For the doors (people, S3)
   Result<PutResult> PutBytes(const PutOrder& order, const ByteSource& source);
   // `name`: that of the object. No parts: there is no such put. `most`: only the first so many.
@@ -112,16 +104,18 @@ class ObjectStore : public Objects {
   // As List, with what is kept beside each. Only objects that are there.
   Result<std::vector<ObjectRecord>> Records(std::string_view prefix, std::string_view after,
                                             std::size_t limit);
-  // What the boxes that answer have, with the present boxes that have each.
-  SeenObjects Seen(std::string_view prefix, std::string_view after, std::size_t limit);
-  // Makes the copies that a version lacks, which an earlier put wrote. The answer: how many there are. Too few are an error.
-  Result<std::uint32_t> EnsureCopies(const ObjectRecord& record);
+  // As ObjectDriver has them.
+  SeenObjects Seen(std::string_view prefix, std::string_view after, std::size_t limit) {
+    return driver_.List(prefix, after, limit).Get();
+  }
+  Result<std::uint32_t> EnsureCopies(const ObjectRecord& record) {
+    return driver_.EnsureCopies(record).Get();
+  }
+  Result<SeenObject> Look(std::string_view name, bool everywhere = false, std::string* doubt = nullptr) {
+    return driver_.Look(name, everywhere, doubt).Get();
+  }
   // Null: another write has the name.
   Result<NameLease> Lease(const std::string& name);
-  // kFixInput: there is none.
-  // `everywhere`: not only at the first boxes of the order, so that all copies are found.
-  // `doubt` gets a sentence where the missing boxes may hold a newer version.
-  Result<SeenObject> Look(std::string_view name, bool everywhere = false, std::string* doubt = nullptr);
   Result<void> Send(const ObjectRecord& record, std::uint64_t from, std::uint64_t size,
                     const BytesTaker& take);
   Result<std::string> Answer(NodeId from, std::string_view path, std::string_view body);
@@ -131,15 +125,13 @@ class ObjectStore : public Objects {
   // ---- For the repairer (repairer.h)
   // Since the last call a box that should have taken a copy did not.
   bool TakeRefused() { return refused_.exchange(false); }
-  // Writes the markers of these objects' folders (core/data/coverage.h) that this program has not written yet.
-  Result<void> MarkFolders(const std::vector<const ObjectRecord*>& records);
   void CloseIdle() { peers_.CloseIdle(); }
   // The newest versions of many names, with removals; nothing where no box that was asked has one.
   // `unheard`: how many did not answer. Each of them may know more.
   std::vector<std::optional<SeenObject>> LookAll(const std::vector<std::string>& names,
                                                  bool everywhere = false, std::size_t* unheard = nullptr);
   // Gives a copy that this box has to another. The answer: what replaces it there.
-  Result<std::vector<std::optional<ObjectRecord>>> Give(NodeId to, const std::vector<ObjectRecord>& records);
+  StoreAnswers Give(NodeId to, const std::vector<ObjectRecord>& records);
   // The whole content of one that is not in parts, verified; fetched and kept where this box lacks it.
   Result<HeldContent> Fetch(const ObjectRecord& record);
   // Gets what no box has from the store behind the cluster (backing.h), as LocalStore::Keep does. kFixInput: it is not there.
@@ -147,36 +139,10 @@ class ObjectStore : public Objects {
   std::function<Result<HeldContent>(const ObjectRecord& record, std::uint64_t cached)> outside;
 
  private:
-  // A version on its way to its holders.
-  struct Placing {
-    ObjectRecord record;
-    std::string bytes;           // the content, or
-    std::filesystem::path file;  // a file in the local store's drafts, which stays
-    bool only_if_absent = false;
-    bool first = false;  // a better one counts, unless that is a removal
-    bool accepts_fewer = false;
-    PutTracker tracker;
-  };
-  using Answers = Result<std::vector<std::optional<ObjectRecord>>>;
-  using Orders = std::vector<Placing*>;
-
-  // Until each has its copies, or something better is there. An error: one has too few.
-  Result<void> Place(const Orders& all);
-  Result<void> PlaceRound(std::map<NodeId, Orders>& orders);
-  // The same, with a version that holds.
-  Result<void> PlaceNewest(const Orders& all);
-  Answers StoreAt(NodeId node, const Orders& orders);
-  Answers StoreHere(const Orders& orders);
-  Answers StoreFile(NodeId node, const Placing& order);
-  Result<PutResult> PlaceOne(Placing placing);
-  Result<PutResult> ResultOf(const Placing& placing);
-  Result<PutResult> FoundInstead(const ObjectRecord& record, bool accepts_fewer);
-  std::vector<std::optional<SeenObject>> AskHolders(const std::vector<std::string>& names, bool everywhere,
-                                                    std::set<NodeId>& unheard);
-  std::vector<SeenObject> AskAll(std::string_view prefix, std::string_view after, std::size_t limit,
-                                 std::set<NodeId>& unheard);
-  NameLister Lister();
-  bool IsMarked(const std::string& marker);
+  StoreAnswers StoreOn(NodeId node, const Placings& orders);
+  StoreAnswers StoreHere(const Placings& orders);
+  StoreAnswers StoreFile(NodeId node, const Placing& order);
+  Result<PutResult> PlaceOne(Placing placing) { return driver_.PlaceOne(placing).Get(); }
   Result<std::string> AnswerLease(std::string_view path, std::string_view body);
   bool IsUsed(const std::string& upload, const std::string& name);
   Result<SeenObject> LookFor(std::string_view name, Digest version);
@@ -186,6 +152,7 @@ class ObjectStore : public Objects {
   LocalStore& local_store_;
   const WorldBoard& world_;
   Peers& peers_;
+  ObjectDriver driver_{*this};
   std::atomic<bool> refused_ = false;
   std::mutex mutex_;  // of the next two
   std::set<std::string> marked_;

@@ -1,5 +1,4 @@
-// Keeps the copies on this box as the rule wants them: gives to holders that lack one, drops what is one too many, looks
-// for damage, and removes what belongs to nothing.
+// Runs the passes of repair (core/data/repair_pass.h) on this box, and looks for damaged copies.
 //
 // One thread, of low priority. Looks at everything when the boxes changed, when one refused a copy, and every 6 hours. It copies
 // at the pace of core/data/pace.h.
@@ -7,6 +6,7 @@
 
 #include <atomic>
 
+#include "core/data/repair_pass.h"
 #include "core/model/event.h"
 #include "runtime/data/holdings_reporter.h"
 #include "runtime/data/object_store.h"
@@ -20,7 +20,7 @@ struct RepairerCounts {
   std::atomic<std::uint64_t> left = 0;  // of this box that others lack still, at the last look
 };
 
-class Repairer {
+class Repairer : private RepairEffects {
  public:
   Repairer(ObjectStore& objects, LocalStore& local_store, WorldBoard& world, HoldingsReporter& holdings)
       : objects_(objects), local_store_(local_store), world_(world), holdings_(holdings) {}
@@ -34,20 +34,26 @@ class Repairer {
  private:
   void GiveAllAway();
   bool Look(const DataWorld& world);
-  bool LookAt(const DataWorld& world, const std::vector<HeldCopy>& batch);
-  bool GiveTo(NodeId to, const std::vector<ObjectRecord>& records);
-  void GiveToNext(const DataWorld& world, NodeId refused, const std::vector<ObjectRecord>& records);
-  void NoteGiven(const std::string& name);
   void TellShort(const std::string& self);
-  void DropOrphans(const std::vector<HeldCopy>& batch);
   void Scrub();
+
+  std::vector<LookRow> Copies(const std::string& after, std::size_t limit) override;
+  void BeginCount(const DataWorld& world) override { holdings_.BeginLook(world); }
+  void Count(const DataWorld& world, const ObjectRecord& record, std::uint32_t copies) override {
+    holdings_.Count(world, record, copies);
+  }
+  bool EndCount(const DataWorld& world) override { return holdings_.EndLook(world); }
+  Async<StoreAnswers> GiveSlowly(NodeId box, const std::vector<ObjectRecord>& records,
+                                 std::uint64_t bytes) override;
+  void GiveRecords(NodeId box, const LookRows& rows) override;
+  void KeepCached(const ObjectRecord& record) override;
+  void DropSurplus(const std::vector<ObjectRecord>& records) override;
+  void DropOrphans(const std::vector<ObjectRecord>& parts) override;
 
   ObjectStore& objects_;
   LocalStore& local_store_;
   WorldBoard& world_;
   HoldingsReporter& holdings_;
-  // Of the batch that was looked at last, by name: how many boxes have it (CopiesSeen). Not what this box dropped.
-  std::map<std::string, std::uint32_t> copies_;
   RepairerCounts counts_;
   std::atomic<bool> leaving_ = false;
   std::uint64_t short_ = 0;  // objects for whose copies no box had room, at the last look

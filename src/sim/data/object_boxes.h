@@ -1,18 +1,19 @@
-// The data programs of the simulated boxes: their disks and requests. All decisions are those of core/data.
+// The data programs of the simulated boxes: their disks, their views of the cluster, and their threads.
 //
-// A request takes no virtual time. It reaches the boxes that its own box takes for present and that the network lets it
-// reach. A write whose answer is lost may be synced later, and is dropped if its box stops before that.
-// What a box states about its objects reaches all boxes at once: the real one waits for that before it stores.
+// A program lives as long as its box's agent, and stands still while that is paused. The content of an object is the `about`
+// of its record. What a box states about its objects reaches all boxes at once: the real one waits for that before it stores.
 #pragma once
 
 #include <cstdint>
+#include <list>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
 #include <vector>
 
+#include "base/async.h"
 #include "core/data/holdings_tracker.h"
-#include "core/data/look.h"
 #include "sim/data/object_checker.h"
 #include "sim/world.h"
 
@@ -20,58 +21,79 @@ namespace hs::sim {
 
 class ObjectBoxes {
  public:
+  // What a program forgets when it ends.
+  struct Memory {
+    std::uint32_t life = 0;
+    std::set<std::string> marked;
+    bool repairs = false;  // a pass is under way
+    std::shared_ptr<const DataWorld> view;
+    Time view_until{};
+  };
+  // To be awaited. The thread of a program that has ended meanwhile is not resumed.
+  struct Sleep : std::suspend_always {
+    bool await_ready() const { return boxes.instant_; }
+    void await_suspend(std::coroutine_handle<> thread) const {
+      boxes.Wake(host, boxes.world_.host(host).life, span, thread);
+    }
+    ObjectBoxes& boxes;
+    HostIndex host;
+    Duration span;
+  };
+
   ObjectBoxes(World& world, Prng prng, ObjectCounts& counts)
-      : world_(world), prng_(prng), counts_(counts), checker_(disks_, counts) {}
+      : world_(world), prng_(prng), counts_(counts), loss_(prng_.Chance(0.5) ? 0.04 : 0) {}
 
-  // Brings the disks up to date with the faults. To be called before the requests of a moment.
+  // Keeps a thread until it or its program has ended.
+  void Run(HostIndex host, Async<> thread);
+  Sleep SleepFor(HostIndex host, Duration span) { return {{}, *this, host, span}; }
+  // No request is lost or late any more.
+  void Heal() { healed_ = true; }
+  // From now on nothing takes time, and the world does not run any more.
+  void StopTime() { instant_ = true; }
+  Duration Latency();
+  bool Loses() { return !healed_ && prng_.Chance(loss_); }
+
+  // Finds the disks that the faults have taken.
   void Sync();
-  // From a box whose agent runs. `loss`: the share of boxes whose answers are lost.
-  ObjectCall Begin(HostIndex host, double loss);
+  std::optional<HostIndex> HostOf(NodeId box) const;
+  Memory& MemoryOf(HostIndex host);
+  std::shared_ptr<const DataWorld> ViewOf(HostIndex host);
+  std::uint64_t NowUs();  // never the same twice
 
-  // `first`: the first put of this version's `major` wins.
-  bool Put(const ObjectCall& call, ObjectRecord record, bool first = false);
-  bool Remove(const ObjectCall& call, const std::string& name);
-  void Read(const ObjectCall& call, const std::string& name);
-  // Without removals. Nothing: the list is not whole.
-  std::optional<std::vector<ObjectRecord>> List(const ObjectCall& call, const std::string& prefix);
-  void Repair(const ObjectCall& call);
+  Records& DiskOf(HostIndex host) { return disks_[world_.host(host).disk.node]; }
+  HoldingsTracker& TrackerOf(HostIndex host) { return trackers_[world_.host(host).disk.node]; }
+  void Publish(HostIndex host);
+  // Makes a copy durable. The answer: the version that the box keeps instead.
+  std::optional<ObjectRecord> Keep(HostIndex host, const ObjectRecord& record, bool only_if_absent);
 
+  World& world() { return world_; }
+  Prng& prng() { return prng_; }
   ObjectChecker& checker() { return checker_; }
+  void Count(const char* what) { ++counts_[what]; }
+  bool instant() const { return instant_; }
 
  private:
-  struct Unsynced {
+  struct Thread {
     HostIndex host = 0;
     std::uint32_t life = 0;
-    Time until;
-    ObjectRecord record;
+    Async<> body;
   };
-  struct Placed {
-    std::uint32_t copies = 0;
-    std::optional<ObjectRecord> better;
-  };
-
-  DataWorld ViewOf(const Host& host) const;
-  void Publish(NodeId box);
-  // False: refused, or not answered.
-  bool Store(const ObjectCall& call, NodeId box, const ObjectRecord& record,
-             std::optional<ObjectRecord>& better);
-  std::optional<ObjectRecord> Keep(NodeId box, const ObjectRecord& record);
-  Placed Place(const ObjectCall& call, const ObjectRecord& record);
-  Records Ask(const ObjectCall& call, const std::vector<NodeId>& boxes, const std::string& prefix, bool exact,
-              std::set<NodeId>& unheard) const;
-  Records Look(const ObjectCall& call, const std::string& name, bool everywhere,
-               std::set<NodeId>& unheard) const;
-  NameLister Lister(const ObjectCall& call) const;
+  void Wake(HostIndex host, std::uint32_t life, Duration after, std::coroutine_handle<> thread);
 
   World& world_;
   Prng prng_;
   ObjectCounts& counts_;
+  const double loss_;  // of requests, and of answers
+  bool healed_ = false;
+  bool instant_ = false;
   ObjectDisks disks_;
+  ObjectChecker checker_{disks_, counts_};
   std::map<NodeId, HoldingsTracker> trackers_;
+  std::map<NodeId, Holdings> published_;
   Documents notes_;  // of the trackers, with the keys of their boxes
-  std::vector<Unsynced> unsynced_;
-  ObjectChecker checker_;
+  std::map<HostIndex, Memory> memories_;
   std::uint64_t clock_us_ = 0;
+  std::list<Thread> threads_;
 };
 
 }  // namespace hs::sim

@@ -3,6 +3,23 @@
 #include <algorithm>
 
 namespace hs::sim {
+namespace {
+
+bool WasHeard(const ObjectCall& call, NodeId id) {
+  return !call.unheard.contains(id) && std::ranges::all_of(call.views, [&](const auto& view) {
+    const WorldBox* box = FindBox(*view, id);
+    return id == view->self || (box != nullptr && box->present);
+  });
+}
+
+bool WasKnown(const ObjectCall& call, NodeId id) {
+  return std::ranges::all_of(call.views, [&](const auto& view) {
+    const WorldBox* box = FindBox(*view, id);
+    return box != nullptr && !box->replaced;
+  });
+}
+
+}  // namespace
 
 std::vector<NodeId> ObjectChecker::DisksWith(const ObjectRecord& record) const {
   std::vector<NodeId> boxes;
@@ -13,28 +30,50 @@ std::vector<NodeId> ObjectChecker::DisksWith(const ObjectRecord& record) const {
   return boxes;
 }
 
+Records ObjectChecker::Newest(const std::string& prefix) const {
+  Records newest;
+  for (const auto& [box, disk] : disks_) {
+    for (auto row = disk.lower_bound(prefix); row != disk.end() && row->first.starts_with(prefix); ++row) {
+      if (row->second.version > newest[row->first].version) newest[row->first] = row->second;
+    }
+  }
+  return newest;
+}
+
 void ObjectChecker::CheckCopiesOf(const ObjectCall& call, const ObjectRecord& record,
                                   const std::string& what) {
-  const auto places = static_cast<std::size_t>(std::ranges::count(call.view.boxes, true, &WorldBox::placed));
-  const std::size_t asked = record.kind == ObjectKind::kRemoved ? 1 : record.copies;
-  const std::size_t owed = std::clamp<std::size_t>(places, 1, asked);
-  if (const std::size_t made = DisksWith(record).size(); made < owed)
-    violations_.push_back(call.who + what + record.name + " with " + std::to_string(made) + " of " +
+  const std::vector<NodeId> boxes = DisksWith(record);
+  std::size_t owed = record.kind == ObjectKind::kRemoved ? 1 : record.copies;
+  // A newer version may have come meanwhile, and ask for fewer.
+  for (const NodeId& box : boxes) owed = std::min<std::size_t>(owed, disks_.at(box).at(record.name).copies);
+  for (const auto& view : call.views) {
+    const auto places = static_cast<std::size_t>(std::ranges::count(view->boxes, true, &WorldBox::placed));
+    owed = std::clamp<std::size_t>(places, 1, owed);
+  }
+  if (boxes.size() + (disks_lost_ - call.disks_lost) < owed)
+    violations_.push_back(call.who + what + record.name + " with " + std::to_string(boxes.size()) + " of " +
                           std::to_string(owed) + " copies on disks");
+}
+
+void ObjectChecker::OnStored(const ObjectRecord& record) {
+  if (record.kind == ObjectKind::kRemoved)
+    removals_[record.name] = std::max(removals_[record.name], record.version);
 }
 
 void ObjectChecker::OnAcknowledged(const ObjectCall& call, const ObjectRecord& record) {
   CheckCopiesOf(call, record, " acknowledges ");
+  if (DisksWith(record).empty()) return;  // lost already, or reported above
   ObjectRecord& newest = acknowledged_[record.name];
   if (record.version > newest.version) newest = record;
 }
 
 void ObjectChecker::OnDropped(const ObjectCall& call, const ObjectRecord& record) {
   CheckCopiesOf(call, record, " drops a copy and leaves ");
+  if (DisksWith(record).empty()) acknowledged_.erase(record.name);  // the same
 }
 
 void ObjectChecker::OnDiskLost() {
-  disk_lost_in_run_ = true;
+  ++disks_lost_;
   std::erase_if(acknowledged_, [&](const auto& entry) { return DisksWith(entry.second).empty(); });
 }
 
@@ -44,66 +83,80 @@ void ObjectChecker::CheckKept() {
   }
 }
 
-bool ObjectChecker::MayBeHidden(const ObjectCall& call, const ObjectRecord& record) {
-  std::uint32_t known = 0;
-  for (const NodeId& box : DisksWith(record)) {
-    if (call.heard.contains(box)) return false;
-    known +=
-        std::ranges::any_of(call.view.boxes, [&](const WorldBox& b) { return b.id == box && !b.replaced; })
-            ? 1U
-            : 0U;
+OwedVersions ObjectChecker::Acknowledged(const std::string& prefix) const {
+  OwedVersions owed;
+  for (auto row = acknowledged_.lower_bound(prefix);
+       row != acknowledged_.end() && row->first.starts_with(prefix); ++row)
+    owed.emplace_back(row->second, DisksWith(row->second));
+  return owed;
+}
+
+OwedVersions ObjectChecker::OnDisks(const std::string& prefix) const {
+  OwedVersions there;
+  for (const auto& [name, record] : Newest(prefix)) there.emplace_back(record, DisksWith(record));
+  return there;
+}
+
+bool ObjectChecker::MayBeHidden(const ObjectCall& call, const ObjectRecord& record,
+                                const std::vector<NodeId>& before) {
+  const std::vector<NodeId> after = DisksWith(record);
+  for (const NodeId& box : before) {
+    if (WasHeard(call, box) && std::ranges::count(after, box) > 0) return false;
   }
-  if (known < record.copies) {
+  const auto is_known = [&](NodeId box) { return WasKnown(call, box); };
+  if (std::min(std::ranges::count_if(before, is_known), std::ranges::count_if(after, is_known)) <
+      record.copies) {
     ++counts_["versions hidden while short of copies (a limit)"];
     return true;
   }
   if (record.name.starts_with('.')) return false;
   const std::string markers = ".folders/" + record.name.substr(0, record.name.find('/') + 1);
-  for (const NodeId& box : call.heard) {
-    for (std::uint32_t copies = 1; copies <= record.copies; ++copies) {
-      if (disks_.at(box).contains(markers + std::to_string(copies))) return false;
+  for (const auto& [box, disk] : disks_) {
+    for (std::uint32_t copies = 1; copies <= record.copies && WasHeard(call, box); ++copies) {
+      if (disk.contains(markers + std::to_string(copies))) return false;
     }
   }
   ++counts_["versions hidden with their marker (a limit)"];
   return true;
 }
 
-void ObjectChecker::CheckShown(const ObjectCall& call, const ObjectRecord& owed, const Records& shown,
-                               const std::string& what) {
-  const auto row = shown.find(owed.name);
-  const bool good =
-      row == shown.end() ? owed.kind == ObjectKind::kRemoved : row->second.version >= owed.version;
-  if (!good && !MayBeHidden(call, owed))
-    violations_.push_back(call.who + what + " succeeds without the acknowledged version of " + owed.name);
-}
-
-void ObjectChecker::OnRead(const ObjectCall& call, const std::string& name, const Records& shown) {
-  if (const auto owed = acknowledged_.find(name); owed != acknowledged_.end())
-    CheckShown(call, owed->second, shown, ": a read");
-}
-
-void ObjectChecker::OnListed(const ObjectCall& call, const std::string& prefix, const Records& shown) {
-  for (const auto& [name, owed] : acknowledged_) {
-    if (name.starts_with(prefix)) CheckShown(call, owed, shown, ": a list");
+void ObjectChecker::OnShown(const ObjectCall& call, const OwedVersions& owed, const Records& shown,
+                            const std::string& what) {
+  for (const auto& [record, before] : owed) {
+    const auto row = shown.find(record.name);
+    if ((row == shown.end() ? removals_[record.name] : row->second.version) >= record.version) continue;
+    if (MayBeHidden(call, record, before)) continue;
+    violations_.push_back(call.who + ": a " + what +
+                          (record.kind == ObjectKind::kRemoved
+                               ? " shows the removed object "
+                               : " succeeds without the acknowledged version of ") +
+                          record.name);
   }
 }
 
-void ObjectChecker::OnRunFinished(const ObjectCall& call, const std::string& job, const std::string& prefix,
-                                  const std::set<std::string>& results, bool replaces) {
-  Records newest;
-  for (const auto& [box, disk] : disks_) {
-    for (const auto& [name, record] : disk) {
-      if (name.starts_with(prefix) && record.version > newest[name].version) newest[name] = record;
+void ObjectChecker::OnResult(const ObjectRecord& result) {
+  first_results_.try_emplace({result.about, result.name}, PutTime(result.version));
+}
+
+void ObjectChecker::OnRunFinished(const ObjectCall& call, const Run& run, const OwedVersions& before) {
+  Records newest = Newest(run.prefix);
+  for (const std::string& name : run.results) {
+    const ObjectRecord& result = newest[name];
+    if (disks_lost_ > run.disks_lost || (run.next_stamp != 0 && result.version.major >= run.next_stamp))
+      continue;
+    const auto first = first_results_.find({run.job, name});
+    if (result.about != run.job || first == first_results_.end()) {
+      violations_.push_back(call.who + " finishes " + run.job + " without its result " + name);
+    } else if (PutTime(result.version) > first->second) {
+      violations_.push_back(call.who + " finishes " + run.job + " with a second result for " + name);
     }
   }
-  for (const std::string& name : results) {
-    if (!disk_lost_in_run_ && newest[name].about != job)
-      violations_.push_back(call.who + " finishes " + job + " without its result " + name);
-  }
-  for (const auto& [name, record] : newest) {
-    if (!replaces || results.contains(name) || record.kind == ObjectKind::kRemoved) continue;
-    if (!MayBeHidden(call, record))
-      violations_.push_back(call.who + " finishes " + job + " and leaves " + name + " of " + record.about);
+  for (const auto& [record, disks] : before) {
+    if (!run.replaces || run.results.contains(record.name) || record.kind == ObjectKind::kRemoved) continue;
+    if (record.version.major > run.stamp || newest[record.name] != record) continue;
+    if (!MayBeHidden(call, record, disks))
+      violations_.push_back(call.who + " finishes " + run.job + " and leaves " + record.name + " of " +
+                            record.about);
   }
 }
 

@@ -13,10 +13,10 @@ TEST(ObjectUsers, OrdinarySeedsExerciseObjectsAndJobs) {
   SwarmOptions options;
   options.faults_for = 30s;
   const std::vector<std::string> wanted{
-      "puts acknowledged",      "removals acknowledged",      "reads checked",
-      "lists checked",          "lists refused as not whole", "copies whose answer was lost",
-      "copies given by repair", "copies dropped by repair",   "runs of a job checked",
-      "stale results removed"};
+      "puts acknowledged",      "removals acknowledged",        "reads checked",
+      "lists checked",          "lists refused as not whole",   "copies whose answer was lost",
+      "copies given by repair", "copies dropped by repair",     "runs of a job checked",
+      "stale results removed",  "answers of data programs lost"};
   ObjectCounts counts;
   const auto seen = [&](const std::string& what) { return counts[what] > 0; };
   for (std::uint64_t seed = 1; seed <= 10 && !std::ranges::all_of(wanted, seen); ++seed) {

@@ -13,6 +13,7 @@
 #include "sim/door/traffic.h"
 #include "sim/engines/etcd_cluster.h"
 #include "sim/fence/fenced_service.h"
+#include "sim/jobs/job_users.h"
 #include "sim/membership/starvation.h"
 #include "sim/mirror/mirrored_service.h"
 #include "sim/network/replica_addresses.h"
@@ -120,6 +121,7 @@ class SeedRun {
   std::vector<std::unique_ptr<Traffic>> traffic_;
   std::optional<Callers> callers_;
   std::optional<Releases> releases_;
+  std::optional<JobUsers> jobs_;
   std::optional<Databases> databases_;
   std::optional<EtcdCluster> etcd_;
   std::optional<MirroredService> mirrored_;
@@ -229,6 +231,7 @@ void SeedRun::RunFaults() {
   schedule(faults_, databases_, etcd_, mirrored_, paths_, runs_, fenced_, bus_, containers_, reboots_,
            addresses_, releases_);
   objects_.Schedule(end);
+  if (Has(Feature::kJobs)) jobs_.emplace(objects_.boxes(), PrngOf(Feature::kJobs)).Schedule(end);
   world_.RunUntil(end);
 }
 
@@ -256,6 +259,7 @@ void SeedRun::Settle() {
   result_.converged_after = world_.now() - healed;
   result_.not_converged = NotConverged(world_);
   if (addresses_) addresses_->Settle();
+  if (jobs_) jobs_->Settle(limit, result_.violations);
   if (!callers_) return;
   callers_->AwaitFollowing();
   callers_->HoldStill(4min);
@@ -277,6 +281,8 @@ bool SeedRun::HasWorked(Feature feature) const {
       return counted("services that followed their calls");
     case Feature::kReleases:
       return second_deploys_.migrations() > 0;
+    case Feature::kJobs:
+      return result_.object_counts.contains("runs of a job checked");
     case Feature::kBackups:
       return counted("rows written");
     case Feature::kMirrors:

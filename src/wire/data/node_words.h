@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/data/backing.h"
+#include "core/data/look.h"
 
 namespace hs {
 
@@ -35,20 +35,9 @@ inline constexpr std::string_view kStoreTryPath =
 std::string EncodeNames(const std::vector<std::string>& names);
 Result<std::vector<std::string>> DecodeNames(std::string_view bytes);
 
-struct LookRow {
-  ObjectRecord record;
-  bool cached = false;
-  InStore store = InStore::kNo;
-  friend bool operator==(const LookRow&, const LookRow&) = default;
-};
 std::string EncodeRows(const std::vector<std::optional<LookRow>>& rows);
 Result<std::vector<std::optional<LookRow>>> DecodeRows(std::string_view bytes);
 
-struct ListWord {
-  std::string prefix;
-  std::string after;
-  std::uint32_t limit = 0;
-};
 std::string EncodeList(const ListWord& list);
 Result<ListWord> DecodeList(std::string_view bytes);
 

@@ -1,0 +1,130 @@
+// Puts, finds, lists and removes objects from one box: which boxes are asked, in which order, and what their answers mean.
+//
+// A request that fails may have been carried out all the same. So it counts neither as a copy nor as an absence.
+// The driver has no state. The data program and the simulator give it their ObjectEffects.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/async.h"
+#include "core/data/look.h"
+#include "core/data/put.h"
+
+namespace hs {
+
+// A version on its way to its holders.
+struct Placing {
+  ObjectRecord record;
+  std::string bytes;  // the content, or
+  std::string file;   // the path of a file in the local store's drafts, which stays
+  bool only_if_absent = false;
+  std::uint64_t first_since = 0;  // above 0: a better one counts, unless that is a removal (VersionFor)
+  bool accepts_fewer = false;     // too few copies are no error
+  PutTracker tracker;
+};
+using Placings = std::vector<Placing*>;
+
+struct PutResult {
+  ObjectRecord record;       // what the name has now
+  bool written = true;       // false: only_if_absent, and there was one already
+  std::uint32_t copies = 0;  // durable now
+};
+
+// The newest version, and who has it.
+struct SeenObject {
+  ObjectRecord record;
+  std::vector<NodeId> holders;
+  std::vector<NodeId> cached;  // keep it because they read it
+  std::vector<NodeId> listed;  // have its record, and the content is in the store behind the cluster
+};
+
+struct SeenObjects {
+  std::vector<SeenObject> rows;
+  Result<void> whole;  // the error says which boxes' share is missing
+};
+
+struct LookRequest {
+  std::vector<std::string> names;
+  LookRows rows;  // the answer: one for each name. Any other number is no answer
+};
+
+// For each version: nothing when the box has a durable copy, or the version that it keeps instead.
+using StoreAnswers = Result<std::vector<std::optional<ObjectRecord>>>;
+struct StoreRequest {
+  Placings placings;
+  StoreAnswers answers;
+};
+
+// Requests in a map go to all of its boxes at once, and their answers are written into it. A box may be this one.
+class ObjectEffects {
+ public:
+  virtual ~ObjectEffects() = default;
+  virtual std::shared_ptr<const DataWorld> View() const = 0;
+  virtual std::uint64_t NowUs() const = 0;  // of the cluster's clock
+
+  virtual Async<> LookAt(std::map<NodeId, LookRequest>& requests) = 0;
+  virtual Async<> ListAt(const ListWord& list, std::map<NodeId, Result<LookRows>>& answers) = 0;
+  virtual Async<> StoreAt(std::map<NodeId, StoreRequest>& requests) = 0;
+  // Fetches the contents where this box lacks them.
+  virtual Async<StoreAnswers> GiveTo(NodeId box, const std::vector<ObjectRecord>& records) = 0;
+
+  // Markers (coverage.h) that this program has written. It may forget them.
+  virtual bool IsMarked(const std::string& marker) = 0;
+  virtual void NoteMarked(const std::string& marker) = 0;
+};
+
+class ObjectDriver {
+ public:
+  static constexpr std::size_t kListMax = 10'000;  // rows in one answer
+
+  explicit ObjectDriver(ObjectEffects& effects) : effects_(effects) {}
+
+  // ---- object_driver_look.cc
+  // The newest versions of many names, with removals; nothing where no box that was asked has one.
+  // `everywhere`: not only at the first boxes of the order, so that all copies are found.
+  // `unheard` gets the boxes that were asked and did not answer. Each of them may know more.
+  Async<std::vector<std::optional<SeenObject>>> LookAll(const std::vector<std::string>& names,
+                                                        bool everywhere, std::set<NodeId>& unheard);
+  // kFixInput: there is none. `doubt`, unless null, gets a sentence where the missing boxes may hold a newer version.
+  Async<Result<SeenObject>> Look(std::string_view name, bool everywhere = false,
+                                 std::string* doubt = nullptr);
+  // What the boxes that answer have, without removals, in the order of names.
+  Async<SeenObjects> List(std::string_view prefix, std::string_view after, std::size_t limit);
+
+  // ---- object_driver_put.cc
+  // Gives each a version, and places them together. After an error some may be written.
+  Async<Result<std::vector<PutResult>>> Put(std::vector<Placing>& placings);
+  // One that has its version.
+  Async<Result<PutResult>> PlaceOne(Placing& placing);
+  // The result of a put that finds `record` there and leaves it.
+  Async<Result<PutResult>> FoundInstead(const ObjectRecord& record, bool accepts_fewer);
+  // Makes the copies that a version lacks, which an earlier put wrote. The answer: how many there are. Too few are an error.
+  Async<Result<std::uint32_t>> EnsureCopies(const ObjectRecord& record);
+  // The answer: what was removed. Nothing: there was no such object.
+  Async<Result<std::optional<ObjectRecord>>> Remove(std::string_view name);
+  // Writes the markers of these objects' folders that this program has not written yet.
+  Async<Result<void>> MarkFolders(const std::vector<const ObjectRecord*>& records);
+
+ private:
+  Async<std::vector<SeenObject>> AskAll(std::string_view prefix, std::string_view after, std::size_t limit,
+                                        std::set<NodeId>& unheard);
+  Async<std::vector<std::string>> Names(const std::string& prefix, std::set<NodeId>& unheard);
+  Async<std::vector<std::string>> MarkersIfMissing(const DataWorld& world, std::string_view prefix,
+                                                   std::set<NodeId>& unheard);
+  // Until each has its copies, or something better is there. An error: one has too few.
+  Async<Result<void>> Place(const Placings& all);
+  // The same, after their markers and with a version that holds.
+  Async<Result<void>> PlaceNewest(const Placings& all);
+  Async<Result<PutResult>> ResultOf(const Placing& placing);
+
+  ObjectEffects& effects_;
+};
+
+}  // namespace hs
