@@ -107,6 +107,10 @@ class Box:
             self.kernel.wait()
             self.kernel = None
 
+    def set_cable(self, connected):
+        """Without it no frame passes, not even the host's. The box keeps its carrier, so it cannot tell."""
+        host("ip", "link", "set", self.tap, *(["master", "br0"] if connected else ["nomaster"]))
+
     def attempt(self, script, patience=120):
         """The exit code and the output of a shell script, which ends at the first command that fails."""
         with socket.create_connection((self.address, 23), patience) as connection:

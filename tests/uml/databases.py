@@ -26,7 +26,15 @@ def as_postgres(*words, text=None):
     subprocess.run(words, check=True, user="postgres", input=text, text=True, cwd="/", stdout=subprocess.DEVNULL)
 
 
-class Postgres:
+class SqlClient:
+    def insert(self, number):
+        self.ask(f"insert into t values ({number})")
+
+    def rows(self):
+        return self.ask("select id from t")
+
+
+class Postgres(SqlClient):
     name, port = "postgres", 5432
     # The pid in a lock file of another box means nothing here.
     command = f"rm -f postgres/postmaster.pid; exec {POSTGRES}/postgres -D postgres -h ${{HOST}} -p ${{PORT}} {POSTGRES_SETTINGS}"
@@ -69,7 +77,7 @@ class Mariadb(Postgres):
                                     read_timeout=120)
 
 
-class Sqlite:
+class Sqlite(SqlClient):
     name, port = "sqlite", 4001
     command = f"exec /usr/bin/python3 -IS {VOLUME}/sqlite/sqlite_server.py"
 
@@ -144,7 +152,7 @@ class Writers:
             with contextlib.closing(self.kind(address)) as client:
                 while not self.stopped.is_set():
                     number, sent = next(self.numbers), time.monotonic()
-                    client.ask(f"insert into t values ({number})")
+                    client.insert(number)
                     session["heard"] = time.monotonic()
                     self.acknowledged.append((number, sent, session["heard"]))
                     if session["last"]:
@@ -165,7 +173,7 @@ class Writers:
         def read():
             for address in addresses:
                 with contextlib.suppress(*FAULTS), contextlib.closing(self.kind(address)) as client:
-                    return [set(client.ask("select id from t"))]
+                    return [set(client.rows())]
             return None
         return until(f"{self.kind.name} answers", read, 300, 0.5)[0]
 

@@ -52,9 +52,12 @@ class Shop:
     def say(self, text):
         print(f"{time.monotonic() - self.began:7.1f} s  {text}", flush=True)
 
+    def agent_command(self, box):
+        return f"{self.program} up --door {box.address}:8080"
+
     def start_agent(self, box, words=""):
-        self.agents[box] = box.start(f"env {self.environment} {self.program} up --data {DATA} --listen {box.address}:7700 "
-                                     f"--door {box.address}:8080 --name {box.name} {words}", "/data/agent.log")
+        self.agents[box] = box.start(f"env {self.environment} {self.agent_command(box)} --data {DATA} "
+                                     f"--listen {box.address}:7700 --name {box.name} {words}", "/data/agent.log")
         self.until(f"the agent of {box.name} answers",
                    lambda: box.attempt(f"{self.program} nodes --data {DATA}")[0] == 0, pause=1)
 
@@ -111,15 +114,18 @@ class Shop:
                     Path(folder, box.name + ".log").write_text(box.attempt(
                         f"set +e; tail -n 3000 {DATA}/mirrors/log /data/agent.log; dmesg", 30)[1], encoding="utf-8")
 
-    def deploy(self, survive=True):
+    def stack(self, survive=True):
         services = {kind.name: {
             "command": ["sh", "-c", start_script(kind, self.folder / "templates")], "user": "postgres", "working_dir": VOLUME,
             "volumes": ["data:" + VOLUME], "ports": [f"{kind.port}:{kind.port}"],
             "stop_signal": "SIGINT" if kind.name == "postgres" else "SIGTERM",
             "x-health": {"tcp": True, "start_period": "5m", "timeout": "10s", "retries": 10},
             **({"x-survive": 1} if survive else {})} for kind in self.kinds}
-        (self.folder / "compose.yaml").write_text(json.dumps({"name": "shop", "services": services, "volumes": {"data": {}}}))
-        return self.command("deploy", "-f", "compose.yaml").stdout
+        return {"name": "shop", "services": services, "volumes": {"data": {}}}
+
+    def deploy(self, *words, survive=True):
+        (self.folder / "compose.yaml").write_text(json.dumps(self.stack(survive)))
+        return self.command("deploy", "-f", "compose.yaml", *words).stdout
 
     def start_writers(self, pause=0.2):
         self.writers = [Writers(kind, [box.address for box in self.boxes], pause) for kind in self.kinds]
