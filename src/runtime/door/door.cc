@@ -367,6 +367,11 @@ awaitable<void> HaproxyDoor::Impl::Converge(Round& round) {
   if (!processes && !may_answer) co_await KillHaproxy(config);
   round.errors = Problems(table, config);
   round.errors.insert(round.errors.end(), not_served.begin(), not_served.end());
+  if (may_answer) {  // its ports would look like those of another program
+    AwaitAnswer(round);
+    if (!silent_since) co_await KillHaproxy(config);
+    co_return;
+  }
   if (processes) held.Release();  // it has the sockets, or its own beside them
   if (processes && loaded.empty())
     loaded = ReadFile(ConfigPath(config)).value_or("");  // taken over from an earlier agent
@@ -374,12 +379,7 @@ awaitable<void> HaproxyDoor::Impl::Converge(Round& round) {
   secure_open = config.tls_door && !taken.contains(config.tls_door);
   const std::string wanted = RenderConfig(table, config, ports, taken);
   if (!processes) {
-    if (may_answer) {
-      AwaitAnswer(round);
-      if (!silent_since) co_await KillHaproxy(config);
-    } else {
-      co_await Start(table, wanted, round);
-    }
+    co_await Start(table, wanted, round);
     co_return;
   }
   silent_since.reset();

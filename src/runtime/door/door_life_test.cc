@@ -203,7 +203,8 @@ TEST_F(DoorWorld, AHaproxyWithoutItsFilesIsReplaced) {
   DoorTable table = Web({one}, {one});
   table.services.push_back({.name = "zoo"});
   Apply(box, table);
-  // It may only be starting: that long it is waited for.
+  // It may only be starting: that long it is waited for. Its ports are not another program's meanwhile.
+  EXPECT_TRUE(Eventually([&] { return StatusOf(box) == "HAProxy does not answer"; })) << StatusOf(box);
   EXPECT_TRUE(Eventually([&] { return MasterOf(box) > 0 && MasterOf(box) != master; }, 25s)) << StatusOf(box);
   EXPECT_TRUE(Eventually([&] { return StatusOf(box).empty() && Ask(box.config.door, "/").status == 200; }))
       << StatusOf(box);
