@@ -62,6 +62,9 @@ Result<void> MakeDraft(const fs::path& draft, const fs::path& replaced) {
 
 Result<void> ExchangeAndKeep(const fs::path& draft, const fs::path& volume, const fs::path& kept,
                              const fs::path& spare) {
+  if (mkdir(kept.parent_path().c_str(), 0700) == 0) {  // a box whose volumes were all mirrored lacks it
+    if (auto synced = SyncFolder(kept.parent_path().parent_path()); !synced) return synced;
+  }
   std::error_code error, ignored;
   fs::rename(draft, kept, error);
   if (!error) {

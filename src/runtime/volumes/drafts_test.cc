@@ -45,6 +45,15 @@ TEST_F(DraftsTest, TheFormerContentIsKeptAlsoOnAnotherFileSystem) {
   }
 }
 
+TEST_F(DraftsTest, TheFormerContentIsKeptOnABoxThatNeverHadAPlainVolume) {
+  const std::filesystem::path mirror = FolderIn("/dev/shm"), volumes = FolderIn("/var/tmp") / "volumes";
+  Fill(mirror / "draft", "new");
+  Fill(mirror / "data", "old");
+  ASSERT_TRUE(ExchangeAndKeep(mirror / "draft", mirror / "data", volumes / "kept", volumes / "spare"));
+  EXPECT_EQ(WordIn(mirror / "data"), "new");
+  EXPECT_EQ(WordIn(volumes / "kept"), "old");
+}
+
 TEST_F(DraftsTest, AFolderThatCannotBeReadIsNotEmpty) {
   const std::filesystem::path folder = FolderIn("/var/tmp");
   EXPECT_FALSE(HasContent(folder));
@@ -57,7 +66,8 @@ TEST_F(DraftsTest, NothingIsExchangedIfTheFormerContentCannotBeKept) {
   const std::filesystem::path folder = FolderIn("/var/tmp");
   Fill(folder / "draft", "new");
   Fill(folder / "data", "old");
-  EXPECT_FALSE(ExchangeAndKeep(folder / "draft", folder / "data", folder / "none/kept", folder / "spare"));
+  std::ofstream(folder / "file") << "no folder";
+  EXPECT_FALSE(ExchangeAndKeep(folder / "draft", folder / "data", folder / "file/kept", folder / "spare"));
   EXPECT_EQ(WordIn(folder / "data"), "old");
 }
 
