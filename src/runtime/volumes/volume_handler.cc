@@ -1,16 +1,19 @@
 #include "runtime/volumes/volume_handler.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <thread>
 
-#include "core/intent/affinity_groups.h"
-#include "core/intent/keys.h"
-#include "core/model/places.h"
+#include "api/backup/dump_order.h"
+#include "base/overloaded.h"
+#include "core/box/transfer_documents.h"
 #include "runtime/container/seeds.h"
 #include "runtime/container/volumes.h"
+#include "runtime/os/clock.h"
+#include "runtime/volumes/drafts.h"
 #include "runtime/volumes/volume_handler_impl.h"
 
 namespace hs {
@@ -20,28 +23,49 @@ namespace asio = boost::asio;
 namespace fs = std::filesystem;
 
 constexpr Duration kMeasurePatience = 800ms;
-constexpr std::string_view kArrived = ".arrived-";
 constexpr std::string_view kDraft = ".copy-";
-constexpr int kLooksBetweenReleases = 5;
-constexpr int kLooksBeforeJudgement = 60;
+
+// Of the entries that begin with `prefix`: the rest of their names.
+std::vector<std::string> NamesAfter(const fs::path& folder, std::string_view prefix) {
+  std::vector<std::string> names;
+  std::error_code error;
+  for (fs::directory_iterator it(folder, error), end; !error && it != end; it.increment(error)) {
+    const std::string name = it->path().filename();
+    if (name.starts_with(prefix)) names.push_back(name.substr(prefix.size()));
+  }
+  return names;
+}
+
+TransferKind TransferKindOf(const CopyVolumeCommand& command) {
+  switch (command.work) {
+    case VolumeWork::kReplace:
+      return IsDumpOrder(command) ? TransferKind::kLoad : TransferKind::kImport;
+    case VolumeWork::kPut:
+      return TransferKind::kPut;
+    case VolumeWork::kMove:
+      return TransferKind::kMove;
+    case VolumeWork::kReceive:
+      return TransferKind::kReceive;
+    default:
+      return TransferKind::kExport;
+  }
+}
 
 }  // namespace
 
-VolumeHandler::Impl::Impl(asio::io_context& io, VolumeEffects the_effects,
-                          const std::vector<std::string>& holds)
+VolumeHandler::Impl::Impl(asio::io_context& io, VolumeEffects the_effects, const std::vector<std::string>& holds)
     : loop(io),
       effects(std::move(the_effects)),
       meter(io, effects.data_dir / "volumes"),
-      unreleased_(holds.begin(), holds.end()) {
-  std::error_code error;
-  std::vector<fs::path> drafts;
-  for (fs::directory_iterator it(At(""), error), end; !error && it != end; it.increment(error)) {
-    const std::string name = it->path().filename();
-    if (name.starts_with(kArrived)) arrived_[name.substr(kArrived.size())] = 0;
-    if (name.starts_with(kDraft) || name.starts_with(kSeedDraft)) drafts.push_back(it->path());
+      transfers(effects.self, *this, holds, NamesAfter(At(""), kArrivalMark)),
+      timer_(io) {
+  for (const std::string_view prefix : {kDraft, std::string_view(kSeedDraft)}) {
+    for (const std::string& rest : NamesAfter(At(""), prefix)) Erase(At("") / (std::string(prefix) + rest));
   }
-  for (fs::path& draft : drafts) Erase(std::move(draft));
 }
+
+NodeId VolumeHandler::Impl::HolderOf(const std::string& volume) const { return effects.place(HoldOf(volume)); }
+bool VolumeHandler::Impl::HasFiles(const std::string& volume) const { return HasContent(At(volume)); }
 
 fs::path VolumeHandler::Impl::NewDraft(const std::string& volume) {
   return At(volume).parent_path() / fmt::format("{}{}-{}-{}", kDraft, volume, getpid(), ++drafts_);
@@ -74,63 +98,75 @@ void VolumeHandler::Impl::Erase(fs::path path) {
   }).detach();
 }
 
-bool VolumeHandler::Impl::Take(const std::vector<std::string>& volumes) {
-  if (std::ranges::any_of(volumes, [&](const std::string& name) { return taken.contains(name); }))
-    return false;
-  taken.insert(volumes.begin(), volumes.end());
-  return true;
+std::shared_ptr<ByteSink> VolumeHandler::Impl::Copy(const CopyVolumeCommand& command,
+                                                    std::shared_ptr<ByteSink> out) {
+  const TransferId id = ++last_id_;
+  std::shared_ptr<TransferIo> io = MakeTransferIo(shared_from_this(), id, command, std::move(out));
+  ios_[id] = io;
+  Feed(TransferAsked{
+      id, {TransferKindOf(command), command.volumes, command.to, command.replace, command.running}});
+  io->Start();
+  return io;
 }
 
-void VolumeHandler::Impl::Release(const std::vector<std::string>& volumes, std::function<void()> then) {
-  std::vector<std::pair<std::string, DocumentBody>> documents;
-  for (const std::string& name : volumes) {
-    taken.erase(name);
-    if (effects.place(HoldOf(name)) != effects.self) continue;
-    unreleased_.insert(name);
-    documents.emplace_back(VolumeKey(HoldOf(name)), std::monostate{});
+void VolumeHandler::Impl::Feed(VolumeTransfers::Input input) {
+  if (stopped_) return;
+  inputs_.push_back(std::move(input));
+  if (inputs_.size() > 1) return;
+  for (; !inputs_.empty(); inputs_.pop_front()) {
+    for (const auto& output : transfers.Step(MonotonicNow(), inputs_.front())) CarryOut(output);
   }
-  if (documents.empty()) return then();
-  effects.write(std::move(documents), [then = std::move(then)](const Result<Stamp>&) { then(); });
+  ArmTimer();
 }
 
-void VolumeHandler::Impl::Look() {
-  ++looks_;
-  if (looks_ % kLooksBetweenReleases == 1) {
-    std::vector<std::string> still;
-    for (const std::string& name : std::exchange(unreleased_, {})) {
-      if (!taken.contains(name) && effects.place(HoldOf(name)) == effects.self) still.push_back(name);
-    }
-    if (!still.empty()) Release(still, [] {});
-  }
-  LookAtArrivals();
-  EraseLeft();
+void VolumeHandler::Impl::ArmTimer() {
+  const Time due = transfers.NextDeadline();
+  if (due >= timer_at_) return;
+  timer_at_ = due;
+  timer_.expires_after(due - MonotonicNow());
+  timer_.async_wait([weak = weak_from_this()](const boost::system::error_code& failure) {
+    const auto self = weak.lock();
+    if (failure || !self) return;
+    self->timer_at_ = kNever;
+    self->Feed(Tick{});
+  });
 }
 
-// The box that sent it has given it away by now, or has taken it back. News of that may be late.
-void VolumeHandler::Impl::LookAtArrivals() {
-  for (auto at = arrived_.begin(); at != arrived_.end();) {
-    const std::string name = at->first;
-    const NodeId box = effects.place(name);
-    const bool ours = box == effects.self;
-    const bool open = taken.contains(name) || (box && effects.place(HoldOf(name)) == box);
-    at->second = open ? 0 : at->second + 1;
-    if (!ours && at->second < kLooksBeforeJudgement) {
-      ++at;
-      continue;
-    }
-    at = arrived_.erase(at);
-    if (!ours) Drop(name, static_cast<bool>(box));
-    OnDisk(
-        [path = At(std::string(kArrived) + name)]() -> Result<void> {
+void VolumeHandler::Impl::CarryOut(const VolumeTransfers::Output& output) {
+  const auto carry_out = Overloaded{
+      [&](const RunTransferStep& run) { ios_.at(run.id)->Run(run.step); },
+      [&](const StopTransferStreams& stop) { ios_.at(stop.id)->StopStreams(); },
+      [&](const EraseTransferDraft& erase) { ios_.at(erase.id)->EraseDraft(); },
+      [&](const TransferAwaitsUsers& wait) {
+        ios_.at(wait.id)->Say(fmt::format("{} stops for the copy", fmt::join(wait.users, ", ")));
+      },
+      [&](const AnswerTransfer& answer) { ios_.extract(answer.id).mapped()->Answer(answer.error); },
+      [&](const WriteVolumes& write) {
+        effects.write(TransferDocuments(write), [self = shared_from_this(), id = write.id,
+                                               step = write.step](const Result<Stamp>& written) {
+          self->Feed(TransferStepDone{id, step, written ? "" : written.error().message});
+        });
+      },
+      [&](const DropVolume& drop) { Drop(drop.name, drop.erase); },
+      [&](const EraseMovedVolume& moved) {
+        if (const auto aside = asides_.extract(moved.volume)) Erase(aside.mapped());
+      },
+      [&](const UnmarkArrival& arrival) {
+        const auto remove = [path = At(std::string(kArrivalMark) + arrival.volume)]() -> Result<void> {
           std::error_code ignored;
           fs::remove(path, ignored);
           return {};
-        },
-        [](const Result<void>&) {});
-  }
+        };
+        OnDisk(remove, [](const Result<void>&) {});
+      },
+  };
+  std::visit(carry_out, output);
 }
 
-void VolumeHandler::Impl::Arrived(const std::string& volume) { arrived_[volume] = 0; }
+void VolumeHandler::Impl::Look() {
+  Feed(TransferPulse{});
+  EraseLeft();
+}
 
 // At once: a service that is deployed next with a volume of this name must not find the old one.
 void VolumeHandler::Impl::Drop(const std::string& name, bool erase) {
@@ -155,16 +191,15 @@ void VolumeHandler::Impl::EraseLeft() {
   });
 }
 
-void VolumeHandler::Impl::ForgetAside(const std::string& volume) {
-  if (const auto aside = asides_.extract(volume)) Erase(aside.mapped());
-}
-
 void VolumeHandler::Impl::Stop() {
-  stopped = true;
+  stopped_ = true;
+  timer_.cancel();
   meter.Stop();
-  if (!disk_) return;
-  disk_->stop();
-  disk_->join();
+  if (disk_) {
+    disk_->stop();
+    disk_->join();
+  }
+  ios_.clear();
 }
 
 // ------------------------------------------------------------------------------------------------ the handler
@@ -175,7 +210,7 @@ VolumeHandler::~VolumeHandler() { impl_->Stop(); }
 
 std::shared_ptr<ByteSink> VolumeHandler::Copy(const CopyVolumeCommand& command,
                                               std::shared_ptr<ByteSink> out) {
-  return StartVolumeCopy(impl_, command, std::move(out));
+  return impl_->Copy(command, std::move(out));
 }
 void VolumeHandler::Measure(std::function<void(VolumeSizes)> done) {
   impl_->meter.Measure(kMeasurePatience, std::move(done));
@@ -186,13 +221,12 @@ std::string VolumeHandler::FolderReport(const std::string& volume) const {
 void VolumeHandler::Drop(const std::string& name, bool erase) { impl_->Drop(name, erase); }
 void VolumeHandler::Look() { impl_->Look(); }
 
-bool VolumeHandler::IsCopied(const std::string& volume) const { return impl_->IsCopied(volume); }
+bool VolumeHandler::IsCopied(const std::string& volume) const {
+  return impl_->transfers.IsTransferred(volume);
+}
 
 std::string VolumeHandler::WhyBarred(const ServiceSpec& spec) const {
-  for (const std::string& volume : impl_->taken) {
-    if (MountsVolume(spec, volume)) return fmt::format("its volume {} is being copied", volume);
-  }
-  return {};
+  return impl_->transfers.WhyBarred(spec);
 }
 
 }  // namespace hs

@@ -1,13 +1,4 @@
-// Copies volumes of this box: out of it, into it, and to another box.
-//
-// What is copied is at rest. The box holds the volume first (core/intent/affinity_groups.h), waits until no replica here has it,
-// copies, and lets it go. Whatever ends early, the person who asked, this agent or another box, the volume is what it was
-// and its services start again.
-//
-//  1. A copy into a volume is complete and synced beside it before the volume changes, in one step.
-//  2. Only the box that has a volume gives it away. It does so by one document, after the other box has a complete copy
-//     whose print is equal. So there is no moment at which two boxes have it, or none.
-//  3. No replica starts here with a volume that is being copied, whatever the plan says.
+// Carries out the transfers of this box's volumes, which core/volumes/transfers.h decides.
 //
 // In volumes/: .copy-* are copies under way; .arrived-NAME marks a volume that has come and is not yet said to be here.
 // One thread, that of the io_context; files are worked on elsewhere.

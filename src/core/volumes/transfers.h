@@ -1,0 +1,207 @@
+// Decides the steps of the transfers of volumes on one box: out of it (export), into it (import), and to another box (move).
+//
+// The box holds the volume by a document (core/intent/affinity_groups.h), waits until no replica here has it, transfers it, and releases it.
+//
+//  1. What goes into a volume is complete and synced beside it before the volume changes, in one step.
+//  2. Only the box that has a volume gives it away. It does so by one write, after the target has reported a complete copy.
+//     So there is no moment at which two boxes have it, or none.
+//  3. No replica may start here with a volume that is taken, whatever the plan says.
+//  4. Whatever ends early (the client, this agent, the other box), the volume is whole and is released.
+//
+// The caller carries out the outputs in their order, and answers each RunTransferStep and WriteVolumes by TransferStepDone.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "core/contract.h"
+
+namespace hs {
+
+using TransferId = std::uint64_t;  // from 1; the caller chooses it
+
+enum class TransferKind : std::uint8_t {
+  kExport,
+  kImport,   // an archive becomes the whole volume
+  kLoad,     // a dump becomes the whole volume, and the former content is kept
+  kPut,      // an archive is added to the volume
+  kMove,     // on the box that has the volumes
+  kReceive,  // on the target of a move; its client is the other box
+};
+
+struct TransferOrder {
+  TransferKind kind = TransferKind::kExport;
+  std::vector<std::string> volumes;  // one; kMove and kReceive: all that must be on one box
+  NodeId to;                         // kMove
+  bool replace = false;              // kImport: also a volume that has content
+  bool running = false;              // kExport: its services go on meanwhile
+};
+
+enum class TransferStep : std::uint8_t {
+  // ---- RunTransferStep
+  kCheckEmpty,         // fails if the volume has content
+  kCheckExchangeable,  // fails if no other folder can take the volume's place
+  kExport,             // streams the volume to the client
+  kMakeDraft,          // an empty folder beside the volume
+  kFillDraft,          // from the client's stream; verified and synced
+  kInstall,            // the draft becomes the volume. kReceive: each is first marked as arrived
+  kDigest,             // of the volumes, by which the target verifies them
+  kSend,               // orders kReceive on the target, and streams the volumes to it
+  kConfirm,            // ends that stream. Done by the target's answer, which may come during kSend
+  // ---- WriteVolumes
+  kHold,
+  kPlace,
+  kRelease,
+  // ---- waits
+  kAwaitRest,  // until no replica has the volumes
+  kAwaitHold,  // until the target knows of the move. Before that it would take the arrival for a stray folder
+};
+
+// ---- inputs
+struct TransferAsked {
+  TransferId id = 0;
+  TransferOrder order;
+};
+struct TransferStepDone {
+  TransferId id = 0;
+  TransferStep step{};
+  std::string error;  // empty: it succeeded
+};
+struct TransferClientHeard {
+  TransferId id = 0;
+};
+struct TransferTargetHeard {
+  TransferId id = 0;
+};
+struct TransferClientLeft {
+  TransferId id = 0;
+};
+struct TransferPulse {};  // once a second
+
+// ---- outputs
+struct RunTransferStep {
+  TransferId id = 0;
+  TransferStep step{};
+};
+// core/box/transfer_documents.h makes its documents.
+struct WriteVolumes {
+  TransferId id = 0;  // 0: no transfer waits for it
+  TransferStep step{};
+  std::vector<VolumeDoc> volumes;     // kHold: their holds. kPlace: their places
+  std::vector<std::string> released;  // whose holds end
+};
+// The step that streams then fails.
+struct StopTransferStreams {
+  TransferId id = 0;
+};
+struct EraseTransferDraft {
+  TransferId id = 0;
+};
+// For the client: these replicas stop for the transfer.
+struct TransferAwaitsUsers {
+  TransferId id = 0;
+  std::vector<std::string> users;
+};
+// The last output of a transfer.
+struct AnswerTransfer {
+  TransferId id = 0;
+  std::string error;  // empty: it is done
+};
+// The folder that was set aside when the volume moved away.
+struct EraseMovedVolume {
+  std::string volume;
+};
+struct UnmarkArrival {
+  std::string volume;
+};
+
+// What the box knows at the moment of a step.
+class TransferFacts {
+ public:
+  virtual ~TransferFacts() = default;
+  virtual NodeId PlaceOf(const std::string& volume) const = 0;   // zero: the volume does not exist
+  virtual NodeId HolderOf(const std::string& volume) const = 0;  // zero: no box holds it
+  virtual std::vector<std::string> Users(const std::string& volume) const = 0;    // replicas here
+  virtual std::vector<std::string> OneOffs(const std::string& volume) const = 0;  // which stop for no hold
+  // No service has mounted it yet (core/backup/backups.h), and `box` runs a version that knows that state.
+  virtual bool IsUnusedOn(const std::string& volume, NodeId box) const = 0;
+  virtual bool HasFiles(const std::string& volume) const = 0;
+};
+
+class VolumeTransfers {
+ public:
+  using Input = std::variant<Tick, TransferPulse, TransferAsked, TransferStepDone, TransferClientHeard,
+                             TransferTargetHeard, TransferClientLeft>;
+  using Output =
+      std::variant<RunTransferStep, WriteVolumes, StopTransferStreams, EraseTransferDraft,
+                   TransferAwaitsUsers, AnswerTransfer, DropVolume, EraseMovedVolume, UnmarkArrival>;
+
+  // `holds`, `arrivals`: the volumes that an earlier agent of this box left held, and marked as arrived.
+  VolumeTransfers(NodeId self, const TransferFacts& facts, const std::vector<std::string>& holds,
+                  const std::vector<std::string>& arrivals);
+
+  std::vector<Output> Step(Time now, const Input& input);
+  Time NextDeadline() const;
+
+  // A transfer has taken it, or it has arrived and no document says yet that it is here.
+  bool IsTransferred(const std::string& volume) const;
+  // Why no replica with these volumes may start here now; empty: it may.
+  std::string WhyBarred(const ServiceSpec& spec) const;
+
+ private:
+  struct Transfer {
+    TransferId id = 0;
+    TransferOrder order;
+    TransferStep step{};  // under way
+    Time step_since{};
+    Time client_heard{};
+    Time target_heard{};
+    bool has_taken = false;
+    bool told_users = false;
+    bool client_left = false;
+    bool decided = false;  // it is carried out even if the client leaves
+    std::string error;     // kRelease: for the answer
+  };
+
+  // Each of these may end the transfer and erase it, so nothing may use it after the call.
+  void Ask(const TransferAsked& asked);
+  void Begin(Transfer& transfer);
+  void Hold(Transfer& transfer);
+  void AwaitRest(Transfer& transfer);
+  void AwaitHold(Transfer& transfer);
+  void Done(Transfer& transfer, TransferStep step, const std::string& error);
+  void Install(Transfer& transfer);
+  void Installed(Transfer& transfer);
+  void EndImport(Transfer& transfer, const std::string& error);
+  void GiveAway(Transfer& transfer);
+  void GivenAway(Transfer& transfer, const std::string& error);
+  void ClientLeft(Transfer& transfer);
+  void Wake(Transfer& transfer);
+  void Finish(Transfer& transfer, std::string error);
+  void Answer(Transfer& transfer);
+
+  void Run(Transfer& transfer, TransferStep step);
+  void Write(Transfer& transfer, TransferStep step, std::vector<VolumeDoc> volumes,
+             std::vector<std::string> released = {});
+  bool IsElsewhere(const std::string& volume) const;
+  Time DeadlineOf(const Transfer& transfer) const;
+  void RepeatReleases();
+  void JudgeArrivals();
+
+  const NodeId self_;
+  const TransferFacts& facts_;
+  Time now_{};
+  Time woken_{};
+  std::map<TransferId, Transfer> transfers_;
+  std::set<std::string> taken_;
+  std::set<std::string> unreleased_;     // whose release may have failed
+  std::map<std::string, int> arrivals_;  // and for how many pulses no move of it was under way
+  std::uint64_t pulses_ = 0;
+  std::vector<Output> outputs_;
+};
+
+}  // namespace hs
