@@ -20,9 +20,9 @@ struct HostFacts final : BoxFacts {
   }
   bool IsGone(const std::string&, const Stamp&) const override { return false; }
   Names Users(const std::string& volume) const override { return users(volume); }
-  bool IsCopied(const std::string&) const override { return false; }
+  bool IsCopied(const std::string& volume) const override { return transferred(volume); }
   bool IsInUse(const std::string& volume) const override {
-    return in_use.contains(volume) || !users(volume).empty();
+    return in_use.contains(volume) || transferred(volume) || !users(volume).empty();
   }
   bool IsLinked(const std::string&, const std::string&) const override { return false; }
   std::string MirrorLack() const override { return {}; }
@@ -35,6 +35,9 @@ struct HostFacts final : BoxFacts {
 
   std::function<Names()> folders = [] { return Names(); };
   std::function<Names(const std::string& volume)> users = [](const std::string&) { return Names(); };
+  std::function<bool(const std::string& volume)> transferred = [](const std::string&) { return false; };
+  // Why the box refuses to start such a replica now; empty: it does not.
+  std::function<std::string(const ServiceSpec&)> barred = [](const ServiceSpec&) { return std::string(); };
   std::set<std::string> in_use;  // beside those with users
   std::uint32_t boxes = 1;
 };

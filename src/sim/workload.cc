@@ -2,6 +2,7 @@
 #include "core/intent/desired.h"
 #include "core/model/places.h"
 #include "sim/swarm/faults.h"
+#include "sim/volumes/transfer_checker.h"
 
 namespace hs::sim {
 namespace {
@@ -93,6 +94,7 @@ void Workload::Act() {
         const ServiceSpec& spec = view.services[prng_.Below(view.services.size())].spec;
         if (spec.cron || !spec.copies.empty()) return;        // that would ask for several runs or writers
         if (WrittenPlace(spec, PlaceKind::kBoxPath)) return;  // the API refuses a second writer of a path
+        if (spec.name.starts_with(kMovedStack)) return;       // its volumes are to have one writer
         const std::string& name = spec.name;
         return Send(host,
                     {{ScaleKey(name), ScaleOverride{name, static_cast<std::uint32_t>(prng_.Below(9))}}});

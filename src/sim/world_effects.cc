@@ -122,6 +122,8 @@ void World::PersistOn(Host& host, Persist& persist) {
 }
 
 void World::StartProcess(Host& host, const StartReplica& start) {
+  if (std::string why = host.facts.barred(*start.spec); !why.empty())
+    return Answer(host.index, Input(ReplicaStartFailed{start.id, std::move(why)}));
   At(now_ + 1ms, [this, index = host.index, life = host.life, start] {
     Host& target = *hosts_[index];
     if (target.life != life || !target.powered) return;

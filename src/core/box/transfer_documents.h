@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/intent/bonds.h"
+#include "core/intent/affinity_groups.h"
 #include "core/intent/keys.h"
 #include "core/volumes/transfers.h"
 

@@ -281,7 +281,7 @@ void VolumeCopy::FillDraft() {
   constexpr TransferStep kStep = TransferStep::kFillDraft;
   if (IsDumpOrder(command_))
     return Attend(handler_->effects.load(command_.volumes.front(), draft_,
-                                       std::make_shared<ProgramOut>(EndOf(kStep), out_, 'o')));
+                                         std::make_shared<ProgramOut>(EndOf(kStep), out_, 'o')));
   if (command_.work == VolumeWork::kReceive)
     return RunHelper(kStep, WithVolumes({"receive", draft_.string(), command_.print}), out_);
   RunHelper(kStep, {"restore", draft_.string(), "-"}, out_);
@@ -297,7 +297,7 @@ void VolumeCopy::SendAway() {
     if (const auto self = weak.lock()) self->handler_->Feed(TransferTargetHeard{self->id_});
   };
   remote_ = handler_->effects.ask(command_.to, order,
-                                std::make_shared<RemoteOut>(heard, EndOf(TransferStep::kConfirm)));
+                                  std::make_shared<RemoteOut>(heard, EndOf(TransferStep::kConfirm)));
   RunHelper(TransferStep::kSend, WithVolumes({"save", handler_->At("").string(), "-"}), remote_);
 }
 

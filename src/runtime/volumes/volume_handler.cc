@@ -53,7 +53,8 @@ TransferKind TransferKindOf(const CopyVolumeCommand& command) {
 
 }  // namespace
 
-VolumeHandler::Impl::Impl(asio::io_context& io, VolumeEffects the_effects, const std::vector<std::string>& holds)
+VolumeHandler::Impl::Impl(asio::io_context& io, VolumeEffects the_effects,
+                          const std::vector<std::string>& holds)
     : loop(io),
       effects(std::move(the_effects)),
       meter(io, effects.data_dir / "volumes"),
@@ -64,7 +65,9 @@ VolumeHandler::Impl::Impl(asio::io_context& io, VolumeEffects the_effects, const
   }
 }
 
-NodeId VolumeHandler::Impl::HolderOf(const std::string& volume) const { return effects.place(HoldOf(volume)); }
+NodeId VolumeHandler::Impl::HolderOf(const std::string& volume) const {
+  return effects.place(HoldOf(volume));
+}
 bool VolumeHandler::Impl::HasFiles(const std::string& volume) const { return HasContent(At(volume)); }
 
 fs::path VolumeHandler::Impl::NewDraft(const std::string& volume) {
@@ -143,7 +146,7 @@ void VolumeHandler::Impl::CarryOut(const VolumeTransfers::Output& output) {
       [&](const AnswerTransfer& answer) { ios_.extract(answer.id).mapped()->Answer(answer.error); },
       [&](const WriteVolumes& write) {
         effects.write(TransferDocuments(write), [self = shared_from_this(), id = write.id,
-                                               step = write.step](const Result<Stamp>& written) {
+                                                 step = write.step](const Result<Stamp>& written) {
           self->Feed(TransferStepDone{id, step, written ? "" : written.error().message});
         });
       },

@@ -79,7 +79,8 @@ void ObjectBoxes::Publish(HostIndex host) {
   const Holdings& statement = *TrackerOf(host).statement();
   if (published_.contains(box) && published_.at(box) == statement) return;
   published_[box] = statement;
-  notes_[HoldingsNoteOf(box).Key()].body = DocumentOf(HoldingsNote{box, world_.host(host).address, ToText(statement)});
+  notes_[HoldingsNoteOf(box).Key()].body =
+      HoldingsNoteOf(box).Body(HoldingsNote{box, world_.host(host).address, ToText(statement)});
   notes_[NodeKey(box)].body = NodeDoc{.node = box};
   for (auto& [index, memory] : memories_) memory.view_until = {};
 }

@@ -65,7 +65,8 @@ void FaultInjector::Schedule(Time end) {
   const Time next = world_.now() + prng_.Between(mean_gap_ / 10, mean_gap_ * 2);
   if (next >= end) return;
   world_.At(next, [this, end] {
-    Inject(end);
+    const Fault fault = enabled_[prng_.Below(enabled_.size())];
+    Inject(fault, aim_(prng_.Below(world_.size())), end);
     Schedule(end);
   });
 }
@@ -75,9 +76,13 @@ void FaultInjector::Log(Fault fault, HostIndex victim, Duration span) {
                  " " + world_.host(victim).meta.name + " for " + std::to_string(ToMs(span)) + " ms");
 }
 
-void FaultInjector::Inject(Time end) {
-  const Fault fault = enabled_[prng_.Below(enabled_.size())];
-  const HostIndex victim = aim_(prng_.Below(world_.size()));
+void FaultInjector::Strike(HostIndex victim, Time end) {
+  if (world_.now() >= end) return;
+  const bool kills = enabled_.empty() || prng_.Chance(0.5);
+  Inject(kills ? Fault::kKillAgent : enabled_[prng_.Below(enabled_.size())], victim, end);
+}
+
+void FaultInjector::Inject(Fault fault, HostIndex victim, Time end) {
   const Duration left = end - world_.now();
   const Duration usual = prng_.Chance(0.5) ? prng_.Between(50ms, 3s) : prng_.Between(1s, 30s);
   const Duration span = std::min(left, fault == Fault::kLossyNetwork ? 2 * usual : usual);

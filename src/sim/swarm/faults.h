@@ -43,10 +43,12 @@ class FaultInjector {
   void Schedule(Time end);
   // `aim` is given the box that was drawn for a fault, and names the one that suffers it.
   void AimWith(std::function<HostIndex(HostIndex)> aim) { aim_ = std::move(aim); }
+  // One more fault, at this moment: half of the time the end of the agent, else one of `enabled`.
+  void Strike(HostIndex victim, Time end);
   const std::vector<std::string>& log() const { return log_; }
 
  private:
-  void Inject(Time end);
+  void Inject(Fault fault, HostIndex victim, Time end);
   void InjectLife(Fault fault, HostIndex victim, Duration span);
   void InjectNetwork(Fault fault, HostIndex victim, Duration span);
   void InjectLocal(Fault fault, HostIndex victim, Duration span);

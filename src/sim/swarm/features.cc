@@ -25,6 +25,7 @@ constexpr FeatureRow kFeatureRows[] = {
     {Feature::kPortlessWorkers, "portless workers", 0.12},
     {Feature::kStarvation, "starvation", 0.12},
     {Feature::kReboots, "reboots", 0.2},
+    {Feature::kMoves, "moves", 0.2},
 };
 
 const FeatureRow& RowOf(Feature feature) {

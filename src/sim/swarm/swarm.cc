@@ -26,6 +26,7 @@
 #include "sim/swarm/faults.h"
 #include "sim/swarm/garbage.h"
 #include "sim/volumes/path_writers.h"
+#include "sim/volumes/volume_movers.h"
 #include "sim/world.h"
 
 namespace hs::sim {
@@ -134,6 +135,7 @@ class SeedRun {
   std::optional<PortlessWorkers> workers_;
   std::optional<Starvation> starvation_;
   std::optional<Reboots> reboots_;
+  std::optional<VolumeMovers> movers_;
 };
 
 SeedRun::SeedRun(std::uint64_t seed, const SwarmOptions& options)
@@ -198,6 +200,7 @@ void SeedRun::BeginFeatures() {
   if (Has(kFences) || Has(kMirrors)) etcd_.emplace(world_, ledger_, prng_.Fork());
   if (Has(kMirrors)) mirrored_.emplace(world_, ledger_, *etcd_, PrngOf(kMirrors), counts_);
   if (Has(kBackups)) databases_.emplace(world_, ledger_, PrngOf(kBackups), counts_).Begin();
+  if (Has(kMoves)) movers_.emplace(world_, ledger_, PrngOf(kMoves), !databases_, counts_).Begin();
   if (Has(kFences)) fenced_.emplace(world_, ledger_, *etcd_, PrngOf(kFences));
   if (Has(kBus)) bus_.emplace(world_, ledger_, PrngOf(kBus), counts_);
   if (Has(kSchedules)) runs_.emplace(world_, ledger_, PrngOf(kSchedules), counts_);
@@ -230,6 +233,7 @@ void SeedRun::RunFaults() {
   const auto schedule = [end](auto&... parts) { ((parts ? parts->Schedule(end) : void()), ...); };
   schedule(faults_, databases_, etcd_, mirrored_, paths_, runs_, fenced_, bus_, containers_, reboots_,
            addresses_, releases_);
+  if (movers_) movers_->Schedule(end, [this, end](HostIndex victim) { faults_->Strike(victim, end); });
   objects_.Schedule(end);
   if (Has(Feature::kJobs)) jobs_.emplace(objects_.boxes(), PrngOf(Feature::kJobs)).Schedule(end);
   world_.RunUntil(end);
@@ -251,6 +255,7 @@ void SeedRun::Settle() {
   if (bus_) bus_->Settle(0, limit);
   if (etcd_) etcd_->AwaitEnd(limit);
   if (containers_) containers_->Settle(limit);
+  if (movers_) movers_->Settle(0, limit);
   const Time healed = world_.now();
   if (runs_) runs_->Settle(0, limit);
   world_.RunFor(kLastWriteTime);
@@ -305,6 +310,8 @@ bool SeedRun::HasWorked(Feature feature) const {
       return counted("clusters whose agents were all starved");
     case Feature::kReboots:
       return counted("reboots");
+    case Feature::kMoves:
+      return counted("volumes moved") && counted("volumes imported");
   }
   return false;
 }
@@ -318,7 +325,7 @@ SwarmResult SeedRun::Judge() {
                            &second_deploys_.violations()})
     violations.insert(violations.end(), more->begin(), more->end());
   collect(callers_, databases_, etcd_, mirrored_, reboots_, fenced_, bus_, containers_, addresses_, workers_,
-          paths_, runs_, starvation_);
+          paths_, runs_, starvation_, movers_);
   for (HostIndex i = 0; i < world_.size(); ++i) {
     for (const std::string& loss : ledger_.Missing(i))
       violations.push_back(world_.host(i).meta.name + " " + loss);
@@ -348,6 +355,7 @@ Features FeaturesOf(std::uint64_t seed, const SwarmOptions& options) {
   const WorldOptions world = DrawWorld(seed, options, prng);
   features.erase(Feature::kRegions);
   if (std::cmp_greater(world.hosts, world.tunables.region_max)) features.insert(Feature::kRegions);
+  if (world.hosts < 2) features.erase(Feature::kMoves);
   if (world.hosts < 3) {  // etcd needs three boxes
     features.erase(Feature::kFences);
     features.erase(Feature::kMirrors);

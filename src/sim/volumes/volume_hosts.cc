@@ -10,6 +10,7 @@
 #include "core/intent/affinity_groups.h"
 #include "core/intent/keys.h"
 #include "sim/mirror/mirrored_service.h"
+#include "sim/volumes/transfer_checker.h"
 
 namespace hs::sim {
 namespace {
@@ -110,7 +111,7 @@ void VolumeHosts::FindWriters() {
     for (const auto& [id, process] : world_.host(i).processes) {
       if (!process.alive || process.spec.mounts.empty() || box.writers.contains(id)) continue;
       const std::vector<std::string> volumes = BindingVolumes(process.spec);
-      if (volumes.empty() || volumes.front() == kMirroredVolume) continue;
+      if (volumes.empty() || volumes.front() == kMirroredVolume || IsMovedVolume(volumes.front())) continue;
       const std::string& volume = volumes.front();
       std::vector<HostIndex> others;
       for (HostIndex other = 0; other < world_.size(); ++other) {
