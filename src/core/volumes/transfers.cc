@@ -119,6 +119,8 @@ void VolumeTransfers::Begin(Transfer& transfer) {
       return Finish(transfer, "the one-off command " + users.front() + " uses " + volume +
                                   "; try again when it has ended");
     if (taken_.contains(volume)) return Finish(transfer, order.volumes.front() + " is being copied already");
+    if (order.kind == TransferKind::kMove && facts_.IsBeingRestored(volume))
+      return Finish(transfer, volume + " is being restored from a backup; move it after that");
   }
   taken_.insert(order.volumes.begin(), order.volumes.end());
   transfer.has_taken = true;
@@ -250,8 +252,9 @@ void VolumeTransfers::GiveAway(Transfer& transfer) {
   const NodeId to = transfer.order.to;
   std::vector<VolumeDoc> places;
   for (const std::string& volume : transfer.order.volumes) {
-    // It was removed meanwhile, or another box has begun it from a backup.
-    if (facts_.PlaceOf(volume) != self_) return Finish(transfer, kOtherOrder);
+    // It was removed meanwhile, or a box has begun it from a backup.
+    if (facts_.PlaceOf(volume) != self_ || facts_.IsBeingRestored(volume))
+      return Finish(transfer, kOtherOrder);
     places.push_back({volume, to});
     if (facts_.IsUnusedOn(volume, to)) places.back().state = VolumeState::kComing;
   }
@@ -307,12 +310,14 @@ void VolumeTransfers::RepeatReleases() {
       WriteVolumes{0, TransferStep::kRelease, {}, {unreleased_.begin(), unreleased_.end()}});
 }
 
-// The box that sent a volume gives it away or keeps it, and then releases it.
+// The box that sent a volume gives it away or keeps it, and then releases it. While that box is out of reach, it may have
+// given the volume away and erased its folder.
 void VolumeTransfers::JudgeArrivals() {
   for (auto at = arrivals_.begin(); at != arrivals_.end();) {
     auto& [volume, pulses] = *at;
     const NodeId box = facts_.PlaceOf(volume);
-    const bool moving = taken_.contains(volume) || (box && facts_.HolderOf(volume) == box);
+    const bool moving =
+        taken_.contains(volume) || (box && (facts_.HolderOf(volume) == box || !facts_.IsBoxAlive(box)));
     pulses = moving ? 0 : pulses + 1;
     if (box != self_ && pulses < kPulsesBeforeJudgement) {
       ++at;

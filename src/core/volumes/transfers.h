@@ -129,7 +129,9 @@ class TransferFacts {
   virtual std::vector<std::string> OneOffs(const std::string& volume) const = 0;  // which stop for no hold
   // No service has mounted it yet (core/backup/backups.h), and `box` runs a version that knows that state.
   virtual bool IsUnusedOn(const std::string& volume, NodeId box) const = 0;
+  virtual bool IsBeingRestored(const std::string& volume) const = 0;  // its folder is not whole yet
   virtual bool HasFiles(const std::string& volume) const = 0;
+  virtual bool IsBoxAlive(NodeId box) const = 0;
 };
 
 class VolumeTransfers {

@@ -25,7 +25,9 @@ class Transfers : public testing::Test, public TransferFacts {
   std::vector<std::string> Users(const std::string&) const override { return users_; }
   std::vector<std::string> OneOffs(const std::string&) const override { return one_offs_; }
   bool IsUnusedOn(const std::string&, NodeId) const override { return false; }
+  bool IsBeingRestored(const std::string&) const override { return restoring_; }
   bool HasFiles(const std::string&) const override { return true; }
+  bool IsBoxAlive(NodeId) const override { return connected_; }
 
   std::string Feed(const VolumeTransfers::Input& input) {
     constexpr const char* kSteps[] = {"check",  "check-mount", "export",  "draft", "fill",  "install",
@@ -80,6 +82,8 @@ class Transfers : public testing::Test, public TransferFacts {
   Time now_{1h};
   NodeId place_ = TransferBox(1);
   NodeId holder_;
+  bool restoring_ = false;
+  bool connected_ = true;
   std::vector<std::string> users_;
   std::vector<std::string> one_offs_;
   std::optional<VolumeTransfers> transfers_;
@@ -185,6 +189,26 @@ TEST_F(Transfers, AnArrivalIsErasedAMinuteAfterItsSenderHasKeptTheVolume) {
   Restart({}, {"data"});
   place_ = TransferBox(1);
   EXPECT_EQ(Pulses(1), "unmark");
+}
+
+TEST_F(Transfers, AnArrivalStaysWhileItsSenderIsOutOfReach) {
+  place_ = TransferBox(2);
+  connected_ = false;
+  Restart({}, {"data"});
+  EXPECT_EQ(Pulses(1000), "");
+  connected_ = true;
+  EXPECT_EQ(Pulses(59), "");
+  place_ = TransferBox(1);
+  EXPECT_EQ(Pulses(1), "unmark");
+}
+
+TEST_F(Transfers, AVolumeThatIsBeingRestoredDoesNotMove) {
+  restoring_ = true;
+  EXPECT_EQ(Ask(TransferKind::kMove), "stop clean failed");
+  restoring_ = false;
+  MoveUntilSent();
+  restoring_ = true;
+  EXPECT_EQ(Done(kConfirm), "stop clean release");
 }
 
 }  // namespace

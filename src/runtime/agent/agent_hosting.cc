@@ -165,6 +165,14 @@ std::unique_ptr<VolumeHandler> Agent::MakeVolumeHandler(const std::vector<Docume
     return volume != nullptr && IsUnused(*volume) && member != node_->Members().end() &&
            FormatOfVersion(member->second.meta->version) > kFormatThird;
   };
+  effects.is_being_restored = [this](const std::string& name) {
+    const VolumeDoc* volume = FindVolume(node_->AllDocuments(), name);
+    return volume != nullptr && volume->state != VolumeState::kHere && !IsUnused(*volume);
+  };
+  effects.is_alive = [this](NodeId box) {
+    const auto member = node_->Members().find(box);
+    return member != node_->Members().end() && member->second.state == MemberState::kAlive;
+  };
   effects.write = [this](auto writes, auto done) { Write(std::move(writes), "", std::move(done)); };
   effects.ask = [this](NodeId, const CopyVolumeCommand& command, std::shared_ptr<ByteSink> out) {
     return CopyVolume(command, std::move(out));

@@ -38,6 +38,8 @@ struct VolumeEffects {
   std::function<bool(const std::string& volume, NodeId box)> is_unused = [](const std::string&, NodeId) {
     return false;
   };
+  std::function<bool(const std::string& volume)> is_being_restored = [](const std::string&) { return false; };
+  std::function<bool(NodeId box)> is_alive = [](NodeId) { return true; };
   // Makes the volume anew in `draft`, under its name, from the dump that is sent: runtime/backup/dump_loader.h.
   std::function<std::shared_ptr<ByteSink>(const std::string& volume, const std::filesystem::path& draft,
                                           std::shared_ptr<ByteSink> out)>

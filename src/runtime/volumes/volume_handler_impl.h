@@ -54,7 +54,9 @@ class VolumeHandler::Impl final : public TransferFacts, public std::enable_share
   bool IsUnusedOn(const std::string& volume, NodeId box) const override {
     return effects.is_unused(volume, box);
   }
+  bool IsBeingRestored(const std::string& volume) const override { return effects.is_being_restored(volume); }
   bool HasFiles(const std::string& volume) const override;
+  bool IsBoxAlive(NodeId box) const override { return effects.is_alive(box); }
 
   boost::asio::io_context& loop;
   const VolumeEffects effects;

@@ -44,6 +44,12 @@ bool TransferHosts::Box::HasFiles(const std::string& volume) const {
   return folders.contains(volume) && !folders.at(volume)->empty();
 }
 
+bool TransferHosts::Box::IsBoxAlive(NodeId box) const {
+  const MemberTable& members = world->host(index).node->Members();
+  const auto member = members.find(box);
+  return member != members.end() && member->second.state == MemberState::kAlive;
+}
+
 TransferHosts::TransferHosts(World& world, TransferChecker& checker, Prng prng, bool pulses,
                              std::map<std::string, std::uint64_t>& counts)
     : world_(world), checker_(checker), prng_(prng), pulses_(pulses), counts_(counts), boxes_(world.size()) {

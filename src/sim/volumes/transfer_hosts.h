@@ -77,7 +77,9 @@ class TransferHosts : public Watcher {
     std::vector<std::string> Users(const std::string& volume) const override;
     std::vector<std::string> OneOffs(const std::string&) const override { return {}; }
     bool IsUnusedOn(const std::string& volume, NodeId box) const override;
+    bool IsBeingRestored(const std::string&) const override { return false; }  // these have no backups
     bool HasFiles(const std::string& volume) const override;
+    bool IsBoxAlive(NodeId box) const override;
 
     const World* world = nullptr;
     HostIndex index = 0;
