@@ -110,7 +110,7 @@ void SafetyChecker::CheckStop(Time now, const Host& host, ReplicaId id) {
       if (now - survivor->second.healthy_at <= kKnowledgeAge) return;
     }
     Report(now, host,
-           "stops " + name + " though its keeper has not been healthy for " +
+           "stops " + name + " though its survivor has not been healthy for " +
                std::to_string(ToMs(kKnowledgeAge) / 1000) + " s");
     return;
   }
@@ -131,7 +131,7 @@ void SafetyChecker::CheckStop(Time now, const Host& host, ReplicaId id) {
   }
   if (others < asked) {
     Report(now, host,
-           "stops " + name + " without a keeper though only " + std::to_string(others) + " others of " +
+           "stops " + name + " without a survivor though only " + std::to_string(others) + " others of " +
                std::to_string(asked) + " have been healthy lately");
   }
 }

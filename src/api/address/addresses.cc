@@ -79,31 +79,31 @@ std::string SomeBoxes(std::vector<std::string> names) {
   return fmt::format("{}{}", fmt::join(names, ", "), more == 0 ? "" : fmt::format(" and {} more", more));
 }
 
-void ExplainHeld(const NodeView& view, AddressStatus& health) {
-  const FloatingAddress& address = health.address;
+void ExplainHeld(const NodeView& view, AddressStatus& status) {
+  const FloatingAddress& address = status.address;
   std::vector<std::string> names;
-  for (const Member* holder : health.holders) names.push_back(holder->meta->name);
-  health.says = "held by " + SomeBoxes(names);
+  for (const Member* holder : status.holders) names.push_back(holder->meta->name);
+  status.says = "held by " + SomeBoxes(names);
   if (names.size() > 1) {
-    health.state = "contested";
-    health.says += "; all but one are about to give it up";
+    status.state = "contested";
+    status.says += "; all but one are about to give it up";
     return;
   }
-  const Member& holder = *health.holders.front();
+  const Member& holder = *status.holders.front();
   const AddressClaim claim = *ClaimOf(holder.meta->labels, address.ip);
   const std::string troubles = AddressTroublesOf(view, holder, address.ip);
-  health.state = claim.version != address.version ? "pending" : claim.untold ? "telling" : "held";
-  if (claim.version != address.version) health.says += ", which has not received the latest change";
-  if (claim.state == ClaimState::kGiving) health.says += " until another box can take it";
-  if (claim.untold && troubles.empty()) health.says += "; its command has not succeeded yet";
-  if (ReportsOfAddress(view, holder, address.ip, ReasonCode::kAddressShared)) health.state = "in-use";
+  status.state = claim.version != address.version ? "pending" : claim.untold ? "telling" : "held";
+  if (claim.version != address.version) status.says += ", which has not received the latest change";
+  if (claim.state == ClaimState::kGiving) status.says += " until another box can take it";
+  if (claim.untold && troubles.empty()) status.says += "; its command has not succeeded yet";
+  if (ReportsOfAddress(view, holder, address.ip, ReasonCode::kAddressShared)) status.state = "in-use";
   if (ReportsOfAddress(view, holder, address.ip, ReasonCode::kAddressCommandFails))
-    health.code = ReasonCode::kAddressCommandFails;
-  health.says += troubles;
+    status.code = ReasonCode::kAddressCommandFails;
+  status.says += troubles;
 }
 
-void ExplainUnheld(const NodeView& view, AddressStatus& health) {
-  const FloatingAddress& address = health.address;
+void ExplainUnheld(const NodeView& view, AddressStatus& status) {
+  const FloatingAddress& address = status.address;
   std::map<std::string, std::vector<std::string>> boxes_by_reason;
   const Member* in_use = nullptr;
   const Member* absent = nullptr;
@@ -128,35 +128,35 @@ void ExplainUnheld(const NodeView& view, AddressStatus& health) {
       soon = soon || claim->state == ClaimState::kReady || claim->state == ClaimState::kStarting;
       if (claim->state == ClaimState::kInUse) in_use = &member;
       const std::string advice = AdviceForClaim(claim->state, address);
-      if (!advice.empty() && std::ranges::count(health.advice, advice) == 0) health.advice.push_back(advice);
+      if (!advice.empty() && std::ranges::count(status.advice, advice) == 0) status.advice.push_back(advice);
     }
     boxes_by_reason[reason].push_back(member.meta->name);
   }
   if (in_use != nullptr) {
     const std::string troubles = AddressTroublesOf(view, *in_use, address.ip);
     // The machine may be a holder whose agent is away.
-    health.state = absent != nullptr ? "unattended" : troubles.empty() ? "pending" : "in-use";
-    health.says = fmt::format("no box holds it: {} finds that another machine answers for it{}",
+    status.state = absent != nullptr ? "unattended" : troubles.empty() ? "pending" : "in-use";
+    status.says = fmt::format("no box holds it: {} finds that another machine answers for it{}",
                               in_use->meta->name, troubles);
   } else {
-    health.state = absent != nullptr ? "unattended" : soon ? "pending" : "unheld";
-    health.says = "no box holds it";
+    status.state = absent != nullptr ? "unattended" : soon ? "pending" : "unheld";
+    status.says = "no box holds it";
     for (const auto& [reason, boxes] : boxes_by_reason)
-      health.says += "; " + SomeBoxes(boxes) + ": " + reason;
+      status.says += "; " + SomeBoxes(boxes) + ": " + reason;
   }
   if (absent == nullptr) return;
-  health.says = fmt::format("{} held it, and is {}; {}", absent->meta->name, ToString(absent->state),
-                            soon ? "another box takes it when that door stops answering" : health.says);
+  status.says = fmt::format("{} held it, and is {}; {}", absent->meta->name, ToString(absent->state),
+                            soon ? "another box takes it when that door stops answering" : status.says);
 }
 
 AddressStatus StatusOfAddress(const NodeView& view, const FloatingAddress& address) {
-  AddressStatus health{address, ""};
+  AddressStatus status{address, ""};
   for (const Member& member : view.members) {
     const auto claim = ClaimOf(member.meta->labels, address.ip);
-    if (IsPresent(member.state) && claim && claim->Holds()) health.holders.push_back(&member);
+    if (IsPresent(member.state) && claim && claim->Holds()) status.holders.push_back(&member);
   }
-  health.holders.empty() ? ExplainUnheld(view, health) : ExplainHeld(view, health);
-  return health;
+  status.holders.empty() ? ExplainUnheld(view, status) : ExplainHeld(view, status);
+  return status;
 }
 
 Result<void> CheckNewAddress(const NodeView& view, const FloatingAddress& address) {
@@ -183,22 +183,22 @@ Result<void> CheckNewAddress(const NodeView& view, const FloatingAddress& addres
 }  // namespace
 
 std::vector<AddressStatus> AddressStatuses(const NodeView& view) {
-  std::vector<AddressStatus> healths;
+  std::vector<AddressStatus> statuses;
   for (const FloatingAddress& address : FloatingAddressesOf(view)) {
-    healths.push_back(StatusOfAddress(view, address));
-    if (healths.size() <= kFloatingAddressesMax) continue;
-    healths.back().state = "unheld";  // both sides of a cut have added some
-    healths.back().says =
+    statuses.push_back(StatusOfAddress(view, address));
+    if (statuses.size() <= kFloatingAddressesMax) continue;
+    statuses.back().state = "unheld";  // both sides of a cut have added some
+    statuses.back().says =
         fmt::format("no box holds it: a cluster has at most {} addresses", kFloatingAddressesMax);
   }
-  return healths;
+  return statuses;
 }
 
 std::vector<NodesSaying> AddressTroubles(const NodeView& view) {
   std::vector<NodesSaying> troubles;
-  for (const AddressStatus& health : AddressStatuses(view)) {
-    if (health.state == "unheld" || health.state == "unattended")
-      troubles.push_back({health.says, {"address " + health.address.ip.ToString()}});
+  for (const AddressStatus& status : AddressStatuses(view)) {
+    if (status.state == "unheld" || status.state == "unattended")
+      troubles.push_back({status.says, {"address " + status.address.ip.ToString()}});
   }
   return troubles;
 }
@@ -206,48 +206,48 @@ std::vector<NodesSaying> AddressTroubles(const NodeView& view) {
 std::optional<Why> WhyAddress(const NodeView& view, std::string_view subject) {
   const auto address = FindFloatingAddress(view, subject);
   if (!address) return std::nullopt;
-  const auto healths = AddressStatuses(view);
-  const AddressStatus& health =
-      *std::ranges::find(healths, address->ip, [](const AddressStatus& each) { return each.address.ip; });
+  const auto statuses = AddressStatuses(view);
+  const AddressStatus& status =
+      *std::ranges::find(statuses, address->ip, [](const AddressStatus& each) { return each.address.ip; });
   const std::string ip = address->ip.ToString();
-  Why why{address->ToString(), address->ToString() + ": " + health.says, health.advice, {}};
+  Why why{address->ToString(), address->ToString() + ": " + status.says, status.advice, {}};
   const Event* taken = NewestEvent(view, {ip}, "address.taken");
-  if (health.IsWell() && taken != nullptr && taken->node == health.holders.front()->id)
+  if (status.IsWell() && taken != nullptr && taken->node == status.holders.front()->id)
     why.cause += fmt::format("; taken at {} by {}", WhenText(taken->at_ms), taken->cause);
   AddEvents(view, {ip}, why);
   return why;
 }
 
 void AddressMetrics(const NodeView& view, Exposition& out) {
-  const std::vector<AddressStatus> healths = AddressStatuses(view);
-  if (healths.empty()) return;
+  const std::vector<AddressStatus> statuses = AddressStatuses(view);
+  if (statuses.empty()) return;
   out.Gauge("homeostat_address_state", "1 for the state of a floating address, 0 for the others.");
-  for (const AddressStatus& health : healths) {
-    const std::string ip = health.address.ip.ToString();
+  for (const AddressStatus& status : statuses) {
+    const std::string ip = status.address.ip.ToString();
     for (const char* state : {"held", "telling", "contested", "unattended", "in-use", "pending", "unheld"})
-      out.Sample({{"address", ip}, {"state", state}}, health.state == state ? 1 : 0);
+      out.Sample({{"address", ip}, {"state", state}}, status.state == state ? 1 : 0);
   }
   out.Gauge("homeostat_address_held_here", "1 on the node that holds a floating address.");
-  for (const AddressStatus& health : healths) {
-    const bool here = std::ranges::count(health.holders, view.self, &Member::id) > 0;
-    out.Sample({{"address", health.address.ip.ToString()}}, here ? 1 : 0);
+  for (const AddressStatus& status : statuses) {
+    const bool here = std::ranges::count(status.holders, view.self, &Member::id) > 0;
+    out.Sample({{"address", status.address.ip.ToString()}}, here ? 1 : 0);
   }
 }
 
 ApiResult GetAddresses(const RouteCall& call) {
   json::array rows;
-  for (const AddressStatus& health : AddressStatuses(call.view)) {
+  for (const AddressStatus& status : AddressStatuses(call.view)) {
     json::array advice;
-    for (const std::string& line : health.advice) advice.push_back(SafeText(line));
-    const bool one = health.holders.size() == 1;
+    for (const std::string& line : status.advice) advice.push_back(SafeText(line));
+    const bool one = status.holders.size() == 1;
     rows.push_back(json::object{
-        {"address", JsonText(health.address.ToString())},
-        {"state", JsonText(health.state)},
-        {"holder", one ? json::value(SafeText(health.holders.front()->meta->name)) : json::value(nullptr)},
-        {"by", health.address.has_command},
-        {"says", SafeText(health.says)},
+        {"address", JsonText(status.address.ToString())},
+        {"state", JsonText(status.state)},
+        {"holder", one ? json::value(SafeText(status.holders.front()->meta->name)) : json::value(nullptr)},
+        {"by", status.address.has_command},
+        {"says", SafeText(status.says)},
         {"advice", std::move(advice)}});
-    AddCode(rows.back().as_object(), health.code);
+    AddCode(rows.back().as_object(), status.code);
   }
   return ApiResponse{200, json::serialize(rows), "application/json"};
 }

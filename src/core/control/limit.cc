@@ -23,7 +23,7 @@ constexpr double kStuckGrowth = 1.25;
 // A limit that binds after calm is doubled at each look up to about so many, or to what is answered in so many seconds.
 constexpr double kRaiseTo = 64, kRaiseSeconds = 3;
 // While requests take longer than they should it is doubled so often only, and after so many seconds.
-constexpr int kBackupTests = 2;
+constexpr int kLateRaisesMax = 2;
 constexpr double kBackupTest = 0.25;
 constexpr double kMany = 16;           // requests inside that may be too many although nobody waits
 constexpr double kLateFor = 2;         // seconds of them after which it is looked whether they are
@@ -94,12 +94,12 @@ bool ConcurrencyLimit::Crowded(Time now, double seconds, const ReplicaTick& tick
   const Fullness::Word word = fullness_.Judge(seconds, residence_);
   if (Surged(now, seconds, tick)) return true;
   const bool late = fullness_.Late(residence_);
-  if (word == Fullness::Word::kFull || (late && backup_tests_ == kBackupTests)) {
+  if (word == Fullness::Word::kFull || (late && late_raises_ == kLateRaisesMax)) {
     const double done = fullness_.Completed();
     TestFull(now, {fullness_.Inside(), done, done > 0 ? done / fullness_.Rate() : 0});
   } else if (word == Fullness::Word::kFollows && (!late || held_ >= kBackupTest) &&
              limit_ < std::max(kRaiseTo, kRaiseSeconds * pace_)) {
-    if (late) ++backup_tests_;
+    if (late) ++late_raises_;
     held_ = 0;
     Set(Bounded(2.0 * limit_));
   }
@@ -145,7 +145,7 @@ void ConcurrencyLimit::Calm(Time now, double seconds, const ReplicaTick& tick) {
   if (calm_seconds_ >= kRaiseAfter) {
     full_seconds_ = 0;
     full_ = false;
-    backup_tests_ = 0;
+    late_raises_ = 0;
   }
   since_set_ = -1;
   if (probe_ != Probe::kNone && calm_seconds_ >= kRaiseAfter) {

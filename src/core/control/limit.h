@@ -110,7 +110,7 @@ class ConcurrencyLimit {
   Surge surge_;
   bool crowded_ = false;  // fullness_ is asked
   double held_ = 0;       // seconds at the present limit
-  int backup_tests_ = 0;  // times that the limit was raised although requests took long, since it was calm
+  int late_raises_ = 0;   // times that the limit was raised although requests took long, since it was calm
   bool full_ = false;     // it was found to be, and has not been calm since
 
   // While the limit does not bind.

@@ -52,12 +52,12 @@ std::map<std::string, ServiceLevel> LevelsByService(const std::vector<ServiceLev
 
 std::map<std::string, ServiceLevel> PublishedLevels(const Sight& sight) {
   const RegionReport* newest = nullptr;
-  const auto region_leaders = sight.RegionLeaders() ? nullptr : sight.board.Region(sight.region_leader);
+  const auto leaders_report = sight.RegionLeaders() ? nullptr : sight.board.Region(sight.region_leader);
   for (const auto& [key, record] : sight.board.RecordsOf(RecordKind::kRegionReport)) {
     const auto& report = std::get<RegionReport>(*record.body);
     if (newest == nullptr || newest->stamp < report.stamp) newest = &report;
   }
-  if (region_leaders != nullptr) newest = &std::get<RegionReport>(*region_leaders);
+  if (leaders_report != nullptr) newest = &std::get<RegionReport>(*leaders_report);
   return newest == nullptr ? std::map<std::string, ServiceLevel>{} : LevelsByService(newest->levels);
 }
 

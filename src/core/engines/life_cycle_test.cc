@@ -317,9 +317,9 @@ TEST(LifeCycle, ABoxErasesItsMemberOnlyOnAMemberListThatSaysSo) {
     const char* why;
   } rows[] = {
       {{}, false, "the documents are lost"},
-      {{member_list(5, MemberListPhase::kOpen, 3)}, false, "the roster is older than the seat"},
+      {{member_list(5, MemberListPhase::kOpen, 3)}, false, "the list is older than the member"},
       {{member_list(6, MemberListPhase::kSeeding, 3)}, false, "a rival that has not opened"},
-      {{member_list(5, MemberListPhase::kOpen, 4)}, true, "the seat was removed"},
+      {{member_list(5, MemberListPhase::kOpen, 4)}, true, "the member was removed"},
       {{member_list(5, MemberListPhase::kEnding, 3)}, true, "its generation ends"},
       {{member_list(6, MemberListPhase::kOpen, 3)}, true, "a later one has opened"},
   };

@@ -42,8 +42,8 @@ NameTable NamesFor(const DoorTable& table, const DoorService& caller) {
   NameTable own;
   NameTable others;
   for (const DoorService& service : table.services) {
-    NameTable& tracker = service.stack == caller.stack ? own : others;
-    for (const std::string& name : NamesOf(service, caller)) tracker[name].push_back(service.name);
+    NameTable& names = service.stack == caller.stack ? own : others;
+    for (const std::string& name : NamesOf(service, caller)) names[name].push_back(service.name);
   }
   own.merge(others);
   return own;

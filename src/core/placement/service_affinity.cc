@@ -32,7 +32,7 @@ void ServicePlan::Survey(const DesiredService& service, const ServicePieces& fou
   for (const Piece& piece : found.pieces) {
     outline.changes = outline.changes || piece.leaving || is_awaited(piece);
     if (!service.group.name.empty() && !IsIllEquipped(piece, service.spec))
-      members_.try_emplace(service.group.name, fleet_.MemberOf(piece.box).id);
+      group_boxes_.try_emplace(service.group.name, fleet_.MemberOf(piece.box).id);
     if (piece.leaving) continue;
     outline.boxes.push_back(piece.box);
     outline.healthy = outline.healthy || piece.Healthy();
@@ -81,8 +81,8 @@ std::set<ReplicaId> ServicePlan::InTheWayOf(const Outline& heir, const std::vect
 NodeId ServicePlan::BoundTo() const {
   const AffinityGroup& group = service_->group;
   if (group.name.empty() || group.box) return group.box;
-  const auto engine_member = members_.find(group.name);
-  return engine_member == members_.end() ? NodeId{} : engine_member->second;
+  const auto box = group_boxes_.find(group.name);
+  return box == group_boxes_.end() ? NodeId{} : box->second;
 }
 
 // False for a box that has just come back: it may still run what was given up, and two would write one volume.

@@ -181,7 +181,7 @@ void ServicePlan::Start(const ServiceSpec& spec, SpecHash hash, std::uint32_t co
 // A new replica with an id of its own on the box.
 void ServicePlan::Put(BoxIndex box, const ServiceSpec& spec, Assignment assignment) {
   while (!assignment.replica) assignment.replica = ReplicaId{prng_.Next()};
-  if (!service_->group.name.empty()) members_.try_emplace(service_->group.name, fleet_.MemberOf(box).id);
+  if (!service_->group.name.empty()) group_boxes_.try_emplace(service_->group.name, fleet_.MemberOf(box).id);
   fleet_.Add(spread_, box);
   outlines_.at(spec.name).boxes.push_back(box);
   fleet_.Reserve(box, spec.reserve);

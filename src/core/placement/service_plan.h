@@ -193,8 +193,8 @@ class ServicePlan {
   const std::string& hold_starts_;
   std::int64_t moves_under_way_;
   PlanDraft& draft_;
-  std::map<std::string, Outline> outlines_;  // by service
-  std::map<std::string, NodeId> members_;    // by affinity group: where the first of them runs
+  std::map<std::string, Outline> outlines_;    // by service
+  std::map<std::string, NodeId> group_boxes_;  // by affinity group: where the first of them runs
   std::map<std::string, std::string>
       heirs_;                           // by service that is not wanted any more: who takes over from it
   std::set<std::string> awaited_ends_;  // services that others wait for to complete

@@ -177,7 +177,7 @@ Result<PutResult> ObjectStore::PutParts(const PutOrder& order, const std::string
   return put;
 }
 
-// Best effort: what is left is found by the keepers of the boxes that have it.
+// Best effort: what is left is found by the repair of the boxes that have it.
 void ObjectStore::DropParts(const std::string& upload, const std::vector<ObjectPart>& parts, bool unused) {
   const auto world = world_.Get();
   std::vector<ObjectRecord> brought;

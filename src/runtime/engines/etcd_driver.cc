@@ -291,7 +291,7 @@ EngineDriver::Seen EtcdDriver::Follow(const EngineFacts& facts, const std::optio
   if (duty.kind == MemberDuty::Kind::kErase && (ready = Erase())) {
     seen.decisions.push_back(
         {"engine.erased", "etcd",
-         OwnBoxName(facts) + " has no seat any more: its member has stopped, and its data is erased"});
+         OwnBoxName(facts) + " has no member any more: its etcd has stopped, and its data is erased"});
     duty = DutyOf(facts.self, facts.member_lists, held = {});
   }
   if (ready && held.generation == 0 && !IsAtWork(facts)) {

@@ -12,7 +12,7 @@
 
 namespace hs {
 
-// {stack, warnings}: `stack` as PUT /v1/stacks takes it. 400 with all that is wrong, one a line. `local store` has no `pushed`: the
+// {stack, warnings}: `stack` as PUT /v1/stacks takes it. 400 with all that is wrong, one a line. `local_images` has no `pushed`: the
 // view says what was pushed. Blocks while a registry is asked.
 ApiResponse ReadPasted(const ReadComposeCommand& command, const std::filesystem::path& scratch,
                        LocalImages local_images);
