@@ -1,6 +1,7 @@
 #include "core/data/repair_pass.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "core/data/cached_copy.h"
 #include "core/data/holdings_tracker.h"
@@ -90,13 +91,16 @@ Async<bool> RepairPass::RepairBatch(const std::vector<LookRow>& batch) {
   std::vector<std::vector<NodeId>> rankings;
   copies_.clear();
   std::map<NodeId, std::vector<std::string>> questions;
+  std::set<std::string> may_drop;
   for (const LookRow& copy : batch) {
     const ObjectRecord& record = copy.record;
     rankings.push_back(RankHolders(record.name, placed_));
     cares.push_back(CareFor(rankings.back(), record.copies, world_.self, present_));
     rankings.back().resize(std::min<std::size_t>(rankings.back().size(), record.copies));
     for (const NodeId& node : cares.back().others) questions[node].push_back(record.name);
+    if (cares.back().surplus) may_drop.insert(record.name);
   }
+  own_.SetSurplus(std::move(may_drop));
   const RowsOfBoxes answers = co_await AskHolders(questions);
   bool whole = answers.size() == questions.size();
   std::map<NodeId, std::vector<ObjectRecord>> gifts;
@@ -121,12 +125,14 @@ Async<bool> RepairPass::RepairBatch(const std::vector<LookRow>& batch) {
       }
     }
   }
+  // Before the gifts, which take time: the answers are as recent as they can be.
+  if (!surplus.empty()) own_.DropSurplus(surplus);
+  own_.SetSurplus({});
   for (const auto& gift : gifts) {
     const bool taken = co_await GiveTo(gift.first, gift.second);
     if (!taken) co_await GiveToNext(gift.first, gift.second);
   }
   for (const auto& [node, rows] : notes) own_.GiveRecords(node, rows);
-  if (!surplus.empty()) own_.DropSurplus(surplus);
   // After a gift the next pass drops what is one too many, and tries again what failed.
   co_return whole&& gifts.empty() && notes.empty();
 }

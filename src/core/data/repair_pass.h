@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -28,6 +29,9 @@ class RepairEffects {
   virtual void GiveRecords(NodeId box, const LookRows& rows) = 0;
   // A cached copy belongs here from now on.
   virtual void KeepCached(const ObjectRecord& record) = 0;
+  // Until the next call the box answers looks of other boxes as if these copies were cached, so that none counts on them.
+  // Two boxes that each take the other for the holder would otherwise both drop their copy.
+  virtual void SetSurplus(std::set<std::string> names) = 0;
   // These versions; what was replaced meanwhile stays.
   virtual void DropSurplus(const std::vector<ObjectRecord>& records) = 0;
   virtual void DropOrphans(const std::vector<ObjectRecord>& parts) = 0;

@@ -124,6 +124,11 @@ std::vector<std::optional<ObjectInfo>> ObjectStore::Peek(const std::vector<std::
   return infos;
 }
 
+void ObjectStore::SetSurplus(std::set<std::string> names) {
+  const std::lock_guard lock(mutex_);
+  surplus_ = std::move(names);
+}
+
 bool ObjectStore::HoldsNothing() {
   if (local_store_.bytes() != 0 || !local_store_.All("", 1).empty()) return false;
   const std::lock_guard lock(mutex_);
@@ -180,7 +185,17 @@ Result<std::string> ObjectStore::Answer(NodeId from, std::string_view path, std:
   if (path == kLookPath) {
     const auto names = DecodeNames(body);
     if (!names) return std::unexpected(names.error());
-    return EncodeRows(LookHere(local_store_, *names));
+    // Before the copies are read: a copy that is found may be dropped, and its mark taken away, right afterwards.
+    std::vector<bool> surplus;
+    {
+      const std::lock_guard lock(mutex_);
+      for (const std::string& name : *names) surplus.push_back(surplus_.contains(name));
+    }
+    LookRows rows = LookHere(local_store_, *names);
+    for (std::size_t i = 0; i < rows.size(); ++i) {
+      if (auto& row = rows[i]; row && surplus[i]) row->cached = true;
+    }
+    return EncodeRows(rows);
   }
   if (path == kListPath) {
     const auto list = DecodeList(body);

@@ -125,6 +125,7 @@ class ObjectStore : public Objects, public ObjectEffects {
   // ---- For the repairer (repairer.h)
   // Since the last call a box that should have taken a copy did not.
   bool TakeRefused() { return refused_.exchange(false); }
+  void SetSurplus(std::set<std::string> names);  // as RepairEffects has it
   void CloseIdle() { peers_.CloseIdle(); }
   // The newest versions of many names, with removals; nothing where no box that was asked has one.
   // `unheard`: how many did not answer. Each of them may know more.
@@ -154,8 +155,9 @@ class ObjectStore : public Objects, public ObjectEffects {
   Peers& peers_;
   ObjectDriver driver_{*this};
   std::atomic<bool> refused_ = false;
-  std::mutex mutex_;  // of the next two
+  std::mutex mutex_;  // of the next three
   std::set<std::string> marked_;
+  std::set<std::string> surplus_;
   NameLeases leases_;
   std::map<std::string, Handler, std::greater<>> handlers_;  // the longest of two that fit first
 };

@@ -47,6 +47,7 @@ class Repairer : private RepairEffects {
                                  std::uint64_t bytes) override;
   void GiveRecords(NodeId box, const LookRows& rows) override;
   void KeepCached(const ObjectRecord& record) override;
+  void SetSurplus(std::set<std::string> names) override { objects_.SetSurplus(std::move(names)); }
   void DropSurplus(const std::vector<ObjectRecord>& records) override;
   void DropOrphans(const std::vector<ObjectRecord>& parts) override;
 

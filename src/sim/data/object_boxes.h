@@ -25,7 +25,8 @@ class ObjectBoxes {
   struct Memory {
     std::uint32_t life = 0;
     std::set<std::string> marked;
-    bool repairs = false;  // a pass is under way
+    std::set<std::string> surplus;  // as RepairEffects::SetSurplus has it
+    bool repairs = false;           // a pass is under way
     std::shared_ptr<const DataWorld> view;
     Time view_until{};
   };

@@ -129,7 +129,8 @@ Async<> ObjectClient::LookOn(NodeId box, LookRequest& request) {
   LookRows rows(request.names.size());
   for (std::size_t i = 0; i < rows.size(); ++i) {
     const auto held = disk.find(request.names[i]);
-    if (held != disk.end()) rows[i] = LookRow{held->second};
+    if (held == disk.end()) continue;
+    rows[i] = LookRow{held->second, *at != host_ && boxes_.MemoryOf(*at).surplus.contains(held->first)};
   }
   const bool heard = co_await Receive(box, *at);
   if (heard) request.rows = std::move(rows);

@@ -53,6 +53,7 @@ class ObjectClient : private ObjectEffects, private RepairEffects {
                                  std::uint64_t bytes) override;
   void GiveRecords(NodeId, const LookRows&) override { HS_CHECK(false); }
   void KeepCached(const ObjectRecord&) override { HS_CHECK(false); }
+  void SetSurplus(std::set<std::string> names) override { boxes_.MemoryOf(host_).surplus = std::move(names); }
   void DropSurplus(const std::vector<ObjectRecord>& records) override;
   void DropOrphans(const std::vector<ObjectRecord>&) override { HS_CHECK(false); }
 
