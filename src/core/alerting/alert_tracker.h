@@ -9,7 +9,7 @@
 //  2. Step gives the same message again until `told` says that somebody has it, and never afterwards.
 //  3. An end is told only of what was told, and after kAllClear without it.
 //
-// What was told is kept by whoever sends, where the next controller finds it. The table itself remembers only since when it
+// What was told is kept by whoever sends, where the next controller finds it. The tracker itself remembers only since when it
 // has seen or missed what it sees. What a new controller finds at its first look has lasted since it began, as the trouble
 // itself says, or for as long as this node is awake: after a power cut all has been down for hours, and heals in seconds.
 #pragma once
@@ -47,7 +47,7 @@ struct AlertMessage {
   ToldAlert alert;
   std::string cause;   // kBegun
   std::string advice;  // kBegun
-  WallMs at_ms = 0;    // kEnded: when it was last seen, as far as this table knows
+  WallMs at_ms = 0;    // kEnded: when it was last seen, as far as this tracker knows
 };
 
 class AlertTracker {

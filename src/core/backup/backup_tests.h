@@ -1,4 +1,4 @@
-// Decides about tests of backups: `backup test` restores the newest copy of a volume beside its service, and starts the service on it.
+// Decides about tests of backups: `backup test` restores the newest backup of a volume beside its service, and starts the service on it.
 //
 // Says when a backup test is due, which copy it takes, what the service may use in it, and what its outcome is. Pure.
 #pragma once

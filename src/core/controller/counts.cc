@@ -52,7 +52,7 @@ std::map<std::string, ServiceLevel> LevelsByService(const std::vector<ServiceLev
 
 std::map<std::string, ServiceLevel> PublishedLevels(const Sight& sight) {
   const RegionReport* newest = nullptr;
-  const auto leaders_report = sight.RegionLeaders() ? nullptr : sight.board.Region(sight.region_leader);
+  const auto leaders_report = sight.IsRegionLeader() ? nullptr : sight.board.Region(sight.region_leader);
   for (const auto& [key, record] : sight.board.RecordsOf(RecordKind::kRegionReport)) {
     const auto& report = std::get<RegionReport>(*record.body);
     if (newest == nullptr || newest->stamp < report.stamp) newest = &report;

@@ -21,7 +21,7 @@ bool ShareOfRegion::Read(const Sight& sight) {
     *this = {};
     return false;
   }
-  if (sight.RegionLeaders() || !sight.region_leader) return false;
+  if (sight.IsRegionLeader() || !sight.region_leader) return false;
   const auto body = sight.board.Region(sight.region_leader);
   if (body == nullptr) return false;
   const auto& report = std::get<RegionReport>(*body);

@@ -71,7 +71,7 @@ WallMs Timetable::DealtWithUntil(const Sight& sight, const DesiredService& servi
 Timetable::Outcome Timetable::Look(const Sight& sight, const NodeReports& reports,
                                    const SteadyView::Presence& presence) {
   Outcome outcome;
-  if (!sight.RegionLeaders() || !sight.intent_known) return outcome;
+  if (!sight.IsRegionLeader() || !sight.intent_known) return outcome;
   NoteCalendar(sight);
   // The smaller part of a cut knows nothing of the runs in the greater one, also for a moment after they meet.
   const bool knows_runs = presence.Majority() && sight.now >= presence.since + sight.tunables.start_patience;

@@ -184,7 +184,7 @@ NodeId VolumeReturn::ChooseBox(const Sight& sight, const NodeReports& reports, c
 
 VolumeReturn::Outcome VolumeReturn::Look(const Sight& sight, const NodeReports& reports, bool greater_part) {
   Outcome outcome;
-  if (!sight.RegionLeaders() || !sight.intent_known) return outcome;
+  if (!sight.IsRegionLeader() || !sight.intent_known) return outcome;
   for (auto& [affinity_group, group] : GroupsOf(sight)) {
     const NodeId box = group.services.front()->group.box;
     const std::optional<Absence> absence = AbsenceOf(sight, box);

@@ -5,7 +5,7 @@
 // Also what else of a service the documents decide. While a volume is copied, its box holds it: a second document says so,
 // named as the volume with a dot in front, and the services that mount it stand still.
 //
-// A path that the only replica of a service wrote binds it too (path_notes.h). Affinity group::volume may be such a path.
+// A path that the only replica of a service wrote binds it too (path_notes.h). AffinityGroup::volume may be such a path.
 //
 // A `global` service has a volume of its own on each box, and is bound to nobody by it. Pure functions.
 #pragma once
@@ -32,7 +32,7 @@ const VolumeDoc* FindVolume(const Documents& documents, const std::string& name)
 // Whether the box that has the volume holds it. What another box says counts no more.
 bool IsHeld(const Documents& documents, const std::string& volume);
 
-// Sets `affinity group` of each, and pins what has a box to it by a constraint. Nothing is wanted of one whose volume is held.
+// Sets `group` of each, and pins what has a box to it by a constraint. Nothing is wanted of one whose volume is held.
 void BindServices(const Documents& documents, std::vector<DesiredService>& services);
 
 }  // namespace hs

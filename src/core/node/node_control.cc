@@ -78,7 +78,7 @@ void Node::Impl::SettleRegionLeader() {
   regions_.FindRegionLeader(roles_.region().controller);
   if (!controller_) return;
   std::optional<RegionLeader>& region_leader = controller_->region_leader;
-  if (!RegionLeaders()) return region_leader.reset();
+  if (!IsRegionLeader()) return region_leader.reset();
   if (region_leader) return;
   region_leader.emplace();
   EmitAll(region_leader->levels.Open(See()));

@@ -27,7 +27,7 @@ EngineFacts Node::Impl::FactsOf(Engine engine) const {
   add(TypedNote<MemberList>::Keys());
   add(TypedNote<MirrorOrder>::Keys());
   EngineFacts facts{.need = EngineNeed(engine, wanted_.asked(), sources.documents),
-                    .decides = (regions_.map().Several() ? RegionLeaders() : Leads()) && sync_.known(),
+                    .decides = (regions_.map().Several() ? IsRegionLeader() : Leads()) && sync_.known(),
                     .self = self_};
   const auto is_member_list = [engine](const Document* document) {
     const auto member_list = TypedNote<MemberList>::Read(document);

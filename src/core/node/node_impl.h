@@ -225,7 +225,7 @@ class Node::Impl {
   Sight See() const;
   std::map<std::string, ServiceLevel> LevelsNow(const Sight& sight) const;
   bool Leads() const { return roles_.region().controller == self_; }
-  bool RegionLeaders() const { return Leads() && regions_.region_leader() == self_; }
+  bool IsRegionLeader() const { return Leads() && regions_.region_leader() == self_; }
   void Agree();
   void SendOver(NodeId to, const std::vector<NodeId>& relays, GossipMessage message);
   void Publish(RecordKind kind, std::uint64_t sub, RecordBody body);

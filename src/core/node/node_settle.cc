@@ -25,7 +25,7 @@ void Node::Impl::Settle() {
     if (dirty.members || dirty.plans) SettleRegion();
     if (roles_.IsElectionDue(now)) SettleLeadership();
     if (dirty.members || dirty.plans) SettleRegionLeader();
-    if (dirty.plans && !RegionLeaders()) ApplyLevels();
+    if (dirty.plans && !IsRegionLeader()) ApplyLevels();
     if ((dirty.members || dirty.plans) && share_.Read(See())) PlanNow();
     if (dirty.members || dirty.reports) WatchEvidence();
     if (dirty.members || dirty.plans || dirty.documents) SettleSlice(dirty.documents);

@@ -1,7 +1,6 @@
 // The events of all nodes, as one board keeps them: the newest so many, and of each owner its last one.
 //
-// Like the log of a port: a page for each ship, lines added at the end, and when the local store is full the oldest
-// line anywhere is struck out, save for the last one on a page.
+// When the table is full, the oldest event is dropped, unless it is the last one of its owner.
 //
 // Invariants:
 //  1. Not more than `kept_max`, or one for each owner where there are more owners than that.

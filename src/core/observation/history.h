@@ -1,8 +1,5 @@
 // An hour of what was measured, one value a second, by series.
 //
-// Intuition: the paper roll of a weather station. New values are written at its end, what is older than an
-// hour falls off, and when the local store is full the roll that nobody has written on for longest makes room.
-//
 // Bounded memory: a series takes at most 15.4 kB and its name (31 blocks of 120 floats; a block is made when
 // its first value comes), all together at most series_max times that. A series without a value for an hour is
 // dropped. When there are series_max and one more comes, the one written least recently goes, unless that was

@@ -46,7 +46,7 @@ struct Sight {
 
   bool Leads() const { return region.controller == self; }
   // Whether it decides how many there are of each service, in all regions together.
-  bool RegionLeaders() const { return Leads() && region_leader == self; }
+  bool IsRegionLeader() const { return Leads() && region_leader == self; }
   // The members that this node's controller plans for.
   const MemberTable& Here() const { return map.Here(members); }
 

@@ -1,6 +1,6 @@
 // What a box writes down for all about its own work: that it has a volume, or the files of a path.
 //
-// Like a coat check: the coat is handed over only when its number is in the table. A service starts with a volume only when
+// A service starts with a volume only when
 // enough boxes have stored that the volume is here. So whatever the service writes, the others know where it is, also when
 // this box is gone a moment later.
 //
