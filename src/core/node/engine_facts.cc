@@ -60,13 +60,18 @@ void GatherEngineFacts(Engine engine, const EngineSources& sources, EngineFacts&
     if (member_list && member_list->engine == engine) facts.member_lists.push_back(*std::move(member_list));
   }
   std::ranges::sort(facts.member_lists, {}, &MemberList::generation);
+  // Only a tombstone says that a member's box was removed. A box that this node knows nothing of is away.
+  for (const MemberList& member_list : facts.member_lists) {
+    if (member_list.phase == MemberListPhase::kOver) continue;
+    for (const EngineMember& member : member_list.members) {
+      const Document* key = sources.find(NodeKey(member.box));
+      if (key == nullptr || !key->IsTombstone())
+        boxes[member.box] = {.id = member.box, .name = "box " + member.box.Short()};
+    }
+  }
   for (const Document* document : sources.documents) {
     const auto* node = std::get_if<NodeDoc>(&document->body);
-    if (node == nullptr) continue;
-    const auto has_engine_member = [&](const MemberList& member_list) {
-      return member_list.phase != MemberListPhase::kOver && MemberOn(member_list, node->node) != nullptr;
-    };
-    if (sources.counts(node->node) || std::ranges::any_of(facts.member_lists, has_engine_member))
+    if (node != nullptr && (sources.counts(node->node) || boxes.contains(node->node)))
       boxes[node->node] = {.id = node->node, .name = node->name};
   }
   const auto excerpts = ExcerptsByBox(sources.summaries);
