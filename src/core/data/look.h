@@ -31,6 +31,10 @@ struct ListWord {
 
 inline constexpr std::size_t kAskedFirst = 3;  // of the order of holders
 
+// Repair drops a copy no sooner than this after it saw the holders have theirs. Answers that lie further apart can miss an
+// object that moves: the new holder answers before it has it, and the former one after the drop. So they are asked for again.
+inline constexpr Duration kMoveOverlap = 200ms;
+
 // The boxes to ask first for a name, with this one. `everywhere`: up to 64 and not only kAskedFirst.
 std::vector<NodeId> FirstAsked(std::string_view name, const DataWorld& world, bool everywhere);
 

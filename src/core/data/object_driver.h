@@ -109,10 +109,17 @@ class ObjectDriver {
   Async<Result<std::uint32_t>> EnsureCopies(const ObjectRecord& record);
   // The answer: what was removed. Nothing: there was no such object.
   Async<Result<std::optional<ObjectRecord>>> Remove(std::string_view name);
+  // The same for versions whose `major` is below `before`. A newer one stays, however late the removal arrives.
+  Async<Result<std::optional<ObjectRecord>>> RemoveBefore(std::string_view name, std::uint64_t before);
   // Writes the markers of these objects' folders that this program has not written yet.
   Async<Result<void>> MarkFolders(const std::vector<const ObjectRecord*>& records);
 
  private:
+  // `silent`: boxes that are not asked, and count as not answering.
+  Async<std::vector<std::optional<SeenObject>>> LookOnce(const std::vector<std::string>& names,
+                                                         bool everywhere, const std::set<NodeId>& silent,
+                                                         std::set<NodeId>& unheard);
+  bool MayHaveMissedMove(std::uint64_t asked_us) const;
   Async<std::vector<SeenObject>> AskAll(std::string_view prefix, std::string_view after, std::size_t limit,
                                         std::set<NodeId>& unheard);
   Async<std::vector<std::string>> Names(const std::string& prefix, std::set<NodeId>& unheard);

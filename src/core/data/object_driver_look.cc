@@ -31,6 +31,11 @@ struct LookRound {
     const auto asked = places.find(box);
     return asked != places.end() && std::ranges::binary_search(asked->second, place);
   }
+  Async<> Ask(ObjectEffects& effects, const std::set<NodeId>& silent) {
+    for (const NodeId& box : silent) requests.erase(box);
+    co_await effects.LookAt(requests);
+    for (const auto& [box, own] : places) requests.try_emplace(box);
+  }
   // The answer: for each name, whether all boxes that were asked for it have answered.
   std::vector<bool> Merge(std::vector<std::optional<SeenObject>>& seen, std::set<NodeId>& unheard) const {
     std::vector<bool> answered(seen.size(), true);
@@ -50,18 +55,67 @@ struct LookRound {
   std::map<NodeId, std::vector<std::size_t>> places;  // of the names, ascending
 };
 
+// A later answer tells better who has a version, unless it has missed that version.
+void TakeLater(std::optional<SeenObject>& seen, std::optional<SeenObject> later) {
+  if (later && !(seen && Replaces(seen->record, later->record))) seen = std::move(later);
+}
+
+// The answers to one page of a list.
+struct ListPage {
+  void Merge(const std::map<NodeId, Result<LookRows>>& answers, std::size_t limit,
+             std::set<NodeId>& unheard) {
+    std::map<std::string, std::optional<SeenObject>> round;
+    for (const auto& [box, rows] : answers) {
+      if (!rows) {
+        unheard.insert(box);
+        continue;
+      }
+      if (rows->size() >= limit && rows->back() && (!end || rows->back()->record.name < *end))
+        end = rows->back()->record.name;
+      for (const auto& row : *rows) {
+        if (row) NoteRow(round[row->record.name], box, *row);
+      }
+    }
+    merged.merge(round);
+    for (auto& [name, later] : round) TakeLater(merged[name], std::move(later));
+  }
+
+  std::map<std::string, std::optional<SeenObject>> merged;
+  std::optional<std::string> end;  // up to where the first box stopped, all that there is was told
+};
+
 }  // namespace
+
+// Also true after the clock was set back.
+bool ObjectDriver::MayHaveMissedMove(std::uint64_t asked_us) const {
+  return effects_.NowUs() - asked_us >= static_cast<std::uint64_t>(kMoveOverlap / 1us);
+}
 
 Async<std::vector<std::optional<SeenObject>>> ObjectDriver::LookAll(const std::vector<std::string>& names,
                                                                     bool everywhere,
                                                                     std::set<NodeId>& unheard) {
+  const std::uint64_t asked_us = effects_.NowUs();
+  const std::set<NodeId> none;
+  std::set<NodeId> silent;
+  auto seen = co_await LookOnce(names, everywhere, none, silent);
+  unheard.insert(silent.begin(), silent.end());
+  if (!MayHaveMissedMove(asked_us)) co_return seen;
+  auto later = co_await LookOnce(names, everywhere, silent, unheard);
+  for (std::size_t i = 0; i < names.size(); ++i) TakeLater(seen[i], std::move(later[i]));
+  co_return seen;
+}
+
+Async<std::vector<std::optional<SeenObject>>> ObjectDriver::LookOnce(const std::vector<std::string>& names,
+                                                                     bool everywhere,
+                                                                     const std::set<NodeId>& silent,
+                                                                     std::set<NodeId>& unheard) {
   std::vector<std::optional<SeenObject>> seen(names.size());
   const auto world = effects_.View();
   LookRound first;
   for (std::size_t i = 0; i < names.size(); ++i) {
     for (const NodeId& box : FirstAsked(names[i], *world, everywhere)) first.Add(box, names[i], i);
   }
-  co_await effects_.LookAt(first.requests);
+  co_await first.Ask(effects_, silent);
   const std::vector<bool> answered = first.Merge(seen, unheard);
   // A copy may still be where the order of another day put it. One that was only read somewhere may be an old version.
   const std::vector<NodeId> present = PresentBoxes(*world);
@@ -73,7 +127,7 @@ Async<std::vector<std::optional<SeenObject>>> ObjectDriver::LookAll(const std::v
       if (!first.Asked(box, i)) later.Add(box, names[i], i);
     }
   }
-  co_await effects_.LookAt(later.requests);
+  co_await later.Ask(effects_, silent);
   later.Merge(seen, unheard);
   co_return seen;
 }
@@ -141,27 +195,22 @@ Async<std::vector<SeenObject>> ObjectDriver::AskAll(std::string_view prefix, std
     std::map<NodeId, Result<LookRows>> answers;
     for (const NodeId& box : PresentBoxes(*world)) answers.try_emplace(box);
     answers.try_emplace(world->self);
+    const std::uint64_t asked_us = effects_.NowUs();
     co_await effects_.ListAt(list, answers);
-    // Up to where the first box stopped, all that there is was told.
-    std::map<std::string, std::optional<SeenObject>> merged;
-    std::optional<std::string> end;
-    for (const auto& [box, rows] : answers) {
-      if (!rows) {
-        unheard.insert(box);
-        continue;
-      }
-      if (rows->size() >= list.limit && rows->back() && (!end || rows->back()->record.name < *end))
-        end = rows->back()->record.name;
-      for (const auto& row : *rows) {
-        if (row) NoteRow(merged[row->record.name], box, *row);
-      }
+    const bool again = MayHaveMissedMove(asked_us);
+    ListPage page;
+    page.Merge(answers, list.limit, unheard);
+    if (again) {
+      std::erase_if(answers, [](const auto& answer) { return !answer.second; });
+      co_await effects_.ListAt(list, answers);
+      page.Merge(answers, list.limit, unheard);
     }
-    for (auto& [name, seen] : merged) {
-      if ((end && name > *end) || found.size() == limit) break;
+    for (auto& [name, seen] : page.merged) {
+      if ((page.end && name > *page.end) || found.size() == limit) break;
       if (seen->record.kind != ObjectKind::kRemoved) found.push_back(*std::move(seen));
     }
-    if (!end) break;
-    list.after = *end;
+    if (!page.end) break;
+    list.after = *page.end;
   }
   co_return found;
 }

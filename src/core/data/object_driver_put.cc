@@ -196,4 +196,16 @@ Async<Result<std::optional<ObjectRecord>>> ObjectDriver::Remove(std::string_view
   co_return std::move(seen->record);
 }
 
+Async<Result<std::optional<ObjectRecord>>> ObjectDriver::RemoveBefore(std::string_view name,
+                                                                      std::uint64_t before) {
+  auto seen = co_await Look(name);
+  if (!seen && seen.error().reaction != Reaction::kFixInput) co_return std::unexpected(seen.error());
+  if (!seen || seen->record.version.major >= before) co_return std::nullopt;
+  Placing placing{.record = RemovalOf(seen->record, before)};
+  const Placings orders(1, &placing);
+  const auto placed = co_await Place(orders);
+  if (!placed) co_return std::unexpected(placed.error());
+  co_return std::move(seen->record);
+}
+
 }  // namespace hs

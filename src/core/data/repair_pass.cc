@@ -125,8 +125,11 @@ Async<bool> RepairPass::RepairBatch(const std::vector<LookRow>& batch) {
       }
     }
   }
-  // Before the gifts, which take time: the answers are as recent as they can be.
-  if (!surplus.empty()) own_.DropSurplus(surplus);
+  // Before the gifts, which take time: the answers are still recent.
+  if (!surplus.empty()) {
+    co_await own_.Pause(kMoveOverlap);
+    own_.DropSurplus(surplus);
+  }
   own_.SetSurplus({});
   for (const auto& gift : gifts) {
     const bool taken = co_await GiveTo(gift.first, gift.second);

@@ -32,6 +32,7 @@ class RepairEffects {
   // Until the next call the box answers looks of other boxes as if these copies were cached, so that none counts on them.
   // Two boxes that each take the other for the holder would otherwise both drop their copy.
   virtual void SetSurplus(std::set<std::string> names) = 0;
+  virtual Async<> Pause(Duration span) = 0;
   // These versions; what was replaced meanwhile stays.
   virtual void DropSurplus(const std::vector<ObjectRecord>& records) = 0;
   virtual void DropOrphans(const std::vector<ObjectRecord>& parts) = 0;

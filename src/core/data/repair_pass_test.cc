@@ -23,6 +23,7 @@ class RepairingBox final : public ObjectEffects, public RepairEffects {
   int copies() const { return copy_ ? 1 : 0; }
 
   std::function<void()> before_answer;  // once, while the other box's answer is on its way
+  Duration kept_for{};
 
  private:
   std::shared_ptr<const DataWorld> View() const override { return std::make_shared<DataWorld>(world_); }
@@ -57,6 +58,10 @@ class RepairingBox final : public ObjectEffects, public RepairEffects {
   void GiveRecords(NodeId, const LookRows&) override {}
   void KeepCached(const ObjectRecord&) override {}
   void SetSurplus(std::set<std::string> names) override { surplus_ = std::move(names); }
+  Async<> Pause(Duration span) override {
+    if (copy_) kept_for += span;
+    co_return;
+  }
   void DropSurplus(const std::vector<ObjectRecord>&) override { copy_.reset(); }
   void DropOrphans(const std::vector<ObjectRecord>&) override {}
 
@@ -71,6 +76,8 @@ TEST(RepairPass, ADrainedBoxDropsWhatTheHolderHas) {
   EXPECT_TRUE(boxes[1].Repair());
   EXPECT_TRUE(boxes[0].Repair());
   EXPECT_EQ(boxes[0].copies(), 0);
+  EXPECT_EQ(boxes[0].kept_for, kMoveOverlap);
+  EXPECT_EQ(boxes[1].kept_for, 0s);
   EXPECT_EQ(boxes[1].copies(), 1);
 }
 

@@ -54,6 +54,8 @@ class JobEffects {
   // Takes the names and contents. All are durable then. False: the first one found another there, which counts.
   virtual Async<Result<bool>> Put(std::vector<JobWrite>& writes) = 0;
   virtual Async<Result<void>> Remove(const std::string& name) = 0;
+  // Leaves a result with this stamp of a job or a later one, and any other object that was put since then.
+  virtual Async<Result<void>> RemoveBefore(const std::string& name, std::uint64_t before) = 0;
   // A page of runtime/jobs/job_handler.h that takes the id of a job.
   virtual Async<Result<void>> Call(NodeId box, std::string_view path, const std::string& id) = 0;
 

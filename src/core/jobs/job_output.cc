@@ -64,15 +64,20 @@ Async<Result<std::uint32_t>> RemoveStaleResults(JobEffects& box, const JobSpec& 
                                                 const std::vector<TaskInput>& inputs) {
   const auto ended = co_await EndEarlierRuns(box, job);
   if (!ended) co_return std::unexpected(ended.error());
-  auto output = co_await ReadOutput(box, job, inputs);
+  const auto output = co_await ReadOutput(box, job, inputs);
   if (!output) co_return std::unexpected(output.error());
   const auto proven = ProveResults(job, *output);
   if (!proven) co_return std::unexpected(proven.error());
-  // The records go last: they tell whose the results are.
-  std::vector<std::string> names = std::move(output->stale);
-  for (const std::uint64_t stamp : output->spent) names.push_back(WriterPrefix(job) + std::to_string(stamp));
-  for (const std::string& name : names) {
+  for (const std::string& name : output->stale) {
     if (box.Cancelled()) co_return BadInput("stopped");
+    const std::uint64_t before = StaleBefore(job, *output, name);
+    const auto removed = co_await box.RemoveBefore(name, before);
+    if (!removed) co_return std::unexpected(removed.error());
+  }
+  // The records go last: they tell whose the results are.
+  for (const std::uint64_t stamp : output->spent) {
+    if (box.Cancelled()) co_return BadInput("stopped");
+    const std::string name = WriterPrefix(job) + std::to_string(stamp);
     const auto removed = co_await box.Remove(name);
     if (!removed) co_return std::unexpected(removed.error());
   }

@@ -70,6 +70,11 @@ const JobSpec* FindWriter(const WritersByStamp& writers, const OutputObject& obj
 
 }  // namespace
 
+std::uint64_t StaleBefore(const JobSpec& job, const OutputReview& review, std::string_view name) {
+  const bool reduction = name.substr(job.to.size()) == kReducedName;
+  return reduction ? std::max(job.stamp, review.stale_reduction + 1) : job.stamp;
+}
+
 bool IsResultAmongInputs(const JobSpec& job, std::string_view name, std::uint64_t job_stamp) {
   return WritesAmongInputs(job) && name.starts_with(job.to) &&
          (job_stamp != 0 || name.substr(job.to.size()) == kReducedName);
@@ -123,6 +128,7 @@ OutputReview ReviewOutput(const JobSpec& job, const std::vector<TaskInput>& inpu
     if (named[i]) continue;
     if (claimed && written_by < job.stamp) {
       review.stale.push_back(object.name);
+      if (reduction) review.stale_reduction = object.stamp;
     } else {
       ++review.others;
       staying.insert(written_by);

@@ -32,10 +32,11 @@ struct OutputObject {
 };
 
 struct OutputReview {
-  TaskSet present;                 // tasks whose result is there, and not from before this job
-  std::string later_job;           // a later job that has written over this one's results; empty: none
-  std::vector<std::string> stale;  // to remove once all tasks are present, and not before
-  std::uint32_t others = 0;        // objects that stay and are no results of this job
+  TaskSet present;                    // tasks whose result is there, and not from before this job
+  std::string later_job;              // a later job that has written over this one's results; empty: none
+  std::vector<std::string> stale;     // to remove once all tasks are present, and not before
+  std::uint32_t others = 0;           // objects that stay and are no results of this job
+  std::uint64_t stale_reduction = 0;  // when the reduction among `stale` was put; 0: there is none
   // Of an earlier job that this one redoes in part: a result that stays. Empty: there is none.
   std::string left_over;
   // Stamps of earlier jobs of which nothing is left when the stale results are gone.
@@ -45,6 +46,9 @@ struct OutputReview {
 // `inputs`: of a job over objects. `writers`: the known jobs with the same prefix. `objects`: all below it, by name.
 OutputReview ReviewOutput(const JobSpec& job, const std::vector<TaskInput>& inputs,
                           const std::vector<JobSpec>& writers, const std::vector<OutputObject>& objects);
+
+// For JobEffects::RemoveBefore. A removal with the time of day would, if it came late, win over results of later jobs.
+std::uint64_t StaleBefore(const JobSpec& job, const OutputReview& review, std::string_view name);
 
 // Whether an object is a result below the job's prefix, where that lies within the folder of the job's inputs.
 // Such an object is no input, even if the pattern selects it.

@@ -165,5 +165,16 @@ TEST(JobResults, ALaterJobIsNamedAndItsResultsStay) {
   EXPECT_THAT(out.Review().stale, IsEmpty());
 }
 
+TEST(StaleBefore, IsTheJobsStampOrJustAfterALateReduction) {
+  SharedPrefix out;
+  out.RunNumbers(2, "cat");
+  out.RunNumbers(1);
+  out.Put("out/reduced");
+  const OutputReview review = out.Review();
+  ASSERT_THAT(review.stale, ElementsAre("out/1", "out/reduced"));
+  EXPECT_EQ(StaleBefore(out.job, review, "out/1"), out.job.stamp);
+  EXPECT_EQ(StaleBefore(out.job, review, "out/reduced"), out.objects.back().stamp + 1);
+}
+
 }  // namespace
 }  // namespace hs

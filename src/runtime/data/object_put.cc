@@ -385,8 +385,7 @@ std::vector<NodeId> ObjectStore::Holders(std::string_view name) const {
   return holders;
 }
 
-Result<void> ObjectStore::Remove(std::string_view name) {
-  const auto removed = driver_.Remove(name).Get();
+Result<void> ObjectStore::AfterRemove(const Result<std::optional<ObjectRecord>>& removed) {
   if (!removed) return std::unexpected(removed.error());
   if (*removed && (*removed)->kind == ObjectKind::kParts) DropParts((*removed)->upload, (*removed)->parts);
   return {};

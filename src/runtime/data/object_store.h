@@ -68,7 +68,10 @@ class ObjectStore : public Objects, public ObjectEffects {
                                                 std::uint64_t size) override;
   std::vector<NodeId> HoldersAt(std::string_view name, Digest version, std::uint64_t at) override;
   Result<std::vector<PutOutcome>> Put(std::vector<NewObject> objects) override;
-  Result<void> Remove(std::string_view name) override;
+  Result<void> Remove(std::string_view name) override { return AfterRemove(driver_.Remove(name).Get()); }
+  Result<void> RemoveBefore(std::string_view name, std::uint64_t before) override {
+    return AfterRemove(driver_.RemoveBefore(name, before).Get());
+  }
   std::vector<NodeId> Holders(std::string_view name) const override;
   NodeId Self() const override { return world_.Get()->self; }
   std::vector<DataMember> Members() const override;
@@ -99,6 +102,7 @@ class ObjectStore : public Objects, public ObjectEffects {
   // From parts that were put. After an error the object may be there all the same, so its parts must stay.
   Result<PutResult> PutParts(const PutOrder& order, const std::string& upload, std::vector<ObjectPart> parts,
                              Digest digest);
+  Result<void> AfterRemove(const Result<std::optional<ObjectRecord>>& removed);
   // `unused`: they never belonged to an object, whose record would lead to what the store behind the cluster has of them.
   void DropParts(const std::string& upload, const std::vector<ObjectPart>& parts, bool unused = false);
   // As List, with what is kept beside each. Only objects that are there.

@@ -97,6 +97,8 @@ class Objects {
   virtual Result<std::vector<PutOutcome>> Put(std::vector<NewObject> objects) = 0;
   // Removing what is not there is no error.
   virtual Result<void> Remove(std::string_view name) = 0;
+  // Only what was put before that time, or has a `first_since` before it.
+  virtual Result<void> RemoveBefore(std::string_view name, std::uint64_t before) = 0;
 
   virtual NodeId Self() const = 0;
   // All members, sorted by id, with this box.

@@ -126,6 +126,11 @@ void Repairer::KeepCached(const ObjectRecord& record) {
   (void)local_store_.TakeBack(record);
 }
 
+Async<> Repairer::Pause(Duration span) {
+  std::this_thread::sleep_for(span);
+  co_return;
+}
+
 void Repairer::DropSurplus(const std::vector<ObjectRecord>& records) {
   counts_.dropped += records.size();
   (void)local_store_.Release(records);

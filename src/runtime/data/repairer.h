@@ -48,6 +48,7 @@ class Repairer : private RepairEffects {
   void GiveRecords(NodeId box, const LookRows& rows) override;
   void KeepCached(const ObjectRecord& record) override;
   void SetSurplus(std::set<std::string> names) override { objects_.SetSurplus(std::move(names)); }
+  Async<> Pause(Duration span) override;
   void DropSurplus(const std::vector<ObjectRecord>& records) override;
   void DropOrphans(const std::vector<ObjectRecord>& parts) override;
 

@@ -30,6 +30,9 @@ class JobStore : public JobEffects {
   Async<Result<std::string>> Read(const std::string& name) override;
   Async<Result<bool>> Put(std::vector<JobWrite>& writes) override;
   Async<Result<void>> Remove(const std::string& name) override { co_return objects_.Remove(name); }
+  Async<Result<void>> RemoveBefore(const std::string& name, std::uint64_t before) override {
+    co_return objects_.RemoveBefore(name, before);
+  }
   Async<Result<void>> Call(NodeId box, std::string_view path, const std::string& id) override;
   bool Cancelled() const override { return wait_(0s); }
   Async<> Pause(Duration span) override;

@@ -134,6 +134,14 @@ class MemoryObjects : public Objects {
     if (at != cloud_.entries.end()) cloud_.entries.erase(at);
     return {};
   }
+  Result<void> RemoveBefore(std::string_view name, std::uint64_t before) override {
+    const std::lock_guard lock(cloud_.mutex);
+    const auto at = cloud_.entries.find(name);
+    if (at == cloud_.entries.end()) return {};
+    const MemoryCloud::Entry& entry = at->second;
+    if ((entry.first_since > 0 ? entry.first_since : entry.stamp) < before) cloud_.entries.erase(at);
+    return {};
+  }
   std::vector<NodeId> Holders(std::string_view name) const override {
     return {cloud_.boxes[name.size() % cloud_.boxes.size()]->id_};
   }

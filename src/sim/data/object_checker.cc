@@ -153,7 +153,8 @@ void ObjectChecker::OnRunFinished(const ObjectCall& call, const Run& run, const 
   }
   for (const auto& [record, disks] : before) {
     if (!run.replaces || run.results.contains(record.name) || record.kind == ObjectKind::kRemoved) continue;
-    if (record.version.major > run.stamp || newest[record.name] != record) continue;
+    // One that was stored over this run's removal has its stamp: the last limit of docs/JOBS.md.
+    if (record.version.major >= run.stamp || newest[record.name] != record) continue;
     if (!MayBeHidden(call, record, disks))
       violations_.push_back(call.who + " finishes " + run.job + " and leaves " + record.name + " of " +
                             record.about);

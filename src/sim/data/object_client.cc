@@ -46,15 +46,20 @@ Async<Result<std::vector<PutResult>>> ObjectClient::Put(std::vector<Placing>& pl
   co_return put;
 }
 
-Async<Result<void>> ObjectClient::Remove(const std::string& name) {
+Async<Result<void>> ObjectClient::Remove(const std::string& name, std::uint64_t before) {
   const OwedVersions owed = Owed(name);
-  const auto removed = co_await driver_.Remove(name);
+  auto removal = before == 0 ? driver_.Remove(name) : driver_.RemoveBefore(name, before);
+  const auto removed = co_await removal;
   if (!removed) co_return std::unexpected(removed.error());
   if (*removed) {
     boxes_.Count("removals acknowledged");
     Checker().OnAcknowledged(call_, offered_);
   } else if (!owed.empty() && owed.front().first.name == name) {
-    Checker().OnShown(call_, {owed.front()}, {}, "removal");
+    Records spared;
+    for (const auto& [record, disks] : Checker().OnDisks(name)) {
+      if (before != 0 && record.version.major >= before) spared[record.name] = record;
+    }
+    Checker().OnShown(call_, {owed.front()}, spared, "removal");
   }
   co_return {};
 }
@@ -247,6 +252,11 @@ Async<StoreAnswers> ObjectClient::GiveSlowly(NodeId box, const std::vector<Objec
   auto given = co_await GiveTo(box, records);
   for (std::size_t i = 0; given && i < records.size(); ++i) boxes_.Count("copies given by repair");
   co_return given;
+}
+
+Async<> ObjectClient::Pause(Duration span) {
+  const auto pause = boxes_.SleepFor(host_, span);
+  co_await pause;
 }
 
 void ObjectClient::DropSurplus(const std::vector<ObjectRecord>& records) {

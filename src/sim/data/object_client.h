@@ -20,7 +20,8 @@ class ObjectClient : private ObjectEffects, private RepairEffects {
   ObjectClient(ObjectBoxes& boxes, HostIndex host, Duration skew = {});
 
   Async<Result<std::vector<PutResult>>> Put(std::vector<Placing>& placings);
-  Async<Result<void>> Remove(const std::string& name);
+  // `before`: unless 0, as ObjectDriver::RemoveBefore has it.
+  Async<Result<void>> Remove(const std::string& name, std::uint64_t before = 0);
   // As `homeostat data get` does.
   Async<> Read(const std::string& name);
   Async<Result<std::vector<SeenObject>>> List(const std::string& prefix);
@@ -54,6 +55,7 @@ class ObjectClient : private ObjectEffects, private RepairEffects {
   void GiveRecords(NodeId, const LookRows&) override { HS_CHECK(false); }
   void KeepCached(const ObjectRecord&) override { HS_CHECK(false); }
   void SetSurplus(std::set<std::string> names) override { boxes_.MemoryOf(host_).surplus = std::move(names); }
+  Async<> Pause(Duration span) override;
   void DropSurplus(const std::vector<ObjectRecord>& records) override;
   void DropOrphans(const std::vector<ObjectRecord>&) override { HS_CHECK(false); }
 

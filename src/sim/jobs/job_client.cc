@@ -69,8 +69,13 @@ Async<Result<bool>> JobClient::Put(std::vector<JobWrite>& writes) {
 
 Async<Result<void>> JobClient::Remove(const std::string& name) {
   ObjectClient client(boxes_, host_);
-  const auto removed = co_await client.Remove(name);
-  if (removed && !name.starts_with('.')) boxes_.Count("stale results removed");
+  co_return co_await client.Remove(name);
+}
+
+Async<Result<void>> JobClient::RemoveBefore(const std::string& name, std::uint64_t before) {
+  ObjectClient client(boxes_, host_);
+  const auto removed = co_await client.Remove(name, before);
+  if (removed) boxes_.Count("stale results removed");
   co_return removed;
 }
 

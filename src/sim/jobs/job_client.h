@@ -35,6 +35,7 @@ class JobClient : public JobEffects {
   Async<Result<std::string>> Read(const std::string& name) override;
   Async<Result<bool>> Put(std::vector<JobWrite>& writes) override;
   Async<Result<void>> Remove(const std::string& name) override;
+  Async<Result<void>> RemoveBefore(const std::string& name, std::uint64_t before) override;
   Async<Result<void>> Call(NodeId box, std::string_view path, const std::string& id) override;
   bool Cancelled() const override { return cancelled && cancelled(); }
   Async<> Pause(Duration span) override;
