@@ -12,12 +12,16 @@ namespace {
 // One of two boxes. Both begin with the same object, of which one copy is wanted.
 class RepairingBox final : public ObjectEffects, public RepairEffects {
  public:
-  RepairingBox(std::uint8_t self, std::uint8_t drained, RepairingBox* other) : other_(other) {
+  RepairingBox(std::uint8_t self, std::uint8_t drained) {
     for (std::uint8_t number = 1; number <= 2; ++number) {
       world_.boxes.push_back({.placed = number != drained});
       world_.boxes.back().id.bytes[0] = number;
       if (number == self) world_.self = world_.boxes.back().id;
     }
+  }
+  void Meet(RepairingBox& other) {
+    other_ = &other;
+    other.other_ = this;
   }
   bool Repair() { return RepairPass(*this, *this, world_, false).Run().Get(); }
   int copies() const { return copy_ ? 1 : 0; }
@@ -65,14 +69,15 @@ class RepairingBox final : public ObjectEffects, public RepairEffects {
   void DropSurplus(const std::vector<ObjectRecord>&) override { copy_.reset(); }
   void DropOrphans(const std::vector<ObjectRecord>&) override {}
 
-  RepairingBox* other_;
+  RepairingBox* other_ = nullptr;
   DataWorld world_;
   std::optional<ObjectRecord> copy_ = ObjectRecord{.name = "f/only", .version = {1, 0}, .copies = 1};
   std::set<std::string> surplus_;
 };
 
 TEST(RepairPass, ADrainedBoxDropsWhatTheHolderHas) {
-  std::array<RepairingBox, 2> boxes{{{1, 1, &boxes[1]}, {2, 1, boxes.data()}}};
+  std::array<RepairingBox, 2> boxes{{{1, 1}, {2, 1}}};
+  boxes[0].Meet(boxes[1]);
   EXPECT_TRUE(boxes[1].Repair());
   EXPECT_TRUE(boxes[0].Repair());
   EXPECT_EQ(boxes[0].copies(), 0);
@@ -82,7 +87,8 @@ TEST(RepairPass, ADrainedBoxDropsWhatTheHolderHas) {
 }
 
 TEST(RepairPass, TwoBoxesThatEachTakeTheOtherForTheHolderKeepOneCopy) {
-  std::array<RepairingBox, 2> boxes{{{1, 1, &boxes[1]}, {2, 2, boxes.data()}}};
+  std::array<RepairingBox, 2> boxes{{{1, 1}, {2, 2}}};
+  boxes[0].Meet(boxes[1]);
   boxes[0].before_answer = [&] { boxes[1].Repair(); };
   boxes[0].Repair();
   EXPECT_EQ(boxes[0].copies() + boxes[1].copies(), 1);
