@@ -195,6 +195,18 @@ bool LifeCycle::Round::EndLost() {
       causes += (causes.empty() ? "" : "; ") + WhyGoes(member);
     }
   }
+  // A joining member may have got its vote and lost its data before the note followed. Then the others stall for good.
+  const auto is_stuck = [this](const EngineMember& member) {
+    const EngineStatus* status = StatusOf(member);
+    return FaultOf(member) >= Fault::kLost ||
+           (status != nullptr && (!member.votes || status->state == EngineState::kStalled));
+  };
+  if (rules_.exclusive && listed_ == nullptr && voters < live_->members.size() &&
+      std::ranges::all_of(live_->members, is_stuck)) {
+    voters += HasWaited(rules_.replace_after);
+  } else {
+    cycle_.waiting_since_ = kNever;
+  }
   if (listed_ != nullptr || (rules_.exclusive ? left * 2 > voters : left > 0)) return false;
   if (!rules_.exclusive || IsGreaterPart(facts_))
     Enter(*live_, MemberListPhase::kEnding, "it cannot serve again, and its data is given up: " + causes);

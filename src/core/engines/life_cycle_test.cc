@@ -274,6 +274,26 @@ TEST(LifeCycle, AnEndingWaitsWhileTwoBoxesMayStillRunMembers) {
   EXPECT_GT(scene.Health().generation, first.generation);
 }
 
+TEST(LifeCycle, AMajorityThatIsLostByAnUnrecordedPromotionIsGivenUp) {
+  EngineScene scene(4);
+  scene.Run(10s);
+  const MemberList first = scene.Newest();
+  scene.held[first.members[0].box] = {};
+  while (std::ranges::count(scene.changes, ChangeKind::kPromote) == 0) scene.Run(500ms);
+  const EngineMember promoted = scene.Newest().members.back();
+  ASSERT_FALSE(promoted.votes);
+  scene.edit = [&](EngineBox& box) {
+    if (box.id == promoted.box && box.status->generation == first.generation) scene.held[box.id] = {};
+  };
+  scene.held[promoted.box] = {};
+  scene.Run(50s);
+  EXPECT_EQ(scene.Newest().generation, first.generation);
+  EXPECT_FALSE(scene.Health().serves);
+  scene.Run(30s);
+  EXPECT_GT(scene.Health().generation, first.generation);
+  EXPECT_TRUE(scene.Health().serves);
+}
+
 TEST(LifeCycle, AnUnneededEngineIsClosedAndErasedAndGrowsAgain) {
   EngineScene scene(3);
   scene.Run(10s);
