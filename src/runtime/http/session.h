@@ -400,7 +400,7 @@ class Session {
     if (code_) co_return false;
     auto out = std::make_shared<StreamQueue>(stream_.get_executor());
     const std::shared_ptr<ByteSink> in = begin(std::static_pointer_cast<ByteSink>(out));
-    co_await Talk(stream_, buffer_, out, TakeInto(in));
+    co_await Talk(stream_, buffer_, out, TakeUntilAnswered(in, out));
     in->End();
     out->Close();
     co_return false;

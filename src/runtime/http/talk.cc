@@ -24,4 +24,12 @@ TakePiece TakeInto(std::shared_ptr<ByteSink> sink) {
   };
 }
 
+TakePiece TakeUntilAnswered(std::shared_ptr<ByteSink> sink, std::shared_ptr<StreamQueue> answer) {
+  return
+      [take = TakeInto(std::move(sink)), answer = std::move(answer)](std::string_view bytes) -> Task<bool> {
+        const bool taken = co_await take(bytes);
+        co_return taken || answer->ended();
+      };
+}
+
 }  // namespace hs

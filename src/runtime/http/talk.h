@@ -25,6 +25,8 @@ using TakePiece = std::function<Task<bool>(std::string_view)>;
 Task<void> AwaitRoom(std::shared_ptr<ByteSink> sink);
 // Writes there, no faster than it goes on.
 TakePiece TakeInto(std::shared_ptr<ByteSink> sink);
+// The same for a sink that writes `answer`. Input after the answer's end is dropped, so that the rest of the answer is sent.
+TakePiece TakeUntilAnswered(std::shared_ptr<ByteSink> sink, std::shared_ptr<StreamQueue> answer);
 
 template <typename Stream>
 Task<void> SendAll(Stream& stream, std::shared_ptr<StreamQueue> queue) {
