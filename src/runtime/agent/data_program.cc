@@ -18,6 +18,7 @@
 #include "runtime/agent/log.h"
 #include "runtime/data/talk/hand_over.h"
 #include "runtime/helper/helper.h"
+#include "runtime/os/unix_socket.h"
 #include "runtime/transport/sockets.h"
 #include "wire/data/world_codec.h"
 
@@ -140,7 +141,11 @@ void DataProgram::Impl::Begin() {
   } else {
     Log("events of jobs and objects cannot be received: {}", bound.error().message);
   }
-  if (MayHaveStore(folder) || !Rest()) Wake();
+  // People connect from now on and wait for the program. One that outlived the former agent keeps its socket.
+  const bool has_store = MayHaveStore(folder);
+  const bool listens =
+      has_store && (ConnectUnix(folder + "/" + kPeopleSocket, SOCK_NONBLOCK) || errno == EAGAIN);
+  if (listens || !Rest() || has_store) Wake();
   Tick();
 }
 
