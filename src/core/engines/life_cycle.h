@@ -102,7 +102,7 @@ class LifeCycle {
   std::uint64_t watched_ = 0;  // the generation of the live member list
   Time live_since_{};
   std::map<std::uint32_t, Time> ailing_since_;  // its members that do not serve
-  Time waiting_since_ = kNever;    // for the reports of boxes before a seeding, or for the last founder
+  Time waiting_since_ = kNever;    // for reports before a seeding, the last founder, or a stall's end
   std::uint64_t others_mark_ = 0;  // of all other member lists
   Time others_since_{};
   std::map<NodeId, Time> failed_at_;  // boxes whose member was removed because it did not serve
