@@ -33,7 +33,7 @@ void Node::Impl::EnterRegion(RegionId region) {
   AsMember(Membership::SetMeta{meta_});
 }
 
-// Whose reports are kept here, and to whom links are held.
+// Updates which nodes' reports this node keeps, and which nodes it holds links to.
 void Node::Impl::SettleScope() {
   auto change = regions_.Rescope(now_.mono);
   if (!change) return;

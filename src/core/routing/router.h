@@ -71,7 +71,7 @@ class Router {
   // many would be as many pieces of news.
   bool IsForAll(Time now, bool dials_out);
 
-  // Whom this node does not reach, for all others: with pauses, since each word goes to everybody.
+  // Reports the nodes that this node cannot reach. It is rate-limited, since every node gets each report.
   std::optional<ReachReport> Reach(Time now);
 
  private:

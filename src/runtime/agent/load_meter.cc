@@ -144,7 +144,7 @@ void LoadMeter::TakeLoad(const std::vector<ServiceLoad>& doors, const MetricRead
   if (rates != nullptr) own.calls = *rates;
   AddTo(own, LoadReport{{}, bus.TakeLoads()});
   box_.Feed(LoadMeasured{own, metrics.problems});
-  // Of all nodes on the controller; elsewhere of those that report to this one, or of itself.
+  // The controller knows all loads. Another node knows those that are reported to it, or only its own.
   const LoadReport known = box_.node().Loads(ReadClocks());
   KeepServices(history_, ReadClocks().mono, known.nodes.empty() ? own.services : known.services,
                box_.node().Levels());

@@ -85,7 +85,7 @@ void StateWriter::SavePeersSoon() {
       if (id != identity_.node && member.state != MemberState::kLeft)
         peers.emplace_back(id, member.meta->address);
     }
-    // Whom it has not met since its start may still be somewhere.
+    // A peer that this agent has not met since its start may still be alive.
     for (const auto& [id, address] : former_peers_) {
       const Document* key = box_.node().FindDocument(NodeKey(id));
       if (!box_.node().Members().contains(id) && (key == nullptr || !key->IsTombstone()))

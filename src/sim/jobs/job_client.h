@@ -42,7 +42,7 @@ class JobClient : public JobEffects {
 
   // The other box answers on a thread of its own, which goes on if this box ends.
   Async<Result<BoxOrder>> Send(NodeId box, const JobMessage& message);
-  // Of all lists so far.
+  // The combined outcome of all lists so far.
   const ObjectCall& lists() const { return lists_; }
 
   std::function<bool()> cancelled;
