@@ -228,7 +228,7 @@ enum class VolumeWork : std::uint8_t {
   kTest = 7,     // its newest copy is restored beside its service; the result comes as JSON
 };
 // Copies a volume, or into it. After the answer both sides speak at once: exec_frames.h.
-struct CopyVolumeCommand {
+struct TransferVolumeCommand {
   VolumeWork work = VolumeWork::kRead;
   NodeId box;                        // where it is done
   std::vector<std::string> volumes;  // one; kMove, kReceive: all that must be on one box
@@ -274,7 +274,7 @@ using ApiResult =
     std::variant<ApiResponse, WriteCommand, ReadLogsCommand, FollowEventsCommand, StoreBundleCommand,
                  SendBundleCommand, ShowJoinTokenCommand, ForgetJoinTokenCommand, CreateTokenCommand,
                  ReadHistoryCommand, AskNodeCommand, AskRegionsCommand, SendReportsCommand, LeaveCommand,
-                 ExecCommand, WatchCommand, ListVolumesCommand, CopyVolumeCommand, PlanCommand,
+                 ExecCommand, WatchCommand, ListVolumesCommand, TransferVolumeCommand, PlanCommand,
                  TestNotifyCommand, ReadComposeCommand, TypeCommand, AskDataCommand, ChangeKeysCommand,
                  BackupCommand, ListCertificatesCommand>;
 
@@ -292,7 +292,7 @@ ApiResponse ErrorResponse(const Error& error);
 std::string ExecTarget(const ExecCommand& order);
 std::string ExecText(const ExecCommand& order);
 // The same, of POST /v1/volumes/NAME/copy.
-std::string CopyVolumeText(const CopyVolumeCommand& order);
+std::string TransferVolumeText(const TransferVolumeCommand& order);
 
 // The same, of POST /v1/keys/NODE.
 std::string ChangeKeysText(const ChangeKeysCommand& command);

@@ -301,7 +301,7 @@ std::vector<NodesSaying> AllTroubles(const NodeView& view) {
   return troubles;
 }
 
-std::string BeganFromCopy(const VolumeDoc& volume) {
+std::string BeganFromBackup(const VolumeDoc& volume) {
   if (volume.copy.empty())
     return fmt::format("the folder {} began again here from the deployed files; no change of it was known",
                        volume.name);
@@ -343,7 +343,7 @@ std::vector<NodesSaying> ContainmentNotes(const NodeView& view) {
         volume != nullptr && volume->before && volume->state == VolumeState::kHere && !IsHold(volume->name);
     if (!returned || view.wall_ms - document.stamp.wall_ms > kReturnToldMs) continue;
     notes.push_back(
-        {fmt::format("{}; {} keeps what it had", BeganFromCopy(*volume), NodeName(view, volume->before)),
+        {fmt::format("{}; {} keeps what it had", BeganFromBackup(*volume), NodeName(view, volume->before)),
          {NodeName(view, volume->box)}});
   }
   const auto mark = std::ranges::find(view.documents, ClosedPortsKey(), &Document::key);

@@ -71,7 +71,7 @@ std::vector<const VolumeDoc*> KeptBeside(const NodeView& view, const std::string
 // What is less sure on present nodes than it could be.
 std::vector<NodesSaying> ContainmentNotes(const NodeView& view);
 // "the volume shop_data began here from a copy made ..."
-std::string BeganFromCopy(const VolumeDoc& volume);
+std::string BeganFromBackup(const VolumeDoc& volume);
 std::string ToText(const NodesSaying& saying);  // "n1, n2: what"
 // Some member says that it holds the bundle.
 bool HasBundle(const NodeView& view, const Digest& digest);

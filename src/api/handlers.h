@@ -67,7 +67,7 @@ ApiResult PostBackingEnd(const RouteCall& call);
 ApiResult DeleteBacking(const RouteCall& call);
 ApiResult GetVolumes(const RouteCall& call);
 ApiResult DeleteVolume(const RouteCall& call);
-ApiResult PostVolumeCopy(const RouteCall& call);
+ApiResult PostVolumeTransfer(const RouteCall& call);
 ApiResult GetPushedImages(const RouteCall& call);
 ApiResult GetPushedImage(const RouteCall& call);
 ApiResult PutPushedImage(const RouteCall& call);

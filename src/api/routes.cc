@@ -330,7 +330,7 @@ constexpr RouteRow kRoutes[] = {
      "/v1/volumes/{volume}/copy",
      Access::kAdmin,
      "copy a volume, or into it, as tar; both sides speak on after status 101",
-     PostVolumeCopy,
+     PostVolumeTransfer,
      {},
      "{\"work\": \"read\", \"replace\", \"put\" or \"move\", \"path\": PATH, \"pack\": \"gzip\", \"zstd\" or "
      "\"xz\", "

@@ -17,7 +17,7 @@ using ::testing::HasSubstr;
 // With a field of format 3, of format 4, of both or of neither.
 StackSpec RandomBackedUpStack(RandomMessages& random) {
   ServiceSpec spec = RandomLaterSpec(random);
-  CopyPlan& plan = spec.copies.emplace_back();
+  BackupPlan& plan = spec.copies.emplace_back();
   plan.volume = "shop_data";
   plan.every = 1h;
   if (random.Coin()) plan.test_every = 24h;

@@ -104,9 +104,9 @@ Result<void> RestoreCommand(const ServiceSpec& service, const std::vector<std::s
   return {};
 }
 
-CopyPlan CopyOf(const ServiceSpec& spec, const std::string& volume) {
-  const auto found = std::ranges::find(spec.copies, volume, &CopyPlan::volume);
-  return found == spec.copies.end() ? CopyPlan{} : *found;
+BackupPlan CopyOf(const ServiceSpec& spec, const std::string& volume) {
+  const auto found = std::ranges::find(spec.copies, volume, &BackupPlan::volume);
+  return found == spec.copies.end() ? BackupPlan{} : *found;
 }
 
 // The hashes of those who may log in.
@@ -167,8 +167,8 @@ Result<void> RestoreService(const ServiceSpec& present, ServiceSpec& asked) {
   HideSecrets(hidden);
   if (auto done = RestoreVariants(present, hidden, asked); !done) return done;
   if (auto done = RestoreCommand(asked, present.command, hidden.command, asked.command); !done) return done;
-  for (CopyPlan& copy : asked.copies) {
-    const CopyPlan was = CopyOf(present, copy.volume), shown = CopyOf(hidden, copy.volume);
+  for (BackupPlan& copy : asked.copies) {
+    const BackupPlan was = CopyOf(present, copy.volume), shown = CopyOf(hidden, copy.volume);
     if (auto done = RestoreCommand(asked, was.by, shown.by, copy.by); !done) return done;
     if (auto done = RestoreCommand(asked, was.back, shown.back, copy.back); !done) return done;
   }
@@ -196,7 +196,7 @@ void HideSecrets(ServiceSpec& spec, Hide hide) {
   HideInCommand(values, spec.command);
   for (ImageLayers& image : variants) HideInCommand(values, image.command);
   HideInCommand(values, spec.health.command);
-  for (CopyPlan& copy : spec.copies) {
+  for (BackupPlan& copy : spec.copies) {
     HideInCommand(values, copy.by);
     HideInCommand(values, copy.back);
   }

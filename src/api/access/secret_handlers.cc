@@ -28,7 +28,7 @@ bool IsKept(const NodeView& view, const std::string& name) {
 
 bool Uses(const ServiceSpec& spec, const std::string& secret) {
   if (spec.tls.certificate == secret || spec.tls.dns_keys == secret) return true;
-  if (std::ranges::find(spec.copies, secret, &CopyPlan::keys) != spec.copies.end()) return true;
+  if (std::ranges::find(spec.copies, secret, &BackupPlan::keys) != spec.copies.end()) return true;
   return std::ranges::find(spec.mounts, secret, SecretOf) != spec.mounts.end();
 }
 
@@ -74,7 +74,7 @@ Result<void> CheckSecrets(const NodeView& view, const StackSpec& stack, const st
     if (const std::string& name = service.tls.certificate; !name.empty() && name != kCertificateAuto)
       names.push_back(name);
     if (!service.tls.dns_keys.empty()) names.push_back(service.tls.dns_keys);
-    for (const CopyPlan& plan : service.copies) {
+    for (const BackupPlan& plan : service.copies) {
       if (!plan.keys.empty()) names.push_back(plan.keys);
     }
     for (const std::string& name : names) {

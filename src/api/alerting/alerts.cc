@@ -117,8 +117,8 @@ void AddCopy(const NodeView& view, const std::vector<ToldAlert>& told, const std
 
 void AddCopies(const NodeView& view, const std::vector<ToldAlert>& told, std::vector<Alert>& alerts) {
   for (const DesiredService& service : view.services) {
-    const std::vector<CopyPlan>& copies = service.spec.copies;
-    for (const CopyPlan& copy : copies)
+    const std::vector<BackupPlan>& copies = service.spec.copies;
+    for (const BackupPlan& copy : copies)
       AddCopy(view, told, service.spec.name, copies.size() > 1 ? copy.volume : "", alerts);
   }
 }

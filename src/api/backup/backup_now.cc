@@ -26,7 +26,7 @@ class BackupSubject {
     if (const Document* document = DocumentOf(volume_); document != nullptr && !IsHold(volume_))
       place_ = std::get_if<VolumeDoc>(&document->body);
     for (const DesiredService& service : view.services) {
-      const auto plan = std::ranges::find(service.spec.copies, volume_, &CopyPlan::volume);
+      const auto plan = std::ranges::find(service.spec.copies, volume_, &BackupPlan::volume);
       if (plan == service.spec.copies.end()) continue;
       service_ = &service;
       plan_ = &*plan;
@@ -58,7 +58,7 @@ class BackupSubject {
 
   std::string Refusal() const {
     if (std::string why = WhyBoxCannot(); !why.empty()) return why;
-    if (CopiesFiles(*plan_) || service_->replicas > 0 || IsHeldNow()) return {};
+    if (BackupStateFiles(*plan_) || service_->replicas > 0 || IsHeldNow()) return {};
     return fmt::format("{0} writes the backups of {1}, and is stopped: homeostat start {0}",
                        service_->spec.name, volume_);
   }
@@ -67,7 +67,7 @@ class BackupSubject {
     json::array names;
     for (const DesiredService& service : view_.services) {
       const bool uses = std::ranges::count(BindingVolumes(service.spec), volume_) > 0;
-      if (CopiesFiles(*plan_) && uses && (service.replicas > 0 || IsHeldNow()))
+      if (BackupStateFiles(*plan_) && uses && (service.replicas > 0 || IsHeldNow()))
         names.push_back(JsonText(service.spec.name));
     }
     return names;
@@ -103,7 +103,7 @@ class BackupSubject {
   const std::string volume_;
   const VolumeDoc* place_ = nullptr;
   const DesiredService* service_ = nullptr;
-  const CopyPlan* plan_ = nullptr;
+  const BackupPlan* plan_ = nullptr;
 };
 
 }  // namespace

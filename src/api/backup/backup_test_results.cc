@@ -15,7 +15,7 @@ std::optional<BackupTestResult> LastBackupTest(const NodeView& view, const std::
 std::vector<FailedBackupTest> FailedBackupTests(const NodeView& view) {
   std::vector<FailedBackupTest> failed;
   for (const DesiredService& service : view.services) {
-    for (const CopyPlan& plan : service.spec.copies) {
+    for (const BackupPlan& plan : service.spec.copies) {
       const auto last = plan.test_every == 0s ? std::nullopt : LastBackupTest(view, plan.volume);
       if (last && last->outcome == BackupTestOutcome::kFailed)
         failed.push_back({service.spec.name, plan.volume, *last});

@@ -9,7 +9,7 @@ inline constexpr const char* kDumpPack = "dump";
 // Its word in a request. A box of version 0.3 refuses that, and would unpack what a "replace" sends.
 inline constexpr const char* kRestoreWork = "restore";
 
-inline bool IsDumpOrder(const CopyVolumeCommand& command) {
+inline bool IsDumpOrder(const TransferVolumeCommand& command) {
   return command.work == VolumeWork::kReplace && command.pack == kDumpPack;
 }
 

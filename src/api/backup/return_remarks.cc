@@ -96,14 +96,14 @@ std::string WhyNoOtherBox(const NodeView& view, const GroupedServices& services)
 }
 
 std::vector<std::string> ReturnRemarks(const NodeView& view, const Writes& writes, std::string_view stack) {
-  const auto has_copies = [](const DocumentBody& body) {
+  const auto has_backups = [](const DocumentBody& body) {
     const auto* spec = std::get_if<StackSpec>(&body);
     return spec != nullptr && std::ranges::any_of(spec->services, [](const ServiceSpec& service) {
              return !service.copies.empty();
            });
   };
-  if (std::ranges::none_of(writes, has_copies, &Writes::value_type::second) &&
-      std::ranges::none_of(view.documents, has_copies, &Document::body))
+  if (std::ranges::none_of(writes, has_backups, &Writes::value_type::second) &&
+      std::ranges::none_of(view.documents, has_backups, &Document::body))
     return {};
   const Documents documents = DocumentsAfter(view, writes);
   const std::vector<DesiredService> after = DesiredServices(documents);

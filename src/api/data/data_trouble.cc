@@ -13,7 +13,7 @@ namespace hs {
 namespace {
 
 bool HasLostItsBackups(const NodeView& view, const std::string& volume) {
-  for (const std::string& name : {CopyNoteOf(volume), GoodBackupNoteOf(volume)}) {
+  for (const std::string& name : {BackupNoteOf(volume), GoodBackupNoteOf(volume)}) {
     const auto found = std::ranges::find(view.documents, VolumeKey(name), &Document::key);
     const auto* note = found == view.documents.end() ? nullptr : std::get_if<VolumeDoc>(&found->body);
     if (note != nullptr) return SaysNoBackup(*note);
@@ -25,7 +25,7 @@ void AddFailedCopies(const NodeView& view, std::vector<NodesSaying>& troubles) {
   for (const DesiredService& service : view.services) {
     if (service.spec.copies.empty()) continue;
     const std::vector<const Event*> events = EventsAbout(view, {service.spec.name}, view.events.size());
-    for (const CopyPlan& copy : service.spec.copies) {
+    for (const BackupPlan& copy : service.spec.copies) {
       const auto last = std::ranges::find_if(events, [&](const Event* event) {
         return event->reason.Is(ReasonCode::kVolumeBackup, copy.volume);
       });

@@ -70,7 +70,7 @@ void ControlMetrics(const NodeView& view, Exposition& out) {
 void BackupMetrics(const NodeView& view, Exposition& out) {
   std::map<std::string, double> ages;  // by volume
   for (const auto& service : view.services) {
-    for (const CopyPlan& plan : service.spec.copies)
+    for (const BackupPlan& plan : service.spec.copies)
       ages[plan.volume] = std::numeric_limits<double>::infinity();
   }
   if (ages.empty()) return;
@@ -89,7 +89,7 @@ void BackupMetrics(const NodeView& view, Exposition& out) {
 void BackupTestMetrics(const NodeView& view, Exposition& out) {
   std::map<std::string, BackupTestResult> backup_tests;  // by volume
   for (const auto& service : view.services) {
-    for (const CopyPlan& plan : service.spec.copies) {
+    for (const BackupPlan& plan : service.spec.copies) {
       if (const auto last = LastBackupTest(view, plan.volume)) backup_tests.emplace(plan.volume, *last);
     }
   }

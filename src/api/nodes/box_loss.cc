@@ -43,7 +43,7 @@ class LossSurvey {
         volumes_[volume->box].push_back(volume);
     }
     for (const DesiredService& service : view.services) {
-      for (const CopyPlan& plan : service.spec.copies) plans_[plan.volume] = &plan;
+      for (const BackupPlan& plan : service.spec.copies) plans_[plan.volume] = &plan;
       if (!service.spec.copies.empty()) {
         for (const VolumeOutlook& outlook : OutlookOf(documents_, GroupedWith(view.services, service))) {
           if (outlook.way == ReturnWay::kFromDeployedFiles) unchanged_.insert(outlook.volume);
@@ -94,9 +94,9 @@ class LossSurvey {
   std::string WhyNoBackup(const std::string& volume, WallMs& made_ms) const {
     const auto found = plans_.find(volume);
     if (found == plans_.end()) return "it has no backups. Add x-copies to it";
-    const CopyPlan& plan = *found->second;
+    const BackupPlan& plan = *found->second;
     bool gone = false;
-    for (const std::string& name : {CopyNoteOf(volume), GoodBackupNoteOf(volume)}) {
+    for (const std::string& name : {BackupNoteOf(volume), GoodBackupNoteOf(volume)}) {
       const VolumeDoc* note = FindVolume(documents_, name);
       if (note != nullptr && !note->copy.empty()) made_ms = std::max(made_ms, note->copied_ms);
       gone = gone || (note != nullptr && SaysNoBackup(*note));
@@ -245,7 +245,7 @@ class LossSurvey {
   bool routed_ = false;  // some service takes requests from outside
   std::map<NodeId, std::vector<const VolumeDoc*>> volumes_;
   std::set<std::string> unchanged_;                                    // folders that another box makes again
-  std::map<std::string, const CopyPlan*> plans_;                       // by volume
+  std::map<std::string, const BackupPlan*> plans_;                     // by volume
   std::map<std::string, std::uint32_t> serving_;                       // healthy replicas, by service
   std::map<NodeId, std::map<std::string, std::uint32_t>> serving_on_;  // the same, by box
 };

@@ -35,7 +35,7 @@ struct LossScene {
     AddVolume();
     spec.copies.push_back({.volume = "data", .every = 1h});
     volumes.push_back(
-        {.name = CopyNoteOf("data"), .box = TestNode(1), .copy = "backups/data/x", .copied_ms = 60'000});
+        {.name = BackupNoteOf("data"), .box = TestNode(1), .copy = "backups/data/x", .copied_ms = 60'000});
   }
 
   NodeView View() const {
@@ -129,7 +129,7 @@ TEST(BoxLoss, RemovedBackupsDoNotCount) {
   LossScene scene;
   scene.AddBackup();
   EXPECT_TRUE(DataTroubles(scene.View()).empty());
-  scene.volumes.back() = {.name = CopyNoteOf("data"), .box = TestNode(1)};
+  scene.volumes.back() = {.name = BackupNoteOf("data"), .box = TestNode(1)};
   EXPECT_THAT(scene.Told(), testing::HasSubstr("n1 data: All of the volume data: its backups were removed"));
   EXPECT_THAT(scene.Told(), testing::HasSubstr("db stops until you act: the backups of data are gone"));
   EXPECT_EQ(DataTroubles(scene.View()).size(), 1U);

@@ -246,7 +246,7 @@ std::vector<const ServiceSpec*> InFileOrder(const StackSpec& stack) {
   std::vector<const ServiceSpec*> rest, ordered;
   for (const ServiceSpec& spec : stack.services) {
     rest.push_back(&spec);
-    for (const CopyPlan& plan : spec.copies) copiers[plan.volume] = &spec;
+    for (const BackupPlan& plan : spec.copies) copiers[plan.volume] = &spec;
   }
   const auto may_come = [&](const ServiceSpec* spec) {
     return std::ranges::none_of(spec->mounts, [&](const Mount& mount) {
@@ -257,7 +257,7 @@ std::vector<const ServiceSpec*> InFileOrder(const StackSpec& stack) {
   while (!rest.empty()) {
     auto next = std::ranges::find_if(rest, may_come);
     if (next == rest.end()) next = rest.begin();
-    for (const CopyPlan& plan : (*next)->copies) copiers.erase(plan.volume);
+    for (const BackupPlan& plan : (*next)->copies) copiers.erase(plan.volume);
     ordered.push_back(*next);
     rest.erase(next);
   }

@@ -97,7 +97,7 @@ json::value SecretEntry(const Mount& mount, Declared& declared) {
   return out.size() == 1 ? json::value(JsonText(key)) : json::value(std::move(out));
 }
 
-void WriteCopies(const CopyPlan& plan, Declared& declared) {
+void WriteCopies(const BackupPlan& plan, Declared& declared) {
   json::object out;
   PutSpan(out, "every", plan.every);
   Put(out, "keep", plan.keep);
@@ -133,7 +133,7 @@ void WriteMounts(const ServiceSpec& spec, Declared& declared, json::object& out)
   if (first) Put(out, "secrets", secrets);
   Put(out, "volumes", std::move(volumes));
   if (!first) Put(out, "secrets", secrets);
-  for (const CopyPlan& plan : spec.copies) WriteCopies(plan, declared);
+  for (const BackupPlan& plan : spec.copies) WriteCopies(plan, declared);
 }
 
 }  // namespace hs::stack_file

@@ -13,7 +13,7 @@
 #include "api/routes.h"
 #include "api/volumes/volume_checks.h"
 #include "core/volumes/mount_changes.h"
-#include "core/volumes/seed_removals.h"
+#include "core/volumes/preload_removals.h"
 
 namespace hs {
 namespace {
@@ -25,43 +25,43 @@ std::string TextAt(const json::value& row, const char* key) {
   return value != nullptr && value->is_string() ? Text(value->get_string()) : "";
 }
 
-std::map<std::string, Digest> SeedsByVolume(const StackSpec& stack) {
-  std::map<std::string, Digest> seeds;
+std::map<std::string, Digest> PreloadsByVolume(const StackSpec& stack) {
+  std::map<std::string, Digest> preloads;
   for (const ServiceSpec& service : stack.services) {
     for (const Mount& mount : service.mounts) {
-      if (mount.kind == MountKind::kVolume && mount.content) seeds.emplace(mount.source, mount.content);
+      if (mount.kind == MountKind::kVolume && mount.content) preloads.emplace(mount.source, mount.content);
     }
   }
-  return seeds;
+  return preloads;
 }
 
 // `report`: of the last merge into the volume; null: there is none.
-std::optional<FolderRemoval> RemovalAfter(const json::value* report, const SeedChange& next,
-                                          const SeedSources& sources) {
+std::optional<FolderRemoval> RemovalAfter(const json::value* report, const PreloadChange& next,
+                                          const PreloadSources& sources) {
   const Digest merged =
       report == nullptr ? Digest{} : Digest::FromHex(TextAt(*report, "seed")).value_or(Digest{});
-  std::set<Digest> seeds{merged, next.present};
-  std::erase_if(seeds, [&](const Digest& seed) { return !seed || seed == next.seed; });
-  if (seeds.empty()) return std::nullopt;
+  std::set<Digest> preloads{merged, next.present};
+  std::erase_if(preloads, [&](const Digest& preload) { return !preload || preload == next.preload; });
+  if (preloads.empty()) return std::nullopt;
   FolderRemoval removal{next.volume, {}, 0};
-  const std::optional<SeedTree> coming = sources.files_of(next.seed);
+  const std::optional<PreloadTree> coming = sources.files_of(next.preload);
   if (!coming) return removal;
-  if (IsEmptySeed(*coming)) return std::nullopt;
-  std::vector<SeedTree> earlier;
+  if (IsEmptyPreload(*coming)) return std::nullopt;
+  std::vector<PreloadTree> earlier;
   bool was_empty = false;
-  for (const Digest& seed : seeds) {
-    std::optional<SeedTree> files = sources.files_of(seed);
+  for (const Digest& preload : preloads) {
+    std::optional<PreloadTree> files = sources.files_of(preload);
     if (!files) return removal;
-    was_empty = was_empty || (seed == merged && IsEmptySeed(*files));
+    was_empty = was_empty || (preload == merged && IsEmptyPreload(*files));
     earlier.push_back(*std::move(files));
   }
-  // After an empty seed the box goes on from the one before, whose files the report lists.
+  // After an empty preload the box goes on from the one before, whose files the report lists.
   std::set<std::string> kept;
-  SeedTree before;
+  PreloadTree before;
   if (report != nullptr) {
     for (const json::value& row : report->at("kept").as_array()) {
       if (was_empty)
-        before[TextAt(row, "path")] = {.content = "?", .rights = {}, .format = SeedFormat::kText};
+        before[TextAt(row, "path")] = {.content = "?", .rights = {}, .format = PreloadFormat::kText};
       if (!was_empty) kept.insert(TextAt(row, "path"));
     }
   }
@@ -85,9 +85,9 @@ std::string ToString(const FolderRemoval& removal) {
                      fmt::join(removal.files, ", "), removal.count > removal.files.size() ? " and more" : "");
 }
 
-std::optional<FolderRemoval> RemovalBy(const SeedChange& change, const std::string& volumes,
-                                       const SeedSources& sources) {
-  if (!change.seed) return std::nullopt;
+std::optional<FolderRemoval> RemovalBy(const PreloadChange& change, const std::string& volumes,
+                                       const PreloadSources& sources) {
+  if (!change.preload) return std::nullopt;
   const json::value rows = json::parse(volumes);
   for (const json::value& row : rows.as_array()) {
     if (TextAt(row, "volume") == change.volume)
@@ -101,17 +101,17 @@ const StackSpec* StackToCheckForRemovals(const ApiRequest& request, const WriteC
   if (query["confirm"] == "1" || query["remove_files"] == "1") return nullptr;
   for (const auto& [key, body] : command.documents) {
     const auto* stack = std::get_if<StackSpec>(&body);
-    if (stack != nullptr && !SeedsByVolume(*stack).empty()) return stack;
+    if (stack != nullptr && !PreloadsByVolume(*stack).empty()) return stack;
   }
   return nullptr;
 }
 
-std::vector<SeedChange> SeedChanges(const NodeView& view, const StackSpec& next) {
+std::vector<PreloadChange> PreloadChanges(const NodeView& view, const StackSpec& next) {
   const Document* document = FindStack(view, next.name);
-  auto present = SeedsByVolume(document == nullptr ? StackSpec{} : std::get<StackSpec>(document->body));
-  std::vector<SeedChange> changes;
-  for (const auto& [volume, seed] : SeedsByVolume(next)) {
-    if (seed != present[volume]) changes.push_back({volume, seed, present[volume]});
+  auto present = PreloadsByVolume(document == nullptr ? StackSpec{} : std::get<StackSpec>(document->body));
+  std::vector<PreloadChange> changes;
+  for (const auto& [volume, preload] : PreloadsByVolume(next)) {
+    if (preload != present[volume]) changes.push_back({volume, preload, present[volume]});
   }
   return changes;
 }

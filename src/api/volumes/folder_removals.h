@@ -1,7 +1,7 @@
 // Finds the files that a deploy or a rollback would remove from the volume of a folder, before it does.
 //
 // The command line asks here, and so does the agent for every request that has not confirmed such a loss. The caller
-// lists the files of seeds.
+// lists the files of preloads.
 #pragma once
 
 #include <cstdint>
@@ -11,14 +11,14 @@
 #include <vector>
 
 #include "api/api.h"
-#include "core/volumes/seed_merge.h"
+#include "core/volumes/preload_merge.h"
 
 namespace hs {
 
-// A seed that a volume is about to get.
-struct SeedChange {
+// A preload that a volume is about to get.
+struct PreloadChange {
   std::string volume;
-  Digest seed;
+  Digest preload;
   Digest present;  // of the present revision; zero: it has none
 };
 
@@ -29,20 +29,20 @@ struct FolderRemoval {
 };
 std::string ToString(const FolderRemoval& removal);
 
-struct SeedSources {
+struct PreloadSources {
   // Nothing: its bundle is not at hand, or cannot be unpacked.
-  std::function<std::optional<SeedTree>(const Digest& seed)> files_of;
+  std::function<std::optional<PreloadTree>(const Digest& preload)> files_of;
   // Takes out the lost files of which the caller has a copy. Null: it has none.
   std::function<void(std::vector<std::string>& files)> leave_out = {};
 };
 // `volumes`: the answer of GET /v1/volumes. Nothing: no file is lost.
-std::optional<FolderRemoval> RemovalBy(const SeedChange& change, const std::string& volumes,
-                                       const SeedSources& sources);
+std::optional<FolderRemoval> RemovalBy(const PreloadChange& change, const std::string& volumes,
+                                       const PreloadSources& sources);
 
 // The stack that the command writes, if that has a folder and the request has confirmed no loss of files. Else null.
 const StackSpec* StackToCheckForRemovals(const ApiRequest& request, const WriteCommand& command);
-// Where its seeds differ from those of the present revision.
-std::vector<SeedChange> SeedChanges(const NodeView& view, const StackSpec& next);
+// Where its preloads differ from those of the present revision.
+std::vector<PreloadChange> PreloadChanges(const NodeView& view, const StackSpec& next);
 // It also names the mounts that would show other content, since one confirm=1 allows both.
 ApiResponse RefuseRemovals(const NodeView& view, const StackSpec& next,
                            const std::vector<FolderRemoval>& removals);

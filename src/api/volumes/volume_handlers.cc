@@ -163,7 +163,7 @@ Result<NodeId> ChooseBox(const NodeView& view, const std::string& volume) {
   return best->id;
 }
 
-Result<void> CheckMove(const NodeView& view, const std::string& to, CopyVolumeCommand& command) {
+Result<void> CheckMove(const NodeView& view, const std::string& to, TransferVolumeCommand& command) {
   const auto found = FindNode(view, to);
   if (!found) return std::unexpected(found.error());
   const Member& box = **found;
@@ -302,7 +302,7 @@ ApiResult DeleteVolume(const RouteCall& call) {
     return ErrorResponse(409, fmt::format("{} is being copied: wait until that has ended", name));
   WriteCommand command;
   command.documents.emplace_back(VolumeKey(name), std::monostate{});
-  for (const std::string& note : {CopyNoteOf(name), GoodBackupNoteOf(name), BackupTestNoteOf(name),
+  for (const std::string& note : {BackupNoteOf(name), GoodBackupNoteOf(name), BackupTestNoteOf(name),
                                   FolderNoteOf(name), BackupRequestOf(name), BackupAnswerOf(name)}) {
     if (FindVolume(call.view, note) != nullptr)
       command.documents.emplace_back(VolumeKey(note), std::monostate{});
@@ -313,7 +313,7 @@ ApiResult DeleteVolume(const RouteCall& call) {
   return command;
 }
 
-ApiResult PostVolumeCopy(const RouteCall& call) {
+ApiResult PostVolumeTransfer(const RouteCall& call) {
   const NodeView& view = call.view;
   const std::string& name = call.path.at("volume");
   const CopyBody body(call.request.body);
@@ -321,7 +321,7 @@ ApiResult PostVolumeCopy(const RouteCall& call) {
   const auto* work = std::ranges::find(kWorks, restores ? "replace" : body.Text("work"));
   if (work == std::end(kWorks))
     return ErrorResponse(400, "\"work\" must be read, replace, put, move, copies, fetch, test or restore");
-  CopyVolumeCommand command;
+  TransferVolumeCommand command;
   command.work = static_cast<VolumeWork>(work - std::begin(kWorks));
   command.volumes = {name};
   command.path = body.Text("path").empty() ? "." : body.Text("path");
@@ -343,7 +343,7 @@ ApiResult PostVolumeCopy(const RouteCall& call) {
   }
   const VolumeDoc* volume = FindVolume(view, name);
   const auto copies_it = [&](const DesiredService& service) {
-    return std::ranges::count(service.spec.copies, name, &CopyPlan::volume) > 0;
+    return std::ranges::count(service.spec.copies, name, &BackupPlan::volume) > 0;
   };
   if ((command.work == VolumeWork::kTest || restores) && std::ranges::none_of(view.services, copies_it))
     return ErrorResponse(404, fmt::format("no deployed service has a volume '{}' with x-copies", name));
@@ -392,7 +392,7 @@ ApiResult PostVolumeCopy(const RouteCall& call) {
   return command;
 }
 
-std::string CopyVolumeText(const CopyVolumeCommand& order) {
+std::string TransferVolumeText(const TransferVolumeCommand& order) {
   json::array volumes;
   for (const std::string& volume : order.volumes) volumes.push_back(JsonText(volume));
   return json::serialize(

@@ -27,10 +27,10 @@ NodeView WithVolumes() {
   return view;
 }
 
-CopyVolumeCommand Allowed(const ApiResult& result) {
-  const auto* command = std::get_if<CopyVolumeCommand>(&result);
+TransferVolumeCommand Allowed(const ApiResult& result) {
+  const auto* command = std::get_if<TransferVolumeCommand>(&result);
   EXPECT_NE(command, nullptr) << Body(result);
-  return command == nullptr ? CopyVolumeCommand{} : *command;
+  return command == nullptr ? TransferVolumeCommand{} : *command;
 }
 std::string Refused(const ApiResult& result) {
   const auto* response = std::get_if<ApiResponse>(&result);
@@ -81,7 +81,7 @@ TEST(Volumes, ACopyIsMadeOnTheBoxThatHasTheVolume) {
   const auto read = Allowed(Ask(view, "POST", "/v1/volumes/far/copy", R"({"work":"read","pack":"gzip"})"));
   EXPECT_EQ(read.box, TestNode(3));
   EXPECT_EQ(read.pack, "gzip");
-  EXPECT_EQ(Allowed(Ask(view, "POST", "/v1/volumes/far/copy", CopyVolumeText(read))).box, TestNode(3));
+  EXPECT_EQ(Allowed(Ask(view, "POST", "/v1/volumes/far/copy", TransferVolumeText(read))).box, TestNode(3));
   EXPECT_THAT(Refused(Ask(view, "POST", "/v1/volumes/none/copy", R"({"work":"read"})")),
               HasSubstr("no volume 'none'"));
   EXPECT_THAT(Refused(Ask(view, "POST", "/v1/volumes/far/copy", R"({"work":"replace","box":"n1"})")),
@@ -101,10 +101,10 @@ TEST(Volumes, ADumpIsNeverSentToABoxThatWouldUnpackIt) {
   run_version("0.3.0");
   EXPECT_THAT(Refused(restore()), HasSubstr("upgrade that box"));
   run_version("0.4.0");
-  EXPECT_THAT(CopyVolumeText(Allowed(restore())), HasSubstr(R"("work":"restore")"));
+  EXPECT_THAT(TransferVolumeText(Allowed(restore())), HasSubstr(R"("work":"restore")"));
   const auto import =
       Allowed(Ask(view, "POST", "/v1/volumes/data/copy", R"({"work":"replace","pack":"dump"})"));
-  EXPECT_THAT(CopyVolumeText(import), HasSubstr(R"("work":"replace")"));
+  EXPECT_THAT(TransferVolumeText(import), HasSubstr(R"("work":"replace")"));
 }
 
 TEST(Volumes, TwoOfOneNameAreToldApart) {

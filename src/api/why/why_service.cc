@@ -220,7 +220,7 @@ std::string AsAsked(const NodeView& view, const DesiredService& service, std::ui
     if (volume == nullptr) continue;
     const auto mounts = [volume](const Mount& mount) { return mount.source == volume->name; };
     if (std::ranges::none_of(service.spec.mounts, mounts)) continue;
-    if (volume->before) copies += "; " + BeganFromCopy(*volume);
+    if (volume->before) copies += "; " + BeganFromBackup(*volume);
     for (const VolumeDoc* kept : KeptBeside(view, volume->name))
       copies += fmt::format("; it uses the volume {} on {}, and {} keeps another one as {}", volume->name,
                             NodeName(view, volume->box), NodeName(view, kept->box), kept->name);

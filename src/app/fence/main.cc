@@ -10,7 +10,7 @@
 #include <cstdio>
 #include <thread>
 
-#include "core/mirror/fence.h"
+#include "core/mirror/peer_handler.h"
 #include "runtime/mirror/fence/record_store.h"
 #include "runtime/os/spawn.h"
 
@@ -24,14 +24,14 @@ Verdict Judge(const Place& place) {
   if (IsForcing(place)) return Verdict::kRefuse;
   const auto deadline = std::chrono::steady_clock::now() + kPatience;
   EtcdClient etcd(place.data_dir);
-  Fence fence(LoadState(place));
-  Fence::Next next = fence.Begin();
+  PeerHandler peer_handler(LoadState(place));
+  PeerHandler::Next next = peer_handler.Begin();
   while (const Call* call = std::get_if<Call>(&next)) {
     if (std::chrono::steady_clock::now() > deadline) return Verdict::kRefuse;
     const Answer answer = AskEtcd(etcd, place.id, *call);
     if (answer.kind == Answer::Kind::kFailed || answer.kind == Answer::Kind::kNoEtcd)
       std::this_thread::sleep_for(kPauseAfterFailure);
-    next = fence.Step(answer);
+    next = peer_handler.Step(answer);
   }
   return std::get<Verdict>(next);
 }

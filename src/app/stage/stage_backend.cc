@@ -163,7 +163,8 @@ std::shared_ptr<ByteSink> StageBackend::Exec(const ExecCommand&, std::shared_ptr
   return Refuse(std::move(out));
 }
 
-std::shared_ptr<ByteSink> StageBackend::CopyVolume(const CopyVolumeCommand&, std::shared_ptr<ByteSink> out) {
+std::shared_ptr<ByteSink> StageBackend::TransferVolume(const TransferVolumeCommand&,
+                                                       std::shared_ptr<ByteSink> out) {
   return Refuse(std::move(out));
 }
 

@@ -47,8 +47,8 @@ class StageBackend final : public ApiBackend {
   ApiResponse ReadHistory(const ReadHistoryCommand& command) override;
   void ReadLogs(const ReadLogsCommand& command, std::shared_ptr<ByteSink> sink) override;
   std::shared_ptr<ByteSink> Exec(const ExecCommand& command, std::shared_ptr<ByteSink> out) override;
-  std::shared_ptr<ByteSink> CopyVolume(const CopyVolumeCommand& command,
-                                       std::shared_ptr<ByteSink> out) override;
+  std::shared_ptr<ByteSink> TransferVolume(const TransferVolumeCommand& command,
+                                           std::shared_ptr<ByteSink> out) override;
   void MeasureVolumes(std::function<void(VolumeSizes)> done) override { done({}); }
   void FetchFrom(NodeId, std::string, std::shared_ptr<ByteSink> sink) override { sink->End(); }
 

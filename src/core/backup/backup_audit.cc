@@ -29,7 +29,7 @@ VolumeDoc Naming(VolumeDoc note, std::string name, WallMs at_ms) {
 
 }  // namespace
 
-VolumeDoc RecountRestorable(VolumeDoc note, const CopyPlan& plan, const BackupsFound& found) {
+VolumeDoc RecountRestorable(VolumeDoc note, const BackupPlan& plan, const BackupsFound& found) {
   if (!found.outside) return note;
   std::vector<Backup> all = found.inside;
   all.insert(all.end(), found.outside->begin(), found.outside->end());
@@ -62,7 +62,7 @@ VolumeDoc RecountGood(VolumeDoc note, const BackupsFound& found) {
   return chosen ? Naming(std::move(note), chosen->name, chosen->at_ms) : Naming(std::move(note), "", 0);
 }
 
-BackupWork BackupAudit::First(const CopyPlan& plan, bool sees_outside) {
+BackupWork BackupAudit::First(const BackupPlan& plan, bool sees_outside) {
   outside_ = plan.outside;
   sees_outside_ = sees_outside;
   found_.reset();

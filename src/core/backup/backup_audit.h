@@ -24,7 +24,7 @@ struct BackupsFound {
 
 // The note with `copy` and `copied_ms` as they should be: of the backup from which a lost volume comes back, and of the
 // newest one that is in all its places.
-VolumeDoc RecountRestorable(VolumeDoc note, const CopyPlan& plan, const BackupsFound& found);
+VolumeDoc RecountRestorable(VolumeDoc note, const BackupPlan& plan, const BackupsFound& found);
 VolumeDoc RecountGood(VolumeDoc note, const BackupsFound& found);
 
 // When the places are listed, and in which order.
@@ -32,7 +32,7 @@ class BackupAudit {
  public:
   bool IsDue(Time now) const { return now >= due_; }
   // `sees_outside`: false on a box that lacks the folder which the plan names.
-  BackupWork First(const CopyPlan& plan, bool sees_outside);
+  BackupWork First(const BackupPlan& plan, bool sees_outside);
   // Takes the result of the last work. Nothing: the audit has ended.
   std::optional<BackupWork> Next(Time now, std::uint32_t cluster_boxes, const BackupResult& result);
   // Nothing: the cluster could not be listed.

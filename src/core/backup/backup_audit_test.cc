@@ -44,7 +44,7 @@ TEST(BackupAudit, OnlyWhatIsListedCounts) {
 
 TEST(BackupAudit, AFailedListIsNoAbsenceAtFirst) {
   const BackupResult failed = Fail(Reaction::kRetryLater, "two boxes are away");
-  const CopyPlan plan{.volume = "data", .outside = "/mnt/disk"};
+  const BackupPlan plan{.volume = "data", .outside = "/mnt/disk"};
   BackupAudit audit;
   audit.First(plan, true);
   EXPECT_FALSE(audit.Next(Time{1h}, 4, failed));

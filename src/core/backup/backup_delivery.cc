@@ -44,9 +44,9 @@ bool HasNewerBackup(const Result<std::vector<Backup>>& listed, const std::string
 
 }  // namespace
 
-std::uint32_t BoxesAskedFor(const CopyPlan& plan) { return plan.boxes == 0 ? kBackupBoxes : plan.boxes; }
+std::uint32_t BoxesAskedFor(const BackupPlan& plan) { return plan.boxes == 0 ? kBackupBoxes : plan.boxes; }
 
-DeliveryVerdict JudgeDelivery(const std::string& name, const CopyPlan& plan, const DeliveryReport& report) {
+DeliveryVerdict JudgeDelivery(const std::string& name, const BackupPlan& plan, const DeliveryReport& report) {
   DeliveryVerdict verdict;
   if (HasNewerBackup(report.inside, name, report.now_ms) ||
       HasNewerBackup(report.outside, name, report.now_ms)) {

@@ -48,7 +48,7 @@ struct DeliveryVerdict {
   std::vector<Backup> expired_outside;
 };
 
-std::uint32_t BoxesAskedFor(const CopyPlan& plan);
-DeliveryVerdict JudgeDelivery(const std::string& name, const CopyPlan& plan, const DeliveryReport& report);
+std::uint32_t BoxesAskedFor(const BackupPlan& plan);
+DeliveryVerdict JudgeDelivery(const std::string& name, const BackupPlan& plan, const DeliveryReport& report);
 
 }  // namespace hs

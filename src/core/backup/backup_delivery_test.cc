@@ -28,7 +28,7 @@ class Delivery : public testing::Test {
 
   const Backup old_{BackupName("data", 1000, true), 500, 1000, 2};
   const Backup new_{BackupName("data", 2000, true), 500, 2000, 2};
-  CopyPlan plan_;
+  BackupPlan plan_;
   DeliveryReport report_;
 };
 

@@ -41,7 +41,7 @@ void BackupSchedule::DateLast(Now now, WallMs at_ms) {
   last_ = Now{now.mono - age, at_ms};
 }
 
-void BackupSchedule::Planned(const CopyPlan& plan) {
+void BackupSchedule::Planned(const BackupPlan& plan) {
   if (plan_ && *plan_ != plan) {
     failures_ = 0;
     not_before_ = deliver_at_ = {};
@@ -85,7 +85,7 @@ void BackupSchedule::Delivered(Time now, Duration every, const std::string& name
 
 void BackupSchedule::Failed(Time now, Duration every) {
   last_.reset();
-  not_before_ = now + NextPause(every, plan_ && CopiesFiles(*plan_));
+  not_before_ = now + NextPause(every, plan_ && BackupStateFiles(*plan_));
 }
 
 Duration BackupSchedule::NextPause(Duration every, bool stops) {

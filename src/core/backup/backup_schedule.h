@@ -33,7 +33,7 @@ class BackupSchedule {
   bool HasNewName(Now now) const { return !last_ || now.wall_ms / 1000 != last_->wall_ms / 1000; }
 
   // A changed plan ends the pause after a failure.
-  void Planned(const CopyPlan& plan);
+  void Planned(const BackupPlan& plan);
 
   // `good`: the newest backup that is known to be in all its places.
   void Listed(Now now, const std::vector<Backup>& backups, std::string_view good);
@@ -51,7 +51,7 @@ class BackupSchedule {
   void DateLast(Now now, WallMs at_ms);
   Duration NextPause(Duration every, bool stops);
 
-  std::optional<CopyPlan> plan_;
+  std::optional<BackupPlan> plan_;
   bool has_good_ = false;
   int failures_ = 0;  // since the last good backup
   bool listed_ = false;

@@ -44,7 +44,7 @@ TEST(BackupSchedule, AFailureIsTriedAgainAfterFiveMinutes) {
 }
 
 TEST(BackupSchedule, AFirstBackupIsRetriedWithinSecondsAndLessOftenWhereTheServiceStops) {
-  const auto pauses = [](const CopyPlan& plan) {
+  const auto pauses = [](const BackupPlan& plan) {
     BackupSchedule schedule;
     schedule.Planned(plan);
     schedule.Listed(ScheduleClock(0s), {}, "");

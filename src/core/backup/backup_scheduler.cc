@@ -9,7 +9,9 @@ namespace {
 
 constexpr Duration kReplicaWait = 1min;  // of a request: the service may be starting after the last backup
 
-bool CanBackUp(const CopyDuty& duty) { return duty.replica || (duty.stopped && CopiesFiles(duty.plan)); }
+bool CanBackUp(const BackupDuty& duty) {
+  return duty.replica || (duty.stopped && BackupStateFiles(duty.plan));
+}
 
 }  // namespace
 
@@ -18,9 +20,9 @@ BackupOutputs BackupScheduler::Step(Now now, const Input& input) {
   return std::exchange(outputs_, {});
 }
 
-void BackupScheduler::On(Now now, const CopyDuties& input) {
+void BackupScheduler::On(Now now, const BackupDuties& input) {
   duties_ = input;
-  for (CopyDuty& duty : duties_.duties) {
+  for (BackupDuty& duty : duties_.duties) {
     if (duty.audit_only) continue;
     known_[duty.plan.volume].schedule.Planned(duty.plan);
     TakeRequest(now, duty);
@@ -32,7 +34,7 @@ void BackupScheduler::On(Now now, const CopyDuties& input) {
   BeginNext(now);
 }
 
-void BackupScheduler::TakeRequest(Now now, const CopyDuty& duty) {
+void BackupScheduler::TakeRequest(Now now, const BackupDuty& duty) {
   const std::string& volume = duty.plan.volume;
   Known& known = known_[volume];
   if (duty.request.IsOpen() && std::exchange(known.request, duty.request.stamp) != duty.request.stamp) {
@@ -60,7 +62,7 @@ void BackupScheduler::Finish(RequestState state, std::string text) {
 }
 
 void BackupScheduler::BeginNext(Now now) {
-  const std::vector<CopyDuty>& duties = duties_.duties;
+  const std::vector<BackupDuty>& duties = duties_.duties;
   for (std::size_t looked = 0; stage_ == Stage::kIdle && looked < duties.size(); ++looked) {
     duty_ = duties[turn_++ % duties.size()];
     began_ = now;
@@ -192,7 +194,7 @@ void BackupScheduler::RemoveNext() {
     return TellTrouble(verdict_.outcome, verdict_.remark);
   }
   Finish(RequestState::kDone, transfer_->name());
-  const CopyPlan& plan = duty_.plan;
+  const BackupPlan& plan = duty_.plan;
   known_[plan.volume].told = DeliveryOutcome::kGood;
   outputs_.emplace_back(Decision{"copy.made",
                                  duty_.service,
@@ -203,7 +205,7 @@ void BackupScheduler::RemoveNext() {
 }
 
 // So that a controller knows what there is when this box is gone.
-void BackupScheduler::WriteNote(const CopyDuty& duty, std::string copy, WallMs at_ms) {
+void BackupScheduler::WriteNote(const BackupDuty& duty, std::string copy, WallMs at_ms) {
   if (!duty.plan.by.empty() && duty.plan.back.empty()) return;  // nothing reads it
   outputs_.emplace_back(WriteVolumeDoc{{.name = duty.note.name,
                                         .box = self_,

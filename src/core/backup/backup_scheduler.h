@@ -27,10 +27,10 @@
 namespace hs {
 
 // A volume with backups that this box looks after.
-struct CopyDuty {
+struct BackupDuty {
   ReplicaId replica;  // here; it serves. Zero: none
   std::string service;
-  CopyPlan plan;
+  BackupPlan plan;
   bool leased = false;  // it ends when this box is cut off: core/worker/lease.h
   VolumeDoc note;       // about the copy from which the volume comes back; without a box: there is none yet
   VolumeDoc good;       // the same about the newest backup that is known to be in all its places
@@ -38,8 +38,8 @@ struct CopyDuty {
   bool stopped = false;     // people have stopped its service, and its files are here
   bool audit_only = false;  // the volume is being restored, or its box is away
 };
-struct CopyDuties {
-  std::vector<CopyDuty> duties;
+struct BackupDuties {
+  std::vector<BackupDuty> duties;
   std::uint32_t cluster_boxes = 1;  // that may hold objects, present or not
   bool in_greater_part = true;
 };
@@ -50,7 +50,7 @@ struct ForgetBackups {
 
 class BackupScheduler {
  public:
-  using Input = std::variant<CopyDuties, ForgetBackups, BackupTaskDone>;
+  using Input = std::variant<BackupDuties, ForgetBackups, BackupTaskDone>;
 
   explicit BackupScheduler(NodeId self) : self_(self) {}
   BackupOutputs Step(Now now, const Input& input);
@@ -64,10 +64,10 @@ class BackupScheduler {
     std::optional<Time> asked;  // it waits for its backup to begin; when one last could have
   };
 
-  void On(Now now, const CopyDuties& input);
+  void On(Now now, const BackupDuties& input);
   void On(Now now, const ForgetBackups& input);
   void On(Now now, const BackupTaskDone& input);
-  void TakeRequest(Now now, const CopyDuty& duty);
+  void TakeRequest(Now now, const BackupDuty& duty);
   void Answer(const std::string& volume, RequestState state, std::string text);
   void Finish(RequestState state, std::string text);
   void BeginNext(Now now);
@@ -77,19 +77,19 @@ class BackupScheduler {
   void Made(Now now, const BackupResult& result);
   void Judge(Now now);
   void RemoveNext();
-  void WriteNote(const CopyDuty& duty, std::string copy, WallMs at_ms);
+  void WriteNote(const BackupDuty& duty, std::string copy, WallMs at_ms);
   void TellTrouble(DeliveryOutcome outcome, const std::string& why);
 
   NodeId self_;
   std::map<std::string, Known> known_;  // by volume
   std::map<std::string, BackupAudit> audits_;
-  CopyDuties duties_;  // as last given
+  BackupDuties duties_;  // as last given
   std::size_t turn_ = 0;
   BackupOutputs outputs_;
 
   // The backup that is under way.
   Stage stage_ = Stage::kIdle;
-  CopyDuty duty_;
+  BackupDuty duty_;
   Now began_;
   std::optional<Stamp> request_;  // that it answers
   std::optional<BackupTransfer> transfer_;

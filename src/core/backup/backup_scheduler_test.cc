@@ -20,14 +20,14 @@ class Scheduling : public testing::Test {
   // What follows the list of the cluster after the put, which arrives at `hour`.
   static std::vector<std::string> Deliver(const std::vector<Backup>& listed, int hour = 10) {
     BackupScheduler scheduler(NodeId{});
-    CopyDuty duty{.replica = ReplicaId{1},
-                  .plan = {.volume = "data", .every = 1h, .keep = 1, .by = {"dump"}, .back = {"load"}}};
+    BackupDuty duty{.replica = ReplicaId{1},
+                    .plan = {.volume = "data", .every = 1h, .keep = 1, .by = {"dump"}, .back = {"load"}}};
     duty.note.name = "..data";
     const Now began{Time{10h}, MadeAt(10).at_ms};
     const BackupTaskDone done{BackupRole::kScheduler, {}};
-    scheduler.Step(began, CopyDuties{{duty}, 3});
+    scheduler.Step(began, BackupDuties{{duty}, 3});
     scheduler.Step(began, done);  // listed
-    scheduler.Step(began, CopyDuties{{duty}, 3});
+    scheduler.Step(began, BackupDuties{{duty}, 3});
     scheduler.Step(began, done);  // made
     scheduler.Step(began, done);  // put
     std::vector<std::string> words;

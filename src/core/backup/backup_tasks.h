@@ -67,7 +67,7 @@ using BackupResult = Result<std::vector<Backup>>;
 
 struct BackupTask {
   BackupRole role;
-  CopyPlan plan;
+  BackupPlan plan;
   BackupWork work;
 };
 struct BackupTaskDone {

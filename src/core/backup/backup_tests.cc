@@ -107,9 +107,9 @@ std::optional<BackupTestResult> BackupTestInNote(const VolumeDoc* note) {
   return result;
 }
 
-Duration BackupTestPause(const CopyPlan& plan) { return std::min(plan.test_every, kBackupTestRetry); }
+Duration BackupTestPause(const BackupPlan& plan) { return std::min(plan.test_every, kBackupTestRetry); }
 
-bool IsBackupTestDue(const CopyPlan& plan, bool has_copy, const std::optional<BackupTestResult>& last,
+bool IsBackupTestDue(const BackupPlan& plan, bool has_copy, const std::optional<BackupTestResult>& last,
                      WallMs now_ms) {
   if (plan.test_every == 0s || !has_copy) return false;
   if (!last || last->at_ms > now_ms + ToMs(kBackupTestClocksApart)) return true;
@@ -117,7 +117,7 @@ bool IsBackupTestDue(const CopyPlan& plan, bool has_copy, const std::optional<Ba
                                                                                   : plan.test_every);
 }
 
-Result<Backup> BackupToTry(const std::vector<Backup>& backups, const CopyPlan& plan, WallMs now_ms) {
+Result<Backup> BackupToTry(const std::vector<Backup>& backups, const BackupPlan& plan, WallMs now_ms) {
   const std::optional<Backup> chosen = BackupToRestore(backups, now_ms);
   if (!chosen) return BadInput("there is no copy");
   for (const Backup& other : backups) {
@@ -151,11 +151,11 @@ ServiceSpec BackupTestSpec(ServiceSpec spec) {
   return spec;
 }
 
-bool RestoreUsesNetwork(const ServiceSpec& spec, const CopyPlan& plan) {
+bool RestoreUsesNetwork(const ServiceSpec& spec, const BackupPlan& plan) {
   return plan.dump.empty() || std::ranges::count(spec.mounts, MountKind::kNetwork, &Mount::kind) > 0;
 }
 
-ServiceSpec RestoreSpec(ServiceSpec spec, const CopyPlan& plan) {
+ServiceSpec RestoreSpec(ServiceSpec spec, const BackupPlan& plan) {
   MakePrivate(spec);
   if (!RestoreUsesNetwork(spec, plan)) Disconnect(spec);
   if (spec.container && spec.container->hostname.empty()) spec.container->hostname = "restore";

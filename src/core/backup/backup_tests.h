@@ -46,13 +46,13 @@ VolumeDoc NoteOfBackupTest(const std::string& volume, NodeId box, const BackupTe
 std::optional<BackupTestResult> BackupTestInNote(const VolumeDoc* note);
 
 // From the start of one scheduled backup test to the next, at least.
-Duration BackupTestPause(const CopyPlan& plan);
+Duration BackupTestPause(const BackupPlan& plan);
 // A backup test that failed is repeated after BackupTestPause.
-bool IsBackupTestDue(const CopyPlan& plan, bool has_copy, const std::optional<BackupTestResult>& last,
+bool IsBackupTestDue(const BackupPlan& plan, bool has_copy, const std::optional<BackupTestResult>& last,
                      WallMs now_ms);
 
 // The copy that a restore would take. An error if that is not the newest one, or cannot be read back.
-Result<Backup> BackupToTry(const std::vector<Backup>& backups, const CopyPlan& plan, WallMs now_ms);
+Result<Backup> BackupToTry(const std::vector<Backup>& backups, const BackupPlan& plan, WallMs now_ms);
 
 inline constexpr std::size_t kEmptyDumpBytesMax = 512;
 // Whether it is blank, or nothing packed by gzip, zstd, xz or bzip2.
@@ -62,8 +62,8 @@ bool IsEmptyDump(std::string_view dump);
 ServiceSpec BackupTestSpec(ServiceSpec spec);
 // `backup restore` runs the service as a backup test does, on a new volume that then takes the place of the old one. It sees
 // its other volumes, whose changes are discarded, and has no ports. It can call other services where `back` is handwritten, or it mounts a file server.
-bool RestoreUsesNetwork(const ServiceSpec& spec, const CopyPlan& plan);
-ServiceSpec RestoreSpec(ServiceSpec spec, const CopyPlan& plan);
+bool RestoreUsesNetwork(const ServiceSpec& spec, const BackupPlan& plan);
+ServiceSpec RestoreSpec(ServiceSpec spec, const BackupPlan& plan);
 std::set<std::string> OtherVolumes(const ServiceSpec& spec, const std::string& volume);
 // Bytes of files after the dump was read. The proof would pass on data that went into another volume, and is discarded.
 struct RestoredBytes {

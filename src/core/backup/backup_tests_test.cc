@@ -13,7 +13,7 @@ constexpr WallMs kBackupTestHour = 3'600'000;
 constexpr WallMs kBackupTestNow = 480'000 * kBackupTestHour;
 
 TEST(BackupTestRules, IsDueOnceInAPeriodAndSoonerAfterAFailure) {
-  CopyPlan plan;
+  BackupPlan plan;
   EXPECT_FALSE(IsBackupTestDue(plan, true, {}, kBackupTestNow)) << "no schedule";
   plan.test_every = 24h;
   EXPECT_FALSE(IsBackupTestDue(plan, false, {}, kBackupTestNow)) << "no copy yet";
@@ -57,7 +57,7 @@ TEST(BackupTestRules, AnOlderCopyDoesNotPassForTheNewest) {
     const WallMs at_ms = kBackupTestNow - hours_ago * kBackupTestHour;
     return Backup{BackupName("v", at_ms, true), size, at_ms};
   };
-  CopyPlan plan;
+  BackupPlan plan;
   EXPECT_FALSE(BackupToTry({copy(1, 900)}, plan, kBackupTestNow)) << "nothing reads it";
   plan.back = {"psql"};
   EXPECT_FALSE(BackupToTry({}, plan, kBackupTestNow));
@@ -102,7 +102,7 @@ TEST(BackupTestRules, ARestoreHasNoPortsAndOnlyHandwrittenCommandsHaveANetwork) 
   spec.ports.emplace_back();
   spec.networks = {{"default", {}, false}};
   spec.singleton = Singleton::kPause;
-  CopyPlan plan;
+  BackupPlan plan;
   plan.volume = "data";
   const ServiceSpec handwritten = RestoreSpec(spec, plan);
   EXPECT_TRUE(handwritten.ports.empty());
@@ -118,7 +118,7 @@ TEST(BackupTestRules, DatabasesAreEmptiedOnlyBeforeAHandwrittenPsqlReadsAWholeDu
   ServiceSpec spec;
   spec.mounts = {{.source = "data", .target = "/var/lib/postgresql/data"}};
   const auto empties = [&](const char* by, const char* back, const char* volume = "data") {
-    CopyPlan plan;
+    BackupPlan plan;
     plan.volume = volume;
     plan.by = {"sh", "-c", by};
     plan.back = {"sh", "-c", back};

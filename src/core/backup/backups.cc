@@ -112,7 +112,7 @@ std::optional<Backup> NewestBackup(std::vector<Backup> backups, WallMs now_ms) {
   return backups.back();
 }
 
-bool IsFarOlder(WallMs older_ms, WallMs newer_ms, const CopyPlan& plan) {
+bool IsFarOlder(WallMs older_ms, WallMs newer_ms, const BackupPlan& plan) {
   return newer_ms - older_ms > kPeriodsBackMax * ToMs(plan.every);
 }
 
@@ -123,9 +123,10 @@ std::optional<Backup> FarLargerBackup(std::vector<Backup> backups, std::string_v
   return good;
 }
 
-std::vector<Backup> ExpiredBackups(std::vector<Backup> backups, std::string_view made, const CopyPlan& plan) {
+std::vector<Backup> ExpiredBackups(std::vector<Backup> backups, std::string_view made,
+                                   const BackupPlan& plan) {
   if (!SortUpTo(backups, made)) return {};
-  const std::size_t keep = plan.keep == 0 ? kCopiesKept : plan.keep;
+  const std::size_t keep = plan.keep == 0 ? kBackupsKept : plan.keep;
   BackupsBySize split = SplitBySize(backups);
   // A shrunk backup competes with the other shrunk ones, by the same rule.
   while (split.good.back() != backups.back()) {

@@ -46,7 +46,7 @@ inline bool IsUnused(const VolumeDoc& volume) {
 }
 
 // Its backups are archives, for which the services of the volume stop.
-inline bool CopiesFiles(const CopyPlan& plan) { return plan.by.empty() && plan.dump.empty(); }
+inline bool BackupStateFiles(const BackupPlan& plan) { return plan.by.empty() && plan.dump.empty(); }
 
 // Infinite for a date in the future, which proves nothing.
 double BackupAgeSeconds(WallMs at_ms, WallMs now_ms);
@@ -58,12 +58,13 @@ std::optional<Backup> BackupToRestore(std::vector<Backup> backups, WallMs now_ms
 std::optional<Backup> NewestBackup(std::vector<Backup> backups, WallMs now_ms);
 
 // More than three periods lie between them. Only a person may go back from the newer backup to the older one.
-bool IsFarOlder(WallMs older_ms, WallMs newer_ms, const CopyPlan& plan);
+bool IsFarOlder(WallMs older_ms, WallMs newer_ms, const BackupPlan& plan);
 
 // The last good backup, if `made` is shrunk.
 std::optional<Backup> FarLargerBackup(std::vector<Backup> backups, std::string_view made);
 
 // The backups that may be removed after `made` is stored everywhere. None if `backups` lacks it. Never `made` itself.
-std::vector<Backup> ExpiredBackups(std::vector<Backup> backups, std::string_view made, const CopyPlan& plan);
+std::vector<Backup> ExpiredBackups(std::vector<Backup> backups, std::string_view made,
+                                   const BackupPlan& plan);
 
 }  // namespace hs

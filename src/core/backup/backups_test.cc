@@ -27,7 +27,7 @@ std::vector<Backup> AtHours(std::initializer_list<int> hours) {
 }
 
 std::vector<WallMs> ExpiredHours(const std::vector<Backup>& backups, int made, std::uint32_t keep) {
-  CopyPlan plan;
+  BackupPlan plan;
   plan.keep = keep;
   std::vector<WallMs> hours;
   for (const Backup& backup : ExpiredBackups(backups, AtHour(made).name, plan))

@@ -283,7 +283,7 @@ std::optional<std::string_view> DumpInPlaceOf(const DatabaseCommands& commands) 
   return std::nullopt;
 }
 
-std::vector<std::string> BackOnNewVolume(const ServiceSpec& spec, const CopyPlan& plan) {
+std::vector<std::string> BackOnNewVolume(const ServiceSpec& spec, const BackupPlan& plan) {
   std::vector<std::string> back = WithPipefail(plan.back, PipeFailure::kFailsPipeline);
   const auto mount = std::ranges::find_if(spec.mounts, [&](const Mount& each) {
     return each.kind == MountKind::kVolume && each.source == plan.volume;

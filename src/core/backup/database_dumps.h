@@ -33,6 +33,6 @@ std::optional<std::string_view> DumpInPlaceOf(const DatabaseCommands& commands);
 
 // What runs for `back` in a service that has just initialised a new volume. Before a handwritten `psql` reads the output of
 // `pg_dumpall`, the databases of that volume are emptied: rows of init scripts would make it skip whole tables.
-std::vector<std::string> BackOnNewVolume(const ServiceSpec& spec, const CopyPlan& plan);
+std::vector<std::string> BackOnNewVolume(const ServiceSpec& spec, const BackupPlan& plan);
 
 }  // namespace hs

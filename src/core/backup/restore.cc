@@ -4,7 +4,7 @@
 
 namespace hs {
 
-Result<VolumeDoc> PlanRestore(VolumeDoc volume, const CopyPlan& plan,
+Result<VolumeDoc> PlanRestore(VolumeDoc volume, const BackupPlan& plan,
                               const Result<std::vector<Backup>>& backups, WallMs now_ms) {
   if (!backups) return std::unexpected(backups.error());
   const auto chosen = BackupToRestore(*backups, now_ms);

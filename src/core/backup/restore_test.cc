@@ -8,7 +8,7 @@ namespace {
 TEST(Restore, AVolumeBeginsEmptyOnlyWhenItIsNewAndNoPlaceHasABackup) {
   VolumeDoc volume;
   volume.name = "data";
-  CopyPlan plan;
+  BackupPlan plan;
   plan.back = {"psql"};
   const std::vector<Backup> none;
   const std::vector<Backup> one{{"s3://bucket/data/1970-01-01T00-00-01Z.dump", 5, 1000}};

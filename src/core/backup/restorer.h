@@ -30,7 +30,7 @@ struct ReturnDuty {
   VolumeDoc volume;
   std::string service;
   SpecHash version;
-  CopyPlan plan;
+  BackupPlan plan;
   // The rest is not needed for a volume that is kHere.
   ReplicaId replica;  // of the service; it runs with the volume and passes its check. Zero: none
   bool has_content = false;

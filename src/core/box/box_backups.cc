@@ -14,7 +14,7 @@
 namespace hs {
 namespace {
 
-constexpr std::uint64_t kTicksBetweenCopies = 5;
+constexpr std::uint64_t kTicksBetweenBackups = 5;
 constexpr std::uint64_t kTicksBetweenStrays = 60;
 constexpr std::uint64_t kFirstStrays = 20;  // after a start the documents may be old
 
@@ -62,7 +62,7 @@ bool IsBoxAway(const Node& node, NodeId box) {
 
 bool HasPlaceOutside(const Node& node, const std::string& volume) {
   return std::ranges::any_of(node.Services(), [&](const DesiredService& service) {
-    const auto plan = std::ranges::find(service.spec.copies, volume, &CopyPlan::volume);
+    const auto plan = std::ranges::find(service.spec.copies, volume, &BackupPlan::volume);
     return plan != service.spec.copies.end() && !plan->outside.empty();
   });
 }
@@ -82,12 +82,12 @@ BackupOutputs BoxBackups::Step(Now now, const Node& node, const BoxFacts& host, 
     Add(restores ? restorer_.Step(now, *done) : scheduler_.Step(now, *done));
     if (restores) LookAtReturns(now, node, host);
   } else if (node.SpeaksForDisk()) {
-    const bool copies_due = ++ticks_ % kTicksBetweenCopies == 0;
+    const bool backups_due = ++ticks_ % kTicksBetweenBackups == 0;
     if (ticks_ % kTicksBetweenStrays == kFirstStrays) LookAtStrays(node, host);
-    if (copies_due) LookAtHomes(node, host);
+    if (backups_due) LookAtHomes(node, host);
     LookAtReturns(now, node, host);
     LookAtFolders(now, node, host);
-    if (copies_due || HasOpenRequest(now, node)) LookAtCopies(now, node, host);
+    if (backups_due || HasOpenRequest(now, node)) LookAtBackups(now, node, host);
   }
   return std::exchange(outputs_, {});
 }
@@ -120,7 +120,7 @@ void BoxBackups::LookAtHomes(const Node& node, const BoxFacts& host) {
       if (IsMirrored(node, name)) continue;
       const Stamp stamp = node.FindDocument(VolumeKey(name))->stamp;
       outputs_.emplace_back(MarkVolumeHome{name, stamp});
-      if (std::ranges::count(service.spec.copies, name, &CopyPlan::volume) == 0) continue;
+      if (std::ranges::count(service.spec.copies, name, &BackupPlan::volume) == 0) continue;
       if (!host.IsGone(name, stamp) || host.IsInUse(name)) continue;
       outputs_.emplace_back(
           WriteVolumeDoc{{.name = name, .box = self_, .state = VolumeState::kComing, .before = self_}});
@@ -142,7 +142,7 @@ void BoxBackups::LookAtReturns(Now now, const Node& node, const BoxFacts& host) 
     }
   }
   for (const DesiredService& service : node.Services()) {
-    for (const CopyPlan& plan : service.spec.copies) {
+    for (const BackupPlan& plan : service.spec.copies) {
       const std::string& name = plan.volume;
       const VolumeDoc* volume = VolumeAt(node, name);
       if (volume == nullptr || begin_empty.contains(name)) continue;
@@ -169,27 +169,27 @@ void BoxBackups::LookAtReturns(Now now, const Node& node, const BoxFacts& host) 
   Add(restorer_.Step(now, returns));
 }
 
-void BoxBackups::LookAtCopies(Now now, const Node& node, const BoxFacts& host) {
+void BoxBackups::LookAtBackups(Now now, const Node& node, const BoxFacts& host) {
   const auto is_here = [&](const std::string& name) {
     const VolumeDoc* volume = VolumeAt(node, name);
     return volume == nullptr || (volume->box == self_ && volume->state == VolumeState::kHere);
   };
-  CopyDuties copies;
+  BackupDuties copies;
   for (const DesiredService& service : node.Services()) {
     if (service.spec.copies.empty()) continue;
     const bool all_here = std::ranges::all_of(BindingVolumes(service.spec), is_here);
-    for (const CopyPlan& plan : service.spec.copies) {
+    for (const BackupPlan& plan : service.spec.copies) {
       const VolumeDoc* volume = VolumeAt(node, plan.volume);
       if (volume == nullptr) continue;
       // The notes of a box that is away decide whether its volume returns, so the controller keeps them true.
       const bool stands_in = node.following().controller == self_ && IsBoxAway(node, volume->box);
       if (volume->box != self_ && !stands_in) continue;
-      CopyDuty duty{.service = service.spec.name,
-                    .plan = plan,
-                    .leased = NeedsLease(service.spec),
-                    .note = NoteAt(node, CopyNoteOf(plan.volume)),
-                    .good = NoteAt(node, GoodBackupNoteOf(plan.volume)),
-                    .audit_only = !is_here(plan.volume)};
+      BackupDuty duty{.service = service.spec.name,
+                      .plan = plan,
+                      .leased = NeedsLease(service.spec),
+                      .note = NoteAt(node, BackupNoteOf(plan.volume)),
+                      .good = NoteAt(node, GoodBackupNoteOf(plan.volume)),
+                      .audit_only = !is_here(plan.volume)};
       if (const BackupRequest request = RequestAt(node, plan.volume, now); request.box == self_)
         duty.request = request;
       if (all_here) {
@@ -209,7 +209,7 @@ void BoxBackups::LookAtCopies(Now now, const Node& node, const BoxFacts& host) {
 
 bool BoxBackups::HasOpenRequest(Now now, const Node& node) const {
   return std::ranges::any_of(node.Services(), [&](const DesiredService& service) {
-    return std::ranges::any_of(service.spec.copies, [&](const CopyPlan& plan) {
+    return std::ranges::any_of(service.spec.copies, [&](const BackupPlan& plan) {
       const BackupRequest request = RequestAt(node, plan.volume, now);
       return request.IsOpen() && request.box == self_;
     });

@@ -30,7 +30,7 @@ class BoxBackups {
   void LookAtStrays(const Node& node, const BoxFacts& host);
   void LookAtHomes(const Node& node, const BoxFacts& host);
   void LookAtReturns(Now now, const Node& node, const BoxFacts& host);
-  void LookAtCopies(Now now, const Node& node, const BoxFacts& host);
+  void LookAtBackups(Now now, const Node& node, const BoxFacts& host);
   void LookAtFolders(Now now, const Node& node, const BoxFacts& host);
   void Compared(Now now, const Node& node, const BoxFacts& host, const FolderCompared& result);
   bool HasOpenRequest(Now now, const Node& node) const;

@@ -62,7 +62,7 @@ void BoxEngines::Followed(const Turn& turn, EngineFollowed followed) {
   if (!engine.IsActive()) engine.status.reset();
   for (Decision& decision : followed.decisions) turn.Tell(std::move(decision));
   const MemberList* live = LiveMemberList(engine.facts.member_lists);
-  const bool moves = live != nullptr && (live->phase == MemberListPhase::kSeeding ||
+  const bool moves = live != nullptr && (live->phase == MemberListPhase::kBootstrapping ||
                                          !std::ranges::all_of(live->members, &EngineMember::votes));
   engine.next_round = turn.now.mono + (moves || engine.changed ? kRoundPauseBusy : kRoundPause);
   // The documents may have changed during the round.

@@ -24,7 +24,7 @@ ReturnWay WayOfFolder(const Documents& documents, const CompareFolder& folder) {
   return note->copy.empty() ? ReturnWay::kFolderChanged : ReturnWay::kFromDeployedFiles;
 }
 
-ReturnWay WayOfBackups(const Documents& documents, const CopyPlan& plan, const VolumeDoc* note) {
+ReturnWay WayOfBackups(const Documents& documents, const BackupPlan& plan, const VolumeDoc* note) {
   const bool reads_dumps = !plan.back.empty() || !plan.dump.empty();
   if (!reads_dumps && !plan.by.empty() && (note == nullptr || note->copy.empty())) return ReturnWay::kNoBack;
   if (note == nullptr) {
@@ -56,10 +56,10 @@ std::vector<std::string> VolumesOf(const GroupedServices& services) {
   return {names.begin(), names.end()};
 }
 
-const CopyPlan* CopyPlanOf(const GroupedServices& services, const std::string& volume) {
+const BackupPlan* BackupPlanOf(const GroupedServices& services, const std::string& volume) {
   for (const DesiredService* service : services) {
     const auto& copies = service->spec.copies;
-    const auto plan = std::ranges::find(copies, volume, &CopyPlan::volume);
+    const auto plan = std::ranges::find(copies, volume, &BackupPlan::volume);
     if (plan != copies.end()) return &*plan;
   }
   return nullptr;
@@ -77,7 +77,7 @@ std::vector<CompareFolder> FoldersWithoutBackups(const GroupedServices& services
   std::vector<const ServiceSpec*> specs;
   for (const DesiredService* service : services) specs.push_back(&service->spec);
   for (const std::string& volume : VolumesOf(services)) {
-    if (CopyPlanOf(services, volume) != nullptr) continue;
+    if (BackupPlanOf(services, volume) != nullptr) continue;
     if (auto folder = FolderOf(specs, volume)) folders.push_back(*std::move(folder));
   }
   return folders;
@@ -88,8 +88,8 @@ std::vector<VolumeOutlook> OutlookOf(const Documents& documents, const GroupedSe
   std::vector<VolumeOutlook> outlooks;
   for (const std::string& volume : VolumesOf(services)) {
     VolumeOutlook outlook{volume};
-    if (const CopyPlan* plan = CopyPlanOf(services, volume)) {
-      const VolumeDoc* note = FindVolume(documents, CopyNoteOf(volume));
+    if (const BackupPlan* plan = BackupPlanOf(services, volume)) {
+      const VolumeDoc* note = FindVolume(documents, BackupNoteOf(volume));
       outlook.way = WayOfBackups(documents, *plan, note);
       if (outlook.Returns()) outlook.backup = note;
     } else if (const auto folder = std::ranges::find(folders, volume, &CompareFolder::volume);
@@ -149,7 +149,7 @@ bool EndInCut(const GroupedServices& services) {
 Duration ReturnDelay(const GroupedServices& services) {
   Duration after = 0s;
   for (const DesiredService* service : services) {
-    for (const CopyPlan& plan : service->spec.copies)
+    for (const BackupPlan& plan : service->spec.copies)
       after = std::max(after, plan.after == 0s ? kReturnAfter : plan.after);
   }
   return after;

@@ -21,7 +21,7 @@ GroupedServices GroupedWith(const std::vector<DesiredService>& services, const D
 // Sorted, and each once.
 std::vector<std::string> VolumesOf(const GroupedServices& services);
 // Null: the volume has no x-copies.
-const CopyPlan* CopyPlanOf(const GroupedServices& services, const std::string& volume);
+const BackupPlan* BackupPlanOf(const GroupedServices& services, const std::string& volume);
 bool AsksForBackups(const GroupedServices& services);
 // The folders that need no backup while they are unchanged.
 std::vector<CompareFolder> FoldersWithoutBackups(const GroupedServices& services);

@@ -119,7 +119,7 @@ std::optional<VolumeReturn::Absence> VolumeReturn::AbsenceOf(const Sight& sight,
   return away_.try_emplace(box, absence).first->second;
 }
 
-std::string VolumeReturn::WhyNoCopy(const Sight& sight, Group& group) {
+std::string VolumeReturn::WhyNoBackupExists(const Sight& sight, Group& group) {
   for (const VolumeOutlook& outlook : OutlookOf(sight.documents, group.services)) {
     if (FindVolume(sight.documents, outlook.volume) == nullptr) continue;  // unused, or given up
     if (!outlook.Returns()) return "it does not come back elsewhere, since " + WhyNoReturn(outlook);
@@ -195,7 +195,7 @@ VolumeReturn::Outcome VolumeReturn::Look(const Sight& sight, const NodeReports& 
     };
     const std::vector<MirrorOrder> mirrors = MirrorsWith(sight, group.volumes);
     std::string none = WhyMirrorGoesFirst(sight, mirrors);
-    if (none.empty()) none = WhyNoCopy(sight, group);
+    if (none.empty()) none = WhyNoBackupExists(sight, group);
     if (!none.empty()) {
       wait(none);
       continue;

@@ -7,7 +7,7 @@
 //  1. More than half of the boxes that count are here. So two parts of a cut cluster never do it both.
 //  2. Its box no longer runs the services with it, for certain. Proofs are: evidence that its work is gone, `nodes rm`, or
 //     that it must have ended them itself by now (core/worker/lease.h).
-//  3. The box has been away for CopyPlan::after. One that restarts has what no copy has.
+//  3. The box has been away for BackupPlan::after. One that restarts has what no copy has.
 //  4. Each volume that must be on one box with it can come back (return_rule.h), and another box has room.
 //  5. If it is mirrored, people have removed every box with a copy. The mirror's order then goes.
 //
@@ -58,7 +58,7 @@ class VolumeReturn {
 
   static std::map<std::string, Group> GroupsOf(const Sight& sight);
   std::optional<Absence> AbsenceOf(const Sight& sight, NodeId box);
-  static std::string WhyNoCopy(const Sight& sight, Group& group);
+  static std::string WhyNoBackupExists(const Sight& sight, Group& group);
   // Why nothing writes the volumes any more, in `proof`.
   static std::optional<Wait> AwaitProof(const Sight& sight, const Group& group, const Absence& absence,
                                         std::string& proof);

@@ -141,8 +141,8 @@ void JudgeKernel(const BoxFacts& box, Findings& out) {
 
 // Two other boxes may be enough for the cluster, so it is wrong only where a copy depends on it.
 void JudgeMirrors(const MirrorFacts& mirrors, Findings& out) {
-  if (mirrors.why_unable.empty() || (!mirrors.has_copies && !mirrors.wanted)) return;
-  out.push_back({mirrors.has_copies ? Severity::kWrong : Severity::kNote, "kernel", "drbd",
+  if (mirrors.why_unable.empty() || (!mirrors.has_backups && !mirrors.wanted)) return;
+  out.push_back({mirrors.has_backups ? Severity::kWrong : Severity::kNote, "kernel", "drbd",
                  "this box cannot keep a copy of a volume with x-survive: " + mirrors.why_unable,
                  mirrors.remedy});
 }

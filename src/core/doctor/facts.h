@@ -105,7 +105,7 @@ struct FirewallFacts {
 struct MirrorFacts {
   std::string why_unable;  // empty: the box can keep copies
   std::string remedy;
-  bool has_copies = false;
+  bool has_backups = false;
   bool wanted = false;  // the cluster has a volume with x-survive
 };
 

@@ -51,7 +51,7 @@ TEST(Doctor, ABoxThatCannotMirrorIsNamedOnlyWhereThatMatters) {
         [](BoxFacts& box) { box.mirrors.wanted = true; },
         {"^note kernel: .*drbd-utils is not installed . Run: apt install drbd-utils$"},
         0},
-       {"it has a copy", [](BoxFacts& box) { box.mirrors.has_copies = true; }, {"^wrong kernel"}}});
+       {"it has a copy", [](BoxFacts& box) { box.mirrors.has_backups = true; }, {"^wrong kernel"}}});
 }
 
 TEST(Doctor, JudgesABox) {

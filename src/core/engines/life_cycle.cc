@@ -67,8 +67,8 @@ void LifeCycle::Round::Watch() {
 
 void LifeCycle::Round::Decide() {
   if (TidyMemberLists()) return;
-  if (live_ == nullptr) return Seed();
-  if (live_->phase == MemberListPhase::kSeeding) return Open();
+  if (live_ == nullptr) return Bootstrap();
+  if (live_->phase == MemberListPhase::kBootstrapping) return Open();
   if (!EndUnneeded() && !EndLost() && !FollowListing()) ChangeMembers();
 }
 
@@ -107,7 +107,7 @@ bool LifeCycle::Round::TidyMemberLists() {
   return !actions_.write.empty() || !actions_.forget.empty();
 }
 
-void LifeCycle::Round::Seed() {
+void LifeCycle::Round::Bootstrap() {
   if (facts_.need.empty() || !std::ranges::all_of(facts_.member_lists, IsOver) ||
       (rules_.exclusive && !IsGreaterPart(facts_))) {
     cycle_.waiting_since_ = kNever;
@@ -129,7 +129,7 @@ void LifeCycle::Round::Seed() {
     names += (names.empty() ? "" : ", ") + box->name;
   }
   if (member_list.members.size() < rules_.members_min) return;
-  Enter(std::move(member_list), MemberListPhase::kSeeding, facts_.need + ": members start on " + names);
+  Enter(std::move(member_list), MemberListPhase::kBootstrapping, facts_.need + ": members start on " + names);
 }
 
 void LifeCycle::Round::Open() {
@@ -228,8 +228,8 @@ const MemberList* OpenMemberList(const std::vector<MemberList>& member_lists) {
 
 const MemberList* LiveMemberList(const std::vector<MemberList>& member_lists) {
   if (const MemberList* open = OpenMemberList(member_lists)) return open;
-  const auto found = std::ranges::find(member_lists.rbegin(), member_lists.rend(), MemberListPhase::kSeeding,
-                                       &MemberList::phase);
+  const auto found = std::ranges::find(member_lists.rbegin(), member_lists.rend(),
+                                       MemberListPhase::kBootstrapping, &MemberList::phase);
   return found == member_lists.rend() ? nullptr : &*found;
 }
 

@@ -1,4 +1,4 @@
-// The life cycle of a governed engine: when its members are seeded, joined, replaced and removed, and on which boxes.
+// The life cycle of a governed engine: when its members are bootstrapped, joined, replaced and removed, and on which boxes.
 //
 // One node decides: the controller, or the region leader where there are regions. It writes member lists. Every box follows the member lists
 // (life_cycle_member.h) and reports an EngineStatus. For an exclusive engine:
@@ -24,7 +24,7 @@ namespace hs {
 struct EngineRules {
   Engine engine = Engine::kEtcd;
   std::uint32_t members = 3;      // where there are boxes for them
-  std::uint32_t members_min = 1;  // with fewer able boxes, none is seeded
+  std::uint32_t members_min = 1;  // with fewer able boxes, none is bootstrapped
   // It agrees by majority, and two generations must never both serve. The caller gives `listed`, and carries out `change`.
   // Otherwise only the note lists the members, each part of a cut changes it, and lost members are followed by new ones at once.
   bool exclusive = false;
@@ -102,7 +102,7 @@ class LifeCycle {
   std::uint64_t watched_ = 0;  // the generation of the live member list
   Time live_since_{};
   std::map<std::uint32_t, Time> ailing_since_;  // its members that do not serve
-  Time waiting_since_ = kNever;    // for reports before a seeding, the last founder, or a stall's end
+  Time waiting_since_ = kNever;    // for reports before a bootstrapping, the last founder, or a stall's end
   std::uint64_t others_mark_ = 0;  // of all other member lists
   Time others_since_{};
   std::map<NodeId, Time> failed_at_;  // boxes whose member was removed because it did not serve
@@ -116,7 +116,7 @@ const char* ToString(EngineState state);
 
 // The member list that clients use; null: none is open.
 const MemberList* OpenMemberList(const std::vector<MemberList>& member_lists);
-// The member list whose members run: the open one, else the newest that is seeded; null: none.
+// The member list whose members run: the open one, else the newest that is bootstrapped; null: none.
 const MemberList* LiveMemberList(const std::vector<MemberList>& member_lists);
 // Null: the box has none.
 const EngineMember* MemberOn(const MemberList& member_list, NodeId box);

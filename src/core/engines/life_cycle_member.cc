@@ -30,9 +30,9 @@ MemberDuty DutyOf(NodeId self, const std::vector<MemberList>& member_lists, Held
   const MemberList* live = LiveMemberList(member_lists);
   const EngineMember* member = live == nullptr ? nullptr : MemberOn(*live, self);
   if (member == nullptr) return {};
-  const Kind kind = live->phase == MemberListPhase::kSeeding ? Kind::kFound
-                    : member->votes                          ? Kind::kLost
-                                                             : Kind::kJoin;
+  const Kind kind = live->phase == MemberListPhase::kBootstrapping ? Kind::kFound
+                    : member->votes                                ? Kind::kLost
+                                                                   : Kind::kJoin;
   return {kind, {live->generation, member->number}};
 }
 

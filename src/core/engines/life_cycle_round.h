@@ -24,7 +24,7 @@ class LifeCycle::Round {
 
   // ---- generations (life_cycle.cc)
   bool TidyMemberLists();
-  void Seed();
+  void Bootstrap();
   void Open();
   bool EndUnneeded();
   bool EndLost();

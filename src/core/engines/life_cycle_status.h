@@ -18,7 +18,7 @@ struct EngineHealth {
     std::string why;  // it does not serve
   };
   bool needed = false;
-  bool absent = true;            // no generation is seeded, open or ending: nothing can decide
+  bool absent = true;            // no generation is bootstrapped, open or ending: nothing can decide
   std::uint64_t generation = 0;  // that is open; 0: none
   std::vector<Place> members;
   bool serves = false;  // an exclusive engine: a majority of its voters do; another: one member does

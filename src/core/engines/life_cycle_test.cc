@@ -77,7 +77,7 @@ struct EngineScene {
       const auto actions = cycle.Step({now, 1000}, facts, lists ? std::optional(listing) : std::nullopt);
       if (actions.change) CarryOut(*actions.change);
       for (const MemberList& member_list : actions.write) {
-        if (member_list.phase == MemberListPhase::kSeeding)
+        if (member_list.phase == MemberListPhase::kBootstrapping)
           listing = {member_list.generation, {}, member_list.members};
         std::erase_if(facts.member_lists,
                       [&](const MemberList& old) { return old.generation == member_list.generation; });
@@ -149,7 +149,7 @@ TEST(LifeCycle, AGenerationOpensOnlyWhenMoreThanHalfOfTheBoxesKnowNoOtherMemberL
   EngineScene scene(6);
   scene.edit = [](EngineBox& box) { box.status->knows += box.id > EngineNode(3) ? 2 : 0; };
   scene.Run(2min);
-  EXPECT_EQ(scene.Newest().phase, MemberListPhase::kSeeding);
+  EXPECT_EQ(scene.Newest().phase, MemberListPhase::kBootstrapping);
   scene.edit = [](EngineBox& box) { box.status->knows += box.id > EngineNode(4) ? 2 : 0; };
   scene.Run(1s);
   EXPECT_EQ(scene.Newest().phase, MemberListPhase::kOpen);
@@ -338,7 +338,7 @@ TEST(LifeCycle, ABoxErasesItsMemberOnlyOnAMemberListThatSaysSo) {
   } rows[] = {
       {{}, false, "the documents are lost"},
       {{member_list(5, MemberListPhase::kOpen, 3)}, false, "the list is older than the member"},
-      {{member_list(6, MemberListPhase::kSeeding, 3)}, false, "a rival that has not opened"},
+      {{member_list(6, MemberListPhase::kBootstrapping, 3)}, false, "a rival that has not opened"},
       {{member_list(5, MemberListPhase::kOpen, 4)}, true, "the member was removed"},
       {{member_list(5, MemberListPhase::kEnding, 3)}, true, "its generation ends"},
       {{member_list(6, MemberListPhase::kOpen, 3)}, true, "a later one has opened"},

@@ -12,9 +12,9 @@
 
 namespace hs {
 
-// `seed`: what the folder equals; zero: nothing.
-inline VolumeDoc FolderNote(const std::string& volume, NodeId box, const Digest& seed) {
-  return {.name = FolderNoteOf(volume), .box = box, .copy = seed ? seed.Hex() : std::string()};
+// `preload`: what the folder equals; zero: nothing.
+inline VolumeDoc FolderNote(const std::string& volume, NodeId box, const Digest& preload) {
+  return {.name = FolderNoteOf(volume), .box = box, .copy = preload ? preload.Hex() : std::string()};
 }
 
 // Null: the box that has the volume has written none since it got the volume. Both documents may be null.

@@ -7,7 +7,7 @@
 //     under way at once. Never block on either.
 //  4. Give `Seen` at each change of DRBD's state, and once a second. A TaskDone has a Device that was read after the task ended.
 //     Give all Devices in the order in which they were read.
-//  5. Persist replaces the stored state at once and synced, where the fence-peer handler reads it (fence.h).
+//  5. Persist replaces the stored state at once and synced, where the fence-peer handler reads it (peer_handler.h).
 //  6. Any task may be repeated, also after it was killed halfway. No task of an earlier program may still run.
 //  7. DRBD runs with protocol C, fencing resource-and-stonith, on-io-error detach, csums-alg and verify-alg.
 //     It resolves no split brain by itself. Every disconnect is forced: a polite one lets the writer go on without the record.

@@ -1,4 +1,4 @@
-// Governed engines: programs of others whose members the cluster seeds, joins, replaces and removes.
+// Governed engines: programs of others whose members the cluster bootstraps, joins, replaces and removes.
 //
 // Plain values. core/engines/life_cycle.h decides.
 #pragma once
@@ -16,7 +16,7 @@ enum class Engine : std::uint8_t { kEtcd = 0, kBus = 1 };
 
 enum class EngineState : std::uint8_t {
   kUnable = 0,    // the box lacks the program, or it does not stay up
-  kStarting = 1,  // it seeds, joins or catches up
+  kStarting = 1,  // it bootstraps, joins or catches up
   kServing = 2,
   kStalled = 3,  // it runs, and reaches too few of the other members to serve
   kIdle = 4,     // the box could run a member, and has none
@@ -44,17 +44,17 @@ struct EngineMember {
 };
 
 enum class MemberListPhase : std::uint8_t {
-  kSeeding = 0,  // the members start, and nobody may use them yet
+  kBootstrapping = 0,  // the members start, and nobody may use them yet
   kOpen = 1,
   kEnding = 2,  // the members stop and erase their data; some may not know yet
   kOver = 3,    // it can decide nothing any more
 };
 
-// The members of an engine that were seeded together, and their successors. It is kept as a note (core/model/notes.h).
+// The members of an engine that were bootstrapped together, and their successors. It is kept as a note (core/model/notes.h).
 struct MemberList {
   Engine engine = Engine::kEtcd;
-  std::uint64_t generation = 0;  // greater for each set of members that is seeded anew, without data
-  MemberListPhase phase = MemberListPhase::kSeeding;
+  std::uint64_t generation = 0;  // greater for each set of members that is bootstrapped anew, without data
+  MemberListPhase phase = MemberListPhase::kBootstrapping;
   std::vector<EngineMember> members;  // sorted
   std::uint32_t number_last = 0;      // of all members that it has had
   bool rested = false;                // when it opened, no other generation had served for kEngineRest

@@ -193,7 +193,7 @@ void Describe(T& it, Visit&& visit) {
 }
 
 template <typename T, typename Visit>
-requires std::same_as<std::remove_const_t<T>, CopyPlan>
+requires std::same_as<std::remove_const_t<T>, BackupPlan>
 void Describe(T& it, Visit&& visit) {
   visit("volume", it.volume);
   visit("every_ms", it.every);

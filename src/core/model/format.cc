@@ -58,7 +58,7 @@ std::string FirstFieldOfFormat3(const ServiceSpec& spec) {
   if (!spec.sticky.empty()) return "x-http.sticky";
   if (!spec.tls.dns.empty() || !spec.tls.dns_keys.empty()) return "certificates by DNS";
   if (std::ranges::any_of(spec.networks, &NetworkUse::ipv6)) return "enable_ipv6";
-  if (std::ranges::any_of(spec.copies, [](const CopyPlan& plan) { return plan.test_every != 0s; }))
+  if (std::ranges::any_of(spec.copies, [](const BackupPlan& plan) { return plan.test_every != 0s; }))
     return "scheduled tests of backups";
   if (std::ranges::any_of(spec.networks, [](const NetworkUse& use) { return use.mtu != 0; }))
     return "a network with an MTU";
@@ -75,7 +75,7 @@ std::string FirstFieldOfFormat3(const ServiceSpec& spec) {
 
 // What of it version 0.3 does not know, as people write it; empty: nothing.
 std::string FirstFieldOfFormat4(const ServiceSpec& spec) {
-  const auto dumps = [](const CopyPlan& plan) { return !plan.dump.empty(); };
+  const auto dumps = [](const BackupPlan& plan) { return !plan.dump.empty(); };
   return std::ranges::any_of(spec.copies, dumps) ? "x-copies.dump" : "";
 }
 

@@ -229,7 +229,7 @@ inline bool IsHold(std::string_view name) { return name.starts_with('.'); }
 inline bool IsVolumeNote(std::string_view name) { return name.starts_with(".."); }
 // The newest copy of a volume (VolumeDoc::copy): `box` made it. `before` is that box too if it ends the volume's services
 // by itself when it is cut off (core/worker/lease.h).
-inline std::string CopyNoteOf(const std::string& volume) { return ".." + volume; }
+inline std::string BackupNoteOf(const std::string& volume) { return ".." + volume; }
 // The newest good backup that reached all its places.
 inline std::string GoodBackupNoteOf(const std::string& volume) { return "..." + volume; }
 // The result of the last test of a backup (core/backup/backup_tests.h).

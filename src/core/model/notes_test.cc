@@ -124,7 +124,7 @@ TEST_F(NoteBytes, AboutTheCluster) {
 
 TEST_F(NoteBytes, AboutVolumes) {
   EXPECT_EQ(
-      (std::vector{HoldOf("v"), CopyNoteOf("v"), GoodBackupNoteOf("v"), BackupTestNoteOf("v"),
+      (std::vector{HoldOf("v"), BackupNoteOf("v"), GoodBackupNoteOf("v"), BackupTestNoteOf("v"),
                    FolderNoteOf("v"), BackupRequestOf("v"), BackupAnswerOf("v")}),
       (std::vector<std::string>{".v", "..v", "...v", "....v", "..-folder.v", "..-request.v", "..-answer.v"}));
 }

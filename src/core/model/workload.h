@@ -220,10 +220,10 @@ struct CronSpec {
 };
 
 // x-copies of a volume: copies of it are kept as objects.
-struct CopyPlan {
+struct BackupPlan {
   std::string volume;           // the unique name
   Duration every = 0s;          // above 0
-  std::uint32_t keep = 0;       // so many copies; 0: kCopiesKept
+  std::uint32_t keep = 0;       // so many copies; 0: kBackupsKept
   std::uint32_t boxes = 0;      // that have each copy; 0: two
   std::vector<std::string> by;  // writes the copy to its standard output, in the replica; none: the files are
                                 // copied while the service stands still
@@ -234,9 +234,9 @@ struct CopyPlan {
   Duration after = 0s;  // so long its box is gone before the newest copy takes its place; 0: kReturnAfter
   Duration test_every = 0s;  // so often the newest copy is restored beside the service; 0: never; format 3
   std::string dump;          // in place of `by` and `back`: the kind of database, such as postgres; format 4
-  friend bool operator==(const CopyPlan&, const CopyPlan&) = default;
+  friend bool operator==(const BackupPlan&, const BackupPlan&) = default;
 };
-inline constexpr std::uint32_t kCopiesKept = 7;
+inline constexpr std::uint32_t kBackupsKept = 7;
 // A box that restarts is back by then, with what no copy has.
 inline constexpr Duration kReturnAfter = 5min;
 
@@ -279,7 +279,7 @@ struct ServiceSpec {
   std::optional<CronSpec> cron;
   std::uint64_t run =
       0;  // `cron`: the due time of the present run, calendar ms: intent/versions.h fills it in
-  std::vector<CopyPlan> copies;        // sorted by volume
+  std::vector<BackupPlan> copies;      // sorted by volume
   std::vector<RouteRule> route_rules;  // sorted by route, at most one for each
   std::vector<InnerPort> inner_ports;  // sorted by port, at most one for each
   // Format 3 from here on.

@@ -177,8 +177,8 @@ bool Node::Impl::HoldBackStarts() {
     if (WrittenPlace(*start.spec) && held_.HasRival(start)) return false;
     if (VerdictOnService(mirrors_.Facts(), *start.spec).access != MirrorAccess::kOpen) return false;
     // While the lease had lapsed the volume may have come back elsewhere, and the shim would end the process too late.
-    const auto has_copy = [&](const CopyPlan& plan) {
-      return FindVolume(intent_.documents(), CopyNoteOf(plan.volume)) != nullptr;
+    const auto has_copy = [&](const BackupPlan& plan) {
+      return FindVolume(intent_.documents(), BackupNoteOf(plan.volume)) != nullptr;
     };
     if (StopsInCut(*start.spec) && std::ranges::any_of(start.spec->copies, has_copy)) {
       lease_.Until(now_.mono, Presence());

@@ -27,8 +27,8 @@ std::optional<CompareFolder> FolderOf(const std::vector<const ServiceSpec*>& ser
   for (const ServiceSpec* spec : services) {
     for (const Mount& mount : spec->mounts) {
       if (mount.kind != MountKind::kVolume || mount.source != volume) continue;
-      if (!mount.content || (folder.seed && folder.seed != mount.content)) return std::nullopt;
-      folder.seed = mount.content;
+      if (!mount.content || (folder.preload && folder.preload != mount.content)) return std::nullopt;
+      folder.preload = mount.content;
       folder.owners = folder.owners && spec->container.has_value();
       AddWithParents(mount.file, folder.mount_points);
       for (const Mount& inner : spec->mounts) {
@@ -37,17 +37,19 @@ std::optional<CompareFolder> FolderOf(const std::vector<const ServiceSpec*>& ser
       }
     }
   }
-  return folder.seed ? std::optional(std::move(folder)) : std::nullopt;
+  return folder.preload ? std::optional(std::move(folder)) : std::nullopt;
 }
 
-bool IsAsSeeded(const CompareFolder& folder, const std::string& path, const SeedEntry* seeded,
-                const SeedEntry& found) {
-  if (seeded == nullptr) {
-    const bool empty = found.kind == SeedKind::kFolder || (found.kind == SeedKind::kFile && found.bytes == 0);
+bool IsAsPreloaded(const CompareFolder& folder, const std::string& path, const PreloadEntry* preloaded,
+                   const PreloadEntry& found) {
+  if (preloaded == nullptr) {
+    const bool empty =
+        found.kind == PreloadKind::kFolder || (found.kind == PreloadKind::kFile && found.bytes == 0);
     return empty && folder.mount_points.contains(path);
   }
-  const bool same_owner = seeded->rights.uid == found.rights.uid && seeded->rights.gid == found.rights.gid;
-  return HasSameContent(seeded, &found) && seeded->rights.mode == found.rights.mode &&
+  const bool same_owner =
+      preloaded->rights.uid == found.rights.uid && preloaded->rights.gid == found.rights.gid;
+  return HasSameContent(preloaded, &found) && preloaded->rights.mode == found.rights.mode &&
          (same_owner || !folder.owners);
 }
 
@@ -66,7 +68,7 @@ std::optional<CompareFolder> FolderWatch::Next(Time now, const std::vector<Compa
 Digest FolderWatch::Compared(Time now, const FolderCompared& result) {
   HS_CHECK(comparing_.has_value());
   const CompareFolder folder = *std::exchange(comparing_, std::nullopt);
-  const Digest equals = result.absent ? folder.seed : result.equals;
+  const Digest equals = result.absent ? folder.preload : result.equals;
   if (const auto found = watched_.find(folder.volume); found != watched_.end()) {
     Watched& watched = found->second;
     watched.due =

@@ -15,21 +15,21 @@
 #include "base/ids.h"
 #include "base/time.h"
 #include "core/model/workload.h"
-#include "core/volumes/seed_merge.h"
+#include "core/volumes/preload_merge.h"
 
 namespace hs {
 
 struct CompareFolder {
   std::string volume;
-  Digest seed;  // that is deployed
+  Digest preload;  // that is deployed
   // Paths in the volume that the box makes in order to mount something there, with the folders above them.
   std::set<std::string> mount_points;
-  bool owners = true;  // false: the files belong to the user of a plain process, whatever the seed says
+  bool owners = true;  // false: the files belong to the user of a plain process, whatever the preload says
   friend bool operator==(const CompareFolder&, const CompareFolder&) = default;
 };
 struct FolderCompared {
   std::string volume;
-  Digest equals;        // the seed that the folder equals; zero: none, or that cannot be told
+  Digest equals;        // the preload that the folder equals; zero: none, or that cannot be told
   bool absent = false;  // the box has no such folder
 };
 
@@ -37,9 +37,9 @@ struct FolderCompared {
 std::optional<CompareFolder> FolderOf(const std::vector<const ServiceSpec*>& services,
                                       const std::string& volume);
 
-// Whether the volume's entry at `path` is as the box made it. `seeded`: the seed's; null: it has none. Times do not count.
-bool IsAsSeeded(const CompareFolder& folder, const std::string& path, const SeedEntry* seeded,
-                const SeedEntry& found);
+// Whether the volume's entry at `path` is as the box made it. `preloaded`: the preload's; null: it has none. Times do not count.
+bool IsAsPreloaded(const CompareFolder& folder, const std::string& path, const PreloadEntry* preloaded,
+                   const PreloadEntry& found);
 
 class FolderWatch {
  public:

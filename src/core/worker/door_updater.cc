@@ -62,7 +62,7 @@ std::shared_ptr<const DoorTable> DoorUpdater::Build(const Sight& sight, const st
 void HideFillingServices(const Documents& documents, const std::vector<DesiredService>& wanted,
                          std::vector<DoorService>& services) {
   for (const DesiredService& one : wanted) {
-    const bool is_filled = std::ranges::any_of(one.spec.copies, [&](const CopyPlan& plan) {
+    const bool is_filled = std::ranges::any_of(one.spec.copies, [&](const BackupPlan& plan) {
       const VolumeDoc* volume = FindVolume(documents, plan.volume);
       return volume != nullptr && volume->state == VolumeState::kReading;
     });

@@ -44,7 +44,7 @@ std::string WhyNotStart(const Documents& documents, NodeId self, const ServiceSp
       return "its volume " + volume + " is fetched from the copy " + place->copy;
     }
     if (place != nullptr && place->box != self) return "its volume " + volume + " is on another box";
-    const bool may_return = FindVolume(documents, CopyNoteOf(volume)) != nullptr ||
+    const bool may_return = FindVolume(documents, BackupNoteOf(volume)) != nullptr ||
                             FindVolume(documents, FolderNoteOf(volume)) != nullptr;
     if (!agrees && may_return)
       return "its volume " + volume +

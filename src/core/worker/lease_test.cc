@@ -64,7 +64,7 @@ TEST(VolumeLease, AServiceStartsWhereItsVolumeIs) {
   EXPECT_EQ(why(false), "") << "its first start";
   put({"data", Id(1)});
   EXPECT_EQ(why(false), "") << "without copies it comes back nowhere else";
-  put({CopyNoteOf("data"), Id(1), "backups/data/1.dump"});
+  put({BackupNoteOf("data"), Id(1), "backups/data/1.dump"});
   EXPECT_NE(why(false), "") << "another box may have it by now";
   EXPECT_EQ(why(true), "");
   put({"data", Id(2), "backups/data/1.dump"});

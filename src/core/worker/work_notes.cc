@@ -31,7 +31,9 @@ bool SurelyLacks(const Labels& labels, const std::string& path) {
 
 // Copies in a place outside the cluster may be older than the cluster: the box looks there before the service starts.
 VolumeState FirstStateOf(const std::string& volume, const std::map<SpecHash, ServiceSpec>& wanted) {
-  const auto has_place = [&](const CopyPlan& plan) { return plan.volume == volume && !plan.outside.empty(); };
+  const auto has_place = [&](const BackupPlan& plan) {
+    return plan.volume == volume && !plan.outside.empty();
+  };
   const auto asks = [&](const auto& entry) { return std::ranges::any_of(entry.second.copies, has_place); };
   return std::ranges::any_of(wanted, asks) ? VolumeState::kComing : VolumeState::kHere;
 }

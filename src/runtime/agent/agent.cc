@@ -19,7 +19,7 @@
 #include "runtime/agent/key_follower.h"
 #include "runtime/agent/log.h"
 #include "runtime/agent/tunnel_program.h"
-#include "runtime/container/seeds.h"
+#include "runtime/container/preloads.h"
 #include "runtime/crypto/primitives.h"
 #include "runtime/data/talk/stream.h"
 #include "runtime/tunnel/files/folder.h"
@@ -149,7 +149,7 @@ Result<void> Agent::StartNode(Entry entry, StoreContent content) {
     if (runs) GuardPorts();
   });
 
-  AdoptSeededVolumes(directory_.path(), content.documents);
+  AdoptPreloadedVolumes(directory_.path(), content.documents);
   volumes_ = MakeVolumeHandler(content.documents);
   copies_ = std::make_unique<BackupIo>(loop_, EffectsForBackups());
   backup_tests_ = std::make_unique<BackupTestRunner>(loop_, HostForBackupTests());

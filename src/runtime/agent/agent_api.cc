@@ -167,12 +167,13 @@ void Agent::ReadLogs(const ReadLogsCommand& command, std::shared_ptr<ByteSink> s
   SendLogPart(loop_, logs_, directory_.path(), command, std::move(sink));
 }
 
-std::shared_ptr<ByteSink> Agent::CopyVolume(const CopyVolumeCommand& command, std::shared_ptr<ByteSink> out) {
+std::shared_ptr<ByteSink> Agent::TransferVolume(const TransferVolumeCommand& command,
+                                                std::shared_ptr<ByteSink> out) {
   if (command.box == identity_.node && command.work >= VolumeWork::kCopies) {
-    CopyPlan found;
+    BackupPlan found;
     for (const DesiredService& service : node_->Services()) {
       const auto& plans = service.spec.copies;
-      const auto plan = std::ranges::find(plans, command.volumes.front(), &CopyPlan::volume);
+      const auto plan = std::ranges::find(plans, command.volumes.front(), &BackupPlan::volume);
       if (plan != plans.end()) found = *plan;
       if (plan != plans.end() && command.work == VolumeWork::kTest)
         return StartBackupTest(service.spec, found, std::move(out));
@@ -189,7 +190,7 @@ std::shared_ptr<ByteSink> Agent::CopyVolume(const CopyVolumeCommand& command, st
   }
   if (command.box == identity_.node) return volumes_->Copy(command, std::move(out));
   return transport_->Converse(command.box, "/v1/volumes/" + command.volumes.front() + "/copy",
-                              CopyVolumeText(command), std::move(out));
+                              TransferVolumeText(command), std::move(out));
 }
 
 void Agent::AskData(AskDataCommand command, std::function<void(ApiResponse)> done) {

@@ -40,7 +40,7 @@ BackupTestHost Agent::HostForBackupTests() {
 const DesiredService* Agent::ServiceWithCopiesOf(const std::string& volume) const {
   const auto& services = node_->Services();
   const auto found = std::ranges::find_if(services, [&](const DesiredService& service) {
-    return std::ranges::count(service.spec.copies, volume, &CopyPlan::volume) > 0;
+    return std::ranges::count(service.spec.copies, volume, &BackupPlan::volume) > 0;
   });
   return found == services.end() ? nullptr : &*found;
 }
@@ -77,7 +77,7 @@ Result<DumpLoad> Agent::PlanDumpLoad(const std::string& volume) {
   const DesiredService* service = ServiceWithCopiesOf(volume);
   if (service == nullptr) return BadInput("no deployed service has it with x-copies");
   const ServiceSpec spec = service->spec;
-  const CopyPlan& plan = *std::ranges::find(spec.copies, volume, &CopyPlan::volume);
+  const BackupPlan& plan = *std::ranges::find(spec.copies, volume, &BackupPlan::volume);
   if (plan.back.empty() || plan.by.empty()) return BadInput("its x-copies need `by` and `back`, or `dump`");
   if (!bundles_->HasCodeOf(spec))
     return BadInput(
@@ -108,7 +108,7 @@ std::shared_ptr<ByteSink> Agent::LoadDump(const std::string& volume, const std::
   return loads_->Start(*std::move(load), std::move(out));
 }
 
-std::shared_ptr<ByteSink> Agent::StartBackupTest(const ServiceSpec& spec, const CopyPlan& plan,
+std::shared_ptr<ByteSink> Agent::StartBackupTest(const ServiceSpec& spec, const BackupPlan& plan,
                                                  std::shared_ptr<ByteSink> out) {
   BackupTest backup_test{OrderOfBackupTest(spec, plan.volume), copies_->PlacesOf(plan),
                          processes_->containers(), ""};
@@ -129,16 +129,16 @@ void Agent::WorkOnBackups(const BackupCommand& command, std::function<void(ApiRe
 }
 
 void Agent::LookAtBackupTests() {
-  const auto has_copies = [](const DesiredService& service) { return !service.spec.copies.empty(); };
+  const auto has_backups = [](const DesiredService& service) { return !service.spec.copies.empty(); };
   if (++backup_test_looks_ % kLooksBetweenBackupTests != 0 ||
-      std::ranges::none_of(node_->Services(), has_copies))
+      std::ranges::none_of(node_->Services(), has_backups))
     return;
   const NodeView view = node_->View(ReadClocks());
   backup_tests_->Tick({view.now, view.wall_ms});
   for (const DesiredService& service : node_->Services()) {
-    for (const CopyPlan& plan : service.spec.copies) {
+    for (const BackupPlan& plan : service.spec.copies) {
       if (backup_tests_->IsDue(plan))
-        return void(StartBackupTest(ServiceSpec(service.spec), CopyPlan(plan), nullptr));
+        return void(StartBackupTest(ServiceSpec(service.spec), BackupPlan(plan), nullptr));
     }
   }
 }

@@ -126,7 +126,7 @@ Result<void> Agent::ClaimVolume(const ServiceSpec& spec, const std::string& volu
     if (place->state != VolumeState::kHere) return later("is being restored");
     return {};
   }
-  const auto is_outside = [&](const CopyPlan& plan) {
+  const auto is_outside = [&](const BackupPlan& plan) {
     return plan.volume == volume && !plan.outside.empty();
   };
   if (std::ranges::any_of(spec.copies, is_outside))

@@ -174,8 +174,8 @@ std::unique_ptr<VolumeHandler> Agent::MakeVolumeHandler(const std::vector<Docume
     return member != node_->Members().end() && member->second.state == MemberState::kAlive;
   };
   effects.write = [this](auto writes, auto done) { Write(std::move(writes), "", std::move(done)); };
-  effects.ask = [this](NodeId, const CopyVolumeCommand& command, std::shared_ptr<ByteSink> out) {
-    return CopyVolume(command, std::move(out));
+  effects.ask = [this](NodeId, const TransferVolumeCommand& command, std::shared_ptr<ByteSink> out) {
+    return TransferVolume(command, std::move(out));
   };
   return std::make_unique<VolumeHandler>(loop_, std::move(effects), std::move(holds));
 }

@@ -66,7 +66,7 @@ class Agent : public ApiBackend {
     pasted_->Read(std::move(command), std::move(done));
   }
   void WorkOnBackups(const BackupCommand& command, std::function<void(ApiResponse)> done) override;
-  void FindRemovals(std::vector<SeedChange> changes, std::string volumes,
+  void FindRemovals(std::vector<PreloadChange> changes, std::string volumes,
                     std::function<void(std::vector<FolderRemoval>)> done) override {
     bundles_->FindRemovals(std::move(changes), std::move(volumes), directory_.PathOf("compared"),
                            std::move(done));
@@ -93,8 +93,8 @@ class Agent : public ApiBackend {
   }
   void ReadLogs(const ReadLogsCommand& command, std::shared_ptr<ByteSink> sink) override;
   std::shared_ptr<ByteSink> Exec(const ExecCommand& command, std::shared_ptr<ByteSink> out) override;
-  std::shared_ptr<ByteSink> CopyVolume(const CopyVolumeCommand& command,
-                                       std::shared_ptr<ByteSink> out) override;
+  std::shared_ptr<ByteSink> TransferVolume(const TransferVolumeCommand& command,
+                                           std::shared_ptr<ByteSink> out) override;
   void MeasureVolumes(std::function<void(VolumeSizes)> done) override { volumes_->Measure(std::move(done)); }
   std::string FolderReport(const std::string& volume) override { return volumes_->FolderReport(volume); }
   void FetchFrom(NodeId node, std::string target, std::shared_ptr<ByteSink> sink) override {
@@ -218,7 +218,7 @@ class Agent : public ApiBackend {
   Result<DumpLoad> PlanDumpLoad(const std::string& volume);
   std::shared_ptr<ByteSink> LoadDump(const std::string& volume, const std::filesystem::path& draft,
                                      std::shared_ptr<ByteSink> out);
-  std::shared_ptr<ByteSink> StartBackupTest(const ServiceSpec& spec, const CopyPlan& plan,
+  std::shared_ptr<ByteSink> StartBackupTest(const ServiceSpec& spec, const BackupPlan& plan,
                                             std::shared_ptr<ByteSink> out);
   BackupTestHost HostForBackupTests();
   void LookAtBackupTests();

@@ -94,7 +94,7 @@ BackupEffects Agent::EffectsForBackups() {
                 return StartExec(loop_, processes_->ExecRequest(id, command, "", false), std::nullopt,
                                  std::move(out));
               },
-          .copy = [this](const CopyVolumeCommand& order,
+          .copy = [this](const TransferVolumeCommand& order,
                          std::shared_ptr<ByteSink> out) { return volumes_->Copy(order, std::move(out)); },
           .secret = [this](const std::string& name) -> Result<std::string> {
             const SecretDoc* secret = FindSecret(node_->AllDocuments(), name);
@@ -112,7 +112,7 @@ BackupEffects Agent::EffectsForBackups() {
                 return replica ? replica->pid : 0;
               },
           .back_of =
-              [this](const CopyPlan& plan) {
+              [this](const BackupPlan& plan) {
                 const DesiredService* service = ServiceWithCopiesOf(plan.volume);
                 return BackOnNewVolume(service == nullptr ? ServiceSpec{} : service->spec, plan);
               }};

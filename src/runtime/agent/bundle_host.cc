@@ -5,7 +5,7 @@
 
 #include "runtime/agent/log.h"
 #include "runtime/container/containers.h"
-#include "runtime/container/seed_bundle.h"
+#include "runtime/container/preload_bundle.h"
 
 namespace hs {
 namespace {
@@ -149,14 +149,14 @@ void BundleHost::Adopt(Digest digest, std::filesystem::path file, std::function<
   });
 }
 
-void BundleHost::FindRemovals(std::vector<SeedChange> changes, std::string volumes, std::string scratch,
+void BundleHost::FindRemovals(std::vector<PreloadChange> changes, std::string volumes, std::string scratch,
                               std::function<void(std::vector<FolderRemoval>)> done) {
   boost::asio::post(unpacking_, [this, changes = std::move(changes), volumes = std::move(volumes), done,
                                  store = store_, scratch = std::move(scratch)] {
-    const SeedSources sources{
-        [&](const Digest& seed) { return FilesOfSeedBundle(store.Path(seed), scratch); }};
+    const PreloadSources sources{
+        [&](const Digest& preload) { return FilesOfPreloadBundle(store.Path(preload), scratch); }};
     std::vector<FolderRemoval> removals;
-    for (const SeedChange& change : changes) {
+    for (const PreloadChange& change : changes) {
       try {
         if (auto removal = RemovalBy(change, volumes, sources)) removals.push_back(*std::move(removal));
       } catch (const std::exception&) {  // another box's report is malformed

@@ -27,7 +27,7 @@ class BundleHost {
   void Do(FetchBundle& output);
   void Do(DropBundle& output);
   void Adopt(Digest digest, std::filesystem::path file, std::function<void(Result<void>)> done);
-  void FindRemovals(std::vector<SeedChange> changes, std::string volumes, std::string scratch,
+  void FindRemovals(std::vector<PreloadChange> changes, std::string volumes, std::string scratch,
                     std::function<void(std::vector<FolderRemoval>)> done);
   void UnpackLater();
   bool HasCodeOf(const ServiceSpec& spec) const;

@@ -143,7 +143,8 @@ void BackupIo::Make(const BackupTask& task, ReplicaId replica) {
   Slot& slot = SlotOf(task.role);
   slot.out = CatchOutput(file, Ending(task.role));
   if (task.plan.by.empty()) {
-    CopyVolumeCommand order{.work = VolumeWork::kRead, .box = effects_.self, .volumes = {task.plan.volume}};
+    TransferVolumeCommand order{
+        .work = VolumeWork::kRead, .box = effects_.self, .volumes = {task.plan.volume}};
     order.pack = "zstd";
     slot.talk = effects_.copy(order, slot.out);
     return;
@@ -244,7 +245,7 @@ Result<void> BackupIo::KeepFormer(const std::string& volume) {
   return {};
 }
 
-Result<OutsideCopies> BackupIo::OutsideOf(const CopyPlan& plan) const {
+Result<OutsideBackups> BackupIo::OutsideOf(const BackupPlan& plan) const {
   if (plan.outside.empty()) return BadInput("its x-copies name no place outside the cluster");
   std::string keys;
   if (plan.outside.starts_with('/')) {
@@ -255,16 +256,16 @@ Result<OutsideCopies> BackupIo::OutsideOf(const CopyPlan& plan) const {
     if (!text) return std::unexpected(text.error());
     keys = *std::move(text);
   }
-  return OutsideCopies(plan.outside, std::move(keys));
+  return OutsideBackups(plan.outside, std::move(keys));
 }
 
-BackupPlaces BackupIo::PlacesOf(const CopyPlan& plan) const {
-  return {plan, InsideCopies(effects_.data_dir), OutsideOf(plan)};
+BackupPlaces BackupIo::PlacesOf(const BackupPlan& plan) const {
+  return {plan, InsideBackups(effects_.data_dir), OutsideOf(plan)};
 }
 
-std::shared_ptr<ByteSink> BackupIo::ShowOutside(const CopyVolumeCommand& command, const CopyPlan& plan,
+std::shared_ptr<ByteSink> BackupIo::ShowOutside(const TransferVolumeCommand& command, const BackupPlan& plan,
                                                 std::shared_ptr<ByteSink> out) {
-  return ShowOutsideCopies(beside_, PlacesOf(plan), command, NewDraft(), std::move(out));
+  return ShowOutsideBackups(beside_, PlacesOf(plan), command, NewDraft(), std::move(out));
 }
 
 }  // namespace hs

@@ -35,7 +35,7 @@ struct BackupEffects {
   std::function<std::shared_ptr<ByteSink>(ReplicaId, const std::vector<std::string>& command,
                                           std::shared_ptr<ByteSink> out)>
       run;
-  std::function<std::shared_ptr<ByteSink>(const CopyVolumeCommand&, std::shared_ptr<ByteSink> out)> copy;
+  std::function<std::shared_ptr<ByteSink>(const TransferVolumeCommand&, std::shared_ptr<ByteSink> out)> copy;
   std::function<Result<std::string>(const std::string& name)> secret;  // its text
   std::function<void(BackupTaskDone)> done;
   // The content of a volume has got another name.
@@ -43,7 +43,7 @@ struct BackupEffects {
   // The first process of a replica; 0: it does not run.
   std::function<pid_t(ReplicaId)> process_of;
   // BackOnNewVolume, for the service that has this plan.
-  std::function<std::vector<std::string>(const CopyPlan&)> back_of;
+  std::function<std::vector<std::string>(const BackupPlan&)> back_of;
 };
 
 // Also true when the folder cannot be read.
@@ -62,9 +62,9 @@ class BackupIo {
   void Beat();
 
   // VolumeWork::kCopies and kFetch, of a volume with this plan.
-  std::shared_ptr<ByteSink> ShowOutside(const CopyVolumeCommand& command, const CopyPlan& plan,
+  std::shared_ptr<ByteSink> ShowOutside(const TransferVolumeCommand& command, const BackupPlan& plan,
                                         std::shared_ptr<ByteSink> out);
-  BackupPlaces PlacesOf(const CopyPlan& plan) const;
+  BackupPlaces PlacesOf(const BackupPlan& plan) const;
 
  private:
   struct Slot {
@@ -77,7 +77,7 @@ class BackupIo {
   std::filesystem::path At(const std::string& volume) const { return effects_.data_dir / "volumes" / volume; }
   std::filesystem::path NewDraft();
   const std::filesystem::path& DraftOf(BackupRole role);
-  Result<OutsideCopies> OutsideOf(const CopyPlan& plan) const;
+  Result<OutsideBackups> OutsideOf(const BackupPlan& plan) const;
   void Make(const BackupTask& task, ReplicaId replica);
   // Waits for the real server, runs `back`, and proves the result with `by`.
   void Feed(const BackupTask& task, ReplicaId replica);

@@ -30,7 +30,7 @@ int FailBackupTest(const std::string& cause) {
 
 [[noreturn]] void RunBackupTestInside(const BackupTestOrder& order) {
   Result<void> done = EnterBackupTestSandbox(order);
-  if (done) done = TryServiceOnCopy(order);
+  if (done) done = TryServiceOnBackup(order);
   _exit(done ? 0 : FailBackupTest(done.error().message));
 }
 

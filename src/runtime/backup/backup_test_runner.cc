@@ -81,14 +81,14 @@ void BackupTestRunner::Tick(Now now) {
   }
 }
 
-bool BackupTestRunner::IsDue(const CopyPlan& plan) const {
+bool BackupTestRunner::IsDue(const BackupPlan& plan) const {
   const VolumeDoc* volume = host_.find(plan.volume);
   if (!queue_.empty() || volume == nullptr || volume->box != host_.self ||
       volume->state != VolumeState::kHere)
     return false;
   if (const auto wait = not_before_.find(plan.volume); wait != not_before_.end() && now_.mono < wait->second)
     return false;
-  const bool has_copy = host_.find(CopyNoteOf(plan.volume)) != nullptr;
+  const bool has_copy = host_.find(BackupNoteOf(plan.volume)) != nullptr;
   return IsBackupTestDue(plan, has_copy, BackupTestInNote(host_.find(BackupTestNoteOf(plan.volume))),
                          now_.wall_ms);
 }

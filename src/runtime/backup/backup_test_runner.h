@@ -48,7 +48,7 @@ class BackupTestRunner {
   // Every few seconds. `now`: with the cluster's calendar.
   void Tick(Now now);
   // Whether a scheduled backup test of this volume should start here now.
-  bool IsDue(const CopyPlan& plan) const;
+  bool IsDue(const BackupPlan& plan) const;
   // `out` gets the frames of api/exec/exec_frames.h, with the result as JSON; null for a scheduled backup test.
   // Returns where the caller's frames go.
   std::shared_ptr<ByteSink> Start(BackupTest backup_test, std::shared_ptr<ByteSink> out);

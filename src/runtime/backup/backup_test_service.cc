@@ -131,7 +131,7 @@ class BackupTestReplica {
     return replica && AwaitRealServer(replica->pid, {}) ? AwaitHealth() : healthy;
   }
 
-  Result<void> Load(const CopyPlan& plan) {
+  Result<void> Load(const BackupPlan& plan) {
     // The check of a service may fail on an empty volume. A return would wait for it, so a test fails.
     if (const auto ready = AwaitServer(); !ready && (!order_.IsRestore() || !ended_.empty()))
       return BadInput("before the copy is read, " + ready.error().message);
@@ -140,7 +140,7 @@ class BackupTestReplica {
     return ReadBackupTestCopy("`back`", *back, order_.data_dir / kBackupTestCopy);
   }
 
-  Result<void> Prove(const CopyPlan& plan) {
+  Result<void> Prove(const BackupPlan& plan) {
     if (auto ready = AwaitServer(); !ready) return ready;
     const auto backup = MeasureDump(order_.data_dir / kBackupTestCopy, {});
     if (!backup) return std::unexpected(backup.error());
@@ -240,7 +240,7 @@ Result<void> ConcludeRestore(const BackupTestOrder& order) {
 }
 
 Result<void> LoadAndProve(const BackupTestOrder& order, const BundleStore& bundles) {
-  const auto plan = std::ranges::find(order.spec.copies, order.volume, &CopyPlan::volume);
+  const auto plan = std::ranges::find(order.spec.copies, order.volume, &BackupPlan::volume);
   if (plan == order.spec.copies.end() || plan->by.empty())
     return BadInput("a restore by `back` cannot be proven without `by`");
   std::optional<BackupTestReplica> replica(std::in_place, order, bundles);
@@ -257,7 +257,7 @@ Result<void> LoadAndProve(const BackupTestOrder& order, const BundleStore& bundl
 
 }  // namespace
 
-Result<void> TryServiceOnCopy(const BackupTestOrder& order) {
+Result<void> TryServiceOnBackup(const BackupTestOrder& order) {
   const auto bundles = BundleStore::Open(order.data_dir / "bundles", order.program_dir / "homeostat-bundle");
   if (!bundles) return std::unexpected(bundles.error());
   if (order.IsRestore() || IsDump(order.copy)) return LoadAndProve(order, *bundles);

@@ -10,6 +10,6 @@
 namespace hs {
 
 // Blocks. After a failure the standard error has the last lines of the service.
-Result<void> TryServiceOnCopy(const BackupTestOrder& order);
+Result<void> TryServiceOnBackup(const BackupTestOrder& order);
 
 }  // namespace hs

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "base/hash.h"
-#include "runtime/container/seeds.h"
+#include "runtime/container/preloads.h"
 
 namespace hs {
 namespace {
@@ -58,7 +58,7 @@ FolderComparer::Last FolderComparer::CompareOnDisk(const fs::path& data_dir, con
   const std::optional<FolderListing> listing = ListFolderEntries(root);
   if (!listing) return next;
   if (listing->print != 0 && listing->print == last.print && folder == last.folder) return last;
-  next.result.equals = SeedEqualTo(data_dir, folder, listing->paths);
+  next.result.equals = PreloadEqualTo(data_dir, folder, listing->paths);
   // A failure to read may pass, so only equality is remembered.
   if (next.result.equals) next.print = listing->print;
   return next;

@@ -38,8 +38,8 @@ std::string AddListedBackups(const std::string& text, const std::string& folder,
 
 }  // namespace
 
-Result<std::vector<Backup>> InsideCopies::List(const std::string& volume, const std::stop_token& stop,
-                                               bool in_part) const {
+Result<std::vector<Backup>> InsideBackups::List(const std::string& volume, const std::stop_token& stop,
+                                                bool in_part) const {
   const std::string folder = BackupFolder(volume);
   std::vector<Backup> backups;
   std::string after;
@@ -60,8 +60,8 @@ Result<std::vector<Backup>> InsideCopies::List(const std::string& volume, const 
   return backups;
 }
 
-Result<void> InsideCopies::Put(const std::string& name, const std::filesystem::path& file,
-                               std::uint32_t boxes, std::stop_token stop) const {
+Result<void> InsideBackups::Put(const std::string& name, const std::filesystem::path& file,
+                                std::uint32_t boxes, std::stop_token stop) const {
   const auto reply =
       CallHttp(UnixTarget{socket_}, {.method = "PUT",
                                      .target = fmt::format("/v1/data/object/{}?copies={}", name, boxes),
@@ -72,7 +72,7 @@ Result<void> InsideCopies::Put(const std::string& name, const std::filesystem::p
   return {};
 }
 
-Result<void> InsideCopies::Remove(const std::string& name, std::stop_token stop) const {
+Result<void> InsideBackups::Remove(const std::string& name, std::stop_token stop) const {
   const auto reply =
       CallHttp(UnixTarget{socket_},
                {.method = "DELETE", .target = "/v1/data/object/" + name, .given_up = std::move(stop)});
@@ -82,8 +82,8 @@ Result<void> InsideCopies::Remove(const std::string& name, std::stop_token stop)
   return {};
 }
 
-Result<void> InsideCopies::Get(const std::string& name, const std::filesystem::path& file,
-                               std::stop_token stop) const {
+Result<void> InsideBackups::Get(const std::string& name, const std::filesystem::path& file,
+                                std::stop_token stop) const {
   std::ofstream out(file, std::ios::binary | std::ios::trunc);
   const auto reply =
       StreamHttp(UnixTarget{socket_}, {.target = "/v1/data/object/" + name, .given_up = std::move(stop)},

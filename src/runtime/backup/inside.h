@@ -12,9 +12,9 @@
 
 namespace hs {
 
-class InsideCopies {
+class InsideBackups {
  public:
-  explicit InsideCopies(std::filesystem::path data_dir) : socket_(data_dir / "data" / "data.sock") {}
+  explicit InsideBackups(std::filesystem::path data_dir) : socket_(data_dir / "data" / "data.sock") {}
 
   // By date. Other objects in the folder are left out. `in_part`: boxes that are away are no error.
   Result<std::vector<Backup>> List(const std::string& volume, const std::stop_token& stop,

@@ -61,32 +61,32 @@ void RemovePartialFiles(const fs::path& folder) {
 
 }  // namespace
 
-OutsideCopies::OutsideCopies(std::string place, std::string keys)
+OutsideBackups::OutsideBackups(std::string place, std::string keys)
     : place_(std::move(place)), keys_(std::move(keys)) {
   while (place_.size() > 1 && place_.ends_with('/')) place_.pop_back();
 }
 
-std::string OutsideCopies::BucketName() const {
+std::string OutsideBackups::BucketName() const {
   const std::string rest = place_.substr(kStore.size());
   return rest.substr(0, rest.find('/'));
 }
 
-std::string OutsideCopies::KeyOf(const std::string& full_name) const {
+std::string OutsideBackups::KeyOf(const std::string& full_name) const {
   return full_name.substr(kStore.size() + BucketName().size() + 1);
 }
 
-Result<S3Client> OutsideCopies::Client(const std::stop_token& stop) const {
+Result<S3Client> OutsideBackups::Client(const std::stop_token& stop) const {
   return S3Client::Open(keys_, BucketName(), {.stop = stop});
 }
 
-Result<std::vector<Backup>> OutsideCopies::List(const std::string& volume,
-                                                const std::stop_token& stop) const {
+Result<std::vector<Backup>> OutsideBackups::List(const std::string& volume,
+                                                 const std::stop_token& stop) const {
   auto rows = IsStore() ? ListBucket(volume, stop) : ListFolder(volume);
   if (rows) std::ranges::sort(*rows, {}, &Backup::name);
   return rows;
 }
 
-Result<std::vector<Backup>> OutsideCopies::ListFolder(const std::string& volume) const {
+Result<std::vector<Backup>> OutsideBackups::ListFolder(const std::string& volume) const {
   std::error_code error;
   if (!fs::is_directory(place_, error))
     return Fail(Reaction::kRetryLater, place_ + " is no folder of this box: is the disk mounted?");
@@ -106,8 +106,8 @@ Result<std::vector<Backup>> OutsideCopies::ListFolder(const std::string& volume)
   return rows;
 }
 
-Result<std::vector<Backup>> OutsideCopies::ListBucket(const std::string& volume,
-                                                      const std::stop_token& stop) const {
+Result<std::vector<Backup>> OutsideBackups::ListBucket(const std::string& volume,
+                                                       const std::stop_token& stop) const {
   const auto client = Client(stop);
   if (!client) return std::unexpected(client.error());
   const std::string folder = place_ + "/" + volume + "/";
@@ -123,14 +123,14 @@ Result<std::vector<Backup>> OutsideCopies::ListBucket(const std::string& volume,
   return rows;
 }
 
-Result<void> OutsideCopies::Put(const std::string& name, const fs::path& file,
-                                const std::stop_token& stop) const {
+Result<void> OutsideBackups::Put(const std::string& name, const fs::path& file,
+                                 const std::stop_token& stop) const {
   const std::string full = place_ + "/" + TailOf(name);
   return IsStore() ? PutInBucket(KeyOf(full), file, stop) : PutInFolder(full, file, stop);
 }
 
-Result<void> OutsideCopies::PutInBucket(const std::string& key, const fs::path& file,
-                                        const std::stop_token& stop) const {
+Result<void> OutsideBackups::PutInBucket(const std::string& key, const fs::path& file,
+                                         const std::stop_token& stop) const {
   const auto client = Client(stop);
   if (!client) return std::unexpected(client.error());
   if (auto put = client->Put(key, file); !put) return put;
@@ -150,8 +150,8 @@ Result<void> OutsideCopies::PutInBucket(const std::string& key, const fs::path& 
   return {};
 }
 
-Result<void> OutsideCopies::PutInFolder(const fs::path& to, const fs::path& file,
-                                        const std::stop_token& stop) const {
+Result<void> OutsideBackups::PutInFolder(const fs::path& to, const fs::path& file,
+                                         const std::stop_token& stop) const {
   // The place itself is not made: where it is missing, a disk is not mounted.
   std::error_code error;
   fs::create_directory(to.parent_path(), error);
@@ -172,8 +172,8 @@ Result<void> OutsideCopies::PutInFolder(const fs::path& to, const fs::path& file
   return {};
 }
 
-Result<void> OutsideCopies::Get(const std::string& copy, const fs::path& file,
-                                const std::stop_token& stop) const {
+Result<void> OutsideBackups::Get(const std::string& copy, const fs::path& file,
+                                 const std::stop_token& stop) const {
   const std::string name = copy.starts_with(kInside) ? place_ + "/" + TailOf(copy) : copy;
   if (!name.starts_with(place_ + "/") || name.find("..") != std::string::npos)
     return BadInput(name + " is no copy in " + place_);
@@ -183,7 +183,7 @@ Result<void> OutsideCopies::Get(const std::string& copy, const fs::path& file,
   return client->Get(KeyOf(name), file);
 }
 
-Result<void> OutsideCopies::Remove(const std::string& name, const std::stop_token& stop) const {
+Result<void> OutsideBackups::Remove(const std::string& name, const std::stop_token& stop) const {
   if (IsStore()) {
     const auto client = Client(stop);
     if (!client) return std::unexpected(client.error());

@@ -16,10 +16,10 @@ namespace hs {
 
 class S3Client;
 
-class OutsideCopies {
+class OutsideBackups {
  public:
   // `place`: s3://BUCKET/PREFIX or an absolute path. `keys`: the text of the secret.
-  OutsideCopies(std::string place, std::string keys);
+  OutsideBackups(std::string place, std::string keys);
 
   // Full names: the place, and what follows it. By date.
   Result<std::vector<Backup>> List(const std::string& volume, const std::stop_token& stop) const;

@@ -14,9 +14,9 @@
 namespace hs {
 
 struct BackupPlaces {
-  CopyPlan plan;
-  InsideCopies inside;
-  Result<OutsideCopies> outside;  // counts only where the plan names a place
+  BackupPlan plan;
+  InsideBackups inside;
+  Result<OutsideBackups> outside;  // counts only where the plan names a place
 
   // The names are as the tasks of core/backup/backup_tasks.h describe them.
   BackupResult List(BackupPlace place, const std::stop_token& stop) const;

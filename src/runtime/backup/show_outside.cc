@@ -37,11 +37,11 @@ class Listener final : public ByteSink {
 
 }  // namespace
 
-std::shared_ptr<ByteSink> ShowOutsideCopies(SideWork& beside, const BackupPlaces& places,
-                                            const CopyVolumeCommand& command, const fs::path& draft,
-                                            std::shared_ptr<ByteSink> out) {
+std::shared_ptr<ByteSink> ShowOutsideBackups(SideWork& beside, const BackupPlaces& places,
+                                             const TransferVolumeCommand& command, const fs::path& draft,
+                                             std::shared_ptr<ByteSink> out) {
   auto listener = std::make_shared<Listener>();
-  const Result<OutsideCopies>& outside = places.outside;
+  const Result<OutsideBackups>& outside = places.outside;
   if (!outside) return Refuse(out, outside.error().message), listener;
   if (command.work == VolumeWork::kCopies) {
     beside.Do([outside = *outside, volume = places.plan.volume](

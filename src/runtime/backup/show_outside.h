@@ -11,9 +11,9 @@
 namespace hs {
 
 // `command`: VolumeWork::kCopies or kFetch. A backup passes through the new file `draft`. Returns where the person's frames go.
-std::shared_ptr<ByteSink> ShowOutsideCopies(SideWork& beside, const BackupPlaces& places,
-                                            const CopyVolumeCommand& command,
-                                            const std::filesystem::path& draft,
-                                            std::shared_ptr<ByteSink> out);
+std::shared_ptr<ByteSink> ShowOutsideBackups(SideWork& beside, const BackupPlaces& places,
+                                             const TransferVolumeCommand& command,
+                                             const std::filesystem::path& draft,
+                                             std::shared_ptr<ByteSink> out);
 
 }  // namespace hs

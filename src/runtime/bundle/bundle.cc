@@ -113,7 +113,7 @@ Result<PackedBundle> PackBundle(const fs::path& directory, const fs::path& out_f
   return PackBy("pack", directory, out_file, helper);
 }
 
-Result<PackedBundle> PackSeed(const fs::path& directory, const fs::path& out_file) {
+Result<PackedBundle> PackPreload(const fs::path& directory, const fs::path& out_file) {
   return PackBy("seed", directory, out_file, DefaultBundleHelper());
 }
 

@@ -39,7 +39,8 @@ Result<PackedBundle> PackBundle(const std::filesystem::path& directory, const st
                                 const std::filesystem::path& helper = DefaultBundleHelper());
 
 // The same with owners and modes: what a volume receives.
-Result<PackedBundle> PackSeed(const std::filesystem::path& directory, const std::filesystem::path& out_file);
+Result<PackedBundle> PackPreload(const std::filesystem::path& directory,
+                                 const std::filesystem::path& out_file);
 
 // SHA-256 of a file; nothing when it cannot be read.
 Result<Digest> DigestOfFile(const std::filesystem::path& file);

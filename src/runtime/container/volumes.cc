@@ -17,8 +17,8 @@
 #include "core/volumes/shared_mounts.h"
 #include "runtime/container/config.h"
 #include "runtime/container/network_mounts.h"
-#include "runtime/container/seed_files.h"
-#include "runtime/container/seeds.h"
+#include "runtime/container/preload_files.h"
+#include "runtime/container/preloads.h"
 #include "runtime/container/volume_folder.h"
 
 namespace hs {
@@ -113,28 +113,28 @@ Result<Bind> VolumeOf(const Mount& mount, const VolumePlace& place) {
   const BusyNames::Hold own = place.filling.Take(mount.source);
   if (const auto mounted = CheckMirrorMounted(place.data_dir, mount.source); !mounted)
     return std::unexpected(mounted.error());
-  // A volume that has received a seed is not new, even if the service has removed all files.
-  const bool starts_empty =
-      !fs::exists(path, error) || (fs::is_empty(path, error) && !HasSeedRecord(place.data_dir, mount.source));
+  // A volume that has received a preload is not new, even if the service has removed all files.
+  const bool starts_empty = !fs::exists(path, error) ||
+                            (fs::is_empty(path, error) && !HasPreloadRecord(place.data_dir, mount.source));
   if (starts_empty) {
     const auto made = MakeFilled(path, MarkOf(place), [&](const fs::path& draft) -> Result<void> {
       Result<void> filled;
       if (mount.content) {
-        filled = UnpackSeed(mount, place, draft);
+        filled = UnpackPreload(mount, place, draft);
       } else if (!mount.no_copy && place.copy_image) {
         filled = place.copy_image(mount.target, draft);
       }
       if (filled) filled = GiveTo(place.owner, draft);
       // Otherwise the other box may take over files that have their names and no content, and never fill them again.
-      return filled && IsInMirror(place.data_dir, mount.source) ? SeedFiles(draft).Sync() : filled;
+      return filled && IsInMirror(place.data_dir, mount.source) ? PreloadFiles(draft).Sync() : filled;
     });
     if (!made) return std::unexpected(made.error());
   }
   // Once for each replica: the restart of an old one must not take back the files of a newer version.
   const fs::path mark = place.replica_dir / ("seeded-" + mount.source);
   if (mount.content && (starts_empty || !fs::exists(mark, error))) {
-    const auto seeded = starts_empty ? RecordSeed(mount, place) : UpdateFromSeed(mount, place);
-    if (!seeded) return std::unexpected(seeded.error());
+    const auto preloaded = starts_empty ? RecordPreload(mount, place) : UpdateFromPreload(mount, place);
+    if (!preloaded) return std::unexpected(preloaded.error());
     const std::ofstream written(mark);
   }
   // Again, since the mirror may have been unmounted meanwhile.

@@ -3,7 +3,7 @@
 //
 // A volume outlives its replicas: nothing here removes one. A new one starts with what the image has at that
 // place, as with Docker, or with the files that the stack gives it, and gets its name only when it is
-// complete. Later changes of these files arrive before the first start of each replica (seeds.h).
+// complete. Later changes of these files arrive before the first start of each replica (preloads.h).
 #pragma once
 
 #include <sys/types.h>

@@ -88,7 +88,7 @@ BoxFacts LookAtBox(const Setup& setup, const std::stop_token& stop) {
   if (box.root) box.kernel = LookAtKernel();
   const MirrorLack lack = LackForMirrors();
   box.mirrors = {
-      .why_unable = lack.cause, .remedy = lack.remedy, .has_copies = !MirrorsOnDisk(setup.data_dir).empty()};
+      .why_unable = lack.cause, .remedy = lack.remedy, .has_backups = !MirrorsOnDisk(setup.data_dir).empty()};
   box.disk = LookAtDataDisk(setup.data_dir);
   if (const auto fault = setup.door ? TryBind(PortUse::kDoor, setup.door, setup.data_dir) : std::nullopt)
     box.ports.push_back(*fault);

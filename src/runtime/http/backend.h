@@ -100,17 +100,17 @@ class ApiBackend {
   // to the sink that is returned. Either of them ended or gone ends the program.
   virtual std::shared_ptr<ByteSink> Exec(const ExecCommand& command, std::shared_ptr<ByteSink> out) = 0;
   // The same for a copy of a volume (runtime/volumes/volume_handler.h).
-  virtual std::shared_ptr<ByteSink> CopyVolume(const CopyVolumeCommand& command,
-                                               std::shared_ptr<ByteSink> out) = 0;
+  virtual std::shared_ptr<ByteSink> TransferVolume(const TransferVolumeCommand& command,
+                                                   std::shared_ptr<ByteSink> out) = 0;
   // How much each volume of this box takes; those that are not counted within a second are left out.
   virtual void MeasureVolumes(std::function<void(VolumeSizes)> done) = 0;
   // What the last merge of its folder into a volume of this box did, as JSON; empty: there was none.
   virtual std::string FolderReport(const std::string& /*volume*/) { return {}; }
-  // RemovalBy() of each, off this thread. A backend that cannot list seeds says so of all.
-  virtual void FindRemovals(std::vector<SeedChange> changes, std::string /*volumes*/,
+  // RemovalBy() of each, off this thread. A backend that cannot list preloads says so of all.
+  virtual void FindRemovals(std::vector<PreloadChange> changes, std::string /*volumes*/,
                             std::function<void(std::vector<FolderRemoval>)> done) {
     std::vector<FolderRemoval> unknown;
-    for (SeedChange& change : changes) unknown.push_back({std::move(change.volume), {}, 0});
+    for (PreloadChange& change : changes) unknown.push_back({std::move(change.volume), {}, 0});
     done(std::move(unknown));
   }
   // The body of GET `target` on another node (client.h: FetchFromNode).

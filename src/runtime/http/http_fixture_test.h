@@ -115,8 +115,8 @@ class FakeBackend final : public ApiBackend {
     out->Write("run " + command.command.at(0) + " in " + command.name + "\n");
     return out;  // says again what it is told
   }
-  std::shared_ptr<ByteSink> CopyVolume(const CopyVolumeCommand& command,
-                                       std::shared_ptr<ByteSink> out) override {
+  std::shared_ptr<ByteSink> TransferVolume(const TransferVolumeCommand& command,
+                                           std::shared_ptr<ByteSink> out) override {
     out->Write("copy " + command.volumes.at(0) + "\n");
     return out;
   }

@@ -24,7 +24,7 @@ inline Task<std::optional<ApiResponse>> GuardFolderFiles(ApiBackend& backend,
                                                          boost::asio::any_io_executor executor,
                                                          const StackSpec& next, Duration patience) {
   const NodeView view = backend.View();
-  std::vector<SeedChange> changes = SeedChanges(view, next);
+  std::vector<PreloadChange> changes = PreloadChanges(view, next);
   if (changes.empty()) co_return std::nullopt;
   const ApiRequest list{"GET", "/v1/volumes", "", "", Who{"this node", Access::kRead}};
   ApiResult listed = GetVolumes({list, view, {}, {}});

@@ -260,8 +260,9 @@ class Session {
       if (exec->page) co_return co_await SpeakToPage(*exec, request.who->name);
       co_return co_await Speak([this, exec](auto out) { return backend_.Exec(*exec, std::move(out)); });
     }
-    if (const auto* copy = std::get_if<CopyVolumeCommand>(&result)) {
-      co_return co_await Speak([this, copy](auto out) { return backend_.CopyVolume(*copy, std::move(out)); });
+    if (const auto* copy = std::get_if<TransferVolumeCommand>(&result)) {
+      co_return co_await Speak(
+          [this, copy](auto out) { return backend_.TransferVolume(*copy, std::move(out)); });
     }
     if (const auto* list = std::get_if<ListVolumesCommand>(&result)) {
       ApiResponse told = co_await AskVolumes(backend_, stream_.get_executor(), *list, !caller_.is_node,

@@ -57,7 +57,7 @@ StackSpec AsDeployed(const std::string& text) {
     for (Mount& mount : spec.mounts) {
       if (mount.kind == MountKind::kContent) mount.content = DigestFilled(2);
       if (mount.kind != MountKind::kVolume ||
-          std::ranges::count(file->seeds, mount.source, &SeedSource::volume) == 0)
+          std::ranges::count(file->seeds, mount.source, &PreloadSource::volume) == 0)
         continue;
       mount.content = DigestFilled(3);
       mount.owner = "1000:1000";

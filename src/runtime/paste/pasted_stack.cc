@@ -46,7 +46,7 @@ std::vector<std::string> Enclosures(const ComposeFile& compose) {
   }
   for (const ContentSource& content : compose.contents)
     add(content.place, content.text ? "a text that becomes a file" : "the file " + content.path);
-  for (const SeedSource& seed : compose.seeds) add(seed.place, "the folder " + seed.path);
+  for (const PreloadSource& preload : compose.preloads) add(preload.place, "the folder " + preload.path);
   for (const SecretSource& secret : compose.secrets) {
     if (!secret.text) add(secret.place, "the file " + secret.path);
   }

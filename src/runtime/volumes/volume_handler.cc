@@ -10,7 +10,7 @@
 #include "api/backup/dump_order.h"
 #include "base/overloaded.h"
 #include "core/box/transfer_documents.h"
-#include "runtime/container/seeds.h"
+#include "runtime/container/preloads.h"
 #include "runtime/container/volumes.h"
 #include "runtime/os/clock.h"
 #include "runtime/volumes/drafts.h"
@@ -36,7 +36,7 @@ std::vector<std::string> NamesAfter(const fs::path& folder, std::string_view pre
   return names;
 }
 
-TransferKind TransferKindOf(const CopyVolumeCommand& command) {
+TransferKind TransferKindOf(const TransferVolumeCommand& command) {
   switch (command.work) {
     case VolumeWork::kReplace:
       return IsDumpOrder(command) ? TransferKind::kLoad : TransferKind::kImport;
@@ -60,7 +60,7 @@ VolumeHandler::Impl::Impl(asio::io_context& io, VolumeEffects the_effects,
       meter(io, effects.data_dir / "volumes"),
       transfers(effects.self, *this, holds, NamesAfter(At(""), kArrivalMark)),
       timer_(io) {
-  for (const std::string_view prefix : {kDraft, std::string_view(kSeedDraft)}) {
+  for (const std::string_view prefix : {kDraft, std::string_view(kPreloadDraft)}) {
     for (const std::string& rest : NamesAfter(At(""), prefix)) Erase(At("") / (std::string(prefix) + rest));
   }
 }
@@ -101,7 +101,7 @@ void VolumeHandler::Impl::Erase(fs::path path) {
   }).detach();
 }
 
-std::shared_ptr<ByteSink> VolumeHandler::Impl::Copy(const CopyVolumeCommand& command,
+std::shared_ptr<ByteSink> VolumeHandler::Impl::Copy(const TransferVolumeCommand& command,
                                                     std::shared_ptr<ByteSink> out) {
   const TransferId id = ++last_id_;
   std::shared_ptr<TransferIo> io = MakeTransferIo(shared_from_this(), id, command, std::move(out));
@@ -211,7 +211,7 @@ VolumeHandler::VolumeHandler(asio::io_context& loop, VolumeEffects effects, std:
     : impl_(std::make_shared<Impl>(loop, std::move(effects), holds)) {}
 VolumeHandler::~VolumeHandler() { impl_->Stop(); }
 
-std::shared_ptr<ByteSink> VolumeHandler::Copy(const CopyVolumeCommand& command,
+std::shared_ptr<ByteSink> VolumeHandler::Copy(const TransferVolumeCommand& command,
                                               std::shared_ptr<ByteSink> out) {
   return impl_->Copy(command, std::move(out));
 }
@@ -219,7 +219,7 @@ void VolumeHandler::Measure(std::function<void(VolumeSizes)> done) {
   impl_->meter.Measure(kMeasurePatience, std::move(done));
 }
 std::string VolumeHandler::FolderReport(const std::string& volume) const {
-  return SeedReportOf(impl_->effects.data_dir, volume);
+  return PreloadReportOf(impl_->effects.data_dir, volume);
 }
 void VolumeHandler::Drop(const std::string& name, bool erase) { impl_->Drop(name, erase); }
 void VolumeHandler::Look() { impl_->Look(); }

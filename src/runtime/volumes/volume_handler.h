@@ -28,7 +28,8 @@ struct VolumeEffects {
   std::function<void(std::vector<std::pair<std::string, DocumentBody>>, std::function<void(Result<Stamp>)>)>
       write;
   // The same order on another box.
-  std::function<std::shared_ptr<ByteSink>(NodeId, const CopyVolumeCommand&, std::shared_ptr<ByteSink> out)>
+  std::function<std::shared_ptr<ByteSink>(NodeId, const TransferVolumeCommand&,
+                                          std::shared_ptr<ByteSink> out)>
       ask;
   // One-off commands that have the volume. They do not stop for a copy, so it is refused.
   std::function<std::vector<std::string>(const std::string& volume)> one_offs = [](const std::string&) {
@@ -56,10 +57,10 @@ class VolumeHandler {
 
   // Frames of api/exec/exec_frames.h. From the person: i (the archive), e (its end), k (still here). To the person: o (the
   // archive), n (what happens, in words), k, and at the end x (0: done) or f (why not).
-  std::shared_ptr<ByteSink> Copy(const CopyVolumeCommand& command, std::shared_ptr<ByteSink> out);
+  std::shared_ptr<ByteSink> Copy(const TransferVolumeCommand& command, std::shared_ptr<ByteSink> out);
 
   void Measure(std::function<void(VolumeSizes)> done);
-  std::string FolderReport(const std::string& volume) const;  // runtime/container/seeds.h
+  std::string FolderReport(const std::string& volume) const;  // runtime/container/preloads.h
   // The volume is no more, or no more here: `erase`, or set it aside.
   void Drop(const std::string& name, bool erase);
   // Copied at this moment, or come from another box and not yet said to be here.

@@ -38,7 +38,7 @@ class VolumeHandler::Impl final : public TransferFacts, public std::enable_share
   void OnDisk(std::function<Result<void>()> work, std::function<void(Result<void>)> then);
   void Erase(std::filesystem::path path);  // in its own time
 
-  std::shared_ptr<ByteSink> Copy(const CopyVolumeCommand& command, std::shared_ptr<ByteSink> out);
+  std::shared_ptr<ByteSink> Copy(const TransferVolumeCommand& command, std::shared_ptr<ByteSink> out);
   // May be called while outputs are carried out: the input then waits for them.
   void Feed(VolumeTransfers::Input input);
   void Drop(const std::string& name, bool erase);
@@ -89,6 +89,7 @@ class VolumeHandler::Impl final : public TransferFacts, public std::enable_share
 };
 
 std::shared_ptr<TransferIo> MakeTransferIo(std::shared_ptr<VolumeHandler::Impl> handler, TransferId id,
-                                           const CopyVolumeCommand& command, std::shared_ptr<ByteSink> out);
+                                           const TransferVolumeCommand& command,
+                                           std::shared_ptr<ByteSink> out);
 
 }  // namespace hs

@@ -78,7 +78,7 @@ class VolumeHandlerTest : public ::testing::Test {
       }
       boost::asio::post(loop_, [done] { done(Stamp{1, 0, {}}); });
     };
-    effects.ask = [this](NodeId to, const CopyVolumeCommand& order,
+    effects.ask = [this](NodeId to, const TransferVolumeCommand& order,
                          std::shared_ptr<ByteSink> out) -> std::shared_ptr<ByteSink> {
       if (to == Box(kSilentBox)) {
         to_asker_ = std::move(out);
@@ -113,7 +113,7 @@ class VolumeHandlerTest : public ::testing::Test {
   }
 
   // The frames that came, by kind. `archive`: what is sent.
-  std::map<char, std::string> Copy(std::uint8_t box, CopyVolumeCommand order,
+  std::map<char, std::string> Copy(std::uint8_t box, TransferVolumeCommand order,
                                    const std::string& archive = "") {
     order.box = Box(box);
     std::optional<std::string> all;
@@ -168,7 +168,8 @@ TEST_F(VolumeHandlerTest, WhatEndsEarlyLeavesTheVolumeAsItWas) {
 
   // The person leaves in the middle.
   auto out = std::make_shared<StreamQueue>(loop_.get_executor());
-  CopyVolumeCommand order{.work = VolumeWork::kReplace, .box = Box(1), .volumes = {"data"}, .replace = true};
+  TransferVolumeCommand order{
+      .work = VolumeWork::kReplace, .box = Box(1), .volumes = {"data"}, .replace = true};
   const auto in = handlers_.at(1)->Copy(order, out);
   EXPECT_TRUE(RunUntil([&] { return documents_.contains(VolumeKey(".data")); }));
   ServiceSpec spec;
@@ -214,7 +215,7 @@ TEST_F(VolumeHandlerTest, ADroppedVolumeIsOutOfTheWayAtOnce) {
 TEST_F(VolumeHandlerTest, AnAgentMayEndInTheMiddleOfAMove) {
   Fill(1, "data", "first");
   auto out = std::make_shared<StreamQueue>(loop_.get_executor());
-  CopyVolumeCommand order{
+  TransferVolumeCommand order{
       .work = VolumeWork::kMove, .box = Box(1), .volumes = {"data"}, .to = Box(kSilentBox)};
   const auto in = handlers_.at(1)->Copy(order, out);
   ASSERT_TRUE(RunUntil([&] { return to_asker_ != nullptr; }));

@@ -148,7 +148,7 @@ void Databases::Settle(HostIndex host) {
   const auto has_worked = [&] { return counts_.contains("rows written"); };
   const VolumeDoc* volume = FindVolume(documents, plan_.volume);
   if (!has_worked() && volume != nullptr && is_lost(volume->box) &&
-      FindVolume(documents, CopyNoteOf(plan_.volume)) == nullptr) {
+      FindVolume(documents, BackupNoteOf(plan_.volume)) == nullptr) {
     ledger_.Write(host, {{VolumeKey(plan_.volume), std::monostate{}}});
     ++counts_["volumes given up"];
   }

@@ -44,7 +44,7 @@ class Databases {
   std::map<std::string, std::uint64_t>& counts_;
   VolumeChecker checker_;
   VolumeHosts hosts_;
-  CopyPlan plan_;           // names the volume that people's file has
+  BackupPlan plan_;         // names the volume that people's file has
   std::set<NodeId> boxes_;  // all that a fault may have hit
   bool pauses_ = false;
   std::uint64_t version_ = 0;

@@ -104,7 +104,7 @@ void Drbd::Lose(std::size_t box, Link then) {
 }
 
 void Drbd::CallHandler(std::size_t box, std::function<void(bool)> done) {
-  hooks_.fence(box, [this, box, changes = sides_[box].changes, then = std::move(done)](bool go_on) {
+  hooks_.peer_handler(box, [this, box, changes = sides_[box].changes, then = std::move(done)](bool go_on) {
     DrbdSide& me = sides_[box];
     go_on = go_on && me.changes == changes;
     if (go_on) {

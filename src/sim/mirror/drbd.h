@@ -70,7 +70,7 @@ class Drbd {
   struct Hooks {
     std::function<void(std::size_t box)> changed;
     // Runs the fence-peer handler, and tells whether it said "go on".
-    std::function<void(std::size_t box, std::function<void(bool)>)> fence;
+    std::function<void(std::size_t box, std::function<void(bool)>)> peer_handler;
   };
 
   Drbd(std::size_t boxes, Surroundings& around, MirrorChecker& checker, Prng prng, Hooks hooks);

@@ -16,7 +16,7 @@ struct MirrorHosts::Handler {
   std::size_t box = 0;
   std::uint64_t boots = 0;
   Time gives_up;
-  mirror::Fence fence;
+  mirror::PeerHandler peer_handler;
   std::function<void(bool)> done;
 };
 
@@ -29,8 +29,8 @@ MirrorHosts::MirrorHosts(std::string id, std::size_t boxes, mirror::Settings set
       prng_(prng),
       drbd_(boxes, around, checker, prng_.Fork(),
             {.changed = [this](std::size_t box) { Observe(box, mirror::Seen{DeviceOf(box)}); },
-             .fence = [this](std::size_t box,
-                             std::function<void(bool)> done) { RunHandler(box, std::move(done)); }}),
+             .peer_handler = [this](std::size_t box,
+                                    std::function<void(bool)> done) { RunHandler(box, std::move(done)); }}),
       boxes_(boxes) {
   around_.After(100ms, [this] { Advance(); });
 }
@@ -205,14 +205,14 @@ void MirrorHosts::CallEtcd(std::size_t box, const mirror::Call& call,
 
 void MirrorHosts::RunHandler(std::size_t box, std::function<void(bool)> done) {
   around_.After(Delay(20ms), [this, box, boots = boxes_[box].boots, then = std::move(done)] {
-    const auto handler =
-        std::make_shared<Handler>(Handler{box, boots, around_.Clock().mono + 5s,
-                                          mirror::Fence(mirror::DecodeLocalState(boxes_[box].stored)), then});
-    Continue(handler, handler->fence.Begin());
+    const auto handler = std::make_shared<Handler>(
+        Handler{box, boots, around_.Clock().mono + 5s,
+                mirror::PeerHandler(mirror::DecodeLocalState(boxes_[box].stored)), then});
+    Continue(handler, handler->peer_handler.Begin());
   });
 }
 
-void MirrorHosts::Continue(const std::shared_ptr<Handler>& handler, const mirror::Fence::Next& next) {
+void MirrorHosts::Continue(const std::shared_ptr<Handler>& handler, const mirror::PeerHandler::Next& next) {
   if (boxes_[handler->box].boots != handler->boots) return;
   const auto* const verdict = std::get_if<mirror::Verdict>(&next);
   if (verdict != nullptr || around_.Clock().mono >= handler->gives_up) {
@@ -222,7 +222,7 @@ void MirrorHosts::Continue(const std::shared_ptr<Handler>& handler, const mirror
   }
   CallEtcd(handler->box, std::get<mirror::Call>(next), [this, handler](const Answer& answer) {
     around_.After(answer.kind == Answer::Kind::kFailed ? 100ms : 0ms,
-                  [this, handler, answer] { Continue(handler, handler->fence.Step(answer)); });
+                  [this, handler, answer] { Continue(handler, handler->peer_handler.Step(answer)); });
   });
 }
 

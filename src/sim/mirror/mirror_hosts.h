@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "core/mirror/copy.h"
-#include "core/mirror/fence.h"
+#include "core/mirror/peer_handler.h"
 #include "sim/mirror/drbd.h"
 
 namespace hs::sim {
@@ -88,7 +88,7 @@ class MirrorHosts {
   mirror::Answer Decide(std::uint64_t generation, const mirror::Call& call);
   void RunHandler(std::size_t box, std::function<void(bool)> done);
   struct Handler;
-  void Continue(const std::shared_ptr<Handler>& handler, const mirror::Fence::Next& next);
+  void Continue(const std::shared_ptr<Handler>& handler, const mirror::PeerHandler::Next& next);
   Duration Delay(Duration usual);
   void Trace(std::size_t box, const std::string& line) const;
 

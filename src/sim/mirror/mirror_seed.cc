@@ -153,11 +153,11 @@ class MirrorSeed {
   void SpecialFault(std::size_t box) {
     if (cluster_.EtcdGeneration() == 0 && cluster_.size() > 2 && special_ != Special::kSnapshot) {
       Note(box, "etcd arrives");
-      return cluster_.SeedEtcd();
+      return cluster_.BootstrapEtcd();
     }
     if (special_ == Special::kEtcdLost && cluster_.size() > 2) {
       Note(box, "etcd lost");
-      cluster_.SeedEtcd();
+      cluster_.BootstrapEtcd();
     } else if (special_ == Special::kForced) {
       Note(box, "forced");
       cluster_.AskToWrite(box, true);

@@ -13,7 +13,7 @@ SmallCluster::SmallCluster(const SmallClusterOptions& options)
       hosts_("m", options.boxes, options.settings, *this, checker_, prng_.Fork()) {
   order_ = {.id = "m", .origin = IdOf(0), .boxes = {IdOf(0)}};
   for (std::size_t box = 0; box < size(); ++box) PowerOn(box);
-  if (options.etcd) SeedEtcd();
+  if (options.etcd) BootstrapEtcd();
   After(50ms, [this] { Round(); });
 }
 

@@ -43,7 +43,7 @@ class SmallCluster : public Surroundings {
   void CutMirrorLinks() { mirror_links_cut_ = true; }
   void StopEtcd() { etcd_stopped_ = true; }
   // A new, empty one.
-  void SeedEtcd() { generation_ = ++generation_last_; }
+  void BootstrapEtcd() { generation_ = ++generation_last_; }
   void SetLeaving(std::size_t box, bool leaving);
   // Mends wires, etcd and full disks, and starts all that is off. No box is leaving afterwards.
   void Heal();

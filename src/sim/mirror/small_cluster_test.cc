@@ -259,7 +259,7 @@ TEST_F(Mirror, AnEmptiedDiskIsFilledFromTheOtherBoxAndNeverFormatted) {
   Protected();
   EXPECT_TRUE(c().Is(1, kWriting));
   c().PowerOff(1);
-  c().SeedEtcd();
+  c().BootstrapEtcd();
   Restore(0, {});
   EXPECT_THAT(Waits(0), HasSubstr("has no copy"));
 }
@@ -278,7 +278,7 @@ TEST_F(Mirror, EitherDiskMayFail) {
 TEST_F(Mirror, ALostRecordIsMadeAnewOnlyAfterTheOtherCopyWasAsked) {
   Begin();
   c().StopAgent(1);
-  c().SeedEtcd();
+  c().BootstrapEtcd();
   EXPECT_TRUE(WritesGoOn());
   EXPECT_EQ(c().hosts().etcd_record().epoch, 0U);
   EXPECT_THAT(c().StatusOf(0).why, HasSubstr("box1 may know a newer one"));
@@ -375,7 +375,7 @@ TEST_F(Mirror, WritesOnTheWrongSideOfAForcedTakeoverAreSetAside) {
 
 TEST_F(Mirror, WhenEtcdArrivesATakeoverNeedsNoPerson) {
   Begin({.etcd = false});
-  c().SeedEtcd();
+  c().BootstrapEtcd();
   Protected();
   c().PowerOff(0);
   EXPECT_TRUE(Becomes(1, kWriting, 3s));

@@ -43,7 +43,7 @@ class Harbour {
   VolumeHosts& hosts() { return hosts_; }
   // The backup that the cluster counts, as this box knows it.
   std::string Counted(HostIndex host) const {
-    const VolumeDoc* note = FindVolume(world_.host(host).disk.documents, CopyNoteOf(kVolume));
+    const VolumeDoc* note = FindVolume(world_.host(host).disk.documents, BackupNoteOf(kVolume));
     return note == nullptr ? "" : note->copy;
   }
   void AskForBackup(HostIndex host) {

@@ -211,7 +211,7 @@ class ProjectReader {
     CheckUnique(reader_, drafts);
     for (Draft& draft : drafts) compose::WarnOfOpenPorts(draft);
     compose::ConnectServices(project_, drafts);
-    PlanCopies(drafts);
+    PlanBackups(drafts);
     compose::FinishSurvive(drafts, all_survive_);
     for (const auto& [key, volume] : project_.volumes) {
       if (volume.external) file_.external_volumes.push_back(volume.source);
@@ -242,7 +242,7 @@ class ProjectReader {
 
   // Of several services with the volume, the first one that writes it makes the copies; one that is not started again only
   // where there is no other. A global service has a volume of that name on each box, which are no copies of one another.
-  void PlanCopies(std::vector<Draft>& drafts) {
+  void PlanBackups(std::vector<Draft>& drafts) {
     for (const auto& [key, volume] : project_.volumes) {
       if (!volume.copies) continue;
       const auto writes = [&](const Draft& draft) {
@@ -262,16 +262,16 @@ class ProjectReader {
             "copies it");
         continue;
       }
-      CopyPlan plan = *volume.copies;
+      BackupPlan plan = *volume.copies;
       plan.volume = volume.source;
       if (!plan.keys.empty() && !TakeKeys(volume.spot, plan, *found)) continue;
       found->spec.copies.push_back(std::move(plan));
-      std::ranges::sort(found->spec.copies, {}, &CopyPlan::volume);
+      std::ranges::sort(found->spec.copies, {}, &BackupPlan::volume);
     }
   }
 
   // The keys of a store are a secret of this file, or one that the cluster has.
-  bool TakeKeys(const Spot& spot, CopyPlan& plan, Draft& draft) {
+  bool TakeKeys(const Spot& spot, BackupPlan& plan, Draft& draft) {
     const auto found = project_.secrets.find(plan.keys);
     if (found == project_.secrets.end()) {
       reader_.Problem(
@@ -292,9 +292,9 @@ class ProjectReader {
     if (draft.container) file_.images.emplace(name, std::move(draft.image));
     if (!draft.labels.empty()) file_.labels.emplace(name, std::move(draft.labels));
     std::ranges::move(draft.contents, std::back_inserter(file_.contents));
-    for (SeedSource& seed : draft.seeds) {
-      if (std::ranges::find(file_.seeds, seed.volume, &SeedSource::volume) == file_.seeds.end())
-        file_.seeds.push_back(std::move(seed));
+    for (PreloadSource& preload : draft.preloads) {
+      if (std::ranges::find(file_.preloads, preload.volume, &PreloadSource::volume) == file_.preloads.end())
+        file_.preloads.push_back(std::move(preload));
     }
     for (SecretSource& secret : draft.secrets) {
       if (std::ranges::find(file_.secrets, secret.name, &SecretSource::name) == file_.secrets.end())

@@ -104,7 +104,7 @@ struct ContentSource {
 };
 
 // A folder or file beside the compose file that services write to lives on as a volume, which receives what is there.
-struct SeedSource {
+struct PreloadSource {
   std::string volume;  // Mount::source
   std::string path;    // relative to the project's directory
   std::string place;
@@ -126,7 +126,7 @@ struct ComposeFile {
   std::map<std::string, BundleSource> bundles;  // by service; absent without a bundle
   std::map<std::string, ImageSource> images;    // by service; absent for a plain process
   std::vector<ContentSource> contents;
-  std::vector<SeedSource> seeds;
+  std::vector<PreloadSource> preloads;
   std::vector<std::string> external_volumes;  // they must exist before a service mounts them
   std::vector<SecretSource> secrets;
   std::map<std::string, std::vector<std::pair<std::string, std::string>>> labels;  // by service

@@ -26,7 +26,7 @@ struct VolumeDeclaration {
   std::string device;
   std::string options;
   std::string login;  // options with passwords
-  std::optional<CopyPlan> copies;
+  std::optional<BackupPlan> copies;
   Spot spot;
   bool external = false;
 };
@@ -81,7 +81,7 @@ struct Draft {
   std::optional<BundleSource> bundle;
   std::vector<Folder> folders;
   std::vector<ContentSource> contents;
-  std::vector<SeedSource> seeds;
+  std::vector<PreloadSource> preloads;
   std::vector<SecretSource> secrets;
   std::vector<std::pair<std::string, std::string>> labels;
   std::vector<std::pair<std::string, Spot>> templates;  // variables with {{ }}; empty: the hostname

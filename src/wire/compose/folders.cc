@@ -113,7 +113,7 @@ class Folders {
     mount.no_copy = true;  // a folder shows nothing of the image
     const PathKind there = draft.reader.Look(root);
     if (volume.one_file || there == PathKind::kDirectory)
-      draft.seeds.push_back(
+      draft.preloads.push_back(
           {volume.name, root.empty() ? "." : root, draft.reader.Place(folder.spot), volume.one_file});
     if (folder.file && !volume.one_file && draft.reader.Look(folder.path) == PathKind::kMissing) {
       draft.reader.Warn(folder.spot,

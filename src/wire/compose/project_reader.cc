@@ -92,7 +92,7 @@ std::vector<std::string> CopyCommand(Reader& reader, const Spot& spot) {
 }
 
 // Boxes, a folder or a bucket. Names of copies follow it, in addresses that are signed.
-void ReadCopyPlace(Reader& reader, const Spot& spot, CopyPlan& copies) {
+void ReadBackupPlace(Reader& reader, const Spot& spot, BackupPlan& copies) {
   const auto text = reader.NonEmpty(spot);
   if (!text) return;
   if (std::ranges::all_of(*text, [](char c) { return c >= '0' && c <= '9'; }))
@@ -107,7 +107,7 @@ void ReadCopyPlace(Reader& reader, const Spot& spot, CopyPlan& copies) {
 }
 
 // Fills `by` and `back` with the commands of `dump`.
-void ApplyDump(Reader& reader, const Spot& spot, CopyPlan& copies) {
+void ApplyDump(Reader& reader, const Spot& spot, BackupPlan& copies) {
   std::string kinds;
   for (const std::string_view kind : DumpKinds()) kinds.append(kinds.empty() ? "" : ", ").append(kind);
   if (!copies.by.empty() || !copies.back.empty())
@@ -122,12 +122,12 @@ void ApplyDump(Reader& reader, const Spot& spot, CopyPlan& copies) {
   copies.back = std::move(commands->back);
 }
 
-CopyPlan ReadCopies(Reader& reader, const Spot& spot) {
-  CopyPlan copies;
+BackupPlan ReadCopies(Reader& reader, const Spot& spot) {
+  BackupPlan copies;
   const Reader::Handler handlers[] = {
       {"every", [&](const Spot& at) { Set(reader.TakeDuration(at, 10s, 366 * kDay), copies.every); }},
       {"keep", [&](const Spot& at) { Set(reader.Integer(at, 1, 10'000), copies.keep); }},
-      {"to", [&](const Spot& at) { ReadCopyPlace(reader, at, copies); }},
+      {"to", [&](const Spot& at) { ReadBackupPlace(reader, at, copies); }},
       {"keys", [&](const Spot& at) { Set(reader.NonEmpty(at), copies.keys); }},
       {"return_after", [&](const Spot& at) { Set(reader.TakeDuration(at, 1s, 366 * kDay), copies.after); }},
       {"test", [&](const Spot& at) { Set(reader.TakeDuration(at, 10s, 366 * kDay), copies.test_every); }},
@@ -181,7 +181,7 @@ void ReadVolumes(Reader& reader, const Spot& spot, Project& project) {
                        for (KeyValue& option : reader.KeyValues(at))
                          options[option.key] = option.value.value_or("");
                      }});
-    std::optional<CopyPlan> copies;
+    std::optional<BackupPlan> copies;
     table.push_back({"x-copies", [&](const Spot& at) { copies = ReadCopies(reader, at); }});
     ReadEntry(reader, entry, table);
     VolumeDeclaration volume{.source = declaration.Unique(project.stack, key),

@@ -165,8 +165,8 @@ TEST(ComposeProject, TheUseOfAFolderDecidesWhatBecomesOfIt) {
     EXPECT_EQ(Mounted(file, "a"), row.found_by_a) << row.why;
   }
   const ComposeFile file = project.Read({ImageService("volumes: ['./db:/m', './new:/n']")});
-  ASSERT_EQ(file.seeds.size(), 1u) << "a volume starts with what is there";
-  EXPECT_EQ(file.seeds[0].path, "db");
+  ASSERT_EQ(file.preloads.size(), 1u) << "a volume starts with what is there";
+  EXPECT_EQ(file.preloads[0].path, "db");
 }
 
 TEST(ComposeProject, ConfigsTravelAndSecretsAreSealed) {
@@ -319,7 +319,7 @@ TEST(ComposeProject, CopiesOfAVolumeAreMadeByTheFirstServiceThatWritesIt) {
   };
   const ComposeFile file = read("every: 24h, to: 3, by: dump, back: [load, all]");
   EXPECT_TRUE(file.stack.services[0].copies.empty() && file.stack.services[2].copies.empty());
-  const CopyPlan& plan = file.stack.services[1].copies.at(0);
+  const BackupPlan& plan = file.stack.services[1].copies.at(0);
   EXPECT_EQ(plan.volume, file.stack.services[1].mounts.at(0).source);
   EXPECT_EQ(plan.every, 24h);
   EXPECT_EQ(plan.boxes, 3U);
@@ -341,7 +341,7 @@ std::string StackWithCopies(const std::string& copies) {
 TEST(ComposeProject, ADumpFillsInBothCommandsWithoutAWarning) {
   for (const std::string kind : {"postgres", "mariadb", "mysql", "mongodb", "redis"}) {
     const ComposeFile file = TestProject().Read({StackWithCopies("test: 168h, dump: " + kind)});
-    const CopyPlan& plan = file.stack.services.at(0).copies.at(0);
+    const BackupPlan& plan = file.stack.services.at(0).copies.at(0);
     EXPECT_EQ(plan.dump, kind);
     EXPECT_THAT(plan.by, ElementsAre("sh", "-c", HasSubstr("dump"), kind + "-dump"));
     EXPECT_THAT(plan.back, ElementsAre("sh", "-c", HasSubstr("await"), kind + "-restore"));

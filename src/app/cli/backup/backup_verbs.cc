@@ -54,11 +54,11 @@ std::vector<std::pair<std::string, json::value>> PlansOf(CliContext& context) {
 // The box that has the volume asks the place.
 std::vector<DataRow> RowsOutside(CliContext& context, const std::string& volume) {
   std::string text;
-  CopyVolume(context,
-             {.volume = volume, .order = R"({"work":"copies"})", .take = [&text](std::string_view bytes) {
-                text += bytes;
-                return true;
-              }});
+  TransferVolume(context,
+                 {.volume = volume, .order = R"({"work":"copies"})", .take = [&text](std::string_view bytes) {
+                    text += bytes;
+                    return true;
+                  }});
   std::vector<DataRow> rows;
   const json::value list = ParseBody(text);
   for (const auto& row : list.as_array())
@@ -130,11 +130,11 @@ void PrintCopies(CliContext& context, const std::string& volume) {
 
 void TestCopy(CliContext& context, const std::string& volume) {
   std::string text;
-  CopyVolume(context,
-             {.volume = volume, .order = R"({"work":"test"})", .take = [&text](std::string_view bytes) {
-                text += bytes;
-                return true;
-              }});
+  TransferVolume(context,
+                 {.volume = volume, .order = R"({"work":"test"})", .take = [&text](std::string_view bytes) {
+                    text += bytes;
+                    return true;
+                  }});
   const json::value test = ParseBody(text);
   const bool failed = Word(test, "result") != "passed" && Word(test, "result") != "unchecked";
   if (failed && !context.options.json) throw CliError(Word(test, "text"));
@@ -170,9 +170,9 @@ void Fetch(CliContext& context, const RestoreWish& wish, const std::string& file
   if (wish.name.starts_with(kFolder)) return GetName(context, wish.name, file);
   const int out = open(file.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
   if (out < 0) throw CliError(fmt::format("{}: {}", file, strerror(errno)));
-  CopyVolume(context, {.volume = wish.volume,
-                       .order = json::serialize(json::object{{"work", "fetch"}, {"path", wish.name}}),
-                       .take = [out](std::string_view bytes) { return WriteOut(out, bytes); }});
+  TransferVolume(context, {.volume = wish.volume,
+                           .order = json::serialize(json::object{{"work", "fetch"}, {"path", wish.name}}),
+                           .take = [out](std::string_view bytes) { return WriteOut(out, bytes); }});
   close(out);
 }
 
@@ -205,9 +205,9 @@ void RestoreDump(CliContext& context, const RestoreWish& wish, const std::string
   Fetch(context, wish, file);
   const Fd dump(open(file.c_str(), O_RDONLY | O_CLOEXEC));
   if (!dump) throw CliError(fmt::format("{}: {}", file, strerror(errno)));
-  CopyVolume(context, {.volume = wish.volume,
-                       .order = json::serialize(json::object{{"work", kRestoreWork}, {"replace", true}}),
-                       .archive = dump.get()});
+  TransferVolume(context, {.volume = wish.volume,
+                           .order = json::serialize(json::object{{"work", kRestoreWork}, {"replace", true}}),
+                           .archive = dump.get()});
   PrintLine(fmt::format("{} has read {}", *reader, wish.name));
   // Scripts use the service as soon as this command has ended.
   const auto limit = std::chrono::steady_clock::now() + kRestartWait;

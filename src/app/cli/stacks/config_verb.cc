@@ -63,14 +63,14 @@ json::object ProjectJson(const ComposeFile& file, bool secrets) {
       service["labels"] = PairsJson(labels->second, secrets);
     AddContents(file, name, service);
   }
-  json::array seeds, secret_files;
-  for (const SeedSource& seed : file.seeds)
-    seeds.push_back(json::object{{"volume", JsonText(seed.volume)}, {"from", JsonText(seed.path)}});
+  json::array preloads, secret_files;
+  for (const PreloadSource& preload : file.preloads)
+    preloads.push_back(json::object{{"volume", JsonText(preload.volume)}, {"from", JsonText(preload.path)}});
   for (const SecretSource& secret : file.secrets) {
     secret_files.push_back(json::object{{"name", JsonText(secret.name)},
                                         {"from", JsonText(secret.text ? "the environment" : secret.path)}});
   }
-  out["seeds"] = std::move(seeds);
+  out["seeds"] = std::move(preloads);
   out["secrets"] = std::move(secret_files);
   out["warnings"] = JsonTexts(file.warnings);
   out["missing"] = JsonTexts(file.missing);

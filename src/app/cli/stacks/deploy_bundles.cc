@@ -26,11 +26,11 @@ void BundlePacker::PackAll(ComposeFile& compose) {
     Mount& mount = service->mounts.at(content.mount);
     mount.content = PackContent(content, mount.file);
   }
-  for (const SeedSource& seed : compose.seeds) {
-    const Mount packed = PackVolumeSeed(seed);
+  for (const PreloadSource& preload : compose.preloads) {
+    const Mount packed = PackVolumePreload(preload);
     for (ServiceSpec& service : compose.stack.services) {
       for (Mount& mount : service.mounts) {
-        if (mount.kind != MountKind::kVolume || mount.source != seed.volume) continue;
+        if (mount.kind != MountKind::kVolume || mount.source != preload.volume) continue;
         mount.content = packed.content;
         mount.owner = packed.owner;
         mount.mode = packed.mode;
@@ -40,14 +40,14 @@ void BundlePacker::PackAll(ComposeFile& compose) {
 }
 
 // Returns `content`, and `owner` and `mode` of the volume's top where they differ from root and 0755.
-Mount BundlePacker::PackVolumeSeed(const SeedSource& seed) {
-  const fs::path source = base_ / seed.path;
+Mount BundlePacker::PackVolumePreload(const PreloadSource& preload) {
+  const fs::path source = base_ / preload.path;
   struct stat info {};
   const bool there = stat(source.c_str(), &info) == 0;
   Mount packed;
   if (info.st_uid != 0 || info.st_gid != 0) packed.owner = fmt::format("{}:{}", info.st_uid, info.st_gid);
-  if (!seed.one_file) {
-    packed.content = PackDirectory(source, seed.place, true);
+  if (!preload.one_file) {
+    packed.content = PackDirectory(source, preload.place, true);
     if ((info.st_mode & 03777) != 0755) packed.mode = info.st_mode & 03777;
     return packed;
   }
@@ -64,8 +64,8 @@ Mount BundlePacker::PackVolumeSeed(const SeedSource& seed) {
     std::ofstream(copy).close();
     fs::permissions(copy, static_cast<fs::perms>(source.filename() == "acme.json" ? 0600 : 0666), failure);
   }
-  if (failure) throw CliError(fmt::format("{}: {}: {}", seed.place, seed.path, failure.message()));
-  packed.content = PackDirectory(directory, seed.place, true);
+  if (failure) throw CliError(fmt::format("{}: {}: {}", preload.place, preload.path, failure.message()));
+  packed.content = PackDirectory(directory, preload.place, true);
   return packed;
 }
 
@@ -84,14 +84,14 @@ Digest BundlePacker::PackContent(const ContentSource& content, const std::string
   return PackDirectory(directory, content.place);
 }
 
-Digest BundlePacker::PackDirectory(const fs::path& directory, const std::string& place, bool seed) {
+Digest BundlePacker::PackDirectory(const fs::path& directory, const std::string& place, bool preload) {
   const fs::path path = directory.lexically_normal();
-  if (const auto known = done_.find({path, seed}); known != done_.end()) return known->second;
+  if (const auto known = done_.find({path, preload}); known != done_.end()) return known->second;
   const fs::path out = scratch_ / fmt::format("{}.tar.zst", done_.size());
-  const auto bundle = seed ? PackSeed(path, out) : PackBundle(path, out);
+  const auto bundle = preload ? PackPreload(path, out) : PackBundle(path, out);
   if (!bundle) throw CliError(fmt::format("{}: {}", place, bundle.error().message));
   packed_.emplace(bundle->digest, bundle->path);
-  done_.emplace(std::pair(path, seed), bundle->digest);
+  done_.emplace(std::pair(path, preload), bundle->digest);
   return bundle->digest;
 }
 

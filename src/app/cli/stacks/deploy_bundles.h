@@ -25,14 +25,15 @@ class BundlePacker {
 
  private:
   Digest PackContent(const ContentSource& content, const std::string& file);
-  Mount PackVolumeSeed(const SeedSource& seed);
-  Digest PackDirectory(const std::filesystem::path& directory, const std::string& place, bool seed = false);
+  Mount PackVolumePreload(const PreloadSource& preload);
+  Digest PackDirectory(const std::filesystem::path& directory, const std::string& place,
+                       bool preload = false);
   std::filesystem::path NewDirectory();
 
   std::filesystem::path base_;
   std::filesystem::path scratch_;
   std::map<Digest, std::filesystem::path> packed_;
-  std::map<std::pair<std::filesystem::path, bool>, Digest> done_;  // by directory, and whether as a seed
+  std::map<std::pair<std::filesystem::path, bool>, Digest> done_;  // by directory, and whether as a preload
   int directories_ = 0;
 };
 

@@ -22,14 +22,14 @@ void DropSourcesOfOthers(ComposeFile& compose) {
     services.insert(spec.name);
     secrets.insert({spec.tls.certificate, spec.tls.dns_keys});
     for (const Mount& mount : spec.mounts) secrets.insert(SecretOf(mount));
-    for (const CopyPlan& plan : spec.copies) secrets.insert(plan.keys);
+    for (const BackupPlan& plan : spec.copies) secrets.insert(plan.keys);
   }
   const std::set<std::string> volumes = VolumesMountedBy(compose.stack);
   const auto of_other = [&](const auto& entry) { return !services.contains(entry.first); };
   std::erase_if(compose.bundles, of_other);
   std::erase_if(compose.images, of_other);
   std::erase_if(compose.contents, [&](const ContentSource& one) { return !services.contains(one.service); });
-  std::erase_if(compose.seeds, [&](const SeedSource& one) { return !volumes.contains(one.volume); });
+  std::erase_if(compose.preloads, [&](const PreloadSource& one) { return !volumes.contains(one.volume); });
   std::erase_if(compose.secrets, [&](const SecretSource& one) { return !secrets.contains(one.name); });
 }
 

@@ -113,12 +113,12 @@ ReadyStack MakeReady(CliContext& context, const ComposeSources& sources, bool up
             RemovalsCheckedQuery(version);
   if (!only.empty()) query += "&only=" + PercentEncoded(fmt::format("{}", fmt::join(only, ",")));
   const std::vector<SentFolder> folders = volumes.Folders(compose);
-  std::vector<NextSeed> seeds;
+  std::vector<NextPreload> preloads;
   for (const SentFolder& folder : folders) {
-    const auto bundle = packer.packed().find(folder.seed);
+    const auto bundle = packer.packed().find(folder.preload);
     if (bundle != packer.packed().end())
-      seeds.push_back(
-          {folder.volume, folder.seed, folder.present, bundle->second, project.directory / folder.path});
+      preloads.push_back(
+          {folder.volume, folder.preload, folder.present, bundle->second, project.directory / folder.path});
   }
   return {compose.stack.name,
           StackWithSecrets(project),
@@ -126,7 +126,7 @@ ReadyStack MakeReady(CliContext& context, const ComposeSources& sources, bool up
           volumes.Changes(compose.stack),
           folders,
           only,
-          FolderRemovals(context, seeds)};
+          FolderRemovals(context, preloads)};
 }
 
 }  // namespace hs

@@ -25,7 +25,7 @@ constexpr const char* kBothQuestion =
     "A volume that is no longer mounted stays. Removed files are deleted, unless the service has changed "
     "them";
 
-Digest SeedIn(const StackSpec& stack, const std::string& volume) {
+Digest PreloadIn(const StackSpec& stack, const std::string& volume) {
   for (const ServiceSpec& service : stack.services) {
     for (const Mount& mount : service.mounts) {
       if (mount.kind == MountKind::kVolume && mount.source == volume) return mount.content;
@@ -163,10 +163,10 @@ std::vector<SentFolder> DeployVolumes::Folders(const ComposeFile& compose) {
   std::vector<SentFolder> folders;
   const StackSpec& present = Present(compose.stack.name);
   const std::set<std::string> in_use = VolumesMountedBy(present);
-  for (const SeedSource& source : compose.seeds) {
-    const Digest seed = SeedIn(compose.stack, source.volume);
-    const bool changed = in_use.contains(source.volume) && SeedIn(present, source.volume) != seed;
-    folders.push_back({source.volume, source.path, seed, SeedIn(present, source.volume), changed});
+  for (const PreloadSource& source : compose.preloads) {
+    const Digest preload = PreloadIn(compose.stack, source.volume);
+    const bool changed = in_use.contains(source.volume) && PreloadIn(present, source.volume) != preload;
+    folders.push_back({source.volume, source.path, preload, PreloadIn(present, source.volume), changed});
   }
   return folders;
 }
@@ -200,7 +200,7 @@ void TellOfFolders(CliContext& context, const std::vector<SentFolder>& folders) 
     for (const json::value& row : rows.as_array()) {
       if (Word(row, "volume") != folder.volume) continue;
       const auto* report = row.as_object().if_contains("folder");
-      if (report != nullptr && Word(*report, "seed") == folder.seed.Hex()) {
+      if (report != nullptr && Word(*report, "seed") == folder.preload.Hex()) {
         TellOfReport(folder, *report);
       } else if (report != nullptr || folder.changed) {
         TellOfFolder(

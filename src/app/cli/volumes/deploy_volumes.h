@@ -18,8 +18,8 @@ namespace hs {
 struct SentFolder {
   std::string volume;
   std::string path;
-  Digest seed;
-  Digest present;        // the seed of the present revision; zero: it has none
+  Digest preload;
+  Digest present;        // the preload of the present revision; zero: it has none
   bool changed = false;  // against the present revision
 };
 

@@ -12,20 +12,21 @@
 #include "app/cli/words.h"
 #include "base/encoding.h"
 #include "core/model/format.h"
-#include "runtime/container/seed_bundle.h"
+#include "runtime/container/preload_bundle.h"
 #include "runtime/os/run.h"
 
 namespace hs {
 namespace {
 
 // Nothing: the cluster no longer has the bundle, or it cannot be unpacked here.
-std::optional<SeedTree> FilesOfSeed(CliContext& context, const Digest& seed, std::filesystem::path bundle) {
+std::optional<PreloadTree> FilesOfPreload(CliContext& context, const Digest& preload,
+                                          std::filesystem::path bundle) {
   const ScratchDir scratch("/var/tmp");
   if (bundle.empty()) {
     bundle = scratch.path() / "bundle";
     std::ofstream file(bundle, std::ios::binary);
     try {
-      context.Stream("/v1/bundles/" + seed.Hex(), [&](std::string_view bytes) {
+      context.Stream("/v1/bundles/" + preload.Hex(), [&](std::string_view bytes) {
         return file.write(bytes.data(), static_cast<std::streamsize>(bytes.size())).good();
       });
     } catch (const CliError&) {
@@ -33,7 +34,7 @@ std::optional<SeedTree> FilesOfSeed(CliContext& context, const Digest& seed, std
     }
     if (!file.flush()) return std::nullopt;
   }
-  return FilesOfSeedBundle(bundle, scratch.path() / "files");
+  return FilesOfPreloadBundle(bundle, scratch.path() / "files");
 }
 
 // Nothing: git failed. Exit code 1 means that no path matched.
@@ -63,17 +64,18 @@ void LeaveOutCommitted(const std::filesystem::path& folder, std::vector<std::str
 
 }  // namespace
 
-std::vector<FolderRemoval> FolderRemovals(CliContext& context, const std::vector<NextSeed>& seeds) {
+std::vector<FolderRemoval> FolderRemovals(CliContext& context, const std::vector<NextPreload>& preloads) {
   std::vector<FolderRemoval> removals;
-  if (seeds.empty()) return removals;
+  if (preloads.empty()) return removals;
   const std::string volumes = context.Get("/v1/volumes");
-  for (const NextSeed& next : seeds) {
-    const SeedSources sources{
-        [&](const Digest& seed) {
-          return FilesOfSeed(context, seed, seed == next.seed ? next.bundle : std::filesystem::path());
+  for (const NextPreload& next : preloads) {
+    const PreloadSources sources{
+        [&](const Digest& preload) {
+          return FilesOfPreload(context, preload,
+                                preload == next.preload ? next.bundle : std::filesystem::path());
         },
         [&](std::vector<std::string>& files) { LeaveOutCommitted(next.folder, files); }};
-    if (auto removal = RemovalBy({next.volume, next.seed, next.present}, volumes, sources))
+    if (auto removal = RemovalBy({next.volume, next.preload, next.present}, volumes, sources))
       removals.push_back(*std::move(removal));
   }
   return removals;
@@ -87,7 +89,7 @@ std::vector<FolderRemoval> RemovalsOfRollback(CliContext& context, const std::st
   if (reply.status == 404) return {};  // the rollback says so
   if (reply.status != 200) throw CliError(ErrorText(reply));
   const json::value rows = ParseBody(reply.body);
-  std::vector<NextSeed> seeds;
+  std::vector<NextPreload> preloads;
   for (const json::value& row : rows.as_array()) {
     const auto* folders = row.as_object().if_contains("folders");
     if (folders == nullptr) continue;  // an earlier version answers
@@ -98,14 +100,14 @@ std::vector<FolderRemoval> RemovalsOfRollback(CliContext& context, const std::st
       return hex == nullptr ? Digest{} : Digest::FromHex(TextOf(*hex)).value_or(Digest{});
     };
     for (const auto& folder : folders->as_object()) {
-      seeds.push_back({std::string(folder.key().data(), folder.key().size()),
-                       digest(&folder.value()),
-                       digest(present.if_contains(folder.key())),
-                       {},
-                       {}});
+      preloads.push_back({std::string(folder.key().data(), folder.key().size()),
+                          digest(&folder.value()),
+                          digest(present.if_contains(folder.key())),
+                          {},
+                          {}});
     }
   }
-  return FolderRemovals(context, seeds);
+  return FolderRemovals(context, preloads);
 }
 
 std::string RemovalsCheckedQuery(const std::string& version) {

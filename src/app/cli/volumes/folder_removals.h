@@ -12,17 +12,17 @@
 
 namespace hs {
 
-// A seed that a volume is about to get.
-struct NextSeed {
+// A preload that a volume is about to get.
+struct NextPreload {
   std::string volume;
-  Digest seed;
+  Digest preload;
   Digest present;                // of the present revision; zero: it has none
-  std::filesystem::path bundle;  // of `seed`; empty: the cluster has it
+  std::filesystem::path bundle;  // of `preload`; empty: the cluster has it
   std::filesystem::path folder;  // that it was packed from; empty: unknown
 };
 
 // Leaves out files that the history of the folder's git repository has. Throws CliError.
-std::vector<FolderRemoval> FolderRemovals(CliContext& context, const std::vector<NextSeed>& seeds);
+std::vector<FolderRemoval> FolderRemovals(CliContext& context, const std::vector<NextPreload>& preloads);
 // `revision`: 0 is the one that the cluster chooses.
 std::vector<FolderRemoval> RemovalsOfRollback(CliContext& context, const std::string& stack,
                                               std::uint64_t revision);

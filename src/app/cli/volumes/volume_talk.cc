@@ -144,7 +144,7 @@ bool IsWrittenInPlace(const std::string& path) {
   return std::filesystem::exists(status) && !std::filesystem::is_regular_file(status);
 }
 
-void CopyVolume(CliContext& context, const VolumeTalk& talk) {
+void TransferVolume(CliContext& context, const VolumeTalk& talk) {
   HttpCall call;
   call.method = "POST";
   call.target = "/v1/volumes/" + PercentEncoded(talk.volume) + "/copy";

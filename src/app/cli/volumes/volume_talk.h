@@ -20,7 +20,7 @@ struct VolumeTalk {
 };
 
 // Throws CliError with the reason when it was not done. SIGINT and SIGTERM end it, and nothing has changed then.
-void CopyVolume(CliContext& context, const VolumeTalk& talk);
+void TransferVolume(CliContext& context, const VolumeTalk& talk);
 
 // All of it, whatever the descriptor is. False: nobody reads it, or there is no room.
 bool WriteOut(int fd, std::string_view bytes);

@@ -158,7 +158,7 @@ void Export(CliContext& context, VolumeFlags flags) {
       bytes += piece.size();
       return WriteOut(file, piece);
     };
-    CopyVolume(context, talk);
+    TransferVolume(context, talk);
     if (!in_place && (fsync(file) != 0 || rename(part.c_str(), flags.to.c_str()) != 0))
       throw CliError(fmt::format("{}: {}", flags.to, strerror(errno)));
   } catch (...) {
@@ -181,7 +181,7 @@ void Import(CliContext& context, const VolumeFlags& flags) {
   talk.volume = flags.volume;
   talk.order = Order("replace", {{"replace", flags.replace}, {"box", flags.box}});
   talk.archive = file;
-  CopyVolume(context, talk);
+  TransferVolume(context, talk);
   PrintLine(fmt::format("{} now holds the archive's files", flags.volume));
 }
 
@@ -198,7 +198,7 @@ void CreateVolume(CliContext& context, const VolumeFlags& flags) {
   talk.volume = flags.volume;
   talk.order = Order("replace", {{"box", flags.box}});
   talk.archive = archive.get();
-  CopyVolume(context, talk);
+  TransferVolume(context, talk);
   PrintLine(
       fmt::format("{} is made, and is empty. Where its x-copies name a place outside the cluster, it begins "
                   "from the newest backup there",
@@ -211,7 +211,7 @@ void Move(CliContext& context, const VolumeFlags& flags) {
   VolumeTalk talk;
   talk.volume = flags.volume;
   talk.order = Order("move", {{"to", flags.box}});
-  CopyVolume(context, talk);
+  TransferVolume(context, talk);
   PrintLine(fmt::format("{} is on {}", flags.volume, flags.box));
 }
 
@@ -234,7 +234,7 @@ void CopyIn(CliContext& context, const VolumeFlags& flags, const std::string& pa
                              {"archive", flags.archive}});
   talk.archive = pack.end();
   talk.whole = [&] { return pack.Wait() == 0 ? std::string() : flags.from + " cannot be read"; };
-  CopyVolume(context, talk);
+  TransferVolume(context, talk);
   PrintLine(fmt::format("{} is in {}:{}", flags.from, flags.volume, path));
 }
 
@@ -244,7 +244,7 @@ void CopyOut(CliContext& context, const VolumeFlags& flags, const std::string& p
   talk.order = Order("read", {{"path", path.empty() ? "." : path}, {"running", flags.running}});
   if (flags.to == "-") {
     talk.take = [](std::string_view piece) { return WriteOut(STDOUT_FILENO, piece); };
-    return CopyVolume(context, talk);
+    return TransferVolume(context, talk);
   }
   const fs::path target = fs::absolute(flags.to);
   std::error_code error;
@@ -262,7 +262,7 @@ void CopyOut(CliContext& context, const VolumeFlags& flags, const std::string& p
   const std::string owner = flags.archive ? "-" : fmt::format("{}:{}", geteuid(), getegid());
   PackProgram unpack({"restore", draft, owner}, true);
   talk.take = [&](std::string_view piece) { return WriteOut(unpack.end(), piece); };
-  CopyVolume(context, talk);
+  TransferVolume(context, talk);
   if (unpack.Wait() != 0) throw CliError("it cannot be written here");
   std::string place = target.string();
   if (flags.to.ends_with('/') && !place.ends_with('/')) place += '/';

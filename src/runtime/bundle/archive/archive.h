@@ -2,7 +2,7 @@
 //
 // Packing is a photograph: what matters for running is kept (names, bytes, the executable bit, symbolic
 // links), what differs between two people with the same files is not (times, owners, order). So equal trees
-// give equal bytes, with one version of zstd. The seed of a volume keeps owners and modes too (Rights::kKept).
+// give equal bytes, with one version of zstd. The preload of a volume keeps owners and modes too (Rights::kKept).
 //
 // Unpacking trusts nothing: only plain files, directories and symbolic links that stay inside; no absolute
 // path, no "..", no device, no hard link, bounded in number and size. Nothing is written through a link, and all is

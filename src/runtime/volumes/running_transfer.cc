@@ -111,10 +111,10 @@ class RemoteOut final : public ByteSink {
   ExecFrameReader reader_;
 };
 
-class VolumeCopy final : public TransferIo, public std::enable_shared_from_this<VolumeCopy> {
+class RunningTransfer final : public TransferIo, public std::enable_shared_from_this<RunningTransfer> {
  public:
-  VolumeCopy(std::shared_ptr<VolumeHandler::Impl> handler, TransferId id, CopyVolumeCommand command,
-             std::shared_ptr<ByteSink> out)
+  RunningTransfer(std::shared_ptr<VolumeHandler::Impl> handler, TransferId id, TransferVolumeCommand command,
+                  std::shared_ptr<ByteSink> out)
       : handler_(std::move(handler)),
         id_(id),
         command_(std::move(command)),
@@ -203,7 +203,7 @@ class VolumeCopy final : public TransferIo, public std::enable_shared_from_this<
 
   std::shared_ptr<VolumeHandler::Impl> handler_;
   const TransferId id_;
-  const CopyVolumeCommand command_;
+  const TransferVolumeCommand command_;
   std::shared_ptr<ByteSink> out_;
   boost::asio::steady_timer beat_;
   std::shared_ptr<ByteSink> program_;  // its input
@@ -215,7 +215,7 @@ class VolumeCopy final : public TransferIo, public std::enable_shared_from_this<
   bool over_ = false;
 };
 
-void VolumeCopy::Run(TransferStep step) {
+void RunningTransfer::Run(TransferStep step) {
   const std::string& name = command_.volumes.front();
   const fs::path volume = handler_->At(name);
   switch (step) {
@@ -256,7 +256,8 @@ void VolumeCopy::Run(TransferStep step) {
   }
 }
 
-void VolumeCopy::RunHelper(TransferStep step, std::vector<std::string> words, std::shared_ptr<ByteSink> to) {
+void RunningTransfer::RunHelper(TransferStep step, std::vector<std::string> words,
+                                std::shared_ptr<ByteSink> to) {
   SpawnRequest request;
   request.argv = std::move(words);
   request.argv.insert(request.argv.begin(), handler_->effects.helper.string());
@@ -266,18 +267,18 @@ void VolumeCopy::RunHelper(TransferStep step, std::vector<std::string> words, st
                    std::make_shared<ProgramOut>(EndOf(step), std::move(to), as)));
 }
 
-void VolumeCopy::Attend(std::shared_ptr<ByteSink> program) {
+void RunningTransfer::Attend(std::shared_ptr<ByteSink> program) {
   program_ = program;
   program->Write(std::exchange(early_, {}));
   for (auto& resume : std::exchange(resume_, {})) program->OnRoom(std::move(resume));
 }
 
-std::vector<std::string> VolumeCopy::WithVolumes(std::vector<std::string> words) const {
+std::vector<std::string> RunningTransfer::WithVolumes(std::vector<std::string> words) const {
   words.insert(words.end(), command_.volumes.begin(), command_.volumes.end());
   return words;
 }
 
-void VolumeCopy::FillDraft() {
+void RunningTransfer::FillDraft() {
   constexpr TransferStep kStep = TransferStep::kFillDraft;
   if (IsDumpOrder(command_))
     return Attend(handler_->effects.load(command_.volumes.front(), draft_,
@@ -287,8 +288,8 @@ void VolumeCopy::FillDraft() {
   RunHelper(kStep, {"restore", draft_.string(), "-"}, out_);
 }
 
-void VolumeCopy::SendAway() {
-  CopyVolumeCommand order;
+void RunningTransfer::SendAway() {
+  TransferVolumeCommand order;
   order.work = VolumeWork::kReceive;
   order.box = command_.to;
   order.volumes = command_.volumes;
@@ -302,7 +303,7 @@ void VolumeCopy::SendAway() {
 }
 
 // Blocks on the disk.
-Result<void> VolumeCopy::InstallDraft() const {
+Result<void> RunningTransfer::InstallDraft() const {
   const fs::path volume = handler_->At(command_.volumes.front());
   if (command_.work == VolumeWork::kReplace) return Exchange(draft_, volume);
   if (command_.work == VolumeWork::kPut)
@@ -322,7 +323,7 @@ Result<void> VolumeCopy::InstallDraft() const {
 }
 
 // A dump need not hold all files of the old volume, so that is kept.
-void VolumeCopy::InstallDump() {
+void RunningTransfer::InstallDump() {
   const std::string name = command_.volumes.front();
   const auto kept = std::make_shared<std::string>();
   handler_->OnDisk(
@@ -347,8 +348,9 @@ void VolumeCopy::InstallDump() {
 }  // namespace
 
 std::shared_ptr<TransferIo> MakeTransferIo(std::shared_ptr<VolumeHandler::Impl> handler, TransferId id,
-                                           const CopyVolumeCommand& command, std::shared_ptr<ByteSink> out) {
-  return std::make_shared<VolumeCopy>(std::move(handler), id, command, std::move(out));
+                                           const TransferVolumeCommand& command,
+                                           std::shared_ptr<ByteSink> out) {
+  return std::make_shared<RunningTransfer>(std::move(handler), id, command, std::move(out));
 }
 
 }  // namespace hs

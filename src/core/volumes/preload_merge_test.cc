@@ -1,4 +1,4 @@
-#include "core/volumes/seed_merge.h"
+#include "core/volumes/preload_merge.h"
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -11,47 +11,48 @@ namespace {
 using Texts = std::map<std::string, std::string>;
 
 // A text that begins with # is binary, one that begins with @ is a link.
-SeedTree TreeOf(const Texts& files) {
-  SeedTree tree{{"", {SeedKind::kFolder, "", {0, 0, 0755}}}};
+PreloadTree TreeOf(const Texts& files) {
+  PreloadTree tree{{"", {PreloadKind::kFolder, "", {0, 0, 0755}}}};
   for (const auto& [path, text] : files) {
-    const SeedFormat format = text.empty()     ? SeedFormat::kEmpty
-                              : text[0] == '#' ? SeedFormat::kBinary
-                                               : SeedFormat::kText;
-    tree[path] = {text.starts_with('@') ? SeedKind::kLink : SeedKind::kFile, text, {0, 0, 0644}, format};
+    const PreloadFormat format = text.empty()     ? PreloadFormat::kEmpty
+                                 : text[0] == '#' ? PreloadFormat::kBinary
+                                                  : PreloadFormat::kText;
+    tree[path] = {
+        text.starts_with('@') ? PreloadKind::kLink : PreloadKind::kFile, text, {0, 0, 0644}, format};
     for (std::string up = ParentPath(path); !up.empty(); up = ParentPath(up)) tree[up] = tree[""];
   }
   return tree;
 }
 
-Texts TextsOf(const SeedTree& tree) {
+Texts TextsOf(const PreloadTree& tree) {
   Texts files;
   for (const auto& [path, entry] : tree) {
-    if (entry.kind != SeedKind::kFolder) files[path] = entry.content;
+    if (entry.kind != PreloadKind::kFolder) files[path] = entry.content;
   }
   return files;
 }
 
 // Shows the merge only what it asks for, and executes at most `steps_max` steps.
-SeedMerge MergeInto(SeedTree& volume, const std::vector<SeedTree>& earlier, const SeedTree& next,
-                    std::size_t steps_max = 1000) {
-  SeedTree seen;
+PreloadMerge MergeInto(PreloadTree& volume, const std::vector<PreloadTree>& earlier, const PreloadTree& next,
+                       std::size_t steps_max = 1000) {
+  PreloadTree seen;
   for (const std::string& path : PathsToCompare(earlier, next)) {
     if (volume.contains(path)) seen[path] = volume[path];
   }
-  SeedMerge merge = MergeSeed(earlier, next, seen);
+  PreloadMerge merge = MergePreload(earlier, next, seen);
   for (std::size_t i = 0; i < std::min(steps_max, merge.steps.size()); ++i) {
-    const SeedStep& step = merge.steps[i];
-    if (step.action == SeedAction::kRemove) {
+    const PreloadStep& step = merge.steps[i];
+    if (step.action == PreloadAction::kRemove) {
       volume.erase(step.path);
       continue;
     }
-    if (step.action == SeedAction::kPut) volume[step.path] = next.at(step.path);
+    if (step.action == PreloadAction::kPut) volume[step.path] = next.at(step.path);
     volume[step.path].rights = step.rights;
   }
   return merge;
 }
 
-TEST(SeedMergeTest, ThePersonsChangesArriveAndTheServicesStay) {
+TEST(PreloadMergeTest, ThePersonsChangesArriveAndTheServicesStay) {
   const struct {
     const char* why;
     Texts earlier, next, volume, result;
@@ -126,7 +127,7 @@ TEST(SeedMergeTest, ThePersonsChangesArriveAndTheServicesStay) {
        {"a.png"}},
   };
   for (const auto& row : rows) {
-    SeedTree volume = TreeOf(row.volume);
+    PreloadTree volume = TreeOf(row.volume);
     std::vector<std::string> kept;
     for (const auto& [path, reason] : MergeInto(volume, {TreeOf(row.earlier)}, TreeOf(row.next)).kept)
       kept.push_back(path);
@@ -135,18 +136,18 @@ TEST(SeedMergeTest, ThePersonsChangesArriveAndTheServicesStay) {
   }
 }
 
-TEST(SeedMergeTest, AnEmptyFolderDoesNotBecomeTheEarlierSeed) {
-  SeedTree volume = TreeOf({{"a", "1"}});
+TEST(PreloadMergeTest, AnEmptyFolderDoesNotBecomeTheEarlierPreload) {
+  PreloadTree volume = TreeOf({{"a", "1"}});
   EXPECT_FALSE(MergeInto(volume, {volume}, TreeOf({})).replaces_earlier);
 }
 
-TEST(SeedMergeTest, AMergeThatStopsAfterAnyStepIsFinishedOrTakenBack) {
-  const SeedTree first = TreeOf({{"a", "1"}, {"b", "1"}, {"c", "1"}, {"d/e", "1"}});
-  const SeedTree second = TreeOf({{"a", "2"}, {"c/f", "2"}, {"d", "2"}, {"g/h", "2"}});
-  const SeedTree third = TreeOf({{"a", "3"}, {"b", "3"}});
+TEST(PreloadMergeTest, AMergeThatStopsAfterAnyStepIsFinishedOrTakenBack) {
+  const PreloadTree first = TreeOf({{"a", "1"}, {"b", "1"}, {"c", "1"}, {"d/e", "1"}});
+  const PreloadTree second = TreeOf({{"a", "2"}, {"c/f", "2"}, {"d", "2"}, {"g/h", "2"}});
+  const PreloadTree third = TreeOf({{"a", "3"}, {"b", "3"}});
   for (std::size_t steps = 0; steps < 10; ++steps) {
-    for (const SeedTree& goal : {first, second, third}) {
-      SeedTree volume = first;
+    for (const PreloadTree& goal : {first, second, third}) {
+      PreloadTree volume = first;
       MergeInto(volume, {first}, second, steps);
       EXPECT_THAT(MergeInto(volume, {first, second}, goal).kept, ::testing::IsEmpty()) << steps;
       EXPECT_EQ(volume, goal) << steps;
@@ -154,11 +155,11 @@ TEST(SeedMergeTest, AMergeThatStopsAfterAnyStepIsFinishedOrTakenBack) {
   }
 }
 
-TEST(SeedMergeTest, OwnersAndModesArriveUnlessTheServiceHasSetThem) {
-  const SeedTree earlier = TreeOf({{"a", "1"}, {"b", "1"}});
-  SeedTree next = TreeOf({{"a", "1"}, {"b", "2"}});
+TEST(PreloadMergeTest, OwnersAndModesArriveUnlessTheServiceHasSetThem) {
+  const PreloadTree earlier = TreeOf({{"a", "1"}, {"b", "1"}});
+  PreloadTree next = TreeOf({{"a", "1"}, {"b", "2"}});
   for (auto& [path, entry] : next) entry.rights = {1000, 1000, 0700};
-  SeedTree volume = earlier;
+  PreloadTree volume = earlier;
   volume["b"].rights.uid = 33;
   MergeInto(volume, {earlier}, next);
   EXPECT_EQ(volume[""].rights, (FileRights{1000, 1000, 0700}));

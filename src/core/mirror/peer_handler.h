@@ -19,11 +19,11 @@ namespace hs::mirror {
 // The handler's exit code.
 enum class Verdict : std::uint8_t { kRefuse = 1, kGoOn = 4 };
 
-class Fence {
+class PeerHandler {
  public:
   using Next = std::variant<Call, Verdict>;
 
-  explicit Fence(std::optional<LocalState> stored) : stored_(std::move(stored)) {}
+  explicit PeerHandler(std::optional<LocalState> stored) : stored_(std::move(stored)) {}
 
   Next Begin() const;
   Next Step(const Answer& answer);

@@ -1,4 +1,4 @@
-#include "runtime/container/seeds.h"
+#include "runtime/container/preloads.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -18,8 +18,8 @@
 #include <sstream>
 
 #include "api/json.h"
-#include "core/volumes/seed_merge.h"
-#include "runtime/container/seed_files.h"
+#include "core/volumes/preload_merge.h"
+#include "runtime/container/preload_files.h"
 #include "runtime/container/volume_folder.h"
 #include "runtime/os/fd.h"
 #include "runtime/os/files.h"
@@ -30,21 +30,21 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr const char* kSeedAttribute = "user.homeostat.seeds";
-constexpr std::size_t kRecordedSeedsMax = 24;  // ext4 has 4 KiB for the attributes of one file
+constexpr const char* kPreloadAttribute = "user.homeostat.seeds";
+constexpr std::size_t kRecordedPreloadsMax = 24;  // ext4 has 4 KiB for the attributes of one file
 constexpr std::size_t kKeptListedMax = 100;
 
-struct Seed {
+struct Preload {
   Digest bundle;
   FileRights top{0, 0, 0755};  // of the folder itself, for which a bundle has no entry
-  friend bool operator==(const Seed&, const Seed&) = default;
+  friend bool operator==(const Preload&, const Preload&) = default;
 };
 
-Seed SeedOf(const Mount& mount) {
-  Seed seed{mount.content};
-  if (mount.mode != 0) seed.top.mode = mount.mode & 07777;
-  if (std::sscanf(mount.owner.c_str(), "%u:%u", &seed.top.uid, &seed.top.gid) != 2) seed.top.uid = 0;
-  return seed;
+Preload PreloadOf(const Mount& mount) {
+  Preload preload{mount.content};
+  if (mount.mode != 0) preload.top.mode = mount.mode & 07777;
+  if (std::sscanf(mount.owner.c_str(), "%u:%u", &preload.top.uid, &preload.top.gid) != 2) preload.top.uid = 0;
+  return preload;
 }
 
 // Names of files are bytes, and need not be UTF-8.
@@ -54,16 +54,16 @@ json::value ParseWithNames(const std::string& text, json::error_code& code) {
   return json::parse(text, code, {}, options);
 }
 
-Result<void> StoreSeedRecord(const fs::path& path, const std::string& text) {
+Result<void> StorePreloadRecord(const fs::path& path, const std::string& text) {
   std::error_code ignored;
   fs::create_directories(path.parent_path(), ignored);
   return ReplaceFile(path, text, 0666);
 }
 
-// What one box keeps about the seeds of one volume.
-class SeedRecords {
+// What one box keeps about the preloads of one volume.
+class PreloadRecords {
  public:
-  SeedRecords(const fs::path& data_dir, const std::string& volume)
+  PreloadRecords(const fs::path& data_dir, const std::string& volume)
       : volume_(VolumeFolder(data_dir, volume)), folder_(data_dir / "seeds" / volume) {}
 
   const fs::path& volume() const { return volume_; }
@@ -78,53 +78,55 @@ class SeedRecords {
     return lock;
   }
 
-  std::vector<Seed> Recorded() const {
+  std::vector<Preload> Recorded() const {
     std::array<char, 4096> buffer{};
-    const ssize_t length = getxattr(volume_.c_str(), kSeedAttribute, buffer.data(), buffer.size());
+    const ssize_t length = getxattr(volume_.c_str(), kPreloadAttribute, buffer.data(), buffer.size());
     const bool unsupported = length < 0 && errno == ENOTSUP;
     std::istringstream text(
         unsupported ? ReadFile(folder_ / "record").value_or("")
                     : std::string(buffer.data(), static_cast<std::size_t>(std::max<ssize_t>(length, 0))));
-    std::vector<Seed> seeds;
+    std::vector<Preload> preloads;
     std::string hex;
-    for (FileRights top; seeds.size() < kRecordedSeedsMax && text >> hex >> top.uid >> top.gid >> top.mode;) {
-      if (const auto digest = Digest::FromHex(hex)) seeds.push_back({*digest, top});
+    for (FileRights top;
+         preloads.size() < kRecordedPreloadsMax && text >> hex >> top.uid >> top.gid >> top.mode;) {
+      if (const auto digest = Digest::FromHex(hex)) preloads.push_back({*digest, top});
     }
-    return seeds;
+    return preloads;
   }
 
-  Result<void> Record(const std::vector<Seed>& seeds) const {
+  Result<void> Record(const std::vector<Preload>& preloads) const {
     std::string text;
-    for (std::size_t i = seeds.size() - std::min(seeds.size(), kRecordedSeedsMax); i < seeds.size(); ++i)
-      text += fmt::format("{} {} {} {}\n", seeds[i].bundle.Hex(), seeds[i].top.uid, seeds[i].top.gid,
-                          seeds[i].top.mode);
+    for (std::size_t i = preloads.size() - std::min(preloads.size(), kRecordedPreloadsMax);
+         i < preloads.size(); ++i)
+      text += fmt::format("{} {} {} {}\n", preloads[i].bundle.Hex(), preloads[i].top.uid, preloads[i].top.gid,
+                          preloads[i].top.mode);
     const Fd folder(open(volume_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-    if (folder && fsetxattr(folder.get(), kSeedAttribute, text.data(), text.size(), 0) == 0 &&
+    if (folder && fsetxattr(folder.get(), kPreloadAttribute, text.data(), text.size(), 0) == 0 &&
         fsync(folder.get()) == 0)
       return {};
-    return errno == ENOTSUP ? StoreSeedRecord(folder_ / "record", text) : SystemError(volume_);
+    return errno == ENOTSUP ? StorePreloadRecord(folder_ / "record", text) : SystemError(volume_);
   }
 
   // Nothing: this box has no whole list.
-  std::optional<SeedTree> Listed(const Digest& bundle) const {
+  std::optional<PreloadTree> Listed(const Digest& bundle) const {
     json::error_code code;
     const json::value rows = ParseWithNames(ReadFile(folder_ / bundle.Hex()).value_or(""), code);
     if (code) return std::nullopt;
-    SeedTree tree;
+    PreloadTree tree;
     for (const auto& [path, value] : rows.as_object()) {
       const json::array& row = value.as_array();
       const auto number = [&](std::size_t i) { return row.at(i).to_number<std::uint32_t>(); };
-      tree[std::string(path.data(), path.size())] = {static_cast<SeedKind>(number(0)),
+      tree[std::string(path.data(), path.size())] = {static_cast<PreloadKind>(number(0)),
                                                      Text(row.at(1).as_string()),
                                                      {number(2), number(3), number(4)},
-                                                     static_cast<SeedFormat>(number(5)),
+                                                     static_cast<PreloadFormat>(number(5)),
                                                      row.at(6).to_number<std::uint64_t>()};
     }
     return tree;
   }
 
-  Result<SeedTree> List(const Digest& bundle, const fs::path& unpacked) const {
-    auto tree = SeedFiles(unpacked).ReadAll();
+  Result<PreloadTree> List(const Digest& bundle, const fs::path& unpacked) const {
+    auto tree = PreloadFiles(unpacked).ReadAll();
     if (!tree) return tree;
     json::object rows;
     for (const auto& [path, entry] : *tree) {
@@ -136,16 +138,16 @@ class SeedRecords {
                                static_cast<int>(entry.format),
                                entry.bytes};
     }
-    if (const auto written = StoreSeedRecord(folder_ / bundle.Hex(), json::serialize(rows)); !written)
+    if (const auto written = StorePreloadRecord(folder_ / bundle.Hex(), json::serialize(rows)); !written)
       return std::unexpected(written.error());
     return tree;
   }
 
-  void KeepListsOf(const std::vector<Seed>& seeds) const {
+  void KeepListsOf(const std::vector<Preload>& preloads) const {
     std::error_code error;
     for (fs::directory_iterator it(folder_, error), end; !error && it != end; it.increment(error)) {
       const auto bundle = Digest::FromHex(it->path().filename().string());
-      if (bundle && std::ranges::find(seeds, *bundle, &Seed::bundle) == seeds.end())
+      if (bundle && std::ranges::find(preloads, *bundle, &Preload::bundle) == preloads.end())
         fs::remove(it->path(), error);
     }
   }
@@ -171,21 +173,21 @@ json::object ReportOf(const Digest& bundle, const std::map<std::string, KeptReas
           {"removed", removed}};
 }
 
-// One merge of a seed into a volume.
-class SeedUpdate {
+// One merge of a preload into a volume.
+class PreloadUpdate {
  public:
-  SeedUpdate(const Mount& mount, const VolumePlace& place)
+  PreloadUpdate(const Mount& mount, const VolumePlace& place)
       : place_(place),
-        seed_(SeedOf(mount)),
+        preload_(PreloadOf(mount)),
         records_(place.data_dir, mount.source),
         files_(records_.volume()),
-        draft_(records_.volume().parent_path() / (kSeedDraft + mount.source)) {}
+        draft_(records_.volume().parent_path() / (kPreloadDraft + mount.source)) {}
 
   Result<void> Run() {
     const auto lock = records_.Lock();
     if (!lock) return std::unexpected(lock.error());
-    const std::vector<Seed> recorded = records_.Recorded();
-    Result<void> done = recorded == std::vector{seed_} ? RefreshReport() : Merge(recorded);
+    const std::vector<Preload> recorded = records_.Recorded();
+    Result<void> done = recorded == std::vector{preload_} ? RefreshReport() : Merge(recorded);
     std::error_code ignored;
     fs::remove_all(draft_, ignored);
     return done;
@@ -203,32 +205,32 @@ class SeedUpdate {
     return done;
   }
 
-  Result<SeedTree> TreeOf(const Seed& seed) {
-    std::optional<SeedTree> tree = seed.bundle ? records_.Listed(seed.bundle) : SeedTree{};
+  Result<PreloadTree> TreeOf(const Preload& preload) {
+    std::optional<PreloadTree> tree = preload.bundle ? records_.Listed(preload.bundle) : PreloadTree{};
     if (!tree) {
-      if (const auto unpacked = Unpack(seed.bundle); !unpacked) return std::unexpected(unpacked.error());
-      auto listed = records_.List(seed.bundle, draft_);
+      if (const auto unpacked = Unpack(preload.bundle); !unpacked) return std::unexpected(unpacked.error());
+      auto listed = records_.List(preload.bundle, draft_);
       if (!listed) return listed;
       tree = *std::move(listed);
     }
-    (*tree)[""] = {SeedKind::kFolder, "", seed.top};
+    (*tree)[""] = {PreloadKind::kFolder, "", preload.top};
     for (auto& [path, entry] : *tree) {
       if (place_.owner) entry.rights = {place_.owner->uid, place_.owner->gid, entry.rights.mode};
     }
     return *std::move(tree);
   }
 
-  Result<void> Merge(const std::vector<Seed>& recorded) {
-    // A seed that the cluster no longer has counts as empty: nothing is replaced, and each difference is reported.
-    std::vector<SeedTree> earlier;
-    for (const Seed& seed : recorded) earlier.push_back(TreeOf(seed).value_or(SeedTree{}));
+  Result<void> Merge(const std::vector<Preload>& recorded) {
+    // A preload that the cluster no longer has counts as empty: nothing is replaced, and each difference is reported.
+    std::vector<PreloadTree> earlier;
+    for (const Preload& preload : recorded) earlier.push_back(TreeOf(preload).value_or(PreloadTree{}));
     if (earlier.empty()) earlier.emplace_back();
-    const auto next = TreeOf(seed_);
+    const auto next = TreeOf(preload_);
     if (!next) return std::unexpected(next.error());
-    SeedTree volume;
+    PreloadTree volume;
     for (const std::string& path : PathsToCompare(earlier, *next)) {
       const auto entry = files_.Read(path, [&](std::uint64_t bytes) {
-        const auto fits = [&](const SeedTree& tree) {
+        const auto fits = [&](const PreloadTree& tree) {
           return tree.contains(path) && tree.at(path).bytes == bytes;
         };
         return fits(*next) || std::ranges::any_of(earlier, fits);
@@ -236,33 +238,33 @@ class SeedUpdate {
       if (!entry) return std::unexpected(entry.error());
       if (*entry) volume.emplace(path, **entry);
     }
-    SeedMerge merge = MergeSeed(earlier, *next, volume);
+    PreloadMerge merge = MergePreload(earlier, *next, volume);
     const auto removed = Execute(recorded, volume, merge);
     if (!removed) return std::unexpected(removed.error());
     // The report comes first: a merge that is repeated finds the same conflicts, and one that is recorded is not repeated.
-    Result<void> done =
-        StoreSeedRecord(records_.report(), json::serialize(ReportOf(seed_.bundle, merge.kept, *removed)));
-    const std::vector<Seed> now = merge.replaces_earlier ? std::vector{seed_} : recorded;
+    Result<void> done = StorePreloadRecord(records_.report(),
+                                           json::serialize(ReportOf(preload_.bundle, merge.kept, *removed)));
+    const std::vector<Preload> now = merge.replaces_earlier ? std::vector{preload_} : recorded;
     if (done) done = records_.Record(now);
     if (done) records_.KeepListsOf(now);
     return done;
   }
 
   // Returns the number of removed files.
-  Result<std::size_t> Execute(std::vector<Seed> recorded, const SeedTree& volume, SeedMerge& merge) {
+  Result<std::size_t> Execute(std::vector<Preload> recorded, const PreloadTree& volume, PreloadMerge& merge) {
     std::size_t removed = 0;
     if (merge.steps.empty()) return removed;
     if (recorded.empty()) recorded.emplace_back();
-    if (std::ranges::find(recorded, seed_) == recorded.end()) recorded.push_back(seed_);
-    Result<void> ready = Unpack(seed_.bundle);
+    if (std::ranges::find(recorded, preload_) == recorded.end()) recorded.push_back(preload_);
+    Result<void> ready = Unpack(preload_.bundle);
     if (ready) ready = records_.Record(recorded);
     if (!ready) return std::unexpected(ready.error());
-    for (const SeedStep& step : merge.steps) {
-      const SeedEntry* seen = EntryAt(volume, step.path);
+    for (const PreloadStep& step : merge.steps) {
+      const PreloadEntry* seen = EntryAt(volume, step.path);
       const auto applied = files_.Apply(step, seen, draft_);
       if (!applied) return std::unexpected(applied.error());
-      const bool removes = step.action == SeedAction::kRemove;
-      if (removes && seen->kind == SeedKind::kFolder)
+      const bool removes = step.action == PreloadAction::kRemove;
+      if (removes && seen->kind == PreloadKind::kFolder)
         continue;  // it stays for what the service wrote into it
       if (!*applied) merge.kept.emplace(step.path, KeptReason::kBothChanged);
       if (*applied && removes) ++removed;
@@ -271,101 +273,103 @@ class SeedUpdate {
     return removed;
   }
 
-  // The volume has the seed. It may have come from another box, or a person may have settled a conflict.
+  // The volume has the preload. It may have come from another box, or a person may have settled a conflict.
   // A full disk must not keep the service from starting, and neither the list nor the report is needed for that.
   Result<void> RefreshReport() {
     json::error_code code;
     const std::string before = ReadFile(records_.report()).value_or("");
     json::value report = ParseWithNames(before, code);
-    if (code || report.at("seed").as_string() != seed_.bundle.Hex()) report = ReportOf(seed_.bundle, {}, 0);
-    const auto tree = TreeOf(seed_);
+    if (code || report.at("seed").as_string() != preload_.bundle.Hex())
+      report = ReportOf(preload_.bundle, {}, 0);
+    const auto tree = TreeOf(preload_);
     if (!tree) return {};
     json::array still;
     for (const json::value& row : report.at("kept").as_array()) {
       const std::string path = Text(row.at("path").as_string());
-      const SeedEntry* wanted = EntryAt(*tree, path);
+      const PreloadEntry* wanted = EntryAt(*tree, path);
       const auto there =
           files_.Read(path, [&](std::uint64_t bytes) { return wanted != nullptr && wanted->bytes == bytes; });
       if (!there || !HasSameContent(wanted, *there ? &**there : nullptr)) still.push_back(row);
     }
     report.at("kept") = std::move(still);
     if (const std::string text = json::serialize(report); text != before)
-      (void)StoreSeedRecord(records_.report(), text);
+      (void)StorePreloadRecord(records_.report(), text);
     return {};
   }
 
   const VolumePlace& place_;
-  const Seed seed_;
-  const SeedRecords records_;
-  const SeedFiles files_;
+  const Preload preload_;
+  const PreloadRecords records_;
+  const PreloadFiles files_;
   const fs::path draft_;
   Digest unpacked_;  // what is in the draft
 };
 
 }  // namespace
 
-Result<void> UnpackSeed(const Mount& mount, const VolumePlace& place, const fs::path& draft) {
+Result<void> UnpackPreload(const Mount& mount, const VolumePlace& place, const fs::path& draft) {
   if (auto unpacked = place.unpack(mount.content, draft); !unpacked) return unpacked;
-  if (const auto listed = SeedRecords(place.data_dir, mount.source).List(mount.content, draft); !listed)
+  if (const auto listed = PreloadRecords(place.data_dir, mount.source).List(mount.content, draft); !listed)
     return std::unexpected(listed.error());
-  const auto set = SeedFiles(draft).Apply({SeedAction::kSetRights, "", SeedOf(mount).top}, nullptr, draft);
+  const auto set =
+      PreloadFiles(draft).Apply({PreloadAction::kSetRights, "", PreloadOf(mount).top}, nullptr, draft);
   if (!set) return std::unexpected(set.error());
   return {};
 }
 
-Result<void> RecordSeed(const Mount& mount, const VolumePlace& place) {
-  const SeedRecords records(place.data_dir, mount.source);
-  const std::vector seeds{SeedOf(mount)};
-  records.KeepListsOf(seeds);
-  if (auto recorded = records.Record(seeds); !recorded) return recorded;
-  return StoreSeedRecord(records.report(), json::serialize(ReportOf(mount.content, {}, 0)));
+Result<void> RecordPreload(const Mount& mount, const VolumePlace& place) {
+  const PreloadRecords records(place.data_dir, mount.source);
+  const std::vector preloads{PreloadOf(mount)};
+  records.KeepListsOf(preloads);
+  if (auto recorded = records.Record(preloads); !recorded) return recorded;
+  return StorePreloadRecord(records.report(), json::serialize(ReportOf(mount.content, {}, 0)));
 }
 
-bool HasSeedRecord(const fs::path& data_dir, const std::string& volume) {
-  return !SeedRecords(data_dir, volume).Recorded().empty();
+bool HasPreloadRecord(const fs::path& data_dir, const std::string& volume) {
+  return !PreloadRecords(data_dir, volume).Recorded().empty();
 }
 
-Result<void> UpdateFromSeed(const Mount& mount, const VolumePlace& place) {
-  return SeedUpdate(mount, place).Run();
+Result<void> UpdateFromPreload(const Mount& mount, const VolumePlace& place) {
+  return PreloadUpdate(mount, place).Run();
 }
 
-Digest SeedEqualTo(const fs::path& data_dir, const CompareFolder& folder,
-                   const std::vector<std::string>& paths) {
-  const SeedRecords records(data_dir, folder.volume);
+Digest PreloadEqualTo(const fs::path& data_dir, const CompareFolder& folder,
+                      const std::vector<std::string>& paths) {
+  const PreloadRecords records(data_dir, folder.volume);
   const auto lock = records.Lock();
-  const std::vector<Seed> recorded = records.Recorded();
-  std::optional<SeedTree> seed =
+  const std::vector<Preload> recorded = records.Recorded();
+  std::optional<PreloadTree> preload =
       lock && recorded.size() == 1 ? records.Listed(recorded.front().bundle) : std::nullopt;
-  if (!seed) return {};
-  (*seed)[""] = {SeedKind::kFolder, "", recorded.front().top};
-  const SeedFiles files(records.volume());
+  if (!preload) return {};
+  (*preload)[""] = {PreloadKind::kFolder, "", recorded.front().top};
+  const PreloadFiles files(records.volume());
   std::size_t matched = 0;
   for (const std::string& path : paths) {
-    const SeedEntry* seeded = EntryAt(*seed, path);
+    const PreloadEntry* preloaded = EntryAt(*preload, path);
     const auto found = files.Read(
-        path, [seeded](std::uint64_t bytes) { return seeded != nullptr && seeded->bytes == bytes; });
-    if (!found || !*found || !IsAsSeeded(folder, path, seeded, **found)) return {};
-    if (seeded != nullptr) ++matched;
+        path, [preloaded](std::uint64_t bytes) { return preloaded != nullptr && preloaded->bytes == bytes; });
+    if (!found || !*found || !IsAsPreloaded(folder, path, preloaded, **found)) return {};
+    if (preloaded != nullptr) ++matched;
   }
-  return matched == seed->size() ? recorded.front().bundle : Digest{};
+  return matched == preload->size() ? recorded.front().bundle : Digest{};
 }
 
-void AdoptSeededVolumes(const fs::path& data_dir, const std::vector<Document>& documents) {
-  std::map<std::string, std::vector<Seed>> seeds;
+void AdoptPreloadedVolumes(const fs::path& data_dir, const std::vector<Document>& documents) {
+  std::map<std::string, std::vector<Preload>> preloads;
   for (const Document& document : documents) {
     const auto* stack = std::get_if<StackSpec>(&document.body);
     if (stack == nullptr) continue;
     for (const ServiceSpec& service : stack->services) {
       for (const Mount& mount : service.mounts) {
         if (mount.kind != MountKind::kVolume || !mount.content || !IsVolumeName(mount.source)) continue;
-        std::vector<Seed>& known = seeds[mount.source];
-        if (std::ranges::find(known, SeedOf(mount)) == known.end()) known.push_back(SeedOf(mount));
+        std::vector<Preload>& known = preloads[mount.source];
+        if (std::ranges::find(known, PreloadOf(mount)) == known.end()) known.push_back(PreloadOf(mount));
       }
     }
   }
-  for (const auto& [volume, known] : seeds) {
+  for (const auto& [volume, known] : preloads) {
     if (IsInMirror(data_dir, volume)) continue;
-    const SeedRecords records(data_dir, volume);
+    const PreloadRecords records(data_dir, volume);
     std::error_code ignored;
     // Without the record the next merge replaces nothing, and reports each difference.
     if (fs::is_directory(records.volume(), ignored) && records.Recorded().empty())
@@ -373,9 +377,9 @@ void AdoptSeededVolumes(const fs::path& data_dir, const std::vector<Document>& d
   }
 }
 
-std::string SeedReportOf(const fs::path& data_dir, const std::string& volume) {
+std::string PreloadReportOf(const fs::path& data_dir, const std::string& volume) {
   const std::string report =
-      IsVolumeName(volume) ? ReadFile(SeedRecords(data_dir, volume).report()).value_or("") : "";
+      IsVolumeName(volume) ? ReadFile(PreloadRecords(data_dir, volume).report()).value_or("") : "";
   return CleanText(report, report.size());
 }
 

@@ -1,4 +1,4 @@
-#include "core/volumes/seed_merge.h"
+#include "core/volumes/preload_merge.h"
 
 #include <algorithm>
 #include <optional>
@@ -45,38 +45,40 @@ std::vector<std::string> FoldersAbove(std::string path) {
   return folders;
 }
 
-std::set<std::string> ChangedPaths(const std::vector<SeedTree>& earlier, const SeedTree& next) {
+std::set<std::string> ChangedPaths(const std::vector<PreloadTree>& earlier, const PreloadTree& next) {
   std::set<std::string> changed;
-  const auto add = [&](const SeedTree& from, const SeedTree& other) {
+  const auto add = [&](const PreloadTree& from, const PreloadTree& other) {
     for (const auto& [path, entry] : from) {
-      const SeedEntry* there = EntryAt(other, path);
+      const PreloadEntry* there = EntryAt(other, path);
       if (there == nullptr || *there != entry) changed.insert(path);
     }
   };
-  for (const SeedTree& seed : earlier) {
-    add(seed, next);
-    add(next, seed);
+  for (const PreloadTree& preload : earlier) {
+    add(preload, next);
+    add(next, preload);
   }
   return changed;
 }
 
-bool IsFolderEntry(const SeedEntry* entry) { return entry != nullptr && entry->kind == SeedKind::kFolder; }
+bool IsFolderEntry(const PreloadEntry* entry) {
+  return entry != nullptr && entry->kind == PreloadKind::kFolder;
+}
 
-class SeedMerger {
+class PreloadMerger {
  public:
-  SeedMerger(const std::vector<SeedTree>& earlier, const SeedTree& next, const SeedTree& volume)
+  PreloadMerger(const std::vector<PreloadTree>& earlier, const PreloadTree& next, const PreloadTree& volume)
       : earlier_(earlier), next_(next), volume_(volume) {
     for (const auto& [path, entry] : next) {
       const std::string_view name = std::string_view(path).substr(path.rfind('/') + 1);
       // Version control keeps an empty folder by a placeholder.
       const bool placeholder = name.starts_with(".git") || name == ".keep" ||
-                               (entry.kind == SeedKind::kFile && entry.format == SeedFormat::kEmpty);
-      if (entry.kind == SeedKind::kFolder || placeholder) continue;
+                               (entry.kind == PreloadKind::kFile && entry.format == PreloadFormat::kEmpty);
+      if (entry.kind == PreloadKind::kFolder || placeholder) continue;
       for (std::string& folder : FoldersAbove(path)) filled_.insert(std::move(folder));
     }
   }
 
-  SeedMerge Merge() {
+  PreloadMerge Merge() {
     const std::set<std::string> changed = ChangedPaths(earlier_, next_);
     for (const std::string& path : changed) NoteSharedFolders(path);
     for (const std::string& path : changed) Decide(path);
@@ -88,15 +90,17 @@ class SeedMerger {
  private:
   template <typename Test>
   bool AnyEarlier(const std::string& path, Test test) const {
-    return std::ranges::any_of(earlier_, [&](const SeedTree& seed) { return test(EntryAt(seed, path)); });
+    return std::ranges::any_of(earlier_,
+                               [&](const PreloadTree& preload) { return test(EntryAt(preload, path)); });
   }
   bool PersonChanged(const std::string& path) const {
-    return AnyEarlier(path, [&](const SeedEntry* old) { return !HasSameContent(old, EntryAt(next_, path)); });
+    return AnyEarlier(path,
+                      [&](const PreloadEntry* old) { return !HasSameContent(old, EntryAt(next_, path)); });
   }
   bool ServiceChanged(const std::string& path) const {
-    const SeedEntry* there = EntryAt(volume_, path);
-    const SeedEntry* wanted = EntryAt(next_, path);
-    return !AnyEarlier(path, [&](const SeedEntry* old) {
+    const PreloadEntry* there = EntryAt(volume_, path);
+    const PreloadEntry* wanted = EntryAt(next_, path);
+    return !AnyEarlier(path, [&](const PreloadEntry* old) {
       // A change of kind takes two steps, and the path is absent between them.
       const bool between =
           there == nullptr && old != nullptr && wanted != nullptr && old->kind != wanted->kind;
@@ -104,8 +108,8 @@ class SeedMerger {
     });
   }
   bool IsOpaque(const std::string& path) const {
-    const auto binary = [](const SeedEntry* entry) {
-      return entry != nullptr && entry->format == SeedFormat::kBinary;
+    const auto binary = [](const PreloadEntry* entry) {
+      return entry != nullptr && entry->format == PreloadFormat::kBinary;
     };
     const auto ends = [&](std::string_view suffix) { return path.ends_with(suffix); };
     return std::ranges::none_of(kMediaSuffixes, ends) && std::ranges::none_of(kJournalSuffixes, ends) &&
@@ -114,8 +118,8 @@ class SeedMerger {
 
   // A file that both sides changed can show that its folder is one whole: an unknown database, in another state.
   void NoteSharedFolders(const std::string& path) {
-    const SeedEntry* wanted = EntryAt(next_, path);
-    const SeedEntry* there = EntryAt(volume_, path);
+    const PreloadEntry* wanted = EntryAt(next_, path);
+    const PreloadEntry* there = EntryAt(volume_, path);
     if (!PersonChanged(path) || !ServiceChanged(path) || (wanted != nullptr && HasSameContent(wanted, there)))
       return;
     if (IsOpaque(path)) opaque_.insert(ParentPath(path));
@@ -148,7 +152,7 @@ class SeedMerger {
       return std::ranges::any_of(FoldersAbove(path),
                                  [&](const std::string& each) { return folders.contains(each); });
     };
-    const SeedEntry* there = EntryAt(volume_, path);
+    const PreloadEntry* there = EntryAt(volume_, path);
     if (there != nullptr && !filled_.contains("")) return KeptReason::kEmptied;
     if (IsInDatabase(path)) return KeptReason::kDatabase;
     if (ServiceChanged(path)) return KeptReason::kBothChanged;
@@ -159,8 +163,8 @@ class SeedMerger {
   }
 
   void Decide(const std::string& path) {
-    const SeedEntry* wanted = EntryAt(next_, path);
-    const SeedEntry* there = EntryAt(volume_, path);
+    const PreloadEntry* wanted = EntryAt(next_, path);
+    const PreloadEntry* there = EntryAt(volume_, path);
     if (HasSameContent(wanted, there) || !PersonChanged(path)) return DecideRights(path);
     if (const auto why = WhyKept(path)) {
       // The files in a folder say enough.
@@ -169,10 +173,10 @@ class SeedMerger {
       if (!only_folder) merge_.kept.emplace(path, *why);
       if (!filled_.contains("")) merge_.replaces_earlier = false;
     } else if (wanted == nullptr) {
-      removals_.push_back({SeedAction::kRemove, path, {}});
+      removals_.push_back({PreloadAction::kRemove, path, {}});
     } else if (MakeParents(path)) {
       const bool same_kind = there != nullptr && there->kind == wanted->kind;
-      merge_.steps.push_back({SeedAction::kPut, path, same_kind ? MergedRights(path) : wanted->rights});
+      merge_.steps.push_back({PreloadAction::kPut, path, same_kind ? MergedRights(path) : wanted->rights});
       put_.insert(path);
     } else {
       merge_.kept.emplace(path, KeptReason::kBothChanged);
@@ -188,30 +192,30 @@ class SeedMerger {
       missing.push_back(folder);
     }
     for (auto folder = missing.rbegin(); folder != missing.rend(); ++folder) {
-      merge_.steps.push_back({SeedAction::kPut, *folder, next_.at(*folder).rights});
+      merge_.steps.push_back({PreloadAction::kPut, *folder, next_.at(*folder).rights});
       put_.insert(*folder);
     }
     return true;
   }
 
   void DecideRights(const std::string& path) {
-    const SeedEntry* wanted = EntryAt(next_, path);
-    const SeedEntry* there = EntryAt(volume_, path);
+    const PreloadEntry* wanted = EntryAt(next_, path);
+    const PreloadEntry* there = EntryAt(volume_, path);
     if (wanted == nullptr || there == nullptr || wanted->kind != there->kind || IsInDatabase(path)) return;
     // A clone makes an empty folder with these rights, whatever the original had.
     if (!filled_.contains("") && wanted->rights == FileRights{0, 0, 0755}) return;
     const FileRights rights = MergedRights(path);
-    if (rights != there->rights) merge_.steps.push_back({SeedAction::kSetRights, path, rights});
+    if (rights != there->rights) merge_.steps.push_back({PreloadAction::kSetRights, path, rights});
   }
 
   // An owner or a mode that the service has set stays: an entrypoint that runs chown knows what its program needs.
   FileRights MergedRights(const std::string& path) const {
-    const SeedEntry& wanted = next_.at(path);
+    const PreloadEntry& wanted = next_.at(path);
     const FileRights& there = volume_.at(path).rights;
-    const FileRights plain{0, 0, wanted.kind == SeedKind::kFolder ? 0755U : 0644U};
+    const FileRights plain{0, 0, wanted.kind == PreloadKind::kFolder ? 0755U : 0644U};
     FileRights merged = there;
-    for (const SeedTree& seed : earlier_) {
-      const SeedEntry* old = EntryAt(seed, path);
+    for (const PreloadTree& preload : earlier_) {
+      const PreloadEntry* old = EntryAt(preload, path);
       const FileRights& before = old != nullptr ? old->rights : plain;
       if (before.uid == there.uid && before.gid == there.gid) {
         merged.uid = wanted.rights.uid;
@@ -222,16 +226,16 @@ class SeedMerger {
     return merged;
   }
 
-  const std::vector<SeedTree>& earlier_;
-  const SeedTree& next_;
-  const SeedTree& volume_;
-  std::set<std::string> filled_;  // folders of the new seed with a file somewhere below
+  const std::vector<PreloadTree>& earlier_;
+  const PreloadTree& next_;
+  const PreloadTree& volume_;
+  std::set<std::string> filled_;  // folders of the new preload with a file somewhere below
   std::set<std::string> opaque_;  // folders with a binary file that both sides changed
   std::set<std::string>
-      emptied_;  // folders without files in the new seed, in which the service changed a seeded file
+      emptied_;  // folders without files in the new preload, in which the service changed a preloaded file
   std::set<std::string> put_;
-  std::vector<SeedStep> removals_;
-  SeedMerge merge_;
+  std::vector<PreloadStep> removals_;
+  PreloadMerge merge_;
 };
 
 }  // namespace
@@ -248,17 +252,17 @@ const char* ToString(KeptReason reason) {
   return "emptied";
 }
 
-const SeedEntry* EntryAt(const SeedTree& tree, const std::string& path) {
+const PreloadEntry* EntryAt(const PreloadTree& tree, const std::string& path) {
   const auto found = tree.find(path);
   return found == tree.end() ? nullptr : &found->second;
 }
 
-bool HasSameContent(const SeedEntry* a, const SeedEntry* b) {
+bool HasSameContent(const PreloadEntry* a, const PreloadEntry* b) {
   if (a == nullptr || b == nullptr) return a == b;
   return a->kind == b->kind && a->content == b->content;
 }
 
-std::set<std::string> PathsToCompare(const std::vector<SeedTree>& earlier, const SeedTree& next) {
+std::set<std::string> PathsToCompare(const std::vector<PreloadTree>& earlier, const PreloadTree& next) {
   std::set<std::string> paths;
   std::set<std::string> folders;
   for (const std::string& path : ChangedPaths(earlier, next)) {
@@ -275,8 +279,9 @@ std::set<std::string> PathsToCompare(const std::vector<SeedTree>& earlier, const
   return paths;
 }
 
-SeedMerge MergeSeed(const std::vector<SeedTree>& earlier, const SeedTree& next, const SeedTree& volume) {
-  return SeedMerger(earlier, next, volume).Merge();
+PreloadMerge MergePreload(const std::vector<PreloadTree>& earlier, const PreloadTree& next,
+                          const PreloadTree& volume) {
+  return PreloadMerger(earlier, next, volume).Merge();
 }
 
 }  // namespace hs

@@ -1,10 +1,10 @@
-#include "core/mirror/fence.h"
+#include "core/mirror/peer_handler.h"
 
 #include "core/mirror/records.h"
 
 namespace hs::mirror {
 
-Fence::Next Fence::Begin() const {
+PeerHandler::Next PeerHandler::Begin() const {
   if (!stored_ || stored_->record.epoch == 0 || stored_->record.writer != stored_->self)
     return Verdict::kRefuse;
   // Without etcd the other box takes over only on a person's word.
@@ -12,7 +12,7 @@ Fence::Next Fence::Begin() const {
   return Call{};
 }
 
-Fence::Next Fence::Step(const Answer& answer) {
+PeerHandler::Next PeerHandler::Step(const Answer& answer) {
   if (answer.kind == Answer::Kind::kSwapped) return Verdict::kGoOn;
   if (answer.kind == Answer::Kind::kFailed) return Call{};
   const MirrorRecord& record = answer.record;

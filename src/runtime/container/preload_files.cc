@@ -1,4 +1,4 @@
-#include "runtime/container/seed_files.h"
+#include "runtime/container/preload_files.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -39,14 +39,14 @@ Fd OpenBelow(const fs::path& root, const std::string& path) {
 // Leads to the opened entry, whatever has its name by then.
 std::string NameOfOpen(const Fd& fd) { return fmt::format("/proc/self/fd/{}", fd.get()); }
 
-SeedFormat FormatOfFile(const std::string& file) {
+PreloadFormat FormatOfFile(const std::string& file) {
   std::array<char, 4096> buffer{};
   std::ifstream in(file, std::ios::binary);
   in.read(buffer.data(), buffer.size());
   const std::string_view head(buffer.data(), static_cast<std::size_t>(in.gcount()));
-  if (head.empty()) return SeedFormat::kEmpty;
-  if (head.starts_with("SQLite format 3")) return SeedFormat::kSqlite;
-  return head.find('\0') == std::string_view::npos ? SeedFormat::kText : SeedFormat::kBinary;
+  if (head.empty()) return PreloadFormat::kEmpty;
+  if (head.starts_with("SQLite format 3")) return PreloadFormat::kSqlite;
+  return head.find('\0') == std::string_view::npos ? PreloadFormat::kText : PreloadFormat::kBinary;
 }
 
 bool SetRights(const Fd& entry, const FileRights& rights) {
@@ -81,25 +81,25 @@ bool MakeIncoming(const Fd& folder, const fs::path& source, const FileRights& ri
 
 }  // namespace
 
-Result<std::optional<SeedEntry>> SeedFiles::Read(
+Result<std::optional<PreloadEntry>> PreloadFiles::Read(
     const std::string& path, const std::function<bool(std::uint64_t)>& worth_reading) const {
   const Fd fd = OpenBelow(root_, path);
   if (!fd && (errno == ENOENT || errno == ENOTDIR || errno == ENAMETOOLONG))
-    return std::optional<SeedEntry>();
+    return std::optional<PreloadEntry>();
   struct stat info {};
   if (!fd || fstat(fd.get(), &info) != 0) return SystemError(root_ / path);
-  SeedEntry entry;
+  PreloadEntry entry;
   entry.rights = {info.st_uid, info.st_gid, info.st_mode & 07777U};
   if (S_ISDIR(info.st_mode)) {
-    entry.kind = SeedKind::kFolder;
+    entry.kind = PreloadKind::kFolder;
   } else if (S_ISLNK(info.st_mode)) {
     std::array<char, 4096> target{};
     const ssize_t length = readlinkat(fd.get(), "", target.data(), target.size());
     if (length < 0) return SystemError(root_ / path);
-    entry.kind = SeedKind::kLink;
+    entry.kind = PreloadKind::kLink;
     entry.content.assign(target.data(), static_cast<std::size_t>(length));
   } else if (!S_ISREG(info.st_mode)) {
-    entry.kind = SeedKind::kOther;
+    entry.kind = PreloadKind::kOther;
   } else {
     entry.bytes = static_cast<std::uint64_t>(info.st_size);
     if (!worth_reading(entry.bytes)) return std::optional(entry);
@@ -111,13 +111,13 @@ Result<std::optional<SeedEntry>> SeedFiles::Read(
   return std::optional(entry);
 }
 
-Result<SeedTree> SeedFiles::ReadAll() const {
+Result<PreloadTree> PreloadFiles::ReadAll() const {
   std::vector<std::string> paths{""};
   std::error_code error;
   for (fs::recursive_directory_iterator it(root_, error), end; !error && it != end; it.increment(error))
     paths.push_back(it->path().lexically_relative(root_));
   if (error) return Fail(Reaction::kRetryLater, fmt::format("{}: {}", root_.string(), error.message()));
-  SeedTree tree;
+  PreloadTree tree;
   for (const std::string& path : paths) {
     const auto entry = Read(path, [](std::uint64_t) { return true; });
     if (!entry) return std::unexpected(entry.error());
@@ -126,14 +126,15 @@ Result<SeedTree> SeedFiles::ReadAll() const {
   return tree;
 }
 
-Result<bool> SeedFiles::Apply(const SeedStep& step, const SeedEntry* seen, const fs::path& from) const {
+Result<bool> PreloadFiles::Apply(const PreloadStep& step, const PreloadEntry* seen,
+                                 const fs::path& from) const {
   const auto done = [&](bool worked) -> Result<bool> {
     if (worked) return true;
     if (errno == ENOENT || errno == ENOTDIR || errno == ENOTEMPTY || errno == EEXIST || errno == EISDIR)
       return false;
     return SystemError(root_ / step.path);
   };
-  if (step.action == SeedAction::kSetRights) {
+  if (step.action == PreloadAction::kSetRights) {
     const Fd entry = OpenBelow(root_, step.path);
     return done(entry && SetRights(entry, step.rights));
   }
@@ -141,7 +142,7 @@ Result<bool> SeedFiles::Apply(const SeedStep& step, const SeedEntry* seen, const
   if (!folder) return done(false);
   const std::string name = fs::path(step.path).filename();
   std::error_code ignored;
-  const bool puts = step.action == SeedAction::kPut;
+  const bool puts = step.action == PreloadAction::kPut;
   const bool puts_folder = puts && fs::is_directory(fs::symlink_status(from / step.path, ignored));
   const auto replace = [&]() -> Result<bool> {
     if (puts && !puts_folder && !MakeIncoming(folder, from / step.path, step.rights)) return done(false);
@@ -150,7 +151,7 @@ Result<bool> SeedFiles::Apply(const SeedStep& step, const SeedEntry* seen, const
         Read(step.path, [&](std::uint64_t bytes) { return seen != nullptr && seen->bytes == bytes; });
     if (!now) return std::unexpected(now.error());
     if (!HasSameContent(*now ? &**now : nullptr, seen)) return false;
-    const bool was_folder = seen != nullptr && seen->kind == SeedKind::kFolder;
+    const bool was_folder = seen != nullptr && seen->kind == PreloadKind::kFolder;
     const bool clears = seen != nullptr && (!puts || puts_folder || was_folder);
     if (clears && unlinkat(folder.get(), name.c_str(), was_folder ? AT_REMOVEDIR : 0) != 0)
       return done(false);
@@ -165,7 +166,7 @@ Result<bool> SeedFiles::Apply(const SeedStep& step, const SeedEntry* seen, const
   return replaced;
 }
 
-Result<void> SeedFiles::Sync() const {
+Result<void> PreloadFiles::Sync() const {
   const Fd root(open(root_.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (!root || syncfs(root.get()) != 0) return SystemError(root_);
   return {};
