@@ -12,9 +12,10 @@ constexpr std::string_view kReasonNames[] = {
     "disk-low", "certificate", "device-file", "volume-unprotected", "address-trouble", "address-shared",
     "address-command-fails", "drained-keeps", "door-down", "door-service", "service-waits", "box-awaited",
     "extra-line", "loses-requests", "removed-already", "mounts-unconfirmed", "request-unknown", "run-failed",
-    "backup-gone", "too-many-nodes"};
+    "backup-gone", "too-many-nodes",
+    "import-pending", "copies-in", "copies-out"};
 // clang-format on
-static_assert(std::size(kReasonNames) == static_cast<std::size_t>(ReasonCode::kTooManyNodes) + 1);
+static_assert(std::size(kReasonNames) == static_cast<std::size_t>(ReasonCode::kCopiesOut) + 1);
 
 }  // namespace
 

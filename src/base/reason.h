@@ -56,6 +56,10 @@ enum class ReasonCode : std::uint8_t {
   kBackupGone = 30,  // the volume
   // Compose files.
   kTooManyNodes = 31,  // the file as a whole is too large, whichever line the error names
+  // Mirrors (core/model/mirror_postponed.h).
+  kImportPending = 32,
+  kCopiesIn = 33,
+  kCopiesOut = 34,
 };
 
 // A number or name of a later release gives kNone.
