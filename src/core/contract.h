@@ -187,6 +187,11 @@ struct LoadMeasured {
   std::vector<MetricProblem> metric_problems;  // of replicas of Node::MetricTargets(); sorted by service
 };
 
+// How this box's replicas answered; about three times a second while they have requests. The node adds service and version.
+struct AnswersMeasured {
+  std::vector<ReplicaSample> samples;
+};
+
 // A member asks on the local network who is there, and can be found at `address`.
 struct LanHeard {
   NodeId from;
@@ -227,11 +232,12 @@ struct FencesSeen {
 // Renews the lease that Node::LeasedUntil() gives; every few seconds while a service has copies. It has no outputs.
 struct LeaseDue {};
 
-using Input = std::variant<Tick, DatagramReceived, LinkUp, LinkDown, LinkReceived, ConnectOutcome, Persisted,
-                           PersistFailed, ClientWrite, ReplicaStarted, ReplicaStartFailed, ReplicaExited,
-                           ProbeResult, ReplicaIdle, BundleReady, BundleFailed, DoorStatus, LoadMeasured,
-                           LeaveRequested, Unreadable, LanHeard, DiskChecked, BoxSlept, ReplicaBusy,
-                           SiteTroubles, Happened, MirrorsSeen, EnginesSeen, BoxSeen, FencesSeen, LeaseDue>;
+using Input =
+    std::variant<Tick, DatagramReceived, LinkUp, LinkDown, LinkReceived, ConnectOutcome, Persisted,
+                 PersistFailed, ClientWrite, ReplicaStarted, ReplicaStartFailed, ReplicaExited, ProbeResult,
+                 ReplicaIdle, BundleReady, BundleFailed, DoorStatus, LoadMeasured, LeaveRequested, Unreadable,
+                 LanHeard, DiskChecked, BoxSlept, ReplicaBusy, SiteTroubles, Happened, MirrorsSeen,
+                 EnginesSeen, BoxSeen, FencesSeen, AnswersMeasured, LeaseDue>;
 
 // --------------------------------------------------------------------------------------------------- outputs
 

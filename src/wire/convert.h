@@ -90,6 +90,10 @@ void Pack(const MirrorStatus& in, pb::MirrorStatus& out);
 void Unpack(const pb::MirrorStatus& in, MirrorStatus& out, Check& check);
 
 // convert_load.cc
+void Pack(const AnswerReport& in, pb::AnswerReport& out);
+void Unpack(const pb::AnswerReport& in, AnswerReport& out, Check& check);
+void Pack(const OutlierStatus& in, pb::OutlierStatus& out);
+void Unpack(const pb::OutlierStatus& in, OutlierStatus& out, Check& check);
 void Pack(const LoadReport& in, pb::LoadReport& out);
 void Unpack(const pb::LoadReport& in, LoadReport& out, Check& check);
 

@@ -61,6 +61,7 @@ static void Pack(const ReplicaStatus& in, pb::ReplicaStatus& out) {
   out.set_since_ms(in.since_ms);
   out.set_last_error(CleanText(in.last_error, kWordsMax));
   PackReasonOf({in.error_code}, released::ReasonOfReplica(in.last_error), out);
+  if (in.outlier != OutlierStatus{}) wire::Pack(in.outlier, *out.mutable_outlier());
 }
 
 static void Unpack(const pb::ReplicaStatus& in, ReplicaStatus& out, Check& check) {
@@ -79,6 +80,7 @@ static void Unpack(const pb::ReplicaStatus& in, ReplicaStatus& out, Check& check
   check.TakeWall(in.since_ms(), out.since_ms, "since_ms");
   check.TakeText(in.last_error(), kWordsMax, out.last_error, "last_error");
   out.error_code = UnpackReasonOf(in, released::ReasonOfReplica(out.last_error), check).code;
+  if (in.has_outlier()) wire::Unpack(in.outlier(), out.outlier, check);
 }
 
 static void Pack(const Allotment& in, pb::Allotment& out) {

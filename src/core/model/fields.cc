@@ -209,6 +209,17 @@ void Describe(T& it, Visit&& visit) {
 }
 
 template <typename T, typename Visit>
+requires std::same_as<std::remove_const_t<T>, OutlierPolicy>
+void Describe(T& it, Visit&& visit) {
+  visit("off", it.off);
+  visit("doubt_ppm", it.doubt_ppm);
+  visit("errors_permille", it.errors_permille);
+  visit("slower", it.slower);
+  visit("warmup_ms", it.warmup);
+  visit("keep", it.keep);
+}
+
+template <typename T, typename Visit>
 void DescribeProcess(T& it, Visit&& visit) {
   visit("ulimits", it.ulimits);
   visit("container", it.container);
@@ -243,6 +254,7 @@ void Describe(T& it, Visit&& visit) {
   visit("dnsrr", it.dnsrr);
   visit("http_protocol", it.http_protocol);
   visit("sticky", it.sticky);
+  visit("outliers", it.outliers);
   if (it.scale) visit("scale_safety", it.scale->safety);
 }
 
@@ -472,6 +484,9 @@ Result<void> Check(const ServiceSpec& spec) {
   };
   if (!spec.container && std::ranges::any_of(spec.mounts, of_image))
     return wrong("mounts: a plain process has volumes, configs and secrets alone");
+  if (spec.outliers.doubt_ppm > 100'000 || spec.outliers.errors_permille > 1000 || spec.outliers.slower == 1)
+    return wrong(
+        "outliers: doubt_ppm is at most 100000, errors_permille at most 1000, and slower at least 2");
   if (spec.global && spec.scale) return wrong("global: has no scale");
   if (spec.scale && spec.scale->safety > kSafetyMax)
     return wrong("scale_safety: must be from " + std::to_string(kSafetyMin) + " to " +

@@ -75,6 +75,7 @@ std::string FirstFieldOfFormat3(const ServiceSpec& spec) {
 
 // What of it version 0.3 does not know, as people write it; empty: nothing.
 std::string FirstFieldOfFormat4(const ServiceSpec& spec) {
+  if (spec.outliers != OutlierPolicy{}) return "x-outliers";
   const auto dumps = [](const BackupPlan& plan) { return !plan.dump.empty(); };
   return std::ranges::any_of(spec.copies, dumps) ? "x-copies.dump" : "";
 }

@@ -9,6 +9,7 @@
 #include <variant>
 #include <vector>
 
+#include "core/model/answers.h"
 #include "core/model/document.h"
 #include "core/model/event.h"
 #include "core/model/load.h"
@@ -194,6 +195,7 @@ struct LoadReport {
   friend bool operator==(const LoadReport&, const LoadReport&) = default;
 };
 
-using LinkMessage = std::variant<PushPull, DocumentPush, DocumentOffer, RecordPush, RecordOffer, LoadReport>;
+using LinkMessage =
+    std::variant<PushPull, DocumentPush, DocumentOffer, RecordPush, RecordOffer, LoadReport, AnswerReport>;
 
 }  // namespace hs

@@ -13,6 +13,7 @@
 #include "base/ids.h"
 #include "base/reason.h"
 #include "base/time.h"
+#include "core/model/answers.h"
 #include "core/model/container.h"
 
 namespace hs {
@@ -289,6 +290,8 @@ struct ServiceSpec {
   bool dnsrr = false;         // its name gives the addresses of its replicas, and no virtual one
   HttpProtocol http_protocol = HttpProtocol::kHttp1;
   std::string sticky;  // the cookie that keeps a client with one replica; empty: there is none
+  // Format 4 from here on.
+  OutlierPolicy outliers;
   friend bool operator==(const ServiceSpec&, const ServiceSpec&) = default;
 };
 
@@ -330,6 +333,7 @@ struct ReplicaStatus {
   WallMs since_ms = 0;     // of the present state
   std::string last_error;  // why it is not healthy, in words; empty when it is
   ReasonCode error_code = ReasonCode::kNone;
+  OutlierStatus outlier{};
 
   void SetError(std::string error, ReasonCode code = {}) {
     last_error = std::move(error);
@@ -349,6 +353,7 @@ inline bool HasSucceeded(const ReplicaStatus& status) {
 inline bool IsServing(const ReplicaStatus& status) {
   return status.state == ReplicaState::kRunning && status.health == Health::kHealthy;
 }
+inline bool IsEjected(const ReplicaStatus& status) { return status.outlier.state == OutlierState::kEjected; }
 // Definitely not well. A replica just adopted by a restarted agent is neither healthy nor ailing.
 bool IsAiling(const ReplicaStatus& status);
 

@@ -269,7 +269,8 @@ Sight Node::Impl::See() const {
           .documents_digest = intent_.digest(),
           .agreement = steady_.agreement(),
           .intent_known = sync_.known(),
-          .wanted = wanted_};
+          .wanted = wanted_,
+          .answers = &answers_};
 }
 
 }  // namespace hs

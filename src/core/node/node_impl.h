@@ -97,6 +97,7 @@ class Node::Impl {
   void Apply(const FencesSeen& input);
   void Apply(const Happened& input) { Emit(input.decision); }
   void Apply(const LoadMeasured& input);
+  void Apply(const AnswersMeasured& input);
   void Apply(const LeaveRequested& input);
   void Apply(const Unreadable& input);
   void Apply(const LanHeard& input);
@@ -113,6 +114,9 @@ class Node::Impl {
   void PassOn(bool own_moment);
   void MoveLevels();
   void SendLoad(NodeId to, const LoadReport& report);
+
+  // ---- how replicas answer (node_answers.cc)
+  void TakeAnswers(const AnswerReport& report);
 
   // ---- what the mechanisms are told (node_words.cc)
   template <typename MechanismOutputs>
@@ -286,6 +290,7 @@ class Node::Impl {
   DoorUpdater door_;
   MetricWatch metrics_;
   LoadRelay loads_;
+  AnswerTable answers_;
   Departure departure_;
   Shutdown shutdown_;
   SteadyTracker steady_;

@@ -99,6 +99,7 @@ void Node::Impl::Apply(const LinkReceived& input) {
     void operator()(const RecordPush& message) { node.Observe(from, message); }
     void operator()(const RecordOffer& message) { node.Observe(from, message); }
     void operator()(const LoadReport& message) { node.Gather(from, message); }
+    void operator()(const AnswerReport& message) { node.TakeAnswers(message); }
   };
   std::visit(Visitor{*this, input.from}, input.message);
 }

@@ -10,6 +10,7 @@
 
 #include "base/tunables.h"
 #include "core/leadership/leadership.h"
+#include "core/model/answer_table.h"
 #include "core/model/messages.h"
 #include "core/observation/agreement.h"
 #include "core/observation/board.h"
@@ -43,6 +44,7 @@ struct Sight {
   const Agreement& agreement;
   bool intent_known = false;  // the documents were found equal to somebody's, or nobody else is there
   const Wanted& wanted;
+  const AnswerTable* answers = nullptr;  // null: nothing is measured
 
   bool Leads() const { return region.controller == self; }
   // Whether it decides how many there are of each service, in all regions together.

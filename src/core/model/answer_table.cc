@@ -1,0 +1,69 @@
+#include "core/model/answer_table.h"
+
+#include "core/model/comparison.h"
+
+namespace hs {
+namespace {
+
+constexpr Duration kMergedSpan = 10s;
+
+void MergeOld(Time now, AnswerHistory& history) {
+  auto& merged = history.merged;
+  for (; now - history.exact.front().at > kAnswersExact; history.exact.pop_front()) {
+    const AnswerHistory::Entry& old = history.exact.front();
+    if (merged.empty() || old.at - merged.back().at >= kMergedSpan) merged.push_back({old.at, {}});
+    AddTo(merged.back().counts, old.counts);
+  }
+  while (!merged.empty() && now - merged.front().at > kAnswersKept) merged.pop_front();
+}
+
+}  // namespace
+
+AnswerCounts AnswerHistory::Sum(Time from, Time to) const {
+  AnswerCounts sum;
+  for (const auto* entries : {&exact, &merged}) {
+    for (auto entry = entries->rbegin(); entry != entries->rend() && entry->at > from; ++entry) {
+      if (entry->at <= to) AddTo(sum, entry->counts);
+    }
+  }
+  return sum;
+}
+
+std::uint32_t AnswerHistory::Overdue(Duration age) const {
+  std::uint64_t ended = 0;
+  for (auto entry = exact.rbegin(); entry != exact.rend(); ++entry) {
+    if (entry->waiting <= ended) return 0;
+    if (exact.back().at - entry->at >= age) return entry->waiting - static_cast<std::uint32_t>(ended);
+    ended += entry->counts.requests;
+  }
+  return 0;
+}
+
+void AnswerTable::Take(Time now, const AnswerReport& report) {
+  for (const ReplicaSample& sample : report.samples) {
+    const auto [at, fresh] = replicas_.try_emplace(sample.replica);
+    AnswerHistory& history = at->second;
+    if (fresh) history = {sample.service, sample.spec, now, {}, {}};
+    history.exact.push_back({now, sample.counts, sample.waiting, sample.crowded});
+    MergeOld(now, history);
+  }
+  if (now - swept_at_ < kMergedSpan) return;
+  swept_at_ = now;
+  std::erase_if(replicas_,
+                [now](const auto& entry) { return now - entry.second.exact.back().at > kAnswersKept; });
+}
+
+const AnswerHistory* AnswerTable::Find(ReplicaId replica) const {
+  const auto found = replicas_.find(replica);
+  return found == replicas_.end() ? nullptr : &found->second;
+}
+
+AnswerCounts AnswerTable::Sum(SpecHash version, Time from, Time to) const {
+  AnswerCounts sum;
+  for (const auto& [id, history] : replicas_) {
+    if (history.spec == version) AddTo(sum, history.Sum(from, to));
+  }
+  return sum;
+}
+
+}  // namespace hs

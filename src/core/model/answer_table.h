@@ -1,0 +1,51 @@
+// The samples of replicas that a node has measured or received, by the time of their arrival.
+//
+// A sample is kept by itself for 30 s, then merged with its neighbours into spans of 10 s, and dropped after 10 minutes.
+// Nothing expires without a new report, so an idle node has no work.
+#pragma once
+
+#include <deque>
+#include <map>
+#include <string>
+
+#include "core/model/answers.h"
+
+namespace hs {
+
+inline constexpr Duration kAnswersExact = 30s;
+inline constexpr Duration kAnswersKept = 10min;
+
+struct AnswerHistory {
+  struct Entry {
+    Time at;
+    AnswerCounts counts;
+    std::uint32_t waiting = 0;
+    bool crowded = false;
+  };
+  std::string service;
+  SpecHash spec;
+  Time first_at;
+  std::deque<Entry> merged, exact;  // oldest first; `exact` is never empty
+
+  // Of the samples that arrived after `from`, up to and with `to`.
+  AnswerCounts Sum(Time from, Time to = kNever) const;
+  // The least number of requests that have waited for `age` or longer at the newest sample.
+  std::uint32_t Overdue(Duration age) const;
+};
+
+class AnswerTable {
+ public:
+  void Take(Time now, const AnswerReport& report);
+
+  // Null: no sample of it is kept.
+  const AnswerHistory* Find(ReplicaId replica) const;
+  // Of all replicas of a version, also those that are gone.
+  AnswerCounts Sum(SpecHash version, Time from, Time to = kNever) const;
+  const std::map<ReplicaId, AnswerHistory>& all() const { return replicas_; }
+
+ private:
+  std::map<ReplicaId, AnswerHistory> replicas_;
+  Time swept_at_{};
+};
+
+}  // namespace hs

@@ -1,0 +1,42 @@
+// Compares two samples of answers, and says how likely their difference is by chance. Pure.
+//
+// The test is Fisher's exact test, one-sided. It holds for samples of any size, so a few requests prove little by themselves.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+
+#include "core/model/answers.h"
+
+namespace hs {
+
+inline constexpr std::uint32_t kDoubtPpmDefault = 1000;  // a confidence of 99.9 %
+inline constexpr std::uint32_t kSlowerDefault = 10;
+inline constexpr Duration kWarmupDefault = 60s;
+
+// 1 - confidence. A caller that looks repeatedly divides it among its looks.
+double DoubtOf(const OutlierPolicy& policy);
+Duration WarmupOf(const OutlierPolicy& policy);
+
+struct Proportion {
+  std::uint32_t bad = 0;  // at most `all`
+  std::uint32_t all = 0;
+  double share() const { return all == 0 ? 0 : static_cast<double>(bad) / all; }
+};
+
+// The chance that `suspect` has so many of the bad ones or more, if both samples are alike. 1 when it is no worse.
+double ChanceOfWorse(Proportion suspect, Proportion reference);
+
+// Counts stop at their maximum.
+void AddTo(AnswerCounts& sum, const AnswerCounts& part);
+
+inline Proportion ErrorsOf(const AnswerCounts& counts) { return {counts.errors, counts.requests}; }
+// Answers of class `from` and above, and abandoned requests, among all that were timed or abandoned.
+Proportion SlowOf(const AnswerCounts& counts, std::size_t from);
+// The first class that is `policy.slower` times slower than the median of `reference`; kTimeClasses: there is none.
+std::size_t SlowClass(const AnswerCounts& reference, const OutlierPolicy& policy);
+
+std::size_t TimeClassOf(Duration time);
+Duration StartOfClass(std::size_t time_class);
+
+}  // namespace hs
