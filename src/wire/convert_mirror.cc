@@ -52,6 +52,7 @@ void Pack(const MirrorStatus& in, pb::MirrorStatus& out) {
   PackReasonOf({in.why_code}, released::ReasonOfMirror(in.why), out);
   out.set_copy(static_cast<std::uint32_t>(in.copy));
   out.set_uncompared(in.uncompared);
+  out.set_free_bytes(in.free_bytes);
   out.set_generation(in.generation);
 }
 
@@ -74,6 +75,7 @@ void Unpack(const pb::MirrorStatus& in, MirrorStatus& out, Check& check) {
   const bool known_copy = in.copy() <= static_cast<std::uint32_t>(MirrorCopy::kOpen);
   out.copy = known_copy ? static_cast<MirrorCopy>(in.copy()) : MirrorCopy::kNone;
   out.uncompared = in.uncompared();
+  out.free_bytes = in.free_bytes();
   out.generation = in.generation();
 }
 

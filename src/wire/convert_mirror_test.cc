@@ -22,7 +22,9 @@ TEST(WireMirrors, AReportKeepsEveryFieldOfAStatusAndALaterStatePromisesNothing) 
                      "words",
                      MirrorCopy::kOpen,
                      11,
-                     true}};
+                     true,
+                     ReasonCode::kNone,
+                     13}};
   homeostat::wire::NodeReport packed;
   wire::Pack(report, packed);
   const auto read = [&] {

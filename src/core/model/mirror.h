@@ -88,6 +88,7 @@ struct MirrorStatus {
   bool uncompared =
       false;  // it was opened anew and caught up by DRBD's bitmap alone: the writer shall compare
   ReasonCode why_code = ReasonCode::kNone;
+  std::uint64_t free_bytes = 0;  // that the box could reserve beyond `size_bytes`; rounded down. 0: not known
   friend bool operator==(const MirrorStatus&, const MirrorStatus&) = default;
 };
 

@@ -22,8 +22,8 @@ void VisitFields(Value& value, Visit& visit) {
     auto& [a, b, c, d, e, f, g, h, i] = value;
     visit(a, b, c, d, e, f, g, h, i);
   } else if constexpr (std::is_same_v<Type, MirrorStatus>) {
-    auto& [a, b, c, d, e, f, g, h, i, j, k, l, m, n] = value;
-    visit(a, b, c, d, e, f, g, h, i, j, k, l, m, n);
+    auto& [a, b, c, d, e, f, g, h, i, j, k, l, m, n, o] = value;
+    visit(a, b, c, d, e, f, g, h, i, j, k, l, m, n, o);
   } else if constexpr (std::is_same_v<Type, Box>) {
     auto& [a, b, c, d, e] = value;
     visit(a, b, c, d, e);
