@@ -13,9 +13,10 @@ constexpr std::string_view kReasonNames[] = {
     "address-command-fails", "drained-keeps", "door-down", "door-service", "service-waits", "box-awaited",
     "extra-line", "loses-requests", "removed-already", "mounts-unconfirmed", "request-unknown", "run-failed",
     "backup-gone", "too-many-nodes",
-    "import-pending", "copies-in", "copies-out"};
+    "import-pending", "copies-in", "copies-out",
+    "memory-kill", "memory-short"};
 // clang-format on
-static_assert(std::size(kReasonNames) == static_cast<std::size_t>(ReasonCode::kCopiesOut) + 1);
+static_assert(std::size(kReasonNames) == static_cast<std::size_t>(ReasonCode::kMemoryShort) + 1);
 
 }  // namespace
 

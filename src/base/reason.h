@@ -60,6 +60,9 @@ enum class ReasonCode : std::uint8_t {
   kImportPending = 32,
   kCopiesIn = 33,
   kCopiesOut = 34,
+  // Memory.
+  kMemoryKill = 35,   // an event: the service of which a process was killed
+  kMemoryShort = 36,  // a trouble of a box
 };
 
 // A number or name of a later release gives kNone.

@@ -145,6 +145,12 @@ struct ReplicaBusy {
   ReplicaId id;
 };
 
+// All that a replica has had; after each kill, and once after the agent's start.
+struct ReplicaMemoryKills {
+  ReplicaId id;
+  MemoryKills kills;
+};
+
 // Hosts that this node cannot serve over HTTPS as it should; the whole list when it changes.
 struct SiteTroubles {
   std::vector<Condition> troubles;
@@ -237,7 +243,7 @@ using Input =
                  PersistFailed, ClientWrite, ReplicaStarted, ReplicaStartFailed, ReplicaExited, ProbeResult,
                  ReplicaIdle, BundleReady, BundleFailed, DoorStatus, LoadMeasured, LeaveRequested, Unreadable,
                  LanHeard, DiskChecked, BoxSlept, ReplicaBusy, SiteTroubles, Happened, MirrorsSeen,
-                 EnginesSeen, BoxSeen, FencesSeen, AnswersMeasured, LeaseDue>;
+                 EnginesSeen, BoxSeen, FencesSeen, AnswersMeasured, LeaseDue, ReplicaMemoryKills>;
 
 // --------------------------------------------------------------------------------------------------- outputs
 

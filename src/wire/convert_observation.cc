@@ -58,6 +58,9 @@ static void Pack(const ReplicaStatus& in, pb::ReplicaStatus& out) {
   if (in.address != Endpoint{}) wire::Pack(in.address, *out.mutable_address());
   out.set_pid(in.pid);
   out.set_restarts(in.restarts);
+  out.set_memory_kills(in.memory_kills.count);
+  out.set_memory_kill_ms(in.memory_kills.last_ms);
+  out.set_memory_kill_kind(static_cast<std::uint32_t>(in.memory_kills.last));
   out.set_since_ms(in.since_ms);
   out.set_last_error(CleanText(in.last_error, kWordsMax));
   PackReasonOf({in.error_code}, released::ReasonOfReplica(in.last_error), out);
@@ -77,6 +80,10 @@ static void Unpack(const pb::ReplicaStatus& in, ReplicaStatus& out, Check& check
   }
   out.pid = in.pid();
   out.restarts = in.restarts();
+  out.memory_kills.count = in.memory_kills();
+  check.TakeWall(in.memory_kill_ms(), out.memory_kills.last_ms, "memory_kill_ms");
+  check.TakeNumber(in.memory_kill_kind(), static_cast<std::uint64_t>(MemoryKill::kByKernel),
+                   out.memory_kills.last, "memory_kill_kind");
   check.TakeWall(in.since_ms(), out.since_ms, "since_ms");
   check.TakeText(in.last_error(), kWordsMax, out.last_error, "last_error");
   out.error_code = UnpackReasonOf(in, released::ReasonOfReplica(out.last_error), check).code;

@@ -321,6 +321,20 @@ enum class ReplicaState : std::uint8_t {
 
 enum class Health : std::uint8_t { kUnknown = 0, kHealthy = 1, kUnhealthy = 2 };
 
+enum class MemoryKill : std::uint8_t {
+  kAtLimit = 0,   // the kernel killed a process of the replica at its mem_limit
+  kEvicted = 1,   // the agent killed the replica, since the box was short of memory
+  kByKernel = 2,  // the kernel killed a process of the replica, since the box was out of memory
+};
+
+// Of one replica, since it was placed on its box.
+struct MemoryKills {
+  std::uint32_t count = 0;
+  WallMs last_ms = 0;
+  MemoryKill last = MemoryKill::kAtLimit;
+  friend bool operator==(const MemoryKills&, const MemoryKills&) = default;
+};
+
 struct ReplicaStatus {
   ReplicaId id;
   std::string service;
@@ -334,6 +348,7 @@ struct ReplicaStatus {
   std::string last_error;  // why it is not healthy, in words; empty when it is
   ReasonCode error_code = ReasonCode::kNone;
   OutlierStatus outlier{};
+  MemoryKills memory_kills = {};
 
   void SetError(std::string error, ReasonCode code = {}) {
     last_error = std::move(error);

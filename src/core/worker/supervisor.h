@@ -93,7 +93,7 @@ struct SpecRevised {
 using SupervisorInput =
     std::variant<Tick, SliceReceived, SurvivorHealth, OthersAway, ReplicaStarted, ReplicaStartFailed,
                  ReplicaExited, ProbeResult, ReplicaIdle, ReplicaBusy, BundleReady, BundleFailed,
-                 BundleDropped, BoxShutsDown, VolumesWithdrawn, SpecRevised>;
+                 BundleDropped, BoxShutsDown, VolumesWithdrawn, SpecRevised, ReplicaMemoryKills>;
 
 // Fetch this bundle and answer with BundleReady or BundleFailed. Asked again, with back-off, after a failure.
 struct NeedBundle {
@@ -182,6 +182,9 @@ class Supervisor {
   void Apply(Now now, const ProbeResult& input);
   void Apply(Now now, const ReplicaIdle& input);
   void Apply(Now now, const ReplicaBusy& input);
+  void Apply(Now, const ReplicaMemoryKills& input) {
+    if (Own* own = Find(input.id)) own->status.memory_kills = input.kills;
+  }
   void Apply(Now now, const BundleReady& input);
   void Apply(Now now, const BundleFailed& input);
   void Apply(Now, const BundleDropped& input) { bundles_.erase(input.digest); }
