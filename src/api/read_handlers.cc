@@ -20,6 +20,7 @@
 #include "api/stacks/service_facts.h"
 #include "api/stacks/stack_history.h"
 #include "api/stacks/stack_json.h"
+#include "api/why/outliers.h"
 #include "base/text.h"
 #include "core/address/address_claim.h"
 #include "core/intent/mirror_notes.h"
@@ -144,6 +145,7 @@ json::object ReplicaJson(const NodeView& view, const ReplicaRow& row, ReplicaVer
                    {"error", SafeText(row.unreachable ? "its node does not answer" : status.last_error)},
                    {"stack", service == nullptr ? json::value(nullptr) : SafeText(service->stack)}};
   facts.AddTo(out, status, service);
+  AddOutlierJson(row, out);
   return out;
 }
 
@@ -321,6 +323,7 @@ ApiResult GetStatus(const RouteCall& call) {
                       {"roles", RolesJson(view)},
                       {"conflicts", view.conflicts.size()},
                       {"failed", FailedRolloutsJson(view)}};
+  if (json::array sick = SickServicesJson(view); !sick.empty()) status["sick"] = std::move(sick);
   AddMirrorsJson(view, status);
   AddEnginesJson(view, status);
   std::string body = json::serialize(status);

@@ -12,6 +12,7 @@
 #include "api/find.h"
 #include "api/mirror/mirror_views.h"
 #include "api/stacks/outage.h"
+#include "api/why/outliers.h"
 #include "api/why/why.h"
 #include "base/size_text.h"
 #include "core/health/disk_use.h"
@@ -251,6 +252,7 @@ void AddAddresses(const NodeView& view, std::vector<Alert>& alerts) {
 std::vector<Alert> FindAlerts(const NodeView& view, const std::vector<ToldAlert>& told) {
   std::vector<Alert> alerts;
   AddServices(view, alerts);
+  AddOutlierAlerts(view, alerts);
   AddRuns(view, told, alerts);
   AddCopies(view, told, alerts);
   AddBackupTests(view, alerts);

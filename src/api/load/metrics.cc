@@ -11,6 +11,7 @@
 #include "api/load/exposition.h"
 #include "api/load/load_metrics.h"
 #include "api/mirror/mirror_views.h"
+#include "api/why/outliers.h"
 #include "core/backup/backups.h"
 
 namespace hs {
@@ -112,6 +113,7 @@ std::string MetricsText(const NodeView& view) {
   Exposition out;
   MemberMetrics(view, out);
   ReplicaMetrics(view, out);
+  OutlierMetrics(view, out);
   ControlMetrics(view, out);
   BackupMetrics(view, out);
   BackupTestMetrics(view, out);

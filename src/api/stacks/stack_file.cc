@@ -223,12 +223,24 @@ json::object ScaleEntry(const ScaleSpec& scale) {
   return out;
 }
 
+json::value OutliersEntry(const OutlierPolicy& policy) {
+  if (policy.off) return "off";
+  json::object out;
+  if (policy.doubt_ppm != 0) PutText(out, "confidence", fmt::format("{}%", (1e6 - policy.doubt_ppm) / 1e4));
+  if (policy.errors_permille != 0) PutText(out, "errors", fmt::format("{}%", policy.errors_permille / 10.0));
+  if (policy.slower != 0) out["slower"] = policy.slower;
+  PutSpan(out, "warmup", policy.warmup);
+  if (policy.keep) out["replace"] = false;
+  return out;
+}
+
 void WriteOwnKeys(const ServiceSpec& spec, json::object& out) {
   if (spec.scale) out["x-scale"] = ScaleEntry(*spec.scale);
   if (spec.priority != kPriorityDefault) out["x-priority"] = spec.priority;
   if (spec.survive != 0) out["x-survive"] = spec.survive;
   if (spec.bus)
     out["x-bus"] = spec.bus_events ? json::value(json::object{{"events", true}}) : json::value(true);
+  if (spec.outliers != OutlierPolicy{}) out["x-outliers"] = OutliersEntry(spec.outliers);
   if (!spec.movable) out["x-move"] = "never";
   if (spec.singleton != Singleton::kNone) out["x-singleton"] = ToString(spec.singleton);
   if (!spec.cron) return;

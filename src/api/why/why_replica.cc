@@ -1,6 +1,7 @@
 // Why is this replica as it is?
 #include <fmt/format.h>
 
+#include "api/why/outliers.h"
 #include "api/why/why_parts.h"
 
 namespace hs {
@@ -37,6 +38,7 @@ std::string ReplicaCause(const NodeView& view, const ReplicaRow& row) {
       break;
   }
   if (status.health == Health::kUnhealthy) return fmt::format("{} runs but is not healthy{}", at, trouble);
+  if (std::string ejection = EjectionText(view, row); !ejection.empty()) return ejection;
   return fmt::format("{} runs and is healthy since {}", at, WhenText(status.since_ms));
 }
 

@@ -11,6 +11,7 @@
 #include "api/load/measured_calls.h"
 #include "api/mirror/mirror_views.h"
 #include "api/stacks/outage.h"
+#include "api/why/outliers.h"
 #include "api/why/shortage_advice.h"
 #include "api/why/why_parts.h"
 #include "core/bus/bus.h"
@@ -301,6 +302,8 @@ Finding Find(const NodeView& view, const DesiredService& service, int chain) {
   } else if (const auto unattended = UnattendedOf(view, service); unattended && count.desired > 0) {
     found.cause = UnattendedWords(name, *unattended);
     found.advice = {"start the agent there again: homeostat up"};
+  } else if (auto sick = SickAnswers(view, service)) {
+    found = *std::move(sick);
   } else if (count.healthy > count.desired) {
     found.cause = fmt::format(
         "{} replicas of {} are healthy where {} are asked for: the surplus drains before it stops",

@@ -159,6 +159,7 @@ PlanDraft Controller::Draft(const Sight& sight, const Input& input, const NodeRe
                       .unmet = input.unmet,
                       .on_trial = memory.on_trial};
   look.paths = PathRecords(sight.documents);
+  look.sick = &memory.sick;
   look.runs_unconfirmed = confirmations_.Lacking(sight, look.presence);
   if (!look.runs_unconfirmed.empty())
     plan_at_ = std::min(plan_at_, sight.now + sight.tunables.probe_interval / 2);
@@ -170,6 +171,7 @@ PlanDraft Controller::Draft(const Sight& sight, const Input& input, const NodeRe
   PlanDraft draft = Reconcile(look, prng);
   memory.moves.Note(sight.now, draft.moves_begun, draft.moves_failed);
   memory.faults.Note(sight.now, draft.faults);
+  memory.sick.Note(sight.now, draft.sick_replaced);
   memory.on_trial = draft.on_trial;
   return draft;
 }

@@ -10,6 +10,7 @@
 #include "core/placement/fault_tracker.h"
 #include "core/placement/health_watch.h"
 #include "core/placement/move_tracker.h"
+#include "core/placement/sick_tracker.h"
 
 namespace hs {
 
@@ -18,6 +19,7 @@ struct ControlMemory {
 
   MoveTracker moves;            // which services must not be moved again soon
   FaultTracker faults;          // on which boxes which versions do not start
+  SickTracker sick;             // which sick replicas were replaced
   HealthWatch health;           // since when replicas have been ailing
   std::set<SpecHash> on_trial;  // PlanDraft::on_trial
   StartTimes starts;            // how long services take to start

@@ -15,7 +15,7 @@ void AddReplica(const ReplicaStatus& status, bool present, bool leaving, Service
                 ServiceAtNode& at) {
   if (status.state == ReplicaState::kRunning && status.address) {
     ++at.running;
-    if (status.health != Health::kUnhealthy) ++at.well;
+    if (status.health != Health::kUnhealthy && !IsEjected(status)) ++at.well;
   }
   if (status.state == ReplicaState::kDraining && status.address) ++at.draining;
   if (!present || HasSucceeded(status)) return;

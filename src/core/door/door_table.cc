@@ -76,6 +76,24 @@ bool Panic(const std::vector<Found>& found, const std::vector<SummedServer>& sum
   return 2 * well < running || well == 0;
 }
 
+// The ejections that doors follow: of at most half of the ready replicas, and those with more ejections first.
+std::vector<ReplicaId> EjectedAmong(const std::vector<Found>& found,
+                                    const std::vector<SummedServer>& summed) {
+  std::vector<const ReplicaStatus*> ejected;
+  std::size_t ready = 0;
+  for (const SummedServer& server : summed) ready += Reachable(*server.member) ? server.at->well : 0;
+  for (const Found& f : found) {
+    if (!f.reachable || !Ready(*f.status, false)) continue;
+    ++ready;
+    if (IsEjected(*f.status)) ejected.push_back(f.status);
+  }
+  std::ranges::sort(ejected, std::ranges::greater{},
+                    [](const ReplicaStatus* of) { return std::pair(of->outlier.ejections, of->id); });
+  std::vector<ReplicaId> ids;
+  for (std::size_t i = 0; i < std::min(ejected.size(), ready / 2); ++i) ids.push_back(ejected[i]->id);
+  return ids;
+}
+
 void AddServers(const DoorInput& input, const std::vector<Found>& found,
                 const std::vector<SummedServer>& summed, DoorService& service) {
   const bool panic = Panic(found, summed);
@@ -91,12 +109,15 @@ void AddServers(const DoorInput& input, const std::vector<Found>& found,
     std::uint32_t ready;  // replicas; 0: only draining ones
   };
   std::vector<Elsewhere> elsewhere;
+  const std::vector<ReplicaId> ejections = panic ? std::vector<ReplicaId>{} : EjectedAmong(found, summed);
   for (const Found& f : found) {
-    const bool ready = Ready(*f.status, panic);
+    const bool ejected = std::ranges::count(ejections, f.status->id) > 0;
+    const bool ready = Ready(*f.status, panic) && !ejected;
     const bool draining = f.status->state == ReplicaState::kDraining && HasPlace(*f.status);
-    if (!ready && !draining) continue;
+    if (!ready && !draining && !ejected) continue;
     if (f.node == input.self) {
       service.local.push_back(Local(*f.status, ready ? ServerState::kReady : ServerState::kDrain));
+      service.local.back().ejected = ejected;
     } else {
       // What is found of one node comes in a row.
       if (elsewhere.empty() || elsewhere.back().member != f.member)

@@ -15,6 +15,7 @@
 //  4. Unhealthy replicas get nothing while at least half of those that run are well; when fewer are, all
 //     that run are used (panic, as Envoy has it): failing health checks must not turn a slow service into
 //     an absent one, nor drown the few that still answer.
+//  5. Ejected replicas get nothing new, but never more than half of those that are well, and none in a panic.
 #pragma once
 
 #include <map>

@@ -21,6 +21,7 @@ std::uint64_t HashOfServing(const Record& record, const NodeReport& report) {
     hash = CombineHash(hash, Hash64(status.address.ToString()));
     const bool ailing = !starting && status.health == Health::kUnhealthy;
     hash = CombineHash(hash, (running ? 1u : 0u) + (ailing ? 2u : 0u) + (starting ? 4u : 0u));
+    if (IsEjected(status)) hash = CombineHash(hash, status.outlier.ejections);
   }
   return hash;
 }

@@ -1,5 +1,7 @@
 #include "core/model/answer_table.h"
 
+#include <algorithm>
+
 #include "core/model/comparison.h"
 
 namespace hs {
@@ -33,7 +35,8 @@ std::uint32_t AnswerHistory::Overdue(Duration age) const {
   std::uint64_t ended = 0;
   for (auto entry = exact.rbegin(); entry != exact.rend(); ++entry) {
     if (entry->waiting <= ended) return 0;
-    if (exact.back().at - entry->at >= age) return entry->waiting - static_cast<std::uint32_t>(ended);
+    if (exact.back().at - entry->at >= age)
+      return std::min(entry->waiting - static_cast<std::uint32_t>(ended), exact.back().waiting);
     ended += entry->counts.requests;
   }
   return 0;

@@ -28,6 +28,7 @@ struct DoorServer {
   ServerState state = ServerState::kReady;
   std::uint16_t names_port = 0;  // with tls: that node's inbound_names; 0 when none
   bool other_zone = false;       // with tls: that node's label `zone` is not this node's
+  bool ejected = false;          // a replica here with kDrain that is not about to stop
   friend bool operator==(const DoorServer&, const DoorServer&) = default;
 };
 

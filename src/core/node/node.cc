@@ -246,6 +246,7 @@ Time Node::Impl::NextDeadline() const {
                    notes_.NextDeadline(),
                    mirrors_.NextDeadline(),
                    claim_ ? claim_->NextDeadline() : kNever,
+                   outliers_.NextDeadline(),
                    own_report_.NextDeadline(),
                    shutdown_.NextDeadline()});
 }

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/node/judged_replicas.h"
 #include "core/node/node_impl.h"
 #include "core/worker/answer_routes.h"
 
@@ -13,6 +14,18 @@ void Node::Impl::Apply(const AnswersMeasured& input) {
   for (auto& [to, report] : RouteAnswers(See(), door_.table(), own))
     outputs_.emplace_back(SendLink{to, AddressOf(to), std::move(report)});
   TakeAnswers(own);
+  JudgeAnswers();
+}
+
+void Node::Impl::JudgeAnswers() {
+  const std::vector<ReplicaStatus> own = supervisor_.statuses();
+  std::vector<OutlierStatus> before;
+  before.reserve(own.size());
+  for (const ReplicaStatus& status : own) before.push_back(outliers_.StatusOf(status.id));
+  EmitAll(outliers_.Step(now_.mono, answers_, JudgedReplicas(See(), own)));
+  for (std::size_t i = 0; i < own.size(); ++i) {
+    if (outliers_.StatusOf(own[i].id) != before[i]) dirty_.statuses = true;
+  }
 }
 
 void Node::Impl::TakeAnswers(const AnswerReport& report) { answers_.Take(now_.mono, report); }

@@ -14,6 +14,7 @@
 
 #include "core/controller/controller.h"
 #include "core/health/evidence.h"
+#include "core/health/outlier_detector.h"
 #include "core/intent/store.h"
 #include "core/membership/company.h"
 #include "core/membership/member_news.h"
@@ -117,6 +118,7 @@ class Node::Impl {
 
   // ---- how replicas answer (node_answers.cc)
   void TakeAnswers(const AnswerReport& report);
+  void JudgeAnswers();
 
   // ---- what the mechanisms are told (node_words.cc)
   template <typename MechanismOutputs>
@@ -291,6 +293,7 @@ class Node::Impl {
   MetricWatch metrics_;
   LoadRelay loads_;
   AnswerTable answers_;
+  OutlierDetector outliers_;
   Departure departure_;
   Shutdown shutdown_;
   SteadyTracker steady_;

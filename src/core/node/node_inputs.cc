@@ -16,6 +16,7 @@ void Node::Impl::Apply(const Tick&) {
   if (supervisor_.NextDeadline() <= now) Supervise(Tick{});
   if (router_.routing().NextDeadline() <= now) Reach(RoutingTick{});
   if (lan_.NextDeadline() <= now) Search(Tick{});
+  if (outliers_.NextDeadline() <= now) JudgeAnswers();
   roles_.OnTick(now);
 }
 

@@ -81,6 +81,7 @@ void Node::Impl::SettleReport() {
   NodeReport report;
   report.replicas = supervisor_.statuses();
   for (ReplicaStatus& status : report.replicas) {
+    if (status.state == ReplicaState::kRunning) status.outlier = outliers_.StatusOf(status.id);
     const ServiceSpec* spec = supervisor_.SpecOf(status.id);
     const StartReplica* held = held_.Find(status.id);
     if (held != nullptr) {

@@ -42,6 +42,7 @@
 #include "core/placement/fault_tracker.h"
 #include "core/placement/health_watch.h"
 #include "core/placement/move_tracker.h"
+#include "core/placement/sick_tracker.h"
 #include "core/placement/steady_view.h"
 
 namespace hs {
@@ -82,6 +83,7 @@ struct ReconcileInput {
   const MemberTable* all_members = nullptr;
   // The plan is for a cluster that is not there yet, so its causes leave the counts out.
   bool foreseen = false;
+  const SickTracker* sick = nullptr;  // null: sick replicas are not replaced
 };
 
 // A redeploy that failed: stays so until the replica gets healthy or another revision comes.
@@ -102,6 +104,7 @@ struct PlanDraft {
   std::vector<Decision> decisions;  // what differs from `previous`
   std::vector<SpecHash> moves_begun, moves_failed;
   std::vector<FaultTracker::Fault> faults;
+  std::vector<SickTracker::Replacement> sick_replaced;
   std::vector<FallbackDoc> fallbacks;  // to be written
   // By service that is to run to its end and has not yet: how many of its replicas ended well.
   std::map<std::string, std::uint32_t> ended;

@@ -53,7 +53,9 @@ void ServicePlan::FinishMoves() {
     const std::uint32_t healthy_after = counts.healthy - (piece.Healthy() ? 1 : 0);
     if (!successor->Healthy() || counts.stay <= service_->replicas || healthy_after < service_->replicas)
       continue;
-    Leave(piece, "moved to " + place + ", where " + ReplicaName(service, successor->id) + " is healthy");
+    const bool sick = piece.status != nullptr && piece.status->outlier.ejections > 0;
+    Leave(piece, (sick ? "it is sick, and was replaced on " : "moved to ") + place + ", where " +
+                     ReplicaName(service, successor->id) + " is healthy");
     draft_.decisions.push_back({"plan.stop", ReplicaName(service, piece.id), piece.cause});
   }
 }

@@ -246,7 +246,7 @@ Piece* ServicePlan::NextVictim(const Counts& counts, const std::set<ReplicaId>& 
         counts.old + counts.good_proven <= target)
       continue;
     const Key key{!good,
-                  !piece.Healthy(),
+                  !piece.Healthy() || IsEjected(*piece.status),
                   twins.contains(piece.id),
                   fleet_.Crowding(spread_, piece.box),
                   piece.status == nullptr ? 0 : piece.status->since_ms,
@@ -446,6 +446,7 @@ void ServicePlan::Decide(const DesiredService& service, ServicePieces& found) {
   SpreadAll();
   FinishMoves();
   ChooseStops();
+  ReplaceSick();
   BeginMove();
   for (Piece& piece : found.pieces) {
     if (piece.leaving) piece.survivor = SurvivorFor(piece);

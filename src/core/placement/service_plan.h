@@ -151,6 +151,9 @@ class ServicePlan {
   bool IsAtFault(const Piece& piece) const;
   ServiceSpec WhereItMayRun(const ServiceSpec& spec, SpecHash version) const;
 
+  // service_outliers.cc: replicas that pass their health check and answer badly
+  void ReplaceSick();
+
   // service_ended.cc: those that run to their end
   bool IsAskedFor(SpecHash version) const;
   void SetAsideEnded();

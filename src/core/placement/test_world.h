@@ -50,6 +50,7 @@ class World {
   HealthWatch watch;
   MoveTracker moves{tunables};
   FaultTracker faults;
+  SickTracker sick;
   std::set<SpecHash> on_trial;
   PlanTable table{Box(1)};
   Prng prng{7};
@@ -105,7 +106,10 @@ class World {
     for (const DesiredService& service : services) paced.insert(service.hash);
     watch.Observe(now, seen, paced);
     const KnownSlices known = table.Known({});
-    draft = Reconcile(InputOf(seen, known), prng);
+    ReconcileInput input = InputOf(seen, known);
+    input.sick = &sick;
+    draft = Reconcile(input, prng);
+    sick.Note(now, draft.sick_replaced);
     moves.Note(now, draft.moves_begun, draft.moves_failed);
     on_trial = draft.on_trial;
     faults.Note(now, draft.faults);

@@ -65,6 +65,8 @@ Result<DoorPorts> Proxies::PrepareDoor(const AgentOptions& options, const Endpoi
       [this](const std::string& server) {
         if (const auto id = ReplicaOf(server)) box_.Feed(ReplicaBusy{*id});
       });
+  door_->OnSamples(
+      [this](std::vector<ReplicaSample> samples) { box_.Feed(AnswersMeasured{std::move(samples)}); });
   return door_->Prepare();
 }
 

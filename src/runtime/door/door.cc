@@ -238,6 +238,10 @@ void HaproxyDoor::AwaitStatus(std::function<void()> done) {
 
 void HaproxyDoor::LookAtLimits() { impl_->limited->Look(); }
 
+void HaproxyDoor::OnSamples(std::function<void(std::vector<ReplicaSample>)> take) {
+  impl_->limited->on_samples = std::move(take);
+}
+
 void HaproxyDoor::Shutdown(std::function<void()> done) {
   impl_->Close();
   asio::co_spawn(

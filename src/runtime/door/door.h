@@ -71,6 +71,9 @@ class HaproxyDoor {
   // Requests come to replicas here (again): their limits are looked at now, not at the next pause's end.
   void LookAtLimits();
 
+  // `take` gets the samples of this box's replicas, about three times a second while they have requests.
+  void OnSamples(std::function<void(std::vector<ReplicaSample>)> take);
+
   // Ends HAProxy for good (the node leaves). `done` is called when it is gone or 5 s have passed.
   void Shutdown(std::function<void()> done);
 

@@ -61,7 +61,7 @@ void DrainWatch::Take(const DoorTable& table) {
     const bool alone = std::ranges::none_of(
         service.servers, [](const DoorServer& server) { return server.state == ServerState::kReady; });
     for (const DoorServer& server : service.local) {
-      if (server.state != ServerState::kDrain) continue;
+      if (server.state != ServerState::kDrain || server.ejected) continue;
       if (ended) {
         tcp_.insert(service.name);
         continue;

@@ -9,6 +9,7 @@
 #include <string_view>
 
 #include "base/text.h"
+#include "core/door/door_table.h"
 
 namespace hs {
 
@@ -29,9 +30,14 @@ bool Read(std::string_view text, Number& value) {
   return ReadInteger(text, value);
 }
 
-constexpr std::array<std::string_view, 9> kColumns = {
-    "qcur", "scur", "slim", "hrsp_2xx", "hrsp_3xx", "hrsp_4xx", "hrsp_5xx", "hrsp_other", "cli_abrt"};
+constexpr std::array<std::string_view, 13> kColumns = {
+    "qcur",       "scur",     "slim", "hrsp_2xx", "hrsp_3xx", "hrsp_4xx", "hrsp_5xx",
+    "hrsp_other", "cli_abrt", "econ", "eresp",    "wretr",    "wredis"};
+constexpr std::size_t kServerErrorColumn = 6;
 constexpr std::size_t kGivenUpColumn = 8;
+constexpr std::size_t kBrokenColumns = 9;
+constexpr std::size_t kRetriedColumns = 11;
+constexpr Duration kSamplePause = 250ms;
 
 // Where these are, as the head line says.
 struct CountColumns {
@@ -73,6 +79,12 @@ Result<std::vector<ServerCount>> ParseCounts(const std::string& text) {
       count.answered += answers;
     }
     (void)columns.Get(fields, kGivenUpColumn, count.given_up);
+    (void)columns.Get(fields, kServerErrorColumn, count.failures.statuses);
+    for (std::size_t column = kBrokenColumns; column < kColumns.size(); ++column) {
+      std::uint64_t failures = 0;
+      (void)columns.Get(fields, column, failures);
+      (column < kRetriedColumns ? count.failures.broken : count.failures.retried) += failures;
+    }
     if (!whole) {
       return Fail(Reaction::kRetryLater,
                   fmt::format("a line of HAProxy's counts cannot be read: {:.100}", line));
@@ -104,6 +116,7 @@ LastingShare Limiter::Replica::Look(Time now, const ServerCount& count, const Re
     tick.inside = inside;
     tick.waiting = waiting;
     tick.given_up = fresh ? 0 : static_cast<double>(count.given_up - given_up);
+    sampler.Look(now, tick, static_cast<std::uint32_t>(share.completed), count.failures, fresh);
     share = lasting.Step(now, tick);
     answers = *answers_now;
   }
@@ -111,6 +124,22 @@ LastingShare Limiter::Replica::Look(Time now, const ServerCount& count, const Re
   given_up = count.given_up;
   seen = now;
   return share;
+}
+
+std::vector<ReplicaSample> Limiter::TakeSamples(Time now) {
+  std::vector<ReplicaSample> samples;
+  if (now - sampled_at_ < kSamplePause) return samples;
+  for (auto& [backend, service] : services_) {
+    for (auto& [server, replica] : service.replicas) {
+      const std::optional<ReplicaId> id = ReplicaOf(server);
+      std::optional<ReplicaSample> sample = replica.sampler.Take();
+      if (!id || !sample) continue;
+      sample->replica = *id;
+      samples.push_back(*std::move(sample));
+    }
+  }
+  if (!samples.empty()) sampled_at_ = now;
+  return samples;
 }
 
 Result<std::vector<std::string>> Limiter::Step(Time now, const std::string& answer) {

@@ -18,6 +18,7 @@
 #include "core/control/lasting.h"
 #include "core/control/limit.h"
 #include "core/control/queue_room.h"
+#include "runtime/door/answer_sampler.h"
 #include "runtime/door/answers.h"
 #include "runtime/door/config.h"
 
@@ -32,6 +33,7 @@ struct ServerCount {
   std::uint32_t limit = 0;  // of a server; 0: none
   std::uint64_t answered = 0;
   std::uint64_t given_up = 0;  // by clients
+  FailureCount failures{};
 };
 
 // Reads answers to `show stat`, one after the other. Columns are found by name. A line that cannot be read is
@@ -49,6 +51,9 @@ class Limiter {
   // follows the counts in `answer`; a HAProxy that an older version configured has none, and all its requests are work.
   Result<std::vector<std::string>> Step(Time now, const std::string& answer);
 
+  // How each replica answered since the last samples; none while those are younger than 250 ms.
+  std::vector<ReplicaSample> TakeSamples(Time now);
+
   // Some service had requests at the last look.
   bool busy() const { return busy_; }
 
@@ -58,6 +63,7 @@ class Limiter {
     LastingCount lasting;
     ReplicaAnswers answers;
     UncountedAnswers uncounted;
+    AnswerSampler sampler;
     std::uint64_t answered = 0;
     std::uint64_t given_up = 0;
     Time seen{};
@@ -74,6 +80,7 @@ class Limiter {
   DoorConfig config_;
   std::map<std::string, Service> services_;  // by backend
   bool busy_ = false;
+  Time sampled_at_{};
 };
 
 }  // namespace hs

@@ -89,6 +89,10 @@ awaitable<void> KeepLimits(DoorConfig config, std::shared_ptr<LimitedServices> s
       // again.
       const Result<std::vector<std::string>> commands = limiter.Step(now, counts);
       if (commands && !services->closed) co_await Tell(socket, *commands);
+      if (commands && !services->closed && services->on_samples) {
+        if (auto samples = limiter.TakeSamples(now); !samples.empty())
+          services->on_samples(std::move(samples));
+      }
     }
     if (services->closed) break;
     if (limiter.busy()) idle.Reset();

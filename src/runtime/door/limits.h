@@ -5,6 +5,7 @@
 
 #include <boost/asio/awaitable.hpp>
 #include <boost/asio/steady_timer.hpp>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -17,10 +18,11 @@ namespace hs {
 
 // Shared with the door, which changes it as its table changes.
 struct LimitedServices {
-  std::vector<std::string> names;                  // of services with replicas here
-  bool closed = false;                             // ends the loop
-  bool rests = false;                              // the next look is far off
-  std::optional<boost::asio::steady_timer> pause;  // until it
+  std::vector<std::string> names;                              // of services with replicas here
+  bool closed = false;                                         // ends the loop
+  bool rests = false;                                          // the next look is far off
+  std::optional<boost::asio::steady_timer> pause;              // until it
+  std::function<void(std::vector<ReplicaSample>)> on_samples;  // may be empty
 
   void Look() {
     if (rests && pause) pause->cancel();

@@ -10,6 +10,7 @@
 #include "wire/compose/bus_reader.h"
 #include "wire/compose/cron_reader.h"
 #include "wire/compose/job_reader.h"
+#include "wire/compose/outlier_reader.h"
 #include "wire/compose/scale_reader.h"
 #include "wire/compose/stored_reader.h"
 #include "wire/compose/survive_reader.h"
@@ -99,6 +100,7 @@ class ServiceReader {
            job_words_ = ReadJob(draft_, at);
          }},
         {"x-stored", [this](const Spot& at) { ReadStoredService(draft_, at); }},
+        {"x-outliers", [this](const Spot& at) { ReadOutliers(reader_, at, spec_.outliers); }},
         {"x-bus", [this](const Spot& at) { ReadBus(reader_, at, spec_); }},
         {"x-move", [this](const Spot& at) { Move(at); }},
         {"x-singleton",

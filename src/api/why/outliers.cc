@@ -1,0 +1,187 @@
+#include "api/why/outliers.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include "api/stacks/calls.h"
+#include "core/model/outlier_text.h"
+#include "core/placement/outlier_rule.h"
+
+namespace hs {
+namespace {
+
+// A replacement takes about 15 s and the start of a replica.
+constexpr Duration kSickPatience = 2min;
+
+OutlierState OutlierStateOf(const ReplicaRow& row) {
+  return row.unreachable ? OutlierState::kNone : row.status->outlier.state;
+}
+
+// "all 3 replicas of web fail alike (40 of 40 requests failed)"; empty: at most half of them fail.
+std::string FailingAlike(const NodeView& view, const std::string& service) {
+  std::uint32_t running = 0, failing = 0, bad = 0, requests = 0;
+  for (const ReplicaRow& row : ReplicasOf(view, service)) {
+    if (row.unreachable || row.status->state != ReplicaState::kRunning) continue;
+    ++running;
+    if (OutlierStateOf(row) != OutlierState::kFailing) continue;
+    ++failing;
+    bad += row.status->outlier.bad;
+    requests += row.status->outlier.requests;
+  }
+  if (2 * failing <= running) return "";
+  const std::string numbers = BadAnswersText(Symptom::kErrors, bad, requests, 0);
+  if (running == 1) return fmt::format("the only replica of {} answers with errors ({})", service, numbers);
+  return fmt::format("{} {} replicas of {} fail alike ({})",
+                     failing == running ? "all" : fmt::format("{} of", failing), running, service, numbers);
+}
+
+// By the compose file, and by the calls that were counted.
+std::set<std::string> CalledBy(const NodeView& view, const DesiredService& service) {
+  std::set<std::string> called;
+  for (const ServiceCall& call : CallsOf(view.services, service.stack)) {
+    if (call.from == service.spec.name) called.insert(call.to);
+  }
+  for (const CallLoad& call : view.calls) {
+    if (call.from == service.spec.name) called.insert(call.to);
+  }
+  called.erase(service.spec.name);
+  std::erase_if(called, [&](const std::string& name) {
+    const DesiredService* other = FindService(view, name);
+    return other == nullptr || other->done || other->spec.cron;
+  });
+  return called;
+}
+
+// Empty: nothing is known against it.
+std::string DependencyTrouble(const NodeView& view, const DesiredService& service) {
+  const ServiceCount count = CountService(view, service);
+  if (count.desired == 0) return "it is stopped, or scaled to 0 replicas";
+  if (count.healthy < count.desired)
+    return fmt::format("{} of its {} are healthy", count.healthy, CountText(count.desired, "replica"));
+  return FailingAlike(view, service.spec.name);
+}
+
+Finding BlameDependency(const NodeView& view, const DesiredService& service, const std::string& alike) {
+  Finding found{.cause = alike + ", so none is ejected or restarted",
+                .advice = {"homeostat logs " + service.spec.name + "  shows its logs"},
+                .code = ReasonCode::kLosesRequests};
+  const std::set<std::string> called = CalledBy(view, service);
+  const auto blames = [&](const std::string& name, std::string_view link) {
+    const std::string trouble = DependencyTrouble(view, *FindService(view, name));
+    if (trouble.empty()) return false;
+    found.cause += fmt::format("; the likely cause is {}, {}: {}", name, link, trouble);
+    found.advice.insert(found.advice.begin(), "homeostat why " + name + "  says what is wrong there");
+    return true;
+  };
+  if (std::ranges::any_of(called,
+                          [&](const std::string& name) { return blames(name, "which it depends on"); }))
+    return found;
+  // An address in a file or in the code shows no dependency.
+  for (const DesiredService& other : view.services) {
+    const bool neighbour = other.stack == service.stack && other.spec.name != service.spec.name &&
+                           !other.done && !other.spec.cron;
+    if (neighbour && CountService(view, other).healthy == 0 && blames(other.spec.name, "in the same stack"))
+      return found;
+  }
+  found.cause += called.empty() ? "; look at what they share, such as a database or their configuration"
+                                : fmt::format("; it depends on {}, where the health checks pass",
+                                              fmt::join(called, ", "));
+  return found;
+}
+
+std::set<std::string> ServicesWithOutliers(const NodeView& view) {
+  std::set<std::string> names;
+  for (const ReplicaRow& row : ReplicasOf(view)) {
+    if (OutlierStateOf(row) != OutlierState::kNone && FindService(view, row.status->service) != nullptr)
+      names.insert(row.status->service);
+  }
+  return names;
+}
+
+}  // namespace
+
+std::string EjectionText(const NodeView& view, const ReplicaRow& row) {
+  const OutlierState state = OutlierStateOf(row);
+  if (state != OutlierState::kEjected && state != OutlierState::kOnTrial) return "";
+  const ReplicaStatus& status = *row.status;
+  return fmt::format("{} on {} {}: {}", ReplicaName(status.service, status.id), NodeName(view, row.node),
+                     state == OutlierState::kEjected ? "is ejected and gets no requests"
+                                                     : "is on trial after it was ejected",
+                     EvidenceText(status.outlier));
+}
+
+std::optional<Finding> SickAnswers(const NodeView& view, const DesiredService& service) {
+  std::optional<Finding> found;
+  for (const ReplicaRow& row : ReplicasOf(view, service.spec.name)) {
+    const std::string text = EjectionText(view, row);
+    if (text.empty()) continue;
+    if (found) {
+      found->advice.push_back("also: " + text);
+      continue;
+    }
+    const std::string stays = WhySickOneStays(service.spec);
+    found = Finding{
+        .cause = text,
+        .advice = {"homeostat logs " + ReplicaName(service.spec.name, row.status->id) + "  shows its logs",
+                   stays.empty() ? "it is tried again, and replaced after two failed trials if a box has room"
+                                 : "it is tried again, but not replaced, since " + stays}};
+  }
+  if (found) return found;
+  const std::string alike = FailingAlike(view, service.spec.name);
+  return alike.empty() ? std::nullopt : std::optional(BlameDependency(view, service, alike));
+}
+
+void AddOutlierJson(const ReplicaRow& row, json::object& replica) {
+  if (OutlierStateOf(row) == OutlierState::kNone) return;
+  const OutlierStatus& status = row.status->outlier;
+  replica["outlier"] = json::object{{"state", ToString(status.state)},
+                                    {"symptom", status.symptom == Symptom::kErrors ? "errors" : "slow"},
+                                    {"ejections", status.ejections},
+                                    {"bad", status.bad},
+                                    {"requests", status.requests},
+                                    {"peers_bad", status.peers_bad},
+                                    {"peers_requests", status.peers_requests}};
+  if (row.status->last_error.empty() && IsEjected(*row.status))
+    replica["error"] = SafeText("ejected: " + EvidenceText(status));
+}
+
+json::array SickServicesJson(const NodeView& view) {
+  json::array out;
+  for (const std::string& name : ServicesWithOutliers(view)) {
+    if (const auto found = SickAnswers(view, *FindService(view, name)))
+      out.push_back(json::object{{"service", SafeText(name)}, {"cause", SafeText(found->cause)}});
+  }
+  return out;
+}
+
+void AddOutlierAlerts(const NodeView& view, std::vector<Alert>& alerts) {
+  for (const std::string& name : ServicesWithOutliers(view)) {
+    const auto found = SickAnswers(view, *FindService(view, name));
+    if (!found) continue;
+    alerts.push_back({.key = "answers/" + name,
+                      .title = name + (found->code == ReasonCode::kLosesRequests ? ": its requests fail"
+                                                                                 : ": a replica stays sick"),
+                      .cause = found->cause,
+                      .advice = found->advice.front(),
+                      .since_ms = view.wall_ms,
+                      .patience = kSickPatience});
+  }
+}
+
+void OutlierMetrics(const NodeView& view, Exposition& out) {
+  std::map<std::string, std::map<OutlierState, double>> counts;
+  for (const DesiredService& service : view.services) counts[service.spec.name];
+  for (const ReplicaRow& row : ReplicasOf(view)) ++counts[row.status->service][OutlierStateOf(row)];
+  out.Gauge("homeostat_outlier_replicas",
+            "Replicas that answer badly, by service and by what is done about it.");
+  for (auto& [service, by_state] : counts) {
+    for (const auto state : {OutlierState::kFailing, OutlierState::kEjected, OutlierState::kOnTrial})
+      out.Sample({{"service", service}, {"state", ToString(state)}}, by_state[state]);
+  }
+}
+
+}  // namespace hs

@@ -1,0 +1,27 @@
+// What `why`, `status`, alerts and metrics say about replicas that are healthy by their check and answer badly.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "api/json.h"
+#include "api/load/exposition.h"
+#include "api/why/why_parts.h"
+#include "core/alerting/alert_tracker.h"
+
+namespace hs {
+
+// "web-3fa9c1 on n2 is ejected: ..."; empty: it is neither ejected nor on trial.
+std::string EjectionText(const NodeView& view, const ReplicaRow& row);
+
+// A replica is ejected or on trial, or all replicas fail alike. Then it names what they depend on.
+std::optional<Finding> SickAnswers(const NodeView& view, const DesiredService& service);
+
+void AddOutlierJson(const ReplicaRow& row, json::object& replica);
+// The key `sick` of the status.
+json::array SickServicesJson(const NodeView& view);
+void AddOutlierAlerts(const NodeView& view, std::vector<Alert>& alerts);
+void OutlierMetrics(const NodeView& view, Exposition& out);
+
+}  // namespace hs

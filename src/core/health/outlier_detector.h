@@ -1,0 +1,71 @@
+// Ejects this box's replicas that answer worse than their peers, and tries them again.
+//
+// Invariants:
+//  1. A replica is compared only with replicas of its own version. Where all fail alike, none is ejected.
+//  2. At most half of a service's replicas are ejected. Doors enforce that too, since two boxes may decide at once.
+//  3. An ejection is also an experiment. If the symptom moves to the peers, the requests cause it, and the replica returns.
+//  4. An ejection lasts 3 s, and twice as long after each failed trial, up to 5 minutes.
+//
+// A restarted agent or replica begins without a verdict. The controller replaces replicas (core/placement/service_outliers.cc).
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/health/outlier_evidence.h"
+#include "core/model/event.h"
+
+namespace hs {
+
+// A running replica of this box.
+struct JudgedReplica {
+  ReplicaId id;
+  std::string service;
+  std::uint32_t restarts = 0;
+  OutlierPolicy policy{};
+  bool sticky = false;
+  std::vector<ReplicaId> peers{};  // the others of its version that serve, on any box, ejected ones included
+  std::vector<ReplicaId> ejected_elsewhere{};  // of these, those that other boxes have ejected
+};
+
+class OutlierDetector {
+ public:
+  // `replicas`: all that are judged; others are forgotten. Returns the events.
+  std::vector<Decision> Step(Time now, const AnswerTable& answers,
+                             const std::vector<JudgedReplica>& replicas);
+  Time NextDeadline() const;
+
+  OutlierStatus StatusOf(ReplicaId id) const;
+
+ private:
+  struct Track {
+    std::uint32_t restarts = 0;
+    OutlierStatus status{};
+    OutlierEvidence evidence{};  // of the last ejection
+    Time since{};                // of the state; older answers say nothing about it
+    Time due = kNever;           // the state ends
+    std::uint32_t ejections = 0;
+    Time ejected_at{};
+    // The share of all the service's requests that showed `evidence.symptom` without this replica; 0: none did.
+    double background = 0;
+  };
+  struct Look {
+    const JudgedReplica& replica;
+    const OutlierCase& of;
+    bool may_eject = false;
+    std::size_t serving_peers = 0;
+  };
+
+  static std::optional<Decision> Watch(const Look& look, Track& track);
+  static std::optional<Decision> WhileEjected(const Look& look, Track& track);
+  static std::optional<Decision> WhileOnTrial(const Look& look, Track& track);
+  static Decision Eject(const Look& look, const OutlierEvidence& evidence, Track& track);
+  static Decision Return(const Look& look, std::string cause, Track& track);
+  static void NoteFailing(const OutlierCase& of, Track& track);
+
+  std::map<ReplicaId, Track> tracks_;
+};
+
+}  // namespace hs

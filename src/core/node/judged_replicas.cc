@@ -1,0 +1,40 @@
+#include "core/node/judged_replicas.h"
+
+#include <algorithm>
+
+namespace hs {
+namespace {
+
+bool TakesRequests(const ReplicaStatus& status) {
+  return status.state == ReplicaState::kRunning && status.health != Health::kUnhealthy;
+}
+
+}  // namespace
+
+std::vector<JudgedReplica> JudgedReplicas(const Sight& sight, const std::vector<ReplicaStatus>& own) {
+  std::vector<JudgedReplica> judged;
+  const NodeReports reports = sight.Reports();
+  const auto& services = sight.wanted.services();
+  for (const ReplicaStatus& status : own) {
+    if (status.state != ReplicaState::kRunning || sight.answers->Find(status.id) == nullptr) continue;
+    const auto service = std::ranges::find_if(
+        services, [&](const DesiredService& of) { return of.spec.name == status.service; });
+    if (service == services.end() || service->spec.outliers.off) continue;
+    JudgedReplica replica{status.id, status.service, status.restarts, service->spec.outliers,
+                          !service->spec.sticky.empty()};
+    for (const auto& [node, seen] : reports) {
+      const Member* member = sight.members.Find(node);
+      if (member == nullptr || (!IsPresent(member->state) && member->state != MemberState::kAgentDown))
+        continue;
+      for (const ReplicaStatus& other : seen.report->replicas) {
+        if (other.spec != status.spec || other.id == status.id || !TakesRequests(other)) continue;
+        replica.peers.push_back(other.id);
+        if (node != sight.self && IsEjected(other)) replica.ejected_elsewhere.push_back(other.id);
+      }
+    }
+    judged.push_back(std::move(replica));
+  }
+  return judged;
+}
+
+}  // namespace hs

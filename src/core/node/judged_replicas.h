@@ -1,0 +1,14 @@
+// Which of this box's replicas are judged by their answers, and with which peers each is compared.
+#pragma once
+
+#include <vector>
+
+#include "core/health/outlier_detector.h"
+#include "core/worker/sight.h"
+
+namespace hs {
+
+// Those of `own` that run and have samples. Peers are those of this region.
+std::vector<JudgedReplica> JudgedReplicas(const Sight& sight, const std::vector<ReplicaStatus>& own);
+
+}  // namespace hs

@@ -1,0 +1,56 @@
+#include "runtime/door/answer_sampler.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/model/comparison.h"
+
+namespace hs {
+namespace {
+
+constexpr std::uint32_t kRetriesOfRequest = 3;  // `retries` in config.cc
+// A client that leaves sooner, or while the replica answers others, says nothing about the replica.
+constexpr Duration kAbandonedAfter = 500ms;
+
+std::uint32_t CounterRise(std::uint64_t before, std::uint64_t now) {
+  return static_cast<std::uint32_t>(now - std::min(before, now));
+}
+
+}  // namespace
+
+void AnswerSampler::Look(Time now, const LastingTick& tick, std::uint32_t answered,
+                         const FailureCount& failures, bool fresh) {
+  const FailureCount before = std::exchange(failures_, failures);
+  AnswerCounts counts;
+  if (!fresh) {
+    // A request that fails at all its attempts is one error.
+    const std::uint32_t final_failures = CounterRise(before.broken, failures.broken);
+    const std::uint32_t retried = CounterRise(before.retried, failures.retried);
+    const std::uint32_t broken =
+        final_failures + retried - std::min(retried, kRetriesOfRequest * final_failures);
+    if (silent_since_ != kNever && now - silent_since_ >= kAbandonedAfter)
+      counts.abandoned = std::min(static_cast<std::uint32_t>(tick.given_up), sample_.waiting);
+    counts.errors = std::min(CounterRise(before.statuses, failures.statuses), answered) + broken;
+    counts.requests = answered + broken + counts.abandoned;
+  }
+  for (const TimedAnswers& answers : tick.answers) {
+    const auto within =
+        std::chrono::duration_cast<Duration>(std::chrono::duration<double>(answers.seconds_max * 0.9));
+    counts.timed[TimeClassOf(within)] += static_cast<std::uint32_t>(answers.count);
+  }
+  AddTo(sample_.counts, counts);
+  sample_.waiting = static_cast<std::uint32_t>(std::max(0.0, tick.inside - tick.streams - tick.open_ended));
+  sample_.crowded = tick.waiting;
+  if (answered > 0 || sample_.waiting == 0) silent_since_ = kNever;
+  if (sample_.waiting > 0) silent_since_ = std::min(silent_since_, now);
+}
+
+std::optional<ReplicaSample> AnswerSampler::Take() {
+  const bool waited = std::exchange(told_waiting_, sample_.waiting > 0);
+  if (sample_.counts == AnswerCounts{} && sample_.waiting == 0 && !waited) return std::nullopt;
+  ReplicaSample sample = sample_;
+  sample_.counts = {};
+  return sample;
+}
+
+}  // namespace hs

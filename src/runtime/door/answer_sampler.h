@@ -1,0 +1,36 @@
+// Turns HAProxy's counters of one replica into samples of its answers. It reads only what the limiter asks for anyway. Pure.
+//
+// Counters of a server hold only what was sent to it, so refusals of the door and the queue are not among them.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+
+#include "core/control/lasting.h"
+#include "core/model/answers.h"
+
+namespace hs {
+
+// Of one server, since HAProxy's worker has it.
+struct FailureCount {
+  std::uint64_t statuses = 0;  // 5xx
+  std::uint64_t broken = 0;    // connections that failed at a request's last attempt
+  std::uint64_t retried = 0;   // at an earlier one
+};
+
+class AnswerSampler {
+ public:
+  // `tick` and `answered`: since the last look. `fresh`: the counters have nothing to do with those of the last look.
+  void Look(Time now, const LastingTick& tick, std::uint32_t answered, const FailureCount& failures,
+            bool fresh);
+  // Without replica, service and version. None: it had no request since the last one.
+  std::optional<ReplicaSample> Take();
+
+ private:
+  FailureCount failures_;
+  ReplicaSample sample_;
+  bool told_waiting_ = false;
+  Time silent_since_ = kNever;  // requests have waited in it since then, and none was answered
+};
+
+}  // namespace hs
