@@ -114,7 +114,7 @@ std::string EjectionText(const NodeView& view, const ReplicaRow& row) {
                      EvidenceText(status.outlier));
 }
 
-std::optional<Finding> SickAnswers(const NodeView& view, const DesiredService& service) {
+std::optional<Finding> SickReplica(const NodeView& view, const DesiredService& service) {
   std::optional<Finding> found;
   for (const ReplicaRow& row : ReplicasOf(view, service.spec.name)) {
     const std::string text = EjectionText(view, row);
@@ -130,7 +130,10 @@ std::optional<Finding> SickAnswers(const NodeView& view, const DesiredService& s
                    stays.empty() ? "it is tried again, and replaced after two failed trials if a box has room"
                                  : "it is tried again, but not replaced, since " + stays}};
   }
-  if (found) return found;
+  return found;
+}
+
+std::optional<Finding> SharedFailure(const NodeView& view, const DesiredService& service) {
   const std::string alike = FailingAlike(view, service.spec.name);
   return alike.empty() ? std::nullopt : std::optional(BlameDependency(view, service, alike));
 }
@@ -152,7 +155,7 @@ void AddOutlierJson(const ReplicaRow& row, json::object& replica) {
 json::array SickServicesJson(const NodeView& view) {
   json::array out;
   for (const std::string& name : ServicesWithOutliers(view)) {
-    if (const auto found = SickAnswers(view, *FindService(view, name)))
+    if (const auto found = SickReplica(view, *FindService(view, name)))
       out.push_back(json::object{{"service", SafeText(name)}, {"cause", SafeText(found->cause)}});
   }
   return out;
@@ -160,7 +163,9 @@ json::array SickServicesJson(const NodeView& view) {
 
 void AddOutlierAlerts(const NodeView& view, std::vector<Alert>& alerts) {
   for (const std::string& name : ServicesWithOutliers(view)) {
-    const auto found = SickAnswers(view, *FindService(view, name));
+    const DesiredService& service = *FindService(view, name);
+    auto found = SickReplica(view, service);
+    if (!found) found = SharedFailure(view, service);
     if (!found) continue;
     alerts.push_back({.key = "answers/" + name,
                       .title = name + (found->code == ReasonCode::kLosesRequests ? ": its requests fail"

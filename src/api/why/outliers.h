@@ -15,8 +15,10 @@ namespace hs {
 // "web-3fa9c1 on n2 is ejected: ..."; empty: it is neither ejected nor on trial.
 std::string EjectionText(const NodeView& view, const ReplicaRow& row);
 
-// A replica is ejected or on trial, or all replicas fail alike. Then it names what they depend on.
-std::optional<Finding> SickAnswers(const NodeView& view, const DesiredService& service);
+// A replica of it is ejected or on trial.
+std::optional<Finding> SickReplica(const NodeView& view, const DesiredService& service);
+// Its replicas fail alike. Names what they depend on.
+std::optional<Finding> SharedFailure(const NodeView& view, const DesiredService& service);
 
 void AddOutlierJson(const ReplicaRow& row, json::object& replica);
 // The key `sick` of the status.

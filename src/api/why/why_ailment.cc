@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "api/load/loads.h"
+#include "api/why/outliers.h"
 #include "api/why/why_parts.h"
 #include "core/intent/keys.h"
 
@@ -86,7 +87,14 @@ std::optional<Finding> LosesRequests(const NodeView& view, const DesiredService&
 
 std::optional<Finding> Ailment(const NodeView& view, const DesiredService& service) {
   if (auto found = EndsAgain(view, service.spec.name)) return found;
-  return LosesRequests(view, service);
+  std::optional<Finding> lost = LosesRequests(view, service);
+  const std::optional<Finding> shared = SharedFailure(view, service);
+  if (!lost || !shared) return lost ? lost : shared;
+  lost->cause += "; " + shared->cause;
+  std::erase_if(lost->advice,
+                [&](const std::string& line) { return std::ranges::count(shared->advice, line) > 0; });
+  lost->advice.insert(lost->advice.begin(), shared->advice.begin(), shared->advice.end());
+  return lost;
 }
 
 }  // namespace hs

@@ -302,7 +302,7 @@ Finding Find(const NodeView& view, const DesiredService& service, int chain) {
   } else if (const auto unattended = UnattendedOf(view, service); unattended && count.desired > 0) {
     found.cause = UnattendedWords(name, *unattended);
     found.advice = {"start the agent there again: homeostat up"};
-  } else if (auto sick = SickAnswers(view, service)) {
+  } else if (auto sick = SickReplica(view, service)) {
     found = *std::move(sick);
   } else if (count.healthy > count.desired) {
     found.cause = fmt::format(

@@ -129,16 +129,22 @@ std::string FailedLines(const json::value& status) {
   return out;
 }
 
-// Services that run, and whose users get errors.
-std::string LosingLines(CliContext& context, const json::value& status) {
+// Replicas that are ejected or on trial.
+std::string SickLines(const json::value& status) {
+  const auto* sick = status.as_object().if_contains("sick");
   std::string out;
-  const auto* named = status.as_object().if_contains("sick");
-  const json::array sick = named == nullptr ? json::array() : named->as_array();
-  for (const auto& row : sick) out += fmt::format("sick      {}\n", Word(row, "cause"));
+  if (sick == nullptr) return out;
+  for (const auto& row : sick->as_array()) out += fmt::format("sick      {}\n", Word(row, "cause"));
+  return out;
+}
+
+// Services that run, and whose users get errors.
+std::string LosingLines(CliContext& context) {
   HttpCall call;
   call.target = "/v1/top";
   const HttpReply reply = context.Raw(call);
-  if (reply.status != 200) return out;
+  if (reply.status != 200) return "";
+  std::string out;
   const json::value top = ParseBody(reply.body);
   for (const auto& service : top.at("services").as_array()) {
     const auto rate = [&](const char* key) {
@@ -146,10 +152,6 @@ std::string LosingLines(CliContext& context, const json::value& status) {
       return number == nullptr || !number->is_number() ? 0.0 : number->to_number<double>();
     };
     if (rate("refused_s") + rate("errors_s") <= 0) continue;
-    const auto is_same = [&](const json::value& row) {
-      return Word(row, "service") == Word(service, "service");
-    };
-    if (std::ranges::any_of(sick, is_same)) continue;
     call.target = "/v1/why/" + PercentEncoded(Word(service, "service"));
     const HttpReply why = context.Raw(call);
     const json::value answer = why.status == 200 ? ParseBody(why.body) : json::value();
@@ -197,7 +199,7 @@ void ShowStatus(CliContext& context, bool check) {
   const bool steady = status.at("steady").as_bool();
   const std::string drained = Word(status, "drained");
   const std::string away = Word(status, "away");  // an older node does not say
-  std::string out = down + FailedLines(status) + LosingLines(context, status);
+  std::string out = down + FailedLines(status) + SickLines(status) + LosingLines(context);
   out += fmt::format("cluster   {}\nnode      {}\ndoor      {}\nnodes     {}{}{}\nservices  {}\n",
                      Word(status, "cluster"), Word(status, "node"),
                      Word(status, "door").empty() ? "none" : Word(status, "door"), Word(status, "nodes"),

@@ -26,6 +26,7 @@ constexpr FeatureRow kFeatureRows[] = {
     {Feature::kStarvation, "starvation", 0.12},
     {Feature::kReboots, "reboots", 0.2},
     {Feature::kMoves, "moves", 0.2},
+    {Feature::kSickReplicas, "sick replicas", 0.12},
 };
 
 const FeatureRow& RowOf(Feature feature) {

@@ -33,6 +33,7 @@ enum class Feature : std::uint8_t {
   kStarvation,
   kReboots,
   kMoves,
+  kSickReplicas,
 };
 
 struct FeatureRow {

@@ -10,6 +10,7 @@
 #include "sim/bus/bus_service.h"
 #include "sim/checkers.h"
 #include "sim/data/object_users.h"
+#include "sim/door/sick_replicas.h"
 #include "sim/door/traffic.h"
 #include "sim/engines/etcd_cluster.h"
 #include "sim/fence/fenced_service.h"
@@ -133,6 +134,7 @@ class SeedRun {
   std::optional<ReplicaAddresses> containers_;
   std::optional<Addresses> addresses_;
   std::optional<PortlessWorkers> workers_;
+  std::optional<SickReplicas> sick_;
   std::optional<Starvation> starvation_;
   std::optional<Reboots> reboots_;
   std::optional<VolumeMovers> movers_;
@@ -193,6 +195,8 @@ void SeedRun::BeginTraffic() {
 
 void SeedRun::BeginFeatures() {
   using enum Feature;
+  if (Has(kSickReplicas))
+    sick_.emplace(world_, ledger_, PrngOf(kSickReplicas), counts_).Drill(!Has(kRegions));
   if (Has(kCalls)) BeginCalls();
   if (Has(kReleases)) releases_.emplace(world_, ledger_, PrngOf(kReleases));
   if (Has(kPaths)) paths_.emplace(world_, ledger_, PrngOf(kPaths), counts_);
@@ -234,6 +238,7 @@ void SeedRun::RunFaults() {
   schedule(faults_, databases_, etcd_, mirrored_, paths_, runs_, fenced_, bus_, containers_, reboots_,
            addresses_, releases_);
   if (movers_) movers_->Schedule(end, [this, end](HostIndex victim) { faults_->Strike(victim, end); });
+  if (sick_) sick_->Schedule(end);
   objects_.Schedule(end);
   if (Has(Feature::kJobs)) jobs_.emplace(objects_.boxes(), PrngOf(Feature::kJobs)).Schedule(end);
   world_.RunUntil(end);
@@ -246,6 +251,7 @@ void SeedRun::Settle() {
   world_.RunFor(30s);  // what was held up arrives; clocks are believed again
   people_->Settle(0);
   if (releases_) releases_->Settle(0);
+  if (sick_) sick_->Settle(0);
   if (workers_) workers_->Settle(0);
   if (databases_) databases_->Settle(0);
   if (etcd_) etcd_->Heal(0);
@@ -306,6 +312,8 @@ bool SeedRun::HasWorked(Feature feature) const {
       return counted("address takeovers");
     case Feature::kPortlessWorkers:
       return counted("workers without a port started");
+    case Feature::kSickReplicas:
+      return counted("replicas that fell sick");
     case Feature::kStarvation:
       return counted("clusters whose agents were all starved");
     case Feature::kReboots:
@@ -324,8 +332,8 @@ SwarmResult SeedRun::Judge() {
   for (const auto* more : {&safety_.violations(), &allotments_.violations(), &singletons_.violations(),
                            &second_deploys_.violations()})
     violations.insert(violations.end(), more->begin(), more->end());
-  collect(callers_, databases_, etcd_, mirrored_, reboots_, fenced_, bus_, containers_, addresses_, workers_,
-          paths_, runs_, starvation_, movers_);
+  collect(sick_, callers_, databases_, etcd_, mirrored_, reboots_, fenced_, bus_, containers_, addresses_,
+          workers_, paths_, runs_, starvation_, movers_);
   for (HostIndex i = 0; i < world_.size(); ++i) {
     for (const std::string& loss : ledger_.Missing(i))
       violations.push_back(world_.host(i).meta.name + " " + loss);
