@@ -56,6 +56,24 @@ struct Cluster {
   DoorService Web() const { return Table().services.at(0); }
 };
 
+TEST(DoorTable, FollowsEjectionsOfAtMostHalfOfTheReplicas) {
+  Cluster c;
+  c.Run(1, 1).outlier = {.state = OutlierState::kEjected, .ejections = 2};
+  c.Run(2, 2).outlier = {.state = OutlierState::kEjected, .ejections = 1};
+  c.Run(3, 3).outlier.state = OutlierState::kOnTrial;
+  const auto states = [&c] {
+    std::vector<ServerState> all;
+    for (const DoorServer& server : c.Web().servers) all.push_back(server.state);
+    return all;
+  };
+  using enum ServerState;
+  EXPECT_THAT(states(), testing::ElementsAre(kDrain, kReady, kReady));
+  c.Run(3, 4);
+  EXPECT_THAT(states(), testing::ElementsAre(kDrain, kDrain, kReady));
+  for (const int lost : {2, 3}) c.members[Id(lost)].state = MemberState::kUnreachable;
+  EXPECT_EQ(states().front(), kReady) << "it is the last one";
+}
+
 TEST(DoorTable, ListsTheAddressOfEachContainerAlsoOfOtherRegions) {
   Cluster c;
   c.services[0].spec.container.emplace();

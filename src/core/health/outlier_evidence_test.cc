@@ -1,0 +1,77 @@
+#include "core/health/outlier_evidence.h"
+
+#include <gtest/gtest.h>
+
+namespace hs {
+namespace {
+
+AnswerCounts Answered(std::uint32_t requests, std::uint32_t errors, Duration time = 1ms) {
+  AnswerCounts counts{.requests = requests, .errors = errors};
+  counts.timed[TimeClassOf(time)] = requests;
+  return counts;
+}
+
+// Replica 1 and its two peers.
+struct ThreeReplicas {
+  AnswerTable table;
+  Time now = Time{} + 1h;
+  OutlierPolicy policy;
+
+  void Run(Duration span, const AnswerCounts& own, const AnswerCounts& peer = Answered(4, 0)) {
+    for (const Time end = now + span; now < end;) {
+      now += 300ms;
+      table.Take(now, {{{.replica = ReplicaId{1}, .counts = own},
+                        {.replica = ReplicaId{2}, .counts = peer},
+                        {.replica = ReplicaId{3}, .counts = peer}}});
+    }
+  }
+  bool IsOutlier(bool sticky = false) const {
+    return FindOutlier({now,
+                        *table.Find(ReplicaId{1}),
+                        {table.Find(ReplicaId{2}), table.Find(ReplicaId{3})},
+                        policy,
+                        sticky},
+                       Time{})
+        .has_value();
+  }
+};
+
+TEST(OutlierEvidence, ErrorsCountByComparison) {
+  struct Row {
+    AnswerCounts own, peer;
+    bool sticky, outlier;
+    const char* why;
+  };
+  for (const Row& row : {
+           Row{Answered(4, 4), Answered(4, 0), false, true, "it alone fails"},
+           Row{Answered(4, 4), Answered(4, 4), false, false, "all fail"},
+           Row{Answered(1000, 300), Answered(1000, 250), false, false, "certain, but small"},
+           Row{Answered(4, 4), Answered(0, 0), false, false, "the peers have no requests"},
+           Row{Answered(4, 4), Answered(4, 0), true, true, "it fails all its sticky clients"},
+           Row{Answered(104, 100), Answered(4, 0), true, false, "one sticky client provokes errors"},
+       }) {
+    ThreeReplicas three;
+    three.Run(1200ms, row.own, row.peer);
+    EXPECT_EQ(three.IsOutlier(row.sticky), row.outlier) << row.why;
+  }
+}
+
+TEST(OutlierEvidence, ANewReplicaMayBeSlowForItsWarmup) {
+  ThreeReplicas three;
+  three.Run(50s, Answered(2, 0, 200ms));
+  EXPECT_FALSE(three.IsOutlier());
+  three.Run(11s, Answered(2, 0, 200ms));
+  EXPECT_TRUE(three.IsOutlier());
+}
+
+TEST(OutlierEvidence, OneThatWasQuickHasNoWarmup) {
+  ThreeReplicas three;
+  three.Run(3s, Answered(4, 0));
+  three.Run(1200ms, Answered(2, 0, 200ms));
+  EXPECT_TRUE(three.IsOutlier());
+  three.policy.slower = 1000;
+  EXPECT_FALSE(three.IsOutlier());
+}
+
+}  // namespace
+}  // namespace hs

@@ -1,0 +1,31 @@
+#include "runtime/door/answer_sampler.h"
+
+#include <gtest/gtest.h>
+
+namespace hs {
+namespace {
+
+TEST(AnswerSampler, ARequestIsOneErrorHoweverOftenItWasTried) {
+  AnswerSampler sampler;
+  sampler.Look(Time{}, {}, 0, {.statuses = 50, .broken = 50, .retried = 50}, true);
+  EXPECT_FALSE(sampler.Take()) << "what was counted before is not new";
+  sampler.Look(Time{} + 100ms, {}, 5, {.statuses = 52, .broken = 51, .retried = 54}, false);
+  EXPECT_EQ(sampler.Take().value().counts, (AnswerCounts{.requests = 7, .errors = 4}));
+  EXPECT_FALSE(sampler.Take());
+}
+
+TEST(AnswerSampler, OnlyALongWaitForHeadersMakesARequestAbandoned) {
+  AnswerSampler sampler;
+  LastingTick tick;
+  tick.inside = 3;
+  tick.streams = 2;
+  sampler.Look(Time{}, tick, 0, {}, false);
+  tick.given_up = 1;
+  sampler.Look(Time{} + 100ms, tick, 0, {}, false);
+  EXPECT_EQ(sampler.Take(), (ReplicaSample{.waiting = 1}));
+  sampler.Look(Time{} + 1s, tick, 0, {}, false);
+  EXPECT_EQ(sampler.Take().value().counts, (AnswerCounts{.requests = 1, .abandoned = 1}));
+}
+
+}  // namespace
+}  // namespace hs
