@@ -209,7 +209,7 @@ void VolumeHosts::Compare(HostIndex host, const CompareFolder& folder) {
     const auto found = boxes_[host].folders.find(folder.volume);
     const bool absent = found == boxes_[host].folders.end();
     const bool equal = !absent && found->second->rows.empty();
-    world_.Answer(host, FolderCompared{folder.volume, equal ? folder.seed : Digest{}, absent});
+    world_.Answer(host, FolderCompared{folder.volume, equal ? folder.preload : Digest{}, absent});
   });
 }
 
