@@ -226,6 +226,8 @@ TEST_F(ContainerDiskTest, UsersAreThoseOfTheImageNotOfTheBox) {
   EXPECT_EQ(*UserOf(layers, "", {}), (ContainerUser{0, 0, {}, "/root"}));
   EXPECT_EQ(*UserOf(layers, "app", {}), (ContainerUser{1234, 77, {50}, "/home/app"}));
   EXPECT_EQ(*UserOf(layers, "app:wheel", {"staff"}), (ContainerUser{1234, 10, {50}, "/home/app"}));
+  EXPECT_EQ(UserOf(layers, "app:", {}).value_or(ContainerUser{}), *UserOf(layers, "app", {}));
+  EXPECT_EQ(UserOf(layers, ":wheel", {}).value_or(ContainerUser{}), (ContainerUser{0, 10, {}, "/root"}));
   EXPECT_EQ(*UserOf(layers, "999:998", {}), (ContainerUser{999, 998, {}, "/"}));
   const auto unknown = UserOf(layers, "nobody", {});
   ASSERT_FALSE(unknown);

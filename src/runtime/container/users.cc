@@ -75,7 +75,7 @@ Result<ContainerUser> UserOf(const std::vector<std::filesystem::path>& layers, c
   const Rows people = RowsOf(*passwd, 6);
   const Rows group_rows = RowsOf(*group_file, 3);
   const std::size_t colon = user.find(':');
-  const std::string name = user.empty() ? "0" : user.substr(0, colon);
+  const std::string name = user.empty() || colon == 0 ? "0" : user.substr(0, colon);
   ContainerUser result;
   std::string login;
   if (const auto* row = Find(people, name)) {
@@ -88,7 +88,7 @@ Result<ContainerUser> UserOf(const std::vector<std::filesystem::path>& layers, c
   } else {
     return BadInput(fmt::format("user {}: the image has no such user in /etc/passwd", name));
   }
-  if (colon != std::string::npos) {
+  if (colon != std::string::npos && colon + 1 < user.size()) {
     const auto group = GroupOf(group_rows, user.substr(colon + 1));
     if (!group) return std::unexpected(group.error());
     result.gid = *group;

@@ -15,6 +15,13 @@ using ::testing::HasSubstr;
 using ::testing::IsEmpty;
 using ::testing::Pair;
 
+TEST(ImageStopSignal, IsReadInAllSpellingsOfDocker) {
+  const std::pair<std::string, std::string> rows[] = {
+      {"15", "SIGTERM"}, {"quit", "SIGQUIT"}, {"sigwinch", "SIGWINCH"}, {"37", "SIGRTMIN+3"}, {"", ""}};
+  for (const auto& [written, name] : rows)
+    EXPECT_EQ(ParseImageConfig(R"({"config": {"StopSignal": ")" + written + "\"}}")->stop_signal, name);
+}
+
 TEST(ImageNameTest, MeansWhatDockerTakesItFor) {
   const std::string digest = "sha256:" + std::string(64, 'a');
   const std::pair<std::string, std::string> rows[] = {

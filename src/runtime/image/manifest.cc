@@ -4,8 +4,11 @@
 
 #include <algorithm>
 #include <charconv>
+#include <csignal>
+#include <cstring>
 
 #include "api/json.h"
+#include "base/text.h"
 #include "core/model/architecture.h"
 
 namespace hs {
@@ -24,6 +27,16 @@ const json::value* At(const json::object& object, std::string_view key) {
 std::string TextAt(const json::object& object, std::string_view key) {
   const auto* value = At(object, key);
   return value != nullptr && value->is_string() ? std::string(value->get_string()) : "";
+}
+
+// Docker takes 15, TERM and sigterm for SIGTERM. A number that is no signal stays as it is, and is refused later.
+std::string SignalNamed(const std::string& written) {
+  std::string name = Upper(written);
+  const auto number = ParseInteger<int>(name);
+  if (!number) return name.empty() || name.starts_with("SIG") ? name : "SIG" + name;
+  if (*number >= SIGRTMIN && *number < SIGRTMAX) return fmt::format("SIGRTMIN+{}", *number - SIGRTMIN);
+  const char* const abbreviation = sigabbrev_np(*number);
+  return abbreviation == nullptr ? name : std::string("SIG") + abbreviation;
 }
 
 std::vector<std::string> TextsAt(const json::object& object, std::string_view key) {
@@ -151,7 +164,7 @@ Result<ImageConfig> ParseImageConfig(std::string_view bytes) {
   }
   image.working_dir = TextAt(config, "WorkingDir");
   image.user = TextAt(config, "User");
-  image.stop_signal = TextAt(config, "StopSignal");
+  image.stop_signal = SignalNamed(TextAt(config, "StopSignal"));
   image.health = HealthOf(config);
   if (const auto* ports = At(config, "ExposedPorts"); ports != nullptr && ports->is_object()) {
     for (const auto& [key, value] : ports->get_object()) {
