@@ -171,9 +171,9 @@ void CdiEdits::Add(const CdiEdits& more) {
 }
 
 Result<CdiSpec> ParseCdi(std::string_view text) {
-  const auto tree = compose::ParseYaml(text, 0);
+  const auto tree = compose::ParseYaml(text, 0, 1);
   if (!tree) return BadInput(fmt::format("{}: {}", tree.error().mark.line, tree.error().why));
-  return SpecReader().Read(**tree);
+  return SpecReader().Read(*tree->front());
 }
 
 CdiDevices ReadCdi(const std::vector<std::vector<CdiFile>>& folders) {

@@ -57,11 +57,14 @@ class Loader {
     YamlPtr whole;
     for (const ComposeText& file : files) {
       if (whole && HoldsOnlyComments(file.text)) continue;
-      auto tree =
+      const auto documents =
           Parse(file.text, {.name = file.name, .directory = "", .variables = variables, .given = true});
-      if (tree) tree = Complete(*tree);
-      if (!tree) return tree;
-      whole = LaidOver(whole, *tree);
+      if (!documents) return std::unexpected(documents.error());
+      for (const YamlPtr& document : *documents) {
+        auto tree = Complete(document);
+        if (!tree) return tree;
+        whole = LaidOver(whole, *tree);
+      }
     }
     return WithoutRepeats(whole, text_);
   }
@@ -78,14 +81,22 @@ class Loader {
     return WithoutTags(below ? MergeProjects(below, above, text_) : above);
   }
 
-  Result<YamlPtr> Parse(std::string_view text, SourceFile file) {
+  // The documents of a file lie on top of each other, as files do.
+  Result<std::vector<YamlPtr>> Parse(std::string_view text, SourceFile file) {
     if (reader_.files().size() >= kFilesMax)
       return BadInput(fmt::format("{}: is one of more than 64 files", file.name));
     reader_.files().push_back(file);
     reader_.files().back().suspects = FindSuspects(text);
-    auto tree = ParseText(text, file.name, static_cast<int>(reader_.files().size()) - 1);
-    if (tree) reader_.files().back().tree = *tree;
-    return tree;
+    auto documents = ParseText(text, file.name, static_cast<int>(reader_.files().size()) - 1);
+    if (!documents) return documents;
+    YamlPtr& tree = reader_.files().back().tree;
+    for (const YamlPtr& document : *documents) {
+      if (documents->size() > 1 && document->kind != YamlNode::Kind::kMap)
+        return BadInput(fmt::format("{}:{}:{}: this YAML document must be a mapping, such as `services:`",
+                                    file.name, document->mark.line, document->mark.column));
+      tree = tree ? LaidOver(WithoutTags(tree), document) : document;
+    }
+    return documents;
   }
 
   // With what `include` brings, then with what `extends` brings: a service may extend an included one.
@@ -172,9 +183,9 @@ class Loader {
       reader_.Problem(spot, fmt::format("{}: {}", file.name, text.error().message));
       return nullptr;
     }
-    auto tree = Parse(HoldsOnlyComments(*text) ? "services: {}" : *text, file);
-    if (tree) others_.push_back(reader_.files().back());
-    return tree;
+    const auto documents = Parse(HoldsOnlyComments(*text) ? "services: {}" : *text, file);
+    if (!documents) return std::unexpected(documents.error());
+    return others_.emplace_back(reader_.files().back()).tree;
   }
 
   // What a file includes lies below what it says itself, and a later entry below an earlier one.

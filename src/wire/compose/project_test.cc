@@ -15,6 +15,16 @@ using ::testing::IsEmpty;
 using ::testing::Pair;
 using ::testing::UnorderedElementsAre;
 
+TEST(ComposeDocuments, TheDocumentsOfAFileLieOnTopOfEachOther) {
+  const std::string first = "services: {a: {image: x, user: u, environment: {A: 1}}}\n";
+  const ComposeFile file = TestProject().Read(
+      {first, "---\nservices: {a: {environment: {B: 2}}}\n---\nservices: {a: {user: !reset }}\n---\n"});
+  EXPECT_EQ(ServiceOf(file, "a").environment.size(), 2U);
+  EXPECT_EQ(ServiceOf(file, "a").user, "");
+  const TestProject including({{"b.yaml", first + "---\nservices: {a: {user: v}}\n"}});
+  EXPECT_EQ(ServiceOf(including.Read({"include: [b.yaml]"}), "a").user, "v");
+}
+
 TEST(ComposeProject, ALaterFileLiesOnTop) {
   const ComposeFile file = TestProject().Read({R"(
 services:

@@ -13,6 +13,7 @@ namespace hs::compose {
 namespace {
 
 constexpr std::size_t kSuspectsMax = 1000;
+constexpr int kDocumentsMax = 16;
 
 struct Thing {
   std::string_view text;
@@ -114,7 +115,7 @@ std::vector<Suspect> FindSuspects(std::string_view text) {
   return suspects;
 }
 
-Result<YamlPtr> ParseText(std::string_view text, std::string_view file_name, int file) {
+Result<std::vector<YamlPtr>> ParseText(std::string_view text, std::string_view file_name, int file) {
   if (text.size() > kComposeBytesMax) {
     return BadInput(fmt::format(
         "{}:1:1: the file has more than {} bytes, which no compose file needs; is it the right one?",
@@ -126,8 +127,8 @@ Result<YamlPtr> ParseText(std::string_view text, std::string_view file_name, int
     std::ranges::replace(unix_lines, '\r', '\n');  // a line end in YAML too, but not for the parser
     text = unix_lines;
   }
-  auto tree = ParseYaml(text, file);
-  if (tree && !HasTextForMapping(**tree)) return std::move(*tree);
+  auto tree = ParseYaml(text, file, kDocumentsMax);
+  if (tree && !HasTextForMapping(*tree->front())) return std::move(*tree);
   const std::vector<Suspect> suspects = FindSuspects(text);
   // The parser stops at the fault or some lines after it.
   const auto guilty = std::ranges::find_if(suspects.rbegin(), suspects.rend(), [&](const Suspect& suspect) {

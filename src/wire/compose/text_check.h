@@ -25,7 +25,7 @@ struct Suspect {
 
 std::vector<Suspect> FindSuspects(std::string_view text);
 
-// An error has the form FILE:LINE:COLUMN: what.
-Result<YamlPtr> ParseText(std::string_view text, std::string_view file_name, int file);
+// A tree for each YAML document; at least one. An error has the form FILE:LINE:COLUMN: what.
+Result<std::vector<YamlPtr>> ParseText(std::string_view text, std::string_view file_name, int file);
 
 }  // namespace hs::compose

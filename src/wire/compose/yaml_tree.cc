@@ -51,12 +51,15 @@ void ResolveMerge(YamlNode& node, const std::vector<YamlEntry>& merges) {
 
 class TreeBuilder : public YAML::EventHandler {
  public:
-  explicit TreeBuilder(int file) : file_(file) {}
-  const YamlPtr& root() const { return root_; }
-  int documents() const { return documents_; }
+  TreeBuilder(int file, int documents_max) : file_(file), documents_max_(documents_max) {}
+  const std::vector<YamlPtr>& roots() const { return roots_; }
 
   void OnDocumentStart(const YAML::Mark& mark) override {
-    if (++documents_ > 1) throw Stop{MarkOf(mark), "only one YAML document is expected"};
+    if (++documents_ > documents_max_)
+      throw Stop{MarkOf(mark), documents_max_ == 1
+                                   ? "only one YAML document is expected"
+                                   : fmt::format("a file has at most {} YAML documents", documents_max_)};
+    anchors_.clear();
   }
   void OnDocumentEnd() override {}
 
@@ -141,7 +144,7 @@ class TreeBuilder : public YAML::EventHandler {
   // To the innermost open collection, or as the root.
   void AddValue(const YamlPtr& value, Mark mark) {
     if (frames_.empty()) {
-      root_ = value;
+      roots_.push_back(value);
       return;
     }
     Frame& frame = frames_.back();
@@ -178,9 +181,10 @@ class TreeBuilder : public YAML::EventHandler {
   }
 
   int file_;
+  int documents_max_;
   std::vector<Frame> frames_;
   std::map<YAML::anchor_t, YamlPtr> anchors_;
-  YamlPtr root_;
+  std::vector<YamlPtr> roots_;
   int documents_ = 0;
 };
 
@@ -195,8 +199,8 @@ class ViewBuffer : public std::streambuf {
 
 }  // namespace
 
-std::expected<YamlPtr, YamlFault> ParseYaml(std::string_view text, int file) {
-  TreeBuilder builder(file);
+std::expected<std::vector<YamlPtr>, YamlFault> ParseYaml(std::string_view text, int file, int documents_max) {
+  TreeBuilder builder(file, documents_max);
   try {
     ViewBuffer buffer(text);
     std::istream stream(&buffer);
@@ -211,8 +215,11 @@ std::expected<YamlPtr, YamlFault> ParseYaml(std::string_view text, int file) {
   } catch (const std::exception& error) {
     return std::unexpected(YamlFault{{1, 1}, error.what()});
   }
-  if (!builder.root()) return std::unexpected(YamlFault{{1, 1}, "the file is empty"});
-  return builder.root();
+  if (builder.roots().empty()) return std::unexpected(YamlFault{{1, 1}, "the file is empty"});
+  std::vector<YamlPtr> roots = builder.roots();
+  std::erase_if(roots, [](const YamlPtr& root) { return root->kind == YamlNode::Kind::kNull; });
+  if (roots.empty()) roots = {builder.roots().front()};
+  return roots;
 }
 
 }  // namespace hs::compose

@@ -54,6 +54,7 @@ struct YamlFault {
   ReasonCode code = ReasonCode::kNone;
 };
 
-std::expected<YamlPtr, YamlFault> ParseYaml(std::string_view text, int file);
+// A tree for each document that is not empty; at least one.
+std::expected<std::vector<YamlPtr>, YamlFault> ParseYaml(std::string_view text, int file, int documents_max);
 
 }  // namespace hs::compose
