@@ -42,6 +42,7 @@ struct UpWords {
   std::uint32_t door_threads = 0;
   std::string acme;
   std::vector<std::string> proxies;
+  std::vector<std::string> proxy_protocol;
   std::string s3;
   std::string data_quota;
   std::string name;
@@ -136,15 +137,15 @@ void TakeDoors(const UpWords& words, AgentOptions& options, Checker& checker) {
 }
 
 // ADDRESS or ADDRESS/BITS, several with commas between.
-void TakeProxies(const UpWords& words, AgentOptions& options, Checker& checker) {
-  for (std::size_t i = 0; i < words.proxies.size(); ++i) {
-    std::istringstream parts(words.proxies[i]);
+void TakeProxies(const char* flag, const std::vector<std::string>& written,
+                 std::vector<std::string>& networks, Checker& checker) {
+  for (std::size_t i = 0; i < written.size(); ++i) {
+    std::istringstream parts(written[i]);
     for (std::string part; std::getline(parts, part, ',');) {
       if (IsNetwork(part)) {
-        options.trusted_proxies.push_back(part);
+        networks.push_back(part);
       } else {
-        checker.Complain("--trust-proxy",
-                         "'" + part + "' is neither an address nor a network like 10.0.0.0/8", i);
+        checker.Complain(flag, "'" + part + "' is neither an address nor a network like 10.0.0.0/8", i);
       }
     }
   }
@@ -231,7 +232,8 @@ AgentOptions Check(const UpWords& words, Checker& checker) {
   options.door_threads = words.door_threads;
   if (words.door_threads > kDoorThreadsMax)
     checker.Complain("--door-threads", fmt::format("at most {}", kDoorThreadsMax));
-  TakeProxies(words, options, checker);
+  TakeProxies("--trust-proxy", words.proxies, options.trusted_proxies, checker);
+  TakeProxies("--proxy-protocol", words.proxy_protocol, options.proxy_protocol, checker);
   TakeData(words, options, checker);
   TakeLabels(words, options, checker);
   TakeTunables(words, options, checker);
@@ -308,6 +310,10 @@ void AddUpVerb(CLI::App& app, int& exit_code) {
   up->add_option("--trust-proxy", words->proxies,
                  "ADDRESS or NETWORK of proxies in front of the door: their X-Forwarded-For and similar "
                  "headers are passed on; those of other clients are dropped (repeatable)")
+      ->allow_extra_args(false);
+  up->add_option(
+        "--proxy-protocol", words->proxy_protocol,
+        "ADDRESS or NETWORK of load balancers that begin each connection with a PROXY header (repeatable)")
       ->allow_extra_args(false);
   up->add_option(
       "--s3", words->s3,

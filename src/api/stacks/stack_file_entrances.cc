@@ -46,6 +46,23 @@ json::object RouteEntry(const ServiceSpec& spec, const HttpRoute& route) {
   PutText(out, "ask_page", Text(page));
   Put(out, "ask_headers", JsonTexts(rule->ask_headers));
   PutText(out, "redirect", rule->redirect);
+  if (const PatternRedirect& redirect = rule->pattern_redirect; !redirect.match.empty()) {
+    json::object entry;
+    PutText(entry, "match", redirect.match);
+    PutText(entry, "to", redirect.to);
+    Put(entry, "permanent", redirect.permanent);
+    out["redirect"] = std::move(entry);
+  }
+  PutSpan(out, "timeout", rule->timeout);
+  if (rule->rate_limit.requests != 0) {
+    json::object entry{{"requests", rule->rate_limit.requests}};
+    PutSpan(entry, "period", rule->rate_limit.period);
+    out["rate_limit"] = std::move(entry);
+  }
+  for (const auto& [name, value] : rule->headers) {
+    if (!out.contains("headers")) out["headers"] = json::object();
+    out["headers"].as_object()[name] = JsonText(value);
+  }
   return out;
 }
 

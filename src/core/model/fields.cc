@@ -163,6 +163,21 @@ void Describe(T& it, Visit&& visit) {
 }
 
 template <typename T, typename Visit>
+requires std::same_as<std::remove_const_t<T>, RateLimit>
+void Describe(T& it, Visit&& visit) {
+  visit("requests", it.requests);
+  visit("period_ms", it.period);
+}
+
+template <typename T, typename Visit>
+requires std::same_as<std::remove_const_t<T>, PatternRedirect>
+void Describe(T& it, Visit&& visit) {
+  visit("match", it.match);
+  visit("to", it.to);
+  visit("permanent", it.permanent);
+}
+
+template <typename T, typename Visit>
 requires std::same_as<std::remove_const_t<T>, RouteRule>
 void Describe(T& it, Visit&& visit) {
   visit("route", it.route);
@@ -172,6 +187,10 @@ void Describe(T& it, Visit&& visit) {
   visit("ask", it.ask);
   visit("ask_headers", it.ask_headers);
   visit("redirect", it.redirect);
+  visit("timeout_ms", it.timeout);
+  visit("rate_limit", it.rate_limit);
+  visit("pattern_redirect", it.pattern_redirect);
+  visit("headers", it.headers);
 }
 
 template <typename T, typename Visit>

@@ -76,6 +76,12 @@ std::string FirstFieldOfFormat3(const ServiceSpec& spec) {
 // What of it version 0.3 does not know, as people write it; empty: nothing.
 std::string FirstFieldOfFormat4(const ServiceSpec& spec) {
   if (spec.outliers != OutlierPolicy{}) return "x-outliers";
+  for (const RouteRule& rule : spec.route_rules) {
+    if (rule.timeout != 0s) return "x-http.timeout";
+    if (rule.rate_limit != RateLimit{}) return "x-http.rate_limit";
+    if (rule.pattern_redirect != PatternRedirect{}) return "x-http.redirect with a pattern";
+    if (!rule.headers.empty()) return "x-http.headers";
+  }
   const auto dumps = [](const BackupPlan& plan) { return !plan.dump.empty(); };
   return std::ranges::any_of(spec.copies, dumps) ? "x-copies.dump" : "";
 }

@@ -11,6 +11,8 @@ namespace {
 
 constexpr std::size_t kNameMax = 64;
 constexpr std::size_t kWordMax = 1024;
+constexpr std::size_t kHeaderValueMax = 4096;
+constexpr std::size_t kHeadersMax = 32;
 // Each takes a quarter of a second.
 constexpr int kBcryptCostMax = 12;
 constexpr int kRoundsMax = 500'000;
@@ -108,6 +110,32 @@ std::string KeyOfRoute(const HttpRoute& route) {
   return host + PathAsRead("/" + route.path + "/");
 }
 
+std::string WhyNoHeader(const std::string& name, const std::string& value) {
+  if (name.empty() || name.size() > kWordMax || !IsOf(name, "-_"))
+    return "'" + name + "' is not the name of a header";
+  const std::string lower = Lower(name);
+  if (lower == "content-length" || lower == "transfer-encoding" || lower == "connection" ||
+      lower == "upgrade" || lower.starts_with("x-homeostat-"))
+    return "the header " + name + " belongs to the door, and cannot be set";
+  const bool is_line = std::ranges::all_of(value, [](unsigned char c) { return c >= ' ' && c != 127; });
+  return is_line && value.size() <= kHeaderValueMax
+             ? ""
+             : "the value of " + name + " must be one line of at most 4096 bytes";
+}
+
+std::string WhyNoRedirect(const PatternRedirect& redirect) {
+  if (redirect.match.empty() != redirect.to.empty()) return "a redirect by a pattern needs `match` and `to`";
+  if (!IsVisible(redirect.match) || !IsVisible(redirect.to))
+    return "a redirect's `match` and `to` are ASCII without spaces, of at most 1024 bytes";
+  const std::string& to = redirect.to;
+  if (to.contains('\\')) return "a redirect's `to` names groups as $1, and has no backslash";
+  for (std::size_t at = 0; (at = to.find('$', at)) != std::string::npos; ++at) {
+    if (at + 1 == to.size() || to[at + 1] < '1' || to[at + 1] > '9')
+      return "in a redirect's `to`, a $ must be followed by the number of a group, 1 to 9";
+  }
+  return {};
+}
+
 }  // namespace
 
 std::string WhyNoUser(std::string_view text) {
@@ -174,6 +202,13 @@ Question QuestionOf(const RouteRule& rule) {
   return {ask.substr(0, mark), ask.substr(std::min(mark + 1, ask.size()))};
 }
 
+void SetHeader(std::string_view name, std::string_view value, RouteRule& rule) {
+  std::string lower = Lower(name);
+  std::erase_if(rule.headers, [&](const auto& header) { return header.first == lower; });
+  rule.headers.emplace_back(std::move(lower), value);
+  std::ranges::sort(rule.headers);
+}
+
 bool JoinRules(const RouteRule& other, RouteRule& rule) {
   const auto join = [](const auto& from, auto& to) {
     if (to.empty()) to = from;
@@ -182,6 +217,11 @@ bool JoinRules(const RouteRule& other, RouteRule& rule) {
   const bool users = join(other.users, rule.users), from = join(other.from, rule.from);
   const bool ask = join(other.ask, rule.ask), headers = join(other.ask_headers, rule.ask_headers);
   const bool strip = join(other.strip, rule.strip), redirect = join(other.redirect, rule.redirect);
+  // These keep nobody out, so the first one counts.
+  if (rule.timeout == 0s) rule.timeout = other.timeout;
+  if (rule.rate_limit == RateLimit{}) rule.rate_limit = other.rate_limit;
+  if (rule.pattern_redirect == PatternRedirect{}) rule.pattern_redirect = other.pattern_redirect;
+  join(other.headers, rule.headers);
   return users && from && ask && headers && strip && redirect;
 }
 
@@ -204,7 +244,15 @@ std::string WhyNoRule(const RouteRule& rule) {
   for (const std::string& header : rule.ask_headers) {
     if (header.empty() || !IsOf(header, "-_")) return "'" + header + "' is not the name of a header";
   }
-  return {};
+  if (rule.headers.size() > kHeadersMax) return "a route sets at most 32 headers";
+  for (const auto& [name, value] : rule.headers) {
+    if (std::string why = WhyNoHeader(name, value); !why.empty()) return why;
+  }
+  if (rule.timeout > kRouteSpanMax) return "a timeout is at most 24h";
+  const auto [requests, period] = rule.rate_limit;
+  if (rule.rate_limit != RateLimit{} && (requests == 0 || period < 1ms || period > kRouteSpanMax))
+    return "a rate limit needs `requests`, and a `period` of at most 24h";
+  return WhyNoRedirect(rule.pattern_redirect);
 }
 
 }  // namespace hs

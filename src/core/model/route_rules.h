@@ -9,6 +9,9 @@
 
 namespace hs {
 
+inline constexpr Duration kAnswerTimeout = 5min;  // of a route that names none
+inline constexpr Duration kRouteSpanMax = 24h;    // of a route's timeout, and of the period of its rate limit
+
 // NAME:HASH as `htpasswd` and `openssl passwd` write them: bcrypt up to cost 12, apr1, SHA-1, and MD5, SHA-256 and SHA-512 of
 // crypt(3). Empty: it is one.
 std::string WhyNoUser(std::string_view text);
@@ -40,6 +43,9 @@ struct Question {
   std::string_view page;  // empty: the client gets the answer as it is
 };
 Question QuestionOf(const RouteRule& rule);
+
+// The last value of a name counts, in whichever case the name is written.
+void SetHeader(std::string_view name, std::string_view value, RouteRule& rule);
 
 // Makes one rule of two for the same route, which keeps out whom either does. False: doors cannot do both.
 bool JoinRules(const RouteRule& other, RouteRule& rule);

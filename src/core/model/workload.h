@@ -61,6 +61,21 @@ struct RouteTls {
 // What doors speak with the replicas of a service.
 enum class HttpProtocol : std::uint8_t { kHttp1 = 0, kH2c = 1 };
 
+// At most `requests` of one client address in any `period`, at one door.
+struct RateLimit {
+  std::uint32_t requests = 0;  // 0: no limit
+  Duration period{};
+  friend bool operator==(const RateLimit&, const RateLimit&) = default;
+};
+
+// Sends clients elsewhere whose URL, with scheme, host and query, matches a regular expression.
+struct PatternRedirect {
+  std::string match;  // empty: none are
+  std::string to;     // replaces what matched; $1 to $9 stand for its groups
+  bool permanent = false;
+  friend bool operator==(const PatternRedirect&, const PatternRedirect&) = default;
+};
+
 // What doors do with the requests of one route, beside sending them on.
 struct RouteRule {
   HttpRoute route;                       // of the same service
@@ -70,6 +85,12 @@ struct RouteRule {
   std::string ask;                       // URL that is asked whether a request may pass; empty: none is
   std::vector<std::string> ask_headers;  // of its answer that the service gets
   std::string redirect;                  // where clients are sent, with the path behind it; empty: nowhere
+  // Format 4 from here on.
+  Duration timeout{};  // how long a replica may be silent during a request; 0: kAnswerTimeout
+  RateLimit rate_limit{};
+  PatternRedirect pattern_redirect{};
+  std::vector<std::pair<std::string, std::string>>
+      headers{};  // of answers, sorted; an empty value removes one
   friend bool operator==(const RouteRule&, const RouteRule&) = default;
 };
 

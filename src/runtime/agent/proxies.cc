@@ -46,6 +46,7 @@ Result<DoorPorts> Proxies::PrepareDoor(const AgentOptions& options, const Endpoi
   config_.door = door;
   config_.tls_door = options.tls_door.value_or(TlsDoorOf(door));
   config_.trusted_proxies = options.trusted_proxies;
+  config_.proxy_protocol = options.proxy_protocol;
   config_.threads = options.door_threads != 0 ? options.door_threads
                                               : std::clamp(std::thread::hardware_concurrency() / 2, 1U, 8U);
   config_.inbound_ip = listen.ip;

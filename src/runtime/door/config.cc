@@ -10,9 +10,11 @@
 #include "core/control/queue_room.h"
 #include "runtime/door/admission.h"
 #include "runtime/door/answers.h"
+#include "runtime/door/clients.h"
 #include "runtime/door/commands.h"
 #include "runtime/door/header_limit.h"
 #include "runtime/door/rules.h"
+#include "runtime/door/shaping.h"
 #include "runtime/door/sites.h"
 #include "runtime/door/stats.h"
 #include "runtime/door/sticky.h"
@@ -96,25 +98,6 @@ void RenderUrgencyAtDoor(std::string& out) {
 )";
 }
 
-// Of a frontend of HTTP: what an app reads of the client is what the door saw. Only proxies that were named may
-// pass on what they saw.
-void RenderClient(std::string& out, const DoorConfig& config, std::string_view scheme = "http") {
-  out += RenderRequestLimit();
-  std::string_view strangers, unknown;
-  if (!config.trusted_proxies.empty()) {
-    out += fmt::format("  acl proxy src {}\n", fmt::join(config.trusted_proxies, " "));
-    strangers = " unless proxy";
-    unknown = " unless { req.hdr(X-Forwarded-Proto) -m found }";
-  }
-  out += fmt::format(R"(  http-request del-header X-Forwarded- -m beg{0}
-  http-request del-header Forwarded{0}
-  http-request set-header X-Real-IP %[src]{0}
-  http-request set-header X-Forwarded-Proto {1}{2}
-  option forwardfor
-)",
-                     strangers, scheme, unknown);
-}
-
 // Of a frontend of HTTP, its last lines: requests are counted and go to the backend in txn.way (RoutesOf). The agent gets a
 // short line of some of them, see stats.h. Clients read 503 where a floor below refused (refusals-are-425.md).
 void RenderWay(std::string& out, const DoorConfig& config) {
@@ -134,6 +117,24 @@ void RenderWay(std::string& out, const DoorConfig& config) {
                      kBeginRule);
 }
 
+// Names under .internal are for the boxes' own processes, unless a route publishes one that is no service's name.
+std::string RenderInternal(const DoorTable& table) {
+  std::set<std::string> published;
+  for (const DoorService* service : Usable(table)) {
+    for (const HttpRoute& route : AllRoutes(service->http, service->more_routes)) {
+      if (route.host.ends_with(".internal")) published.insert(route.host + "/");
+    }
+  }
+  for (const DoorService& service : table.services) published.erase(InternalRoute(service.name));
+  if (published.empty()) return "  acl internal var(txn.host) -m end .internal\n";
+  std::string out;
+  for (const std::string& host : published)
+    out += fmt::format("  acl published var(txn.host),concat(/) -m str -- {}\n", EscapeWord(host));
+  return out +
+         "  http-request set-var(txn.unpublished) var(txn.host) unless published\n"
+         "  acl internal var(txn.unpublished) -m end .internal\n";
+}
+
 // `secure`: the one that speaks HTTPS.
 void RenderDoor(std::string& out, const DoorTable& table, const DoorConfig& config, bool secure,
                 std::set<Endpoint>& bound) {
@@ -146,8 +147,9 @@ void RenderDoor(std::string& out, const DoorTable& table, const DoorConfig& conf
   } else {
     out += "frontend door\n" + BindLines(config.door, bound);
   }
+  out += RenderProxyProtocol(config);
   RenderInside(out, config);
-  RenderClient(out, config, secure ? "https" : "http");
+  out += RenderRequestLimit() + RenderClient(config, secure ? "https" : "http");
   // What services call each other by is in the same map as what they are published under: a host with a slash
   // could name both at once.
   out += fmt::format(
@@ -157,14 +159,13 @@ void RenderDoor(std::string& out, const DoorTable& table, const DoorConfig& conf
       RenderPath(table));
   out += RenderSites(table, config, secure);
   out += fmt::format(R"(  http-request set-var(txn.way) var(txn.host),concat(,txn.path,/),map_beg({})
-  acl internal var(txn.host) -m end .internal
-  http-request set-var(txn.to) dst,concat() if internal
+{}  http-request set-var(txn.to) dst,concat() if internal
   http-request return status 404 content-type "text/plain" string "names under .internal are for processes on the boxes\n" if internal !inside
   acl settled var(txn.way) -m found
   http-request set-var(txn.way) str(*),concat(,txn.path,/),map_beg({}) unless settled or internal
   http-request return status 404 content-type "text/plain" string "no service is reached by this host and path\n" unless settled
 )",
-                     routes, routes);
+                     routes, RenderInternal(table), routes);
   out += RenderRules(table, config);
   RenderUrgencyAtDoor(out);
   RenderWay(out, config);
@@ -186,8 +187,9 @@ void RenderPort(std::string& out, const DoorService& service, const PublishedPor
                 const Endpoint& endpoint, const DoorConfig& config, std::uint32_t tcp_share,
                 std::set<Endpoint>& bound) {
   out += fmt::format("frontend p_{}\n{}", port.port, BindLines(endpoint, bound));
+  out += RenderProxyProtocol(config);
   if (port.http) {
-    RenderClient(out, config);
+    out += RenderRequestLimit() + RenderClient(config, "http");
     RenderInside(out, config);
     RenderUrgencyAtDoor(out);
     out += RenderForged(service, "");
@@ -308,6 +310,7 @@ backend in_{}
   errorfile 503 {}
 )",
                      service.name, EscapeWord(RefusalPath(config)));
+  out += RenderTimeouts(service);
   out += RenderAnswerLimit(config);
   out += RenderStickyReplica(service, config);
   out += RenderAdmission(service.name, config);
@@ -321,6 +324,7 @@ void RenderBackends(std::string& out, const DoorService& service, const Backends
                     const DoorServerWriter& words, const DoorConfig& config) {
   const std::string& name = service.name;
   RenderUpper(out, name, words.SpeaksHttp2("b_" + name));
+  out += RenderTimeouts(service);
   out += RenderStickyBox(service, config);
   RenderServers(out, backends, "b_" + name, std::cref(words));
   RenderLower(out, service, config);

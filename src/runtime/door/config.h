@@ -58,6 +58,7 @@ struct DoorConfig {
   std::string sites_mark;  // of the certificates in SitesPath: others, another mark; empty: there are none
   // Addresses and networks (10.0.0.0/8) whose word of the client is passed on.
   std::vector<std::string> trusted_proxies;
+  std::vector<std::string> proxy_protocol{};  // those whose connections begin with a PROXY header
   WorkerUser worker{};
   std::string node{};  // this node's id, in hex
 };

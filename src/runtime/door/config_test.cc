@@ -141,8 +141,8 @@ TEST(HaproxyConfig, OnlyNamedProxiesAreBelieved) {
   DoorConfig behind = ServedConfig();
   behind.trusted_proxies = {"10.0.0.0/8", "::1"};
   EXPECT_THAT(RenderConfig(Shop(), behind, kPorts),
-              HasSubstr("  acl proxy src 10.0.0.0/8 ::1\n"
-                        "  http-request del-header X-Forwarded- -m beg unless proxy\n"));
+              testing::AllOf(HasSubstr("  acl proxy src 10.0.0.0/8\n"), HasSubstr("  acl proxy src ::1\n"),
+                             HasSubstr("  http-request del-header X-Forwarded- -m beg unless proxy\n")));
 }
 
 TEST(HaproxyConfig, TwoServicesOnOnePortOrRouteAreNamed) {

@@ -8,6 +8,7 @@
 #include "base/hash.h"
 #include "base/text.h"
 #include "core/model/route_rules.h"
+#include "runtime/door/shaping.h"
 #include "runtime/door/spellings.h"
 
 namespace hs {
@@ -22,13 +23,6 @@ bool HasQuestions(const std::map<std::string, NamedRule>& rules) {
 }
 
 bool NeedsScript(const RouteRule& rule) { return !rule.ask.empty() || !UsersOf(rule, true).empty(); }
-
-// A word of a line that HAProxy reads as a format.
-std::string EscapeFormat(const std::string& word) {
-  std::string out;
-  for (const char c : QuoteWord(word)) out.append(c == '%' ? 2 : 1, c);
-  return out;
-}
 
 constexpr std::string_view kGuesses = "guesses";  // of passwords, by client
 constexpr int kGuessesMax = 20;                   // in ten seconds: each one holds up all others
@@ -93,6 +87,7 @@ void RenderRule(std::string& out, const std::string& name, const NamedRule& name
   const std::string at = fmt::format("{{ var(txn.rule) -m str {} }}", name);
   if (!rule.redirect.empty())
     out += fmt::format("  http-request redirect prefix {} code 308 if {}\n", EscapeFormat(rule.redirect), at);
+  out += RenderShaping(name, rule, at);
   // One line each, since a line has at most 64 words.
   for (const std::string& network : rule.from)
     out += fmt::format("  acl from_{} var(txn.client) -m ip {}\n", name, network);
@@ -114,12 +109,10 @@ void RenderRule(std::string& out, const std::string& name, const NamedRule& name
 // What a request says of itself counts only where it comes straight from its client.
 void RenderClientOfRules(std::string& out, const std::vector<const DoorService*>& ruled,
                          const DoorConfig& config) {
-  out += "  http-request set-var(txn.client) src\n";
-  if (config.trusted_proxies.empty()) return;
-  out += R"(  acl passed_on req.hdr(X-Forwarded-For) -m found
-  http-request set-var(txn.client) str(0.0.0.0) if proxy passed_on
-  http-request set-var(txn.client) req.hdr_ip(X-Forwarded-For,-1) if proxy passed_on
-)";
+  if (config.trusted_proxies.empty()) {
+    out += "  http-request set-var(txn.client) src\n";
+    return;
+  }
   for (const DoorService* service : ruled)
     out += fmt::format("  acl ruled_name var(txn.host) -m str -i -- {}.internal\n", service->name);
   out +=
@@ -136,10 +129,12 @@ std::string LetInPath(const DoorConfig& config) { return config.dir + "/let_in.m
 std::string RuleOf(const DoorService& service, const HttpRoute& route) {
   const auto rule = std::ranges::find(service.route_rules, route, &RouteRule::route);
   if (rule == service.route_rules.end()) return {};
-  return fmt::format(
-      "r{:016x}", Hash64(fmt::format("{}\n{}\n{}\n{}\n{}\n{}\n{}", service.name, fmt::join(rule->users, " "),
-                                     fmt::join(rule->from, " "), rule->strip, rule->ask,
-                                     fmt::join(rule->ask_headers, " "), rule->redirect)));
+  std::string text = fmt::format("{}\n{}\n{}\n{}\n{}\n{}\n{}", service.name, fmt::join(rule->users, " "),
+                                 fmt::join(rule->from, " "), rule->strip, rule->ask,
+                                 fmt::join(rule->ask_headers, " "), rule->redirect);
+  text += RenderShaping("", *rule, "") + RenderRateTable("", *rule);
+  if (rule->timeout != 0s) text += std::to_string(ToMs(rule->timeout));
+  return fmt::format("r{:016x}", Hash64(text));
 }
 
 std::map<std::string, NamedRule> RulesIn(const DoorTable& table) {
@@ -251,6 +246,7 @@ std::string RenderRulesSections(const DoorTable& table, const DoorConfig& config
     out += fmt::format("backend {}\n  stick-table type ipv6 size 10k expire 1m store gpc0,gpc0_rate(10s)\n\n",
                        kGuesses);
   for (const auto& [name, named] : rules) {
+    out += RenderRateTable(name, *named.rule);
     const auto users = UsersOf(*named.rule, false);
     if (users.empty()) continue;
     out += fmt::format("userlist {}\n", name);

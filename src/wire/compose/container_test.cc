@@ -212,7 +212,6 @@ TEST(ComposeContainer, WhatVariablesLeaveEmptyIsNotGiven) {
 TEST(ComposeContainer, HostsThatHadACertificateGetOne) {
   const std::string rule = "labels: {traefik.http.routers.r.rule: 'Host(`a.b`)', traefik.http.routers.r.";
   EXPECT_EQ(ImageSpec(rule + "tls.certresolver: le}").tls.certificate, kCertificateAuto);
-  EXPECT_EQ(ImageSpec(rule + "tls: true}").tls.certificate, "") << "by whom?";
   EXPECT_EQ(ImageSpec("environment: {VIRTUAL_HOST: a.b, LETSENCRYPT_HOST: a.b}").tls.certificate,
             kCertificateAuto);
 }

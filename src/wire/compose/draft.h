@@ -166,6 +166,7 @@ void ReadHttp(Draft& draft, const Spot& spot);  // x-http
 
 // Traefik's rules for a host and a path become routes of the service, but for those behind a guard (guards.h).
 void ReadRouteLabels(Draft& draft, const Spot& spot);
+void WarnOfOtherLabels(Reader& reader, const std::vector<KeyValue>& labels);
 // What the labels of a service define for all.
 void ReadMiddlewares(Reader& reader, const YamlNode& service, Middlewares& middlewares);
 // VIRTUAL_HOST, which is for nginx-proxy, is a route too. `spot`: the service.

@@ -44,6 +44,15 @@ bool SetOnce(std::string_view list, std::vector<std::string>& to) {
 
 }  // namespace
 
+bool AreSecure(std::string_view entry_points) {
+  const std::vector<std::string> names = SplitList(entry_points, ',', " \t");
+  return !names.empty() && std::ranges::all_of(names, [](const std::string& written) {
+    std::string name = Lower(written);
+    std::erase_if(name, [](char c) { return c == '-' || c == '_'; });
+    return std::ranges::count(kSecureEntries, name) > 0;
+  });
+}
+
 bool AreForSome(std::string_view entry_points) {
   const std::vector<std::string> names = SplitList(entry_points, ',', " \t");
   return !names.empty() && std::ranges::all_of(names, [](const std::string& name) {
@@ -123,11 +132,17 @@ void Middlewares::Add(std::string_view names, int depth, Passage& passage) const
     bool passes = true;
     if (!here || known == known_.end()) {
       passes = SaysHarmless(bare);
+      passage.to_https |= bare.contains("https") && !bare.contains("header");
+      if (passes) passage.lost.push_back(name + ": it is not defined in this file");
     } else if (const auto chain = known->second.find("chain.middlewares"); chain != known->second.end()) {
       if (depth < kChainsMax) Add(chain->second, depth + 1, passage);
       passes = depth < kChainsMax;
     } else {
       passes = AddOne(known->second, passage);
+      const auto scheme = known->second.find("redirectscheme.scheme");
+      passage.to_https |= scheme != known->second.end() && Lower(scheme->second) == "https";
+      if (const std::string why = AddShaping(known->second, passage.rule); !why.empty())
+        passage.lost.emplace_back(name).append(": ").append(why);
     }
     if (!passes && passage.unknown.empty()) passage.unknown = name;
   }

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "core/model/workload.h"
+#include "wire/compose/shaping.h"
 
 namespace hs::compose {
 
@@ -21,9 +22,18 @@ struct Passage {
   RouteRule rule;       // apart from its route
   std::string page;     // with the form to log in
   std::vector<std::string> strips;  // prefixes, of which the one counts that the path has
+  bool to_https = false;            // plain HTTP is redirected
+  std::vector<std::string>
+      lost;  // middlewares that let all requests through and are not carried over, each with why
 
   RouteRule RuleFor(const HttpRoute& route) const;
 };
+
+// Names of entry points that speak HTTPS, without - and _.
+inline constexpr std::string_view kSecureEntries[] = {"websecure", "websecured", "https",
+                                                      "secure",    "ssl",        "tls"};
+// Of a list with commas: whether it names only such entry points.
+bool AreSecure(std::string_view entry_points);
 
 // Of a list with commas, by their names: entry points that only some people reach, such as `vpn`.
 bool AreForSome(std::string_view entry_points);
@@ -37,7 +47,7 @@ class Middlewares {
   Passage PassageOf(std::string_view names) const;
 
  private:
-  using Settings = std::map<std::string, std::string, std::less<>>;  // basicauth.users
+  using Settings = MiddlewareSettings;
   void Add(std::string_view names, int depth, Passage& passage) const;
   static bool AddOne(const Settings& settings, Passage& passage);
 

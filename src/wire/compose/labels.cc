@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <iterator>
 #include <map>
+#include <set>
 
 #include "base/text.h"
 #include "core/model/route_rules.h"
@@ -141,6 +142,48 @@ void ReadBalancerLabel(Draft& draft, const std::string& key, const std::string& 
   }
 }
 
+// The routers that take no plain HTTP, by the keys before their settings. That of Traefik's first version is "".
+std::set<std::string> SecureRouters(const std::vector<KeyValue>& labels) {
+  constexpr std::string_view kRouters = "traefik.http.routers.";
+  std::set<std::string> secure;
+  for (const KeyValue& label : labels) {
+    const std::string key = Lower(label.key), value = label.value.value_or("");
+    if ((key == "traefik.frontend.entrypoints" || key == "traefik.frontend.redirect.entrypoint") &&
+        AreSecure(value))
+      secure.emplace();
+    if (!key.starts_with(kRouters)) continue;
+    const std::size_t dot = std::min(key.find('.', kRouters.size()), key.size());
+    const std::string setting = key.substr(dot);
+    if ((setting == ".tls" && Lower(value) != "false") || setting.starts_with(".tls.") ||
+        (setting == ".entrypoints" && AreSecure(value)))
+      secure.insert(key.substr(0, dot));
+  }
+  return secure;
+}
+
+// What Traefik served only over HTTPS must not be served in clear text. `plain`: what it served in clear text too.
+void RefuseClearText(Draft& draft, const std::vector<std::pair<Spot, HttpRoute>>& secure,
+                     const std::vector<HttpRoute>& plain) {
+  const std::vector<HttpRoute> served = AllRoutes(draft.spec.http, draft.spec.more_routes);
+  for (const auto& [spot, route] : secure) {
+    if (!route.host.empty() && !draft.spec.tls.certificate.empty()) continue;
+    if (std::ranges::count(served, route) == 0) continue;
+    if (std::ranges::count(plain, route) > 0) {
+      draft.reader.Warn(spot, "is served over plain HTTP only, since no label names a tls.certresolver",
+                        "plain");
+      continue;
+    }
+    return draft.reader.Problem(
+        spot,
+        route.host.empty()
+            ? "is for HTTPS only, and a certificate needs a host. Add Host(`NAME`) to the rule"
+            : fmt::format("is for HTTPS only, and {} has no certificate. For one from Let's Encrypt, add "
+                          "tls.certresolver to the router. For your own, write "
+                          "x-http: {{host: {}, tls: {{cert: FILE, key: FILE}}}}",
+                          route.host, route.host));
+  }
+}
+
 }  // namespace
 
 std::uint16_t PortIn(const std::string& text) {
@@ -183,8 +226,10 @@ void ReadRouteLabels(Draft& draft, const Spot& spot) {
   if (port != 0) draft.spec.container->port = port;
   for (const KeyValue& label : labels)
     ReadBalancerLabel(draft, Lower(label.key), label.value.value_or(""), label.spot);
-  std::vector<std::pair<Spot, HttpRoute>> routes;
-  std::vector<HttpRoute> closed;
+  WarnOfOtherLabels(draft.reader, labels);
+  const std::set<std::string> secure_routers = SecureRouters(labels);
+  std::vector<std::pair<Spot, HttpRoute>> routes, secure;
+  std::vector<HttpRoute> closed, plain;
   for (const Rule& rule : rules) {
     RuleRead read = ReadRule(rule.text);
     Passage passage = draft.project.middlewares.PassageOf(middlewares[rule.router]);
@@ -202,7 +247,14 @@ void ReadRouteLabels(Draft& draft, const Spot& spot) {
         passage.unknown = "another router of this host and path";
       if (!passage.unknown.empty() || (!read.known && KeepsOut(passage.rule))) closed.push_back(route);
       if (read.known) routes.emplace_back(rule.spot, route);
+      if (passage.to_https || secure_routers.contains(rule.router)) {
+        secure.emplace_back(rule.spot, route);
+      } else {
+        plain.push_back(route);
+      }
     }
+    for (const std::string& lost : passage.lost)
+      draft.reader.Warn(rule.spot, "is served without the middleware " + lost, "middleware " + lost);
     std::ranges::copy(read.without, std::back_inserter(draft.closed));
     if (!passage.unknown.empty()) {
       draft.reader.Warn(rule.spot,
@@ -229,6 +281,7 @@ void ReadRouteLabels(Draft& draft, const Spot& spot) {
     return std::ranges::find(all, rule.route) == all.end();
   });
   if (certified) GetCertificates(draft);
+  RefuseClearText(draft, secure, plain);
 }
 
 void ReadMiddlewares(Reader& reader, const YamlNode& service, Middlewares& middlewares) {

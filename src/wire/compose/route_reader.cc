@@ -8,6 +8,7 @@
 #include "core/model/hosts.h"
 #include "core/model/route_rules.h"
 #include "wire/compose/draft.h"
+#include "wire/compose/shaping.h"
 #include "wire/compose/url_text.h"
 #include "wire/names.h"
 
@@ -65,7 +66,14 @@ class RouteReader {
         {"ask", [&](const Spot& at) { Set(reader_.NonEmpty(at), rule.ask); }},
         {"ask_headers", [&](const Spot& at) { rule.ask_headers = reader_.Texts(at); }},
         {"ask_page", [&](const Spot& at) { Set(reader_.NonEmpty(at), page); }},
-        {"redirect", [&](const Spot& at) { Set(reader_.NonEmpty(at), rule.redirect); }},
+        {"redirect", [&](const Spot& at) { Redirect(at, rule); }},
+        {"timeout", [&](const Spot& at) { Set(reader_.TakeDuration(at, 1s, kRouteSpanMax), rule.timeout); }},
+        {"rate_limit", [&](const Spot& at) { Rate(at, rule.rate_limit); }},
+        {"headers",
+         [&](const Spot& at) {
+           for (const KeyValue& header : reader_.KeyValues(at, ":="))
+             SetHeader(header.key, Trim(header.value.value_or("")), rule);
+         }},
         {"tls", [&](const Spot& at) { tls_ = at; }},
         {"protocol", [&](const Spot& at) { Protocol(at); }},
         {"sticky", [&](const Spot& at) { Sticky(at); }},
@@ -92,6 +100,26 @@ class RouteReader {
       if (!AddRule(draft_, rule))
         reader_.Problem(spot, "has the same host and path as another route, and other rules");
     }
+  }
+
+  // A URL, or a mapping with a pattern.
+  void Redirect(const Spot& spot, RouteRule& rule) {
+    if (spot.node->kind != YamlNode::Kind::kMap) return Set(reader_.NonEmpty(spot), rule.redirect);
+    PatternRedirect& redirect = rule.pattern_redirect;
+    const Reader::Handler handlers[] = {
+        {"match", [&](const Spot& at) { Set(reader_.NonEmpty(at), redirect.match); }},
+        {"to", [&](const Spot& at) { redirect.to = WithPlainGroups(reader_.NonEmpty(at).value_or("")); }},
+        {"permanent", [&](const Spot& at) { Set(reader_.Bool(at), redirect.permanent); }}};
+    reader_.Keys(spot, handlers);
+    if (redirect.match.empty() && redirect.to.empty()) reader_.Problem(spot, "needs `match` and `to`");
+  }
+
+  void Rate(const Spot& spot, RateLimit& limit) {
+    limit.period = 1s;
+    const Reader::Handler handlers[] = {
+        {"requests", [&](const Spot& at) { Set(reader_.Integer(at, 1, kRateMax), limit.requests); }},
+        {"period", [&](const Spot& at) { Set(reader_.TakeDuration(at, 1ms, kRouteSpanMax), limit.period); }}};
+    reader_.Keys(spot, handlers);
   }
 
   void Protocol(const Spot& spot) {

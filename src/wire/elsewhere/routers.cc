@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "base/text.h"
+#include "wire/compose/guards.h"
 #include "wire/elsewhere/field.h"
 #include "wire/names.h"
 
@@ -22,7 +23,7 @@ constexpr int kChainDepthMax = 4;
 
 // Names of entry points, without - and _.
 constexpr std::string_view kPlainEntries[] = {"web", "http", "insecure", "webinsecure", "public", "external"};
-constexpr std::string_view kSecureEntries[] = {"websecure", "websecured", "https", "secure", "ssl", "tls"};
+using compose::kSecureEntries;
 
 constexpr std::string_view kKindsOfDoors[] = {"basicauth",   "ipallowlist", "ipwhitelist",
                                               "forwardauth", "stripprefix", "chain"};
@@ -168,6 +169,7 @@ class Routers {
         return Remove(begin, rule, "it only redirects to HTTPS");
     }
     Define(chain.used);
+    if (why.empty() && (IsSecure(router) || chain.redirects)) NameResolver(begin);
     if (why.empty()) return;
     if (chain.why_closed.empty() && chain.used.empty() && !rule.contains("ClientIP"))
       return Remove(begin, rule, why);
@@ -179,6 +181,15 @@ class Routers {
     guards.emplace_back(kClosingMiddleware);
     Erase(begin + "middlewares");
     service_.tags.push_back(fmt::format("{}middlewares={}", begin, fmt::join(guards, ",")));
+  }
+
+  // Traefik may have had the certificate from its own configuration. Without one, a route for HTTPS is refused.
+  void NameResolver(const std::string& begin) {
+    const auto names = [](const std::string& tag) { return KeyOfTag(tag).ends_with(".tls.certresolver"); };
+    if (std::ranges::any_of(service_.tags, names)) return;
+    service_.tags.push_back(begin + "tls.certresolver=acme");
+    service_.notes.emplace_back(
+        "its certificate comes from Let's Encrypt. For one of your own, write x-http with tls: {cert, key}");
   }
 
   std::string WhyWider(const LabelGroup& router) const {
