@@ -1,0 +1,207 @@
+#include "core/health/memory_guard.h"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "base/size_text.h"
+#include "core/health/memory_order.h"
+
+namespace hs {
+namespace {
+
+constexpr double kFillBytesPerSecond = 1 << 30;  // a leak up to this speed is seen before the floor
+constexpr double kStallShare = 0.3;
+constexpr Duration kStallPatience = 3s;
+constexpr std::uint64_t kNearFloors = 3;  // within so many floors a stall is for want of memory
+constexpr Duration kFallsLately = 60s;
+constexpr Duration kSettlesAfter = 3s;
+constexpr Duration kEvictionPatience = 5s;
+constexpr Duration kTroublePatience = 2s;  // memory of a process that ends belongs to nobody for a moment
+constexpr Duration kExcuseLasts = 5min;    // longer than a replica's back-off
+
+std::int64_t HeldByOthers(const MemorySample& sample) {
+  std::uint64_t accounted = sample.level.FreeBytes();
+  for (const MemoryUser& user : sample.users) accounted += user.used_bytes.value_or(0);
+  return -static_cast<std::int64_t>(accounted);
+}
+
+std::string EvictionWords(const MemoryUser& user, std::int64_t grown_bytes, const MemoryLevel& level) {
+  std::string words = "the box had " + SizeText(level.available_bytes) + " of " +
+                      SizeText(level.total_bytes) + " of memory left";
+  if (level.FreeBytes() >= level.FloorBytes()) words += " and stalled";
+  words += "; it used " + SizeText(user.used_bytes.value_or(0)) + ", with " +
+           (user.reserved_bytes == 0 ? "nothing" : SizeText(user.reserved_bytes)) +
+           " reserved and priority " + std::to_string(user.priority);
+  if (std::cmp_greater_equal(grown_bytes, level.StepBytes()))
+    words += ", and had just grown by " + SizeText(static_cast<std::uint64_t>(grown_bytes));
+  return words;
+}
+
+}  // namespace
+
+Duration MemoryGuard::Pause(const MemoryLevel& level) {
+  const std::uint64_t above = level.available_bytes - std::min(level.available_bytes, level.FloorBytes());
+  const auto ms = static_cast<std::int64_t>(1000 * static_cast<double>(above) / kFillBytesPerSecond);
+  return std::clamp<Duration>(std::chrono::milliseconds(ms), 50ms, 1s);
+}
+
+bool MemoryGuard::IsShort(Time now, const MemoryLevel& level) const {
+  const bool stalls = stalls_since_ != kNever && now - stalls_since_ >= kStallPatience;
+  return level.FreeBytes() < level.FloorBytes() ||
+         (stalls && level.available_bytes < kNearFloors * level.FloorBytes());
+}
+
+bool MemoryGuard::Wants(Time now, const MemoryLevel& level) {
+  if (now - stall_read_at_ >= 1s) {
+    const bool stalls =
+        stalled_seconds_ && level.stalled_seconds &&
+        *level.stalled_seconds - *stalled_seconds_ >= kStallShare * ToSeconds(now - stall_read_at_);
+    stalls_since_ = stalls ? std::min(stalls_since_, stall_read_at_) : kNever;
+    stalled_seconds_ = level.stalled_seconds;
+    stall_read_at_ = now;
+  }
+  if (!sampled_ || level.IsTight() != sampled_->IsTight()) return true;
+  if (!level.IsTight()) return false;
+  const std::uint64_t free = level.FreeBytes();
+  const std::uint64_t before = sampled_->FreeBytes();
+  if (std::max(free, before) - std::min(free, before) >= level.StepBytes()) return true;
+  if (free < level.FloorBytes() && before >= level.FloorBytes()) return true;
+  const bool watchful = IsShort(now, level) || excuse_ || trouble_ || sampled_at_ < rose_at_ + kSettlesAfter;
+  return now - sampled_at_ >= (watchful ? 1s : 60s);
+}
+
+// Keeps up with the users that are there, and with the end of an excuse.
+void MemoryGuard::Follow(Time now, const MemorySample& sample) {
+  const auto is_gone = [&](const auto& entry) {
+    return std::ranges::find(sample.users, entry.first, &MemoryUser::run) == sample.users.end();
+  };
+  std::erase_if(evicted_, is_gone);
+  std::erase_if(peaks_, is_gone);
+  if (excuse_) {
+    const bool freed =
+        sample.level.IsTight() &&
+        std::cmp_greater_equal(excuse_->others_bytes - HeldByOthers(sample), sample.level.FloorBytes());
+    if (freed || now - excuse_->short_at >= kExcuseLasts) excuse_.reset();
+  }
+  if (!sample.level.IsTight()) {
+    growth_ = {};
+    return;
+  }
+  growth_.Add(now, sample);
+  for (const MemoryUser& user : sample.users) {
+    const std::uint64_t used = user.used_bytes.value_or(0);
+    const auto [peak, is_new] = peaks_.try_emplace(user.run);
+    if (is_new || used >= peak->second.bytes + sample.level.StepBytes()) {
+      peak->second = {used, now};
+      rose_at_ = now;
+    }
+  }
+}
+
+std::optional<Eviction> MemoryGuard::Choose(const MemorySample& sample,
+                                            const MemoryGrowth::Taken& taken) const {
+  std::int64_t fastest = 1;
+  for (const auto& [run, bytes] : taken.by_run) fastest = std::max(fastest, bytes);
+  std::vector<EvictionCandidate> candidates;
+  for (const MemoryUser& user : sample.users) {
+    const bool grows = 2 * taken.by_run.at(user.run) >= fastest;
+    if (evicted_.contains(user.run)) {
+      if (grows) return std::nullopt;  // it does not end, and another's end would not change that
+      continue;
+    }
+    std::uint64_t kept = user.reserved_bytes;
+    if (excuse_ && excuse_->kept_bytes.contains(user.service))
+      kept = std::max(kept, excuse_->kept_bytes.at(user.service) + sample.level.StepBytes());
+    if (user.used_bytes.value_or(0) > kept) candidates.push_back({&user, *user.used_bytes - kept, grows});
+  }
+  const EvictionCandidate* first = FirstToEvict(candidates, sample.level.FloorBytes());
+  if (first == nullptr) return std::nullopt;
+  return Eviction{*first->user, EvictionWords(*first->user, taken.by_run.at(first->user->run), sample.level)};
+}
+
+std::optional<Eviction> MemoryGuard::Relieve(Time now, const MemorySample& sample) {
+  if (std::ranges::any_of(evicted_,
+                          [now](const auto& entry) { return now - entry.second < kEvictionPatience; }))
+    return std::nullopt;
+  helpless_since_ = std::min(helpless_since_, now);
+  if (excuse_) excuse_->short_at = now;
+  const MemoryGrowth::Taken taken = growth_.Until(sample);
+  const auto step = static_cast<std::int64_t>(sample.level.StepBytes());
+  const bool is_low = sample.level.FreeBytes() < sample.level.FloorBytes();
+  if (taken.by_work >= std::max(step, taken.by_others)) {
+    // A stall of a box that was filled long ago has another cause.
+    if (!is_low && !growth_.FellWithin(now, kFallsLately)) return std::nullopt;
+    std::optional<Eviction> eviction = Choose(sample, taken);
+    if (eviction) {
+      evicted_[eviction->user.run] = now;
+      helpless_since_ = kNever;
+    }
+    return eviction;
+  }
+  if (excuse_ && taken.by_others < step) return std::nullopt;
+  if (!excuse_) {
+    excuse_ = Excuse{.kept_bytes = {}, .short_at = now};
+    for (const MemoryUser& user : sample.users) {
+      std::uint64_t& kept = excuse_->kept_bytes[user.service];
+      kept = std::max(kept, user.used_bytes.value_or(0));
+    }
+  }
+  excuse_->outside = taken.by_others >= step;
+  excuse_->others_bytes = HeldByOthers(sample);
+  growth_.Restart(sample);
+  return std::nullopt;
+}
+
+void MemoryGuard::NameTrouble(Time now, const MemorySample& sample) {
+  const bool outside = excuse_ && excuse_->outside;
+  if (helpless_since_ == kNever || now - helpless_since_ < kTroublePatience) return;
+  if (trouble_ && names_outside_ == outside) return;
+  names_outside_ = outside;
+  std::string words = "it is short of memory: " + SizeText(sample.level.available_bytes) + " of " +
+                      SizeText(sample.level.total_bytes) + " are left. ";
+  words += outside ? "Something outside the cluster's work took it, so nothing is evicted"
+                   : "No work grows above its reservation, so nothing is evicted";
+  if (sample.outside && sample.outside->bytes >= sample.level.FloorBytes()) {
+    words += ". The largest other process is " + sample.outside->name + " (pid " +
+             std::to_string(sample.outside->pid) + ") with " + SizeText(sample.outside->bytes);
+  }
+  trouble_ = Condition(std::move(words), {ReasonCode::kMemoryShort});
+}
+
+// With its usual scores all work would be killed before the process that takes the memory, again and again.
+bool MemoryGuard::YieldsToOutside(Time now, const MemorySample& sample) const {
+  const MemoryLevel& level = sample.level;
+  if (!sample.outside || sample.outside->bytes < level.total_bytes / 10) return false;
+  const MemoryGrowth::Taken taken = growth_.Until(sample);
+  const auto step = static_cast<std::int64_t>(level.StepBytes());
+  if (taken.by_work >= std::max(step, taken.by_others)) return false;
+  if (level.FreeBytes() < level.FloorBytes()) return excuse_ && excuse_->outside;
+  return std::cmp_greater_equal(taken.by_others, level.FloorBytes()) &&
+         growth_.FellWithin(now, kSettlesAfter);
+}
+
+MemoryOrders MemoryGuard::Step(Time now, const MemorySample& sample) {
+  sampled_ = sample.level;
+  sampled_at_ = now;
+  Follow(now, sample);
+  MemoryOrders orders;
+  if (IsShort(now, sample.level)) {
+    orders.evict = Relieve(now, sample);
+    NameTrouble(now, sample);
+  } else {
+    helpless_since_ = kNever;
+    if (sample.level.FreeBytes() >= sample.level.FloorBytes() * 3 / 2) trouble_.reset();
+  }
+  const bool yields = YieldsToOutside(now, sample);
+  if (yields) rose_at_ = now;  // the usual scores return when it stops growing
+  for (const MemoryUser& user : sample.users) {
+    const auto peak = peaks_.find(user.run);
+    const bool settled = peak != peaks_.end() && now - peak->second.at >= kSettlesAfter;
+    orders.scores[user.run] = yields ? KernelScoreBeside(user, *sample.outside, sample.level.total_bytes)
+                                     : KernelScore(user, settled, sample.level.total_bytes);
+  }
+  return orders;
+}
+
+}  // namespace hs

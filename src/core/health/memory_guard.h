@@ -1,0 +1,80 @@
+// Decides which work to evict before a box runs out of memory, and in which order the kernel kills if it is faster.
+//
+// The caller reads the box's level every Pause(). If Wants() says so, it measures the work and calls Step().
+//
+// Invariants:
+//  1. Work within its reservation is never evicted.
+//  2. Nothing is evicted unless the cluster's work has grown. A box that is full and stable loses nothing.
+//  3. Where something else filled the box, each service may keep what it had then. So a restart is no leak.
+//  4. After an eviction the next one waits until that work is gone, for 5 s at most.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+
+#include "base/reason.h"
+#include "base/time.h"
+#include "core/health/memory_growth.h"
+#include "core/health/memory_sample.h"
+
+namespace hs {
+
+struct Eviction {
+  MemoryUser user;
+  std::string cause;  // with the numbers
+};
+
+struct MemoryOrders {
+  std::optional<Eviction> evict;
+  std::map<std::uint64_t, int> scores;  // oom_score_adj by run, of every user
+};
+
+class MemoryGuard {
+ public:
+  static Duration Pause(const MemoryLevel& level);
+  // Also takes note of stalls.
+  bool Wants(Time now, const MemoryLevel& level);
+  // In a tight box every user is measured.
+  MemoryOrders Step(Time now, const MemorySample& sample);
+
+  // The box is short of memory, and no eviction helps. Its words stay the same while that lasts.
+  const std::optional<Condition>& trouble() const { return trouble_; }
+
+ private:
+  // The box became short without a leak of the cluster's work.
+  struct Excuse {
+    std::map<std::string, std::uint64_t> kept_bytes;  // by service, for each replica
+    bool outside = false;                             // something else grew last
+    std::int64_t others_bytes = 0;                    // what that held then, plus a constant
+    Time short_at{};                                  // last
+  };
+  struct Peak {
+    std::uint64_t bytes = 0;
+    Time at{};
+  };
+
+  bool IsShort(Time now, const MemoryLevel& level) const;
+  void Follow(Time now, const MemorySample& sample);
+  std::optional<Eviction> Relieve(Time now, const MemorySample& sample);
+  std::optional<Eviction> Choose(const MemorySample& sample, const MemoryGrowth::Taken& taken) const;
+  void NameTrouble(Time now, const MemorySample& sample);
+  bool YieldsToOutside(Time now, const MemorySample& sample) const;
+
+  MemoryGrowth growth_;
+  std::optional<Excuse> excuse_;
+  std::map<std::uint64_t, Peak> peaks_;    // by run
+  std::map<std::uint64_t, Time> evicted_;  // runs that are still there
+  std::optional<MemoryLevel> sampled_;     // at the last Step
+  Time sampled_at_{};
+  Time rose_at_{};                         // the newest of `peaks_`
+  std::optional<double> stalled_seconds_;  // at `stall_read_at_`
+  Time stall_read_at_{};
+  Time stalls_since_ = kNever;
+  Time helpless_since_ = kNever;
+  std::optional<Condition> trouble_;
+  bool names_outside_ = false;  // `trouble_` does
+};
+
+}  // namespace hs

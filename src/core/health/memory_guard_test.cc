@@ -1,0 +1,167 @@
+#include "core/health/memory_guard.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+namespace hs {
+namespace {
+
+// A box of 1000 MiB, whose floor is 62.5 MiB. Sizes are in MiB.
+class MemoryGuardTest : public ::testing::Test {
+ protected:
+  void Start(const std::string& name, std::uint64_t used, std::uint64_t reserved = 0,
+             std::uint32_t priority = kPriorityDefault) {
+    users_.push_back(
+        {.run = ++runs_, .service = name, .priority = priority, .reserved_bytes = reserved << 20});
+    Set(name, used);
+  }
+  void Set(const std::string& name, std::uint64_t used) {
+    const auto user = std::ranges::find(users_, name, &MemoryUser::service);
+    if (user != users_.end()) user->used_bytes = user->largest_bytes = used << 20;
+  }
+  void End(const std::string& name) {
+    std::erase_if(users_, [&](const MemoryUser& user) { return user.service == name; });
+  }
+  void Pass(Duration span) {
+    for (const Time end = now_ + span; now_ < end; now_ += 100ms) Look();
+  }
+  // By 1 MiB in each `pause`, until the first eviction.
+  void Grow(const std::string& name, std::uint64_t from, std::uint64_t to, Duration pause = 100ms) {
+    const std::size_t before = evicted_.size();
+    for (; from <= to && evicted_.size() == before; ++from, now_ += pause) {
+      name == "outside" ? void(outside_ = from << 20) : Set(name, from);
+      Look();
+    }
+  }
+  void Look() {
+    MemorySample sample{.level = {.total_bytes = 1000 << 20, .swap_free_bytes = swap_ << 20},
+                        .users = users_};
+    sample.outside = OutsideProcess{"hog", 7, outside_};
+    sample.level.available_bytes = sample.level.total_bytes - outside_;
+    for (const MemoryUser& user : users_) sample.level.available_bytes -= *user.used_bytes;
+    if (stalls_) sample.level.stalled_seconds = ToSeconds(now_.time_since_epoch());
+    if (!guard_.Wants(now_, sample.level)) return;
+    const MemoryOrders orders = guard_.Step(now_, sample);
+    scores_ = orders.scores;
+    if (!orders.evict) return;
+    evicted_.push_back(orders.evict->user.service);
+    if (ends_) End(evicted_.back());
+  }
+  // As the kernel weighs it.
+  std::int64_t Badness(const std::string& name) {
+    const auto user = std::ranges::find(users_, name, &MemoryUser::service);
+    return scores_.at(user->run) + static_cast<std::int64_t>(user->largest_bytes >> 20);
+  }
+
+  MemoryGuard guard_;
+  Time now_ = Time{} + 1h;
+  std::vector<MemoryUser> users_;
+  std::uint64_t runs_ = 0;
+  std::uint64_t outside_ = 0;
+  std::uint64_t swap_ = 0;
+  bool stalls_ = false;
+  bool ends_ = true;
+  std::vector<std::string> evicted_;
+  std::map<std::uint64_t, int> scores_;
+};
+
+TEST_F(MemoryGuardTest, ALeakGoesBeforeALargerDatabaseWithoutReservationAtAnySpeed) {
+  Start("db", 700);
+  for (const Duration pause : {Duration(1ms), Duration(100ms), Duration(1h)}) {
+    Start("leak", 0);
+    Grow("leak", 0, 290, pause);
+  }
+  EXPECT_THAT(evicted_, ::testing::ElementsAre("leak", "leak", "leak"));
+}
+
+TEST_F(MemoryGuardTest, WorkThatGrowsWithinItsReservationTakesTheMemoryOfWorkAboveItsOwn) {
+  Start("db", 100, 800, 0);
+  Start("cache", 300, 100, 1000);
+  Grow("db", 100, 690);
+  EXPECT_THAT(evicted_, ::testing::ElementsAre("cache"));
+}
+
+TEST_F(MemoryGuardTest, TheLowestPriorityGoesFirstIfItsEndHelps) {
+  Start("tiny", 10, 0, 0);
+  Start("batch", 200, 0, 100);
+  Start("leak", 0);
+  Grow("leak", 0, 780);
+  Grow("leak", 730, 980);
+  EXPECT_THAT(evicted_, ::testing::ElementsAre("batch", "leak"));
+}
+
+TEST_F(MemoryGuardTest, AFullAndStableBoxIsNamedAndLosesNothingAlsoAtARestart) {
+  Start("db", 760);
+  Start("web", 200);
+  Pass(10s);
+  ASSERT_TRUE(guard_.trouble());
+  End("web");
+  Pass(1s);
+  Start("web", 0);
+  Grow("web", 0, 200);
+  EXPECT_THAT(evicted_, ::testing::IsEmpty());
+  Grow("web", 200, 235);
+  EXPECT_THAT(evicted_, ::testing::ElementsAre("web"));
+}
+
+TEST_F(MemoryGuardTest, AProcessOutsideIsNamedAndTheKernelTakesItFirst) {
+  Start("db", 600);
+  Grow("outside", 0, 390);
+  ASSERT_TRUE(guard_.trouble());
+  EXPECT_THAT(guard_.trouble()->message, ::testing::HasSubstr("hog (pid 7)"));
+  EXPECT_LT(Badness("db"), 390);
+  End("db");
+  Pass(1s);
+  Start("db", 0);
+  Grow("db", 0, 600);
+  EXPECT_THAT(evicted_, ::testing::IsEmpty());
+  outside_ = 0;
+  Pass(1s);
+  EXPECT_FALSE(guard_.trouble());
+}
+
+TEST_F(MemoryGuardTest, WorkThatDoesNotEndCostsNoOtherWork) {
+  ends_ = false;
+  Start("db", 700);
+  Start("leak", 0);
+  Grow("leak", 0, 290);
+  Pass(60s);
+  EXPECT_THAT(evicted_, ::testing::ElementsAre("leak"));
+}
+
+TEST_F(MemoryGuardTest, FreeSwapCountsUntilTheBoxStalls) {
+  swap_ = 1000;
+  Start("db", 700);
+  Start("leak", 0);
+  Grow("leak", 0, 280);
+  EXPECT_THAT(evicted_, ::testing::IsEmpty());
+  stalls_ = true;
+  Pass(6s);
+  EXPECT_THAT(evicted_, ::testing::ElementsAre("leak"));
+}
+
+TEST_F(MemoryGuardTest, AStallLongAfterTheBoxWasFilledEvictsNothing) {
+  Start("db", 0);
+  Grow("db", 0, 900);
+  Pass(5min);
+  stalls_ = true;
+  Pass(1min);
+  EXPECT_THAT(evicted_, ::testing::IsEmpty());
+}
+
+TEST_F(MemoryGuardTest, ScoresOfASettledBoxLeadTheKernelToALeakThatTheAgentNeverSees) {
+  Start("reserved", 250, 300, 0);
+  Start("db", 550);
+  Start("leak", 10);
+  Pass(10s);
+  Set("leak", 200);
+  EXPECT_GT(Badness("leak"), Badness("db"));
+  EXPECT_GT(Badness("db"), Badness("reserved"));
+}
+
+}  // namespace
+}  // namespace hs

@@ -1,0 +1,60 @@
+// What is measured of a box's memory and of the work in it. Plain values.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/model/workload.h"
+
+namespace hs {
+
+// Of the machine, or of a cgroup with a limit that holds the agent or its work.
+struct MemoryLevel {
+  std::uint64_t total_bytes = 0;
+  std::uint64_t available_bytes = 0;  // page cache counts as available
+  std::uint64_t swap_free_bytes = 0;
+  std::optional<double> stalled_seconds = {};  // ever, all tasks at once (pressure stall information)
+
+  std::uint64_t FreeBytes() const { return available_bytes + swap_free_bytes; }
+  // With less free memory the box is short of it.
+  std::uint64_t FloorBytes() const {
+    return std::min(total_bytes / 4, std::clamp<std::uint64_t>(total_bytes / 16, 24 << 20, 512 << 20));
+  }
+  // Smaller changes are noise.
+  std::uint64_t StepBytes() const { return std::min(total_bytes / 100, FloorBytes() / 4); }
+  // With more free memory no work is measured.
+  bool IsTight() const { return available_bytes < total_bytes / 2; }
+};
+
+enum class WorkKind : std::uint8_t { kReplica, kOneOff, kTask };
+
+// A replica, a one-off command or a job's task, with all its processes.
+struct MemoryUser {
+  std::uint64_t run = 0;  // differs between any two users, and between two starts of one
+  WorkKind kind = WorkKind::kReplica;
+  ReplicaId id = {};  // zero for a task
+  std::string service = {};
+  std::uint32_t priority = kPriorityDefault;
+  std::uint64_t reserved_bytes = 0;
+  std::optional<std::uint64_t> used_bytes =
+      {};                           // what only its end frees: no page cache. Absent: not measured
+  std::uint64_t largest_bytes = 0;  // resident in its largest process
+};
+
+// The largest process that is no work of the cluster.
+struct OutsideProcess {
+  std::string name;
+  std::uint32_t pid = 0;
+  std::uint64_t bytes = 0;
+};
+
+struct MemorySample {
+  MemoryLevel level;
+  std::vector<MemoryUser> users = {};
+  std::optional<OutsideProcess> outside = {};
+};
+
+}  // namespace hs
