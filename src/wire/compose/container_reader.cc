@@ -154,7 +154,6 @@ void AddQuietKeys(Draft& draft, KeyTable& table) {
       {"cpu_shares", "has no effect: all replicas have the same weight; cpus sets a limit"},
       {"mem_swappiness", "has no effect: a replica with mem_limit uses no swap"},
       {"memswap_limit", "has no effect: a replica with mem_limit uses no swap"},
-      {"oom_score_adj", "has no effect: every replica has 500, so that the kernel kills it before the agent"},
       {"cpuset", "has no effect: replicas may use any CPU"},
       {"oom_kill_disable", "has no effect: a replica that exceeds its memory limit is killed"},
       {"label_file", "is not read; write labels for routes under labels"},
@@ -225,6 +224,15 @@ KeyTable ContainerKeys(Draft& draft) {
          ContainerReader(draft).Namespace(at, unused);
        }},
       {"sysctls", [&](const Spot& at) { ContainerReader(draft).Sysctls(at); }},
+      {"oom_score_adj",
+       [&](const Spot& at) {
+         const auto score = reader.Integer(at, -1000, 1000);
+         if (!score) return;
+         if (draft.priority_given) return reader.Warn(at, "has no effect beside x-priority");
+         draft.spec.priority = static_cast<std::uint32_t>((1000 - *score) / 2);
+         reader.Warn(
+             at, fmt::format("counts as x-priority: {}, unless that key is given too", draft.spec.priority));
+       }},
       {"shm_size", [&](const Spot& at) { Set(reader.Bytes(at), container.shm_bytes); }},
   };
   AddQuietKeys(draft, table);

@@ -378,11 +378,20 @@ TEST(ComposeBoxKeys, WhatDoesNotHoldIsRefusedOrNamed) {
         << line;
   for (const char* line : {"storage_opt: {size: 1G}", "cgroup: other"})
     EXPECT_THAT(project.Why(ImageService(line)), ::testing::HasSubstr("is not supported")) << line;
-  for (const char* line :
-       {"cpu_shares: 512", "memswap_limit: 1g", "oom_score_adj: -500", "blkio_config: {weight: 300}"})
+  for (const char* line : {"cpu_shares: 512", "memswap_limit: 1g", "blkio_config: {weight: 300}"})
     EXPECT_THAT(project.Read({ImageService(line)}).warnings,
                 ::testing::Contains(::testing::HasSubstr("has no effect")))
         << line;
+}
+
+TEST(ComposeContainer, OomScoreAdjIsAPriorityUnlessOneIsGiven) {
+  const auto priority = [](const char* lines) {
+    return TestProject().Read({ImageService(lines)}).stack.services.at(0).priority;
+  };
+  EXPECT_EQ(priority("oom_score_adj: -500"), 750U);
+  EXPECT_EQ(priority("oom_score_adj: 1000"), 0U);
+  EXPECT_EQ(priority("oom_score_adj: -500\nx-priority: 10"), 10U);
+  EXPECT_EQ(priority("x-priority: 10\noom_score_adj: -500"), 10U);
 }
 
 TEST(ComposeContainer, ConstraintsOnThePlatformAreKeptInTheNamesOfImages) {

@@ -105,6 +105,7 @@ struct Draft {
   std::optional<Spot> replicas;
   std::optional<Spot> survive;
   bool restart_given = false;
+  bool priority_given = false;
   std::uint16_t exposed = 0;   // the first port of `expose`
   std::int64_t cpu_quota = 0;  // microseconds of each period; 0: no limit
   std::int64_t cpu_period = 100'000;

@@ -113,7 +113,11 @@ class ServiceReader {
            draft_.survive = at;
            spec_.survive = ReadSurvive(reader_, at);
          }},
-        {"x-priority", [this](const Spot& at) { Set(reader_.Integer(at, 0, kPriorityMax), spec_.priority); }},
+        {"x-priority",
+         [this](const Spot& at) {
+           draft_.priority_given = true;
+           Set(reader_.Integer(at, 0, kPriorityMax), spec_.priority);
+         }},
     };
   }
 
