@@ -15,6 +15,7 @@
 #include "api/data/backing_trouble.h"
 #include "api/data/data_trouble.h"
 #include "api/data/objects_at_stake.h"
+#include "api/load/memory_trouble.h"
 #include "api/mirror/mirror_views.h"
 #include "api/stacks/outage.h"
 #include "core/intent/affinity_groups.h"
@@ -280,6 +281,7 @@ std::vector<NodesSaying> AllTroubles(const NodeView& view) {
   std::ranges::move(BackingTroubles(view), std::back_inserter(troubles));
   std::ranges::move(DataTroubles(view), std::back_inserter(troubles));
   std::ranges::move(LostObjectTroubles(view), std::back_inserter(troubles));
+  std::ranges::move(MemoryTroubles(view), std::back_inserter(troubles));
   std::ranges::move(HeldByVolumes(view), std::back_inserter(troubles));
   for (const DesiredService& service : view.services) {
     const auto unattended = UnattendedOf(view, service);

@@ -142,6 +142,7 @@ json::object ReplicaJson(const NodeView& view, const ReplicaRow& row, ReplicaVer
                    {"address", EndpointText(status.address)},
                    {"pid", status.pid},
                    {"restarts", status.restarts},
+                   {"memory_kills", status.memory_kills.count},
                    {"error", SafeText(row.unreachable ? "its node does not answer" : status.last_error)},
                    {"stack", service == nullptr ? json::value(nullptr) : SafeText(service->stack)}};
   facts.AddTo(out, status, service);

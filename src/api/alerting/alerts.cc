@@ -10,6 +10,7 @@
 #include "api/data/data_trouble.h"
 #include "api/engines/engine_views.h"
 #include "api/find.h"
+#include "api/load/memory_trouble.h"
 #include "api/mirror/mirror_views.h"
 #include "api/stacks/outage.h"
 #include "api/why/outliers.h"
@@ -260,6 +261,7 @@ std::vector<Alert> FindAlerts(const NodeView& view, const std::vector<ToldAlert>
   AddEngineAlerts(view, alerts);
   AddBoxes(view, told, alerts);
   AddDisks(view, alerts);
+  AddMemoryAlerts(view, alerts);
   AddCertificates(view, alerts);
   AddAddresses(view, alerts);
   AddBacking(view, alerts);

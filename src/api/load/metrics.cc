@@ -10,6 +10,7 @@
 #include "api/find.h"
 #include "api/load/exposition.h"
 #include "api/load/load_metrics.h"
+#include "api/load/memory_trouble.h"
 #include "api/mirror/mirror_views.h"
 #include "api/why/outliers.h"
 #include "core/backup/backups.h"
@@ -113,6 +114,7 @@ std::string MetricsText(const NodeView& view) {
   Exposition out;
   MemberMetrics(view, out);
   ReplicaMetrics(view, out);
+  MemoryKillMetrics(view, out);
   OutlierMetrics(view, out);
   ControlMetrics(view, out);
   BackupMetrics(view, out);

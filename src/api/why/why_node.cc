@@ -74,7 +74,8 @@ std::string AliveCause(const NodeView& view, const Member& member) {
           : fmt::format("{} has been alive for {}", member.meta->name, AgoText(view, member.alive_since));
   for (std::size_t i = 0; report != nullptr && i < report->troubles.size(); ++i) {
     const auto& [message, reason] = report->troubles[i];
-    if (i == 0 || reason.code == ReasonCode::kDiskFault || reason.code == ReasonCode::kDiskLow)
+    if (i == 0 || reason.code == ReasonCode::kDiskFault || reason.code == ReasonCode::kDiskLow ||
+        reason.code == ReasonCode::kMemoryShort)
       cause += "; " + message;
   }
   return cause + DetourCause(view, member) + RoleCause(view, member);

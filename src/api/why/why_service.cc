@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "api/load/measured_calls.h"
+#include "api/load/memory_trouble.h"
 #include "api/mirror/mirror_views.h"
 #include "api/stacks/outage.h"
 #include "api/why/outliers.h"
@@ -308,6 +309,9 @@ Finding Find(const NodeView& view, const DesiredService& service, int chain) {
     found.cause = fmt::format(
         "{} replicas of {} are healthy where {} are asked for: the surplus drains before it stops",
         count.healthy, name, count.desired);
+  } else if (auto memory = MemoryTroubleOf(view, name)) {
+    found.cause = fmt::format("{} runs now, but on {} {}", name, memory->box, memory->cause);
+    found.advice = {std::move(memory->advice)};
   } else if (auto ailment = Ailment(view, service)) {
     found = *std::move(ailment);
   } else {

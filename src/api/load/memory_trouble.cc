@@ -1,0 +1,106 @@
+#include "api/load/memory_trouble.h"
+
+#include <fmt/format.h>
+
+#include <map>
+
+namespace hs {
+namespace {
+
+constexpr Duration kMemoryKillShown = 10min;
+
+MemoryTrouble TroubleOfKills(const NodeView& view, const ReplicaRow& row) {
+  const MemoryKills& kills = row.status->memory_kills;
+  const std::string& service = row.status->service;
+  const std::string name = ReplicaName(service, row.status->id);
+  std::string what = "had a process killed by the kernel, since its box ran out of memory";
+  if (kills.last == MemoryKill::kAtLimit) what = "had a process killed at its memory limit";
+  if (kills.last == MemoryKill::kEvicted) what = "was evicted, since its box was short of memory";
+  std::string cause = fmt::format("{} {} ({} so far, the last at {})", name, what,
+                                  kills.count == 1 ? "1 kill" : fmt::format("{} kills", kills.count),
+                                  WhenText(kills.last_ms));
+  if (kills.last == MemoryKill::kAtLimit) {
+    return {row.member->meta->name, std::move(cause),
+            fmt::format("raise mem_limit of {}, or fix its leak", service), kills.last_ms};
+  }
+  for (const Event* event : EventsAbout(view, {name}, view.events.size())) {
+    if (kills.last != MemoryKill::kEvicted || event->kind != "memory.evicted") continue;
+    cause += ": " + event->cause;
+    break;
+  }
+  return {row.member->meta->name, std::move(cause),
+          fmt::format("fix the leak of {}; if it needs that much, reserve it: "
+                      "deploy.resources.reservations.memory",
+                      service),
+          kills.last_ms};
+}
+
+std::map<std::string, MemoryTrouble> MemoryTroublesAmong(const NodeView& view,
+                                                         const std::vector<ReplicaRow>& rows) {
+  std::map<std::string, MemoryTrouble> by_service;
+  for (const ReplicaRow& row : rows) {
+    const MemoryKills& kills = row.status->memory_kills;
+    if (kills.count == 0 || kills.last_ms < view.wall_ms - ToMs(kMemoryKillShown)) continue;
+    MemoryTrouble& newest = by_service[row.status->service];
+    if (kills.last_ms >= newest.at_ms) newest = TroubleOfKills(view, row);
+  }
+  return by_service;
+}
+
+// When the box named the trouble; now, where no event has it.
+WallMs ShortSince(const NodeView& view, const NodesSaying& trouble) {
+  for (const Event* event : EventsAbout(view, trouble.nodes, view.events.size())) {
+    if (event->cause == trouble.what) return event->at_ms;
+  }
+  return view.wall_ms;
+}
+
+}  // namespace
+
+std::optional<MemoryTrouble> MemoryTroubleOf(const NodeView& view, const std::string& service) {
+  const auto found = MemoryTroublesAmong(view, ReplicasOf(view, service));
+  return found.empty() ? std::nullopt : std::optional(found.begin()->second);
+}
+
+std::vector<NodesSaying> MemoryTroubles(const NodeView& view) {
+  std::vector<NodesSaying> troubles;
+  for (const auto& [service, trouble] : MemoryTroublesAmong(view, ReplicasOf(view)))
+    troubles.push_back({trouble.cause, {trouble.box}, {ReasonCode::kMemoryKill, service}});
+  return troubles;
+}
+
+void AddMemoryAlerts(const NodeView& view, std::vector<Alert>& alerts) {
+  for (const auto& [service, trouble] : MemoryTroublesAmong(view, ReplicasOf(view))) {
+    alerts.push_back({.key = "memory/" + service,
+                      .title = service + ": a process was killed for want of memory",
+                      .cause = trouble.cause,
+                      .advice = trouble.advice,
+                      .since_ms = trouble.at_ms,
+                      .patience = 0s});
+  }
+  std::map<std::string, NodesSaying> short_boxes;  // the machine and a cgroup in it may both be short
+  for (const NodesSaying& trouble : ReportedTroubles(view)) {
+    if (trouble.reason.code != ReasonCode::kMemoryShort) continue;
+    for (const std::string& box : trouble.nodes) short_boxes[box] = trouble;
+  }
+  for (const auto& [box, trouble] : short_boxes) {
+    alerts.push_back({.key = "box-memory/" + box,
+                      .title = fmt::format("the box {} is short of memory", box),
+                      .cause = trouble.what,
+                      .advice = "stop a process there, lower the number of replicas, or add a box",
+                      .since_ms = ShortSince(view, trouble)});
+  }
+}
+
+void MemoryKillMetrics(const NodeView& view, Exposition& out) {
+  out.Counter("homeostat_replica_memory_kills_total",
+              "Evictions of a replica, and its processes that the kernel killed for want of memory.");
+  for (const ReplicaRow& row : ReplicasOf(view)) {
+    const ReplicaStatus& status = *row.status;
+    if (status.memory_kills.count == 0) continue;
+    out.Sample({{"service", status.service}, {"replica", ReplicaName(status.service, status.id)}},
+               status.memory_kills.count);
+  }
+}
+
+}  // namespace hs
