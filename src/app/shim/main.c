@@ -466,10 +466,10 @@ static void SetUlimits(struct Launch* launch) {
 // to are written, and the parent reads it after.
 static void Become(struct Launch* launch) {
   if (!launch->shares_group && getsid(0) != getpid() && setpgid(0, 0) != 0) ChildFail(launch, "setpgid");
-  // When the box runs out of memory, a replica goes and not the agent or the door. A box that does not let us
-  // say so is no reason not to start. As the agent's user: another one could not.
+  // When the box runs out of memory, a replica goes and not the agent or the door; the agent refines the number
+  // (core/health/memory_order.h). A refusal is no reason not to start. As the agent's user: another one could not.
   const int oom = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
-  if (oom >= 0 && write(oom, "500", 3) != 3) close(oom);
+  if (oom >= 0 && write(oom, "800", 3) != 3) close(oom);
   if (launch->cgroup_fd >= 0 && write(launch->cgroup_fd, "0", 1) != 1)
     ChildFail(launch, "joining its cgroup");
   const int in = launch->in >= 0 ? launch->in : open("/dev/null", O_RDONLY | O_CLOEXEC);

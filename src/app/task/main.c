@@ -272,7 +272,7 @@ static void Limit(void) {
   prctl(PR_SET_CHILD_SUBREAPER, 1);
   // Where memory or CPU are short, tasks give way.
   const int oom = open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC);
-  if (oom >= 0 && write(oom, "700", 3) != 3) errno = 0;
+  if (oom >= 0 && write(oom, "900", 3) != 3) errno = 0;
   if (oom >= 0) close(oom);
   if (nice(10) < 0) errno = 0;
   // Between sessions the kernel divides by this number; tasks stay in the session of this program, if it has its own.

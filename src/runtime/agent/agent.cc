@@ -18,10 +18,12 @@
 #include "runtime/agent/footprint.h"
 #include "runtime/agent/key_follower.h"
 #include "runtime/agent/log.h"
+#include "runtime/agent/memory_watch.h"
 #include "runtime/agent/tunnel_program.h"
 #include "runtime/container/preloads.h"
 #include "runtime/crypto/primitives.h"
 #include "runtime/data/talk/stream.h"
+#include "runtime/os/files.h"
 #include "runtime/tunnel/files/folder.h"
 
 #ifndef HS_VERSION
@@ -65,6 +67,7 @@ Agent::~Agent() {
   http_.reset();
   transport_.reset();
   meter_.reset();
+  memory_.reset();
   one_offs_.reset();
   loads_.reset();
   proxies_.reset();
@@ -87,6 +90,8 @@ Result<void> Agent::OpenSockets() {
 }
 
 Result<void> Agent::Start() {
+  // The kernel kills the agent last, and HAProxy, etcd and the shims, which inherit this. Refused without CAP_SYS_RESOURCE.
+  (void)WriteInPlace("/proc/self/oom_score_adj", "-900");
   // A first start fails on a full disk: a person is there to read why.
   if (directory_.Has("identity") && !directory_.Has("forming")) disk_.MakeRoom();
   if (auto opened = OpenSockets(); !opened) return opened;
@@ -147,6 +152,7 @@ Result<void> Agent::StartNode(Entry entry, StoreContent content) {
       TellBox();
     Feed(std::move(input));
     if (runs) GuardPorts();
+    if (runs && memory_) memory_->Look();
   });
 
   AdoptPreloadedVolumes(directory_.path(), content.documents);
@@ -287,6 +293,9 @@ Result<void> Agent::Run() {
     store_->Start();
     WriteFirstDocuments();
     disk_.Start(identity_.node);
+    memory_ = std::make_shared<MemoryWatch>(driver_, *processes_, *one_offs_, identity_.node, DataPath(),
+                                            [this] { TellBox(); });
+    memory_->Look();
     ArmSense();
     // The others may have ended the change of keys that this box is in the middle of.
     if (identity_.other && identity_.other->former) {

@@ -42,6 +42,7 @@
 
 namespace hs {
 
+class MemoryWatch;
 class TunnelProgram;
 
 class Agent : public ApiBackend {
@@ -274,6 +275,7 @@ class Agent : public ApiBackend {
   std::unique_ptr<MirrorProgram> mirrors_;
   MirrorLinks mirror_links_;
   std::optional<LoadMeter> meter_;
+  std::shared_ptr<MemoryWatch> memory_;
 
   boost::asio::steady_timer footprint_{loop_};
   boost::asio::steady_timer sense_timer_{loop_};

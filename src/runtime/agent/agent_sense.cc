@@ -26,6 +26,7 @@ void Agent::ArmSense() {
     driver_.lag().Ran(due, due, now);
     disk_.Check(false);
     meter_->Measure(now, processes_->Running(), *bus_);
+    processes_->CountMemoryKills();
     volumes_->Look();
     notify_->Look(ReadClocks().mono, node_->following().controller == identity_.node);
     GuardPorts();

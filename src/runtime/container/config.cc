@@ -262,6 +262,7 @@ json::object ProcessOf(const ServiceSpec& spec, const ContainerPlace& place) {
       {"cwd", JsonText(spec.working_dir.empty() ? "/" : spec.working_dir)},
       {"capabilities",
        json::object{{"bounding", capabilities}, {"effective", capabilities}, {"permitted", capabilities}}},
+      {"oomScoreAdj", 800},  // as the shim sets it; `runc exec` would pass on the agent's
       {"noNewPrivileges", container.no_new_privileges}};
   if (json::array limits = Rlimits(spec, place); !limits.empty()) process["rlimits"] = std::move(limits);
   return process;

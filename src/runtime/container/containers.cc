@@ -277,18 +277,10 @@ std::vector<std::string> ContainerRunner::ExecWords(const fs::path& dir, Replica
 
 fs::path ContainerRunner::CgroupOf(ReplicaId id) const { return UnifiedGroup(GroupOf(options_.node, id)); }
 
-std::string ContainerRunner::Clear(ReplicaId id, const ServiceSpec& spec) const {
-  const std::string group = GroupOf(options_.node, id);
-  std::string why;
-  if (RanOutOfMemory(group)) {
-    why = spec.limits.memory_bytes != 0
-              ? fmt::format("it needed more memory than its limit of {} MiB", spec.limits.memory_bytes >> 20)
-              : "the box ran out of memory";
-  }
-  RemoveGroups(group);
+void ContainerRunner::Clear(ReplicaId id) const {
+  RemoveGroups(GroupOf(options_.node, id));
   std::error_code ignored;
   fs::remove_all(SecretsFolder(options_.node, id), ignored);
-  return why;
 }
 
 }  // namespace hs

@@ -98,8 +98,8 @@ class ContainerRunner {
                                      bool terminal = false) const;
 
   std::filesystem::path CgroupOf(ReplicaId id) const;  // in the v2 hierarchy; empty: there is none
-  // After its end: why the kernel ended it, if it did. Its groups and secrets are removed.
-  std::string Clear(ReplicaId id, const ServiceSpec& spec) const;
+  // After its end: removes its groups and secrets.
+  void Clear(ReplicaId id) const;
 
  private:
   TemplateValues NamesIn(const ServiceSpec& spec, ReplicaId id) const;

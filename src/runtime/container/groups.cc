@@ -113,19 +113,6 @@ std::filesystem::path UnifiedGroup(const std::string& group) {
   return {};
 }
 
-bool RanOutOfMemory(const std::string& group) {
-  for (const Hierarchy& hierarchy : Hierarchies()) {
-    for (const char* file : {"/memory.events", "/memory.oom_control"}) {
-      std::ifstream events(hierarchy.point.string() + group + file);
-      std::string name;
-      for (std::uint64_t count = 0; events >> name >> count;) {
-        if (name == "oom_kill" && count > 0) return true;
-      }
-    }
-  }
-  return false;
-}
-
 void RemoveGroups(const std::string& group) {
   for (const Hierarchy& hierarchy : Hierarchies()) {
     const std::string path = hierarchy.point.string() + group;

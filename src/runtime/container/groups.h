@@ -2,7 +2,7 @@
 // beside one another.
 //
 // runc makes a container's groups and sets its limits; here is what is left: the same for plain processes, to end all of a
-// group at once, to tell that the kernel ended it for its memory, and to remove the groups after it.
+// group at once, and to remove the groups after it.
 #pragma once
 
 #include <filesystem>
@@ -24,9 +24,6 @@ std::filesystem::path UnifiedGroup(const std::string& group);
 // Makes the groups of a plain process. The files, with a colon behind each, by which a process joins those of v1; that of v2 is in
 // UnifiedGroup(). An error where the box cannot set one of the limits.
 Result<std::string> MakeGroups(const std::string& group, const Limits& limits);
-
-// Whether the kernel ended something in it because its memory limit was reached.
-bool RanOutOfMemory(const std::string& group);
 
 void RemoveGroups(const std::string& group);
 

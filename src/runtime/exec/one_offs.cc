@@ -52,7 +52,7 @@ void RemoveOneOff(const OneOffHost& host, ReplicaId id) {
   CgroupTree::Kill(group);
   std::error_code unknown;
   do {
-    (void)host.containers->Clear(id, {});
+    host.containers->Clear(id);
   } while (!group.empty() && std::filesystem::exists(group, unknown) && pause());
   host.hosting.detach(id);
   RemoveTree(dir.path());
@@ -322,6 +322,19 @@ std::vector<std::string> OneOffs::Volumes() const {
     }
   }
   return volumes;
+}
+
+std::vector<std::pair<ReplicaId, std::string>> OneOffs::Services() const {
+  std::vector<std::pair<ReplicaId, std::string>> services;
+  for (const auto& [id, session] : shared_->sessions) {
+    if (session->spec() != nullptr) services.emplace_back(id, session->spec()->name);
+  }
+  return services;
+}
+
+void OneOffs::End(ReplicaId id, const std::string& why) {
+  if (const auto found = shared_->sessions.find(id); found != shared_->sessions.end())
+    found->second->Stop(why);
 }
 
 void OneOffs::EndWhere(const std::function<std::string(const ServiceSpec&)>& why) {

@@ -42,6 +42,9 @@ class OneOffs {
   std::vector<std::string> UsersOf(const std::string& volume) const;
   // Those that any of them mounts.
   std::vector<std::string> Volumes() const;
+  // The service of each one that is admitted.
+  std::vector<std::pair<ReplicaId, std::string>> Services() const;
+  void End(ReplicaId id, const std::string& why);
   // Ends each one for which `why` gives a reason, and tells its caller that reason.
   void EndWhere(const std::function<std::string(const ServiceSpec&)>& why);
 

@@ -22,6 +22,7 @@
 #include "runtime/container/secrets.h"
 #include "runtime/process/cgroup.h"
 #include "runtime/process/launch.h"
+#include "runtime/process/memory_kills.h"
 #include "runtime/process/process_host.h"
 #include "runtime/process/replica_dir.h"
 #include "runtime/process/run_as.h"
@@ -31,9 +32,10 @@ namespace hs {
 using Pipe = boost::asio::posix::stream_descriptor;
 
 struct ReplicaEntry {
-  explicit ReplicaEntry(ReplicaDir the_dir) : dir(std::move(the_dir)) {}
+  ReplicaEntry(ReplicaDir the_dir, ReplicaId id) : dir(std::move(the_dir)), memory_kills(dir, id) {}
 
   ReplicaDir dir;
+  MemoryKillCount memory_kills;
   ServiceSpec spec;
   Endpoint address;
   RunAs run_as;
@@ -69,8 +71,8 @@ inline std::vector<RunningReplica> RunningIn(
   std::vector<RunningReplica> running;
   for (const auto& [id, entry] : entries) {
     if (!entry->started) continue;
-    running.push_back(
-        {id, entry->spec.name, entry->cgroup, entry->pids, entry->restarts, entry->health_s, entry->address});
+    running.push_back({id, entry->spec.name, entry->cgroup, entry->pids, entry->restarts, entry->health_s,
+                       entry->address, entry->spec.reserve.memory_bytes});
   }
   return running;
 }
@@ -86,12 +88,11 @@ inline std::shared_ptr<const ServiceSpec> HostedSpec(std::shared_ptr<const Servi
   return std::make_shared<const ServiceSpec>(std::move(driver));
 }
 
-// Removes what a plain process without limits had, after its end: the kernel had no reason to end it.
-inline std::string ClearProcess(const NodeId& node, ReplicaId id, const ReplicaEntry& entry) {
+// Removes what a plain process without limits had, after its end.
+inline void ClearProcess(const NodeId& node, ReplicaId id, const ReplicaEntry& entry) {
   CgroupTree::Remove(entry.cgroup);
   std::error_code ignored;
   std::filesystem::remove_all(SecretsFolder(node, id), ignored);
-  return {};
 }
 
 inline LaunchPlace PlaceOf(const ProcessHostOptions& options, ReplicaId id, const ReplicaEntry& entry) {

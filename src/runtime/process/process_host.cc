@@ -95,7 +95,8 @@ class ProcessHost::Impl : public std::enable_shared_from_this<Impl> {
   void Start(StartReplica order) {
     const auto asked = std::exchange(order.spec, HostedSpec(order.spec));
     auto& entry = entries_.try_emplace(order.id, nullptr).first->second;
-    if (entry == nullptr) entry = std::make_unique<ReplicaEntry>(ReplicaDir(options_.data_dir, order.id));
+    if (entry == nullptr)
+      entry = std::make_unique<ReplicaEntry>(ReplicaDir(options_.data_dir, order.id), order.id);
     std::string why = options_.barred(*order.spec);
     if (order.spec->command.empty()) why = "the service has no command";
     if (entry->busy) why = "it already runs here";
@@ -103,6 +104,7 @@ class ProcessHost::Impl : public std::enable_shared_from_this<Impl> {
     entry->busy = true;
     entry->started = entry->told_to_end = false;
     entry->spec = *order.spec;
+    FollowSpec(order.id, *entry);
     entry->needs_shim_port = HoldsShimPort(*asked);
     entry->restarts = order.restarts;
     entry->health_s.reset();
@@ -171,6 +173,24 @@ class ProcessHost::Impl : public std::enable_shared_from_this<Impl> {
     if (entry == nullptr || !IsAlive(entry->pids.shim)) return;
     if (CgroupTree::Kill(entry->cgroup)) return;
     KillDescendants(entry->pids.shim.pid, IsAlive(entry->pids.child) ? entry->pids.child.pid : 0);
+  }
+
+  void Evict(ReplicaId id, pid_t shim, const std::string& cause) {
+    ReplicaEntry* entry = Find(id);
+    if (entry == nullptr || entry->pids.shim.pid != shim || !IsAlive(entry->pids.child)) return;
+    Kill(id);
+    std::vector<Input> news;
+    entry->memory_kills.Evicted(cause, news);
+    ReportAll(std::move(news));
+  }
+
+  void CountMemoryKills() {
+    std::vector<Input> news;
+    for (const auto& [id, entry] : entries_) {
+      if (entry->started) entry->memory_kills.Look(news);
+    }
+    if (!entries_.empty()) shared_kills_.Look();
+    ReportAll(std::move(news));
   }
 
   void Forget(ReplicaId id) {
@@ -330,19 +350,30 @@ class ProcessHost::Impl : public std::enable_shared_from_this<Impl> {
     });
   }
 
+  void ReportAll(std::vector<Input> news) {
+    for (Input& input : news) Report(std::move(input));
+  }
+
+  void FollowSpec(ReplicaId id, ReplicaEntry& entry) const {
+    entry.memory_kills.SetSpec(entry.spec, IsGrouped(entry.spec) ? GroupOf(options_.node, id) : "");
+  }
+
   const std::string& UserOf(const ServiceSpec& spec) const {
     return spec.user.empty() ? options_.work_user : spec.user;
   }
 
   // Reads one directory; returns what is wrong with it, if anything.
   std::string Adopt(ReplicaId id, std::vector<AdoptedReplica>& found) {
-    auto entry = std::make_unique<ReplicaEntry>(ReplicaDir(options_.data_dir, id));
+    auto entry = std::make_unique<ReplicaEntry>(ReplicaDir(options_.data_dir, id), id);
     const ReplicaDir& dir = entry->dir;
     const Result<std::string> encoded = dir.ReadSpec();
     if (!encoded) return "left alone: " + encoded.error().message;
     Result<ServiceSpec> spec = options_.decode_spec(*encoded);
     if (!spec) return "left alone: its spec does not parse: " + spec.error().message;
     entry->spec = *HostedSpec(std::make_shared<const ServiceSpec>(*spec));
+    FollowSpec(id, *entry);
+    entry->memory_kills.Load();
+    if (entry->memory_kills.kills().count > 0) Report(ReplicaMemoryKills{id, entry->memory_kills.kills()});
     entry->address = dir.ReadAddress().value_or(Endpoint{});
     entry->cgroup = dir.ReadCgroup();
     if (!entry->spec.container) entry->run_as = ResolveUser(UserOf(entry->spec)).value_or(RunAs{});
@@ -363,6 +394,9 @@ class ProcessHost::Impl : public std::enable_shared_from_this<Impl> {
       adopted.exit_code = end.start_error.empty() ? end.exit_code : 127;
       adopted.term_signal = end.term_signal;
       adopted.done = IsDone(dir);
+      std::vector<Input> news;
+      entry->memory_kills.Ended(end, false, news);
+      ReportAll(std::move(news));
       RemoveGroup(id, *entry);
     }
     entries_[id] = std::move(entry);
@@ -450,10 +484,9 @@ class ProcessHost::Impl : public std::enable_shared_from_this<Impl> {
     return SpawnRequest{std::move(launch->argv), std::move(launch->environment)};
   }
 
-  // Why the kernel ended something in it, if it did.
-  std::string RemoveGroup(ReplicaId id, const ReplicaEntry& entry) {
-    if (IsGrouped(entry.spec)) return containers_->Clear(id, entry.spec);
-    return ClearProcess(options_.node, id, entry);
+  void RemoveGroup(ReplicaId id, ReplicaEntry& entry) {
+    IsGrouped(entry.spec) ? containers_->Clear(id) : ClearProcess(options_.node, id, entry);
+    entry.memory_kills.GroupRemoved();
   }
 
   IpAddress HostAddress() const {
@@ -549,7 +582,10 @@ class ProcessHost::Impl : public std::enable_shared_from_this<Impl> {
     }
     const ReplicaEnd end = EndOf(id, entry->spec, entry->dir, entry->pids, entry->cgroup);
     const bool was_started = entry->started;
-    std::string why = RemoveGroup(id, *entry);
+    std::vector<Input> news;
+    std::string why = entry->memory_kills.Ended(end, !entry->told_to_end && shared_kills_.AreRecent(), news);
+    ReportAll(std::move(news));
+    RemoveGroup(id, *entry);
     entry->pids = {};
     entry->started = entry->busy = false;
     if (!was_started) {
@@ -570,6 +606,7 @@ class ProcessHost::Impl : public std::enable_shared_from_this<Impl> {
   std::map<ReplicaId, std::unique_ptr<ReplicaEntry>> entries_;
   Pacer ends_{io_, kEndsAtOnce, kEndsPause};
   bool closed_ = false;
+  SharedGroupKills shared_kills_;
   Fd shim_copy_;
   ShimSocket shim_socket_;
   std::shared_ptr<ContainerRunner> containers_;
@@ -595,6 +632,8 @@ void ProcessHost::Kill(const KillReplica& order) {
   impl_->Pace([impl = impl_.get(), id = order.id] { impl->Kill(id); });
 }
 void ProcessHost::Forget(const ForgetReplica& order) { impl_->Forget(order.id); }
+void ProcessHost::Evict(ReplicaId id, pid_t shim, const std::string& cause) { impl_->Evict(id, shim, cause); }
+void ProcessHost::CountMemoryKills() { impl_->CountMemoryKills(); }
 void ProcessHost::Abandon() { impl_->Abandon(); }
 Result<SpawnRequest> ProcessHost::ExecRequest(ReplicaId id, const std::vector<std::string>& command,
                                               const std::string& user, bool terminal,

@@ -76,6 +76,7 @@ struct RunningReplica {
   std::uint32_t restarts = 0;      // before this run, since it was placed here
   std::optional<double> health_s;  // how long its last good probe in this run took
   Endpoint address;
+  std::uint64_t reserved_bytes = 0;  // of memory
 };
 
 // The way into a replica that runs.
@@ -103,6 +104,10 @@ class ProcessHost {
   void Start(const StartReplica& order);
   void Signal(const SignalReplica& order);
   void Kill(const KillReplica& order);
+  // Kills it at once for want of memory, if `shim` is still its shim.
+  void Evict(ReplicaId id, pid_t shim, const std::string& cause);
+  // Once a second: reports the processes that the kernel has killed in replicas that run on.
+  void CountMemoryKills();
   void Forget(const ForgetReplica& order);
   void Probe(const ProbeReplica& order);
   // How a further program is started in a replica that runs, as its user and in its place. `terminal`: it will have

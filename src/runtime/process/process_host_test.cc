@@ -67,7 +67,7 @@ TEST_F(ProcessHostTest, ABundleThatHangsHoldsUpNoOtherStart) {
 TEST_F(ProcessHostTest, WhenMemoryRunsOutAReplicaIsToGoBeforeTheAgent) {
   Start({"sh", "-c", "cat /proc/self/oom_score_adj"});
   ASSERT_TRUE(Next<ReplicaExited>());
-  EXPECT_THAT(Log(), HasSubstr("o 500\n"));
+  EXPECT_THAT(Log(), HasSubstr("o 800\n"));
 }
 
 TEST_F(ProcessHostTest, GivesACleanEnvironmentAndSubstitutes) {

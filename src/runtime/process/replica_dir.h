@@ -4,6 +4,7 @@
 //   restarts  how often it was started again; done: it ended well by itself
 //   address   ip:port it was given; kept over restarts as long as the port is free
 //   cgroup    path of its cgroup, if it has one
+//   memory-kills   see memory_kills.h
 //   lock      flocked by its shim for as long as that lives
 //   pid, exit, out.*   written by the shim (src/app/shim/main.c)
 //   work/     its working directory: made, with the bundle's content, at the first start and kept until the
