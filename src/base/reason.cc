@@ -14,9 +14,10 @@ constexpr std::string_view kReasonNames[] = {
     "extra-line", "loses-requests", "removed-already", "mounts-unconfirmed", "request-unknown", "run-failed",
     "backup-gone", "too-many-nodes",
     "import-pending", "copies-in", "copies-out",
-    "memory-kill", "memory-short"};
+    "memory-kill", "memory-short",
+    "disk-fills", "room-made"};
 // clang-format on
-static_assert(std::size(kReasonNames) == static_cast<std::size_t>(ReasonCode::kMemoryShort) + 1);
+static_assert(std::size(kReasonNames) == static_cast<std::size_t>(ReasonCode::kRoomMade) + 1);
 
 }  // namespace
 

@@ -63,6 +63,9 @@ enum class ReasonCode : std::uint8_t {
   // Memory.
   kMemoryKill = 35,   // an event: the service of which a process was killed
   kMemoryShort = 36,  // a trouble of a box
+  // Disk space.
+  kDiskFills = 37,  // a trouble of a box: the volume or path; empty for the disk of the data directory
+  kRoomMade = 38,   // an event: something was deleted to make room for a release
 };
 
 // A number or name of a later release gives kNone.

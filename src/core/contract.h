@@ -102,6 +102,25 @@ struct DiskChecked {
   bool written = false;                // a test write succeeded just now
 };
 
+// What a bundle takes on this box's disk.
+struct BundleSize {
+  Digest digest;
+  std::uint64_t packed_bytes = 0;
+  std::uint64_t unpacked_bytes = 0;  // as a layer of images
+  bool in_use = false;  // by something that the node does not supervise, such as a one-off command
+};
+enum class RoomPurpose : std::uint8_t { kUpload, kFetch, kUnpack };
+// Writing `bytes` for the bundle `digest` would leave the disk short of space. Answered by one RoomFreed with the same id.
+struct RoomNeeded {
+  std::uint64_t id = 0;
+  RoomPurpose purpose = RoomPurpose::kUpload;
+  Digest digest;
+  std::uint64_t bytes = 0;
+  std::uint64_t free_bytes = 0;
+  std::uint64_t total_bytes = 0;
+  std::vector<BundleSize> sizes;  // of all bundles on the disk
+};
+
 // A wish of a person or a joining node. Answered by Reply with the same id.
 struct ClientWrite {
   RequestId request;
@@ -243,7 +262,7 @@ using Input =
                  PersistFailed, ClientWrite, ReplicaStarted, ReplicaStartFailed, ReplicaExited, ProbeResult,
                  ReplicaIdle, BundleReady, BundleFailed, DoorStatus, LoadMeasured, LeaveRequested, Unreadable,
                  LanHeard, DiskChecked, BoxSlept, ReplicaBusy, SiteTroubles, Happened, MirrorsSeen,
-                 EnginesSeen, BoxSeen, FencesSeen, AnswersMeasured, LeaseDue, ReplicaMemoryKills>;
+                 EnginesSeen, BoxSeen, FencesSeen, AnswersMeasured, LeaseDue, ReplicaMemoryKills, RoomNeeded>;
 
 // --------------------------------------------------------------------------------------------------- outputs
 
@@ -322,6 +341,14 @@ struct FetchBundle {
 // Nothing refers to it any more: remove it from the disk.
 struct DropBundle {
   Digest digest;
+  bool keeps_archive = false;  // only its unpacked layer is removed
+};
+// DropBundle outputs free this much: some before this output, and the others once the node's write is stored.
+struct RoomFreed {
+  std::uint64_t id = 0;
+  std::uint64_t bytes = 0;
+  bool declined = false;  // kFetch: nothing runs the bundle, so it is not fetched now, and that is no failure
+  std::string obstacle = {};  // for people: why no more can be freed
 };
 // Another box has this volume by now, or people removed it.
 struct DropVolume {
@@ -357,7 +384,7 @@ struct AskLan {};
 using Output =
     std::variant<SendDatagram, SendLink, HoldLinks, UseDetours, UseLines, TryConnect, Persist, StartReplica,
                  SignalReplica, KillReplica, ForgetReplica, ProbeReplica, FetchBundle, DropBundle, DropVolume,
-                 ApplyDoor, Reply, EmitEvent, TakeNewIdentity, Gone, AskLan>;
+                 ApplyDoor, Reply, EmitEvent, TakeNewIdentity, Gone, AskLan, RoomFreed>;
 using Outputs = std::vector<Output>;
 
 // ------------------------------------------------------------------------------------------------------ boot

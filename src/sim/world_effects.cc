@@ -50,7 +50,10 @@ void World::CarryOut(Host& host, Output& output) {
                  [&](ProbeReplica& probe) { ProbeProcess(host, probe); },
                  [&](FetchBundle& fetch) { FetchOnto(host, fetch); },
                  [&](DropVolume&) {},
-                 [&](DropBundle& drop) { host.disk.bundles.erase(drop.digest); },
+                 [&](DropBundle& drop) {
+                   if (!drop.keeps_archive) host.disk.bundles.erase(drop.digest);
+                 },
+                 [&](RoomFreed&) {},
                  [&](ApplyDoor&) {},
                  [&](Reply& reply) {
                    const auto found = requests_.find(reply.request);

@@ -38,6 +38,10 @@ bool LacksInodes(const DiskRoom& room) {
 
 bool IsDiskLow(const DiskRoom& room) { return HasFewBytes(room) || HasFewInodes(room); }
 
+std::uint64_t SpareBytes(const DiskRoom& room, std::uint64_t bytes) {
+  return std::min({kLowBytes, room.total.bytes / 20, 2 * DiskFloor(room).bytes + bytes});
+}
+
 DiskAmount LogBudget(const DiskRoom& room, const DiskAmount& used) {
   const auto share = [&](std::uint64_t DiskAmount::*kind, std::uint64_t low) {
     if (room.total.*kind == 0) return kLogsMax.*kind;

@@ -27,6 +27,10 @@ bool LacksInodes(const DiskRoom& room);
 // People are told: less than 2 GiB or 20,000 inodes are free, or 5 % where that is less.
 bool IsDiskLow(const DiskRoom& room);
 
+// What should stay free after a release has written `bytes`: enough that the disk is not low. A small write asks for less, so
+// that it deletes little on a disk that something else has filled.
+std::uint64_t SpareBytes(const DiskRoom& room, std::uint64_t bytes);
+
 // What old logs may take, which take `used` now: 1 GiB and 20,000 inodes, or 5 % where that is less. They shrink to keep the
 // disk from being low, but keep a sixteenth of that, because they may tell what filled it.
 DiskAmount LogBudget(const DiskRoom& room, const DiskAmount& used);

@@ -57,11 +57,21 @@ struct DeviceMeasure {
   friend bool operator==(const DeviceMeasure&, const DeviceMeasure&) = default;
 };
 
+// A file system that fills steadily (core/health/fill_forecast.h).
+struct FillMeasure {
+  std::string place;    // a volume or a path with a disk of its own; empty: the disk of the data directory
+  bool inodes = false;  // else bytes
+  double per_s = 0;
+  double full_in_s = 0;
+  friend bool operator==(const FillMeasure&, const FillMeasure&) = default;
+};
+
 struct DiskMeasure {
   std::uint64_t total_bytes = 0;        // of the file system that holds the data directory
   std::uint64_t free_bytes = 0;         // there, for unprivileged users
   std::optional<DeviceMeasure> device;  // absent where it has none of its own (tmpfs, overlay)
   std::optional<Stall> stall;
+  std::vector<FillMeasure> fills = {};
   friend bool operator==(const DiskMeasure&, const DiskMeasure&) = default;
 };
 

@@ -19,6 +19,7 @@ struct Envelope {
 };
 
 constexpr std::string_view kStackNotes = ".stack-", kMirrorNotes = ".mirror-", kMirrorEnded = "ended ";
+constexpr std::string_view kRetired = "retired-";
 
 // The table: for each kind the prefix of its names, and how its fields are laid out.
 template <typename Value>
@@ -30,6 +31,21 @@ constexpr bool kCountsIfDamaged = false;
 void LayOut(Envelope& note, FailedRevision& failed) { note.text("{*}", failed.cause); }
 
 void LayOut(Envelope& note, RevisionAuthor& author) { note.text("{}\n{*}", author.person, author.action); }
+
+void LayOut(Envelope& note, RetiredRevision& retired) {
+  std::vector<std::string> images;
+  for (const auto& [service, image] : retired.images) images.push_back(service + " " + image);
+  note.text("{} {}\n{}\n{}\n{}\n", retired.number, retired.deployed_ms, retired.author.person,
+            retired.author.action, retired.cause);
+  note.text.Keyed("image", images);
+  note.text.Keyed("bundle", retired.bundles);
+  retired.images.clear();
+  for (const std::string& line : images) {
+    const std::size_t space = line.find(' ');
+    if (space != std::string::npos)
+      retired.images.emplace_back(line.substr(0, space), line.substr(space + 1));
+  }
+}
 
 template <>
 constexpr bool kCountsIfDamaged<Origin> = true;
@@ -291,6 +307,7 @@ std::optional<Value> TypedNote<Value>::About(std::string_view key) {
 
 template struct TypedNote<FailedRevision>;
 template struct TypedNote<RevisionAuthor>;
+template struct TypedNote<RetiredRevision>;
 template struct TypedNote<Origin>;
 template struct TypedNote<HasOwnAddresses>;
 template struct TypedNote<StoppedService>;
@@ -315,6 +332,20 @@ std::string NotesOf(const RevisionId& revision) { return KeyOfNote(NameBelow(rev
 
 TypedNote<FailedRevision> FailureNote(const RevisionId& revision) { return {NameBelow(revision) + "failed"}; }
 TypedNote<RevisionAuthor> AuthorNote(const RevisionId& revision) { return {NameBelow(revision) + "author"}; }
+TypedNote<RetiredRevision> RetiredNote(const RevisionId& revision) {
+  return {NameBelow(revision.stack).append(kRetired) + std::to_string(revision.number)};
+}
+std::vector<RetiredRevision> RetiredRevisions(const Documents& documents, std::string_view stack) {
+  const std::size_t kind_at = NotesOf(stack).size();
+  std::vector<RetiredRevision> all;
+  for (const auto& [key, document] :
+       DocumentsUnder(documents, stack.empty() ? NotesOfStacks() : NotesOf(stack))) {
+    if (key.size() < kind_at || !std::string_view(key).substr(kind_at).starts_with(kRetired)) continue;
+    if (auto retired = TypedNote<RetiredRevision>::Read(&document)) all.push_back(*std::move(retired));
+  }
+  std::ranges::stable_sort(all, std::greater{}, &RetiredRevision::number);
+  return all;
+}
 TypedNote<Origin> OriginNote(std::string_view stack) { return {NameBelow(stack) + "origin"}; }
 TypedNote<HasOwnAddresses> OwnAddressesNote(std::string_view stack) {
   return {NameBelow(stack) + "addresses"};

@@ -79,6 +79,19 @@ struct RevisionAuthor {
 };
 TypedNote<RevisionAuthor> AuthorNote(const RevisionId& revision);
 
+// A revision that was deleted to free disk space (core/intent/old_revisions.h). The note outlives the revision.
+struct RetiredRevision {
+  std::uint64_t number = 0;
+  WallMs deployed_ms = 0;
+  RevisionAuthor author;
+  std::string cause;                                        // one line
+  std::vector<std::pair<std::string, std::string>> images;  // by service
+  std::vector<std::uint64_t> bundles;                       // Digest::Prefix64 of each
+};
+TypedNote<RetiredRevision> RetiredNote(const RevisionId& revision);
+// Those of one stack, or of all if `stack` is empty; the newest first.
+std::vector<RetiredRevision> RetiredRevisions(const Documents& documents, std::string_view stack);
+
 // Where a compose file lay (core/intent/origin.h). Empty fields are not known; none has a line break.
 struct Origin {
   std::string directory;    // absolute

@@ -90,6 +90,7 @@ class Node::Impl {
   void Apply(const OfReplica& input) { Supervise(input); }
   void Apply(const BundleReady& input);
   void Apply(const BundleFailed& input);
+  void Apply(const RoomNeeded& input);  // node_room.cc
   void Apply(const DoorStatus& input);
   void Apply(const SiteTroubles& input);
   void Apply(const MirrorsSeen& input);
@@ -192,6 +193,7 @@ class Node::Impl {
   void SettleSlice(bool specs);
   void SettleSurvivors(const RecordBody* presence = nullptr);
   void SettleBundles();
+  void RemoveBundle(const Digest& digest);
   void SettleNotes();
   std::vector<PathRecord> PathsToRecord(const ServiceSpec& spec) const;
   void SettleMirrors();

@@ -161,7 +161,7 @@ void Node::Impl::Apply(const DiskChecked& input) {
 }
 
 void Node::Impl::Apply(const BundleReady& input) {
-  if (local_bundles_.Add(input.digest)) dirty_.statuses = true;
+  if (local_bundles_.Add(now_.mono, input.digest)) dirty_.statuses = true;
   Supervise(input);
 }
 

@@ -62,6 +62,7 @@ void Node::Impl::SettleServices() {
   const bool asked_anew = wanted_.Read(documents);
   if (asked_anew) mirrors_.ReadOrders();
   if (asked_anew) ReviseSpecs();
+  local_bundles_.DocumentsChanged();
   if (asked_anew && outliers_.NextDeadline() != kNever) JudgeAnswers();  // x-outliers may be off now
   const bool pauses = std::ranges::any_of(wanted_.asked(), [](const DesiredService& service) {
     return service.spec.singleton == Singleton::kPause;

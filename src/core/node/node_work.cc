@@ -34,18 +34,22 @@ void Node::Impl::SettleBundles() {
                       .board = board_,
                       .regional = regions_.map().Several(),
                       .needed = needed,
-                      .tight = roles_.disk().tight()},
+                      .tight = roles_.disk().tight(),
+                      .documents = intent_.documents()},
                                           prng_)) {
     if (auto* fetch = std::get_if<FetchBundle>(&output)) {
       outputs_.emplace_back(std::move(*fetch));
       continue;
     }
-    const Digest digest = std::get<DropBundle>(output).digest;
-    Supervise(BundleDropped{digest});
-    outputs_.emplace_back(DropBundle{digest});
-    Note({"bundle.dropped", digest.Short(), "no revision that is kept and no replica here refers to it"});
-    dirty_.statuses = true;
+    RemoveBundle(std::get<DropBundle>(output).digest);
   }
+}
+
+void Node::Impl::RemoveBundle(const Digest& digest) {
+  Supervise(BundleDropped{digest});
+  outputs_.emplace_back(DropBundle{digest});
+  Note({"bundle.dropped", digest.Short(), "no revision that is kept and no replica here refers to it"});
+  dirty_.statuses = true;
 }
 
 void Node::Impl::SettleNotes() {

@@ -14,6 +14,10 @@ constexpr Duration kFetchAgain = 10s;
 constexpr Duration kFetchElsewhere = 1s;
 // Those whose turn it is may be slow, or have no room for it.
 constexpr Duration kTurnMax = 60s;
+// Space may have become free since.
+constexpr Duration kDeclinedPause = 10min;
+// The longest time from the upload of a bundle to its deploy in which it does not give way to another one.
+constexpr Duration kUploadAwaited = 15min;
 
 // The order of boxes for a bundle: the lowest fetches first.
 std::uint64_t Draw(const Digest& digest, NodeId node) {
@@ -21,6 +25,49 @@ std::uint64_t Draw(const Digest& digest, NodeId node) {
 }
 
 }  // namespace
+
+bool LocalBundles::Add(Time now, const Digest& digest) {
+  if (!held_.insert(digest).second) return false;
+  if (!fetching_.contains(digest)) uploaded_[digest] = now;
+  declined_.erase(digest);
+  return true;
+}
+
+void LocalBundles::Drop(Time now, const Digest& digest) {
+  held_.erase(digest);
+  idle_since_.erase(digest);
+  uploaded_.erase(digest);
+  used_.erase(digest);
+  fetching_.erase(digest);
+  dropped_at_[digest] = now;
+}
+
+void LocalBundles::Decline(Time now, const Digest& digest) {
+  declined_.insert(digest);
+  fetching_[digest] = now + kDeclinedPause;
+}
+
+void LocalBundles::DocumentsChanged() {
+  retired_.reset();
+  for (const Digest& digest : std::exchange(declined_, {})) fetching_[digest] = {};
+}
+
+std::set<Digest> LocalBundles::Awaited(Time now) const {
+  std::set<Digest> awaited;
+  for (const auto& [digest, at] : uploaded_) {
+    if (now < at + kUploadAwaited) awaited.insert(digest);
+  }
+  return awaited;
+}
+
+bool LocalBundles::IsRetired(const Documents& documents, const Digest& digest) {
+  if (!retired_) {
+    retired_.emplace();
+    for (const RetiredRevision& revision : RetiredRevisions(documents, {}))
+      retired_->insert(revision.bundles.begin(), revision.bundles.end());
+  }
+  return retired_->contains(digest.Prefix64());
+}
 
 bool LocalBundles::Lose(const Digest& digest) {
   if (held_.erase(digest) == 0) return false;
@@ -125,11 +172,12 @@ void LocalBundles::DropUnused(const Input& input, std::vector<Output>& outputs) 
   for (const Digest& digest : held_) {
     if (input.needed.contains(digest)) {
       used_.insert(digest);
+      uploaded_.erase(digest);
       continue;
     }
     const Time idle_since = idle_since_.try_emplace(digest, input.now).first->second;
-    const Time drop_at =
-        input.tight && used_.contains(digest) ? input.now : idle_since + tunables_.bundle_keep;
+    const bool at_once = used_.contains(digest) && (input.tight || IsRetired(input.documents, digest));
+    const Time drop_at = at_once ? input.now : idle_since + tunables_.bundle_keep;
     if (drop_at <= input.now) {
       due.push_back(digest);
     } else {
@@ -137,11 +185,7 @@ void LocalBundles::DropUnused(const Input& input, std::vector<Output>& outputs) 
     }
   }
   for (const Digest& digest : due) {
-    held_.erase(digest);
-    idle_since_.erase(digest);
-    used_.erase(digest);
-    fetching_.erase(digest);
-    dropped_at_[digest] = input.now;
+    Drop(input.now, digest);
     outputs.emplace_back(DropBundle{digest});
   }
 }

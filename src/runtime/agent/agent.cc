@@ -68,6 +68,7 @@ Agent::~Agent() {
   transport_.reset();
   meter_.reset();
   memory_.reset();
+  if (bundles_) bundles_->room().Stop();
   one_offs_.reset();
   loads_.reset();
   proxies_.reset();

@@ -75,14 +75,18 @@ ProcessHostOptions Agent::HostingOf(const MemberMeta& meta) {
   hosting.decode_spec = [](std::string_view bytes) { return DecodeServiceSpec(bytes); };
   // A damaged bundle is fetched again.
   const auto unpacking = [this](auto unpack) {
-    return [this, unpack, store = bundles_->store()](const Digest& digest, const auto& target) {
-      Result<void> unpacked = (store.*unpack)(digest, target);
-      if (!unpacked && !store.Has(digest)) {
-        boost::asio::post(loop_,
-                          [this, lost = BundleFailed{digest, unpacked.error().message}] { Feed(lost); });
-      }
-      return unpacked;
-    };
+    return
+        [this, unpack, store = bundles_->store()](const Digest& digest, const auto& target) -> Result<void> {
+          const Result<RoomClaim> claim = bundles_->room().ClaimToUnpack(digest);
+          if (!claim)
+            return Fail(claim.error().reaction, "no disk space to unpack it: " + claim.error().message);
+          Result<void> unpacked = (store.*unpack)(digest, target);
+          if (!unpacked && !store.Has(digest)) {
+            boost::asio::post(loop_,
+                              [this, lost = BundleFailed{digest, unpacked.error().message}] { Feed(lost); });
+          }
+          return unpacked;
+        };
   };
   hosting.unpack = unpacking(&BundleStore::Unpack);
   hosting.barred = [this](const ServiceSpec& spec) {

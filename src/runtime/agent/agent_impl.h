@@ -85,6 +85,9 @@ class Agent : public ApiBackend {
   void Leave(LeaveCommand command) override { Feed(LeaveRequested{command.at_once, command.returns}); }
   std::optional<std::filesystem::path> BundleFile(Digest digest) override;
   std::filesystem::path UploadPath(Digest digest) override { return bundles_->store().DraftPath(digest); }
+  void ClaimRoom(Digest digest, std::uint64_t bytes, std::function<void(Result<RoomClaim>)> done) override {
+    bundles_->room().ClaimLater(RoomPurpose::kUpload, digest, bytes, std::move(done));
+  }
   void AdoptBundle(Digest digest, std::filesystem::path file,
                    std::function<void(Result<void>)> done) override {
     bundles_->Adopt(digest, std::move(file), std::move(done));
@@ -166,6 +169,7 @@ class Agent : public ApiBackend {
   void Do(ProbeReplica& output) { processes_->Probe(output); }
   void Do(FetchBundle& output) { bundles_->Do(output); }
   void Do(DropBundle& output) { bundles_->Do(output); }
+  void Do(RoomFreed& output) { bundles_->room().Do(output); }
   void Do(DropVolume& output) { volumes_->Drop(output.name, output.erase); }
   void Do(ApplyDoor& output) { proxies_->Do(output); }
   void Do(Reply& output) { driver_.Do(output); }

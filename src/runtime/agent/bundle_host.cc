@@ -169,10 +169,12 @@ void BundleHost::FindRemovals(std::vector<PreloadChange> changes, std::string vo
 
 // At once, since a fetch of the same bundle may follow.
 void BundleHost::Do(DropBundle& output) {
-  if (const auto removed = store_.Remove(output.digest); !removed)
+  if (const auto removed = output.keeps_archive ? Result<void>() : store_.Remove(output.digest); !removed)
     Log("bundle {} could not be removed: {}", output.digest.Short(), removed.error().message);
-  boost::asio::post(unpacking_, [containers = containers_, digest = output.digest] {
-    containers->layers().Remove(digest);
+  containers_->layers().Release(output.digest);
+  if (!removing_) removing_.emplace(1);
+  boost::asio::post(*removing_, [containers = containers_, digest = output.digest] {
+    containers->layers().RemoveReleased(digest);
   });
 }
 
@@ -184,7 +186,17 @@ void BundleHost::Do(FetchBundle& output) {
   });
 }
 
-void BundleHost::FetchNext(std::shared_ptr<FetchBundle> fetch, std::size_t next, std::string reason) {
+void BundleHost::FetchWithRoom(std::shared_ptr<FetchBundle> fetch, std::size_t next, std::uint64_t bytes) {
+  room_.ClaimLater(RoomPurpose::kFetch, fetch->digest, bytes, [this, fetch, next](Result<RoomClaim> claim) {
+    if (claim && *claim) return FetchNext(fetch, next, "", *std::move(claim));
+    fetches_.erase(fetch->digest);
+    if (!claim) box_.Feed(BundleFailed{fetch->digest, claim.error().message});
+  });
+}
+
+// `claim`: null until a holder has told the size.
+void BundleHost::FetchNext(std::shared_ptr<FetchBundle> fetch, std::size_t next, std::string reason,
+                           RoomClaim claim) {
   const auto tell = [this, fetch](Input outcome) {
     fetches_.erase(fetch->digest);
     if (std::holds_alternative<BundleReady>(outcome)) UnpackLater();
@@ -197,9 +209,19 @@ void BundleHost::FetchNext(std::shared_ptr<FetchBundle> fetch, std::size_t next,
     disk_.Doubt(incoming.error().message);
     return tell(BundleFailed{fetch->digest, incoming.error().message});
   }
+  const auto lacking = std::make_shared<std::uint64_t>(0);  // its size, if it does not fit
+  HttpCall call;
+  call.target = "/v1/bundles/" + fetch->digest.Hex();
+  call.takes_length = [this, lacking, claim = std::move(claim)](std::uint64_t bytes) mutable {
+    if (!claim) claim = room_.TryClaim(bytes);
+    *lacking = claim ? 0 : bytes;
+    return *lacking == 0;
+  };
   // A sink that the loop still holds at its end calls this after the host is gone.
-  const auto try_next = [this, &loop = box_.loop(), fetch, next](const std::string& why) {
-    boost::asio::post(loop, [this, fetch, next, why] { FetchNext(fetch, next + 1, why); });
+  const auto try_next = [this, &loop = box_.loop(), fetch, next, lacking](const std::string& why) {
+    boost::asio::post(loop, [this, fetch, next, why, bytes = *lacking] {
+      bytes > 0 ? FetchWithRoom(fetch, next, bytes) : FetchNext(fetch, next + 1, why);
+    });
   };
   auto sink = std::make_shared<BundleSink>(
       std::move(*incoming),
@@ -215,8 +237,7 @@ void BundleHost::FetchNext(std::shared_ptr<FetchBundle> fetch, std::size_t next,
           });
         });
       });
-  transport_.Call(fetch->holders[next].first, {.target = "/v1/bundles/" + fetch->digest.Hex()},
-                  std::move(sink));
+  transport_.Call(fetch->holders[next].first, std::move(call), std::move(sink));
 }
 
 }  // namespace hs

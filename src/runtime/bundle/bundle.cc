@@ -9,8 +9,10 @@
 #include <atomic>
 #include <cstring>
 
+#include "base/text.h"
 #include "runtime/os/fd.h"
 #include "runtime/os/files.h"
+#include "runtime/os/run.h"
 
 namespace hs {
 namespace {
@@ -240,6 +242,17 @@ Result<void> BundleStore::Remove(const Digest& digest) const {
   fs::remove(Path(digest), error);
   if (error) return Fail(Reaction::kRetryLater, Path(digest).string() + ": " + error.message());
   return {};
+}
+
+Result<std::uint64_t> BundleStore::UnpackedBytes(const Digest& digest) const {
+  const fs::path path = Path(digest);
+  const Fd handle(open(path.c_str(), O_RDONLY | O_CLOEXEC));
+  if (handle.get() < 0) return SystemError(path);
+  const auto end = Run({helper_.string(), "size"}, {.input_fd = handle.get(), .timeout = patience_});
+  if (!end) return std::unexpected(end.error());
+  const auto bytes = end->ok() ? ParseInteger<std::uint64_t>(end->out) : std::nullopt;
+  if (!bytes) return Fail(Reaction::kRetryLater, path.string() + ": cannot be measured: " + end->error);
+  return *bytes;
 }
 
 Result<void> BundleStore::Unpack(const Digest& digest, const fs::path& target) const {

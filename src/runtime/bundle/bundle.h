@@ -83,6 +83,8 @@ class BundleStore {
   Result<void> AddDraft(const std::filesystem::path& draft, const Digest& announced) const;
   Result<void> Remove(const Digest& digest) const;
 
+  // What its files take on a disk with blocks of 4 KiB. Reads all of it.
+  Result<std::uint64_t> UnpackedBytes(const Digest& digest) const;
   // Into `target`, which must exist and be empty. On failure what is in it is to be removed by the caller.
   Result<void> Unpack(const Digest& digest, const std::filesystem::path& target) const;
   // The same for a layer of an image, with owners and all: for overlayfs. Needs root.

@@ -149,6 +149,7 @@ bool LayerStore::HasAll(const std::vector<Digest>& layers) const {
 }
 
 Result<void> LayerStore::Ensure(const std::vector<Digest>& layers) {
+  for (const std::lock_guard lock(released_mutex_); const Digest& layer : layers) released_.erase(layer);
   if (layers.empty()) {
     std::error_code error;
     fs::create_directories(directory_ / kNoLayers, error);
@@ -278,7 +279,19 @@ void LayerStore::KeepOnly(const std::function<std::vector<Digest>()>& wanted) {
   }
 }
 
+void LayerStore::Release(const Digest& digest) {
+  const std::lock_guard lock(released_mutex_);
+  released_.insert(digest);
+}
+
 void LayerStore::Remove(const Digest& digest) {
+  Release(digest);
+  RemoveReleased(digest);
+}
+
+void LayerStore::RemoveReleased(const Digest& digest) {
+  const BusyNames::Hold own = unpacking_.Take(NameOf(digest));
+  if (const std::lock_guard lock(released_mutex_); released_.erase(digest) == 0) return;
   RemoveFolder(NameOf(digest));
   std::error_code error;
   std::vector<std::string> above;
@@ -287,11 +300,13 @@ void LayerStore::Remove(const Digest& digest) {
     if (name.starts_with(kStack) && std::ranges::count(NamesInStack(it->path()), NameOf(digest)) > 0)
       above.push_back(name.substr(kStack.size()));
   }
-  for (const std::string& name : above) RemoveFolder(name);
+  for (const std::string& name : above) {
+    const BusyNames::Hold stack = unpacking_.Take(name);
+    RemoveFolder(name);
+  }
 }
 
 void LayerStore::RemoveFolder(const std::string& name) {
-  const BusyNames::Hold own = unpacking_.Take(name);
   std::error_code error;
   const fs::path old = directory_ / (kOld + name);
   fs::rename(directory_ / name, old, error);

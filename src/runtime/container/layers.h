@@ -14,6 +14,8 @@
 
 #include <filesystem>
 #include <functional>
+#include <mutex>
+#include <set>
 #include <span>
 #include <string>
 #include <vector>
@@ -47,6 +49,9 @@ class LayerStore {
   void KeepOnly(const std::function<std::vector<Digest>()>& wanted);
   // Nothing here uses it any more.
   void Remove(const Digest& digest);
+  // The same in two steps. Release does not touch the disk. An Ensure of the layer between the two keeps it.
+  void Release(const Digest& digest);
+  void RemoveReleased(const Digest& digest);
 
  private:
   // These are about the last of `layers`. `below`: the folders of the others, the lowest first.
@@ -57,11 +62,13 @@ class LayerStore {
   Result<void> MakeDraft(const std::string& name) const;
   Result<void> KeepDraft(const std::string& name) const;
   void RemoveDraft(const std::string& name) const;
-  void RemoveFolder(const std::string& name);
+  void RemoveFolder(const std::string& name);  // whose name is held
 
   std::filesystem::path directory_;
   Unpack unpack_;
   BusyNames unpacking_;  // names of folders
+  std::mutex released_mutex_;
+  std::set<Digest> released_;
 };
 
 }  // namespace hs

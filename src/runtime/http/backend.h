@@ -88,6 +88,11 @@ class ApiBackend {
   // Where an upload is written to, a file of its own on the disk of the bundles. What a crash leaves of it is
   // the backend's to remove.
   virtual std::filesystem::path UploadPath(Digest digest) = 0;
+  // Frees disk space for an upload, if it needs that. The space stays claimed as long as the result's pointer is held.
+  virtual void ClaimRoom(Digest /*digest*/, std::uint64_t /*bytes*/,
+                         std::function<void(Result<std::shared_ptr<void>>)> done) {
+    done(nullptr);
+  }
   // The upload is complete: check it against the digest and take it over. The file is the server's no more.
   virtual void AdoptBundle(Digest digest, std::filesystem::path file,
                            std::function<void(Result<void>)> done) = 0;

@@ -46,6 +46,8 @@ struct HttpCall {
   // handed out in pieces like a long body.
   std::function<std::shared_ptr<StreamQueue>(boost::asio::any_io_executor)> talk;
   std::stop_token given_up = {};  // for who waits: another thread ends the call
+  // Optional: gets the length of a 200's body before its first byte. False: the body is not read.
+  std::function<bool(std::uint64_t)> takes_length = {};
 };
 
 struct HttpReply {

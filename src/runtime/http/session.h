@@ -179,6 +179,11 @@ class Session {
     if (store == nullptr) co_return co_await Refuse(500, "this path takes no upload");
     const auto length = header.content_length();
     if (length && *length > limits_.bundle_bytes) co_return co_await Refuse(413, "the bundle is too large");
+    Pending<Result<std::shared_ptr<void>>> claiming(stream_.get_executor());
+    backend_.ClaimRoom(store->digest, length.value_or(0), claiming.Setter());
+    auto claim = co_await claiming.Wait(std::chrono::minutes(5), "freeing disk space takes too long");
+    if (!claim) co_return co_await Refuse(507, claim.error().message);
+    if (!*claim) co_return co_await Refuse(507, claim->error().message);
     DraftFile draft(backend_.UploadPath(store->digest));
     if (const std::uint64_t room = draft.Room(); length && *length > room) {
       co_return co_await Refuse(507, "it has " + std::to_string(*length >> 20) +
@@ -202,6 +207,7 @@ class Session {
     }
     watchdog_.Disarm();
     parser.get().body().close();
+    claim->value().reset();
     if (code_) {
       if (code_ == http::error::body_limit) co_return co_await Refuse(413, "the bundle is too large");
       if (code_.category() == boost::system::generic_category() ||

@@ -3,6 +3,7 @@
 //   pack DIRECTORY OUT_FILE              files beside a compose file -> a bundle
 //   seed DIRECTORY OUT_FILE              the same, with owners and modes
 //   unpack DIRECTORY < BUNDLE            and back
+//   size < BUNDLE                        prints the bytes that a bundle or layer takes when it is unpacked
 //   layer DIRECTORY [NEEDS] < LAYER      a layer of an image, alone (layer_task.h); needs root
 //   needs DIRECTORY NEEDS < LAYER        only what it needs of lower layers
 //   apply DIRECTORY LOWER... < LAYER     on top of lower layers
@@ -31,6 +32,7 @@
 #include "runtime/bundle/archive/acl_text.h"
 #include "runtime/bundle/archive/archive.h"
 #include "runtime/bundle/archive/layer.h"
+#include "runtime/bundle/archive/tar_reader.h"
 #include "runtime/bundle/archive/transfer.h"
 #include "runtime/bundle/archive/tree.h"
 
@@ -80,6 +82,22 @@ hs::Result<void> UnpackAlone(hs::LayerTask::Kind kind, const std::string& target
   return hs::bundle::UnpackLayer(0, kind, needs_fd);
 }
 
+hs::Result<void> PrintSize() {
+  constexpr std::uint64_t kBlockBytes = 4096;
+  hs::bundle::TarReader reader(0, "archive", hs::bundle::TarEnd::kAfterAnyEntry);
+  std::uint64_t bytes = 0;
+  for (;;) {
+    const auto entry = reader.Next();
+    if (!entry) return std::unexpected(entry.error());
+    if (*entry == nullptr) break;
+    if ((*entry)->type == S_IFDIR) bytes += kBlockBytes;
+    for (const auto& extent : (*entry)->extents)
+      bytes += (extent.bytes + kBlockBytes - 1) / kBlockBytes * kBlockBytes;
+  }
+  std::fputs(std::to_string(bytes).c_str(), stdout);
+  return {};
+}
+
 // Verbs that work below a root. `words`: what follows it.
 hs::Result<void> WorkIn(std::string_view verb, const Words& words) {
   if (verb == "save")
@@ -99,7 +117,8 @@ int Usage() {
       "usage: homeostat-bundle pack|seed DIRECTORY OUT_FILE | unpack DIRECTORY < ARCHIVE | layer|needs "
       "DIRECTORY "
       "NEEDS < LAYER | apply DIRECTORY LOWER... < LAYER "
-      "| save ROOT PACK PATH... | restore ROOT OWNER | receive ROOT PRINT PATH... | print ROOT PATH... | "
+      "| size < ARCHIVE | save ROOT PACK PATH... | restore ROOT OWNER | receive ROOT PRINT PATH... | print "
+      "ROOT PATH... | "
       "place DRAFT ROOT PATH HOW OWNER | send ROOT USER FOLDER PATH follow|- | "
       "take ROOT USER FOLDER PATH SOURCE keep|-\n");
   return 1;
@@ -112,6 +131,7 @@ int Run(const Words& words) {
   if (verb == "seed" && count == 3)
     return Report(hs::bundle::PackDirectory(words[1], words[2], {}, hs::bundle::Rights::kKept));
   if (verb == "unpack" && count == 2) return Report(hs::bundle::UnpackInto(0, words[1]));
+  if (verb == "size" && count == 1) return Report(PrintSize());
   hs::Result<void> done;
   if (verb == "layer" && (count == 2 || count == 3)) {
     done = UnpackAlone(hs::LayerTask::Kind::kAlone, words[1], count == 3 ? words[2] : "");

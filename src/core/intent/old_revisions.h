@@ -1,0 +1,36 @@
+// Which revisions may be deleted to free disk space, and the documents that delete them. Pure functions.
+//
+// A revision stays if it is the newest of its stack, if `rollback` would deploy it, or if it is the newest that describes a
+// version which runs, stands in for a failed one, or would do so. A deleted revision becomes a tombstone, as one that has
+// expired, so boxes of every release drop its bundles. A RetiredNote says why it is gone.
+#pragma once
+
+#include <cstdint>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "core/intent/desired.h"
+
+namespace hs {
+
+enum class RevisionHold : std::uint8_t { kNone, kCurrent, kRollback, kRunning };
+
+struct KeptRevision {
+  Revision revision;
+  RevisionHold hold = RevisionHold::kNone;
+  std::set<Digest> bundles;
+};
+
+// Of all stacks, the oldest first. `running`: the versions of all replicas. They point into `documents`.
+std::vector<KeptRevision> KeptRevisions(const Documents& documents, const std::set<SpecHash>& running);
+
+// The pushed images that revisions use which were deployed after the push, and only `gone` ones.
+std::vector<PushedImage> ImagesLeftBy(const Documents& documents, const std::vector<KeptRevision>& kept,
+                                      const std::vector<const KeptRevision*>& gone);
+
+// `cause`: one line, which follows "it was deleted".
+Writes RetireWrites(const Documents& documents, const std::vector<const KeptRevision*>& gone,
+                    const std::string& cause);
+
+}  // namespace hs

@@ -1,0 +1,40 @@
+// Decides what a box deletes when a release does not fit on its disk. A pure function.
+//
+// In this order, until there is enough: bundles that nothing refers to, unpacked layers that nothing runs, and the oldest
+// revisions that may go (core/intent/old_revisions.h). Only the last cannot be made again, and concerns the whole cluster.
+//
+// Invariants:
+//  1. Nothing is deleted unless all of it together makes the release fit.
+//  2. A revision is deleted only for an upload or for a bundle of a revision that stays, and only if the space needs it.
+#pragma once
+
+#include <cstdint>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "core/contract.h"
+#include "core/intent/desired.h"
+
+namespace hs {
+
+struct RoomFacts {
+  const Documents& documents;
+  std::string box;               // its name
+  std::set<SpecHash> running{};  // the versions of all replicas in the cluster
+  std::set<Digest> in_use{};     // by replicas on this box
+  std::set<Digest> awaited{};    // uploaded here for a deploy that may still come
+  bool may_retire = false;       // the documents and reports are up to date
+};
+
+struct RoomPlan {
+  RoomFreed answer;
+  std::vector<Digest> bundles;  // to drop
+  std::vector<Digest> layers;   // to drop, while their archives stay
+  Writes writes;                // delete revisions; their bundles follow
+  std::vector<Decision> events;
+};
+
+RoomPlan PlanRoom(const RoomNeeded& need, const RoomFacts& facts);
+
+}  // namespace hs
