@@ -47,6 +47,10 @@ ProcessList ListProcesses() {
 // Both programs have the work's folder as their second argument.
 void FindParents(const ProcessList& all, const std::filesystem::path& data_dir,
                  std::vector<CountedWork>& work) {
+  const auto real = [](const std::filesystem::path& path) {
+    std::error_code unknown;
+    return std::filesystem::canonical(path, unknown).string();
+  };
   const bool has_one_offs = std::ranges::count(work, 0, &CountedWork::parent) > 0;
   for (const auto& [pid, process] : all) {
     const bool is_task = process.name == "homeostat-task";
@@ -56,7 +60,7 @@ void FindParents(const ProcessList& all, const std::filesystem::path& data_dir,
     std::istringstream words(ProcText(pid, "cmdline"));
     std::string folder;
     for (int word = 0; word < 3; ++word) std::getline(words, folder, '\0');
-    if (!folder.starts_with((data_dir / "").string())) continue;
+    if (real(folder).empty() || !real(folder).starts_with(real(data_dir) + "/")) continue;
     if (is_task) {
       work.push_back({.user = {.kind = WorkKind::kTask, .priority = 0}, .parent = pid});
       continue;

@@ -37,7 +37,7 @@ struct MemoryCensus {
 
 // Finds the processes and the group of each replica, and measures nothing.
 MemoryCensus ListWork(std::vector<CountedWork> work);
-// Also finds the one-off commands of `work`, and adds the tasks that run below `data_dir`, an absolute path.
+// Also finds the one-off commands of `work`, and adds the tasks that run below `data_dir`.
 MemoryCensus MeasureWork(std::vector<CountedWork> work, const std::filesystem::path& data_dir);
 
 // Sets oom_score_adj of its processes. One that the agent may not lower below 0 gets 0.
