@@ -34,6 +34,7 @@ enum class Feature : std::uint8_t {
   kReboots,
   kMoves,
   kSickReplicas,
+  kLeaks,
 };
 
 struct FeatureRow {

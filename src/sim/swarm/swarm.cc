@@ -15,6 +15,7 @@
 #include "sim/engines/etcd_cluster.h"
 #include "sim/fence/fenced_service.h"
 #include "sim/jobs/job_users.h"
+#include "sim/load/leaks.h"
 #include "sim/membership/starvation.h"
 #include "sim/mirror/mirrored_service.h"
 #include "sim/network/replica_addresses.h"
@@ -137,6 +138,7 @@ class SeedRun {
   std::optional<SickReplicas> sick_;
   std::optional<Starvation> starvation_;
   std::optional<Reboots> reboots_;
+  std::optional<Leaks> leaks_;
   std::optional<VolumeMovers> movers_;
 };
 
@@ -218,6 +220,7 @@ void SeedRun::BeginFeatures() {
   if (Has(kStarvation)) starvation_.emplace(world_, ledger_, PrngOf(kStarvation), counts_).Drill();
   if (addresses_) addresses_->Drill();
   if (workers_) workers_->Drill();
+  if (Has(kLeaks)) leaks_.emplace(world_, ledger_, PrngOf(kLeaks), counts_).Drill();
   if (!callers_) measurements_.emplace(world_, prng_.Fork(), 1s);
   if (switches_calls_) callers_->Switch();
   if (Has(kTraffic)) BeginTraffic();
@@ -240,6 +243,7 @@ void SeedRun::RunFaults() {
   if (movers_) movers_->Schedule(end, [this, end](HostIndex victim) { faults_->Strike(victim, end); });
   if (sick_) sick_->Schedule(end);
   objects_.Schedule(end);
+  if (leaks_) leaks_->Schedule(end);
   if (Has(Feature::kJobs)) jobs_.emplace(objects_.boxes(), PrngOf(Feature::kJobs)).Schedule(end);
   world_.RunUntil(end);
 }
@@ -256,6 +260,7 @@ void SeedRun::Settle() {
   if (databases_) databases_->Settle(0);
   if (etcd_) etcd_->Heal(0);
   if (paths_) paths_->Settle(0);
+  if (leaks_) leaks_->Settle(0);
   if (fenced_) fenced_->Settle(0, limit);
   if (mirrored_) mirrored_->Settle(0, limit);
   if (bus_) bus_->Settle(0, limit);
@@ -318,6 +323,8 @@ bool SeedRun::HasWorked(Feature feature) const {
       return counted("clusters whose agents were all starved");
     case Feature::kReboots:
       return counted("reboots");
+    case Feature::kLeaks:
+      return counted("leaks evicted");
     case Feature::kMoves:
       return counted("volumes moved") && counted("volumes imported");
   }
@@ -334,6 +341,7 @@ SwarmResult SeedRun::Judge() {
     violations.insert(violations.end(), more->begin(), more->end());
   collect(sick_, callers_, databases_, etcd_, mirrored_, reboots_, fenced_, bus_, containers_, addresses_,
           workers_, paths_, runs_, starvation_, movers_);
+  collect(leaks_);
   for (HostIndex i = 0; i < world_.size(); ++i) {
     for (const std::string& loss : ledger_.Missing(i))
       violations.push_back(world_.host(i).meta.name + " " + loss);
