@@ -65,6 +65,8 @@ struct DoorService {
 struct DoorTable {
   std::vector<DoorService> services;  // sorted by name
   std::vector<NodeId> refused;        // sorted; removed nodes: the inbound listener turns them away
+  // Sorted; boxes that route for this door while its agent is down (core/door/forwarders.h).
+  std::vector<DoorServer> forwarders = {};
   friend bool operator==(const DoorTable&, const DoorTable&) = default;
 };
 

@@ -1,6 +1,7 @@
 // What the mechanisms say: out of the node, or on to one another.
 #include <utility>
 
+#include "core/door/forwarders.h"
 #include "core/intent/document_news.h"
 #include "core/node/node_impl.h"
 #include "core/worker/newcomer.h"
@@ -111,11 +112,12 @@ void Node::Impl::TellPeer(const Membership::MemberChanged& change) {
   Observe(BoardPeer{after.id, address});
 }
 
-// A door asks for replicas; where a box without any is, and whether it is there, it need not know. What is there in
+// A door needs to know only of boxes with replicas, and of its forwarders. What is there in
 // another region is said by the summary of the node that claims it.
 bool Node::Impl::ConcernsOurDoor(const Membership::MemberChanged& change) const {
   const NodeId id = change.after.id;
-  if (!regions_.map().Several() || regions_.map().Here(membership_.members()).contains(id)) {
+  const bool forwards = !door_.table().services.empty() && ConcernsForwarders(door_.table().forwarders, id);
+  if (!forwards && (!regions_.map().Several() || regions_.map().Here(membership_.members()).contains(id))) {
     const auto report = board_.Report(id);
     if (report == nullptr || std::get<NodeReport>(*report).replicas.empty()) return false;
   }

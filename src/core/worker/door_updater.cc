@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/door/door_table.h"
+#include "core/door/forwarders.h"
 #include "core/intent/affinity_groups.h"
 #include "core/model/notes.h"
 #include "core/network/kept_addresses.h"
@@ -85,6 +86,7 @@ DoorTable DoorTableOf(const Sight& sight, const std::set<NodeId>& removed) {
   const auto keeps = [&](const std::string& stack) { return !OwnAddressesNote(stack).In(sight.documents); };
   GiveKeptAddresses(keeps, table.services);
   table.refused.assign(removed.begin(), removed.end());
+  table.forwarders = ChooseForwarders(sight.members, sight.self);
   return table;
 }
 

@@ -7,6 +7,7 @@
 
 #include "base/text.h"
 #include "core/control/limit.h"
+#include "runtime/door/forwarding.h"
 #include "runtime/door/sessions.h"
 
 namespace hs {
@@ -74,6 +75,7 @@ void Add(std::vector<std::string>& out, const std::string& backend, const std::s
   if (want.state != ServerState::kReady) return;
   const std::string id = backend + "/" + name;
   out.push_back(fmt::format("add server {} {}", id, words(backend, name, want)));
+  if (IsForwardBackend(backend)) out.push_back(fmt::format("enable health {}", id));
   out.push_back(fmt::format("set server {} state ready", id));
 }
 
@@ -122,6 +124,7 @@ DoorServerWriter::DoorServerWriter(const DoorTable& table, const DoorConfig& con
 
 std::string DoorServerWriter::operator()(const std::string& backend, const std::string& name,
                                          const ServerRun& server) const {
+  if (IsForwardBackend(backend)) return ForwarderWords(backend, name, server, config_);
   const bool http2 = SpeaksHttp2(backend);
   // Said in full, since servers added at run time inherit no defaults and would never keep a connection. The
   // inbound listeners keep idle connections for 60 s: a reused one is alive. As many as were busy at once in the last 30 s

@@ -12,6 +12,7 @@
 #include "runtime/door/answers.h"
 #include "runtime/door/clients.h"
 #include "runtime/door/commands.h"
+#include "runtime/door/forwarding.h"
 #include "runtime/door/header_limit.h"
 #include "runtime/door/rules.h"
 #include "runtime/door/shaping.h"
@@ -100,7 +101,7 @@ void RenderUrgencyAtDoor(std::string& out) {
 
 // Of a frontend of HTTP, its last lines: requests are counted and go to the backend in txn.way (RoutesOf). The agent gets a
 // short line of some of them, see stats.h. Clients read 503 where a floor below refused (refusals-are-425.md).
-void RenderWay(std::string& out, const DoorConfig& config) {
+void RenderWay(std::string& out, const DoorTable& table, const DoorConfig& config) {
   out += fmt::format(R"(  http-request track-sc0 var(txn.way) table {0}
   http-request set-var(txn.rate) sc0_http_req_rate({0})
 {3}  log {1} len 512 format raw local0
@@ -110,11 +111,11 @@ void RenderWay(std::string& out, const DoorConfig& config) {
   http-after-response set-var(txn.refused) int(1)
   http-after-response set-status 503 reason "Service Unavailable"
   http-after-response del-header X-Homeostat-Refused
-  use_backend %[var(txn.way)]
+{4}  use_backend %[var(txn.way)]
 
 )",
                      kBudgetTable, EscapeWord(SeenByWorker(config, RequestLogPath(config))), LogFormat(),
-                     kBeginRule);
+                     kBeginRule, RenderForwardChoice(table));
 }
 
 // Names under .internal are for the boxes' own processes, unless a route publishes one that is no service's name.
@@ -168,7 +169,7 @@ void RenderDoor(std::string& out, const DoorTable& table, const DoorConfig& conf
                      routes, RenderInternal(table), routes);
   out += RenderRules(table, config);
   RenderUrgencyAtDoor(out);
-  RenderWay(out, config);
+  RenderWay(out, table, config);
 }
 
 // Connections of plain TCP at one time, all services together: half, so that however many come, and however
@@ -183,9 +184,9 @@ std::uint32_t TcpShareOfPort(const DoorConfig& config, const std::vector<const D
   return std::max(1U, TcpShare(config) / std::max(1U, ports));
 }
 
-void RenderPort(std::string& out, const DoorService& service, const PublishedPort& port,
-                const Endpoint& endpoint, const DoorConfig& config, std::uint32_t tcp_share,
-                std::set<Endpoint>& bound) {
+void RenderPort(std::string& out, const DoorTable& table, const DoorService& service,
+                const PublishedPort& port, const Endpoint& endpoint, const DoorConfig& config,
+                std::uint32_t tcp_share, std::set<Endpoint>& bound) {
   out += fmt::format("frontend p_{}\n{}", port.port, BindLines(endpoint, bound));
   out += RenderProxyProtocol(config);
   if (port.http) {
@@ -195,11 +196,12 @@ void RenderPort(std::string& out, const DoorService& service, const PublishedPor
     out += RenderForged(service, "");
     out += fmt::format("  http-request set-var(txn.way) str({}),map({})\n", InternalRoute(service.name),
                        EscapeWord(RoutesPath(config)));
-    RenderWay(out, config);
+    RenderWay(out, table, config);
   } else {
     // What comes above its share waits outside, at most as long as its client does.
     out += fmt::format("  mode tcp\n  maxconn {}\n{}", tcp_share, kClientAlive);
-    const std::string backend = fmt::format("  default_backend t_{}\n", service.name);
+    const std::string backend =
+        RenderTcpForwardChoice(service.name) + fmt::format("  default_backend t_{}\n", service.name);
     out += port.header ? RenderHeader(config, std::to_string(port.port), backend) : backend + '\n';
   }
 }
@@ -221,25 +223,26 @@ void RenderInbound(std::string& out, const std::vector<const DoorService*>& serv
   if (alpn.empty() || port == 0) return;
   // Without a protocol HAProxy tells HTTP/2 by its first bytes.
   const bool http1 = !tcp && !HasH2c(services);
-  out += fmt::format("frontend {}\n  bind {} ssl crt {} ca-file {} verify required alpn {}{}\n  backlog {}\n",
-                     tcp ? "inbound_tcp" : "inbound", BindText({config.inbound_ip, port}),
-                     EscapeWord(config.certificate_pem), EscapeWord(config.ca_pem), alpn,
-                     http1 ? " proto h1" : "", kWaitingInbound);
+  out +=
+      fmt::format("frontend {}\n  bind {} ssl crt {} ca-file {} verify required alpn {}{}{}\n  backlog {}\n",
+                  tcp ? "inbound_tcp" : "inbound", BindText({config.inbound_ip, port}),
+                  EscapeWord(config.certificate_pem), EscapeWord(config.ca_pem), alpn,
+                  ForwardedAlpnNames(tcp), http1 ? " proto h1" : "", kWaitingInbound);
   out += fmt::format("  {} if {{ ssl_c_s_dn(CN),map({}) -m found }}\n",
                      tcp ? "tcp-request content reject" : "http-request deny deny_status 403",
                      EscapeWord(RemovedPath(config)));
   if (tcp) {
     out += fmt::format(
         "  mode tcp\n  maxconn {}\n{}  tcp-request content reject unless {{ ssl_fc_alpn -m found }}\n"
-        "  use_backend int_%[ssl_fc_alpn]\n\n",
-        TcpShare(config), kClientAlive);
+        "{}  use_backend int_%[ssl_fc_alpn]\n\n",
+        TcpShare(config), kClientAlive, kForwardedRule);
   } else {
     // Without a service both floors agree on, the request was meant for a service this node does not know
     // (yet).
     out += fmt::format(
         "  http-request return status 503 errorfile {} unless {{ ssl_fc_alpn -m found }}\n"
-        "{}  http-request del-header X-Homeostat-Service\n  use_backend in_%[ssl_fc_alpn]\n\n",
-        EscapeWord(RefusalPath(config)), kBeginRule);
+        "{}  http-request del-header X-Homeostat-Service\n{}  use_backend in_%[ssl_fc_alpn]\n\n",
+        EscapeWord(RefusalPath(config)), kBeginRule, kForwardedRule);
   }
 }
 
@@ -438,12 +441,13 @@ std::string RenderConfig(const DoorTable& table, const DoorConfig& config, const
     for (const PublishedPort& port : service->ports) {
       const Endpoint endpoint{config.door.ip, port.port};
       if (config.door && port.port != 0 && bound.insert(endpoint).second)
-        RenderPort(out, *service, port, endpoint, config, tcp_share, bound);
+        RenderPort(out, table, *service, port, endpoint, config, tcp_share, bound);
     }
   }
   RenderBudget(out);
   out += RenderAnswersTable();
   RenderOwn(out, config);
+  out += RenderForwarding(table, config);
   RenderInbound(out, services, config, ports.http, false);
   RenderInbound(out, services, config, ports.tcp, true);
   const DoorServerWriter words(table, config);

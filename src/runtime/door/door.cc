@@ -18,12 +18,14 @@
 
 #include "base/backoff.h"
 #include "core/door/door_errors.h"
+#include "runtime/door/agent_socket.h"
 #include "runtime/door/commands.h"
 #include "runtime/door/control.h"
 #include "runtime/door/door_files.h"
 #include "runtime/door/drains.h"
 #include "runtime/door/ending.h"
 #include "runtime/door/files.h"
+#include "runtime/door/forwarding.h"
 #include "runtime/door/held_ports.h"
 #include "runtime/door/limits.h"
 #include "runtime/door/processes.h"
@@ -133,6 +135,7 @@ struct HaproxyDoor::Impl : std::enable_shared_from_this<Impl> {
                    drains->unused = false;
                    Wake();
                  }};
+  AgentSocket agent_socket{io};
   DoorTable want;
   DoorSites want_sites;
   DoorSites sites;  // of this round, without those of refused services
@@ -182,6 +185,7 @@ void HaproxyDoor::Impl::Close() {
   closed = true;
   limited->Close();
   drains->closed = true;
+  agent_socket.Close();
   held.Release();
   Wake();
 }
@@ -255,7 +259,9 @@ awaitable<void> HaproxyDoor::Impl::Run() {
     const std::uint64_t seen = generation;
     Round round;
     wake.expires_at(WallTimer::time_point::max());
+    const Result<void> listens = agent_socket.Open(config);
     co_await Converge(round);
+    if (!listens) round.Retry(kRetryRefused);  // other boxes route for this door meanwhile
     if (closed) co_return;
     if (seen != generation) continue;
     Report(round);
@@ -520,7 +526,8 @@ awaitable<void> HaproxyDoor::Impl::Adjust(const DoorTable& table, const HaproxyP
   stuck_since.reset();
   for (const std::string& name : BackendNamesOf(loaded)) (*have)[name];
   backoff.Reset();
-  ServerCommands commands = ServerCommandsOf(*have, BackendsOf(table), DoorServerWriter(table, config));
+  ServerCommands commands =
+      ServerCommandsOf(*have, WithForwarders(BackendsOf(table), table), DoorServerWriter(table, config));
   if (!co_await Tell(commands.come, processes, round)) co_return;
   if (reloads) {  // routes still lead to who drains; the next worker does not know them
     std::erase_if(commands.go, [](const std::string& command) { return command.ends_with(" state drain"); });
