@@ -70,7 +70,9 @@ Level LevelOf(const NodeView& view, const DesiredService& service, const Stamp& 
         const bool lives = row.status->state == ReplicaState::kStarting;
         level.usual = lives && row.status->restarts == 0 && row.status->health != Health::kUnhealthy &&
                       view.wall_ms - row.status->since_ms < kUsualStartMs;
-        level.trouble = (lives ? "running, waiting for its health check: " : "") + row.status->last_error;
+        const bool checked = service.spec.health.kind != HealthKind::kNone;
+        const char* const waits = checked ? "running, waiting for its health check: " : "running, but ";
+        level.trouble = (lives ? waits : "") + row.status->last_error;
         if (row.status->health == Health::kUnhealthy && MayServeNothing(view, *row.status))
           level.trouble += "; if it listens on no port, write healthcheck: {disable: true}";
       }

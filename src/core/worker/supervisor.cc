@@ -79,6 +79,10 @@ void Supervisor::Adopt(Now now, const AdoptedReplica& adopted) {
     own.next_probe = now.mono + std::min<Duration>(kAdoptedPause * static_cast<std::int64_t>(owns_.size()),
                                                    adopted.spec.health.interval);
     own.unproven = true;
+    if (AwaitsPort(own.spec) && now.wall_ms - adopted.started_ms < ToMs(PortPatience(tunables_))) {
+      own.port_wait.emplace();
+      own.status.health = Health::kUnknown;
+    }
     own.cause = "found running by the restarted agent";
   } else {
     // One that ended with its box may have been asked to stop: only the documents say that it had succeeded.
@@ -171,6 +175,7 @@ void Supervisor::Apply(Now now, const ReplicaStarted& input) {
   own->status.pid = input.pid;
   own->status.address = input.address;
   own->failures = 0;
+  own->port_wait = AwaitsPort(own->spec) ? std::optional(PortWait{}) : std::nullopt;
   own->probe = 0;
   own->next_probe = now.mono;
   own->next_counted = now.mono + std::max(own->spec.health.start_period, own->spec.health.interval);
@@ -220,6 +225,7 @@ void Supervisor::Apply(Now now, const ProbeResult& input) {
   if (own == nullptr || own->probe == 0 || own->probe != input.probe) return;
   own->probe = 0;
   if (own->process != Process::kAlive || own->terminating) return;
+  if (own->port_wait) return PortLookedAt(now, *own, input);
   if (input.address) own->status.address = input.address;
   if (input.healthy) {
     ProbeSucceeded(now, *own);
@@ -400,7 +406,8 @@ Duration Supervisor::BackOffWait(std::uint32_t attempts) {
 
 bool Supervisor::IsWatched(const Own& own) {
   if (own.process != Process::kAlive || own.terminating) return false;
-  return own.spec.health.kind != HealthKind::kNone || own.status.state == ReplicaState::kStarting;
+  return own.spec.health.kind != HealthKind::kNone || own.port_wait ||
+         own.status.state == ReplicaState::kStarting;
 }
 
 void Supervisor::Probe(Now now, Own& own) {
@@ -410,7 +417,7 @@ void Supervisor::Probe(Now now, Own& own) {
     own.next_probe = now.mono;
   }
   if (own.probe != 0 || own.next_probe > now.mono) return;
-  if (own.spec.health.kind == HealthKind::kNone) {
+  if (own.spec.health.kind == HealthKind::kNone && !own.port_wait) {
     own.status.health = Health::kHealthy;
     own.status.SetError("");
     return Enter(now, own, ReplicaState::kRunning,

@@ -17,7 +17,8 @@
 //  2. A replica has at most one process: StartReplica goes out only when the last one's end (or failure)
 //     was told.
 //  3. Health follows from answers to probes, never from elapsed time; one probe is in flight per replica.
-//     A replica without a check is healthy once it has run for a second while the agent was awake.
+//     A replica without a check is healthy once it has run for a second while the agent was awake. A container with a
+//     port also waits for that to accept (port_wait.h).
 //     A replica that is not ready gets no requests. It is restarted when that lasts, and not while what it needs is away.
 //  4. An order to run what already runs changes nothing, so restarts of the agent neither double nor stop
 //     work.
@@ -38,6 +39,7 @@
 #include "core/contract.h"
 #include "core/model/plan.h"
 #include "core/model/workload.h"
+#include "core/worker/port_wait.h"
 #include "core/worker/stop_order.h"
 
 namespace hs {
@@ -165,6 +167,7 @@ class Supervisor {
     Time ailing_since{};            // of the first of them
     std::uint32_t slow_starts = 0;  // in a row that were ended before it was healthy
     bool unproven = false;  // adopted, and it has neither answered this agent nor failed to, `retries` times
+    std::optional<PortWait> port_wait;  // while its port is awaited in place of a health check
 
     // Where it uses the network of another service (supervisor_network.cc):
     std::set<ReplicaId> networks;  // the replicas of that service at its start; it is in the network of one
@@ -214,6 +217,7 @@ class Supervisor {
   void Finish(Now now, Own& own, bool clean, const std::string& what);
   static bool IsWatched(const Own& own);
   void Probe(Now now, Own& own);
+  void PortLookedAt(Now now, Own& own, const ProbeResult& look);
   void ProbeSucceeded(Now now, Own& own);
   void ProbeFailed(Now now, Own& own, const std::string& detail, ReasonCode code);
   void WeighRestart(Now now, Own& own, const std::string& detail);
@@ -229,7 +233,8 @@ class Supervisor {
   std::set<ReplicaId> healthy_;
   std::set<std::string> needing_others_;
   std::optional<BoxShutsDown> shutdown_;
-  std::set<std::string> needed_here_;  // during a shutdown: services whose callers still run here
+  std::set<std::string> needed_here_;         // during a shutdown: services whose callers still run here
+  std::map<std::string, SpecHash> portless_;  // by service: the last version that did not open its port here
   std::set<Digest> bundles_;
   std::set<Digest> fetching_;
   std::uint64_t next_probe_number_ = 1;

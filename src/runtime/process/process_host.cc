@@ -26,6 +26,7 @@
 #include "runtime/process/cgroup.h"
 #include "runtime/process/entry.h"
 #include "runtime/process/launch.h"
+#include "runtime/process/listeners.h"
 #include "runtime/process/one_off_id.h"
 #include "runtime/process/pacer.h"
 #include "runtime/process/ports.h"
@@ -249,10 +250,11 @@ class ProcessHost::Impl : public std::enable_shared_from_this<Impl> {
     if (entry == nullptr || !entry->busy) {
       return Report(ProbeResult{order.id, order.probe, false, "it does not run here", {}});
     }
-    if (order.check.kind != HealthKind::kCommand) {
-      const bool own_network = entry->spec.container && entry->address.ip != HostAddress();
-      return ProbeNetwork(io_, order, !own_network, done);
-    }
+    const bool own_network = entry->spec.container && entry->address.ip != HostAddress();
+    if (order.check.kind == HealthKind::kNone)
+      return Report(
+          LookAtListeners(order, entry->pids.child.pid, own_network && entry->spec.network_mode.empty()));
+    if (order.check.kind != HealthKind::kCommand) return ProbeNetwork(io_, order, !own_network, done);
     SpawnRequest request =
         entry->spec.container
             ? CheckInContainer(order, *entry)
