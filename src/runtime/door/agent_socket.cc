@@ -22,7 +22,7 @@ using AgentListener = boost::asio::posix::stream_descriptor;
 
 boost::asio::awaitable<void> AnswerAgentChecks(std::shared_ptr<AgentListener> listener) {
   boost::system::error_code error;
-  const auto waiting = boost::asio::redirect_error(boost::asio::use_awaitable, error);
+  auto waiting = boost::asio::redirect_error(boost::asio::use_awaitable, error);
   while (listener->is_open()) {
     const Fd asker(::accept4(listener->native_handle(), nullptr, nullptr, SOCK_CLOEXEC | SOCK_NONBLOCK));
     if (asker) {

@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "core/model/route_rules.h"
+#include "runtime/door/rules.h"
 #include "runtime/door/stats.h"
 
 namespace hs {
@@ -42,6 +44,26 @@ std::string InnerBind(const DoorConfig& config, std::string_view name) {
                      WorkersOnly(config));
 }
 
+// Lines of a backend. Only the first hop knows a request's route, so the others wait as long as any route does.
+struct ForwardTimeouts {
+  std::string longest;
+  std::string by_rule;
+};
+
+ForwardTimeouts ForwardTimeoutsOf(const std::vector<const DoorService*>& services) {
+  Duration longest = kAnswerTimeout;
+  std::string by_rule = fmt::format("  http-request set-timeout server {}ms\n", ToMs(kAnswerTimeout));
+  for (const DoorService* service : services) {
+    for (const RouteRule& rule : service->route_rules) {
+      if (rule.timeout == 0s) continue;
+      longest = std::max(longest, rule.timeout);
+      by_rule += fmt::format("  http-request set-timeout server {}ms if {{ var(txn.rule) -m str {} }}\n",
+                             ToMs(rule.timeout), RuleOf(*service, rule.route));
+    }
+  }
+  return {fmt::format("  timeout server {}ms\n", ToMs(longest)), by_rule};
+}
+
 // A stopped agent's socket still accepts, so it has to say something. Two answers in a row give a returned agent a second
 // to update the table.
 std::string RenderAgentCheck(const DoorConfig& config) {
@@ -65,22 +87,22 @@ backend peer:state
 }
 
 // Requests are counted, so that the retry budget holds and a forwarder reports the demand.
-std::string RenderRouted(const DoorConfig& config) {
+std::string RenderRouted(const DoorConfig& config, const ForwardTimeouts& timeouts) {
   return fmt::format(R"(frontend routed
   {0}
   http-request set-var(txn.service) req.hdr(x-homeostat-forward)
-  http-request set-var(txn.way) str(b_),concat(,txn.service)
+  http-request set-var(txn.routed) str(b_),concat(,txn.service)
   http-request del-header X-Homeostat-Forward
-  http-request return status 503 errorfile {1} unless {{ var(txn.way),nbsrv -m int gt 0 }}
-  http-request track-sc0 var(txn.way) table {2}
+  http-request return status 503 errorfile {1} unless {{ var(txn.routed),nbsrv -m int gt 0 }}
+  http-request track-sc0 var(txn.routed) table {2}
   http-request set-var(txn.rate) sc0_http_req_rate({2})
-  use_backend %[var(txn.way)]
+  use_backend %[var(txn.routed)]
 
 backend peer:http
-  server it {3} proto h1
+{6}  server it {3} proto h1
 
 backend peer:h2
-  server it {3} proto h2
+{6}  server it {3} proto h2
 
 frontend routed_tcp
   mode tcp
@@ -94,18 +116,20 @@ backend peer:tcp
 )",
                      InnerBind(config, "routed"), EscapeWord(RefusalPath(config)), kBudgetTable,
                      InnerSocket(config, "routed"), InnerBind(config, "routedt"),
-                     InnerSocket(config, "routedt"));
+                     InnerSocket(config, "routedt"), timeouts.longest);
 }
 
 // Tries a forwarder, then the last table, then a forwarder again. A refusal has reached no replica, whatever the method.
 // A connection of plain TCP names its service in a PROXY header, which crosses to the forwarder as its first bytes.
-std::string RenderAgentless(const ForwardKind& kind, const DoorConfig& config) {
+std::string RenderAgentless(const ForwardKind& kind, const DoorConfig& config,
+                            const ForwardTimeouts& timeouts) {
   const std::string socket = fmt::format("f{}", kind.name);
   std::string out = fmt::format("backend agentless_{}\n", kind.name);
   if (kind.http_version == 0) {
     out += fmt::format("  mode tcp\n  server others {} send-proxy-v2 proxy-v2-options unique-id\n",
                        InnerSocket(config, socket));
   } else {
+    out += timeouts.longest + timeouts.by_rule;
     out += fmt::format(R"(  balance first
   retries 2
   retry-on 425{0}
@@ -150,13 +174,15 @@ std::string RenderForwardBackend(const ForwardKind& kind, const DoorConfig& conf
 std::string AgentSocketPath(const DoorConfig& config) { return config.dir + "/agent.sock"; }
 
 std::string RenderForwarding(const DoorTable& table, const DoorConfig& config) {
-  std::string out = RenderAgentCheck(config) + RenderRouted(config);
-  if (!config.door) return out;
   const std::vector<const DoorService*> services = Usable(table);
+  const ForwardTimeouts timeouts = ForwardTimeoutsOf(services);
+  std::string out = RenderAgentCheck(config) + RenderRouted(config, timeouts);
+  if (!config.door) return out;
   const Backends backends = WithForwarders({}, table);
   for (const ForwardKind& kind : kForwardKinds) {
     if (!IsKindInUse(kind, services)) continue;
-    out += RenderAgentless(kind, config) + RenderForwardBackend(kind, config);
+    out += RenderAgentless(kind, config, timeouts) + RenderForwardBackend(kind, config);
+    if (kind.http_version != 0) out += timeouts.longest;
     const std::string backend = fmt::format("{}{}", kForwardPrefix, kind.name);
     for (const auto& [name, server] : backends.at(backend))
       out += fmt::format("  server {} {}\n", name, ForwarderWords(backend, name, server, config));
