@@ -1,0 +1,164 @@
+"""A box of 400 MiB with a database that holds half of it: leaks go, and the database answers with the same pid."""
+
+import os
+import shutil
+import subprocess
+import sys
+import unittest
+
+import small_box
+from cluster import Cluster
+from registry import Registry
+from small_box import SmallBox, hog_service
+from support import PATIENCE, ClusterCase, get, long_only, metric, run, settle
+
+REGISTRY = "127.66.1.200:5000"
+RESERVED = "deploy: {resources: {reservations: {memory: 230M}}}\n    x-priority: 900"
+KILLS = "homeostat_replica_memory_kills_total"
+HAS_IMAGES = all(shutil.which(name) for name in ("runc", "skopeo", "docker-registry", "busybox", "nft"))
+needs_images = unittest.skipUnless(HAS_IMAGES, "containers need runc, and a registry")
+
+
+def container(name, script, more=""):
+    return f"""
+  {name}:
+    image: {REGISTRY}/busybox:1
+    command: [sh, -c, "{script}"]
+    stop_grace_period: 1s
+    {more}
+"""
+
+
+@unittest.skipIf(small_box.why_not(), small_box.why_not())
+class Memory(ClusterCase):
+    SIZE, FIRST = 1, "127.66.1.1"
+
+    @classmethod
+    def setUpClass(cls):
+        if HAS_IMAGES:
+            registry = Registry(REGISTRY).__enter__()
+            cls.addClassCleanup(registry.close)
+            registry.push("busybox")
+        cls.cluster = Cluster(cls.SIZE, first=cls.FIRST, extra=cls.EXTRA)
+        cls.addClassCleanup(cls.cluster.close)
+        cls.node = cls.cluster.start().nodes[0]
+        cls.box = SmallBox(cls.node, 400)
+        cls.addClassCleanup(cls.box.close)
+        cls.addClassCleanup(cls.cluster.close)
+
+    def pid(self, service):
+        def ask():
+            status, _, body = get(self.node.door, "/" + service)
+            return status == 200 and int(body)
+        return self.cluster.wait(ask, PATIENCE, f"{service} answers")
+
+    def deploy_database(self, *others, more=""):
+        self.cluster.deploy(self.compose(hog_service("db", 200, more), *others))
+        return self.pid("db")
+
+    def leak(self, rate):
+        """Until the app has ended, or the database has."""
+        pids = self.pid("app"), self.pid("db")
+        get(self.node.door, f"/app/leak?{rate},300")
+        self.cluster.wait(lambda: not all(os.path.exists(f"/proc/{pid}") for pid in pids), PATIENCE, "one is killed")
+
+    def kills(self, service):
+        return sum(row.get("memory_kills", 0) for row in self.cluster.replicas(service))
+
+    def told(self, subject):
+        return [event for event in self.events(subject) if event["kind"].startswith("memory.")]
+
+    def test_a_leak_goes_before_a_database_with_a_reservation_and_is_named(self):
+        database = self.deploy_database(hog_service("app"), more=RESERVED)
+        for _ in range(2):
+            self.leak(50)
+            self.assertEqual(self.pid("db"), database)
+        self.pid("app")
+        self.cluster.wait(lambda: self.kills("app") == 2, PATIENCE, "both kills are counted")
+        self.assertEqual(metric(self.node, KILLS), 2)
+        self.assertEqual(len(self.told("app")), 2)
+        self.assertRegex(self.cluster.cli("status"), r"app-\w+ .*memory")
+        self.assertRegex(self.cluster.cli("why", "app", check=False), "(short|out) of memory")
+
+    def test_without_reservations_growth_tells_them_apart_also_while_the_agent_is_down(self):
+        database = self.deploy_database(hog_service("app"))
+        settle(5)  # a database that has just taken its memory looks like a leak
+        self.leak(100)
+        self.assertEqual(self.pid("db"), database)
+        self.pid("app")
+        self.node.kill_agent()
+        self.leak(1000)
+        self.assertEqual(self.pid("db"), database)
+
+    def test_page_cache_and_a_process_outside_cost_no_work(self):
+        database = self.deploy_database(hog_service("app", 40))
+        path = os.path.join("/var/tmp", os.path.basename(self.cluster.directory) + ".cache")
+        self.addCleanup(os.remove, path)
+        subprocess.run([*self.box.prefix, "dd", "if=/dev/zero", f"of={path}", "bs=1M", "count=200", "status=none"], check=True)
+        outsider = subprocess.Popen([*self.box.prefix, sys.executable, "-S", "-c", FILLS, str(self.box.group)])
+        self.addCleanup(outsider.wait)
+        self.addCleanup(outsider.kill)
+        self.cluster.wait(lambda: f"(pid {outsider.pid})" in self.cluster.cli("status"), PATIENCE, "it is named")
+        self.assertEqual(self.pid("db"), database)
+        self.assertEqual([row["restarts"] for row in self.cluster.replicas()], [0, 0])
+        outsider.kill()
+        self.cluster.wait(lambda: "short of memory" not in self.cluster.cli("status"), PATIENCE, "the trouble ends")
+
+    @long_only
+    def test_a_one_off_command_that_leaks_is_ended_and_its_caller_is_told(self):
+        database = self.deploy_database(more=RESERVED)
+        done = run(self.cluster, "exec", "--data", self.node.data, "--new", "db", "env", "HOLD=0", sys.executable, "-S",
+                   "hog.py", "40,300")
+        self.assertNotEqual(done.returncode, 0)
+        self.assertIn("evicted", done.stderr)
+        self.assertEqual(self.pid("db"), database)
+
+    @needs_images
+    def test_a_container_that_leaks_goes_with_all_its_processes(self):
+        leaks = "for i in 1 2 3 4 5 6 7 8; do (head -c 30m /dev/zero; sleep 600) | tail -c 40000000 & sleep 0.4; done; wait"
+        database = self.deploy_database(container("app", f"until [ -e /go ]; do sleep 0.1; done; rm /go; {leaks}"), more=RESERVED)
+        run(self.cluster, "exec", "--data", self.node.data, "app", "touch", "/go")
+        self.cluster.wait(lambda: self.kills("app") > 0 or self.pid("db") != database, PATIENCE, "one is killed")
+        self.assertEqual(self.pid("db"), database)
+
+    @needs_images
+    def test_each_worker_killed_at_the_limit_counts_once_and_a_later_exit_is_not_blamed(self):
+        self.cluster.deploy(self.compose(container("pool", "until [ -e /end ]; do sleep 0.1; done; rm /end; exit 3", "mem_limit: 32m")))
+
+        def inside(script):
+            return run(self.cluster, "exec", "--data", self.node.data, "pool", "sh", "-c", script)
+
+        worker = "head -c 100m /dev/zero | tail -c 100000000 > /dev/null"
+        for count in (1, 2):
+            inside(worker)
+            self.cluster.wait(lambda count=count: len(self.told("pool")) == count, PATIENCE, "the kill is an event")
+        self.assertIn("limit of 32 MiB", self.told("pool")[0]["cause"])
+        self.assertIn("killed at its memory limit (2 kills", self.cluster.cli("why", "pool", check=False))
+        inside(f"(sleep 1; {worker}) > /dev/null 2>&1 &")
+        self.node.kill_agent()
+        settle(2)
+        self.node.start()
+        self.cluster.wait(lambda: self.kills("pool") >= 3, PATIENCE, "the kill without an agent is counted")
+        inside("touch /end")
+        ends = self.cluster.wait(lambda: [e for e in self.events("pool") if e["kind"] == "replica.backoff"], PATIENCE, "it ends")
+        self.assertIn("code 3", ends[0]["cause"])
+        self.assertNotIn("memory", ends[0]["cause"])
+        self.wait_healthy("pool", 1)
+        self.assertEqual((self.kills("pool"), metric(self.node, KILLS)), (3, 3))
+
+
+# Takes memory until 16 MiB of the group are left.
+FILLS = """
+import re, sys, time
+held = []
+def used():
+    with open(sys.argv[1] + "/memory.stat") as file:
+        return int(re.search(r"^(?:total_rss|anon) (\\d+)", file.read(), re.M)[1])
+while used() < 384 << 20 and len(held) < 200:
+    held.append(b"x" * (1 << 20))
+    time.sleep(0.02)
+time.sleep(600)
+"""
+
+if __name__ == "__main__":
+    unittest.main()
