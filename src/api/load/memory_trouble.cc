@@ -94,10 +94,10 @@ void AddMemoryAlerts(const NodeView& view, std::vector<Alert>& alerts) {
 
 void MemoryKillMetrics(const NodeView& view, Exposition& out) {
   out.Counter("homeostat_replica_memory_kills_total",
-              "Evictions of a replica, and its processes that the kernel killed for want of memory.");
+              "Evictions of a replica of this node, and its processes that the kernel killed for want of memory.");
   for (const ReplicaRow& row : ReplicasOf(view)) {
     const ReplicaStatus& status = *row.status;
-    if (status.memory_kills.count == 0) continue;
+    if (row.node != view.self) continue;
     out.Sample({{"service", status.service}, {"replica", ReplicaName(status.service, status.id)}},
                status.memory_kills.count);
   }

@@ -153,7 +153,7 @@ Result<void> Agent::StartNode(Entry entry, StoreContent content) {
       TellBox();
     Feed(std::move(input));
     if (runs) GuardPorts();
-    if (runs && memory_) memory_->Look();
+    if (runs && memory_) memory_->LookSoon();
   });
 
   AdoptPreloadedVolumes(directory_.path(), content.documents);

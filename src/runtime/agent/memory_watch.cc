@@ -13,6 +13,7 @@ namespace hs {
 namespace {
 
 constexpr Duration kGroupsSeen = 2s;  // a limit that was set while the agent runs
+constexpr Duration kStartsGathered = 100ms;
 constexpr int kRestPerMeasuring = 10;
 
 std::string ReplicasGroup(NodeId node) { return std::filesystem::path(GroupOf(node, {})).parent_path(); }
@@ -61,6 +62,18 @@ std::vector<CountedWork> MemoryWatch::KnownWork() const {
   return work;
 }
 
+void MemoryWatch::LookAfter(Duration pause) {
+  timer_.expires_after(pause);
+  timer_.async_wait([alive = std::weak_ptr(alive_)](const boost::system::error_code& cancelled) {
+    if (const auto self = alive.lock(); self && !cancelled) (*self)->Look();
+  });
+}
+
+// Replicas that start together are listed once.
+void MemoryWatch::LookSoon() {
+  if (timer_.expiry() > std::chrono::steady_clock::now() + kStartsGathered) LookAfter(kStartsGathered);
+}
+
 void MemoryWatch::Look() {
   const Time now = ReadClocks().mono;
   FindGroups(now);
@@ -76,10 +89,7 @@ void MemoryWatch::Look() {
     wanted = guard.Wants(now, *level) || wanted;
     urgent = urgent || level->FreeBytes() < 2 * level->FloorBytes();
   }
-  timer_.expires_after(pause);
-  timer_.async_wait([alive = std::weak_ptr(alive_)](const boost::system::error_code& cancelled) {
-    if (const auto self = alive.lock(); self && !cancelled) (*self)->Look();
-  });
+  LookAfter(pause);
   if (measures_ || (now < rests_until_ && !urgent)) return;
   std::vector<CountedWork> work = KnownWork();
   std::vector<std::pair<pid_t, std::uint32_t>> known;

@@ -24,11 +24,13 @@ class MemoryWatch {
               const std::filesystem::path& data_dir, std::function<void()> retell);
 
   void Look();  // at once; from then on it looks by itself
+  void LookSoon();
   const std::vector<Condition>& troubles() const { return troubles_; }
 
  private:
   using Levels = std::map<std::string, MemoryLevel>;  // by group
 
+  void LookAfter(Duration pause);
   void FindGroups(Time now);
   std::vector<CountedWork> KnownWork() const;
   void Measure(std::vector<CountedWork> work, Levels levels);

@@ -20,9 +20,12 @@ std::uint64_t ZfsCacheBytes(std::string_view arcstats) {
   std::uint64_t least = 0;
   std::istringstream lines{std::string(arcstats)};
   for (std::string line; std::getline(lines, line);) {
-    std::string skip;
-    if (line.starts_with("size ")) std::istringstream(line) >> skip >> skip >> size;
-    if (line.starts_with("c_min ")) std::istringstream(line) >> skip >> skip >> least;
+    std::string name;
+    std::string type;
+    std::uint64_t value = 0;
+    std::istringstream(line) >> name >> type >> value;
+    if (name == "size") size = value;
+    if (name == "c_min") least = value;
   }
   return size - std::min(size, least);
 }

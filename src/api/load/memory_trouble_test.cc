@@ -1,0 +1,31 @@
+#include "api/load/memory_trouble.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "api/view_fixture_test.h"
+
+namespace hs {
+namespace {
+
+TEST(MemoryTrouble, AKillIsATroubleAndAnAlertAtOnceForTenMinutes) {
+  NodeView view = TestView();
+  ReplicaStatus killed = TestReplica(view.services[1], 0xb1, ReplicaState::kRunning, Health::kHealthy);
+  killed.memory_kills = {3, 1'700'000'000'000, MemoryKill::kAtLimit};
+  SetReport(view, 2, {killed});
+  view.wall_ms = killed.memory_kills.last_ms + 1000;
+  std::vector<Alert> alerts;
+  AddMemoryAlerts(view, alerts);
+  ASSERT_EQ(alerts.size(), 1U);
+  EXPECT_EQ(alerts[0].key, "memory/web");
+  EXPECT_EQ(alerts[0].patience, 0s);
+  EXPECT_THAT(alerts[0].cause, ::testing::HasSubstr("at its memory limit (3 kills"));
+  ASSERT_EQ(MemoryTroubles(view).size(), 1U);
+  EXPECT_THAT(MemoryTroubles(view)[0].nodes, ::testing::ElementsAre("n2"));
+  EXPECT_FALSE(MemoryTroubleOf(view, "api"));
+  view.wall_ms += ToMs(10min);
+  EXPECT_FALSE(MemoryTroubleOf(view, "web"));
+}
+
+}  // namespace
+}  // namespace hs
