@@ -107,10 +107,19 @@ class Memory(ClusterCase):
     @long_only
     def test_a_one_off_command_that_leaks_is_ended_and_its_caller_is_told(self):
         database = self.deploy_database(more=RESERVED)
-        done = run(self.cluster, "exec", "--data", self.node.data, "--new", "db", "env", "HOLD=0", sys.executable, "-S",
+        done = run(self.cluster, "run", "--data", self.node.data, "--service", "db", "--", "env", "HOLD=0", sys.executable, "-S",
                    "hog.py", "40,300")
         self.assertNotEqual(done.returncode, 0)
         self.assertIn("evicted", done.stderr)
+        self.assertEqual(self.pid("db"), database)
+
+    @long_only
+    def test_a_task_that_leaks_is_ended_and_its_job_fails(self):
+        database = self.deploy_database(more=RESERVED)
+        done = run(self.cluster, "run", "--data", self.node.data, "--tasks", "1", "--retries", "0", "--bundle", small_box.HOG,
+                   "--", "sh", "-c", "python3 -S $BUNDLE/hog.py 40,300")
+        self.assertNotEqual(done.returncode, 0)
+        self.assertTrue([event for event in self.told(self.node.name) if "a task" in event["cause"]], done.stderr)
         self.assertEqual(self.pid("db"), database)
 
     @needs_images
