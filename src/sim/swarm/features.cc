@@ -27,7 +27,7 @@ constexpr FeatureRow kFeatureRows[] = {
     {Feature::kReboots, "reboots", 0.2},
     {Feature::kMoves, "moves", 0.2},
     {Feature::kSickReplicas, "sick replicas", 0.12},
-    {Feature::kLeaks, "leaks", 0.15},
+    {Feature::kLeaks, "leaks", 0.15, 4},
 };
 
 const FeatureRow& RowOf(Feature feature) {
