@@ -14,6 +14,7 @@
 #include "app/stage/serve_stage.h"
 #include "sim/scenario/scenario.h"
 #include "sim/scenario/scenario_words.h"
+#include "sim/stacks/rollout_figure.h"
 #include "sim/swarm/swarm.h"
 
 namespace hs {
@@ -24,6 +25,7 @@ struct SimWords {
   std::string calls;
   std::uint64_t seed = 1;
   std::uint64_t seeds = 10;
+  std::uint64_t rollouts = 0;
   std::size_t nodes_min = 5;
   std::size_t nodes_max = 9;
   std::string span = "60s";
@@ -98,6 +100,28 @@ int RunSeeds(const SimWords& words) {
   return failed == 0 ? 0 : 1;
 }
 
+int RunRollouts(const SimWords& words) {
+  using enum sim::VersionKind;
+  fmt::print("{:<26} {:>8} {:>7} {:>10} {:>17} {:>17} {:>15}\n", "new version", "rollouts", "stopped",
+             "not judged", "ejected over 10 s", "seconds mean, max", "failed mean, max");
+  bool met = true;
+  for (const auto& [kind, name] :
+       {std::pair(kGood, "good"), std::pair(kFails, "answers 500"), std::pair(kFailsSome, "fails 5 %"),
+        std::pair(kSlow, "100 times slower")}) {
+    const std::uint64_t count =
+        kind == kGood ? words.rollouts : std::max<std::uint64_t>(1, words.rollouts / 20);
+    const sim::RolloutFigure figure = sim::MeasureRollouts(kind, words.seed, count);
+    const auto mean = [count](double sum) { return sum / static_cast<double>(count); };
+    fmt::print("{:<26} {:>8} {:>7} {:>10} {:>17} {:>11.1f} {:>5.1f} {:>10.0f} {:>5.0f}\n", name, count,
+               figure.stopped, figure.not_judged, figure.long_ejections, mean(figure.seconds),
+               figure.seconds_max, mean(figure.failed), figure.failed_max);
+    for (const std::string& line : figure.surprises) fmt::print("  {}\n", line);
+    const std::uint64_t wrong = kind == kGood ? figure.stopped : count - figure.stopped;
+    met = met && std::max(wrong, figure.long_ejections) <= (words.rollouts + 999) / 1000;
+  }
+  return met ? 0 : 1;
+}
+
 void AddRehearseOptions(CLI::App* sim, RehearseWords* rehearse) {
   sim->add_option("--compose", rehearse->compose, "rehearse this compose file against --trace");
   sim->add_option("--trace", rehearse->trace, "CSV of a time and requests per second");
@@ -153,6 +177,10 @@ void AddSimVerb(CLI::App& app, int& exit_code) {
       ->check([](const std::string& word) {
         return word == "constant" || word == "switch" ? "" : "'" + word + "' is not one of constant, switch";
       });
+  sim->add_option(
+         "--rollouts", words->rollouts,
+         "so many rollouts of good versions under requests, and some bad ones; counts those that are stopped")
+      ->check(CLI::Range(1, 1'000'000));
   auto stage = std::make_shared<StageWords>();
   auto* serve = sim->add_option("--serve", stage->address,
                                 "a simulated cluster with the web page and the API at ADDR:PORT "
@@ -180,6 +208,10 @@ void AddSimVerb(CLI::App& app, int& exit_code) {
     }
     if (!words->calls.empty()) {
       exit_code = RunCallsFigure(words->calls == "constant", words->seed, words->seeds);
+      return;
+    }
+    if (words->rollouts > 0) {
+      exit_code = RunRollouts(*words);
       return;
     }
     if (!words->scale.empty()) {

@@ -15,9 +15,10 @@ constexpr std::string_view kReasonNames[] = {
     "backup-gone", "too-many-nodes",
     "import-pending", "copies-in", "copies-out",
     "memory-kill", "memory-short",
-    "disk-fills", "room-made"};
+    "disk-fills", "room-made",
+    "version-compared"};
 // clang-format on
-static_assert(std::size(kReasonNames) == static_cast<std::size_t>(ReasonCode::kRoomMade) + 1);
+static_assert(std::size(kReasonNames) == static_cast<std::size_t>(ReasonCode::kVersionCompared) + 1);
 
 }  // namespace
 

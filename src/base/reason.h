@@ -66,6 +66,8 @@ enum class ReasonCode : std::uint8_t {
   // Disk space.
   kDiskFills = 37,  // a trouble of a box: the volume or path; empty for the disk of the data directory
   kRoomMade = 38,   // an event: something was deleted to make room for a release
+  // What keeps a cluster from being steady, and events.
+  kVersionCompared = 39,  // the service whose new version is compared with the old one; that version's hash
 };
 
 // A number or name of a later release gives kNone.

@@ -13,6 +13,7 @@
 #include "api/load/memory_trouble.h"
 #include "api/mirror/mirror_views.h"
 #include "api/stacks/outage.h"
+#include "api/stacks/verdicts.h"
 #include "api/why/outliers.h"
 #include "api/why/why.h"
 #include "base/size_text.h"
@@ -254,6 +255,7 @@ std::vector<Alert> FindAlerts(const NodeView& view, const std::vector<ToldAlert>
   std::vector<Alert> alerts;
   AddServices(view, alerts);
   AddOutlierAlerts(view, alerts);
+  AddVersionAlerts(view, alerts);
   AddRuns(view, told, alerts);
   AddCopies(view, told, alerts);
   AddBackupTests(view, alerts);

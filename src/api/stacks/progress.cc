@@ -151,7 +151,7 @@ bool IsFinished(const NodeView& view, const DesiredService& service, const Level
   const bool has_level =
       service.fixed || service.replicas > 0;  // after a start the controller has to give it one
   return has_level && level.healthy >= service.replicas && level.older == 0 && !runs_on &&
-         !WaitsForVolume(view, service);
+         !WaitsForVolume(view, service) && ComparisonOf(view, service.spec.name) == nullptr;
 }
 
 std::string CountsInWords(const DesiredService& service, const Level& level, bool waits) {
@@ -180,6 +180,8 @@ std::string LineOf(const NodeView& view, const DesiredService& service, const Le
   std::string line = service.spec.name + "  " + CountsInWords(service, level, waits);
   if (!level.trouble.empty() && !level.usual && level.healthy < service.replicas)
     line += fmt::format(" ({})", level.trouble);
+  if (ComparisonOf(view, service.spec.name) != nullptr)
+    line += "; its answers are compared with the old ones";
   return line;
 }
 
@@ -206,6 +208,7 @@ std::string AilingReplicaOf(const NodeView& view, const DesiredService& service)
 // Empty: it has not failed. A version that ran well and breaks later is an outage, and no failed rollout.
 std::string WhyRolloutFailed(const NodeView& view, const DesiredService& service) {
   if (!service.fallback.empty()) return service.fallback + "; it went back to the version before";
+  if (const auto watched = WorseVersion(view, service)) return watched->worse;
   if (const Shortage* shortage = ShortageOf(view, service);
       shortage != nullptr && shortage->of == ShortOf::kVersion)
     return shortage->reason;
@@ -275,9 +278,27 @@ void LookAtDoors(const NodeView& view, std::string_view stack, Progress& progres
   if (doors == 0) progress.warnings.push_back("no node has a door: all were started with --door none");
 }
 
+// A version that stays although it is worse fails the deploy that brought it, unless its policy is to go on.
+void LookAtAnswers(const NodeView& view, const DesiredService& service, const Stamp& stamp,
+                   Progress& progress) {
+  const std::string& name = service.spec.name;
+  const auto watched = WorseVersion(view, service);
+  if (!watched) {
+    if (auto verdict = VerdictSince(view, name, stamp.wall_ms))
+      progress.verdicts.push_back(*std::move(verdict));
+    return;
+  }
+  progress.verdicts.push_back({name, "worse", watched->worse});
+  if (watched->since_ms < stamp.wall_ms || service.spec.update.on_failure == UpdateFailure::kContinue) return;
+  progress.failed = true;
+  progress.reason = fmt::format("{}: {}. It keeps running; homeostat rollback {} runs the old version again",
+                                name, watched->worse, service.stack);
+}
+
 std::string WhyNotRunning(const NodeView& view, const DesiredService& service) {
   if (!service.fallback.empty()) return "went back to the version before";
   if (service.done || service.replicas == 0) return {};
+  if (WorseVersion(view, service)) return "answered worse than the version before";
   const Level level = LevelOf(view, service, service.revision);
   const std::string trouble = level.trouble.empty() ? "" : ": " + level.trouble;
   if (WaitsForTheEndOf(view, service) != nullptr) return "did not complete" + trouble;
@@ -335,6 +356,7 @@ Progress DeployProgress(const NodeView& view, std::string_view stack, const Stam
       back_reason += fmt::format("{}{} goes back to the version before: {}", back_reason.empty() ? "" : "; ",
                                  service.spec.name, service.fallback);
     }
+    LookAtAnswers(view, service, stamp, progress);
     const Level level = LevelOf(view, service, stamp);
     const bool goes_on = RunGoesOn(view, service, level, document->stamp);
     const bool done = goes_on || !unfinished.contains(service.spec.name);
@@ -416,13 +438,15 @@ std::vector<FailedRollout> FailedRollouts(const NodeView& view) {
   for (const Shortage& shortage : view.steady.shortages) suspects.insert(shortage.service);
   std::vector<FailedRollout> failed;
   for (const DesiredService& service : view.services) {
-    if (service.fallback.empty() && (service.done || !suspects.contains(service.spec.name))) continue;
+    const bool suspect = suspects.contains(service.spec.name) || WorseVersion(view, service);
+    if (service.fallback.empty() && (service.done || !suspect)) continue;
     if (service.replicas == 0 && !service.done) continue;
     std::string cause = WhyRolloutFailed(view, service);
     if (cause.empty()) continue;
     const Level level = LevelOf(view, service, service.revision);
     failed.push_back({&service, std::move(cause), AilingReplicaOf(view, service),
-                      (service.fallback.empty() ? level.serving : level.healthy) > 0});
+                      (service.fallback.empty() ? level.serving : level.healthy) > 0,
+                      WorseVersion(view, service).has_value()});
   }
   return failed;
 }
@@ -458,7 +482,11 @@ bool NeedsAnotherRun(const NodeView& view, const DesiredService& service) {
 }
 
 std::string ProgressJson(const Progress& progress) {
-  json::array lines, warnings, ailing;
+  json::array lines, warnings, ailing, verdicts;
+  for (const auto& [service, verdict, cause] : progress.verdicts) {
+    verdicts.push_back(json::object{
+        {"service", SafeText(service)}, {"verdict", SafeText(verdict)}, {"cause", SafeText(cause)}});
+  }
   for (const auto& replica : progress.ailing) ailing.push_back(SafeText(replica));
   for (const auto& warning : progress.warnings) warnings.push_back(SafeText(warning));
   for (const auto& line : progress.lines) lines.push_back(SafeText(line));
@@ -473,6 +501,7 @@ std::string ProgressJson(const Progress& progress) {
                                       {"warnings", std::move(warnings)},
                                       {"lines", std::move(lines)},
                                       {"ailing", std::move(ailing)},
+                                      {"verdicts", std::move(verdicts)},
                                       {"all_stopped", progress.all_stopped}});
 }
 

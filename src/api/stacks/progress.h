@@ -6,6 +6,7 @@
 #include <string_view>
 #include <vector>
 
+#include "api/stacks/verdicts.h"
 #include "core/node/view.h"
 
 namespace hs {
@@ -23,6 +24,8 @@ struct Progress {
   std::vector<std::string> warnings;  // doors that do not work, for a stack that people are to reach
   std::vector<std::string> lines;     // one per service: "web  2/3 healthy, 1 starting"
   std::vector<std::string> ailing;    // of each service in trouble, the replica whose logs show why
+  std::vector<VersionVerdict>
+      verdicts;  // of the services whose new version was to be compared with an old one
 };
 
 struct ProgressScope {
@@ -42,6 +45,7 @@ struct FailedRollout {
   std::string cause;
   std::string replica;   // whose logs show why; empty: none is known
   bool serving = false;  // an earlier version does
+  bool worse = false;    // it runs, and answers worse than the version before
 };
 std::vector<FailedRollout> FailedRollouts(const NodeView& view);
 

@@ -159,7 +159,8 @@ json::array FailedRolloutsJson(const NodeView& view) {
                                {"service", SafeText(failed.service->spec.name)},
                                {"replica", SafeText(failed.replica)},
                                {"cause", SafeText(failed.cause)},
-                               {"serving", failed.serving}});
+                               {"serving", failed.serving},
+                               {"worse", failed.worse}});
   }
   return out;
 }

@@ -12,6 +12,7 @@
 #include "api/load/memory_trouble.h"
 #include "api/mirror/mirror_views.h"
 #include "api/stacks/outage.h"
+#include "api/stacks/verdicts.h"
 #include "api/why/outliers.h"
 #include "api/why/shortage_advice.h"
 #include "api/why/why_parts.h"
@@ -323,6 +324,13 @@ Finding Find(const NodeView& view, const DesiredService& service, int chain) {
                               name, service.fallback, found.cause);
     found.advice.insert(found.advice.begin(), "deploy a fixed version; until then this one runs");
     found.well = false;
+  } else if (const auto watched = WorseVersion(view, service)) {
+    found.cause = fmt::format("{}: {}{}", name, watched->worse, found.well ? "" : "; " + found.cause);
+    found.advice.insert(found.advice.begin(),
+                        "homeostat rollback " + service.stack + "  runs the old version again");
+    found.well = false;
+  } else if (const Condition* comparison = ComparisonOf(view, name)) {
+    found.advice.push_back(comparison->message);
   }
   return found;
 }

@@ -87,11 +87,13 @@ Controller::Outcome Controller::Plan(const Sight& sight, const Input& input, Con
   if (divides) divided = region_leader->divider.Step(sight, division_);
   if (divided.own != nullptr) share.Take(*divided.own, {sight.region.term, sight.self, division_});
 
-  PlanDraft draft = Draft(sight, input, reports, memory, share, prng);
+  VersionWatch::Outcome judged = versions_.Look(sight, reports);
+  PlanDraft draft = Draft(sight, input, reports, memory, share, std::move(judged.gates), prng);
+  draft.pending.insert(draft.pending.begin(), judged.pending.begin(), judged.pending.end());
   draft.pending.insert(draft.pending.end(), divided.pending.begin(), divided.pending.end());
   std::ranges::move(MirrorsPending(MirrorOrders(sight.documents), sight.Here(), reports),
                     std::back_inserter(draft.pending));
-  plan_at_ = std::min({plan_at_, divided.look_again_at, draft.look_again_at});
+  plan_at_ = std::min({plan_at_, divided.look_again_at, draft.look_again_at, judged.look_again_at});
   VolumeReturn::Outcome back = returns_.Look(sight, reports, PresenceOf(sight, memory).Majority());
   plan_at_ = std::min(plan_at_, back.look_again_at);
   for (Shortage& shortage : draft.shortages) {
@@ -124,6 +126,8 @@ Controller::Outcome Controller::Plan(const Sight& sight, const Input& input, Con
   for (const FallbackDoc& fallback : draft.fallbacks)
     write(fallback.failed, FallbackKey(fallback.service), fallback);
   for (const DoneDoc& done : DoneIn(sight, draft)) write(done.spec, DoneKey(done.service), done);
+  std::ranges::move(judged.writes, std::back_inserter(outcome.writes));
+  std::ranges::move(judged.events, std::back_inserter(outcome.events));
   std::ranges::move(back.writes, std::back_inserter(outcome.writes));
   std::ranges::move(back.events, std::back_inserter(outcome.events));
   Timetable::Outcome due = timetable_.Look(sight, reports, PresenceOf(sight, memory));
@@ -135,7 +139,8 @@ Controller::Outcome Controller::Plan(const Sight& sight, const Input& input, Con
 }
 
 PlanDraft Controller::Draft(const Sight& sight, const Input& input, const NodeReports& reports,
-                            ControlMemory& memory, const ShareOfRegion& share, Prng& prng) {
+                            ControlMemory& memory, const ShareOfRegion& share,
+                            std::map<SpecHash, RolloutGate> gates, Prng& prng) {
   const KnownSlices previous = table_.Known(sight.Slices());
   const std::set<NodeId> not_for_work = sight.NotForWork();
   std::vector<DesiredService> here;  // as many as this region may have of each
@@ -158,6 +163,7 @@ PlanDraft Controller::Draft(const Sight& sight, const Input& input, const NodeRe
                       .intent_known = sight.intent_known,
                       .unmet = input.unmet,
                       .on_trial = memory.on_trial};
+  look.gates = std::move(gates);
   look.paths = PathRecords(sight.documents);
   look.sick = &memory.sick;
   look.runs_unconfirmed = confirmations_.Lacking(sight, look.presence);

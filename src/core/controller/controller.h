@@ -20,6 +20,7 @@
 #include "core/controller/region_voice.h"
 #include "core/controller/run_confirmations.h"
 #include "core/controller/timetable.h"
+#include "core/controller/version_watch.h"
 #include "core/controller/volume_return.h"
 #include "core/observation/load_pace.h"
 #include "core/placement/plan_table.h"
@@ -65,7 +66,7 @@ class Controller {
  private:
   bool MustWaitForReports(const Sight& sight) const;
   PlanDraft Draft(const Sight& sight, const Input& input, const NodeReports& reports, ControlMemory& memory,
-                  const ShareOfRegion& share, Prng& prng);
+                  const ShareOfRegion& share, std::map<SpecHash, RolloutGate> gates, Prng& prng);
   void DealMaximums(const Sight& sight, const ShareOfRegion& share, PlanDraft& draft);
   std::vector<Decision> NewsOf(const Sight& sight, std::vector<Decision> decisions);
 
@@ -82,6 +83,7 @@ class Controller {
   Timetable timetable_;
   RunConfirmations confirmations_;
   VolumeReturn returns_;
+  VersionWatch versions_;
 };
 
 }  // namespace hs

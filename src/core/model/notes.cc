@@ -69,6 +69,14 @@ void LayOut(Envelope& note, Pull& pull) {
   note.text("{} {} {} {} {}\n{*}", pull.toward, pull.box, pull.most, pull.bytes_s, pull.percent, pull.zone);
 }
 
+void LayOut(Envelope& note, WatchedVersion& watched) {
+  note.text("{} {} {} {} {} {} {} {} {} {}\n{*}", watched.version.value, watched.before.value,
+            watched.since_ms, watched.requests, watched.failed, watched.slow, watched.slow_class,
+            watched.served_per_minute, watched.cleared, watched.went_back, watched.worse);
+  note.text.Need(std::max(watched.failed, watched.slow) <= watched.requests && watched.since_ms >= 0 &&
+                 watched.since_ms < WallMs{1} << 43);
+}
+
 template <>
 constexpr std::string_view kNotePrefix<GivenLabels> = ".labels-";
 template <>
@@ -312,6 +320,7 @@ template struct TypedNote<Origin>;
 template struct TypedNote<HasOwnAddresses>;
 template struct TypedNote<StoppedService>;
 template struct TypedNote<Pull>;
+template struct TypedNote<WatchedVersion>;
 template struct TypedNote<GivenLabels>;
 template struct TypedNote<StartNote>;
 template struct TypedNote<HoldingsNote>;
@@ -355,6 +364,9 @@ TypedNote<StoppedService> StopNote(std::string_view stack, std::string_view serv
 }
 TypedNote<Pull> PullNote(std::string_view stack, std::string_view service) {
   return {NameBelow(stack) + "pull-" + std::string(service)};
+}
+TypedNote<WatchedVersion> WatchNote(std::string_view stack, std::string_view service) {
+  return {NameBelow(stack) + "watch-" + std::string(service)};
 }
 
 TypedNote<GivenLabels> LabelNote(NodeId box) { return NoteWithSubject<GivenLabels>(box.Hex()); }

@@ -114,6 +114,29 @@ TypedNote<StoppedService> StopNote(std::string_view stack, std::string_view serv
 // A pull is a document so that every controller places by it, also one that has measured nothing yet.
 TypedNote<Pull> PullNote(std::string_view stack, std::string_view service);
 
+// A new version is compared with the record of the one before it (core/placement/version_trial.h).
+struct WatchedVersion {
+  SpecHash version;
+  SpecHash before;
+  WallMs since_ms = 0;  // of the rollout's start; with `worse`, of that verdict
+  // The record of `before`.
+  std::uint32_t requests = 0;
+  std::uint32_t failed = 0;
+  std::uint32_t slow = 0;               // of `slow_class` and above
+  std::uint32_t slow_class = 0;         // core/model/answers.h
+  std::uint32_t served_per_minute = 0;  // without an error, just before the rollout
+  bool cleared = false;                 // `version` was found no worse during its rollout
+  bool went_back = false;               // `before` runs again because of `worse`
+  std::string worse = {};               // the numbers that show it, for people; empty: it is not
+
+  // False once another version, or this one again after it went back, is deployed.
+  bool Concerns(const DesiredService& service) const {
+    return went_back != service.fallback.empty() && service.hash == (went_back ? before : version);
+  }
+  friend bool operator==(const WatchedVersion&, const WatchedVersion&) = default;
+};
+TypedNote<WatchedVersion> WatchNote(std::string_view stack, std::string_view service);
+
 // ------------------------------------------------------------------------------------------------ boxes
 
 // Labels that people gave a box by a command (core/intent/box_labels.h).

@@ -57,6 +57,9 @@ TEST_F(NoteBytes, AboutStacks) {
   Expect(StopNote("shop", "web"), {}, shop + "stop-web", "auto");
   Expect(PullNote("shop", "web"), {"db", box_a_, "zone 1", 5, 4096, 92}, shop + "pull-web",
          "db " + a_ + " 5 4096 92\nzone 1");
+  Expect(WatchNote("shop", "web"),
+         {SpecHash{7}, SpecHash{5}, 1000, 900, 1, 2, 3, 2400, false, true, "it fails"}, shop + "watch-web",
+         "7 5 1000 900 1 2 3 2400 0 1\nit fails");
   EXPECT_EQ(StopNote("shop", "a-service-whose-name-does-not-fit-the-key").Key(),
             "quota/secret." + shop + "stop-a-service-.339598be057a5237");
   EXPECT_EQ(NotesOf("shop"), "quota/secret." + shop);

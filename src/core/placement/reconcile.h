@@ -12,7 +12,7 @@
 //  3. Stops leave at least as many healthy replicas as asked for (replicas that have long been failing are
 //     not waited for when a box is drained).
 //  4. A redeploy starts at most `parallelism` (1) replicas of the new version at a time, and no more once as many have
-//     failed as its policy does not tolerate.
+//     failed as its policy does not tolerate. A gate (rollout_gate.h) keeps the old replicas that the new ones are compared with.
 //  5. The same input gives the same output, and an output carried out gives itself: a steady cluster is
 //     left alone.
 //  6. A service with `x-singleton: pause` runs only with more than half of the boxes that count. Where a
@@ -42,6 +42,7 @@
 #include "core/placement/fault_tracker.h"
 #include "core/placement/health_watch.h"
 #include "core/placement/move_tracker.h"
+#include "core/placement/rollout_gate.h"
 #include "core/placement/sick_tracker.h"
 #include "core/placement/steady_view.h"
 
@@ -84,6 +85,8 @@ struct ReconcileInput {
   // The plan is for a cluster that is not there yet, so its causes leave the counts out.
   bool foreseen = false;
   const SickTracker* sick = nullptr;  // null: sick replicas are not replaced
+  // By wanted version. One that is not listed has an open gate.
+  std::map<SpecHash, RolloutGate> gates{};
 };
 
 // A redeploy that failed: stays so until the replica gets healthy or another revision comes.

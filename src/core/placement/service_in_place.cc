@@ -68,6 +68,7 @@ void ServicePlan::DecideInPlace() {
       if ((failed_ != nullptr || held_) && counts.stay <= target && WellPlaced(piece)) continue;
       const bool paced = !RunsToItsEnd() && counts.stay <= target;
       if (paced && counts.leaving + counts.good_settling >= AtOnce()) continue;
+      if (paced && WellPlaced(piece) && piece.Healthy() && GateKeepsOld()) continue;
       LeaveForNew(piece);
       counts = Count();
     }
@@ -127,7 +128,8 @@ void ServicePlan::DecideOnEach() {
                    : bare ? WhyStranded(piece)
                           : "it is not wanted on this box any more");
       draft_.decisions.push_back({"plan.stop", ReplicaName(spec.name, piece.id), piece.cause});
-    } else if (piece.spec != service_->hash && failed_ == nullptr && !held_ && changing < AtOnce()) {
+    } else if (piece.spec != service_->hash && failed_ == nullptr && !held_ && changing < AtOnce() &&
+               !(piece.Healthy() && GateKeepsOld())) {
       LeaveForNew(piece);
       ++changing;
     }

@@ -86,6 +86,8 @@ ServicePlan::Counts ServicePlan::Count() const {
     counts.good_settling += !failed && !IsSettled(piece);
     counts.good_stuck += failed;
   }
+  // The last one that a gate lets in replaces no old replica yet.
+  counts.good_proven = std::min(counts.good_proven, NewAtMost() - 1);
   return counts;
 }
 

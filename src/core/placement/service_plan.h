@@ -132,6 +132,8 @@ class ServicePlan {
     return IsWellFor(piece, std::max(service_->spec.update.monitor, service_->spec.update.delay));
   }
   std::uint32_t AtOnce() const { return std::max(service_->spec.update.parallelism, 1U); }
+  std::uint32_t NewAtMost() const;
+  bool GateKeepsOld() const;
   void NoteTrial();
   bool IsOnTrial() const { return draft_.on_trial.contains(service_->hash); }
   void FindFailedRollout();

@@ -1,5 +1,6 @@
 // How a new version of a service takes over from the old one, and when it has failed.
 #include <algorithm>
+#include <limits>
 #include <tuple>
 
 #include "core/placement/service_plan.h"
@@ -50,6 +51,25 @@ bool ServicePlan::IsWellFor(const Piece& piece, Duration time) const {
   if (since != kNever && input_.now - since >= time) return true;
   draft_.look_again_at = std::min(draft_.look_again_at, (since == kNever ? input_.now : since) + time);
   return false;
+}
+
+// So many replicas may run the wanted version. Without a healthy old one there is nothing to compare with, and no limit.
+std::uint32_t ServicePlan::NewAtMost() const {
+  constexpr std::uint32_t kAny = std::numeric_limits<std::uint32_t>::max();
+  const auto gate = input_.gates.find(service_->hash);
+  if (gate == input_.gates.end() || gate->second == RolloutGate::kOpen) return kAny;
+  const auto serves_old = [this](const Piece& piece) {
+    return !piece.leaving && piece.spec != service_->hash && piece.Healthy();
+  };
+  if (service_->replicas == 0 || std::ranges::none_of(found_->pieces, serves_old)) return kAny;
+  return gate->second == RolloutGate::kFirst ? 1 : (service_->replicas + 1) / 2;
+}
+
+// Where the old replica stops first: the gate has no room for the successor of another one.
+bool ServicePlan::GateKeepsOld() const {
+  const Counts counts = Count();
+  const std::uint32_t kept = counts.old + counts.good_stuck;
+  return service_->replicas - std::min(service_->replicas, kept) >= NewAtMost();
 }
 
 // The old version may be gone before the new one has shown whether it works.
@@ -178,7 +198,8 @@ ServicePlan::Wanted ServicePlan::HowManyToStart() const {
   // tolerated stands for nobody.
   const std::uint32_t there = counts.stay + counts.leaving - counts.good_stuck;
   if (missing == 0 && there > target) at_once = std::min(at_once, batch - std::min(batch, there - target));
-  wanted.of_new = std::min(new_missing, at_once);
+  const std::uint32_t allowed = NewAtMost() - std::min(NewAtMost(), counts.good - counts.good_stuck);
+  wanted.of_new = std::min({new_missing, at_once, allowed});
   return wanted;
 }
 

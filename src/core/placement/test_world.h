@@ -52,6 +52,7 @@ class World {
   FaultTracker faults;
   SickTracker sick;
   std::set<SpecHash> on_trial;
+  std::map<SpecHash, RolloutGate> gates;
   PlanTable table{Box(1)};
   Prng prng{7};
   PlanDraft draft;
@@ -108,6 +109,7 @@ class World {
     const KnownSlices known = table.Known({});
     ReconcileInput input = InputOf(seen, known);
     input.sick = &sick;
+    input.gates = gates;
     draft = Reconcile(input, prng);
     sick.Note(now, draft.sick_replaced);
     moves.Note(now, draft.moves_begun, draft.moves_failed);

@@ -13,6 +13,7 @@ constexpr FeatureRow kFeatureRows[] = {
     {Feature::kTraffic, "traffic", 0.5},
     {Feature::kCalls, "calls", 0.02, 15916},
     {Feature::kReleases, "releases", 0.3},
+    {Feature::kBadVersions, "bad versions", 0.12},
     {Feature::kJobs, "jobs", 0.5},
     {Feature::kBackups, "backups", 0.25},
     {Feature::kMirrors, "mirrors", 0.25},

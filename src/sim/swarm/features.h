@@ -20,6 +20,7 @@ enum class Feature : std::uint8_t {
   kTraffic,
   kCalls,
   kReleases,
+  kBadVersions,
   kJobs,
   kBackups,
   kMirrors,

@@ -22,6 +22,7 @@
 #include "sim/nodes/reboots.h"
 #include "sim/placement/callers.h"
 #include "sim/placement/fragment_checkers.h"
+#include "sim/stacks/judged_versions.h"
 #include "sim/stacks/portless_workers.h"
 #include "sim/stacks/releases.h"
 #include "sim/stacks/timed_runs.h"
@@ -124,6 +125,7 @@ class SeedRun {
   std::vector<std::unique_ptr<Traffic>> traffic_;
   std::optional<Callers> callers_;
   std::optional<Releases> releases_;
+  std::optional<JudgedVersions> versions_;
   std::optional<JobUsers> jobs_;
   std::optional<Databases> databases_;
   std::optional<EtcdCluster> etcd_;
@@ -218,6 +220,8 @@ void SeedRun::BeginFeatures() {
     addresses_.emplace(world_, ledger_, prng, has_command, counts_);
   }
   if (Has(kStarvation)) starvation_.emplace(world_, ledger_, PrngOf(kStarvation), counts_).Drill();
+  if (Has(kBadVersions))
+    versions_.emplace(world_, ledger_, PrngOf(kBadVersions), counts_).Drill(!Has(kRegions));
   if (addresses_) addresses_->Drill();
   if (workers_) workers_->Drill();
   if (Has(kLeaks)) leaks_.emplace(world_, ledger_, PrngOf(kLeaks), counts_).Drill();
@@ -242,6 +246,7 @@ void SeedRun::RunFaults() {
            addresses_, releases_);
   if (movers_) movers_->Schedule(end, [this, end](HostIndex victim) { faults_->Strike(victim, end); });
   if (sick_) sick_->Schedule(end);
+  if (versions_) versions_->Schedule(end);
   objects_.Schedule(end);
   if (leaks_) leaks_->Schedule(end);
   if (Has(Feature::kJobs)) jobs_.emplace(objects_.boxes(), PrngOf(Feature::kJobs)).Schedule(end);
@@ -255,6 +260,7 @@ void SeedRun::Settle() {
   world_.RunFor(30s);  // what was held up arrives; clocks are believed again
   people_->Settle(0);
   if (releases_) releases_->Settle(0);
+  if (versions_) versions_->Settle(0);
   if (sick_) sick_->Settle(0);
   if (workers_) workers_->Settle(0);
   if (databases_) databases_->Settle(0);
@@ -297,6 +303,8 @@ bool SeedRun::HasWorked(Feature feature) const {
       return counted("services that followed their calls");
     case Feature::kReleases:
       return second_deploys_.migrations() > 0;
+    case Feature::kBadVersions:
+      return counted("versions deployed under requests");
     case Feature::kJobs:
       return result_.object_counts.contains("runs of a job checked");
     case Feature::kBackups:
@@ -341,7 +349,7 @@ SwarmResult SeedRun::Judge() {
     violations.insert(violations.end(), more->begin(), more->end());
   collect(sick_, callers_, databases_, etcd_, mirrored_, reboots_, fenced_, bus_, containers_, addresses_,
           workers_, paths_, runs_, starvation_, movers_);
-  collect(leaks_);
+  collect(leaks_, versions_);
   for (HostIndex i = 0; i < world_.size(); ++i) {
     for (const std::string& loss : ledger_.Missing(i))
       violations.push_back(world_.host(i).meta.name + " " + loss);

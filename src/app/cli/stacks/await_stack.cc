@@ -58,9 +58,17 @@ struct Ending {
   bool all_stopped = false;
 };
 
-// `ailing`: the replicas in trouble, as last seen.
+// The reason of a failure has its own numbers.
+void TellVerdicts(const json::array& verdicts, const Ending& ending) {
+  for (const auto& verdict : verdicts) {
+    if (ending.exit_code == 0 || Word(verdict, "verdict") != "worse")
+      PrintError(fmt::format("{}: {}\n", Word(verdict, "service"), Word(verdict, "cause")));
+  }
+}
+
+// `ailing`: the replicas in trouble, as last seen. `verdicts`: on the new versions, likewise.
 Ending AwaitHealthy(CliContext& context, const std::string& stack, const std::string& target,
-                    std::int64_t timeout_s, std::vector<std::string>& ailing) {
+                    std::int64_t timeout_s, std::vector<std::string>& ailing, json::array& verdicts) {
   RolloutLines shown;
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(timeout_s);
   auto broken_since = std::chrono::steady_clock::time_point::max();
@@ -77,6 +85,7 @@ Ending AwaitHealthy(CliContext& context, const std::string& stack, const std::st
       if (const auto* replicas = progress.as_object().if_contains("ailing")) {  // an older node does not say
         for (const auto& replica : replicas->as_array()) ailing.push_back(TextOf(replica));
       }
+      if (const auto* told = progress.as_object().if_contains("verdicts")) verdicts = told->as_array();
       awaited = Word(progress, "awaited");
       const bool healthy = progress.at("done").as_bool();
       if (healthy && Word(progress, "all_stopped") == "true") return {.all_stopped = true};
@@ -130,10 +139,13 @@ void AwaitStack(CliContext& context, const Awaited& awaited, const std::string& 
   const auto written = ParseBody(answer);
   if (!context.options.json) PrintError(fmt::format("{}\n", Word(written, "note")));
   bool all_stopped = false;
+  json::array verdicts;
   if (timeout_s) {
     std::vector<std::string> ailing;
-    const Ending ending = AwaitHealthy(context, awaited.stack,
-                                       ProgressTarget(awaited, Word(written, "stamp")), *timeout_s, ailing);
+    const Ending ending =
+        AwaitHealthy(context, awaited.stack, ProgressTarget(awaited, Word(written, "stamp")), *timeout_s,
+                     ailing, verdicts);
+    if (!context.options.json) TellVerdicts(verdicts, ending);
     ailing.resize(ending.exit_code == 1 ? std::min(ailing.size(), kReplicasQuoted) : 0);
     for (const std::string& replica : ailing) TellLastLines(context, replica);
     context.exit_code = ending.exit_code;
@@ -144,7 +156,11 @@ void AwaitStack(CliContext& context, const Awaited& awaited, const std::string& 
     if (ending.exit_code == 0 && !all_stopped && !context.options.json)
       TellUrls(context, awaited.stack, awaited.only);
   }
-  if (context.options.json) PrintLine(answer);
+  if (context.options.json) {
+    json::object told = written.as_object();
+    told["verdicts"] = verdicts;
+    PrintLine(verdicts.empty() ? answer : json::serialize(told));
+  }
   if (context.options.json || context.exit_code != 0 || !timeout_s) return;
   const auto& only = awaited.only;
   const char* const state = all_stopped ? "stopped" : "healthy";

@@ -1,0 +1,64 @@
+#include "api/stacks/verdicts.h"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+
+#include "api/find.h"
+
+namespace hs {
+namespace {
+
+constexpr std::string_view kVerdictEvents = "version.";
+
+std::optional<WatchedVersion> WorseNoteOf(const NodeView& view, const DesiredService& service) {
+  const std::string key = WatchNote(service.stack, service.spec.name).Key();
+  const auto found = std::ranges::lower_bound(view.documents, key, {}, &Document::key);
+  if (found == view.documents.end() || found->key != key) return std::nullopt;
+  auto watched = TypedNote<WatchedVersion>::Read(&*found);
+  if (!watched || watched->worse.empty() || !watched->Concerns(service)) return std::nullopt;
+  return watched;
+}
+
+}  // namespace
+
+std::optional<VersionVerdict> VerdictSince(const NodeView& view, const std::string& service,
+                                           WallMs since_ms) {
+  for (const Event* event : EventsAbout(view, {service}, view.events.size())) {
+    if (event->at_ms < since_ms) break;
+    if (event->subject == service && event->kind.starts_with(kVerdictEvents))
+      return VersionVerdict{service, event->kind.substr(kVerdictEvents.size()), event->cause};
+  }
+  return std::nullopt;
+}
+
+const Condition* ComparisonOf(const NodeView& view, const std::string& service) {
+  const auto found = std::ranges::find_if(view.steady.pending, [&](const Condition& pending) {
+    return pending.reason.Is(ReasonCode::kVersionCompared, service);
+  });
+  return found == view.steady.pending.end() ? nullptr : &*found;
+}
+
+std::optional<WatchedVersion> WorseVersion(const NodeView& view, const DesiredService& service) {
+  return service.fallback.empty() ? WorseNoteOf(view, service) : std::nullopt;
+}
+
+void AddVersionAlerts(const NodeView& view, std::vector<Alert>& alerts) {
+  for (const DesiredService& service : view.services) {
+    const auto watched = WorseNoteOf(view, service);
+    if (!watched) continue;
+    const std::string& name = service.spec.name;
+    alerts.push_back(
+        {.key = "version/" + name,
+         .title = fmt::format("{}: the new version {}", name,
+                              watched->went_back ? "was rolled back" : "answers worse than the old one"),
+         .cause = watched->worse,
+         .advice = watched->went_back
+                       ? "deploy a fixed version; until then the old one runs"
+                       : fmt::format("homeostat rollback {}  runs the old version again", service.stack),
+         .since_ms = watched->since_ms,
+         .patience = 0s});
+  }
+}
+
+}  // namespace hs

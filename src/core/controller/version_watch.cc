@@ -1,0 +1,114 @@
+#include "core/controller/version_watch.h"
+
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "core/model/format.h"
+
+namespace hs {
+namespace {
+
+constexpr Duration kCompareInterval = 150ms;
+constexpr Duration kFallBackAgainAfter = 2s;
+constexpr Duration kDependencySpan = 5s;
+
+// A replica that a restarted agent has just adopted counts, as it does for doors.
+std::map<std::string_view, std::vector<ServingReplica>> ServingReplicas(const Sight& sight,
+                                                                        const NodeReports& reports) {
+  std::map<std::string_view, std::vector<ServingReplica>> serving;
+  for (const auto& [node, seen] : reports) {
+    const Member* member = sight.members.Find(node);
+    if (member == nullptr || !IsPresent(member->state) || seen.report->replicas.empty()) continue;
+    const bool measured = FormatOfVersion(member->meta->version) > kFormatThird;
+    for (const ReplicaStatus& status : seen.report->replicas) {
+      if (status.state == ReplicaState::kRunning && status.health != Health::kUnhealthy)
+        serving[status.service].push_back({status.id, status.spec, status.since_ms, measured});
+    }
+  }
+  return serving;
+}
+
+}  // namespace
+
+// A file need not name a database in `depends_on`, so any service of the stack that stops serving counts.
+bool VersionWatch::IsDependencyDown(const Sight& sight, const DesiredService& service,
+                                    const ServingByService& serving, Watched& watched) {
+  bool down = false;
+  for (const DesiredService& other : sight.wanted.services()) {
+    const std::string& name = other.spec.name;
+    const bool named = std::ranges::count(service.spec.depends_on, name, &Dependency::service) > 0;
+    if (&other == &service || other.done || other.spec.cron || (!named && other.stack != service.stack))
+      continue;
+    if (serving.contains(name)) {
+      watched.neighbours.insert(name);
+      down = down ||
+             (named && ErrorsOf(sight.answers->Sum(other.hash, sight.now - kDependencySpan)).share() > 0.25);
+    } else {
+      down = down || watched.neighbours.contains(name) || (named && !sight.map.Several());
+    }
+  }
+  return down;
+}
+
+void VersionWatch::Judge(const Sight& sight, const VersionScene& scene, Watched& watched, Outcome& outcome) {
+  const DesiredService& service = scene.service;
+  const std::string& name = service.spec.name;
+  VersionTrial::Outcome step = watched.trial.Step(scene);
+  std::ranges::move(step.events, std::back_inserter(outcome.events));
+  std::optional<WatchedVersion> note = watched.trial.note();
+  // The old version is described as long as its revision is kept.
+  if (step.fallback && !sight.wanted.specs().contains(step.fallback->to)) {
+    step = {};
+    if (note) note->went_back = false;
+  }
+  if (step.gate != RolloutGate::kOpen) outcome.gates[service.hash] = step.gate;
+  if (step.compares) {
+    outcome.pending.push_back({name + ": the answers of the new version are compared with the old ones",
+                               {ReasonCode::kVersionCompared, name}});
+    outcome.look_again_at = sight.now + kCompareInterval;
+  }
+  if (step.fallback && sight.now >= watched.fell_back_at + kFallBackAgainAfter) {
+    watched.fell_back_at = sight.now;
+    outcome.writes.emplace_back(FallbackKey(name), *step.fallback);
+  }
+  if (std::exchange(watched.written, note) == note) return;
+  const auto stored = WatchNote(service.stack, name);
+  outcome.writes.push_back(note ? stored.Write(*note) : stored.Remove());
+}
+
+VersionWatch::Outcome VersionWatch::Look(const Sight& sight, const NodeReports& reports) {
+  Outcome outcome;
+  if (sight.answers == nullptr || !sight.intent_known) return outcome;
+  const ServingByService serving = ServingReplicas(sight, reports);
+  std::map<std::string, Watched> before = std::exchange(watched_, {});
+  const std::map<std::string, Stamp> removed = std::exchange(removed_, {});
+  for (const DesiredService& service : sight.wanted.services()) {
+    const std::string& name = service.spec.name;
+    VersionScene scene{sight.now, sight.wall_ms, service, *sight.answers};
+    if (const auto found = serving.find(name); found != serving.end()) scene.replicas = found->second;
+    const auto stored = WatchNote(service.stack, name);
+    std::optional<WatchedVersion> note = stored.In(sight.documents);
+    const bool stale = note && (!note->Concerns(service) || service.spec.outliers.off);
+    if (stale) note.reset();
+    auto watched = watched_.end();
+    if (auto known = before.extract(name);
+        known && known.mapped().trial.version() == service.hash && !service.spec.outliers.off) {
+      watched = watched_.insert(std::move(known)).position;
+    } else if (auto trial = VersionTrial::Begin(scene, note)) {
+      watched = watched_.emplace(name, Watched{*std::move(trial), note}).first;
+    }
+    if (watched != watched_.end() && !watched->second.trial.is_over()) {
+      scene.dependency_down = IsDependencyDown(sight, service, serving, watched->second);
+      Judge(sight, scene, watched->second, outcome);
+    }
+    if (!stale || (watched != watched_.end() && watched->second.written)) continue;
+    const Stamp stamp = sight.documents.at(stored.Key()).stamp;
+    removed_[stored.Key()] = stamp;
+    const auto asked = removed.find(stored.Key());
+    if (asked == removed.end() || asked->second != stamp) outcome.writes.push_back(stored.Remove());
+  }
+  return outcome;
+}
+
+}  // namespace hs

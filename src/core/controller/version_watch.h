@@ -1,0 +1,44 @@
+// Runs a trial (placement/version_trial.h) for each service with a new version, and turns its verdicts into documents.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "core/placement/version_trial.h"
+#include "core/worker/sight.h"
+
+namespace hs {
+
+class VersionWatch {
+ public:
+  struct Outcome {
+    std::map<SpecHash, RolloutGate> gates;
+    std::vector<Condition> pending;
+    std::vector<Decision> events;
+    Writes writes;
+    Time look_again_at = kNever;
+  };
+  Outcome Look(const Sight& sight, const NodeReports& reports);
+
+ private:
+  using ServingByService = std::map<std::string_view, std::vector<ServingReplica>>;
+  struct Watched {
+    VersionTrial trial;
+    std::optional<WatchedVersion>
+        written{};                       // only changes are written, since other regions write this note too
+    std::set<std::string> neighbours{};  // services of its stack that have served during the trial
+    Time fell_back_at{};
+  };
+
+  static bool IsDependencyDown(const Sight& sight, const DesiredService& service,
+                               const ServingByService& serving, Watched& watched);
+  static void Judge(const Sight& sight, const VersionScene& scene, Watched& watched, Outcome& outcome);
+
+  std::map<std::string, Watched> watched_;  // by service
+  std::map<std::string, Stamp> removed_;    // by key: the note whose removal is under way
+};
+
+}  // namespace hs

@@ -1,0 +1,126 @@
+#include "core/placement/record_comparison.h"
+
+#include <algorithm>
+
+namespace hs {
+namespace {
+
+constexpr int kRecordSpans = 6;
+constexpr Duration kFromTheStartMin = 6s;
+// The longer one is for few requests or few errors.
+constexpr Duration kRecordWindows[] = {30s, 180s};
+constexpr Duration kWellSpan = 10s;
+constexpr Duration kRecoverySpan = 60s;
+constexpr std::uint32_t kRecoveryRequests = 100;
+// The doubt is divided among about so many looks in a watch of ten minutes.
+constexpr double kRecordLooks = 2000;
+constexpr const char* kBeforeRollout = "before the rollout";
+
+Proportion RecordedErrors(const WatchedVersion& record) { return {record.failed, record.requests}; }
+
+bool FailsMore(const VersionScene& scene, const WatchedVersion& record, const AnswerCounts& counts) {
+  const double usual = RecordedErrors(record).share();
+  return ErrorsOf(counts).share() >= std::max(3 * usual, usual + ErrorDifferenceOf(scene.service.spec)) ||
+         (usual < 0.5 && ErrorsOf(counts).share() >= 0.95);
+}
+
+bool IsSlower(const WatchedVersion& record, const AnswerCounts& counts) {
+  return record.slow_class < kTimeClasses && SlowOf(counts, record.slow_class).share() > 0.5;
+}
+
+// The replicas of the version that have answered since `from`, but for the one that did worst, if there are several.
+std::vector<const AnswerHistory*> TypicalReplicas(const VersionScene& scene, const WatchedVersion& record,
+                                                  Time from) {
+  std::vector<const AnswerHistory*> replicas;
+  std::size_t worst = 0;
+  double worst_share = -1;
+  for (const auto& [id, history] : scene.answers.all()) {
+    if (history.spec != record.version) continue;
+    const AnswerCounts counts = history.Sum(from);
+    if (counts.requests == 0) continue;
+    const double share = ErrorsOf(counts).share() + SlowOf(counts, record.slow_class).share();
+    if (share > worst_share) worst = replicas.size();
+    worst_share = std::max(worst_share, share);
+    replicas.push_back(&history);
+  }
+  if (replicas.size() > 1) replicas.erase(replicas.begin() + static_cast<std::ptrdiff_t>(worst));
+  return replicas;
+}
+
+}  // namespace
+
+std::optional<WorseAnswers> RecordComparison::Look(const VersionScene& scene, const WatchedVersion& record,
+                                                   Time from, bool from_the_start) const {
+  if (from < excused_until_) return std::nullopt;
+  const ServiceSpec& spec = scene.service.spec;
+  const auto replicas = TypicalReplicas(scene, record, from);
+  const Duration span = (scene.now - from) / kRecordSpans;
+  bool fails = true, slow = true;
+  AnswerCounts sum, warm_sum;
+  for (int i = 0; i < kRecordSpans && (fails || slow); ++i) {
+    const Time begin = from + span * i;
+    AnswerCounts counts, warm;
+    for (const AnswerHistory* history : replicas) {
+      const AnswerCounts own = history->Sum(begin, begin + span);
+      AddTo(counts, own);
+      // The newest span decides whether a replica has had its time to warm up.
+      if (i + 1 < kRecordSpans || begin - history->first_at >= WarmupOf(spec.outliers)) AddTo(warm, own);
+    }
+    fails = fails && FailsMore(scene, record, counts);
+    slow = slow && IsSlower(record, warm);
+    AddTo(sum, counts);
+    AddTo(warm_sum, warm);
+  }
+  if (!fails && !slow) return std::nullopt;
+  const AnswerCounts all = scene.answers.Sum(record.version, from);
+  const double seconds = ToSeconds(scene.now - from);
+  const double served_s = (all.requests - all.errors) / seconds;
+  const bool on_top = served_s >= std::max(served_s_ - all.errors / seconds / 2, 0.8 * served_s_);
+  const double doubt = DoubtOf(spec.outliers) / kRecordLooks;
+  if (fails && (from_the_start || !on_top) && ChanceOfWorse(ErrorsOf(sum), RecordedErrors(record)) < doubt) {
+    return WorseAnswers{
+        ErrorWords(ErrorsOf(all), RecordedErrors(record), kBeforeRollout) + ConfidenceWords(spec),
+        from_the_start};
+  }
+  const Proportion recorded{record.slow, record.requests};
+  if (slow && served_s < 1.5 * served_s_ &&
+      ChanceOfWorse(SlowOf(warm_sum, record.slow_class), recorded) < doubt) {
+    return WorseAnswers{
+        SlowWords(SlowOf(all, record.slow_class), recorded, record.slow_class, kBeforeRollout) +
+            ConfidenceWords(spec),
+        from_the_start};
+  }
+  return std::nullopt;
+}
+
+std::optional<WorseAnswers> RecordComparison::Step(const VersionScene& scene, const WatchedVersion& record,
+                                                   Time first_at, bool cleared) {
+  if (scene.dependency_down) excused_until_ = scene.now;
+  if (served_s_ == 0) served_s_ = record.served_per_minute / 60.0;
+  const Duration age = scene.now - first_at;
+  const AnswerCounts recent = scene.answers.Sum(record.version, scene.now - kWellSpan);
+  if (recent.requests == 0) return std::nullopt;
+  if (!FailsMore(scene, record, recent) && !IsSlower(record, recent)) {
+    // The span before: the newest one may hold the beginning of a trouble.
+    const AnswerCounts well =
+        scene.answers.Sum(record.version, scene.now - 2 * kWellSpan, scene.now - kWellSpan);
+    if (age >= 3 * kWellSpan) served_s_ = (well.requests - well.errors) / ToSeconds(kWellSpan);
+    return std::nullopt;
+  }
+  if (!cleared && age >= kFromTheStartMin) {
+    if (auto worse = Look(scene, record, first_at, true)) return worse;
+  }
+  for (const Duration window : kRecordWindows) {
+    if (age < window) break;
+    if (auto worse = Look(scene, record, scene.now - window, false)) return worse;
+  }
+  return std::nullopt;
+}
+
+bool RecordComparison::HasRecovered(const VersionScene& scene, const WatchedVersion& record) {
+  const AnswerCounts counts = scene.answers.Sum(record.version, scene.now - kRecoverySpan);
+  return counts.requests >= kRecoveryRequests && !FailsMore(scene, record, counts) &&
+         SlowOf(counts, record.slow_class).share() < 0.25;
+}
+
+}  // namespace hs

@@ -1,0 +1,39 @@
+// Compares a new version with the old one on the requests that both answer in the same seconds.
+#pragma once
+
+#include <optional>
+#include <vector>
+
+#include "core/placement/version_evidence.h"
+#include "core/placement/version_scene.h"
+
+namespace hs {
+
+class SideBySide {
+ public:
+  // Counts what arrives after `from`. `usual_errors`: the old version's share of errors before the rollout.
+  SideBySide(SpecHash old, Time from, double usual_errors)
+      : old_(old), from_(from), sliced_until_(from), usual_errors_(usual_errors) {}
+
+  struct Outcome {
+    Proportion fresh, old;  // errors so far
+    // The service fails as often as before the rollout, and the balancing has sent those requests to the new version.
+    bool moved = false;
+    bool slow = false;  // the first new replica is slow now, perhaps since its cache is cold
+    std::optional<WorseAnswers> worse{};
+  };
+  // `old_slow_class`: from which class on an answer is slow, where no old replica answers any more.
+  Outcome Step(const VersionScene& scene, std::size_t old_slow_class);
+
+ private:
+  VersionSlice SliceUntil(const VersionScene& scene, Time end) const;
+  bool HaveOnlyMoved(Proportion fresh, Proportion old) const;
+  void CompareTimes(const VersionScene& scene, std::size_t old_slow_class, Outcome& outcome) const;
+
+  SpecHash old_;
+  Time from_, sliced_until_;
+  double usual_errors_;
+  std::vector<VersionSlice> slices_;  // complete ones, the oldest first
+};
+
+}  // namespace hs

@@ -1,0 +1,41 @@
+// Sequential tests of a new version's errors against those of the old version in the same seconds. Pure.
+//
+// Answers come in slices of about one second. Where both versions are alike, each error of a slice hits the new version with
+// that version's share of the slice's requests. That holds however often a path or a dependency fails, so neither is evidence.
+// docs/internals/VERSIONS.md has the formulas.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <span>
+
+#include "core/model/comparison.h"
+
+namespace hs {
+
+// So many of the newest slices are tested.
+inline constexpr std::size_t kVersionSlicesMax = 100;
+
+struct VersionSlice {
+  Proportion fresh;  // errors of the new version
+  Proportion old;
+  // Errors of the old version just before and just after the slice. Boxes report at different moments, so the old version's
+  // part of an outage may arrive there.
+  std::uint32_t old_before = 0;
+  std::uint32_t old_after = 0;
+};
+
+// The sum of the newest slices, as many as prove that the new version fails more often; nothing: no such run of slices exists.
+// A version that is no worse gets this verdict with a chance below `doubt`, however often the caller asks.
+// `difference_min`: between the two shares of errors.
+std::optional<VersionSlice> ProofOfWorse(std::span<const VersionSlice> slices, double doubt,
+                                         double difference_min);
+
+enum class Leaning : std::uint8_t { kCleared, kGood, kBad };
+// Wald's test of "fails as often as `usual`" against "fails `excess` more often, and three times as often". It clears a version
+// of the second kind with a chance below 0.5 %.
+Leaning LeaningOf(Proportion fresh, double usual, double excess);
+// So many requests without an error clear a version where none are usual.
+double RequestsToClear(double excess);
+
+}  // namespace hs

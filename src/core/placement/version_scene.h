@@ -1,0 +1,46 @@
+// What is seen of one service at one moment, for the comparison of its versions.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "core/model/answer_table.h"
+#include "core/model/comparison.h"
+#include "core/model/document.h"
+
+namespace hs {
+
+struct ServingReplica {
+  ReplicaId id;
+  SpecHash spec;
+  WallMs since_ms = 0;
+  bool measured = true;  // its box reports its answers
+};
+
+struct VersionScene {
+  Time now;
+  WallMs wall_ms = 0;
+  const DesiredService& service;
+  const AnswerTable& answers;
+  std::vector<ServingReplica> replicas{};  // of all versions
+  bool dependency_down = false;            // a service that this one may need does not serve
+};
+
+// A version is clearly worse.
+struct WorseAnswers {
+  std::string words;  // with the numbers
+  bool from_the_start = true;
+};
+
+// The least difference between two shares of errors that counts.
+double ErrorDifferenceOf(const ServiceSpec& spec);
+
+// "12 of 240 requests (5 %)"
+std::string ProportionWords(Proportion proportion);
+// "the new version failed 12 of 240 requests (5 %), the old one ...". `when`: of the old one's requests.
+std::string ErrorWords(Proportion fresh, Proportion old, const char* when);
+std::string SlowWords(Proportion fresh, Proportion old, std::size_t slow_class, const char* when);
+// ", at a confidence of 99.9 %"
+std::string ConfidenceWords(const ServiceSpec& spec);
+
+}  // namespace hs

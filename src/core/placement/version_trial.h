@@ -1,0 +1,71 @@
+// Judges one new version of a service by its real answers, from the start of its rollout until ten minutes after the end.
+//
+// Invariants:
+//  1. A rollout waits only while the service has enough requests for a verdict, and never longer than the warm-up and 15 s.
+//  2. A version that is worse than old replicas beside it gives way to them, unless its policy is `failure_action: continue`.
+//  3. A version that is worse only than the old one's record is named. It gives way with `failure_action: rollback`, or if it
+//     never answered well and writes no volume.
+//  4. The note has all that the next controller needs. That one gathers its evidence anew.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/model/event.h"
+#include "core/placement/record_comparison.h"
+#include "core/placement/rollout_gate.h"
+#include "core/placement/side_by_side.h"
+
+namespace hs {
+
+class VersionTrial {
+ public:
+  // Nothing: no rollout is under way or was lately, or it is not to be judged. `note`: the stored one, if it concerns the service.
+  static std::optional<VersionTrial> Begin(const VersionScene& scene,
+                                           const std::optional<WatchedVersion>& note);
+
+  struct Outcome {
+    RolloutGate gate = RolloutGate::kOpen;
+    bool compares = false;  // a new replica serves, and the rollout waits for the verdict
+    std::vector<Decision> events{};
+    std::optional<FallbackDoc> fallback{};  // in each step until another version is wanted
+  };
+  Outcome Step(const VersionScene& scene);
+
+  SpecHash version() const { return note_.version; }
+  // What should be stored. Nothing: the old version has no record, or the watch is over.
+  std::optional<WatchedVersion> note() const;
+  bool is_over() const { return over_; }
+
+ private:
+  enum class Verdict : std::uint8_t { kNone, kPassed, kNotJudged };
+  struct Serving {
+    std::uint32_t fresh = 0, fresh_measured = 0, old = 0, old_measured = 0;
+    ReplicaId first;  // of the new version
+  };
+
+  explicit VersionTrial(WatchedVersion note) : note_(std::move(note)) {}
+  Serving Count(const VersionScene& scene) const;
+  bool HasRecord() const;
+  double RequestsPerSecond(const VersionScene& scene) const;
+  RolloutGate GateForLoad(const VersionScene& scene, const Serving& serving, bool first_cleared) const;
+  void Weigh(const VersionScene& scene, const Serving& serving, const SideBySide::Outcome& seen,
+             Outcome& outcome);
+  void Condemn(const VersionScene& scene, const Serving& serving, const WorseAnswers& worse, bool beside_old,
+               Outcome& outcome);
+  void Conclude(const VersionScene& scene, Verdict verdict, const std::string& cause, Outcome& outcome);
+
+  WatchedVersion note_;
+  Verdict verdict_ = Verdict::kNone;
+  double usual_errors_ = 0;  // of the old version, in its best seconds before the rollout
+  double rate_before_ = 0;   // requests a second then
+  Time first_at_ = kNever;   // when a measured replica of the new version was first seen serving
+  Time ends_at_ = kNever;
+  std::optional<SideBySide> side_by_side_;
+  RecordComparison record_;
+  std::optional<FallbackDoc> fallback_;
+  bool over_ = false;
+};
+
+}  // namespace hs

@@ -1,0 +1,221 @@
+#include "core/placement/version_trial.h"
+
+#include <gtest/gtest.h>
+
+#include <functional>
+#include <utility>
+
+#include "core/placement/test_world.h"
+
+namespace hs {
+namespace {
+
+constexpr SpecHash kOldVersion{11}, kNewVersion{13};
+
+// Replicas that take requests in turn, sampled four times a second.
+class Trials : public testing::Test {
+ protected:
+  struct Answer {
+    bool fails = false;
+    Duration time = 3ms;
+  };
+  // `request`: its number among all.
+  using Behave = std::function<Answer(bool is_new, std::uint64_t request)>;
+
+  Trials() {
+    service_.spec.name = "web";
+    service_.spec.http = HttpRoute{};
+    service_.hash = kNewVersion;
+    for (int i = 0; i < 3; ++i) Add(kOldVersion);
+  }
+  void Add(SpecHash version) {
+    ++last_id_;
+    replicas_.push_back({ReplicaId{last_id_}, version, static_cast<WallMs>(last_id_)});
+  }
+  VersionScene Scene() const {
+    return {now_, ToMs(now_.time_since_epoch()), service_, answers_, replicas_, dependency_down_};
+  }
+  void Run(Duration span) {
+    for (const Time end = now_ + span; now_ < end && !outcome_.fallback;) {
+      now_ += 250ms;
+      AnswerReport report;
+      for (const ServingReplica& replica : replicas_)
+        report.samples.push_back({replica.id, "web", replica.spec, {}});
+      for (int i = 0; i < per_sample_; ++i) {
+        ReplicaSample& sample = report.samples[++requests_ % report.samples.size()];
+        const Answer answer = behave_(sample.spec == kNewVersion, requests_);
+        ++sample.counts.requests;
+        ++sample.counts.timed.at(TimeClassOf(answer.time));
+        sample.counts.errors += answer.fails ? 1 : 0;
+      }
+      answers_.Take(now_, report);
+      if (!trial_) continue;
+      outcome_ = trial_->Step(Scene());
+      for (const Decision& event : outcome_.events) told_ += event.kind + " ";
+    }
+  }
+  void Deploy() {
+    Run(10s);
+    trial_ = VersionTrial::Begin(Scene(), std::nullopt);
+    Add(kNewVersion);
+  }
+  void ReplaceAll() {
+    std::erase_if(replicas_, [](const ServingReplica& replica) { return replica.spec == kOldVersion; });
+    while (replicas_.size() < 3) Add(kNewVersion);
+  }
+  void RollOutWell() {
+    Deploy();
+    Run(15s);
+    ReplaceAll();
+    Run(40s);
+    ASSERT_EQ(std::exchange(told_, {}), "version.passed ");
+  }
+  WatchedVersion Note() const {
+    return trial_ ? trial_->note().value_or(WatchedVersion{}) : WatchedVersion{};
+  }
+
+  Time now_ = Time{} + 1h;
+  DesiredService service_;
+  AnswerTable answers_;
+  std::vector<ServingReplica> replicas_;
+  std::uint64_t last_id_ = 0, requests_ = 0;
+  int per_sample_ = 10;
+  bool dependency_down_ = false;
+  Behave behave_ = [](bool, std::uint64_t) { return Answer{}; };
+  std::optional<VersionTrial> trial_;
+  VersionTrial::Outcome outcome_;
+  std::string told_;
+};
+
+TEST_F(Trials, AVersionThatFailsGivesWayWithinTwoSeconds) {
+  behave_ = [](bool is_new, std::uint64_t) { return Answer{is_new}; };
+  Deploy();
+  Run(2s);
+  const FallbackDoc fallback = outcome_.fallback.value_or(FallbackDoc{});
+  EXPECT_EQ(fallback.to, kOldVersion);
+  EXPECT_TRUE(fallback.cause.contains("(100 %), the old one 0 of")) << fallback.cause;
+}
+
+TEST_F(Trials, FivePercentOfErrorsAreFound) {
+  behave_ = [](bool is_new, std::uint64_t request) {
+    return Answer{Mix64(request) % 1000 < (is_new ? 50 : 1)};
+  };
+  Deploy();
+  Run(60s);
+  EXPECT_EQ(told_, "version.worse ");
+}
+
+TEST_F(Trials, AGoodVersionPassesBothGates) {
+  Deploy();
+  Run(1s);
+  EXPECT_EQ(outcome_.gate, RolloutGate::kFirst);
+  Run(2s);
+  EXPECT_EQ(outcome_.gate, RolloutGate::kHalf);
+  Run(10s);
+  EXPECT_EQ(outcome_.gate, RolloutGate::kOpen);
+  EXPECT_EQ(told_, "version.passed ");
+}
+
+TEST_F(Trials, WithFewRequestsNothingWaitsAndTheVersionIsNotJudged) {
+  per_sample_ = 1;
+  Deploy();
+  Run(250ms);
+  EXPECT_EQ(outcome_.gate, RolloutGate::kOpen);
+  ReplaceAll();
+  Run(250ms);
+  EXPECT_EQ(told_, "version.not-judged ");
+}
+
+TEST_F(Trials, ErrorsThatAllLandOnTheNewReplicaByTurnCondemnNothing) {
+  behave_ = [](bool, std::uint64_t request) { return Answer{request % 4 == 3}; };
+  Deploy();
+  Run(20s);
+  EXPECT_EQ(told_, "version.passed ");
+}
+
+TEST_F(Trials, AnOutageOfADependencyCondemnsNothing) {
+  Deploy();
+  behave_ = [](bool, std::uint64_t) { return Answer{true}; };
+  Run(90s);
+  EXPECT_EQ(told_, "");
+  EXPECT_EQ(outcome_.gate, RolloutGate::kOpen);
+}
+
+TEST_F(Trials, ASlowVersionHasTheWarmUpToBecomeFast) {
+  behave_ = [](bool is_new, std::uint64_t) { return Answer{false, is_new ? 300ms : 3ms}; };
+  Deploy();
+  Run(55s);
+  EXPECT_EQ(told_, "");
+  EXPECT_EQ(outcome_.gate, RolloutGate::kFirst);
+  Run(15s);
+  EXPECT_EQ(told_, "version.worse ");
+}
+
+TEST_F(Trials, AFixOfAFailingVersionDoesNotWaitAndIsNotSlow) {
+  behave_ = [](bool is_new, std::uint64_t) { return Answer{!is_new, is_new ? 300ms : 1ms}; };
+  Deploy();
+  Run(250ms);
+  EXPECT_EQ(outcome_.gate, RolloutGate::kOpen);
+  ReplaceAll();
+  Run(120s);
+  EXPECT_FALSE(told_.contains("worse"));
+}
+
+TEST_F(Trials, AVersionThatBreaksLaterIsNamedAlsoByTheNextControllerUntilItRecovers) {
+  RollOutWell();
+  trial_ = VersionTrial::Begin(Scene(), Note());
+  behave_ = [](bool, std::uint64_t) { return Answer{true}; };
+  Run(35s);
+  EXPECT_NE(Note().worse, "");
+  EXPECT_FALSE(outcome_.fallback);
+  behave_ = [](bool, std::uint64_t) { return Answer{}; };
+  Run(70s);
+  EXPECT_EQ(told_, "version.worse version.recovered ");
+  Run(10min);
+  EXPECT_EQ(Note(), WatchedVersion{});
+}
+
+TEST_F(Trials, RollbackTakesItBackButNotWhileADependencyIsDown) {
+  service_.spec.update.on_failure = UpdateFailure::kRollback;
+  RollOutWell();
+  behave_ = [](bool, std::uint64_t) { return Answer{true}; };
+  dependency_down_ = true;
+  Run(60s);
+  EXPECT_EQ(told_, "");
+  dependency_down_ = false;
+  Run(35s);
+  EXPECT_TRUE(outcome_.fallback);
+  EXPECT_TRUE(Note().went_back);
+}
+
+TEST_F(Trials, AClientThatAddsFailingRequestsAfterTheRolloutCondemnsNothing) {
+  RollOutWell();
+  per_sample_ = 20;
+  behave_ = [](bool, std::uint64_t request) { return Answer{request % 2 == 0}; };
+  Run(4min);
+  EXPECT_EQ(told_, "");
+}
+
+TEST(RolloutGates, TheyLimitTheNewReplicasInEachOrderAndKeepTheOldOnes) {
+  for (const int shape : {0, 1, 2}) {
+    World world(4);
+    ServiceSpec spec = world.Spec("web", "1");
+    spec.update.parallelism = 4;
+    if (shape == 1) spec.update.order = UpdateOrder::kStopFirst;
+    spec.global = shape == 2;
+    world.Want(spec, 4);
+    world.Settle();
+    spec.command = {"2"};
+    world.Want(spec, 4);
+    for (const auto& [gate, fresh] : {std::pair(RolloutGate::kFirst, 1), std::pair(RolloutGate::kHalf, 2),
+                                      std::pair(RolloutGate::kOpen, 4)}) {
+      world.gates[HashOf(spec)] = gate;
+      world.Settle();
+      EXPECT_EQ(world.Healthy("web", HashOf(spec)), fresh) << shape;
+      EXPECT_EQ(world.Healthy("web"), shape == 0 && fresh < 4 ? 5 : 4) << shape;
+    }
+  }
+}
+
+}  // namespace
+}  // namespace hs
