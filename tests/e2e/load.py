@@ -8,7 +8,8 @@ an answer shows as failed or late requests. Latency counts from the moment a req
 
 The result: {"sent", "ok", "failed", "late_start_ms_max", "p50_ms", "p99_ms", "max_ms", "reasons": {words: count},
 "failures": the first 5,000 as [due, seconds, reason, path], "buckets": [{"t": monotonic seconds of its start, "sent", "ok",
-"failed", "max_ms"}, ...] of 100 ms each, by the time at which requests were due}. CLOCK_MONOTONIC is the same for all processes of a box, so t can be compared with a caller's own.
+"failed", "slow", "max_ms"}, ...] of 100 ms each, by the time at which requests were due}. "slow" counts good answers after more
+than SLOW_S. CLOCK_MONOTONIC is the same for all processes of a box, so t can be compared with a caller's own.
 """
 
 import argparse
@@ -25,6 +26,7 @@ import time
 import urllib.parse
 
 BUCKET_S = 0.1
+SLOW_S = 0.25
 FAILURES_MAX = 5000
 
 
@@ -190,9 +192,11 @@ class Generator:
         buckets, reasons = collections.OrderedDict(), collections.Counter()
         for due, latency, reason, _ in sorted(self.rows, key=lambda row: row[0]):
             key = int(due / BUCKET_S)
-            bucket = buckets.setdefault(key, {"t": round(key * BUCKET_S, 3), "sent": 0, "ok": 0, "failed": 0, "max_ms": 0.0})
+            bucket = buckets.setdefault(key, {"t": round(key * BUCKET_S, 3), "sent": 0, "ok": 0, "failed": 0, "slow": 0,
+                                              "max_ms": 0.0})
             bucket["sent"] += 1
             bucket["ok" if reason is None else "failed"] += 1
+            bucket["slow"] += reason is None and latency > SLOW_S
             bucket["max_ms"] = round(max(bucket["max_ms"], latency * 1000), 1)
             if reason is not None:
                 reasons[reason] += 1

@@ -2,11 +2,13 @@
 
 Plain sockets and few imports, because it is started hundreds of times (run it with `python3 -S -E -u`). One thread. What
 it shall do wrong comes by environment: ECHO_MODE=exit ends at once, ECHO_MODE=sick answers its health check with 500,
-ECHO_MODE=fails all else.
+ECHO_MODE=fails all else, ECHO_FAILS=0.05 that share of it. ECHO_SECONDS delays answers. A replica falls sick while it runs when
+the file $ECHO_SICKNESS/REPLICA says `fails` or `slow`; its health check still passes.
 `/exit` ends the process, `/slow` takes half a second, `/door/NAME/...` is passed through HOMEOSTAT_DOOR to NAME. SIGTERM
 finishes what is under way.
 """
 
+import heapq
 import json
 import os
 import selectors
@@ -17,6 +19,16 @@ import time
 
 MODE, VERSION = os.environ.get("ECHO_MODE", ""), os.environ.get("ECHO_VERSION", "1")
 ME = os.environ.get("HOMEOSTAT_REPLICA", "?")
+FAILS, SECONDS = float(os.environ.get("ECHO_FAILS", "0")), float(os.environ.get("ECHO_SECONDS", "0"))
+SLOW_SECONDS = 0.4
+
+
+def sickness():
+    try:
+        with open(os.path.join(os.environ["ECHO_SICKNESS"], ME), encoding="ascii") as file:
+            return file.read()
+    except (KeyError, OSError):
+        return ""
 
 
 def through_door(path):
@@ -31,14 +43,14 @@ def through_door(path):
     return data.partition(b"\r\n\r\n")[2]
 
 
-def answer(head):
+def answer(head, sick):
     """(status, body) for the head of a request."""
     lines = head.decode("latin-1").split("\r\n")
     words = lines[0].split(" ")
     path = words[1] if len(words) == 3 else "/"
     if path == "/healthz":
         return (500, b"sick\n") if MODE == "sick" else (200, b"ok\n")
-    if MODE == "fails":
+    if "fails" in (MODE, sick) or (FAILS and int.from_bytes(os.urandom(4), "big") < FAILS * 2**32):
         return 500, b"fails\n"
     if path == "/exit":
         print(f"{ME} was asked to exit", flush=True)
@@ -68,8 +80,15 @@ def main():
     selector, buffers = selectors.DefaultSelector(), {}
     selector.register(server, selectors.EVENT_READ)
     quiet_since = time.monotonic()
-    while not stopping or time.monotonic() - quiet_since < 0.2:
-        for key, _ in selector.select(0.1):
+    delayed = []  # (when, number of the connection, connection, bytes)
+    while not stopping or delayed or time.monotonic() - quiet_since < 0.2:
+        while delayed and delayed[0][0] <= time.monotonic():
+            _, _, peer, whole = heapq.heappop(delayed)
+            try:
+                peer.sendall(whole)
+            except OSError:
+                pass  # its client has left
+        for key, _ in selector.select(min(0.1, delayed[0][0] - time.monotonic()) if delayed else 0.1):
             quiet_since = time.monotonic()
             if key.fileobj is server:
                 try:
@@ -85,9 +104,15 @@ def main():
                 buffers[peer] += piece
                 while b"\r\n\r\n" in buffers[peer]:
                     head, _, buffers[peer] = buffers[peer].partition(b"\r\n\r\n")
-                    status, body = answer(head)
+                    sick = "" if b" /healthz " in head else sickness()
+                    status, body = answer(head, sick)
                     ending = "Connection: close\r\n" if stopping else ""
-                    peer.sendall(f"HTTP/1.1 {status} X\r\nContent-Length: {len(body)}\r\n{ending}\r\n".encode() + body)
+                    whole = f"HTTP/1.1 {status} X\r\nContent-Length: {len(body)}\r\n{ending}\r\n".encode() + body
+                    seconds = SLOW_SECONDS if sick == "slow" else SECONDS
+                    if seconds and not stopping:
+                        heapq.heappush(delayed, (time.monotonic() + seconds, id(peer), peer, whole))
+                    else:
+                        peer.sendall(whole)
                     if stopping:
                         piece = b""
             except OSError:
