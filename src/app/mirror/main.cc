@@ -26,6 +26,8 @@ Settings SettingsFromEnvironment() {
   Settings settings;
   if (const std::uint64_t mb = NumberInEnvironment("HOMEOSTAT_MIRROR_SIZE_MB"); mb >= 64)
     settings.size_min_bytes = mb << 20;
+  if (const std::uint64_t mb = NumberInEnvironment("HOMEOSTAT_MIRROR_SPARE_MB"))
+    settings.spare_max_bytes = mb << 20;
   if (const auto seconds = NumberInEnvironment("HOMEOSTAT_MIRROR_COMPARE_S"))
     settings.compare_interval = seconds * 1s;
   if (const std::uint64_t mb = NumberInEnvironment("HOMEOSTAT_MIRROR_RESET_MB"))

@@ -20,6 +20,7 @@
 #include <variant>
 #include <vector>
 
+#include "core/mirror/pace.h"
 #include "core/mirror/stored.h"
 #include "core/mirror/world.h"
 #include "core/model/event.h"
@@ -41,6 +42,7 @@ enum class Link : std::uint8_t {
 struct Device {
   bool exists = false;           // its file and DRBD's metadata are whole on the disk
   std::uint64_t size_bytes = 0;  // reserved for the file system, exactly as a task asked
+  std::uint64_t free_bytes = 0;  // that the box could reserve beyond that; also without a copy
   bool up = false;               // DRBD has the resource, with or without a disk
   bool primary = false;
   bool held = false;  // I/O is suspended
@@ -49,6 +51,8 @@ struct Device {
   Disk peer_disk = Disk::kUnknown;
   bool peer_primary = false;
   std::uint64_t out_of_sync_bytes = 0;
+  bool sends = false;  // a catch-up from this box has exchanged its bitmaps, and runs
+  Traffic traffic;     // of a primary, during a catch-up or a comparison
   bool mounted = false;
   // The rest is known while it is mounted. While that hangs, give the last values.
   bool broken = false;               // the file system had an error, or has become read-only
@@ -71,7 +75,8 @@ enum class Work : std::uint8_t {
   kClose,     // disconnects by force, takes the resource down, frees the loop device
   kReserve,   // enlarges the file to `bytes`, while DRBD runs or not
   kFindRoom,  // fails unless plain folders of `bytes` would fit on this box
-  kVerify,    // starts DRBD's online comparison
+  kVerify,  // starts to compare the next written range from `bytes` on. TaskDone::bytes is its end, or the copy's if none is left
+  kPace,  // limits catch-ups and comparisons to `bytes` a second on both boxes, until the next connection; 0: no limit
   kSetAside,  // renames the closed copy so that it no longer `exists`; TaskDone::text is its path
   kRemove,    // removes the closed copy, and no stored state
   kForget,    // removes the stored state too. Destroy the Copy when it has succeeded
@@ -81,6 +86,7 @@ enum class Work : std::uint8_t {
   kMount,
   kUnmount,  // succeeds only when DRBD's device is free
   kGrow,  // DRBD's device and the mounted file system grow to `bytes`; unconnected with --assume-peer-has-space
+  kTrim,    // discards free space from `bytes` on, and keeps it reserved. TaskDone::bytes is how far it came
   kImport,  // copies the plain folder volumes[0] in, or makes an empty one; it appears whole and synced. The plain one stays
   kDropPlain,  // removes the plain folder volumes[0]
   kExport,  // copies volumes[0] to a plain folder; it appears whole and synced. One that is in the way is set aside
@@ -97,6 +103,7 @@ struct Task {
   NodeId peer;
   bool force = false;
   std::vector<std::string> volumes;
+  std::uint64_t length_bytes = 0;  // the most that kVerify compares
 };
 struct Persist {
   LocalState state;

@@ -23,10 +23,11 @@ bool ProvidesCopy(Work work) {
 }  // namespace
 
 const char* ToString(Work work) {
-  constexpr std::array kNames = {
-      "look",   "create", "open",    "reset",     "connect", "disconnect", "promote", "resume", "abort",
-      "demote", "close",  "reserve", "find-room", "verify",  "set-aside",  "remove",  "forget", "measure",
-      "format", "mount",  "unmount", "grow",      "import",  "drop-plain", "export"};
+  constexpr std::array kNames = {"look",      "create",     "open",  "reset",     "connect", "disconnect",
+                                 "promote",   "resume",     "abort", "demote",    "close",   "reserve",
+                                 "find-room", "verify",     "pace",  "set-aside", "remove",  "forget",
+                                 "measure",   "format",     "mount", "unmount",   "grow",    "trim",
+                                 "import",    "drop-plain", "export"};
   static_assert(kNames.size() == static_cast<std::size_t>(Work::kExport) + 1);
   return kNames.at(static_cast<std::size_t>(work));
 }
@@ -78,6 +79,8 @@ void CopyState::On(const Seen& input) {
   device_ = input.device;
   held_since_ = device_.held ? std::min(held_since_, now_.mono) : kNever;
   if (!device_.mounted) spanned_bytes_ = 0;
+  WatchUse();
+  WatchCatchUp();
   if (device_.link == Link::kConnected) refusals_ = 0;
   if (device_task_ && (ChangesRole(device_task_->work) || device_task_->work == Work::kOpen)) return;
   if (!device_.up) aborted_ = false;
@@ -85,7 +88,7 @@ void CopyState::On(const Seen& input) {
     local_.trusted = false;
     if (device_.up && !aborted_) {
       // DRBD goes on with the other disk alone, and leaves this one looking whole.
-      if (local_.peer) local_.mark = 0;
+      if (local_.peer) local_.mark = local_.catch_up_mark = 0;
       reopen_after_ = now_.mono + BackoffDelay(2s, 10min, disk_failures_++);
       Tell("mirror.disk-failed",
            fmt::format("the disk under the copy on {} returned an error", Name(self())));
@@ -139,6 +142,14 @@ void CopyState::Succeeded(const Task& task, const TaskDone& input) {
       break;
     case Work::kVerify:
       comparing_ = true;
+      range_began_ = now_.mono;
+      range_end_bytes_ = input.bytes;
+      break;
+    case Work::kPace:
+      paced_ = task.bytes;
+      break;
+    case Work::kTrim:
+      trimmed_bytes_ = input.bytes;
       break;
     case Work::kSetAside:
       local_.diverged = false;
@@ -161,6 +172,7 @@ void CopyState::Succeeded(const Task& task, const TaskDone& input) {
       break;
     case Work::kGrow:
       spanned_bytes_ = task.bytes;
+      if (refusals_ == 0) connect_after_ = now_.mono;
       break;
     case Work::kImport:
       measured_.clear();
@@ -196,6 +208,7 @@ void CopyState::On(const Persisted& input) {
 void CopyState::Advance() {
   Say(MirrorState::kPreparing);
   if (local_.trusted && IsInRecord()) local_.mark = std::max(local_.mark, record().mark);
+  NoteCatchUpMark();
   if (!CanSwap() || device_.peer_primary || record().writer == self()) writerless_since_ = kNever;
   if (Has(world_.removed, id_)) return Remove();
   if (record().ended) {
@@ -218,6 +231,7 @@ void CopyState::Advance() {
     BecomeWriter();
   }
   DropPlainFolders();
+  KeepPace();
 }
 
 void CopyState::Save() {
@@ -244,6 +258,9 @@ void CopyState::Report() {
     status.used_bytes = (device_.used_bytes + step - 1) / step * step;
   }
   if (device_.out_of_sync_bytes != 0) status.behind_bytes = std::bit_ceil(device_.out_of_sync_bytes);
+  // Four binary digits, so that reports do not flood.
+  const std::uint64_t free_step = std::max<std::uint64_t>(std::bit_floor(device_.free_bytes) / 8, 16 << 20);
+  status.free_bytes = std::max<std::uint64_t>(device_.free_bytes / free_step * free_step, 1);
   status.compared_ms = local_.compared_ms;
   status.differed_bytes = local_.differed_bytes;
   status.uncompared = local_.uncompared;

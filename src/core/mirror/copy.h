@@ -18,7 +18,9 @@ namespace hs::mirror {
 
 struct Settings {
   std::uint64_t size_min_bytes = std::uint64_t{1} << 30;  // of a new file system
-  // A copy of at most this size compares every block after it was opened anew, before it counts. A larger one would leave the
+  // A mirror of up to eight times this size keeps this much free, where the disks have plenty (spare_room.h).
+  std::uint64_t spare_max_bytes = std::uint64_t{4} << 30;
+  // A copy with at most this much data compares every block after it was opened anew, before it counts. A larger one would leave the
   // volumes with one copy for too long. If its mark fits, it takes what changed, counts, and is compared afterwards.
   std::uint64_t reset_max_bytes = std::uint64_t{2} << 30;
   Duration compare_interval = 7 * 24h;

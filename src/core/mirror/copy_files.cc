@@ -1,17 +1,10 @@
-// What the primary does with the file system: its volumes, its size and its end.
+// What the primary does with the file system: its volumes and its end.
 #include <fmt/format.h>
 
-#include "base/size_text.h"
 #include "core/mirror/copy_state.h"
 #include "core/model/mirror_postponed.h"
 
 namespace hs::mirror {
-
-std::uint64_t CopyState::SizeFor(std::uint64_t content_bytes) const {
-  // Two thirds full at most: it grows at three quarters.
-  const std::uint64_t step = std::max<std::uint64_t>(settings_.size_min_bytes / 2, 1);
-  return std::max(settings_.size_min_bytes, ((content_bytes + content_bytes / 2) / step + 1) * step);
-}
 
 std::vector<std::string> CopyState::MissingVolumes(bool placed_here) const {
   std::vector<std::string> missing;
@@ -64,7 +57,7 @@ void CopyState::KeepFiles() {
     why_ =
         fmt::format("{} is not in the mirror yet: its data is not on {}. Move the other volumes to its box",
                     missing.front(), Name(self()));
-  Grow(device_.used_bytes);
+  KeepSpare();
 }
 
 void CopyState::Import(const std::string& volume) {
@@ -90,24 +83,6 @@ void CopyState::Import(const std::string& volume) {
   growing_since_ = std::min(growing_since_, now_.mono);
   stays_plain_ = (needed_bytes > device_.size_bytes / 4 * 3 && failures_.contains(Work::kReserve)) ||
                  Due(growing_since_ + kGrowthPatience);
-}
-
-void CopyState::Grow(std::uint64_t needed_bytes) {
-  if (needed_bytes > device_.size_bytes / 4 * 3 && spanned_bytes_ != 0)
-    Do({.work = Work::kReserve, .bytes = SizeFor(needed_bytes)});
-  if (spanned_bytes_ >= device_.size_bytes) return;
-  if (IsConnected()) {
-    const MirrorStatus* const report = ReportOf(local_.peer);
-    if (report == nullptr || report->size_bytes < device_.size_bytes) {
-      why_ =
-          fmt::format("the mirror cannot grow to {} until {} has reserved that room. See the free room there",
-                      SizeText(device_.size_bytes), Name(local_.peer));
-      return;
-    }
-    // DRBD refuses to resize during a catch-up.
-    if (device_.link != Link::kConnected && spanned_bytes_ != 0) return;
-  }
-  Do({.work = Work::kGrow, .bytes = device_.size_bytes});
 }
 
 void CopyState::End() {

@@ -7,6 +7,9 @@ namespace hs::mirror {
 
 void CopyState::Follow() {
   if (device_.primary && !IsInRecord()) local_.trusted = false;
+  local_.compare_at_bytes = local_.found_bytes = 0;
+  comparing_ = false;
+  compare_broke_at_bytes_.reset();
   if (!StepDown(fmt::format("{} writes", Name(record().writer)))) return;
   if (order_ && !Has(order_->boxes, self()) && !IsInRecord()) {
     if (FollowerOf(record())) return Remove();
@@ -53,15 +56,15 @@ void CopyState::Renew() {
     if (Close({})) Do(Work::kSetAside);
     return;
   }
-  if (device_.exists && device_.size_bytes > settings_.reset_max_bytes && local_.peer == record().writer &&
-      refusals_ < 2 && local_.mark + kMarksBehind >= std::max(record().left_mark, kFirstMark) &&
-      !failures_.contains(Work::kOpen)) {
+  const std::optional<bool> keeps_bitmap = MayKeepBitmap();
+  if (!keeps_bitmap) return;
+  if (*keeps_bitmap) {
     if (Open() && !device_task_) local_.trusted = local_.uncompared = true;
     return;
   }
   local_.diverged = local_.unformatted = local_.uncompared = false;
   local_.peer = record().writer;
-  local_.mark = 0;
+  local_.mark = local_.catch_up_mark = 0;
   if (!IsSaved()) return;
   if (device_.exists) return Do(Work::kReset);
   if (Close({})) Do({.work = Work::kCreate, .bytes = ReportOf(record().writer)->size_bytes});

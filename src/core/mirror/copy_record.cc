@@ -30,7 +30,7 @@ void CopyState::Learn(const MirrorRecord& heard) {
   if (record().epoch != 0 && heard.lineage != record().lineage) {
     local_.diverged = local_.diverged || (IsInRecord() && device_.exists);
     local_.trusted = false;
-    local_.mark = 0;
+    local_.mark = local_.catch_up_mark = 0;
   }
   // A former writer may have writes that nobody acknowledged. A reopened one may lack some that DRBD does not know of.
   const bool replaced = record().writer == self() && !Has(heard.in_step, self());

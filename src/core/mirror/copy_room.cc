@@ -60,7 +60,7 @@ bool CopyState::HasRoomToEnd() {
   for (const Work work : {Work::kExport, Work::kFindRoom})
     if (failures_.contains(work)) end_lacks_ = "on " + Name(self()) + ", " + failures_[work].error;
   if (end_lacks_.empty()) return false;
-  Grow(device_.used_bytes);
+  KeepSpare();
   Postpone(state_, ReasonCode::kStaysMirrored, end_lacks_);
   return false;
 }

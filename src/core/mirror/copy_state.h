@@ -4,13 +4,17 @@
 //   copy.cc           inputs, tasks, the stored state, the status
 //   copy_record.cc    learning and changing the record; moving it into an etcd
 //   copy_opening.cc   the first copy; who becomes the writer; stepping down; the end
-//   copy_writer.cc    a primary: held writes, its follower, comparisons
-//   copy_files.cc     a primary: the file system, its volumes and its size
+//   copy_writer.cc    a primary: held writes, its follower
+//   copy_compare.cc   a primary: comparisons
+//   copy_size.cc      a primary: the size of the mirror
+//   copy_catch_up.cc  what keeps a catch-up short
+//   copy_files.cc     a primary: the file system and its volumes
 //   copy_room.cc      a primary: a change between plain and mirrored that lacks room
 //   copy_follower.cc  the other copy
 #pragma once
 
 #include <array>
+#include <limits>
 #include <map>
 #include <optional>
 #include <string>
@@ -18,6 +22,7 @@
 
 #include "core/mirror/copy.h"
 #include "core/mirror/records.h"
+#include "core/mirror/spare_room.h"
 
 namespace hs::mirror {
 
@@ -33,6 +38,7 @@ inline constexpr Duration kWriterPatience = 10s;
 inline constexpr Duration kHearingPatience = 15s;
 // Both boxes reserve room and grow within this time, if they can.
 inline constexpr Duration kGrowthPatience = 20s;
+inline constexpr std::uint64_t kAllBytes = std::numeric_limits<std::uint64_t>::max();
 
 class CopyState {
  public:
@@ -46,6 +52,11 @@ class CopyState {
     int count = 0;
     Time retry{};
     std::string error;
+  };
+
+  struct Room {
+    RoomFacts facts;
+    NodeId tightest;  // the box that sets the limit
   };
 
   // copy.cc
@@ -116,20 +127,47 @@ class CopyState {
   void KeepFollower();
   void ConnectTo(NodeId box);
   void Mark();
-  void Compare();
   NodeId WantedFollower() const;
   bool IsPeerEqual() const;
   NodeId HandoverTarget() const;
   void HandOver(NodeId target);
 
+  // copy_compare.cc
+  void Compare();
+  void EndRange();
+  void EndComparison();
+
+  // copy_size.cc
+  // The least size that takes in volumes of `content_bytes`.
+  std::uint64_t SizeFor(std::uint64_t content_bytes) const;
+  std::uint64_t SizeWithSpare(std::uint64_t content_bytes) const;
+  Room RoomFor(std::uint64_t used_bytes) const;
+  // Whether the other box has reported, or has had its time for that.
+  bool HasHeardOfRoom();
+  void WatchUse();
+  void KeepSpare();
+  void Grow(std::uint64_t needed_bytes);
+  bool HasPeerReserved() const;
+  bool IsGrowing() const;
+  void Span();
+  void InterruptForGrowth();
+
+  // copy_catch_up.cc
+  void WatchCatchUp();
+  void SkipFreeSpace();
+  void KeepPace();
+  // Its release reports free space, leaves the pace to the writer, and raises `left_mark` during a catch-up.
+  bool IsPeerRecent() const;
+  void NoteCatchUpMark();
+  // Whether a follower that was opened anew takes only what DRBD's bitmaps name. Nothing: not known yet.
+  std::optional<bool> MayKeepBitmap();
+
   // copy_files.cc
   void KeepFiles();
   void Import(const std::string& volume);
-  void Grow(std::uint64_t needed_bytes);
   void End();
   void DropPlainFolders();
   std::vector<std::string> MissingVolumes(bool placed_here) const;
-  std::uint64_t SizeFor(std::uint64_t content_bytes) const;
 
   // copy_room.cc
   // The size of plain folders that services may be writing to. Nothing: it is being measured.
@@ -200,9 +238,26 @@ class CopyState {
   Time connect_after_{};
   Time held_since_ = kNever;
   Time mark_due_{};
-  bool comparing_ = false;
   int disk_failures_ = 0;
   Time reopen_after_{};
+
+  // Of catch-ups and comparisons.
+  Pace pace_;
+  std::optional<std::uint64_t> paced_;  // the limit that was set during this connection
+  std::uint64_t trimmed_bytes_ = 0;
+  bool comparing_ = false;  // a range
+  Time range_began_{};
+  std::uint64_t range_end_bytes_ = 0;
+  std::uint64_t range_length_bytes_ = std::uint64_t{64} << 20;
+  std::optional<std::uint64_t>
+      compare_broke_at_bytes_;    // at the last break, or when this program began to write
+  bool compare_wrapped_ = false;  // it compares up to there once more
+  Time compare_after_{};
+
+  // Of the size.
+  Time asked_room_at_ = kNever;
+  std::array<std::uint64_t, 2> used_before_{kAllBytes, kAllBytes};  // noted every 5 s
+  Time use_noted_at_ = kNever;
 
   // Of the file system.
   std::uint64_t spanned_bytes_ = 0;  // 0: not known

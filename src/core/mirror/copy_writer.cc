@@ -1,7 +1,6 @@
 // What the primary does about held writes and about its follower.
 #include <fmt/format.h>
 
-#include "base/size_text.h"
 #include "core/mirror/copy_state.h"
 
 namespace hs::mirror {
@@ -30,6 +29,7 @@ void CopyState::Write() {
   if (why_.empty() && now_.mono > swappable_ + 5s)
     why_ = WhyNoSwap() + ". Writes go on, and are held if a box is lost. Bring the boxes of etcd back";
   KeepFiles();
+  SkipFreeSpace();
 }
 
 void CopyState::ReleaseHeldWrites() {
@@ -46,8 +46,8 @@ void CopyState::ReleaseHeldWrites() {
 
 bool CopyState::IsPeerEqual() const {
   if (device_.disk != Disk::kUpToDate || device_.peer_disk != Disk::kUpToDate) return false;
-  return device_.link == Link::kVerifying ||
-         (device_.link == Link::kConnected && device_.out_of_sync_bytes == 0);
+  return (device_.link == Link::kVerifying || device_.link == Link::kConnected) &&
+         device_.out_of_sync_bytes == 0;
 }
 
 NodeId CopyState::WantedFollower() const {
@@ -114,37 +114,9 @@ void CopyState::Mark() {
   if (local_.mark <= record().mark || (record().generation != 0 && saved_.mark != local_.mark)) return;
   MirrorRecord next = record();
   next.mark = local_.mark;
+  // A copy that catches up receives every write too. If it returns with an older mark, it is from a snapshot.
+  if (IsConnected() && !FollowerOf(record())) next.left_mark = next.mark;
   Swap(next);
-}
-
-void CopyState::Compare() {
-  const WallMs interval_ms = ToMs(settings_.compare_interval);
-  if (local_.compare_from_ms == 0 || local_.compare_from_ms > now_.wall_ms)
-    local_.compare_from_ms = now_.wall_ms;
-  if (comparing_ && device_.link != Link::kVerifying) {
-    comparing_ = false;
-    if (device_.link != Link::kConnected) {
-      local_.compare_from_ms = now_.wall_ms - interval_ms + interval_ms / 8;
-      return;
-    }
-    local_.compare_from_ms = now_.wall_ms;
-    local_.compared_ms = std::max(now_.wall_ms, local_.compared_ms + 1);
-    local_.uncompared = false;
-    local_.differed_bytes = device_.out_of_sync_bytes;
-    Tell(local_.differed_bytes == 0 ? "mirror.compared" : "mirror.differed",
-         local_.differed_bytes == 0
-             ? fmt::format("the copies on {} and {} are equal", Name(self()), Name(local_.peer))
-             : fmt::format(
-                   "the copies on {} and {} differed in {}, which are copied again from {}. Check the disks "
-                   "and the memory of both boxes",
-                   Name(self()), Name(local_.peer), SizeText(local_.differed_bytes), Name(self())));
-  }
-  const MirrorStatus* const report = ReportOf(local_.peer);
-  const bool asked = local_.uncompared ||
-                     (report != nullptr && report->uncompared && report->compared_ms >= local_.compared_ms);
-  if (!comparing_ && FollowerOf(record()) && IsPeerEqual() && device_.link == Link::kConnected &&
-      (asked || now_.wall_ms - local_.compare_from_ms >= interval_ms))
-    Do(Work::kVerify);
 }
 
 NodeId CopyState::HandoverTarget() const {

@@ -39,6 +39,9 @@ void StateFields(State& state, Visit& visit) {
   visit("compare_from_ms", state.compare_from_ms);
   visit("compared_ms", state.compared_ms);
   visit("differed_bytes", state.differed_bytes);
+  visit.Optional("compare_at_bytes", state.compare_at_bytes);
+  visit.Optional("found_bytes", state.found_bytes);
+  visit.Optional("catch_up_mark", state.catch_up_mark);
 }
 
 class FieldWriter {
@@ -48,6 +51,9 @@ class FieldWriter {
     text_ += name;
     Add(value);
     text_ += '\n';
+  }
+  void Optional(std::string_view name, std::uint64_t value) {
+    if (value != 0) (*this)(name, value);
   }
   std::string Finish() { return text_.append(kLastLine); }
 
@@ -78,6 +84,9 @@ class FieldReader {
   void operator()(std::string_view name, Value& value) {
     const auto line = lines_.find(name);
     ok_ = ok_ && line != lines_.end() && Read(line->second, value);
+  }
+  void Optional(std::string_view name, std::uint64_t& value) {
+    if (lines_.contains(name)) (*this)(name, value);
   }
   bool ok() const { return ok_; }
 

@@ -28,6 +28,10 @@ struct LocalState {
   WallMs compare_from_ms = 0;  // the time until the next comparison counts from here
   WallMs compared_ms = 0;
   std::uint64_t differed_bytes = 0;
+  // An older release stores none of the following.
+  std::uint64_t compare_at_bytes = 0;  // how far the comparison under way is
+  std::uint64_t found_bytes = 0;       // that have differed in it
+  std::uint64_t catch_up_mark = 0;  // the last mark that it saw while it was connected, and not in the record
   friend bool operator==(const LocalState&, const LocalState&) = default;
 };
 

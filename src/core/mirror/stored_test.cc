@@ -8,8 +8,22 @@ namespace {
 LocalState FullState() {
   const NodeId a{{1}};
   const NodeId b{{2}};
-  return {a,   {7, b, {a, b}, 2, 3, 4, 15, true, 11}, 14, b, a, true, true, true, {"x", "y_z"}, true, -5, 6,
-          4096};
+  return {a,
+          {7, b, {a, b}, 2, 3, 4, 15, true, 11},
+          14,
+          b,
+          a,
+          true,
+          true,
+          true,
+          {"x", "y_z"},
+          true,
+          -5,
+          6,
+          4096,
+          17,
+          18,
+          19};
 }
 
 TEST(StoredMirror, EveryFieldComesBack) {

@@ -80,12 +80,14 @@ const Device& CopyDriver::ReadDevice(Depth depth) {
   Device device = drbd_.Status();
   device.exists = device_.exists;
   device.size_bytes = device_.size_bytes;
+  device.free_bytes = device_.free_bytes;
   device.mounted = device_.mounted && device.up;
   if (depth == Depth::kAll) {
     const auto size = SizeOfCopy(place_);
     const auto minor = device.primary ? drbd_.Minor() : std::nullopt;
     device.exists = size.has_value();
     device.size_bytes = size.value_or(0);
+    device.free_bytes = FreeBytesFor(place_);
     // A mount counts from the end of its task, which brings the list of volumes.
     device.mounted = !mounting_ && minor && IsMounted(*minor);
     if (!device.mounted || unmounting_) {
@@ -140,7 +142,8 @@ void CopyDriver::Post(Worker& worker, std::function<Job()> work) {
 }
 
 void CopyDriver::On(const Task& task) {
-  if (task.work != Work::kLook) LogAbout(place_, fmt::format("task {}", ToString(task.work)));
+  const bool routine = task.work == Work::kLook || task.work == Work::kPace || task.work == Work::kTrim;
+  if (!routine) LogAbout(place_, fmt::format("task {}", ToString(task.work)));
   if (task.work == Work::kMount) mounting_ = !device_.mounted;
   if (task.work == Work::kUnmount) {
     unmounting_ = true;
@@ -169,7 +172,7 @@ void CopyDriver::Finish(const Task& task, const TaskResult& result) {
   Step(TaskDone{.work = task.work,
                 .error = result.error,
                 .device = ReadDevice(Depth::kAll),
-                .bytes = result.files ? result.files->bytes : 0,
+                .bytes = result.files ? result.files->bytes : result.bytes,
                 .text = result.text});
   if (task.work == Work::kForget && result.error.empty()) forgotten_ = true;
 }

@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdio>
 #include <filesystem>
@@ -25,8 +26,17 @@ constexpr off_t kMetaFileBytes = 513 << 20;
 constexpr std::uint64_t kLeftFreeBytes = 128 << 20;  // for the box's own work
 constexpr std::uint64_t kSaidStepBytes = 64 << 20;
 
-Result<void> CheckRoom(const struct statvfs& disk, std::uint64_t bytes) {
-  if (bytes + kLeftFreeBytes <= std::uint64_t{disk.f_bavail} * disk.f_frsize) return {};
+// Space that a discard has freed, and that FillHoles is about to take back.
+std::uint64_t HoleBytes(const Place& place) {
+  struct stat about {};
+  if (::stat(place.File("data").c_str(), &about) != 0) return 0;
+  return static_cast<std::uint64_t>(std::max<off_t>(about.st_size - about.st_blocks * 512, 0));
+}
+
+Result<void> CheckRoom(const Place& place, const struct statvfs& disk, std::uint64_t bytes) {
+  std::uint64_t holes = 0;
+  for (const std::string& id : MirrorsOnDisk(place.data_dir)) holes += HoleBytes({place.data_dir, id});
+  if (bytes + holes + kLeftFreeBytes <= std::uint64_t{disk.f_bavail} * disk.f_frsize) return {};
   // Rounded, since each new text is an event.
   const std::uint64_t said = (bytes + kLeftFreeBytes - 1) / kSaidStepBytes * kSaidStepBytes + kSaidStepBytes;
   return Fail(
@@ -34,7 +44,7 @@ Result<void> CheckRoom(const struct statvfs& disk, std::uint64_t bytes) {
       fmt::format("the disk has no room for {} more. Free space or enlarge the disk", SizeText(said)));
 }
 
-Result<void> Reserve(const std::string& path, std::uint64_t bytes) {
+Result<void> Reserve(const Place& place, const std::string& path, std::uint64_t bytes) {
   const Fd file(::open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600));
   struct stat about {};
   struct statvfs disk {};
@@ -42,7 +52,7 @@ Result<void> Reserve(const std::string& path, std::uint64_t bytes) {
     return SystemError(path);
   const auto size = static_cast<std::uint64_t>(about.st_size);
   if (size >= bytes) return {};
-  if (auto room = CheckRoom(disk, bytes - size); !room) return room;
+  if (auto room = CheckRoom(place, disk, bytes - size); !room) return room;
   // The size changes last, so that it never promises room that is not there.
   if (::fallocate(file.get(), FALLOC_FL_KEEP_SIZE, 0, static_cast<off_t>(bytes)) != 0) {
     const auto fault = errno == EOPNOTSUPP
@@ -96,6 +106,15 @@ std::optional<std::uint64_t> SizeOfCopy(const Place& place) {
   return static_cast<std::uint64_t>(data.st_size);
 }
 
+std::uint64_t FreeBytesFor(const Place& place) {
+  struct statvfs disk {};
+  if (::statvfs(MirrorsFolder(place.data_dir).c_str(), &disk) != 0) return 0;
+  const std::uint64_t available = std::uint64_t{disk.f_bavail} * disk.f_frsize;
+  const std::uint64_t kept =
+      HoleBytes(place) + kLeftFreeBytes + kMetaHeadBytes + available / kBytesPerBitmapByte;
+  return available - std::min(available, kept);
+}
+
 Result<void> CreateCopy(const Tools& tools, const Place& place, std::uint64_t bytes) {
   if (SizeOfCopy(place)) return EnlargeCopy(place, bytes);
   if (const std::string why = WhyCannotMirror(); !why.empty()) return BadInput(why);
@@ -107,7 +126,7 @@ Result<void> CreateCopy(const Tools& tools, const Place& place, std::uint64_t by
   if (::access("/dev/loop-control", F_OK) != 0) (void)tools.Do({"modprobe", "loop"});
   const std::string draft = place.File("data.new");
   ::unlink(draft.c_str());
-  Result<void> made = Reserve(draft, bytes);
+  Result<void> made = Reserve(place, draft, bytes);
   if (made) made = WriteMetadata(tools, place, bytes);
   if (made) made = ReplaceFile(place.File("blank"), "");
   if (made) made = SyncFolder(MirrorsFolder(place.data_dir));
@@ -127,7 +146,7 @@ Result<void> EnlargeCopy(const Place& place, std::uint64_t bytes) {
   const std::string data = place.File("data");
   if (!SizeOfCopy(place)) return BadInput(data + " is missing");
   if (auto reserved = ReserveMetadata(place.File("meta"), bytes); !reserved) return reserved;
-  if (auto reserved = Reserve(data, bytes); !reserved) return reserved;
+  if (auto reserved = Reserve(place, data, bytes); !reserved) return reserved;
   std::error_code error;
   for (std::filesystem::directory_iterator it("/sys/block", error), end; !error && it != end;
        it.increment(error)) {
@@ -144,7 +163,7 @@ Result<void> FindRoomForPlain(const Place& place, std::uint64_t bytes) {
   if (::statvfs((place.data_dir + "/volumes").c_str(), &disk) != 0 &&
       ::statvfs(place.data_dir.c_str(), &disk) != 0)
     return SystemError(place.data_dir);
-  return CheckRoom(disk, bytes);
+  return CheckRoom(place, disk, bytes);
 }
 
 Result<void> FillHoles(const Place& place) {

@@ -15,6 +15,8 @@ namespace hs::mirror {
 
 // Nothing: the copy does not exist.
 std::optional<std::uint64_t> SizeOfCopy(const Place& place);
+// What the box could reserve beyond the size of the copy.
+std::uint64_t FreeBytesFor(const Place& place);
 
 Result<void> CreateCopy(const Tools& tools, const Place& place, std::uint64_t bytes);
 // DRBD forgets what the closed copy has. The bytes stay.

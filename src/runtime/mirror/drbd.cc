@@ -134,7 +134,7 @@ Result<void> Drbd::Open() const {
   return SetupMinor("attach", {data->path, meta->path, "flexible", "--fencing=resource-and-stonith",
                                "--on-io-error=detach", "--al-extents=3389", "--resync-rate=100M",
                                "--c-plan-ahead=10", "--c-fill-target=0", "--c-delay-target=2",
-                               "--c-max-rate=1000M", "--c-min-rate=20M", "--rs-discard-granularity=1048576"});
+                               "--c-max-rate=4000M", "--c-min-rate=0", "--rs-discard-granularity=1048576"});
 }
 
 Result<void> Drbd::Connect(const NodeId& peer) const {
@@ -154,10 +154,11 @@ Result<void> Drbd::Connect(const NodeId& peer) const {
     LogAbout(place_, started.error().message);
   // A copy that began empty gains nothing from checksums.
   const bool blank = ::access(place_.File("blank").c_str(), F_OK) == 0;
+  // A catch-up asks for half of `max-buffers` pages in 0.1 s at most, which is 640 MiB/s.
   // A silent box is given up after 1 s + 0.5 s. One that answers and does not write is given up after 4 x 3 s.
   return Setup({"connect", place_.Resource(), "ipv4:" + OwnAddress(*minor), "ipv4:" + PeerAddress(*minor),
                 "--protocol=C", "--cram-hmac-alg=sha256", "--shared-secret=" + *secret, "--ping-int=1",
-                "--ping-timeout=5", "--timeout=30", "--ko-count=4", "--connect-int=1", "--max-buffers=8192",
+                "--ping-timeout=5", "--timeout=30", "--ko-count=4", "--connect-int=1", "--max-buffers=32768",
                 "--verify-alg=sha256", "--csums-alg=sha256",
                 blank ? "--csums-after-crash-only=yes" : "--csums-after-crash-only=no"});
 }
@@ -196,7 +197,17 @@ Result<void> Drbd::FailWrites() const {
   return Resume();
 }
 
-Result<void> Drbd::Verify() const { return SetupMinor("verify", {"--start=0"}); }
+Result<void> Drbd::Verify(std::uint64_t begin_bytes, std::uint64_t end_bytes) const {
+  return SetupMinor(
+      "verify", {fmt::format("--start={}s", begin_bytes / 512), fmt::format("--stop={}s", end_bytes / 512)});
+}
+
+// An older release may have attached the disk, with a `c-min-rate`.
+Result<void> Drbd::LimitRate(std::uint64_t bytes_a_second) const {
+  constexpr std::uint64_t kRateMaxKib = 4000 << 10;
+  const std::uint64_t kib = bytes_a_second == 0 ? kRateMaxKib : std::min(bytes_a_second >> 10, kRateMaxKib);
+  return SetupMinor("disk-options", {"--c-min-rate=0", fmt::format("--c-max-rate={}k", kib)});
+}
 
 Result<void> Drbd::Grow(std::uint64_t bytes) const {
   const auto minor = Minor();

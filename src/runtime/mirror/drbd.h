@@ -35,7 +35,10 @@ class Drbd {
   Result<void> Resume() const;
   // Fails all held and later I/O. A held write that reached the local disk still succeeds: no process may be left to see that.
   Result<void> FailWrites() const;
-  Result<void> Verify() const;
+  // Never lower the end of a comparison that runs: DRBD then stalls writes for 0.1 s for each block under way.
+  Result<void> Verify(std::uint64_t begin_bytes, std::uint64_t end_bytes) const;
+  // For catch-ups and comparisons; DRBD passes it on to the peer. 0: no limit.
+  Result<void> LimitRate(std::uint64_t bytes_a_second) const;
   Result<void> Grow(std::uint64_t bytes) const;
   Result<void> Close() const;
   // Removes the streams of the tunnel, whose files outlive a reboot.

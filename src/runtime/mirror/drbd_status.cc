@@ -1,5 +1,6 @@
 #include "runtime/mirror/drbd_status.h"
 
+#include <array>
 #include <charconv>
 #include <sstream>
 #include <string>
@@ -33,12 +34,16 @@ void TakeStatusWord(std::string_view word, Device& device) {
   const std::string_view peers = value.substr(value.find('/') + 1);
   if (word.starts_with("cs:")) {
     device.link = LinkNamed(value);
+    device.sends = value == "SyncSource";
   } else if (word.starts_with("ro:")) {
     device.primary = own == "Primary";
     device.peer_primary = peers == "Primary";
   } else if (word.starts_with("ds:")) {
     device.disk = DiskNamed(own);
     device.peer_disk = DiskNamed(peers);
+  } else if (word.starts_with("dr:") && device.primary && device.link > Link::kConnected) {
+    std::from_chars(value.data(), value.data() + value.size(), device.traffic.disk_read_bytes);
+    device.traffic.disk_read_bytes *= 1024;
   } else if (word.starts_with("oos:")) {
     std::from_chars(value.data(), value.data() + value.size(), device.out_of_sync_bytes);
     device.out_of_sync_bytes *= 1024;
@@ -66,6 +71,17 @@ Device ParseDrbdStatus(std::string_view text, int minor) {
   return device;
 }
 
-Device ReadDrbdStatus(int minor) { return ParseDrbdStatus(ReadFile("/proc/drbd").value_or(""), minor); }
+Device ReadDrbdStatus(int minor) {
+  Device device = ParseDrbdStatus(ReadFile("/proc/drbd").value_or(""), minor);
+  Traffic& traffic = device.traffic;
+  if (traffic.disk_read_bytes == 0) return device;
+  // The kernel's Documentation/block/stat.rst: the third and seventh numbers are the sectors read and written.
+  std::istringstream numbers(ReadFile("/sys/block/drbd" + std::to_string(minor) + "/stat").value_or(""));
+  std::array<std::uint64_t, 7> stat{};
+  for (std::uint64_t& number : stat) numbers >> number;
+  traffic.read_bytes = stat[2] * 512;
+  traffic.written_bytes = stat[6] * 512;
+  return device;
+}
 
 }  // namespace hs::mirror

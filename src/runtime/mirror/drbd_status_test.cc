@@ -23,12 +23,15 @@ srcversion: 059B1B470318F053F5077D5
 )";
 
 TEST(DrbdStatus, EachMinorIsReadFromItsOwnLines) {
-  EXPECT_EQ(ParseDrbdStatus(kProcDrbd, 1), (Device{.up = true,
-                                                   .primary = true,
-                                                   .disk = Disk::kUpToDate,
-                                                   .link = Link::kSyncing,
-                                                   .peer_disk = Disk::kInconsistent,
-                                                   .out_of_sync_bytes = std::uint64_t{234496} * 1024}));
+  EXPECT_EQ(ParseDrbdStatus(kProcDrbd, 1),
+            (Device{.up = true,
+                    .primary = true,
+                    .disk = Disk::kUpToDate,
+                    .link = Link::kSyncing,
+                    .peer_disk = Disk::kInconsistent,
+                    .out_of_sync_bytes = std::uint64_t{234496} * 1024,
+                    .sends = true,
+                    .traffic = {.disk_read_bytes = std::uint64_t{34173} * 1024}}));
   EXPECT_EQ(ParseDrbdStatus(kProcDrbd, 20000), Device{.up = true});
   EXPECT_EQ(ParseDrbdStatus(kProcDrbd, 20001), (Device{.up = true, .primary = true, .held = true}));
   EXPECT_EQ(ParseDrbdStatus(kProcDrbd, 20002), (Device{.up = true,

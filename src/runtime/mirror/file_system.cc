@@ -10,6 +10,7 @@
 #include <sys/sysmacros.h>
 
 #include <algorithm>
+#include <atomic>
 #include <cerrno>
 #include <cstdio>
 #include <filesystem>
@@ -108,16 +109,20 @@ FilesLook LookAtFiles(const Place& place) {
 }
 
 void SyncForEver(const Place& place) {
-  std::optional<FilesLook> told;
-  bool failed = false;
-  for (pollfd reader{STDOUT_FILENO, 0, 0}; ::poll(&reader, 1, told ? kSyncEveryMs : 0) == 0;) {
-    FilesLook look = LookAtFiles(place);
-    look.broken = look.broken || failed;
-    if (look != told) {
+  std::atomic<bool> failed = false;
+  // Under heavy writes one syncfs takes many seconds, and the mirror must grow meanwhile.
+  const std::jthread looks([&](const std::stop_token& stop) {
+    for (std::optional<FilesLook> told; !stop.stop_requested();
+         std::this_thread::sleep_for(kSyncEveryMs * 1ms)) {
+      FilesLook look = LookAtFiles(place);
+      look.broken = look.broken || failed;
+      if (look == told) continue;
       std::fputs(TextOf(look).c_str(), stdout);
       std::fflush(stdout);
       told = std::move(look);
     }
+  });
+  for (pollfd reader{STDOUT_FILENO, 0, 0}; ::poll(&reader, 1, kSyncEveryMs) == 0;) {
     // A failed write of a file's data is reported once, and leaves the file system sound.
     const Fd mount = OpenMount(place);
     failed = ::syncfs(mount.get()) != 0 && ::syncfs(mount.get()) != 0 && errno != ENOSPC && errno != EDQUOT;

@@ -8,6 +8,7 @@
 #include "runtime/mirror/copy_files.h"
 #include "runtime/mirror/drbd.h"
 #include "runtime/mirror/plain_volumes.h"
+#include "runtime/mirror/used_ranges.h"
 
 namespace hs::mirror {
 namespace {
@@ -37,7 +38,14 @@ Result<void> Abort(const Tools& tools, const Place& place) {
   return drbd.FailWrites();
 }
 
-Result<void> WorkOnDevice(const Tools& tools, const Place& place, const Task& task, std::string& text) {
+Result<void> VerifyNextRange(const Drbd& drbd, const Place& place, const Task& task, std::uint64_t& end) {
+  const auto range = NextWrittenRange(place.File("data"), task.bytes, task.length_bytes);
+  if (!range) return std::unexpected(range.error());
+  end = *range ? (*range)->end : SizeOfCopy(place).value_or(task.bytes);
+  return *range ? drbd.Verify((*range)->begin, end) : Result<void>();
+}
+
+Result<void> WorkOnDevice(const Tools& tools, const Place& place, const Task& task, TaskResult& result) {
   const Drbd drbd(tools, place);
   const bool needs_closed =
       task.work == Work::kSetAside || task.work == Work::kRemove || task.work == Work::kForget;
@@ -71,11 +79,13 @@ Result<void> WorkOnDevice(const Tools& tools, const Place& place, const Task& ta
     case Work::kFindRoom:
       return FindRoomForPlain(place, task.bytes);
     case Work::kVerify:
-      return drbd.Verify();
+      return VerifyNextRange(drbd, place, task, result.bytes);
+    case Work::kPace:
+      return drbd.LimitRate(task.bytes);
     case Work::kSetAside: {
       const Result<std::string> path = SetCopyAside(place);
       if (!path) return std::unexpected(path.error());
-      text = *path;
+      result.text = *path;
       return {};
     }
     case Work::kRemove:
@@ -113,6 +123,12 @@ Result<void> WorkOnFiles(const Tools& tools, const Place& place, const std::stri
     if (auto grown = drbd.Grow(task.bytes); !grown) return grown;
     return GrowFiles(place, task.bytes);
   }
+  if (is(Work::kTrim)) {
+    const Result<std::uint64_t> end = TrimFreeSpace(drbd, place, task.bytes);
+    if (!end) return std::unexpected(end.error());
+    look.bytes = *end;
+    return {};
+  }
   if (work == "shut-down") return ShutFilesDown(place);
   if (work != "sync") return BadInput("'" + work + "' is not a task");
   SyncForEver(place);
@@ -124,7 +140,7 @@ Result<void> WorkOnFiles(const Tools& tools, const Place& place, const std::stri
 TaskResult CarryOut(const Tools& tools, const Place& place, const Task& task) {
   TaskResult result;
   if (!UsesFiles(task.work)) {
-    if (const auto done = WorkOnDevice(tools, place, task, result.text); !done)
+    if (const auto done = WorkOnDevice(tools, place, task, result); !done)
       result.error = done.error().message;
     return result;
   }

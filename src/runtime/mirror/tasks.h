@@ -15,6 +15,7 @@ namespace hs::mirror {
 struct TaskResult {
   std::string error;
   std::string text;
+  std::uint64_t bytes = 0;         // of a task that uses no files
   std::optional<FilesLook> files;  // after a task that uses files and has succeeded
 };
 TaskResult CarryOut(const Tools& tools, const Place& place, const Task& task);

@@ -39,8 +39,8 @@ void Drbd::Advance() {
     } else if (Works(box)) {
       me.notices = kNever;
       Exchange(box);
-      if (me.source && me.link == Link::kSyncing) Resync(box);
-      if (me.source && me.link == Link::kVerifying && prng_.Chance(0.1)) Compare(box);
+      if (me.source && !slow_ && me.link == Link::kSyncing) Resync(box);
+      if (me.source && !slow_ && me.link == Link::kVerifying && prng_.Chance(0.2)) Compare(box);
     } else if (me.session != 0) {
       if (me.notices == kNever)
         me.notices = now + (around_.Connects(box, me.peer) ? 0ms : prng_.Between(400ms, 1500ms));
@@ -204,11 +204,13 @@ void Drbd::Resume(std::size_t box) {
   if (sides_[box].held) GoOnAlone(box);
 }
 
-bool Drbd::Verify(std::size_t box) {
+bool Drbd::Verify(std::size_t box, std::size_t from, std::size_t to) {
   DrbdSide& me = sides_[box];
   if (!Works(box) || me.link != Link::kConnected) return false;
   me.link = sides_[me.peer].link = Link::kVerifying;
   me.source = true;
+  me.compare_from = from;
+  me.compare_to = to;
   hooks_.changed(me.peer);
   return true;
 }

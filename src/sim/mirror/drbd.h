@@ -21,6 +21,8 @@
 namespace hs::sim {
 
 inline constexpr std::size_t kDrbdBlocks = 22;
+// Where a block lies in a copy of any size, for comparisons by ranges.
+inline constexpr std::uint64_t kDrbdBlockBytes = 1 << 20;
 using DrbdBlocks = std::array<std::uint32_t, kDrbdBlocks>;
 
 // The file and the metadata of one copy.
@@ -58,6 +60,8 @@ struct DrbdSide {
   mirror::Disk peer_disk = mirror::Disk::kUnknown;
   mirror::Link link = mirror::Link::kStandAlone;
   std::uint64_t device_bytes = 0;  // that its file system spans, while it is primary
+  std::size_t compare_from = 0;    // the blocks that the comparison covers
+  std::size_t compare_to = 0;
   std::size_t peer = 0;
   std::uint64_t session = 0;  // 0: not connected
   std::uint64_t changes = 0;  // rises with each connection, close and loss of power
@@ -83,6 +87,8 @@ class Drbd {
   // What it reads: without a disk, the peer's blocks.
   const DrbdBlocks& Blocks(std::size_t box) const;
 
+  // While it is set, no catch-up or comparison advances.
+  void SetSlow(bool slow) { slow_ = slow; }
   // Every 100 ms.
   void Advance();
   void Submit(std::size_t box, DrbdWrite write);
@@ -95,7 +101,9 @@ class Drbd {
   void Promote(std::size_t box, bool force, const std::function<void(bool)>& done);
   void Demote(std::size_t box);
   void Resume(std::size_t box);
-  bool Verify(std::size_t box);
+  bool Verify(std::size_t box, std::size_t from, std::size_t to);
+  // During a catch-up from this box: the blocks become zeros on both sides, and are not sent.
+  void Discard(std::size_t box, std::size_t from, std::size_t to);
   void Down(std::size_t box);
   // The disk returns an error, or is detached by force.
   void LoseDisk(std::size_t box);
@@ -121,6 +129,7 @@ class Drbd {
   Hooks hooks_;
   std::vector<DrbdSide> sides_;
   std::uint64_t identifiers_ = 0;
+  bool slow_ = false;
 };
 
 }  // namespace hs::sim

@@ -107,11 +107,25 @@ void Drbd::Resync(std::size_t from) {
   Exchange(from);
 }
 
+void Drbd::Discard(std::size_t box, std::size_t from, std::size_t to) {
+  DrbdSide& me = sides_[box];
+  const auto overlaps = [&](const DrbdWrite& write) { return write.block >= from && write.block < to; };
+  if (!Works(box) || !me.source || me.link != mirror::Link::kSyncing ||
+      std::ranges::any_of(me.queue, overlaps))
+    return;
+  for (DrbdImage* image : {&me.image, &sides_[me.peer].image}) {
+    for (std::size_t block = from; block < to; ++block) {
+      image->blocks[block] = image->durable[block] = 0;
+      image->dirty &= ~(1U << block);
+    }
+  }
+}
+
 void Drbd::Compare(std::size_t from) {
   DrbdSide& source = sides_[from];
   DrbdSide& target = sides_[source.peer];
   if (!source.queue.empty()) return;
-  for (std::size_t block = 0; block < kDrbdBlocks; ++block)
+  for (std::size_t block = source.compare_from; block < source.compare_to; ++block)
     if (source.image.blocks[block] != target.image.blocks[block]) source.image.dirty |= 1U << block;
   source.source = false;
   source.link = target.link = mirror::Link::kConnected;

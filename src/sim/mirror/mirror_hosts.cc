@@ -90,9 +90,12 @@ void MirrorHosts::Restore(std::size_t box, const MirrorDisk& disk) {
 mirror::Device MirrorHosts::DeviceOf(std::size_t box) const {
   const DrbdSide& side = drbd_.side(box);
   const Box& host = boxes_[box];
+  const std::uint64_t block_bytes =
+      side.link == mirror::Link::kSyncing ? side.image.size_bytes / kDrbdBlocks : 4096;
   mirror::Device device{
       .exists = side.image.exists,
       .size_bytes = side.image.size_bytes,
+      .free_bytes = host.disk_full ? 0 : host.disk_bytes - std::min(host.disk_bytes, side.image.size_bytes),
       .up = side.up,
       .primary = side.primary,
       .held = side.held,
@@ -100,7 +103,8 @@ mirror::Device MirrorHosts::DeviceOf(std::size_t box) const {
       .link = side.link,
       .peer_disk = side.peer_disk,
       .peer_primary = side.peer_primary,
-      .out_of_sync_bytes = side.up ? std::uint64_t{4096} * std::popcount(side.image.dirty) : 0,
+      .out_of_sync_bytes = side.up ? block_bytes * std::popcount(side.image.dirty) : 0,
+      .sends = side.source && side.link == mirror::Link::kSyncing,
       .mounted = host.mounted,
       .broken = host.broken};
   if (!host.mounted) return device;

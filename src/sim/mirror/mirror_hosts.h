@@ -43,6 +43,7 @@ class MirrorHosts {
   void KillProgram(std::size_t box);
   void LosePower(std::size_t box);
   void SetDiskFull(std::size_t box, bool full) { boxes_.at(box).disk_full = full; }
+  void SetDiskBytes(std::size_t box, std::uint64_t bytes) { boxes_.at(box).disk_bytes = bytes; }
   void SetUsedBytes(std::uint64_t bytes) { used_bytes_ = bytes; }
   MirrorDisk Snapshot(std::size_t box) const;
   // Only while the box has no power.
@@ -69,7 +70,8 @@ class MirrorHosts {
     std::string stored;
     std::uint64_t lineage = 0;  // of the last stored record that named it the writer
     Time tick_at = kNever;
-    Time seen_until{};  // observations arrive in order
+    Time seen_until{};                                   // observations arrive in order
+    std::uint64_t disk_bytes = std::uint64_t{64} << 30;  // that the copy may take
     bool disk_full = false;
     bool mounted = false;
     bool broken = false;

@@ -32,11 +32,15 @@ class MirrorSeed {
     // A snapshot shows only against a record that etcd kept.
     special_ = static_cast<Special>(prng_.Below(8));
     cluster_.hosts().SetDiskFull(0, prng_.Chance(0.05));
+    for (std::size_t box = 0; box < cluster_.size(); ++box)
+      if (prng_.Chance(0.3)) cluster_.hosts().SetDiskBytes(box, (2 + prng_.Below(8)) << 30);
     cluster_.AddVolume("a", 0);
     cluster_.SetBoxes(0, 1);
     if (prng_.Chance(0.8)) cluster_.RunUntil(30s, [&] { return cluster_.IsProtected(); });
+    const bool slow_catch_ups = prng_.Chance(0.3);
     for (const Time end = Moment() + 60s; Moment() < end;) {
       Fault();
+      if (slow_catch_ups) cluster_.hosts().drbd().SetSlow(prng_.Chance(0.6));
       if (prng_.Chance(0.15)) cluster_.RunUntil(15s, [&] { return cluster_.IsProtected(); });
       cluster_.RunFor(prng_.Between(0ms, prng_.Chance(0.4) ? 300ms : 5s));
     }
@@ -134,7 +138,7 @@ class MirrorSeed {
         return cluster_.SetBoxes(*writer, other);
       case 2:
         Note(box, "more data");
-        used_bytes_ += prng_.Below(std::uint64_t{1} << 30);
+        used_bytes_ += prng_.Below(std::uint64_t{3} << 30);
         return cluster_.hosts().SetUsedBytes(used_bytes_);
       case 3:
         Note(box, "disk full");
@@ -206,7 +210,16 @@ class MirrorSeed {
   bool IsSettled() {
     const MirrorRecord record = cluster_.NewestRecord();
     if (record.ended) return cluster_.Is(*cluster_.BoxIndex(record.writer), MirrorState::kEnded);
-    return !cluster_.order().ends && cluster_.IsProtected();
+    return !cluster_.order().ends && cluster_.IsProtected() && HasRoom(*cluster_.BoxIndex(record.writer));
+  }
+
+  // The service could write 1 GiB more, into space that both boxes have reserved.
+  bool HasRoom(std::size_t writer) {
+    const Drbd& drbd = cluster_.hosts().drbd();
+    const DrbdSide& side = drbd.side(writer);
+    if (side.device_bytes > std::min(side.image.size_bytes, drbd.side(side.peer).image.size_bytes))
+      cluster_.checker().Violated("the file system spans space that is not reserved");
+    return side.device_bytes >= used_bytes_ + (std::uint64_t{1} << 30);
   }
 
   // Takes the first command that a box names. False: none does, as when both copies are lost.
@@ -231,7 +244,10 @@ class MirrorSeed {
 
   void Settle() {
     Note(0, "faults end");
+    cluster_.hosts().drbd().SetSlow(false);
     cluster_.hosts().SetFaults({});
+    for (std::size_t box = 0; box < cluster_.size(); ++box)
+      cluster_.hosts().SetDiskBytes(box, std::uint64_t{256} << 30);
     cluster_.Heal();
     cluster_.RunFor(9s);
     const auto settles = [&] {

@@ -10,17 +10,26 @@ namespace {
 
 constexpr std::uint32_t kFileSystemMagic = 0xef53;
 constexpr const char* kNoRoom = "No space left on device";
+constexpr std::size_t kBlocksOfRange = kDrbdBlocks / 2;
+
+// TaskDone::bytes.
+std::uint64_t ResultBytes(const mirror::Task& task, std::uint64_t size_bytes, std::uint64_t used_bytes) {
+  if (task.work == mirror::Work::kTrim) return size_bytes;
+  if (task.work != mirror::Work::kVerify) return used_bytes / 8;
+  return task.bytes == 0 ? kBlocksOfRange * kDrbdBlockBytes : size_bytes;
+}
 
 }  // namespace
 
 using mirror::Work;
 
 void MirrorHosts::Begin(std::size_t box, const mirror::Task& task) {
-  const Finish finish = [this, box, work = task.work, life = boxes_[box].life](std::string error) {
+  const Finish finish = [this, box, task, life = boxes_[box].life](std::string error) {
     if (boxes_[box].life != life) return;
     if (error.empty() && prng_.Chance(faults_.failed_task)) error = "it timed out";
-    if (around_.trace) Trace(box, fmt::format("{} {}", ToString(work), error.empty() ? "done" : error));
-    Observe(box, mirror::TaskDone{work, std::move(error), DeviceOf(box), used_bytes_ / 8, "a file"});
+    if (around_.trace) Trace(box, fmt::format("{} {}", ToString(task.work), error.empty() ? "done" : error));
+    const std::uint64_t bytes = ResultBytes(task, drbd_.side(box).image.size_bytes, used_bytes_);
+    Observe(box, mirror::TaskDone{task.work, std::move(error), DeviceOf(box), bytes, "a file"});
   };
   Later(box, Delay(20ms), [this, box, task, finish] {
     if (prng_.Chance(faults_.failed_task)) return finish("it could not be started");
@@ -35,6 +44,7 @@ std::string MirrorHosts::RunOnDevice(std::size_t box, const mirror::Task& task) 
   Box& host = boxes_[box];
   switch (task.work) {
     case Work::kLook:
+    case Work::kPace:
       return {};
     case Work::kConnect:
       if (const auto peer = around_.BoxIndex(task.peer)) drbd_.Connect(box, *peer);
@@ -57,8 +67,11 @@ std::string MirrorHosts::RunOnDevice(std::size_t box, const mirror::Task& task) 
       return {};
     case Work::kFindRoom:
       return host.disk_full ? kNoRoom : "";
-    case Work::kVerify:
-      return drbd_.Verify(box) ? "" : "Need a connection to start verify";
+    case Work::kVerify: {
+      const std::size_t from = std::min<std::size_t>(task.bytes / kDrbdBlockBytes, kDrbdBlocks);
+      const std::size_t to = std::min(from + kBlocksOfRange, kDrbdBlocks);
+      return drbd_.Verify(box, from, to) ? "" : "Need a connection to start verify";
+    }
     case Work::kForget:
       host.stored.clear();
       return {};
@@ -70,7 +83,7 @@ std::string MirrorHosts::RunOnDevice(std::size_t box, const mirror::Task& task) 
 std::string MirrorHosts::RunOnImage(std::size_t box, const mirror::Task& task) {
   DrbdSide& side = drbd_.side(box);
   if (task.work == Work::kCreate || task.work == Work::kReserve) {
-    if (boxes_[box].disk_full) return kNoRoom;
+    if (boxes_[box].disk_full || task.bytes > boxes_[box].disk_bytes) return kNoRoom;
     if (task.work == Work::kCreate && !side.image.exists) side.image = {.exists = true};
     side.image.size_bytes = std::max(side.image.size_bytes, task.bytes);
     return {};
@@ -120,6 +133,11 @@ void MirrorHosts::RunOnFiles(std::size_t box, const mirror::Task& task, const Fi
                               }});
   }
   if (!host.mounted || host.broken) return finish("Input/output error");
+  if (task.work == Work::kTrim) {
+    for (std::size_t folder = 2; folder < kDrbdBlocks; folder += 5)
+      if (drbd_.Blocks(box)[folder] == 0) drbd_.Discard(box, folder, folder + 5);
+    return finish({});
+  }
   if (task.work == Work::kGrow) {
     if (side.session != 0 &&
         (side.link != mirror::Link::kConnected || drbd_.side(side.peer).image.size_bytes < task.bytes) &&

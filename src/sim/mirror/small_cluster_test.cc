@@ -46,6 +46,7 @@ class Mirror : public testing::Test {
     c().hosts().Restore(box, disk);
     c().PowerOn(box);
   }
+  std::uint64_t Spanned() { return c().hosts().drbd().side(0).device_bytes; }
   std::uint64_t Count(const std::string& kind) {
     return c().decisions().contains(kind) ? c().decisions().at(kind) : 0;
   }
@@ -90,8 +91,9 @@ TEST_F(Mirror, WithoutRoomForAMirrorTheServiceRunsOnItsPlainFolder) {
 TEST_F(Mirror, AVolumeThatCannotJoinForLackOfRoomOnEitherBoxIsUsedPlain) {
   for (const std::size_t full : {0U, 1U}) {
     Begin();
-    c().hosts().SetUsedBytes(c().StatusOf(0).size_bytes / 10 * 7);
     c().hosts().SetDiskFull(full, true);
+    c().RunFor(2s);
+    c().hosts().SetUsedBytes(c().StatusOf(0).size_bytes / 10 * 7);
     c().RunFor(2s);
     c().AddVolume("b", 0);
     c().RunFor(30s);
@@ -310,23 +312,95 @@ TEST_F(Mirror, AReplacedCopyStaysUntilTwoOthersAreEqual) {
 
 TEST_F(Mirror, ItGrowsOnlyWhenBothHaveReservedTheRoom) {
   Begin();
-  const std::uint64_t before = c().hosts().drbd().side(0).device_bytes;
+  const std::uint64_t before = Spanned();
   c().hosts().SetDiskFull(1, true);
-  c().hosts().SetUsedBytes(before / 10 * 9);
+  c().RunFor(2s);
+  c().hosts().SetUsedBytes(before);
   EXPECT_TRUE(WritesGoOn());
-  EXPECT_EQ(c().hosts().drbd().side(0).device_bytes, before);
-  EXPECT_THAT(c().StatusOf(0).why, HasSubstr("until box1 has reserved"));
+  EXPECT_EQ(Spanned(), before);
+  EXPECT_THAT(c().StatusOf(0).why, HasSubstr("Free disk space on box1"));
   c().Heal();
   c().RunFor(10s);
-  EXPECT_GT(c().hosts().drbd().side(0).device_bytes, before);
+  EXPECT_GT(Spanned(), before);
   EXPECT_EQ(Count("mirror.alone"), 0U);
+}
+
+TEST_F(Mirror, ANewMirrorTakesAThirdOfTheSmallerDiskAndIsWholeAtOnce) {
+  cluster_.emplace(SmallClusterOptions{});
+  c().hosts().SetDiskBytes(1, std::uint64_t{6} << 30);
+  c().AddVolume("a", 0);
+  c().SetBoxes(0, 1);
+  ASSERT_TRUE(c().RunUntil(20s, [&] { return c().hosts().DeviceOf(0).sends; }));
+  EXPECT_TRUE(c().RunUntil(1200ms, [&] { return !c().hosts().DeviceOf(0).sends; }))
+      << "7 of 22 blocks are used";
+  Protected();
+  EXPECT_EQ(Spanned(), std::uint64_t{2} << 30);
+}
+
+TEST_F(Mirror, ItGrowsDuringACatchUp) {
+  Begin();
+  const std::uint64_t before = Spanned();
+  c().hosts().drbd().SetSlow(true);
+  c().SetBoxes(0, 2);
+  ASSERT_TRUE(Becomes(2, kCatchingUp));
+  c().hosts().SetUsedBytes(before / 2);
+  EXPECT_TRUE(c().RunUntil(3s, [&] { return Spanned() > before; }));
+  EXPECT_NE(c().hosts().DeviceOf(2).disk, mirror::Disk::kUpToDate);
+  c().hosts().drbd().SetSlow(false);
+  Protected();
+}
+
+TEST_F(Mirror, ACatchUpResumesAfterARebootUnlessTheDiskIsFromASnapshot) {
+  Begin({.settings = {.reset_max_bytes = 0}});
+  std::size_t resets = 0;
+  c().hosts().drbd().SetSlow(true);
+  c().SetBoxes(0, 2);
+  ASSERT_TRUE(Becomes(2, kCatchingUp));
+  c().trace = [&](std::size_t, const std::string& line) { resets += line == "reset done" ? 1 : 0; };
+  c().RunFor(5s);
+  const MirrorDisk disk = c().hosts().Snapshot(2);
+  c().RunFor(30s);
+  Restore(2, c().hosts().Snapshot(2));
+  c().RunFor(10s);
+  EXPECT_TRUE(c().Is(2, kCatchingUp));
+  EXPECT_EQ(resets, 0U);
+  Restore(2, disk);
+  c().hosts().drbd().SetSlow(false);
+  Protected();
+  EXPECT_EQ(resets, 1U);
+  c().trace = nullptr;
+}
+
+TEST_F(Mirror, AComparisonResumesAfterABreak) {
+  Begin({.settings = {.compare_interval = 1min}});
+  const DrbdSide& writer = c().hosts().drbd().side(0);
+  ASSERT_TRUE(c().RunUntil(70s, [&] { return writer.compare_from != 0; }));
+  c().CutMirrorLinks();
+  c().RunFor(5s);
+  c().Heal();
+  ASSERT_TRUE(c().RunUntil(30s, [&] { return writer.link == mirror::Link::kVerifying; }));
+  EXPECT_NE(writer.compare_from, 0U);
+  EXPECT_TRUE(c().RunUntil(10s, [&] { return Count("mirror.compared") == 1; }));
+}
+
+TEST_F(Mirror, ACopyWithKnownDifferencesGetsNoHandover) {
+  Begin({.settings = {.compare_interval = 1min}});
+  DrbdSide& writer = c().hosts().drbd().side(0);
+  c().hosts().drbd().SetSlow(true);
+  ASSERT_TRUE(c().RunUntil(70s, [&] { return writer.link == mirror::Link::kVerifying; }));
+  writer.image.dirty = 1;
+  c().RunFor(2s);
+  c().SetLeaving(0, true);
+  EXPECT_FALSE(Becomes(0, kYielding, 10s));
+  c().hosts().drbd().SetSlow(false);
+  EXPECT_TRUE(Becomes(1, kWriting)) << "after the repair";
 }
 
 TEST_F(Mirror, ADifferenceIsFoundOnScheduleToldAndRepaired) {
   Begin({.settings = {.compare_interval = 1min}});
   ++c().hosts().drbd().side(1).image.blocks.back();
   ASSERT_TRUE(c().RunUntil(70s, [&] { return Count("mirror.differed") == 1; }));
-  EXPECT_EQ(c().StatusOf(0).differed_bytes, 4096U);
+  EXPECT_TRUE(c().RunUntil(20s, [&] { return c().StatusOf(0).differed_bytes == 4096; }));
   Protected();
 }
 

@@ -1,0 +1,24 @@
+// How large a mirror should be. ext4 cannot shrink while it is mounted, and growth takes seconds.
+// So a mirror reserves enough for the writes of those seconds, and leaves most of a disk to its other users.
+#pragma once
+
+#include <cstdint>
+
+namespace hs::mirror {
+
+// A mirror with less than this free is nearly full. It then takes whatever the disks have, up to this.
+inline constexpr std::uint64_t kSpareMinBytes = std::uint64_t{128} << 20;
+
+struct RoomFacts {
+  std::uint64_t size_bytes = 0;
+  std::uint64_t used_bytes = 0;
+  std::uint64_t limit_bytes = 0;   // the largest size that both boxes could reserve
+  std::uint64_t recent_bytes = 0;  // by which `used_bytes` rose in the last 5 to 10 s
+  std::uint64_t mirrors = 1;       // on the box that has more of them, with this one
+  std::uint64_t spare_max_bytes = 0;
+};
+
+// At least `size_bytes`. More only when a quarter of the spare room is used, and never above `limit_bytes`.
+std::uint64_t WantedSize(const RoomFacts& facts);
+
+}  // namespace hs::mirror
