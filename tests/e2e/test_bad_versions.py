@@ -12,7 +12,7 @@ import threading
 import time
 import unittest
 
-from support import ClusterCase, HERE, PATIENCE, get, long_only, run, settle
+from support import ClusterCase, HERE, PATIENCE, get, long_only, metric, run, settle
 
 
 class Client:
@@ -204,6 +204,7 @@ class OneBox(VersionCase):
         (self.troubles / "new").touch()
         self.cluster.wait(lambda: "the new version failed" in self.cluster.cli("status"), 2 * PATIENCE, "status names it")
         self.assertRegex(self.cluster.cli("why", "web"), "(?s)the new version failed .*homeostat rollback test")
+        self.assertEqual(metric(self.cluster.nodes[0], "homeostat_version_worse"), 1)
         settle(2)
         self.wait_served_by(client, "new")
 

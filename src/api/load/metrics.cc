@@ -12,6 +12,7 @@
 #include "api/load/load_metrics.h"
 #include "api/load/memory_trouble.h"
 #include "api/mirror/mirror_views.h"
+#include "api/stacks/verdicts.h"
 #include "api/why/outliers.h"
 #include "core/backup/backups.h"
 
@@ -116,6 +117,7 @@ std::string MetricsText(const NodeView& view) {
   ReplicaMetrics(view, out);
   MemoryKillMetrics(view, out);
   OutlierMetrics(view, out);
+  VersionMetrics(view, out);
   ControlMetrics(view, out);
   BackupMetrics(view, out);
   BackupTestMetrics(view, out);

@@ -61,4 +61,11 @@ void AddVersionAlerts(const NodeView& view, std::vector<Alert>& alerts) {
   }
 }
 
+void VersionMetrics(const NodeView& view, Exposition& out) {
+  out.Gauge("homeostat_version_worse",
+            "1 while a service runs a version that answers worse than the one before it.");
+  for (const DesiredService& service : view.services)
+    out.Sample({{"service", service.spec.name}}, WorseVersion(view, service) ? 1 : 0);
+}
+
 }  // namespace hs

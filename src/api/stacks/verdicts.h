@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "api/load/exposition.h"
 #include "core/alerting/alert_tracker.h"
 #include "core/model/notes.h"
 #include "core/node/view.h"
@@ -27,5 +28,7 @@ std::optional<WatchedVersion> WorseVersion(const NodeView& view, const DesiredSe
 
 // One for each version that was found worse after its rollout, until another one is deployed or it recovers.
 void AddVersionAlerts(const NodeView& view, std::vector<Alert>& alerts);
+
+void VersionMetrics(const NodeView& view, Exposition& out);
 
 }  // namespace hs

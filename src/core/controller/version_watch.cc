@@ -13,17 +13,20 @@ constexpr Duration kCompareInterval = 150ms;
 constexpr Duration kFallBackAgainAfter = 2s;
 constexpr Duration kDependencySpan = 5s;
 
-// A replica that a restarted agent has just adopted counts, as it does for doors.
-std::map<std::string_view, std::vector<ServingReplica>> ServingReplicas(const Sight& sight,
-                                                                        const NodeReports& reports) {
+// A replica that a restarted agent has just adopted counts, as it does for doors. `changing` gets the services with other replicas.
+std::map<std::string_view, std::vector<ServingReplica>> ServingReplicas(
+    const Sight& sight, const NodeReports& reports, std::set<std::string_view>& changing) {
   std::map<std::string_view, std::vector<ServingReplica>> serving;
   for (const auto& [node, seen] : reports) {
     const Member* member = sight.members.Find(node);
     if (member == nullptr || !IsPresent(member->state) || seen.report->replicas.empty()) continue;
     const bool measured = FormatOfVersion(member->meta->version) > kFormatThird;
     for (const ReplicaStatus& status : seen.report->replicas) {
-      if (status.state == ReplicaState::kRunning && status.health != Health::kUnhealthy)
+      if (status.state == ReplicaState::kRunning && status.health != Health::kUnhealthy) {
         serving[status.service].push_back({status.id, status.spec, status.since_ms, measured});
+      } else if (status.state != ReplicaState::kRunning) {
+        changing.insert(status.service);
+      }
     }
   }
   return serving;
@@ -80,13 +83,15 @@ void VersionWatch::Judge(const Sight& sight, const VersionScene& scene, Watched&
 VersionWatch::Outcome VersionWatch::Look(const Sight& sight, const NodeReports& reports) {
   Outcome outcome;
   if (sight.answers == nullptr || !sight.intent_known) return outcome;
-  const ServingByService serving = ServingReplicas(sight, reports);
+  std::set<std::string_view> changing;
+  const ServingByService serving = ServingReplicas(sight, reports, changing);
   std::map<std::string, Watched> before = std::exchange(watched_, {});
   const std::map<std::string, Stamp> removed = std::exchange(removed_, {});
   for (const DesiredService& service : sight.wanted.services()) {
     const std::string& name = service.spec.name;
     VersionScene scene{sight.now, sight.wall_ms, service, *sight.answers};
     if (const auto found = serving.find(name); found != serving.end()) scene.replicas = found->second;
+    scene.changing = changing.contains(name);
     const auto stored = WatchNote(service.stack, name);
     std::optional<WatchedVersion> note = stored.In(sight.documents);
     const bool stale = note && (!note->Concerns(service) || service.spec.outliers.off);

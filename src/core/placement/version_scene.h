@@ -23,6 +23,7 @@ struct VersionScene {
   const DesiredService& service;
   const AnswerTable& answers;
   std::vector<ServingReplica> replicas{};  // of all versions
+  bool changing = false;                   // a further replica starts or stops
   bool dependency_down = false;            // a service that this one may need does not serve
 };
 

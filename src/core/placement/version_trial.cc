@@ -113,7 +113,9 @@ RolloutGate VersionTrial::GateForLoad(const VersionScene& scene, const Serving& 
                                       bool first_cleared) const {
   const double rate = RequestsPerSecond(scene);
   const Duration age = first_at_ == kNever ? Duration{} : scene.now - first_at_;
-  if (rate < kJudgedRateMin || age >= kClearWithin) return RolloutGate::kOpen;
+  // Replicas that are wanted and have no place may fill the gate, so that no new one ever starts.
+  const bool stalled = serving.fresh == 0 && scene.now - moved_at_ >= kFirstWithin;
+  if (rate < kJudgedRateMin || stalled || age >= kClearWithin) return RolloutGate::kOpen;
   const bool first_gets_enough =
       rate / (serving.old_measured + 1) * ToSeconds(kFirstWithin) >= RequestsToClear(kGrossExcess);
   return !first_cleared && first_gets_enough && age < kFirstWithin ? RolloutGate::kFirst : RolloutGate::kHalf;
@@ -188,6 +190,7 @@ void VersionTrial::Condemn(const VersionScene& scene, const Serving& serving, co
 VersionTrial::Outcome VersionTrial::Step(const VersionScene& scene) {
   Outcome outcome;
   const Serving serving = Count(scene);
+  if (scene.changing || moved_at_ == kNever) moved_at_ = scene.now;
   if (serving.old == 0) ends_at_ = std::min(ends_at_, scene.now + kWatchSpan);
   if (serving.fresh_measured > 0 && first_at_ == kNever) {
     first_at_ = scene.now;

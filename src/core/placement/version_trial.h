@@ -61,6 +61,7 @@ class VersionTrial {
   double usual_errors_ = 0;  // of the old version, in its best seconds before the rollout
   double rate_before_ = 0;   // requests a second then
   Time first_at_ = kNever;   // when a measured replica of the new version was first seen serving
+  Time moved_at_ = kNever;   // when the trial began, or a replica was last seen starting or stopping
   Time ends_at_ = kNever;
   std::optional<SideBySide> side_by_side_;
   RecordComparison record_;

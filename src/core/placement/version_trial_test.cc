@@ -33,7 +33,7 @@ class Trials : public testing::Test {
     replicas_.push_back({ReplicaId{last_id_}, version, static_cast<WallMs>(last_id_)});
   }
   VersionScene Scene() const {
-    return {now_, ToMs(now_.time_since_epoch()), service_, answers_, replicas_, dependency_down_};
+    return {now_, ToMs(now_.time_since_epoch()), service_, answers_, replicas_, false, dependency_down_};
   }
   void Run(Duration span) {
     for (const Time end = now_ + span; now_ < end && !outcome_.fallback;) {
@@ -124,6 +124,15 @@ TEST_F(Trials, WithFewRequestsNothingWaitsAndTheVersionIsNotJudged) {
   ReplaceAll();
   Run(250ms);
   EXPECT_EQ(told_, "version.not-judged ");
+}
+
+TEST_F(Trials, AGateBehindWhichNothingStartsOpens) {
+  Deploy();
+  replicas_.pop_back();
+  Run(5s);
+  EXPECT_EQ(outcome_.gate, RolloutGate::kFirst);
+  Run(10s);
+  EXPECT_EQ(outcome_.gate, RolloutGate::kOpen);
 }
 
 TEST_F(Trials, ErrorsThatAllLandOnTheNewReplicaByTurnCondemnNothing) {
