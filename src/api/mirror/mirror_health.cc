@@ -193,11 +193,11 @@ void DescribeMirror(const NodeView& view, const MirrorOrder& order, const Mirror
         "{0} goes on writing, and nothing restarts it or takes over. Start the agent, or switch {0} off",
         first.name, EqualCopy(health)->name);
   } else if (first.status != nullptr && StaysPlain(*first.status)) {
-    health.condition = MirrorCondition::kPlain;
+    health.postponed = IsPostponed(*first.status);
+    health.condition = health.postponed ? MirrorCondition::kPlain : MirrorCondition::kPreparing;
     health.says = first.status->why;
-    health.postponed = true;
   } else if (first.status != nullptr && StaysMirrored(*first.status)) {
-    health.postponed = true;
+    health.postponed = IsPostponed(*first.status);
     return DescribeSecondCopy(health);
   } else if (order.ends && (health.has_writer || IsIn(first, MirrorState::kEnded))) {
     health.condition = MirrorCondition::kChanging;
@@ -207,7 +207,8 @@ void DescribeMirror(const NodeView& view, const MirrorOrder& order, const Mirror
     health.says = fmt::format("{} stops its services and hands the volume over{}", first.name, why);
   } else if (health.has_writer) {
     return DescribeSecondCopy(health);
-  } else if (record.epoch == 0 && (IsIn(first, MirrorState::kPreparing) || first.state == "unreported")) {
+  } else if ((record.epoch == 0 || !order.made) &&
+             (IsIn(first, MirrorState::kPreparing) || first.state == "unreported")) {
     health.condition = MirrorCondition::kPreparing;
     health.says = first.name + " prepares the mirror" + why;
   } else {

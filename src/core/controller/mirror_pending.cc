@@ -29,7 +29,8 @@ std::string PendingOfMirror(const MirrorOrder& order, const MemberTable& members
     }
   }
   if (writer == nullptr) return {};
-  if (order.ends && !StaysMirrored(*writer)) return "its mirror ends";
+  if (order.ends && !IsPostponed(*writer)) return "its mirror ends";
+  if (writer->why_code == ReasonCode::kCopiesIn) return "a volume is copied into its mirror";
   if (other && std::ranges::count(writer->record.in_step, other) == 0)
     return "its copy on " + NameOf(members, other) + " catches up";
   return order.writer ? NameOf(members, order.writer) + " takes over" : "";

@@ -4,7 +4,7 @@
 //  1. Keep one Copy for each order that names this box and for each stored LocalState. Give it `Started` first.
 //  2. Answer each Task with one TaskDone, each Persist with one Persisted, and each Call with one Answer within 2 s.
 //  3. Tasks that use the file system (UsesFiles) can hang while writes are held. One of them and one other task may be
-//     under way at once. Never block on either.
+//     under way at once, and one pass (IsPrecopy) beside them. Never block on any.
 //  4. Give `Seen` at each change of DRBD's state, and once a second. A TaskDone has a Device that was read after the task ended.
 //     Give all Devices in the order in which they were read.
 //  5. Persist replaces the stored state at once and synced, where the fence-peer handler reads it (peer_handler.h).
@@ -81,18 +81,22 @@ enum class Work : std::uint8_t {
   kRemove,    // removes the closed copy, and no stored state
   kForget,    // removes the stored state too. Destroy the Copy when it has succeeded
   // These use files:
-  kMeasure,  // TaskDone::bytes is the size of the plain folders of `volumes`; a missing one has none. Lists Device::volumes anew
+  kMeasure,  // TaskDone::bytes is the size of the plain folders of `volumes`; a missing one has none, and its draft counts against it. Lists Device::volumes anew
   kFormat,   // mkfs
   kMount,
   kUnmount,  // succeeds only when DRBD's device is free
   kGrow,  // DRBD's device and the mounted file system grow to `bytes`; unconnected with --assume-peer-has-space
-  kTrim,    // discards free space from `bytes` on, and keeps it reserved. TaskDone::bytes is how far it came
+  kTrim,  // discards free space from `bytes` on, and keeps it reserved. TaskDone::bytes is how far it came
+  kPrecopyIn,  // one pass that copies the plain folders `volumes`, which are in use, to drafts. `force`: the first one
+  kPrecopyOut,  // the same from the file system
+  kDropDrafts,  // kills a pass, as kUnmount does, and removes the drafts. A draft only makes kImport and kExport faster
   kImport,  // copies the plain folder volumes[0] in, or makes an empty one; it appears whole and synced. The plain one stays
   kDropPlain,  // removes the plain folder volumes[0]
   kExport,  // copies volumes[0] to a plain folder; it appears whole and synced. One that is in the way is set aside
 };
 
 inline bool UsesFiles(Work work) { return work >= Work::kMeasure; }
+inline bool IsPrecopy(Work work) { return work == Work::kPrecopyIn || work == Work::kPrecopyOut; }
 const char* ToString(Work work);
 
 // Outputs.

@@ -23,11 +23,12 @@ bool ProvidesCopy(Work work) {
 }  // namespace
 
 const char* ToString(Work work) {
-  constexpr std::array kNames = {"look",      "create",     "open",  "reset",     "connect", "disconnect",
-                                 "promote",   "resume",     "abort", "demote",    "close",   "reserve",
-                                 "find-room", "verify",     "pace",  "set-aside", "remove",  "forget",
-                                 "measure",   "format",     "mount", "unmount",   "grow",    "trim",
-                                 "import",    "drop-plain", "export"};
+  constexpr std::array kNames = {"look",        "create",      "open",      "reset",      "connect",
+                                 "disconnect",  "promote",     "resume",    "abort",      "demote",
+                                 "close",       "reserve",     "find-room", "verify",     "pace",
+                                 "set-aside",   "remove",      "forget",    "measure",    "format",
+                                 "mount",       "unmount",     "grow",      "trim",       "precopy-in",
+                                 "precopy-out", "drop-drafts", "import",    "drop-plain", "export"};
   static_assert(kNames.size() == static_cast<std::size_t>(Work::kExport) + 1);
   return kNames.at(static_cast<std::size_t>(work));
 }
@@ -78,7 +79,11 @@ void CopyState::On(const AgentLost& /*input*/) { agent_since_ = kNever; }
 void CopyState::On(const Seen& input) {
   device_ = input.device;
   held_since_ = device_.held ? std::min(held_since_, now_.mono) : kNever;
-  if (!device_.mounted) spanned_bytes_ = 0;
+  if (!device_.mounted) {
+    spanned_bytes_ = 0;
+    change_ = {};
+    absent_.clear();
+  }
   WatchUse();
   WatchCatchUp();
   if (device_.link == Link::kConnected) refusals_ = 0;
@@ -101,6 +106,7 @@ void CopyState::On(const Seen& input) {
 }
 
 void CopyState::On(const TaskDone& input) {
+  if (IsPrecopy(input.work)) return OnPrecopied(input);
   std::optional<Task>& running = UsesFiles(input.work) ? file_task_ : device_task_;
   if (!running || running->work != input.work) return;
   const Task task = *std::exchange(running, std::nullopt);
@@ -108,21 +114,25 @@ void CopyState::On(const TaskDone& input) {
     failures_.erase(task.work);
     Succeeded(task, input);
   } else {
-    Failure& failure = failures_[task.work];
-    if (failure.error != input.error && task.work != Work::kUnmount)
-      Tell("mirror.failed",
-           fmt::format("'{}' failed on {}: {}", ToString(task.work), Name(self()), input.error));
-    failure.error = input.error;
-    // Copying volumes again is costly, and each export stops the services.
-    const bool copies = task.work == Work::kImport || task.work == Work::kExport;
-    const Duration longest = task.work == Work::kExport ? 3600s : copies ? 60s : 5s;
-    failure.retry = now_.mono + BackoffDelay(copies ? 2000ms : 100ms, longest, failure.count++);
-    if (task.work == Work::kExport) room_to_end_ = false;
-    if (task.work == Work::kImport) measured_.clear();
+    NoteFailure(task.work, input.error);
     if (task.work == Work::kAbort && input.device.disk != Disk::kDiskless) aborted_ = false;
   }
   if (task.work == Work::kPromote) claimed_ = false;
   On(Seen{input.device});
+}
+
+void CopyState::NoteFailure(Work work, const std::string& error) {
+  Failure& failure = failures_[work];
+  if (failure.error != error && work != Work::kUnmount)
+    Tell("mirror.failed", fmt::format("'{}' failed on {}: {}", ToString(work), Name(self()), error));
+  failure.error = error;
+  // Copying volumes again is costly, and each cutover stops the services.
+  const bool copies = work == Work::kImport || work == Work::kExport;
+  const Duration longest = copies ? 3600s : 5s;
+  failure.retry = now_.mono + BackoffDelay(copies ? 2000ms : 100ms, longest, failure.count++);
+  if (work == Work::kExport) room_to_end_ = false;
+  if (work == Work::kImport) absent_.clear();
+  if (copies) change_ = {};
 }
 
 void CopyState::Succeeded(const Task& task, const TaskDone& input) {
@@ -165,6 +175,14 @@ void CopyState::Succeeded(const Task& task, const TaskDone& input) {
       break;
     case Work::kMeasure:
       measured_[task.volumes] = input.bytes;
+      measure_due_ = now_.mono + kMeasureInterval;
+      if (input.device.mounted) absent_ = task.volumes;
+      break;
+    case Work::kMount:
+      has_drafts_ = true;
+      break;
+    case Work::kDropDrafts:
+      has_drafts_ = precopy_task_.has_value();
       break;
     case Work::kFormat:
       local_.unformatted = false;
@@ -232,6 +250,7 @@ void CopyState::Advance() {
   }
   DropPlainFolders();
   KeepPace();
+  DropUnusedDrafts();
 }
 
 void CopyState::Save() {
@@ -267,6 +286,7 @@ void CopyState::Report() {
   status.copy = Content();
   status.generation = generation_;
   if (save_failure_.error.empty()) status.why_code = why_code_;
+  status.why_code = CodeOfChange(status.why_code);
   if (!save_failure_.error.empty())
     status.why =
         fmt::format("{} cannot store the state of its copy: {}. Make room on its disk, or replace the disk",

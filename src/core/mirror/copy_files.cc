@@ -2,7 +2,6 @@
 #include <fmt/format.h>
 
 #include "core/mirror/copy_state.h"
-#include "core/model/mirror_postponed.h"
 
 namespace hs::mirror {
 
@@ -50,39 +49,14 @@ void CopyState::KeepFiles() {
     return;
   }
   GiveUpExports();
-  if (const auto missing = MissingVolumes(/*placed_here=*/true); !missing.empty())
-    return Import(missing.front());
-  stays_plain_ = false;
+  if (const auto missing = MissingVolumes(/*placed_here=*/true); !missing.empty()) return Import(missing);
+  change_ = {};
+  failures_.erase(Work::kImport);
   if (const auto missing = MissingVolumes(/*placed_here=*/false); !missing.empty() && why_.empty())
     why_ =
         fmt::format("{} is not in the mirror yet: its data is not on {}. Move the other volumes to its box",
                     missing.front(), Name(self()));
   KeepSpare();
-}
-
-void CopyState::Import(const std::string& volume) {
-  if (!HasRoomToImport(volume)) return;
-  if (device_.volumes.empty()) state_ = MirrorState::kPreparing;
-  why_ = fmt::format("{} copies {} into the mirror", Name(self()), volume);
-  // An agent that has not heard this yet may start a service on the plain folder at any moment.
-  const MirrorStatus* const heard = ReportOf(self());
-  if (agent_since_ == kNever || heard == nullptr || !IsSameEpoch(heard->record, record()) ||
-      StaysPlain(*heard) || Has(world_.in_use, volume)) {
-    growing_since_ = kNever;
-    return measured_.clear();
-  }
-  const auto measured = measured_.find({volume});
-  if (measured == measured_.end()) return Do({.work = Work::kMeasure, .volumes = {volume}});
-  const std::uint64_t needed_bytes = device_.used_bytes + measured->second;
-  if (file_task_) return;
-  if (needed_bytes <= spanned_bytes_ / 4 * 3) {
-    growing_since_ = kNever;
-    return Do({.work = Work::kImport, .volumes = {volume}});
-  }
-  Grow(needed_bytes);
-  growing_since_ = std::min(growing_since_, now_.mono);
-  stays_plain_ = (needed_bytes > device_.size_bytes / 4 * 3 && failures_.contains(Work::kReserve)) ||
-                 Due(growing_since_ + kGrowthPatience);
 }
 
 void CopyState::End() {

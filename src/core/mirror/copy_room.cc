@@ -1,4 +1,6 @@
 // A change between plain and mirrored that lacks room (core/model/mirror_postponed.h).
+#include <fmt/format.h>
+
 #include <utility>
 
 #include "core/mirror/copy_state.h"
@@ -12,50 +14,54 @@ void CopyState::Postpone(MirrorState state, ReasonCode code, const std::string& 
   why_code_ = code;
 }
 
-// A person may make room by deleting files of the volume.
 std::optional<std::uint64_t> CopyState::MeasureInUse(const std::vector<std::string>& volumes) {
   if (Due(measure_due_)) {
     measured_.clear();
-    measure_due_ = now_.mono + 1min;
+    measure_due_ = now_.mono + kMeasureInterval;
   }
   if (const auto measured = measured_.find(volumes); measured != measured_.end()) return measured->second;
   Do({.work = Work::kMeasure, .volumes = volumes});
   return std::nullopt;
 }
 
-bool CopyState::HasRoomToImport(const std::string& volume) {
-  if (!stays_plain_) return true;
-  why_ = "the mirror has not grown yet";
-  const MirrorStatus* const heard = ReportOf(self());
-  if (const auto bytes = MeasureInUse({volume})) {
-    const std::uint64_t needed_bytes = device_.used_bytes + *bytes;
-    if (needed_bytes > spanned_bytes_ / 4 * 3) {
-      Grow(needed_bytes);
-    } else if (heard != nullptr && StaysPlain(*heard)) {
-      stays_plain_ = false;
-      return true;
-    }
+bool CopyState::HasRoomToImport() {
+  const auto postpone = [this](const std::string& lack) {
+    change_.plain_open = true;
+    Postpone(device_.volumes.empty() ? MirrorState::kUnable : state_, ReasonCode::kStaysPlain, lack);
+    return false;
+  };
+  if (const auto failed = failures_.find(Work::kImport);
+      failed != failures_.end() && !Due(failed->second.retry)) {
+    KeepSpare();
+    return postpone(fmt::format("on {}, {}", Name(self()), failed->second.error));
   }
-  Postpone(device_.volumes.empty() ? MirrorState::kUnable : state_, ReasonCode::kStaysPlain, why_);
-  return false;
+  why_ = "the mirror has not grown yet";
+  const auto bytes = MeasureInUse(change_.volumes);
+  change_.bytes = bytes.value_or(change_.bytes);
+  const auto is_used = [this](const std::string& volume) { return Has(world_.in_use, volume); };
+  if (change_.bytes > kPrecopyMinBytes || std::ranges::any_of(change_.volumes, is_used))
+    change_.plain_open = true;
+  const std::uint64_t needed_bytes = device_.used_bytes + change_.bytes;
+  if (needed_bytes <= spanned_bytes_ / 4 * 3) return bytes.has_value();
+  Grow(needed_bytes);
+  change_.growing_since = std::min(change_.growing_since, now_.mono);
+  const bool refused = needed_bytes > device_.size_bytes / 4 * 3 && failures_.contains(Work::kReserve);
+  return (refused || Due(change_.growing_since + kGrowthPatience)) && postpone(why_);
 }
 
 bool CopyState::HasRoomToEnd() {
   const bool exports = file_task_ && file_task_->work == Work::kExport;
   if (exports || local_.admitted == self() || device_.volumes.empty()) return true;
-  const MirrorStatus* const heard = ReportOf(self());
-  if (room_to_end_ && (end_lacks_.empty() || (heard != nullptr && StaysMirrored(*heard)))) {
+  if (room_to_end_) {
     end_lacks_.clear();
-    return true;
+    return PrepareExport();
   }
   const auto failed = failures_.find(Work::kExport);
-  if (!room_to_end_) {
-    GiveUpExports();
-    if (!local_.imported.empty()) {
-      Do({.work = Work::kDropPlain, .volumes = {local_.imported.front()}});
-    } else if (failed == failures_.end() || Due(failed->second.retry)) {
-      Do({.work = Work::kFindRoom, .bytes = device_.used_bytes});
-    }
+  GiveUpExports();
+  if (!local_.imported.empty()) {
+    Do({.work = Work::kDropPlain, .volumes = {local_.imported.front()}});
+  } else if (failed == failures_.end() || Due(failed->second.retry)) {
+    Do({.work = Work::kFindRoom, .bytes = device_.used_bytes});
   }
   for (const Work work : {Work::kExport, Work::kFindRoom})
     if (failures_.contains(work)) end_lacks_ = "on " + Name(self()) + ", " + failures_[work].error;

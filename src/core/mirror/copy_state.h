@@ -10,6 +10,7 @@
 //   copy_catch_up.cc  what keeps a catch-up short
 //   copy_files.cc     a primary: the file system and its volumes
 //   copy_room.cc      a primary: a change between plain and mirrored that lacks room
+//   copy_precopy.cc   a primary: copying volumes in or out while their services run
 //   copy_follower.cc  the other copy
 #pragma once
 
@@ -21,6 +22,7 @@
 #include <vector>
 
 #include "core/mirror/copy.h"
+#include "core/mirror/precopy.h"
 #include "core/mirror/records.h"
 #include "core/mirror/spare_room.h"
 
@@ -39,6 +41,8 @@ inline constexpr Duration kHearingPatience = 15s;
 // Both boxes reserve room and grow within this time, if they can.
 inline constexpr Duration kGrowthPatience = 20s;
 inline constexpr std::uint64_t kAllBytes = std::numeric_limits<std::uint64_t>::max();
+// A person may make room by deleting files of a volume, so it is measured again after this time.
+inline constexpr Duration kMeasureInterval = 1min;
 
 class CopyState {
  public:
@@ -59,6 +63,18 @@ class CopyState {
     NodeId tightest;  // the box that sets the limit
   };
 
+  // Volumes on their way into the file system, or out of it.
+  struct Change {
+    Work work = Work::kLook;  // of its passes
+    std::vector<std::string> volumes;
+    std::uint64_t bytes = 0;
+    Time growing_since = kNever;
+    bool plain_open = false;  // services may start on the plain folders
+    bool in_pass = false;
+    PrecopyPasses passes;
+    bool cutover = false;  // the services are to stop
+  };
+
   // copy.cc
   void On(const Started& input);
   void On(const World& input);
@@ -68,6 +84,7 @@ class CopyState {
   void On(const Persisted& input);
   void On(const Tick& /*input*/) {}
   void Succeeded(const Task& task, const TaskDone& input);
+  void NoteFailure(Work work, const std::string& error);
   void Advance();
   void Save();
   void Report();
@@ -164,7 +181,6 @@ class CopyState {
 
   // copy_files.cc
   void KeepFiles();
-  void Import(const std::string& volume);
   void End();
   void DropPlainFolders();
   std::vector<std::string> MissingVolumes(bool placed_here) const;
@@ -173,10 +189,21 @@ class CopyState {
   // The size of plain folders that services may be writing to. Nothing: it is being measured.
   std::optional<std::uint64_t> MeasureInUse(const std::vector<std::string>& volumes);
   // Each says why not, and seeks the room.
-  bool HasRoomToImport(const std::string& volume);
+  bool HasRoomToImport();
   bool HasRoomToEnd();
   void Postpone(MirrorState state, ReasonCode code, const std::string& lack);
   void GiveUpExports();
+
+  // copy_precopy.cc
+  void Import(const std::vector<std::string>& volumes);
+  // Each returns whether the cutover has begun.
+  bool PrepareImport();
+  bool PrepareExport();
+  bool Precopy();
+  bool BeginCutover();
+  void OnPrecopied(const TaskDone& input);
+  ReasonCode CodeOfChange(ReasonCode said) const;
+  void DropUnusedDrafts();
 
   // copy_follower.cc
   void Follow();
@@ -212,6 +239,7 @@ class CopyState {
 
   std::optional<Task> device_task_;
   std::optional<Task> file_task_;
+  std::optional<Task> precopy_task_;
   std::map<Work, Failure> failures_;
 
   // Of etcd.
@@ -263,8 +291,9 @@ class CopyState {
   std::uint64_t spanned_bytes_ = 0;  // 0: not known
   std::map<std::vector<std::string>, std::uint64_t> measured_;
   Time measure_due_{};
-  Time growing_since_ = kNever;  // for an import, whose services are stopped
-  bool stays_plain_ = false;
+  Change change_;
+  std::vector<std::string> absent_;  // were measured while it was mounted, and no import has begun since
+  bool has_drafts_ = true;           // or may have
   std::vector<std::string> exported_;
   bool room_to_end_ = false;
   std::string end_lacks_;  // not empty: services may start, although the order ends the mirror

@@ -65,7 +65,10 @@ MirrorVerdict VerdictByOrder(const MirrorFacts& facts, const MirrorOrder& order,
     if (ours) return {MirrorAccess::kNoStart, "waits until this box has looked at its mirror"};
     return {MirrorAccess::kStop, "is mirrored on other boxes"};
   }
-  if (StaysPlain(*status) && !HasFolder(*status, volume) && facts.PlaceOf(volume) == facts.self) return {};
+  if (!HasFolder(*status, volume) && facts.PlaceOf(volume) == facts.self) {
+    if (StaysPlain(*status)) return {};
+    if (IsImportPending(*status)) return {MirrorAccess::kNoStart, "waits until its mirror is ready"};
+  }
   MirrorVerdict verdict = VerdictByStatus(facts.self, order, *status, volume);
   if (verdict.access != MirrorAccess::kOpen && !status->why.empty()) verdict.why += ": " + status->why;
   return verdict;

@@ -34,6 +34,19 @@ TEST_F(MirrorGate, OnlyTheWriterWithTheFolderIsOpen) {
   }
 }
 
+TEST_F(MirrorGate, ServicesKeepTheirPlainFolderUntilTheCutover) {
+  Mirror();
+  statuses_[0].state = MirrorState::kPreparing;
+  statuses_[0].volumes.clear();
+  const auto access = [&](ReasonCode code) {
+    statuses_[0].why_code = code;
+    return VerdictOnVolume(Facts(), "data").access;
+  };
+  EXPECT_EQ(access(ReasonCode::kImportPending), MirrorAccess::kNoStart);
+  EXPECT_EQ(access(ReasonCode::kCopiesIn), MirrorAccess::kOpen);
+  EXPECT_EQ(access(ReasonCode::kNone), MirrorAccess::kStop);
+}
+
 TEST_F(MirrorGate, ARestartedAgentStopsNothingAndStartsNothing) {
   Mirror();
   statuses_.clear();

@@ -150,7 +150,8 @@ void CopyDriver::On(const Task& task) {
     syncer_.reset();
   }
   // The stored state goes after the writes of it that wait.
-  Worker& worker = UsesFiles(task.work)         ? files_worker_
+  Worker& worker = IsPrecopy(task.work)         ? precopy_worker_
+                   : UsesFiles(task.work)       ? files_worker_
                    : task.work == Work::kForget ? state_worker_
                                                 : device_worker_;
   Post(worker, [this, place = place_, &tools = host_.tools, task]() -> Job {

@@ -66,6 +66,7 @@ class CopyDriver {
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>();
   Worker device_worker_;
   Worker files_worker_;
+  Worker precopy_worker_;
   Worker state_worker_;
   Worker etcd_worker_;
   Worker room_worker_;

@@ -2,12 +2,13 @@
 
 #include <fmt/format.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 
 #include <algorithm>
 #include <cerrno>
+#include <csignal>
 #include <cstdio>
 #include <filesystem>
+#include <thread>
 
 #include "runtime/os/files.h"
 
@@ -16,6 +17,18 @@ namespace {
 
 std::string PlainFolder(const Place& place, const std::string& name = "") {
   return place.data_dir + "/volumes/" + name;
+}
+
+// A pass leaves this much to the services.
+constexpr std::uint64_t kLeftInMirrorBytes = 8 << 20;
+constexpr std::uint64_t kLeftOnDiskBytes = 64 << 20;
+
+std::string ImportDraft(const Place& place, const std::string& volume) {
+  return place.Mount() + "/.import-draft-" + volume;
+}
+
+std::string ExportDraft(const Place& place, const std::string& volume) {
+  return PlainFolder(place, ".export-" + place.id + "-" + volume);
 }
 
 // An error is not an absence.
@@ -39,58 +52,112 @@ Result<std::string> PrintOf(const Tools& tools, const std::string& folder) {
   return print;
 }
 
-// `draft` is synced afterwards, and has this print.
-Result<void> CopyTree(const Tools& tools, const std::string& from, const std::string& print,
-                      const std::string& draft) {
-  if (auto removed = RemoveTree(draft); !removed) return removed;
-  auto pipe = MakePipe();
-  if (!pipe || ::mkdir(draft.c_str(), 0700) != 0) return SystemError(draft);
-  const std::string helper = tools.Program("homeostat-bundle");
-  const Result<pid_t> sender = SpawnProgram({.argv = {helper, "save", from, "-", "."},
-                                             .standard = {tools.mark(), pipe->write.get(), STDERR_FILENO}});
-  if (!sender) return std::unexpected(sender.error());
-  pipe->write.Close();
-  const Result<pid_t> receiver = SpawnProgram({.argv = {helper, "receive", draft, print, "."},
-                                               .fd3 = tools.mark(),
-                                               .standard = {pipe->read.get(), -1, STDERR_FILENO}});
-  pipe->read.Close();
-  int status = -1;
-  if (receiver) ::waitpid(*receiver, &status, 0);
-  ::waitpid(*sender, nullptr, 0);
-  if (status == 0) return {};
-  (void)RemoveTree(draft);
-  return Fail(Reaction::kRetryLater, from + " was not copied");
-}
-
 Result<void> Publish(const std::string& draft, const std::string& path) {
   if (std::rename(draft.c_str(), path.c_str()) != 0) return SystemError(path);
   return SyncFolder(path.substr(0, path.rfind('/')));
 }
 
+Result<void> PublishDraft(const std::string& draft, const std::string& path) {
+  if (auto published = Publish(draft + "/tree", path); !published) return published;
+  (void)RemoveTree(draft);
+  return {};
+}
+
+Result<void> MakePlainFolder(const Place& place) {
+  return ::mkdir(PlainFolder(place).c_str(), 0700) == 0 ? SyncFolder(place.data_dir) : Result<void>();
+}
+
+Result<void> CopyToDraft(const std::string& from, const std::string& draft, const TreeSyncOptions& options) {
+  const Result<TreeSynced> synced = SyncTree(from, draft, options);
+  if (synced) return {};
+  std::error_code error;
+  if (std::filesystem::space(draft, error).available <
+      2 * std::max(options.left_free_bytes, kLeftInMirrorBytes))
+    (void)RemoveTree(draft);
+  return Fail(Reaction::kRetryLater, from + " was not copied: " + synced.error().message);
+}
+
+Result<std::uint64_t> RoomOfTree(const std::string& folder) {
+  constexpr std::uint64_t kBytesPerInode = 16 << 10;
+  const Fd top(::open(folder.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (!top && errno == ENOENT) return 0;
+  if (!top) return SystemError(folder);
+  const Result<Listing> listing = ScanTree(top.get());
+  if (!listing) return Fail(Reaction::kRetryLater, folder + ": " + listing.error().message);
+  // A compressing file system has fewer blocks than ext4 needs, and the growth during the passes makes up for that.
+  std::uint64_t bytes = 0;
+  for (const auto& [path, listed] : *listing) bytes += listed.allocated_bytes;
+  return std::max<std::uint64_t>(bytes, (listing->size() - 1) * kBytesPerInode);
+}
+
+// A pass holds a lock on the copy's folder, and the kernel names the holder.
+Fd OpenForPassLock(const Place& place) {
+  return Fd(::open(place.Folder().c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+}
+
 }  // namespace
 
 Result<std::uint64_t> MeasurePlain(const Place& place, const std::vector<std::string>& volumes) {
-  constexpr std::uint64_t kBytesPerInode = 16 << 10;
   std::uint64_t bytes = 0;
-  std::uint64_t files = 0;
   for (const std::string& volume : volumes) {
-    const std::string folder = PlainFolder(place, volume);
-    if (const Result<bool> there = IsThere(folder); there && !*there) continue;
-    std::error_code error;
-    for (std::filesystem::recursive_directory_iterator it(folder, error), end; !error && it != end;
-         it.increment(error)) {
-      struct stat file {};
-      if (::lstat(it->path().c_str(), &file) != 0) continue;
-      // A compressing file system has fewer blocks than ext4 needs, and the growth that follows makes up for that.
-      bytes += static_cast<std::uint64_t>(file.st_blocks) * 512;
-      ++files;
-    }
-    if (error) return Fail(Reaction::kRetryLater, folder + ": " + error.message());
+    const Result<std::uint64_t> whole = RoomOfTree(PlainFolder(place, volume));
+    if (!whole) return whole;
+    bytes += *whole - std::min(*whole, RoomOfTree(ImportDraft(place, volume) + "/tree").value_or(0));
   }
-  return std::max(bytes, files * kBytesPerInode);
+  return bytes;
 }
 
-Result<void> ImportPlain(const Tools& tools, const Place& place, const std::string& volume) {
+Result<void> PrecopyPlain(const Place& place, dev_t device, const std::vector<std::string>& volumes,
+                          bool inward, TreePass pass) {
+  const Fd folder = OpenForPassLock(place);
+  struct flock lock {
+    .l_type = F_RDLCK
+  };
+  if (!folder || ::fcntl(folder.get(), F_SETLK, &lock) != 0) return SystemError(place.Folder());
+  // It stays mounted while this is open.
+  const Fd mount(::open(place.Mount().c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  if (struct stat about{}; !mount || ::fstat(mount.get(), &about) != 0 || about.st_dev != device)
+    return Fail(Reaction::kRetryLater, "the copy is not mounted");
+  if (auto made = MakePlainFolder(place); !made) return made;
+  for (const std::string& volume : volumes) {
+    const std::string from = inward ? PlainFolder(place, volume) : place.Mount() + "/" + volume;
+    if (!IsThere(from).value_or(true)) continue;
+    const std::string draft = inward ? ImportDraft(place, volume) : ExportDraft(place, volume);
+    if (auto copied = CopyToDraft(from, draft, {pass, inward ? kLeftInMirrorBytes : kLeftOnDiskBytes});
+        !copied)
+      return copied;
+  }
+  return {};
+}
+
+Result<void> KillPrecopy(const Place& place) {
+  const Fd folder = OpenForPassLock(place);
+  for (int tries = 0; tries < 100; ++tries) {
+    struct flock lock {
+      .l_type = F_WRLCK
+    };
+    if (!folder || ::fcntl(folder.get(), F_GETLK, &lock) != 0 || lock.l_type == F_UNLCK) return {};
+    if (lock.l_pid > 0) ::kill(lock.l_pid, SIGKILL);
+    std::this_thread::sleep_for(50ms);
+  }
+  return Fail(Reaction::kRetryLater, "the process that copies the volumes does not end");
+}
+
+Result<void> DropDrafts(const Place& place, bool mounted) {
+  if (auto killed = KillPrecopy(place); !killed) return killed;
+  std::vector<std::string> starts{ExportDraft(place, "")};
+  if (mounted) starts.push_back(place.Mount() + "/.import-");
+  for (const std::string& start : starts) {
+    const std::filesystem::path like = start;
+    for (const std::filesystem::path& path : PathsIn(like.parent_path())) {
+      if (!path.filename().native().starts_with(like.filename().native())) continue;
+      if (auto removed = RemoveTree(path); !removed) return removed;
+    }
+  }
+  return {};
+}
+
+Result<void> ImportPlain(const Place& place, const std::string& volume) {
   const std::string plain = PlainFolder(place, volume);
   const std::string mirrored = place.Mount() + "/" + volume;
   const Result<bool> done = IsThere(mirrored);
@@ -99,11 +166,9 @@ Result<void> ImportPlain(const Tools& tools, const Place& place, const std::stri
   if (*done) return SyncFolder(place.Mount());
   if (!*there)
     return ::mkdir(mirrored.c_str(), 0755) == 0 ? SyncFolder(place.Mount()) : SystemError(mirrored);
-  const Result<std::string> print = PrintOf(tools, plain);
-  if (!print) return std::unexpected(print.error());
-  const std::string draft = place.Mount() + "/.import-" + volume;
-  if (auto copied = CopyTree(tools, plain, *print, draft); !copied) return copied;
-  return Publish(draft, mirrored);
+  const std::string draft = ImportDraft(place, volume);
+  if (auto copied = CopyToDraft(plain, draft, {TreePass::kLast}); !copied) return copied;
+  return PublishDraft(draft, mirrored);
 }
 
 // It loses its name first, so that no part of it is ever taken for the volume.
@@ -119,15 +184,16 @@ Result<void> DropPlain(const Place& place, const std::string& volume) {
 Result<void> ExportPlain(const Tools& tools, const Place& place, const std::string& volume) {
   const std::string plain = PlainFolder(place, volume);
   const std::string mirrored = place.Mount() + "/" + volume;
-  if (::mkdir(PlainFolder(place).c_str(), 0700) == 0) {
-    if (auto synced = SyncFolder(place.data_dir); !synced) return synced;
-  }
-  const Result<std::string> print = PrintOf(tools, mirrored);
+  if (auto made = MakePlainFolder(place); !made) return made;
   const Result<bool> in_the_way = IsThere(plain);
-  if (!print || !in_the_way) return std::unexpected(print ? in_the_way.error() : print.error());
-  if (*in_the_way && PrintOf(tools, plain).value_or("") == *print) return SyncFolder(PlainFolder(place));
-  const std::string draft = PlainFolder(place, ".export-" + volume);
-  if (auto copied = CopyTree(tools, mirrored, *print, draft); !copied) return copied;
+  if (!in_the_way) return std::unexpected(in_the_way.error());
+  const std::string draft = ExportDraft(place, volume);
+  if (*in_the_way) {
+    const Result<std::string> print = PrintOf(tools, mirrored);
+    if (!print) return std::unexpected(print.error());
+    if (PrintOf(tools, plain).value_or("") == *print) return SyncFolder(PlainFolder(place));
+  }
+  if (auto copied = CopyToDraft(mirrored, draft, {TreePass::kLast}); !copied) return copied;
   if (*in_the_way) {
     const auto aside = [&](int number) {
       return PlainFolder(place, fmt::format(".aside-{}-{}", volume, number));
@@ -136,7 +202,7 @@ Result<void> ExportPlain(const Tools& tools, const Place& place, const std::stri
     while (IsThere(aside(number)).value_or(false)) ++number;
     if (auto moved = Publish(plain, aside(number)); !moved) return moved;
   }
-  return Publish(draft, plain);
+  return PublishDraft(draft, plain);
 }
 
 }  // namespace hs::mirror

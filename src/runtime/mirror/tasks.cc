@@ -13,6 +13,8 @@
 namespace hs::mirror {
 namespace {
 
+constexpr const char* kForceWord = "force=yes";  // no volume has this name
+
 // A killed process that waits for a held write never returns from the kernel, so it tells no client of a success.
 // The agent is spared: it acknowledges nothing that it writes there.
 void KillUsers(int minor) {
@@ -92,6 +94,7 @@ Result<void> WorkOnDevice(const Tools& tools, const Place& place, const Task& ta
       return RemoveCopy(place);
     case Work::kForget:
       if (auto closed = drbd.Close(); !closed) return closed;
+      if (auto dropped = DropDrafts(place, /*mounted=*/false); !dropped) return dropped;
       return ForgetCopy(place);
     default:
       return {};
@@ -112,12 +115,18 @@ Result<void> WorkOnFiles(const Tools& tools, const Place& place, const std::stri
     return {};
   }
   if (is(Work::kDropPlain) && !volume.empty()) return DropPlain(place, volume);
+  if (is(Work::kDropDrafts)) return DropDrafts(place, minor && IsMounted(*minor));
+  if (is(Work::kUnmount)) (void)KillPrecopy(place);
   if (is(Work::kUnmount)) return minor ? Unmount(place, *minor) : Result<void>();
   if (!minor) return Fail(Reaction::kRetryLater, "the copy is not open");
   if (is(Work::kFormat)) return Format(tools, place, *minor);
   if (is(Work::kMount)) return Mount(tools, place, *minor);
   if (!IsMounted(*minor)) return Fail(Reaction::kRetryLater, "the copy is not mounted");
-  if (is(Work::kImport) && !volume.empty()) return ImportPlain(tools, place, volume);
+  if (is(Work::kPrecopyIn) || is(Work::kPrecopyOut)) {
+    return PrecopyPlain(place, Drbd::NumberOf(*minor), task.volumes, is(Work::kPrecopyIn),
+                        task.force ? TreePass::kFirst : TreePass::kNext);
+  }
+  if (is(Work::kImport) && !volume.empty()) return ImportPlain(place, volume);
   if (is(Work::kExport) && !volume.empty()) return ExportPlain(tools, place, volume);
   if (is(Work::kGrow)) {
     if (auto grown = drbd.Grow(task.bytes); !grown) return grown;
@@ -155,6 +164,7 @@ std::vector<std::string> FilesCommand(const Tools& tools, const Place& place, co
                                       const Task& task) {
   std::vector<std::string> words{"/proc/self/exe", "files", tools.programs(),          place.data_dir,
                                  place.id,         work,    std::to_string(task.bytes)};
+  if (task.force) words.emplace_back(kForceWord);
   words.insert(words.end(), task.volumes.begin(), task.volumes.end());
   return words;
 }
@@ -163,8 +173,10 @@ int RunFilesCommand(const std::vector<std::string>& words) {
   if (words.size() < 5) return 2;
   const Place place{words[1], words[2]};
   const Tools tools(place.data_dir, words[0]);
+  const bool force = words.size() > 5 && words[5] == kForceWord;
   const Task task{.bytes = std::strtoull(words[4].c_str(), nullptr, 10),
-                  .volumes = {words.begin() + 5, words.end()}};
+                  .force = force,
+                  .volumes = {words.begin() + (force ? 6 : 5), words.end()}};
   FilesLook result;
   if (const auto done = WorkOnFiles(tools, place, words[3], task, result); !done) {
     std::fprintf(stderr, "%s\n", done.error().message.c_str());

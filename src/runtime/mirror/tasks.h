@@ -1,6 +1,6 @@
 // Carries out the tasks of core/mirror/contract.h. Every call blocks.
 //
-// What uses the file system runs in a child: `homeostat-mirror files PROGRAMS DIR ID WORK BYTES VOLUME...`.
+// What uses the file system runs in a child: `homeostat-mirror files PROGRAMS DIR ID WORK BYTES [force=yes] VOLUME...`.
 #pragma once
 
 #include <optional>

@@ -60,6 +60,7 @@ void MirrorHosts::LoseAgent(std::size_t box) { Step(box, mirror::AgentLost{}); }
 
 void MirrorHosts::KillProgram(std::size_t box) {
   Box& host = boxes_.at(box);
+  host.pass = {};
   host.copy.reset();
   ++host.life;
   host.tick_at = kNever;

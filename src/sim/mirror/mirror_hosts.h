@@ -45,6 +45,8 @@ class MirrorHosts {
   void SetDiskFull(std::size_t box, bool full) { boxes_.at(box).disk_full = full; }
   void SetDiskBytes(std::size_t box, std::uint64_t bytes) { boxes_.at(box).disk_bytes = bytes; }
   void SetUsedBytes(std::uint64_t bytes) { used_bytes_ = bytes; }
+  // Makes the volumes large: the first pass over them takes at least this long.
+  void SetFirstPass(Duration took) { first_pass_ = took; }
   MirrorDisk Snapshot(std::size_t box) const;
   // Only while the box has no power.
   void Restore(std::size_t box, const MirrorDisk& disk);
@@ -76,7 +78,9 @@ class MirrorHosts {
     bool mounted = false;
     bool broken = false;
     bool writing = false;
-    std::vector<std::string> open;  // volumes, once for each user
+    std::vector<std::string> open;          // volumes, once for each user
+    std::function<void(std::string)> pass;  // ends the pass that is under way
+    std::uint64_t passes = 0;
   };
   using Finish = std::function<void(std::string error)>;
 
@@ -99,6 +103,7 @@ class MirrorHosts {
   std::string RunOnDevice(std::size_t box, const mirror::Task& task);
   std::string RunOnImage(std::size_t box, const mirror::Task& task);
   void RunOnFiles(std::size_t box, const mirror::Task& task, const Finish& finish);
+  void RunPass(std::size_t box, const mirror::Task& task, const Finish& finish);
   void WriteBlocks(std::size_t box, std::vector<std::pair<std::size_t, std::uint32_t>> blocks,
                    const Finish& finish);
   // The block that says whether the volume is there; its slots follow.
@@ -115,6 +120,7 @@ class MirrorHosts {
   std::vector<Box> boxes_;
   std::vector<std::string> volumes_;  // in the order of their blocks
   std::uint64_t used_bytes_ = 0;
+  Duration first_pass_{};
   std::uint64_t rounds_ = 0;
   bool removed_ = false;                           // its order has a tombstone
   std::map<std::uint64_t, MirrorRecord> records_;  // in etcd, by generation

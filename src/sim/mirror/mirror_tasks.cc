@@ -2,6 +2,9 @@
 // and each volume has five blocks.
 #include <fmt/format.h>
 
+#include <utility>
+
+#include "core/mirror/precopy.h"
 #include "core/mirror/records.h"
 #include "sim/mirror/mirror_hosts.h"
 
@@ -28,7 +31,9 @@ void MirrorHosts::Begin(std::size_t box, const mirror::Task& task) {
     if (boxes_[box].life != life) return;
     if (error.empty() && prng_.Chance(faults_.failed_task)) error = "it timed out";
     if (around_.trace) Trace(box, fmt::format("{} {}", ToString(task.work), error.empty() ? "done" : error));
-    const std::uint64_t bytes = ResultBytes(task, drbd_.side(box).image.size_bytes, used_bytes_);
+    const std::uint64_t bytes =
+        ResultBytes(task, drbd_.side(box).image.size_bytes, used_bytes_) +
+        (task.work == Work::kMeasure && first_pass_ > 0s ? 2 * mirror::kPrecopyMinBytes : 0);
     Observe(box, mirror::TaskDone{task.work, std::move(error), DeviceOf(box), bytes, "a file"});
   };
   Later(box, Delay(20ms), [this, box, task, finish] {
@@ -111,7 +116,10 @@ void MirrorHosts::RunOnFiles(std::size_t box, const mirror::Task& task, const Fi
   DrbdSide& side = drbd_.side(box);
   auto& plain = around_.PlainVolumes(box);
   if (task.work == Work::kDropPlain) plain.erase(task.volumes.at(0));
-  if (task.work == Work::kMeasure || task.work == Work::kDropPlain) return finish({});
+  if ((task.work == Work::kDropDrafts || task.work == Work::kUnmount) && host.pass)
+    std::exchange(host.pass, {})("it was killed");
+  if (task.work == Work::kMeasure || task.work == Work::kDropPlain || task.work == Work::kDropDrafts)
+    return finish({});
   if (!side.primary) return finish("Wrong medium type");
   std::vector<std::pair<std::size_t, std::uint32_t>> blocks;
   if (task.work == Work::kFormat) {
@@ -146,6 +154,8 @@ void MirrorHosts::RunOnFiles(std::size_t box, const mirror::Task& task, const Fi
     side.device_bytes = task.bytes;
     return finish({});
   }
+  if (IsPrecopy(task.work)) return RunPass(box, task, finish);
+  if (host.pass) checker_.Violated("the last changes are copied while a pass writes the draft");
   const std::string& volume = task.volumes.at(0);
   if (task.work == Work::kExport) {
     if (host.disk_full) return finish(kNoRoom);
@@ -158,6 +168,18 @@ void MirrorHosts::RunOnFiles(std::size_t box, const mirror::Task& task, const Fi
   for (std::size_t slot = 0; slot < slots.size(); ++slot) blocks.emplace_back(folder + 1 + slot, slots[slot]);
   blocks.emplace_back(folder, 1);
   WriteBlocks(box, std::move(blocks), finish);
+}
+
+// A draft changes no volume, so a pass only takes its time.
+void MirrorHosts::RunPass(std::size_t box, const mirror::Task& task, const Finish& finish) {
+  Box& host = boxes_[box];
+  if (task.work == Work::kPrecopyOut && host.disk_full) return finish(kNoRoom);
+  host.pass = finish;
+  const Duration took = task.force ? first_pass_ + prng_.Between(0ms, 2500ms) : prng_.Between(0ms, 500ms);
+  Later(box, took, [this, box, number = ++host.passes] {
+    Box& later = boxes_[box];
+    if (later.passes == number && later.pass) std::exchange(later.pass, {})("");
+  });
 }
 
 void MirrorHosts::WriteBlocks(std::size_t box, std::vector<std::pair<std::size_t, std::uint32_t>> blocks,

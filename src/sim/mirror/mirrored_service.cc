@@ -173,6 +173,7 @@ void MirroredService::Exchange(HostIndex host) {
     mirror =
         std::make_unique<MirrorHosts>(order.id, world_.size(), settings_, around, checker_, prng_.Fork());
     mirror->SetFaults(faults_);
+    if (prng_.Chance(0.4)) mirror->SetFirstPass(prng_.Between(1s, 5s));
   }
   for (auto& [id, mirror] : mirrors_) mirror->Tell(host, next);
   box.told = std::move(next);

@@ -74,7 +74,9 @@ void SmallCluster::RunServices(std::size_t box) {
     const bool mounted = status != nullptr && mirror::Has(status->volumes, volume);
     const bool writes = mounted && (status->state == MirrorState::kWriting ||
                                     (status->state == MirrorState::kHeld && host.services.contains(volume)));
-    const bool plain = !ordered || (status != nullptr && !mounted && StaysPlain(*status));
+    const bool runs_plain = host.services.contains(volume) && !host.services.at(volume).mirrored;
+    const bool plain = !ordered || (status != nullptr && !mounted &&
+                                    (StaysPlain(*status) || (runs_plain && IsImportPending(*status))));
     RunService(box, volume, ended ? host.plain.contains(volume) || volume == "a" : placed == box && plain,
                writes);
   }

@@ -67,6 +67,62 @@ TEST_F(Mirror, ThePlainFolderGoesOnlyWhenASecondCopyIsInStep) {
   EXPECT_FALSE(c().PlainVolumes(0).contains("a"));
 }
 
+// Volumes whose first pass takes ten minutes.
+class LargeMirror : public Mirror {
+ protected:
+  void AddLargeVolume() {
+    cluster_.emplace(SmallClusterOptions{});
+    c().hosts().SetFirstPass(10min);
+    c().AddVolume("a", 0);
+    c().SetBoxes(0, 1);
+    c().RunFor(10s);
+  }
+  // In whole seconds, the longest time without a write.
+  int LongestStop(Duration watched) {
+    int longest = 0;
+    for (int stop = 0; watched > 0s; watched -= 1s) {
+      const std::uint64_t before = c().checker().acknowledged();
+      c().RunFor(1s);
+      stop = c().checker().acknowledged() == before ? stop + 1 : 0;
+      longest = std::max(longest, stop);
+    }
+    return longest;
+  }
+};
+
+TEST_F(LargeMirror, TheServiceRunsWhileItIsCopiedInAndOut) {
+  AddLargeVolume();
+  EXPECT_EQ(c().StatusOf(0).why_code, ReasonCode::kCopiesIn);
+  EXPECT_LE(LongestStop(11min), 3);
+  Protected();
+  c().ChangeOrder([](MirrorOrder& order) { order.ends = true; });
+  EXPECT_EQ(LongestStop(9min), 0);
+  EXPECT_EQ(c().StatusOf(0).why_code, ReasonCode::kCopiesOut);
+  EXPECT_LE(LongestStop(2min), 3);
+  EXPECT_TRUE(c().Is(0, kEnded));
+  EXPECT_EQ(Count("mirror.cutover"), 2U);
+}
+
+TEST_F(LargeMirror, AKilledProgramOrAWithdrawnOrderStopsNoService) {
+  AddLargeVolume();
+  c().hosts().KillProgram(0);
+  EXPECT_EQ(LongestStop(30s), 0);
+  c().ChangeOrder([](MirrorOrder& order) { order.ends = true; });
+  EXPECT_EQ(LongestStop(10s), 0);
+  EXPECT_TRUE(c().Is(0, kEnded)) << "it does not wait for the pass";
+  EXPECT_EQ(Count("mirror.failed"), 0U);
+}
+
+TEST_F(LargeMirror, AfterALossOfPowerTheServiceRunsOnItsPlainFolder) {
+  AddLargeVolume();
+  c().PowerOff(0);
+  c().PowerOn(0);
+  c().RunFor(30s);
+  EXPECT_EQ(LongestStop(1min), 0) << c().Describe();
+  EXPECT_LE(LongestStop(10min), 3);
+  Protected();
+}
+
 TEST_F(Mirror, AnEndBeforeThereIsRoomLeavesThePlainFolder) {
   cluster_.emplace(SmallClusterOptions{});
   c().hosts().SetDiskFull(0, true);

@@ -44,7 +44,8 @@ Result<bool> ChangeTimes::Arm(int file, const Listed& listed, const std::string&
   if (system.f_type != EXT4_SUPER_MAGIC && system.f_type != XFS_SUPER_MAGIC &&
       system.f_type != BTRFS_SUPER_MAGIC)
     return false;
-  constexpr unsigned kAllPages = SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER;
+  constexpr unsigned kAllPages =
+      SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER;
   if (listed.inode.type == S_IFREG && ::sync_file_range(file, 0, 0, kAllPages) != 0) return SystemError(path);
   return true;
 }

@@ -15,7 +15,8 @@
 namespace hs::mirror {
 
 struct CopiedFile {
-  std::int64_t changed_ns = 0;  // while the source has this ctime, it is as it was read; 0: no ctime proves that
+  std::int64_t changed_ns =
+      0;  // while the source has this ctime, it is as it was read; 0: no ctime proves that
   std::vector<PieceDigest> pieces;
 };
 

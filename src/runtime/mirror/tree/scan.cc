@@ -78,8 +78,8 @@ int FolderCursor::Enter(const std::string& folder) {
   Fd reached;
   for (std::string_view rest = folder; !rest.empty();) {
     const std::string part(TakeUpTo(rest, '/'));
-    reached =
-        Fd(::openat(reached ? reached.get() : top_, part.c_str(), O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
+    reached = Fd(::openat(reached ? reached.get() : top_, part.c_str(),
+                          O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
     if (!reached) return -1;
   }
   path_ = folder;

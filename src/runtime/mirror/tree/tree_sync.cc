@@ -58,7 +58,8 @@ class TreeSync {
   Result<DraftIndex> Run() {
     if (auto removed = RemoveOldNames(); !removed) return std::unexpected(removed.error());
     for (const auto& [path, listed] : listing_) {
-      const Result<void> done = listed.inode.type == S_IFDIR ? PlaceFolder(path, listed) : SyncFile(path, listed);
+      const Result<void> done =
+          listed.inode.type == S_IFDIR ? PlaceFolder(path, listed) : SyncFile(path, listed);
       if (!done) return std::unexpected(done.error());
     }
     // A change of its names changes a folder's time, so folders come last.
@@ -101,8 +102,9 @@ class TreeSync {
       const int folder = Touch(path);
       const std::string name = NameOfPath(path);
       const bool moves = inode.type == S_IFREG && present.contains(inode) && pooled_.insert(inode).second;
-      if (folder < 0 || (moves ? ::renameat(folder, name.c_str(), pool_, PoolName(inode).c_str())
-                               : ::unlinkat(folder, name.c_str(), inode.type == S_IFDIR ? AT_REMOVEDIR : 0)) != 0)
+      if (folder < 0 ||
+          (moves ? ::renameat(folder, name.c_str(), pool_, PoolName(inode).c_str())
+                 : ::unlinkat(folder, name.c_str(), inode.type == S_IFDIR ? AT_REMOVEDIR : 0)) != 0)
         return SystemError(path);
     }
     return {};
@@ -235,7 +237,8 @@ Result<void> RemovePool(const std::string& draft) {
 
 }  // namespace
 
-Result<TreeSynced> SyncTree(const std::string& source, const std::string& draft, const TreeSyncOptions& options) {
+Result<TreeSynced> SyncTree(const std::string& source, const std::string& draft,
+                            const TreeSyncOptions& options) {
   const Fd from(::open(source.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   if (!from) return SystemError(source);
   if (!MakeAndOpenFolder(draft)) return SystemError(draft);
@@ -250,7 +253,8 @@ Result<TreeSynced> SyncTree(const std::string& source, const std::string& draft,
   const auto times = last ? std::nullopt : std::optional(ChangeTimes(options.longest_tick));
   const Result<Listing> listing = ScanTree(from.get());
   if (!listing) return std::unexpected(listing.error());
-  Result<DraftIndex> old = *stored ? Result<DraftIndex>(**std::move(stored)) : GuessDraftIndex(tree.get(), *listing);
+  Result<DraftIndex> old =
+      *stored ? Result<DraftIndex>(**std::move(stored)) : GuessDraftIndex(tree.get(), *listing);
   if (!old) return std::unexpected(old.error());
   if (options.pass == TreePass::kFirst)
     for (auto& [inode, file] : old->files) file.changed_ns = 0;

@@ -32,6 +32,7 @@ struct TreeSynced {
 };
 
 // Makes the folder `draft` if it is missing. All is on the disk when it returns.
-Result<TreeSynced> SyncTree(const std::string& source, const std::string& draft, const TreeSyncOptions& options);
+Result<TreeSynced> SyncTree(const std::string& source, const std::string& draft,
+                            const TreeSyncOptions& options);
 
 }  // namespace hs::mirror

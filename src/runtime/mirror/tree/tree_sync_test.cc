@@ -36,8 +36,8 @@ std::map<std::string, std::string> DescribeTree(const std::string& top) {
     std::array<char, 16> attribute{};
     ::lgetxattr(path.c_str(), "user.a", attribute.data(), attribute.size() - 1);
     const std::string name = path.substr(top.size());
-    all[name] = fmt::format("{:o} {}:{} {}.{} links {} as {} '{}' {}", about.st_mode, about.st_uid, about.st_gid,
-                            about.st_mtim.tv_sec, about.st_mtim.tv_nsec, about.st_nlink,
+    all[name] = fmt::format("{:o} {}:{} {}.{} links {} as {} '{}' {}", about.st_mode, about.st_uid,
+                            about.st_gid, about.st_mtim.tv_sec, about.st_mtim.tv_nsec, about.st_nlink,
                             first_names.try_emplace(about.st_ino, name).first->second, attribute.data(),
                             S_ISREG(about.st_mode)   ? std::to_string(Hash64(ReadFile(path).value()))
                             : S_ISLNK(about.st_mode) ? fs::read_symlink(path).string()

@@ -1,0 +1,44 @@
+// Decides when the services of a volume stop for its last changes, after passes that copied it while they ran.
+//
+// A pass takes as long as the files that changed during the pass before. The stop is one more pass. So passes go on
+// while they get shorter, as in the live migration of a virtual machine.
+#pragma once
+
+#include <cstdint>
+
+#include "base/time.h"
+
+namespace hs::mirror {
+
+// A volume of at most this size that no service uses is copied at once.
+inline constexpr std::uint64_t kPrecopyMinBytes = 16 << 20;
+
+class PrecopyPasses {
+ public:
+  void Begin(Time now) { began_ = now; }
+  void End(Time now) {
+    const Duration took = now - began_;
+    ++count_;
+    converged_ = took <= kShortPass || (count_ > 1 && took > last_ / 4 * 3) || count_ >= kPassesMax;
+    last_ = took;
+    ended_ = now;
+  }
+
+  // A pass that ended long ago says nothing about what is left.
+  bool IsTimeToStop(Time now) const { return converged_ && now <= ended_ + kFreshFor; }
+  int count() const { return count_; }
+  Duration last() const { return last_; }
+
+ private:
+  static constexpr Duration kShortPass = 2s;
+  static constexpr Duration kFreshFor = 10s;
+  static constexpr int kPassesMax = 8;
+
+  int count_ = 0;
+  bool converged_ = false;
+  Duration last_{};
+  Time began_{};
+  Time ended_{};
+};
+
+}  // namespace hs::mirror
