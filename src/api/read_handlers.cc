@@ -25,6 +25,7 @@
 #include "core/address/address_claim.h"
 #include "core/intent/mirror_notes.h"
 #include "core/model/architecture.h"
+#include "core/model/mirror_fitness.h"
 #include "core/model/places.h"
 #include "core/model/shim_port.h"
 #include "core/model/start_label.h"
@@ -93,8 +94,9 @@ json::object DrainJson(const NodeView& view, const Member& member) {
 json::object NodeJson(const NodeView& view, const Member& member) {
   json::object labels;
   for (const auto& [key, value] : member.meta->labels) {
-    if (key != kArchitectureLabel && key != kAddressLabel && key != kMirrorLabel && key != kShimPortLabel &&
-        key != kServedPathsLabel && key != kOneOffVolumesLabel && key != kStartLabel)
+    if (key != kArchitectureLabel && key != kAddressLabel && key != kMirrorLabel &&
+        key != kCopyOnWriteLabel && key != kShimPortLabel && key != kServedPathsLabel &&
+        key != kOneOffVolumesLabel && key != kStartLabel)
       labels[SafeText(key)] = SafeText(value);
   }
   json::array roles;

@@ -162,7 +162,7 @@ class ThreeBoxes(DailyCase):
         self.assert_whole("the line was removed")
         self.writer.run(f"test -s {PLAIN}/sqlite/db")
         self.await_no_copy(*shop.boxes)
-        self.assertIn("sqlite stops once while shop_data is copied into a mirror", shop.command("rollback", "shop").stderr)
+        self.assertIn("sqlite runs while shop_data is copied into a mirror", shop.command("rollback", "shop").stderr)
         self.protected()
         self.assert_whole("rolled back to the line", self.writer)
 

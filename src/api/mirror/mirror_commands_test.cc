@@ -7,6 +7,7 @@
 #include "api/mirror/mirror_remarks.h"
 #include "api/stacks/revisions.h"
 #include "core/intent/mirror_notes.h"
+#include "core/model/mirror_fitness.h"
 #include "core/node/engine_facts.h"
 
 namespace hs {
@@ -120,13 +121,30 @@ TEST_F(MirrorCommands, ADrainedBoxStaysOnUntilTwoOthersAreInStep) {
 
 TEST_F(MirrorCommands, ADeploySaysWhoStopsAndWhatTheClusterLacks) {
   EXPECT_EQ(Remarks(1), "");
-  EXPECT_EQ(Remarks(0), "db stops once while data is copied out of its mirror, and the data is kept\n");
+  EXPECT_EQ(Remarks(0),
+            "db runs while data is copied out of its mirror, and then stops once for the last changes\n");
   Put(MirrorKey(order_.id), std::monostate{});
-  EXPECT_EQ(Remarks(1), "db stops once while data is copied into a mirror, and the data is kept\n");
+  EXPECT_EQ(Remarks(1),
+            "db runs while data is copied into a mirror, and then stops once for the last changes\n");
   view_.members.pop_back();
   EXPECT_THAT(Remarks(1), Says("a third small box would make that automatic"));
   view_.members[1].meta.Edit().labels.clear();
   EXPECT_THAT(Remarks(1), Says("db gets no second copy yet: n2 cannot mirror"));
+}
+
+TEST_F(MirrorCommands, ADeployNamesACopyOnWriteDiskAndAFarCopy) {
+  const auto measure = [&](int self, Duration to_first, Duration to_second) {
+    view_.self = TestNode(self);
+    view_.links = {{.from = view_.self, .to = TestNode(1), .round_trip = to_first},
+                   {.from = view_.self, .to = TestNode(2), .round_trip = to_second}};
+    return Remarks(1);
+  };
+  EXPECT_THAT(measure(1, 0ms, 12ms), Says("the second copy of data on n2 is 12.0 ms away from n1"));
+  EXPECT_THAT(measure(3, 1ms, 12ms), Says("is at least 11.0 ms away"));
+  EXPECT_THAT(measure(3, 12ms, 12ms), Says("run homeostat doctor on n1"));
+  EXPECT_EQ(measure(1, 0ms, 5ms), "");
+  view_.members[1].meta.Edit().labels[kCopyOnWriteLabel] = "ZFS";
+  EXPECT_THAT(Remarks(1), Says("the data directory of n2 is on ZFS, which cannot reserve room"));
 }
 
 TEST_F(MirrorCommands, ADeploySaysWhenTheClusterGetsNoEtcd) {

@@ -9,11 +9,13 @@
 
 #include "api/find.h"
 #include "api/mirror/mirror_commands.h"
+#include "api/mirror/mirror_warnings.h"
 #include "api/stacks/revisions.h"
 #include "api/stacks/stack_history.h"
 #include "core/intent/affinity_groups.h"
 #include "core/intent/mirror_notes.h"
 #include "core/node/engine_facts.h"
+#include "core/worker/mirror_facts.h"
 
 namespace hs {
 namespace {
@@ -47,9 +49,14 @@ std::set<std::string> VolumesWantedPlain(const std::vector<DesiredService>& serv
   return plain;
 }
 
+struct CopiedVolumes {
+  std::vector<std::string> in;
+  std::vector<std::string> out;
+};
+
 // Empty: the group goes on, or has no data yet.
-std::string StopRemark(const NodeView& view, const RemarkedGroup& group,
-                       const std::vector<MirrorOrder>& orders, const std::set<std::string>& plain) {
+CopiedVolumes VolumesCopiedFor(const NodeView& view, const RemarkedGroup& group,
+                               const std::vector<MirrorOrder>& orders, const std::set<std::string>& plain) {
   const AffinityGroup& affinity_group = group.services.front()->group;
   const Member* home = FindMember(view, affinity_group.box);
   const auto is_plain = [&](const std::string& volume) { return plain.contains(volume); };
@@ -63,6 +70,12 @@ std::string StopRemark(const NodeView& view, const RemarkedGroup& group,
       in.push_back(volume);
     }
   }
+  return {std::move(in), std::move(out)};
+}
+
+std::string StopRemark(const RemarkedGroup& group, const CopiedVolumes& volumes) {
+  const auto& [in, out] = volumes;
+  const AffinityGroup& affinity_group = group.services.front()->group;
   if (in.empty() && out.empty()) return {};
   const char* where = out.empty()               ? "into a mirror"
                       : affinity_group.survives ? "into a new mirror"
@@ -73,8 +86,9 @@ std::string StopRemark(const NodeView& view, const RemarkedGroup& group,
     const std::vector<std::string> mounted = BindingVolumes(service->spec);
     if (std::ranges::find_first_of(mounted, copied) != mounted.end()) names.push_back(service->spec.name);
   }
-  return fmt::format("{} {} once while {} is copied {}, and the data is kept", fmt::join(names, ", "),
-                     names.size() == 1 ? "stops" : "stop", fmt::join(copied, ", "), where);
+  return fmt::format("{} {} while {} is copied {}, and then {} once for the last changes",
+                     fmt::join(names, ", "), names.size() == 1 ? "runs" : "run", fmt::join(copied, ", "),
+                     where, names.size() == 1 ? "stops" : "stop");
 }
 
 // Empty: two boxes can have its copies.
@@ -94,6 +108,20 @@ std::string LackRemark(const NodeView& view, const RemarkedGroup& group, const s
   if (!first.box) return fmt::format("{} is not mirrored: {}", names, first.why_not);
   const SecondBox second = SecondBoxIn(view, first.box, group.services);
   return second.box ? "" : fmt::format("{} gets no second copy yet: {}", names, second.why_not);
+}
+
+// About the boxes that have its copies, or would get them.
+std::vector<std::string> WarningsAboutBoxes(const NodeView& view, const RemarkedGroup& group,
+                                            const std::vector<MirrorOrder>& orders) {
+  if (group.volumes.empty()) return {};
+  const std::string& volume = *group.volumes.begin();
+  const AffinityGroup& affinity_group = group.services.front()->group;
+  const NodeId first = affinity_group.box ? affinity_group.box : SecondBoxIn(view, {}, group.services).box;
+  if (!first) return {};
+  const MirrorOrder* order = MirrorOfVolume(orders, volume);
+  const NodeId second =
+      order != nullptr ? OtherBoxOf(*order, first) : SecondBoxIn(view, first, group.services).box;
+  return MirrorWarnings(view, volume, first, second);
 }
 
 // What needs etcd, in a cluster that gets none.
@@ -133,10 +161,12 @@ std::vector<std::string> MirrorRemarks(const NodeView& view, const std::vector<D
   bool survives = false;
   for (const auto& [name, group] : RemarkedGroups(after)) {
     if (std::ranges::count(group.services, stack, &DesiredService::stack) == 0) continue;
-    remarks.push_back(StopRemark(view, group, orders, plain));
+    remarks.push_back(StopRemark(group, VolumesCopiedFor(view, group, orders, plain)));
     if (!group.services.front()->group.survives) continue;
     survives = true;
     remarks.push_back(LackRemark(view, group, plain));
+    for (std::string& warning : WarningsAboutBoxes(view, group, orders))
+      remarks.push_back(std::move(warning));
   }
   std::vector<std::string> fenced;
   for (const DesiredService& service : after) {
@@ -146,6 +176,20 @@ std::vector<std::string> MirrorRemarks(const NodeView& view, const std::vector<D
   AddEtcdRemarks(view, survives, fenced, remarks);
   std::erase(remarks, "");
   return remarks;
+}
+
+std::vector<std::string> VolumesToCopy(const NodeView& view, const std::vector<DesiredService>& after,
+                                       std::string_view stack) {
+  const std::vector<MirrorOrder> orders = MirrorOrdersAmong(view.documents);
+  const std::set<std::string> plain = VolumesWantedPlain(after);
+  std::vector<std::string> volumes;
+  for (const auto& [name, group] : RemarkedGroups(after)) {
+    if (std::ranges::count(group.services, stack, &DesiredService::stack) == 0) continue;
+    const auto [in, out] = VolumesCopiedFor(view, group, orders, plain);
+    volumes.insert(volumes.end(), in.begin(), in.end());
+    volumes.insert(volumes.end(), out.begin(), out.end());
+  }
+  return volumes;
 }
 
 std::vector<std::string> MirrorRemarks(const NodeView& view, const Writes& writes, std::string_view stack) {

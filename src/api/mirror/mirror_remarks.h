@@ -16,4 +16,8 @@ std::vector<std::string> MirrorRemarks(const NodeView& view, const std::vector<D
 // The same from the writes of the deploy.
 std::vector<std::string> MirrorRemarks(const NodeView& view, const Writes& writes, std::string_view stack);
 
+// The volumes that the deploy copies into a mirror, or out of one.
+std::vector<std::string> VolumesToCopy(const NodeView& view, const std::vector<DesiredService>& after,
+                                       std::string_view stack);
+
 }  // namespace hs

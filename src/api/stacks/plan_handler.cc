@@ -220,6 +220,9 @@ ApiResponse PlanShown(const PlanCommand& command) {
   json::array mirrors;
   for (const std::string& remark : MirrorRemarks(view, wanted.services, command.stack))
     mirrors.push_back(JsonText(remark));
+  json::array mirror_copies;
+  for (const std::string& volume : VolumesToCopy(view, wanted.services, command.stack))
+    mirror_copies.push_back(json::object{{"volume", JsonText(volume)}});
   json::array returns;
   for (const std::string& remark : ReturnRemarks(view, command.documents, command.stack))
     returns.push_back(JsonText(remark));
@@ -235,6 +238,7 @@ ApiResponse PlanShown(const PlanCommand& command) {
                                             {"services", std::move(services)},
                                             {"short", ShortagesJson(after.shortages)},
                                             {"mirrors", std::move(mirrors)},
+                                            {"mirror_copies", std::move(mirror_copies)},
                                             {"returns", std::move(returns)},
                                             {"settled", after.settled}})};
 }

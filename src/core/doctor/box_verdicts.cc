@@ -252,6 +252,7 @@ Findings JudgeBox(const BoxFacts& box) {
   JudgeKernel(box, out);
   if (box.root) JudgeMirrors(box.mirrors, out);
   JudgeDisk(box, out);
+  for (Finding& finding : JudgeMirrorFitness(box)) out.push_back(std::move(finding));
   for (const BindFault& fault : box.ports) out.push_back(JudgeBind(box, fault));
   JudgeFirewall(box, out);
   return out;

@@ -75,6 +75,7 @@ struct DiskFacts {
   bool noexec = false;
   bool in_memory = false;
   bool on_overlay = false;
+  std::string copy_on_write;  // "ZFS", "btrfs" or empty
 };
 
 // A port on which the node could not listen.
@@ -102,11 +103,19 @@ struct FirewallFacts {
   std::vector<UsedPort> uncertain;  // the verdict depends on conditions that are not evaluated
 };
 
+// The other side of a mirror that this box has a side of.
+struct OtherCopy {
+  std::string volume;
+  std::string box;
+  double round_trip_ms = 0;
+};
+
 struct MirrorFacts {
   std::string why_unable;  // empty: the box can keep copies
   std::string remedy;
   bool has_backups = false;
-  bool wanted = false;  // the cluster has a volume with x-survive
+  bool wanted = false;                  // the cluster has a volume with x-survive
+  std::vector<OtherCopy> other_copies;  // whose round trip was measured
 };
 
 struct BoxFacts {

@@ -25,6 +25,7 @@ struct Finding {
 using Findings = std::vector<Finding>;
 
 Findings JudgeBox(const BoxFacts& box);
+Findings JudgeMirrorFitness(const BoxFacts& box);  // a part of JudgeBox
 Findings JudgePaths(const ClusterFacts& cluster);
 
 // 1: something is wrong. 2: nothing is, as far as it could be checked. 0: all was checked and is fine.

@@ -7,10 +7,12 @@
 #include "core/model/architecture.h"
 #include "core/model/devices.h"
 #include "core/model/host_paths.h"
+#include "core/model/mirror_fitness.h"
 #include "core/model/places.h"
 #include "runtime/agent/clock.h"
 #include "runtime/container/config.h"
 #include "runtime/mirror/agent/mirror_paths.h"
+#include "runtime/os/copy_on_write.h"
 
 namespace hs {
 namespace {
@@ -48,6 +50,8 @@ Labels LabelReader::Read(const Node* node) {
     labels[kServedPathsLabel] = std::move(served);
   labels.erase(kMirrorLabel);
   if (CanKeepMirrors(node)) labels[kMirrorLabel] = kMirrorLabelValue;
+  if (std::string system = CopyOnWriteSystemOf(data_dir_); !system.empty())
+    labels[kCopyOnWriteLabel] = std::move(system);
   return labels;
 }
 

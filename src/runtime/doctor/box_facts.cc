@@ -13,6 +13,7 @@
 #include <fstream>
 #include <system_error>
 
+#include "runtime/os/copy_on_write.h"
 #include "runtime/os/fd.h"
 #include "runtime/os/run.h"
 #include "runtime/transport/sockets.h"
@@ -98,6 +99,7 @@ DiskFacts LookAtDataDisk(const std::string& data_dir) {
   disk.denied = ::access(directory.c_str(), W_OK) != 0;
   disk.in_memory = info.f_type == TMPFS_MAGIC || info.f_type == RAMFS_MAGIC;
   disk.on_overlay = info.f_type == OVERLAYFS_SUPER_MAGIC;
+  disk.copy_on_write = CopyOnWriteSystemOf(directory);
   return disk;
 }
 

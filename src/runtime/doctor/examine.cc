@@ -163,6 +163,7 @@ Result<Examination> Examine(const Setup& given, const HttpTarget& node,
 
   BoxFacts box = LookAtBox(setup, {});
   box.mirrors.wanted = local && member_list->has_mirrors;
+  if (local) box.mirrors.other_copies = member_list->other_copies;
   box.foreign_node = foreign || (local && !box.root);
   for (BindFault& fault : box.ports) {
     if (local && !own_directory && fault.program == "haproxy")

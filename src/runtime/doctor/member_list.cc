@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <exception>
 #include <stdexcept>
 #include <string>
@@ -65,6 +66,23 @@ void NoteDetours(const json::array& links, MemberList& member_list) {
   }
 }
 
+void NoteOtherCopies(const json::array& mirrors, const json::array& links, MemberList& member_list) {
+  const std::string& own = member_list.asked.path.name;
+  for (const json::value& mirror : mirrors) {
+    const auto has_copy = [&](const std::string& box) {
+      return std::ranges::any_of(mirror.at("copies").as_array(),
+                                 [&](const json::value& copy) { return TextAt(copy, "node") == box; });
+    };
+    if (!has_copy(own) || mirror.at("volumes").as_array().empty()) continue;
+    for (const json::value& link : links) {
+      const json::value* round_trip = link.as_object().if_contains("round_trip_ms");
+      if (round_trip == nullptr || TextAt(link, "from") != own || !has_copy(TextAt(link, "to"))) continue;
+      member_list.other_copies.push_back({Text(mirror.at("volumes").at(0).as_string()), TextAt(link, "to"),
+                                          round_trip->to_number<double>()});
+    }
+  }
+}
+
 }  // namespace
 
 Result<MemberList> AskForMemberList(const HttpTarget& target, const std::stop_token& stop) {
@@ -86,6 +104,8 @@ Result<MemberList> AskForMemberList(const HttpTarget& target, const std::stop_to
     if (!member_list.asked.id)
       return Fail(Reaction::kRetryLater, "the node does not list itself as a member");
     NoteDetours(links.as_array(), member_list);
+    if (member_list.has_mirrors)
+      NoteOtherCopies(status.at("mirrors").as_array(), links.as_array(), member_list);
     return member_list;
   } catch (const std::exception& error) {
     return Fail(Reaction::kRetryLater, error.what());

@@ -4,6 +4,7 @@
 
 #include <CLI/CLI.hpp>
 
+#include "app/cli/stacks/plan_copies.h"
 #include "app/cli/stacks/ready_stack.h"
 #include "app/cli/verbs.h"
 #include "app/cli/words.h"
@@ -72,6 +73,7 @@ void ShowPlan(CliContext& context, const ComposeSources& sources) {
                      {"files", removal.count == 0 ? json::value() : json::value(removal.count)}});
   }
   plan.as_object()["removals"] = std::move(removals);
+  MeasureMirrorCopies(context, plan);
   const bool changes = plan.at("changes").as_bool();
   context.exit_code = changes ? 2 : 0;
   if (context.options.json) return PrintLine(json::serialize(plan));
@@ -93,6 +95,7 @@ void ShowPlan(CliContext& context, const ComposeSources& sources) {
       out += fmt::format("{}{}\n", text.starts_with("x-singleton") ? "" : "x-survive: ", text);
     }
   }
+  out += MirrorCopiesInWords(plan);
   if (const auto* remarks = plan.as_object().if_contains("returns")) {
     for (const auto& remark : remarks->as_array()) out += fmt::format("x-copies: {}\n", TextOf(remark));
   }

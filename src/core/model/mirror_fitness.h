@@ -1,0 +1,15 @@
+// What makes a mirror work badly although its boxes can keep one. `doctor` and `deploy` name both.
+#pragma once
+
+#include "base/time.h"
+
+namespace hs {
+
+// A box whose data directory is on a copy-on-write file system has this label, with "ZFS" or "btrfs". Each write there takes new
+// blocks, so reserved room is no promise, and a full disk fails the mirror's writes.
+inline constexpr const char* kCopyOnWriteLabel = "homeostat.copy-on-write";
+
+// Each synced write waits for one round trip to the second copy.
+inline constexpr Duration kMirrorRoundTripMax = 5ms;
+
+}  // namespace hs
