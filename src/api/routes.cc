@@ -9,6 +9,7 @@
 #include "api/nodes/box_loss.h"
 #include "api/nodes/label_handlers.h"
 #include "api/stacks/calls.h"
+#include "api/stacks/old_revision_handlers.h"
 #include "api/stacks/stack_history.h"
 #include "api/stacks/stop_handlers.h"
 #include "api/web.h"
@@ -266,6 +267,22 @@ constexpr RouteRow kRoutes[] = {
      Access::kRead,
      "kept revisions with time, person, images and outcome",
      GetRevisions,
+     {},
+     {},
+     true},
+    {"DELETE",
+     "/v1/stacks/{stack}/revisions/{revision}",
+     Access::kDeploy,
+     "delete an old revision, and free what only it holds",
+     DeleteRevision,
+     {},
+     {},
+     true},
+    {"GET",
+     "/v1/old-revisions",
+     Access::kRead,
+     "the images and files that earlier revisions hold",
+     GetOldRevisions,
      {},
      {},
      true},

@@ -53,6 +53,8 @@ struct Host {
   Disk disk;
   Duration disk_delay = 1ms;
   bool disk_full = false;
+  // Null: it has. False: the fetch is left to whoever set this.
+  std::function<bool(const Digest&)> has_room_for;
   bool checks_disk = false;  // its agent doubts it, and looks once a second
   Duration wall_skew = 0s;
   Duration start_delay = 100ms;  // from StartReplica to ReplicaStarted

@@ -187,6 +187,9 @@ void World::FetchOnto(Host& host, const FetchBundle& fetch) {
       if (!found) continue;
       const Host& source = *hosts_[*found];
       if (!source.disk.bundles.contains(fetch.digest) || !Answers(index, source.index)) continue;
+      if (target.has_room_for && !target.disk.bundles.contains(fetch.digest) &&
+          !target.has_room_for(fetch.digest))
+        return;
       target.disk.bundles.insert(fetch.digest);
       Deliver(index, life, BundleReady{fetch.digest});
       return;

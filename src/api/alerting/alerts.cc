@@ -198,6 +198,29 @@ void AddDisks(const NodeView& view, std::vector<Alert>& alerts) {
   }
 }
 
+// For the data directory it is the alert of a low disk too, so that one filling is told once.
+void AddFillingDisks(const NodeView& view, std::vector<Alert>& alerts) {
+  for (const Member& member : view.members) {
+    const NodeReport* report = IsPresent(member.state) ? ReportOf(view, member.id) : nullptr;
+    if (report == nullptr) continue;
+    for (const auto& [message, reason] : report->troubles) {
+      if (reason.code != ReasonCode::kDiskFills) continue;
+      const std::string& name = member.meta->name;
+      std::string key = "disk/" + member.id.Hex() + (reason.about.empty() ? "" : "/" + reason.about);
+      if (const auto low = std::ranges::find(alerts, key, &Alert::key); low != alerts.end()) {
+        low->cause += (low->cause.empty() ? "" : "; ") + message;
+        continue;
+      }
+      alerts.push_back({.key = std::move(key),
+                        .title = reason.about.empty() ? fmt::format("the disk of {} fills up", name)
+                                                      : fmt::format("{} on {} fills up", reason.about, name),
+                        .cause = message,
+                        .advice = "stop what grows, delete files, or enlarge the disk",
+                        .since_ms = LastSaid(view, {message, {name}})});
+    }
+  }
+}
+
 void AddCertificates(const NodeView& view, std::vector<Alert>& alerts) {
   for (const NodesSaying& trouble : ReportedTroubles(view)) {
     if (trouble.reason.code != ReasonCode::kCertificate) continue;
@@ -263,6 +286,7 @@ std::vector<Alert> FindAlerts(const NodeView& view, const std::vector<ToldAlert>
   AddEngineAlerts(view, alerts);
   AddBoxes(view, told, alerts);
   AddDisks(view, alerts);
+  AddFillingDisks(view, alerts);
   AddMemoryAlerts(view, alerts);
   AddCertificates(view, alerts);
   AddAddresses(view, alerts);

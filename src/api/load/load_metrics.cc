@@ -33,6 +33,22 @@ void PressureMetrics(const LocalLoad& load, Exposition& out) {
     if (*stall) out.Sample({{"resource", resource}}, (*stall)->full_seconds_total);
 }
 
+void FillMetrics(const LocalLoad& load, Exposition& out) {
+  if (load.disk.fills.empty()) return;
+  const auto samples = [&](double FillMeasure::*value) {
+    for (const FillMeasure& fill : load.disk.fills) {
+      out.Sample({{"place", fill.place.empty() ? "the data directory" : fill.place.c_str()},
+                  {"resource", fill.inodes ? "inodes" : "bytes"}},
+                 fill.*value);
+    }
+  };
+  out.Gauge("homeostat_node_disk_fill_per_second",
+            "Bytes or inodes by which a disk fills, while it does so steadily.");
+  samples(&FillMeasure::per_s);
+  out.Gauge("homeostat_node_disk_full_in_seconds", "Time until a disk that fills steadily is full.");
+  samples(&FillMeasure::full_in_s);
+}
+
 void BoxMetrics(const LocalLoad& load, Exposition& out) {
   if (load.cpu.cores > 0) {
     GaugeOf(out, "homeostat_node_cpu_cores", "Cores online.", load.cpu.cores);
@@ -56,6 +72,7 @@ void BoxMetrics(const LocalLoad& load, Exposition& out) {
     GaugeOf(out, "homeostat_node_disk_free_bytes", "Free on the data directory's file system.",
             static_cast<double>(load.disk.free_bytes));
   }
+  FillMetrics(load, out);
   if (const auto& device = load.disk.device) {
     CounterOf(out, "homeostat_node_disk_read_bytes_total", "Read from the data directory's device.",
               static_cast<double>(device->read_bytes_total));

@@ -7,6 +7,7 @@
 #include "api/find.h"
 #include "api/handlers.h"
 #include "api/json.h"
+#include "api/stacks/old_revision_handlers.h"
 #include "api/stacks/revisions.h"
 #include "api/stacks/stack_history.h"
 #include "api/stacks/stop_handlers.h"
@@ -75,6 +76,10 @@ ApiResult PostRollback(const RouteCall& call) {
         404, fmt::format("{0} has no earlier revision that worked: revision {1} failed ({2}). "
                          "Nothing was changed; homeostat rollback {0} {1} deploys it anyway",
                          stack, passed.front(), FailureOf(documents, {stack, passed.front()})->cause));
+  }
+  if (const std::string why = to == nullptr ? WhyRetired(documents, {stack, *asked}) : ""; !why.empty()) {
+    return ErrorResponse(
+        404, fmt::format("{}: {}. Deploy its compose file again; stored revisions: {}", stack, why, kept));
   }
   if (to == nullptr) {
     return ErrorResponse(

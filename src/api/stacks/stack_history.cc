@@ -97,6 +97,29 @@ RevisionAuthor AuthorOf(const NodeView& view, const RevisionId& revision) {
       .value_or(RevisionAuthor{});
 }
 
+// In the order of their numbers, among the rows of the revisions that are kept.
+void AddRetiredRows(const Documents& documents, const std::string& stack, json::array& rows) {
+  for (const RetiredRevision& retired : RetiredRevisions(documents, stack)) {
+    const auto kept = documents.find(StackKey(stack, retired.number));
+    if (kept != documents.end() && !kept->second.IsTombstone()) continue;
+    json::object images;
+    for (const auto& [service, image] : retired.images) images[SafeText(service)] = SafeText(image);
+    const auto* older = std::find_if(rows.begin() + 1, rows.end(), [&](const json::value& row) {
+      return row.at("revision").to_number<std::uint64_t>() < retired.number;
+    });
+    rows.insert(older, json::object{{"revision", retired.number},
+                                    {"at_ms", retired.deployed_ms},
+                                    {"by", SafeText(retired.author.person)},
+                                    {"action", SafeText(retired.author.action)},
+                                    {"images", std::move(images)},
+                                    {"outcome", "deleted"},
+                                    {"cause", SafeText(retired.cause + "; no rollback can go there")},
+                                    {"current", false},
+                                    {"rollback", false},
+                                    {"folders", json::object{}}});
+  }
+}
+
 }  // namespace
 
 const Document* DocumentAt(const NodeView& view, const std::string& key) {
@@ -212,6 +235,7 @@ ApiResult GetRevisions(const RouteCall& call) {
                                {"rollback", &revision == rollback},
                                {"folders", std::move(folders)}});
   }
+  AddRetiredRows(documents, stack, out);
   return ApiResponse{200, json::serialize(out)};
 }
 

@@ -75,7 +75,7 @@ std::string AliveCause(const NodeView& view, const Member& member) {
   for (std::size_t i = 0; report != nullptr && i < report->troubles.size(); ++i) {
     const auto& [message, reason] = report->troubles[i];
     if (i == 0 || reason.code == ReasonCode::kDiskFault || reason.code == ReasonCode::kDiskLow ||
-        reason.code == ReasonCode::kMemoryShort)
+        reason.code == ReasonCode::kDiskFills || reason.code == ReasonCode::kMemoryShort)
       cause += "; " + message;
   }
   return cause + DetourCause(view, member) + RoleCause(view, member);

@@ -58,6 +58,7 @@ void Agent::TellBox() {
     troubles.push_back({problem, {ReasonCode::kDeviceFile}});
   if (!disk_.trouble().empty()) troubles.push_back({disk_.trouble(), {ReasonCode::kDiskLow}});
   if (memory_) std::ranges::copy(memory_->troubles(), std::back_inserter(troubles));
+  std::ranges::copy(fills_.troubles(), std::back_inserter(troubles));
   Feed(BoxSeen{std::move(labels), std::move(troubles)});
 }
 

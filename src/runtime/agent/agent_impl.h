@@ -18,6 +18,7 @@
 #include "runtime/agent/clock.h"
 #include "runtime/agent/data_host.h"
 #include "runtime/agent/enter.h"
+#include "runtime/agent/fill_watch.h"
 #include "runtime/agent/label_reader.h"
 #include "runtime/agent/load_meter.h"
 #include "runtime/agent/mirror_links.h"
@@ -252,6 +253,7 @@ class Agent : public ApiBackend {
   BoxDriver driver_{loop_, [this](BoxOutput& output) { CarryOut(output); }};
   const Node* node_ = nullptr;  // of `driver_`
   DiskWatch disk_{driver_, directory_.path()};
+  FillWatch fills_{driver_, directory_.path()};
   LabelReader labels_{options_, directory_.path()};
   std::optional<StateWriter> store_;
   std::optional<Transport> transport_;

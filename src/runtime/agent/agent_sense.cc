@@ -32,6 +32,8 @@ void Agent::ArmSense() {
     GuardPorts();
     proxies_->TellWays();
     if (disk_.Survey()) labels_.MakeDue();  // its trouble is told with them
+    if (fills_.Look(now, *processes_)) labels_.MakeDue();
+    meter_->SetFills(fills_.Measures());
     if (labels_.TakeDue(*node_)) TellBox();
     copies_->Beat();
     Feed(Pulse{});

@@ -110,6 +110,7 @@ Result<void> LoadMeter::Open() {
 
 void LoadMeter::Measure(Time now, const std::vector<RunningReplica>& running, BusHost& bus) {
   LocalLoad load = sense_.Measure(now, running);
+  load.disk.fills = fills_;
   load.agent.lag_max_s = ToSeconds(box_.lag().Take());
   if (load.interval_s > 0) {
     KeepNode(history_, now, load);

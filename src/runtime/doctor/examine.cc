@@ -188,6 +188,11 @@ Result<Examination> Examine(const Setup& given, const HttpTarget& node,
 
   Examination result{JudgeBox(box), local,
                      cluster.paths.size() - std::ranges::count(cluster.paths, true, &PathFacts::dials_out)};
+  for (const std::string& filling : local ? member_list->filling_disks : std::vector<std::string>{}) {
+    result.findings.push_back({Severity::kWrong, "disk", setup.data_dir,
+                               member_list->asked.path.name + ": " + filling,
+                               "Stop what grows, delete files, or enlarge the disk."});
+  }
   Append(result.findings, JudgePaths(cluster));
   return result;
 }

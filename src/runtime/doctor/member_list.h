@@ -19,9 +19,10 @@ struct ListedBox {
 
 struct MemberList {
   ListedBox asked;
-  std::vector<ListedBox> others;        // without those that have left
-  bool has_mirrors = false;             // a volume has x-survive
-  std::vector<OtherCopy> other_copies;  // of the node that was asked
+  std::vector<ListedBox> others;                // without those that have left
+  bool has_mirrors = false;                     // a volume has x-survive
+  std::vector<OtherCopy> other_copies;          // of the node that was asked
+  std::vector<std::string> filling_disks = {};  // what the asked box says of them
 };
 
 Result<MemberList> AskForMemberList(const HttpTarget& target, const std::stop_token& stop);

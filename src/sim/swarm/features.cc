@@ -29,6 +29,7 @@ constexpr FeatureRow kFeatureRows[] = {
     {Feature::kMoves, "moves", 0.2},
     {Feature::kSickReplicas, "sick replicas", 0.12},
     {Feature::kLeaks, "leaks", 0.15, 4},
+    {Feature::kSmallDisks, "small disks", 0.1},
 };
 
 const FeatureRow& RowOf(Feature feature) {

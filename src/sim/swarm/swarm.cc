@@ -25,6 +25,7 @@
 #include "sim/stacks/judged_versions.h"
 #include "sim/stacks/portless_workers.h"
 #include "sim/stacks/releases.h"
+#include "sim/stacks/small_disks.h"
 #include "sim/stacks/timed_runs.h"
 #include "sim/swarm/faults.h"
 #include "sim/swarm/garbage.h"
@@ -126,6 +127,7 @@ class SeedRun {
   std::optional<Callers> callers_;
   std::optional<Releases> releases_;
   std::optional<JudgedVersions> versions_;
+  std::optional<SmallDisks> small_disks_;
   std::optional<JobUsers> jobs_;
   std::optional<Databases> databases_;
   std::optional<EtcdCluster> etcd_;
@@ -201,6 +203,7 @@ void SeedRun::BeginFeatures() {
   using enum Feature;
   if (Has(kSickReplicas))
     sick_.emplace(world_, ledger_, PrngOf(kSickReplicas), counts_).Drill(!Has(kRegions));
+  if (Has(kSmallDisks)) small_disks_.emplace(world_, ledger_, PrngOf(kSmallDisks), counts_).Drill();
   if (Has(kCalls)) BeginCalls();
   if (Has(kReleases)) releases_.emplace(world_, ledger_, PrngOf(kReleases));
   if (Has(kPaths)) paths_.emplace(world_, ledger_, PrngOf(kPaths), counts_);
@@ -247,6 +250,7 @@ void SeedRun::RunFaults() {
   if (movers_) movers_->Schedule(end, [this, end](HostIndex victim) { faults_->Strike(victim, end); });
   if (sick_) sick_->Schedule(end);
   if (versions_) versions_->Schedule(end);
+  schedule(small_disks_);
   objects_.Schedule(end);
   if (leaks_) leaks_->Schedule(end);
   if (Has(Feature::kJobs)) jobs_.emplace(objects_.boxes(), PrngOf(Feature::kJobs)).Schedule(end);
@@ -261,6 +265,7 @@ void SeedRun::Settle() {
   people_->Settle(0);
   if (releases_) releases_->Settle(0);
   if (versions_) versions_->Settle(0);
+  if (small_disks_) small_disks_->Settle(0);
   if (sick_) sick_->Settle(0);
   if (workers_) workers_->Settle(0);
   if (databases_) databases_->Settle(0);
@@ -305,6 +310,8 @@ bool SeedRun::HasWorked(Feature feature) const {
       return second_deploys_.migrations() > 0;
     case Feature::kBadVersions:
       return counted("versions deployed under requests");
+    case Feature::kSmallDisks:
+      return counted("revisions deleted for room") && counted("filling disks named");
     case Feature::kJobs:
       return result_.object_counts.contains("runs of a job checked");
     case Feature::kBackups:
@@ -349,7 +356,7 @@ SwarmResult SeedRun::Judge() {
     violations.insert(violations.end(), more->begin(), more->end());
   collect(sick_, callers_, databases_, etcd_, mirrored_, reboots_, fenced_, bus_, containers_, addresses_,
           workers_, paths_, runs_, starvation_, movers_);
-  collect(leaks_, versions_);
+  collect(leaks_, versions_, small_disks_);
   for (HostIndex i = 0; i < world_.size(); ++i) {
     for (const std::string& loss : ledger_.Missing(i))
       violations.push_back(world_.host(i).meta.name + " " + loss);

@@ -5,6 +5,7 @@
 #include <memory>
 
 #include "app/cli/stacks/await_stack.h"
+#include "app/cli/stacks/room_news.h"
 #include "app/cli/stacks/stack_verbs.h"
 #include "app/cli/verbs.h"
 #include "app/cli/volumes/deploy_volumes.h"
@@ -36,6 +37,7 @@ void AddAgainVerbs(CLI::App& app, CliContext& context) {
     // A later node names the files itself, with all else that the rollback loses.
     if (FormatOfVersion(Word(ParseBody(context.Get("/v1/version")), "version")) <= kFormatThird)
       ConfirmLosses({}, RemovalsOfRollback(context, *stack, *revision), *yes);
+    const RoomNews room(context);
     AwaitStack(context, {*stack}, PostConfirmed(context, target, body, *yes),
                *no_wait ? std::nullopt : std::optional(kWaitS));
   });

@@ -1,8 +1,10 @@
 #include <CLI/CLI.hpp>
 
 #include "app/cli/stacks/await_stack.h"
+#include "app/cli/stacks/deploy_images.h"
 #include "app/cli/stacks/plan_verb.h"
 #include "app/cli/stacks/ready_stack.h"
+#include "app/cli/stacks/room_news.h"
 #include "app/cli/times.h"
 #include "app/cli/verbs.h"
 #include "base/encoding.h"
@@ -22,7 +24,12 @@ void Deploy(CliContext& context, const DeployFlags& flags) {
   if (flags.plan) return ShowPlan(context, flags.sources);
   const auto timeout = ParseSpan(flags.timeout);
   if (!timeout) throw CliError("--timeout: " + timeout.error().message);
-  const ReadyStack stack = MakeReady(context, flags.sources, true);
+  RoomNews room(context);
+  ReadyStack stack = MakeReady(context, flags.sources, true);
+  // A bundle that was not uploaded because an old revision held it may have been deleted with that revision.
+  const auto is_held = [&](const Digest& digest) { return IsHeld(context, digest); };
+  if (room.Print() && !std::ranges::all_of(stack.bundles, is_held))
+    stack = MakeReady(context, flags.sources, true);
   ConfirmLosses(stack.mount_changes, stack.removals, flags.yes);
   // A node of version 0.2 takes no query, and asks for no confirmation.
   const bool confirms = !stack.query.empty() && (flags.yes || !stack.mount_changes.empty());

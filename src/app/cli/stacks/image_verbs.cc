@@ -11,6 +11,8 @@
 
 #include "app/cli/scratch_dir.h"
 #include "app/cli/stacks/deploy_images.h"
+#include "app/cli/stacks/old_images.h"
+#include "app/cli/stacks/room_news.h"
 #include "app/cli/verbs.h"
 #include "app/cli/words.h"
 #include "base/encoding.h"
@@ -24,6 +26,7 @@ namespace {
 struct ImageUse {
   std::set<std::string> services;
   std::set<std::string> layers;
+  std::set<std::pair<std::string, std::uint64_t>> old_revisions;  // with their stacks
 };
 
 std::string SizeText(std::uint64_t bytes) {
@@ -64,6 +67,16 @@ void ListImages(CliContext& context) {
     ImageUse& image = images[{Word(item, "image"), digest}];
     for (const auto& layer : item.at("layers").as_array()) image.layers.insert(TextOf(layer));
   }
+  for (const OldImage& old : FetchOldImages(context)) {
+    const auto is_same = [&](const auto& listed) { return listed.first.second == old.digest; };
+    const auto listed = std::ranges::find_if(images, is_same);
+    ImageUse& image =
+        listed != images.end()
+            ? listed->second
+            : images[{old.name.empty() ? "(files of " + old.stack + ")" : old.name, old.digest}];
+    image.layers.insert(old.layers.begin(), old.layers.end());
+    image.old_revisions.emplace(old.stack, old.revision);
+  }
   std::map<std::string, std::uint64_t> sizes;
   json::array all;
   std::vector<std::vector<std::string>> rows;
@@ -80,15 +93,22 @@ void ListImages(CliContext& context) {
       }
       bytes += size->second;
     }
-    rows.push_back({name.first, name.second, std::to_string(image.layers.size()), SizeText(bytes),
-                    fmt::format("{}", fmt::join(image.services, " "))});
+    std::string users = fmt::format("{}", fmt::join(image.services, " "));
+    json::array revisions;
+    for (const auto& [stack, number] : image.old_revisions) {
+      revisions.push_back(json::object{{"stack", stack}, {"revision", number}});
+      if (image.services.empty())
+        users += fmt::format("{}revision {} of {}", users.empty() ? "only " : ", ", number, stack);
+    }
+    rows.push_back({name.first, name.second, std::to_string(image.layers.size()), SizeText(bytes), users});
     json::array services;
     for (const std::string& service : image.services) services.emplace_back(service);
     all.push_back(json::object{{"image", name.first},
                                {"digest", name.second},
                                {"layers", image.layers.size()},
                                {"bytes", bytes},
-                               {"services", std::move(services)}});
+                               {"services", std::move(services)},
+                               {"old_revisions", std::move(revisions)}});
   }
   if (context.options.json) return PrintLine(json::serialize(all));
   PrintLine(FormatTable({"IMAGE", "DIGEST", "LAYERS", "SIZE", "SERVICES"}, rows));
@@ -96,6 +116,7 @@ void ListImages(CliContext& context) {
 
 // `word`: a name, or a file.
 void PushImages(CliContext& context, const std::string& word) {
+  const RoomNews room(context);
   std::vector<std::string> names{word};
   if (std::filesystem::is_regular_file(word)) {
     auto loaded = LoadArchive(word);
@@ -145,7 +166,9 @@ void LogIn(const std::vector<std::string>& words, const std::string& registry) {
 void AddImageVerbs(CLI::App& app, CliContext& context) {
   auto* image = app.add_subcommand("image", "Images that services run");
   image->require_subcommand(1);
-  image->add_subcommand("ls", "Images that are used or were pushed, with their compressed sizes")
+  image
+      ->add_subcommand(
+          "ls", "Images that are used, were pushed or are held by old revisions, with their compressed sizes")
       ->callback([&context] { ListImages(context); });
 
   const auto pushed = std::make_shared<std::string>();
@@ -156,14 +179,10 @@ void AddImageVerbs(CLI::App& app, CliContext& context) {
           "then finds it by its name")
       ->required();
   push->callback([&context, pushed] { PushImages(context, *pushed); });
-  auto* forget = image->add_subcommand("rm", "Remove a pushed image; replicas that use it keep running");
-  forget->add_option("image", *pushed, "as image ls shows it")->required();
-  forget->callback([&context, pushed] {
-    const auto name = ParseImageName(*pushed);
-    if (!name) throw CliError(name.error().message);
-    const std::string body = context.Call("DELETE", "/v1/images/" + PercentEncoded(name->Full()), "");
-    PrintNote(context, body);
-  });
+  auto* forget = image->add_subcommand(
+      "rm", "Remove a pushed image, and old revisions that hold an image; replicas keep running");
+  forget->add_option("image", *pushed, "its name or digest, as image ls shows it")->required();
+  forget->callback([&context, pushed] { RemoveImage(context, *pushed); });
 
   struct Flags {
     std::string registry;

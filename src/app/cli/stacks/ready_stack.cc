@@ -120,13 +120,17 @@ ReadyStack MakeReady(CliContext& context, const ComposeSources& sources, bool up
       preloads.push_back(
           {folder.volume, folder.preload, folder.present, bundle->second, project.directory / folder.path});
   }
+  std::vector<Digest> bundles;
+  for (const ServiceSpec& spec : compose.stack.services)
+    std::ranges::copy(CodeOf(spec), std::back_inserter(bundles));
   return {compose.stack.name,
           StackWithSecrets(project),
           query,
           volumes.Changes(compose.stack),
           folders,
           only,
-          FolderRemovals(context, preloads)};
+          FolderRemovals(context, preloads),
+          std::move(bundles)};
 }
 
 }  // namespace hs

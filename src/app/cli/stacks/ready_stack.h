@@ -19,6 +19,7 @@ struct ReadyStack {
   std::vector<SentFolder> folders;
   std::vector<std::string> only;  // the services that were named among the files; empty: all
   std::vector<FolderRemoval> removals;
+  std::vector<Digest> bundles;
 };
 
 // `uploads`: brings into the cluster what no box has. Without it nothing leaves this box, and the stack is the same.

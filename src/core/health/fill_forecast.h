@@ -1,0 +1,64 @@
+// Says when the free bytes or inodes of a file system will be used up, if they fall steadily.
+//
+// It looks at windows from 2 minutes to 24 hours, each in six parts. A fill is steady if every part has lost about as much
+// as the median one, and the loss stands out from the noise. So one large write is no fill. The longer a fill has lasted,
+// the further ahead it is believed, up to 26 hours. A rise that has happened at this level before, and was taken back, is a
+// sawtooth. docs/internals/CONTROL.md has the formulas.
+//
+// Samples are taken as evenly spaced. A gap between two is one large write at worst.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "base/time.h"
+
+namespace hs {
+
+inline constexpr Duration kFillSampleEvery = 20s;
+// Above these rates a fill looks more and more like an upload or a restore, which ends by itself.
+inline constexpr double kTransferBytesPerS = 1 << 20;
+inline constexpr double kTransferInodesPerS = 50;
+
+struct Fill {
+  double per_s = 0;
+  double full_in_s = 0;
+};
+
+class FillForecast {
+ public:
+  explicit FillForecast(double transfer_per_s) : transfer_per_s_(transfer_per_s) {}
+
+  // Once each kFillSampleEvery.
+  void Add(std::uint64_t free, std::uint64_t total);
+
+  bool warns() const { return warned_part_ > 0; }
+  // Nothing: there is no steady fill. There is one while it warns.
+  const std::optional<Fill>& fill() const { return fill_; }
+
+  // One line. Load ignores a text that is damaged.
+  std::string Save() const;
+  void Load(std::string_view text);
+
+ private:
+  // `part`: the number of samples in a sixth of the window.
+  double Mean(std::size_t ago, std::size_t count) const;
+  std::optional<double> SteadyRate(std::size_t part) const;
+  bool StandsOutFromNoise(std::size_t part, double loss) const;
+  bool IsSawtooth(std::size_t part, double loss) const;
+  double HorizonS(std::size_t part, double per_s) const;
+  void EndWarning();
+
+  double transfer_per_s_;
+  std::deque<std::int64_t> free_;  // the oldest first
+  std::optional<Fill> fill_;
+  std::size_t warned_part_ = 0;  // of the window that warns; 0: none does
+  std::size_t misses_ = 0;       // samples since a window last confirmed the warning
+  std::size_t excuses_in_ = 0;   // samples until the end of a warning is forgotten
+};
+
+}  // namespace hs

@@ -1,0 +1,54 @@
+// What a box says about one file system that fills: when it is full, at which rate, and what grows on it.
+//
+// Each new sentence is an event, so it follows only changes that matter. Surveys read every file, so there are none before
+// a warning, and their pauses double.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/health/disk_use.h"
+#include "core/health/fill_forecast.h"
+#include "core/model/local_load.h"
+
+namespace hs {
+
+class FillingDisk {
+ public:
+  // `place`: "the volume shop_media" or "the path /srv". Empty: the disk of the data directory, which alone is surveyed.
+  explicit FillingDisk(std::string place) : place_(std::move(place)) {}
+
+  // Once each kFillSampleEvery.
+  void Sample(Time now, const DiskRoom& room);
+  // Whether to begin a survey. Surveyed answers it, and `took` is how long that has read.
+  bool WantsSurvey(Time now) const { return now >= survey_at_; }
+  void Surveyed(Time now, Duration took, std::vector<DiskUser> users);
+
+  const std::string& trouble() const { return trouble_; }  // empty: none
+  bool warns() const { return bytes_.warns() || inodes_.warns(); }
+  void AddMeasures(std::vector<FillMeasure>& measures) const;
+
+  // One line.
+  std::string Save() const { return bytes_.Save() + ";" + inodes_.Save(); }
+  void Load(std::string_view text);
+
+ private:
+  bool ByInodes() const;
+  void Tell(Time now);
+
+  std::string place_;
+  FillForecast bytes_{kTransferBytesPerS};
+  FillForecast inodes_{kTransferInodesPerS};
+  Time warned_at_ = kNever;
+  Time survey_at_ = kNever;
+  Duration pause_{};
+  std::optional<std::vector<DiskUser>> baseline_;  // the last survey
+  std::string cause_;
+  std::string trouble_;
+  std::string told_cause_;
+  double told_full_in_s_ = 0;
+};
+
+}  // namespace hs
