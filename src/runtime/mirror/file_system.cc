@@ -19,6 +19,7 @@
 
 #include "runtime/mirror/copy_files.h"
 #include "runtime/mirror/drbd.h"
+#include "runtime/mirror/ext4_errors.h"
 #include "runtime/os/files.h"
 #include "wire/mirror/frames.h"
 
@@ -31,24 +32,9 @@ constexpr int kSyncEveryMs = 250;
 constexpr unsigned long kExt4Resize = _IOW('f', 16, std::uint64_t);
 constexpr unsigned long kExt4Shutdown = _IOR('X', 125, std::uint32_t);
 constexpr std::uint32_t kWithoutFlush = 2;
-constexpr off_t kSuperblockState = 1024 + 0x3a;
-constexpr unsigned char kStateHasErrors = 2;
 
 Fd OpenMount(const Place& place) {
   return Fd(::open(place.Mount().c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
-}
-
-// The journal is enough after a crash. A check is made only where the kernel has found damage.
-Result<void> RepairIfDamaged(const Tools& tools, const std::string& device) {
-  unsigned char state = 0;
-  if (const Fd file(::open(device.c_str(), O_RDONLY | O_CLOEXEC));
-      !file || ::pread(file.get(), &state, 1, kSuperblockState) != 1)
-    return SystemError(device);
-  if ((state & kStateHasErrors) == 0) return {};
-  const Result<ProgramEnd> checked = tools.Try({"e2fsck", "-p", device}, {});
-  if (!checked) return std::unexpected(checked.error());
-  if (checked->exit_code <= 3) return {};  // 1 and 2: errors were corrected
-  return BadInput("the file system is damaged. Run: e2fsck " + device);
 }
 
 std::string WhyBusy(int minor) {
@@ -95,7 +81,8 @@ FilesLook LookAtFiles(const Place& place) {
     if (std::string name = it->path().filename(); IsFolderName(name)) look.volumes.push_back(std::move(name));
   }
   std::ranges::sort(look.volumes);
-  look.broken = error || ::statvfs(place.Mount().c_str(), &files) != 0 || (files.f_flag & ST_RDONLY) != 0;
+  look.broken = error || ::statvfs(place.Mount().c_str(), &files) != 0 || (files.f_flag & ST_RDONLY) != 0 ||
+                HasExt4Errors(place.Mount());
   if (look.broken) return look;
   // The superblock's count of blocks includes those of the file system's own tables.
   const std::uint64_t inode_bytes = std::uint64_t{16} << 10;
