@@ -61,7 +61,7 @@ json::array RolesJson(const NodeView& view) {
 }
 
 std::string TroubleOf(const NodeView& view, const Member& member) {
-  if (!IsPresent(member.state)) return "";
+  if (!IsPresent(member.state)) return HasHungDisk(member) ? "its disk is hung" : "";
   std::vector<std::string> troubles;
   const DiskFault disk = member.meta->roles.disk;
   if (disk != DiskFault::kNone) troubles.push_back(fmt::format("its disk is {}", ToString(disk)));
@@ -122,6 +122,7 @@ json::object NodeJson(const NodeView& view, const Member& member) {
     out["inbound"] = {{"http", meta.inbound_http}, {"tcp", meta.inbound_tcp}, {"names", meta.inbound_names}};
     out["door"] = EndpointText(meta.door);
   }
+  if (HasHungDisk(member)) out["disk_hangs"] = true;
   if (meta.dials_out) out["dials_out"] = true;
   if (const std::string_view own = ArchitectureOf(member.meta->labels); !own.empty())
     out["architecture"] = SafeText(own);

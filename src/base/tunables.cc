@@ -100,6 +100,10 @@ constexpr TunableRow kTable[] = {
     Ms("bundle_keep", kNode, 1'000, 720 * kHourMs, &Tunables::bundle_keep,
        "how long a bundle that no revision and no replica refers to stays on disk; larger: quicker ways "
        "back"),
+    Ms("mirror_patience", kNode, 1'500, 30'000, &Tunables::mirror_patience,
+       "silence after which a mirror gives its other box up; the waits for a hung disk and for a takeover "
+       "grow "
+       "in proportion; set it on every box; larger: no failover for a pause, a later one for a loss"),
     Count("events_kept", kNode, 100, 1'000'000, &Tunables::events_kept, "events each node remembers"),
 };
 
@@ -162,7 +166,8 @@ Tunables RandomTunables(Prng& prng) {
   Tunables tunables;
   do {
     for (const auto& row : kTable) {
-      if (row.count == &Tunables::region_max) continue;  // a matter of the cluster's size
+      if (row.count == &Tunables::region_max) continue;          // a matter of the cluster's size
+      if (row.duration == &Tunables::mirror_patience) continue;  // the seeds of sim/mirror draw it
       const std::int64_t usual = row.Get(Tunables{});
       const std::int64_t low = std::max(row.min, usual / 2);
       const std::int64_t high = std::min(row.max, usual * 2);

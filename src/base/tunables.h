@@ -58,6 +58,8 @@ struct Tunables {
   Duration backoff_reset = 60s;
   Duration drain_wait = 5s;
   Duration bundle_keep = 1h;
+  // mirrors
+  Duration mirror_patience = 1500ms;
   // events
   std::int64_t events_kept = 2000;
 

@@ -26,7 +26,7 @@ RoleClaim RolesOf(const pb::MemberMeta& in) {
                    .door = (in.roles() & kDoor) != 0,
                    .worker = (in.roles() & kWorker) != 0,
                    .strained = (in.roles() & kStrained) != 0,
-                   .disk = in.disk() > static_cast<std::uint32_t>(DiskFault::kFailing)
+                   .disk = in.disk() > static_cast<std::uint32_t>(DiskFault::kRecovering)
                                ? DiskFault::kFailing
                                : static_cast<DiskFault>(in.disk()),
                    .term = in.term()};

@@ -178,6 +178,15 @@ std::string DiskUsersOf(const NodeView& view, NodeId box) {
 
 void AddDisks(const NodeView& view, std::vector<Alert>& alerts) {
   for (const Member& member : view.members) {
+    const bool recovers = IsPresent(member.state) && member.meta->roles.disk == DiskFault::kRecovering;
+    if ((HasHungDisk(member) || recovers) && !IsRemoved(view, member.id)) {
+      alerts.push_back({.key = "disk/" + member.id.Hex(),
+                        .title = fmt::format("the disk of {} hangs", member.meta->name),
+                        .cause = recovers ? "it has just begun to answer again" : "it completes no writes",
+                        .advice = "check that disk and its storage with dmesg on " + member.meta->name,
+                        .since_ms = SaidSince(view, member.meta->name, "disk.failed", "disk.ok")});
+      continue;
+    }
     if (!IsPresent(member.state)) continue;
     const auto load = view.loads.find(member.id);
     const std::uint64_t total = load == view.loads.end() ? 0 : load->second.disk_total_bytes;

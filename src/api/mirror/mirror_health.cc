@@ -40,6 +40,11 @@ NodeId BoxOfVolume(const NodeView& view, const std::string& volume) {
 MirrorSideHealth CopyOfMirror(const NodeView& view, const std::string& id, NodeId box) {
   MirrorSideHealth copy{.box = box, .name = NodeName(view, box)};
   const Member* member = FindMember(view, box);
+  // Its mirror program may be blocked, and its last status wrong.
+  if (member != nullptr && HasHungDisk(*member) && !IsRemoved(view, box)) {
+    copy.state = "disk-hung";
+    return copy;
+  }
   if (member == nullptr || member->state != MemberState::kAlive) {
     copy.state = IsRemoved(view, box) ? "removed" : member == nullptr ? "dead" : ToString(member->state);
     return copy;
@@ -60,6 +65,7 @@ std::string CopyInWords(const MirrorSideHealth& copy) {
   if (copy.status == nullptr) {
     if (copy.state == "unreported") return copy.name + " has not reported its copy yet";
     if (copy.state == "agent-down") return "the agent of " + copy.name + " does not answer";
+    if (copy.state == "disk-hung") return "the disk of " + copy.name + " hangs";
     if (copy.state == "suspect") return copy.name + " does not answer";
     return fmt::format("{} {} {}", copy.name, copy.state == "left" ? "has" : "is", copy.state);
   }
@@ -163,7 +169,7 @@ void DescribeSecondCopy(MirrorHealth& health) {
 // A follower reports a lost connection within seconds, so its word shows that the kernel of a silent writer runs.
 bool IsUnattended(const NodeView& view, const MirrorHealth& health) {
   const Member* writer = FindMember(view, health.copies.front().box);
-  if (writer == nullptr || IsPresent(writer->state)) return false;
+  if (writer == nullptr || IsPresent(writer->state) || HasHungDisk(*writer)) return false;
   if (writer->state == MemberState::kUnreachable && view.now - writer->state_since < 10s) return false;
   return std::ranges::any_of(health.copies, [](const MirrorSideHealth& copy) {
     return copy.recorded && IsIn(copy, MirrorState::kFollowing);

@@ -167,6 +167,14 @@ Why WhyNode(const NodeView& view, const Member& member) {
       why.advice = {"to use that box again, empty its data directory and join with a token"};
       break;
   }
+  if (HasHungDisk(member)) {
+    why.cause = fmt::format(
+        "the disk of {} hangs: it completes no writes{}. Its roles, stateless work and mirror "
+        "copies move where another box can take them",
+        name, IsPresent(member.state) ? "" : ", and blocks the agent");
+    why.advice = {"check that disk and its storage with dmesg on " + name,
+                  "the box takes work again by itself when the disk answers"};
+  }
   if (IsShuttingDown(*member.meta) && !IsPresent(member.state) && member.state != MemberState::kLeft) {
     why.cause = fmt::format("{} has shut down cleanly", name);
     why.advice = {"it takes work again after its boot"};

@@ -246,6 +246,11 @@ void JudgeFirewall(const BoxFacts& box, Findings& out) {
 
 }  // namespace
 
+Finding HungDiskFinding(const std::string& data_dir) {
+  return {Severity::kWrong, "disk", data_dir, data_dir + " is on a disk that hangs: it completes no writes",
+          "Check that disk and its storage. Run: dmesg"};
+}
+
 Findings JudgeBox(const BoxFacts& box) {
   Findings out;
   JudgePrograms(box, out);

@@ -171,6 +171,7 @@ struct PathFacts {
   std::vector<PortReach> ports;
   std::optional<MtuFacts> mtu;
   std::optional<ClockFacts> clock;
+  bool disk_hangs = false;  // as the cluster sees it
 };
 
 struct ClusterFacts {

@@ -173,6 +173,12 @@ Findings JudgePaths(const ClusterFacts& cluster) {
                    "Start the node, and run the check as its user."});
   }
   for (const PathFacts& path : cluster.paths) {
+    if (path.disk_hangs) {
+      out.push_back({Severity::kWrong, "disk", path.name,
+                     "the disk of " + path.name + " hangs: it completes no writes",
+                     "Check that disk and its storage. Run there: dmesg"});
+      continue;
+    }
     if (JudgeAbsence(path, out)) continue;
     if (path.dials_out) {
       out.push_back({Severity::kNote, "path", path.name,

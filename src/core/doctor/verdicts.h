@@ -25,6 +25,8 @@ struct Finding {
 using Findings = std::vector<Finding>;
 
 Findings JudgeBox(const BoxFacts& box);
+// No other check can be made on such a box.
+Finding HungDiskFinding(const std::string& data_dir);
 Findings JudgeMirrorFitness(const BoxFacts& box);  // a part of JudgeBox
 Findings JudgePaths(const ClusterFacts& cluster);
 

@@ -27,10 +27,13 @@ bool DiskGauge::Step(Time now, const DiskChecked& check) {
   if (check.total_bytes > 0) tight_ = check.free_bytes < std::min(kDiskTightBytes, check.total_bytes / 3);
   DiskFault fault = check.fault;
   if (fault == DiskFault::kNone && little) fault = DiskFault::kFull;
+  if (fault == DiskFault::kNone && fault_ == DiskFault::kHung && check.written)
+    return Step(now, {.fault = DiskFault::kRecovering, .reason = "it takes writes after a hang"});
   if (fault != DiskFault::kNone) {
     good_since_ = kNever;
     // A fault without a name adds nothing to one that has it.
-    if (fault == fault_ || (fault == DiskFault::kFailing && fault_ != DiskFault::kNone)) return false;
+    const bool named = fault_ != DiskFault::kNone && fault_ != DiskFault::kRecovering;
+    if (fault == fault_ || (fault == DiskFault::kFailing && named)) return false;
     Fail(now, fault);
     cause_ = std::string("its disk is ") + ToString(fault) + ": " +
              (check.fault == DiskFault::kNone ? Room(check) : check.reason);
@@ -51,6 +54,12 @@ bool DiskGauge::Step(Time now, const DiskChecked& check) {
 }
 
 std::string DiskGauge::Trouble() const {
+  if (fault_ == DiskFault::kHung)
+    return cause_ +
+           "; its roles and its work move where another box can take them: check that disk with dmesg";
+  if (fault_ == DiskFault::kRecovering)
+    return cause_ + "; it takes roles and new work after " + std::to_string(relief_ / 1s) +
+           " s without a fault";
   return cause_ +
          "; it keeps changes in memory only, and takes no role or new work while another node can: " +
          (fault_ == DiskFault::kFull ? "free space on the disk of its data directory"

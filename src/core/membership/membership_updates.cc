@@ -241,8 +241,11 @@ void Membership::OnNewsAboutSelf(const MemberUpdate& update, NodeId from) {
   const Member& me = self();
   if (update.incarnation < me.incarnation) return Correct(from, me);
   if (update.state == MemberState::kAlive) {
-    if (update.incarnation > me.incarnation)
-      RaiseIncarnation(update.incarnation, "raised its incarnation above an old message of its own");
+    if (update.incarnation == me.incarnation) return;
+    // The notice of a hung disk has other metadata, which only a greater incarnation replaces.
+    const std::uint32_t above = update.meta->roles.disk == DiskFault::kNone ? 0 : 1;
+    RaiseIncarnation({update.incarnation.boot, update.incarnation.counter + above},
+                     "raised its incarnation above an old message of its own");
     return;
   }
   // Lifeguard: being suspected hints that it is this node that is slow.

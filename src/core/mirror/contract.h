@@ -51,8 +51,9 @@ struct Device {
   Disk peer_disk = Disk::kUnknown;
   bool peer_primary = false;
   std::uint64_t out_of_sync_bytes = 0;
-  bool sends = false;  // a catch-up from this box has exchanged its bitmaps, and runs
-  Traffic traffic;     // of a primary, during a catch-up or a comparison
+  bool sends = false;                // a catch-up from this box has exchanged its bitmaps, and runs
+  Traffic traffic;                   // of a primary, during a catch-up or a comparison
+  std::uint64_t received_bytes = 0;  // from the peer; it rises while the peer writes. Give it once a second
   bool mounted = false;
   // The rest is known while it is mounted. While that hangs, give the last values.
   bool broken = false;               // the file system had an error, or has become read-only
@@ -108,6 +109,7 @@ struct Task {
   bool force = false;
   std::vector<std::string> volumes;
   std::uint64_t length_bytes = 0;  // the most that kVerify compares
+  Duration patience{};             // the tunable mirror_patience
 };
 struct Persist {
   LocalState state;

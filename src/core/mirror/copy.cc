@@ -46,6 +46,7 @@ Outputs CopyState::Step(Now now, const Input& input) {
   wake_ = kNever;
   std::visit([this](const auto& what) { On(what); }, input);
   if (self() && !forgotten_) {
+    WatchForHang();
     // Without etcd a step can change the record, and the next step follows from that.
     for (MirrorRecord before; before = record(), Advance(), before != record();) {
     }
@@ -77,6 +78,11 @@ void CopyState::On(const World& input) {
 void CopyState::On(const AgentLost& /*input*/) { agent_since_ = kNever; }
 
 void CopyState::On(const Seen& input) {
+  if (input.device.broken && !device_.broken && !aborted_ && input.device.disk == Disk::kUpToDate)
+    Tell("mirror.fs-error",
+         fmt::format("ext4 reports an error on {}. The services stop, and the file system is "
+                     "checked and mounted again. See dmesg there for the cause",
+                     Name(self())));
   device_ = input.device;
   held_since_ = device_.held ? std::min(held_since_, now_.mono) : kNever;
   if (!device_.mounted) {
@@ -213,6 +219,7 @@ void CopyState::On(const Persisted& input) {
   if (!saving_) return;
   if (input.error.empty()) {
     saved_ = *saving_;
+    NoteSaveEnded();
     save_failure_ = {};
   } else {
     // The disk may have either state. No stored state has a zero `self`, so this one is written again.
@@ -257,6 +264,7 @@ void CopyState::Save() {
   const bool forgets = Has(world_.removed, id_) || (device_task_ && device_task_->work == Work::kForget);
   if (saving_ || IsSaved() || forgets || !Due(save_failure_.retry)) return;
   saving_ = local_;
+  saving_since_ = now_.mono;
   outputs_.emplace_back(Persist{local_});
 }
 
@@ -312,6 +320,7 @@ void CopyState::Do(Task task) {
   if (task.work == Work::kAbort || task.work == Work::kDisconnect || task.work == Work::kClose ||
       task.work == Work::kReset)
     connects_ = false;
+  task.patience = world_.patience_ms * 1ms;
   (files ? file_task_ : device_task_) = task;
   outputs_.emplace_back(std::move(task));
 }

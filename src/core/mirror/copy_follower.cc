@@ -82,10 +82,15 @@ void CopyState::StayConnected() {
 }
 
 bool CopyState::TakeOver() {
-  if (!IsInRecord() || record().generation == 0 || !CanSwap() || device_.peer_primary) return false;
-  writerless_since_ = std::min(writerless_since_, now_.mono);
-  std::string reason = ReasonToTakeOver();
+  if (!IsInRecord() || record().generation == 0 || !CanSwap()) return false;
+  if (!device_.peer_primary) writerless_since_ = std::min(writerless_since_, now_.mono);
+  std::string reason = device_.peer_primary ? WhyWriterHangs() : ReasonToTakeOver();
   if (reason.empty()) return false;
+  if (!IsOwnDiskProven()) {
+    Say(MirrorState::kPreparing,
+        fmt::format("{} takes over when its own disk completes a write", Name(self())));
+    return true;
+  }
   claim_reason_ = std::move(reason);
   Say(MirrorState::kPreparing, fmt::format("{} takes over: {}", Name(self()), claim_reason_));
   Claim();
@@ -115,9 +120,9 @@ std::string CopyState::ReasonToTakeOver() {
     if (theirs == MirrorCopy::kReopened) return fmt::format("{} has restarted", writer);
     if (IsForcedHere()) return "a person said so, and the copy here has every write";
   }
-  if (!Due(writerless_since_ + kWriterPatience)) return {};
+  if (!Due(writerless_since_ + Patient(kWriterPatience))) return {};
   return fmt::format("{} has neither written here nor gone on alone for {} s", writer,
-                     ToMs(kWriterPatience) / 1000);
+                     Patient(kWriterPatience) / 1s);
 }
 
 std::string CopyState::WhyWaiting() const {

@@ -71,6 +71,7 @@ void CopyState::BecomeWriter() {
   if (content == MirrorCopy::kReopened && !claimed_)
     if (std::string why = WhyNotFromReopened(); !why.empty())
       return Say(MirrorState::kWaiting, std::move(why));
+  if (device_.peer_primary && !FollowerOf(record())) return Do(Work::kDisconnect);
   if (device_.peer_primary)
     return Say(MirrorState::kWaiting, fmt::format("{} has not stopped yet", Name(local_.peer)));
   if (record().generation != 0)
@@ -134,7 +135,9 @@ void CopyState::Claim() {
   const bool keeps_follower =
       record().writer == self() && local_.trusted && IsPeerEqual() && FollowerOf(record());
   // A secondary that listens could be overwritten by a former writer.
-  if (!keeps_follower && device_.link != Link::kStandAlone) return Do(Work::kDisconnect);
+  // A connected primary is cut off only after the swap, or its fence-peer handler could win with a hung disk.
+  if (!keeps_follower && !device_.peer_primary && device_.link != Link::kStandAlone)
+    return Do(Work::kDisconnect);
   local_.mark = std::max(local_.mark, record().mark);
   if (device_task_ || call_ || !IsSaved()) return;
   MirrorRecord next = Successor(record(), self(), keeps_follower ? FollowerOf(record()) : NodeId{});
@@ -179,7 +182,8 @@ bool CopyState::StepDown(const std::string& why) {
   const bool lost = record().writer != self() || record().ended || Has(world_.removed, id_) || aborted_ ||
                     device_.disk == Disk::kDiskless;
   if (device_.held ? lost : !IsInRecord() && !aborted_) {
-    Do(Work::kAbort);
+    // A forced detach ends requests that the disk may still complete later, into memory that is in other use by then.
+    if (!IsOwnDiskStuck()) Do(Work::kAbort);
   } else if (!device_.mounted) {
     Do(Work::kDemote);
   } else if (!IsInUse()) {

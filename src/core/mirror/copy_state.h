@@ -12,6 +12,7 @@
 //   copy_room.cc      a primary: a change between plain and mirrored that lacks room
 //   copy_precopy.cc   a primary: copying volumes in or out while their services run
 //   copy_follower.cc  the other copy
+//   copy_hung_disk.cc a disk that completes no writes, here or on the writer
 #pragma once
 
 #include <array>
@@ -214,6 +215,16 @@ class CopyState {
   void StayConnected();
   std::string WhyWaiting() const;
 
+  // copy_hung_disk.cc
+  Duration Patient(Duration usual) const;
+  void WatchForHang();
+  void NoteSaveEnded();
+  // Empty: no takeover for a hung disk is due.
+  std::string WhyWriterHangs();
+  // Whether this box's disk has just completed a write. If that is not known, the state is stored again.
+  bool IsOwnDiskProven();
+  bool IsOwnDiskStuck() const;
+
   const std::string id_;
   const Settings settings_;
 
@@ -259,6 +270,16 @@ class CopyState {
   std::string claim_reason_;
   Time writerless_since_ = kNever;  // etcd answers, and no primary is connected
   bool aborted_ = false;
+
+  // Of hung disks.
+  Time stepped_{};
+  Time saving_since_{};
+  Time saved_at_ = Time{} - 1h;
+  Time etcd_seen_at_{};
+  MirrorRecord watched_record_;
+  std::uint64_t watched_bytes_ = 0;
+  Time record_quiet_since_{};  // etcd answers, and the writer has not changed the record
+  Time writer_quiet_since_{};  // also, no block has arrived and the writer's agent is absent
 
   // Of the connection.
   bool connects_ = false;  // it was told to, and not to stop

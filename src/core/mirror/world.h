@@ -18,6 +18,7 @@ struct Box {
   MemberState state = MemberState::kAlive;
   bool leaving = false;               // it is drained, or shuts down
   std::vector<MirrorStatus> mirrors;  // of its last report
+  bool disk_hangs = false;            // by its own word
   friend bool operator==(const Box&, const Box&) = default;
 };
 
@@ -29,6 +30,7 @@ struct World {
   std::vector<std::string> removed;      // ids of orders with a tombstone; a missing order removes nothing
   std::vector<std::string> in_use;       // volumes that a process or a copy on this box has
   std::vector<std::string> placed_here;  // volumes whose document names this box
+  std::int64_t patience_ms = 0;  // the tunable mirror_patience (core/model/patience.h); 0: its default
   friend bool operator==(const World&, const World&) = default;
 };
 

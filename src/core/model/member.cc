@@ -44,6 +44,10 @@ const char* ToString(DiskFault fault) {
       return "read-only";
     case DiskFault::kFailing:
       return "failing";
+    case DiskFault::kHung:
+      return "hung";
+    case DiskFault::kRecovering:
+      return "recovering";
   }
   return "?";
 }

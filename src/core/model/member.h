@@ -50,7 +50,14 @@ using Term = std::uint64_t;      // raised by each new controller of a region
 enum class Role : std::uint8_t { kWorker = 0, kDoor = 1, kMonitor = 2, kStandby = 3, kController = 4 };
 
 // Why a node cannot keep what it is told: the disk of its data directory.
-enum class DiskFault : std::uint8_t { kNone = 0, kFull = 1, kReadOnly = 2, kFailing = 3 };
+enum class DiskFault : std::uint8_t {
+  kNone = 0,
+  kFull = 1,
+  kReadOnly = 2,
+  kFailing = 3,
+  kHung = 4,        // it completes no write (core/health/disk_stall.h)
+  kRecovering = 5,  // it hung, and has not answered for long enough since
+};
 
 // Roles a node plays now, as it says of itself.
 struct RoleClaim {
@@ -105,6 +112,12 @@ struct Member {
 
 using MemberTable = IdTable<Member>;
 
+// Its last word was that its disk hangs, and it may still run. The disk can block its agent, which is then unreachable.
+inline bool HasHungDisk(const Member& member) {
+  return member.meta->roles.disk == DiskFault::kHung &&
+         (IsPresent(member.state) || member.state == MemberState::kUnreachable);
+}
+
 // As people call it.
 std::string BoxName(const Member& member);
 // The same of a member that may be unknown: then the start of its id.
@@ -114,6 +127,6 @@ Endpoint AddressOf(const MemberTable& members, NodeId id);
 
 const char* ToString(MemberState state);
 const char* ToString(Role role);
-const char* ToString(DiskFault fault);  // well, full, read-only, failing
+const char* ToString(DiskFault fault);  // well, full, read-only, failing, hung, recovering
 
 }  // namespace hs

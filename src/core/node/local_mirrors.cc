@@ -6,6 +6,7 @@
 #include "core/intent/mirror_ends.h"
 #include "core/intent/mirror_notes.h"
 #include "core/mirror/world.h"
+#include "core/model/patience.h"
 #include "core/model/shutdown_label.h"
 #include "core/regions/excerpts.h"
 
@@ -44,7 +45,10 @@ MirrorFacts LocalMirrors::Facts() const {
 
 mirror::World LocalMirrors::World(const Sight& sight, const ControlMemory& memory,
                                   const std::set<NodeId>& removed) const {
-  mirror::World world{.self = self_, .orders = orders_, .removed = RemovedMirrors(documents_)};
+  mirror::World world{.self = self_,
+                      .orders = orders_,
+                      .removed = RemovedMirrors(documents_),
+                      .patience_ms = ToMs(patience_)};
   if (orders_.empty() && mirrors_.empty()) return WithForcedEnds(std::move(world), documents_);
   std::set<NodeId> named{self_};
   for (const MirrorOrder& order : orders_) {
@@ -65,9 +69,9 @@ mirror::World LocalMirrors::World(const Sight& sight, const ControlMemory& memor
     const NodeReport* said = report == nullptr ? nullptr : &std::get<NodeReport>(*report);
     if (said == nullptr && excerpts.contains(id)) said = excerpts.at(id);
     if (removed.contains(id) || (!named.contains(id) && (said == nullptr || said->mirrors.empty()))) continue;
-    world.boxes.push_back({id, BoxName(member), member.state,
-                           sight.drained.contains(id) || IsShuttingDown(*member.meta),
-                           said == nullptr ? std::vector<MirrorStatus>() : said->mirrors});
+    world.boxes.push_back(
+        {id, BoxName(member), member.state, sight.drained.contains(id) || IsShuttingDown(*member.meta),
+         said == nullptr ? std::vector<MirrorStatus>() : said->mirrors, HasHungDisk(member)});
   }
   return WithForcedEnds(std::move(world), documents_);
 }
@@ -98,7 +102,8 @@ bool LocalMirrors::Step(Time now) {
   for (const MirrorStatus& status : mirrors_) {
     if (status.state != MirrorState::kHeld) continue;
     const auto known = before.find(status.id);
-    const Time from = hidden_from_[status.id] = known == before.end() ? now + kHeldServesFor : known->second;
+    const Time from = hidden_from_[status.id] =
+        known == before.end() ? now + WithPatience(kHeldServesFor, patience_) : known->second;
     if (from > now) look_at_ = std::min(look_at_, from);
   }
   const auto is_here = [this](const DesiredService& service) {
@@ -119,8 +124,14 @@ VolumesWithdrawn LocalMirrors::Withdrawn(const Supervisor& supervisor) const {
   return withdrawn;
 }
 
-std::string LocalMirrors::WhyHidden(Time now, const ServiceSpec& spec) const {
+std::string LocalMirrors::WhyHidden(Time now, const ServiceSpec& spec, DiskFault disk) const {
   if (orders_.empty()) return {};
+  // The hung disk can block the mirror program, whose last status then still says that it writes.
+  const auto failed_over = [&](const Mount& mount) {
+    return Facts().OrderOf(mount.source) != nullptr && Facts().PlaceOf(mount.source) != self_;
+  };
+  if (disk == DiskFault::kHung && std::ranges::any_of(spec.mounts, failed_over))
+    return "the disk of this box hangs, and another box writes its volume";
   MirrorVerdict verdict = VerdictOnService(Facts(), spec);
   const auto held_for_long = [&](const Mount& mount) {
     const MirrorOrder* order = Facts().OrderOf(mount.source);

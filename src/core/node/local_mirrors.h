@@ -23,8 +23,9 @@ struct World;
 class LocalMirrors {
  public:
   // All references outlive it.
-  LocalMirrors(NodeId self, const MemberMeta& meta, const Documents& documents, const Wanted& wanted)
-      : self_(self), meta_(meta), documents_(documents), wanted_(wanted) {}
+  LocalMirrors(NodeId self, const MemberMeta& meta, const Documents& documents, const Wanted& wanted,
+               Duration patience)
+      : self_(self), meta_(meta), documents_(documents), wanted_(wanted), patience_(patience) {}
 
   void ReadOrders();
   void SetStatuses(const std::vector<MirrorStatus>& statuses) { mirrors_ = statuses; }
@@ -40,7 +41,7 @@ class LocalMirrors {
   // The running replicas that have lost their volumes.
   VolumesWithdrawn Withdrawn(const Supervisor& supervisor) const;
   // Why doors and names must not lead to a replica here, whatever its checks say; empty: they may.
-  std::string WhyHidden(Time now, const ServiceSpec& spec) const;
+  std::string WhyHidden(Time now, const ServiceSpec& spec, DiskFault disk) const;
   std::set<std::string> ServicesToMove(const Sight& sight, bool informed) const;
   bool IsCopyNeeded(const Sight& sight, bool informed) const;
   mirror::World World(const Sight& sight, const ControlMemory& memory, const std::set<NodeId>& removed) const;
@@ -53,6 +54,7 @@ class LocalMirrors {
   const MemberMeta& meta_;
   const Documents& documents_;
   const Wanted& wanted_;
+  const Duration patience_;
   std::vector<MirrorOrder> orders_;    // of all mirrors
   std::vector<MirrorStatus> mirrors_;  // of this box
   MirrorOrderWriter writer_;

@@ -84,7 +84,7 @@ Node::Impl::Impl(const Tunables& tunables, BootState boot, Now now, const DiskSt
                   now),
       orders_(boot.node),
       local_bundles_(tunables_, boot.node, boot.bundles),
-      mirrors_(boot.node, meta_, intent_.documents(), wanted_),
+      mirrors_(boot.node, meta_, intent_.documents(), wanted_, tunables_.mirror_patience),
       held_(supervisor_, wanted_, meta_.labels),
       own_report_(std::move(boot.containment)),
       loads_(boot.node),

@@ -102,7 +102,7 @@ void Node::Impl::SettleReport() {
     }
     if (!IsServing(status) && (mirrors_.orders().empty() || !IsRoutable(status))) continue;
     std::string lacks = WhyNotReady(intent_.documents(), self_, *spec);
-    if (lacks.empty()) lacks = mirrors_.WhyHidden(now_.mono, *spec);
+    if (lacks.empty()) lacks = mirrors_.WhyHidden(now_.mono, *spec, roles_.disk().fault());
     if (lacks.empty()) continue;
     status.state = ReplicaState::kStarting;
     status.health = Health::kUnknown;

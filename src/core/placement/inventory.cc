@@ -67,6 +67,14 @@ bool HasShimPort(const ReconcileInput& input, const Entry& entry) {
   return spec != input.specs.end() && IsJudgedByShimPort(spec->second);
 }
 
+// A process on a hung disk cannot be killed. The mirror's record, not its end, keeps it from writing.
+bool HasFailedOverFrom(const ReconcileInput& input, const Member& member, const std::string& name) {
+  return HasHungDisk(member) && std::ranges::any_of(input.services, [&](const DesiredService& service) {
+           return service.spec.name == name && service.group.survives && service.group.box &&
+                  service.group.box != member.id;
+         });
+}
+
 }  // namespace
 
 Inventory TakeInventory(const ReconcileInput& input, const Fleet& fleet) {
@@ -111,6 +119,7 @@ Inventory TakeInventory(const ReconcileInput& input, const Fleet& fleet) {
           gone_by = reason ? " and the port of its shims refuses" : " and the replica's port refuses";
         }
       }
+      if (HasFailedOverFrom(input, member, ServiceOf(entry))) gone_by = ", and its disk hangs";
       const bool lost = (belief == Belief::kLost && !left_alone) || !gone_by.empty();
       if (lost && !stop && entry.status != nullptr && HasSucceeded(*entry.status)) {
         service.ended.push_back(entry.status);

@@ -46,7 +46,10 @@ void ServicePlan::Leave(Piece& piece, std::string cause) {
 // It cannot start, or not go on, where it is, for want of a disk that takes writes, or of a device.
 bool ServicePlan::Stranded(const Piece& piece) const {
   if (IsIllEquipped(piece, service_->spec)) return BoundTo() != fleet_.MemberOf(piece.box).id;
-  return fleet_.BetterElsewhere(piece.box, service_->spec) && CannotRun(piece);
+  // A replica on a hung disk passes its checks until it touches a file.
+  const bool hangs = HasHungDisk(fleet_.MemberOf(piece.box)) && !piece.Ended() && !service_->spec.global &&
+                     !BoundTo() && !path_box_;
+  return fleet_.BetterElsewhere(piece.box, service_->spec) && (hangs || CannotRun(piece));
 }
 
 // What must be with it goes where the device is, unless it runs here already.

@@ -275,7 +275,7 @@ class MirrorOrderWriter::Pass {
     const bool made = next_.made;
     const NodeId wanted = made ? WantedWriter(status) : NodeId{};
     // The other copy may then be the only one that can be read.
-    const bool keeps = disk_fails && IsAmong(status.record.in_step, other);
+    const bool keeps = (disk_fails || HasHungDisk(own)) && IsAmong(status.record.in_step, other);
     if (wanted && wanted != other && !keeps) {
       Tell("mirror.copy", Name(wanted) + " gets a copy, and then takes over");
       other = wanted;
@@ -316,10 +316,11 @@ class MirrorOrderWriter::Pass {
 
   // Empty: the copy stays there.
   std::string WhyReplace(NodeId box, const Member* member) {
-    const bool away = member == nullptr || !IsPresent(member->state);
+    const bool hangs = member != nullptr && HasHungDisk(*member);
+    const bool away = !hangs && (member == nullptr || !IsPresent(member->state));
     const bool reboots = member != nullptr && IsShuttingDown(*member->meta);
     const MirrorStatus* there = StatusOn(cluster_, box, next_.id);
-    if (!away && (there == nullptr || there->state != MirrorState::kUnable))
+    if (!away && !hangs && (there == nullptr || there->state != MirrorState::kUnable))
       return reboots ? "" : WhyUnfitForMirror(*member, cluster_.closed, services_);
     Doubt doubt{box, away, cluster_.now};
     const auto known = doubts_.find(next_.id);
@@ -332,6 +333,7 @@ class MirrorOrderWriter::Pass {
       return {};
     }
     if (away) return Name(box) + " has been away for " + std::to_string(patience / 1min) + " min";
+    if (hangs) return "the disk of " + Name(box) + " hangs";
     writer_.avoided_[box] = cluster_.now + kMirrorAvoidFor;
     return Name(box) + " cannot keep its copy: " + there->why;
   }

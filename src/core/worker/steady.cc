@@ -15,6 +15,7 @@ constexpr Duration kSteadyPauseMax = 500ms;
 // Of many members that the steady state waits for, so many are named; of other regions' reasons as well.
 constexpr std::size_t kMembersNamed = 10;
 constexpr std::size_t kRegionsNamed = 5;
+constexpr Duration kHungAndSilentMax = 10min;
 
 void AddWhatIsPendingElsewhere(const Sight& sight, bool share_known, std::vector<Condition>& pending) {
   for (const RegionId leaf : sight.map.leaves()) {
@@ -76,6 +77,18 @@ std::vector<Condition> WhatIsPending(const Sight& sight, const RegionReport* rep
   return pending;
 }
 
+// A box that stays silent for longer may have been switched off.
+void PutHungDisksFirst(const Sight& sight, std::vector<Condition>& pending) {
+  std::vector<Condition> hung;
+  for (const auto& [id, member] : sight.members) {
+    if (!HasHungDisk(member) || hung.size() == kMembersNamed) continue;
+    if (IsPresent(member.state) || sight.now - member.state_since < kHungAndSilentMax)
+      hung.push_back(
+          {"the disk of " + member.meta->name + " hangs", {ReasonCode::kBoxAwaited, member.meta->name}});
+  }
+  pending.insert(pending.begin(), hung.begin(), hung.end());
+}
+
 std::vector<Shortage> ShortagesOfAllRegions(const Sight& sight) {
   std::map<std::pair<std::string, ShortOf>, Shortage> all;
   for (const RegionReport* summary : sight.summaries) {
@@ -96,6 +109,7 @@ SteadyState JudgeSteady(const Sight& sight, const SteadyState& before, bool shar
   const auto body = sight.board.Region(sight.region.controller);
   const RegionReport* report = body ? &std::get<RegionReport>(*body) : nullptr;
   SteadyState state{.pending = WhatIsPending(sight, report, share_known)};
+  PutHungDisksFirst(sight, state.pending);
   state.steady = state.pending.empty();
   state.since = state.steady == before.steady ? before.since : sight.now;
   if (sight.map.Several()) {

@@ -61,6 +61,7 @@ DiskStart KeepDiskStart(const DataDir& directory, const Identity& identity,
 
 Agent::~Agent() {
   // What calls back into us goes first.
+  disk_.StopSentinel();
   engines_.reset();
   data_.reset();
   streams_.reset();
@@ -293,7 +294,7 @@ Result<void> Agent::Run() {
     TellBox();
     store_->Start();
     WriteFirstDocuments();
-    disk_.Start(identity_.node);
+    disk_.Start(identity_.node, options_.tunables.mirror_patience);
     memory_ = std::make_shared<MemoryWatch>(driver_, *processes_, *one_offs_, identity_.node, DataPath(),
                                             [this] { TellBox(); });
     memory_->Look();

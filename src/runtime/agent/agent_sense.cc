@@ -24,7 +24,7 @@ void Agent::ArmSense() {
     if (failure) return;
     const Time now = ReadClocks().mono;
     driver_.lag().Ran(due, due, now);
-    disk_.Check(false);
+    if (!disk_.LookForHang(transport_->SealHungDiskNotice())) disk_.Check(false);
     meter_->Measure(now, processes_->Running(), *bus_);
     processes_->CountMemoryKills();
     volumes_->Look();

@@ -9,6 +9,7 @@ void Agent::StartStreams() {
   streams_ = std::make_shared<TunnelProgram>(loop_, directory_.path(), [this](const tunnel::World& before) {
     tunnel::World world{identity_.node, identity_.cluster, sockets_.endpoint,
                         std::filesystem::absolute(options_.program_dir)};
+    world.mirror_patience_ms = ToMs(options_.tunables.mirror_patience);
     const auto add = [&](NodeId node, tunnel::Peer peer) {
       const Document* document = node_->FindDocument(NodeKey(node));
       const auto* known = document == nullptr ? nullptr : std::get_if<NodeDoc>(&document->body);

@@ -1,15 +1,30 @@
 #include "runtime/agent/disk_watch.h"
 
+#include <fmt/format.h>
+
 #include <boost/asio/post.hpp>
 
+#include "core/health/disk_stall.h"
+#include "core/model/patience.h"
 #include "runtime/agent/disk_check.h"
 
 namespace hs {
 
-void DiskWatch::Start(NodeId self) {
+void DiskWatch::Start(NodeId self, Duration patience) {
   self_ = self;
+  sentinel_ = std::make_unique<DiskSentinel>(std::vector{path_, path_ + "/mirrors", path_ + "/volumes"},
+                                             WithPatience(kDiskHungAfter, patience));
   for (Decision& decision : std::exchange(room_made_, {})) box_.Feed(Happened{std::move(decision)});
   Check(true);
+}
+
+bool DiskWatch::LookForHang(SealedDatagram notice) {
+  const DiskSentinel::Verdict verdict = sentinel_->Look(std::move(notice));
+  if (verdict.folder.empty()) return false;
+  box_.Feed(DiskChecked{
+      .fault = verdict.hangs ? DiskFault::kHung : DiskFault::kRecovering,
+      .reason = fmt::format("{} completed no write for {} s", verdict.folder, verdict.stalled / 1s)});
+  return verdict.hangs;
 }
 
 // Something is written only when there is reason to doubt.

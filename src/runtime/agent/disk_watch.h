@@ -4,6 +4,7 @@
 #include <boost/asio/thread_pool.hpp>
 
 #include "runtime/agent/box_driver.h"
+#include "runtime/agent/disk_sentinel.h"
 #include "runtime/agent/disk_survey.h"
 #include "runtime/agent/start_room.h"
 #include "runtime/logs/log_pruner.h"
@@ -16,7 +17,11 @@ class DiskWatch {
 
   void MakeRoom() { room_made_ = MakeRoomForStart(path_); }
   // Once, when the node runs: tells it what MakeRoom removed, and tests the disk.
-  void Start(NodeId self);
+  void Start(NodeId self, Duration patience);
+  // Before the gossip socket closes.
+  void StopSentinel() { sentinel_.reset(); }
+  // Once a second. Returns whether the disk hangs: the caller then leaves it alone. See DiskSentinel for `notice`.
+  bool LookForHang(SealedDatagram notice);
   void Check(bool test);
   void Doubt(const std::string& reason);
   // Finds what fills a low disk, and prunes logs. True: `trouble()` has changed.
@@ -32,6 +37,7 @@ class DiskWatch {
   NodeId self_;
   std::vector<Decision> room_made_;
   bool tests_disk_ = false;
+  std::unique_ptr<DiskSentinel> sentinel_;
   DiskSurveyor surveyor_{path_};
   LogPruner log_pruner_{path_};
   boost::asio::thread_pool thread_{1};

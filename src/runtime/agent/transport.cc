@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/health/disk_stall.h"
 #include "core/intent/keys.h"
 #include "runtime/agent/log.h"
 #include "runtime/agent/options.h"
@@ -133,6 +134,20 @@ Endpoint Transport::PortOf(NodeId node, TunnelService service) const {
       return {meta.address.ip, meta.inbound_names};
   }
   return {};
+}
+
+SealedDatagram Transport::SealHungDiskNotice() {
+  constexpr std::size_t kReceiversMax = 8;
+  const MemberTable& members = box_.node().Members();
+  const Member& self = members.at(identity_.node);
+  std::vector<Endpoint> receivers;
+  for (const auto& [id, member] : members) {
+    if (receivers.size() == kReceiversMax) break;
+    if (id != self.id && IsPresent(member.state) && !member.meta->dials_out)
+      receivers.push_back(member.meta->address);
+  }
+  if (receivers.empty() || HasHungDisk(self)) return {};
+  return gossip_->Seal(std::move(receivers), EncodeGossip(HungDiskNotice(self)));
 }
 
 void Transport::Do(SendDatagram& output) { gossip_->Send(output.address, EncodeGossip(output.message)); }

@@ -35,6 +35,9 @@ class Transport {
   Result<void> Start(JoinService joins, LinkHostHandlers handlers);
   void CheckHint(const std::string& join);
 
+  // For up to 8 present members, which pass it on.
+  SealedDatagram SealHungDiskNotice();
+
   void Do(SendDatagram& output);
   void Do(SendLink& output);
   void Do(HoldLinks& output) { links_->Hold(output.peers); }

@@ -14,6 +14,7 @@
 
 #include "runtime/address/interfaces.h"
 #include "runtime/doctor/box_facts.h"
+#include "runtime/doctor/disk_probe.h"
 #include "runtime/doctor/filter_facts.h"
 #include "runtime/doctor/kernel_facts.h"
 #include "runtime/doctor/member_list.h"
@@ -134,8 +135,13 @@ Result<std::vector<ListedBox>> Chosen(const std::vector<ListedBox>& all,
 
 Result<Examination> Examine(const Setup& given, const HttpTarget& node,
                             const std::vector<std::string>& boxes) {
-  Result<MemberList> member_list = AskForMemberList(node, {});
   const bool by_socket = std::holds_alternative<UnixTarget>(node);
+  // First, since the agent and other checks would block on that disk.
+  if (by_socket) {
+    const std::string data_dir = std::filesystem::absolute(std::get<UnixTarget>(node).socket).parent_path();
+    if (DiskHangs(data_dir)) return Examination{{HungDiskFinding(data_dir)}, true, 0};
+  }
+  Result<MemberList> member_list = AskForMemberList(node, {});
   const bool local = member_list && (by_socket || HasAddress(member_list->asked.path.address.ip));
   Setup setup = local ? AsRunning(given, member_list->asked) : given;
   if (local && by_socket)

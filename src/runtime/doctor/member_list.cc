@@ -41,6 +41,7 @@ ListedBox ReadBox(const json::value& row) {
   path.address = Endpoint::Parse(TextAt(row, "address")).value();
   path.present = row.at("state") == "alive" || row.at("state") == "suspect";
   path.dials_out = row.as_object().contains("dials_out");
+  path.disk_hangs = row.as_object().contains("disk_hangs");
   const json::value* inbound = row.as_object().if_contains("inbound");
   path.ports_known = inbound != nullptr;
   const auto port = [&](const char* key) {

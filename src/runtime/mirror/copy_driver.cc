@@ -54,6 +54,7 @@ CopyDriver::CopyDriver(Host& host, const std::string& id)
 
 void CopyDriver::Step(const Input& input) {
   if (forgotten_) return;
+  if (const auto* world = std::get_if<World>(&input)) patience_ = world->patience_ms * 1ms;
   for (const Output& output : copy_.Step(ReadClocks(), input))
     std::visit([this](const auto& one) { On(one); }, output);
 }
@@ -66,6 +67,7 @@ void CopyDriver::Look() {
     looked_at_all_ = now;
     if (syncer_ && syncer_->ended()) syncer_.reset();
     KeepRoomAndHelper();
+    KeepPatience();
   }
   if (ReadDevice(all ? Depth::kAll : Depth::kDrbd) != before || all) Step(Seen{device_});
   if (now >= copy_.NextDeadline()) Step(Tick{});
@@ -78,6 +80,7 @@ bool CopyDriver::IsEmpty() const {
 
 const Device& CopyDriver::ReadDevice(Depth depth) {
   Device device = drbd_.Status();
+  if (depth == Depth::kDrbd) device.received_bytes = device_.received_bytes;
   device.exists = device_.exists;
   device.size_bytes = device_.size_bytes;
   device.free_bytes = device_.free_bytes;
@@ -130,6 +133,20 @@ void CopyDriver::KeepRoomAndHelper() {
   });
 }
 
+// A connection outlives the agent, which may start again with another value.
+void CopyDriver::KeepPatience() {
+  if (patience_ == Duration{} || device_.link < Link::kConnected ||
+      std::exchange(patience_set_, patience_) == patience_)
+    return;
+  Post(room_worker_, [this, drbd = drbd_, place = place_, patience = patience_]() -> Job {
+    const Result<void> set = drbd.SetPatience(patience);
+    if (!set) LogAbout(place, "DRBD keeps its time limits for now: " + set.error().message);
+    return [this, failed = !set] {
+      if (failed) patience_set_ = {};
+    };
+  });
+}
+
 void CopyDriver::Post(Worker& worker, std::function<Job()> work) {
   ++under_way_;
   worker.Post([this, &inbox = host_.inbox, alive = std::weak_ptr(alive_), work = std::move(work)] {
@@ -144,6 +161,7 @@ void CopyDriver::Post(Worker& worker, std::function<Job()> work) {
 void CopyDriver::On(const Task& task) {
   const bool routine = task.work == Work::kLook || task.work == Work::kPace || task.work == Work::kTrim;
   if (!routine) LogAbout(place_, fmt::format("task {}", ToString(task.work)));
+  if (task.work == Work::kConnect) patience_set_ = task.patience;
   if (task.work == Work::kMount) mounting_ = !device_.mounted;
   if (task.work == Work::kUnmount) {
     unmounting_ = true;

@@ -48,6 +48,7 @@ class CopyDriver {
   const Device& ReadDevice(Depth depth);
   void TakeFiles(const FilesLook& look);
   void KeepRoomAndHelper();
+  void KeepPatience();
 
   void On(const Task& task);
   void On(const Persist& persist);
@@ -76,6 +77,8 @@ class CopyDriver {
   bool unmounting_ = false;
   bool keeping_ = false;  // KeepRoomAndHelper is under way
   std::string keeping_fault_;
+  Duration patience_{};      // zero: no agent has told it
+  Duration patience_set_{};  // that DRBD was last given
   Device device_;
   FilesLook files_;
   Time looked_at_all_;

@@ -9,6 +9,7 @@
 #include <mutex>
 #include <thread>
 
+#include "core/model/patience.h"
 #include "runtime/crypto/primitives.h"
 #include "runtime/mirror/agent/mirror_paths.h"
 #include "runtime/mirror/copy_files.h"
@@ -28,6 +29,18 @@ constexpr int kMinorLast = 20999;
 // Only root can listen on these ports. Each minor has an address of its own.
 std::string OwnAddress(int minor) { return fmt::format("127.147.{}.{}:788", minor / 256, minor % 256); }
 std::string PeerAddress(int minor) { return fmt::format("127.147.{}.{}:789", minor / 256, minor % 256); }
+
+// By default a silent box is given up after 1 s + 0.5 s, and one that answers and does not write after 4 x 3 s.
+// The limits of the tunable keep each value within DRBD's range.
+std::vector<std::string> WithTimeouts(std::vector<std::string> words, Duration patience) {
+  const auto ping_interval = WithPatience(1s, patience) / 1s;
+  const Duration ping_timeout = WithPatience(kMirrorPatienceUsual, patience) - ping_interval * 1s;
+  words.insert(
+      words.end(),
+      {fmt::format("--ping-int={}", ping_interval), fmt::format("--ping-timeout={}", ping_timeout / 100ms),
+       fmt::format("--timeout={}", WithPatience(3s, patience) / 100ms), "--ko-count=4"});
+  return words;
+}
 
 // Waits up to 5 s: DRBD finishes some changes after drbdsetup has ended.
 template <typename Holds>
@@ -137,7 +150,7 @@ Result<void> Drbd::Open() const {
                                "--c-max-rate=4000M", "--c-min-rate=0", "--rs-discard-granularity=1048576"});
 }
 
-Result<void> Drbd::Connect(const NodeId& peer) const {
+Result<void> Drbd::Connect(const NodeId& peer, Duration patience) const {
   const auto minor = Minor();
   if (!minor) return Fail(Reaction::kRetryLater, "DRBD has no resource " + place_.Resource());
   const Result<std::string> secret = SecretOf(place_);
@@ -155,12 +168,19 @@ Result<void> Drbd::Connect(const NodeId& peer) const {
   // A copy that began empty gains nothing from checksums.
   const bool blank = ::access(place_.File("blank").c_str(), F_OK) == 0;
   // A catch-up asks for half of `max-buffers` pages in 0.1 s at most, which is 640 MiB/s.
-  // A silent box is given up after 1 s + 0.5 s. One that answers and does not write is given up after 4 x 3 s.
-  return Setup({"connect", place_.Resource(), "ipv4:" + OwnAddress(*minor), "ipv4:" + PeerAddress(*minor),
-                "--protocol=C", "--cram-hmac-alg=sha256", "--shared-secret=" + *secret, "--ping-int=1",
-                "--ping-timeout=5", "--timeout=30", "--ko-count=4", "--connect-int=1", "--max-buffers=32768",
-                "--verify-alg=sha256", "--csums-alg=sha256",
-                blank ? "--csums-after-crash-only=yes" : "--csums-after-crash-only=no"});
+  return Setup(
+      WithTimeouts({"connect", place_.Resource(), "ipv4:" + OwnAddress(*minor), "ipv4:" + PeerAddress(*minor),
+                    "--protocol=C", "--cram-hmac-alg=sha256", "--shared-secret=" + *secret, "--connect-int=1",
+                    "--max-buffers=32768", "--verify-alg=sha256", "--csums-alg=sha256",
+                    blank ? "--csums-after-crash-only=yes" : "--csums-after-crash-only=no"},
+                   patience));
+}
+
+Result<void> Drbd::SetPatience(Duration patience) const {
+  const auto minor = Minor();
+  if (!minor) return Fail(Reaction::kRetryLater, "DRBD has no resource " + place_.Resource());
+  return Setup(
+      WithTimeouts({"net-options", "ipv4:" + OwnAddress(*minor), "ipv4:" + PeerAddress(*minor)}, patience));
 }
 
 Result<void> Drbd::Disconnect() const {

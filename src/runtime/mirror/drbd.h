@@ -28,7 +28,10 @@ class Drbd {
   static dev_t NumberOf(int minor);
 
   Result<void> Open() const;
-  Result<void> Connect(const NodeId& peer) const;
+  // `patience`: the tunable mirror_patience.
+  Result<void> Connect(const NodeId& peer, Duration patience) const;
+  // Changes the time limits of the present connection.
+  Result<void> SetPatience(Duration patience) const;
   Result<void> Disconnect() const;
   Result<void> Promote(bool force) const;
   Result<void> Demote() const;

@@ -44,6 +44,9 @@ void TakeStatusWord(std::string_view word, Device& device) {
   } else if (word.starts_with("dr:") && device.primary && device.link > Link::kConnected) {
     std::from_chars(value.data(), value.data() + value.size(), device.traffic.disk_read_bytes);
     device.traffic.disk_read_bytes *= 1024;
+  } else if (word.starts_with("nr:")) {
+    std::from_chars(value.data(), value.data() + value.size(), device.received_bytes);
+    device.received_bytes *= 1024;
   } else if (word.starts_with("oos:")) {
     std::from_chars(value.data(), value.data() + value.size(), device.out_of_sync_bytes);
     device.out_of_sync_bytes *= 1024;

@@ -63,7 +63,7 @@ Result<void> WorkOnDevice(const Tools& tools, const Place& place, const Task& ta
       if (auto renewed = RenewMetadata(tools, place); !renewed) return renewed;
       return drbd.Open();
     case Work::kConnect:
-      return drbd.Connect(task.peer);
+      return drbd.Connect(task.peer, task.patience);
     case Work::kDisconnect:
       return drbd.Disconnect();
     case Work::kPromote:

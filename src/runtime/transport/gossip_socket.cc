@@ -63,6 +63,13 @@ class GossipSocket::Impl : public std::enable_shared_from_this<GossipSocket::Imp
     }
   }
 
+  SealedDatagram Seal(std::vector<Endpoint> receivers, std::string_view content) {
+    if (content.size() > GossipSeal::kContentMax) return {};
+    SealedDatagram sealed{descriptor_.native_handle(), family_, {}, std::move(receivers)};
+    seal_.Seal(content, sealed.bytes);
+    return sealed;
+  }
+
   void Accept(GossipSeal other) { other_.emplace(std::move(other)); }
 
   GossipCounts counts() const {
@@ -132,5 +139,17 @@ GossipSocket::~GossipSocket() { impl_->Close(); }
 void GossipSocket::Send(const Endpoint& to, std::string_view content) { impl_->Send(to, content); }
 void GossipSocket::Accept(GossipSeal other) { impl_->Accept(std::move(other)); }
 GossipCounts GossipSocket::counts() const { return impl_->counts(); }
+
+SealedDatagram GossipSocket::Seal(std::vector<Endpoint> receivers, std::string_view content) {
+  return impl_->Seal(std::move(receivers), content);
+}
+
+void SealedDatagram::Send() const {
+  for (const Endpoint& to : receivers) {
+    if (family != AF_INET6 && !to.ip.IsV4()) continue;
+    const SocketAddress address = ToSocketAddress(to, family);
+    ::sendto(socket, bytes.data(), bytes.size(), MSG_DONTWAIT | MSG_NOSIGNAL, address.get(), address.size);
+  }
+}
 
 }  // namespace hs

@@ -9,6 +9,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "base/endpoint.h"
 #include "runtime/transport/gossip_seal.h"
@@ -28,6 +29,16 @@ struct GossipCounts {
   GossipDrops drops;
 };
 
+// A datagram that any thread can send later, while its socket is open.
+struct SealedDatagram {
+  int socket = -1;
+  int family = 0;
+  std::string bytes;
+  std::vector<Endpoint> receivers;
+
+  void Send() const;
+};
+
 class GossipSocket {
  public:
   using Receiver = std::function<void(NodeId from, const Endpoint& address, std::string_view content)>;
@@ -41,6 +52,8 @@ class GossipSocket {
   ~GossipSocket();
 
   void Send(const Endpoint& to, std::string_view content);
+  // A receiver takes it only while at most 1024 later datagrams have been sealed.
+  SealedDatagram Seal(std::vector<Endpoint> receivers, std::string_view content);
   GossipCounts counts() const;
 
  private:

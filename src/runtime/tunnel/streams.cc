@@ -4,6 +4,7 @@
 #include <map>
 #include <thread>
 
+#include "core/model/patience.h"
 #include "runtime/transport/sockets.h"
 #include "runtime/tunnel/pump.h"
 
@@ -14,6 +15,12 @@ constexpr std::string_view kOpen = "open";
 constexpr std::string_view kRefused = "refused ";
 constexpr Duration kAttemptMax = 1s;  // where another node is left to try
 constexpr Duration kRoundPause = 100ms;
+
+// A mirror's stream must not end sooner than its patience allows.
+Result<Duration> ForOffer(const World& world, std::string_view offer, Result<Duration> usual) {
+  if (!usual || !offer.starts_with("mirror.")) return usual;
+  return WithPatience(*usual, world.mirror_patience_ms * 1ms);
+}
 
 // The far end of a stream: a link to another box, or a server of this one.
 struct FarEnd {
@@ -105,7 +112,8 @@ Result<void> ServeClient(const CurrentSettings& current, const TunnelReach& reac
     const auto now = current.Get();
     if (auto asked = StillReaches(now->files, reach, end->node); !asked)
       return std::unexpected(asked.error());
-    if (end->link) return PatienceWith(now->world, end->certificate, end->peer, true);
+    if (end->link)
+      return ForOffer(now->world, reach.offer, PatienceWith(now->world, end->certificate, end->peer, true));
     const auto offer = OfferFor(now->files, reach.offer, end->node);
     return offer ? Result<Duration>(kSilenceMax) : std::unexpected(offer.error());
   };
@@ -135,7 +143,8 @@ Result<void> ServeBox(const CurrentSettings& current, Fd connection, const std::
   const Patience patience = [&]() -> Result<Duration> {
     const auto now = current.Get();
     const auto offer = OfferFor(now->files, name, certificate->node);
-    return offer ? PatienceWith(now->world, *certificate, *peer, false) : std::unexpected(offer.error());
+    return offer ? ForOffer(now->world, name, PatienceWith(now->world, *certificate, *peer, false))
+                 : std::unexpected(offer.error());
   };
   const Result<void> carried = Pump(*std::move(server), link, patience);
   if (carried) return {};

@@ -25,11 +25,11 @@ void VisitFields(Value& value, Visit& visit) {
     auto& [a, b, c, d, e, f, g, h, i, j, k, l, m, n, o] = value;
     visit(a, b, c, d, e, f, g, h, i, j, k, l, m, n, o);
   } else if constexpr (std::is_same_v<Type, Box>) {
-    auto& [a, b, c, d, e] = value;
-    visit(a, b, c, d, e);
-  } else if constexpr (std::is_same_v<Type, World>) {
     auto& [a, b, c, d, e, f] = value;
     visit(a, b, c, d, e, f);
+  } else if constexpr (std::is_same_v<Type, World>) {
+    auto& [a, b, c, d, e, f, g] = value;
+    visit(a, b, c, d, e, f, g);
   } else if constexpr (std::is_same_v<Type, Decision>) {
     auto& [a, b, c, d] = value;
     visit(a, b, c, d);

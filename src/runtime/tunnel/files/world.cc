@@ -31,6 +31,8 @@ std::string TextOf(const World& world) {
     text += "peer " + node.Hex() + " " + peer.key.Hex() + " " + WordOf(peer.address) +
             (peer.detour ? " 1" : " 0") + (peer.missed ? " 1\n" : " 0\n");
   }
+  if (world.mirror_patience_ms != 0)
+    text += "mirror-patience " + std::to_string(world.mirror_patience_ms) + "\n";
   return text.append(kWorldEnd);
 }
 
@@ -44,6 +46,7 @@ std::optional<World> ParseWorld(const std::string& text) {
     if (key == "self") world.self = NodeId::FromHex(value).value_or(NodeId{});
     if (key == "cluster") world.cluster = ClusterId::FromHex(value).value_or(ClusterId{});
     if (key == "listen") world.listen = Endpoint::Parse(value).value_or(Endpoint{});
+    if (key == "mirror-patience") std::istringstream(value) >> world.mirror_patience_ms;
     if (key == "programs") world.program_dir = value;
     if (std::istringstream words(value); key == "peer" && !ReadPeer(words, world)) return std::nullopt;
   }

@@ -23,9 +23,10 @@ struct Peer {
 struct World {
   NodeId self;
   ClusterId cluster;
-  Endpoint listen;               // of this box's agent: connections come from its address
-  std::string program_dir;       // of that agent
-  std::map<NodeId, Peer> peers;  // without removed nodes
+  Endpoint listen;                      // of this box's agent: connections come from its address
+  std::string program_dir;              // of that agent
+  std::map<NodeId, Peer> peers;         // without removed nodes
+  std::int64_t mirror_patience_ms = 0;  // the tunable; 0: its default
   friend bool operator==(const World&, const World&) = default;
 };
 

@@ -1,0 +1,57 @@
+// Decides whether a disk hangs or is only slow, from one probe write and the kernel's counters of the block device.
+//
+// A slow disk keeps the probe waiting, and completes other writes meanwhile. A hung disk completes none.
+// Reads do not count: a frozen file system and a full thin pool still serve them.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string_view>
+
+#include "base/time.h"
+#include "core/model/messages.h"
+
+namespace hs {
+
+inline constexpr const char* kDiskProbeFile = ".disk.probe";
+inline constexpr Duration kDiskProbeInterval = 2s;
+// Without a completed write. With the probe interval, a takeover and a database's recovery it must fit into 30 s.
+inline constexpr Duration kDiskHungAfter = 10s;
+
+// Of /sys/dev/block/MAJOR:MINOR/stat (the kernel's Documentation/block/stat.rst).
+struct DiskCounters {
+  std::uint64_t writes = 0;
+  std::uint64_t write_ms = 0;
+  std::uint64_t in_flight = 0;
+};
+// Nothing: the text is no such line, or the device does not count its writes.
+std::optional<DiskCounters> ParseDiskCounters(std::string_view text);
+
+struct DiskSample {
+  std::uint64_t probes_done = 0;
+  bool probe_waits = false;
+  std::optional<DiskCounters> counters;  // nothing: only the probe shows progress, and it gets twice the time
+};
+
+class DiskStall {
+ public:
+  explicit DiskStall(Duration hung_after) : hung_after_(hung_after) {}
+
+  // Call it about once a second. Returns whether the disk hangs. It allocates nothing.
+  bool Step(Time now, const DiskSample& sample);
+  // For how long no write has been completed.
+  Duration stalled() const { return stalled_; }
+
+ private:
+  Duration hung_after_;
+  DiskSample last_;
+  Time stepped_{};
+  Duration stalled_{};
+  bool hung_ = false;
+};
+
+// What a node's sentinel sends when the hung disk blocks the agent's loop: the node's own record with that fault, and without roles.
+// Its incarnation is above any that the loop reaches before it blocks. The loop overrides it when it runs again.
+GossipMessage HungDiskNotice(const Member& self);
+
+}  // namespace hs

@@ -1,0 +1,112 @@
+#include "runtime/agent/disk_sentinel.h"
+
+#include <fcntl.h>
+#include <fmt/format.h>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
+#include <unistd.h>
+
+#include <array>
+#include <atomic>
+#include <set>
+#include <utility>
+
+#include "core/health/disk_stall.h"
+#include "runtime/os/clock.h"
+#include "runtime/os/fd.h"
+
+namespace hs {
+namespace {
+
+constexpr int kLoopBlockedAfterSeconds = 3;
+
+// It overwrites one block, so a file system needs no room for it. An error is an answer too, and DiskWatch judges those.
+void WriteProbe(const std::string& path) {
+  static constexpr std::array<char, 4096> kBlock{};
+  const Fd file(::open(path.c_str(), O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600));
+  if (file && ::pwrite(file.get(), kBlock.data(), kBlock.size(), 0) > 0) (void)::fdatasync(file.get());
+}
+
+std::optional<DiskCounters> ReadDiskCounters(const Fd& stat) {
+  std::array<char, 512> line{};
+  const ssize_t got = stat ? ::pread(stat.get(), line.data(), line.size(), 0) : 0;
+  return got > 0 ? ParseDiskCounters({line.data(), static_cast<std::size_t>(got)}) : std::nullopt;
+}
+
+}  // namespace
+
+// Shared with a thread that may never end.
+struct DiskSentinel::Probe {
+  std::atomic<std::uint64_t> edges = 0;  // odd while a write is under way
+  std::atomic<bool> stops = false;
+};
+
+struct DiskSentinel::Watched {
+  std::string folder;
+  Fd stat;  // none: the file system has no block device
+  DiskStall stall;
+  std::shared_ptr<Probe> probe = std::make_shared<Probe>();
+};
+
+DiskSentinel::DiskSentinel(const std::vector<std::string>& folders, Duration hung_after) {
+  std::set<dev_t> devices;
+  for (const std::string& folder : folders) {
+    struct stat about {};
+    if (::stat(folder.c_str(), &about) != 0 || !devices.insert(about.st_dev).second) continue;
+    const std::string stat =
+        fmt::format("/sys/dev/block/{}:{}/stat", major(about.st_dev), minor(about.st_dev));
+    watched_.push_back({folder, Fd(::open(stat.c_str(), O_RDONLY | O_CLOEXEC)), DiskStall(hung_after)});
+    std::thread([probe = watched_.back().probe, path = folder + "/" + kDiskProbeFile] {
+      for (; !probe->stops; std::this_thread::sleep_for(kDiskProbeInterval)) {
+        ++probe->edges;
+        WriteProbe(path);
+        ++probe->edges;
+      }
+    }).detach();
+  }
+  thread_ = std::thread([this] { Watch(); });
+}
+
+DiskSentinel::~DiskSentinel() {
+  for (const Watched& watched : watched_) watched.probe->stops = true;
+  {
+    const std::lock_guard lock(mutex_);
+    stops_ = true;
+  }
+  stop_.notify_one();
+  thread_.join();
+}
+
+void DiskSentinel::Watch() {
+  std::unique_lock lock(mutex_);
+  while (!stop_.wait_for(lock, 1s, [this] { return stops_; })) {
+    hangs_ = false;
+    for (Watched& watched : watched_) {
+      const std::uint64_t edges = watched.probe->edges;
+      if (!watched.stall.Step(MonotonicNow(), {edges / 2, edges % 2 == 1, ReadDiskCounters(watched.stat)}))
+        continue;
+      hung_ = &watched;
+      hangs_ = true;
+      stalled_ = std::max(stalled_, watched.stall.stalled());
+    }
+    // Receivers take one datagram once, so a repeat only makes up for a loss.
+    if (++seconds_unlooked_ >= kLoopBlockedAfterSeconds && hangs_) notice_.Send();
+  }
+}
+
+DiskSentinel::Verdict DiskSentinel::Look(SealedDatagram notice) {
+  std::unique_lock lock(mutex_);
+  std::swap(notice_, notice);
+  seconds_unlooked_ = 0;
+  const Watched* const hung = hung_;
+  Verdict verdict{.hangs = hangs_, .stalled = stalled_};
+  if (!hangs_) {
+    hung_ = nullptr;
+    stalled_ = {};
+  }
+  lock.unlock();
+  if (hung != nullptr) verdict.folder = hung->folder;
+  return verdict;
+}
+
+}  // namespace hs
