@@ -55,6 +55,7 @@ struct Host {
   bool disk_full = false;
   // Null: it has. False: the fetch is left to whoever set this.
   std::function<bool(const Digest&)> has_room_for;
+  bool disk_hangs = false;   // writes of documents and starts of replicas wait
   bool checks_disk = false;  // its agent doubts it, and looks once a second
   Duration wall_skew = 0s;
   Duration start_delay = 100ms;  // from StartReplica to ReplicaStarted

@@ -379,7 +379,7 @@ void World::HealEverything() {
   for (HostIndex i = 0; i < hosts_.size(); ++i) {
     Host& host = *hosts_[i];
     host.disk_delay = 1ms;
-    host.disk_full = false;
+    host.disk_full = host.disk_hangs = false;
     host.wall_skew = 0s;
     host.start_failure = 0.0;
     ResumeAgent(i);

@@ -96,6 +96,8 @@ class World {
   // Its disk takes no writes any more, or takes them again. Its agent sees that at its next look.
   void FillDisk(HostIndex index);
   void FreeDisk(HostIndex index) { hosts_[index]->disk_full = false; }
+  // As its sentinel would, while its agent is paused.
+  void SendHungDiskNotice(HostIndex index);
   void EndProcess(HostIndex index, ReplicaId id, int exit_code, int term_signal);
   // Every wire mended, everyone powered and running, nothing slow or skewed.
   void HealEverything();

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/overloaded.h"
+#include "core/health/disk_stall.h"
 #include "core/intent/keys.h"
 #include "sim/world.h"
 
@@ -103,7 +104,23 @@ void World::CheckDisk(HostIndex index, std::uint32_t life) {
   if (host.checks_disk) At(now_ + 1s, [this, index, life] { CheckDisk(index, life); });
 }
 
+void World::SendHungDiskNotice(HostIndex index) {
+  Host& host = *hosts_[index];
+  const MemberTable& members = host.node->Members();
+  for (const auto& [id, member] : members) {
+    SendDatagram send{id, member.meta->address, HungDiskNotice(members.at(host.disk.node))};
+    if (id != host.disk.node && IsPresent(member.state)) SendDatagramFrom(host, send);
+  }
+}
+
 void World::PersistOn(Host& host, Persist& persist) {
+  if (host.disk_hangs) {
+    At(now_ + 200ms,
+       [this, &host, life = host.life, waiting = std::make_shared<Persist>(std::move(persist))] {
+         if (host.life == life) PersistOn(host, *waiting);
+       });
+    return;
+  }
   At(now_ + host.disk_delay,
      [this, index = host.index, life = host.life, id = persist.id, documents = std::move(persist.documents)] {
        Host& target = *hosts_[index];
@@ -130,6 +147,11 @@ void World::StartProcess(Host& host, const StartReplica& start) {
   At(now_ + 1ms, [this, index = host.index, life = host.life, start] {
     Host& target = *hosts_[index];
     if (target.life != life || !target.powered) return;
+    if (target.disk_hangs) {
+      return At(now_ + 200ms, [this, &target, life, start] {
+        if (target.life == life) StartProcess(target, start);
+      });
+    }
     if (target.disk_full) return Deliver(index, life, ReplicaStartFailed{start.id, kNoSpace});
     if (prng_.Chance(target.start_failure)) {
       Deliver(index, life, ReplicaStartFailed{start.id, "simulated: exec failed"});

@@ -34,7 +34,8 @@ void Drbd::Advance() {
     const DrbdSide& peer = sides_[me.peer];
     if (me.link == Link::kConnecting) {
       if (box < me.peer && peer.link == Link::kConnecting && peer.peer == box &&
-          around_.Connects(box, me.peer) && prng_.Chance(0.3))
+          now >= std::max(me.disk_busy_until, peer.disk_busy_until) && around_.Connects(box, me.peer) &&
+          prng_.Chance(0.3))
         Handshake(box, me.peer);
     } else if (Works(box)) {
       me.notices = kNever;
@@ -66,6 +67,14 @@ void Drbd::Pump(std::size_t box) {
       if (write.synced) image.durable = image.blocks;
     };
     DrbdSide& peer = sides_[me.peer];
+    const Time now = around_.Clock().mono;
+    const bool peer_is_busy = me.primary && Works(box) && now < peer.disk_busy_until;
+    me.waits_since = peer_is_busy ? std::min(me.waits_since, now) : kNever;
+    if (peer_is_busy && now - me.waits_since >= 12s) {
+      me.waits_since = kNever;
+      return Lose(box, Link::kConnecting);
+    }
+    if (peer_is_busy || now < me.disk_busy_until) return;
     const bool local = me.primary && me.disk == DiskState::kUpToDate;
     if (local) {
       me.image.hot |= bit;
@@ -218,7 +227,7 @@ bool Drbd::Verify(std::size_t box, std::size_t from, std::size_t to) {
 void Drbd::Down(std::size_t box) {
   DrbdSide& me = sides_[box];
   me.image.durable = me.image.blocks;
-  me = {.image = me.image, .changes = me.changes + 1};
+  me = {.image = me.image, .changes = me.changes + 1, .disk_busy_until = me.disk_busy_until};
 }
 
 void Drbd::LoseDisk(std::size_t box) {

@@ -4,6 +4,7 @@
 //  - Generation identifiers decide the direction of a resync, and the bitmap its extent. So a restored snapshot stays wrong.
 //  - Each side notices a broken connection at its own time. A primary then holds writes and calls the handler once.
 //  - It does not hold them if the peer was inconsistent, nor if either disk fails while they are connected.
+//  - A write waits for both disks. A primary gives up a peer whose disk keeps it waiting for 12 s (ko-count).
 //  - A disk that failed looks whole at the next attach. A disk without power keeps any part of what was not synced.
 #pragma once
 
@@ -67,6 +68,8 @@ struct DrbdSide {
   std::uint64_t changes = 0;  // rises with each connection, close and loss of power
   Time notices = kNever;      // that the connection is broken
   std::deque<DrbdWrite> queue;
+  Time disk_busy_until{};     // its disk completes no request before that
+  Time waits_since = kNever;  // for the peer's disk
 };
 
 class Drbd {

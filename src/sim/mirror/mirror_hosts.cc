@@ -168,6 +168,8 @@ void MirrorHosts::Observe(std::size_t box, mirror::Input input) {
 
 void MirrorHosts::Store(std::size_t box, const mirror::LocalState& state) {
   Later(box, Delay(8ms), [this, box, state] {
+    if (around_.Clock().mono < drbd_.side(box).disk_busy_until)
+      return Later(box, 100ms, [this, box, state] { Store(box, state); });
     Box& host = boxes_[box];
     const bool fails = prng_.Chance(faults_.failed_task);
     if (!fails || prng_.Chance(0.5)) {

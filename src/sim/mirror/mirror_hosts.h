@@ -44,6 +44,8 @@ class MirrorHosts {
   void LosePower(std::size_t box);
   void SetDiskFull(std::size_t box, bool full) { boxes_.at(box).disk_full = full; }
   void SetDiskBytes(std::size_t box, std::uint64_t bytes) { boxes_.at(box).disk_bytes = bytes; }
+  // Its disk completes no write of DRBD, and none of the stored state, before that time.
+  void StallDisk(std::size_t box, Time until) { drbd_.side(box).disk_busy_until = until; }
   void SetUsedBytes(std::uint64_t bytes) { used_bytes_ = bytes; }
   // Makes the volumes large: the first pass over them takes at least this long.
   void SetFirstPass(Duration took) { first_pass_ = took; }

@@ -14,6 +14,7 @@ SmallClusterOptions OptionsOfSeed(Prng& prng) {
   options.gossip_max = prng.Chance(0.3) ? 1500ms : 200ms;
   if (prng.Chance(0.5)) options.settings.reset_max_bytes = 0;
   if (prng.Chance(0.3)) options.settings.compare_interval = 15s;
+  if (prng.Chance(0.1)) options.patience = 2s;
   return options;
 }
 
@@ -117,6 +118,8 @@ class MirrorSeed {
       case 12:
       case 13:
         return SpecialFault(box);
+      case 15:
+        return SickDisk(box);
       case 14:
         Note(box, "connection reset");
         return cluster_.hosts().drbd().Disconnect(box);
@@ -124,6 +127,18 @@ class MirrorSeed {
         Note(box, "heal");
         return cluster_.Heal();
     }
+  }
+
+  void SickDisk(std::size_t box) {
+    if (prng_.Chance(0.3)) {
+      Note(box, "disk slow");
+      return cluster_.SlowDisk(box, prng_.Between(200ms, 4s), 10s);
+    }
+    Note(box, "disk hangs");
+    cluster_.HangDisk(box, prng_.Chance(0.4));
+    // The disk often returns while the boxes decide.
+    cluster_.RunFor(prng_.Between(8s, 20s));
+    if (prng_.Chance(0.6)) cluster_.Heal();
   }
 
   void Wish(std::size_t box, std::size_t other) {

@@ -17,7 +17,7 @@ TEST(MirrorSimulation, NoAcknowledgedWriteIsLostAndTwoCopiesServeAfterTheFaults)
   }
   for (const char* name : {"acknowledged", "mirror.writer", "mirror.alone", "mirror.replaced",
                            "mirror.forced", "mirror.set-aside", "mirror.ended", "mirror.compared",
-                           "mirror.disk-failed", "etcd lost", "snapshot restored"})
+                           "mirror.disk-failed", "etcd lost", "snapshot restored", "disk hangs", "disk slow"})
     EXPECT_GT(counts[name], 0U) << name;
 }
 

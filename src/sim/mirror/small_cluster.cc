@@ -64,6 +64,7 @@ void SmallCluster::PowerOn(std::size_t box) {
   host.powered = host.agent = true;
   host.told = false;
   host.world.self = IdOf(box);
+  host.world.patience_ms = ToMs(options_.patience);
   host.world.boxes.clear();
   for (std::size_t other = 0; other < size(); ++other)
     host.world.boxes.push_back({.id = IdOf(other), .name = fmt::format("box{}", other)});
@@ -81,6 +82,18 @@ void SmallCluster::KillProgram(std::size_t box) {
   boxes_.at(box).told = false;
 }
 
+void SmallCluster::HangDisk(std::size_t box, bool silent) {
+  Host& host = boxes_.at(box);
+  host.hung_since = std::min(host.hung_since, now_);
+  host.blocked = silent;
+  hosts_.StallDisk(box, kNever);
+}
+
+void SmallCluster::SlowDisk(std::size_t box, Duration latency, Duration span) {
+  for (const Time end = now_ + span; now_ < end; RunFor(latency + 200ms))
+    hosts_.StallDisk(box, now_ + latency);
+}
+
 void SmallCluster::SetLeaving(std::size_t box, bool leaving) {
   boxes_.at(box).leaving = leaving;
   ++boxes_[box].version;
@@ -94,6 +107,9 @@ void SmallCluster::Heal() {
     StartAgent(box);
     SetLeaving(box, false);
     hosts_.SetDiskFull(box, false);
+    hosts_.StallDisk(box, {});
+    boxes_[box].hung_since = kNever;
+    boxes_[box].blocked = false;
   }
 }
 

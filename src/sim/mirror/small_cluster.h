@@ -23,6 +23,7 @@ struct SmallClusterOptions {
   bool etcd = true;
   mirror::Settings settings;
   Duration gossip_max = 200ms;  // until an agent hears a report or an order
+  Duration patience{};          // the tunable mirror_patience
 };
 
 class SmallCluster : public Surroundings {
@@ -38,6 +39,10 @@ class SmallCluster : public Surroundings {
   void StopAgent(std::size_t box);
   void StartAgent(std::size_t box) { boxes_.at(box).agent = boxes_.at(box).powered; }
   void KillProgram(std::size_t box);
+  // Until Heal. `silent`: it blocks the agent too, and no box is told why.
+  void HangDisk(std::size_t box, bool silent);
+  // For `span`, it completes requests only once in each `latency`. The call lets that time pass.
+  void SlowDisk(std::size_t box, Duration latency, Duration span);
   void Cut(std::size_t from, std::size_t to) { cuts_.emplace(from, to); }
   // Only DRBD's connections.
   void CutMirrorLinks() { mirror_links_cut_ = true; }
@@ -45,7 +50,7 @@ class SmallCluster : public Surroundings {
   // A new, empty one.
   void BootstrapEtcd() { generation_ = ++generation_last_; }
   void SetLeaving(std::size_t box, bool leaving);
-  // Mends wires, etcd and full disks, and starts all that is off. No box is leaving afterwards.
+  // Mends wires, etcd and disks, and starts all that is off. No box is leaving afterwards.
   void Heal();
 
   // What the cluster or a person asks for.
@@ -94,6 +99,8 @@ class SmallCluster : public Surroundings {
     bool powered = true;
     bool agent = true;
     bool leaving = false;
+    Time hung_since = kNever;
+    bool blocked = false;  // its agent, by the hung disk
     std::optional<MirrorStatus> status;
     std::uint64_t version = 1;  // of `status` and `leaving`
     std::map<std::string, Slots> plain;

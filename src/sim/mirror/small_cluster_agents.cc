@@ -1,8 +1,10 @@
 // The agents of a SmallCluster, and the services that they run.
 #include <fmt/format.h>
 
+#include "core/health/disk_stall.h"
 #include "core/mirror/records.h"
 #include "core/model/mirror_postponed.h"
+#include "core/model/patience.h"
 #include "sim/mirror/small_cluster.h"
 
 namespace hs::sim {
@@ -10,8 +12,8 @@ namespace hs::sim {
 void SmallCluster::Round() {
   for (std::size_t box = 0; box < size(); ++box) {
     Host& host = boxes_[box];
-    if (host.agent) Listen(box);
-    if (host.agent) RunServices(box);
+    if (host.agent && !host.blocked) Listen(box);
+    if (host.agent && !host.blocked) RunServices(box);
     for (const auto& [volume, service] : host.services) {
       if (!prng_.Chance(0.5)) continue;
       if (service.mirrored) {
@@ -28,7 +30,8 @@ void SmallCluster::Round() {
 }
 
 bool SmallCluster::Hears(std::size_t box, std::size_t other) {
-  return boxes_[other].agent && Reaches(box, other) && prng_.Between(0ms, options_.gossip_max) <= 100ms;
+  return boxes_[other].agent && !boxes_[other].blocked && Reaches(box, other) &&
+         prng_.Between(0ms, options_.gossip_max) <= 100ms;
 }
 
 void SmallCluster::Listen(std::size_t box) {
@@ -37,7 +40,11 @@ void SmallCluster::Listen(std::size_t box) {
   for (std::size_t other = 0; other < size(); ++other) {
     const Host& peer = boxes_[other];
     mirror::Box& seen = host.world.boxes[other];
-    if (Reaches(box, other)) host.heard[other] = now_;
+    if (Reaches(box, other) && !peer.blocked) host.heard[other] = now_;
+    const Duration told_after = kDiskProbeInterval + WithPatience(kDiskHungAfter, options_.patience);
+    const bool hangs = peer.hung_since != kNever && !peer.blocked && now_ >= peer.hung_since + told_after;
+    if (Reaches(box, other) && peer.agent && std::exchange(seen.disk_hangs, hangs) != hangs)
+      host.told = false;
     const MemberState state = now_ - host.heard[other] > 1500ms ? MemberState::kUnreachable
                               : !Reaches(box, other)            ? MemberState::kSuspect
                               : peer.agent                      ? MemberState::kAlive
