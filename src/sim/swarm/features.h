@@ -37,6 +37,7 @@ enum class Feature : std::uint8_t {
   kSickReplicas,
   kLeaks,
   kSmallDisks,
+  kSickDisks,
 };
 
 struct FeatureRow {

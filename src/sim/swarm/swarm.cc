@@ -16,6 +16,7 @@
 #include "sim/fence/fenced_service.h"
 #include "sim/jobs/job_users.h"
 #include "sim/load/leaks.h"
+#include "sim/membership/sick_disks.h"
 #include "sim/membership/starvation.h"
 #include "sim/mirror/mirrored_service.h"
 #include "sim/network/replica_addresses.h"
@@ -141,6 +142,7 @@ class SeedRun {
   std::optional<PortlessWorkers> workers_;
   std::optional<SickReplicas> sick_;
   std::optional<Starvation> starvation_;
+  std::optional<SickDisks> sick_disks_;
   std::optional<Reboots> reboots_;
   std::optional<Leaks> leaks_;
   std::optional<VolumeMovers> movers_;
@@ -204,6 +206,7 @@ void SeedRun::BeginFeatures() {
   if (Has(kSickReplicas))
     sick_.emplace(world_, ledger_, PrngOf(kSickReplicas), counts_).Drill(!Has(kRegions));
   if (Has(kSmallDisks)) small_disks_.emplace(world_, ledger_, PrngOf(kSmallDisks), counts_).Drill();
+  if (Has(kSickDisks)) sick_disks_.emplace(world_, ledger_, PrngOf(kSickDisks), counts_).Drill();
   if (Has(kCalls)) BeginCalls();
   if (Has(kReleases)) releases_.emplace(world_, ledger_, PrngOf(kReleases));
   if (Has(kPaths)) paths_.emplace(world_, ledger_, PrngOf(kPaths), counts_);
@@ -336,6 +339,8 @@ bool SeedRun::HasWorked(Feature feature) const {
       return counted("replicas that fell sick");
     case Feature::kStarvation:
       return counted("clusters whose agents were all starved");
+    case Feature::kSickDisks:
+      return counted("drills with a sick disk");
     case Feature::kReboots:
       return counted("reboots");
     case Feature::kLeaks:
@@ -356,7 +361,7 @@ SwarmResult SeedRun::Judge() {
     violations.insert(violations.end(), more->begin(), more->end());
   collect(sick_, callers_, databases_, etcd_, mirrored_, reboots_, fenced_, bus_, containers_, addresses_,
           workers_, paths_, runs_, starvation_, movers_);
-  collect(leaks_, versions_, small_disks_);
+  collect(sick_disks_, leaks_, versions_, small_disks_);
   for (HostIndex i = 0; i < world_.size(); ++i) {
     for (const std::string& loss : ledger_.Missing(i))
       violations.push_back(world_.host(i).meta.name + " " + loss);
