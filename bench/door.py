@@ -5,9 +5,11 @@ Two boxes on loopback addresses. `wrk` asks with 64 connections, and the ways ta
 the machine does meets all of them. Where the replica is on another box, the bare way is two HAProxies with TLS between them.
 
 With --rules, copies of the door's HAProxy take turns instead. Each leaves one group of rules out, which shows what it costs.
+With --released, our door and that of the last release take turns.
 """
 
 import argparse
+import contextlib
 import os
 import re
 import signal
@@ -22,6 +24,7 @@ sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from door_rules import variants  # noqa: E402
 from fleet import Table, alone  # noqa: E402
 from cluster import Cluster, binary_path  # noqa: E402
+from released import V0_3  # noqa: E402
 
 COMPOSE = """\
 name: bench
@@ -184,6 +187,25 @@ def measure(table: typing.Any, threads: int, seconds: float, rounds: int) -> dic
                 process.wait()
 
 
+def measure_released(table: typing.Any, seconds: float, rounds: int) -> None:
+    with contextlib.ExitStack() as stack:
+        released = V0_3.program(stack.enter_context(tempfile.TemporaryDirectory(prefix="hs-released-")))
+        both = [stack.enter_context(Cluster(2, first=first, binary=program, extra=["--door-threads", "1"]))
+                for first, program in (("127.0.0.11", binary_path()), ("127.0.0.21", released))]
+        for cluster in both:
+            deploy(cluster.start())
+        for place, host in (("same box", "near.test"), ("other box", "far.test")):
+            for cluster in both:
+                await_answer(cluster, cluster.nodes[0].door, host)
+            ours, theirs = zip(*([ask(cluster.nodes[0].door, host, seconds, f"{cluster.directory}/n") for cluster in both]
+                                 for _ in range(rounds)))
+            ratio = statistics.median(mine.requests_s / other.requests_s for mine, other in zip(ours, theirs))
+            table.row(f"{place}: requests/s, door / {V0_3.commit}", round(ratio, 3), "", "0.97",
+                      cpu_us=round(statistics.median(run.cpu_us for run in ours), 1),
+                      released_cpu_us=round(statistics.median(run.cpu_us for run in theirs), 1),
+                      refused=sum(run.refused for run in ours))
+
+
 def start_variants(cluster: Cluster, started: "list[subprocess.Popen[bytes]]") -> dict[str, tuple[str, str]]:
     """Name -> its address, and the file of its configuration."""
     box = cluster.nodes[0]
@@ -233,6 +255,7 @@ def main() -> None:
     parser.add_argument("--seconds", type=float, default=3, help="of each run")
     parser.add_argument("--rounds", type=int, default=7)
     parser.add_argument("--rules", action="store_true", help="CPU for a request without each group of rules")
+    parser.add_argument("--released", action="store_true", help=f"beside the door of {V0_3.commit}")
     parser.add_argument("--json", action="store_true")
     options = parser.parse_args()
     alone()  # type: ignore[no-untyped-call]
@@ -240,6 +263,9 @@ def main() -> None:
     table: typing.Any = Table(options.json)  # type: ignore[no-untyped-call]
     if options.rules:
         measure_rules(table, options.seconds, options.rounds)
+        return
+    if options.released:
+        measure_released(table, options.seconds, options.rounds)
         return
     one = measure(table, 1, options.seconds, options.rounds)
     two = measure(table, 2, options.seconds, options.rounds)

@@ -35,6 +35,7 @@ def standing_alone(config: str, service: str, replica: str) -> str:
     config = re.sub(r"(?m)^  server .*\n", "", config)
     config = re.sub(r"(?m)^  bind .*$", "  bind BIND", config)
     server = f"  server replica {replica} maxconn 128 pool-max-conn 256 pool-purge-delay 2s\n"
+    config = config.replace("\nbackend agent\n", f"\nbackend agent\n  server unchecked {replica}\n")
     return config.replace(f"backend in_{service}\n", f"backend in_{service}\n{server}")
 
 
@@ -46,6 +47,7 @@ def without(config: str, pattern: str, service: str) -> str:
     if "set-var(txn.way)" in text:
         return text
     text = text.replace("track-sc0 var(txn.way)", f"track-sc0 str(in_{service})")
+    text = text.replace("use_backend %[var(txn.way)] if", f"use_backend in_{service} if")
     return text.replace("use_backend %[var(txn.way)]", f"default_backend in_{service}")
 
 

@@ -22,9 +22,10 @@ class Fault:
 
 
 class Injector:
-    def __init__(self, cluster, net, state, timeline, clocks, rng):
+    def __init__(self, cluster, net, state, timeline, clocks, rng, sickness, serving):
+        """`serving`: () -> the replicas that serve, as Watcher.seen has them."""
         self.cluster, self.net, self.state, self.timeline = cluster, net, state, timeline
-        self.clocks, self.rng = clocks, rng
+        self.clocks, self.rng, self.sickness, self.serving = clocks, rng, sickness, serving
         self.active, self.counts = [], collections.Counter()
         self.crashes = []  # agents that ended though nobody ended them
         self._all_restarted = time.monotonic()
@@ -32,7 +33,8 @@ class Injector:
             "kill-agent": (4, self.kill_agent), "kill-box": (4, self.kill_box), "stop-agent": (3, self.stop_agent),
             "stop-box": (3, self.stop_box), "cut": (3, self.cut), "one-way-cut": (3, self.one_way_cut),
             "isolate": (2, self.isolate), "partition": (2, self.partition), "skew": (3, self.skew),
-            "disk-full": (2, self.disk_full), "restart": (2, self.restart), "restart-all": (1, self.restart_all)}
+            "disk-full": (2, self.disk_full), "restart": (2, self.restart), "restart-all": (1, self.restart_all),
+            "long-outage": (2, self.long_outage), "sick-replica": (4, self.sick_replica)}
 
     # ---------------------------------------------------------------------------------------------- which and when
 
@@ -57,7 +59,7 @@ class Injector:
         elif kind == "restart-all":
             if self.active or time.monotonic() - self._all_restarted < RESTART_ALL_GAP_S:
                 return
-        elif kind != "skew" and len(self.hurt()) >= BOXES_HURT_MAX:
+        elif kind not in ("skew", "sick-replica") and len(self.hurt()) >= BOXES_HURT_MAX:
             return
         fault = self._kinds[kind][1]()
         if fault is None:
@@ -121,6 +123,19 @@ class Injector:
             self.cluster.nodes[box].signal_agent(signal.SIGCONT)
             self.state.agents_back([box])
         return self._fault([box], heal)
+
+    def long_outage(self):
+        """Long enough for the box's work to be replaced, and for deploys to pass its door by."""
+        fault = self.rng.choice([self.kill_agent, self.stop_agent])()
+        fault.until = time.monotonic() + self.rng.uniform(30, 60)
+        return fault
+
+    def sick_replica(self):
+        replicas = sorted(replica for box, service, replica in self.serving() if service == "web" and box not in self.hurt())
+        if not replicas or self.sickness.lasts():
+            return None
+        heal = self.sickness.infect(self.rng.choice(replicas), self.rng.choice(["fails", "slow"]))
+        return self._fault([], heal, self.rng.uniform(15, 30))
 
     def stop_box(self):
         box = self.rng.choice(self.well())

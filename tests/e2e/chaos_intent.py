@@ -92,9 +92,10 @@ class Writer(threading.Thread):
         outcome = ACKED if status == 200 else REFUSED if status < 500 else UNKNOWN
         return self._note(node, words, outcome, began, "" if status == 200 else f"{status} {answer}"), answer
 
-    def deploy(self, node, stack, bad=False):
+    def deploy(self, node, stack, bad=""):
+        """`bad`: exit, for a version that ends at once, or fails, for one that answers 500."""
         self.version += 1
-        value, began = f"{self.version}{'-bad' if bad else ''}", time.monotonic()
+        value, began = f"{self.version}{'-' * bool(bad)}{bad}", time.monotonic()
         words = f"deploy {stack} version {value}"
         argv = [self.cluster.binary, "deploy", "-f", self.compose(stack, value, bad), "--no-wait", "--data", node.data]
         try:
@@ -109,7 +110,7 @@ class Writer(threading.Thread):
     # ---------------------------------------------------------------------------------------------- what they do
 
     def deploy_shop(self, node):
-        self.deploy(node, "shop", bad=self.rng.random() < 0.15)
+        self.deploy(node, "shop", bad=self.rng.choices(["", "exit", "fails"], [0.65, 0.15, 0.2])[0])
 
     def deploy_extra(self, node):
         self.deploy(node, "extra")

@@ -59,6 +59,7 @@ class State:
         self.announced = []  # [from, to] of capacity that was lost
         self.down = collections.defaultdict(list)  # box -> [[from, to]]: its door is gone or stopped
         self.alone = collections.defaultdict(list)  # box -> [[from, to]]: its door serves, but no agent tells it the news
+        self.deserted = collections.defaultdict(list)  # box -> [[from, to]]: no agent runs in its part of the network
 
     def excuse(self, seconds):
         with self.lock:
@@ -126,6 +127,7 @@ class Watcher(threading.Thread):
         self.judged_s = collections.Counter()  # outside announced loss
         self.broken_s = collections.Counter()
         self.late_s_max = 0.0
+        self.seen = set()  # what served at the last look, as (box, service, replica)
         self._known, self._looks = {}, collections.Counter()  # (pid, start) -> replica; pid -> looks that found none
         self._below = {}  # (service, part) -> since when, and whether it was announced
         self.longest = (0.0, "never")  # below a minimum in one piece, announced or not
@@ -136,7 +138,8 @@ class Watcher(threading.Thread):
             while not self.stopping.wait(EVERY_S):
                 now = time.monotonic()
                 self.late_s_max = max(self.late_s_max, now - last - EVERY_S)
-                self._judge(self._serving(), now, now - last)
+                self.seen = self._serving()
+                self._judge(self.seen, now, now - last)
                 last = now
         except Exception as error:  # noqa: BLE001 - the run must not pass unwatched
             self.failed = error
@@ -212,6 +215,8 @@ class Watcher(threading.Thread):
         seen = set()  # a part that was cut or joined meanwhile begins anew
         for part in parts:
             if not part & agents:
+                for box in part:
+                    self.state.deserted[box].append([now - passed, now + STARTED_S])
                 continue
             for service, minimum in self.minimums.items():
                 here = sum(1 for box, name, _ in serving if name == service and box in part)

@@ -9,7 +9,8 @@ an answer shows as failed or late requests. Latency counts from the moment a req
 The result: {"sent", "ok", "failed", "late_start_ms_max", "p50_ms", "p99_ms", "max_ms", "reasons": {words: count},
 "failures": the first 5,000 as [due, seconds, reason, path], "buckets": [{"t": monotonic seconds of its start, "sent", "ok",
 "failed", "slow", "max_ms"}, ...] of 100 ms each, by the time at which requests were due}. "slow" counts good answers after more
-than SLOW_S. CLOCK_MONOTONIC is the same for all processes of a box, so t can be compared with a caller's own.
+than SLOW_S; the result's own "slow" lists the first 5,000 as [due, seconds, path].
+CLOCK_MONOTONIC is the same for all processes of a box, so t can be compared with a caller's own.
 """
 
 import argparse
@@ -208,6 +209,8 @@ class Generator:
         return {"sent": len(self.rows), "ok": len(good), "failed": len(self.rows) - len(good),
                 "late_start_ms_max": round(self.late_start * 1000, 1), "p50_ms": at(0.5), "p99_ms": at(0.99),
                 "max_ms": at(1.0), "reasons": dict(reasons),
+                "slow": [(due, took, path) for due, took, reason, path in self.rows
+                         if reason is None and took > SLOW_S][:FAILURES_MAX],
                 "failures": [row for row in self.rows if row[2] is not None][:FAILURES_MAX], "buckets": list(buckets.values())}
 
 
