@@ -7,6 +7,7 @@ namespace {
 
 constexpr const char* kWorkersStack = "queue";
 constexpr const char* kWorkersService = "queue-worker";
+constexpr const char* kLatePortService = "queue-board";
 
 }  // namespace
 
@@ -32,7 +33,11 @@ void PortlessWorkers::Drill() {
   ServiceSpec spec{.name = kWorkersService, .command = {"work"}};
   spec.replicas = static_cast<std::uint32_t>(world_.size());
   spec.health.kind = HealthKind::kNone;
-  ledger_.Write(0, DeployWrites(DocumentsOn(0), {kWorkersStack, {spec}}, world_.tunables().revisions_kept));
+  ServiceSpec late{.name = kLatePortService, .command = {"work"}, .replicas = 2};
+  late.health.kind = HealthKind::kNone;
+  late.container.emplace().port = 80;
+  ledger_.Write(
+      0, DeployWrites(DocumentsOn(0), {kWorkersStack, {late, spec}}, world_.tunables().revisions_kept));
   for (const bool whole_box : {false, false, true}) {
     world_.RunFor(8s);
     const HostIndex victim = prng_.Below(world_.size());
@@ -47,7 +52,25 @@ void PortlessWorkers::Settle(HostIndex host) {
   ledger_.Write(host, RemoveStackWrites(DocumentsOn(host), kWorkersStack));
 }
 
-void PortlessWorkers::OnOutput(Time /*now*/, const Host& host, const Output& output) {
+void PortlessWorkers::WatchLatePort(Time now, const Host& host, const Output& output) {
+  if (const auto* start = std::get_if<StartReplica>(&output); start && start->spec->name == kLatePortService)
+    late_ports_[{host.index, start->id}] = {now + prng_.Between(1s, 5s), host.life};
+  const auto* probe = std::get_if<ProbeReplica>(&output);
+  const auto* emit = std::get_if<EmitEvent>(&output);
+  if (probe == nullptr && (emit == nullptr || emit->event.kind != "replica.running")) return;
+  for (auto& [id, process] : world_.host(host.index).processes) {
+    const auto late = late_ports_.find({host.index, id});
+    if (late == late_ports_.end()) continue;
+    process.listens_at = late->second.opens_at;
+    if (emit == nullptr || emit->event.subject != ReplicaName(kLatePortService, id)) continue;
+    ++counts_["containers started by their port"];
+    if (late->second.life == host.life && now < late->second.opens_at)
+      violations_.push_back(emit->event.subject + " runs before its port accepts: " + emit->event.cause);
+  }
+}
+
+void PortlessWorkers::OnOutput(Time now, const Host& host, const Output& output) {
+  WatchLatePort(now, host, output);
   if (const auto* start = std::get_if<StartReplica>(&output)) {
     ++starts_[{host.index, start->id}];
     if (start->spec->name == kWorkersService) ++counts_["workers without a port started"];

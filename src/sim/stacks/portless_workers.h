@@ -1,5 +1,6 @@
 // One service without a port on boxes that name a shim port, and its checker: no replica that has run without a break is
 // taken for lost by that port. On a third of the boxes a firewall refuses the port all the time.
+// A container beside it has no health check and opens its port late. It must not count as running before that.
 #pragma once
 
 #include <cstdint>
@@ -30,13 +31,20 @@ class PortlessWorkers : public Watcher {
   const std::vector<std::string>& violations() const { return violations_; }
 
  private:
+  struct LatePort {
+    Time opens_at{};
+    std::uint32_t life = 0;  // of the agent that started it
+  };
+
   Documents DocumentsOn(HostIndex host) const;
+  void WatchLatePort(Time now, const Host& host, const Output& output);
 
   World& world_;
   Ledger& ledger_;
   Prng prng_;
   std::map<std::string, std::uint64_t>& counts_;
   std::map<std::pair<HostIndex, ReplicaId>, int> starts_;
+  std::map<std::pair<HostIndex, ReplicaId>, LatePort> late_ports_;
   std::vector<std::string> violations_;
 };
 
