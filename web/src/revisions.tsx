@@ -16,9 +16,11 @@ const DIFF_LINES_MAX = 1000
 export const composePath = (stack: string, revision?: number): string =>
   `/v1/stacks/${encodeURIComponent(stack)}/compose${revision === undefined ? '' : `?revision=${revision}`}`
 
+const isKept = (revision: Revision): boolean => revision.outcome !== 'deleted'
+
 // `revisions`: the newest first.
 export function Revisions({ stack, revisions }: { stack: string; revisions: Revision[] }) {
-  return <ol class="plain">{revisions.map((each, at) => <Row key={each.revision} stack={stack} shown={each} before={revisions[at + 1]} />)}</ol>
+  return <ol class="plain">{revisions.map((each, at) => <Row key={each.revision} stack={stack} shown={each} before={revisions.slice(at + 1).find(isKept)} />)}</ol>
 }
 
 function Row({ stack, shown, before }: { stack: string; shown: Revision; before: Revision | undefined }) {
@@ -35,8 +37,8 @@ function Row({ stack, shown, before }: { stack: string; shown: Revision; before:
         {open && (
           <div class="more">
             {cause && <p class="bad">{localTimes(cause, store.now())}</p>}
-            {before ? <Between stack={stack} from={before.revision} to={revision} /> : <p class="faint">No earlier revision is kept to compare it with.</p>}
-            {!current && <Actions label={`Actions for revision ${revision}`} actions={[rollBackAction(stack, revision)]} />}
+            {isKept(shown) && (before ? <Between stack={stack} from={before.revision} to={revision} /> : <p class="faint">No earlier revision is kept to compare it with.</p>)}
+            {!current && isKept(shown) && <Actions label={`Actions for revision ${revision}`} actions={[rollBackAction(stack, revision)]} />}
           </div>
         )}
       </details>

@@ -3,7 +3,7 @@
 // It looks at windows from 2 minutes to 24 hours, each in six parts. A fill is steady if every part has lost about as much
 // as the median one, and the loss stands out from the noise. So one large write is no fill. The longer a fill has lasted,
 // the further ahead it is believed, up to 26 hours. A rise that has happened at this level before, and was taken back, is a
-// sawtooth. docs/internals/CONTROL.md has the formulas.
+// sawtooth. docs/internals/ROOM.md has the formulas.
 //
 // Samples are taken as evenly spaced. A gap between two is one large write at worst.
 #pragma once

@@ -1,7 +1,7 @@
 // What a box says about one file system that fills: when it is full, at which rate, and what grows on it.
 //
 // Each new sentence is an event, so it follows only changes that matter. Surveys read every file, so there are none before
-// a warning, and their pauses double.
+// a warning, and their pauses grow.
 #pragma once
 
 #include <optional>
