@@ -30,7 +30,7 @@ constexpr FeatureRow kFeatureRows[] = {
     {Feature::kSickReplicas, "sick replicas", 0.12},
     {Feature::kLeaks, "leaks", 0.15, 4},
     {Feature::kSmallDisks, "small disks", 0.1},
-    {Feature::kSickDisks, "sick disks", 0.15},
+    {Feature::kSickDisks, "sick disks", 0.15, 2},
 };
 
 const FeatureRow& RowOf(Feature feature) {
