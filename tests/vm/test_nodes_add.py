@@ -77,6 +77,7 @@ class NodesAdd(SshCase):
             wait(lambda: page(box) == b"hello", f"{box.name} serves the page")
             self.assertEqual(box.run("dpkg-query -W homeostat"), version)
             self.assertEqual(box.run("systemctl is-enabled homeostat"), "enabled")
+            box.run("which drbdsetup etcd && ! systemctl is-enabled etcd && ! systemctl is-active etcd")
             self.assertNotRegex(box.run(f"grep -v '^#' {CONFIG}; journalctl -q"), r"hs1\.\w{20}")
 
     def test_3_again_changes_nothing(self):

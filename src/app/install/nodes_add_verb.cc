@@ -54,6 +54,11 @@ class OneToken {
   json::value made_;
 };
 
+// What the box needs for x-survive, and could not get.
+void TellLacks(const Outcome& outcome, const Answer& answer) {
+  for (auto [lack, end] = answer.equal_range("lacks"); lack != end; ++lack) outcome.Tell(lack->second);
+}
+
 class Adder {
  public:
   Adder(CliContext& context, const AddFlags& flags)
@@ -119,8 +124,9 @@ class Adder {
     Variables variables = files_.VariablesOf(nullptr);
     variables["token"] = "";
     variables["settings"] = NameSetting(*here_, cluster);
-    if (const auto started = Shell().Act("add", variables); !started)
-      throw CliError(fmt::format("{}: {}", outcome.Subject(), started.error().message));
+    const Result<Answer> started = Shell().Act("add", variables);
+    if (!started) throw CliError(fmt::format("{}: {}", outcome.Subject(), started.error().message));
+    TellLacks(outcome, *started);
     starts_here_ = false;
   }
 
@@ -155,6 +161,7 @@ class Adder {
     variables["settings"] = plan.settings;
     const Result<Answer> answer = shell.Attempt("add", variables, files_.BytesOf(plan.package));
     if (!answer) throw CliError(LostContact(answer.error().message));
+    TellLacks(outcome, *answer);
     const std::string node_id = ValueOf(*answer, "node");
     if (!answer->contains("error")) return node_id;
     // The cluster let the node in, and the box has erased it again.
