@@ -7,6 +7,7 @@
 
 #include "api/find.h"
 #include "api/json.h"
+#include "api/mirror/copies_under_way.h"
 #include "api/stacks/stack_history.h"
 #include "api/stacks/stop_handlers.h"
 #include "api/why/why_parts.h"
@@ -424,6 +425,12 @@ Progress DeployProgress(const NodeView& view, std::string_view stack, const Stam
     if (event->kind == "rollout.passed-over" && event->at_ms >= stamp.wall_ms)
       progress.warnings.push_back(event->subject + ": " + event->cause);
   }
+  for (const std::string& volume : progress.done ? CopiesUnderWay(view, stack) : std::vector<std::string>()) {
+    progress.copying = true;
+    progress.warnings.push_back(fmt::format(
+        "{0} is still being copied, and its services stop once when that ends. See: homeostat why {0}",
+        volume));
+  }
   progress.published = reachable;
   if (reachable) LookAtDoors(view, stack, progress);
   return progress;
@@ -497,6 +504,7 @@ std::string ProgressJson(const Progress& progress) {
                                       {"reason", SafeText(progress.reason)},
                                       {"awaited", SafeText(progress.awaited)},
                                       {"published", progress.published},
+                                      {"copying", progress.copying},
                                       {"doorless", progress.doorless},
                                       {"warnings", std::move(warnings)},
                                       {"lines", std::move(lines)},

@@ -21,6 +21,7 @@ struct Progress {
   bool published = false;    // people are to reach it: doors have to take it up
   bool doorless = false;     // people are to reach it, and no door of the cluster works
   bool all_stopped = false;  // a person has stopped every service that counts
+  bool copying = false;      // it is done, and a volume is still on its way into a mirror or out of one
   std::vector<std::string> warnings;  // doors that do not work, for a stack that people are to reach
   std::vector<std::string> lines;     // one per service: "web  2/3 healthy, 1 starting"
   std::vector<std::string> ailing;    // of each service in trouble, the replica whose logs show why

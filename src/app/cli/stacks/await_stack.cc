@@ -21,6 +21,8 @@ constexpr std::chrono::seconds kShortHolds{2};  // two of the longest pauses bet
 // The node that is asked answers when its own door has the table. The other doors take some 200 ms, and do not say when.
 constexpr std::chrono::seconds kDoorsSettle{1};
 constexpr std::chrono::seconds kDoorsHold{2};  // what doors said of the revision before is on its way out
+// A short copy of a volume, with its stop, ends within the command. A long one goes on by itself.
+constexpr std::chrono::seconds kCopyHold{30};
 constexpr std::size_t kReplicasQuoted = 3;
 
 void ShowRollout(const json::value& progress, RolloutLines& shown) {
@@ -46,6 +48,7 @@ std::string ProgressTarget(const Awaited& awaited, const std::string& stamp) {
 
 // How long it must have been healthy before what is said of the doors counts.
 std::chrono::seconds HoldOf(const json::value& progress) {
+  if (Word(progress, "copying") == "true") return kCopyHold;
   if (!progress.at("warnings").as_array().empty()) return kDoorsHold;
   const auto* published = progress.as_object().if_contains("published");  // an older node does not say
   return published != nullptr && published->as_bool() ? kDoorsSettle : std::chrono::seconds(0);
