@@ -2,8 +2,12 @@
 
 import glob
 import os
+import shutil
+import subprocess
+import tempfile
 import unittest
 
+from cluster import Cluster
 from support import PATIENCE, ClusterCase, run
 
 STORE = """
@@ -16,6 +20,32 @@ services:
     {line}
 volumes: {{data: {{}}}}
 """
+
+
+@unittest.skipIf(os.geteuid() != 0 or not shutil.which("mkfs.btrfs"), "needs root and btrfs-progs")
+class OnBtrfs(unittest.TestCase):
+    def test_doctor_and_deploy_name_the_data_directory(self):
+        folder = self.enterContext(tempfile.TemporaryDirectory(prefix="hs-"))
+        os.chmod(folder, 0o755)
+        subprocess.run("truncate -s 4G image && mkfs.btrfs -q image && mkdir disk", shell=True, cwd=folder, check=True,
+                       capture_output=True)
+        if subprocess.run(["mount", "-o", "loop", "image", "disk"], cwd=folder, check=False).returncode != 0:
+            self.skipTest("this kernel mounts no btrfs")
+        self.addCleanup(subprocess.run, ["umount", "--lazy", f"{folder}/disk"], check=True)
+        os.mkdir(f"{folder}/disk/boxes")
+        cluster = self.enterContext(Cluster(1, first="127.65.1.1", directory=f"{folder}/disk/boxes"))
+        cluster.start()
+
+        def say(*words):
+            done = run(cluster, "--data", cluster.any_node().data, *words, timeout=120)
+            return done.stdout + done.stderr
+
+        for line in ("", "x-survive: 1"):
+            with open(f"{folder}/compose.yaml", "w", encoding="utf-8") as file:
+                file.write(STORE.format(line=line, arguments=""))
+            said = say("deploy", "-f", f"{folder}/compose.yaml")
+            self.assertEqual("is on btrfs, which cannot reserve room for the mirror of keep_data" in said, bool(line), said)
+        self.assertIn("is on btrfs, which cannot reserve room", say("doctor"))
 
 
 @unittest.skipIf(os.geteuid() != 0, "only root can mount")

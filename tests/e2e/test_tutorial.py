@@ -1,4 +1,7 @@
-"""docs/TUTORIAL.md works as it is written: its commands and files run on three boxes with network namespaces of their own."""
+"""docs/TUTORIAL.md works as it is written: its commands and files run on three boxes with network namespaces of their own.
+
+They share one kernel, which may lack DRBD. So tests/uml/test_tutorial.py pulls the plug.
+"""
 
 import contextlib
 import ctypes
@@ -11,11 +14,11 @@ import tempfile
 import unittest
 
 import authority
-from cluster import ROOT, binary_path, remove_cgroups_of, remove_network_of
+from cluster import ROOT, binary_path
 from namespaces import CLONE_NEWNET, Net, NetCluster
 from registry import Registry, map_registries, missing
 from support import long_only, run
-from tutorial_page import PAGE, Command, File, steps_of
+from tutorial_page import PAGE, PLUG_HEADING, Command, File, steps_of
 
 HOST, OUTSIDE = "app.example.org", "10.77.0.254"
 REGISTRY = "127.37.96.1:5000"  # on box1, where the page deploys
@@ -26,8 +29,6 @@ CLONE_NEWNS = 0x20000
 LINES = {  # -> the method of Boxes that stands in
     "apt install ./homeostat_*.deb": "install",  # tests/vm runs these two for real
     "homeostat nodes add box2 box3": "join",
-    "# Pull the plug of the box that has the volume.": "pull_plug",
-    "# Plug the box in again.": "plug_in",
 }
 WORDS = {"/etc/homeostat/homeostat.conf": "$HOME/$BOX.conf"}
 FUNCTIONS = {
@@ -76,7 +77,7 @@ class Boxes:
             self.net.run(box.number, "ip", "route", "add", "default", "via", OUTSIDE)
             box.name, box.prefix, box.finds_address = f"box{box.number + 1}", self.net.prefix(box.number), True
             box.words = ["--name", box.name, "--config", str(self.home / f"{box.name}.conf")]
-        self.here, self.lost = self.cluster.nodes[0], None
+        self.here = self.cluster.nodes[0]
 
     def enter_switch(self, exits):
         """The servers that this thread starts are on the boxes' switch."""
@@ -92,26 +93,6 @@ class Boxes:
 
     def join(self):
         self.cluster.start(PATIENCE)
-        self.cluster.wait_members(3, PATIENCE)
-
-    def volumes(self):
-        return {row["volume"]: row["node"] for row in self.here.get("/v1/volumes")}
-
-    def pull_plug(self):
-        # A reader takes longer to reach the plug than the boxes take to note the backup.
-        self.cluster.wait(lambda: any(event["kind"] == "copy.made" for event in self.here.cli("events", "db", parse=True)),
-                          PATIENCE, "the backup is noted", 0.5)
-        self.cluster.wait_steady(PATIENCE)
-        self.lost = next(box for box in self.cluster.nodes if box.name == self.volumes()["demo_data"])
-        self.net.unplug(self.lost.number)
-        self.lost.kill_box()
-        remove_cgroups_of(self.lost.data)
-        remove_network_of(self.lost.data)
-        self.here = self.cluster.any_node()
-
-    def plug_in(self):
-        self.net.mend()
-        self.lost.start()
         self.cluster.wait_members(3, PATIENCE)
 
     def shell(self, line):
@@ -171,25 +152,17 @@ class Page(unittest.TestCase):
 @unittest.skipIf(missing(), missing())
 @unittest.skipUnless(authority.INSTALLED, "needs pebble and uacme")
 class Tutorial(unittest.TestCase):
-    def test_the_count_goes_on_after_the_plug_is_pulled(self):
+    def test_the_app_counts_visits_at_every_box_and_has_a_backup(self):
         boxes = Boxes(self.enterContext(contextlib.ExitStack()))
-        visits_after_loss = 0
-        for step in steps_of(PAGE.read_text()):
-            if isinstance(step, File) and "x-copies" in step.text:
-                boxes.shell("homeostat exec db redis-cli set witness before-the-backup")
+        steps, heading, _ = PAGE.read_text().partition(PLUG_HEADING)
+        self.assertTrue(heading)
+        for step in steps_of(steps):
             printed = boxes.follow(step)
             if isinstance(step, Command) and step.visit:
                 self.assertRegex(printed, r"^visit \d+\n$")
                 # A request that timed out, or that a door repeated, has counted too.
                 self.assertGreaterEqual(int(re.sub(r"\D", "", printed)), step.visit, step.line)
-                visits_after_loss += boxes.lost is not None and step.visit > 1
-        self.assertTrue(visits_after_loss, "the page reads nothing back")
-
-        cluster, lost = boxes.cluster, boxes.lost
-        self.assertEqual(boxes.follow(Command("homeostat exec db redis-cli get witness", repeat=True)), "before-the-backup\n")
-        self.assertNotEqual(boxes.volumes()["demo_data"], lost.name)
-        cluster.wait(lambda: lost.name in boxes.volumes().values(), PATIENCE, "the old data is kept")
-        for box in cluster.nodes:
+        for box in boxes.cluster.nodes:
             visit = f"curl -fm 20 --connect-to ::{box.ip}: https://{HOST}"
             self.assertRegex(boxes.follow(Command(visit, repeat=True)), r"^visit \d+\n$")
 

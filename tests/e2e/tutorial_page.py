@@ -13,6 +13,7 @@ import pathlib
 import re
 
 PAGE = pathlib.Path(__file__).resolve().parents[2] / "docs" / "TUTORIAL.md"
+PLUG_HEADING = "## 5. Pull a plug"  # the steps below it need DRBD
 BLOCK = re.compile(r"^```(.*?)\n(.*?)^```$", re.M | re.S)
 LOOSE_COMMAND = re.compile(r"`(?:homeostat|apt|ssh|systemctl|curl|sudo) [^`]*`|^(?: {4}|\t| *~~~| *```).*", re.M)
 
