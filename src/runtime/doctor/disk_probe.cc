@@ -6,12 +6,11 @@
 #include <sys/sysmacros.h>
 #include <sys/wait.h>
 
-#include <array>
-
 #include "core/health/disk_stall.h"
 #include "runtime/os/clock.h"
 #include "runtime/os/fd.h"
 #include "runtime/os/files.h"
+#include "runtime/os/spawn.h"
 
 namespace hs::doctor {
 namespace {
@@ -19,26 +18,17 @@ namespace {
 // After this time a disk that still completes other writes is only slow.
 constexpr int kDiskProbeSecondsMax = 22;
 
-// It closes all descriptors but `done`, so that it holds no pipe of the caller while it is blocked.
-[[noreturn]] void WriteProbeAndExit(const char* path, int done) {
-  static constexpr std::array<char, 4096> kBlock{};
-  ::dup2(done, 0);
-  ::closefrom(1);
-  const int file = ::open(path, O_WRONLY | O_NOFOLLOW | O_CLOEXEC);
-  if (file >= 0 && ::pwrite(file, kBlock.data(), kBlock.size(), 0) > 0) (void)::fdatasync(file);
-  ::_exit(0);
-}
-
 }  // namespace
 
 bool DiskHangs(const std::string& data_dir) {
   struct stat about {};
   auto pipe = MakePipe();
   if (!pipe || ::stat(data_dir.c_str(), &about) != 0) return false;
-  const std::string path = data_dir + "/" + kDiskProbeFile;
-  const pid_t child = ::fork();
-  if (child < 0) return false;
-  if (child == 0) WriteProbeAndExit(path.c_str(), pipe->write.get());
+  const Result<pid_t> child =
+      SpawnProgram({.argv = {"dd", "if=/dev/zero", "of=" + data_dir + "/" + kDiskProbeFile, "bs=4096",
+                             "count=1", "oflag=nofollow", "conv=nocreat,notrunc,fdatasync"},
+                    .fd3 = pipe->write.get()});
+  if (!child) return false;
   pipe->write.Close();
   const std::string stat = fmt::format("/sys/dev/block/{}:{}/stat", major(about.st_dev), minor(about.st_dev));
   DiskStall stall(kDiskHungAfter);
@@ -48,7 +38,7 @@ bool DiskHangs(const std::string& data_dir) {
       return true;
     pollfd ended{pipe->read.get(), POLLIN, 0};
     if (::poll(&ended, 1, 1000) != 1) continue;
-    ::waitpid(child, nullptr, 0);
+    ::waitpid(*child, nullptr, 0);
     break;
   }
   return false;
