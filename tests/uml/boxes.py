@@ -47,10 +47,10 @@ def each(boxes, act):
 
 
 class Box:
-    def __init__(self, folder, number, disk_mb, memory_mb):
+    def __init__(self, folder, number, disk_mb, memory_mb, mapped):
         self.name, self.address, self.tap = f"box{number}", f"{NET}.{10 + number}", f"tap{number}"
         self.number, self.disk_mb, self.memory_mb = number, disk_mb, memory_mb
-        self.folder = folder
+        self.folder, self.mapped = folder, mapped
         self.disk, self.console = folder / f"{self.name}.img", folder / f"{self.name}.console"
         self.kernel = self.guard = None
         host("ip", "tuntap", "add", self.tap, "mode", "tap", "vnet_hdr")
@@ -82,6 +82,7 @@ class Box:
                  f"ubda={self.disk}", f"uml_dir={self.folder}", "con=null", "ssl=null", "con0=null,fd:1",
                  f"vec0:transport=tap,gro=1,ifname={self.tap},mac=02:00:00:00:77:{self.number:02x}",
                  f"hs_name={self.name}", f"hs_address={self.address}", f"hs_folder={HERE}"]
+        words += ["hs_mapped=1"] if self.mapped else []
         with open(self.console, "ab") as console:
             self.kernel = subprocess.Popen(words, stdin=subprocess.DEVNULL, stdout=console, stderr=console,
                                            start_new_session=True, env={**os.environ, "TMPDIR": "/dev/shm"})
@@ -106,6 +107,16 @@ class Box:
             self.guard.communicate()
             self.kernel.wait()
             self.kernel = None
+
+    def hang_disk(self):
+        """Every read and write waits from now on, and none fails. The box must be `mapped`."""
+        self.run("dmsetup suspend --nolockfs --noflush --noudevsync data")
+
+    def set_disk_delay(self, milliseconds):
+        """Ends a hang. Each request then takes that much longer."""
+        target = f"delay /dev/ubda 0 {milliseconds}" if milliseconds else "linear /dev/ubda 0"
+        self.run(f'dmsetup load data --table "0 $(cat /sys/block/ubda/size) {target}"; '
+                 "dmsetup resume --nolockfs --noudevsync data")
 
     def set_cable(self, connected):
         """Without it no frame passes, not even the host's. The box keeps its carrier, so it cannot tell."""
@@ -133,7 +144,7 @@ class Box:
 class Boxes:
     """Moves this process into a new network namespace: make it before any thread that talks to the boxes."""
 
-    def __init__(self, count, disk_mb=4096, memory_mb=768):
+    def __init__(self, count, disk_mb=4096, memory_mb=768, mapped=False):
         if LIBC.unshare(CLONE_NEWNET) != 0:
             raise OSError(ctypes.get_errno(), "unshare")
         self.folder = Path(tempfile.mkdtemp(prefix="homeostat-uml-"))
@@ -142,7 +153,7 @@ class Boxes:
         host("ip", "link", "add", "br0", "address", "02:00:00:00:77:fe", "up", "type", "bridge")
         host("ip", "address", "add", f"{NET}.1/24", "dev", "br0")
         host("nft", "-f", "-", text="table bridge cuts { chain forward { type filter hook forward priority 0; }; }\n")
-        self.all = [Box(self.folder, number, disk_mb, memory_mb) for number in range(1, count + 1)]
+        self.all = [Box(self.folder, number, disk_mb, memory_mb, mapped) for number in range(1, count + 1)]
 
     def __enter__(self):
         try:

@@ -78,5 +78,25 @@ def during_catch_up(shop, writer, follower, chance):
     shop.boot(victim)
 
 
+def hung_disk(shop, box):
+    """Returns the seconds until a write is acknowledged again. The boxes must be `mapped`."""
+    box.hang_disk()
+    began = time.monotonic()
+    try:
+        # A row that was sent in the first moment may have passed the disk already.
+        shop.until("writes resume", lambda: all(writers.first_after(began + 1) for writers in shop.writers), pause=0.1)
+        return max(writers.first_after(began + 1) for writers in shop.writers) - began
+    finally:
+        box.set_disk_delay(0)
+
+
+def hung_disk_of_writer(shop, writer, follower, chance):
+    return hung_disk(shop, writer)
+
+
+def hung_disk_of_follower(shop, writer, follower, chance):
+    return hung_disk(shop, follower)
+
+
 FAULTS = [plug_of_writer, plug_of_follower, cut_writer, cut_follower, cut_pair, cut_one_way, short_cut, both_in_turn,
-          during_catch_up]
+          during_catch_up, hung_disk_of_writer, hung_disk_of_follower]

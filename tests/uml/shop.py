@@ -20,9 +20,11 @@ PATIENCE = 300
 
 
 class Shop:
-    def __init__(self, count=3, databases=("postgres",), size_mb=128, environment="", disk_mb=4096, program=PROGRAM):
+    def __init__(self, count=3, databases=("postgres",), size_mb=128, environment="", disk_mb=4096, program=PROGRAM,
+                 mapped=False, settings=""):
         self.program = program  # for the agents that start next, and for commands
-        self.net = Boxes(count, disk_mb)
+        self.net = Boxes(count, disk_mb, mapped=mapped)
+        self.settings = settings  # more words for each agent
         self.boxes, self.folder = self.net.all, self.net.folder
         self.kinds = [DATABASES[name] for name in databases]
         self.environment = f"HOMEOSTAT_MIRROR_SIZE_MB={size_mb} {environment}"
@@ -57,7 +59,7 @@ class Shop:
 
     def start_agent(self, box, words=""):
         self.agents[box] = box.start(f"env {self.environment} {self.agent_command(box)} --data {DATA} "
-                                     f"--listen {box.address}:7700 --name {box.name} {words}", "/data/agent.log")
+                                     f"--listen {box.address}:7700 --name {box.name} {self.settings} {words}", "/data/agent.log")
         self.until(f"the agent of {box.name} answers",
                    lambda: box.attempt(f"{self.program} nodes --data {DATA}")[0] == 0, pause=1)
 
