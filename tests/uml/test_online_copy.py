@@ -57,19 +57,21 @@ class OnlineCopy(unittest.TestCase):
         said = self.shop.command("plan", "-f", "next.yaml", check=False).stdout
         self.assertRegex(said, r"shop_data has 2[01]\d MiB, which takes about \d s to copy")
 
-    def test_2_the_line_is_withdrawn_halfway_and_the_database_never_stops(self):
-        server = self.home.run(SERVER)
+    def test_2_the_line_is_withdrawn_halfway_after_the_program_was_killed(self):
         self.shop.deploy("--no-wait")
         self.hold_a_pass("precopy-in")
+        self.shop.deploy()  # ends when the new version runs
         self.shop.await_writes()
+        server = self.home.run(SERVER)
         self.shop.until("status tells", lambda: "into the mirror while the services run" in str(self.shop.mirror()))
         self.home.run("kill -KILL $(pgrep -f 'homeostat-mirro[r] serve')")
         self.shop.until("the pass has ended", lambda: self.home.attempt("pgrep -r T -f 'precopy-i[n]'")[0])
         self.hold_a_pass("precopy-in")
+        self.shop.await_writes()
+        self.assertEqual(self.home.run(SERVER), server)
         self.shop.deploy("--no-wait", survive=False)
         self.await_plain()
         self.assert_nothing_lost()
-        self.assertEqual(self.home.run(SERVER), server)
 
     def test_3_power_is_lost_halfway_and_files_change_between_the_passes(self):
         self.shop.deploy("--no-wait")
@@ -95,14 +97,14 @@ class OnlineCopy(unittest.TestCase):
 
     def test_4_the_way_back_is_withdrawn_and_then_taken(self):
         self.home, _ = self.shop.await_protected()
-        server, listing = self.home.run(SERVER), self.home.run(f"cd {volume_on(self.home)}; {LISTING}")
+        listing = self.home.run(f"cd {volume_on(self.home)}; {LISTING}")
         self.shop.deploy("--no-wait", survive=False)
         self.hold_a_pass("precopy-out")
         self.shop.await_writes()
         self.shop.deploy("--no-wait")
         self.shop.until("the pass and its draft are gone",
                         lambda: self.home.attempt(f"pgrep -f 'precopy-ou[t]' || ls -d {DATA}/volumes/.export*")[0])
-        self.assertEqual(self.home.run(SERVER), server)
+        self.assert_nothing_lost()
         began = time.monotonic()
         self.shop.deploy(survive=False)
         self.await_plain()

@@ -201,7 +201,7 @@ void DescribeMirror(const NodeView& view, const MirrorOrder& order, const Mirror
   } else if (first.status != nullptr && StaysPlain(*first.status)) {
     health.postponed = IsPostponed(*first.status);
     health.condition = health.postponed ? MirrorCondition::kPlain : MirrorCondition::kPreparing;
-    health.says = first.status->why;
+    health.says = why.empty() ? first.name + " prepares the mirror" : first.status->why;
   } else if (first.status != nullptr && StaysMirrored(*first.status)) {
     health.postponed = IsPostponed(*first.status);
     return DescribeSecondCopy(health);

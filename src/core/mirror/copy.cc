@@ -192,6 +192,7 @@ void CopyState::Succeeded(const Task& task, const TaskDone& input) {
       break;
     case Work::kFormat:
       local_.unformatted = false;
+      empty_ = true;
       mark_due_ = now_.mono;
       break;
     case Work::kGrow:

@@ -32,8 +32,9 @@ void CopyState::MakeFirstCopy() {
       Tell("mirror.created", fmt::format("{} has reserved {}", Name(self()), SizeText(device_.size_bytes)));
     return;
   }
-  if (const auto bytes = MeasureInUse(order_->volumes); bytes && IsSaved() && HasHeardOfRoom())
-    Do({.work = Work::kCreate, .bytes = SizeWithSpare(*bytes)});
+  const auto bytes = MeasureInUse(order_->volumes);
+  OpenPlainIfLarge(bytes);
+  if (bytes && IsSaved() && HasHeardOfRoom()) Do({.work = Work::kCreate, .bytes = SizeWithSpare(*bytes)});
   if (const auto failed = failures_.find(Work::kCreate); failed != failures_.end())
     Postpone(MirrorState::kUnable, ReasonCode::kStaysPlain,
              fmt::format("on {}, {}", Name(self()), failed->second.error));

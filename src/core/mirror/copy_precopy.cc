@@ -1,6 +1,6 @@
 // A change between plain and mirrored: passes copy the volumes while the services run, and a cutover stops them for the rest.
 //
-//  1. Services may start on a plain folder only after a look at the mounted file system has shown that it lacks the volume.
+//  1. Services may start on a plain folder only while the file system is new, or after a look has shown that it lacks the volume.
 //  2. The cutover begins after the agent has heard a code of core/model/mirror_postponed.h, and copies after it has heard none.
 //  3. Any failure ends the cutover, and the services go on with what they had.
 #include <fmt/format.h>
@@ -30,6 +30,7 @@ void CopyState::Import(const std::vector<std::string>& volumes) {
       StaysPlain(*heard) || IsImportPending(*heard) || Has(world_.in_use, volume))
     return;
   absent_.clear();
+  empty_ = false;
   has_drafts_ = true;
   Do({.work = Work::kImport, .volumes = {volume}});
 }
@@ -39,6 +40,7 @@ bool CopyState::PrepareImport() {
     Do({.work = Work::kMeasure, .volumes = change_.volumes});
     return false;
   }
+  change_.plain_open = change_.plain_open || (empty_ && opens_early_);
   const bool begun = precopy_task_ || change_.passes.count() > 0;
   if (!begun && !HasRoomToImport()) return false;
   KeepSpare();
@@ -104,6 +106,15 @@ void CopyState::OnPrecopied(const TaskDone& input) {
   On(Seen{input.device});
 }
 
+// The deploy that adds the line restarts the services. They wait for a small volume, which saves them a second stop.
+void CopyState::OpenPlainIfLarge(std::optional<std::uint64_t> bytes) {
+  constexpr Duration kMeasureOfManyFiles = 5s;
+  first_measured_ = std::min(first_measured_, now_.mono);
+  if (bytes) first_measured_ = kNever;
+  opens_early_ =
+      opens_early_ || (bytes ? *bytes > kPrecopyMinBytes : Due(first_measured_ + kMeasureOfManyFiles));
+}
+
 // It is kept apart from the state, since services on a plain folder do not depend on what the mirror does meanwhile.
 ReasonCode CopyState::CodeOfChange(ReasonCode said) const {
   const bool known = device_.mounted || (order_ && !order_->made);
@@ -112,8 +123,10 @@ ReasonCode CopyState::CodeOfChange(ReasonCode said) const {
   if (missing.empty() || said == ReasonCode::kStaysPlain || said == ReasonCode::kStaysMirrored ||
       said == ReasonCode::kCopiesOut)
     return said;
-  return change_.plain_open && absent_ == missing && !order_->ends ? ReasonCode::kCopiesIn
-                                                                   : ReasonCode::kImportPending;
+  const bool is_new = !order_->made && (local_.unformatted || empty_);
+  const bool open = (is_new && opens_early_) || (change_.plain_open && absent_ == missing);
+  if (!open || order_->ends) return ReasonCode::kImportPending;
+  return state_ == MirrorState::kUnable ? ReasonCode::kStaysPlain : ReasonCode::kCopiesIn;
 }
 
 void CopyState::DropUnusedDrafts() {

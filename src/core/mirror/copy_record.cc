@@ -44,7 +44,7 @@ void CopyState::Adopt(MirrorRecord next) {
   const MirrorRecord before = std::exchange(local_.record, std::move(next));
   // A swap compares the whole value, so none from before can succeed any more.
   local_.admitted = {};
-  if (record().writer != self()) claimed_ = false;
+  if (record().writer != self()) claimed_ = empty_ = false;
   if (IsSameEpoch(before, record())) return;
   writerless_since_ = kNever;
   if (before.epoch != 0) TellChange(before);

@@ -203,6 +203,8 @@ class CopyState {
   bool Precopy();
   bool BeginCutover();
   void OnPrecopied(const TaskDone& input);
+  // Before the first copy is made. Nothing: the plain folders are still being measured.
+  void OpenPlainIfLarge(std::optional<std::uint64_t> bytes);
   ReasonCode CodeOfChange(ReasonCode said) const;
   void DropUnusedDrafts();
 
@@ -314,7 +316,10 @@ class CopyState {
   Time measure_due_{};
   Change change_;
   std::vector<std::string> absent_;  // were measured while it was mounted, and no import has begun since
-  bool has_drafts_ = true;           // or may have
+  Time first_measured_ = kNever;
+  bool opens_early_ = false;  // services may start on the plain folders while the first copy is made
+  bool empty_ = false;        // this program has made the file system, and no import has begun
+  bool has_drafts_ = true;    // or may have
   std::vector<std::string> exported_;
   bool room_to_end_ = false;
   std::string end_lacks_;  // not empty: services may start, although the order ends the mirror

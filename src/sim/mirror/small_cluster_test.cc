@@ -103,6 +103,14 @@ TEST_F(LargeMirror, TheServiceRunsWhileItIsCopiedInAndOut) {
   EXPECT_EQ(Count("mirror.cutover"), 2U);
 }
 
+TEST_F(LargeMirror, TheServiceStartsBeforeTheMirrorIsMounted) {
+  cluster_.emplace(SmallClusterOptions{});
+  c().hosts().SetFirstPass(10min);
+  c().AddVolume("a", 0);
+  ASSERT_TRUE(c().RunUntil(10s, [&] { return c().hosts().DeviceOf(0).mounted; }));
+  EXPECT_EQ(c().StatusOf(0).why_code, ReasonCode::kCopiesIn);
+}
+
 TEST_F(LargeMirror, AKilledProgramOrAWithdrawnOrderStopsNoService) {
   AddLargeVolume();
   c().hosts().KillProgram(0);
