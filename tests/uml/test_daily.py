@@ -13,6 +13,8 @@ python3 -IS -c 'import os; print(os.getxattr("file", "user.a"))'"""
 
 
 class Daily(ShopCase):
+    options = {**ShopCase.options, "environment": "HOMEOSTAT_MIRROR_SPARE_MB=256"}
+
     def test_the_database_runs_on_while_agent_and_program_restart(self):
         server = self.writer.run(SERVER)
         for box in (self.writer, self.follower):
@@ -76,7 +78,6 @@ class Daily(ShopCase):
         folder, size = volume_on(self.writer), self.shop.mirror()["size_bytes"]
         self.writer.run(f"mkdir {folder}/big")
         for number in range(size // (4 << 20) + 2):
-            self.shop.until("there is room", lambda: int(self.writer.run(f"stat -fc %a {folder}")) > 2048)
             self.writer.run(f"dd if=/dev/urandom of={folder}/big/{number} bs=1M count=4 conv=fsync")
         digest = self.writer.run(f"cat {folder}/big/* | md5sum")
         self.assert_whole_again()
