@@ -7,12 +7,17 @@ is off or silent is replaced within a promised time; that time is announced to t
 import collections
 import os
 import signal
+import subprocess
+import sys
 import time
 
 from chaos_watch import KILLED_S, SILENT_S, names
+from cluster import CommandFailed
+from small_box import HOG
 
 BOXES_HURT_MAX = 2
 RESTART_ALL_GAP_S = 60
+LEAK_S = 3  # until the small box is full
 SKEWS_S = (-86400, -3600, -30, 20, 120, 3600, 365 * 86400)
 
 
@@ -28,13 +33,14 @@ class Injector:
         self.clocks, self.rng, self.sickness, self.serving = clocks, rng, sickness, serving
         self.active, self.counts = [], collections.Counter()
         self.crashes = []  # agents that ended though nobody ended them
+        self.small = None  # the box whose memory has a limit
         self._all_restarted = time.monotonic()
         self._kinds = {  # kind -> (weight, what does it)
             "kill-agent": (4, self.kill_agent), "kill-box": (4, self.kill_box), "stop-agent": (3, self.stop_agent),
             "stop-box": (3, self.stop_box), "cut": (3, self.cut), "one-way-cut": (3, self.one_way_cut),
             "isolate": (2, self.isolate), "partition": (2, self.partition), "skew": (3, self.skew),
             "disk-full": (2, self.disk_full), "restart": (2, self.restart), "restart-all": (1, self.restart_all),
-            "long-outage": (2, self.long_outage), "sick-replica": (4, self.sick_replica)}
+            "long-outage": (2, self.long_outage), "sick-replica": (4, self.sick_replica), "leak": (2, self.leak)}
 
     # ---------------------------------------------------------------------------------------------- which and when
 
@@ -184,6 +190,31 @@ class Injector:
             self.timeline.add("heal", f"the calendar of n{box} is right")
             self.clocks.set(f"n{box}", 0)
         return self._fault([box], heal)
+
+    def leak(self):
+        """A replica of the small box takes all of its memory. Only the end of that replica is announced."""
+        if self.small not in self.well():
+            return None
+        node = self.cluster.nodes[self.small]
+        try:
+            own = [row["replica"] for row in self.cluster.replicas(node=node) if row["node"] == node.name and row["pid"]]
+        except (OSError, CommandFailed):
+            return None
+        if not own:
+            return None
+        victim = self.rng.choice(own)
+        self._say(f"{victim} on n{self.small} leaks")
+        self.state.excuse(LEAK_S + KILLED_S)
+        words = [self.cluster.binary, "exec", "--data", node.data, "-i", victim, sys.executable, "-S", "-", "200,400"]
+        with open(os.path.join(HOG, "hog.py"), "rb") as program:
+            leaker = subprocess.Popen(words, stdin=program, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+
+        def heal():
+            ended = leaker.poll() is not None
+            self.timeline.add("heal", f"the leak on n{self.small} " + ("was killed" if ended else "still runs, and is ended"))
+            leaker.kill()
+            leaker.wait()
+        return self._fault([self.small], heal, 10)
 
     def disk_full(self):
         box = self.rng.choice(self.well())

@@ -49,7 +49,7 @@ class SmallBox:
         if (self.group / swap[0]).exists():
             (self.group / swap[0]).write_text(str(swap[1]))
         self.prefix = ["sh", "-c", 'echo $$ > "$0" && exec "$@"', str(self.group / "agent" / "cgroup.procs")]
-        node.prefix = self.prefix
+        node.prefix = [*self.prefix, *node.prefix]
         node.start()
         node.cluster.wait(node.answers, 60, "the agent answers again")
 
