@@ -93,8 +93,9 @@ void AddMemoryAlerts(const NodeView& view, std::vector<Alert>& alerts) {
 }
 
 void MemoryKillMetrics(const NodeView& view, Exposition& out) {
-  out.Counter("homeostat_replica_memory_kills_total",
-              "Evictions of a replica of this node, and its processes that the kernel killed for want of memory.");
+  out.Counter(
+      "homeostat_replica_memory_kills_total",
+      "Evictions of a replica of this node, and its processes that the kernel killed for want of memory.");
   for (const ReplicaRow& row : ReplicasOf(view)) {
     const ReplicaStatus& status = *row.status;
     if (row.node != view.self) continue;
