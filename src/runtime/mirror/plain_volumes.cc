@@ -10,6 +10,7 @@
 #include <filesystem>
 #include <thread>
 
+#include "core/mirror/precopy.h"
 #include "runtime/os/files.h"
 
 namespace hs::mirror {
@@ -102,7 +103,9 @@ Result<std::uint64_t> MeasurePlain(const Place& place, const std::vector<std::st
   for (const std::string& volume : volumes) {
     const Result<std::uint64_t> whole = RoomOfTree(PlainFolder(place, volume));
     if (!whole) return whole;
-    bytes += *whole - std::min(*whole, RoomOfTree(ImportDraft(place, volume) + "/tree").value_or(0));
+    const std::uint64_t drafted = RoomOfTree(ImportDraft(place, volume) + "/tree").value_or(0);
+    // A large volume counts as large with a whole draft too, since it may have to be read again.
+    bytes += std::max(*whole - std::min(*whole, drafted), std::min(*whole, kPrecopyMinBytes + 1));
   }
   return bytes;
 }

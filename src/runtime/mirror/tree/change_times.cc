@@ -3,7 +3,9 @@
 #include <fcntl.h>
 #include <linux/magic.h>
 #include <sys/vfs.h>
+#include <unistd.h>
 
+#include <cerrno>
 #include <cstdlib>
 
 #include "runtime/os/clock.h"
@@ -31,6 +33,12 @@ std::set<Inode> FilesOpenForDirectWrites() {
   return files;
 }
 
+// A write holds the file's lock, also while the kernel throttles it. ext4 and btrfs take that lock to seek data, and xfs to read.
+bool AwaitBufferedWrite(int file) {
+  char byte = 0;
+  return (::lseek(file, 0, SEEK_DATA) >= 0 || errno == ENXIO) && ::pread(file, &byte, 1, 0) >= 0;
+}
+
 }  // namespace
 
 ChangeTimes::ChangeTimes(Duration longest_tick)
@@ -46,7 +54,9 @@ Result<bool> ChangeTimes::Arm(int file, const Listed& listed, const std::string&
     return false;
   constexpr unsigned kAllPages =
       SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER;
-  if (listed.inode.type == S_IFREG && ::sync_file_range(file, 0, 0, kAllPages) != 0) return SystemError(path);
+  if (listed.inode.type == S_IFREG &&
+      (!AwaitBufferedWrite(file) || ::sync_file_range(file, 0, 0, kAllPages) != 0))
+    return SystemError(path);
   return true;
 }
 

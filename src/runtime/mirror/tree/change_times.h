@@ -3,7 +3,7 @@
 // No process can set a ctime, and each change sets it, with three exceptions:
 //  1. A change within the same tick of the clock leaves it equal. So it must be older than the longest tick.
 //  2. A write through mmap sets it only when the page is clean. So the file is written back before it is read.
-//  3. A write sets it before the data arrives. A read waits for a buffered write, and not for one with O_DIRECT.
+//  3. A write sets it before the data arrives. A buffered write is waited for, and one with O_DIRECT cannot be.
 //     So a file that is open with O_DIRECT must have rested for longer than a disk's request can take.
 // Only ext4, xfs and btrfs are known to behave so. On any other file system no ctime proves anything.
 #pragma once

@@ -27,7 +27,11 @@ Value TakeRaw(std::string_view& bytes) {
   return value;
 }
 
-std::uint64_t SealOfIndex(std::string_view body) { return CombineHash(kIndexLayout, Hash64(body)); }
+// A loss of power can keep a write and lose its ctime, so no index of another boot fits.
+std::uint64_t SealOfIndex(std::string_view body) {
+  const std::string boot = ReadFile("/proc/sys/kernel/random/boot_id").value_or("");
+  return CombineHash(CombineHash(kIndexLayout, Hash64(boot)), Hash64(body));
+}
 
 std::optional<DraftIndex> ParseDraftIndex(std::string_view bytes) {
   if (const auto seal = TakeRaw<std::uint64_t>(bytes); seal != SealOfIndex(bytes)) return std::nullopt;

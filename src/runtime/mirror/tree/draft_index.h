@@ -1,6 +1,6 @@
 // What a draft holds: its names, and for each file of the source what was read of it.
 //
-// Invariant: an index is on the disk only while the draft is exactly as the index says. It is for this box alone.
+// Invariant: an index is on the disk only while the draft is exactly as the index says. It is for one boot of this box.
 #pragma once
 
 #include <cstdint>
@@ -25,7 +25,7 @@ struct DraftIndex {
   std::map<Inode, CopiedFile> files;
 };
 
-// Reads the index and removes it durably. Nothing: it is missing or damaged.
+// Reads the index and removes it durably. Nothing: it is missing, damaged, or of another boot.
 Result<std::optional<DraftIndex>> TakeDraftIndex(const std::string& draft);
 // Call it after the draft was synced.
 Result<void> StoreDraftIndex(const std::string& draft, const DraftIndex& index);

@@ -15,7 +15,7 @@
 namespace hs::mirror {
 
 enum class TreePass : std::uint8_t {
-  kFirst,  // trusts no ctime of an earlier pass: a loss of power can keep a write and lose its ctime
+  kFirst,  // trusts no ctime of an earlier pass: an aborted mount can keep a write and lose its ctime
   kNext,
   kLast,  // nothing writes to the source any more. It fails if something does
 };
