@@ -148,6 +148,7 @@ void CopyState::Succeeded(const Task& task, const TaskDone& input) {
       break;
     case Work::kReset:
       local_.trusted = true;
+      local_.unproven = false;
       refusals_ = 0;
       break;
     case Work::kConnect:
@@ -379,6 +380,7 @@ MirrorCopy CopyState::Content() const {
     return old ? MirrorCopy::kUnusable : MirrorCopy::kNone;
   if (local_.unformatted ? order_ && order_->made : device_.disk == Disk::kInconsistent)
     return MirrorCopy::kUnusable;
+  if (local_.unproven) return MirrorCopy::kUnusable;
   if (local_.trusted) return MirrorCopy::kOpen;
   return old ? MirrorCopy::kOld : MirrorCopy::kReopened;
 }

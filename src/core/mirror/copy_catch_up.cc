@@ -41,9 +41,18 @@ bool CopyState::IsPeerRecent() const {
   return report != nullptr && report->free_bytes != 0;
 }
 
+// DRBD counts a block of a catch-up as equal before it is flushed. A loss of power then leaves a gap that no bitmap names.
+bool CopyState::IsPeerUnproven() const {
+  const MirrorStatus* const report = ReportOf(local_.peer);
+  // A report from before the peer's restart does not ask for a comparison yet.
+  return !FollowerOf(record()) && report != nullptr && report->copy == MirrorCopy::kUnusable &&
+         (report->uncompared || IsHere(local_.peer));
+}
+
 void CopyState::NoteCatchUpMark() {
   if (IsInRecord()) {
     local_.catch_up_mark = 0;
+    local_.unproven = false;
   } else if (local_.trusted && device_.peer_primary && IsPeerRecent()) {
     local_.catch_up_mark = record().mark;
   }

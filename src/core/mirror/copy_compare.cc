@@ -16,8 +16,9 @@ void CopyState::Compare() {
     compare_broke_at_bytes_ = local_.compare_at_bytes;
     compare_wrapped_ = false;
   }
-  if (comparing_ || !FollowerOf(record()) || !IsPeerEqual() || device_.link != Link::kConnected) return;
+  if (comparing_ || !IsPeerEqual() || device_.link != Link::kConnected) return;
   const MirrorStatus* const report = ReportOf(local_.peer);
+  if (!FollowerOf(record()) && !(IsPeerUnproven() && report->uncompared)) return;
   const bool asked = local_.uncompared ||
                      (report != nullptr && report->uncompared && report->compared_ms >= local_.compared_ms);
   if (local_.compare_at_bytes >= (compare_wrapped_ ? *compare_broke_at_bytes_ : device_.size_bytes)) {
@@ -44,7 +45,8 @@ void CopyState::EndRange() {
       range_end_bytes_ >= local_.compare_at_bytes + range_length_bytes_)
     range_length_bytes_ *= 2;
   local_.compare_at_bytes = range_end_bytes_;
-  if (device_.out_of_sync_bytes == 0) return;
+  // Gaps in an unproven copy are expected, and say nothing about the hardware.
+  if (device_.out_of_sync_bytes == 0 || IsPeerUnproven()) return;
   local_.found_bytes += device_.out_of_sync_bytes;
   Tell("mirror.differed",
        fmt::format("the copies on {} and {} differed in {}, which are copied again from {}. Check the disks "

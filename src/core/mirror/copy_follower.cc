@@ -25,7 +25,8 @@ void CopyState::Follow() {
       report != nullptr && report->compared_ms > local_.compared_ms) {
     local_.compare_from_ms = local_.compared_ms = report->compared_ms;
     local_.differed_bytes = report->differed_bytes;
-    if (IsInRecord()) local_.uncompared = false;
+    if (IsInRecord() || (IsConnected() && device_.disk == Disk::kUpToDate))
+      local_.uncompared = local_.unproven = false;
   }
   if (!local_.trusted && !IsInRecord() && IsWriterWriting()) return Renew();
   if (device_.exists && !Open()) return;
@@ -59,7 +60,9 @@ void CopyState::Renew() {
   const std::optional<bool> keeps_bitmap = MayKeepBitmap();
   if (!keeps_bitmap) return;
   if (*keeps_bitmap) {
-    if (Open() && !device_task_) local_.trusted = local_.uncompared = true;
+    if (!Open() || device_task_) return;
+    local_.trusted = local_.uncompared = true;
+    local_.unproven = local_.unproven || device_.disk == Disk::kInconsistent;
     return;
   }
   local_.diverged = local_.unformatted = local_.uncompared = false;

@@ -176,6 +176,8 @@ class CopyState {
   void KeepPace();
   // Its release reports free space, leaves the pace to the writer, and raises `left_mark` during a catch-up.
   bool IsPeerRecent() const;
+  // Whether the peer has to be compared before it enters the record.
+  bool IsPeerUnproven() const;
   void NoteCatchUpMark();
   // Whether a follower that was opened anew takes only what DRBD's bitmaps name. Nothing: not known yet.
   std::optional<bool> MayKeepBitmap();

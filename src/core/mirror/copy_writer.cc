@@ -83,7 +83,8 @@ void CopyState::KeepFollower() {
     return ConnectTo(wanted);
   }
   why_ = fmt::format("the copy on {} is catching up", Name(wanted));
-  if (!IsPeerEqual() || !CanSwap() || !MissingVolumes(/*placed_here=*/true).empty() ||
+  if (comparing_) why_ = fmt::format("the copy on {} is being compared after its restart", Name(wanted));
+  if (!IsPeerEqual() || IsPeerUnproven() || !CanSwap() || !MissingVolumes(/*placed_here=*/true).empty() ||
       local_.admitted == self())
     return;
   // The order matters: the record is known, then the connection is seen, then the swap is sent. A connection that breaks

@@ -42,6 +42,7 @@ void StateFields(State& state, Visit& visit) {
   visit.Optional("compare_at_bytes", state.compare_at_bytes);
   visit.Optional("found_bytes", state.found_bytes);
   visit.Optional("catch_up_mark", state.catch_up_mark);
+  visit.Optional("unproven", state.unproven);
 }
 
 class FieldWriter {
@@ -52,8 +53,9 @@ class FieldWriter {
     Add(value);
     text_ += '\n';
   }
-  void Optional(std::string_view name, std::uint64_t value) {
-    if (value != 0) (*this)(name, value);
+  template <typename Value>
+  void Optional(std::string_view name, Value value) {
+    if (value != Value{}) (*this)(name, value);
   }
   std::string Finish() { return text_.append(kLastLine); }
 
@@ -85,7 +87,8 @@ class FieldReader {
     const auto line = lines_.find(name);
     ok_ = ok_ && line != lines_.end() && Read(line->second, value);
   }
-  void Optional(std::string_view name, std::uint64_t& value) {
+  template <typename Value>
+  void Optional(std::string_view name, Value& value) {
     if (lines_.contains(name)) (*this)(name, value);
   }
   bool ok() const { return ok_; }

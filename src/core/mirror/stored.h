@@ -32,6 +32,7 @@ struct LocalState {
   std::uint64_t compare_at_bytes = 0;  // how far the comparison under way is
   std::uint64_t found_bytes = 0;       // that have differed in it
   std::uint64_t catch_up_mark = 0;  // the last mark that it saw while it was connected, and not in the record
+  bool unproven = false;            // it was opened anew in a catch-up, and no comparison has ended since
   friend bool operator==(const LocalState&, const LocalState&) = default;
 };
 

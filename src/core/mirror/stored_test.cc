@@ -23,7 +23,8 @@ LocalState FullState() {
           4096,
           17,
           18,
-          19};
+          19,
+          true};
 }
 
 TEST(StoredMirror, EveryFieldComesBack) {

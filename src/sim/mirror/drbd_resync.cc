@@ -91,9 +91,11 @@ void Drbd::BeginResync(std::size_t from, std::size_t to, bool full) {
 void Drbd::Resync(std::size_t from) {
   DrbdSide& source = sides_[from];
   DrbdSide& target = sides_[source.peer];
+  // A block counts as equal one step before it is on the disk.
+  target.image.durable = target.image.blocks;
   if (source.image.dirty != 0) {
     const auto block = static_cast<std::size_t>(std::countr_zero(source.image.dirty));
-    target.image.blocks[block] = target.image.durable[block] = source.image.blocks[block];
+    target.image.blocks[block] = source.image.blocks[block];
     source.image.dirty = target.image.dirty = source.image.dirty & (source.image.dirty - 1);
     return;
   }

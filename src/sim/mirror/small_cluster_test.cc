@@ -435,6 +435,31 @@ TEST_F(Mirror, ACatchUpResumesAfterARebootUnlessTheDiskIsFromASnapshot) {
   c().trace = nullptr;
 }
 
+TEST_F(Mirror, ACopyThatLostPowerInACatchUpCountsOnlyAfterAComparison) {
+  Begin({.settings = {.reset_max_bytes = 0}});
+  const DrbdImage& writer = c().hosts().drbd().side(0).image;
+  DrbdImage& image = c().hosts().drbd().side(2).image;
+  c().hosts().drbd().SetSlow(true);
+  c().SetBoxes(0, 2);
+  ASSERT_TRUE(Becomes(2, kCatchingUp));
+  c().RunFor(20s);
+  c().PowerOff(2);
+  c().RunFor(5s);
+  // The last block was acknowledged, and is not on the disk.
+  constexpr std::uint32_t kLast = 1U << (kDrbdBlocks - 1);
+  c().hosts().drbd().side(0).image.dirty &= ~kLast;
+  image.dirty &= ~kLast;
+  image.blocks.back() = image.durable.back() = writer.blocks.back() + 1;
+  c().hosts().SetDiskFull(0, true);  // so that no block is discarded
+  c().PowerOn(2);
+  c().hosts().drbd().SetSlow(false);
+  ASSERT_TRUE(c().RunUntil(60s, [&] { return c().hosts().etcd_record().in_step.size() == 2; }))
+      << c().Describe();
+  EXPECT_EQ(image.blocks.back(), writer.blocks.back());
+  EXPECT_EQ(Count("mirror.compared"), 1U);
+  EXPECT_EQ(Count("mirror.differed"), 0U);
+}
+
 TEST_F(Mirror, AComparisonResumesAfterABreak) {
   Begin({.settings = {.compare_interval = 1min}});
   const DrbdSide& writer = c().hosts().drbd().side(0);
