@@ -7,8 +7,8 @@
 #include "api/mirror/mirror_remarks.h"
 #include "core/intent/affinity_groups.h"
 #include "core/intent/mirror_notes.h"
+#include "core/model/mirror_lookup.h"
 #include "core/model/mirror_postponed.h"
-#include "core/worker/mirror_facts.h"
 
 namespace hs {
 

@@ -14,8 +14,8 @@
 #include "api/stacks/stack_history.h"
 #include "core/intent/affinity_groups.h"
 #include "core/intent/mirror_notes.h"
+#include "core/model/mirror_lookup.h"
 #include "core/node/engine_facts.h"
-#include "core/worker/mirror_facts.h"
 
 namespace hs {
 namespace {

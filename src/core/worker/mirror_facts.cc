@@ -9,16 +9,6 @@
 
 namespace hs {
 
-const MirrorStatus* FindMirrorStatus(const std::vector<MirrorStatus>& statuses, const std::string& id) {
-  const auto found = std::ranges::find(statuses, id, &MirrorStatus::id);
-  return found == statuses.end() ? nullptr : &*found;
-}
-
-NodeId OtherBoxOf(const MirrorOrder& order, NodeId box) {
-  const auto other = std::ranges::find_if(order.boxes, [box](NodeId each) { return each != box; });
-  return other == order.boxes.end() ? NodeId{} : *other;
-}
-
 bool IsMountedWriter(const MirrorStatus& status, NodeId box) {
   const bool mounted = status.state == MirrorState::kWriting || status.state == MirrorState::kHeld ||
                        status.state == MirrorState::kYielding;

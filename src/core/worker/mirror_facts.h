@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "core/intent/desired.h"
-#include "core/model/mirror.h"
+#include "core/model/mirror_lookup.h"
 
 namespace hs {
 
@@ -31,10 +31,6 @@ struct MirrorFacts {
   bool IsToBeMirrored(const std::string& volume) const;
 };
 
-// Null: there is none.
-const MirrorStatus* FindMirrorStatus(const std::vector<MirrorStatus>& statuses, const std::string& id);
-// The box of the order that is not `box`; zero: there is none.
-NodeId OtherBoxOf(const MirrorOrder& order, NodeId box);
 // The file system is mounted on the box, which the record names as its writer.
 bool IsMountedWriter(const MirrorStatus& status, NodeId box);
 

@@ -29,7 +29,7 @@ struct ImageUse {
   std::set<std::pair<std::string, std::uint64_t>> old_revisions;  // with their stacks
 };
 
-std::string SizeText(std::uint64_t bytes) {
+std::string ImageSizeText(std::uint64_t bytes) {
   return bytes >= 10'000'000 ? fmt::format("{} MB", bytes / 1'000'000)
                              : fmt::format("{:.1f} MB", bytes / 1e6);
 }
@@ -100,7 +100,8 @@ void ListImages(CliContext& context) {
       if (image.services.empty())
         users += fmt::format("{}revision {} of {}", users.empty() ? "only " : ", ", number, stack);
     }
-    rows.push_back({name.first, name.second, std::to_string(image.layers.size()), SizeText(bytes), users});
+    rows.push_back(
+        {name.first, name.second, std::to_string(image.layers.size()), ImageSizeText(bytes), users});
     json::array services;
     for (const std::string& service : image.services) services.emplace_back(service);
     all.push_back(json::object{{"image", name.first},
