@@ -11,6 +11,7 @@
 #include "core/intent/mirror_notes.h"
 #include "core/intent/path_notes.h"
 #include "core/intent/quota.h"
+#include "core/worker/teardown.h"
 
 namespace hs {
 namespace {
@@ -166,6 +167,9 @@ PlanDraft Controller::Draft(const Sight& sight, const Input& input, const NodeRe
   look.gates = std::move(gates);
   look.paths = PathRecords(sight.documents);
   look.sick = &memory.sick;
+  // In the smaller part of a cut cluster, what pauses there must not wait.
+  if (look.presence.Majority())
+    look.held_by_callers = HeldByCallers(sight.wanted, reports, sight.Here(), sight.wall_ms);
   look.runs_unconfirmed = confirmations_.Lacking(sight, look.presence);
   if (!look.runs_unconfirmed.empty())
     plan_at_ = std::min(plan_at_, sight.now + sight.tunables.probe_interval / 2);

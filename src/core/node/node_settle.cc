@@ -38,7 +38,8 @@ void Node::Impl::Settle() {
     if (dirty.names || dirty.documents) SettleName();
     if (dirty.members || dirty.documents || dirty.plans || dirty.statuses) SettleReport();
     if (dirty.members || dirty.documents || dirty.reports || others) PlanSoon();
-    if (dirty.documents || dirty.serving || (!door_.told() && (dirty.members || dirty.reports)))
+    if (dirty.documents || dirty.serving ||
+        ((!door_.told() || !wanted_.removed().empty()) && (dirty.members || dirty.reports)))
       door_.Soon(now, membership_.PresentCount());
   }
   if (evidence_.NextDeadline() <= now) WatchEvidence();

@@ -1,4 +1,5 @@
 // The work on this box: its slice, bundles, notes and mirrors, its report and its door.
+#include <algorithm>
 #include <utility>
 
 #include "core/door/door_need.h"
@@ -122,11 +123,16 @@ void Node::Impl::SettleReport() {
 }
 
 void Node::Impl::SettleDoor() {
+  wanted_.ForgetRemoved([this](const std::string& service) {
+    return std::ranges::any_of(See().Reports(), [&](const auto& entry) {
+      return std::ranges::count(entry.second.report->replicas, service, &ReplicaStatus::service) > 0;
+    });
+  });
   const auto table = door_.Build(See(), excluded_.removed());
   if (table == nullptr) return;
   outputs_.emplace_back(ApplyDoor{table});
   OthersAway away = WhoNeedsOthers(supervisor_, wanted_.services(), *table);
-  if (away.needed_by != supervisor_.needing_others()) Supervise(std::move(away));
+  if (away != supervisor_.others()) Supervise(std::move(away));
   SettleWatchedPaths(*table);
 }
 

@@ -112,7 +112,13 @@ PlanDraft Reconcile(const ReconcileInput& input, Prng& prng) {
   ServicePlan plan(input, fleet, prng, hold, moves_under_way, draft);
   for (const auto& [name, service] : wanted) plan.Survey(*service, inventory.services[service->spec.name]);
   for (auto& [name, found] : inventory.services) {
-    if (!wanted.contains(name)) plan.Remove(name, found.pieces);
+    if (const auto held = input.held_by_callers.find(std::string(name));
+        held != input.held_by_callers.end()) {
+      plan.AwaitCaller(held->first, held->second, found.pieces);
+      wanted.erase(name);
+    } else if (!wanted.contains(name)) {
+      plan.Remove(name, found.pieces);
+    }
   }
   // What room there is goes to the greater priority first.
   std::vector<const DesiredService*> in_order;

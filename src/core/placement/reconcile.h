@@ -87,6 +87,8 @@ struct ReconcileInput {
   const SickTracker* sick = nullptr;  // null: sick replicas are not replaced
   // By wanted version. One that is not listed has an open gate.
   std::map<SpecHash, RolloutGate> gates{};
+  // Services that are to stop once this caller has ended.
+  std::map<std::string, std::string> held_by_callers{};
 };
 
 // A redeploy that failed: stays so until the replica gets healthy or another revision comes.

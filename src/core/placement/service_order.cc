@@ -159,6 +159,18 @@ void ServicePlan::Await(const std::string& words, const std::string& other) {
   draft_.pending.push_back({name + ": " + words, {ReasonCode::kServiceWaits, name, other}});
 }
 
+void ServicePlan::AwaitCaller(const std::string& service, const std::string& caller,
+                              std::vector<Piece>& pieces) {
+  for (Piece& piece : pieces) {
+    if (!piece.Ended()) outgoing_.push_back({service, piece.spec, piece.box});
+    piece.survivor = piece.prior != nullptr ? piece.prior->stop_survivor : ReplicaId{};
+    piece.cause = piece.prior != nullptr ? piece.prior->cause : "found running here";
+  }
+  draft_.pending.push_back(
+      {service + ": stops when " + caller + " has ended", {ReasonCode::kServiceWaits, service, caller}});
+  Emit(service, pieces);
+}
+
 void ServicePlan::FindWhatIsAwaited() {
   wait_ = WaitForDependencies();
   if (wait_.words.empty() && service_->replicas > 0) wait_ = WaitForPredecessors();

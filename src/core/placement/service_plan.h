@@ -38,6 +38,8 @@ class ServicePlan {
   void Survey(const DesiredService& service, const ServicePieces& found);
   // No longer asked for: everything stops, nothing has to take over.
   void Remove(std::string_view name, std::vector<Piece>& pieces);
+  // Its orders stay as they are until `caller` has ended.
+  void AwaitCaller(const std::string& service, const std::string& caller, std::vector<Piece>& pieces);
   void Decide(const DesiredService& service, ServicePieces& found);
 
  private:

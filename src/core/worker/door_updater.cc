@@ -10,6 +10,7 @@
 #include "core/model/notes.h"
 #include "core/network/kept_addresses.h"
 #include "core/network/peers.h"
+#include "core/worker/teardown.h"
 
 namespace hs {
 namespace {
@@ -77,13 +78,18 @@ DoorTable DoorTableOf(const Sight& sight, const std::set<NodeId>& removed) {
   DoorReports reports;
   for (const auto& [key, record] : sight.board.RecordsOf(RecordKind::kNodeReport))
     reports.try_emplace(key.owner, &std::get<NodeReport>(*record.body));
+  const std::vector<DesiredService>& ending = sight.wanted.removed();
+  const auto with_ending = ending.empty() ? std::vector<DesiredService>{} : WithRemovedServices(sight.wanted);
   DoorTable table = BuildDoorTable({.self = sight.self,
                                     .members = sight.members,
-                                    .services = sight.wanted.services(),
+                                    .services = ending.empty() ? sight.wanted.services() : with_ending,
                                     .reports = reports,
                                     .summed = ServingElsewhere(sight, reports)});
   HideFillingServices(sight.documents, sight.wanted.services(), table.services);
-  const auto keeps = [&](const std::string& stack) { return !OwnAddressesNote(stack).In(sight.documents); };
+  const auto keeps = [&](const std::string& stack) {
+    return !OwnAddressesNote(stack).In(sight.documents) &&
+           std::ranges::count(ending, stack, &DesiredService::stack) == 0;
+  };
   GiveKeptAddresses(keeps, table.services);
   table.refused.assign(removed.begin(), removed.end());
   table.forwarders = ChooseForwarders(sight.members, sight.self);

@@ -35,6 +35,20 @@ bool LacksMember(const DoorService& own, const std::vector<DesiredService>& want
   return is_member && has_others && lacks;
 }
 
+// One whose condition is not met goes first.
+std::optional<AbsentDependency> AbsentDependencyOf(const ServiceSpec& spec,
+                                                   const std::vector<DesiredService>& wanted,
+                                                   const DoorTable& table) {
+  std::optional<AbsentDependency> absent;
+  for (const Dependency& on : spec.depends_on) {
+    if (on.condition == DependencyCondition::kCompleted || !IsAway(on.service, wanted, table)) continue;
+    const bool unmet = on.condition == DependencyCondition::kHealthy ||
+                       std::ranges::none_of(FindInDoor(table, on.service)->servers, IsStarting);
+    if (!absent || (unmet && !absent->unmet)) absent = {on.service, unmet};
+  }
+  return absent;
+}
+
 }  // namespace
 
 OthersAway WhoNeedsOthers(const Supervisor& here, const std::vector<DesiredService>& wanted,
@@ -44,11 +58,13 @@ OthersAway WhoNeedsOthers(const Supervisor& here, const std::vector<DesiredServi
     const ServiceSpec* spec = here.SpecOf(status.id);
     if (spec == nullptr || spec->health.kind == HealthKind::kNone) continue;
     const DoorService* service = FindInDoor(table, spec->name);
-    const bool needs = std::ranges::any_of(spec->depends_on, [&](const Dependency& on) {
-      return on.condition != DependencyCondition::kCompleted && IsAway(on.service, wanted, table);
-    });
-    if (needs || (service != nullptr && LacksMember(*service, wanted, table)))
+    if (AbsentDependencyOf(*spec, wanted, table) ||
+        (service != nullptr && LacksMember(*service, wanted, table)))
       away.needed_by.insert(spec->name);
+  }
+  for (const DesiredService& one : wanted) {
+    if (auto absent = AbsentDependencyOf(one.spec, wanted, table))
+      away.dependencies.emplace(one.spec.name, *std::move(absent));
   }
   return away;
 }

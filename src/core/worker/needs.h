@@ -19,7 +19,7 @@
 
 namespace hs {
 
-// Services with a replica here for which one of these has no running replica that was healthy since its start:
+// `needed_by` has the services with a replica here for which one of these has no running replica that was healthy since its start:
 //  - a service that they depend on, unless it has run to its end or nobody wants replicas of it;
 //  - a member of the same database's cluster, which they themselves are too: one that starts may copy all data first.
 // `wanted` is sorted by name, as `table` is.

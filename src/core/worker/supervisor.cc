@@ -90,6 +90,7 @@ void Supervisor::Adopt(Now now, const AdoptedReplica& adopted) {
     if (adopted.done || adopted.spec.restart.when == RestartWhen::kNo) {
       Finish(now, own, adopted.done || (adopted.exit_code == 0 && adopted.term_signal == 0), what);
     } else {
+      own.booted = true;
       BackOff(now, own, "ended while no agent was there, " + what);
     }
   }
@@ -210,6 +211,8 @@ void Supervisor::Apply(Now now, const ReplicaExited& input) {
   const bool clean = input.exit_code == 0 && input.term_signal == 0;
   const Duration window = own->spec.restart.window;
   if (window > 0s && now.mono - own->up_since >= window) own->attempts = 0;
+  own->excused = own->spec.restart.max_attempts != 0 && AbsentFor(*own) != nullptr;
+  if (own->excused) own->attempts = 0;
   // One that ends by itself while it drains for a shutdown has its result.
   const bool told_to_go = IsEnding(own->status.state) && (own->stop_survivor || !StopsAll());
   if (own->terminating || told_to_go || !StaysEnded(*own, clean)) return Ended(now, *own, what);
@@ -333,6 +336,7 @@ void Supervisor::Start(Now now, Own& own) {
     }
     return;
   }
+  if (AwaitsDependency(now, own)) return;
   own.networks = NetworksFor(own);
   if (const std::string owner = NetworkOwnerOf(own.spec); !owner.empty() && own.networks.empty()) {
     own.awaits_network = true;

@@ -57,9 +57,18 @@ struct SurvivorHealth {
   std::set<ReplicaId> healthy;
 };
 
-// Services whose health checks may fail only because others are away (needs.h); the whole set each time.
+// A service of `depends_on` that has no running replica.
+struct AbsentDependency {
+  std::string service;
+  bool unmet = false;  // false: it has started, and the condition asks for no more
+  friend bool operator==(const AbsentDependency&, const AbsentDependency&) = default;
+};
+
+// Who lacks others (needs.h); all of it each time.
 struct OthersAway {
-  std::set<std::string> needed_by;
+  std::set<std::string> needed_by;  // services whose health checks may fail only for that
+  std::map<std::string, AbsentDependency> dependencies{};  // by the service that depends on it
+  friend bool operator==(const OthersAway&, const OthersAway&) = default;
 };
 
 // No longer on this box's disk.
@@ -126,10 +135,9 @@ class Supervisor {
   // When Step(now, Tick{}) is due; kNever when nothing is waited for.
   Time NextDeadline() const;
 
-  std::vector<ReplicaStatus> statuses() const;    // sorted by id
-  const ServiceSpec* SpecOf(ReplicaId id) const;  // null when it is not one of ours
-  // As of the last OthersAway.
-  const std::set<std::string>& needing_others() const { return needing_others_; }
+  std::vector<ReplicaStatus> statuses() const;                         // sorted by id
+  const ServiceSpec* SpecOf(ReplicaId id) const;                       // null when it is not one of ours
+  const std::optional<OthersAway>& others() const { return others_; }  // as last told
   // Without those that SIGKILL does not end.
   bool HasProcesses() const;
 
@@ -169,6 +177,11 @@ class Supervisor {
     bool unproven = false;  // adopted, and it has neither answered this agent nor failed to, `retries` times
     std::optional<PortWait> port_wait;  // while its port is awaited in place of a health check
 
+    // Its start may wait for its dependencies (supervisor_order.cc):
+    bool booted = false;   // it ended while no agent was there
+    bool excused = false;  // its attempts are counted, and it ended while one was away
+    Time waits_until = kNever;
+
     // Where it uses the network of another service (supervisor_network.cc):
     std::set<ReplicaId> networks;  // the replicas of that service at its start; it is in the network of one
     bool awaits_network = false;   // there is none to start in
@@ -178,7 +191,7 @@ class Supervisor {
   void Apply(Now, const Tick&) {}
   void Apply(Now now, const SliceReceived& input);
   void Apply(Now now, const SurvivorHealth& input);
-  void Apply(Now, const OthersAway& input) { needing_others_ = input.needed_by; }
+  void Apply(Now now, const OthersAway& input);
   void Apply(Now now, const ReplicaStarted& input);
   void Apply(Now now, const ReplicaStartFailed& input);
   void Apply(Now now, const ReplicaExited& input);
@@ -208,6 +221,8 @@ class Supervisor {
   void EndWithBox(Own& own, const std::string& what);
   void Terminate(Now now, Own& own, std::string cause);
   void Start(Now now, Own& own);
+  const AbsentDependency* AbsentFor(const Own& own) const;
+  bool AwaitsDependency(Now now, Own& own);
   std::set<ReplicaId> NetworksFor(const Own& user) const;
   void FollowNetwork(Now now, Own& own);
   void FollowFence(Now now, Own& own);
@@ -231,7 +246,7 @@ class Supervisor {
   Prng prng_;
   std::map<ReplicaId, Own> owns_;
   std::set<ReplicaId> healthy_;
-  std::set<std::string> needing_others_;
+  std::optional<OthersAway> others_;
   std::optional<BoxShutsDown> shutdown_;
   std::set<std::string> needed_here_;         // during a shutdown: services whose callers still run here
   std::map<std::string, SpecHash> portless_;  // by service: the last version that did not open its port here

@@ -10,7 +10,8 @@ void Supervisor::WeighRestart(Now now, Own& own, const std::string& detail) {
   const bool starting = own.status.state == ReplicaState::kStarting;
   if (starting && now.mono - own.up_since < StartPatience(check, tunables_.rollout_deadline, own.slow_starts))
     return;
-  if (needing_others_.contains(own.spec.name) && now.mono - own.ailing_since < PatienceForOthers(check)) {
+  if (others_ && others_->needed_by.contains(own.spec.name) &&
+      now.mono - own.ailing_since < PatienceForOthers(check)) {
     own.failures = Retries(check);  // once the others are back, it has time to become healthy
     return;
   }

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <utility>
 #include <vector>
@@ -21,12 +22,20 @@ class Wanted {
   // documents are the same, only numbers can differ.
   bool SetReplicas(const std::vector<std::uint32_t>& replicas);
 
+  // Forgets those of removed() that have no replica left.
+  void ForgetRemoved(const std::function<bool(const std::string&)>& has_replica);
+
   bool HasGlobal() const { return has_global_; }
   const std::vector<DesiredService>& asked() const { return asked_; }        // by the documents
   const std::vector<DesiredService>& services() const { return services_; }  // the same with levels
   const std::map<SpecHash, ServiceSpec>& specs() const { return specs_; }    // of all live revisions
+  // As they were last asked for: the services of stacks that were removed while this agent ran.
+  const std::vector<DesiredService>& removed() const { return removed_; }
 
  private:
+  void NoteRemoved(const std::vector<DesiredService>& asked);
+
+  std::vector<DesiredService> removed_;
   std::vector<DesiredService> asked_;
   std::vector<DesiredService> services_;
   std::map<SpecHash, ServiceSpec> specs_;

@@ -27,7 +27,7 @@ StackSpec ChainStack() {
 }  // namespace
 
 Reboots::Reboots(World& world, Ledger& ledger, Prng prng, std::map<std::string, std::uint64_t>& counts)
-    : world_(world), prng_(prng), counts_(counts) {
+    : world_(world), ledger_(ledger), prng_(prng), counts_(counts) {
   world.Watch(this);
   ledger.Write(0, DeployWrites({}, ChainStack(), world.tunables().revisions_kept));
 }
@@ -61,8 +61,10 @@ void Reboots::Begin(HostIndex index) {
 }
 
 void Reboots::OnOutput(Time, const Host& host, const Output& output) {
+  const auto* signal = std::get_if<SignalReplica>(&output);
+  if (signal != nullptr && removed_) CheckRemoval(host, signal->id);
   if (!IsUnderWay(host)) return;
-  if (const auto* signal = std::get_if<SignalReplica>(&output)) CheckOrder(host, signal->id);
+  if (signal != nullptr) CheckOrder(host, signal->id);
   if (std::holds_alternative<Gone>(output)) PowerCycle(host);
 }
 
@@ -78,6 +80,33 @@ void Reboots::CheckOrder(const Host& host, ReplicaId id) {
     if (calls && process.alive && process.restarts == 0 && asked_.at(host.index).serving.contains(other))
       violations_.push_back(host.meta.name + " stops " + name + " before its caller " + process.spec.name);
   }
+}
+
+void Reboots::CheckRemoval(const Host& host, ReplicaId id) {
+  const auto stopped = host.processes.find(id);
+  if (stopped == host.processes.end() || !stopped->second.spec.name.starts_with("chain")) return;
+  const std::string& name = stopped->second.spec.name;
+  ++counts_["stops of a removed stack"];
+  for (HostIndex index = 0; index < world_.size(); ++index) {
+    for (const auto& [other, process] : world_.host(index).processes) {
+      if (process.alive && process.spec.name.starts_with("chain") && process.spec.name < name)
+        violations_.push_back("rm stops " + name + " before its caller " + process.spec.name);
+    }
+  }
+}
+
+void Reboots::RemoveStack(Duration limit) {
+  const NodeView view = world_.host(0).node->View({world_.now(), 0});
+  Documents documents;
+  for (const Document& document : view.documents) documents[document.key] = document;
+  const Writes writes = RemoveStackWrites(documents, "chain");
+  if (writes.empty()) return;
+  removed_ = true;
+  ledger_.Write(0, writes);
+  world_.RunFor(1s);
+  if (!world_.RunUntilTrue(
+          limit, [this] { return Converged(world_); }, 500ms))
+    violations_.push_back("the removal of a stack does not end");
 }
 
 void Reboots::PowerCycle(const Host& host) {

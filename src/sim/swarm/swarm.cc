@@ -290,10 +290,12 @@ void SeedRun::Settle() {
   result_.not_converged = NotConverged(world_);
   if (addresses_) addresses_->Settle();
   if (jobs_) jobs_->Settle(limit, result_.violations);
-  if (!callers_) return;
-  callers_->AwaitFollowing();
-  callers_->HoldStill(4min);
-  ++counts_["services that followed their calls"];
+  if (callers_) {
+    callers_->AwaitFollowing();
+    callers_->HoldStill(4min);
+    ++counts_["services that followed their calls"];
+  }
+  if (reboots_ && !had_regions_ && result_.not_converged.empty()) reboots_->RemoveStack(limit);
 }
 
 bool SeedRun::HasWorked(Feature feature) const {

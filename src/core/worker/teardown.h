@@ -1,0 +1,23 @@
+// In which order a stack ends when it is stopped or removed: callers before what they depend on (stop_order.h), on all boxes.
+//
+// Nothing waits for a caller on a box that is away, in another region, or far beyond its `stop_grace_period`.
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "core/model/member.h"
+#include "core/model/report.h"
+#include "core/worker/wanted.h"
+
+namespace hs {
+
+// The services that are to stop and must not yet, each with a caller that still has a process.
+std::map<std::string, std::string> HeldByCallers(const Wanted& wanted, const NodeReports& reports,
+                                                 const MemberTable& members, WallMs now_ms);
+
+// The services that doors know: the wanted ones, and those of removed stacks without their routes and ports. Sorted by name.
+std::vector<DesiredService> WithRemovedServices(const Wanted& wanted);
+
+}  // namespace hs
