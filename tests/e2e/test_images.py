@@ -24,7 +24,7 @@ def sha256(data: bytes) -> str:
 
 
 class BadRegistry(http.server.BaseHTTPRequestHandler):
-    """Each name fails in its own way: busy, private, gone, slow, other (architecture), short (a layer cut off)."""
+    """Each name fails in its own way: busy, down, private, expired, gone, slow, other (architecture), short (a layer cut off)."""
 
     def log_message(self, *_: object) -> None:
         pass
@@ -54,6 +54,10 @@ class BadRegistry(http.server.BaseHTTPRequestHandler):
             self.answer(429, b'{"errors":[{"code":"TOOMANYREQUESTS","message":"slow down"}]}')
         elif "/private/" in self.path:
             self.answer(401, b'{"errors":[{"code":"UNAUTHORIZED"}]}', WWW_Authenticate='Basic realm="private"')
+        elif "/down/" in self.path:
+            self.answer(503)
+        elif "/expired/" in self.path and "/manifests/" in self.path:
+            self.answer(403, b'{"errors":[{"code":"DENIED","message":"Your authorization token has expired."}]}')
         elif "/gone/" in self.path:
             self.answer(404, b'{"errors":[{"code":"MANIFEST_UNKNOWN","message":"manifest unknown"}]}')
         elif "/slow/" in self.path:
@@ -219,6 +223,8 @@ class Images(unittest.TestCase):
                 (f"{REGISTRY}/nothing", "has no such image"),
                 (f"{mock}/busy", "rate-limits this box"),
                 (f"{mock}/private", "homeostat registry login"),
+                (f"{mock}/down", "is unavailable (HTTP 503): try again later"),
+                (f"{mock}/expired", "refuses the stored log-in: renew it"),
                 (f"{mock}/gone", "has no such image or tag"),
                 (f"{mock}/other", f"it is for mips, and the boxes are {ARCHITECTURE}"),
                 (f"{mock}/short", "cut off or damaged"),

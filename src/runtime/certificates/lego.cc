@@ -103,7 +103,7 @@ std::string UnknownProviderIn(const std::string& output, const std::string& prov
     return {};
   return fmt::format(
       "the box's lego does not know the provider {}. Check the name with `lego dnshelp`; "
-      "Debian's build lacks some of those, and lego's own release has all",
+      "Debian's build lacks some of those, and lego's own release 4 has all",
       provider);
 }
 

@@ -33,6 +33,17 @@ struct Known {
 constexpr Known kKnown[] = {
     {"toomanyrequests", "{} rate-limits this box: log in with `homeostat registry login {}`, or wait"},
     {"too many requests", "{} rate-limits this box: log in with `homeostat registry login {}`, or wait"},
+    {"certificate signed by unknown authority",
+     "{} has a certificate of an unknown CA: put that CA's certificate into "
+     "/etc/containers/certs.d/{}/ca.crt"},
+    {"certificate has expired or is not yet valid",
+     "{} has a certificate that is not valid now: renew it, or set this machine's clock"},
+    {"certificate is valid for", "{} has a certificate for another name: use that name in `image`"},
+    {"invalid username/password",
+     "{} refuses the stored log-in: renew it with `homeostat registry login {}`"},
+    {"token has expired", "{} refuses the stored log-in: renew it with `homeostat registry login {}`"},
+    {"service unavailable", "{} is unavailable (HTTP 503): try again later"},
+    {"bad gateway", "{} is unavailable (HTTP 502): try again later"},
     {"manifest unknown", "{} has no such image or tag"},
     {"name unknown", "{} has no such image"},
     {"repository name not known", "{} has no such image"},
