@@ -25,6 +25,7 @@
 #include "runtime/agent/agent.h"
 #include "runtime/agent/log.h"
 #include "runtime/doctor/examine.h"
+#include "runtime/network/range.h"
 #include "runtime/process/file_limit.h"
 #include "runtime/process/run_as.h"
 #include "wire/compose/scalars.h"
@@ -43,6 +44,7 @@ struct UpWords {
   std::string acme;
   std::vector<std::string> proxies;
   std::vector<std::string> proxy_protocol;
+  std::string container_range;
   std::string s3;
   std::string data_quota;
   std::string name;
@@ -234,6 +236,9 @@ AgentOptions Check(const UpWords& words, Checker& checker) {
     checker.Complain("--door-threads", fmt::format("at most {}", kDoorThreadsMax));
   TakeProxies("--trust-proxy", words.proxies, options.trusted_proxies, checker);
   TakeProxies("--proxy-protocol", words.proxy_protocol, options.proxy_protocol, checker);
+  options.container_range = words.container_range;
+  if (!words.container_range.empty())
+    checker.Take("--container-range", ParseContainerRange(words.container_range));
   TakeData(words, options, checker);
   TakeLabels(words, options, checker);
   TakeTunables(words, options, checker);
@@ -315,6 +320,9 @@ void AddUpVerb(CLI::App& app, int& exit_code) {
         "--proxy-protocol", words->proxy_protocol,
         "ADDRESS or NETWORK of load balancers that begin each connection with a PROXY header (repeatable)")
       ->allow_extra_args(false);
+  up->add_option("--container-range", words->container_range,
+                 "NETWORK from which this box takes a /16 for its containers (default: a private one that it "
+                 "has no route to)");
   up->add_option(
       "--s3", words->s3,
       "IP:PORT where S3 clients reach the objects of `homeostat data` over plain HTTP (default: nowhere)");

@@ -142,7 +142,7 @@ Result<void> Agent::StartNode(Entry entry, StoreContent content) {
 
   bus_ = std::make_unique<BusHost>(DataPath(), identity_.node);
   MemberMeta meta = MakeMeta(*ports);
-  const Result<std::uint16_t> names_port = proxies_->PrepareNames(*ports, options_.program_dir);
+  const Result<std::uint16_t> names_port = proxies_->PrepareNames(*ports, options_);
   if (!names_port) return std::unexpected(names_port.error());
   meta.inbound_names = *names_port;
   proxies_->names().OnClash([this](ReplicaId id) { Renumber(id); });

@@ -35,6 +35,7 @@ struct AgentOptions {
   bool dial_out = false;          // nobody can connect to this box
   bool discovery = true;          // asks the local network, and answers there
   bool allow_host_paths = false;  // services may mount paths of this box
+  std::string container_range;    // as ParseContainerRange reads it; empty: the box chooses
   std::string work_user;          // of plain processes whose service names none; empty: the agent's own
   Tunables tunables;
   std::uint64_t replica_files = 0;   // soft limit of open files for replicas; 0: the agent's own

@@ -8,6 +8,7 @@
 #include "core/network/names.h"
 #include "runtime/agent/log.h"
 #include "runtime/door/files.h"
+#include "runtime/network/range.h"
 #include "runtime/os/files.h"
 
 namespace hs {
@@ -72,7 +73,7 @@ Result<DoorPorts> Proxies::PrepareDoor(const AgentOptions& options, const Endpoi
 }
 
 // Connections between services have a HAProxy, a port and a certificate of their own.
-Result<std::uint16_t> Proxies::PrepareNames(const DoorPorts& ports, const std::string& program_dir) {
+Result<std::uint16_t> Proxies::PrepareNames(const DoorPorts& ports, const AgentOptions& options) {
   if (auto written = MakeDoorKey("names.pem", true); !written) return std::unexpected(written.error());
   NamesConfig config{.haproxy = config_};
   config.haproxy.dir = directory_.PathOf("names");
@@ -85,7 +86,8 @@ Result<std::uint16_t> Proxies::PrepareNames(const DoorPorts& ports, const std::s
   NetworkOptions network;
   network.dir = directory_.PathOf("network");
   network.node = identity_.node;
-  network.resolver = program_dir + "/homeostat-resolver";
+  network.resolver = options.program_dir + "/homeostat-resolver";
+  if (const Result<Subnet> range = ParseContainerRange(options.container_range)) network.range = *range;
   return names_->Prepare(std::move(network));
 }
 

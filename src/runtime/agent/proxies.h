@@ -19,7 +19,7 @@ class Proxies {
 
   // Once each, in this order. They return the ports that other boxes connect to.
   Result<DoorPorts> PrepareDoor(const AgentOptions& options, const Endpoint& door, const Endpoint& listen);
-  Result<std::uint16_t> PrepareNames(const DoorPorts& ports, const std::string& program_dir);
+  Result<std::uint16_t> PrepareNames(const DoorPorts& ports, const AgentOptions& options);
 
   void Do(ApplyDoor& output);
   // The last table again, with the present tunnels.

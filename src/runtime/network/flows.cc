@@ -22,10 +22,13 @@ IpAddress AddressInTuple(NetlinkAttributes tuple, std::uint16_t which) {
   return AddressOf(ntohl(tuple.Inside(CTA_TUPLE_IP).As<std::uint32_t>(which)));
 }
 
+std::uint16_t PortInTuple(NetlinkAttributes tuple, std::uint16_t which) {
+  return ntohs(tuple.Inside(CTA_TUPLE_PROTO).As<std::uint16_t>(which));
+}
+
 }  // namespace
 
-void ForgetUdpFlowsTo(const std::set<IpAddress>& targets) {
-  if (targets.empty()) return;
+void ForgetUdpFlows(const std::function<bool(const UdpFlow&)>& is_stale) {
   Result<Netlink> kernel = Netlink::Open(NETLINK_NETFILTER);
   if (!kernel) return;
   const nfgenmsg header{AF_INET, NFNETLINK_V0, 0};
@@ -43,10 +46,12 @@ void ForgetUdpFlowsTo(const std::set<IpAddress>& targets) {
   (void)kernel->List(question, [&](const nlmsghdr& message) {
     const NetlinkAttributes found = AttributesOf(message, sizeof header);
     const NetlinkAttributes asked = found.Inside(CTA_TUPLE_ORIG);
-    const IpAddress answers = AddressInTuple(found.Inside(CTA_TUPLE_REPLY), CTA_IP_V4_SRC);
+    const NetlinkAttributes reply = found.Inside(CTA_TUPLE_REPLY);
+    const UdpFlow flow{AddressInTuple(asked, CTA_IP_V4_SRC),
+                       {AddressInTuple(asked, CTA_IP_V4_DST), PortInTuple(asked, CTA_PROTO_DST_PORT)},
+                       {AddressInTuple(reply, CTA_IP_V4_SRC), PortInTuple(reply, CTA_PROTO_SRC_PORT)}};
     const bool udp = asked.Inside(CTA_TUPLE_PROTO).As<std::uint8_t>(CTA_PROTO_NUM) == IPPROTO_UDP;
-    if (udp && targets.contains(answers) && AddressInTuple(asked, CTA_IP_V4_DST) != answers)
-      stale.emplace_back(asked.bytes);
+    if (udp && is_stale(flow)) stale.emplace_back(asked.bytes);
   });
   for (const std::string& asked : stale) {
     NetlinkMessage removal(NFNL_SUBSYS_CTNETLINK << 8 | IPCTNL_MSG_CT_DELETE, NLM_F_ACK, header);

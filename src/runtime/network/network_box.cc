@@ -56,6 +56,9 @@ void NetworkHost::Impl::TellTroubles() {
   std::vector<std::string> found = box_firewall.troubles();
   for (std::string& trouble : CarrierTroubles()) found.push_back(std::move(trouble));
   if (!ipv6_problem.empty()) found.push_back("containers do not reach the outside by IPv6: " + ipv6_problem);
+  if (!HasAskedRange())
+    found.push_back("its containers still use " + rules.plan.Range().ToString() +
+                    ", not container-range. Reboot the box");
   if (!forwards)
     found.emplace_back(
         "containers do not reach the outside: forwarding cannot be turned on. Make /proc/sys writable");

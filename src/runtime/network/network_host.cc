@@ -1,4 +1,5 @@
 #include <fmt/format.h>
+#include <net/if.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -9,6 +10,7 @@
 #include "core/model/members.h"
 #include "core/network/names.h"
 #include "runtime/network/container_routes.h"
+#include "runtime/network/flows.h"
 #include "runtime/network/names_files.h"
 #include "runtime/network/network_impl.h"
 #include "runtime/network/range.h"
@@ -51,7 +53,11 @@ Result<void> NetworkHost::Impl::TakeFreeRange(std::uint64_t seed) {
   // The box may reach other members by its default route.
   for (const CarrierBox& box : boxes)
     if (box.address.ip.IsV4()) used->push_back({{NumberOf(box.address.ip), 32}, true});
-  const std::optional<std::uint32_t> first = ChooseRange(*used, seed);
+  const std::optional<std::uint32_t> first = ChooseRange(*used, seed, options.range);
+  if (!first && options.range) {
+    return Fail(Reaction::kRetryLater, "container-range " + options.range->ToString() +
+                                           " has no /16 that is free on this box: name another");
+  }
   if (!first) return Fail(Reaction::kRetryLater, "every private range of addresses is in use on this box");
   rules.plan.first = *first;
   return {};
@@ -61,6 +67,12 @@ Result<void> NetworkHost::Impl::TakeFreeRange(std::uint64_t seed) {
 Result<void> NetworkHost::Impl::TakeRange() {
   const fs::path file = options.dir / "range";
   if (const auto kept = IpAddress::Parse(ReadFile(file).value_or(""))) rules.plan.first = NumberOf(*kept);
+  // Containers that run keep their addresses.
+  const bool in_use = !attached.empty() && if_nametoindex(rules.bridge.c_str()) != 0;
+  if (!HasAskedRange() && !in_use) {
+    RemoveLink(rules.bridge);
+    rules.plan.first = 0;
+  }
   for (std::uint64_t tried = 0; tried < kRangeTries; ++tried) {
     const Subnet range = rules.plan.Range();
     if (rules.plan.first != 0) {
@@ -191,7 +203,11 @@ void NetworkHost::Impl::Detach(ReplicaId id) {
   fs::remove_all(FolderOf(options.dir, id), error);
   const IpAddress kept = found->second.host ? IpAddress{} : found->second.kept;
   if (!found->second.host && found->second.place != 0) RemoveRoute(rules.bridge, AddressIn(found->second));
+  const IpAddress left =
+      found->second.host || !found->second.HasAddress() ? IpAddress{} : AddressIn(found->second);
   attached.erase(found);
+  // Answers to what it sent would still be led to it, also where they come to a published port.
+  if (!left.IsUnspecified()) ForgetUdpFlows([&](const UdpFlow& flow) { return flow.from == left; });
   const auto has_it = [&](const auto& other) { return other.second.kept == kept; };
   if (!kept.IsUnspecified() && std::ranges::none_of(attached, has_it)) RemoveRoute(rules.bridge, kept);
   clashes_told.erase(id);

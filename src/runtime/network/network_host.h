@@ -17,6 +17,7 @@
 
 #include <filesystem>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -28,6 +29,7 @@
 #include "core/model/workload.h"
 #include "runtime/door/names_config.h"
 #include "runtime/network/carrier/files.h"
+#include "runtime/network/wires.h"
 
 namespace hs {
 
@@ -38,6 +40,7 @@ struct NetworkOptions {
   std::uint16_t outbound_port = 0;  // NamesConfig::outbound_port; 0: no service is reached by name
   std::string proxy_config{};       // the file of the proxy between services
   IpAddress published_at{};         // where it opens ports that name no address
+  std::optional<Subnet> range{};    // of 16 bits or less, in which the box takes its range; none: it chooses
 };
 
 struct Attachment {

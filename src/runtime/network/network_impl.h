@@ -40,6 +40,7 @@ struct NetworkHost::Impl {
 
   Result<void> Prepare();
   Result<void> TakeRange();
+  bool HasAskedRange() const { return !options.range || options.range->Overlaps(rules.plan.Range()); }
   Result<void> TakeFreeRange(std::uint64_t seed);
   Result<void> Connect(ReplicaId id, const Attached& attached, int mtu);
   Result<void> PlugInWire(ReplicaId id, const Attached& attached, int mtu);

@@ -11,11 +11,11 @@
 #include "core/network/names.h"
 #include "core/network/peers.h"
 #include "runtime/network/container_routes.h"
-#include "runtime/network/flows.h"
 #include "runtime/network/forwarding.h"
 #include "runtime/network/network_impl.h"
 #include "runtime/network/resolv_files.h"
 #include "runtime/network/resolver/tables.h"
+#include "runtime/network/stale_flows.h"
 #include "runtime/os/fd.h"
 #include "runtime/os/files.h"
 #include "runtime/os/unix_socket.h"
@@ -40,15 +40,6 @@ std::vector<DoorServer> OpenOnes(std::vector<DoorServer> servers) {
 // Nobody serves them yet. Callers with the same image may be members of the same cluster, for which they wait.
 bool IsOpenToPeers(const DoorService& service) {
   return std::ranges::none_of(service.servers, Serves) && std::ranges::any_of(service.servers, IsStarting);
-}
-
-// The addresses to which datagrams are translated.
-std::set<IpAddress> UdpTargetsOf(const Rules& rules) {
-  std::set<IpAddress> targets;
-  for (const PublishedUdp& port : rules.udp) targets.insert(port.to.ip);
-  for (const auto* map : {&rules.datagrams, &rules.far_datagrams})
-    for (const auto& [service, replica] : *map) targets.insert(replica);
-  return targets;
 }
 
 }  // namespace
@@ -161,12 +152,14 @@ void NetworkHost::Impl::RefreshRules() {
   rules.networks = addresses.networks;
   rules.far.clear();
   for (const auto& [address, where] : addresses.far) rules.far.insert(rules.far.end(), address);
+  rules.keeps =
+      std::ranges::any_of(table.services, KeptNumberOf) ||
+      std::ranges::any_of(attached, [](const auto& one) { return !one.second.kept.IsUnspecified(); });
   if (rules == before && rules_known) return;
+  const bool were_known = rules_known;
   // Somebody may have removed them. Where that fails, Repair() tries again.
   rules_known = (rules_known && ChangeElements(before, rules)) || ApplyRules(rules).has_value();
-  std::set<IpAddress> gone = UdpTargetsOf(before);
-  for (const IpAddress& target : UdpTargetsOf(rules)) gone.erase(target);
-  ForgetUdpFlowsTo(gone);
+  if (!were_known || !LeadDatagramsAlike(before, rules)) ForgetStaleUdpFlows(before, rules);
 }
 
 bool NetworkHost::Impl::KnockAtResolver() const {
@@ -272,7 +265,10 @@ void NetworkHost::Repair() {
   if (!HasTable(impl_->rules.table)) impl_->rules_known = false;
   impl_->KeepForwarding();
   impl_->KeepIpv6();
-  if (impl_->told && !impl_->rules_known) impl_->rules_known = ApplyRules(impl_->rules).has_value();
+  if (impl_->told && !impl_->rules_known) {
+    impl_->rules_known = ApplyRules(impl_->rules).has_value();
+    ForgetStaleUdpFlows(impl_->rules, impl_->rules);
+  }
   if (impl_->KeepFirewall()) impl_->RefreshRules();
 }
 

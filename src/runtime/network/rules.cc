@@ -99,26 +99,26 @@ std::string ForwardRules(const Rules& rules) {
   chain through {{
     type filter hook forward priority filter;
     iifname != {{ "{bridge}", "{carrier}" }} oifname != {{ "{bridge}", "{carrier}" }} accept
-    iifname "{bridge}" ip daddr {kept} meta l4proto tcp ct state new ct status & dnat == 0 ip saddr . ip daddr != @direct reject with tcp reset
+    iifname "{bridge}" ip daddr @kept meta l4proto tcp ct state new ct status & dnat == 0 ip saddr . ip daddr != @direct reject with tcp reset
     iifname "{bridge}" oifname != "hs-*" jump outward
     tcp flags syn tcp option maxseg size set rt mtu
     ct state established,related accept
     iifname "hs-*" oifname "hs-*" jump together
     iifname "{carrier}" drop
-    ip saddr . ip daddr @reach ip daddr {kept} meta l4proto udp accept
+    ip saddr . ip daddr @reach ip daddr @kept meta l4proto udp accept
     ip daddr {services} meta l4proto tcp reject with tcp reset
     ip daddr {services} reject
-    ip saddr {{ {closed}, {kept_closed} }} reject
+    ip saddr {closed} reject
+    ip saddr @kept ip saddr {kept_closed} reject
     iifname "{bridge}" ct status dnat accept
     iifname "{bridge}" oifname "hs-*" reject
-    iifname "{bridge}" ip daddr {kept} reject
+    iifname "{bridge}" ip daddr @kept reject
     iifname "{bridge}" accept
     oifname "{bridge}" ct status dnat accept
     oifname "{bridge}" drop
   }}
 )",
       fmt::arg("bridge", rules.bridge), fmt::arg("carrier", rules.carrier),
-      fmt::arg("kept", kKept.ToString()),
       fmt::arg("kept_closed", Subnet{kKeptFirst + (1U << (31 - kKeptBits)), kKeptBits + 1}.ToString()),
       fmt::arg("services", rules.plan.Services().ToString()),
       fmt::arg("closed", rules.plan.Closed().ToString()));
@@ -177,6 +177,7 @@ table ip {0} {{
                      rules.table, lines);
 }
 
+// The carrier's MTU is below that of containers. So datagrams to other boxes lose the flag "don't fragment".
 std::string RenderRules(const Rules& rules) {
   const std::string dnat =
       rules.proxy ? "meta l4proto tcp dnat to " + rules.proxy.ToString() : std::string("accept");
@@ -194,6 +195,7 @@ table ip {table} {{
   set direct {{ type ipv4_addr . ipv4_addr; {direct} }}
   set serving {{ type ipv4_addr; {serving} }}
   set far {{ type ipv4_addr; {far} }}
+  set kept {{ type ipv4_addr; flags interval; {kept} }}
   map former {{ type ipv4_addr : ipv4_addr; {former} }}
   map datagrams {{ type ipv4_addr : ipv4_addr; {datagrams} }}
   map far_datagrams {{ type ipv4_addr : ipv4_addr; {far_datagrams} }}
@@ -207,6 +209,10 @@ table ip {table} {{
     ip saddr . ip daddr @reach meta l4proto udp dnat to ip daddr map @datagrams
     ip saddr . ip daddr @reach meta l4proto udp dnat to ip daddr map @far_datagrams
 {closed}{udp}{host_ports}  }}
+  chain fragmentable {{
+    type filter hook prerouting priority filter;
+    iifname "{bridge}" meta l4proto udp ip daddr @far ip frag-off 0x4000 ip frag-off set 0
+  }}
   chain own {{
     type nat hook output priority -105;
     ip daddr {services} {to_proxy}
@@ -234,6 +240,7 @@ table ip {table} {{
       fmt::arg("direct", Elements(rules.direct, PairText)),
       fmt::arg("former", Elements(rules.former, EntryText)), fmt::arg("carrier", rules.carrier),
       fmt::arg("kept_open", Subnet{kKeptFirst, kKeptBits + 1}.ToString()),
+      fmt::arg("kept", rules.keeps ? "elements = { " + kKept.ToString() + " }" : ""),
       fmt::arg("far", Elements(rules.far, NumberText)),
       fmt::arg("far_datagrams", Elements(rules.far_datagrams, EntryText)),
       fmt::arg("networks", NetworkRules(rules)), fmt::arg("forward", ForwardRules(rules)),

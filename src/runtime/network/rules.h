@@ -57,6 +57,7 @@ struct Rules {
   Endpoint proxy;                   // where connections to services go; none: nowhere
   bool forwards_only_ours = false;  // version 0.2 turned forwarding on for the whole box
   std::set<unsigned> restricted;  // indexes of the interfaces that forward for containers only (forwarding.h)
+  bool keeps = false;  // a service has an address of version 0.2; else that range is free for other networks
   std::set<Reach> reach;
   std::set<Reach> peers;  // beside `reach`: the service does not serve yet, and this caller may call it
   // Services that reach each other at the addresses that they keep, without the proxy.
