@@ -38,7 +38,15 @@ class CommandedMirror {
   }
   const MirrorStatus* On(NodeId box) const {
     const Member* member = FindMember(view_, box);
-    return member != nullptr && IsPresent(member->state) ? LastOn(box) : nullptr;
+    return member != nullptr && IsPresent(member->state) && !HasHungDisk(*member) ? LastOn(box) : nullptr;
+  }
+  // Whether a follower is still connected to a writer whose disk hangs.
+  bool FollowsHungWriter() const {
+    const MirrorRecord newest = Newest();
+    const Member* writer = FindMember(view_, newest.writer);
+    return writer != nullptr && HasHungDisk(*writer) && std::ranges::any_of(newest.in_step, [&](NodeId box) {
+             return On(box) != nullptr && On(box)->state == MirrorState::kFollowing;
+           });
   }
   MirrorRecord Newest() const {
     MirrorRecord newest;
@@ -110,6 +118,11 @@ Result<NodeId> TakerOf(const NodeView& view, const CommandedMirror& mirror, cons
                     NodeName(view, writer), volume));
   }
   // DRBD would not let the other copy write.
+  if (mirror.FollowsHungWriter()) {
+    return BadInput(fmt::format(
+        "the disk of {0} hangs, and DRBD is still connected to it. Switch {0} off, then repeat this command",
+        NodeName(view, mirror.Newest().writer)));
+  }
   const std::vector<MirrorHealth> healths = HealthOfMirrors(view);
   if (const MirrorHealth* health = HealthOfVolume(healths, volume);
       health != nullptr && health->condition == MirrorCondition::kUnattended)
@@ -119,6 +132,7 @@ Result<NodeId> TakerOf(const NodeView& view, const CommandedMirror& mirror, cons
   if (!found) return std::unexpected(found.error());
   const Member& box = **found;
   if (!IsPresent(box.state)) return BadInput(fmt::format("{} is {}", BoxName(box), ToString(box.state)));
+  if (HasHungDisk(box)) return BadInput(fmt::format("the disk of {} hangs", BoxName(box)));
   if (!IsWholeCopy(mirror.On(box.id)))
     return BadInput(fmt::format("{} has no whole copy of {}", BoxName(box), volume));
   return box.id;

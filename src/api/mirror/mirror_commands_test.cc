@@ -91,6 +91,18 @@ TEST_F(MirrorCommands, ATakeoverIsForALostWriterAndSaysWhatMayBeLost) {
   EXPECT_EQ(std::tuple(order.writer, order.writer_epoch, order.forced), std::tuple(TestNode(2), 5U, true));
 }
 
+TEST_F(MirrorCommands, AWriterWithAHungDiskIsSwitchedOffBeforeATakeover) {
+  view_.members[0].meta.Edit().roles.disk = DiskFault::kHung;
+  for (const MemberState state : {MemberState::kAlive, MemberState::kUnreachable}) {
+    view_.members[0].state = state;
+    EXPECT_THAT(Told("POST", "/takeover", R"({"to": "n2"})"), Says("Switch n1 off, then repeat"));
+    EXPECT_THAT(json::serialize(Body(Ask(view_, "GET", "/v1/why/data"))),
+                Says("switch n1 off, then run: homeostat volume takeover data --to n2"));
+  }
+  Say(2, MirrorState::kWaiting);
+  EXPECT_EQ(Told("POST", "/takeover", R"({"to": "n2"})"), "n2 takes over data");
+}
+
 TEST_F(MirrorCommands, AMoveIsAWishAndNeverACopyOfThePlainFolder) {
   EXPECT_THAT(Told("POST", "/copy", R"({"work": "move", "to": "n2"})"), Says("data is mirrored"));
   EXPECT_THAT(Told("POST", "/move", R"({"to": "n1"})"), Says("is on n1 already"));

@@ -176,6 +176,22 @@ bool IsUnattended(const NodeView& view, const MirrorHealth& health) {
   });
 }
 
+// While the follower is still connected to a writer whose disk hangs.
+void DescribeHungWriter(const NodeView& view, const MirrorRecord& record, MirrorHealth& health) {
+  const MirrorSideHealth& writer = health.copies.front();
+  const Member* member = FindMember(view, writer.box);
+  const auto follower = std::ranges::find_if(health.copies, [](const MirrorSideHealth& copy) {
+    return copy.recorded && IsIn(copy, MirrorState::kFollowing);
+  });
+  if (member == nullptr || !HasHungDisk(*member) || follower == health.copies.end()) return;
+  health.says = fmt::format("no box writes; the disk of {} hangs; the copy on {} is equal, and takes over {}",
+                            writer.name, follower->name,
+                            record.generation == 0 ? "only on your command" : "when etcd agrees");
+  if (record.generation == 0)
+    health.advice.push_back(fmt::format("switch {} off, then run: homeostat volume takeover {} --to {}",
+                                        writer.name, health.volumes.front(), follower->name));
+}
+
 void DescribeMirror(const NodeView& view, const MirrorOrder& order, const MirrorRecord& record,
                     MirrorHealth& health) {
   const MirrorSideHealth& first = health.copies.front();
@@ -210,7 +226,7 @@ void DescribeMirror(const NodeView& view, const MirrorOrder& order, const Mirror
     health.says = fmt::format("the mirror ends, and {} keeps plain volumes{}", first.name, why);
   } else if (IsIn(first, MirrorState::kYielding)) {
     health.condition = MirrorCondition::kChanging;
-    health.says = fmt::format("{} stops its services and hands the volume over{}", first.name, why);
+    health.says = fmt::format("{} stops its services and unmounts the volume{}", first.name, why);
   } else if (health.has_writer) {
     return DescribeSecondCopy(health);
   } else if ((record.epoch == 0 || !order.made) &&
@@ -220,6 +236,7 @@ void DescribeMirror(const NodeView& view, const MirrorOrder& order, const Mirror
   } else {
     health.condition = MirrorCondition::kNoWriter;
     health.says = "no box writes; " + AllCopiesInWords(health, 0);
+    DescribeHungWriter(view, record, health);
   }
   health.why_not = health.says;
 }

@@ -271,6 +271,20 @@ TEST(MirrorHealth, APersonIsToldOfNoSurvivalHeldWritesAndDifferences) {
               ElementsAre("mirror-held/data after 30", "survival/data after 600", "engine/etcd after 600"));
 }
 
+TEST(MirrorHealth, AnErrorOfTheFileSystemIsToldForTenMinutes) {
+  const MirrorScene scene;
+  NodeView view = scene.View();
+  view.events = {std::make_shared<const RecordBody>(
+      Event{.at_ms = view.wall_ms, .node = TestNode(1), .kind = "mirror.fs-error", .subject = "data"})};
+  const auto status = [&] { return json::serialize(Body(Ask(view, "GET", "/v1/status"))); };
+  EXPECT_THAT(FindAlerts(view, {}),
+              testing::ElementsAre(testing::Field(&Alert::key, "mirror-fs-error/data")));
+  EXPECT_THAT(status(), HasSubstr("ext4 had an error on n1"));
+  view.wall_ms += ToMs(10min);
+  EXPECT_TRUE(FindAlerts(view, {}).empty());
+  EXPECT_THAT(status(), testing::Not(HasSubstr("ext4")));
+}
+
 TEST(MirrorHealth, WhySizeAndMetricsTellTheSame) {
   MirrorScene scene;
   scene.states.push_back(MemberState::kAlive);

@@ -22,6 +22,8 @@ constexpr Duration kUnprotectedPatience = 10min;
 constexpr Duration kHeldPatience = 30s;
 // A difference is repaired at once, and the next comparison is a week later.
 constexpr Duration kDifferenceTroubles = 24h;
+// An error of the file system is repaired within seconds, and its cause may last.
+constexpr Duration kFileSystemErrorTroubles = 10min;
 
 constexpr const char* kSurvivalWords[] = {"by-itself", "by-command", "no"};
 
@@ -51,6 +53,15 @@ WallMs MirrorTroubledSince(const NodeView& view, const MirrorHealth& mirror) {
       since_ms = std::min(since_ms, view.wall_ms - ToMs(view.now - member->state_since));
   }
   return since_ms;
+}
+
+// Null: the mirror's file system has had no error lately.
+const Event* RecentFileSystemError(const NodeView& view, const MirrorHealth& mirror) {
+  for (const Event* event : EventsAbout(view, mirror.volumes, view.events.size())) {
+    if (event->kind != "mirror.fs-error") continue;
+    return view.wall_ms - event->at_ms < ToMs(kFileSystemErrorTroubles) ? event : nullptr;
+  }
+  return nullptr;
 }
 
 bool IsAskedFor(const MirrorHealth& mirror) {
@@ -188,6 +199,9 @@ void AddMirrorAlerts(const NodeView& view, std::vector<Alert>& alerts) {
       add("mirror-differs", fmt::format("the copies of the volume {} differed", volume), mirror.says,
           mirror.compared_ms, 0s);
     }
+    if (const Event* error = RecentFileSystemError(view, mirror))
+      add("mirror-fs-error", fmt::format("the file system of the volume {} had an error", volume),
+          error->cause, error->at_ms, 0s);
     if (mirror.survival == Survival::kNot && IsAskedFor(mirror)) {
       add("survival", fmt::format("{} would not survive the loss of a box", mirror.services.front()->stack),
           volume + ": " + mirror.why_not, since_ms, kUnprotectedPatience);
@@ -203,6 +217,11 @@ std::vector<NodesSaying> MirrorTroubles(const NodeView& view) {
     if (mirror.condition == MirrorCondition::kHeld || mirror.condition == MirrorCondition::kUnattended ||
         mirror.postponed || differed)
       troubles.push_back({mirror.says, {"volume " + VolumesInWords(mirror)}});
+    if (const Event* error = RecentFileSystemError(view, mirror)) {
+      troubles.push_back({fmt::format("ext4 had an error on {} at {}. See dmesg there for the cause",
+                                      NodeName(view, error->node), WhenText(error->at_ms)),
+                          {"volume " + VolumesInWords(mirror)}});
+    }
   }
   return troubles;
 }

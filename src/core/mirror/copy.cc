@@ -78,11 +78,13 @@ void CopyState::On(const World& input) {
 void CopyState::On(const AgentLost& /*input*/) { agent_since_ = kNever; }
 
 void CopyState::On(const Seen& input) {
-  if (input.device.broken && !device_.broken && !aborted_ && input.device.disk == Disk::kUpToDate)
+  if (input.device.broken && !device_.broken && !aborted_ && input.device.disk == Disk::kUpToDate) {
+    repairs_files_ = true;
     Tell("mirror.fs-error",
          fmt::format("ext4 reports an error on {}. The services stop, and the file system is "
                      "checked and mounted again. See dmesg there for the cause",
                      Name(self())));
+  }
   device_ = input.device;
   held_since_ = device_.held ? std::min(held_since_, now_.mono) : kNever;
   if (!device_.mounted) {
@@ -187,6 +189,9 @@ void CopyState::Succeeded(const Task& task, const TaskDone& input) {
       break;
     case Work::kMount:
       has_drafts_ = true;
+      if (!input.device.broken && std::exchange(repairs_files_, false))
+        Tell("mirror.fs-repaired",
+             fmt::format("the file system on {} is mounted again, and has no error", Name(self())));
       break;
     case Work::kDropDrafts:
       has_drafts_ = precopy_task_.has_value();

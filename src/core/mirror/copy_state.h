@@ -274,6 +274,7 @@ class CopyState {
   std::string claim_reason_;
   Time writerless_since_ = kNever;  // etcd answers, and no primary is connected
   bool aborted_ = false;
+  bool repairs_files_ = false;  // an error of the file system was told, and its repair was not
 
   // Of hung disks.
   Time stepped_{};

@@ -42,8 +42,9 @@ MirrorVerdict VerdictByStatus(NodeId self, const MirrorOrder& order, const Mirro
     case MirrorState::kHeld:
       return {MirrorAccess::kHeld, "holds its writes"};
     case MirrorState::kYielding:
+      if (order.ends) return {MirrorAccess::kStop, "becomes a plain volume again"};
       return {MirrorAccess::kStop,
-              order.ends ? "becomes a plain volume again" : "is handed over to another box"};
+              order.writer ? "is handed over to another box" : "is about to be unmounted on this box"};
     case MirrorState::kUnable:
       // Until the mirror is made, the plain folder is untouched, and what runs with it loses nothing.
       // Without a record the mirror program itself fails, and the mount may be whole.

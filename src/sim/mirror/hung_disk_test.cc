@@ -76,6 +76,13 @@ TEST_P(MirrorOnSickDisk, MorePatienceDelaysTheTakeover) {
   EXPECT_TRUE(WritesResumeWithin(35s)) << c().Describe();
 }
 
+TEST_P(MirrorOnSickDisk, AFileSystemWithAnErrorIsMountedAgainOnItsBox) {
+  Begin();
+  c().hosts().BreakFiles(0);
+  EXPECT_TRUE(WritesResumeWithin(20s)) << c().Describe();
+  EXPECT_EQ(Writer(), 0U);
+}
+
 INSTANTIATE_TEST_SUITE_P(AgentBlocked, MirrorOnSickDisk, testing::Bool());
 
 }  // namespace

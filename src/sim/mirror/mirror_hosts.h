@@ -46,6 +46,8 @@ class MirrorHosts {
   void SetDiskBytes(std::size_t box, std::uint64_t bytes) { boxes_.at(box).disk_bytes = bytes; }
   // Its disk completes no write of DRBD, and none of the stored state, before that time.
   void StallDisk(std::size_t box, Time until) { drbd_.side(box).disk_busy_until = until; }
+  // Its mounted file system has an error, and takes no write until it is mounted again.
+  void BreakFiles(std::size_t box) { boxes_.at(box).broken = boxes_.at(box).mounted; }
   void SetUsedBytes(std::uint64_t bytes) { used_bytes_ = bytes; }
   // Makes the volumes large: the first pass over them takes at least this long.
   void SetFirstPass(Duration took) { first_pass_ = took; }

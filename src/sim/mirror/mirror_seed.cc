@@ -130,6 +130,10 @@ class MirrorSeed {
   }
 
   void SickDisk(std::size_t box) {
+    if (prng_.Chance(0.2)) {
+      Note(box, "ext4 error");
+      return cluster_.hosts().BreakFiles(box);
+    }
     if (prng_.Chance(0.3)) {
       Note(box, "disk slow");
       return cluster_.SlowDisk(box, prng_.Between(200ms, 4s), 10s);

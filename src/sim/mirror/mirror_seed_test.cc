@@ -15,9 +15,10 @@ TEST(MirrorSimulation, NoAcknowledgedWriteIsLostAndTwoCopiesServeAfterTheFaults)
         << RunMirrorSeed(seed, true).trace << "seed " << seed << ": " << result.violations[0];
     for (const auto& [name, count] : result.counts) counts[name] += count;
   }
-  for (const char* name : {"acknowledged", "mirror.writer", "mirror.alone", "mirror.replaced",
-                           "mirror.forced", "mirror.set-aside", "mirror.ended", "mirror.compared",
-                           "mirror.disk-failed", "etcd lost", "snapshot restored", "disk hangs", "disk slow"})
+  for (const char* name :
+       {"acknowledged", "mirror.writer", "mirror.alone", "mirror.replaced", "mirror.forced",
+        "mirror.set-aside", "mirror.ended", "mirror.compared", "mirror.disk-failed", "etcd lost",
+        "snapshot restored", "disk hangs", "disk slow", "mirror.fs-repaired"})
     EXPECT_GT(counts[name], 0U) << name;
 }
 
