@@ -12,7 +12,7 @@
 namespace hs {
 namespace {
 
-constexpr double kMebi = 1 << 20, kGibi = 1 << 30, kHourS = 3600;
+constexpr double kMebibyte = 1 << 20, kGibi = 1 << 30, kHourS = 3600;
 using UseOverTime = std::function<double(double seconds)>;
 
 // When it warns first within `hours`, in seconds; -1: never. `begin_s`: earlier warnings do not count.
@@ -29,7 +29,7 @@ double FirstWarning(double room, double hours, const UseOverTime& used, double b
 TEST(FillForecastTest, ASlowFillIsNamedADayAhead) {
   Prng prng(1);
   const double at = FirstWarning(100 * kGibi, 60, [&](double s) {
-    return 100 * kGibi * s / (60 * kHourS) + std::fmod(s, 300) * kMebi +
+    return 100 * kGibi * s / (60 * kHourS) + std::fmod(s, 300) * kMebibyte +
            static_cast<double>(prng.Below(50 << 20));
   });
   EXPECT_GT(at, 30 * kHourS);
@@ -37,8 +37,9 @@ TEST(FillForecastTest, ASlowFillIsNamedADayAhead) {
 }
 
 TEST(FillForecastTest, AFastFillIsNamedWithinMinutes) {
-  for (const auto& [room, per_s] :
-       {std::pair{700 * kMebi, 2 * kMebi}, {700 * kMebi, kMebi / 10}, {10 * kGibi, 5 * kMebi}}) {
+  for (const auto& [room, per_s] : {std::pair{700 * kMebibyte, 2 * kMebibyte},
+                                    {700 * kMebibyte, kMebibyte / 10},
+                                    {10 * kGibi, 5 * kMebibyte}}) {
     const double at = FirstWarning(room, 1, [per_s](double s) { return per_s * s; });
     EXPECT_GT(at, 0) << room << " " << per_s;
     EXPECT_LE(at, 300) << room << " " << per_s;
@@ -50,21 +51,21 @@ TEST(FillForecastTest, WhatEndsByItselfRaisesNoWarning) {
   double walk = 0;
   const std::pair<const char*, UseOverTime> rows[] = {
       {"one large file", [](double s) { return s > 600 ? 80 * kGibi : 0; }},
-      {"a restore of 5 minutes", [](double s) { return std::clamp(s - 600, 0.0, 300.0) * 50 * kMebi; }},
-      {"an upload of an hour", [](double s) { return std::clamp(s - 600, 0.0, kHourS) * 4 * kMebi; }},
-      {"a write-ahead log", [](double s) { return std::fmod(s, 300) * 20 * kMebi; }},
-      {"logs that rotate hourly", [](double s) { return std::fmod(s, kHourS) * kMebi / 2; }},
+      {"a restore of 5 minutes", [](double s) { return std::clamp(s - 600, 0.0, 300.0) * 50 * kMebibyte; }},
+      {"an upload of an hour", [](double s) { return std::clamp(s - 600, 0.0, kHourS) * 4 * kMebibyte; }},
+      {"a write-ahead log", [](double s) { return std::fmod(s, 300) * 20 * kMebibyte; }},
+      {"logs that rotate hourly", [](double s) { return std::fmod(s, kHourS) * kMebibyte / 2; }},
       {"noise", [&](double) { return static_cast<double>(prng.Below(20ULL << 30)); }},
       {"a random walk",
        [&](double) {
-         return 20 * kGibi + (walk += static_cast<double>(prng.Below(400 << 20)) - 200 * kMebi);
+         return 20 * kGibi + (walk += static_cast<double>(prng.Below(400 << 20)) - 200 * kMebibyte);
        }},
   };
   for (const auto& [what, used] : rows) EXPECT_EQ(FirstWarning(100 * kGibi, 12, used), -1) << what;
 }
 
 TEST(FillForecastTest, ASteepSawtoothIsLearnedButAFillAfterOneCleanUpIsNamedAgain) {
-  const auto teeth = [](double s) { return std::fmod(s, kHourS) * 2 * kMebi; };
+  const auto teeth = [](double s) { return std::fmod(s, kHourS) * 2 * kMebibyte; };
   EXPECT_LT(FirstWarning(10 * kGibi, 2, teeth, kHourS + 100), kHourS + 600);
   EXPECT_GT(FirstWarning(10 * kGibi, 2, teeth, kHourS + 100), 0);
   EXPECT_EQ(FirstWarning(10 * kGibi, 8, teeth, 2 * kHourS + 100), -1);
@@ -72,10 +73,10 @@ TEST(FillForecastTest, ASteepSawtoothIsLearnedButAFillAfterOneCleanUpIsNamedAgai
 
 TEST(FillForecastTest, AWarningEndsWithTheFillButNotOnAFullDisk) {
   EXPECT_EQ(FirstWarning(
-                kGibi, 1, [](double s) { return std::min(s, 400.0) * kMebi; }, 700),
+                kGibi, 1, [](double s) { return std::min(s, 400.0) * kMebibyte; }, 700),
             -1);
   EXPECT_EQ(FirstWarning(
-                kGibi, 2, [](double s) { return s * kMebi; }, kHourS),
+                kGibi, 2, [](double s) { return s * kMebibyte; }, kHourS),
             kHourS);
 }
 
