@@ -42,7 +42,8 @@ void SafetyChecker::OnInput(Time now, const Host& host, const Input& input) {
   CheckFollowing(now, host);
   if (const auto* probe = std::get_if<ProbeResult>(&input); probe != nullptr && probe->healthy) {
     const auto process = host.processes.find(probe->id);
-    if (process != host.processes.end())
+    // A replica without a health check is probed only until its port accepts.
+    if (process != host.processes.end() && process->second.spec.health.kind != HealthKind::kNone)
       sightings_[{probe->id, host.index}] = {process->second.spec.name, now};
   }
   if (std::holds_alternative<Persisted>(input) || std::holds_alternative<PersistFailed>(input))
@@ -123,7 +124,12 @@ void SafetyChecker::CheckStop(Time now, const Host& host, ReplicaId id) {
   if (service == view.services.end()) return;  // removed
   if (StopsInCut(service->spec))
     return;  // may stop with no other: SingletonChecker or FencedService judges it
-  const std::uint32_t asked = std::min(service->replicas, LeastWished(now, service->spec.name));
+  std::uint32_t asked = std::min(service->replicas, LeastWished(now, service->spec.name));
+  // Where the old version stops first, a rollout is one batch short.
+  const UpdatePolicy& update = service->spec.update;
+  if ((service->spec.global || update.order == UpdateOrder::kStopFirst) &&
+      HashOf(process->second.spec) != service->hash)
+    asked -= std::min(asked, std::max(update.parallelism, 1U));
   std::size_t others = 0;
   for (const auto& [other, sighting] : sightings_) {
     if (other == std::pair(id, host.index) || sighting.service != process->second.spec.name) continue;
