@@ -125,14 +125,16 @@ class Memory(ClusterCase):
     @needs_images
     def test_a_container_that_leaks_goes_with_all_its_processes(self):
         leaks = "for i in 1 2 3 4 5 6 7 8; do (head -c 30m /dev/zero; sleep 600) | tail -c 40000000 & sleep 0.4; done; wait"
-        database = self.deploy_database(container("app", f"until [ -e /go ]; do sleep 0.1; done; rm /go; {leaks}"), more=RESERVED)
-        run(self.cluster, "exec", "--data", self.node.data, "app", "touch", "/go")
-        self.cluster.wait(lambda: self.kills("app") > 0 or self.pid("db") != database, PATIENCE, "one is killed")
+        herd = container("herd", f"until [ -e /go ]; do sleep 0.1; done; rm /go; {leaks}")
+        database = self.deploy_database(herd, more=RESERVED)
+        run(self.cluster, "exec", "--data", self.node.data, "herd", "touch", "/go")
+        self.cluster.wait(lambda: self.kills("herd") > 0 or self.pid("db") != database, PATIENCE, "one is killed")
         self.assertEqual(self.pid("db"), database)
 
     @needs_images
     def test_each_worker_killed_at_the_limit_counts_once_and_a_later_exit_is_not_blamed(self):
-        self.cluster.deploy(self.compose(container("pool", "until [ -e /end ]; do sleep 0.1; done; rm /end; exit 3", "mem_limit: 32m")))
+        pool = container("pool", "until [ -e /end ]; do sleep 0.1; done; rm /end; exit 3", "mem_limit: 32m")
+        self.cluster.deploy(self.compose(pool))
 
         def inside(script):
             return run(self.cluster, "exec", "--data", self.node.data, "pool", "sh", "-c", script)
