@@ -65,8 +65,6 @@ class Order(ClusterCase):
         self.deploy("booting",
                     "echo start >> /notes/starts; wget -qO- http://db/ || exit 1; trap 'exit 0' TERM; sleep 9999 & wait",
                     deploy={"restart_policy": {"condition": "on-failure", "max_attempts": 3}})
-        self.addCleanup(self.wait_until_gone)
-        self.addCleanup(self.cluster.cli, "rm", "booting")
         before = self.noted("starts")
         recovering = os.path.join(self.folder, "recovering")
         open(recovering, "wb").close()
