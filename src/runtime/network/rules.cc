@@ -177,7 +177,6 @@ table ip {0} {{
                      rules.table, lines);
 }
 
-// The carrier's MTU is below that of containers. So datagrams to other boxes lose the flag "don't fragment".
 std::string RenderRules(const Rules& rules) {
   const std::string dnat =
       rules.proxy ? "meta l4proto tcp dnat to " + rules.proxy.ToString() : std::string("accept");
@@ -209,10 +208,6 @@ table ip {table} {{
     ip saddr . ip daddr @reach meta l4proto udp dnat to ip daddr map @datagrams
     ip saddr . ip daddr @reach meta l4proto udp dnat to ip daddr map @far_datagrams
 {closed}{udp}{host_ports}  }}
-  chain fragmentable {{
-    type filter hook prerouting priority filter;
-    iifname "{bridge}" meta l4proto udp ip daddr @far ip frag-off 0x4000 ip frag-off set 0
-  }}
   chain own {{
     type nat hook output priority -105;
     ip daddr {services} {to_proxy}
