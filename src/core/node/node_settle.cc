@@ -64,7 +64,6 @@ void Node::Impl::SettleServices() {
   if (asked_anew) mirrors_.ReadOrders();
   if (asked_anew) ReviseSpecs();
   local_bundles_.DocumentsChanged();
-  if (asked_anew && outliers_.NextDeadline() != kNever) JudgeAnswers();  // x-outliers may be off now
   const bool pauses = std::ranges::any_of(wanted_.asked(), [](const DesiredService& service) {
     return service.spec.singleton == Singleton::kPause;
   });
@@ -73,6 +72,7 @@ void Node::Impl::SettleServices() {
     controller_->region_leader->levels.DocumentsChanged(asked_anew ? &wanted_.asked() : nullptr);
   steady_.MembersChanged();  // whoever was removed is a document
   ApplyLevels();
+  if (asked_anew && outliers_.NextDeadline() != kNever) JudgeAnswers();  // x-outliers may be off now
   if (!excluded_.ReadRemoved(documents)) return;
   dirty_.members = true;
   AsMember(Membership::Removed{excluded_.removed()});
