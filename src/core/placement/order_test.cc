@@ -149,6 +149,42 @@ TEST_F(Order, TwoMigrationsNeverOverlap) {
   EXPECT_EQ(w_->Healthy("upgrade"), 1);
 }
 
+TEST_F(Order, AContainerWithoutACheckHasStartedWhenItsPortAccepts) {
+  struct Row {
+    HealthKind check;
+    std::uint32_t restarts;
+    const char* network_mode;
+    bool waits;
+    const char* why;
+  };
+  for (const Row& row : {
+           Row{HealthKind::kNone, 0, "", true, "its port is awaited"},
+           Row{HealthKind::kTcp, 0, "", false, "only service_healthy waits for a check"},
+           Row{HealthKind::kNone, 1, "", false, "it may end because web is missing"},
+           Row{HealthKind::kNone, 0, "service:db", false, "web may open the port"},
+       }) {
+    w_ = std::make_unique<World>(1);
+    ServiceSpec db = w_->Spec("db", "1"), web = w_->Spec("web", "1");
+    db.container.emplace().port = 5432;
+    db.health.kind = row.check;
+    web.depends_on = {{.service = "db"}};
+    web.network_mode = row.network_mode;
+    w_->broken = {HashOf(db)};
+    w_->Want(db, 1);
+    w_->Want(web, 1);
+    Run(1);
+    ASSERT_EQ(There("db"), 1);
+    ReplicaStatus& status = w_->reports[Box(1)].replicas.front();
+    status.pid = 7;
+    status.restarts = row.restarts;
+    Run(3);
+    EXPECT_EQ(There("web"), row.waits ? 0 : 1) << row.why;
+    w_->broken.clear();
+    Run(3);
+    EXPECT_EQ(There("web"), 1) << row.why;
+  }
+}
+
 TEST_F(Order, AServiceBehindOneThatWaitsWaitsToo) {
   Begin();
   const auto deploy_proxy = [&](const char* version) {

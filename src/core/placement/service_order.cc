@@ -6,6 +6,21 @@
 #include "core/placement/service_plan.h"
 
 namespace hs {
+namespace {
+
+// A container with a port and no health check starts until its box has seen the port (worker/port_wait.h). It holds no other
+// service back if it may need that one: it has ended once, or another service shares its network and may open the port.
+bool HasStartedForDependents(const ServiceSpec& spec, const ReplicaStatus& status,
+                             const std::vector<DesiredService>& services) {
+  if (status.pid == 0) return false;
+  const bool awaits_port =
+      spec.container && spec.container->port != 0 && spec.health.kind == HealthKind::kNone;
+  if (!awaits_port || status.state != ReplicaState::kStarting || status.restarts > 0) return true;
+  return std::ranges::any_of(
+      services, [&](const DesiredService& other) { return NetworkOwnerOf(other.spec) == spec.name; });
+}
+
+}  // namespace
 
 void ServicePlan::SurveyVersions(const DesiredService& service, const ServicePieces& found) {
   Outline& outline = outlines_.at(service.spec.name);
@@ -16,7 +31,9 @@ void ServicePlan::SurveyVersions(const DesiredService& service, const ServicePie
       if (!piece.Ended()) outgoing_.push_back({service.spec.name, piece.spec, piece.box});
     } else if (!piece.leaving) {
       outline.new_healthy = outline.new_healthy || piece.Healthy();
-      outline.new_started = outline.new_started || (piece.status != nullptr && piece.status->pid != 0);
+      outline.new_started =
+          outline.new_started ||
+          (piece.status != nullptr && HasStartedForDependents(service.spec, *piece.status, input_.services));
       outline.new_failed = outline.new_failed || (piece.Ailing() && HasFailed(input_, piece));
     }
   }
