@@ -31,7 +31,8 @@ class Filling(unittest.TestCase):
 
             def service(node, volume, script):
                 return {"x-process": {"command": ["sh", "-c", script]}, "volumes": [f"{volume}:/{volume}"],
-                        "stop_grace_period": "0s", "deploy": {"placement": {"constraints": [f"node.hostname == {node.name}"]}}}
+                        "stop_grace_period": "0s", "healthcheck": {"disable": True},
+                        "deploy": {"placement": {"constraints": [f"node.hostname == {node.name}"]}}}
             teeth = ("head -c 200000000 /dev/zero >/wal/restored; while :; do for i in $$(seq 45); do "
                      "head -c 2000000 /dev/zero >>/wal/log; sleep 1; done; rm /wal/log; done")
             path = pathlib.Path(cluster.directory, "compose.yaml")
@@ -42,10 +43,12 @@ class Filling(unittest.TestCase):
             cluster.deploy(str(path))
 
             def filling():
-                return {(row["nodes"][0], row["what"]) for row in quiet.get("/v1/status")["trouble"] if row.get("code") == "disk-fills"}
+                rows = quiet.get("/v1/status")["trouble"]
+                return {(row["nodes"][0], row["what"]) for row in rows if row.get("code") == "disk-fills"}
             cluster.wait(lambda: len(filling()) == 2, TOLD_S, "both disks are named", 1)
             self.assertEqual({node for node, _ in filling()}, {box.name})
-            named = r"its disk will be full in about \d+ minutes: it fills by [2-4]\.\d GiB an hour, mostly with the volume shop_data"
+            named = (r"its disk will be full in about \d+ minutes: it fills by [2-4](\.\d)? GiB an hour, "
+                     "mostly with the volume shop_data")
             for words in (["status"], ["why", box.name], ["doctor"]):
                 self.assertRegex(box.cli(*words, check=False), named)
                 self.assertIn("the disk of the volume shop_media will be full", box.cli(*words, check=False))

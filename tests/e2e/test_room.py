@@ -31,8 +31,8 @@ class Room(unittest.TestCase):
         shop.wait_serves(number)
 
     def test_layers_and_then_revisions_give_way(self):
-        with empty_registry("127.67.1.200:5000") as registry, small_boxes("127.67.1.1", ["125m"]) as cluster:
-            shop = Shop(cluster, 14, registry)
+        with empty_registry("127.67.1.200:5000") as registry, small_boxes("127.67.1.1", ["43m"]) as cluster:
+            shop = Shop(cluster, 4, registry)
             said = self.releases(shop, range(1, 6))
             self.assertIn("old layers", said)
             self.assertNotIn("deleted", shop.outcomes().values())
@@ -42,7 +42,7 @@ class Room(unittest.TestCase):
             self.assertEqual((outcomes[1], outcomes[6], outcomes[7]), ("deleted", "replaced", "running"))
             self.assertIn("revision 1 was deleted to free disk space on", shop.run("rollback", "shop", "1").stderr)
 
-            refused = shop.release(8, mebibytes=90)
+            refused = shop.release(8, mebibytes=24)
             self.assertEqual(refused.returncode, 1)
             self.assertIn("nothing was deleted", refused.stderr)
             self.assertEqual(shop.outcomes(), outcomes)
@@ -53,13 +53,13 @@ class Room(unittest.TestCase):
             self.assertIn("homeostat rollback shop", shop.run("image", "rm", held[6]).stderr)
             free = shutil.disk_usage(cluster.nodes[0].data).free
             self.assertEqual(shop.run("image", "rm", shop.image).returncode, 0)
-            cluster.wait(lambda: shutil.disk_usage(cluster.nodes[0].data).free > free + (13 << 20), PATIENCE, "it is freed")
+            cluster.wait(lambda: shutil.disk_usage(cluster.nodes[0].data).free > free + (3 << 20), PATIENCE, "it is freed")
             self.assertEqual([number for number, outcome in shop.outcomes().items() if outcome != "deleted"], [7, 6])
             self.goes_back(shop, 6)
 
     def test_bundles_give_way_on_a_box_that_is_not_asked(self):
-        with small_boxes("127.67.2.1", ["", "75m"]) as cluster:
-            shop = Shop(cluster, 14, box=cluster.nodes[1].name)
+        with small_boxes("127.67.2.1", ["", "19m"]) as cluster:
+            shop = Shop(cluster, 4, box=cluster.nodes[1].name)
             self.assertRegex(self.releases(shop, range(1, 6)), f"{cluster.nodes[1].name} had .* deleted revision")
             self.assertIn("(files of shop)", shop.run("image", "ls").stdout)
             self.goes_back(shop, 4)
