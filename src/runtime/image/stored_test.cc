@@ -57,7 +57,7 @@ StackSpec AsDeployed(const std::string& text) {
     for (Mount& mount : spec.mounts) {
       if (mount.kind == MountKind::kContent) mount.content = DigestFilled(2);
       if (mount.kind != MountKind::kVolume ||
-          std::ranges::count(file->seeds, mount.source, &PreloadSource::volume) == 0)
+          std::ranges::count(file->preloads, mount.source, &PreloadSource::volume) == 0)
         continue;
       mount.content = DigestFilled(3);
       mount.owner = "1000:1000";
@@ -79,7 +79,7 @@ StackSpec AsDeployed(const std::string& text) {
 Result<StackSpec> ReadAgain(const std::string& text, StackSpec deployed) {
   auto file = ParseCompose(text, "deployed.yaml", WithFiles());
   if (!file) return std::unexpected(file.error());
-  EXPECT_TRUE(file->bundles.empty() && file->contents.empty() && file->seeds.empty() &&
+  EXPECT_TRUE(file->bundles.empty() && file->contents.empty() && file->preloads.empty() &&
               file->secrets.empty());
   LocalImages local_images;
   local_images.deployed = deployed;
