@@ -31,6 +31,13 @@ class NewMirror(ShopCase):
         for box in (self.writer, self.follower):
             self.assertGreater(free_in(box, "/data"), 1024 * MIB, "plain volumes have room too")
 
+    def test_an_error_of_ext4_is_told_and_repaired(self):
+        self.writer.run("echo test >/sys/fs/ext4/drbd20000/trigger_fs_error")
+        self.shop.until("it is repaired", lambda: "mirror.fs-repaired" in self.shop.command("events").stdout)
+        self.assertIn("mirror.fs-error", self.shop.command("events").stdout)
+        writer, _ = self.assert_whole_again()
+        self.assertEqual(writer.run("cat /sys/fs/ext4/drbd20000/errors_count"), "0\n")
+
 
 class SlowPath(ShopCase):
     options = {**ShopCase.options, "environment": "HOMEOSTAT_MIRROR_SPARE_MB=512 HOMEOSTAT_MIRROR_RESET_MB=1"}
@@ -69,15 +76,15 @@ class SlowPath(ShopCase):
         follower.pull_plug()
         host("tc", "qdisc", "del", "dev", follower.tap, "root")
         self.shop.boot(follower)
-        self.assertEqual(self.assert_whole_again(), (writer, follower))
-        self.assertEqual(writer.run("dmesg | grep -c 'full sync required'"), "2\n", "only for the two empty copies")
 
         self.shop.until("the comparison is under way", lambda: writer.attempt(f"grep compare_at {DATA}/mirrors/*/state")[0] == 0)
         self.shop.net.cut(follower, [writer])
         self.await_state("WFConnection")
-        writer.run("dmesg -C")
+        self.assertEqual(writer.run("dmesg -c | grep -c 'full sync required'"), "2\n", "only for the two empty copies")
+        self.assertNotEqual(self.shop.mirror(writer)["survives"], "by-itself", "the copy counts after its comparison")
         self.shop.net.heal()
-        self.shop.until("the comparison ends", lambda: self.shop.mirror().get("compared_at"))
+        self.assertEqual(self.assert_whole_again(), (writer, follower))
+        self.assertTrue(self.shop.mirror().get("compared_ms"))
         self.assertNotEqual(re.search(r"Verify from sector (\d+)", writer.run("dmesg"))[1], "0")
         self.assertEqual(self.shop.mirror()["differed_bytes"], 0)
 
