@@ -87,7 +87,8 @@ ServiceSpec ServicePlan::WhereItMayRun(const ServiceSpec& spec, SpecHash version
     const bool avoided = box == faulty_ && version == service_->hash;
     if (!avoided && !input_.faults.IsAvoided(input_.now, version, id)) continue;
     const bool works = std::ranges::any_of(found_->pieces, [&](const Piece& piece) {
-      return piece.box == box && piece.spec == version && piece.Healthy();
+      return piece.box == box && piece.spec == version && piece.Healthy() &&
+             piece.status->outlier.ejections == 0;
     });
     if (!works) narrower.constraints.push_back({"node.id", id.Hex(), false});
   }
