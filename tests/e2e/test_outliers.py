@@ -74,8 +74,8 @@ class OutlierCase(ClusterCase):
         self.wait_healthy("web", 3)
         self.wait_door(self.cluster.nodes[0])
 
-    def client(self, **options):
-        client = Client(self.cluster.nodes[0].door, **options)
+    def client(self, door=0, **options):
+        client = Client(self.cluster.nodes[door].door, **options)
         self.addCleanup(client.stop)
         self.cluster.wait(lambda: len(client.answers) >= 100, PATIENCE, "the client is served")
         return client
@@ -147,6 +147,8 @@ class ThreeBoxes(OutlierCase):
         self.deploy()
         client = self.client(timeout=1)
         for sickness in ("resets", "slow", "hangs"):
+            for door in (1, 2) if sickness == "hangs" else ():  # each door sends it a single request
+                self.client(door, timeout=1)
             settle(5)  # the successor shows that it is quick
             self.began_ms, sick = time.time() * 1000, self.last_replica()["replica"]
             self.wait_ejected(client, sick, self.sicken(sick, sickness))
@@ -166,9 +168,15 @@ class ThreeBoxes(OutlierCase):
     @long_only
     def test_a_sticky_client_that_provokes_errors_ejects_nobody(self):
         self.deploy(self.service(more="x-http: {path: /, sticky: {cookie: stay}}"))
-        self.client()
-        cookie = {name.lower(): value for name, value in dict(get(self.cluster.nodes[0].door, "/")[1]).items()}["set-cookie"]
-        provoker = self.client(paths=("/broken",), headers={"Cookie": cookie.split(";")[0]})
+        cookies = set()
+
+        def has_all_cookies():
+            cookies.add(get(self.cluster.nodes[0].door, "/")[1]["set-cookie"].split(";")[0])
+            return len(cookies) == 3
+        self.cluster.wait(has_all_cookies, PATIENCE, "each replica has a client")
+        for cookie in cookies:
+            self.client(headers={"Cookie": cookie})
+        provoker = self.client(paths=("/broken",), headers={"Cookie": min(cookies)})
         settle(10)
         self.assertEqual(len({by for _, _, by, _ in provoker.answers}), 1)
         self.assertEqual(self.told("replica.ejected"), [])

@@ -21,7 +21,9 @@ constexpr Duration kRecently = 3s;
 constexpr Duration kFailingLasts = 10s;
 constexpr double kFailingShare = 0.25;
 constexpr std::uint32_t kFailingErrors = 5;
-constexpr double kMovedDoubt = 0.01;
+// That the symptom has moved to the peers: at each look, and at the last one of an ejection.
+constexpr double kMovedDoubt = 0.01, kMovedDoubtLast = 0.05;
+constexpr std::uint32_t kEjectionsOnFirstEvidence = 2;
 
 // The share of all the service's requests, where only some of the peers were heard.
 double ServiceShare(const OutlierEvidence& evidence, std::size_t heard, std::size_t peers) {
@@ -113,7 +115,7 @@ std::optional<Decision> OutlierDetector::WhileEjected(const Look& look, Track& t
       PeersSince(of, before, std::max(track.since + kDoorsFollow, of.now - kAnswersExact));
   const double whole = ServiceShare(before, of.peers.size(), look.serving_peers);
   if (after.share() >= (before.peers.share() + whole) / 2 &&
-      ChanceOfWorse(after, before.peers) <= kMovedDoubt) {
+      ChanceOfWorse(after, before.peers) <= (of.now < track.due ? kMovedDoubt : kMovedDoubtLast)) {
     track.ejections = 0;
     track.background = after.share() <= 2 * whole ? whole : 0;
     return Return(look,
@@ -137,6 +139,10 @@ std::optional<Decision> OutlierDetector::WhileOnTrial(const Look& look, Track& t
   const std::uint32_t requests = of.own.Sum(track.since).requests;
   const bool passed = !found && of.now - track.since >= kTrialLeast && requests >= kTrialRequests;
   if (!passed && of.now < track.due) return std::nullopt;
+  // Doors prefer replicas with few open requests, so one that hangs gets no further ones.
+  const bool hangs = track.evidence.symptom == Symptom::kSlow && requests == 0 &&
+                     of.own.exact.back().waiting > 0 && of.now - of.own.exact.back().at < kRecently;
+  if (hangs && look.may_eject) return Eject(look, track.evidence, track);
   if (found)
     return Return(look, "it is still worse than the other replicas, but they cannot take its requests",
                   track);
@@ -147,7 +153,10 @@ std::optional<Decision> OutlierDetector::WhileOnTrial(const Look& look, Track& t
 
 Decision OutlierDetector::Eject(const Look& look, const OutlierEvidence& evidence, Track& track) {
   const Duration span = BackoffDelay(kEjectionFirst, kEjectionMax, track.ejections++);
-  track.evidence = evidence;
+  // A trial is short, and the peers' answers around it include those without this replica. That hides a symptom that moves.
+  const bool keeps_first =
+      track.status.state == OutlierState::kOnTrial && track.ejections <= kEjectionsOnFirstEvidence;
+  if (!keeps_first) track.evidence = evidence;
   track.background = 0;
   track.since = track.ejected_at = look.of.now;
   track.due = look.of.now + span;

@@ -13,7 +13,7 @@ void Node::Impl::Apply(const AnswersMeasured& input) {
   if (own.samples.empty()) return;
   for (auto& [to, report] : RouteAnswers(See(), door_.table(), own))
     outputs_.emplace_back(SendLink{to, AddressOf(to), std::move(report)});
-  TakeAnswers(own);
+  answers_.Take(now_.mono, own);
   JudgeAnswers();
 }
 
@@ -28,6 +28,15 @@ void Node::Impl::JudgeAnswers() {
   }
 }
 
-void Node::Impl::TakeAnswers(const AnswerReport& report) { answers_.Take(now_.mono, report); }
+// An ejected replica has no samples of its own. Those of its peers may end the ejection.
+void Node::Impl::TakeAnswers(const AnswerReport& report) {
+  answers_.Take(now_.mono, report);
+  if (outliers_.NextDeadline() == kNever) return;
+  const auto is_concerned = [&](const ReplicaStatus& own) {
+    return outliers_.StatusOf(own.id).state == OutlierState::kEjected &&
+           std::ranges::count(report.samples, own.spec, &ReplicaSample::spec) > 0;
+  };
+  if (std::ranges::any_of(supervisor_.statuses(), is_concerned)) JudgeAnswers();
+}
 
 }  // namespace hs

@@ -1,0 +1,58 @@
+#include "core/health/outlier_detector.h"
+
+#include <gtest/gtest.h>
+
+namespace hs {
+namespace {
+
+ReplicaSample QuickSample(std::uint32_t requests, std::uint32_t errors) {
+  ReplicaSample sample{.counts = {.requests = requests, .errors = errors}};
+  sample.counts.timed[0] = requests;
+  return sample;
+}
+
+// Replica 1 is judged, beside two peers.
+struct WatchedReplica {
+  AnswerTable table;
+  OutlierDetector detector;
+  Time now = Time{} + 1h;
+  std::string told;
+
+  void Run(Duration span, ReplicaSample own, ReplicaSample peer) {
+    own.replica = ReplicaId{1};
+    AnswerReport report{{own, peer, peer}};
+    report.samples[1].replica = ReplicaId{2};
+    report.samples[2].replica = ReplicaId{3};
+    const JudgedReplica judged{.id = own.replica, .service = "web", .peers = {ReplicaId{2}, ReplicaId{3}}};
+    for (const Time end = now + span; now < end;) {
+      now += 300ms;
+      table.Take(now, report);
+      for (const Decision& event : detector.Step(now, table, {judged})) told += event.kind + " ";
+    }
+  }
+  void RunUntilTold(const ReplicaSample& own, const ReplicaSample& peer) {
+    told.clear();
+    for (int i = 0; i < 200 && told.empty(); ++i) Run(300ms, own, peer);
+  }
+};
+
+TEST(OutlierDetector, ErrorsThatMoveToThePeersEndTheEjectionAlsoAfterFewRequests) {
+  WatchedReplica replica;
+  replica.Run(20s, QuickSample(2, 0), QuickSample(2, 0));
+  replica.RunUntilTold(QuickSample(2, 2), QuickSample(2, 0));
+  ASSERT_EQ(replica.told, "replica.ejected ");
+  replica.RunUntilTold({}, QuickSample(3, 1));
+  EXPECT_EQ(replica.told, "replica.returned ");
+}
+
+TEST(OutlierDetector, AReplicaThatAnswersNothingWhileRequestsWaitFailsItsTrial) {
+  WatchedReplica replica;
+  replica.Run(20s, QuickSample(4, 0), QuickSample(4, 0));
+  for (const char* expected : {"replica.ejected ", "replica.on-trial ", "replica.ejected "}) {
+    replica.RunUntilTold({.waiting = 3}, QuickSample(6, 0));
+    EXPECT_EQ(replica.told, expected);
+  }
+}
+
+}  // namespace
+}  // namespace hs
