@@ -24,6 +24,7 @@ class NewMirror(ShopCase):
 
     def test_it_is_whole_without_its_free_space_and_takes_a_large_file_at_once(self):
         self.assertLess(counter(self.writer, "dr"), 512 * MIB)
+        self.assertLess(counter(self.writer, "ns"), 100 * MIB, "the zeros of the journal and the tables are not sent")
         folder = volume_on(self.writer)
         self.writer.run(f"fallocate -l 1500M {folder}/big; rm {folder}/big")
         self.shop.say(self.writer.run(f"dd if=/dev/zero of={folder}/big bs=1M count=1500 conv=fsync", 900))
@@ -31,7 +32,7 @@ class NewMirror(ShopCase):
         for box in (self.writer, self.follower):
             self.assertGreater(free_in(box, "/data"), 1024 * MIB, "plain volumes have room too")
 
-    def test_an_error_of_ext4_is_told_and_repaired(self):
+    def test_the_file_system_is_repaired_after_an_error(self):
         self.writer.run("echo test >/sys/fs/ext4/drbd20000/trigger_fs_error")
         self.shop.until("it is repaired", lambda: "mirror.fs-repaired" in self.shop.command("events").stdout)
         self.assertIn("mirror.fs-error", self.shop.command("events").stdout)

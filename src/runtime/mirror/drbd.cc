@@ -143,11 +143,12 @@ Result<void> Drbd::Open() const {
   // After a crash, this marks the ranges that were being written as different.
   if (auto applied = tools_.Do({"drbdmeta", "-", "v08", meta->path, "flex-external", "apply-al"}); !applied)
     return applied;
-  // A catch-up keeps 0.2 s of data under way, whatever the network carries. It sends no blocks of zeros.
+  // A catch-up keeps 0.2 s of data under way, whatever the network carries. It sends no aligned 64 KiB of zeros.
+  // DRBD looks for zeros only in requests of exactly that size, and asks for 0.1 s of data at a time. So 1 MiB fails below 10 MiB/s.
   return SetupMinor("attach", {data->path, meta->path, "flexible", "--fencing=resource-and-stonith",
                                "--on-io-error=detach", "--al-extents=3389", "--resync-rate=100M",
                                "--c-plan-ahead=10", "--c-fill-target=0", "--c-delay-target=2",
-                               "--c-max-rate=4000M", "--c-min-rate=0", "--rs-discard-granularity=1048576"});
+                               "--c-max-rate=4000M", "--c-min-rate=0", "--rs-discard-granularity=65536"});
 }
 
 Result<void> Drbd::Connect(const NodeId& peer, Duration patience) const {
