@@ -6,7 +6,9 @@ namespace hs {
 namespace {
 
 constexpr int kRecordSpans = 6;
-constexpr Duration kFromTheStartMin = 6s;
+// Larger: a version that fails from its start hurts for longer. Smaller: shorter outages of a dependency are blamed on it.
+constexpr Duration kFromTheStartMin = 10s;
+constexpr double kBurstDoubt = 1e-4;
 // The longer one is for few requests or few errors.
 constexpr Duration kRecordWindows[] = {30s, 180s};
 constexpr Duration kWellSpan = 10s;
@@ -47,6 +49,20 @@ std::vector<const AnswerHistory*> TypicalReplicas(const VersionScene& scene, con
   return replicas;
 }
 
+// A bad version fails steadily. Some seconds that were clearly better than `errors` point to outages that come and go.
+bool FailsInBursts(const std::vector<const AnswerHistory*>& replicas, Proportion errors, Time from,
+                   Time now) {
+  for (const Duration span : {1s, 2s, 4s, 8s}) {
+    for (Time end = now; end - span >= std::max(from, now - kAnswersExact); end -= span / 2) {
+      AnswerCounts counts;
+      for (const AnswerHistory* history : replicas) AddTo(counts, history->Sum(end - span, end));
+      const Proportion calm = ErrorsOf(counts);
+      if (calm.share() <= errors.share() / 4 && ChanceOfWorse(errors, calm) < kBurstDoubt) return true;
+    }
+  }
+  return false;
+}
+
 }  // namespace
 
 std::optional<WorseAnswers> RecordComparison::Look(const VersionScene& scene, const WatchedVersion& record,
@@ -77,7 +93,8 @@ std::optional<WorseAnswers> RecordComparison::Look(const VersionScene& scene, co
   const double served_s = (all.requests - all.errors) / seconds;
   const bool on_top = served_s >= std::max(served_s_ - all.errors / seconds / 2, 0.8 * served_s_);
   const double doubt = DoubtOf(spec.outliers) / kRecordLooks;
-  if (fails && (from_the_start || !on_top) && ChanceOfWorse(ErrorsOf(sum), RecordedErrors(record)) < doubt) {
+  if (fails && (from_the_start || !on_top) && ChanceOfWorse(ErrorsOf(sum), RecordedErrors(record)) < doubt &&
+      !FailsInBursts(replicas, ErrorsOf(sum), from, scene.now)) {
     return WorseAnswers{
         ErrorWords(ErrorsOf(all), RecordedErrors(record), kBeforeRollout) + ConfidenceWords(spec),
         from_the_start};

@@ -197,6 +197,13 @@ TEST_F(Trials, RollbackTakesItBackButNotWhileADependencyIsDown) {
   EXPECT_TRUE(Note().went_back);
 }
 
+TEST_F(Trials, OutagesThatComeAndGoAfterTheRolloutCondemnNothing) {
+  RollOutWell();
+  behave_ = [](bool, std::uint64_t request) { return Answer{request % 240 < 160}; };  // 4 s of every 6
+  Run(60s);
+  EXPECT_EQ(told_, "");
+}
+
 TEST_F(Trials, AClientThatAddsFailingRequestsAfterTheRolloutCondemnsNothing) {
   RollOutWell();
   per_sample_ = 20;
