@@ -96,7 +96,9 @@ TEST_F(LargeMirror, TheServiceRunsWhileItIsCopiedInAndOut) {
   EXPECT_LE(LongestStop(11min), 3);
   Protected();
   c().ChangeOrder([](MirrorOrder& order) { order.ends = true; });
-  EXPECT_EQ(LongestStop(9min), 0);
+  // One second in 170 has no synced write by chance, so the state is watched instead.
+  EXPECT_FALSE(c().RunUntil(9min, [&] { return !c().Is(0, kWriting); }));
+  EXPECT_TRUE(WritesGoOn());
   EXPECT_EQ(c().StatusOf(0).why_code, ReasonCode::kCopiesOut);
   EXPECT_LE(LongestStop(2min), 3);
   EXPECT_TRUE(c().Is(0, kEnded));
