@@ -12,6 +12,9 @@ namespace hs {
 namespace {
 
 constexpr std::string_view kForwardPrefix = "forward_";
+// Requests that go to a forwarder first, at one time. Further ones try the last table first. The door has no connections to
+// its forwarders yet, and a handshake for each request of a busy door takes more CPU than it has.
+constexpr int kForwardedFirstMax = 64;
 
 // Traffic that needs backends of its own.
 struct ForwardKind {
@@ -134,11 +137,12 @@ std::string RenderAgentless(const ForwardKind& kind, const DoorConfig& config,
   retries 2
   retry-on 425{0}
   http-request set-header X-Homeostat-Forward %[var(txn.way),field(2,_,0)]
-  server others {1} proto h{3}
+  server others {1} proto h{3} maxconn {4}
   server last {2} proto h{3}
+  server refused {1} proto h{3}
 )",
                        kind.repeatable ? " empty-response" : "", InnerSocket(config, socket),
-                       InnerSocket(config, "routed"), kind.http_version);
+                       InnerSocket(config, "routed"), kind.http_version, kForwardedFirstMax);
   }
   return out + fmt::format("\nfrontend forwarding_{0}\n  mode {1}\n  {2}\n  default_backend {3}{0}\n\n",
                            kind.name, kind.http_version == 0 ? "tcp" : "http", InnerBind(config, socket),
