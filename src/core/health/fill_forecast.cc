@@ -81,10 +81,14 @@ double FillForecast::HorizonS(std::size_t part, double per_s) const {
   if (window_s >= kTransferMaxS) return kHorizonMaxS;
   const double ahead =
       part == 1 ? kAheadMin : std::clamp(kAheadMax * transfer_per_s_ / per_s, kAheadMin, kAheadMax);
-  return std::min(kHorizonMaxS, ahead * window_s);
+  // A transfer is likely to end before it fills a disk that has room for hours of it.
+  const double slowness = transfer_per_s_ / per_s;
+  return std::min(ahead * window_s,
+                  std::clamp(kHorizonMaxS * slowness * slowness, kTransferMaxS, kHorizonMaxS));
 }
 
 void FillForecast::Add(std::uint64_t free, std::uint64_t total) {
+  const double lost = free_.empty() ? 0 : static_cast<double>(free_.back()) - static_cast<double>(free);
   free_.push_back(static_cast<std::int64_t>(std::min<std::uint64_t>(free, INT64_MAX)));
   if (free_.size() > kFillSamplesMax) free_.pop_front();
   if (excuses_in_ > 0) --excuses_in_;
@@ -94,6 +98,8 @@ void FillForecast::Add(std::uint64_t free, std::uint64_t total) {
     if (!rate) continue;
     steady = Fill{*rate, static_cast<double>(free) / *rate};
     if (steady->full_in_s > HorizonS(part, *rate) * (warns() ? 2 : 1)) continue;
+    // The means of a window still fall for a while after the fill has ended.
+    if (!warns() && lost < *rate * kSampleS / 4) continue;
     fill_ = steady;
     warned_part_ = std::max(warned_part_, part);
     misses_ = 0;
