@@ -47,13 +47,14 @@ WatchedVersion RecordOf(const VersionScene& scene, SpecHash old) {
       .served_per_minute = (recent.requests - recent.errors) * static_cast<std::uint32_t>(60s / kRateSpan)};
 }
 
-// The least of three spans, so that a short outage is not taken for usual.
+// The least of three spans, so that a short outage is not taken for usual. A span with few requests says little.
 double UsualErrorsOf(const VersionScene& scene, SpecHash old) {
+  const std::uint32_t all = scene.answers.Sum(old, scene.now - 3 * kRateSpan).requests;
   std::optional<double> least;
   for (int back = 0; back < 3; ++back) {
     const Time end = scene.now - kRateSpan * back;
     const Proportion errors = ErrorsOf(scene.answers.Sum(old, end - kRateSpan, end));
-    if (errors.all > 0) least = std::min(least.value_or(1), errors.share());
+    if (errors.all > all / 4) least = std::min(least.value_or(1), errors.share());
   }
   return least.value_or(0);
 }

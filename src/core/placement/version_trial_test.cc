@@ -142,6 +142,16 @@ TEST_F(Trials, ErrorsThatAllLandOnTheNewReplicaByTurnCondemnNothing) {
   EXPECT_EQ(told_, "version.passed ");
 }
 
+TEST_F(Trials, TheFirstFewRequestsDoNotDecideWhatErrorsAreUsual) {
+  Run(250ms);
+  behave_ = [](bool, std::uint64_t request) { return Answer{request % 4 == 3}; };
+  Run(3s);
+  trial_ = VersionTrial::Begin(Scene(), std::nullopt);
+  Add(kNewVersion);
+  Run(20s);
+  EXPECT_EQ(told_, "version.passed ");
+}
+
 TEST_F(Trials, AnOutageOfADependencyCondemnsNothing) {
   Deploy();
   behave_ = [](bool, std::uint64_t) { return Answer{true}; };
