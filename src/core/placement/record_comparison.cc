@@ -8,7 +8,8 @@ namespace {
 constexpr int kRecordSpans = 6;
 // Larger: a version that fails from its start hurts for longer. Smaller: shorter outages of a dependency are blamed on it.
 constexpr Duration kFromTheStartMin = 10s;
-constexpr double kBurstDoubt = 1e-4;
+// A steady version that looks bursty by chance is only named some seconds later.
+constexpr double kBurstDoubt = 0.01;
 // The longer one is for few requests or few errors.
 constexpr Duration kRecordWindows[] = {30s, 180s};
 constexpr Duration kWellSpan = 10s;
@@ -73,6 +74,7 @@ std::optional<WorseAnswers> RecordComparison::Look(const VersionScene& scene, co
   const Duration span = (scene.now - from) / kRecordSpans;
   bool fails = true, slow = true;
   AnswerCounts sum, warm_sum;
+  double errors_least = 1;
   for (int i = 0; i < kRecordSpans && (fails || slow); ++i) {
     const Time begin = from + span * i;
     AnswerCounts counts, warm;
@@ -84,9 +86,11 @@ std::optional<WorseAnswers> RecordComparison::Look(const VersionScene& scene, co
     }
     fails = fails && FailsMore(scene, record, counts);
     slow = slow && IsSlower(record, warm);
+    errors_least = std::min(errors_least, ErrorsOf(counts).share());
     AddTo(sum, counts);
     AddTo(warm_sum, warm);
   }
+  fails = fails && errors_least >= ErrorsOf(sum).share() / 3;
   if (!fails && !slow) return std::nullopt;
   const AnswerCounts all = scene.answers.Sum(record.version, from);
   const double seconds = ToSeconds(scene.now - from);
