@@ -235,7 +235,8 @@ void MirrorHosts::WriteRow(std::size_t box, const std::string& volume) {
          Box& writer = boxes_[box];
          writer.writing = false;
          writer.broken = writer.broken || (!ok && writer.mounted);
-         if (!ok) return;
+         // A service that has stopped meanwhile tells no client of its write.
+         if (!ok || !mirror::Has(writer.open, volume)) return;
          checker_.Read(fmt::format("box {}", box), volume, writer.lineage, SlotsOf(box, volume));
          if (synced) checker_.Acknowledged(volume, writer.lineage, slot, number);
          for (std::size_t other = 0; other < boxes_.size(); ++other)
