@@ -19,6 +19,8 @@ constexpr std::uint32_t kTrialRequests = 30;
 constexpr Duration kDoorsFollow = 300ms;
 constexpr Duration kRecently = 3s;
 constexpr Duration kFailingLasts = 10s;
+// A second replica that falls sick at the same time looks like a symptom that moves. So the experiment is repeated.
+constexpr Duration kBackgroundLasts = 1min;
 constexpr double kFailingShare = 0.25;
 constexpr std::uint32_t kFailingErrors = 5;
 // That the symptom has moved to the peers: at each look, and at the last one of an ejection.
@@ -89,6 +91,7 @@ std::vector<Decision> OutlierDetector::Step(Time now, const AnswerTable& answers
 std::optional<Decision> OutlierDetector::Watch(const Look& look, Track& track) {
   const OutlierCase& of = look.of;
   NoteFailing(of, track);
+  if (of.now - track.since >= kBackgroundLasts) track.background = 0;
   const auto found = FindOutlier(of, track.since);
   if (!found) {
     const bool ended = track.background > 0 && of.now - track.since > kFailingLasts &&

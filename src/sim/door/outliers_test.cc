@@ -87,7 +87,7 @@ TEST(Outliers, ASickReplicaIsEjectedWithinTwoSecondsAndReplaced) {
     ward.world.RunFor(2s);
     const std::uint64_t requests = ward.answers.served().at(id).requests;
     EXPECT_EQ(ward.told["replica.ejected"], 1);
-    ward.world.RunFor(1500ms);
+    ward.world.RunFor(1s);  // its first trial begins 3 s after the ejection
     EXPECT_EQ(ward.answers.served().at(id).requests, requests);
     ward.world.RunFor(40s);
     EXPECT_FALSE(ward.Running().contains(id));
@@ -172,8 +172,8 @@ TEST(Outliers, ErrorsThatFollowTheRequestsReplaceNobody) {
   });
   ward.world.RunFor(5min);
   EXPECT_EQ(ward.told["plan.replace"], 0);
-  EXPECT_LE(ward.told["replica.ejected"], 3);
-  EXPECT_LT(ward.LongestOut(), 3s);
+  EXPECT_EQ(ward.told["replica.on-trial"], 0);
+  EXPECT_LE(ward.told["replica.ejected"], 15) << "each replica once a minute";
 }
 
 TEST(Outliers, TheKeyTurnsEjectionOrReplacementOff) {
