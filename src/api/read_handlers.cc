@@ -145,10 +145,10 @@ json::object ReplicaJson(const NodeView& view, const ReplicaRow& row, ReplicaVer
                    {"address", EndpointText(status.address)},
                    {"pid", status.pid},
                    {"restarts", status.restarts},
-                   {"memory_kills", status.memory_kills.count},
                    {"error", SafeText(row.unreachable ? "its node does not answer" : status.last_error)},
                    {"stack", service == nullptr ? json::value(nullptr) : SafeText(service->stack)}};
   facts.AddTo(out, status, service);
+  out["memory_kills"] = status.memory_kills.count;
   AddOutlierJson(row, out);
   return out;
 }

@@ -13,7 +13,7 @@ NODE_KEYS = {"id": str, "name": str, "address": str, "state": str, "roles": list
              "drained": bool}
 REPLICA_KEYS = {"service": str, "replica": str, "node": str, "state": str, "health": str, "address": str, "pid": int,
                 "restarts": int, "error": str, "stack": str,
-                "image": str, "ports": list, "since_ms": int}
+                "image": str, "ports": list, "since_ms": int, "memory_kills": int}
 SERVICE_KEYS = {"service": str, "desired": int, "running": int, "healthy": int, "stack": str, "done": bool,
                 "image": str, "ports": list, "urls": list, "since_ms": int, "stopped": bool, "failed": bool}
 STATUS_KEYS = {"cluster": str, "node": str, "door": str, "nodes": int, "services": int, "steady": bool,

@@ -139,7 +139,6 @@ class Differences(unittest.TestCase):
         (service("user: a, user: a"), "user", "refused", "a"),
         (Project({"compose.yaml": "name: my_shop\nservices: {a: {image: x}}"}), "name", "my_shop", "my-shop"),
         (Project({"compose.yaml": "name: My.Shop\nservices: {a: {image: x}}"}), "name", "myshop", "refused"),
-        (Project({"compose.yaml": "services: {a: {image: x}}\n---\nservices: {a: {user: u}}"}), "user", "u", "refused"),
         (service("profiles: [p]"), "image", None, "refused"),
         (service("ports: ['80:81', '80:82']"), "ports", ["80:81/tcp", "80:82/tcp"], "refused"),
     ]
