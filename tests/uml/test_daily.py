@@ -74,6 +74,20 @@ class Daily(ShopCase):
         self.shop.boot(self.writer)
         self.assertEqual(self.assert_whole_again(), (self.follower, self.writer))
 
+    def test_the_kernel_survives_a_copy_that_is_closed_while_the_handler_runs(self):
+        fence = PROGRAM + "-fence"
+        self.writer.run(f"""mv {fence} {fence}.real; printf '#!/bin/sh\\nsleep 6; exec {fence}.real "$@"\\n' >{fence}
+            chmod +x {fence}""")
+        self.shop.stop_agent(self.writer)
+        self.writer.run(f"kill -KILL $({MIRROR})")
+        self.follower.run("drbdsetup disconnect ipv4:127.147.78.32:788 ipv4:127.147.78.32:789 --force")
+        self.writer.run(f"""until pgrep -x drbd_async_h; do sleep 0.1; done; {PROGRAM}-mirror down {DATA}
+            while pgrep -x drbd_async_h; do sleep 0.1; done""")
+        self.assertNotIn("cs:", drbd_of(self.writer))
+        self.writer.pull_plug()
+        self.shop.boot(self.writer)
+        self.assert_whole_again()
+
     def test_it_grows_while_it_is_written_and_its_room_is_reserved(self):
         folder, size = volume_on(self.writer), self.shop.mirror()["size_bytes"]
         self.writer.run(f"mkdir {folder}/big")

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <atomic>
 #include <cstdlib>
+#include <filesystem>
 #include <mutex>
 #include <thread>
 
@@ -50,6 +51,19 @@ bool Settles(const Drbd& drbd, const Holds& holds) {
     std::this_thread::sleep_for(20ms);
   }
   return false;
+}
+
+// A primary that loses its peer calls the fence-peer handler from a thread of the kernel. If the resource is gone when the
+// handler ends, that thread follows a null pointer, and the box dies (Linux 6.1). Nothing tells which resource a thread is for.
+Result<void> AwaitFenceThreads() {
+  const auto fences = [](const std::filesystem::path& process) {
+    return ReadFile(process / "comm").value_or("") == "drbd_async_h\n";
+  };
+  for (int look = 0; look < 80; ++look) {
+    if (std::ranges::none_of(PathsIn("/proc"), fences)) return {};
+    std::this_thread::sleep_for(100ms);
+  }
+  return Fail(Reaction::kRetryLater, "a fence-peer handler of DRBD has not ended yet");
 }
 
 std::uint64_t DeviceBytes(int minor) {
@@ -244,6 +258,7 @@ Result<void> Drbd::Grow(std::uint64_t bytes) const {
 Result<void> Drbd::Close() const {
   if (Minor()) {
     if (auto alone = Disconnect(); !alone) return alone;
+    if (auto ended = AwaitFenceThreads(); !ended) return ended;
     if (auto down = Setup({"down", place_.Resource()}); !down) return down;
   }
   if (FindRegistration(place_.Resource())) Unregister(place_);
