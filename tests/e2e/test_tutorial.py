@@ -16,12 +16,13 @@ import unittest
 import authority
 from cluster import ROOT, binary_path
 from namespaces import CLONE_NEWNET, Net, NetCluster
-from registry import Registry, map_registries, missing
+from registry import MAKE, Registry, map_registries, missing
 from support import long_only, run
 from tutorial_page import PAGE, PLUG_HEADING, Command, File, steps_of
 
 HOST, OUTSIDE = "app.example.org", "10.77.0.254"
 REGISTRY = "127.37.96.1:5000"  # on box1, where the page deploys
+IMAGES = ("python", "redis")
 PATIENCE = 120
 CLONE_NEWNS = 0x20000
 
@@ -53,6 +54,7 @@ class Boxes:
     """The three boxes, and a reader's shell on one of them. Everything runs until `exits` is closed."""
 
     def __init__(self, exits):
+        subprocess.run([MAKE, *IMAGES], check=True, capture_output=True)  # apt has no network in the boxes
         self.home = pathlib.Path(exits.enter_context(tempfile.TemporaryDirectory(prefix="hs-")))
         call_libc("unshare", CLONE_NEWNS)
         subprocess.run(["mount", "--make-rprivate", "/"], check=True)
@@ -62,7 +64,7 @@ class Boxes:
         self.enter_switch(exits)
         self.cluster = exits.enter_context(NetCluster(self.net, directory=str(self.home), door_port=80))
         with self.net.inside(0):
-            exits.enter_context(Registry(REGISTRY)).push("python", "redis")
+            exits.enter_context(Registry(REGISTRY)).push(*IMAGES)
         map_registries(self.home, {"docker.io/library": REGISTRY})
         acme = exits.enter_context(authority.Authority(self.cluster, OUTSIDE, 86400))
         mount(exits, "--bind", acme.certificate, "/etc/ssl/certs/ca-certificates.crt")
