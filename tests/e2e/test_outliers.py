@@ -74,8 +74,8 @@ class OutlierCase(ClusterCase):
         self.wait_healthy("web", 3)
         self.wait_door(self.cluster.nodes[0])
 
-    def client(self, door=0, **options):
-        client = Client(self.cluster.nodes[door].door, **options)
+    def client(self, **options):
+        client = Client(self.cluster.nodes[0].door, **options)
         self.addCleanup(client.stop)
         self.cluster.wait(lambda: len(client.answers) >= 100, PATIENCE, "the client is served")
         return client
@@ -143,16 +143,19 @@ class ThreeBoxes(OutlierCase):
         self.cluster.wait(lambda: client.is_served_without(None), PATIENCE, "all requests are served")
 
     @long_only
-    def test_a_replica_that_resets_hangs_or_is_slow_is_replaced(self):
+    def test_a_replica_that_resets_or_is_slow_is_replaced_and_one_that_hangs_is_avoided(self):
         self.deploy()
         client = self.client(timeout=1)
-        for sickness in ("resets", "slow", "hangs"):
-            for door in (1, 2) if sickness == "hangs" else ():  # each door sends it a single request
-                self.client(door, timeout=1)
+        for sickness in ("resets", "slow"):
             settle(5)  # the successor shows that it is quick
             self.began_ms, sick = time.time() * 1000, self.last_replica()["replica"]
             self.wait_ejected(client, sick, self.sicken(sick, sickness))
             self.wait_replaced(sick, 4 * PATIENCE)
+        sick = self.last_replica()["replica"]
+        since = self.sicken(sick, "hangs")
+        self.cluster.wait(lambda: any(sent > since and status == 0 for sent, status, _, _ in client.answers), PATIENCE,
+                          "a request hangs")
+        self.cluster.wait(lambda: client.is_served_without(sick), PATIENCE, "the others serve")
 
     @long_only
     def test_a_path_that_fails_everywhere_replaces_nobody(self):
