@@ -81,6 +81,7 @@ class OnlineCopy(unittest.TestCase):
         first = self.hold_a_pass("precopy-in")
         self.assert_nothing_lost()
         time.sleep(2)  # so that this pass is not the last one before the stop
+        self.home.run(f"touch {PLAIN}/files/old/large")  # the next pass reads it again, and so lasts until it is found
         self.home.run(f"kill -CONT {first}; while kill -0 {first} 2>/dev/null; do sleep 0.02; done; "
                       "until pid=$(pgrep -f 'precopy-i[n]'); do :; done; kill -STOP $pid")
         self.home.run(f"cd {PLAIN}; {CHANGE}")

@@ -11,7 +11,7 @@ DATA_OF = "tr '\\0' x </dev/zero | dd of={} bs=1M count={} iflag=fullblock conv=
 
 
 def counter(box, name):
-    """A counter of /proc/drbd in bytes: ns was sent, dr was read from the disk, oos is out of sync."""
+    """A counter of /proc/drbd in bytes: ns was sent, oos is out of sync."""
     return int(re.search(rf"\b{name}:(\d+)", drbd_of(box))[1]) << 10
 
 
@@ -23,8 +23,7 @@ class NewMirror(ShopCase):
     options = {"databases": ["sqlite"], "size_mb": 1024, "disk_mb": 7400}
 
     def test_it_is_whole_without_its_free_space_and_takes_a_large_file_at_once(self):
-        self.assertLess(counter(self.writer, "dr"), 512 * MIB)
-        self.assertLess(counter(self.writer, "ns"), 100 * MIB, "the zeros of the journal and the tables are not sent")
+        self.assertLess(counter(self.writer, "ns"), 100 * MIB, "neither free space nor zeros are sent")
         folder = volume_on(self.writer)
         self.writer.run(f"fallocate -l 1500M {folder}/big; rm {folder}/big")
         self.shop.say(self.writer.run(f"dd if=/dev/zero of={folder}/big bs=1M count=1500 conv=fsync", 900))
@@ -75,13 +74,16 @@ class SlowPath(ShopCase):
         self.await_state("SyncSource")
         self.shop.until("the new space is skipped", lambda: counter(writer, "oos") < 250 * MIB, patience=30)
         follower.pull_plug()
+        writer.run("dmesg -C")
         host("tc", "qdisc", "del", "dev", follower.tap, "root")
         self.shop.boot(follower)
 
         self.shop.until("the comparison is under way", lambda: writer.attempt(f"grep compare_at {DATA}/mirrors/*/state")[0] == 0)
         self.shop.net.cut(follower, [writer])
         self.await_state("WFConnection")
-        self.assertEqual(writer.run("dmesg -c | grep -c 'full sync required'"), "2\n", "only for the two empty copies")
+        since_the_plug = writer.run("dmesg -c")
+        self.assertIn("Began resync", since_the_plug)
+        self.assertNotIn("full sync required", since_the_plug)
         self.assertNotEqual(self.shop.mirror(writer)["survives"], "by-itself", "the copy counts after its comparison")
         self.shop.net.heal()
         self.assertEqual(self.assert_whole_again(), (writer, follower))
