@@ -70,7 +70,7 @@ TEST(Api, ReplicasNameTheirNodeAndGiveAnAddressWithPort) {
   EXPECT_EQ(json::serialize(rows.at(1)),
             R"({"service":"api","replica":"api-000000a2","node":"n2","state":"backoff","health":"unhealthy",)"
             R"("address":"127.0.0.11:20001","pid":4711,"restarts":4,"error":"exit code 1","stack":"shop",)"
-            R"("image":"","ports":[],"since_ms":1700000000000})");
+            R"("image":"","ports":[],"since_ms":1700000000000,"memory_kills":0})");
   EXPECT_EQ(rows.at(0).at("error").as_string(), "");
   EXPECT_EQ(Body(Ask(TestView(), "GET", "/v1/replicas?service=web")).as_array().size(), 2u);
 }

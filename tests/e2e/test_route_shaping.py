@@ -14,7 +14,8 @@ x-http:
   - {host: office.test, from: [203.0.113.0/24]}
   - {host: limited.test, rate_limit: {requests: 3, period: 1h}}
   - {host: headers.test, headers: {X-Frame-Options: DENY, X-Odd: "100% 'a' #b", Content-Type: ""}}
-  - {host: moved.test, redirect: {match: '^http://moved\.test/(old|"o",)/(\d{1,3})', to: "https://new.test/$${2}", permanent: true}}
+  - {host: moved.test, redirect: {match: '^http://moved\.test/(old|"o",)/(\d{1,3})',
+     to: "https://new.test/$${2}", permanent: true}}
   - {host: patient.test, timeout: 1h}
   - {host: [wiki.corp.internal, wiki.internal]}
 """

@@ -26,7 +26,7 @@ SpecHash VersionReplaced(const VersionScene& scene) {
     if (replica.spec != scene.service.hash) ++counts[replica.spec];
     if (oldest == nullptr || replica.since_ms < oldest->since_ms) oldest = &replica;
   }
-  if (counts.empty() || oldest->spec == scene.service.hash) return {};
+  if (oldest == nullptr || oldest->spec == scene.service.hash) return {};
   const auto rank = [&](const auto& entry) { return std::pair(entry.second, entry.first == oldest->spec); };
   return std::ranges::max_element(counts, {}, rank)->first;
 }

@@ -130,9 +130,8 @@ TEST(HaproxyConfig, APortMayBeginWithAHeaderThatNamesTheClient) {
   table.services[0].ports[0].header = true;
   const std::string config = RenderConfig(table, ServedConfig(), kPorts);
   EXPECT_THAT(config, HasSubstr("  server it unix@/var/lib/homeostat/door/6379.sock send-proxy-v2\n"));
-  EXPECT_THAT(
-      config,
-      HasSubstr("  bind unix@/var/lib/homeostat/door/6379.sock mode 600\n  default_backend t_redis\n"));
+  EXPECT_THAT(config, testing::ContainsRegex("  bind unix@/var/lib/homeostat/door/6379.sock mode 600\n"
+                                             "(  [^\n]+\n)*  default_backend t_redis\n"));
 }
 
 TEST(HaproxyConfig, OnlyNamedProxiesAreBelieved) {

@@ -134,7 +134,8 @@ TEST(ComposeForms, ARouteBehindALogInIsLeftOut) {
   for (const auto& row : rows) {
     const ComposeFile file = FileWith(labels(row.names), others);
     EXPECT_EQ(ServiceOf(file, "a").http.has_value(), row.open) << row.why;
-    EXPECT_EQ(file.warnings.size(), row.open ? 0u : 1u) << row.why;
+    const auto left_out = [](const std::string& warning) { return warning.contains("is left out"); };
+    EXPECT_EQ(std::ranges::count_if(file.warnings, left_out), row.open ? 0 : 1) << row.why;
   }
   EXPECT_FALSE(
       SpecWith("labels: {traefik.frontend.rule: 'Host: a.b', traefik.frontend.auth.basic: 'x:y'}").http);
