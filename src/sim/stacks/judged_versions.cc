@@ -33,6 +33,8 @@ void JudgedVersions::Drill(bool strict) {
   ++counts_["versions deployed under requests"];
   world_.RunFor(kVersionDrillTime + 1s);
   if (!strict || !runs) return;
+  // Where the old replica stops first, the new one may not have had a request yet.
+  if (!service_.RunsOnly(VersionKind::kGood)) service_.SendRequestsUntil(world_.now() + kVersionDrillTime);
   if (!world_.RunUntilTrue(30s, [this] { return service_.RunsOnly(VersionKind::kGood); }))
     violations_.emplace_back("a version that fails all requests has not given way to the old one");
   if (service_.failed_requests() > kDrillFailuresMax)

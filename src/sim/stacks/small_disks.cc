@@ -64,8 +64,9 @@ bool SmallDisks::RunsOnSmallBox(const Digest& bundle) const {
 
 void SmallDisks::Drill() {
   CheckForecast();
-  // The garbage that a seed begins with may have drained this box.
-  ledger_.Write(small_, {{DrainKey(world_.host(small_).disk.node), std::monostate{}}});
+  // The garbage that a seed begins with may have drained a box, and the gallery runs on all.
+  for (HostIndex i = 0; i < world_.size(); ++i)
+    ledger_.Write(small_, {{DrainKey(world_.host(i).disk.node), std::monostate{}}});
   for (std::uint64_t release = 1; release <= kDrillReleases; ++release) {
     const Digest bundle = Release((small_ + 1) % world_.size());
     if (!world_.RunUntilTrue(
