@@ -338,7 +338,11 @@ void Routing::OnDetourAnswer(NodeId peer, Trouble& trouble, const Relays& relays
     trouble.detour_round_trip += (round_trip - trouble.detour_round_trip) / 4;
     return;
   }
-  if (!IsClearlyQuicker(round_trip, trouble.detour_round_trip)) {
+  // Each relay is one more box that can fail, so a way with fewer wins unless it is clearly slower.
+  const bool better = relays.size() < trouble.detour->size()
+                          ? !IsClearlyQuicker(trouble.detour_round_trip, round_trip)
+                          : IsClearlyQuicker(round_trip, trouble.detour_round_trip);
+  if (!better) {
     if (trouble.rival == relays) trouble.rival.reset();
     return;
   }

@@ -389,6 +389,18 @@ TEST_F(DialsOut, ItsRelaysAreReachedOverAnotherWhereTheyAreCutOff) {
   EXPECT_THAT(Way(1, 2), ElementsAre(Node(4), Node(3)));
 }
 
+TEST_F(DialsOut, AWayOverTwoRelaysGivesWayToOneOverOne) {
+  Start(4);
+  Say({3});
+  Cut(1, 3);
+  Step(1, DirectSilence{Node(3)});
+  Run(5s);
+  ASSERT_THAT(Way(1, 2), ElementsAre(Node(4), Node(3)));
+  Mend(1, 3);
+  Run(20s);
+  EXPECT_THAT(Way(1, 2), ElementsAre(Node(3)));
+}
+
 TEST_F(DialsOut, WhoCanBeReachedAgainIsReachedDirectly) {
   Start(4);
   Say({4});
