@@ -26,6 +26,7 @@ constexpr std::size_t kEventsLookedAt = 1000;  // of all replicas of a stack, si
 constexpr WallMs kUsualStartMs = 5'000;        // a health check that fails within it is no news
 // A replica that has failed from its first start on was restarted at least every so often: twice the longest back-off.
 constexpr WallMs kRestartEveryMs = 120'000;
+constexpr WallMs kFallbackWithinMs = 3'000;
 constexpr WallMs kFirstEndWithinMs = 600'000;
 
 struct Level {
@@ -257,6 +258,16 @@ bool FellBackSince(const NodeView& view, const DesiredService& service, const St
   return note != view.documents.end() && revision < note->stamp;
 }
 
+// The note of a rollback follows the failure's report and event. A verdict before it would say that the version stays.
+bool AwaitsFallback(const NodeView& view, const DesiredService& service, const Stamp& stamp) {
+  if (service.before == SpecHash{} || !service.fallback.empty()) return false;
+  if (const Event* stopped = Stopped(view, {service.spec.name}, stamp))
+    return view.wall_ms - stopped->at_ms < kFallbackWithinMs;
+  const ReplicaStatus* worst = WorstOfVersion(view, service);
+  return worst != nullptr && (worst->restarts >= kRestartsFailed || worst->state == ReplicaState::kDone) &&
+         view.wall_ms - worst->since_ms < kFallbackWithinMs;
+}
+
 void LookAtDoors(const NodeView& view, std::string_view stack, Progress& progress) {
   const auto concerns = [&](const NodeReport& report) {
     return std::ranges::any_of(view.services, [&](const DesiredService& service) {
@@ -340,7 +351,7 @@ Progress DeployProgress(const NodeView& view, std::string_view stack, const Stam
     return progress;
   }
   std::vector<std::string> subjects{std::string(stack)};
-  bool all_done = true, all_placed = true, all_crash = true, reachable = false;
+  bool all_done = true, all_placed = true, all_crash = true, reachable = false, undecided = false;
   std::string short_reason, stopped_reason, crash_reason, back_reason, end_reason;
   std::set<std::string> unfinished;
   for (const auto& service : view.services) {
@@ -367,6 +378,7 @@ Progress DeployProgress(const NodeView& view, std::string_view stack, const Stam
     progress.lines.push_back(goes_on ? service.spec.name + "  runs by its schedule; the present run goes on"
                                      : LineOf(view, service, level, waits));
     all_done = all_done && done;
+    undecided = undecided || (!done && AwaitsFallback(view, service, stamp));
     const DesiredService* waiting = done || service.done ? nullptr : WaitsForTheEndOf(view, service);
     if (waiting != nullptr) progress.awaited += (progress.awaited.empty() ? "" : ", ") + service.spec.name;
     if (waiting != nullptr && end_reason.empty() && HasFailedToEnd(view, service, *waiting, level, stamp))
@@ -397,7 +409,7 @@ Progress DeployProgress(const NodeView& view, std::string_view stack, const Stam
       all_placed = all_placed && (done || waits);
     }
   }
-  if (const Event* stopped = Stopped(view, subjects, stamp); stopped != nullptr && !all_done) {
+  if (const Event* stopped = Stopped(view, subjects, stamp); stopped != nullptr && !all_done && !undecided) {
     progress.failed = true;
     progress.reason = stopped->cause;
   }
@@ -405,7 +417,7 @@ Progress DeployProgress(const NodeView& view, std::string_view stack, const Stam
     progress.failed = true;
     progress.reason = back_reason.empty() ? end_reason : back_reason;
   }
-  if (!crash_reason.empty() && all_crash && !progress.failed) {
+  if (!crash_reason.empty() && all_crash && !progress.failed && !undecided) {
     progress.failed = true;
     progress.reason = fmt::format(
         "{0} does not get healthy: every replica of {1}; it stays deployed and is still retried: homeostat "
@@ -418,7 +430,7 @@ Progress DeployProgress(const NodeView& view, std::string_view stack, const Stam
   }
   progress.done = all_done && !progress.failed;
   const bool any_short = !short_reason.empty() || !stopped_reason.empty();
-  progress.is_short = !progress.done && !progress.failed && all_placed && any_short;
+  progress.is_short = !progress.done && !progress.failed && all_placed && any_short && !undecided;
   progress.stopped = progress.is_short && !stopped_reason.empty();
   if (progress.is_short) progress.reason = progress.stopped ? stopped_reason : short_reason;
   for (const Event* event : EventsAbout(view, subjects, kEventsLookedAt)) {

@@ -111,6 +111,16 @@ TEST(Progress, FailsWhenTheRolloutStoppedAfterTheDeployAndNotBefore) {
   EXPECT_EQ(progress.reason, "not healthy in time");
 }
 
+TEST(Progress, AFailureThatIsToBeRolledBackWaitsBrieflyForTheControllersNote) {
+  auto view = TestView();
+  view.services[0].before = SpecHash{99};
+  view.wall_ms = kRevision.wall_ms + 1;
+  view.events.push_back(TestEvent("rollout.stopped", "api", "not healthy in time", view.wall_ms));
+  EXPECT_FALSE(DeployProgress(view, "shop", kRevision).failed);
+  view.wall_ms += 5'000;
+  EXPECT_TRUE(DeployProgress(view, "shop", kRevision).failed);
+}
+
 TEST(Progress, AVersionThatGaveWayToTheOneBeforeHasFailedAndWhySaysSo) {
   auto view = TestView();
   view.services[1].fallback = "web-01 ended three times";
