@@ -189,7 +189,8 @@ class OneBox(VersionCase):
     def test_a_version_that_has_written_a_volume_fails_its_deploy_and_stays(self):
         self.shape, self.more = "replicas: 1", "volumes: ['data:/data']\nvolumes: {data: {}}"
         client = self.begin()
-        self.assertIn("homeostat rollback test", self.deploy("bad", code=1, fails=1).stderr)
+        for _ in range(2):
+            self.assertIn("homeostat rollback test", self.deploy("bad", code=1, fails=1).stderr)
         self.wait_served_by(client, "bad", 1)
         self.cluster.cli("rollback", "test")
         self.wait_served_by(client, "old", 1)

@@ -291,7 +291,8 @@ void LookAtDoors(const NodeView& view, std::string_view stack, Progress& progres
 }
 
 // A version that stays although it is worse fails the deploy that brought it, unless its policy is to go on.
-void LookAtAnswers(const NodeView& view, const DesiredService& service, const Stamp& stamp,
+// `repeated`: the deploy changed nothing, and fails too.
+void LookAtAnswers(const NodeView& view, const DesiredService& service, const Stamp& stamp, bool repeated,
                    Progress& progress) {
   const std::string& name = service.spec.name;
   const auto watched = WorseVersion(view, service);
@@ -301,7 +302,9 @@ void LookAtAnswers(const NodeView& view, const DesiredService& service, const St
     return;
   }
   progress.verdicts.push_back({name, "worse", watched->worse});
-  if (watched->since_ms < stamp.wall_ms || service.spec.update.on_failure == UpdateFailure::kContinue) return;
+  if ((watched->since_ms < stamp.wall_ms && !repeated) ||
+      service.spec.update.on_failure == UpdateFailure::kContinue)
+    return;
   progress.failed = true;
   progress.reason = fmt::format("{}: {}. It keeps running; homeostat rollback {} runs the old version again",
                                 name, watched->worse, service.stack);
@@ -350,6 +353,7 @@ Progress DeployProgress(const NodeView& view, std::string_view stack, const Stam
     progress.reason = fmt::format("a newer revision of {} was deployed meanwhile", stack);
     return progress;
   }
+  const bool repeated = !scope.levels && IsOnlyWrittenAgain(view, *document, stamp);
   std::vector<std::string> subjects{std::string(stack)};
   bool all_done = true, all_placed = true, all_crash = true, reachable = false, undecided = false;
   std::string short_reason, stopped_reason, crash_reason, back_reason, end_reason;
@@ -368,7 +372,7 @@ Progress DeployProgress(const NodeView& view, std::string_view stack, const Stam
       back_reason += fmt::format("{}{} goes back to the version before: {}", back_reason.empty() ? "" : "; ",
                                  service.spec.name, service.fallback);
     }
-    LookAtAnswers(view, service, stamp, progress);
+    LookAtAnswers(view, service, stamp, repeated, progress);
     const Level level = LevelOf(view, service, stamp);
     const bool goes_on = RunGoesOn(view, service, level, document->stamp);
     const bool done = goes_on || !unfinished.contains(service.spec.name);
