@@ -116,7 +116,7 @@ RolloutGate VersionTrial::GateForLoad(const VersionScene& scene, const Serving& 
   const Duration age = first_at_ == kNever ? Duration{} : scene.now - first_at_;
   // Replicas that are wanted and have no place may fill the gate, so that no new one ever starts.
   const bool stalled = serving.fresh == 0 && scene.now - moved_at_ >= kFirstWithin;
-  if (rate < kJudgedRateMin || stalled || age >= kClearWithin) return RolloutGate::kOpen;
+  if (rate < kJudgedRateMin || stalled || age >= kFirstWithin + kClearWithin) return RolloutGate::kOpen;
   const bool first_gets_enough =
       rate / (serving.old_measured + 1) * ToSeconds(kFirstWithin) >= RequestsToClear(kGrossExcess);
   return !first_cleared && first_gets_enough && age < kFirstWithin ? RolloutGate::kFirst : RolloutGate::kHalf;

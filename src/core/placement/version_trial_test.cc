@@ -116,6 +116,16 @@ TEST_F(Trials, AGoodVersionPassesBothGates) {
   EXPECT_EQ(told_, "version.passed ");
 }
 
+TEST_F(Trials, ARolloutThatWaitsAtTheLeastRateEndsWithAVerdict) {
+  per_sample_ = 2;
+  Deploy();
+  Run(10s);
+  replicas_.erase(replicas_.begin());
+  Add(kNewVersion);
+  while (outcome_.gate != RolloutGate::kOpen) Run(250ms);
+  EXPECT_EQ(told_, "version.passed ");
+}
+
 TEST_F(Trials, WithFewRequestsNothingWaitsAndTheVersionIsNotJudged) {
   per_sample_ = 1;
   Deploy();
