@@ -26,6 +26,7 @@ import unittest
 HERE = os.path.dirname(os.path.abspath(__file__))
 # These keep a processor busy, or judge what a load does.
 BUSY = {"test_overload", "test_scaling", "test_loads", "test_dashboard", "test_simulated", "test_package"}
+CAUSE_LENGTH = 1500  # characters of each traceback that are repeated at the end
 sys.path.insert(0, HERE)
 os.environ.setdefault("HOMEOSTAT_PRESET", "quick")
 
@@ -70,6 +71,7 @@ def run_one(names, report):
         raise
     failed = [test for test, _ in result.failures + result.errors] + result.unexpectedSuccesses
     counts = {"passed": result.passed, "skipped": len(result.skipped), "failed": sorted({name_of(test) for test in failed})}
+    counts["causes"] = [[name_of(test), trace[:CAUSE_LENGTH]] for test, trace in result.failures + result.errors]
     with open(report, "w", encoding="utf-8") as file:
         json.dump(counts, file)
     return 0 if result.wasSuccessful() else 1
@@ -118,7 +120,7 @@ def weight(file):
 
 def run_all(groups, jobs, directory):
     """How many passed and were skipped, and the names of what failed."""
-    total = {"passed": 0, "skipped": 0, "failed": []}
+    total = {"passed": 0, "skipped": 0, "failed": [], "causes": []}
     # The busy ones first, then the long ones, so that no long file is left to run alone at the end.
     waiting = sorted(groups.items(), key=lambda group: (-weight(group[0]), -os.path.getsize(f"{HERE}/{group[0]}.py")))
     under_way = []
@@ -179,6 +181,9 @@ def main():
         total = run_all(groups_of(options.names), options.jobs, directory)
         try_again(total, allowed, directory)
     bad, skipped = len(total["failed"]), total["skipped"]
+    for name, trace in total["causes"]:
+        if name in total["failed"]:
+            print(f"== {name} failed", trace, sep="\n")
     print("-" * 70)
     print(f"Ran {total['passed'] + bad + skipped} tests in {time.monotonic() - began:.3f}s\n")
     notes = [f"{key}={count}" for key, count in (("failures", bad), ("skipped", skipped)) if count]
