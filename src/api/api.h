@@ -18,6 +18,7 @@
 #include <variant>
 #include <vector>
 
+#include "core/audit/entry.h"
 #include "core/intent/key_change.h"
 #include "core/node/view.h"
 
@@ -39,7 +40,8 @@ std::string_view ToString(Access access);  // read, deploy, admin
 struct Who {
   std::string name;  // for events and errors
   Access may = Access::kRead;
-  bool node = false;  // a node of the cluster, which may have checked who asked it
+  bool node = false;         // a node of the cluster, which may have checked who asked it
+  std::string token_name{};  // of `token create --name`
 };
 
 struct ApiRequest {
@@ -139,6 +141,7 @@ struct ForgetJoinTokenCommand {};
 struct CreateTokenCommand {
   std::optional<Access> api;  // a token for the API, with this role; otherwise one for joining
   std::int64_t ttl_s = 0;     // 0: no end
+  std::string name{};         // empty: none
 };
 
 // What was measured on this node in the last hour; answered by HistoryShown.
@@ -264,6 +267,16 @@ struct ChangeKeysCommand {
   std::string given{};  // kTake, between nodes: the keys themselves
 };
 
+// Search the audit log; answered by AuditShown().
+struct ReadAuditCommand {
+  AuditQuery query;
+  bool part = false;  // for a node: only what this box holds, as wire/audit has it
+};
+// Store the pieces of the audit log that another node sends.
+struct CopyAuditCommand {
+  std::string pieces;
+};
+
 // The node that is asked leaves the cluster and its agent ends.
 struct LeaveCommand {
   bool at_once = false;  // its work is stopped instead of given away
@@ -276,7 +289,7 @@ using ApiResult =
                  ReadHistoryCommand, AskNodeCommand, AskRegionsCommand, SendReportsCommand, LeaveCommand,
                  ExecCommand, WatchCommand, ListVolumesCommand, TransferVolumeCommand, PlanCommand,
                  TestNotifyCommand, ReadComposeCommand, TypeCommand, AskDataCommand, ChangeKeysCommand,
-                 BackupCommand, ListCertificatesCommand>;
+                 BackupCommand, ListCertificatesCommand, ReadAuditCommand, CopyAuditCommand>;
 
 ApiResult Handle(const ApiRequest& request, const NodeView& view);
 

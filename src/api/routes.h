@@ -46,6 +46,12 @@ struct RouteRow {
 
 std::span<const RouteRow> RouteTable();
 
+struct FoundRoute {
+  const RouteRow* row = nullptr;  // null: no row takes the request
+  std::map<std::string, std::string> path{};
+};
+FoundRoute FindRoute(const ApiRequest& request);
+
 std::string OpenApiText();
 
 // Percent-decoding; nullopt when malformed or when it hides a NUL or a control character.

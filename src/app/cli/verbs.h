@@ -14,6 +14,7 @@ void AddShowVerbs(CLI::App& app, CliContext& context);    // ls ps nodes status 
 void AddStreamVerbs(CLI::App& app, CliContext& context);  // logs events
 void AddChangeVerbs(CLI::App& app, CliContext& context);  // scale rm leave quota token
 void AddRotateVerb(CLI::App& token, CliContext& context);
+void AddAuditVerb(CLI::App& app, CliContext& context);
 void AddSizeVerb(CLI::App& app, CliContext& context);
 void AddDoctorVerb(CLI::App& app, CliContext& context);
 void AddTopVerb(CLI::App& app, CliContext& context);

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -50,11 +51,15 @@ struct DataWorld {
   std::uint64_t quota = 0;          // bytes for objects on this box; 0: all but the reserve
   Endpoint s3;                      // port 0: no S3 door
   StoreAccess backing;
+  std::map<std::string, std::string> token_names{};  // by id
+  std::uint32_t agent_pid = 0;
   friend bool operator==(const DataWorld&, const DataWorld&) = default;
 };
 
 // The kind of news with which the data program hands its statement (holdings.h) to the agent. It is no event.
 inline constexpr const char* kHoldingsNews = "object.holdings";
+// The same for the news that it has written to the audit log.
+inline constexpr const char* kAuditNews = "object.audit";
 
 // A box that is silent for less keeps its place: copying all it has for a reboot would be waste.
 inline constexpr Duration kCopyPatience = 300s;

@@ -195,6 +195,13 @@ void LayOut(Envelope& note, AddedAddress& address) {
 }
 
 template <>
+constexpr std::string_view kNotePrefix<TokenName> = ".token-";
+void LayOut(Envelope& note, TokenName& token) {
+  note.subject("{*}", token.id);
+  note.text("{*}", token.name);
+}
+
+template <>
 constexpr std::string_view kNotePrefix<BackingEnds> = ".backing-ends";
 template <>
 constexpr bool kCountsIfDamaged<BackingEnds> = true;
@@ -331,6 +338,7 @@ template struct TypedNote<WantedWriter>;
 template struct TypedNote<EndedMirror>;
 template struct TypedNote<PushedImage>;
 template struct TypedNote<AddedAddress>;
+template struct TypedNote<TokenName>;
 template struct TypedNote<BackingEnds>;
 template struct TypedNote<AlertingList>;
 template struct TypedNote<AlertTarget>;
@@ -393,6 +401,10 @@ TypedNote<PushedImage> ImageNote(std::string_view image) {
   return NoteWithSubject<PushedImage>(HashInHex(image));
 }
 TypedNote<AddedAddress> AddressNote(const IpAddress& ip) { return NoteFor(AddedAddress{.ip = ip}); }
+TypedNote<TokenName> TokenNameNote(std::string_view id) { return NoteWithSubject<TokenName>(id); }
+std::string TokenInWords(const TokenName& token) {
+  return "token " + token.id + (token.name.empty() ? "" : " '" + token.name + "'");
+}
 TypedNote<BackingEnds> BackingEndsNote() { return NoteWithSubject<BackingEnds>(""); }
 TypedNote<AlertingList> SentAlertsNote() { return NoteWithSubject<AlertingList>("told"); }
 TypedNote<AlertingList> FailingAddressesNote() { return NoteWithSubject<AlertingList>("untold"); }

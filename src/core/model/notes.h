@@ -215,6 +215,16 @@ struct AddedAddress {
 };
 TypedNote<AddedAddress> AddressNote(const IpAddress& ip);
 
+// `token create --name`. Released versions would drop a field of the token's own document.
+struct TokenName {
+  std::string id;
+  std::string name;
+  friend bool operator==(const TokenName&, const TokenName&) = default;
+};
+TypedNote<TokenName> TokenNameNote(std::string_view id);
+// As events and the audit log call a token: token 3fa9c1de07 'ci'. `name` may be empty.
+std::string TokenInWords(const TokenName& token);
+
 // All objects come back from the backing store to the boxes.
 struct BackingEnds {};
 TypedNote<BackingEnds> BackingEndsNote();

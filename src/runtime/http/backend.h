@@ -68,6 +68,18 @@ class ApiBackend {
   virtual void WorkOnBackups(const BackupCommand& /*command*/, std::function<void(ApiResponse)> done) {
     done(ErrorResponse(404, "this cluster makes no backups"));
   }
+  // Appends to the audit log, and returns the entry's id: a new one, unless it amends. `copied` is called when a second box
+  // has the entry, or none can take it. It may be empty, and is not called while the disk hangs.
+  virtual AuditId RecordAudit(AuditEntry /*entry*/, std::function<void()> copied) {
+    if (copied) copied();
+    return {};
+  }
+  virtual void ReadAudit(const ReadAuditCommand& /*command*/, std::function<void(ApiResponse)> done) {
+    done(ErrorResponse(404, "this cluster keeps no audit log"));
+  }
+  virtual void CopyAudit(const CopyAuditCommand& /*command*/, std::function<void(ApiResponse)> done) {
+    done(ErrorResponse(404, "this cluster keeps no audit log"));
+  }
   // CertificatesShown().
   virtual ApiResponse Certificates() { return ErrorResponse(404, "this cluster serves no HTTPS"); }
   // The holder of this bearer token; the error says why it is not good, as far as its holder may know.

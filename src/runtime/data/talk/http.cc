@@ -149,6 +149,7 @@ Result<std::string> HttpConnection::ReadAll(std::size_t size_max) {
 
 bool HttpConnection::Respond(int status, const HttpHeaders& headers, std::string_view body, bool head_only,
                              std::optional<std::uint64_t> length) {
+  if (observer_ != nullptr) observer_->Answers(status);
   std::string out = StatusLine(status);
   AddHeaders(out, headers);
   // What the client still sends of a refused body would be taken for its next request.
@@ -191,6 +192,7 @@ void HttpConnection::StartMessage(std::string line, const HttpHeaders& headers,
 
 bool HttpConnection::StartResponse(int status, const HttpHeaders& headers,
                                    std::optional<std::uint64_t> length) {
+  if (observer_ != nullptr) observer_->Answers(status);
   StartMessage(StatusLine(status), headers, length);
   return true;
 }

@@ -26,6 +26,14 @@ struct HttpTargetParts {
 };
 std::optional<HttpTargetParts> SplitTarget(std::string_view target);
 
+// Hears what a server does with one request.
+class RequestObserver {
+ public:
+  virtual ~RequestObserver() = default;
+  virtual void Concerns(std::string name) = 0;
+  virtual void Answers(int status) = 0;  // before the first byte of the answer is sent
+};
+
 class HttpConnection {
  public:
   explicit HttpConnection(std::unique_ptr<ByteStream> stream) : stream_(std::move(stream)) {}
@@ -38,6 +46,12 @@ class HttpConnection {
                std::optional<std::uint64_t> length = {});
   // An answer piece by piece: `length` bytes follow with Write(); without it they go in chunks, up to Finish().
   bool StartResponse(int status, const HttpHeaders& headers, std::optional<std::uint64_t> length);
+  // Null: none.
+  void Observe(RequestObserver* observer) { observer_ = observer; }
+  // Tells the observer of an object, key or job that the request's head does not name.
+  void Concerns(const std::string& name) {
+    if (observer_ != nullptr) observer_->Concerns(name);
+  }
 
   // ---- The client's side
   // Without a length the body goes in chunks, up to Finish().
@@ -69,6 +83,7 @@ class HttpConnection {
   bool Flush();
 
   std::unique_ptr<ByteStream> stream_;
+  RequestObserver* observer_ = nullptr;
   std::string buffer_;  // came, and not read yet
   std::size_t at_ = 0;
   std::unique_ptr<HttpParser> parser_;  // of the message whose head came last

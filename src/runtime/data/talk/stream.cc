@@ -39,6 +39,7 @@ class SocketStream : public ByteStream {
     }
     return true;
   }
+  int descriptor() const override { return socket_.get(); }
 
  private:
   Fd socket_;
@@ -71,6 +72,7 @@ class SecureStream : public ByteStream {
   }
   NodeId peer() const override { return peer_ ? peer_->node : NodeId{}; }
   Digest peer_key() const override { return peer_ ? peer_->public_key : Digest{}; }
+  int descriptor() const override { return socket_.get(); }
 
  private:
   TlsSettings tls_;

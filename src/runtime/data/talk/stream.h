@@ -35,6 +35,8 @@ class ByteStream {
   // The node at the other end; zero: a person, or not proven.
   virtual NodeId peer() const { return {}; }
   virtual Digest peer_key() const { return {}; }
+  // The descriptor, which stays the stream's; -1: it has none.
+  virtual int descriptor() const { return -1; }
 };
 
 using TlsSettings = std::shared_ptr<boost::asio::ssl::context>;

@@ -1,0 +1,50 @@
+// An entry of the audit log, and a search for entries.
+#pragma once
+
+#include <cstdint>
+#include <limits>
+#include <string>
+
+#include "base/time.h"
+
+namespace hs {
+
+// Each kind has its own disk space, so that a busy reader of objects pushes out no deploy.
+enum class AuditKind : std::uint8_t {
+  kChange,  // of the cluster; also shells and jobs
+  kWrite,   // of objects
+  kRead,    // of objects, logs and passwords; also every refusal
+};
+
+enum class AuditOutcome : std::uint8_t { kAccepted, kRefused, kFailed };
+
+// Names an entry, and orders it among all others.
+struct AuditId {
+  WallMs at_ms = 0;
+  std::uint64_t serial = 0;  // each writer counts from a random number
+  friend auto operator<=>(const AuditId&, const AuditId&) = default;
+};
+
+struct AuditEntry {
+  AuditId id{};
+  bool amends = false;  // replaces the entry with the same id, which was written before the result was known
+  AuditKind kind = AuditKind::kChange;
+  AuditOutcome outcome = AuditOutcome::kAccepted;
+  std::string who{};
+  std::string address{};  // of the caller; "local" on a Unix socket
+  std::string box{};      // that was asked
+  std::string action{};   // the verb: "data put"
+  std::string subject{};  // names only: no value, argument or URL
+  friend bool operator==(const AuditEntry&, const AuditEntry&) = default;
+};
+
+struct AuditQuery {
+  static constexpr std::uint32_t kRowsMax = 2000;
+
+  std::uint32_t rows = 100;  // the newest so many; at least 1
+  WallMs since_ms = 0;
+  AuditId before{std::numeric_limits<WallMs>::max(), 0};
+  std::string grep{};  // a part of the caller, address, action or subject
+};
+
+}  // namespace hs
