@@ -68,6 +68,8 @@ BoxOutputs Box::Step(Now now, const BoxInput& input) {
       [&](const FolderCompared& compared) { StepBackups(turn, compared); },
       [&](const CertificateIssued& issued) { certificates_.Issued(turn, issued); },
       [&](const DnsProviderTried& tried) { certificates_.Tried(now.mono, tried); },
+      [&](const PoolCalled& called) { pools_.Called(turn, called); },
+      [&](const MachineJoined& joined) { pools_.Joined(turn, joined); },
   };
   std::visit(take, input);
   // Timers wait for a Tick, so that all that has queued up behind a stall is heard first.

@@ -13,6 +13,7 @@
 #include "core/box/box_engines.h"
 #include "core/box/box_fences.h"
 #include "core/box/box_mirrors.h"
+#include "core/box/box_pools.h"
 
 namespace hs {
 
@@ -61,6 +62,7 @@ class Box {
   BoxBackups backups_;
   BoxMirrors mirrors_;
   BoxCertificates certificates_;
+  BoxPools pools_;
 
   // As of the node's last step.
   std::uint64_t documents_digest_ = 0;

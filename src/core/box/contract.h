@@ -1,5 +1,5 @@
 // The contract between a Box and the world that runs it (runtime/ on a real box, sim/ in virtual time). It holds the node's
-// contract (core/contract.h), and adds addresses, engines, fences, the bus, backups, mirrors and certificates.
+// contract (core/contract.h), and adds addresses, engines, fences, the bus, backups, mirrors, certificates and pools.
 //
 //   outputs = box.Step(now, input);    // for every input, in the order they happened
 //   deadline = box.NextDeadline();     // call Step(now, Tick{}) at or soon after it
@@ -26,6 +26,7 @@
 #include "core/contract.h"
 #include "core/fence/fence.h"
 #include "core/intent/desired.h"
+#include "core/model/pool_calls.h"
 
 namespace hs {
 
@@ -229,13 +230,13 @@ struct DnsProviderTried {
 
 using BoxInput = std::variant<Input, Pulse, DocumentsStored, AddressesSeen, AddressesKept, EngineFollowed,
                               FenceWritten, FenceCalled, BackupTaskDone, VolumeKept, FolderCompared,
-                              CertificateIssued, DnsProviderTried>;
+                              CertificateIssued, DnsProviderTried, PoolCalled, MachineJoined>;
 
 using BoxOutput =
     std::variant<Output, StoreDocuments, DrawSecrets, LookAtAddresses, KeepAddresses, FollowEngine,
                  WriteFence, CallFence, ForgetFence, ServeBus, BackupTask, DropDraft, KeepFormerVolume,
                  MarkVolumeHome, CompareFolder, RenewLeases, LinkMirrors, SweepMirrorFolders, SecureDoor,
-                 RequestCertificate, TryDnsProvider>;
+                 RequestCertificate, TryDnsProvider, CallPool, JoinMachine>;
 using BoxOutputs = std::vector<BoxOutput>;
 
 // What a box has at its start, beside the node's BootState.

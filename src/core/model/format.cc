@@ -11,6 +11,7 @@
 #include "core/model/fields.h"
 #include "core/model/hosts.h"
 #include "core/model/notes.h"
+#include "core/model/pool.h"
 
 namespace hs {
 namespace {
@@ -127,6 +128,9 @@ Format FormatOf(const DocumentBody& body) {
 }
 
 std::string WhatNeeds(const DocumentBody& body, Format format) {
+  if (const auto* pool = std::get_if<SecretDoc>(&body);
+      pool != nullptr && format == kFormatLatest && IsPoolSpec(*pool))
+    return "the cluster has a pool";
   if (format == kFormatLatest) return FirstUse(body, FirstFieldOfFormat4);
   if (format == kFormatThird) {
     const auto* note = std::get_if<SecretDoc>(&body);

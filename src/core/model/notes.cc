@@ -6,6 +6,7 @@
 #include "base/hash.h"
 #include "core/model/format.h"
 #include "core/model/places.h"
+#include "core/model/pool.h"
 #include "core/model/text_form.h"
 
 namespace hs {
@@ -227,6 +228,81 @@ void LayOut(Envelope& note, AlertTarget& target) {
   note.mark = {};
 }
 
+void LayOutLabels(TextForm& text, Labels& labels) {
+  std::vector<std::string> lines;
+  for (const auto& [key, value] : labels) lines.push_back(key + "=" + value);
+  text.Keyed("label", lines);
+  for (std::string_view line : lines) {
+    const std::string key(TakeUpTo(line, '='));
+    labels[key] = line;
+  }
+}
+
+template <>
+constexpr std::string_view kNotePrefix<PoolSpec> = ".pool-";
+void LayOut(Envelope& note, PoolSpec& spec) {
+  note.subject("{*}", spec.name);
+  note.text("{} {} {} {} {} {}\n", spec.max, spec.min, spec.spare, spec.idle_s, spec.join_within_s,
+            spec.orders_per_hour);
+  LayOutLabels(note.text, spec.labels);
+  note.text.Keyed("data", spec.keeps_data);
+  note.text.Keyed("removing", spec.removing);
+  note.text.Keyed("forced", spec.forced);
+  note.text.Need(CheckPoolSpec(spec).has_value());
+}
+
+bool AreTimes(std::initializer_list<WallMs> times) {
+  return std::min(times) >= 0 && std::max(times) < WallMs{1} << 52;
+}
+
+void LayOutMachine(TextForm& line, PoolMachine& machine) {
+  line("{} {} {} {} {} {} {} {}\t{}\t{}\t{}\t", machine.name, machine.state, machine.box, machine.ordered_ms,
+       machine.since_ms, machine.unsure_until_ms, machine.was_listed, machine.address, machine.ordered_for,
+       machine.cause, machine.waits);
+  line.Need(machine.state <= MachineState::kGone &&
+            AreTimes({machine.ordered_ms, machine.since_ms, machine.unsure_until_ms}));
+}
+
+template <>
+constexpr std::string_view kNotePrefix<PoolLedger> = ".ledger-";
+void LayOut(Envelope& note, PoolLedger& ledger) {
+  note.subject("{*}", ledger.pool);
+  note.text("{} {} {} {} {} {} {} {} {} {}\n", ledger.actor, ledger.wanted, ledger.orders, ledger.failures,
+            ledger.paused_until_ms, ledger.used_ms, ledger.lead_ms, ledger.spec_ms,
+            ledger.capacity.cpu_millicores, ledger.capacity.memory_bytes);
+  note.text.Need(AreTimes({ledger.paused_until_ms, ledger.used_ms, ledger.lead_ms}));
+  note.text.Keyed("for", ledger.wanted_for);
+  note.text.Keyed("limit", ledger.limit);
+  note.text.Keyed("trouble", ledger.trouble);
+  note.text.Keyed("failure", ledger.failure);
+  note.text.Keyed("order", ledger.orders_ms);
+  LayOutLabels(note.text, ledger.labels);
+  std::vector<std::string> lines;
+  for (PoolMachine& machine : std::exchange(ledger.machines, {})) {
+    TextForm line;
+    LayOutMachine(line, machine);
+    lines.push_back(line.printed());
+  }
+  note.text.Keyed("machine", lines);
+  for (const std::string& text : lines) {
+    TextForm line(text);
+    LayOutMachine(line, ledger.machines.emplace_back());
+    note.text.Need(line.good() && MachineNumber(ledger.pool, ledger.machines.back().name) != 0);
+  }
+}
+
+template <>
+constexpr std::string_view kNotePrefix<JobQueues> = ".queues-";
+void LayOut(Envelope& note, JobQueues& queues) {
+  note.subject("{}", queues.box);
+  std::vector<std::string> lines;
+  for (const JobQueue& queue : std::exchange(queues.jobs, {})) lines.push_back(ToText(queue));
+  note.text.Keyed("job", lines);
+  for (const std::string& line : lines) {
+    if (auto queue = ParseJobQueue(line)) queues.jobs.push_back(*std::move(queue));
+  }
+}
+
 template <typename Value>
 TypedNote<Value> NoteWithSubject(std::string_view subject) {
   return {std::string(kNotePrefix<Value>).append(subject)};
@@ -338,6 +414,9 @@ template struct TypedNote<WantedWriter>;
 template struct TypedNote<EndedMirror>;
 template struct TypedNote<PushedImage>;
 template struct TypedNote<AddedAddress>;
+template struct TypedNote<PoolSpec>;
+template struct TypedNote<PoolLedger>;
+template struct TypedNote<JobQueues>;
 template struct TypedNote<TokenName>;
 template struct TypedNote<BackingEnds>;
 template struct TypedNote<AlertingList>;
@@ -395,6 +474,19 @@ TypedNote<WantedWriter> MirrorMoveNote(std::string_view id) {
 TypedNote<EndedMirror> MirrorEndNote(const EndedMirror& end) { return NoteFor(end); }
 bool IsAboutLiveMirror(const SecretDoc& note) {
   return note.name.starts_with(kMirrorNotes) && !note.sealed.starts_with(kMirrorEnded);
+}
+
+TypedNote<PoolSpec> PoolNote(std::string_view pool) { return NoteWithSubject<PoolSpec>(pool); }
+TypedNote<PoolLedger> LedgerNote(std::string_view pool) { return NoteWithSubject<PoolLedger>(pool); }
+TypedNote<JobQueues> JobQueuesNote(NodeId box) { return NoteWithSubject<JobQueues>(box.Hex()); }
+bool IsPoolSpec(const SecretDoc& note) { return note.name.starts_with(kNotePrefix<PoolSpec>); }
+std::string PoolProgramName(std::string_view pool) { return ".provider-" + std::string(pool) + ".by"; }
+std::string PoolLoginName(std::string_view pool) { return ".provider-" + std::string(pool) + ".login"; }
+std::vector<std::pair<std::string, DocumentBody>> ForgetPoolWrites(std::string_view pool) {
+  return {PoolNote(pool).Remove(),
+          LedgerNote(pool).Remove(),
+          {KeyOfNote(PoolProgramName(pool)), std::monostate{}},
+          {KeyOfNote(PoolLoginName(pool)), std::monostate{}}};
 }
 
 TypedNote<PushedImage> ImageNote(std::string_view image) {

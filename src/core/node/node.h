@@ -26,6 +26,7 @@ struct Following {
 
 struct DiskStart;
 struct EngineFacts;
+struct Sight;
 
 class Node {
  public:
@@ -40,6 +41,8 @@ class Node {
   Time NextDeadline() const;
 
   NodeView View(Now now, DocumentsSeen* seen = nullptr) const;
+  // All that it knows, without a copy (core/worker/sight.h); valid until the next Step.
+  Sight See() const;
   // Parts of the view that need no copy; valid until the next Step.
   const MemberTable& Members() const;
   std::uint64_t MemberChanges() const;  // rises with each change of a member's state or metadata

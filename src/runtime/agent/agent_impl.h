@@ -217,6 +217,8 @@ class Agent : public ApiBackend {
   void Do(SecureDoor& output) { proxies_->door().Secure(std::move(output.sites)); }
   void Do(RequestCertificate& output) { orders_->Do(output); }
   void Do(TryDnsProvider& output) { orders_->Do(output); }
+  void Do(CallPool& output) { Feed(PoolCalled{output.id, "this agent runs no program of a pool"}); }
+  void Do(JoinMachine& output) { Feed(MachineJoined{output.id, "this agent joins no machine"}); }
   // ---- tests and restores of backups (agent_backup_tests.cc)
   const DesiredService* ServiceWithCopiesOf(const std::string& volume) const;
   BackupTestOrder OrderOfBackupTest(const ServiceSpec& spec, const std::string& volume);

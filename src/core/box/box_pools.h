@@ -1,0 +1,28 @@
+// The pools' part of a Box. On the box that acts for them it steps a PoolDriver (core/pool) for each. On every box it passes the
+// queues of the jobs that are coordinated there on to that one.
+#pragma once
+
+#include <memory>
+
+#include "core/box/turn.h"
+
+namespace hs {
+
+class BoxPools {
+ public:
+  BoxPools();
+  ~BoxPools();
+
+  void Step(const Turn& turn);  // once a second
+  void Called(const Turn& turn, const PoolCalled& called);
+  void Joined(const Turn& turn, const MachineJoined& joined);
+  void Stored(const Turn& turn, const DocumentsStored& stored);
+  // True: the input was the queue of a job, and is not for the node.
+  bool TakeQueue(const Turn& turn, const Input& input);
+
+ private:
+  struct State;
+  std::unique_ptr<State> state_;
+};
+
+}  // namespace hs
