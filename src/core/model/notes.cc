@@ -203,6 +203,10 @@ void LayOut(Envelope& note, TokenName& token) {
 }
 
 template <>
+constexpr std::string_view kNotePrefix<BackupRetention> = ".retention-";
+void LayOut(Envelope& note, BackupRetention& kept) { note.text("{} {}", kept.keep, kept.every_ms); }
+
+template <>
 constexpr std::string_view kNotePrefix<BackingEnds> = ".backing-ends";
 template <>
 constexpr bool kCountsIfDamaged<BackingEnds> = true;
@@ -418,6 +422,7 @@ template struct TypedNote<PoolSpec>;
 template struct TypedNote<PoolLedger>;
 template struct TypedNote<JobQueues>;
 template struct TypedNote<TokenName>;
+template struct TypedNote<BackupRetention>;
 template struct TypedNote<BackingEnds>;
 template struct TypedNote<AlertingList>;
 template struct TypedNote<AlertTarget>;
@@ -496,6 +501,9 @@ TypedNote<AddedAddress> AddressNote(const IpAddress& ip) { return NoteFor(AddedA
 TypedNote<TokenName> TokenNameNote(std::string_view id) { return NoteWithSubject<TokenName>(id); }
 std::string TokenInWords(const TokenName& token) {
   return "token " + token.id + (token.name.empty() ? "" : " '" + token.name + "'");
+}
+TypedNote<BackupRetention> RetentionNote(std::string_view volume) {
+  return NoteWithSubject<BackupRetention>(std::to_string(Hash64(volume)));
 }
 TypedNote<BackingEnds> BackingEndsNote() { return NoteWithSubject<BackingEnds>(""); }
 TypedNote<AlertingList> SentAlertsNote() { return NoteWithSubject<AlertingList>("told"); }

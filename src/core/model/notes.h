@@ -207,6 +207,13 @@ struct PushedImage {
 };
 TypedNote<PushedImage> ImageNote(std::string_view image);
 
+// How far back the backups of a volume reached when its x-copies were removed (api/access/backup_guard.h).
+struct BackupRetention {
+  std::uint32_t keep = 0;
+  std::int64_t every_ms = 0;
+};
+TypedNote<BackupRetention> RetentionNote(std::string_view volume);
+
 // A floating address (core/address/floating_address.h).
 struct AddedAddress {
   IpAddress ip;
