@@ -66,6 +66,8 @@ void LayOut(Envelope& note, StoppedService& stopped) {
   stopped.level = level;
 }
 
+void LayOut(Envelope& note, PulledImages& images) { note.text("{*}", images.json); }
+
 void LayOut(Envelope& note, Pull& pull) {
   note.text("{} {} {} {} {}\n{*}", pull.toward, pull.box, pull.most, pull.bytes_s, pull.percent, pull.zone);
 }
@@ -407,6 +409,7 @@ template struct TypedNote<Origin>;
 template struct TypedNote<HasOwnAddresses>;
 template struct TypedNote<StoppedService>;
 template struct TypedNote<Pull>;
+template struct TypedNote<PulledImages>;
 template struct TypedNote<WatchedVersion>;
 template struct TypedNote<GivenLabels>;
 template struct TypedNote<StartNote>;
@@ -447,6 +450,7 @@ std::vector<RetiredRevision> RetiredRevisions(const Documents& documents, std::s
   std::ranges::stable_sort(all, std::greater{}, &RetiredRevision::number);
   return all;
 }
+TypedNote<PulledImages> PulledImagesNote(std::string_view stack) { return {NameBelow(stack) + "images"}; }
 TypedNote<Origin> OriginNote(std::string_view stack) { return {NameBelow(stack) + "origin"}; }
 TypedNote<HasOwnAddresses> OwnAddressesNote(std::string_view stack) {
   return {NameBelow(stack) + "addresses"};

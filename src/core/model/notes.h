@@ -106,6 +106,12 @@ TypedNote<Origin> OriginNote(std::string_view stack);
 struct HasOwnAddresses {};
 TypedNote<HasOwnAddresses> OwnAddressesNote(std::string_view stack);
 
+// What registries said about the images of the stack's revisions (api/stacks/pulled_images.h).
+struct PulledImages {
+  std::string json;
+};
+TypedNote<PulledImages> PulledImagesNote(std::string_view stack);
+
 struct StoppedService {
   std::optional<std::uint32_t> level;  // of a scale command before `stop`; none: its stack says it
 };

@@ -77,6 +77,7 @@ struct ImageSource {
   std::optional<std::vector<std::string>> command;
   std::string platform;  // linux/amd64; empty: those of the cluster's boxes
   bool pull_always = false;
+  bool pull_never = false;
   bool health_given = false;  // also when it says that there is none
   bool stop_signal_given = false;
   struct Build {
@@ -133,7 +134,8 @@ struct ComposeFile {
   std::vector<std::string> warnings;  // one line each, with its place
   std::vector<std::string>
       missing;  // the same, of files that are not there: nothing can be deployed without them
-  bool named_by_folder = false;  // neither the file nor the caller gave the stack a name
+  bool named_by_folder = false;    // neither the file nor the caller gave the stack a name
+  std::string pulled_images = {};  // once the images have been read: JSON, as in api/stacks/pulled_images.h
 };
 
 inline constexpr std::size_t kComposeBytesMax = 1 << 20;

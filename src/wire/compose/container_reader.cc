@@ -69,6 +69,7 @@ class ContainerReader {
     constexpr std::string_view kPolicies[] = {"",      "missing", "if_not_present", "never",
                                               "build", "daily",   "weekly"};
     draft_.image.pull_always = *text == "always" || *text == "newer";
+    draft_.image.pull_never = *text == "never";
     const bool known =
         std::ranges::find(kPolicies, *text) != std::end(kPolicies) || text->starts_with("every_");
     if (!draft_.image.pull_always && !known)
