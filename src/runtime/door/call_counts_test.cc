@@ -48,6 +48,7 @@ TEST(CallCounts, TheServersTellWhatLeftTheZone) {
 TEST(CallCounts, AnAnswerThatCannotBeReadIsNoAbsenceOfCalls) {
   EXPECT_FALSE(ParseCallEntries(""));
   EXPECT_FALSE(ParseCallEntries("# table: calls\n0x55: key=10.0.0.2/3 use=1 conn_cn"));
+  EXPECT_FALSE(ParseCallEntries("# table: calls, type: string, size:65536, used:1\n")) << "cut after a line";
   EXPECT_TRUE(ParseCallEntries("No such table\n").value().empty());
 }
 

@@ -6,6 +6,7 @@
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
 #include <boost/asio/io_context.hpp>
+#include <csignal>
 #include <map>
 #include <optional>
 #include <utility>
@@ -92,7 +93,10 @@ boost::asio::awaitable<void> CallTelemetry::Impl::Round(Time now) {
   if (processes) {
     std::vector<pid_t> pids = processes->old_workers;
     pids.push_back(processes->worker);
-    std::erase_if(workers, [&](const auto& entry) { return std::ranges::count(pids, entry.first) == 0; });
+    // A reload can cut the list short. A living worker that is forgotten would count from zero again.
+    std::erase_if(workers, [&](const auto& entry) {
+      return std::ranges::count(pids, entry.first) == 0 && kill(entry.first, 0) != 0;
+    });
     for (const pid_t pid : pids) {
       const bool told = co_await AskWorker(pid, pairs);
       all = all && told;
