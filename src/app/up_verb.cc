@@ -34,6 +34,14 @@
 namespace hs {
 namespace {
 
+// In KB. HTTP/2 needs buffers of 16 KB.
+Result<std::uint32_t> ParseDoorHeaders(const std::string& text) {
+  const std::uint64_t bytes = compose::ParseBytes(text).value_or(0);
+  if (bytes < 16 << 10 || bytes > 256 << 10)
+    return BadInput(fmt::format("'{}' is not valid: give a size from 16k to 256k", text));
+  return static_cast<std::uint32_t>((bytes + 1023) >> 10);
+}
+
 struct UpWords {
   std::string config;
   std::string data;
@@ -41,6 +49,7 @@ struct UpWords {
   std::string advertise;
   std::vector<std::string> doors;
   std::uint32_t door_threads = 0;
+  std::string door_headers;
   std::string acme;
   std::vector<std::string> proxies;
   std::vector<std::string> proxy_protocol;
@@ -234,6 +243,8 @@ AgentOptions Check(const UpWords& words, Checker& checker) {
   options.door_threads = words.door_threads;
   if (words.door_threads > kDoorThreadsMax)
     checker.Complain("--door-threads", fmt::format("at most {}", kDoorThreadsMax));
+  if (!words.door_headers.empty())
+    options.door_headers_kb = checker.Take("--door-headers", ParseDoorHeaders(words.door_headers));
   TakeProxies("--trust-proxy", words.proxies, options.trusted_proxies, checker);
   TakeProxies("--proxy-protocol", words.proxy_protocol, options.proxy_protocol, checker);
   options.container_range = words.container_range;
@@ -310,6 +321,8 @@ void AddUpVerb(CLI::App& app, int& exit_code) {
       ->allow_extra_args(false);
   up->add_option("--door-threads", words->door_threads,
                  "how many CPU cores the door may use (default: half of the box's, 8 at most)");
+  up->add_option("--door-headers", words->door_headers,
+                 "the largest headers of a request or an answer, 16k to 256k (default: 64k)");
   up->add_option("--acme", words->acme,
                  "URL of the certificate authority's directory for `tls: auto` (default: Let's Encrypt)");
   up->add_option("--trust-proxy", words->proxies,

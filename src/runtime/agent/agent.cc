@@ -135,7 +135,7 @@ Result<void> Agent::StartNode(Entry entry, StoreContent content) {
   bundles_.emplace(driver_, disk_, *transport_, std::move(*bundles));
 
   proxies_.emplace(driver_, *transport_, directory_, identity_);
-  const auto ports = proxies_->PrepareDoor(options_, door_endpoint_, sockets_.endpoint);
+  const auto ports = proxies_->PrepareDoor(options_, door_endpoint_, sockets_.endpoint, advertised_.ip);
   if (!ports) return std::unexpected(ports.error());
   meter_.emplace(driver_, *proxies_, directory_, identity_.node);
   if (auto opened = meter_->Open(); !opened) return opened;

@@ -126,7 +126,13 @@ ProcessHostOptions Agent::HostingOf(const MemberMeta& meta) {
 void Agent::GuardPorts() {
   const Document* mark = node_->FindDocument(ClosedPortsKey());
   std::set<IpAddress> members;
-  for (const auto& [id, member] : node_->Members()) members.insert(member.meta->address.ip);
+  std::set<Endpoint> doors;
+  for (const auto& [id, member] : node_->Members()) {
+    members.insert(member.meta->address.ip);
+    if (member.meta->door) doors.insert(member.meta->door);
+  }
+  const bool containers = std::ranges::any_of(
+      node_->Services(), [](const DesiredService& service) { return !service.spec.networks.empty(); });
   std::set<std::uint16_t> closed;
   for (const RunningReplica& replica : processes_->Running()) {
     const auto& services = node_->Services();
@@ -135,7 +141,7 @@ void Agent::GuardPorts() {
     if (asked != services.end() && IsClosed(*asked, mark)) closed.insert(replica.address.port);
   }
   if (const Endpoint shims = processes_->ShimPort(); shims.port != 0) closed.insert(shims.port);
-  guard_->Apply(ReadClocks().mono, std::move(members), std::move(closed));
+  guard_->Apply(ReadClocks().mono, std::move(members), std::move(closed), std::move(doors), containers);
 }
 
 std::unique_ptr<VolumeHandler> Agent::MakeVolumeHandler(const std::vector<Document>& documents) {

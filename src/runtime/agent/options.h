@@ -25,8 +25,9 @@ struct AgentOptions {
   std::vector<std::string>
       trusted_proxies;  // addresses and networks; the door passes on their word of the client
   std::vector<std::string>
-      proxy_protocol;                // addresses and networks whose connections begin with a PROXY header
-  std::uint32_t door_threads = 0;    // cores that requests may take; 0: half of the box's, 8 at most
+      proxy_protocol;              // addresses and networks whose connections begin with a PROXY header
+  std::uint32_t door_threads = 0;  // cores that requests may take; 0: half of the box's, 8 at most
+  std::optional<std::uint32_t> door_headers_kb;
   std::optional<Endpoint> tls_door;  // where HTTPS enters; nothing: the door's address, port 443 or 8443
   std::string acme_server = "https://acme-v02.api.letsencrypt.org/directory";
   std::string name;  // empty: the advertised address without its port

@@ -4,11 +4,13 @@
 #include <thread>
 
 #include "core/door/door_need.h"
+#include "core/door/door_reach.h"
 #include "core/door/door_table.h"
 #include "core/network/names.h"
 #include "runtime/agent/log.h"
 #include "runtime/door/files.h"
 #include "runtime/network/range.h"
+#include "runtime/network/rules.h"
 #include "runtime/os/files.h"
 
 namespace hs {
@@ -41,7 +43,7 @@ bool HasRead(const std::string& dir, const std::string& trusted) {
 }  // namespace
 
 Result<DoorPorts> Proxies::PrepareDoor(const AgentOptions& options, const Endpoint& door,
-                                       const Endpoint& listen) {
+                                       const Endpoint& listen, const IpAddress& advertised) {
   if (auto written = MakeDoorKey("door.pem", false); !written) return std::unexpected(written.error());
   config_.dir = directory_.PathOf("door");
   config_.door = door;
@@ -50,6 +52,8 @@ Result<DoorPorts> Proxies::PrepareDoor(const AgentOptions& options, const Endpoi
   config_.proxy_protocol = options.proxy_protocol;
   config_.threads = options.door_threads != 0 ? options.door_threads
                                               : std::clamp(std::thread::hardware_concurrency() / 2, 1U, 8U);
+  config_.headers_kb = options.door_headers_kb.value_or(config_.headers_kb);
+  config_.advertised = advertised;
   config_.inbound_ip = listen.ip;
   config_.inbound_first = static_cast<std::uint16_t>(listen.port + 1);
   config_.certificate_pem = directory_.PathOf("door.pem");
@@ -164,6 +168,10 @@ void Proxies::Apply() {
 // With each table, and each second.
 void Proxies::TellWays() {
   if (!HasNames(table_)) return;
+  if (HasConfinedContainers(table_)) {
+    if (const auto first = IpAddress::Parse(ReadFile(directory_.PathOf("network/range")).value_or("")))
+      door_->Confine(AddressPlan{NumberOf(*first)}.Closed().ToString());
+  }
   constexpr Duration kLostAfter = 20s;  // connections outlast a shorter cut
   const Time now = ReadClocks().mono;
   const Member* const self = box_.node().Members().Find(identity_.node);

@@ -18,7 +18,8 @@ class Proxies {
       : box_(box), transport_(transport), directory_(directory), identity_(identity) {}
 
   // Once each, in this order. They return the ports that other boxes connect to.
-  Result<DoorPorts> PrepareDoor(const AgentOptions& options, const Endpoint& door, const Endpoint& listen);
+  Result<DoorPorts> PrepareDoor(const AgentOptions& options, const Endpoint& door, const Endpoint& listen,
+                                const IpAddress& advertised);
   Result<std::uint16_t> PrepareNames(const DoorPorts& ports, const AgentOptions& options);
 
   void Do(ApplyDoor& output);

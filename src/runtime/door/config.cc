@@ -10,6 +10,7 @@
 #include "core/control/queue_room.h"
 #include "runtime/door/admission.h"
 #include "runtime/door/answers.h"
+#include "runtime/door/callers.h"
 #include "runtime/door/clients.h"
 #include "runtime/door/commands.h"
 #include "runtime/door/forwarding.h"
@@ -73,17 +74,18 @@ defaults
   http-error status 503 content-type "text/plain" string "no replica can answer now: try again\n" hdr Retry-After 1
 {}
 )",
-                     RenderWorker(config), RenderCurves(), RenderHeaderRoom(), config.threads,
+                     RenderWorker(config), RenderCurves(), RenderHeaderRoom(config), config.threads,
                      config.connections_max, EscapeWord(config.dir + "/sites"),
                      RenderRulesGlobal(table, config), kWaiting, Milliseconds(ToMs(config.connect_timeout)),
-                     Milliseconds(ToMs(kQueueDeadline)), RenderUnreadRequest());
+                     Milliseconds(ToMs(kQueueDeadline)), RenderUnreadRequest(config) + RenderSmallRetries());
 }
 
 // Of a frontend of HTTP: whether a request comes from a process of the cluster's own boxes. Of this one it
-// comes from the address that it goes to, whichever of the box's that is: txn.to, of those that it matters for.
+// comes from the address that it goes to, whichever of the box's that is: txn.to. The line that sets it never matches.
 void RenderInside(std::string& out, const DoorConfig& config) {
-  out += fmt::format(R"(  acl inside src 127.0.0.0/8 ::1
-  acl inside src,strcmp(txn.to) eq 0
+  out += fmt::format(R"(  acl this_box src 127.0.0.0/8 ::1
+  acl this_box dst,concat(),set-var(txn.to) -m len 0
+  acl this_box src,strcmp(txn.to) eq 0
   acl inside src,map_ip({}) -m found
 )",
                      EscapeWord(BoxesPath(config)));
@@ -94,8 +96,7 @@ void RenderInside(std::string& out, const DoorConfig& config) {
 void RenderUrgencyAtDoor(std::string& out) {
   out +=
       R"(  acl urgent req.hdr(priority) -m found
-  http-request set-var(txn.to) dst,concat() if urgent
-  http-request set-header Priority '%[req.fhdr(priority),regsub("u=[0-2]","u=3",g)]' if urgent { req.fhdr(priority) -m reg u=[0-2] } !inside
+  http-request set-header Priority '%[req.fhdr(priority),regsub("u=[0-2]","u=3",g)]' if urgent { req.fhdr(priority) -m reg u=[0-2] } !inside !this_box
 )";
 }
 
@@ -118,24 +119,6 @@ void RenderWay(std::string& out, const DoorTable& table, const DoorConfig& confi
                      kBeginRule, RenderForwardChoice(table));
 }
 
-// Names under .internal are for the boxes' own processes, unless a route publishes one that is no service's name.
-std::string RenderInternal(const DoorTable& table) {
-  std::set<std::string> published;
-  for (const DoorService* service : Usable(table)) {
-    for (const HttpRoute& route : AllRoutes(service->http, service->more_routes)) {
-      if (route.host.ends_with(".internal")) published.insert(route.host + "/");
-    }
-  }
-  for (const DoorService& service : table.services) published.erase(InternalRoute(service.name));
-  if (published.empty()) return "  acl internal var(txn.host) -m end .internal\n";
-  std::string out;
-  for (const std::string& host : published)
-    out += fmt::format("  acl published var(txn.host),concat(/) -m str -- {}\n", EscapeWord(host));
-  return out +
-         "  http-request set-var(txn.unpublished) var(txn.host) unless published\n"
-         "  acl internal var(txn.unpublished) -m end .internal\n";
-}
-
 // `secure`: the one that speaks HTTPS.
 void RenderDoor(std::string& out, const DoorTable& table, const DoorConfig& config, bool secure,
                 std::set<Endpoint>& bound) {
@@ -150,7 +133,7 @@ void RenderDoor(std::string& out, const DoorTable& table, const DoorConfig& conf
   }
   out += RenderProxyProtocol(config);
   RenderInside(out, config);
-  out += RenderRequestLimit() + RenderClient(config, secure ? "https" : "http");
+  out += RenderRequestLimit(config) + RenderClient(config, secure ? "https" : "http");
   // What services call each other by is in the same map as what they are published under: a host with a slash
   // could name both at once.
   out += fmt::format(
@@ -160,13 +143,12 @@ void RenderDoor(std::string& out, const DoorTable& table, const DoorConfig& conf
       RenderPath(table));
   out += RenderSites(table, config, secure);
   out += fmt::format(R"(  http-request set-var(txn.way) var(txn.host),concat(,txn.path,/),map_beg({})
-{}  http-request set-var(txn.to) dst,concat() if internal
-  http-request return status 404 content-type "text/plain" string "names under .internal are for processes on the boxes\n" if internal !inside
-  acl settled var(txn.way) -m found
+{}  acl settled var(txn.way) -m found
   http-request set-var(txn.way) str(*),concat(,txn.path,/),map_beg({}) unless settled or internal
   http-request return status 404 content-type "text/plain" string "no service is reached by this host and path\n" unless settled
 )",
-                     routes, RenderInternal(table), routes);
+                     routes, RenderInternalNames(table, config, secure), routes);
+  out += RenderConfinement(table, config);
   out += RenderRules(table, config);
   RenderUrgencyAtDoor(out);
   RenderWay(out, table, config);
@@ -190,7 +172,7 @@ void RenderPort(std::string& out, const DoorTable& table, const DoorService& ser
   out += fmt::format("frontend p_{}\n{}", port.port, BindLines(endpoint, bound));
   out += RenderProxyProtocol(config);
   if (port.http) {
-    out += RenderRequestLimit() + RenderClient(config, "http");
+    out += RenderRequestLimit(config) + RenderClient(config, "http");
     RenderInside(out, config);
     RenderUrgencyAtDoor(out);
     out += RenderForged(service, "");

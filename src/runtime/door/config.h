@@ -60,7 +60,10 @@ struct DoorConfig {
   std::vector<std::string> trusted_proxies;
   std::vector<std::string> proxy_protocol{};  // those whose connections begin with a PROXY header
   WorkerUser worker{};
-  std::string node{};  // this node's id, in hex
+  std::string node{};             // this node's id, in hex
+  std::uint32_t headers_kb = 64;  // of a request or an answer, at most; larger costs CPU for each request
+  IpAddress advertised{};         // this box's address, as other boxes know it
+  std::string confined_range{};  // of this box's containers that have only `internal` networks: 10.80.64.0/18
 };
 
 // Ports of the inbound listeners, known before joining since other nodes are told.

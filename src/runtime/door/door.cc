@@ -230,6 +230,13 @@ void HaproxyDoor::Secure(DoorSites sites) {
   impl_->Wake();
 }
 
+void HaproxyDoor::Confine(std::string range) {
+  if (range == impl_->config.confined_range) return;
+  impl_->config.confined_range = std::move(range);
+  ++impl_->generation;
+  impl_->Wake();
+}
+
 bool HaproxyDoor::Serves(const std::string& service) const {
   return (impl_->reported && DoorErrorConcerns(*impl_->reported, service)) ||
          impl_->served.contains("in_" + service);

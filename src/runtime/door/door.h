@@ -61,6 +61,9 @@ class HaproxyDoor {
   // Certificates, and what goes with them; may be called at any time.
   void Secure(DoorSites sites);
 
+  // Sets DoorConfig::confined_range; may be called at any time.
+  void Confine(std::string range);
+
   // Whether requests of other boxes for this service are taken in here. Where HAProxy has trouble, which is
   // told elsewhere, nobody need wait for it: true.
   bool Serves(const std::string& service) const;

@@ -1,5 +1,6 @@
 #include "runtime/door/door_files.h"
 
+#include "runtime/door/callers.h"
 #include "runtime/door/header_limit.h"
 #include "runtime/door/rules.h"
 #include "runtime/door/sticky.h"
@@ -9,13 +10,16 @@ namespace hs {
 
 std::map<std::string, Routes> DoorMapsOf(const DoorTable& table, const DoorSites& sites,
                                          const DoorConfig& config, bool secure_open) {
-  return {{RoutesPath(config), RoutesOf(table)},
-          {RemovedPath(config), RemovedOf(table)},
-          {BoxesPath(config), BoxesOf(table)},
-          {AcmePath(config), AcmeOf(table, sites)},
-          {SecurePath(config), secure_open ? SecureOf(table, sites, config) : Routes{}},
-          {StickyPath(config), StickyServersOf(table, config)},
-          {HstsPath(config), HstsOf(table)}};
+  std::map<std::string, Routes> maps{
+      {RoutesPath(config), RoutesOf(table)},
+      {RemovedPath(config), RemovedOf(table)},
+      {BoxesPath(config), BoxesOf(table)},
+      {AcmePath(config), AcmeOf(table, sites)},
+      {SecurePath(config), secure_open ? SecureOf(table, sites, config) : Routes{}},
+      {StickyPath(config), StickyServersOf(table, config)},
+      {HstsPath(config), HstsOf(table)}};
+  maps.merge(CallerMapsOf(table, config));
+  return maps;
 }
 
 Result<void> WriteDoorFiles(const DoorTable& table, const DoorSites& sites, const DoorConfig& config,
@@ -26,7 +30,7 @@ Result<void> WriteDoorFiles(const DoorTable& table, const DoorSites& sites, cons
   }
   if (written) written = ReplaceFile(RoomsPath(config), RenderRoutes(RoomsOf(table)));
   if (written) written = ReplaceFile(RefusalPath(config), RenderRefusal());
-  if (written) written = ReplaceFile(UnreadAnswerPath(config), RenderUnreadAnswer());
+  if (written) written = ReplaceFile(UnreadAnswerPath(config), RenderUnreadAnswer(config));
   return written ? WriteRules(table, config) : written;
 }
 

@@ -5,45 +5,55 @@
 namespace hs {
 namespace {
 
-constexpr int kHeaderBytesMax = 64 << 10;
-// A buffer also holds the request's line, 8 bytes for each header, and the headers that doors add.
-constexpr int kBufferBytes = 80 << 10;
-constexpr int kRewriteBytes = 4 << 10;
 constexpr int kHeadersMax = 256;
+constexpr int kSmallBufferBytes = 4 << 10;  // holds a browser's request with its cookies
+
+// HAProxy evaluates the condition itself, so the file stays right when its package is upgraded.
+std::string WhereSmallBuffersExist(std::string_view line) {
+  return fmt::format(".if version_atleast(3.4.0)\n  {}\n.endif\n", line);
+}
 
 }  // namespace
 
-std::string RenderHeaderRoom() {
-  return fmt::format("  tune.bufsize {}\n  tune.maxrewrite {}\n  tune.http.maxhdr {}\n", kBufferBytes,
-                     kRewriteBytes, kHeadersMax);
+// A buffer also holds the request's line, 8 bytes for each header, and the headers that doors add.
+std::string RenderHeaderRoom(const DoorConfig& config) {
+  const std::uint32_t bytes = config.headers_kb << 10;
+  return fmt::format("  tune.bufsize {}\n  tune.maxrewrite {}\n  tune.http.maxhdr {}\n", bytes + bytes / 4,
+                     bytes / 16, kHeadersMax) +
+         WhereSmallBuffersExist(fmt::format("tune.bufsize.small {}", kSmallBufferBytes));
 }
+
+std::string RenderSmallRetries() { return WhereSmallBuffersExist("option use-small-buffers l7-retries"); }
 
 // HAProxy does not tell a request that overflows its buffer from one that is malformed.
-std::string RenderUnreadRequest() {
-  return R"(  http-error status 400 content-type "text/plain" string "the request is malformed, or its headers are larger than 64 KB\n"
-)";
+std::string RenderUnreadRequest(const DoorConfig& config) {
+  return fmt::format(
+      R"(  http-error status 400 content-type "text/plain" string "the request is malformed, or its headers are larger than {} KB\n"
+)",
+      config.headers_kb);
 }
 
-std::string RenderRequestLimit() {
+std::string RenderRequestLimit(const DoorConfig& config) {
   return fmt::format(
-      R"(  http-request return status 431 content-type "text/plain" string "the request's headers are larger than 64 KB\n" if {{ req.hdrs,length gt {} }}
+      R"(  http-request return status 431 content-type "text/plain" string "the request's headers are larger than {} KB\n" if {{ req.hdrs,length gt {} }}
 )",
-      kHeaderBytesMax);
+      config.headers_kb, config.headers_kb << 10);
 }
 
 std::string RenderAnswerLimit(const DoorConfig& config) {
   return fmt::format(
-      R"(  http-response return status 502 content-type "text/plain" string "the headers of the service's answer are larger than 64 KB\n" if {{ res.hdrs,length gt {} }}
+      R"(  http-response return status 502 content-type "text/plain" string "the headers of the service's answer are larger than {} KB\n" if {{ res.hdrs,length gt {} }}
   errorfile 502 {}
 )",
-      kHeaderBytesMax, EscapeWord(UnreadAnswerPath(config)));
+      config.headers_kb, config.headers_kb << 10, EscapeWord(UnreadAnswerPath(config)));
 }
 
 std::string UnreadAnswerPath(const DoorConfig& config) { return config.dir + "/unread.http"; }
 
-std::string RenderUnreadAnswer() {
-  return RenderRefusal(
-      "the replica closed the connection, or its answer is malformed or has more than 64 KB of headers\n");
+std::string RenderUnreadAnswer(const DoorConfig& config) {
+  return RenderRefusal(fmt::format(
+      "the replica closed the connection, or its answer is malformed or has more than {} KB of headers\n",
+      config.headers_kb));
 }
 
 }  // namespace hs

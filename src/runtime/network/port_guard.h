@@ -4,6 +4,9 @@
 // dropped, not refused: the cluster takes a refused port for proof that a replica is gone. Rules outlive the agent, as
 // replicas do, and come back after `nft flush ruleset`.
 //
+// Containers leave their box with its address. So the table also gives their connections to doors and plain processes the
+// source ports by which other boxes know them (core/network/container_ports.h).
+//
 // Calls return at once; nft runs on a thread of its own. Boxes that share a machine have an address each.
 #pragma once
 
@@ -23,6 +26,9 @@ struct GuardedPorts {
   IpAddress box;                // where the processes are to listen
   std::set<IpAddress> members;  // which may connect
   std::set<std::uint16_t> closed;
+  std::set<Endpoint> doors{};  // of all members
+  bool containers = false;     // this box may have some
+  bool high_ports = false;     // its kernel gives the containers' source ports to processes too
   friend bool operator==(const GuardedPorts&, const GuardedPorts&) = default;
 };
 
@@ -36,7 +42,8 @@ class PortGuard {
 
   // Why it cannot do its work here, in words. Empty: it can, or nobody outside reaches this address.
   std::string WhyNot() const;
-  void Apply(Time now, std::set<IpAddress> members, std::set<std::uint16_t> closed);
+  void Apply(Time now, std::set<IpAddress> members, std::set<std::uint16_t> closed, std::set<Endpoint> doors,
+             bool containers);
   // The node leaves for good.
   void Remove();
 

@@ -16,7 +16,7 @@ TEST(PortGuard, OnlyMembersReachClosedPorts) {
                                          {10001}});
   EXPECT_THAT(rules, HasSubstr("type ipv4_addr; elements = { 10.0.0.2 }"));
   EXPECT_THAT(rules, HasSubstr("type inet_service; elements = { 10001 }"));
-  EXPECT_THAT(rules, HasSubstr("ip saddr @members accept\n    tcp dport @closed drop"));
+  EXPECT_THAT(rules, HasSubstr("ip saddr @members tcp sport < 61000 accept\n    tcp dport @closed drop"));
   EXPECT_THAT(RenderGuard({"hsp_01", *IpAddress::Parse("fd00::1"), {}, {}}), HasSubstr("ip6 saddr @members"));
 }
 
