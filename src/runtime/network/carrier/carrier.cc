@@ -112,7 +112,7 @@ struct PacketCarrier::Impl {
       const int room = path == 0 ? kPacketUsual : path - kWrappingBytes - (at.ip.IsV4() ? 20 : 40);
       if (room < kPacketMax) least = std::min(least, std::clamp(room, kPacketMin, kPacketUsual));
     }
-    tun.SetMtu(least);
+    splitter.set_packet_bytes_max(static_cast<std::size_t>(least));
   }
 
   // The cluster may have changed its keys.

@@ -111,9 +111,11 @@ std::string LargeFrame(const std::string& data, std::uint16_t segment_bytes) {
   return frame + data;
 }
 
-std::vector<std::string> Pieces(const std::string& frame) {
+std::vector<std::string> Pieces(const std::string& frame, std::size_t bytes_max = kIpPacketMax) {
   std::vector<std::string> pieces;
-  SegmentSplitter().Split(frame, [&](std::string_view piece) { pieces.emplace_back(piece); });
+  SegmentSplitter splitter;
+  splitter.set_packet_bytes_max(bytes_max);
+  splitter.Split(frame, [&](std::string_view piece) { pieces.emplace_back(piece); });
   return pieces;
 }
 
@@ -140,6 +142,32 @@ TEST(Segments, ALargePacketIsSplitIntoValidOnesAndJoinedAgain) {
   std::string whole = frames[0];
   whole[1] = 0;
   EXPECT_TRUE(HasValidChecksums(Pieces(whole).at(0)));
+}
+
+TEST(Segments, OnANarrowPathTcpGetsSmallerSegments) {
+  const std::string data(1400, 'x'), large = LargeFrame(data, 1400);
+  for (const std::string& frame : {large, std::string(sizeof(OffloadHeader), '\0') + Pieces(large).at(0)}) {
+    const std::vector<std::string> pieces = Pieces(frame, 1000);
+    ASSERT_EQ(pieces.size(), 2U);
+    EXPECT_EQ(pieces[0].size(), 1000U);
+    EXPECT_TRUE(HasValidChecksums(pieces[0]) && HasValidChecksums(pieces[1]));
+    EXPECT_EQ(Joined(pieces).at(0).substr(50), data);
+  }
+}
+
+TEST(Segments, OnANarrowPathADatagramIsFragmented) {
+  const std::string single(sizeof(OffloadHeader), '\0');
+  std::string datagram = LargeFrame(std::string(1400, 'x'), 0).substr(single.size());
+  datagram[9] = 17;
+  const std::vector<std::string> pieces = Pieces(single + datagram, 1000);
+  ASSERT_EQ(pieces.size(), 2U);
+  EXPECT_EQ(pieces[0].substr(20) + pieces[1].substr(20), datagram.substr(20));
+  EXPECT_EQ(pieces[0].substr(6, 2), (std::string{0x20, 0}));
+  EXPECT_EQ(pieces[1].substr(6, 2), (std::string{0, 976 / 8}));
+  EXPECT_EQ(PlainSum(pieces[1].substr(0, 20)), 0xffffU);
+  const std::string middle = Pieces(single + pieces[0], 580).at(1);
+  EXPECT_EQ(middle.substr(4, 4), pieces[1].substr(4, 2) + (std::string{0x20, 560 / 8}))
+      << "the same id, and more follows";
 }
 
 TEST(Segments, AGapOrAnotherConnectionIsNotJoined) {

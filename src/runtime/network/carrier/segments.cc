@@ -14,7 +14,7 @@ constexpr std::size_t kIpSource = 12, kIpDestination = 16;
 constexpr std::size_t kTcpSequence = 4, kTcpAck = 8, kTcpOffset = 12, kTcpFlags = 13, kTcpWindow = 14;
 constexpr std::size_t kTcpChecksum = 16, kTcpUrgent = 18, kTcpHeaderMin = 20;
 constexpr std::uint8_t kFin = 0x01, kPush = 0x08, kAck = 0x10, kWindowReduced = 0x80;
-constexpr std::uint16_t kFragmentBits = 0x3fff;
+constexpr std::uint16_t kFragmentBits = 0x3fff, kMoreFragments = 0x2000, kDontFragment = 0x4000;
 
 std::uint8_t Byte(std::string_view bytes, std::size_t at) { return static_cast<std::uint8_t>(bytes[at]); }
 
@@ -94,19 +94,42 @@ void SegmentSplitter::Split(std::string_view frame, const TakePacket& take) {
   if (!IsIpv4(packet)) return;
   if (header.kind == OffloadHeader::kTcp) return SplitTcp(packet, header.segment_bytes, take);
   if (header.kind != 0) return;
-  if ((header.flags & OffloadHeader::kNeedsChecksum) == 0) return take(packet);
+  if (packet.size() > packet_bytes_max_ && JoinableHeadersOf(packet) != 0)
+    return SplitTcp(packet, packet.size(), take);
+  if ((header.flags & OffloadHeader::kNeedsChecksum) == 0) return Fragment(packet, take);
   // The field holds the sum of the pseudo header. To UDP a checksum of 0 means none.
   const std::size_t field = std::size_t{header.checksum_start} + header.checksum_offset;
   if (field + 2 > packet.size()) return;
   const std::uint16_t checksum = Complement(SumOf(packet.substr(header.checksum_start)));
   piece_.assign(packet);
   PutRaw(piece_, field, checksum == 0 ? std::uint16_t{0xffff} : checksum);
-  take(piece_);
+  Fragment(piece_, take);
+}
+
+// RFC 791, section 3.2. The packet may be a fragment itself.
+void SegmentSplitter::Fragment(std::string_view packet, const TakePacket& take) {
+  if (packet.size() <= packet_bytes_max_) return take(packet);
+  const std::size_t header = IpHeaderOf(packet);
+  if (header < kIpHeaderBytes) return;
+  const std::string_view data = packet.substr(header);
+  const std::size_t step = (packet_bytes_max_ - header) / 8 * 8;
+  const std::size_t field = ntohs(RawAt<std::uint16_t>(packet, kIpFragment));
+  // Packets that are not meant to be fragmented may all have the same id (RFC 6864).
+  const std::uint16_t id = field == kDontFragment ? ++last_id_ : RawAt<std::uint16_t>(packet, kIpId);
+  for (std::size_t at = 0; at < data.size(); at += step) {
+    fragment_.assign(packet.substr(0, header)).append(data.substr(at, step));
+    const std::size_t more = at + step < data.size() ? kMoreFragments : 0;
+    PutRaw(fragment_, kIpId, id);
+    PutRaw(fragment_, kIpFragment, Net16(((field & kFragmentBits) + at / 8) | more));
+    FinishIpHeader(fragment_, 0);
+    take(fragment_);
+  }
 }
 
 void SegmentSplitter::SplitTcp(std::string_view packet, std::size_t segment_bytes, const TakePacket& take) {
   const std::size_t headers = TcpHeadersOf(packet);
   if (headers == 0 || segment_bytes == 0) return;
+  segment_bytes = std::min(segment_bytes, packet_bytes_max_ - headers);
   const std::size_t tcp = IpHeaderOf(packet);
   const std::string_view data = packet.substr(headers);
   const std::uint32_t sequence = ntohl(RawAt<std::uint32_t>(packet, tcp + kTcpSequence));

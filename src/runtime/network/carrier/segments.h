@@ -38,10 +38,18 @@ class SegmentSplitter {
  public:
   // `frame`: an OffloadHeader and a packet. A malformed one gives nothing.
   void Split(std::string_view frame, const TakePacket& take);
+  // No piece is larger; at least 576. TCP gets smaller segments. Other packets are fragmented, also with the flag
+  // "don't fragment": their sender has kept to the MTU of its own link, and may never send them again.
+  void set_packet_bytes_max(std::size_t bytes) { packet_bytes_max_ = bytes; }
 
  private:
+  void Fragment(std::string_view packet, const TakePacket& take);
   void SplitTcp(std::string_view packet, std::size_t segment_bytes, const TakePacket& take);
+
+  std::size_t packet_bytes_max_ = kIpPacketMax;
+  std::uint16_t last_id_ = 0;
   std::string piece_;
+  std::string fragment_;
 };
 
 // Joins consecutive segments of one connection. Their checksums are not checked: the seal has proven them unchanged.

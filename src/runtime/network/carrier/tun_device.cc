@@ -16,6 +16,9 @@
 namespace hs {
 namespace {
 
+// The kernel drops no packet for its size: the carrier cuts each to fit the path (segments.h).
+constexpr int kTunMtu = 65000;
+
 ifreq RequestFor(const std::string& interface) {
   ifreq request{};
   interface.copy(request.ifr_name, IFNAMSIZ - 1);
@@ -46,6 +49,8 @@ Result<void> TunDevice::Open(const std::string& name) {
     return Fail(Reaction::kRetryLater, std::string("/dev/net/tun: ") + std::strerror(errno));
   ioctl(tun.get(), TUNSETOFFLOAD, static_cast<unsigned long>(TUN_F_CSUM | TUN_F_TSO4));
   control_ = Fd(socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0));
+  request.ifr_mtu = kTunMtu;
+  ioctl(control_.get(), SIOCSIFMTU, &request);
   request.ifr_flags = IFF_UP;
   if (ioctl(control_.get(), SIOCSIFFLAGS, &request) != 0)
     return Fail(Reaction::kRetryLater, name + ": " + std::strerror(errno));
@@ -98,12 +103,6 @@ Result<void> TunDevice::Keep(const CarrierOrders& orders, bool orders_changed) {
   Result<void> routed = Route(orders);
   in_step_ = routed.has_value();
   return routed;
-}
-
-void TunDevice::SetMtu(int mtu) {
-  ifreq request = RequestFor(name_);
-  request.ifr_mtu = mtu;
-  if (tun_ && mtu != mtu_ && ioctl(control_.get(), SIOCSIFMTU, &request) == 0) mtu_ = mtu;
 }
 
 }  // namespace hs

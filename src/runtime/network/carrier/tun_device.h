@@ -17,7 +17,6 @@ class TunDevice {
  public:
   // Makes the interface where it is missing or down, and brings its routes to what `orders` say. Cheap when nothing changed.
   Result<void> Keep(const CarrierOrders& orders, bool orders_changed);
-  void SetMtu(int mtu);
   void Close() { *this = {}; }
   int fd() const { return tun_.get(); }  // -1: there is none
 
@@ -28,7 +27,6 @@ class TunDevice {
   Fd tun_;
   Fd control_;  // for ioctl
   std::string name_;
-  int mtu_ = 0;
   std::set<std::uint32_t> routed_;
   bool kept_ = false;
   bool in_step_ = false;
