@@ -100,6 +100,13 @@ boost::asio::awaitable<ClientEnd> RunClient(std::vector<std::string> argv, std::
   co_return outcome;
 }
 
+boost::asio::awaitable<LegoRelease> InstalledLego() {
+  const std::vector<std::string> help{FindProgram("lego"), "--help"};
+  if (help.front().empty()) co_return LegoRelease::k4;
+  const Result<ProgramEnd> end = co_await RunAsync(help, kAcmeTimeout);
+  co_return ReleaseOfLego(end ? end->out : "");
+}
+
 }  // namespace
 
 std::string ExplainAcme(const std::string& output) {
@@ -150,13 +157,15 @@ OrderFailure FailureOfAcme(const std::string& output) {
 boost::asio::awaitable<std::string> CheckDnsProvider(AcmeOrder order) {
   const Result<std::string> folder = LayOut(order);
   if (!folder) co_return folder.error().message;
-  Result<std::vector<std::string>> renewal = PrepareLego(order, *folder);
+  const LegoRelease release = co_await InstalledLego();
+  Result<std::vector<std::string>> renewal = PrepareLego(order, *folder, release);
   std::string why = renewal ? "" : renewal.error().message;
   std::vector<std::vector<std::string>> commands;
-  if (renewal) {
+  if (renewal) commands.push_back(HelpOfLego(order.dns_provider));
+  if (renewal && release == LegoRelease::k4) {
     // lego loads the provider, and then ends because the folder has no certificate to renew.
     renewal->back() = "renew";
-    commands = {HelpOfLego(order.dns_provider), *renewal};
+    commands.push_back(*renewal);
   }
   for (const std::vector<std::string>& command : commands) {
     const Result<ProgramEnd> end = co_await RunAsync(command, kAcmeTimeout);
@@ -183,7 +192,8 @@ boost::asio::awaitable<std::expected<std::string, OrderFailure>> OrderCertificat
   const AcmeOrder* const by_lego = order.dns_provider.empty() ? nullptr : &order;
   ClientEnd end;
   if (by_lego != nullptr) {
-    const Result<std::vector<std::string>> lego = PrepareLego(order, *folder);
+    const LegoRelease release = co_await InstalledLego();
+    const Result<std::vector<std::string>> lego = PrepareLego(order, *folder, release);
     if (!lego) end.failure = OrderFailure{lego.error().message, OrderFailure::Kind::kUnavailable};
     issue = lego.value_or(issue);
   }

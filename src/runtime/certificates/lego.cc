@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <iterator>
 #include <sstream>
 
 #include "base/text.h"
@@ -37,7 +38,7 @@ std::string AccountFolderOf(std::string_view server) {
   return host;
 }
 
-Result<void> WriteLegoAccount(const AcmeOrder& order, std::string folder) {
+Result<void> WriteLegoAccount(const AcmeOrder& order, std::string folder, LegoRelease release) {
   const Result<std::string> key = TraditionalKeyOf(order.account_key);
   if (!key) return std::unexpected(key.error());
   for (const std::string& part :
@@ -47,8 +48,28 @@ Result<void> WriteLegoAccount(const AcmeOrder& order, std::string folder) {
   }
   Result<void> made =
       ReplaceFile(folder + "/account.json", fmt::format(R"({{"email": "{}"}})", kLegoAccount));
+  if (made && release == LegoRelease::k5)
+    return ReplaceFile(fmt::format("{}/{}.key", folder, kLegoAccount), order.account_key);
   if (made) made = MakeFolder(folder + "/keys");
   return made ? ReplaceFile(fmt::format("{}/keys/{}.key", folder, kLegoAccount), *key) : made;
+}
+
+// Release 5 logs with Go's slog: time=... level=ERROR msg=... error="...". Returns the error, or else the message.
+std::string WordsOfLogRecord(std::string_view line) {
+  for (const std::string_view key : {" msg=", " error="}) {
+    if (const std::size_t at = line.find(key); at != std::string_view::npos)
+      line.remove_prefix(at + key.size());
+  }
+  std::string words;
+  bool escaped = false;
+  for (const char c : line) {
+    if (std::exchange(escaped, !escaped && c == '\\')) {
+      words += c == 'n' || c == 't' ? ' ' : c;
+    } else if (c != '\\' && c != '"') {
+      words += c;
+    }
+  }
+  return std::string(Trim(words));
 }
 
 // What follows lego's last line of progress, as one line.
@@ -57,6 +78,10 @@ std::string LastWordsOfLego(const std::string& output) {
   std::string words;
   std::istringstream lines(output);
   for (std::string line; std::getline(lines, line);) {
+    if (line.starts_with("time=")) {
+      words = WordsOfLogRecord(line);
+      continue;
+    }
     if (line.size() >= kStampBytes && line[4] == '/' && line[13] == ':') {
       words.clear();
       line.erase(0, kStampBytes);
@@ -98,12 +123,10 @@ std::vector<std::string> HelpOfLego(const std::string& provider) {
 }
 
 std::string UnknownProviderIn(const std::string& output, const std::string& provider) {
-  if (!output.contains("unrecognized DNS provider") &&
-      !output.contains('"' + provider + "\" is not yet supported"))
-    return {};
+  if (!output.contains("unrecognized DNS provider") && !output.contains("\" is not yet supported")) return {};
   return fmt::format(
       "the box's lego does not know the provider {}. Check the name with `lego dnshelp`; "
-      "Debian's build lacks some of those, and lego's own release 4 has all",
+      "Debian's build lacks some of those, and lego's own releases have all",
       provider);
 }
 
@@ -114,7 +137,29 @@ std::string CheckProviderName(const std::string& provider) {
   return end ? UnknownProviderIn(end->out + end->error, provider) : "";
 }
 
-Result<std::vector<std::string>> PrepareLego(const AcmeOrder& order, const std::string& folder) {
+LegoRelease ReleaseOfLego(const std::string& help) {
+  return help.contains("dnshelp") && !help.contains("--domains") ? LegoRelease::k5 : LegoRelease::k4;
+}
+
+std::vector<std::string> ArgumentsOfLego(const AcmeOrder& order, const DnsSettings& settings,
+                                         const std::string& folder, LegoRelease release) {
+  std::vector<std::string> words{"--accept-tos", "--email", kLegoAccount, "--path", folder};
+  words.insert(words.end(), {"--server", order.server, "--dns", order.dns_provider, "--domains", order.host});
+  for (const auto& [name, value] : settings) {
+    if (name == kResolversSetting) words.push_back("--dns.resolvers=" + value);
+    if (name != kCheckSetting || value != "no") continue;
+    if (release == LegoRelease::k4) {
+      words.emplace_back("--dns.disable-cp");
+    } else {
+      words.insert(words.end(), {"--dns.propagation.disable-ans", "--dns.propagation.disable-rns"});
+    }
+  }
+  words.insert(release == LegoRelease::k4 ? words.end() : words.begin(), "run");
+  return words;
+}
+
+Result<std::vector<std::string>> PrepareLego(const AcmeOrder& order, const std::string& folder,
+                                             LegoRelease release) {
   const std::string lego = FindProgram("lego");
   if (lego.empty())
     return BadInput("lego is not installed on the box that orders certificates: apt-get install lego");
@@ -122,18 +167,12 @@ Result<std::vector<std::string>> PrepareLego(const AcmeOrder& order, const std::
   if (!settings) return BadInput("the secret of tls.keys cannot be read: " + settings.error().message);
   const std::string file = folder + "/settings";
   std::vector<std::string> argv = {"/bin/sh", "-c", kWithSettings, file, lego};
-  argv.insert(argv.end(),
-              {"--accept-tos", "--email", kLegoAccount, "--path", folder, "--server", order.server});
-  argv.insert(argv.end(), {"--dns", order.dns_provider, "--domains", order.host});
+  std::ranges::move(ArgumentsOfLego(order, *settings, folder, release), std::back_inserter(argv));
   std::string lines;
-  for (const auto& [name, value] : *settings) {
-    lines += fmt::format("{}={}\n", name, value);
-    if (name == kResolversSetting) argv.push_back("--dns.resolvers=" + value);
-    if (name == kCheckSetting && value == "no") argv.emplace_back("--dns.disable-cp");
-  }
-  argv.emplace_back("run");
+  for (const auto& [name, value] : *settings) lines += fmt::format("{}={}\n", name, value);
+  lines += "LEGO_LOG_FORMAT=text\n";
   Result<void> made = ReplaceFile(file, lines);
-  if (made) made = WriteLegoAccount(order, folder);
+  if (made) made = WriteLegoAccount(order, folder, release);
   if (!made) return std::unexpected(made.error());
   return argv;
 }
@@ -148,7 +187,9 @@ OrderFailure FailureOfLego(const std::string& output, const AcmeOrder& order) {
   std::string words = LastWordsOfLego(output);
   const bool of_authority = words.contains("urn:ietf:params:acme:error:");
   const bool passes = words.contains("acme: error: 5") || words.contains("error:badNonce");
-  const bool closed = words.contains("Could not load account") && words.contains("error:unauthorized");
+  const bool closed =
+      (words.contains("Could not load account") || words.contains("resolve account by key")) &&
+      words.contains("error:unauthorized");
   for (const auto& [name, value] : ReadDnsSettings(order.dns_settings).value_or(DnsSettings{})) {
     if (value.size() < kHiddenBytesMin || name == kResolversSetting) continue;
     const std::string hidden = "(" + name + ")";

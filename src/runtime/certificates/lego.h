@@ -1,6 +1,7 @@
 // Orders whose proof is a record in DNS (RFC 8555, section 8.4), with lego: Debian keeps it, and it knows the providers' APIs.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -24,9 +25,17 @@ std::vector<std::string> HelpOfLego(const std::string& provider);
 // From the output of any run of lego. Empty: it does not say that it lacks the provider.
 std::string UnknownProviderIn(const std::string& output, const std::string& provider);
 
-// Writes account and settings into `folder`, and returns the command, whose last word is lego's verb. The settings are in no
-// process's arguments.
-Result<std::vector<std::string>> PrepareLego(const AcmeOrder& order, const std::string& folder);
+// Release 4 takes its options before the verb. Release 5 takes them behind it, and has no `renew`.
+enum class LegoRelease : std::uint8_t { k4, k5 };
+// From the output of `lego --help`: Debian's build calls its version "dev".
+LegoRelease ReleaseOfLego(const std::string& help);
+// The words behind `lego` that order a certificate.
+std::vector<std::string> ArgumentsOfLego(const AcmeOrder& order, const DnsSettings& settings,
+                                         const std::string& folder, LegoRelease release);
+
+// Writes account and settings into `folder`, and returns the command. The settings are in no process's arguments.
+Result<std::vector<std::string>> PrepareLego(const AcmeOrder& order, const std::string& folder,
+                                             LegoRelease release);
 // The certificate, those above it, and its key.
 std::string CertificateOfLego(const AcmeOrder& order, const std::string& folder);
 

@@ -14,6 +14,20 @@ TEST(Lego, SettingsAreReadAsEditorsSaveThem) {
   EXPECT_FALSE(ReadDnsSettings("HOMEOSTAT_DNS_CHECK=off"));
 }
 
+TEST(Lego, EachReleaseGetsItsOwnWords) {
+  const AcmeOrder order{.dns_provider = "ovh"};
+  const DnsSettings unchecked{{"HOMEOSTAT_DNS_CHECK", "no"}};
+  const auto four =
+      ArgumentsOfLego(order, unchecked, "/x", ReleaseOfLego("run renew dnshelp --domains value"));
+  EXPECT_EQ(four.back(), "run");
+  EXPECT_THAT(four, ::testing::Contains("--dns.disable-cp"));
+  const auto five =
+      ArgumentsOfLego(order, unchecked, "/x", ReleaseOfLego("run dnshelp migrate --log.format"));
+  EXPECT_EQ(five.front(), "run");
+  EXPECT_THAT(five, ::testing::Contains("--dns.propagation.disable-ans"));
+  EXPECT_THAT(five, ::testing::Not(::testing::Contains("--dns.disable-cp")));
+}
+
 TEST(Lego, OnlyARefusalOfTheAuthorityCountsAndNoKeyIsShown) {
   using Kind = OrderFailure::Kind;
   const AcmeOrder order{.dns_provider = "ovh", .dns_settings = "OVH_KEY=0123456789\n"};
@@ -29,6 +43,10 @@ TEST(Lego, OnlyARefusalOfTheAuthorityCountsAndNoKeyIsShown) {
       {"acme: error: 403 :: urn:ietf:params:acme:error:unauthorized :: No TXT\n", "No TXT", Kind::kRefused},
       {"acme: error: 503 :: urn:ietf:params:acme:error:serverInternal :: later\n", "later",
        Kind::kUnavailable},
+      {R"(time=1 level=ERROR msg=Error error="one or more domains had a problem:\novh: \"0123456789\"\n")",
+       R"x(problem: ovh: "(OVH_KEY)")x", Kind::kUnavailable},
+      {R"(time=1 level=ERROR msg=Error error="resolve account by key: urn:ietf:params:acme:error:unauthorized")",
+       "resolve account", Kind::kAccountClosed},
       {"2026/01/31 12:00:02 unrecognized DNS provider: ovh\n", "does not know the provider ovh",
        Kind::kUnavailable},
   };
