@@ -2,22 +2,19 @@
 #include <algorithm>
 #include <iterator>
 
+#include "core/model/awaited_port.h"
 #include "core/model/mounts.h"
 #include "core/placement/service_plan.h"
 
 namespace hs {
 namespace {
 
-// A container with a port and no health check starts until its box has seen the port (worker/port_wait.h). It holds no other
-// service back if it may need that one: it has ended once, or another service shares its network and may open the port.
+// A replica that has ended once holds no other service back: it may need that one.
 bool HasStartedForDependents(const ServiceSpec& spec, const ReplicaStatus& status,
                              const std::vector<DesiredService>& services) {
   if (status.pid == 0) return false;
-  const bool awaits_port =
-      spec.container && spec.container->port != 0 && spec.health.kind == HealthKind::kNone;
-  if (!awaits_port || status.state != ReplicaState::kStarting || status.restarts > 0) return true;
-  return std::ranges::any_of(
-      services, [&](const DesiredService& other) { return NetworkOwnerOf(other.spec) == spec.name; });
+  return status.state != ReplicaState::kStarting || status.restarts > 0 ||
+         !DependentsAwaitPort(spec, services);
 }
 
 }  // namespace

@@ -88,7 +88,7 @@ DoorTable DoorTableOf(const Sight& sight, const std::set<NodeId>& removed) {
   HideFillingServices(sight.documents, sight.wanted.services(), table.services);
   const auto keeps = [&](const std::string& stack) {
     return !OwnAddressesNote(stack).In(sight.documents) &&
-           std::ranges::count(ending, stack, &DesiredService::stack) == 0;
+           (ending.empty() || std::ranges::count(sight.wanted.services(), stack, &DesiredService::stack) > 0);
   };
   GiveKeptAddresses(keeps, table.services);
   table.refused.assign(removed.begin(), removed.end());

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/model/awaited_port.h"
 #include "core/model/members.h"
 #include "core/network/peers.h"
 
@@ -42,7 +43,10 @@ std::optional<AbsentDependency> AbsentDependencyOf(const ServiceSpec& spec,
   std::optional<AbsentDependency> absent;
   for (const Dependency& on : spec.depends_on) {
     if (on.condition == DependencyCondition::kCompleted || !IsAway(on.service, wanted, table)) continue;
-    const bool unmet = on.condition == DependencyCondition::kHealthy ||
+    const bool by_port = std::ranges::any_of(wanted, [&](const DesiredService& one) {
+      return one.spec.name == on.service && DependentsAwaitPort(one.spec, wanted);
+    });
+    const bool unmet = on.condition == DependencyCondition::kHealthy || by_port ||
                        std::ranges::none_of(FindInDoor(table, on.service)->servers, IsStarting);
     if (!absent || (unmet && !absent->unmet)) absent = {on.service, unmet};
   }

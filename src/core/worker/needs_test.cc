@@ -62,6 +62,16 @@ class NeedsTest : public ::testing::Test {
   DoorTable table_;
 };
 
+TEST_F(NeedsTest, AContainerWithoutACheckHasStartedWhenItsPortAccepts) {
+  const Supervisor idle({}, NodeId{{7}}, {}, Prng(1), Now{Time{} + 1h, 1'000'000});
+  const auto waits = [&] { return WhoNeedsOthers(idle, wanted_, table_).dependencies.at("web").unmet; };
+  table_.services[0].servers[0].weight = 0;
+  wanted_[0].spec.container->port = 3306;
+  EXPECT_FALSE(waits()) << "only service_healthy waits for a check";
+  wanted_[0].spec.health.kind = HealthKind::kNone;
+  EXPECT_TRUE(waits());
+}
+
 TEST_F(NeedsTest, WhoNeedsOneThatIsAway) {
   using Names = std::set<std::string>;
   struct Row {

@@ -58,6 +58,16 @@ TEST_F(TeardownTest, ARemovedStackEndsCallersFirst) {
   EXPECT_EQ(Held(), HeldServices{});
 }
 
+TEST_F(TeardownTest, ADeployThatRemovesACallerAndItsDatabaseEndsTheCallerFirst) {
+  std::vector<ServiceSpec>& services = std::get<StackSpec>(shop_.begin()->second.body).services;
+  services = {{.name = "web", .command = {"serve"}}};
+  Ask(shop_, {1});
+  EXPECT_EQ(Held(), (HeldServices{{"db", "api"}}));
+  services[0].networks = {{"shop_default", {"db"}, false}};
+  Ask(shop_, {1});
+  EXPECT_EQ(Held(), HeldServices{}) << "its name leads to another service";
+}
+
 TEST_F(TeardownTest, OnlyACallerThatStopsTooIsAwaited) {
   Ask(shop_, {0, 0, 1});
   EXPECT_EQ(Held(), (HeldServices{{"db", "api"}}));

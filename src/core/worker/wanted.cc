@@ -1,10 +1,27 @@
 #include "core/worker/wanted.h"
 
 #include <algorithm>
+#include <iterator>
 #include <set>
 #include <string_view>
 
 namespace hs {
+namespace {
+
+std::set<std::string> NamesInItsStack(const ServiceSpec& spec) {
+  std::set<std::string> names{spec.short_name.empty() ? spec.name : spec.short_name};
+  for (const NetworkUse& use : spec.networks) names.insert(use.aliases.begin(), use.aliases.end());
+  return names;
+}
+
+bool TakesANameOf(const DesiredService& service, const DesiredService& gone) {
+  if (service.stack != gone.stack) return false;
+  const std::set<std::string> taken = NamesInItsStack(service.spec);
+  return std::ranges::any_of(NamesInItsStack(gone.spec),
+                             [&](const std::string& name) { return taken.contains(name); });
+}
+
+}  // namespace
 
 bool Wanted::Read(const Documents& documents) {
   if (!std::exchange(stacks_moved_, false)) return false;
@@ -24,13 +41,21 @@ void Wanted::NoteRemoved(const std::vector<DesiredService>& asked) {
   for (const DesiredService& service : asked) {
     stacks.insert(service.stack);
     names.insert(service.spec.name);
+    names.insert(service.succeeds.begin(), service.succeeds.end());
   }
-  const auto is_asked = [&](const DesiredService& service) {
-    return stacks.contains(service.stack) || names.contains(service.spec.name);
-  };
-  std::erase_if(removed_, is_asked);
-  for (DesiredService& service : asked_)
-    if (!is_asked(service)) removed_.push_back(std::move(service));
+  std::ranges::move(asked_, std::back_inserter(removed_));
+  std::erase_if(removed_, [&](const DesiredService& gone) {
+    return names.contains(gone.spec.name) ||
+           std::ranges::any_of(asked, [&](const DesiredService& other) { return TakesANameOf(other, gone); });
+  });
+  std::set<std::string> ordered;
+  for (const DesiredService& caller : removed_) {
+    for (const Dependency& on : caller.spec.depends_on)
+      if (!names.contains(on.service)) ordered.insert({caller.spec.name, on.service});
+  }
+  std::erase_if(removed_, [&](const DesiredService& gone) {
+    return stacks.contains(gone.stack) && !ordered.contains(gone.spec.name);
+  });
 }
 
 void Wanted::ForgetRemoved(const std::function<bool(const std::string&)>& has_replica) {

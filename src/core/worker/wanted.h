@@ -29,7 +29,8 @@ class Wanted {
   const std::vector<DesiredService>& asked() const { return asked_; }        // by the documents
   const std::vector<DesiredService>& services() const { return services_; }  // the same with levels
   const std::map<SpecHash, ServiceSpec>& specs() const { return specs_; }    // of all live revisions
-  // As they were last asked for: the services of stacks that were removed while this agent ran.
+  // As they were last asked for: the services of stacks that were removed while this agent ran. Also those that a deploy
+  // removed together with a caller or a dependency, unless another service takes over their names or routes.
   const std::vector<DesiredService>& removed() const { return removed_; }
 
  private:

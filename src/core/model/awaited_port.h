@@ -1,0 +1,19 @@
+// Whether `depends_on` takes a service for started only when its port accepts (worker/port_wait.h).
+#pragma once
+
+#include <algorithm>
+#include <vector>
+
+#include "core/model/document.h"
+#include "core/model/mounts.h"
+
+namespace hs {
+
+// True for a container with a port and no health check, unless another service shares its network and may open the port.
+inline bool DependentsAwaitPort(const ServiceSpec& spec, const std::vector<DesiredService>& services) {
+  return spec.container && spec.container->port != 0 && spec.health.kind == HealthKind::kNone &&
+         std::ranges::none_of(
+             services, [&](const DesiredService& other) { return NetworkOwnerOf(other.spec) == spec.name; });
+}
+
+}  // namespace hs
