@@ -1,5 +1,6 @@
 // Names each label of Traefik that doors neither carry over nor can do without.
 #include <algorithm>
+#include <set>
 #include <span>
 
 #include "base/text.h"
@@ -97,10 +98,27 @@ bool IsCarriedOrHarmless(std::string_view key, const std::string& value) {
          FitsAnyLabel(key, kHarmlessMiddlewares);
 }
 
+// Traefik gives a router without a rule the default rule of its own configuration, which is not known here.
+void WarnOfRoutersWithoutRule(Reader& reader, const std::vector<KeyValue>& labels) {
+  std::set<std::string> settled;
+  for (const char* pattern : {"traefik.http.routers.*.rule", "traefik.http.routers.*.*.**"}) {
+    for (const KeyValue& label : labels) {
+      const std::string key = Lower(label.key);
+      if (!FitsLabelPattern(key, pattern)) continue;
+      const std::string router(Split(key, '.')[3]);
+      if (!settled.insert(router).second || key.ends_with(".rule")) continue;
+      reader.Warn(label.spot,
+                  "the router " + router + " has no rule, and gives no route: add the rule Host(`NAME`)",
+                  "router " + router);
+    }
+  }
+}
+
 }  // namespace
 
 void WarnOfOtherLabels(Reader& reader, const std::vector<KeyValue>& labels) {
   constexpr std::string_view kTraefik = "traefik.";
+  WarnOfRoutersWithoutRule(reader, labels);
   for (const KeyValue& label : labels) {
     const std::string key = Lower(label.key);
     if (!key.starts_with(kTraefik)) continue;

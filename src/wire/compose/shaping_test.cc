@@ -58,6 +58,7 @@ TEST(TraefikShaping, WhatIsNotCarriedOverIsNamedAndTheRouteStays) {
       {WithMiddleware({"headers.customrequestheaders.A=b"}), "customrequestheaders.A has no effect"},
       {WithMiddleware({"addprefix.prefix=/a"}), "addprefix.prefix has no effect"},
       {TestProject().Read({BehindTraefik({"http.routers.a.middlewares=headers@file"})}), "headers@file"},
+      {TestProject().Read({BehindTraefik({"http.routers.b.tls=true"})}), "router b has no rule"},
       {TestProject().Read({BehindTraefik({"tcp.routers.t.rule=HostSNI(`*`)"})}), "publish the port"},
       {TestProject().Read({BehindTraefik({"http.routers.a.priority=3"})}), "priority has no effect"}};
   for (const auto& [file, words] : rows) {
