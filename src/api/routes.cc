@@ -10,6 +10,7 @@
 #include "api/nodes/label_handlers.h"
 #include "api/stacks/calls.h"
 #include "api/stacks/old_revision_handlers.h"
+#include "api/stacks/pulled_images.h"
 #include "api/stacks/stack_history.h"
 #include "api/stacks/stop_handlers.h"
 #include "api/web.h"
@@ -175,6 +176,8 @@ constexpr RouteRow kRoutes[] = {
     {"GET", "/v1/stacks/{stack}", Access::kRead, "the present revision of a stack", GetStack, kSecretsQuery},
     {"PUT", "/v1/stacks/{stack}", Access::kDeploy, "deploy a revision", PutStack, kOriginQuery,
      "a stack, as GET returns it; with \"secrets\": [[NAME, BYTES in hexadecimal], ...] that it needs", true},
+    {"GET", "/v1/stacks/{stack}/images", Access::kDeploy,
+     "what registries said about its images; a deploy sends it as \"images\"", GetPulledImages},
     {"GET", "/v1/stacks/{stack}/calls", Access::kRead,
      "which services call which, as far as the file shows it", GetCalls},
     {"POST", "/v1/compose", Access::kDeploy,

@@ -15,6 +15,7 @@
 #include "api/mirror/mirror_remarks.h"
 #include "api/stacks/partial_deploy.h"
 #include "api/stacks/progress.h"
+#include "api/stacks/pulled_images.h"
 #include "api/stacks/revisions.h"
 #include "api/stacks/stack_history.h"
 #include "api/stacks/stack_json.h"
@@ -128,8 +129,10 @@ Result<Digest> DigestIn(const RouteCall& call) {
 ApiResult PutStack(const RouteCall& call) {
   // Secrets come with the stack that needs them: one that is refused changes none.
   std::vector<SecretDoc> secrets;
-  const auto body = TakeSecrets(call.request.body, secrets);
+  auto body = TakeSecrets(call.request.body, secrets);
   if (!body) return ErrorResponse(body.error());
+  const auto images = TakePulledImages(*body);
+  if (!images) return ErrorResponse(images.error());
   auto stack = StackFromJson(*body);
   if (!stack) return ErrorResponse(stack.error());
   const auto& name = call.path.at("stack");
@@ -157,6 +160,7 @@ ApiResult PutStack(const RouteCall& call) {
     if (const auto same = CheckUntouched(call.view, untouched, *command); !same)
       return ErrorResponse(409, same.error().message);
     if (!untouched.empty()) KeepFallbacks(call.view, RevisionOf(*present), untouched, *command);
+    NotePulledImages(call.view, *stack, *images, *command);
     NoteOwnAddresses(call.view, *command);
     if (const auto own = NoteOrigin(call, *stack, *command); !own)
       return ErrorResponse(409, own.error().message);

@@ -16,6 +16,7 @@
 #include "core/placement/variants.h"
 #include "runtime/container/config.h"
 #include "runtime/image/merge.h"
+#include "runtime/image/pull.h"
 #include "runtime/image/stored.h"
 #include "runtime/image/stores.h"
 
@@ -119,6 +120,8 @@ class Carrier {
     }
     StopMembersFirst(compose_.stack.services, keeping);
     for (const auto& [service, update] : as_written) service->update = update;
+    if (!local_images_.pulled.empty() && !pulled_.empty())
+      compose_.pulled_images = PulledImagesToJson(pulled_);
     return told_;
   }
 
@@ -249,8 +252,15 @@ class Carrier {
       if (pushed->has_value() && fits(**pushed, kAsPushed))
         return ImageVariants{{**std::move(pushed)}, kAsPushed, passed_over};
     }
-    auto images = fetcher_.FromRegistry(*name, wanted, PlatformOf(source).level);
-    if (images) return ImageVariants{*std::move(images), "", passed_over};
+    auto images = PullImage({*name, source, wanted, PlatformOf(source).level}, local_images_, fetcher_);
+    if (images) {
+      if (!images->unchecked.empty())
+        told_.push_back(
+            fmt::format("image {}: using the one that the cluster has ({}), which may not be the newest: {}",
+                        reference, images->record.digest.Short(), images->unchecked));
+      if (std::ranges::count(pulled_, images->record) == 0) pulled_.push_back(images->record);
+      return ImageVariants{std::move(images->variants), "", passed_over};
+    }
     Error error = OfImage(reference, images.error());
     if (!passed_over.empty()) error.message += "\n" + passed_over;
     return std::unexpected(error);
@@ -291,6 +301,7 @@ class Carrier {
   std::map<Digest, bool> held_;
   ImageFetcher fetcher_;
   std::map<ImageKey, ImageVariants> images_;
+  std::vector<PulledImage> pulled_;
   std::vector<std::string> told_;
 };
 

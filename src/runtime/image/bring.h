@@ -29,6 +29,7 @@ struct LocalImages {
   // Services of earlier revisions, whose images a file may name (stored.h).
   std::vector<ServiceSpec> earlier;
   bool for_job = false;  // tasks have one command and one environment on all boxes
+  std::string pulled;    // JSON, as in api/stacks/pulled_images.h; empty: the node keeps none
 };
 
 // Fills in what services run. `directory`: where the paths in the file begin. `scratch`: empty, with room for an image.

@@ -89,6 +89,15 @@ std::string Translate(const ProgramEnd& reply, const std::string& registry) {
   return words.empty() ? fmt::format("skopeo ended with code {}", reply.exit_code) : words;
 }
 
+bool IsRegistryAway(const ProgramEnd& reply) {
+  constexpr std::string_view kSigns[] = {"toomanyrequests", "too many requests",   "internal server error",
+                                         "bad gateway",     "service unavailable", "gateway time",
+                                         "dial tcp",        "handshake timeout",   "connection reset"};
+  const std::string said = Lower(LastWords(reply.error));
+  return reply.timed_out ||
+         std::ranges::any_of(kSigns, [&](std::string_view sign) { return said.contains(sign); });
+}
+
 Result<std::string> RunSkopeo(std::vector<std::string> words, const std::string& registry,
                               std::chrono::seconds time_max, const DockerLogin& login = {}) {
   words.insert(words.begin(), "skopeo");
@@ -99,7 +108,8 @@ Result<std::string> RunSkopeo(std::vector<std::string> words, const std::string&
     return BadInput(fmt::format("reading images needs skopeo on this box ({}): apt install skopeo",
                                 reply.error().message));
   if (!reply->ok())
-    return BadInput(Translate(*reply, registry) + (login.failure().empty() ? "" : "; " + login.failure()));
+    return Fail(IsRegistryAway(*reply) ? Reaction::kReconnect : Reaction::kFixInput,
+                Translate(*reply, registry) + (login.failure().empty() ? "" : "; " + login.failure()));
   return std::move(reply->out);
 }
 
@@ -152,6 +162,7 @@ Result<std::vector<FetchedImage>> ImageFetcher::FromRegistry(const ImageName& na
       return BadInput(fmt::format(
           "its variant for {} says that it is for {}: choose another with `platform:`", architecture, said));
     image->layers.architecture = architecture;
+    image->named = Sha256(*top);
     if (const auto added = AddLayers(name, *manifest, *image); !added) return std::unexpected(added.error());
     images.push_back(*std::move(image));
   }

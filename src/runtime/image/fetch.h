@@ -26,6 +26,7 @@ struct FetchedImage {
   std::string config_text;  // as the image has it
   ImageLayers layers;
   std::map<Digest, std::filesystem::path> files;  // layers that the cluster does not have
+  Digest named = {};  // from a registry: of the index or manifest that its name stood for
 };
 
 class ImageFetcher {
@@ -36,6 +37,7 @@ class ImageFetcher {
 
   // From a registry: those of the wanted variants that it has, sorted by architecture. At least one of them is needed.
   // `level`: the `v7` of linux/arm/v7, or empty. Errors say what to do, without the name of the image.
+  // They are kReconnect where the registry is unavailable or limits the rate.
   Result<std::vector<FetchedImage>> FromRegistry(const ImageName& name, const WantedVariants& wanted,
                                                  const std::string& level);
 

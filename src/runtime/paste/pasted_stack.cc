@@ -10,6 +10,7 @@
 #include "api/access/hidden.h"
 #include "api/find.h"
 #include "api/json.h"
+#include "api/stacks/pulled_images.h"
 #include "api/stacks/stack_json.h"
 #include "api/volumes/volume_checks.h"
 #include "core/intent/keys.h"
@@ -116,6 +117,7 @@ ApiResponse ReadPasted(const ReadComposeCommand& command, const std::filesystem:
       HideSecrets(local_images.earlier.emplace_back(service));
   }
   local_images.pushed = [&command](const ImageName& name) { return FindPushed(*command.view, name); };
+  local_images.pulled = PulledImagesToJson(PulledImagesOf(*command.view, compose->stack.name));
   const auto told = BringImages(*compose, {}, scratch, local_images);
   if (!told) return ErrorResponse(told.error());
   PutParentsFirst(compose->stack);
@@ -127,8 +129,10 @@ ApiResponse ReadPasted(const ReadComposeCommand& command, const std::filesystem:
   }
   std::vector<std::pair<std::string, std::string>> secrets;
   for (const SecretSource& secret : compose->secrets) secrets.emplace_back(secret.name, *secret.text);
-  return {200, json::serialize(json::object{{"stack", json::parse(StackToJson(compose->stack, secrets))},
-                                            {"warnings", std::move(warnings)}})};
+  return {200, json::serialize(
+                   json::object{{"stack", json::parse(WithPulledImages(StackToJson(compose->stack, secrets),
+                                                                       compose->pulled_images))},
+                                {"warnings", std::move(warnings)}})};
 }
 
 }  // namespace hs

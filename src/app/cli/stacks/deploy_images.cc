@@ -84,6 +84,9 @@ std::vector<std::string> BringImages(CliContext& context, ComposeFile& compose,
   LocalImages local_images;
   local_images.boxes = FetchBoxes(context);
   local_images.deployed = deployed;
+  HttpCall call;
+  call.target = "/v1/stacks/" + PercentEncoded(compose.stack.name) + "/images";
+  if (const HttpReply reply = context.Raw(call); reply.status == 200) local_images.pulled = reply.body;
   local_images.holds = [&](const Digest& digest) { return !uploads || IsHeld(context, digest); };
   local_images.pushed = [&](const ImageName& name) { return FetchPushed(context, name); };
   local_images.take = [&](const Digest& digest, const std::filesystem::path& file) -> Result<void> {

@@ -6,6 +6,7 @@
 #include <filesystem>
 #include <set>
 
+#include "api/stacks/pulled_images.h"
 #include "api/stacks/stack_json.h"
 #include "app/cli/scratch_dir.h"
 #include "app/cli/stacks/deploy_bundles.h"
@@ -56,7 +57,7 @@ std::string StackWithSecrets(const ComposeProject& project) {
   std::vector<std::pair<std::string, std::string>> secrets;
   for (const SecretSource& secret : project.file.secrets)
     secrets.emplace_back(secret.name, secret.text ? *secret.text : TextOfSecret(project.directory, secret));
-  return StackToJson(project.file.stack, secrets);
+  return WithPulledImages(StackToJson(project.file.stack, secrets), project.file.pulled_images);
 }
 
 // A node of an earlier version would say no more than that it does not know some key.
