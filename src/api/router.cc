@@ -104,19 +104,26 @@ std::optional<std::map<std::string, std::string>> ParseQuery(std::string_view qu
   return out;
 }
 
+FoundRoute FindRoute(const ApiRequest& request) {
+  const auto words = PathWords(request.path);
+  if (!words) return {};
+  const bool head_of_get = request.method == "HEAD" && !HasStreamedBody("PUT", request.path);
+  for (const auto& row : RouteTable()) {
+    if (row.method != request.method && !(head_of_get && row.method == "GET")) continue;
+    if (auto names = Match(row.pattern, *words)) return {&row, *std::move(names)};
+  }
+  return {};
+}
+
 ApiResult Handle(const ApiRequest& request, const NodeView& view) {
   const auto words = PathWords(request.path);
   if (!words) return ErrorResponse(400, "the path is malformed");
   if (request.method == "OPTIONS") return CrossOriginRules();
+  if (FoundRoute found = FindRoute(request); found.row != nullptr)
+    return Dispatch(*found.row, {request, view, {}, {}}, std::move(found.path));
   std::string allowed;
   for (const auto& row : RouteTable()) {
-    auto names = Match(row.pattern, *words);
-    if (!names) continue;
-    const bool head_of_get =
-        request.method == "HEAD" && row.method == "GET" && !HasStreamedBody("PUT", request.path);
-    if (row.method == request.method || head_of_get) {
-      return Dispatch(row, {request, view, {}, {}}, *std::move(names));
-    }
+    if (!Match(row.pattern, *words)) continue;
     allowed += allowed.empty() ? "" : ", ";
     allowed += row.method;
   }

@@ -1,6 +1,7 @@
 #include "api/routes.h"
 
 #include "api/address/addresses.h"
+#include "api/audit/audit_handlers.h"
 #include "api/backup/backup_handlers.h"
 #include "api/backup/backup_now.h"
 #include "api/certificates/certificates.h"
@@ -403,6 +404,24 @@ constexpr RouteRow kRoutes[] = {
      {},
      "{\"digest\", \"architecture\", \"layers\": [DIGEST, ...], \"config\": as the image has it}"},
     {"DELETE", "/v1/images/{image}", Access::kDeploy, "forget it", DeletePushedImage},
+    {"GET",
+     "/v1/audit",
+     Access::kAdmin,
+     "changes and accesses with their callers, oldest first",
+     GetAudit,
+     kAuditQuery,
+     {},
+     false,
+     true},
+    {"POST",
+     kAuditCopiesPath,
+     Access::kAdmin,
+     "between boxes: store pieces of the audit log",
+     PostAuditCopies,
+     {},
+     "the pieces",
+     false,
+     true},
     {"GET", "/v1/tokens", Access::kAdmin, "tokens, without their secrets", GetTokens},
     {"POST",
      "/v1/tokens",
@@ -410,7 +429,8 @@ constexpr RouteRow kRoutes[] = {
      "make a token; its secret is shown only now",
      PostToken,
      {},
-     "{\"use\": \"join\" or \"api\", \"role\": \"read\", \"deploy\" or \"admin\", \"ttl_s\": N}"},
+     "{\"use\": \"join\" or \"api\", \"role\": \"read\", \"deploy\" or \"admin\", \"ttl_s\": N, "
+     "\"name\": NAME, or \"inherit_name\": true for that of the token that asks}"},
     {"GET", "/v1/tokens/join", Access::kAdmin, "the token to join this cluster with", GetJoinToken},
     {"DELETE", "/v1/tokens/join", Access::kAdmin,
      "the box that is asked forgets the join token that it keeps", DeleteJoinToken},

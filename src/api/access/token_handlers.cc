@@ -8,6 +8,7 @@
 #include "api/handlers.h"
 #include "api/json.h"
 #include "core/intent/keys.h"
+#include "core/model/notes.h"
 
 namespace hs {
 namespace {
@@ -28,9 +29,28 @@ std::optional<Access> RoleCalled(std::string_view name) {
   return std::nullopt;
 }
 
-json::object TokenJson(const std::string& id, std::optional<Access> role, const Document& document,
-                       WallMs expires_ms) {
+// Empty: it has none.
+std::string NameOfToken(const NodeView& view, const std::string& id) {
+  const auto found = std::ranges::find(view.documents, TokenNameNote(id).Key(), &Document::key);
+  if (found == view.documents.end()) return {};
+  return TypedNote<TokenName>::Read(&*found).value_or(TokenName{}).name;
+}
+
+Result<std::string> NameOfNewToken(const json::object& body, const Who& caller) {
+  const auto* inherits = body.if_contains("inherit_name");
+  if (inherits != nullptr && !inherits->is_bool()) return BadInput("inherit_name must be true or false");
+  if (!body.contains("name")) return inherits != nullptr && inherits->get_bool() ? caller.token_name : "";
+  const std::string name = WordIn(body, "name").value_or("");
+  const auto is_bad = [](unsigned char c) { return c < 0x20 || c == 0x7f || c == '\''; };
+  if (name.empty() || name.size() > 63 || std::ranges::any_of(name, is_bad))
+    return BadInput("a token's name has 1 to 63 bytes, without control characters or '");
+  return name;
+}
+
+json::object TokenJson(const NodeView& view, const std::string& id, std::optional<Access> role,
+                       const Document& document, WallMs expires_ms) {
   json::object row{{"id", SafeText(id)},
+                   {"name", SafeText(NameOfToken(view, id))},
                    {"use", role ? "api" : "join"},
                    {"created_ms", document.stamp.wall_ms},
                    {"expires_ms", expires_ms}};
@@ -45,17 +65,17 @@ ApiResult GetTokens(const RouteCall& call) {
   for (const Document& document : call.view.documents) {
     if (const auto* token = std::get_if<TokenDoc>(&document.body)) {
       const auto role = token->admin ? std::optional(Access::kAdmin) : std::nullopt;
-      out.push_back(TokenJson(token->id, role, document, token->expires_ms));
+      out.push_back(TokenJson(call.view, token->id, role, document, token->expires_ms));
     } else if (const auto* access = std::get_if<AccessDoc>(&document.body)) {
       const Access role = access->role == AccessRole::kDeploy ? Access::kDeploy : Access::kRead;
-      out.push_back(TokenJson(access->id, role, document, access->expires_ms));
+      out.push_back(TokenJson(call.view, access->id, role, document, access->expires_ms));
     }
   }
   return ApiResponse{200, json::serialize(out), "application/json"};
 }
 
 ApiResult PostToken(const RouteCall& call) {
-  const auto body = BodyObject(call, {"use", "role", "ttl_s"});
+  const auto body = BodyObject(call, {"use", "role", "ttl_s", "name", "inherit_name"});
   if (!body) return ErrorResponse(body.error());
   const auto ttl = WholeNumber(*body, "ttl_s", 0, kLongest_s);
   if (!ttl) return ErrorResponse(ttl.error());
@@ -64,7 +84,9 @@ ApiResult PostToken(const RouteCall& call) {
   const auto use = WordIn(*body, "use"), role = WordIn(*body, "role");
   if (!use || (!use->empty() && *use != "join" && *use != "api"))
     return ErrorResponse(400, "use must be \"join\" or \"api\"");
-  CreateTokenCommand command{.api = std::nullopt, .ttl_s = *ttl};
+  const auto name = NameOfNewToken(*body, *call.request.who);
+  if (!name) return ErrorResponse(name.error());
+  CreateTokenCommand command{.api = std::nullopt, .ttl_s = *ttl, .name = *name};
   if (*use == "api") command.api = Access::kAdmin;
   if (!role) return ErrorResponse(400, "role must be a word");
   if (!role->empty()) {
@@ -85,7 +107,9 @@ ApiResult DeleteToken(const RouteCall& call) {
     if (!HasLive(call.view, key)) continue;
     WriteCommand command;
     command.documents.emplace_back(key, std::monostate{});
-    command.note = fmt::format("token {} is revoked", id);
+    const std::string name = NameOfToken(call.view, id);
+    if (!name.empty()) command.documents.push_back(TokenNameNote(id).Remove());
+    command.note = TokenInWords({id, name}) + " is revoked";
     return command;
   }
   return ErrorResponse(404, fmt::format("no token '{}'", id));

@@ -279,7 +279,9 @@ void AddToken(CLI::App& app, CliContext& context) {
   create->add_option("--role", *role, "of an API token: read, deploy or admin, which is the default")
       ->check(CLI::IsMember({"read", "deploy", "admin"}));
   auto* until = create->add_option("--ttl", *ttl, "expires after this: 90s, 15m, 2h, 3d; without it, never");
-  create->callback([&context, api, role, ttl, until] {
+  auto* name = create->add_option("--name", "of its holder, for token ls, events, history and audit")
+                   ->type_name("TEXT");
+  create->callback([&context, api, role, ttl, until, name] {
     // An empty one comes from a variable that is not set, and must not mean "never".
     const bool ending = until->count() > 0;
     const auto span = ending ? ParseSpan(*ttl) : Result<std::int64_t>(0);
@@ -288,8 +290,11 @@ void AddToken(CLI::App& app, CliContext& context) {
     if (!role->empty() && !*api) throw CliError("--role is for API tokens: add --api");
     const std::string may = role->empty() || *role == "admin" ? "" : fmt::format(",\"role\":\"{}\"", *role);
     const std::string ends = ending ? fmt::format(",\"ttl_s\":{}", *span) : "";
-    const std::string body = context.Call(
-        "POST", "/v1/tokens", fmt::format("{{\"use\":\"{}\"{}{}}}", *api ? "api" : "join", may, ends));
+    const std::string named =
+        name->count() == 0 ? "" : ",\"name\":" + json::serialize(SafeText(name->as<std::string>()));
+    const std::string body =
+        context.Call("POST", "/v1/tokens",
+                     fmt::format("{{\"use\":\"{}\"{}{}{}}}", *api ? "api" : "join", may, ends, named));
     PrintLine(context.options.json ? body : Word(ParseBody(body), "token"));
   });
   token->add_subcommand("ls", "Tokens, without their secrets")->callback([&context] {
@@ -305,9 +310,10 @@ void AddToken(CLI::App& app, CliContext& context) {
       const std::string use = Word(item, "use");
       rows.push_back({Word(item, "id"), use,
                       known != nullptr ? Text(known->as_string()) : (use == "api" ? "admin" : "-"),
-                      expires_ms == 0 ? "never" : WhenText(expires_ms) + (over ? ", expired" : "")});
+                      expires_ms == 0 ? "never" : WhenText(expires_ms) + (over ? ", expired" : ""),
+                      Word(item, "name")});
     }
-    PrintLine(FormatTable({"ID", "USE", "ROLE", "EXPIRES"}, rows));
+    PrintLine(FormatTable({"ID", "USE", "ROLE", "EXPIRES", "NAME"}, rows));
   });
   token->add_subcommand("forget", "The node that is asked forgets the join token that it keeps")
       ->callback([&context] { PrintNote(context, context.Call("DELETE", "/v1/tokens/join", "")); });

@@ -123,6 +123,7 @@ int RunCli(int argc, char** argv, const AddVerbs& more, const AddClientVerbs& cl
   AddDoctorVerb(app, context);
   AddStreamVerbs(app, context);
   AddChangeVerbs(app, context);
+  AddAuditVerb(app, context);
   if (clients) clients(app, context);
   AddLabelVerb(*app.get_subcommand("nodes"), context);
   AddContextVerb(app, context);

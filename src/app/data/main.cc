@@ -110,9 +110,10 @@ int Serve(const std::string& dir) {
   BackingUploader store(objects, **local_store, world);
   store.tell = TellerOf(own);
   S3Keys keys(objects);
-  s3::Door s3(objects, keys, world);
+  DataAudit audit(dir, world, [tell = TellerOf(own)] { tell({kAuditNews, "audit", ""}); });
+  s3::Door s3(objects, keys, world, audit);
   JobHandler jobs(objects, JobFolders(own));
-  DataServer server(own, objects, keys, **local_store, world, *tls,
+  DataServer server(own, objects, keys, **local_store, world, audit, *tls,
                     [&s3](HttpConnection& http) { s3.Serve(http); });
   Repairer repairer(objects, **local_store, world, holdings);
   repairer.tell = TellerOf(own);

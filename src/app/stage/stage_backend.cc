@@ -92,7 +92,7 @@ Result<std::string> StageBackend::JoinToken() {
 void StageBackend::CreateToken(const CreateTokenCommand& command, std::string author,
                                std::function<void(Result<MadeToken>)> done) {
   const hs::JoinToken token = NewToken(FingerprintOf(identity_.authority.certificate_pem), {address_});
-  Write({DocumentFor(token, command, stage_.Clocks().wall_ms)}, std::move(author),
+  Write(DocumentsFor(token, command, stage_.Clocks().wall_ms), std::move(author),
         [token, done = std::move(done)](const Result<Stamp>& written) {
           if (!written) return done(std::unexpected(written.error()));
           done(MadeToken{token.id, ToText(token)});

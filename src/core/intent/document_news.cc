@@ -52,6 +52,10 @@ std::optional<Decision> NewsOf(const DocumentChanged& change, const ParsedKey& k
                         gone ? "it gets no more alerts" : "it gets alerts from now on"};
       if (const auto given = TypedNote<GivenLabels>::Read(&change.after))
         return Decision{"intent.labels", given->box_name, "its labels were changed"};
+      if (const auto token =
+              TypedNote<TokenName>::Read(gone && change.before ? &*change.before : &change.after))
+        return Decision{"intent.token-name", token->id,
+                        (gone ? "its name was '" : "its name is '") + token->name + "'"};
       if (TypedNote<PushedImage>::About(change.key))
         return either("image.forgotten", "image.pushed", "a pushed image was removed",
                       "an image was pushed: every box knows it by its name");

@@ -66,6 +66,7 @@ Agent::~Agent() {
   data_.reset();
   streams_.reset();
   http_.reset();
+  audit_.reset();
   transport_.reset();
   meter_.reset();
   memory_.reset();
@@ -209,6 +210,7 @@ Result<void> Agent::StartNode(Entry entry, StoreContent content) {
 }
 
 Result<void> Agent::StartTransport() {
+  audit_.emplace(driver_, *transport_, identity_.node, directory_.path());
   http_ = std::make_unique<HttpServer>(loop_.get_executor(), *this);
   LinkHostHandlers handlers;
   handlers.http = [this](TlsStream&& stream, std::optional<NodeId> peer) {
@@ -219,6 +221,7 @@ Result<void> Agent::StartTransport() {
   if (auto started = transport_->Start(MakeJoinService(), std::move(handlers)); !started) return started;
   data_ = std::make_unique<DataHost>(driver_, options_, directory_.path(), identity_, advertised_, formed_,
                                      *store_, *transport_, std::bind_front(&Agent::Write, this));
+  data_->on_audit = [this] { audit_->NoteDataEntries(); };
   StartStreams();
   StartMirrors();
   return http_->ListenUnix(directory_.PathOf("api.sock"));

@@ -151,7 +151,7 @@ void Agent::CreateToken(const CreateTokenCommand& command, std::string author,
   const hs::JoinToken token =
       NewToken(FingerprintOf(identity_.authority.certificate_pem),
                options_.dial_out ? WhereToJoin() : std::vector<Endpoint>{advertised_});
-  Write({DocumentFor(token, command, ReadClocks().wall_ms)}, std::move(author),
+  Write(DocumentsFor(token, command, ReadClocks().wall_ms), std::move(author),
         [token, done](Result<Stamp> result) {
           if (!result) return done(std::unexpected(result.error()));
           done(MadeToken{token.id, ToText(token)});

@@ -14,6 +14,7 @@
 #include "api/api.h"
 #include "core/membership/address_watch.h"
 #include "runtime/address/address_host.h"
+#include "runtime/agent/audit_host.h"
 #include "runtime/agent/bundle_host.h"
 #include "runtime/agent/clock.h"
 #include "runtime/agent/data_host.h"
@@ -72,6 +73,15 @@ class Agent : public ApiBackend {
                     std::function<void(std::vector<FolderRemoval>)> done) override {
     bundles_->FindRemovals(std::move(changes), std::move(volumes), directory_.PathOf("compared"),
                            std::move(done));
+  }
+  AuditId RecordAudit(AuditEntry entry, std::function<void()> copied) override {
+    return audit_->Record(std::move(entry), std::move(copied));
+  }
+  void ReadAudit(const ReadAuditCommand& command, std::function<void(ApiResponse)> done) override {
+    audit_->Read(command, std::move(done));
+  }
+  void CopyAudit(const CopyAuditCommand& command, std::function<void(ApiResponse)> done) override {
+    audit_->Copy(command, std::move(done));
   }
   ApiResponse Certificates() override;
   void AskData(AskDataCommand command, std::function<void(ApiResponse)> done) override;
@@ -276,6 +286,7 @@ class Agent : public ApiBackend {
   std::unique_ptr<Notifier> notify_;
   std::unique_ptr<PasteHandler> pasted_;
   std::optional<CertificateOrders> orders_;
+  std::optional<AuditHost> audit_;
   std::unique_ptr<HttpServer> http_;
   std::unique_ptr<DataHost> data_;
   std::shared_ptr<TunnelProgram> streams_;

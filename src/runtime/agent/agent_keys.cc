@@ -9,10 +9,12 @@
 #include "runtime/agent/agent_impl.h"
 #include "runtime/agent/clock.h"
 #include "runtime/agent/log.h"
+#include "runtime/audit/socket_peer.h"
 #include "runtime/crypto/byte_io.h"
 #include "runtime/crypto/primitives.h"
 #include "runtime/crypto/secret_box.h"
 #include "runtime/http/collector.h"
+#include "runtime/http/holders.h"
 
 namespace hs {
 namespace {
@@ -66,6 +68,15 @@ JoinService Agent::MakeJoinService() {
     const std::string key = NodeKey(node.node);
     Write({{key, std::move(node)}}, "",
           [done](Result<Stamp> result) { done(result ? Result<void>() : std::unexpected(result.error())); });
+  };
+  service.on_join = [this](const std::string& token_id, const std::string& box, int socket) {
+    const TokenName token =
+        NamedToken(token_id, [this](const std::string& key) { return node_->FindDocument(key); });
+    audit_->Record({.who = TokenInWords(token),
+                    .address = PeerOfSocket(socket).address,
+                    .action = "join",
+                    .subject = box},
+                   {});
   };
   return service;
 }

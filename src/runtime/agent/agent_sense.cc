@@ -28,6 +28,7 @@ void Agent::ArmSense() {
     meter_->Measure(now, processes_->Running(), *bus_);
     processes_->CountMemoryKills();
     volumes_->Look();
+    audit_->Look();
     notify_->Look(ReadClocks().mono, node_->following().controller == identity_.node);
     GuardPorts();
     proxies_->TellWays();

@@ -1,5 +1,7 @@
 #include "runtime/agent/data_host.h"
 
+#include <unistd.h>
+
 #include <algorithm>
 
 #include "api/jobs/job_ends.h"
@@ -50,6 +52,7 @@ DataHost::DataHost(BoxDriver& box, const AgentOptions& options, const std::strin
   world_.self = identity_.node;
   world_.cluster = identity_.cluster;
   world_.s3 = options.s3.value_or(Endpoint{});
+  world_.agent_pid = static_cast<std::uint32_t>(::getpid());
   world_.quota = options.data_quota;
   DataProgram::Cluster cluster;
   cluster.glance = [this, notes_at = Time{}](bool rests) mutable {
@@ -77,6 +80,7 @@ DataHost::DataHost(BoxDriver& box, const AgentOptions& options, const std::strin
   };
   cluster.look = [this] { return LookAtWorld(); };
   cluster.tell = [this](Decision news) {
+    if (news.kind == kAuditNews) return on_audit();
     if (news.kind == kHoldingsNews) {
       if (!node_->SpeaksForDisk()) return;
       const HoldingsNote note{identity_.node, advertised_, std::move(news.cause)};
@@ -102,6 +106,7 @@ void DataHost::ReadWorldDocuments(const Now& now) {
   // In whole seconds: less is no reason to speak.
   world_.clock_ahead_us = (view.wall_ms - now.wall_ms) / 1000 * 1'000'000;
   world_.tokens.clear();
+  world_.token_names.clear();
   world_.accesses.clear();
   world_.backing = {};
   bool ends = false;
@@ -109,6 +114,7 @@ void DataHost::ReadWorldDocuments(const Now& now) {
     const auto* token = std::get_if<TokenDoc>(&document.body);
     if (token != nullptr && token->admin) world_.tokens.push_back(*token);
     if (const auto* access = std::get_if<AccessDoc>(&document.body)) world_.accesses.push_back(*access);
+    if (const auto named = TypedNote<TokenName>::Read(&document)) world_.token_names[named->id] = named->name;
     const auto* secret = std::get_if<SecretDoc>(&document.body);
     ends = ends || TypedNote<BackingEnds>::Read(&document).has_value();
     if (secret == nullptr || secret->name != kBackingSecret) continue;

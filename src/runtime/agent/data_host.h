@@ -19,6 +19,8 @@ class DataHost {
   DataWorld LookAtWorld();
   DataProgram& program() { return *data_; }
 
+  std::function<void()> on_audit = [] {};  // the program has written to the audit log
+
  private:
   void ReadWorldDocuments(const Now& now);
 

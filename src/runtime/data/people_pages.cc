@@ -192,6 +192,7 @@ bool PutSmall(HttpConnection& http, const HttpTargetParts& target, ObjectStore& 
   while (!in.empty()) {
     NewObject object;
     object.name = in.Text();
+    http.Concerns(object.name);
     object.bytes = in.Text();
     object.copies = *copies;
     object.accepts_fewer = target.Has("fewer");
@@ -232,6 +233,7 @@ bool AnswerKeys(HttpConnection& http, const std::string& method, const std::stri
   if (method == "POST") {
     const auto key = keys.Create();
     if (!key) return Tell(http, key.error());
+    http.Concerns(key->id);
     return http.Respond(200, kJson, "{\"id\":\"" + key->id + "\",\"secret\":\"" + key->secret + "\"}");
   }
   if (method == "DELETE") {

@@ -12,6 +12,8 @@
 #include <cstring>
 #include <thread>
 
+#include "core/audit/actions.h"
+#include "core/model/notes.h"
 #include "runtime/crypto/token.h"
 #include "runtime/data/talk/hand_over.h"
 #include "runtime/os/fd.h"
@@ -49,12 +51,14 @@ DataRight NeededFor(std::string_view method, std::string_view path) {
 }
 
 DataServer::DataServer(std::string dir, ObjectStore& objects, S3Keys& keys, LocalStore& local_store,
-                       WorldBoard& world, TlsSettings tls, std::function<void(HttpConnection&)> serve_s3)
+                       WorldBoard& world, DataAudit& audit, TlsSettings tls,
+                       std::function<void(HttpConnection&)> serve_s3)
     : dir_(std::move(dir)),
       objects_(objects),
       keys_(keys),
       local_store_(local_store),
       world_(world),
+      audit_(audit),
       tls_(std::move(tls)),
       serve_s3_(std::move(serve_s3)),
       certificate_(ProgramMark(dir_ + "/../node.crt")) {}
@@ -258,16 +262,21 @@ DataCaller DataServer::Identify(const HttpHead& head, const ByteStream& stream) 
   }
   const auto now_ms = static_cast<WallMs>(world_.NowUs() / 1000);
   if (!CheckApiToken(*token, token->ca, document, now_ms)) return {};
-  return {.node = {}, .may = may, .name = "token " + token->id};
+  const auto named = world->token_names.find(token->id);
+  const std::string name = named == world->token_names.end() ? "" : named->second;
+  return {.node = {}, .may = may, .name = TokenInWords({token->id, name})};
 }
 
 void DataServer::Serve(HttpConnection& http, bool local) {
+  ConnectionAudit audit(audit_, http);
   AwaitWorld();
   while (true) {
     const auto head = http.ReadRequest();
     if (!head) http.Respond(400, {}, head.error().message);
     if (!head || !*head) return;
     const DataCaller caller = local ? DataCaller{.may = DataRight::kAdmin} : Identify(**head, http.stream());
+    if (!caller.node && caller.may != DataRight::kNone)
+      audit.ExpectPage(**head, local ? kOwnUser : caller.name);
     if (!Route(http, **head, caller) || !http.reusable()) return;
   }
 }
@@ -291,6 +300,8 @@ bool DataServer::Route(HttpConnection& http, const HttpHead& head, const DataCal
     return AnswerPeople(http, head, *target, objects_, keys_, *world_.Get());
   const auto body = http.ReadAll(kBodyMax);
   const auto answer = body ? objects_.Answer(caller.node, head.target, *body) : std::unexpected(body.error());
+  if (!caller.node && body && target->path.starts_with("/jobs/"))
+    http.Concerns(JobForAudit(target->path, *body, answer.value_or("")));
   if (!answer) return http.Respond(StatusOf(answer.error()), {}, answer.error().message);
   return http.Respond(200, {}, *answer);
 }

@@ -13,6 +13,7 @@
 #include <memory>
 #include <string>
 
+#include "runtime/data/data_audit.h"
 #include "runtime/data/object_store.h"
 #include "runtime/data/s3_keys.h"
 #include "runtime/os/fd.h"
@@ -40,7 +41,7 @@ class DataServer {
  public:
   // `serve_s3` answers a connection of the S3 door until it ends.
   DataServer(std::string dir, ObjectStore& objects, S3Keys& keys, LocalStore& local_store, WorldBoard& world,
-             TlsSettings tls, std::function<void(HttpConnection&)> serve_s3);
+             DataAudit& audit, TlsSettings tls, std::function<void(HttpConnection&)> serve_s3);
 
   // Errors: a socket that cannot be made. The sockets are there when it returns.
   Result<void> Listen();
@@ -76,6 +77,7 @@ class DataServer {
   S3Keys& keys_;
   LocalStore& local_store_;
   WorldBoard& world_;
+  DataAudit& audit_;
   TlsSettings tls_;
   std::function<void(HttpConnection&)> serve_s3_;
   const std::string certificate_;  // which file it was when this program started

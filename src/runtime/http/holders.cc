@@ -5,6 +5,10 @@
 
 namespace hs {
 
+TokenName NamedToken(const std::string& id, const FindDocument& find) {
+  return TypedNote<TokenName>::Read(find(TokenNameNote(id).Key())).value_or(TokenName{id, ""});
+}
+
 Result<Who> HolderOf(std::string_view text, const CaFingerprint& ca, WallMs now_ms,
                      const FindDocument& find) {
   const auto token = ParseToken(text);
@@ -20,7 +24,8 @@ Result<Who> HolderOf(std::string_view text, const CaFingerprint& ca, WallMs now_
     known = {access->id, access->secret_digest, access->expires_ms, true};
   }
   if (auto good = CheckApiToken(*token, ca, known, now_ms); !good) return std::unexpected(good.error());
-  return Who{"token " + token->id, may};
+  const TokenName named = NamedToken(token->id, find);
+  return Who{.name = TokenInWords(named), .may = may, .token_name = named.name};
 }
 
 std::pair<std::string, DocumentBody> DocumentFor(const JoinToken& token, const CreateTokenCommand& asked,
@@ -30,6 +35,13 @@ std::pair<std::string, DocumentBody> DocumentFor(const JoinToken& token, const C
     return {TokenKey(token.id), DocumentOf(token, expires, asked.api.has_value())};
   const AccessRole role = *asked.api == Access::kDeploy ? AccessRole::kDeploy : AccessRole::kRead;
   return {AccessKey(token.id), AccessDoc{token.id, Sha256(token.secret), expires, role}};
+}
+
+std::vector<std::pair<std::string, DocumentBody>> DocumentsFor(const JoinToken& token,
+                                                               const CreateTokenCommand& asked,
+                                                               WallMs now_ms) {
+  if (asked.name.empty()) return {DocumentFor(token, asked, now_ms)};
+  return {TokenNameNote(token.id).Write({token.id, asked.name}), DocumentFor(token, asked, now_ms)};
 }
 
 }  // namespace hs

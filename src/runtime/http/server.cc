@@ -9,6 +9,7 @@
 #include <boost/asio/local/stream_protocol.hpp>
 #include <map>
 
+#include "core/audit/actions.h"
 #include "runtime/http/session.h"
 #include "runtime/transport/connection_shares.h"
 #include "runtime/transport/sockets.h"
@@ -149,19 +150,19 @@ class HttpServer::Impl : public std::enable_shared_from_this<HttpServer::Impl> {
   }
 
   void Accept() {
-    acceptor_->async_accept([self = shared_from_this()](const boost::system::error_code& code,
-                                                        UnixSocket socket) {
-      if (self->stopped_ || code == asio::error::operation_aborted) return;
-      if (!code) {
-        self->Serve(std::move(socket), Caller{Who{"the box's own user", Access::kAdmin}, false}, OwnUser{});
-        return self->Accept();
-      }
-      // Out of descriptors or memory: that passes, and asking again at once would spin.
-      self->retry_.expires_after(std::chrono::milliseconds(100));
-      self->retry_.async_wait([self](const boost::system::error_code& cancelled) {
-        if (!cancelled && !self->stopped_) self->Accept();
-      });
-    });
+    acceptor_->async_accept(
+        [self = shared_from_this()](const boost::system::error_code& code, UnixSocket socket) {
+          if (self->stopped_ || code == asio::error::operation_aborted) return;
+          if (!code) {
+            self->Serve(std::move(socket), Caller{Who{kOwnUser, Access::kAdmin}, false}, OwnUser{});
+            return self->Accept();
+          }
+          // Out of descriptors or memory: that passes, and asking again at once would spin.
+          self->retry_.expires_after(std::chrono::milliseconds(100));
+          self->retry_.async_wait([self](const boost::system::error_code& cancelled) {
+            if (!cancelled && !self->stopped_) self->Accept();
+          });
+        });
   }
 
   asio::any_io_executor executor_;

@@ -14,6 +14,7 @@
 #include "api/exec/exec_frames.h"
 #include "api/find.h"
 #include "api/logs/event_tail.h"
+#include "core/model/notes.h"
 #include "runtime/http/caller.h"
 #include "runtime/http/collector.h"
 #include "runtime/http/draft_file.h"
@@ -23,6 +24,7 @@
 #include "runtime/http/regions.h"
 #include "runtime/http/removal_guard.h"
 #include "runtime/http/server.h"
+#include "runtime/http/session_audit.h"
 #include "runtime/http/shared.h"
 #include "runtime/http/slow.h"
 #include "runtime/http/stream_queue.h"
@@ -61,6 +63,7 @@ class Session {
   // False: the connection is done with.
   Task<bool> OneRequest() {
     is_head_ = false;  // of the request before: an error is answered in full
+    audit_.Reset();
     HeaderParser parser;
     parser.header_limit(limits_.header_bytes);
     parser.body_limit(boost::none);
@@ -242,6 +245,7 @@ class Session {
   }
 
   Task<bool> Answer(const ApiRequest& request, ApiResult result) {
+    co_await audit_.Begin(request, result);
     if (const auto* response = std::get_if<ApiResponse>(&result)) {
       const std::optional<StackSpec> next = StackBehindRefusal(backend_, request, *response);
       if (next) {
@@ -307,6 +311,7 @@ class Session {
       auto made = co_await done.Wait(limits_.write_wait, "the cluster did not acknowledge the token in time");
       if (!made) co_return co_await Send(ErrorResponse(made.error()));
       if (!*made) co_return co_await Send(ErrorResponse(made->error()));
+      audit_.AddToSubject(TokenInWords({(**made).id, create->name}));
       co_return co_await Send(TokenCreated((**made).id, (**made).text));
     }
     co_return co_await Send(ErrorResponse(500, "no answer is known to " + request.path));
@@ -507,6 +512,7 @@ class Session {
   }
 
   Task<bool> Send(ApiResponse answer) {
+    co_await audit_.End(answer.status);
     http::response<http::string_body> response(static_cast<http::status>(answer.status), version_);
     response.set(http::field::content_type, answer.content_type);
     response.set(http::field::cache_control, "no-store");
@@ -535,6 +541,7 @@ class Session {
   const HttpLimits& limits_;
   Caller caller_;
   Watchdog watchdog_;
+  SessionAudit audit_{backend_, stream_.get_executor(), stream_.lowest_layer().native_handle()};
   boost::beast::flat_buffer buffer_;
   boost::system::error_code code_;
   unsigned version_ = 11;

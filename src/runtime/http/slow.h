@@ -19,7 +19,8 @@ namespace hs {
 inline bool IsSlow(const ApiResult& result) {
   return std::holds_alternative<PlanCommand>(result) || std::holds_alternative<TestNotifyCommand>(result) ||
          std::holds_alternative<ReadComposeCommand>(result) ||
-         std::holds_alternative<BackupCommand>(result) ||
+         std::holds_alternative<BackupCommand>(result) || std::holds_alternative<ReadAuditCommand>(result) ||
+         std::holds_alternative<CopyAuditCommand>(result) ||
          std::holds_alternative<ListCertificatesCommand>(result) ||
          std::holds_alternative<AskDataCommand>(result) || std::holds_alternative<ChangeKeysCommand>(result);
 }
@@ -40,6 +41,8 @@ inline Task<ApiResponse> DoSlowly(ApiBackend& backend, boost::asio::any_io_execu
   if (const auto* backups = std::get_if<BackupCommand>(&command))
     backend.WorkOnBackups(*backups, done.Setter());
   if (std::holds_alternative<ListCertificatesCommand>(command)) done.Setter()(backend.Certificates());
+  if (const auto* read = std::get_if<ReadAuditCommand>(&command)) backend.ReadAudit(*read, done.Setter());
+  if (const auto* copy = std::get_if<CopyAuditCommand>(&command)) backend.CopyAudit(*copy, done.Setter());
   auto answer = co_await done.Wait(patience, "it takes too long");
   // Not within the co_return: g++ 12 evaluates both branches there.
   ApiResponse response = answer ? *std::move(answer) : ErrorResponse(answer.error());

@@ -68,6 +68,8 @@ struct JoinService {
   std::function<std::vector<std::pair<NodeId, Endpoint>>()> peers;  // members to start from, itself included
   // Writes the document; `done` when it is durable, or cannot be.
   std::function<void(NodeDoc, std::function<void(Result<void>)> done)> admit;
+  // Optional: told of each box that is being admitted, with the socket that it came by.
+  std::function<void(const std::string& token_id, const std::string& box, int socket)> on_join;
 };
 
 class JoinServer {

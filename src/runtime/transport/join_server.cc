@@ -93,6 +93,8 @@ class JoinServer::Impl : public std::enable_shared_from_this<JoinServer::Impl> {
     auto certificate =
         IssueNodeCertificate(identity_.authority, identity_.cluster, request.node, request.public_key_pem);
     if (!certificate) return Answer(exchange, Refusal(certificate.error().message, true));
+    if (service_.on_join)
+      service_.on_join(request.token_id, request.name, exchange->stream().lowest_layer().native_handle());
     service_.admit(*document, [weak = weak_from_this(), exchange, pem = *certificate](Result<void> written) {
       const auto self = weak.lock();
       if (!self || self->closed_) return exchange->Close();

@@ -36,6 +36,8 @@ std::string EncodeWorld(const DataWorld& world) {
                1);
     out.Text(box.holdings ? ToText(*box.holdings) : "");
   }
+  out.Number(world.agent_pid, 4).Number(world.token_names.size(), 4);
+  for (const auto& [id, name] : world.token_names) out.Text(id).Text(name);
   out.Number(world.tokens.size(), 4);
   for (const TokenDoc& token : world.tokens) {
     out.Text(token.id).Bytes(token.secret_digest).Number(static_cast<std::uint64_t>(token.expires_ms));
@@ -78,6 +80,11 @@ Result<DataWorld> DecodeWorld(std::string_view bytes) {
     box.forgotten = (marks & 32u) != 0;
     box.holdings = ParseHoldings(in.Text());
     world.boxes.push_back(std::move(box));
+  }
+  world.agent_pid = static_cast<std::uint32_t>(in.Number(4));
+  for (std::uint64_t left = in.Number(4); left > 0 && in.good(); --left) {
+    const std::string id(in.Text());
+    world.token_names[id] = in.Text();
   }
   for (std::uint64_t left = in.Number(4); left > 0 && in.good(); --left) {
     TokenDoc token;

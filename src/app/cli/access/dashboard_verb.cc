@@ -23,6 +23,15 @@ std::string AddressOfAsked(CliContext& context) {
   throw CliError("the node does not know its own address yet; try again in a moment");
 }
 
+std::string MakeLinkToken(CliContext& context) {
+  const HttpReply reply = context.Raw(
+      {.method = "POST", .target = "/v1/tokens", .body = R"({"use":"api","ttl_s":300,"inherit_name":true})"});
+  // Before version 0.4, tokens have no names.
+  if (reply.status == 400) return context.Call("POST", "/v1/tokens", R"({"use":"api","ttl_s":300})");
+  if (reply.status != 200) throw CliError(ErrorText(reply));
+  return reply.body;
+}
+
 }  // namespace
 
 void AddDashboardVerb(CLI::App& app, CliContext& context) {
@@ -31,7 +40,7 @@ void AddDashboardVerb(CLI::App& app, CliContext& context) {
   verb->add_flag("--print", *only_link, "print just the link");
   verb->callback([&context, only_link] {
     const std::string address = AddressOfAsked(context);
-    const json::value made = ParseBody(context.Call("POST", "/v1/tokens", R"({"use":"api","ttl_s":300})"));
+    const json::value made = ParseBody(MakeLinkToken(context));
     const std::string link =
         fmt::format("https://{}/#login={},{}", address, Word(made, "token"), Word(made, "id"));
     if (context.options.json) return PrintLine(json::serialize(json::object{{"link", JsonText(link)}}));

@@ -24,7 +24,7 @@ constexpr VerbGroup kVerbGroups[] = {
     {"Data, secrets and images", "volume backup secret data image registry"},
     {"Compose files", "config convert"},
     {"Boxes", "up nodes doctor drain leave upgrade address size"},
-    {"Access, limits and alerts", "context token quota notify"},
+    {"Access, limits and alerts", "context token audit quota notify"},
     {"This program", "sim completion version help"},
 };
 

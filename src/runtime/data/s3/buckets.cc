@@ -230,6 +230,7 @@ bool Door::DeleteMany(Request& request) {
     const auto good = CheckObjectName(name);
     const auto removed = good ? objects_.Remove(name) : good;
     if (removed) {
+      request.http.Concerns(name);
       if (!quiet) out += "<Deleted>" + Tag("Key", key) + "</Deleted>";
     } else {
       out += "<Error>" + Tag("Key", key) + Tag("Code", "InternalError") +

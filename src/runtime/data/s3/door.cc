@@ -5,6 +5,7 @@
 
 #include "base/text.h"
 #include "runtime/crypto/primitives.h"
+#include "runtime/data/s3/s3_audit.h"
 #include "runtime/data/talk/xml.h"
 
 namespace hs::s3 {
@@ -62,10 +63,11 @@ Answered<std::size_t> CountIn(const HttpTargetParts& target, const std::string& 
 }
 
 void Door::Serve(HttpConnection& http) {
+  ConnectionAudit audit(audit_, http);
   while (true) {
     const auto head = http.ReadRequest();
     if (!head) SendError(http, Fault{400, "InvalidRequest", head.error().message});
-    if (!head || !*head || !Answer(http, **head) || !http.reusable()) return;
+    if (!head || !*head || !Answer(http, **head, audit) || !http.reusable()) return;
   }
 }
 
@@ -79,6 +81,7 @@ Answered<std::string> Door::SecretOf(const std::string& key_id) {
 Answered<void> Door::CheckSignature(Request& request) {
   const auto now = static_cast<std::int64_t>(world_.NowUs() / 1'000'000);
   if (const auto old = ReadOldClaim(request.head, request.target)) {
+    request.claim.key_id = old->key_id;
     const auto secret = SecretOf(old->key_id);
     if (!secret) return std::unexpected(secret.error());
     if (old->until < now) return Refusal(403, "AccessDenied", kExpired);
@@ -109,7 +112,7 @@ Answered<void> Door::CheckSignature(Request& request) {
   return {};
 }
 
-bool Door::Answer(HttpConnection& http, const HttpHead& head) {
+bool Door::Answer(HttpConnection& http, const HttpHead& head, ConnectionAudit& audit) {
   auto target = SplitTarget(head.target);
   if (!target) return SendError(http, Fault{400, "InvalidURI", "the address is not well-formed"});
   Request request{http, head, std::move(*target), {}, {}, {}, {}};
@@ -133,6 +136,7 @@ bool Door::Answer(HttpConnection& http, const HttpHead& head) {
   if (const auto filled = CheckNoneIsEmpty(request.head); !filled) return SendError(http, filled.error());
   const auto operation = FindOperation(head.method, resource, request.target.query, request.head.headers);
   if (!operation) return SendError(http, Fault{501, "NotImplemented", operation.error().message});
+  audit.Expect(AuditOf(*operation, request), "S3 key " + request.claim.key_id);
   return Run(*operation, request);
 }
 

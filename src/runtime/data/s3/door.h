@@ -10,6 +10,7 @@
 
 #include "core/data/multipart.h"
 #include "core/data/s3_operations.h"
+#include "runtime/data/data_audit.h"
 #include "runtime/data/object_store.h"
 #include "runtime/data/s3/body.h"
 #include "runtime/data/s3/request.h"
@@ -34,13 +35,13 @@ struct Admission {
 
 class Door {
  public:
-  Door(ObjectStore& objects, S3Keys& keys, const WorldBoard& world)
-      : objects_(objects), keys_(keys), world_(world) {}
+  Door(ObjectStore& objects, S3Keys& keys, const WorldBoard& world, DataAudit& audit)
+      : objects_(objects), keys_(keys), world_(world), audit_(audit) {}
   // Until the connection ends.
   void Serve(HttpConnection& http);
 
  private:
-  bool Answer(HttpConnection& http, const HttpHead& head);
+  bool Answer(HttpConnection& http, const HttpHead& head, ConnectionAudit& audit);
   Answered<void> CheckSignature(Request& request);
   Answered<std::string> SecretOf(const std::string& key_id);
   bool Run(Operation operation, Request& request);
@@ -78,6 +79,7 @@ class Door {
   ObjectStore& objects_;
   S3Keys& keys_;
   const WorldBoard& world_;
+  DataAudit& audit_;
 };
 
 inline constexpr std::uint32_t kCopies = 2;

@@ -1,0 +1,1 @@
+hs_library(hs_audit_rules DEPS hs_model)

@@ -1,0 +1,1 @@
+hs_library(hs_audit_wire DEPS hs_audit_rules)
