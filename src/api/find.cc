@@ -17,6 +17,7 @@
 #include "api/data/objects_at_stake.h"
 #include "api/load/memory_trouble.h"
 #include "api/mirror/mirror_views.h"
+#include "api/pool/pool_views.h"
 #include "api/stacks/outage.h"
 #include "core/intent/affinity_groups.h"
 #include "core/intent/closed_ports.h"
@@ -277,6 +278,7 @@ std::vector<NodesSaying> ReportedTroubles(const NodeView& view) {
 std::vector<NodesSaying> AllTroubles(const NodeView& view) {
   auto troubles = DoorTroubles(view);
   std::ranges::move(AddressTroubles(view), std::back_inserter(troubles));
+  std::ranges::move(PoolTroubles(view), std::back_inserter(troubles));
   std::ranges::move(MirrorTroubles(view), std::back_inserter(troubles));
   std::ranges::move(BackingTroubles(view), std::back_inserter(troubles));
   std::ranges::move(DataTroubles(view), std::back_inserter(troubles));

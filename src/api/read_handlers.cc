@@ -15,6 +15,7 @@
 #include "api/logs/log_sources.h"
 #include "api/mirror/mirror_views.h"
 #include "api/nodes/still_there.h"
+#include "api/pool/pool_views.h"
 #include "api/stacks/outage.h"
 #include "api/stacks/progress.h"
 #include "api/stacks/service_facts.h"
@@ -330,6 +331,7 @@ ApiResult GetStatus(const RouteCall& call) {
   if (json::array sick = SickServicesJson(view); !sick.empty()) status["sick"] = std::move(sick);
   AddMirrorsJson(view, status);
   AddEnginesJson(view, status);
+  AddPoolsJson(view, status);
   std::string body = json::serialize(status);
   // Boost.JSON writes each double with an exponent, which shells cannot compare.
   const bool held = view.steady.steady && view.steady.since < view.now;

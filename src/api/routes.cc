@@ -9,6 +9,7 @@
 #include "api/mirror/mirror_commands.h"
 #include "api/nodes/box_loss.h"
 #include "api/nodes/label_handlers.h"
+#include "api/pool/pool_handlers.h"
 #include "api/stacks/calls.h"
 #include "api/stacks/old_revision_handlers.h"
 #include "api/stacks/pulled_images.h"
@@ -19,6 +20,8 @@
 namespace hs {
 namespace {
 
+constexpr QueryRow kPoolRemovalQuery[] = {{"confirm", "1: also while its boxes run replicas", true},
+                                          {"forget", "1: at once, without deleting its machines", true}};
 constexpr QueryRow kReplicasQuery[] = {{"service", "only this service"}};
 constexpr QueryRow kEventsQuery[] = {{"n", "how many of the newest, default 100"},
                                      {"since_ms", "only at or after this time, milliseconds since 1970"},
@@ -311,6 +314,18 @@ constexpr RouteRow kRoutes[] = {
      {},
      "{\"address\": \"192.0.2.10/24\", \"by\": COMMAND}; without \"by\" no provider is told"},
     {"DELETE", "/v1/addresses/{address}", Access::kAdmin, "remove a floating address", DeleteAddress},
+    {"GET", "/v1/pools", Access::kRead, "pools: their machines, why each was ordered, and the box-hours used",
+     GetPools},
+    {"PUT",
+     "/v1/pools/{pool}",
+     Access::kAdmin,
+     "add a pool, or change what the body names",
+     PutPool,
+     {},
+     "{\"max\": 10, \"by\": SCRIPT}; also ssh_key, min, spare, labels, keeps_data, idle_s, join_within_s, "
+     "orders_per_hour"},
+    {"DELETE", "/v1/pools/{pool}", Access::kAdmin, "give a pool's machines back, and remove it", DeletePool,
+     kPoolRemovalQuery},
     {"GET", "/v1/notify", Access::kAdmin, "recipients of alerts, and failed deliveries", GetNotify},
     {"POST",
      "/v1/notify",

@@ -6,6 +6,7 @@
 #include "app/cli/cli.h"
 #include "app/install/verbs.h"
 #include "app/own_verbs.h"
+#include "app/pool/pool_verb.h"
 #include "runtime/address/renewer.h"
 #include "runtime/backup/backup_test_program.h"
 #include "runtime/crypto/openssl_setup.h"
@@ -33,6 +34,7 @@ int main(int argc, char** argv) {
   };
   return hs::RunCli(argc, argv, own, [](CLI::App& app, hs::CliContext& context) {
     hs::install::AddNodesAddVerb(*app.get_subcommand("nodes"), context);
+    hs::install::AddPoolVerb(app, context);
     hs::install::AddUpgradeVerb(app, context);
   });
 }

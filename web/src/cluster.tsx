@@ -6,6 +6,7 @@ import { LossSection } from './losses.tsx'
 import { AddressesAndEngines } from './mirrors.tsx'
 import { type Box, type NodeTop, type Service, type ServiceTop, byZone, compareNames, folded, isDetail, toneOf } from './state.ts'
 import { Rows, SHORT, Tiles } from './parts.tsx'
+import { Pools } from './pools.tsx'
 import { useAnswer, useStore, useTick } from './store.ts'
 import { Happenings } from './timeline.tsx'
 import { localTimes, plural, short } from './words.ts'
@@ -59,7 +60,7 @@ export function ClusterPage() {
           <section aria-labelledby="boxes">
             <h2 id="boxes">Boxes <span class="faint">{boxes.length}</span></h2>
             {store.moment === undefined && boxes.length <= LOOKED_AT_MAX && <><Sizes /><Detours /></>}
-            {store.moment === undefined && <AddressesAndEngines />}
+            {store.moment === undefined && <><AddressesAndEngines /><Pools /></>}
             {zones.map(([zone, boxes]) => (
               <div key={zone} class="zone">
                 {(zones.length > 1 || zone !== '') && <h3>{zone === '' ? 'no zone' : `zone ${zone}`} <span class="faint">{plural(boxes.length, 'box').replace('boxs', 'boxes')}</span></h3>}

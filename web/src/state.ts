@@ -25,6 +25,7 @@ export interface Mirror {
 // Which losses of one box a stack with x-survive would survive now.
 export interface Survival { stack: string; survives: string; says: string }
 export interface Engine { engine: string; needed: boolean; serves: boolean; members: { node: string; serves: boolean }[]; says: string }
+export interface Pool { pool: string; says: string; trouble: string; machines: { name: string; node: string | null; state: string; says: string }[] }
 
 export interface Status {
   node: string
@@ -42,6 +43,7 @@ export interface Status {
   mirrors?: Mirror[]
   survival?: Survival[]
   engines?: Engine[]
+  pools?: Pool[]
 }
 
 export interface Box {

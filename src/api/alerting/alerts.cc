@@ -12,6 +12,7 @@
 #include "api/find.h"
 #include "api/load/memory_trouble.h"
 #include "api/mirror/mirror_views.h"
+#include "api/pool/pool_views.h"
 #include "api/stacks/outage.h"
 #include "api/stacks/verdicts.h"
 #include "api/why/outliers.h"
@@ -268,6 +269,18 @@ void AddObjects(const NodeView& view, std::vector<Alert>& alerts) {
   }
 }
 
+void AddPoolAlerts(const NodeView& view, std::vector<Alert>& alerts) {
+  for (const auto& [spec, ledger] : PoolStatuses(view)) {
+    if (ledger.trouble.empty()) continue;
+    const auto last = EventsAbout(view, {spec.name}, 1);
+    alerts.push_back({.key = "pool/" + spec.name,
+                      .title = fmt::format("the pool {} cannot order or delete a machine", spec.name),
+                      .cause = ledger.trouble,
+                      .advice = "homeostat pool ls  shows each machine",
+                      .since_ms = last.empty() ? view.wall_ms : last.front()->at_ms});
+  }
+}
+
 void AddAddresses(const NodeView& view, std::vector<Alert>& alerts) {
   for (const AddressStatus& health : AddressStatuses(view)) {
     if (health.IsWell()) continue;
@@ -299,6 +312,7 @@ std::vector<Alert> FindAlerts(const NodeView& view, const std::vector<ToldAlert>
   AddMemoryAlerts(view, alerts);
   AddCertificates(view, alerts);
   AddAddresses(view, alerts);
+  AddPoolAlerts(view, alerts);
   AddBacking(view, alerts);
   AddObjects(view, alerts);
   return alerts;

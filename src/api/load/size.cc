@@ -9,6 +9,7 @@
 #include "api/load/loads.h"
 #include "api/load/size_by_load.h"
 #include "api/mirror/mirror_views.h"
+#include "api/pool/pool_views.h"
 #include "core/control/asking.h"
 #include "core/intent/quota.h"
 #include "core/placement/fleet.h"
@@ -129,6 +130,7 @@ ApiResult GetSize(const RouteCall& call) {
                    {"measured", json::object{{"boxes", use.measured}, {"cpu_millicores", use.millicores}}},
                    {"summary", SafeText(SizeSummary(sizes, boxes.size(), use))}};
   AddMirrorsJson(view, out);
+  AddPoolsJson(view, out);
   ApiResponse own{200, json::serialize(out), "application/json"};
   // Only the controller hears of all loads.
   const auto knows = HearsAll(view);

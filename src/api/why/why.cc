@@ -6,6 +6,7 @@
 
 #include "api/address/addresses.h"
 #include "api/mirror/mirror_views.h"
+#include "api/pool/pool_views.h"
 #include "api/why/why_parts.h"
 
 namespace hs {
@@ -73,6 +74,7 @@ Result<Why> Explain(const NodeView& view, std::string_view subject) {
   if (const auto* service = FindService(view, subject)) return WhyService(view, *service);
   if (FindReplica(view, subject)) return *WhyReplica(view, subject);
   if (auto address = WhyAddress(view, subject)) return *std::move(address);
+  if (auto machine = WhyMachine(view, subject)) return *std::move(machine);
   const auto node = FindNode(view, subject);
   if (node) return WhyNode(view, **node);
   if (FindStack(view, subject) != nullptr) return WhyStack(view, std::string(subject));
@@ -81,6 +83,7 @@ Result<Why> Explain(const NodeView& view, std::string_view subject) {
     return WhyUnasked(view, std::string(subject));
   if (const auto role = RoleNamed(subject)) return WhyRole(view, *role);
   if (auto volume = WhyVolume(view, subject)) return *std::move(volume);
+  if (auto pool = WhyPool(view, subject)) return *std::move(pool);
   if (auto gone = WhyReplica(view, subject)) return *std::move(gone);
   return BadInput(fmt::format(
       "nothing here is called '{}': name a service, replica, node, stack, volume or role, or 'cluster'",

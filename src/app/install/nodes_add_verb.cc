@@ -10,13 +10,12 @@
 #include <string>
 #include <vector>
 
-#include "app/cli/words.h"
+#include "app/install/add_box.h"
 #include "app/install/outcomes.h"
 #include "app/install/package_files.h"
 #include "app/install/shell.h"
 #include "app/install/verbs.h"
 #include "app/install/watch.h"
-#include "base/encoding.h"
 #include "core/install/plans.h"
 
 namespace hs::install {
@@ -30,34 +29,6 @@ struct AddFlags {
   std::vector<std::string> packages;
   std::string timeout = "5m";
 };
-
-// A join token for one box. It is revoked after use, and expires where this program is killed first.
-class OneToken {
- public:
-  explicit OneToken(CliContext& context)
-      : context_(context),
-        made_(ParseBody(context.Call("POST", "/v1/tokens", R"({"use":"join","ttl_s":1800})"))) {}
-  OneToken(const OneToken&) = delete;
-  OneToken& operator=(const OneToken&) = delete;
-  ~OneToken() {
-    try {
-      context_.Call("DELETE", "/v1/tokens/" + PercentEncoded(Word(made_, "id")), "");
-    } catch (const CliError& error) {
-      PrintError(fmt::format("homeostat: token {} was not revoked, and expires within 30 minutes: {}\n",
-                             Word(made_, "id"), error.what()));
-    }
-  }
-  std::string text() const { return Word(made_, "token"); }
-
- private:
-  CliContext& context_;
-  json::value made_;
-};
-
-// What the box needs for x-survive, and could not get.
-void TellLacks(const Outcome& outcome, const Answer& answer) {
-  for (auto [lack, end] = answer.equal_range("lacks"); lack != end; ++lack) outcome.Tell(lack->second);
-}
 
 class Adder {
  public:
@@ -137,7 +108,7 @@ class Adder {
         box ? Plan(*box, outcome.target, SeeCluster(context_)) : std::unexpected(box.error());
     if (!plan) throw CliError(plan.error().message);
     std::string node_id = box->node;
-    if (plan->enables) node_id = Change(shell, outcome, *plan);
+    if (plan->enables) node_id = AddBox(context_, files_, shell, outcome, *plan);
     const std::string why_not = Await(outcome.Subject(), plan->starts ? kJoinHold : 0s, timeout_, [&] {
       const ClusterSeen cluster = SeeCluster(context_);
       if (const NodeSeen* node = cluster.Find(node_id)) outcome.node = node->name;
@@ -149,25 +120,6 @@ class Adder {
     }
     plan->starts ? outcome.Succeed(context_, "joined", "joined")
                  : outcome.Succeed(context_, "member", "is a member already");
-  }
-
-  // Returns the id of the box's node.
-  std::string Change(Shell& shell, const Outcome& outcome, const AddPlan& plan) {
-    if (plan.package != nullptr) outcome.Tell("installing " + plan.package->version);
-    std::optional<OneToken> token;
-    if (plan.starts) token.emplace(context_);
-    Variables variables = files_.VariablesOf(plan.package);
-    variables["token"] = token ? token->text() : "";
-    variables["settings"] = plan.settings;
-    const Result<Answer> answer = shell.Attempt("add", variables, files_.BytesOf(plan.package));
-    if (!answer) throw CliError(LostContact(answer.error().message));
-    TellLacks(outcome, *answer);
-    const std::string node_id = ValueOf(*answer, "node");
-    if (!answer->contains("error")) return node_id;
-    // The cluster let the node in, and the box has erased it again.
-    if (!node_id.empty())
-      (void)context_.Raw({.method = "DELETE", .target = "/v1/nodes/" + PercentEncoded(node_id) + "?force=1"});
-    throw CliError(ValueOf(*answer, "error"));
   }
 
   CliContext& context_;

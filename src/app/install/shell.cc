@@ -57,6 +57,7 @@ std::vector<std::string> Shell::Ssh(std::vector<std::string> options) const {
                                  "-oConnectTimeout=30",
                                  "-oServerAliveInterval=15",
                                  "-oServerAliveCountMax=6"};
+  words.insert(words.begin() + 1, options_.begin(), options_.end());  // the first value counts
   if (scratch_) {
     words.insert(words.end(), {"-oControlMaster=auto", "-oControlPersist=300",
                                "-oControlPath=" + (scratch_->path() / "ssh").string()});
@@ -75,12 +76,13 @@ Result<ProgramEnd> Shell::RunCommand(const std::string& command, std::string inp
                      .group = target_.empty() ? ProcessGroup::kSession : ProcessGroup::kCallers});
 }
 
-Result<void> Shell::Connect(const std::string& target) {
+Result<void> Shell::Connect(const std::string& target, std::vector<std::string> options) {
   auto destination = SshWords(target);
   if (!destination) return std::unexpected(destination.error());
   if (FindProgram("ssh").empty())
     return BadInput("this box has no ssh. Install it: apt install openssh-client");
   target_ = target;
+  options_ = std::move(options);
   destination_ = *std::move(destination);
   const std::string folder = scratch_.emplace().path().string();
   if (folder.size() > kSocketFolderBytesMax || folder.find_first_of("%$ \"'\\") != std::string::npos)

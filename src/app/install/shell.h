@@ -28,7 +28,8 @@ class Shell {
   Shell& operator=(const Shell&) = delete;
 
   // Makes it a shell of root on `target`: by sudo where the user is another one. Asks at the terminal for sudo's password.
-  Result<void> Connect(const std::string& target);
+  // `options` of ssh override ours and those of its configuration.
+  Result<void> Connect(const std::string& target, std::vector<std::string> options = {});
 
   // An error means that the action's end is unknown. The answer may hold the action's own "error".
   Result<Answer> Attempt(std::string_view action, const Variables& variables = {},
@@ -44,6 +45,7 @@ class Shell {
 
   std::string target_;  // empty: this box
   std::vector<std::string> destination_;
+  std::vector<std::string> options_;
   std::optional<ScratchDir> scratch_;  // for the socket of the connection
   std::string sudo_;                   // what stands before a command
   std::string password_line_;

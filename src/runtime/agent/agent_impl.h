@@ -39,6 +39,7 @@
 #include "runtime/mirror/agent/mirror_program.h"
 #include "runtime/network/port_guard.h"
 #include "runtime/paste/paste_handler.h"
+#include "runtime/pool/pool_host.h"
 #include "runtime/process/process_host.h"
 #include "runtime/volumes/volume_handler.h"
 
@@ -227,8 +228,8 @@ class Agent : public ApiBackend {
   void Do(SecureDoor& output) { proxies_->door().Secure(std::move(output.sites)); }
   void Do(RequestCertificate& output) { orders_->Do(output); }
   void Do(TryDnsProvider& output) { orders_->Do(output); }
-  void Do(CallPool& output) { Feed(PoolCalled{output.id, "this agent runs no program of a pool"}); }
-  void Do(JoinMachine& output) { Feed(MachineJoined{output.id, "this agent joins no machine"}); }
+  void Do(CallPool& output) { pools_->Do(output); }
+  void Do(JoinMachine& output) { pools_->Do(output); }
   // ---- tests and restores of backups (agent_backup_tests.cc)
   const DesiredService* ServiceWithCopiesOf(const std::string& volume) const;
   BackupTestOrder OrderOfBackupTest(const ServiceSpec& spec, const std::string& volume);
@@ -282,6 +283,7 @@ class Agent : public ApiBackend {
   std::unique_ptr<DumpLoader> loads_;
   std::unique_ptr<BackupVerbRunner> backup_verbs_;  // made at its first use, since it has threads
   std::optional<AddressHost> floating_;
+  std::optional<PoolHost> pools_;
   std::unique_ptr<EngineHost> engines_;
   std::unique_ptr<Notifier> notify_;
   std::unique_ptr<PasteHandler> pasted_;

@@ -30,6 +30,10 @@ BoxBoot Agent::MakeParts(const std::vector<Document>& documents) {
   const auto answer = [this](BoxInput input) { Feed(std::move(input)); };
   engines_ = std::make_unique<EngineHost>(loop_, DataPath(), bus_->MakeDriver(), answer);
   orders_.emplace(loop_, directory_.PathOf("acme"), options_.acme_server, answer);
+  pools_.emplace(loop_,
+                 PoolCaller{identity_.cluster.Hex(),
+                            std::filesystem::absolute(options_.program_dir) / "homeostat", DataPath()},
+                 answer);
   floating_.emplace(AddressHost::Options{options_.name, advertised_.ip, door_endpoint_,
                                          std::filesystem::absolute(options_.program_dir) / "homeostat",
                                          directory_.PathOf("address.sock")});

@@ -45,6 +45,10 @@ void PrintSize(CliContext& context) {
     for (const auto& row : stacks->as_array())
       PrintLine(fmt::format("losses          {} {}", Word(row, "stack"), Word(row, "says")));
   }
+  if (const auto* pools = size.as_object().if_contains("pools")) {
+    for (const auto& row : pools->as_array())
+      PrintLine(fmt::format("pool            {}: {}", Word(row, "pool"), Word(row, "says")));
+  }
   if (size.as_object().contains("summary")) PrintLine(Word(size, "summary"));
 }
 

@@ -23,7 +23,7 @@ constexpr VerbGroup kVerbGroups[] = {
     {"Run commands and jobs", "run cp port-forward jobs"},
     {"Data, secrets and images", "volume backup secret data image registry"},
     {"Compose files", "config convert"},
-    {"Boxes", "up nodes doctor drain leave upgrade address size"},
+    {"Boxes", "up nodes doctor drain leave upgrade address pool size"},
     {"Access, limits and alerts", "context token audit quota notify"},
     {"This program", "sim completion version help"},
 };

@@ -1,0 +1,1 @@
+hs_library(hs_pool_verbs DEPS hs_install_verbs hs_pool_host)
