@@ -59,6 +59,8 @@ struct DoorService {
   HttpProtocol http_protocol = HttpProtocol::kHttp1;
   std::string sticky;
   std::vector<DoorReplica> replicas;  // sorted; of containers with a network
+  ReplicaIdentity identity{};
+  std::string set{};  // NumberedSet::name. The entry of that name has the replicas of all numbers
   friend bool operator==(const DoorService&, const DoorService&) = default;
 };
 
@@ -67,6 +69,7 @@ struct DoorTable {
   std::vector<NodeId> refused;        // sorted; removed nodes: the inbound listener turns them away
   // Sorted; boxes that route for this door while its agent is down (core/door/forwarders.h).
   std::vector<DoorServer> forwarders = {};
+  std::vector<std::uint32_t> reserved = {};  // sorted; addresses of identities, also where no replica runs
   friend bool operator==(const DoorTable&, const DoorTable&) = default;
 };
 

@@ -253,6 +253,7 @@ void DescribeProcess(T& it, Visit&& visit) {
   visit("survive", it.survive);
   visit("bus", it.bus);
   visit("bus_events", it.bus_events);
+  visit("ipv4_address", it.ipv4_address);
 }
 
 template <typename T, typename Visit>
@@ -274,6 +275,7 @@ void Describe(T& it, Visit&& visit) {
   visit("http_protocol", it.http_protocol);
   visit("sticky", it.sticky);
   visit("outliers", it.outliers);
+  visit("numbering", it.numbering);
   if (it.scale) visit("scale_safety", it.scale->safety);
 }
 
@@ -298,6 +300,10 @@ struct Words<RestartWhen> {
 template <>
 struct Words<HttpProtocol> {
   static constexpr std::string_view kAll[] = {"http1", "h2c"};
+};
+template <>
+struct Words<Numbering> {
+  static constexpr std::string_view kAll[] = {"none", "from-one", "from-zero"};
 };
 template <>
 struct Words<Overlap> {

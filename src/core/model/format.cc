@@ -77,6 +77,8 @@ std::string FirstFieldOfFormat3(const ServiceSpec& spec) {
 // What of it version 0.3 does not know, as people write it; empty: nothing.
 std::string FirstFieldOfFormat4(const ServiceSpec& spec) {
   if (spec.outliers != OutlierPolicy{}) return "x-outliers";
+  if (spec.numbering != Numbering::kNone) return "{{.Task.Slot}}";
+  if (!spec.ipv4_address.empty()) return "ipv4_address";
   for (const RouteRule& rule : spec.route_rules) {
     if (rule.timeout != 0s) return "x-http.timeout";
     if (rule.rate_limit != RateLimit{}) return "x-http.rate_limit";

@@ -81,6 +81,14 @@ void LayOut(Envelope& note, WatchedVersion& watched) {
 }
 
 template <>
+constexpr std::string_view kNotePrefix<NotedIdentity> = ".identity-";
+void LayOut(Envelope& note, NotedIdentity& noted) {
+  note.text("{} {} {} {} {}\n", noted.stack, noted.service, noted.identity.hostname, noted.identity.address,
+            noted.has_other_data);
+  note.text.Keyed("volume", noted.volumes);
+}
+
+template <>
 constexpr std::string_view kNotePrefix<GivenLabels> = ".labels-";
 template <>
 constexpr bool kCountsIfDamaged<GivenLabels> = true;
@@ -407,6 +415,7 @@ template struct TypedNote<RevisionAuthor>;
 template struct TypedNote<RetiredRevision>;
 template struct TypedNote<Origin>;
 template struct TypedNote<HasOwnAddresses>;
+template struct TypedNote<NotedIdentity>;
 template struct TypedNote<StoppedService>;
 template struct TypedNote<Pull>;
 template struct TypedNote<PulledImages>;
@@ -454,6 +463,9 @@ TypedNote<PulledImages> PulledImagesNote(std::string_view stack) { return {NameB
 TypedNote<Origin> OriginNote(std::string_view stack) { return {NameBelow(stack) + "origin"}; }
 TypedNote<HasOwnAddresses> OwnAddressesNote(std::string_view stack) {
   return {NameBelow(stack) + "addresses"};
+}
+TypedNote<NotedIdentity> IdentityNote(std::string_view stack, std::string_view service) {
+  return NoteWithSubject<NotedIdentity>(HashInHex(std::string(stack).append("/").append(service)));
 }
 TypedNote<StoppedService> StopNote(std::string_view stack, std::string_view service) {
   return {NameBelow(stack) + "stop-" + std::string(service)};

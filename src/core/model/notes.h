@@ -112,6 +112,17 @@ struct PulledImages {
 };
 TypedNote<PulledImages> PulledImagesNote(std::string_view stack);
 
+// The host name and address of a service's one replica (core/intent/identities.h). The note outlives the stack.
+struct NotedIdentity {
+  std::string stack;
+  std::string service;  // as its file calls it
+  ReplicaIdentity identity;
+  std::vector<std::string> volumes = {};  // that it writes
+  bool has_other_data = false;            // it writes a path of a box or a file server
+  friend bool operator==(const NotedIdentity&, const NotedIdentity&) = default;
+};
+TypedNote<NotedIdentity> IdentityNote(std::string_view stack, std::string_view service);
+
 struct StoppedService {
   std::optional<std::uint32_t> level;  // of a scale command before `stop`; none: its stack says it
 };

@@ -17,6 +17,7 @@ inline constexpr std::string_view kNodeHostname = ".Node.Hostname";
 inline constexpr std::string_view kNodeId = ".Node.ID";
 inline constexpr std::string_view kTaskName = ".Task.Name";
 inline constexpr std::string_view kTaskId = ".Task.ID";
+inline constexpr std::string_view kTaskSlot = ".Task.Slot";
 
 // Whether a text names a host: `db` in `pg_isready -h db` and http://db:80/, but neither in db-admin nor in my.db.
 bool MentionsName(std::string_view text, std::string_view name);

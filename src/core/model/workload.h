@@ -262,6 +262,24 @@ inline constexpr std::uint32_t kBackupsKept = 7;
 // A box that restarts is back by then, with what no copy has.
 inline constexpr Duration kReturnAfter = 5min;
 
+// Whether the replicas have numbers for {{.Task.Slot}}, and the first of them (core/intent/numbers.h).
+enum class Numbering : std::uint8_t { kNone = 0, kFromOne = 1, kFromZero = 2 };
+
+// The numbered service of which a service is one number.
+struct NumberedSet {
+  std::string name;  // unique in the cluster; empty: there is none
+  std::string name_in_file;
+  std::vector<NetworkUse> networks;  // with the aliases that lead to all numbers
+  friend bool operator==(const NumberedSet&, const NumberedSet&) = default;
+};
+
+// What a replica takes over from the one that it replaces (core/intent/identities.h).
+struct ReplicaIdentity {
+  std::string hostname;       // unless the file gives one; empty: the replica's name
+  std::uint32_t address = 0;  // IPv4, in host byte order; 0: its box chooses
+  friend bool operator==(const ReplicaIdentity&, const ReplicaIdentity&) = default;
+};
+
 struct ServiceSpec {
   std::string name;  // unique in the cluster
   std::vector<std::string> command;
@@ -313,6 +331,11 @@ struct ServiceSpec {
   std::string sticky;  // the cookie that keeps a client with one replica; empty: there is none
   // Format 4 from here on.
   OutlierPolicy outliers;
+  Numbering numbering = Numbering::kNone;
+  std::string ipv4_address{};  // of its one replica; empty: the cluster chooses
+  // Derived, and neither stored nor part of the version.
+  NumberedSet set{};
+  ReplicaIdentity identity{};  // only in the spec of a StartReplica
   friend bool operator==(const ServiceSpec&, const ServiceSpec&) = default;
 };
 
