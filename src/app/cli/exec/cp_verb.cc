@@ -46,6 +46,7 @@ CopySource SourceAt(const std::string& path) {
 class LocalErrors {
  public:
   int fd() const { return file_.get(); }
+  bool empty() const { return lseek(file_.get(), 0, SEEK_END) <= 0; }
   std::string Text() const {
     std::array<char, kCopyErrorMax> text{};
     const ssize_t got = pread(file_.get(), text.data(), text.size(), 0);
@@ -129,6 +130,7 @@ void CopyFromReplica(CliContext& context, const CopyFlags& flags, ExecTalk talk)
   if (!unpack) return;
   if (lost == 0) WriteOut(unpack->end(), kArchiveEnd);
   if (unpack->Wait() != 0) throw CliError(local.Text());
+  if (!local.empty()) fmt::print(stderr, "{}\n", local.Text());
   SayCopied(context, end.replica + ":" + typed, flags.to);
 }
 

@@ -10,6 +10,7 @@
 //   save ROOT PACK PATH... > TAR         what a volume has at these paths; PACK is gzip, zstd, xz or -
 //   restore ROOT OWNER < TAR             into an empty directory; OWNER is UID:GID, or - as in the archive
 //   receive ROOT PRINT PATH... < TAR     the same, and what is then at these paths must have this print
+//   extract ROOT OWNER < TAR             as restore, on a person's machine: no devices, set-ID bits or capabilities
 //   print ROOT PATH...                   a digest of all that `save` would keep
 //   place DRAFT ROOT PATH HOW OWNER      what is in DRAFT goes to PATH; HOW is thing or contents, OWNER as-it-is or as-there
 //   send ROOT USER FOLDER PATH follow|- > TAR         one side of `homeostat cp` (transfer.h); - as ROOT is the caller's
@@ -68,10 +69,10 @@ hs::Result<void> Receive(const std::string& expected, const Words& paths) {
   return hs::Fail(hs::Reaction::kRetryLater, "the copy differs from what was sent");
 }
 
-hs::Result<void> Restore(const std::string& owner) {
+hs::Result<void> Restore(const std::string& owner, bool harmless) {
   hs::bundle::TreeOwner all{};
   const bool given = std::sscanf(owner.c_str(), "%u:%u", &all.uid, &all.gid) == 2;
-  return hs::bundle::RestoreTree(0, given ? std::optional(all) : std::nullopt, !given);
+  return hs::bundle::RestoreTree(0, given ? std::optional(all) : std::nullopt, !given, harmless);
 }
 
 hs::Result<void> UnpackAlone(hs::LayerTask::Kind kind, const std::string& target, const std::string& needs) {
@@ -102,7 +103,7 @@ hs::Result<void> PrintSize() {
 hs::Result<void> WorkIn(std::string_view verb, const Words& words) {
   if (verb == "save")
     return hs::bundle::SaveTree(1, words[0] == "-" ? "" : words[0], {words.begin() + 1, words.end()});
-  if (verb == "restore") return Restore(words[0]);
+  if (verb == "restore" || verb == "extract") return Restore(words[0], verb == "extract");
   if (verb == "receive") return Receive(words[0], {words.begin() + 1, words.end()});
   std::string print;
   auto printed = PrintThem(words, print);
@@ -117,7 +118,8 @@ int Usage() {
       "usage: homeostat-bundle pack|seed DIRECTORY OUT_FILE | unpack DIRECTORY < ARCHIVE | layer|needs "
       "DIRECTORY "
       "NEEDS < LAYER | apply DIRECTORY LOWER... < LAYER "
-      "| size < ARCHIVE | save ROOT PACK PATH... | restore ROOT OWNER | receive ROOT PRINT PATH... | print "
+      "| size < ARCHIVE | save ROOT PACK PATH... | restore|extract ROOT OWNER | receive ROOT PRINT PATH... | "
+      "print "
       "ROOT PATH... | "
       "place DRAFT ROOT PATH HOW OWNER | send ROOT USER FOLDER PATH follow|- | "
       "take ROOT USER FOLDER PATH SOURCE keep|-\n");
@@ -156,11 +158,12 @@ int Run(const Words& words) {
       done = hs::bundle::TakeArchive({.path = words[4],
                                       .source = words[5],
                                       .keeps_owners = words[6] == "keep",
-                                      .follows_links = words[1] != "-"});
+                                      .follows_links = words[1] != "-",
+                                      .harmless = words[1] == "-"});
   } else if ((verb == "save" || verb == "receive") && count >= 4) {
     done = GoTo(words[1]);
     if (done) done = WorkIn(verb, {words.begin() + 2, words.end()});
-  } else if ((verb == "restore" && count == 3) || (verb == "print" && count >= 3)) {
+  } else if (((verb == "restore" || verb == "extract") && count == 3) || (verb == "print" && count >= 3)) {
     done = GoTo(words[1]);
     if (done) done = WorkIn(verb, {words.begin() + 2, words.end()});
   } else {

@@ -69,14 +69,15 @@ bool PassInputOn(Fd out, int signals) {
 }
 
 // Into the working directory.
-Result<void> ReceiveWhole(bool keeps_owners, const sigset_t& ending) {
+Result<void> ReceiveWhole(const TakeOrder& order, const sigset_t& ending) {
   const Fd signals(signalfd(-1, &ending, SFD_CLOEXEC));
   std::optional<PipeEnds> pipe = MakePipe();
   if (!signals || !pipe) return TransferError("the copy");
   bool whole = false;
   std::thread input([&] { whole = PassInputOn(std::move(pipe->write), signals.get()); });
   const Result<void> restored = RestoreTree(
-      pipe->read.get(), keeps_owners ? std::nullopt : std::optional(TreeOwner{geteuid(), getegid()}), false);
+      pipe->read.get(), order.keeps_owners ? std::nullopt : std::optional(TreeOwner{geteuid(), getegid()}),
+      false, order.harmless);
   pipe->read.Close();
   if (!restored) kill(getpid(), SIGTERM);  // the rest of the input is not waited for
   input.join();
@@ -140,7 +141,7 @@ Result<void> TakeArchive(const TakeOrder& order) {
   const Fd received(open(inner.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
   Result<void> done;
   if (!received || fchdir(received.get()) != 0) done = TransferError(beside);
-  if (done) done = ReceiveWhole(order.keeps_owners, ending);
+  if (done) done = ReceiveWhole(order, ending);
   if (done && !contents) done = NameOnlyEntry(order.source);
   if (done) done = PlaceTree(received.get(), target, contents, false, order.follows_links);
   fs::remove_all(draft, error);

@@ -24,6 +24,7 @@ struct TakeOrder {
       source;  // the name that the archive's one entry has at its source; ".": the contents of a folder
   bool keeps_owners = false;   // else all belongs to this program's user
   bool follows_links = false;  // that are there below `path`
+  bool harmless = false;       // as in RestoreTree
 };
 // Reads the standard input to its end, and places the archive as `docker cp` does. SIGHUP and SIGTERM end it with an error.
 Result<void> TakeArchive(const TakeOrder& order);

@@ -26,7 +26,9 @@ Result<void> SaveTree(int out_fd, const std::string& pack, const std::vector<std
 // Unpacks into the working directory, which is empty. Any usual packing. All is on disk when it returns.
 // `owner`: all of it belongs to that user and group instead of those in the archive.
 // `exact`: as in TreeRules; only root can be exact. It reads `archive_fd` to its end.
-Result<void> RestoreTree(int archive_fd, std::optional<TreeOwner> owner = {}, bool exact = true);
+// `harmless`: devices are left out and named on standard error. Files lose set-ID bits and capabilities.
+Result<void> RestoreTree(int archive_fd, std::optional<TreeOwner> owner = {}, bool exact = true,
+                         bool harmless = false);
 
 // Of all that SaveTree keeps: equal for equal trees. 16 hexadecimal digits.
 Result<std::string> PrintOfTree(const std::vector<std::string>& paths);
