@@ -5,6 +5,7 @@
 #include <algorithm>
 
 #include "api/access/hidden.h"
+#include "api/access/shared_names.h"
 #include "api/backup/return_remarks.h"
 #include "api/body.h"
 #include "api/confirmation.h"
@@ -240,6 +241,7 @@ ApiResult DeployStack(const NodeView& view, const StackSpec& asked, std::vector<
   if (!removed.empty()) command.note += fmt::format("; removed: {}", fmt::join(removed, ", "));
   for (const std::string& remark : MirrorRemarks(view, command.documents, stack.name))
     command.note += "; " + remark;
+  for (const std::string& remark : SharedNameRemarks(view, stack)) command.note += "; " + remark;
   for (const std::string& remark : PathRemarks(view, stack)) command.note += "; " + remark;
   for (const std::string& remark : ReturnRemarks(view, command.documents, stack.name))
     command.note += "; " + remark;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "api/access/shared_names.h"
 #include "api/backup/return_remarks.h"
 #include "api/find.h"
 #include "api/handlers.h"
@@ -226,8 +227,9 @@ ApiResponse PlanShown(const PlanCommand& command) {
   json::array returns;
   for (const std::string& remark : ReturnRemarks(view, command.documents, command.stack))
     returns.push_back(JsonText(remark));
-  StackSpec backed_up{command.stack, {}};
+  StackSpec whole{command.stack, {}}, backed_up = whole;
   for (const DesiredService& service : wanted.services) {
+    if (service.stack == command.stack) whole.services.push_back(service.spec);
     if (service.stack != command.stack || service.spec.copies.empty()) continue;
     ServiceSpec& spec = backed_up.services.emplace_back(service.spec);
     spec.constraints = NeedsOf({&service}).constraints;
@@ -240,6 +242,7 @@ ApiResponse PlanShown(const PlanCommand& command) {
                                             {"mirrors", std::move(mirrors)},
                                             {"mirror_copies", std::move(mirror_copies)},
                                             {"returns", std::move(returns)},
+                                            {"shared", SafeTexts(SharedNameRemarks(view, whole))},
                                             {"settled", after.settled}})};
 }
 

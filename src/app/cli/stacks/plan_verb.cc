@@ -99,6 +99,9 @@ void ShowPlan(CliContext& context, const ComposeSources& sources) {
   if (const auto* remarks = plan.as_object().if_contains("returns")) {
     for (const auto& remark : remarks->as_array()) out += fmt::format("x-copies: {}\n", TextOf(remark));
   }
+  if (const auto* remarks = plan.as_object().if_contains("shared")) {
+    for (const auto& remark : remarks->as_array()) out += fmt::format("{}\n", TextOf(remark));
+  }
   out += changes
              ? fmt::format("{}: {}. Nothing was done; homeostat deploy does it.\n", stack.name, Summary(plan))
              : fmt::format("{}: a deploy would change nothing.\n", stack.name);
