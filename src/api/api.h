@@ -209,7 +209,7 @@ struct AskDataCommand {
   std::string name{};        // of the job or object; kObjects: how names begin
   std::string after{};       // kObjects: only names after this one
   std::uint32_t rows = 100;  // kObjects: at most so many
-  bool backups = false;      // kObjects: backups are listed too
+  bool backups = false;      // the caller may touch backups
 };
 
 // Volumes with their sizes, which each box measures itself: VolumesShown().

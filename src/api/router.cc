@@ -1,6 +1,7 @@
 // Finds the row of a request in the route table, checks its caller and its query, and calls the handler.
 #include <algorithm>
 
+#include "api/access/backup_guard.h"
 #include "api/find.h"
 #include "api/json.h"
 #include "api/routes.h"
@@ -40,12 +41,21 @@ std::optional<std::vector<std::string>> PathWords(std::string_view path) {
   return words;
 }
 
-ApiResponse MayNot(const Who& who, Access needed) {
+ApiResponse MayNot(const Who& who, Access needed, const std::string& about = "") {
   if (who.node) return ErrorResponse(403, who.name + " may not do this: it needs an API token");
   const std::string role(ToString(needed));
-  return ErrorResponse(403, who.name + " has the role " + Text(ToString(who.may)) + ", and this needs " +
-                                role + ": homeostat token create --api --role " + role +
+  return ErrorResponse(403, about + who.name + " has the role " + Text(ToString(who.may)) +
+                                ", and this needs " + role + ": homeostat token create --api --role " + role +
                                 " makes a token for it");
+}
+
+ApiResult GuardBackups(const NodeView& view, const Who& who, ApiResult result) {
+  const bool admin = who.may == Access::kAdmin;
+  if (const auto touch = admin ? std::nullopt : TouchOfBackups(view, result))
+    return MayNot(who, Access::kAdmin, *touch + ": ");
+  if (auto* ask = std::get_if<AskDataCommand>(&result)) ask->backups = admin;
+  if (auto* write = std::get_if<WriteCommand>(&result)) NoteRetention(view, *write);
+  return result;
 }
 
 ApiResult Dispatch(const RouteRow& row, RouteCall call, std::map<std::string, std::string> names) {
@@ -80,7 +90,7 @@ ApiResult Dispatch(const RouteRow& row, RouteCall call, std::map<std::string, st
     }
     return ask;
   }
-  return row.handler(call);
+  return GuardBackups(call.view, who.value_or(Who{}), row.handler(call));
 }
 
 }  // namespace

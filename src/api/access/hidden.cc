@@ -3,93 +3,15 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <cctype>
-#include <span>
+#include <map>
 #include <vector>
 
+#include "core/jobs/job.h"
 #include "core/model/architecture.h"
 #include "core/volumes/mount_changes.h"
 
 namespace hs {
 namespace {
-
-// Shorter ones are also parts of other words.
-constexpr std::size_t kFoundFrom = 6;
-
-constexpr std::string_view kAnywhere[] = {"PASSW", "PASSPHRASE", "SECRET", "TOKEN", "CREDENTIAL", "APIKEY"};
-constexpr std::string_view kWords[] = {"PASS", "PWD", "KEY", "KEYS", "SALT", "PAT", "AUTH", "MASTERAUTH"};
-// As the last word.
-constexpr std::string_view kNoSecret[] = {"PUBLIC", "FILE",     "PATH", "DIR",     "TYPE",   "METHOD",
-                                          "SCHEME", "PREFIX",   "URL",  "HOST",    "PORT",   "NAME",
-                                          "USER",   "USERNAME", "ID",   "ENABLED", "LENGTH", "TTL"};
-constexpr std::string_view kOrdinary[] = {"", "true", "false", "yes", "no", "on", "off", "0", "1"};
-constexpr std::string_view kValueStarts[] = {"-----BEGIN ", "AKIA",     "ghp_",       "gho_",  "ghs_",
-                                             "github_pat_", "glpat-",   "xoxb-",      "xoxp-", "sk-",
-                                             "sk_live_",    "rk_live_", "eyJhbGciOi", "hs1."};
-constexpr std::string_view kValueParts[] = {"$apr1$", "$2a$", "$2b$", "$2y$", "$6$"};
-
-// MYSQL_ROOT_PASSWORD, app.db-pass: MYSQL, ROOT, PASSWORD; APP, DB, PASS.
-std::vector<std::string> WordsOfName(std::string_view name) {
-  std::vector<std::string> words(1);
-  for (const char c : name) {
-    if (std::isalnum(static_cast<unsigned char>(c)) == 0) {
-      if (!words.back().empty()) words.emplace_back();
-    } else {
-      words.back() += static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
-    }
-  }
-  if (words.back().empty() && words.size() > 1) words.pop_back();
-  return words;
-}
-
-bool IsSecretName(std::string_view name) {
-  const std::vector<std::string> words = WordsOfName(name);
-  if (std::ranges::find(kNoSecret, words.back()) != std::end(kNoSecret)) return false;
-  if (std::ranges::find(words, "PUBLIC") != words.end() && words.back() == "KEY") return false;
-  return std::ranges::any_of(words, [](const std::string& word) {
-    return std::ranges::find(kWords, word) != std::end(kWords) ||
-           (word.ends_with("PASS") && word != "COMPASS" && word != "BYPASS") ||
-           std::ranges::any_of(kAnywhere,
-                               [&](std::string_view part) { return word.find(part) != std::string::npos; });
-  });
-}
-
-// scheme://user:password@host
-bool HasLogIn(std::string_view value) {
-  const auto scheme = value.find("://");
-  if (scheme == std::string_view::npos) return false;
-  const std::string_view rest = value.substr(scheme + 3);
-  const std::string_view host = rest.substr(0, rest.find_first_of("/?# "));
-  const auto at = host.rfind('@');
-  const auto colon = host.find(':');
-  return at != std::string_view::npos && colon < at && colon + 1 < at;
-}
-
-bool IsSecretValue(std::string_view value) {
-  const auto starts = [&](std::string_view start) { return value.starts_with(start); };
-  const auto has = [&](std::string_view part) { return value.find(part) != std::string_view::npos; };
-  return HasLogIn(value) || std::ranges::any_of(kValueStarts, starts) ||
-         std::ranges::any_of(kValueParts, has);
-}
-
-// --requirepass WORD, --password=WORD, and words in which a hidden value stands.
-void HideInCommand(const std::vector<std::string>& values, std::vector<std::string>& command) {
-  bool next = false;
-  for (std::string& word : command) {
-    const bool option = word.starts_with('-');
-    const auto equals = option ? word.find('=') : std::string::npos;
-    if (equals != std::string::npos && LooksSecret(word.substr(0, equals), word.substr(equals + 1))) {
-      word = word.substr(0, equals + 1) + std::string(kHidden);
-    } else if ((next && !option && LooksSecret("password", word)) || IsSecretValue(word)) {
-      word = kHidden;
-    }
-    next = option && equals == std::string::npos && IsSecretName(word);
-    for (const std::string& value : values) {
-      for (auto at = word.find(value); at != std::string::npos; at = word.find(value, at + kHidden.size()))
-        word.replace(at, value.size(), kHidden);
-    }
-  }
-}
 
 Result<void> RestoreCommand(const ServiceSpec& service, const std::vector<std::string>& present,
                             const std::vector<std::string>& hidden, std::vector<std::string>& asked) {
@@ -129,13 +51,51 @@ Result<void> RestoreUsers(const std::string& service, const ServiceSpec& present
 
 using Variables = std::vector<std::pair<std::string, std::string>>;
 
-// Adds the values that are long enough to be looked for in commands.
-void HideVariables(Variables& environment, Hide hide, std::vector<std::string>& values) {
-  for (auto& [name, value] : environment) {
-    if (hide == Hide::kSecrets && !LooksSecret(name, value)) continue;
-    if (value.size() >= kFoundFrom && value != kHidden) values.push_back(value);
-    value = kHidden;
+// `Spec` is a ServiceSpec, constant or not.
+template <typename Spec>
+auto EnvironmentsIn(Spec& spec) {
+  std::vector all{&spec.environment};
+  if (!spec.container) return all;
+  for (auto& image : spec.container->layers) all.push_back(&image.environment);
+  return all;
+}
+
+template <typename Spec>
+auto CommandsIn(Spec& spec) {
+  std::vector all{&spec.command, &spec.health.command};
+  for (auto& plan : spec.copies) all.insert(all.end(), {&plan.by, &plan.back});
+  if (!spec.container) return all;
+  for (auto& image : spec.container->layers) all.push_back(&image.command);
+  return all;
+}
+
+// Addresses that the cluster calls, by their place in the file.
+template <typename Spec>
+auto UrlsIn(Spec& spec) {
+  std::map<std::string, decltype(&spec.health.path)> all{{"x-health", &spec.health.path}};
+  if (spec.scale) all["x-scale"] = &spec.scale->metric_path;
+  for (auto& rule : spec.route_rules) all["the route " + rule.route.host + rule.route.path] = &rule.ask;
+  return all;
+}
+
+Result<void> RestoreUrls(const ServiceSpec& present, const ServiceSpec& hidden, ServiceSpec& asked) {
+  const auto shown = UrlsIn(hidden);
+  for (const auto& [place, url] : UrlsIn(asked)) {
+    if (!url->contains(kHidden)) continue;
+    if (!shown.contains(place) || *shown.at(place) != *url)
+      return BadInput(fmt::format("{}: the address in {} has the placeholder {}: write the real value",
+                                  asked.name, place, kHidden));
+    *url = *UrlsIn(present).at(place);
   }
+  return {};
+}
+
+// A job stays recognizable as one.
+void HideWholeCommand(std::vector<std::string>& command) {
+  if (command.empty()) return;
+  const bool job = JobWords(command) > 0;
+  command = {std::string(kHidden)};
+  if (job) command.insert(command.begin(), {std::string(kJobCommand), "--"});
 }
 
 Result<void> RestoreVariables(const ServiceSpec& asked, const Variables& present, Variables& environment) {
@@ -165,6 +125,7 @@ Result<void> RestoreService(const ServiceSpec& present, ServiceSpec& asked) {
   if (auto done = RestoreVariables(asked, present.environment, asked.environment); !done) return done;
   ServiceSpec hidden = present;
   HideSecrets(hidden);
+  if (auto done = RestoreUrls(present, hidden, asked); !done) return done;
   if (auto done = RestoreVariants(present, hidden, asked); !done) return done;
   if (auto done = RestoreCommand(asked, present.command, hidden.command, asked.command); !done) return done;
   for (BackupPlan& copy : asked.copies) {
@@ -180,25 +141,28 @@ Result<void> RestoreService(const ServiceSpec& present, ServiceSpec& asked) {
 
 }  // namespace
 
-bool LooksSecret(std::string_view name, std::string_view value) {
-  if (std::ranges::find(kOrdinary, value) != std::end(kOrdinary)) return false;
-  return IsSecretName(name) || IsSecretValue(value);
+void AddPasswordsOf(const ServiceSpec& spec, Passwords& passwords) {
+  for (const auto* environment : EnvironmentsIn(spec)) {
+    for (const auto& [name, value] : *environment) passwords.AddVariable(name, value);
+  }
+  for (const auto* command : CommandsIn(spec)) passwords.AddCommand(*command);
+  for (const auto& [place, url] : UrlsIn(spec)) passwords.AddCommand({*url});
 }
 
 void HideSecrets(ServiceSpec& spec, Hide hide) {
-  std::vector<std::string> values;
-  const std::span<ImageLayers> variants =
-      spec.container ? std::span(spec.container->layers) : std::span<ImageLayers>();
-  HideVariables(spec.environment, hide, values);
-  for (ImageLayers& image : variants) HideVariables(image.environment, hide, values);
-  // The longest first: one may be a part of another.
-  std::ranges::sort(values, [](const std::string& a, const std::string& b) { return a.size() > b.size(); });
-  HideInCommand(values, spec.command);
-  for (ImageLayers& image : variants) HideInCommand(values, image.command);
-  HideInCommand(values, spec.health.command);
-  for (BackupPlan& copy : spec.copies) {
-    HideInCommand(values, copy.by);
-    HideInCommand(values, copy.back);
+  const bool all = hide == Hide::kValues;
+  Passwords passwords;
+  AddPasswordsOf(spec, passwords);
+  for (auto* environment : EnvironmentsIn(spec)) {
+    for (auto& [name, value] : *environment) {
+      if (all || LooksSecret(name, value)) value = kHidden;
+    }
+  }
+  for (auto* command : CommandsIn(spec)) all ? HideWholeCommand(*command) : passwords.HideInCommand(*command);
+  for (const auto& [place, url] : UrlsIn(spec)) {
+    if (const auto query = url->find('?'); query != std::string::npos)
+      url->replace(query + 1, std::string::npos,
+                   all ? std::string(kHidden) : passwords.HideInText(url->substr(query + 1)));
   }
   for (RouteRule& rule : spec.route_rules) {
     for (std::string& user : rule.users) user = user.substr(0, user.find(':') + 1) + std::string(kHidden);
@@ -208,8 +172,6 @@ void HideSecrets(ServiceSpec& spec, Hide hide) {
 void HideSecrets(StackSpec& stack, Hide hide) {
   for (ServiceSpec& service : stack.services) HideSecrets(service, hide);
 }
-
-void HideSecretWords(std::vector<std::string>& command) { HideInCommand({}, command); }
 
 Result<void> RestoreSecrets(const StackSpec& present, StackSpec& asked) {
   for (ServiceSpec& service : asked.services) {

@@ -11,25 +11,22 @@
 #include <string_view>
 #include <vector>
 
+#include "base/passwords.h"
+#include "base/quote.h"
 #include "base/result.h"
 #include "core/model/workload.h"
 
 namespace hs {
 
-inline constexpr std::string_view kHidden = "(hidden)";
-
-// Whether a variable, or an option of a program, holds a password, token or key.
-bool LooksSecret(std::string_view name, std::string_view value);
+void AddPasswordsOf(const ServiceSpec& spec, Passwords& passwords);
 
 enum class Hide : std::uint8_t {
   kSecrets,  // what looks like one
-  kValues,   // of all environment variables
+  kValues,   // of all environment variables, with all commands and the queries of addresses
 };
 // Also where the value of a hidden variable stands in a command.
 void HideSecrets(ServiceSpec& spec, Hide hide = Hide::kSecrets);
 void HideSecrets(StackSpec& stack, Hide hide = Hide::kSecrets);
-// What looks like one among the words of a command.
-void HideSecretWords(std::vector<std::string>& command);
 
 // Puts back into `asked` what HideSecrets took out of `present`. An error names what was never there.
 Result<void> RestoreSecrets(const StackSpec& present, StackSpec& asked);

@@ -3,13 +3,20 @@
 #include <algorithm>
 
 #include "api/json.h"
+#include "base/quote.h"
 #include "core/intent/keys.h"
 
 namespace hs {
 
+std::optional<BackupTestResult> QuotedBackupTest(const VolumeDoc* note) {
+  std::optional<BackupTestResult> result = BackupTestInNote(note);
+  if (result) result->cause = MarkQuote(result->cause);
+  return result;
+}
+
 std::optional<BackupTestResult> LastBackupTest(const NodeView& view, const std::string& volume) {
   const auto found = std::ranges::find(view.documents, VolumeKey(BackupTestNoteOf(volume)), &Document::key);
-  return BackupTestInNote(found == view.documents.end() ? nullptr : std::get_if<VolumeDoc>(&found->body));
+  return QuotedBackupTest(found == view.documents.end() ? nullptr : std::get_if<VolumeDoc>(&found->body));
 }
 
 std::vector<FailedBackupTest> FailedBackupTests(const NodeView& view) {

@@ -10,6 +10,9 @@
 
 namespace hs {
 
+// A note is ASCII and keeps no marks, so all of its cause counts as a quote (base/quote.h).
+std::optional<BackupTestResult> QuotedBackupTest(const VolumeDoc* note);
+
 std::optional<BackupTestResult> LastBackupTest(const NodeView& view, const std::string& volume);
 
 struct FailedBackupTest {

@@ -259,7 +259,8 @@ ApiResult GetComposeText(const RouteCall& call) {
   const bool deploys = call.request.who && call.request.who->may >= Access::kDeploy;
   HideSecrets(stack, deploys ? Hide::kSecrets : Hide::kValues);
   json::array inexact;
-  if (!deploys) inexact.emplace_back("the values of all variables are hidden from the role read");
+  if (!deploys)
+    inexact.emplace_back("all commands and the values of all variables are hidden from the role read");
   for (const std::string& lack : WhatTheTextLacks(documents, *revision, revisions.front()))
     inexact.push_back(SafeText(lack));
   return ApiResponse{200, json::serialize(json::object{{"stack", SafeText(name)},

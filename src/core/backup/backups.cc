@@ -6,6 +6,8 @@
 #include <limits>
 #include <utility>
 
+#include "core/model/backup_names.h"
+
 namespace hs {
 namespace {
 
@@ -65,7 +67,7 @@ BackupsBySize SplitBySize(const std::vector<Backup>& by_age) {
 
 }  // namespace
 
-std::string BackupFolder(const std::string& volume) { return "backups/" + volume + "/"; }
+std::string BackupFolder(const std::string& volume) { return std::string(kBackupsFolder) + volume + "/"; }
 
 std::string BackupName(const std::string& volume, WallMs at_ms, bool dump) {
   return BackupFolder(volume) + BackupDate(at_ms) + std::string(dump ? kDumpSuffix : kArchiveSuffix);

@@ -6,6 +6,7 @@
 #include <cmath>
 
 #include "base/hash.h"
+#include "core/model/backup_names.h"
 
 namespace hs {
 
@@ -20,6 +21,7 @@ std::string JobOfService(std::string_view service, SpecHash version) {
 }
 
 bool Selects(const std::string& glob, const std::string& name) {
+  if (IsInBackups(name) && !IsInBackups(glob)) return false;
   if (!name.starts_with(std::string_view(glob).substr(0, glob.find_first_of("*?[")))) return false;
   return glob.ends_with('/') || ::fnmatch(glob.c_str(), name.c_str(), 0) == 0;
 }

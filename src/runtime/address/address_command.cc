@@ -7,6 +7,8 @@
 #include <utility>
 #include <vector>
 
+#include "base/passwords.h"
+#include "base/quote.h"
 #include "core/address/address_election.h"
 #include "runtime/os/run.h"
 
@@ -15,7 +17,7 @@ namespace {
 
 constexpr std::size_t kCommandErrorBytes = 200;
 
-Result<void> OutcomeOfCommand(const Result<ProgramEnd>& end) {
+Result<void> OutcomeOfCommand(const std::vector<std::string>& words, const Result<ProgramEnd>& end) {
   if (!end) return Fail(Reaction::kRetryLater, "its command does not start: " + end.error().message);
   if (end->timed_out) {
     return Fail(Reaction::kRetryLater,
@@ -26,6 +28,9 @@ Result<void> OutcomeOfCommand(const Result<ProgramEnd>& end) {
   std::ranges::replace_if(
       said, [](unsigned char c) { return c < ' ' || c >= 0x7f; }, ' ');
   said.erase(said.find_last_not_of(' ') + 1);
+  Passwords passwords;
+  passwords.AddCommand(words);
+  said = MarkQuote(passwords.HideInText(said));
   return Fail(Reaction::kRetryLater, fmt::format("its command ends with exit code {}{}{}", end->exit_code,
                                                  said.empty() ? "" : ": ", said));
 }
@@ -51,7 +56,7 @@ AddressCommand::AddressCommand(const std::string& command, const IpAddress& addr
   thread_ = std::jthread([words = std::move(words), options = std::move(options),
                           end = std::move(end)](std::stop_token stop) mutable {
     options.stop = std::move(stop);
-    end.set_value(OutcomeOfCommand(Run(words, options)));
+    end.set_value(OutcomeOfCommand(words, Run(words, options)));
   });
 }
 

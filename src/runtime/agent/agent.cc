@@ -8,6 +8,7 @@
 #include <chrono>
 #include <utility>
 
+#include "base/quote.h"
 #include "core/intent/closed_ports.h"
 #include "core/intent/keys.h"
 #include "core/intent/start_notes.h"
@@ -19,6 +20,7 @@
 #include "runtime/agent/key_follower.h"
 #include "runtime/agent/log.h"
 #include "runtime/agent/memory_watch.h"
+#include "runtime/agent/service_passwords.h"
 #include "runtime/agent/tunnel_program.h"
 #include "runtime/container/preloads.h"
 #include "runtime/crypto/primitives.h"
@@ -148,8 +150,16 @@ Result<void> Agent::StartNode(Entry entry, StoreContent content) {
   meta.inbound_names = *names_port;
   proxies_->names().OnClash([this](ReplicaId id) { Renumber(id); });
   processes_ = std::make_unique<ProcessHost>(loop_, HostingOf(meta), [this](Input input) {
-    const auto* failed = std::get_if<ReplicaStartFailed>(&input);
-    if (failed != nullptr) disk_.Doubt(failed->reason);
+    const auto hide = [this](ReplicaId id, std::string& sentence) {
+      const ServiceSpec* spec = processes_->SpecOf(id);
+      if (spec == nullptr) sentence = HideQuotes(sentence);
+      if (spec != nullptr) HideServicePasswords(*spec, node_->AllDocuments(), identity_, sentence);
+    };
+    if (auto* probed = std::get_if<ProbeResult>(&input)) hide(probed->id, probed->detail);
+    if (auto* failed = std::get_if<ReplicaStartFailed>(&input)) {
+      disk_.Doubt(failed->reason);
+      hide(failed->id, failed->reason);
+    }
     const bool runs = std::holds_alternative<ReplicaStarted>(input);
     if (runs && processes_->ShimPort().port != ShimPortOf(*node_->Members().at(identity_.node).meta))
       TellBox();

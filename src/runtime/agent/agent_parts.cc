@@ -8,6 +8,7 @@
 #include "core/intent/mirror_notes.h"
 #include "runtime/agent/agent_impl.h"
 #include "runtime/agent/log.h"
+#include "runtime/agent/service_passwords.h"
 #include "runtime/agent/tunnel_program.h"
 #include "runtime/backup/lease_file.h"
 #include "runtime/container/volume_folder.h"
@@ -105,7 +106,15 @@ BackupEffects Agent::EffectsForBackups() {
             if (secret == nullptr) return BadInput("the secret " + name + " with its keys is not there");
             return OpenSecret(identity_.gossip_secret, *secret);
           },
-          .done = [this](BackupTaskDone done) { Feed(std::move(done)); },
+          .done =
+              [this](BackupTaskDone done) {
+                for (const DesiredService& service : node_->Services()) {
+                  if (!done.result && !service.spec.copies.empty())
+                    HideServicePasswords(service.spec, node_->AllDocuments(), identity_,
+                                         done.result.error().message);
+                }
+                Feed(std::move(done));
+              },
           .kept =
               [this](const std::string& volume, const std::string& kept) {
                 Feed(VolumeKept{volume, kept});

@@ -108,6 +108,7 @@ DataProgram::DataProgram(boost::asio::io_context& loop, std::string dir, std::st
 DataProgram::~DataProgram() { impl_->Close(); }
 
 bool DataProgram::Pass(int connection) {
+  LookSoon();  // the caller may have a token that the program does not know yet
   // A box that leaves is still asked for what it has.
   return impl_->closed ? impl_->Send(kConnectionWord, connection) : impl_->Take(kConnectionWord, connection);
 }

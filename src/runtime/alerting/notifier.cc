@@ -10,11 +10,13 @@
 #include "api/alerting/alerts.h"
 #include "api/find.h"
 #include "base/backoff.h"
+#include "base/quote.h"
 #include "core/intent/keys.h"
 #include "runtime/alerting/forms.h"
 #include "runtime/door/files.h"
 #include "runtime/os/files.h"
 #include "runtime/os/run_async.h"
+#include "wire/released/quotes.h"
 
 namespace hs {
 namespace {
@@ -189,6 +191,9 @@ boost::asio::awaitable<std::string> Notifier::Send(NotifyAddress address, AlertM
   if (!url) co_return url.error().message;
   const std::string from =
       "cluster " + view.cluster.Hex().substr(0, 8) + ", sent by " + NodeName(view, view.self);
+  // Alerts pass other people's servers, so they say what the role read sees.
+  for (std::string* text : {&message.alert.title, &message.cause, &message.advice})
+    *text = HideQuotes(released::WithQuotes(*text));
   CurlOrder order = FormFor(address.kind, *url, message, from, view.wall_ms, view.cluster.Hex());
   const std::string file = fmt::format("{}/{}", directory_, ++files_);
   const std::string mail = file + ".mail";

@@ -3,6 +3,7 @@
 #include <random>
 #include <utility>
 
+#include "api/access/hidden.h"
 #include "api/backup/backup_test_results.h"
 #include "api/exec/exec_frames.h"
 #include "core/backup/backup_tests.h"
@@ -135,11 +136,15 @@ void BackupTestRunner::StartFirst() {
 
 void BackupTestRunner::Report(const Waiting& done, const Ended& ended) {
   const BackupTestOrder& order = done.backup_test.order;
-  const BackupTestResult result = JudgeBackupTest(order.spec.health, ended.copy, ended.ran, now_.wall_ms);
+  BackupTestResult result = JudgeBackupTest(order.spec.health, ended.copy, ended.ran, now_.wall_ms);
+  Passwords passwords;
+  AddPasswordsOf(order.spec, passwords);
+  for (const SecretDoc& opened : order.secrets) passwords.Add(opened.sealed);
+  result.cause = passwords.HideInText(RevealQuotes(result.cause));
   const VolumeDoc note = NoteOfBackupTest(order.volume, host_.self, result);
   not_before_[order.volume] = now_.mono + BackupTestPause(done.backup_test.places.plan);
   host_.tell({ended.ran ? "backup.tested" : "backup.test-failed", order.spec.name,
-              DescribeBackupTest(order.volume, *BackupTestInNote(&note))});
+              DescribeBackupTest(order.volume, *QuotedBackupTest(&note))});
   host_.write({{VolumeKey(note.name), note}}, [out = done.out, text = BackupTestJson(order.volume, result),
                                                output = ended.output](const Result<Stamp>& written) {
     if (!out) return;

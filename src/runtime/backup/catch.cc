@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "api/exec/exec_frames.h"
+#include "base/quote.h"
 
 namespace hs {
 namespace {
@@ -65,7 +66,7 @@ class Catch final : public CaughtOutput {
     const std::size_t end = error_.find_last_not_of(kBlanks);
     if (end == std::string::npos) return "";
     const std::size_t line = error_.find_last_of("\r\n", end);
-    return ": " + error_.substr(line == std::string::npos ? 0 : line + 1, end - line);
+    return ": " + MarkQuote(error_.substr(line == std::string::npos ? 0 : line + 1, end - line));
   }
   void Keep(std::string_view text) {
     while (file_ >= 0 && !text.empty() && !ended_) {

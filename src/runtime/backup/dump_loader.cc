@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "api/exec/exec_frames.h"
+#include "base/quote.h"
 #include "core/model/places.h"
 #include "runtime/backup/backup_test_program.h"
 
@@ -83,7 +84,7 @@ class DumpLoader::Session final : public ByteSink, public std::enable_shared_fro
     const std::shared_ptr<ByteSink> out = std::exchange(out_, nullptr);
     if (!end.output.empty()) out->Write(ExecFrame('n', "the last output of the service:\n" + end.output));
     if (!end.warning.empty()) out->Write(ExecFrame('n', end.warning));
-    out->Write(end.ran ? ExecFrame('x', "0") : ExecFrame('f', end.ran.error().message));
+    out->Write(end.ran ? ExecFrame('x', "0") : ExecFrame('f', RevealQuotes(end.ran.error().message)));
     out->End();
   }
 

@@ -5,6 +5,7 @@
 
 #include "api/json.h"
 #include "core/model/bus_subject.h"
+#include "runtime/http/answer_filter.h"
 
 namespace hs {
 namespace {
@@ -51,7 +52,8 @@ void BusReporting::Publish(const std::string& address, const BusLogin& login) {
     if (!client) return false;
     for (const Event& event : events) {
       const std::string subject = std::string(kEventSubjects) + event.kind;
-      if (IsSubject(subject)) client->Publish(subject, boost::json::serialize(EventJson(event)));
+      if (IsSubject(subject))
+        client->Publish(subject, AnswerFilter().Json(boost::json::serialize(EventJson(event))));
     }
     return client->Flush(deadline).has_value();
   });

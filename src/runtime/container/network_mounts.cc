@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "base/quote.h"
 #include "base/text.h"
 #include "core/model/mounts.h"
 
@@ -157,7 +158,11 @@ Result<std::string> MountOrders(const ServiceSpec& spec, const std::vector<Secre
 
 std::string StartTrouble(const ServiceSpec& spec, const std::string& told) {
   if (told.empty()) return "its shim ended before it could start it";
-  if (!told.starts_with(kFolder)) return told;
+  if (!told.starts_with(kFolder)) {
+    // The system's reason comes last. What stands before it may be the command.
+    const std::size_t last = std::min(told.rfind(": "), told.size());
+    return MarkQuote(told.substr(0, last)) + told.substr(last);
+  }
   std::size_t index = 0;
   const char* const end = told.data() + told.size();
   const auto [at, failure] = std::from_chars(told.data() + kFolder.size(), end, index);

@@ -23,6 +23,7 @@
 #include "base/hash.h"
 #include "base/text.h"
 #include "core/data/multipart.h"
+#include "core/model/backup_names.h"
 #include "runtime/crypto/primitives.h"
 #include "runtime/data/json_text.h"
 #include "runtime/data/range.h"
@@ -55,12 +56,32 @@ std::optional<std::uint32_t> CopiesIn(const HttpTargetParts& target) {
   return copies;
 }
 
-bool ListObjects(HttpConnection& http, const HttpTargetParts& target, ObjectStore& objects) {
+// A page is short only at the end of the list, also where backups are left out.
+auto RowsFor(const DataCaller& caller, const std::string& prefix, const std::string& after, std::size_t limit,
+             ObjectStore& objects) {
+  auto page = objects.Seen(prefix, after, limit);
+  const auto first =
+      std::ranges::find_if(page.rows, [](const SeenObject& seen) { return IsInBackups(seen.record.name); });
+  if (MayTouchBackups(caller) || first == page.rows.end()) return page;
+  page.rows.erase(first, page.rows.end());
+  const auto rest = objects.Seen(prefix, std::string(kBackupsFolder) + "\xff", limit - page.rows.size());
+  page.rows.insert(page.rows.end(), rest.rows.begin(), rest.rows.end());
+  if (page.whole) page.whole = rest.whole;
+  return page;
+}
+
+bool IsBarred(const DataCaller& caller, std::string_view name) {
+  return IsInBackups(name) && !MayTouchBackups(caller);
+}
+
+bool ListObjects(HttpConnection& http, const HttpTargetParts& target, ObjectStore& objects,
+                 const DataCaller& caller) {
+  if (IsBarred(caller, target.Get("prefix"))) return Tell(http, BackupsRefused(caller));
   const std::string limit_text = target.Get("limit", "1000");
   std::size_t limit = 0;
   std::from_chars(limit_text.data(), limit_text.data() + limit_text.size(), limit);
-  const auto rows =
-      objects.Seen(target.Get("prefix"), target.Get("after"), std::clamp<std::size_t>(limit, 1, kRowsMax));
+  const auto rows = RowsFor(caller, target.Get("prefix"), target.Get("after"),
+                            std::clamp<std::size_t>(limit, 1, kRowsMax), objects);
   if (!rows.whole && !target.Has("partial")) return Tell(http, rows.whole.error());
   HttpHeaders headers = kJson;
   if (!rows.whole) headers.emplace_back("X-Missing", PercentEncoded(rows.whole.error().message));
@@ -182,7 +203,8 @@ bool PutObject(HttpConnection& http, const HttpTargetParts& target, const std::s
                           ",\"written\":" + (put->written ? "true}" : "false}"));
 }
 
-bool PutSmall(HttpConnection& http, const HttpTargetParts& target, ObjectStore& objects) {
+bool PutSmall(HttpConnection& http, const HttpTargetParts& target, ObjectStore& objects,
+              const DataCaller& caller) {
   const auto copies = CopiesIn(target);
   if (!copies) return http.Respond(400, {}, "copies are a number from 1 to 64");
   const auto body = http.ReadAll(kSmallBodyMax);
@@ -197,6 +219,7 @@ bool PutSmall(HttpConnection& http, const HttpTargetParts& target, ObjectStore& 
     object.copies = *copies;
     object.accepts_fewer = target.Has("fewer");
     if (auto good = CheckObjectName(object.name); in.good() && !good) return Tell(http, good.error());
+    if (IsBarred(caller, object.name)) return Tell(http, BackupsRefused(caller));
     news.push_back(std::move(object));
   }
   if (!in.good()) return http.Respond(400, {}, "this is no list of names and contents");
@@ -253,7 +276,7 @@ bool AnswerKeys(HttpConnection& http, const std::string& method, const std::stri
 }  // namespace
 
 bool AnswerPeople(HttpConnection& http, const HttpHead& head, const HttpTargetParts& target,
-                  ObjectStore& objects, S3Keys& keys, const DataWorld& world) {
+                  ObjectStore& objects, S3Keys& keys, const DataWorld& world, const DataCaller& caller) {
   constexpr std::string_view kKeys = "/v1/data/keys";
   constexpr std::string_view kFiles = "/v1/data/files/";
   constexpr std::string_view kObject = "/v1/data/object/";
@@ -261,8 +284,12 @@ bool AnswerPeople(HttpConnection& http, const HttpHead& head, const HttpTargetPa
   if (target.path == "/v1/data/backing") return AnswerBacking(http, head, objects, world);
   constexpr std::string_view kStat = "/v1/data/stat/";
   const std::string& path = target.path;
-  if (path == "/v1/data/objects" && head.method == "GET") return ListObjects(http, target, objects);
-  if (path == "/v1/data/small" && head.method == "POST") return PutSmall(http, target, objects);
+  for (const std::string_view page : {kObject, kUnfinished, kStat}) {
+    if (path.starts_with(page) && IsBarred(caller, path.substr(page.size())))
+      return Tell(http, BackupsRefused(caller));
+  }
+  if (path == "/v1/data/objects" && head.method == "GET") return ListObjects(http, target, objects, caller);
+  if (path == "/v1/data/small" && head.method == "POST") return PutSmall(http, target, objects, caller);
   if (path == kKeys || path.starts_with(std::string(kKeys) + "/"))
     return AnswerKeys(http, head.method, path.substr(std::min(kKeys.size() + 1, path.size())), keys);
   if (path.starts_with(kFiles)) return AnswerFiles(http, head.method, path.substr(kFiles.size()), objects);

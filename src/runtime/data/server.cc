@@ -26,6 +26,7 @@ namespace {
 constexpr std::size_t kBodyMax = 96u << 20;
 constexpr Duration kFirstWord = 10s;
 constexpr Duration kFirstSight = 5s;
+constexpr Duration kTokenWait = 3s;
 constexpr int kRestLookMs = 5000;
 constexpr auto kAcceptRest = std::chrono::milliseconds(100);  // out of descriptors: others must finish first
 
@@ -40,7 +41,30 @@ std::string MayNot(const DataCaller& caller, DataRight needed) {
          ": homeostat token create --api --role " + role + " makes a token for it";
 }
 
+// The agent passes a new token on within a second, and another box's agent may hear of it later.
+std::shared_ptr<const DataWorld> AwaitToken(const WorldBoard& board, const std::string& id) {
+  const auto give_up = std::chrono::steady_clock::now() + kTokenWait;
+  auto world = board.Get();
+  while (std::ranges::count(world->tokens, id, &TokenDoc::id) +
+                 std::ranges::count(world->accesses, id, &AccessDoc::id) ==
+             0 &&
+         std::chrono::steady_clock::now() < give_up)
+    world = board.WaitForChange(world, 500ms);
+  return world;
+}
+
+// The agent has checked its own caller, and says in the query that it is no admin.
+DataCaller LocalCaller(const HttpHead& head) {
+  const auto target = SplitTarget(head.target);
+  if (target && !target->Has("below-admin")) return {.may = DataRight::kAdmin};
+  return {.may = DataRight::kDeploy, .name = "the token"};
+}
+
 }  // namespace
+
+Error BackupsRefused(const DataCaller& caller) {
+  return Fail(Reaction::kRefuse, "backups: " + MayNot(caller, DataRight::kAdmin)).error();
+}
 
 DataRight NeededFor(std::string_view method, std::string_view path) {
   if (path.starts_with("/v1/data/keys") || path.starts_with("/store/")) return DataRight::kAdmin;
@@ -243,7 +267,7 @@ void DataServer::ServeTls(Fd socket) {
 // Asked for each request: boxes come and go while a connection lives.
 DataCaller DataServer::Identify(const HttpHead& head, const ByteStream& stream) const {
   constexpr std::string_view kBearer = "Bearer ";
-  const auto world = world_.Get();
+  auto world = world_.Get();
   const WorldBox* box = FindBox(*world, stream.peer());
   // The key of a removed box, or of another one's former life, proves nothing.
   if (box != nullptr && (!box->public_key || box->public_key == stream.peer_key())) return {.node = box->id};
@@ -251,6 +275,7 @@ DataCaller DataServer::Identify(const HttpHead& head, const ByteStream& stream) 
   if (!given.starts_with(kBearer)) return {};
   const auto token = ParseToken(given.substr(kBearer.size()));
   if (!token) return {};
+  world = AwaitToken(world_, token->id);
   DataRight may = DataRight::kAdmin;
   std::optional<TokenDoc> document;
   if (const auto all = std::ranges::find(world->tokens, token->id, &TokenDoc::id); all != world->tokens.end())
@@ -274,7 +299,7 @@ void DataServer::Serve(HttpConnection& http, bool local) {
     const auto head = http.ReadRequest();
     if (!head) http.Respond(400, {}, head.error().message);
     if (!head || !*head) return;
-    const DataCaller caller = local ? DataCaller{.may = DataRight::kAdmin} : Identify(**head, http.stream());
+    const DataCaller caller = local ? LocalCaller(**head) : Identify(**head, http.stream());
     if (!caller.node && caller.may != DataRight::kNone)
       audit.ExpectPage(**head, local ? kOwnUser : caller.name);
     if (!Route(http, **head, caller) || !http.reusable()) return;
@@ -297,9 +322,10 @@ bool DataServer::Route(HttpConnection& http, const HttpHead& head, const DataCal
   const DataRight needed = NeededFor(head.method, target->path);
   if (!caller.node && caller.may < needed) return http.Respond(403, {}, MayNot(caller, needed));
   if (target->path.starts_with("/v1/data/"))
-    return AnswerPeople(http, head, *target, objects_, keys_, *world_.Get());
+    return AnswerPeople(http, head, *target, objects_, keys_, *world_.Get(), caller);
   const auto body = http.ReadAll(kBodyMax);
-  const auto answer = body ? objects_.Answer(caller.node, head.target, *body) : std::unexpected(body.error());
+  const auto answer =
+      body ? AnswerJobs(caller, target->path, *body, objects_) : std::unexpected(body.error());
   if (!caller.node && body && target->path.starts_with("/jobs/"))
     http.Concerns(JobForAudit(target->path, *body, answer.value_or("")));
   if (!answer) return http.Respond(StatusOf(answer.error()), {}, answer.error().message);

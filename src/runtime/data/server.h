@@ -37,6 +37,11 @@ struct DataCaller {
 // Reading objects and looking at jobs; changing either; keys for S3 clients, with which all objects can be changed.
 DataRight NeededFor(std::string_view method, std::string_view path);
 
+inline bool MayTouchBackups(const DataCaller& caller) {
+  return caller.node || caller.may == DataRight::kAdmin;
+}
+Error BackupsRefused(const DataCaller& caller);
+
 class DataServer {
  public:
   // `serve_s3` answers a connection of the S3 door until it ends.
@@ -97,7 +102,10 @@ bool GiveFile(HttpConnection& http, LocalStore& local_store);
 
 // Pages for people (people_pages.cc).
 bool AnswerPeople(HttpConnection& http, const HttpHead& head, const HttpTargetParts& target,
-                  ObjectStore& objects, S3Keys& keys, const DataWorld& world);
+                  ObjectStore& objects, S3Keys& keys, const DataWorld& world, const DataCaller& caller);
+// All pages outside /v1/data/ (job_pages.cc).
+Result<std::string> AnswerJobs(const DataCaller& caller, std::string_view path, std::string_view body,
+                               ObjectStore& objects);
 
 // The store behind the cluster (backing_page.cc).
 bool AnswerBacking(HttpConnection& http, const HttpHead& head, ObjectStore& objects, const DataWorld& world);

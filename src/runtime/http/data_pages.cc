@@ -5,8 +5,8 @@
 #include <utility>
 #include <vector>
 
-#include "api/access/hidden.h"
 #include "base/encoding.h"
+#include "core/jobs/job_quotes.h"
 #include "runtime/data/talk/http.h"
 #include "runtime/http/client.h"
 #include "runtime/http/job_json.h"
@@ -18,7 +18,7 @@ namespace {
 std::string JobsText(std::vector<ShownJob> jobs, bool details) {
   std::string rows;
   for (ShownJob& job : jobs) {
-    HideSecretWords(job.spec.command);
+    QuoteJob(job.spec, job.state, [](std::string_view quote) { return std::string(quote); });
     rows += (rows.empty() ? "" : ",") + JobJson(job, details);
   }
   return details ? rows : "[" + rows + "]";
@@ -56,6 +56,7 @@ HttpCall CallFor(const AskDataCommand& command) {
       call.target = "/v1/data/stat/" + PercentEncoded(command.name, "-._~/");
       break;
   }
+  if (!command.backups) call.target += call.target.contains('?') ? "&below-admin=1" : "?below-admin=1";
   return call;
 }
 

@@ -15,6 +15,7 @@
 #include "api/find.h"
 #include "api/logs/event_tail.h"
 #include "core/model/notes.h"
+#include "runtime/http/answer_filter.h"
 #include "runtime/http/caller.h"
 #include "runtime/http/collector.h"
 #include "runtime/http/draft_file.h"
@@ -88,6 +89,7 @@ class Session {
     if (mark != std::string::npos) request.query = target.substr(mark + 1);
     request.accept = std::string(header[http::field::accept]);
     SayWho(std::string(header[http::field::authorization]), request);
+    filter_ = AnswerFilter(request.who, [this] { return backend_.View(); });
     if (!request.who) {
       if (!caller_.may_ask_unproven())
         co_return co_await Refuse(429, "too many requests without a token come from this address");
@@ -288,7 +290,7 @@ class Session {
       co_return co_await Send(std::move(done));
     }
     if (std::holds_alternative<SendReportsCommand>(result)) {
-      ApiResponse reports{200, EncodeReports(backend_.View()), "application/octet-stream"};
+      ApiResponse reports{200, EncodeReports(filter_.Reports(backend_.View())), "application/octet-stream"};
       co_return co_await Send(std::move(reports));
     }
     if (std::holds_alternative<ShowJoinTokenCommand>(result)) {
@@ -432,7 +434,7 @@ class Session {
     EventTail tail(command.subject, command.since_ms);
     co_return co_await SendStream(queue, "text/event-stream", ": still here\n\n", [&] {
       if (queue->Full()) return;  // the reader is slow: they are still in the view later
-      for (const auto& event : tail.Next(backend_.View())) queue->Write(ServerSentEvent(event));
+      for (const auto& event : tail.Next(backend_.View())) queue->Write(filter_.Json(ServerSentEvent(event)));
     });
   }
 
@@ -443,7 +445,7 @@ class Session {
     std::uint64_t version = 0;
     co_return co_await SendStream(queue, "text/event-stream", ": still here\n\n", [&] {
       if (queue->Full()) return;
-      if (const std::string news = feed->Since(version); !news.empty()) queue->Write(news);
+      if (const std::string news = feed->Since(version); !news.empty()) queue->Write(filter_.Json(news));
     });
   }
 
@@ -521,6 +523,7 @@ class Session {
     if (answer.status == 401) response.set(http::field::www_authenticate, "Bearer");
     if (answer.status == 503 || answer.status == 429) response.set(http::field::retry_after, "1");
     response.keep_alive(keep_alive_);
+    if (answer.content_type == "application/json") answer.body = filter_.Json(std::move(answer.body));
     response.body() = std::move(answer.body);
     response.prepare_payload();
     http::response_serializer<http::string_body> serializer(response);
@@ -542,6 +545,7 @@ class Session {
   Caller caller_;
   Watchdog watchdog_;
   SessionAudit audit_{backend_, stream_.get_executor(), stream_.lowest_layer().native_handle()};
+  AnswerFilter filter_;  // of the present request
   boost::beast::flat_buffer buffer_;
   boost::system::error_code code_;
   unsigned version_ = 11;

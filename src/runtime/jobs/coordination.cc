@@ -5,6 +5,7 @@
 #include <iterator>
 
 #include "core/jobs/job.h"
+#include "core/jobs/job_quotes.h"
 #include "runtime/os/clock.h"
 
 namespace hs {
@@ -37,7 +38,8 @@ Decision EndEvent(const ShownJob& job) {
           : progress.failed > 0 ? "job.failed"
                                 : "job.done",
           SubjectOf(job.spec),
-          "job " + job.spec.id + ": " + count + " tasks done" + (early ? ": " + progress.stopped : ""),
+          "job " + job.spec.id + ": " + count + " tasks done" +
+              (early ? ": " + QuoteOfJob(job.spec, progress.stopped) : ""),
           {ReasonCode::kJobEnded, job.spec.id}};
 }
 
@@ -187,7 +189,8 @@ void Coordination::TellNotes() {
   std::size_t fresh = std::min(coordinator_.noted() - seen_notes_, notes.size());
   seen_notes_ = coordinator_.noted();
   for (; fresh > 0 && told_notes_ <= kNotesTold; --fresh, ++told_notes_) {
-    const JobNote& note = notes[notes.size() - fresh];
+    JobNote note = notes[notes.size() - fresh];
+    if (note.kind == JobNote::Kind::kNoCommand) note.words = QuoteOfJob(spec_, note.words);
     const bool last = told_notes_ == kNotesTold;
     options_.tell({note.kind == JobNote::Kind::kFailed ? "job.task-failed" : "job.task", SubjectOf(spec_),
                    last ? "more is in: homeostat jobs show " + id : "job " + id + ": " + NoteText(note)});

@@ -16,6 +16,7 @@
 #include <boost/beast/core/flat_buffer.hpp>
 #include <memory>
 
+#include "base/quote.h"
 #include "runtime/http/parser/beast.h"
 #include "runtime/os/asio_address.h"
 #include "runtime/os/fd.h"
@@ -131,7 +132,8 @@ class NetworkProbe : public std::enable_shared_from_this<NetworkProbe> {
   }
 
   std::string Http(const std::string& what) const {
-    return fmt::format("GET {}{}: {}", address_.ToString(), probe_.check.path, what);
+    const std::string& path = probe_.check.path;  // its query may have a token
+    return fmt::format("GET {}{}: {}", address_.ToString(), path.substr(0, path.find('?')), what);
   }
 
   void Finish(bool healthy, std::string detail, ReasonCode code = {}) {
@@ -225,7 +227,7 @@ class CommandProbe : public std::enable_shared_from_this<CommandProbe> {
     const std::size_t end = words_.find_last_not_of(" \r\n\t");
     if (end == std::string::npos) return "";
     const std::size_t before = words_.find_last_of("\r\n", end);
-    return ": " + words_.substr(before + 1, end - before);  // npos + 1 is 0
+    return ": " + MarkQuote(words_.substr(before + 1, end - before));  // npos + 1 is 0
   }
 
   void AwaitEnd() {
@@ -240,7 +242,7 @@ class CommandProbe : public std::enable_shared_from_this<CommandProbe> {
     kill(-pid_,
          SIGKILL);  // not reaped yet, so the number is still its own; what it left in its group ends with it
     waitid(P_PID, static_cast<id_t>(pid_), &info, WEXITED);
-    const std::string command = fmt::format("{}", fmt::join(probe_.check.command, " "));
+    const std::string command = MarkQuote(fmt::format("{}", fmt::join(probe_.check.command, " ")));
     if (timed_out_)
       return Finish(false, fmt::format("{}: not done within {}", command, LimitWords(probe_.check)));
     if (info.si_code != CLD_EXITED)

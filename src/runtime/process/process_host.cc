@@ -262,6 +262,10 @@ class ProcessHost::Impl : public std::enable_shared_from_this<Impl> {
     entry->end_check = ProbeCommand(io_, order, std::move(request), done);
   }
 
+  const ServiceSpec* SpecOf(ReplicaId id) const {
+    return entries_.contains(id) ? &entries_.at(id)->spec : nullptr;
+  }
+
   Result<const ReplicaEntry*> Enterable(ReplicaId id) const {
     const auto found = entries_.find(id);
     if (found == entries_.end() || !found->second->started) return BadInput("it does not run any more");
@@ -643,6 +647,7 @@ Result<SpawnRequest> ProcessHost::ExecRequest(ReplicaId id, const std::vector<st
                                               const std::string& directory) const {
   return impl_->ExecRequest(id, command, user, terminal, variables, directory);
 }
+const ServiceSpec* ProcessHost::SpecOf(ReplicaId id) const { return impl_->SpecOf(id); }
 Result<ReplicaAccess> ProcessHost::AccessTo(ReplicaId id) const { return impl_->AccessTo(id); }
 std::shared_ptr<ProcessBinds> ProcessHost::binds() const { return impl_->binds(); }
 std::shared_ptr<ContainerRunner> ProcessHost::containers() const { return impl_->containers(); }

@@ -117,6 +117,7 @@ class ProcessHost {
                                    const std::vector<std::string>& variables = {},
                                    const std::string& directory = {}) const;
   Result<ReplicaAccess> AccessTo(ReplicaId id) const;
+  const ServiceSpec* SpecOf(ReplicaId id) const;  // null: it is not known
   // Kills and forgets all of them, with their directories, and does nothing more: they are copies of another
   // node's. Waits for the disk.
   void Abandon();

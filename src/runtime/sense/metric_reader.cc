@@ -53,7 +53,10 @@ class MetricReader::Question : public std::enable_shared_from_this<Question> {
   }
 
  private:
-  std::string Place() const { return fmt::format("http://{}{}", address_.ToString(), target_.path); }
+  // Without the query, which may have a token.
+  std::string Place() const {
+    return fmt::format("http://{}{}", address_.ToString(), target_.path.substr(0, target_.path.find('?')));
+  }
   void Fails(const std::string& what) { End(BadInput(fmt::format("GET {}: {}", Place(), what))); }
 
   void End(Result<double> answer) {

@@ -5,6 +5,7 @@
 
 #include "base/encoding.h"
 #include "runtime/data/s3/door.h"
+#include "runtime/data/s3/volume_backups.h"
 #include "runtime/data/talk/xml.h"
 
 namespace hs::s3 {
@@ -31,6 +32,7 @@ Result<Listing> ListPage(ObjectStore& objects, const std::string& prefix, std::s
     if (!page) return std::unexpected(page.error());
     for (const ObjectRecord& record : *page) {
       after = record.name;
+      if (IsVolumeBackup(record.name)) continue;
       if (!listing.folders.empty() && record.name.starts_with(listing.folders.back())) continue;
       if (full()) {
         listing.more = true;
@@ -220,6 +222,7 @@ bool Door::DeleteMany(Request& request) {
                                            "versions and conditions are not implemented in DeleteObjects"});
     const auto key = block->Texts("Key");
     if (key.size() != 1) return SendError(request.http, Fault{400, "MalformedXML", "an Object has one Key"});
+    if (IsVolumeBackup(request.bucket + "/" + key.front())) return SendError(request.http, BackupDenied());
     keys.push_back(key.front());
   }
   if (keys.empty()) return SendError(request.http, Fault{400, "MalformedXML", "no object is named"});

@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "runtime/crypto/primitives.h"
 #include "runtime/data/s3/s3_audit.h"
+#include "runtime/data/s3/volume_backups.h"
 #include "runtime/data/talk/xml.h"
 
 namespace hs::s3 {
@@ -133,6 +134,7 @@ bool Door::Answer(HttpConnection& http, const HttpHead& head, ConnectionAudit& a
   if (!good && resource != Resource::kService)
     return SendError(
         http, Fault{400, request.key.empty() ? "InvalidBucketName" : "InvalidURI", good.error().message});
+  if (IsVolumeBackup(request.Name())) return SendError(http, BackupDenied());
   if (const auto filled = CheckNoneIsEmpty(request.head); !filled) return SendError(http, filled.error());
   const auto operation = FindOperation(head.method, resource, request.target.query, request.head.headers);
   if (!operation) return SendError(http, Fault{501, "NotImplemented", operation.error().message});

@@ -7,6 +7,7 @@
 #include "core/data/s3_conditions.h"
 #include "runtime/data/range.h"
 #include "runtime/data/s3/door.h"
+#include "runtime/data/s3/volume_backups.h"
 #include "runtime/data/talk/xml.h"
 
 namespace hs::s3 {
@@ -209,6 +210,7 @@ bool Door::Copy(Request& request) {
   if (!source || !CheckObjectName(*source))
     return SendError(request.http,
                      Fault{404, "NoSuchKey", "there is no object " + source.value_or("of that name")});
+  if (IsVolumeBackup(*source)) return SendError(request.http, BackupDenied());
   const auto found = FindObject(*source);
   if (!found) return SendError(request.http, found.error());
   const ObjectRecord& record = *found;

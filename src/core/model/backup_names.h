@@ -1,0 +1,18 @@
+// Which names of objects only the role admin may read, write, list and delete.
+#pragma once
+
+#include <string_view>
+
+namespace hs {
+
+inline constexpr std::string_view kBackupsFolder = "backups/";
+
+// Of a name, a prefix or a pattern.
+inline bool IsInBackups(std::string_view name) { return name.starts_with(kBackupsFolder); }
+
+// A job takes backups as inputs only if its pattern names their folder. `to` may lack its last slash.
+inline bool JobTouchesBackups(std::string_view over, std::string_view to) {
+  return IsInBackups(over) || IsInBackups(to) || to == kBackupsFolder.substr(0, kBackupsFolder.size() - 1);
+}
+
+}  // namespace hs
