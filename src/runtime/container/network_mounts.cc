@@ -159,7 +159,9 @@ Result<std::string> MountOrders(const ServiceSpec& spec, const std::vector<Secre
 std::string StartTrouble(const ServiceSpec& spec, const std::string& told) {
   if (told.empty()) return "its shim ended before it could start it";
   if (!told.starts_with(kFolder)) {
-    // The system's reason comes last. What stands before it may be the command.
+    const std::string program = spec.command.empty() ? "exec" : spec.command.front();
+    if (!told.starts_with(program) && !told.contains("exec") && !program.contains('$')) return told;
+    // The system's reason comes last, and every role may read it.
     const std::size_t last = std::min(told.rfind(": "), told.size());
     return MarkQuote(told.substr(0, last)) + told.substr(last);
   }

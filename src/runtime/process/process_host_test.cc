@@ -17,6 +17,7 @@
 #include <future>
 #include <thread>
 
+#include "base/quote.h"
 #include "runtime/os/fd.h"
 #include "runtime/process/file_limit.h"
 #include "runtime/process/log_reader.h"
@@ -144,7 +145,8 @@ TEST_F(ProcessHostTest, SaysWhyAProgramCannotBeRun) {
   Start({"no-such-program-anywhere"});
   const auto failed = Next<ReplicaStartFailed>();
   ASSERT_TRUE(failed);
-  EXPECT_THAT(failed->reason, HasSubstr("no-such-program-anywhere: No such file or directory"));
+  EXPECT_THAT(failed->reason,
+              HasSubstr(MarkQuote("no-such-program-anywhere") + ": No such file or directory"));
   Start({"sh", "-c", "exit 0"});
   EXPECT_TRUE(Next<ReplicaStarted>()) << "and it can be started again afterwards";
   EXPECT_TRUE(Next<ReplicaExited>());
