@@ -58,7 +58,11 @@ std::string WithQuote(std::string_view text) {
   for (const auto& [words, then] : kQuoteLeads)
     range.Add(Behind(text, then, Behind(text, words)), text.size());
   for (const std::string_view after : kAfterProgram) {
-    if (text.contains(after)) range.Add(Behind(text, kNotStarted), text.rfind(after));
+    const std::size_t begin = Behind(text, kNotStarted);
+    if (begin == kNowhere || !text.contains(after)) continue;
+    const bool of_mount =
+        text.substr(begin).starts_with("mounting ") || text.substr(begin).starts_with("volume ");
+    if (!of_mount) range.Add(begin, text.rfind(after));
   }
   if (range.begin == kNowhere) return std::string(text);
   return std::string(text.substr(0, range.begin)) +

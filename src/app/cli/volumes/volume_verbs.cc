@@ -260,7 +260,7 @@ void CopyOut(CliContext& context, const VolumeFlags& flags, const std::string& p
     }
   } const remover{draft};
   const std::string owner = flags.archive ? "-" : fmt::format("{}:{}", geteuid(), getegid());
-  PackProgram unpack({"extract", draft, owner}, true);
+  PackProgram unpack({flags.archive ? "restore" : "extract", draft, owner}, true);
   talk.take = [&](std::string_view piece) { return WriteOut(unpack.end(), piece); };
   TransferVolume(context, talk);
   if (unpack.Wait() != 0) throw CliError("it cannot be written here");
