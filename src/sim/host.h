@@ -69,6 +69,8 @@ struct Host {
   bool asks_lan = true;  // from its next start on
 
   Time born{};  // the last start of its agent
+  bool exists =
+      true;  // false: a machine of a pool that has not joined. Nothing powers it or starts its agent
   bool powered = true;
   std::uint32_t power_losses = 0;
   bool paused = false;

@@ -160,6 +160,7 @@ void World::ArmTick(Host& host) {
 
 void World::StartAgent(HostIndex index) {
   Host& host = *hosts_[index];
+  if (!host.exists) return;
   HS_CHECK(host.powered);
   if (host.node) return;
   ++host.life;
@@ -277,7 +278,7 @@ void World::PowerOff(HostIndex index) {
 
 void World::PowerOn(HostIndex index) {
   Host& host = *hosts_[index];
-  if (host.powered) return;
+  if (host.powered || !host.exists) return;
   host.powered = true;
   // The kernel answers with a reset to whoever still holds a link of the former life.
   for (const auto& [peer, link] : links_of_[index]) {

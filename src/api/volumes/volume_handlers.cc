@@ -23,6 +23,7 @@
 #include "core/intent/keys.h"
 #include "core/intent/path_notes.h"
 #include "core/model/format.h"
+#include "core/model/pool_label.h"
 #include "core/placement/fleet.h"
 
 namespace hs {
@@ -121,6 +122,7 @@ std::string WhyNotOn(const NodeView& view, const Member& box, const std::vector<
   if (!box.meta->roles.worker) return box.meta->name + " takes no work";
   if (box.meta->roles.disk != DiskFault::kNone)
     return fmt::format("the disk of {} is {}", box.meta->name, ToString(box.meta->roles.disk));
+  if (KeepsNoData(*box.meta)) return box.meta->name + " belongs to a pool that keeps no data";
   for (const DesiredService& service : view.services) {
     const bool uses = std::ranges::any_of(BindingVolumes(service.spec), [&](const std::string& volume) {
       return std::ranges::find(volumes, volume) != volumes.end();

@@ -41,8 +41,8 @@ BootState Box::WithOwnLabels(BootState boot) {
 }
 
 Time Box::PartsDeadline() const {
-  return std::min(
-      {addresses_.NextDeadline(), engines_.NextDeadline(), fences_.NextDeadline(), bus_.NextDeadline()});
+  return std::min({addresses_.NextDeadline(), engines_.NextDeadline(), fences_.NextDeadline(),
+                   bus_.NextDeadline(), pools_.NextDeadline()});
 }
 
 BoxOutputs Box::Step(Now now, const BoxInput& input) {
@@ -53,6 +53,7 @@ BoxOutputs Box::Step(Now now, const BoxInput& input) {
       [&](const DocumentsStored& stored) {
         engines_.Stored(now.mono, stored.id);
         certificates_.Stored(stored);
+        pools_.Stored(turn, stored);
       },
       [&](const AddressesSeen& seen) { addresses_.Seen(turn, seen); },
       [&](const AddressesKept& kept) {
@@ -85,6 +86,7 @@ void Box::Take(const Turn& turn, const Input& input) {
     seen_ = *seen;
     return TellBox(turn, true);
   }
+  if (pools_.TakeQueue(turn, input)) return;
   const bool is_first = member_changes_ == 0;
   if (std::holds_alternative<Tick>(input) && !is_first && node_.NextDeadline() > now &&
       PartsDeadline() <= now)
@@ -104,6 +106,7 @@ void Box::StepNode(const Turn& turn, const Input& input) {
   const bool members = std::exchange(member_changes_, node_.MemberChanges()) != node_.MemberChanges();
   if (documents || members) addresses_.Wake(now, node_);
   if (documents) engines_.Wake(now);
+  if (documents) pools_.Wake(now, node_);
   if (documents) bus_.Wake(now, node_);
   if (IsAtWork(engines_.FactsOf(Engine::kEtcd))) fences_.Wake(now);
   if (mirrors_.IsStale()) mirrors_.Look(turn);  // before any start that needs the links
@@ -137,6 +140,7 @@ void Box::StepDueParts(const Turn& turn) {
     addresses_.Step(turn);
     if (had_claims && addresses_.label().empty()) TellBox(turn, false);
   }
+  if (pools_.NextDeadline() <= now) pools_.Step(turn);
   if (bus_.NextDeadline() <= now) bus_.Step(turn);
   if (engines_.NextDeadline() <= now) {
     engines_.Step(turn, bus_.Need());

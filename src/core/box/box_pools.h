@@ -13,7 +13,9 @@ class BoxPools {
   BoxPools();
   ~BoxPools();
 
-  void Step(const Turn& turn);  // once a second
+  void Wake(Time now, const Node& node);  // documents have changed
+  Time NextDeadline() const { return next_round_; }
+  void Step(const Turn& turn);
   void Called(const Turn& turn, const PoolCalled& called);
   void Joined(const Turn& turn, const MachineJoined& joined);
   void Stored(const Turn& turn, const DocumentsStored& stored);
@@ -23,6 +25,7 @@ class BoxPools {
  private:
   struct State;
   std::unique_ptr<State> state_;
+  Time next_round_ = kNever;  // while there is no pool
 };
 
 }  // namespace hs

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/model/pool_label.h"
+
 namespace hs {
 namespace {
 
@@ -33,6 +35,10 @@ std::set<std::string> RunConfirmations::Lacking(const Sight& sight, const Steady
       const auto holds = [&](std::uint64_t digest) { return sight.agreement.Holds(entry.first, digest); };
       if (IsPresent(entry.second.state) && std::ranges::any_of(run.digests, holds))
         run.confirmed.insert(entry.first);
+    }
+    // `presence` does not count these boxes.
+    for (const auto& [id, member] : sight.Here()) {
+      if (!sight.map.Several() && KeepsNoData(*member.meta)) run.confirmed.erase(id);
     }
     if (2 * run.confirmed.size() <= boxes) lacking.insert(service.spec.name);
   }

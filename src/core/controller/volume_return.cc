@@ -6,6 +6,7 @@
 
 #include "core/intent/affinity_groups.h"
 #include "core/intent/mirror_notes.h"
+#include "core/model/pool_label.h"
 #include "core/model/shutdown_label.h"
 #include "core/placement/fleet.h"
 #include "core/worker/lease.h"
@@ -166,7 +167,10 @@ std::optional<VolumeReturn::Wait> VolumeReturn::AwaitProof(const Sight& sight, c
 
 NodeId VolumeReturn::ChooseBox(const Sight& sight, const NodeReports& reports, const Group& group,
                                std::string& why_not) {
-  const std::set<NodeId> not_for_work = sight.NotForWork();
+  std::set<NodeId> not_for_work = sight.NotForWork();
+  for (const auto& [id, member] : sight.members) {
+    if (KeepsNoData(*member.meta)) not_for_work.insert(id);
+  }
   Fleet fleet(sight.now, sight.members, not_for_work);
   for (const auto& [node, seen] : reports) {
     const BoxIndex box = fleet.Find(node);

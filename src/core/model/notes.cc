@@ -270,9 +270,9 @@ bool AreTimes(std::initializer_list<WallMs> times) {
 }
 
 void LayOutMachine(TextForm& line, PoolMachine& machine) {
-  line("{} {} {} {} {} {} {} {}\t{}\t{}\t{}\t", machine.name, machine.state, machine.box, machine.ordered_ms,
-       machine.since_ms, machine.unsure_until_ms, machine.was_listed, machine.address, machine.ordered_for,
-       machine.cause, machine.waits);
+  line("{} {} {} {} {} {} {} {} {}\t{}\t{}\t{}\t", machine.name, machine.state, machine.box,
+       machine.ordered_ms, machine.since_ms, machine.unsure_until_ms, machine.was_listed, machine.keeps_data,
+       machine.address, machine.ordered_for, machine.cause, machine.waits);
   line.Need(machine.state <= MachineState::kGone &&
             AreTimes({machine.ordered_ms, machine.since_ms, machine.unsure_until_ms}));
 }

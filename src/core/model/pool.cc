@@ -103,6 +103,17 @@ const char* ToString(PoolVerb verb) {
   return kNames[std::to_underlying(verb)];
 }
 
+std::set<NodeId> PoolBoxesWithoutData(const Documents& documents) {
+  std::set<NodeId> boxes;
+  for (const PoolLedger& ledger : TypedNote<PoolLedger>::All(documents)) {
+    for (const PoolMachine& machine : ledger.machines) {
+      if (machine.box && !machine.keeps_data && machine.state != MachineState::kGone)
+        boxes.insert(machine.box);
+    }
+  }
+  return boxes;
+}
+
 double BoxHours(const PoolLedger& ledger, WallMs now_ms) {
   WallMs used_ms = ledger.used_ms;
   for (const PoolMachine& machine : ledger.machines) {

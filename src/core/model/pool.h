@@ -13,6 +13,7 @@
 #pragma once
 
 #include <cstdint>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -98,6 +99,7 @@ struct PoolMachine {
   WallMs since_ms = 0;         // of `state`
   WallMs unsure_until_ms = 0;  // a call without a good answer may take effect until then
   bool was_listed = false;
+  bool keeps_data = false;  // by the labels of its box
   std::string address = {};
   std::string ordered_for = {};  // "3 replicas of web do not fit"
   std::string cause = {};        // of `state`, from kDraining on
@@ -128,6 +130,9 @@ struct PoolLedger {
   friend bool operator==(const PoolLedger&, const PoolLedger&) = default;
 };
 TypedNote<PoolLedger> LedgerNote(std::string_view pool);  // missing for a moment after the pool is added
+
+// KeepsNoData by the ledgers, for boxes that a node remembers and has not met since its start.
+std::set<NodeId> PoolBoxesWithoutData(const Documents& documents);
 
 // From each order to the end of its machine, since the pool was added.
 double BoxHours(const PoolLedger& ledger, WallMs now_ms);

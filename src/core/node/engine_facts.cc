@@ -7,6 +7,7 @@
 #include "core/intent/mirror_notes.h"
 #include "core/model/format.h"
 #include "core/model/notes.h"
+#include "core/model/pool_label.h"
 #include "core/model/shutdown_label.h"
 #include "core/regions/excerpts.h"
 
@@ -22,7 +23,8 @@ EngineBox EngineBoxOf(Engine engine, const Member& member, const EngineSources& 
                 .zone = zone == member.meta->labels.end() ? "" : zone->second,
                 .present = IsPresent(member.state),
                 .leaving = drain != nullptr && !drain->IsTombstone(),
-                .unfit = IsShuttingDown(*member.meta) || member.meta->roles.disk != DiskFault::kNone};
+                .unfit = IsShuttingDown(*member.meta) || KeepsNoData(*member.meta) ||
+                         member.meta->roles.disk != DiskFault::kNone};
   const RecordBody* body = sources.report(member.id);
   const auto excerpt = excerpts.find(member.id);
   if (!box.present || (body == nullptr && excerpt == excerpts.end())) return box;

@@ -43,6 +43,7 @@ std::string Node::WhyMirrorBars(const std::string& volume) const {
 mirror::World Node::MirrorWorld() const {
   return impl_->mirrors_.World(impl_->See(), impl_->memory_, impl_->excluded_.removed());
 }
+Sight Node::See() const { return impl_->See(); }
 bool Node::InGreaterPart() const { return impl_->Presence().Majority(); }
 std::vector<ReplicaStatus> Node::OwnReplicas() const { return impl_->supervisor_.statuses(); }
 

@@ -7,6 +7,7 @@
 #include "core/intent/keys.h"
 #include "core/model/format.h"
 #include "core/model/notes.h"
+#include "core/model/pool.h"
 
 namespace hs {
 namespace {
@@ -37,7 +38,8 @@ WorldBox BoxOfMember(Time now, const MemberTable& members, const Documents& docu
   box.replaced = IsReplaced(members, member);
   box.left = member.state == MemberState::kLeft || box.replaced;
   box.present = IsPresent(member.state);
-  box.placed = HasPlace(member.state, now - member.state_since, box.drained, box.replaced);
+  box.placed = !KeepsNoData(*member.meta) &&
+               HasPlace(member.state, now - member.state_since, box.drained, box.replaced);
   return box;
 }
 
@@ -73,12 +75,13 @@ std::vector<WorldBox> ObjectHolders(Time now, const MemberTable& members, const 
     // A cluster with a box of version 0.1 takes no notes at all.
     if (!notes.empty() && StatesHoldings(member)) box.holdings.emplace();
   }
+  const std::set<NodeId> pooled = PoolBoxesWithoutData(documents);
   for (const auto& [id, address] : remembered.boxes) {
     if (members.contains(id) || BodyUnder<NodeDoc>(documents, NodeKey(id)) == nullptr) continue;
     if (IsAddressTaken(members, address)) continue;
     WorldBox& box = boxes[id] = BoxByDocuments(documents, id, address);
     box.present = remembered.running < kMeetWithin;
-    box.placed = HasPlace(MemberState::kDead, remembered.running, box.drained, false);
+    box.placed = !pooled.contains(id) && HasPlace(MemberState::kDead, remembered.running, box.drained, false);
   }
   for (const HoldingsNote& note : notes) {
     std::optional<Holdings> held = ParseHoldings(note.text);
@@ -168,7 +171,7 @@ bool HasObjectsToMove(const MemberTable& members, const Documents& documents, No
   const auto own = std::ranges::find(notes, self, &HoldingsNote::box);
   if (own == notes.end() || ParseHoldings(own->text).value_or(Holdings{}).asked == 0) return false;
   return std::ranges::any_of(members, [&](const auto& entry) {
-    return entry.first != self && IsPresent(entry.second.state) &&
+    return entry.first != self && IsPresent(entry.second.state) && !KeepsNoData(*entry.second.meta) &&
            BodyUnder<DrainOrder>(documents, DrainKey(entry.first)) == nullptr;
   });
 }

@@ -11,6 +11,7 @@
 #include "core/model/devices.h"
 #include "core/model/mounts.h"
 #include "core/model/places.h"
+#include "core/model/pool_label.h"
 
 namespace hs {
 namespace {
@@ -47,6 +48,15 @@ bool Meets(const Member& member, const Constraint& constraint) {
     equal = it != member.meta->labels.end() && it->second == constraint.value;
   }
   return equal == constraint.equal;
+}
+
+// The service would leave data on a box that its pool deletes.
+bool WouldLoseData(const Member& member, const ServiceSpec& spec) {
+  if (spec.mounts.empty() || !KeepsNoData(*member.meta)) return false;
+  return std::ranges::any_of(PlacesOfService(spec), [&](const DataPlace& place) {
+    return place.kind == PlaceKind::kVolume ||
+           (place.kind == PlaceKind::kBoxPath && place.writes && !IsServed(place, member.meta->labels));
+  });
 }
 
 std::string CoresText(std::uint64_t millicores) {
@@ -170,7 +180,7 @@ void Fleet::MarkGoing(BoxIndex box, const Resources& resources) {
 }
 
 bool Fleet::Matches(const Member& member, const ServiceSpec& spec) {
-  return !LacksVariant(spec, member.meta->labels) &&
+  return !LacksVariant(spec, member.meta->labels) && !WouldLoseData(member, spec) &&
          std::all_of(spec.constraints.begin(), spec.constraints.end(),
                      [&](const Constraint& constraint) { return Meets(member, constraint); });
 }
@@ -352,7 +362,7 @@ std::string Fleet::Uneven(const ServiceSpec& spec, const Spread& spread, BoxInde
 
 Fleet::NoPlace Fleet::WhyNot(const ServiceSpec& spec) const {
   std::size_t away = 0, drained = 0, quarantined = 0, bad_disk = 0, unfit = 0, cpu_full = 0, memory_full = 0,
-              crowded = 0, bare = 0, foreign = 0;
+              crowded = 0, bare = 0, foreign = 0, pooled = 0;
   std::uint64_t cpu_free_max = 0, memory_free_max = 0;
   std::string device;
   for (const Box& box : boxes_) {
@@ -366,6 +376,7 @@ Fleet::NoPlace Fleet::WhyNot(const ServiceSpec& spec) const {
       device = *lacks;
     } else if (!Matches(*box.member, spec)) {
       ++unfit;
+      if (WouldLoseData(*box.member, spec)) ++pooled;
     } else if (box.drained) {
       ++drained;
     } else if (box.quarantined) {
@@ -396,7 +407,8 @@ Fleet::NoPlace Fleet::WhyNot(const ServiceSpec& spec) const {
   say(crowded, "run " + std::to_string(kReplicasMax) + " replicas, the most that a box takes");
   say(bare, "lack " + DeviceInWords(device));
   if (foreign > 0) say(foreign, "cannot run its image, which is for " + VariantsInWords(*spec.container));
-  say(unfit, "do not meet the placement constraints");
+  say(pooled, "belong to a pool that keeps no data");
+  say(unfit - pooled, "do not meet the placement constraints");
   say(drained, "drained or barred from work");
   say(bad_disk, "have a disk that takes no writes");
   say(quarantined, "in quarantine");

@@ -5,6 +5,7 @@
 #include "core/model/devices.h"
 #include "core/model/members.h"
 #include "core/model/mirror_label.h"
+#include "core/model/pool_label.h"
 #include "core/placement/service_plan.h"
 
 namespace hs {
@@ -103,6 +104,11 @@ ServiceSpec ServicePlan::InItsPlace(const ServiceSpec& spec) const {
   ServiceSpec bound = spec;
   if (const NodeId box = BoundTo() ? BoundTo() : path_box_)
     bound.constraints.push_back({"node.id", box.Hex(), true});
+  // The first service of a group chooses the box for the volumes of the others.
+  for (BoxIndex box = 0; service_->group.name.starts_with('/') && box < fleet_.size(); ++box) {
+    const Member& member = fleet_.MemberOf(box);
+    if (KeepsNoData(*member.meta)) bound.constraints.push_back({"node.id", member.id.Hex(), false});
+  }
   if (!service_->group.survives || BoundTo()) return bound;
   // A new volume with x-survive is made on a box that can mirror it, where there is one.
   ServiceSpec able = bound;

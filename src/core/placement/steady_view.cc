@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "core/model/pool_label.h"
+
 namespace hs {
 
 SteadyView::SteadyView(NodeId self, const std::vector<std::pair<NodeId, Endpoint>>& peers) {
@@ -23,7 +25,7 @@ void SteadyView::Observe(Time now, const MemberTable& members, const std::set<No
       if (state == MemberState::kUnreachable) silent = true;
       const bool proven = state == MemberState::kDead && !silent;
       if (proven) proven_.insert(id);
-      out = out || state == MemberState::kLeft || proven;
+      out = out || state == MemberState::kLeft || proven || KeepsNoData(*known->second.meta);
     }
     it = out ? counted_.erase(it) : std::next(it);
   }
@@ -33,7 +35,8 @@ void SteadyView::Observe(Time now, const MemberTable& members, const std::set<No
   });
   newcomer_counts_at_ = kNever;
   for (const auto& [id, member] : members) {
-    if (!IsPresent(member.state) || counted_.contains(id)) continue;
+    // A provider may take all boxes of a pool at once. The rest must then still be the greater part.
+    if (!IsPresent(member.state) || counted_.contains(id) || KeepsNoData(*member.meta)) continue;
     const Time due = member.alive_since + kCountsAfter;
     if (steady || (now >= due && !removed.contains(id))) {
       counted_.try_emplace(id, false);

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/intent/format_check.h"
+#include "core/model/pool.h"
 
 namespace hs {
 namespace {
@@ -123,8 +124,11 @@ SteadyState JudgeSteady(const Sight& sight, const SteadyState& before, bool shar
 void SteadyTracker::Judge(const Sight& sight, bool share_known, const std::set<NodeId>& removed) {
   const bool was_steady = state_.steady;
   state_ = JudgeSteady(sight, state_, share_known);
-  if (std::exchange(members_changed_, false) || (state_.steady && !was_steady))
-    view_.Observe(sight.now, sight.members, removed, state_.steady);
+  if (std::exchange(members_changed_, false) || (state_.steady && !was_steady)) {
+    std::set<NodeId> uncounted = PoolBoxesWithoutData(sight.documents);
+    uncounted.insert(removed.begin(), removed.end());
+    view_.Observe(sight.now, sight.members, uncounted, state_.steady);
+  }
 }
 
 bool SteadyTracker::IsTime(Time now, std::size_t members_present) {

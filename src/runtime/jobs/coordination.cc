@@ -5,6 +5,7 @@
 #include <iterator>
 
 #include "core/jobs/job.h"
+#include "core/jobs/job_queue.h"
 #include "core/jobs/job_quotes.h"
 #include "runtime/os/clock.h"
 
@@ -152,6 +153,7 @@ JobStore Coordination::StoreUntil(std::function<bool()> cancelled) {
 }
 
 void Coordination::Drive() {
+  JobQueueNews queue(MonotonicNow());
   while (!ending_) {
     const ReachableBoxes present{store_.Present()};
     std::unique_lock lock(mutex_);
@@ -162,6 +164,7 @@ void Coordination::Drive() {
     coordinator_.SetDone(left);
     coordinator_.Step(MonotonicNow(), present);
     TellNotes();
+    if (auto news = queue.Step(MonotonicNow(), spec_, coordinator_)) options_.tell(*std::move(news));
     const JobProgress progress = coordinator_.Progress(MonotonicNow());
     if (progress.over) {
       lock.unlock();

@@ -1,0 +1,40 @@
+// How many boxes of a pool are needed: the fewest with which as much work is placed as with all that it could have.
+//
+// Each number is tried with the code that grants and places real replicas (core/control/share_out.h, core/placement/fleet.h), from
+// what runs now. So work that a quota, a constraint or a volume holds back orders nothing. Pure.
+#pragma once
+
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "core/placement/outlook.h"
+#include "core/pool/pool_driver.h"
+
+namespace hs {
+
+struct PoolDemand {
+  const PoolSpec& spec;
+  const PoolLedger& ledger;
+  const std::vector<DesiredService>& services;       // as they are asked for
+  std::map<std::string, std::uint32_t> levels = {};  // of those that scale, when a new box would have joined
+  std::map<std::string, CountByNode> occupied = {};  // by service
+  std::vector<QuotaDoc> quotas = {};
+  std::vector<JobQueue> jobs = {};
+  std::vector<Member> others = {};  // boxes outside this pool that take work, or are on order
+  std::vector<Member> own = {};     // serving and draining boxes that can take work
+  std::set<NodeId> pinned = {};     // of `own`: no drain moves their data
+  bool spares_a_box = true;         // the minimums must still fit after the loss of the largest box
+};
+
+PoolNeed NeedOf(const PoolDemand& demand);
+
+// From an order to the join; a guess until a box has joined.
+Duration LeadOf(const PoolLedger& ledger);
+
+// A box that the pool would get: like the last one that joined, or else as large as the largest of `others`.
+Member ExpectedBox(const PoolSpec& spec, const PoolLedger& ledger, const std::vector<Member>& others,
+                   std::uint32_t serial);
+
+}  // namespace hs

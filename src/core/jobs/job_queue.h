@@ -1,0 +1,23 @@
+// When and what the coordinator of a job tells pools about its unfinished tasks (core/model/pool.h).
+#pragma once
+
+#include <optional>
+
+#include "core/jobs/job.h"
+#include "core/model/event.h"
+
+namespace hs {
+
+class JobQueueNews {
+ public:
+  explicit JobQueueNews(Time now) : began_(now), told_(now) {}
+
+  // Every 2 s, and at the end. A shorter job tells nothing.
+  std::optional<Decision> Step(Time now, const JobSpec& spec, const JobCoordinator& coordinator);
+
+ private:
+  Time began_;
+  Time told_;
+};
+
+}  // namespace hs

@@ -1,0 +1,154 @@
+// Orders, joins, drains and deletes the machines of one pool (core/model/pool.h). It is told how many boxes are needed.
+//
+//   ordered -> joining -> serving <-> draining -> deleting -> gone
+//                         serving  -> leaving  -> deleting
+//
+// Invariants:
+//  1. Only the names 1 to `max` are created. So no lost ledger and no second driver can pass the maximum.
+//  2. A machine is ordered only just after a good list. It counts until a list that began after its `delete` lacks it.
+//  3. A machine is not deleted while its box has data, or may have.
+//  4. A name rests while a call for it may still take effect.
+//
+// The caller stores the ledger and the changes of boxes before it makes the calls, and takes no Step meanwhile. If that write fails,
+// it makes a new driver from the stored ledger.
+#pragma once
+
+#include <deque>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "core/model/event.h"
+#include "core/model/pool.h"
+#include "core/model/pool_calls.h"
+
+namespace hs {
+
+// A trusted box with the name of one of the pool's machines.
+struct PoolBox {
+  enum class Presence : std::uint8_t { kUnmet, kHere, kSilent, kRebooting, kLeft };
+  NodeId id;
+  Presence presence = Presence::kHere;  // kUnmet: only its key is known
+  bool is_foreign = false;              // a member without this pool's label
+  bool drained = false;
+  bool leaves = false;        // it has asked for that drain itself
+  bool is_current = true;     // what follows is as the box itself knows it
+  std::string sickness = {};  // each of these is empty if there is none
+  std::string work = {};
+  std::string data = {};
+  Capacity capacity = {};
+  Labels labels = {};
+};
+
+struct PoolNeed {
+  std::vector<NodeId> ranked = {};  // serving and draining boxes that can work; the last is given back first
+  std::uint32_t boxes = 0;          // without `min` and `spare`; may be above `max`
+  std::uint32_t kept = 0;           // at least `boxes`: with a margin against noise
+  std::string cause = {};
+  std::string unhelped = {};  // what would fit on no box of this pool either
+};
+
+class PoolDriver {
+ public:
+  struct Scene {
+    WallMs now_ms = 0;
+    PoolSpec spec;
+    WallMs spec_ms = 0;
+    std::map<std::string, PoolBox> boxes = {};  // by name
+    std::set<NodeId> removed = {};              // of the boxes in the ledger
+    PoolNeed need = {};                         // for ledger() as it is before the Step
+  };
+  struct Actions {
+    std::vector<NodeId> drain, undrain, remove;
+    bool ends = false;  // the pool's documents are to be removed
+    std::vector<CallPool> calls;
+    std::vector<JoinMachine> joins;
+    std::vector<Decision> events;
+  };
+
+  // The ids of its calls count up from `first_call`.
+  PoolDriver(PoolLedger ledger, std::uint64_t first_call)
+      : ledger_(std::move(ledger)), next_call_(first_call) {}
+
+  Actions Step(Scene scene);
+  // The next Step acts on these. False: the call is not this driver's, or no longer matters.
+  bool Called(WallMs now_ms, const PoolCalled& called);
+  bool Joined(WallMs now_ms, const MachineJoined& joined);
+
+  const PoolLedger& ledger() const { return ledger_; }
+
+ private:
+  // What is known of one machine beyond the ledger.
+  struct Progress {
+    std::uint64_t call = 0;         // the create or delete under way
+    std::uint64_t join = 0;         // under way
+    std::uint64_t answered_at = 0;  // `next_call_` at the last answer: lists from this id on began after it
+    std::uint32_t deletes = 0;
+    WallMs retry_ms = 0;
+    WallMs unsure_before_ms = 0;  // PoolMachine::unsure_until_ms before the last `delete`
+    bool refused = false;         // `create` failed for certain
+    bool hopeless = false;        // MachineJoined::is_final
+    std::string error;
+    std::optional<WallMs> silent_ms, sick_ms, empty_ms;  // since when
+  };
+
+  // ---- pool_driver.cc: the pool as a whole
+  void Begin();
+  void TakeList(WallMs now_ms, const PoolCalled& called);
+  void Adopt();
+  void Resize();
+  std::uint32_t HighestInWindow(std::uint32_t kept);
+  std::string Order(std::uint32_t count);
+  std::string WhyNoOrder() const;
+  std::string FreeName() const;
+  void List();
+  void End();
+  std::string Trouble() const;
+  void Announce(const char* kind, std::string& field, const std::string& text);
+  PoolMachine& NewRow(const std::string& name, const std::string& cause);
+  const PoolMachine* RowOf(const std::string& name) const;
+  std::uint32_t Count(MachineState first, MachineState last) const;
+  std::uint64_t Call(PoolVerb verb, const std::string& machine);
+  WallMs CallLimitMs() const;
+  WallMs JoinLimitMs() const { return WallMs{scene_.spec.join_within_s} * 1000; }
+
+  // ---- pool_machines.cc: the life of one machine
+  void Follow(PoolMachine& machine);
+  void AwaitJoin(PoolMachine& machine);
+  void Welcome(PoolMachine& machine, const PoolBox& box);
+  void FailOrder(PoolMachine& machine, const std::string& cause);
+  void Watch(PoolMachine& machine);
+  void AwaitDrain(PoolMachine& machine, const PoolBox& box);
+  void Delete(PoolMachine& machine, const std::string& cause);
+  void AwaitEnd(PoolMachine& machine);
+  void Enter(PoolMachine& machine, MachineState state, const char* event, const std::string& cause);
+  const PoolBox* BoxOf(const std::string& name) const;
+  bool IsUnlisted(const PoolMachine& machine);
+  // Whether `holds` has been true for so long.
+  bool HasLasted(std::optional<WallMs>& since_ms, bool holds, WallMs span_ms) const;
+
+  PoolLedger ledger_;
+  std::uint64_t next_call_;
+  Scene scene_;      // of the last Step
+  Actions actions_;  // of this one
+  std::map<std::string, Progress> progress_;
+  std::deque<std::pair<WallMs, std::uint32_t>>
+      window_;  // when each number of boxes was last needed; the numbers fall
+  bool lacks_boxes_ = false;
+  bool wants_list_ = false;  // in this Step
+
+  std::multimap<std::string, std::string> listed_;  // addresses by name, of the last good list
+  std::uint64_t listed_by_ = 0;                     // the id of that call; 0: there was none
+  std::uint64_t list_call_ = 0;                     // under way
+  WallMs list_ended_ms_ = 0;
+  std::uint32_t list_failures_ = 0;  // in a row
+  std::string list_error_;
+  std::uint32_t empty_lists_ = 0;  // in a row
+};
+
+// One short line, whatever a program printed.
+std::string LedgerText(std::string_view text);
+
+}  // namespace hs
