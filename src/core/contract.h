@@ -257,12 +257,18 @@ struct FencesSeen {
 // Renews the lease that Node::LeasedUntil() gives; every few seconds while a service has copies. It has no outputs.
 struct LeaseDue {};
 
-using Input =
-    std::variant<Tick, DatagramReceived, LinkUp, LinkDown, LinkReceived, ConnectOutcome, Persisted,
-                 PersistFailed, ClientWrite, ReplicaStarted, ReplicaStartFailed, ReplicaExited, ProbeResult,
-                 ReplicaIdle, BundleReady, BundleFailed, DoorStatus, LoadMeasured, LeaveRequested, Unreadable,
-                 LanHeard, DiskChecked, BoxSlept, ReplicaBusy, SiteTroubles, Happened, MirrorsSeen,
-                 EnginesSeen, BoxSeen, FencesSeen, AnswersMeasured, LeaseDue, ReplicaMemoryKills, RoomNeeded>;
+// Services that may sleep and are needed on this box: a request waits for them, or their replicas have had one.
+struct ServicesUsed {
+  std::vector<std::string> services;
+  bool measured = false;  // once a second: no other replica here was used since the last such input
+};
+
+using Input = std::variant<Tick, DatagramReceived, LinkUp, LinkDown, LinkReceived, ConnectOutcome, Persisted,
+                           PersistFailed, ClientWrite, ReplicaStarted, ReplicaStartFailed, ReplicaExited,
+                           ProbeResult, ReplicaIdle, BundleReady, BundleFailed, DoorStatus, LoadMeasured,
+                           LeaveRequested, Unreadable, LanHeard, DiskChecked, BoxSlept, ReplicaBusy,
+                           SiteTroubles, Happened, MirrorsSeen, EnginesSeen, BoxSeen, FencesSeen,
+                           AnswersMeasured, LeaseDue, ReplicaMemoryKills, RoomNeeded, ServicesUsed>;
 
 // --------------------------------------------------------------------------------------------------- outputs
 

@@ -88,7 +88,7 @@ void Pack(const ScaleSpec& in, pb::ScaleSpec& out) {
 void Unpack(const pb::ScaleSpec& in, ScaleSpec& out, Check& check) {
   check.TakeNumber(in.min(), kReplicasWantedMax, out.min, "min");
   check.TakeNumber(in.max(), kReplicasWantedMax, out.max, "max");
-  check.Need(in.min() >= 1 && in.min() <= in.max(), "min", "not from 1 to max");
+  check.Need(in.max() >= 1 && in.min() <= in.max(), "min", "above max, or max is 0");
   check.TakeNumber(in.target(), static_cast<std::uint64_t>(ScaleTarget::kSubject), out.target, "target");
   check.Need(std::isfinite(in.value()) && in.value() >= 0 && (in.target() == 0 || in.value() > 0), "value",
              "not a number above 0");

@@ -147,11 +147,18 @@ static void Unpack(const pb::PlanSlice& in, PlanSlice& out, Check& check) {
   UnpackAllotments(in, out, check);
 }
 
+template <typename Report>
+static void UnpackInUse(const Report& in, std::vector<std::string>& out, Check& check) {
+  if (!check.TakeCount(in.in_use_size(), kReplicasMax, "in_use")) return;
+  for (const auto& service : in.in_use()) check.TakeServiceName(service, out.emplace_back(), "in_use");
+}
+
 static void Pack(const ServiceLevel& in, pb::ServiceLevel& out) {
   out.set_service(in.service);
   out.set_wanted(in.wanted);
   out.set_granted(in.granted);
   out.set_per_replica_s(in.per_replica_s);
+  out.set_sleep(static_cast<std::uint32_t>(in.sleep));
   out.set_cause(CleanText(in.cause, kWordsMax));
 }
 
@@ -161,6 +168,7 @@ static void Unpack(const pb::ServiceLevel& in, ServiceLevel& out, Check& check) 
   check.TakeNumber(in.granted(), kReplicasWantedMax, out.granted, "granted");
   check.Need(std::isfinite(in.per_replica_s()) && in.per_replica_s() >= 0, "per_replica_s", "not a number");
   out.per_replica_s = in.per_replica_s();
+  check.TakeNumber(in.sleep(), static_cast<std::uint64_t>(SleepState::kFailed), out.sleep, "sleep");
   check.TakeText(in.cause(), kWordsMax, out.cause, "cause");
 }
 
@@ -236,6 +244,7 @@ static void Pack(const RegionReport& in, pb::RegionReport& out) {
   }
   out.set_division_sequence(in.division_sequence);
   out.set_documents(in.documents);
+  for (const std::string& service : in.in_use) out.add_in_use(service);
   for (const ReportExcerpt& excerpt : in.excerpts) {
     auto& packed = *out.add_excerpts();
     for (const NodeId& box : excerpt.boxes) packed.add_boxes(BytesOf(box));
@@ -280,6 +289,7 @@ static void Unpack(const pb::RegionReport& in, RegionReport& out, Check& check) 
   NeedAscending(out.division, "division", check, [](const RegionShare& share) { return share.region; });
   out.division_sequence = in.division_sequence();
   out.documents = in.documents();
+  UnpackInUse(in, out.in_use, check);
   UnpackList(in.excerpts(), out.excerpts, kMembersMax, "excerpts", check);
 }
 
@@ -386,6 +396,7 @@ void Pack(const NodeReport& in, pb::NodeReport& out) {
   for (const Digest& bundle : in.bundles) out.add_bundles(BytesOf(bundle));
   out.set_door_error(CleanText(in.door_error, kWordsMax));
   for (const std::string& service : in.door_services) out.add_door_services(CleanText(service, kWordsMax));
+  for (const std::string& service : in.in_use) out.add_in_use(service);
   out.set_containment(CleanText(in.containment, kWordsMax));
   for (const Allotment& allotment : in.allotments) Pack(allotment, *out.add_allotments());
   for (const EngineStatus& engine : in.engines) PackEngine(engine, *out.add_engines());
@@ -412,6 +423,7 @@ void Unpack(const pb::NodeReport& in, NodeReport& out, Check& check) {
   UnpackEngines(in, out.engines, check);
   UnpackConditions(in.troubles(), in.trouble_reasons(), released::ReasonOfTrouble, out.troubles, "troubles",
                    check);
+  UnpackInUse(in, out.in_use, check);
   UnpackRoles(in, out.roles, check);
   UnpackList(in.mirrors(), out.mirrors, kReplicasMax, "mirrors", check);
 }

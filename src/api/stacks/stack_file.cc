@@ -180,7 +180,7 @@ void WriteDeploy(const ServiceSpec& spec, json::object& out) {
   json::object deploy, restart, reserved, resources, placement;
   if (spec.global) deploy["mode"] = "global";
   if (spec.dnsrr) deploy["endpoint_mode"] = "dnsrr";
-  if (spec.replicas != (spec.scale ? spec.scale->min : 1)) deploy["replicas"] = spec.replicas;
+  if (spec.replicas != (spec.scale ? std::max(spec.scale->min, 1U) : 1)) deploy["replicas"] = spec.replicas;
   Put(restart, "max_attempts", spec.restart.max_attempts);
   PutSpan(restart, "delay", spec.restart.delay);
   PutSpan(restart, "window", spec.restart.window);
@@ -207,6 +207,7 @@ void WriteDeploy(const ServiceSpec& spec, json::object& out) {
 json::object ScaleEntry(const ScaleSpec& scale) {
   json::object out{{"min", scale.min}, {"max", scale.max}}, target;
   Put(out, "strict", scale.strict);
+  PutSpan(out, "idle", scale.idle);
   if (scale.safety != 0) out["safety"] = scale.safety;
   const std::string value = fmt::format("{}", scale.value);  // the shortest text of the same number
   if (scale.target == ScaleTarget::kMetric) {

@@ -281,7 +281,7 @@ void ReadHealth(const json::value& value, std::string path, std::string& error, 
 
 void ReadScale(const json::value& value, std::string path, std::string& error, ScaleSpec& out) {
   Reader reader(value, std::move(path), error);
-  reader.ReadNumber("min", out.min, 1, 100000);
+  reader.ReadNumber("min", out.min, 0, 100000);
   reader.ReadNumber("max", out.max, 1, 100000);
   if (out.max < out.min) reader.Wrong("max", "must not be below min");
   std::string target = ToString(out.target);

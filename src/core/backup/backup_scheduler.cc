@@ -20,6 +20,20 @@ BackupOutputs BackupScheduler::Step(Now now, const Input& input) {
   return std::exchange(outputs_, {});
 }
 
+// Files are copied while the service sleeps. A dump needs the database.
+std::vector<std::string> BackupScheduler::Needed(Now now) {
+  std::vector<std::string> services;
+  for (const BackupDuty& duty : duties_.duties) {
+    if (!duty.sleeps || duty.audit_only || BackupStateFiles(duty.plan)) continue;
+    const Known& known = known_[duty.plan.volume];
+    const BackupStep step = known.schedule.Next(now, duty.plan.every);
+    const bool due = step == BackupStep::kMake || (step == BackupStep::kList && !duty.note.box);
+    const bool under_way = stage_ == Stage::kMaking && duty_.plan.volume == duty.plan.volume;
+    if (due || under_way || known.asked) services.push_back(duty.service);
+  }
+  return services;
+}
+
 void BackupScheduler::On(Now now, const BackupDuties& input) {
   duties_ = input;
   for (BackupDuty& duty : duties_.duties) {
@@ -75,7 +89,7 @@ void BackupScheduler::BeginNext(Now now) {
       known.asked.reset();
       request_ = known.request;
       Do(Stage::kMaking, MakeBackup{duty_.replica});
-    } else if (step == BackupStep::kMake && duty_.replica) {
+    } else if (step == BackupStep::kMake && (duty_.replica || (duty_.sleeps && CanBackUp(duty_)))) {
       Do(Stage::kMaking, MakeBackup{duty_.replica});
     } else if (step == BackupStep::kDeliver) {
       Deliver(*known.schedule.pending(), false);

@@ -37,6 +37,7 @@ struct BackupDuty {
   BackupRequest request;
   bool stopped = false;     // people have stopped its service, and its files are here
   bool audit_only = false;  // the volume is being restored, or its box is away
+  bool sleeps = false;      // its service runs only while it is used
 };
 struct BackupDuties {
   std::vector<BackupDuty> duties;
@@ -54,6 +55,8 @@ class BackupScheduler {
 
   explicit BackupScheduler(NodeId self) : self_(self) {}
   BackupOutputs Step(Now now, const Input& input);
+  // Services that may sleep, and whose replica a backup needs now.
+  std::vector<std::string> Needed(Now now);
 
  private:
   enum class Stage : std::uint8_t { kIdle, kListing, kMaking, kDelivering, kRemoving, kAuditing };

@@ -154,6 +154,8 @@ void Box::OnPulse(const Turn& turn) {
   TellBox(turn, false);
   RenewVolumeLeases(turn);
   StepBackups(turn, Tick{});
+  if (ServicesUsed used = backups_.Needed(turn.MedianNow(), node_); !used.services.empty())
+    turn.news.emplace_back(std::move(used));
   mirrors_.Look(turn);
 }
 

@@ -10,6 +10,7 @@
 #include "core/intent/folder_notes.h"
 #include "core/intent/keys.h"
 #include "core/intent/mirror_notes.h"
+#include "core/model/sleep.h"
 
 namespace hs {
 namespace {
@@ -90,6 +91,19 @@ BackupOutputs BoxBackups::Step(Now now, const Node& node, const BoxFacts& host, 
     if (backups_due || HasOpenRequest(now, node)) LookAtBackups(now, node, host);
   }
   return std::exchange(outputs_, {});
+}
+
+ServicesUsed BoxBackups::Needed(Now now, const Node& node) {
+  ServicesUsed used{scheduler_.Needed(now)};
+  const auto is_read = [&](const BackupPlan& plan) {
+    const VolumeDoc* volume = VolumeAt(node, plan.volume);
+    return volume != nullptr && volume->box == self_ && volume->state == VolumeState::kReading;
+  };
+  for (const DesiredService& service : node.Services()) {
+    if (SleepsWhenIdle(service) && std::ranges::any_of(service.spec.copies, is_read))
+      used.services.push_back(service.spec.name);
+  }
+  return used;
 }
 
 void BoxBackups::Add(BackupOutputs outputs) { std::ranges::move(outputs, std::back_inserter(outputs_)); }
@@ -189,7 +203,8 @@ void BoxBackups::LookAtBackups(Now now, const Node& node, const BoxFacts& host) 
                       .leased = NeedsLease(service.spec),
                       .note = NoteAt(node, BackupNoteOf(plan.volume)),
                       .good = NoteAt(node, GoodBackupNoteOf(plan.volume)),
-                      .audit_only = !is_here(plan.volume)};
+                      .audit_only = !is_here(plan.volume),
+                      .sleeps = SleepsWhenIdle(service)};
       if (const BackupRequest request = RequestAt(node, plan.volume, now); request.box == self_)
         duty.request = request;
       if (all_here) {

@@ -25,6 +25,8 @@ class BoxBackups {
 
   explicit BoxBackups(NodeId self) : self_(self), scheduler_(self) {}
   BackupOutputs Step(Now now, const Node& node, const BoxFacts& host, const Input& input);
+  // Services that must not sleep now, since a dump is made of them or read into them.
+  ServicesUsed Needed(Now now, const Node& node);
 
  private:
   void LookAtStrays(const Node& node, const BoxFacts& host);

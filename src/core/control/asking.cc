@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "core/model/sleep.h"
+
 namespace hs {
 namespace {
 
@@ -37,6 +39,8 @@ std::vector<ShareRequest> RequestsOf(const std::vector<DesiredService>& services
     const auto level = wanted.find(spec.name);
     ShareRequest request{.service = spec.name, .priority = spec.priority};
     request.min = service.fixed ? service.replicas : spec.scale->min;
+    // The first replica of a service that is awake ranks as a minimum.
+    if (SleepsWhenIdle(service) && (level == wanted.end() || level->second > 0)) request.min = 1;
     request.demand = level == wanted.end() ? service.replicas : level->second;
     request.max = static_cast<std::int64_t>(max);
     request.cpu_millicores = spec.reserve.cpu_millicores;

@@ -6,6 +6,7 @@
 #include <cmath>
 
 #include "core/model/latency.h"
+#include "core/model/sleep.h"
 
 namespace hs {
 namespace {
@@ -17,7 +18,7 @@ constexpr double kCpuOfWork = 0.5;        // share of their CPU from which repli
 constexpr Duration kSafetyNewsGap = 10s;  // between two events about the safety of one service
 
 ScaleGoal GoalOf(const ScaleSpec& spec) {
-  ScaleGoal goal{.min = spec.min, .max = spec.max, .target_value = spec.value};
+  ScaleGoal goal{.min = std::max(spec.min, 1U), .max = spec.max, .target_value = spec.value};
   goal.safety = spec.safety == 0 ? kSafetyDefault : spec.safety;
   switch (spec.target) {
     case ScaleTarget::kAutomatic:
@@ -116,7 +117,7 @@ Levels::Entry& Levels::EntryOf(Time now, const DesiredService& service, const Le
       published != input.published.end() ? published->second.wanted : counts.healthy + counts.starting;
   std::string cause = published != input.published.end() ? published->second.cause : "";
   if (level == 0) level = service.spec.replicas;
-  level = std::clamp(level, spec.min, spec.max);
+  level = std::clamp(level, std::max(spec.min, 1U), spec.max);
   if (cause.empty()) cause = "starts with " + std::to_string(level) + "; nothing measured yet";
   Entry entry{Scaler(now, GoalOf(spec), level), std::move(cause)};
   return scalers_.emplace(service.spec.name, std::move(entry)).first->second;
@@ -155,6 +156,10 @@ LevelsOutcome Levels::Step(Time now, const LevelsInput& input) {
   Keep(input.services);
   for (const DesiredService& service : input.services) {
     if (service.fixed) continue;
+    if (input.resting.contains(service.spec.name)) {
+      scalers_.erase(service.spec.name);
+      continue;
+    }
     Entry& entry = EntryOf(now, service, input);
     const auto before = static_cast<std::uint32_t>(entry.scaler.level());
     auto sample = SampleOf(service, input);
@@ -194,6 +199,7 @@ std::vector<std::uint32_t> ReplicasByLevels(
     } else {
       if (counts.empty()) counts = count();
       const ServiceCounts& there = counts[service.spec.name];
+      if (MaySleep(service.spec)) replicas = 0;  // it waits for its turn
       replicas = std::clamp(std::max(replicas, there.healthy + there.starting), service.spec.scale->min,
                             service.spec.scale->max);
     }

@@ -12,6 +12,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -37,6 +38,7 @@ struct LevelsInput {
   double coverage = 0;                                 // share of the present nodes that are in the sums
   const std::map<std::string, Duration>& start_up;     // measured: from decision to serving; absent: unknown
   const std::map<std::string, ServiceLevel>& published;  // by whoever controlled before; absent: never
+  std::set<std::string> resting{};  // services that sleep: they get no level, and begin anew when they wake
 };
 
 // One service's answer of one second.

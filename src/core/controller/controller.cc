@@ -8,9 +8,11 @@
 #include "core/controller/counts.h"
 #include "core/controller/mirror_pending.h"
 #include "core/controller/region_summary.h"
+#include "core/controller/sleep_facts.h"
 #include "core/intent/mirror_notes.h"
 #include "core/intent/path_notes.h"
 #include "core/intent/quota.h"
+#include "core/model/sleep.h"
 #include "core/worker/teardown.h"
 
 namespace hs {
@@ -22,6 +24,8 @@ constexpr Duration kPlanPausePerMember = 1ms;
 constexpr Duration kPlanPauseMax = 250ms;
 // What was written is among the documents long before, unless nothing came of it.
 constexpr Duration kWriteAgainAfter = 10s;
+// Every node reads all stacks again after a write, so these notes go in batches.
+constexpr Duration kTriedNotesPause = 1s;
 
 // Whether this part of the cluster is the greater one, and since when this node, as its controller, has seen so.
 SteadyView::Presence PresenceOf(const Sight& sight, ControlMemory& memory) {
@@ -80,6 +84,7 @@ Controller::Outcome Controller::Plan(const Sight& sight, const Input& input, Con
   std::set<SpecHash> paced;
   for (const DesiredService& service : sight.wanted.services()) {
     if (service.spec.update.delay + service.spec.update.monitor > Duration{}) paced.insert(service.hash);
+    if (MaySleep(service.spec) && !service.tried_on) paced.insert(service.hash);
   }
   memory.health.Observe(sight.now, reports, paced);
 
@@ -127,6 +132,11 @@ Controller::Outcome Controller::Plan(const Sight& sight, const Input& input, Con
   for (const FallbackDoc& fallback : draft.fallbacks)
     write(fallback.failed, FallbackKey(fallback.service), fallback);
   for (const DoneDoc& done : DoneIn(sight, draft)) write(done.spec, DoneKey(done.service), done);
+  if (sight.intent_known && sight.now >= tried_noted_at_ + kTriedNotesPause) {
+    Writes tried = TriedNotesDue(sight, memory.health);
+    if (!tried.empty()) tried_noted_at_ = sight.now;
+    std::ranges::move(tried, std::back_inserter(outcome.writes));
+  }
   std::ranges::move(judged.writes, std::back_inserter(outcome.writes));
   std::ranges::move(judged.events, std::back_inserter(outcome.events));
   std::ranges::move(back.writes, std::back_inserter(outcome.writes));

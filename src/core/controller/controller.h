@@ -80,6 +80,7 @@ class Controller {
   Time plan_at_;
   std::uint64_t division_ = 0;        // the last one of this term
   std::map<SpecHash, Time> written_;  // what was noted of a version: that it failed, or ran to its end
+  Time tried_noted_at_{};
   Timetable timetable_;
   RunConfirmations confirmations_;
   VolumeReturn returns_;

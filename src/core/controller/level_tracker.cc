@@ -9,7 +9,9 @@
 #include "core/control/allotments.h"
 #include "core/control/asking.h"
 #include "core/controller/counts.h"
+#include "core/controller/sleep_facts.h"
 #include "core/intent/quota.h"
+#include "core/model/sleep.h"
 
 namespace hs {
 namespace {
@@ -36,6 +38,12 @@ ShortOf ShortBy(ShareGrant::Limit limit) {
 const char* EventOfSafety(ScaleDecision::BySafety by_safety) {
   if (by_safety == ScaleDecision::BySafety::kSame) return "safety.same";
   return by_safety == ScaleDecision::BySafety::kMore ? "safety.more" : "safety.fewer";
+}
+
+const char* EventOfSleep(SleepState state) {
+  if (state == SleepState::kAwake) return "scale.wake";
+  if (state == SleepState::kAsleep) return "scale.sleep";
+  return state == SleepState::kQueued ? "scale.wake-queued" : "scale.wake-failed";
 }
 
 // Share of the present members whose measurements are in the sums.
@@ -69,23 +77,29 @@ bool LevelTracker::IsOverdue(Time now) const { return moved_at_ + kUnmeasured <=
 void LevelTracker::DocumentsChanged(const std::vector<DesiredService>* asked) {
   if (asked != nullptr) {
     levels_.Keep(*asked);
-    std::erase_if(told_, [asked](const ServiceLevel& level) {
-      return std::ranges::find(*asked, level.service, NameOfService) == asked->end();
-    });
+    std::erase_if(
+        told_, [asked](const ServiceLevel& level) { return FindDesired(*asked, level.service) == nullptr; });
   }
   withheld_.clear();  // of what was asked for before; placement names what does not fit until the next look
 }
 
 std::vector<Decision> LevelTracker::Step(const Sight& sight, const LoadReport& load, StartTimes& starts) {
   moved_at_ = sight.now;
+  std::vector<Decision> news;
+  JudgeSleep(sight, starts, news);
+  std::set<std::string> resting;
+  for (const auto& [name, verdict] : verdicts_) {
+    if (!verdict.runs) resting.insert(name);
+  }
   const auto counts = CountReplicas(sight, starts);
   LevelsOutcome outcome = levels_.Step(sight.now, {.services = sight.wanted.asked(),
                                                    .counts = counts,
                                                    .loads = load.services,
                                                    .coverage = CoverageOf(sight, load),
                                                    .start_up = starts.start_up(),
-                                                   .published = PublishedLevels(sight)});
-  std::vector<Decision> news;
+                                                   .published = PublishedLevels(sight),
+                                                   .resting = std::move(resting)});
+  ApplySleep(sight, outcome.levels);
   for (LevelChange& change : outcome.changes)
     news.push_back({change.up ? "scale.up" : "scale.down", change.service, std::move(change.reason)});
   for (SafetyNews& safety : outcome.safety)
@@ -95,11 +109,58 @@ std::vector<Decision> LevelTracker::Step(const Sight& sight, const LoadReport& l
   return news;
 }
 
+bool LevelTracker::JudgeSleep(const Sight& sight, StartTimes& starts, std::vector<Decision>& news) {
+  const std::vector<DesiredService>& asked = sight.wanted.asked();
+  if (verdicts_.empty() && std::ranges::none_of(asked, MaySleep, &DesiredService::spec)) return false;
+  const auto shortfall = [&](const std::set<std::string>& awake) { return ShortfallWith(sight, awake); };
+  SleepVerdicts verdicts = sleep_.Step(sight.now, {asked, CountReplicas(sight, starts), InUseAnywhere(sight),
+                                                   CrashingServices(sight), shortfall});
+  for (const auto& [name, verdict] : verdicts) {
+    const auto before = verdicts_.find(name);
+    if (before != verdicts_.end() && before->second.state != verdict.state && !verdict.cause.empty())
+      news.push_back({EventOfSleep(verdict.state), name, verdict.cause});
+  }
+  verdicts.swap(verdicts_);
+  return verdicts != verdicts_;
+}
+
+void LevelTracker::ApplySleep(const Sight& sight, std::vector<ServiceLevel>& levels) const {
+  for (const auto& [name, verdict] : verdicts_) {
+    const DesiredService& service = *FindDesired(sight.wanted.asked(), name);
+    auto level = std::ranges::lower_bound(levels, name, {}, &ServiceLevel::service);
+    if (level == levels.end() || level->service != name) {
+      // Without a level, what runs is kept (ReplicasByLevels).
+      level = levels.insert(
+          level, {.service = name, .wanted = FindDesired(sight.wanted.services(), name)->replicas});
+    }
+    level->wanted = service.fixed ? service.replicas : verdict.runs ? std::max(level->wanted, 1U) : 0;
+    level->sleep = verdict.state;
+    if (level->wanted <= 1) level->cause = verdict.cause;
+  }
+}
+
+std::optional<std::vector<Decision>> LevelTracker::Wake(const Sight& sight, StartTimes& starts) {
+  std::vector<Decision> news;
+  if (!JudgeSleep(sight, starts, news)) return std::nullopt;
+  std::vector<ServiceLevel> levels = told_;
+  std::erase_if(levels, [&](const ServiceLevel& level) {
+    const DesiredService* service = FindDesired(sight.wanted.asked(), level.service);
+    return service == nullptr || service->fixed;
+  });
+  ApplySleep(sight, levels);
+  for (Decision& decision : Grant(sight, levels)) news.push_back(std::move(decision));
+  told_ = std::move(levels);
+  return news;
+}
+
 std::vector<Decision> LevelTracker::Grant(const Sight& sight, std::vector<ServiceLevel>& levels) {
   std::vector<Decision> news;
   std::map<std::string, std::uint32_t> wanted;
   std::map<std::string, std::uint32_t> before;
   for (const ServiceLevel& level : levels) wanted.emplace(level.service, level.wanted);
+  for (const DesiredService& service : sight.wanted.asked()) {
+    if (SleepsWhenIdle(service)) wanted.try_emplace(service.spec.name, 0);
+  }
   for (const ServiceLevel& level : told_) before.emplace(level.service, level.granted);
   const auto quotas = Quotas(sight.documents);
   auto requests = RequestsOf(sight.wanted.asked(), wanted, quotas);

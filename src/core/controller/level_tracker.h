@@ -4,10 +4,12 @@
 // shares out what quotas and boxes allow (control/share_out.h). What there is not enough for is withheld, and listed.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "core/control/levels.h"
+#include "core/control/sleep_tracker.h"
 #include "core/control/start_times.h"
 #include "core/model/event.h"
 #include "core/model/load.h"
@@ -22,6 +24,8 @@ class LevelTracker {
   std::vector<Decision> Open(const Sight& sight);
   // With each round of measurements. `load`: the sums over all that were heard.
   std::vector<Decision> Step(const Sight& sight, const LoadReport& load, StartTimes& starts);
+  // Before each plan, since a request cannot wait for the next measurement. Nothing: no service wakes or falls asleep.
+  std::optional<std::vector<Decision>> Wake(const Sight& sight, StartTimes& starts);
   // Nothing was measured for 2 s: quotas come and go, and boxes with them.
   bool IsOverdue(Time now) const;
 
@@ -34,8 +38,13 @@ class LevelTracker {
  private:
   // Fills in `granted`, adds fixed services that cannot have all they ask for.
   std::vector<Decision> Grant(const Sight& sight, std::vector<ServiceLevel>& levels);
+  // True: `verdicts_` have changed.
+  bool JudgeSleep(const Sight& sight, StartTimes& starts, std::vector<Decision>& news);
+  void ApplySleep(const Sight& sight, std::vector<ServiceLevel>& levels) const;
 
   Levels levels_;
+  SleepTracker sleep_;
+  SleepVerdicts verdicts_;
   std::vector<ServiceLevel> told_;
   std::vector<Shortage> withheld_;
   Time moved_at_{};

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/controller/counts.h"
+#include "core/controller/sleep_facts.h"
 #include "core/regions/excerpts.h"
 
 namespace hs {
@@ -34,6 +35,7 @@ RegionReport SummaryOf(const Sight& sight, const PlanDraft& draft, const NodeRep
   summary.documents = sight.DocumentsHere();
   if (!sight.map.Several()) return summary;
   summary.held = AllotmentsHere(sight, true);
+  for (const std::string& service : InUseHere(sight)) summary.in_use.push_back(service);
   if (ExcerptsArrive(sight.members)) summary.excerpts = ExcerptsOf(sight.Here(), reports);
   std::map<std::string, ServiceInRegion> services;
   std::map<std::string, std::map<NodeId, ServiceAtNode>> at;

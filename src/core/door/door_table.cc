@@ -5,6 +5,7 @@
 #include <string_view>
 #include <utility>
 
+#include "core/model/sleep.h"
 #include "core/model/zone.h"
 #include "core/network/peers.h"
 
@@ -150,7 +151,7 @@ bool IsReady(const DoorService& service) {
 // While no replica of a container's service serves, those that start are listed for its peers. For requests nothing
 // changes: those that drain go on to do so.
 void AddStarting(const DoorInput& input, const std::vector<Found>& found, DoorService& service) {
-  if (!service.any_port || service.networks.empty() || IsReady(service)) return;
+  if (!service.any_port || service.networks.empty() || service.may_sleep || IsReady(service)) return;
   for (const Found& f : found) {
     if (f.status->state != ReplicaState::kStarting || !HasPlace(*f.status) || !f.reachable) continue;
     const bool here = f.node == input.self;
@@ -266,6 +267,8 @@ DoorTable BuildDoorTable(const DoorInput& input) {
     service.any_port = desired.spec.container.has_value();
     service.inner_ports = desired.spec.inner_ports;
     service.dnsrr = desired.spec.dnsrr;
+    service.may_sleep = MaySleep(desired.spec);
+    service.holds = HoldsRequests(desired);
     const auto found = by_service.find(service.name);
     const auto summed = input.summed.find(service.name);
     static const std::vector<Found> kNoneFound;

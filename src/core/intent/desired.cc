@@ -14,6 +14,7 @@
 #include "core/model/notes.h"
 #include "core/model/places.h"
 #include "core/model/ports.h"
+#include "core/model/sleep.h"
 
 namespace hs {
 namespace {
@@ -251,6 +252,8 @@ std::vector<DesiredService> ServicesOf(std::vector<Stack> stacks, const Document
       if (specs != nullptr) specs->try_emplace(entry->second.hash, spec);
       entry->second.number = newest.number;
       entry->second.pull = PullNote(stack.name, spec.name).In(documents);
+      const auto tried = MaySleep(spec) ? TriedNote(stack.name, spec.name).In(documents) : std::nullopt;
+      if (tried && tried->version == entry->second.hash) entry->second.tried_on = tried->box;
       if (spec.global) KeepOffAllBoxesIfStopped(documents, entry->second);
       // Under a new name it takes over from what it was called before. Not where both would write the same data or
       // need the same port of a box.

@@ -3,6 +3,7 @@
 #include <cstdio>
 
 #include "base/size_text.h"
+#include "core/model/sleep.h"
 
 namespace hs {
 namespace {
@@ -37,9 +38,22 @@ std::string Complaint(const std::vector<DesiredService>& services, const QuotaDo
     sum += part;
     parts += (parts.empty() ? "" : " + ") + service.spec.name + " " + words(part);
   }
-  if (sum <= limit) return {};
-  return "\nquota " + quota.subject + " allows " + words(limit) + ", but the minimums need " + words(sum) +
-         " (" + parts + ")";
+  const std::string allows = "\nquota " + quota.subject + " allows " + words(limit);
+  if (sum > limit) return allows + ", but the minimums need " + words(sum) + " (" + parts + ")";
+  for (const DesiredService& service : services) {
+    if (service.fixed && service.replicas == 0) continue;
+    std::uint64_t awake = sum;
+    std::string woken;
+    for (const std::string& name : WakeGroupOf(services, service)) {
+      const DesiredService& member = *FindDesired(services, name);
+      if (!Covers(quota, member)) continue;
+      awake += need(member);
+      woken += (woken.empty() ? "" : " and ") + name;
+    }
+    if (awake > limit)
+      return allows + ", so " + woken + " could never wake: with the minimums that needs " + words(awake);
+  }
+  return {};
 }
 
 }  // namespace

@@ -177,6 +177,8 @@ struct DesiredService {
   WallMs scheduled_ms = 0;     // spec.cron: times of the schedule up to here are dealt with
   std::optional<Pull> pull{};  // core/model/notes.h
   bool held = false;           // `replicas` is 0 while one of its volumes is copied or restored
+  NodeId tried_on{};           // it may sleep: the box where this version last served; zero: it never has
+  SleepState sleep = SleepState::kAwake;  // by the levels in force
   friend bool operator==(const DesiredService&, const DesiredService&) = default;
 };
 

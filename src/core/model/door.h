@@ -61,6 +61,8 @@ struct DoorService {
   std::vector<DoorReplica> replicas;  // sorted; of containers with a network
   ReplicaIdentity identity{};
   std::string set{};  // NumberedSet::name. The entry of that name has the replicas of all numbers
+  bool may_sleep = false;
+  bool holds = false;  // while no server is ready, requests wait and wake it
   friend bool operator==(const DoorService&, const DoorService&) = default;
 };
 

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "core/model/route_rules.h"
+#include "core/model/sleep.h"
 
 namespace hs {
 namespace {
@@ -277,6 +278,7 @@ void Describe(T& it, Visit&& visit) {
   visit("outliers", it.outliers);
   visit("numbering", it.numbering);
   if (it.scale) visit("scale_safety", it.scale->safety);
+  if (it.scale) visit("scale_idle", it.scale->idle);
 }
 
 template <typename Enum>
@@ -513,6 +515,7 @@ Result<void> Check(const ServiceSpec& spec) {
     return wrong(
         "outliers: doubt_ppm is at most 100000, errors_permille at most 1000, and slower at least 2");
   if (spec.global && spec.scale) return wrong("global: has no scale");
+  if (const std::string why = WhyCannotSleep(spec); !why.empty()) return wrong("scale: " + why);
   if (spec.scale && spec.scale->safety > kSafetyMax)
     return wrong("scale_safety: must be from " + std::to_string(kSafetyMin) + " to " +
                  std::to_string(kSafetyMax));

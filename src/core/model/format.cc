@@ -12,6 +12,7 @@
 #include "core/model/hosts.h"
 #include "core/model/notes.h"
 #include "core/model/pool.h"
+#include "core/model/sleep.h"
 
 namespace hs {
 namespace {
@@ -76,6 +77,7 @@ std::string FirstFieldOfFormat3(const ServiceSpec& spec) {
 
 // What of it version 0.3 does not know, as people write it; empty: nothing.
 std::string FirstFieldOfFormat4(const ServiceSpec& spec) {
+  if (MaySleep(spec)) return "x-scale.min: 0";
   if (spec.outliers != OutlierPolicy{}) return "x-outliers";
   if (spec.numbering != Numbering::kNone) return "{{.Task.Slot}}";
   if (!spec.ipv4_address.empty()) return "ipv4_address";

@@ -72,6 +72,8 @@ void LayOut(Envelope& note, Pull& pull) {
   note.text("{} {} {} {} {}\n{*}", pull.toward, pull.box, pull.most, pull.bytes_s, pull.percent, pull.zone);
 }
 
+void LayOut(Envelope& note, TriedVersion& tried) { note.text("{} {}", tried.version.value, tried.box); }
+
 void LayOut(Envelope& note, WatchedVersion& watched) {
   note.text("{} {} {} {} {} {} {} {} {} {}\n{*}", watched.version.value, watched.before.value,
             watched.since_ms, watched.requests, watched.failed, watched.slow, watched.slow_class,
@@ -420,6 +422,7 @@ template struct TypedNote<StoppedService>;
 template struct TypedNote<Pull>;
 template struct TypedNote<PulledImages>;
 template struct TypedNote<WatchedVersion>;
+template struct TypedNote<TriedVersion>;
 template struct TypedNote<GivenLabels>;
 template struct TypedNote<StartNote>;
 template struct TypedNote<HoldingsNote>;
@@ -472,6 +475,9 @@ TypedNote<StoppedService> StopNote(std::string_view stack, std::string_view serv
 }
 TypedNote<Pull> PullNote(std::string_view stack, std::string_view service) {
   return {NameBelow(stack) + "pull-" + std::string(service)};
+}
+TypedNote<TriedVersion> TriedNote(std::string_view stack, std::string_view service) {
+  return {NameBelow(stack) + "tried-" + std::string(service)};
 }
 TypedNote<WatchedVersion> WatchNote(std::string_view stack, std::string_view service) {
   return {NameBelow(stack) + "watch-" + std::string(service)};

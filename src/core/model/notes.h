@@ -154,6 +154,13 @@ struct WatchedVersion {
 };
 TypedNote<WatchedVersion> WatchNote(std::string_view stack, std::string_view service);
 
+// This version of a service that may sleep has served, last on `box`.
+struct TriedVersion {
+  SpecHash version;
+  NodeId box;
+};
+TypedNote<TriedVersion> TriedNote(std::string_view stack, std::string_view service);
+
 // ------------------------------------------------------------------------------------------------ boxes
 
 // Labels that people gave a box by a command (core/intent/box_labels.h).

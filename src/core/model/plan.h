@@ -9,6 +9,7 @@
 #include "base/reason.h"
 #include "base/time.h"
 #include "core/model/member.h"
+#include "core/model/workload.h"
 
 namespace hs {
 
@@ -89,6 +90,7 @@ struct ServiceLevel {
   std::uint32_t granted = 0;  // less than wanted in a shortage or at a quota
   double per_replica_s = 0;   // requests a second one replica is known to carry; 0: not learned yet
   std::string cause;          // the numbers that led here
+  SleepState sleep = SleepState::kAwake;
   friend bool operator==(const ServiceLevel&, const ServiceLevel&) = default;
 };
 

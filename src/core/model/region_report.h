@@ -63,6 +63,7 @@ struct RegionReport {
   std::uint64_t division_sequence = 0;    // of its last change, in the stamp's term
   std::uint64_t documents = 0;  // digest of the intent that all its present nodes hold; 0: not known
   std::vector<ReportExcerpt> excerpts;
+  std::vector<std::string> in_use{};  // NodeReport::in_use of all its nodes; sorted
   friend bool operator==(const RegionReport&, const RegionReport&) = default;
 };
 

@@ -38,6 +38,7 @@ struct NodeReport {
   std::vector<RoleHeld> roles;             // sorted by role
   std::vector<MirrorStatus> mirrors;       // of which it has a copy; sorted by id
   std::vector<EngineStatus> engines;       // of which it runs a member, or cannot; sorted by engine
+  std::vector<std::string> in_use{};       // services that may sleep and were used here within `idle`; sorted
   friend bool operator==(const NodeReport&, const NodeReport&) = default;
 };
 

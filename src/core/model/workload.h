@@ -142,7 +142,7 @@ inline constexpr std::uint32_t kSafetyMax = 100;
 
 // x-scale. Without it a service has a fixed number of replicas.
 struct ScaleSpec {
-  std::uint32_t min = 1;  // at least 1
+  std::uint32_t min = 1;  // 0: it sleeps while it is not used (core/model/sleep.h); format 4
   std::uint32_t max = 1;  // hard: never above, at least min
   bool strict =
       false;  // in a part of a cut cluster: never above what its boxes are allotted, not even for min
@@ -151,7 +151,16 @@ struct ScaleSpec {
   std::string metric;                    // kMetric: its name in Prometheus' text format
   std::string metric_path = "/metrics";  // kMetric: where the app shows it
   std::uint32_t safety = 0;  // kSafetyMin (cheapest) to kSafetyMax (safest); 0: not given; format 3
+  Duration idle{};           // with `min` 0: so long unused until it sleeps; 0: kSleepIdleDefault; format 4
   friend bool operator==(const ScaleSpec&, const ScaleSpec&) = default;
+};
+
+// Of a service with x-scale.min 0. Every other one is awake.
+enum class SleepState : std::uint8_t {
+  kAwake = 0,
+  kAsleep = 1,
+  kQueued = 2,  // it should start, and waits for its turn or for room
+  kFailed = 3,  // it does not start, so requests do not wait for it
 };
 
 // x-singleton: what a service of one replica does when the cluster is cut.

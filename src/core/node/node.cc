@@ -81,6 +81,7 @@ Node::Impl::Impl(const Tunables& tunables, BootState boot, Now now, const DiskSt
       board_(tunables, boot.node, boot.boot_counter),
       regions_(boot.node, membership_.members(), board_),
       roles_(tunables, boot.node, now.mono),
+      use_(now.mono, boot.replicas),
       supervisor_(tunables, boot.node, MarkDone(std::move(boot.replicas), intent_.documents()), prng_.Fork(),
                   now),
       orders_(boot.node),

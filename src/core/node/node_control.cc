@@ -107,6 +107,12 @@ void Node::Impl::Plan() {
   // Quotas come and go, and boxes with them, also where nothing is measured.
   const auto& region_leader = controller_->region_leader;
   if (region_leader && region_leader->levels.IsOverdue(now_.mono) && See().KnowsWhatRuns()) MoveLevels();
+  if (region_leader && See().KnowsWhatRuns()) {
+    if (auto news = controller_->region_leader->levels.Wake(See(), memory_.starts)) {
+      EmitAll(*std::move(news));
+      ApplyLevels();
+    }
+  }
   if (ActsAlone()) sync_.GoOnAlone();
   Controller::Input input{.evidence = evidence_.verdicts()};
   for (const NodeId& id : company_.unseen()) {

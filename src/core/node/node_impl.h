@@ -42,6 +42,7 @@
 #include "core/worker/sight.h"
 #include "core/worker/steady.h"
 #include "core/worker/supervisor.h"
+#include "core/worker/use_tracker.h"
 #include "core/worker/work_notes.h"
 
 namespace hs {
@@ -99,6 +100,7 @@ class Node::Impl {
   void Apply(const FencesSeen& input);
   void Apply(const Happened& input) { Emit(input.decision); }
   void Apply(const LoadMeasured& input);
+  void Apply(const ServicesUsed& input);
   void Apply(const AnswersMeasured& input);
   void Apply(const LeaveRequested& input);
   void Apply(const Unreadable& input);
@@ -282,6 +284,7 @@ class Node::Impl {
   Roles roles_;
 
   // What every node does:
+  UseTracker use_;
   Supervisor supervisor_;
   Orders orders_;
   LocalBundles local_bundles_;

@@ -27,6 +27,10 @@ void Node::Impl::Apply(const LoadMeasured& input) {
   Gather(self_, report);
 }
 
+void Node::Impl::Apply(const ServicesUsed& input) {
+  if (use_.Step(now_.mono, input, wanted_.asked())) dirty_.statuses = true;
+}
+
 void Node::Impl::Gather(NodeId from, const LoadReport& report) {
   if (from != self_) {
     for (const NodeLoad& node : report.nodes) steady_.HeardByLoads(node.node, node.documents);

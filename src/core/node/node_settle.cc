@@ -125,7 +125,10 @@ bool Node::Impl::ApplyLevels() {
       if (service.spec.global && !service.done) replicas[i] = fleet.CountFor(service.spec);
     }
   }
-  return wanted_.SetReplicas(replicas);
+  const bool changed = wanted_.SetReplicas(replicas);
+  if (!wanted_.SetSleep(levels)) return changed;
+  door_.Soon(now_.mono, membership_.PresentCount());
+  return true;
 }
 
 // ------------------------------------------------------------------------------------------------ who is here

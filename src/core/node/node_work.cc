@@ -112,6 +112,7 @@ void Node::Impl::SettleReport() {
   report.plan = orders_.stamp();
   report.bundles.assign(local_bundles_.held().begin(), local_bundles_.held().end());
   report.allotments = orders_.allotments();
+  report.in_use = use_.InUse();
   for (const Condition& trouble : mirrors_.troubles()) report.troubles.push_back(trouble);
   if (claim_ && claim_->IsDoubted()) report.troubles.push_back(claim_->Trouble(meta_.name));
   if (roles_.disk().fault() != DiskFault::kNone)

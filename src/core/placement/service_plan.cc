@@ -28,6 +28,12 @@ BoxIndex QuarantinedWriter(Time now, const Fleet& fleet, const AffinityGroup& gr
   return member.state == MemberState::kAlive && member.quarantined_until > now ? box : kNoBox;
 }
 
+// kNoBox: that box cannot take it.
+BoxIndex PlaceOn(NodeId id, const Fleet& fleet, ServiceSpec spec, const Spread& spread) {
+  spec.constraints.push_back({"node.id", id.Hex(), true});
+  return fleet.AnyOpen(spec) ? fleet.Place(spec, spread) : kNoBox;
+}
+
 }  // namespace
 
 void ServicePlan::Stay(Piece& piece, std::string cause) {
@@ -153,6 +159,9 @@ void ServicePlan::Start(const ServiceSpec& spec, SpecHash hash, std::uint32_t co
     const BoxIndex former = BoxWithItsFiles(place);
     const BoxIndex near = former != kNoBox ? kNoBox : gathering.PlaceNear(place, spread_);
     BoxIndex box = former != kNoBox ? former : near;
+    const bool wakes = box == kNoBox && service_->tried_on && Count().stay + started_ == 0;
+    if (wakes) box = PlaceOn(service_->tried_on, fleet_, place, spread_);
+    const bool unpacked = wakes && box != kNoBox;
     if (box == kNoBox) box = fleet_.Place(place, spread_);
     if (box == kNoBox) box = QuarantinedWriter(input_.now, fleet_, service_->group, place);
     if (box == kNoBox) {
@@ -174,6 +183,7 @@ void ServicePlan::Start(const ServiceSpec& spec, SpecHash hash, std::uint32_t co
                        std::to_string(crowding[0]) + ") and on it (" + std::to_string(crowding[3]) +
                        "); it runs " + Plural(crowding[5], "replica") + " in all";
     if (input_.foreseen) assignment.cause = "fewest replicas of " + spec.name + " in its zone and on it";
+    if (unpacked) assignment.cause = std::string(what) + "it ran there last, so its code is unpacked there";
     if (near != kNoBox) assignment.cause = what + gathering.Words();
     if (former != kNoBox || path_box_)
       assignment.cause = std::string(what) + "the files of its path are there";

@@ -63,6 +63,7 @@ std::vector<DesiredService> WithRemovedServices(const Wanted& wanted) {
     service.spec.tls = {};
     service.spec.ports.clear();
     service.succeeds.clear();
+    service.sleep = SleepState::kFailed;  // no call waits for it
     all.push_back(std::move(service));
   }
   std::ranges::sort(all, {}, [](const DesiredService& one) -> const std::string& { return one.spec.name; });

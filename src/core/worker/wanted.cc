@@ -5,6 +5,8 @@
 #include <set>
 #include <string_view>
 
+#include "core/model/sleep.h"
+
 namespace hs {
 namespace {
 
@@ -60,6 +62,17 @@ void Wanted::NoteRemoved(const std::vector<DesiredService>& asked) {
 
 void Wanted::ForgetRemoved(const std::function<bool(const std::string&)>& has_replica) {
   std::erase_if(removed_, [&](const DesiredService& service) { return !has_replica(service.spec.name); });
+}
+
+bool Wanted::SetSleep(const std::map<std::string, ServiceLevel>& levels) {
+  bool changed = false;
+  for (DesiredService& service : services_) {
+    if (!MaySleep(service.spec)) continue;
+    const auto level = levels.find(service.spec.name);
+    const SleepState state = level == levels.end() ? SleepState::kAwake : level->second.sleep;
+    changed = std::exchange(service.sleep, state) != state || changed;
+  }
+  return changed;
 }
 
 bool Wanted::SetReplicas(const std::vector<std::uint32_t>& replicas) {

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "core/intent/desired.h"
+#include "core/model/plan.h"
 
 namespace hs {
 
@@ -21,6 +22,8 @@ class Wanted {
   // One for each of asked(), by the levels in force. True when services() are others than before: where the
   // documents are the same, only numbers can differ.
   bool SetReplicas(const std::vector<std::uint32_t>& replicas);
+  // After SetReplicas. True when a service has another SleepState than before.
+  bool SetSleep(const std::map<std::string, ServiceLevel>& levels);
 
   // Forgets those of removed() that have no replica left.
   void ForgetRemoved(const std::function<bool(const std::string&)>& has_replica);

@@ -7,6 +7,7 @@
 
 #include "core/model/bus_subject.h"
 #include "core/model/fenced.h"
+#include "core/model/sleep.h"
 #include "wire/names.h"
 
 namespace hs::compose {
@@ -20,14 +21,18 @@ class ScaleReader {
     std::optional<std::int64_t> min, max;
     std::optional<Spot> max_spot;
     const Reader::Handler handlers[] = {
-        {"min", [&](const Spot& at) { min = Whole(at); }},
+        {"min", [&](const Spot& at) { min = Whole(at, 0); }},
         {"max",
          [&](const Spot& at) {
            max_spot = at;
-           max = Whole(at);
+           max = Whole(at, 1);
          }},
         {"target", [&](const Spot& at) { Target(at); }},
         {"safety", [&](const Spot& at) { Safety(at); }},
+        {"idle",
+         [&](const Spot& at) {
+           scale_.idle = reader_.TakeDuration(at, kSleepIdleMin, kSleepIdleMax).value_or(0s);
+         }},
         {"strict",
          [&](const Spot& at) {
            if (const auto strict = reader_.Bool(at)) scale_.strict = *strict;
@@ -49,8 +54,8 @@ class ScaleReader {
     reader_.Problem(spot, why);
   }
 
-  std::optional<std::int64_t> Whole(const Spot& spot) {
-    const auto value = reader_.Integer(spot, 1, kServiceReplicasMax);
+  std::optional<std::int64_t> Whole(const Spot& spot, std::int64_t least) {
+    const auto value = reader_.Integer(spot, least, kServiceReplicasMax);
     if (!value) good_ = false;
     return value;
   }

@@ -7,6 +7,7 @@
 #include <iterator>
 
 #include "core/model/replica_text.h"
+#include "core/model/sleep.h"
 #include "wire/compose/bus_reader.h"
 #include "wire/compose/cron_reader.h"
 #include "wire/compose/job_reader.h"
@@ -229,7 +230,8 @@ class ServiceReader {
   void CheckScale() {
     if (!spec_.scale) return;
     const ScaleSpec& scale = *spec_.scale;
-    if (!draft_.replicas) spec_.replicas = scale.min;
+    if (const std::string why = WhyCannotSleep(spec_); !why.empty()) reader_.Problem(*scale_, why);
+    if (!draft_.replicas) spec_.replicas = std::max(scale.min, 1U);
     if (spec_.replicas < scale.min || spec_.replicas > scale.max) {
       reader_.Problem(*scale_, fmt::format("runs from {} to {} replicas, but deploy.replicas is {}",
                                            scale.min, scale.max, spec_.replicas));

@@ -1,0 +1,74 @@
+// Which services with x-scale.min 0 run now.
+//
+// Invariants:
+//  1. A service runs while it is in use, while its version has never served, and while one that depends on it needs it.
+//  2. A service and its dependencies get room together or not at all. Those that run keep theirs.
+//  3. A service that does not start stays placed, so its box retries it with back-off. It is the first to give way.
+//  4. At most kTrialsAtOnce new versions are started at a time. A request does not wait for that turn.
+//
+// A new leader starts from the replicas that run. How many replicas an awake service has is decided in levels.h.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "core/control/levels.h"
+
+namespace hs {
+
+inline constexpr int kTrialsAtOnce = 8;
+
+struct SleepInput {
+  const std::vector<DesiredService>& services;  // sorted by name
+  const std::map<std::string, ServiceCounts>& counts;
+  const std::set<std::string>& in_use;
+  const std::set<std::string>& crashing;  // a replica of the wanted version has ended again and again
+  // How many replicas of all minimums find no quota or room, when these are awake.
+  std::function<std::int64_t(const std::set<std::string>& awake)> shortfall;
+};
+
+struct SleepVerdict {
+  bool runs = false;
+  SleepState state = SleepState::kAsleep;
+  std::string cause;
+  friend bool operator==(const SleepVerdict&, const SleepVerdict&) = default;
+};
+using SleepVerdicts = std::map<std::string, SleepVerdict>;
+
+class SleepTracker {
+ public:
+  // One for each service that may sleep, also under a `scale` command.
+  SleepVerdicts Step(Time now, const SleepInput& input);
+
+ private:
+  struct Entry {
+    SpecHash version;
+    bool runs = false;
+    bool failed = false;           // until it serves, or has another version
+    Time unserved_since = kNever;  // while it runs
+    Time queued_since = kNever;
+  };
+  // In this order they get room.
+  enum class Rank : std::uint8_t { kRunning, kCalled, kTrial, kFailing, kFailedBefore };
+  struct Claim {
+    const DesiredService* by = nullptr;
+    Rank rank = Rank::kRunning;
+    Time since{};
+    std::set<std::string> group;
+    std::string cause;
+  };
+
+  void Observe(Time now, const SleepInput& input);
+  std::vector<Claim> Claims(Time now, const SleepInput& input) const;
+  Claim ClaimOfOther(const DesiredService& service, const SleepInput& input) const;
+  static std::set<std::string> Admit(const std::vector<Claim>& claims, const SleepInput& input);
+  std::string WhyFailed(const DesiredService& service, const SleepInput& input) const;
+
+  std::map<std::string, Entry> entries_;
+};
+
+}  // namespace hs

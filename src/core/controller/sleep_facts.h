@@ -1,0 +1,24 @@
+// What a controller reads from reports about services that may sleep (core/control/sleep_tracker.h).
+#pragma once
+
+#include <cstdint>
+#include <set>
+#include <string>
+
+#include "core/placement/health_watch.h"
+#include "core/worker/sight.h"
+
+namespace hs {
+
+// On the boxes of this region. A box without an agent goes on serving, so its last report counts.
+std::set<std::string> InUseHere(const Sight& sight);
+std::set<std::string> InUseAnywhere(const Sight& sight);
+
+// As SleepInput has them.
+std::set<std::string> CrashingServices(const Sight& sight);
+std::int64_t ShortfallWith(const Sight& sight, const std::set<std::string>& awake);
+
+// The notes (TriedNote) of versions that have served for the first time, or on another box.
+Writes TriedNotesDue(const Sight& sight, const HealthWatch& health);
+
+}  // namespace hs

@@ -1,0 +1,38 @@
+// Services with x-scale.min 0, which run only while they are used. docs/decisions/requests-wait-in-a-handshake.md has the design.
+#pragma once
+
+#include <set>
+#include <string>
+#include <vector>
+
+#include "core/model/document.h"
+
+namespace hs {
+
+inline constexpr Duration kSleepIdleDefault = 5min;
+inline constexpr Duration kSleepIdleMin = 1s;
+inline constexpr Duration kSleepIdleMax = 30 * 24h;
+// A request waits so long for a start. A service that takes longer counts as failed until it serves.
+inline constexpr Duration kWakePatience = 60s;
+
+inline bool MaySleep(const ServiceSpec& spec) { return spec.scale && spec.scale->min == 0; }
+// False under a `scale` or `stop` command.
+inline bool SleepsWhenIdle(const DesiredService& service) { return MaySleep(service.spec) && !service.fixed; }
+inline bool IsAsleep(const DesiredService& service) {
+  return SleepsWhenIdle(service) && service.tried_on && service.sleep == SleepState::kAsleep;
+}
+inline Duration IdleOf(const ScaleSpec& scale) { return scale.idle == 0s ? kSleepIdleDefault : scale.idle; }
+
+// Whether requests wait while no replica serves.
+bool HoldsRequests(const DesiredService& service);
+
+// Empty: its x-scale.min and x-scale.idle can be followed.
+std::string WhyCannotSleep(const ServiceSpec& spec);
+
+// `services` are sorted by name. Null: none has that name.
+const DesiredService* FindDesired(const std::vector<DesiredService>& services, const std::string& name);
+
+// Those that sleep when idle among `service` and all that it depends on, also through others.
+std::set<std::string> WakeGroupOf(const std::vector<DesiredService>& services, const DesiredService& service);
+
+}  // namespace hs
