@@ -9,12 +9,13 @@ namespace hs {
 
 Result<std::string> AnswerJobs(const DataCaller& caller, std::string_view path, std::string_view body,
                                ObjectStore& objects) {
-  if (MayTouchBackups(caller)) return objects.Answer(caller.node, path, body);
-  const auto asked = path == "/jobs/submit" ? ReadRequest(body) : std::nullopt;
+  if (caller.node || !path.starts_with("/jobs/")) return objects.Answer(caller.node, path, body);
+  const bool barred = !MayTouchBackups(caller);
+  const auto asked = barred && path == "/jobs/submit" ? ReadRequest(body) : std::nullopt;
   if (asked && JobTouchesBackups(asked->spec.glob, asked->spec.to))
     return std::unexpected(BackupsRefused(caller));
   const bool prints = path == "/jobs/logs" || path == "/jobs/lines";
-  if (prints || path == "/jobs/retry") {
+  if (barred && (prints || path == "/jobs/retry")) {
     auto shown = objects.Answer({}, "/jobs/show", body);
     if (!shown) return shown;
     for (const ShownJob& job : ReadShown(*shown).value_or(std::vector<ShownJob>{})) {
@@ -26,7 +27,7 @@ Result<std::string> AnswerJobs(const DataCaller& caller, std::string_view path, 
   auto jobs = ReadShown(*answer);
   if (!jobs) return Fail(Reaction::kRetryLater, "the answer of the job's coordinator cannot be read");
   for (ShownJob& job : *jobs)
-    QuoteJob(job.spec, job.state, caller.may == DataRight::kDeploy ? RevealQuotes : HideQuotes);
+    QuoteJob(job.spec, job.state, caller.may >= DataRight::kDeploy ? RevealQuotes : HideQuotes);
   return ShownText(*jobs);
 }
 
