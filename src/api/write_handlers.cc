@@ -242,6 +242,8 @@ ApiResult DeployStack(const NodeView& view, const StackSpec& asked, std::vector<
   for (const std::string& remark : MirrorRemarks(view, command.documents, stack.name))
     command.note += "; " + remark;
   for (const std::string& remark : SharedNameRemarks(view, stack)) command.note += "; " + remark;
+  if (const auto noted = NoteIdentities(view, stack.name, command); !noted)
+    return ErrorResponse(noted.error());
   for (const std::string& remark : PathRemarks(view, stack)) command.note += "; " + remark;
   for (const std::string& remark : ReturnRemarks(view, command.documents, stack.name))
     command.note += "; " + remark;

@@ -13,6 +13,7 @@
 #include "api/stacks/revisions.h"
 #include "api/volumes/place_users.h"
 #include "core/intent/desired.h"
+#include "core/intent/identities.h"
 #include "core/intent/path_notes.h"
 #include "core/model/devices.h"
 #include "core/placement/foresight.h"
@@ -235,15 +236,18 @@ ApiResponse PlanShown(const PlanCommand& command) {
     spec.constraints = NeedsOf({&service}).constraints;
   }
   for (const std::string& remark : PathRemarks(view, backed_up)) returns.push_back(JsonText(remark));
-  return {200, json::serialize(json::object{{"stack", JsonText(command.stack)},
-                                            {"changes", changes},
-                                            {"services", std::move(services)},
-                                            {"short", ShortagesJson(after.shortages)},
-                                            {"mirrors", std::move(mirrors)},
-                                            {"mirror_copies", std::move(mirror_copies)},
-                                            {"returns", std::move(returns)},
-                                            {"shared", SafeTexts(SharedNameRemarks(view, whole))},
-                                            {"settled", after.settled}})};
+  return {200,
+          json::serialize(json::object{
+              {"stack", JsonText(command.stack)},
+              {"changes", changes},
+              {"services", std::move(services)},
+              {"short", ShortagesJson(after.shortages)},
+              {"mirrors", std::move(mirrors)},
+              {"mirror_copies", std::move(mirror_copies)},
+              {"returns", std::move(returns)},
+              {"shared", SafeTexts(SharedNameRemarks(view, whole))},
+              {"hostnames", SafeTexts(HostnameRemarks(DocumentMap(view), wanted.services, command.stack))},
+              {"settled", after.settled}})};
 }
 
 }  // namespace hs

@@ -6,11 +6,13 @@
 #include "api/stacks/progress.h"
 #include "core/intent/affinity_groups.h"
 #include "core/intent/format_check.h"
+#include "core/intent/identities.h"
 #include "core/intent/keys.h"
 #include "core/intent/origin.h"
 #include "core/intent/versions.h"
 #include "core/model/members.h"
 #include "core/model/notes.h"
+#include "core/network/kept_addresses.h"
 
 namespace hs {
 namespace {
@@ -166,6 +168,20 @@ Result<void> NoteOrigin(const RouteCall& call, const StackSpec& stack, WriteComm
   return {};
 }
 
+Result<void> NoteIdentities(const NodeView& view, const std::string& stack, WriteCommand& command) {
+  const Documents documents = DocumentMap(view);
+  const std::vector<DesiredService> after = DesiredServices(DocumentsAfter(view, command.documents));
+  if (auto free = CheckGivenAddresses(documents, after, stack); !free) return free;
+  for (const std::string& remark : HostnameRemarks(documents, after, stack)) command.note += "; " + remark;
+  // A box of an earlier version would start the replica under another name than the noted one.
+  StackSpec fourth_format;
+  fourth_format.services.emplace_back().numbering = Numbering::kFromOne;
+  if (!AllKnowFormatOf(fourth_format, view, documents)) return {};
+  const Writes notes = IdentityWrites(documents, DesiredServices(documents), after);
+  command.documents.insert(command.documents.begin(), notes.begin(), notes.end());
+  return {};
+}
+
 void NoteOwnAddresses(const NodeView& view, WriteCommand& command) {
   const StackSpec& stack = std::get<StackSpec>(command.documents.back().second);
   if (!MayKeepAddresses(stack)) return;
@@ -173,6 +189,8 @@ void NoteOwnAddresses(const NodeView& view, WriteCommand& command) {
   auto stacks = RevisionsOf(documents);
   for (const Revision& revision : stacks[stack.name])
     if (MayKeepAddresses(revision.spec())) return;
+  for (const NotedIdentity& note : TypedNote<NotedIdentity>::All(documents))
+    if (note.stack == stack.name && IsKeptAddress(note.identity.address)) return;
   StackSpec third_format;
   third_format.services.emplace_back().dnsrr = true;
   if (!AllKnowFormatOf(third_format, view, documents)) return;

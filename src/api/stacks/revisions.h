@@ -45,6 +45,9 @@ Result<void> CheckVolumesRemain(const Documents& documents, const Revision& revi
 // from, if the request says so (core/intent/origin.h).
 Result<void> NoteOrigin(const RouteCall& call, const StackSpec& stack, WriteCommand& command);
 
+// Adds the notes and warnings about identities (core/intent/identities.h) to a deploy of `stack`, or refuses it.
+Result<void> NoteIdentities(const NodeView& view, const std::string& stack, WriteCommand& command);
+
 // Adds the note that the stack has none of the addresses of version 0.2, when it first has services that 0.2 would give one.
 // While a box has that version, all boxes give them out as it does.
 void NoteOwnAddresses(const NodeView& view, WriteCommand& command);

@@ -8,6 +8,7 @@
 #include <type_traits>
 #include <utility>
 
+#include "core/model/given_address.h"
 #include "core/model/route_rules.h"
 #include "core/model/sleep.h"
 
@@ -514,6 +515,7 @@ Result<void> Check(const ServiceSpec& spec) {
   if (spec.outliers.doubt_ppm > 100'000 || spec.outliers.errors_permille > 1000 || spec.outliers.slower == 1)
     return wrong(
         "outliers: doubt_ppm is at most 100000, errors_permille at most 1000, and slower at least 2");
+  if (const std::string why = WhyNoGivenAddress(spec); !why.empty()) return wrong("ipv4_address: " + why);
   if (spec.global && spec.scale) return wrong("global: has no scale");
   if (const std::string why = WhyCannotSleep(spec); !why.empty()) return wrong("scale: " + why);
   if (spec.scale && spec.scale->safety > kSafetyMax)

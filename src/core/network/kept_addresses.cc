@@ -27,7 +27,7 @@ void GiveKeptAddresses(const std::function<bool(const std::string&)>& keeps,
                        std::vector<DoorService>& services) {
   std::set<std::uint32_t> taken;
   for (DoorService& service : services) {
-    if (!IsClusterMember(service) || !keeps(service.stack)) continue;
+    if (!IsClusterMember(service) || !keeps(service.stack) || !service.set.empty()) continue;
     if (taken.size() == kHalf / 2) break;  // the rest have the addresses of their replicas
     const std::string address = FreeAddress(service, taken).ToString();
     for (NetworkUse& use : service.networks)

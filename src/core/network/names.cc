@@ -22,6 +22,7 @@ std::vector<std::string> NamesOf(const DoorService& service, const DoorService& 
   if (!common) return {};
   names.push_back(service.name);
   names.push_back(service.short_name);
+  if (!service.identity.hostname.empty()) names.push_back(service.identity.hostname);
   names.push_back("tasks." + service.short_name);
   if (!service.stack.empty()) {
     names.push_back(service.short_name + "." + service.stack);
@@ -73,12 +74,14 @@ std::vector<std::string> OwnNames(const ServiceSpec& spec) {
 }
 
 DoorTable ForDoor(DoorTable table, std::uint16_t door_port) {
+  table.reserved.clear();
   const HttpRoute all{"", "/"};
   bool claimed =
       std::ranges::any_of(table.services, [&](const DoorService& service) { return service.http == all; });
   for (DoorService& service : table.services) {
     if (!service.any_port) continue;
     service.replicas.clear();
+    service.identity = {};
     for (std::vector<DoorServer>* servers : {&service.local, &service.servers}) {
       std::erase_if(*servers, [](const DoorServer& server) {
         return IsStarting(server) && server.state == ServerState::kDown;

@@ -15,6 +15,9 @@ namespace {
 constexpr std::uint32_t kHostsInBlock = 254;
 constexpr std::uint32_t kHostPlaces = (kPlacesInQuarter - kFirstClusterPlace) / 256 * kHostsInBlock;
 
+// The claims of a service to the address of its identity go before all others.
+constexpr int kIdentityOrder = -8;
+
 struct AddressClaim {
   bool unreachable = false;
   int order = 0;  // among the claims to an address that a service keeps
@@ -37,7 +40,9 @@ void VisitFarClaims(NodeId self, const DoorService& service, const std::set<Node
     if (IsKeptAddress(replica.address.number)) {
       visit(replica.address.number, to_kept);
     } else if (!old_boxes.contains(replica.node)) {
-      visit(replica.address.number, AddressClaim{!replica.reachable, 0, replica.node});
+      const int order =
+          replica.address.number == service.identity.address ? kIdentityOrder + to_kept.order : 0;
+      visit(replica.address.number, AddressClaim{!replica.reachable, order, replica.node});
     }
   }
 }
@@ -45,9 +50,11 @@ void VisitFarClaims(NodeId self, const DoorService& service, const std::set<Node
 using AddressOwners = std::map<std::uint32_t, AddressClaim>;
 
 void AddOwn(const DoorTable& table, const OwnReplica& replica, AddressOwners& owners, AddressMap& map) {
-  const AddressClaim claim{false, 0, map.self};
-  AddressClaim& owner = owners.try_emplace(replica.address, claim).first->second;
   const DoorService* const service = FindInDoor(table, replica.service);
+  const bool entitled = service != nullptr && service->identity.address == replica.address;
+  const AddressClaim claim{false, entitled ? kIdentityOrder : 0, map.self};
+  AddressClaim& owner = owners.try_emplace(replica.address, claim).first->second;
+
   if (owner.Beats(claim)) {
     const bool runs =
         service != nullptr && std::ranges::any_of(service->replicas, [&](const DoorReplica& one) {

@@ -6,7 +6,8 @@
 //  1. Boxes that know the same members choose from disjoint places. No box chooses an address that it knows to be in use.
 //  2. Where boxes have given out one address twice, all agree on its owner: a reachable box, and of those the least id.
 //     The other replica is on no network until it has another address.
-//  3. An address that a service keeps (kept_addresses.h) is no clash. It belongs to this box if a replica here has it.
+//  3. An address that a service keeps (kept_addresses.h, DoorService::identity) is no clash.
+//     It belongs to this box if a replica here has it.
 //  4. Version 0.2 carries only addresses that services keep. Its places are below kFirstClusterPlace.
 //  5. Pure functions. Their cost is linear in the number of replicas.
 #pragma once

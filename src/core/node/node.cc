@@ -5,6 +5,7 @@
 
 #include "core/intent/affinity_groups.h"
 #include "core/intent/format_check.h"
+#include "core/intent/identities.h"
 #include "core/intent/path_notes.h"
 #include "core/mirror/world.h"
 #include "core/model/mounts.h"
@@ -223,7 +224,13 @@ Outputs Node::Impl::Step(Now now, const Input& input) {
     Settle();
   } while (HoldBackStarts());
   for (Output& output : outputs_) {
-    if (auto* start = std::get_if<StartReplica>(&output)) start->secrets = SecretsOf(*start->spec);
+    auto* start = std::get_if<StartReplica>(&output);
+    if (start == nullptr) continue;
+    start->secrets = SecretsOf(*start->spec);
+    if (!HasIdentity(*start->spec)) continue;
+    auto spec = std::make_shared<ServiceSpec>(*start->spec);
+    spec->identity = Identities(intent_.documents(), wanted_.asked()).Of(*spec);
+    start->spec = std::move(spec);
   }
   router_.Direct(now_.mono, outputs_);
   return std::exchange(outputs_, {});

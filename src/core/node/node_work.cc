@@ -63,9 +63,9 @@ void Node::Impl::SettleNotes() {
   const auto elsewhere = [this](const std::string& service) {
     return RunsOnAnotherBox(service, self_, See().Reports(), membership_.members());
   };
-  if (const auto write =
-          notes_.Step(now_.mono, self_, intent_.documents(),
-                      {wanted_.specs(), supervisor_, held, unfit, paths, elsewhere}, KnowsPlaces()))
+  if (const auto write = notes_.Step(
+          now_.mono, self_, intent_.documents(),
+          {wanted_.specs(), supervisor_, held, unfit, paths, elsewhere, &wanted_.asked()}, KnowsPlaces()))
     Intend(*write);
 }
 

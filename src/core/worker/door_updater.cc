@@ -7,6 +7,7 @@
 #include "core/door/door_table.h"
 #include "core/door/forwarders.h"
 #include "core/intent/affinity_groups.h"
+#include "core/intent/identities.h"
 #include "core/model/notes.h"
 #include "core/network/kept_addresses.h"
 #include "core/network/peers.h"
@@ -35,6 +36,17 @@ std::map<std::string_view, std::vector<SummedServer>> ServingElsewhere(const Sig
     }
   }
   return serving;
+}
+
+void AddIdentities(const Documents& documents, const std::vector<DesiredService>& wanted, DoorTable& table) {
+  const Identities identities(documents, wanted);
+  for (const DesiredService& one : wanted) {
+    const auto service = std::ranges::lower_bound(table.services, one.spec.name, {}, &DoorService::name);
+    if (service != table.services.end() && service->name == one.spec.name)
+      service->identity = identities.Of(one.spec);
+  }
+  table.reserved = identities.Addresses();
+  std::erase_if(table.reserved, IsKeptAddress);
 }
 
 }  // namespace
@@ -90,6 +102,7 @@ DoorTable DoorTableOf(const Sight& sight, const std::set<NodeId>& removed) {
     return !OwnAddressesNote(stack).In(sight.documents) &&
            (ending.empty() || std::ranges::count(sight.wanted.services(), stack, &DesiredService::stack) > 0);
   };
+  AddIdentities(sight.documents, ending.empty() ? sight.wanted.services() : with_ending, table);
   GiveKeptAddresses(keeps, table.services);
   table.refused.assign(removed.begin(), removed.end());
   table.forwarders = ChooseForwarders(sight.members, sight.self);

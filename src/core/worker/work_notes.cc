@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/intent/affinity_groups.h"
+#include "core/intent/identities.h"
 #include "core/intent/path_notes.h"
 #include "core/model/devices.h"
 
@@ -53,6 +54,7 @@ std::optional<ClientWrite> WorkNotes::Step(Time now, NodeId self, const Document
     not_before_.insert_or_assign(key, now + kAgainAfter);
     due.emplace_back(std::move(key), std::move(body));
   };
+  std::optional<Identities> identities;
   for (const ReplicaStatus& status : work.supervisor.statuses()) {
     // A box that still lacks the code may never start it, and has no data.
     if (status.state == ReplicaState::kPreparing && !work.held.contains(status.id)) continue;
@@ -69,6 +71,13 @@ std::optional<ClientWrite> WorkNotes::Step(Time now, NodeId self, const Document
       VolumeDoc born{volume, self};
       if (status.state == ReplicaState::kPreparing) born.state = FirstStateOf(volume, work.wanted);
       write(std::move(key), std::move(born), is_one_of_several());
+    }
+    if (work.services != nullptr && HasIdentity(*spec)) {
+      if (!identities) identities.emplace(documents, *work.services);
+      if (const auto noted = identities->DueFor(*spec, status)) {
+        const auto note = IdentityNote(noted->stack, noted->service);
+        write(note.Key(), note.Body(*noted), is_one_of_several());
+      }
     }
     if (!work.paths) continue;
     for (const PathRecord& record : work.paths(*spec)) {

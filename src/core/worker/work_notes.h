@@ -42,6 +42,8 @@ class WorkNotes {
     std::function<std::vector<PathRecord>(const ServiceSpec&)> paths = {};
     // RunsOnAnotherBox of a service. Null: none does.
     std::function<bool(const std::string&)> runs_elsewhere = {};
+    // For the identities of replicas (core/intent/identities.h). Null: none is noted.
+    const std::vector<DesiredService>* services = nullptr;
   };
   // What is due to be written.
   // Nothing while `intent_known` is false: another box may have the volume, and said so.

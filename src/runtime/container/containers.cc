@@ -57,9 +57,10 @@ std::uint64_t OwnCapabilities() {
   return own;
 }
 
-std::string HostnameOf(const ContainerSpec& spec, const TemplateValues& names) {
-  const std::string name =
-      spec.hostname.empty() ? names.at(std::string(kTaskName)) : FillTemplates(spec.hostname, names);
+std::string HostnameOf(const ContainerSpec& spec, const ReplicaIdentity& identity,
+                       const TemplateValues& names) {
+  const std::string& usual = identity.hostname.empty() ? names.at(std::string(kTaskName)) : identity.hostname;
+  const std::string name = spec.hostname.empty() ? usual : FillTemplates(spec.hostname, names);
   return name.substr(0, HOST_NAME_MAX - 1);
 }
 
@@ -155,7 +156,7 @@ Result<PreparedContainer> ContainerRunner::Prepare(const fs::path& dir, ReplicaI
   const auto sealed = SecretBinds(spec, secrets, options_.open_secret, SecretsFolder(options_.node, id));
   if (!sealed) return std::unexpected(sealed.error());
   prepared.place.binds.insert(prepared.place.binds.end(), sealed->begin(), sealed->end());
-  prepared.place.hostname = HostnameOf(container, NamesIn(spec, id));
+  prepared.place.hostname = HostnameOf(container, spec.identity, NamesIn(spec, id));
   if (options_.attach) {
     auto network = options_.attach(id, spec, prepared.place.hostname);
     if (!network) return std::unexpected(network.error());

@@ -33,6 +33,7 @@ Result<void> KeepAttached(const std::filesystem::path& dir, ReplicaId id, const 
     text += fmt::format(" {}{}", kPortWord, attached.resolver_port);
   if (!attached.asks.IsUnspecified()) text += fmt::format(" {}{}", kAsksWord, attached.asks.ToString());
   if (!attached.kept.IsUnspecified()) text += fmt::format(" {}{}", kKeptWord, attached.kept.ToString());
+  if (attached.closed) text += " closed";
   if (attached.ipv6) text += " ipv6";
   for (const std::string& server : attached.dns) text += " " + server;
   return ReplaceFile(FolderOf(dir, id) / "attached", text + "\n", 0640);
@@ -64,6 +65,8 @@ std::map<ReplicaId, Attached> ReadAttached(const std::filesystem::path& dir) {
         one.kept = AddressBehind(word, kKeptWord);
       } else if (word == "ipv6") {
         one.ipv6 = true;
+      } else if (word == "closed") {
+        one.closed = true;
       } else {
         one.dns.push_back(word);
       }

@@ -20,12 +20,13 @@ inline constexpr std::uint16_t kResolverPortAside = 11053;
 
 struct Attached {
   std::uint32_t place = 0;  // of its address in the box's range; 0: none, or `kept`
-  IpAddress kept;           // the address that its service has on all boxes (core/network/kept_addresses.h)
+  IpAddress kept;           // the address that its service has on all boxes, unless that is a `place`
   bool HasAddress() const { return place != 0 || !kept.IsUnspecified(); }
   std::string service;
-  ReplicaId host;     // whose namespace it uses (network_mode: service:NAME); zero: its own
-  IpAddress asks;     // of a plain process: where on the box's loopback its questions are answered
-  bool ipv6 = false;  // it has a way out by IPv6 (ipv6.h)
+  ReplicaId host;       // whose namespace it uses (network_mode: service:NAME); zero: its own
+  IpAddress asks;       // of a plain process: where on the box's loopback its questions are answered
+  bool ipv6 = false;    // it has a way out by IPv6 (ipv6.h)
+  bool closed = false;  // with `kept`: it reaches nothing outside
   std::uint16_t resolver_port = kResolverPort;
   std::vector<std::string> dns;  // asked about names that are not the cluster's; none: the box's own servers
 };

@@ -45,8 +45,8 @@ std::string NetworkHost::Impl::NameOfBox(NodeId id) const {
 }
 
 Result<std::uint32_t> NetworkHost::Impl::FreePlace(ReplicaId id, bool closed) const {
-  std::set<std::uint32_t> taken;
-  for (const auto& [other, one] : attached) taken.insert(rules.plan.first + one.place);
+  std::set<std::uint32_t> taken(table.reserved.begin(), table.reserved.end());
+  for (const auto& [other, one] : attached) taken.insert(NumberOf(AddressIn(one)));
   for (const DoorService& service : table.services)
     for (const DoorReplica& replica : service.replicas) taken.insert(replica.address.number);
   MemberRank rank;

@@ -137,7 +137,11 @@ Result<Attached> NetworkHost::Impl::Place(ReplicaId id, const ServiceSpec& spec,
   if (spec.network_mode == "none") return fresh;
   fresh.ipv6 =
       std::ranges::any_of(spec.networks, [](const NetworkUse& use) { return use.ipv6 && !use.internal; });
-  if (!IsOneOff(id)) fresh.kept = TakeKept(spec.name);
+  if (!IsOneOff(id) && spec.ipv4_address.empty()) fresh.kept = TakeKept(spec.name);
+  if (!IsOneOff(id) && !fresh.HasAddress()) {
+    if (auto taken = TakeIdentityAddress(spec, IsClosed(spec), fresh); !taken)
+      return std::unexpected(taken.error());
+  }
   // Version 0.2 gave out the lower places on every box.
   if (!fresh.HasAddress() && before % kPlacesInQuarter >= kFirstClusterPlace) fresh.place = before;
   if (fresh.HasAddress()) return fresh;
@@ -156,6 +160,7 @@ Result<void> NetworkHost::Impl::PlugInWire(ReplicaId id, const Attached& fresh, 
   wire.bits = fresh.kept.IsUnspecified() ? rules.plan.Replicas().bits : 32;
   wire.gateway = rules.plan.Gateway();
   wire.mtu = mtu;
+  wire.routed = std::ranges::binary_search(table.reserved, NumberOf(wire.address));
   Result<void> done = PlugIn(wire);
   if (done && wire.bits != 32) done = RouteNeighboursByBox(wire.netns, rules.plan.Replicas(), wire.gateway);
   // A box on which IPv6 is turned off runs it without, and KeepIpv6 says so.
@@ -180,10 +185,12 @@ Result<void> NetworkHost::Impl::Renumber(ReplicaId id, const ServiceSpec& spec) 
   RemoveLink(WireOf(id));
   RemoveRoute(rules.bridge, AddressIn(moved));
   moved.place = *place;
+  moved.kept = {};
   Result<void> done = PlugInWire(id, moved, MtuOf(spec));
   for (auto& [other, one] : attached) {
     if (other != id && one.host != id) continue;
     one.place = *place;
+    one.kept = {};
     if (done) done = KeepAttached(options.dir, other, one);
   }
   if (!done) RemoveNamespace(NamespaceOf(id));  // the next try starts afresh
@@ -201,15 +208,15 @@ void NetworkHost::Impl::Detach(ReplicaId id) {
   RemoveNamespace(NamespaceOf(id));
   std::error_code error;
   fs::remove_all(FolderOf(options.dir, id), error);
-  const IpAddress kept = found->second.host ? IpAddress{} : found->second.kept;
-  if (!found->second.host && found->second.place != 0) RemoveRoute(rules.bridge, AddressIn(found->second));
   const IpAddress left =
       found->second.host || !found->second.HasAddress() ? IpAddress{} : AddressIn(found->second);
   attached.erase(found);
   // Answers to what it sent would still be led to it, also where they come to a published port.
   if (!left.IsUnspecified()) ForgetUdpFlows([&](const UdpFlow& flow) { return flow.from == left; });
-  const auto has_it = [&](const auto& other) { return other.second.kept == kept; };
-  if (!kept.IsUnspecified() && std::ranges::none_of(attached, has_it)) RemoveRoute(rules.bridge, kept);
+  const auto has_it = [&](const auto& other) {
+    return !other.second.host && AddressIn(other.second) == left;
+  };
+  if (!left.IsUnspecified() && std::ranges::none_of(attached, has_it)) RemoveRoute(rules.bridge, left);
   clashes_told.erase(id);
   Refresh();
   WakeResolver();
@@ -272,8 +279,9 @@ Result<Attachment> NetworkHost::Attach(ReplicaId id, const ServiceSpec& spec, co
   }
   if (auto ready = impl_->Prepare(); !ready) return std::unexpected(ready.error());
   auto known = impl_->attached.find(id);
-  const bool lost = std::ranges::any_of(impl_->addresses.lost,
-                                        [&](const AddressClash& clash) { return clash.replica.id == id; });
+  const bool lost = std::ranges::any_of(impl_->addresses.lost, [&](const AddressClash& clash) {
+    return clash.replica.id == id && clash.replica.address != spec.identity.address;
+  });
   const std::uint32_t place = known == impl_->attached.end() || lost ? 0 : known->second.place;
   // A namespace goes with the box's power, and with the replica that it belongs to.
   if (known != impl_->attached.end() &&

@@ -40,6 +40,9 @@ struct NetworkHost::Impl {
 
   Result<void> Prepare();
   Result<void> TakeRange();
+  Result<void> CheckGivenAddress(std::uint32_t address) const;
+  Result<void> TakeIdentityAddress(const ServiceSpec& spec, bool closed, Attached& fresh);
+  void AddIdentityRules();
   bool HasAskedRange() const { return !options.range || options.range->Overlaps(rules.plan.Range()); }
   Result<void> TakeFreeRange(std::uint64_t seed);
   Result<void> Connect(ReplicaId id, const Attached& attached, int mtu);

@@ -152,9 +152,10 @@ void NetworkHost::Impl::RefreshRules() {
   rules.networks = addresses.networks;
   rules.far.clear();
   for (const auto& [address, where] : addresses.far) rules.far.insert(rules.far.end(), address);
+  AddIdentityRules();
   rules.keeps =
       std::ranges::any_of(table.services, KeptNumberOf) ||
-      std::ranges::any_of(attached, [](const auto& one) { return !one.second.kept.IsUnspecified(); });
+      std::ranges::any_of(attached, [](const auto& one) { return IsKeptAddress(NumberOf(one.second.kept)); });
   if (rules == before && rules_known) return;
   const bool were_known = rules_known;
   // Somebody may have removed them. Where that fails, Repair() tries again.

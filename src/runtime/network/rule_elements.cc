@@ -109,6 +109,8 @@ bool ChangeElements(const Rules& before, const Rules& after) {
   change("direct", changed.direct, after.direct);
   change("serving", changed.serving, after.serving);
   change("far", changed.far, after.far);
+  change("brought_open", changed.brought_open, after.brought_open);
+  change("brought_closed", changed.brought_closed, after.brought_closed);
   change("datagrams", changed.datagrams, after.datagrams);
   change("far_datagrams", changed.far_datagrams, after.far_datagrams);
   for (auto& [network, addresses] : changed.networks) {

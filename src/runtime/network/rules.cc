@@ -108,7 +108,8 @@ std::string ForwardRules(const Rules& rules) {
     ip saddr . ip daddr @reach ip daddr @kept meta l4proto udp accept
     ip daddr {services} meta l4proto tcp reject with tcp reset
     ip daddr {services} reject
-    ip saddr {closed} reject
+    ip saddr != @brought_open ip saddr {closed} reject
+    ip saddr @brought_closed reject
     ip saddr @kept ip saddr {kept_closed} reject
     iifname "{bridge}" ct status dnat accept
     iifname "{bridge}" oifname "hs-*" reject
@@ -194,6 +195,8 @@ table ip {table} {{
   set direct {{ type ipv4_addr . ipv4_addr; {direct} }}
   set serving {{ type ipv4_addr; {serving} }}
   set far {{ type ipv4_addr; {far} }}
+  set brought_open {{ type ipv4_addr; {brought_open} }}
+  set brought_closed {{ type ipv4_addr; {brought_closed} }}
   set kept {{ type ipv4_addr; flags interval; {kept} }}
   map former {{ type ipv4_addr : ipv4_addr; {former} }}
   map datagrams {{ type ipv4_addr : ipv4_addr; {datagrams} }}
@@ -226,6 +229,7 @@ table ip {table} {{
     type nat hook postrouting priority srcnat;
     ip saddr {open} oifname != "hs-*" masquerade
     iifname "{bridge}" ip saddr {kept_open} oifname != "hs-*" masquerade
+    iifname "{bridge}" ip saddr @brought_open oifname != "hs-*" masquerade
     iifname "{bridge}" oifname "{bridge}" ip saddr {replicas} ip daddr {replicas} ct status dnat masquerade
 {onward}  }}
 {forward}}}
@@ -237,6 +241,8 @@ table ip {table} {{
       fmt::arg("kept_open", Subnet{kKeptFirst, kKeptBits + 1}.ToString()),
       fmt::arg("kept", rules.keeps ? "elements = { " + kKept.ToString() + " }" : ""),
       fmt::arg("far", Elements(rules.far, NumberText)),
+      fmt::arg("brought_open", Elements(rules.brought_open, NumberText)),
+      fmt::arg("brought_closed", Elements(rules.brought_closed, NumberText)),
       fmt::arg("far_datagrams", Elements(rules.far_datagrams, EntryText)),
       fmt::arg("networks", NetworkRules(rules)), fmt::arg("forward", ForwardRules(rules)),
       fmt::arg("host_ports", HostPortRules(rules.host_ports)),

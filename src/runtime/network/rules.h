@@ -66,7 +66,10 @@ struct Rules {
   std::map<IpAddress, IpAddress> former;
   std::string carrier;                                      // the interface to containers of other boxes
   std::map<std::string, std::set<std::uint32_t>> networks;  // as in AddressMap
-  std::set<std::uint32_t> far;                              // those of them on other boxes
+  std::set<std::uint32_t> far;                              // those of them on other boxes, and reserved ones
+  // Addresses here that came with their replicas, so that `plan` does not say whether they reach the outside.
+  std::set<std::uint32_t> brought_open;
+  std::set<std::uint32_t> brought_closed;
   std::set<IpAddress> serving;
   std::vector<HostPort> host_ports;
   std::vector<firewall::ClosedPort>

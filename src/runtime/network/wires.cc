@@ -348,8 +348,15 @@ Result<void> PlugIn(const Wire& wire) {
                          what);
   });
   if (!connected) return connected;
+  // The box may still know the hardware address of the container that had this address before.
+  ndmsg neighbour{};
+  neighbour.ndm_family = AF_INET;
+  neighbour.ndm_ifindex = bridge;
+  NetlinkMessage forget(RTM_DELNEIGH, NLM_F_ACK, neighbour);
+  forget.PutNumber(NDA_DST, htonl(NumberOf(wire.address)));
+  (void)kernel->Do(forget, what);
   AwaitCarrier(wire.outside);
-  if (wire.bits != 32 && wire.mtu >= kUsualMtu) return {};
+  if (!wire.routed && wire.bits != 32 && wire.mtu >= kUsualMtu) return {};
   NetlinkMessage route = HostRouteMessage(RTM_NEWROUTE, NLM_F_CREATE | NLM_F_REPLACE, bridge, wire.address);
   if (wire.mtu < kUsualMtu) {
     // The box then fragments larger packets or reports them to their sender. The wire would drop them silently.

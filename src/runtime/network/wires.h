@@ -64,6 +64,7 @@ struct Wire {
   int bits = 16;        // 32: the box gets a route to this address alone
   IpAddress gateway;
   int mtu = kUsualMtu;  // of eth0; with a smaller one the box gets a route to this address alone
+  bool routed = false;  // gets a route of its own, in place of one that another agent on this kernel has left
 };
 Result<void> PlugIn(const Wire& wire);
 

@@ -99,7 +99,9 @@ void ShowPlan(CliContext& context, const ComposeSources& sources) {
   if (const auto* remarks = plan.as_object().if_contains("returns")) {
     for (const auto& remark : remarks->as_array()) out += fmt::format("x-copies: {}\n", TextOf(remark));
   }
-  if (const auto* remarks = plan.as_object().if_contains("shared")) {
+  for (const char* key : {"shared", "hostnames"}) {
+    const auto* remarks = plan.as_object().if_contains(key);
+    if (remarks == nullptr) continue;
     for (const auto& remark : remarks->as_array()) out += fmt::format("{}\n", TextOf(remark));
   }
   out += changes

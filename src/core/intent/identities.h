@@ -1,0 +1,60 @@
+// The host name and address that a replica takes over from the one that it replaces. Pure functions.
+//
+// Programs write both into their data: RabbitMQ names its folder after the host, and Redis Cluster stores addresses.
+//
+// Invariants:
+//  1. A container that is the only replica of its service and stops before its successor starts has an identity.
+//  2. A deploy notes the host name of a new service. The box notes all else from the replica that runs, so that one keeps what it has.
+//  3. An address belongs to one service. `ipv4_address` goes first, then the note with the least key.
+//  4. A note stays while its service is deployed or its data exists.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/result.h"
+#include "core/intent/desired.h"
+#include "core/model/notes.h"
+
+namespace hs {
+
+bool HasIdentity(const ServiceSpec& spec);
+
+class Identities {
+ public:
+  // `services`: sorted by name. They must outlive this.
+  Identities(const Documents& documents, const std::vector<DesiredService>& services);
+
+  // For a replica of this version. Empty: it has none, or none yet.
+  ReplicaIdentity Of(const ServiceSpec& spec) const;
+  // Sorted. No other replica gets one of them.
+  std::vector<std::uint32_t> Addresses() const;
+  // What the box of this replica has to note; nothing: the note is up to date.
+  std::optional<NotedIdentity> DueFor(const ServiceSpec& spec, const ReplicaStatus& status) const;
+
+ private:
+  using Owner = std::pair<std::string, std::string>;  // stack, name in its file
+  std::optional<Owner> OwnerOf(const ServiceSpec& spec) const;
+
+  const std::vector<DesiredService>& services_;
+  std::map<Owner, NotedIdentity> notes_;
+  std::map<std::uint32_t, Owner> owners_;
+};
+
+// For a deploy that turns `before` into `after`: the notes of new services, and the removal of notes that nothing needs.
+Writes IdentityWrites(const Documents& documents, const std::vector<DesiredService>& before,
+                      const std::vector<DesiredService>& after);
+
+// An error names an `ipv4_address` of the stack that another service has.
+Result<void> CheckGivenAddresses(const Documents& documents, const std::vector<DesiredService>& after,
+                                 const std::string& stack);
+
+// Warnings about new services that take over a volume which was written under another host name.
+std::vector<std::string> HostnameRemarks(const Documents& documents, const std::vector<DesiredService>& after,
+                                         const std::string& stack);
+
+}  // namespace hs
