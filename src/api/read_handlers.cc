@@ -29,6 +29,7 @@
 #include "core/model/mirror_fitness.h"
 #include "core/model/places.h"
 #include "core/model/shim_port.h"
+#include "core/model/sleep.h"
 #include "core/model/start_label.h"
 
 namespace hs {
@@ -163,8 +164,17 @@ json::object ServiceJson(const NodeView& view, const DesiredService& service, co
                    {"stack", SafeText(service.stack)},
                    {"done", service.done}};
   // `desired` is 0 only until its volume is free, or until the controller has given it a level.
-  if (service.held || (!service.fixed && service.replicas == 0)) out["pending"] = true;
+  if (service.held || (!service.fixed && service.replicas == 0 && !IsAsleep(service))) out["pending"] = true;
+  if (IsAsleep(service)) out["asleep"] = true;
   facts.AddTo(out, service);
+  return out;
+}
+
+json::array AsleepJson(const NodeView& view) {
+  json::array out;
+  for (const DesiredService& service : view.services) {
+    if (IsAsleep(service)) out.push_back(SafeText(service.spec.name));
+  }
   return out;
 }
 
@@ -315,6 +325,7 @@ ApiResult GetStatus(const RouteCall& call) {
                       {"away", std::move(away)},
                       {"services", view.services.size()},
                       {"down", OutagesJson(view)},
+                      {"asleep", AsleepJson(view)},
                       {"steady", view.steady.steady},
                       {"pending", std::move(pending)},
                       {"pending_nodes", std::move(pending_nodes)},

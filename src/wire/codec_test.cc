@@ -275,7 +275,7 @@ TEST(Codec, RefusesSpecsThatNoComposeFileCouldHaveMade) {
   EXPECT_THAT(why(spec), HasSubstr("service.replicas: out of range"));
   spec = good;
   spec.scale = ScaleSpec{.min = 3, .max = 2};
-  EXPECT_THAT(why(spec), HasSubstr("service.scale.min: not from 1 to max"));
+  EXPECT_THAT(why(spec), HasSubstr("service.scale.min: above max, or max is 0"));
   spec.scale = ScaleSpec{.min = 1, .max = 2, .target = ScaleTarget::kCpu};
   EXPECT_THAT(why(spec), HasSubstr("service.scale.value: ")) << "would divide by zero";
   spec = good;

@@ -182,7 +182,7 @@ class Scaling(ScalingCase):
             self.cluster.wait(lambda name=name: "scaling is paused, because" not in self.cluster.cli("why", name), 60, "it is told again")
 
     def test_wishes_that_make_no_sense_are_refused_in_clear_words(self):
-        for scale, words in (("{min: 5, max: 2}", "max 2 is below min 5"), ("{min: 0, max: 2}", "x-scale.min"),
+        for scale, words in (("{min: 5, max: 2}", "max 2 is below min 5"), ("{min: -1, max: 2}", "x-scale.min"),
                              ("{min: one, max: 2}", "x-scale.min"), ("{max: 2, target: latency}", "is not a target"),
                              ("{max: 2, target: {metric: jobs}}", "needs a value")):
             done = self.deploy_fails(self.sleeper(scale))

@@ -123,6 +123,7 @@ export function ServiceTable({ services, loads, ofStack = false }: { services: S
 }
 
 export function Count({ service }: { service: Service }) {
+  if (service.asleep) return <span class="faint">asleep</span>
   if (service.stopped && service.running === 0) return <span class="faint">stopped</span>
   if (service.done && !service.failed) return <>done</>
   return (

@@ -71,6 +71,7 @@ export interface Service {
   urls?: string[]
   since_ms?: number
   stopped?: boolean
+  asleep?: boolean
   failed?: boolean // its rollout
 }
 

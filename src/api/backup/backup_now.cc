@@ -14,6 +14,7 @@
 #include "core/intent/affinity_groups.h"
 #include "core/intent/keys.h"
 #include "core/model/format.h"
+#include "core/model/sleep.h"
 
 namespace hs {
 namespace {
@@ -58,7 +59,7 @@ class BackupSubject {
 
   std::string Refusal() const {
     if (std::string why = WhyBoxCannot(); !why.empty()) return why;
-    if (BackupStateFiles(*plan_) || service_->replicas > 0 || IsHeldNow()) return {};
+    if (BackupStateFiles(*plan_) || IsOnCall(*service_) || IsHeldNow()) return {};
     return fmt::format("{0} writes the backups of {1}, and is stopped: homeostat start {0}",
                        service_->spec.name, volume_);
   }

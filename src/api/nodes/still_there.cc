@@ -14,6 +14,7 @@
 #include "core/bus/bus.h"
 #include "core/data/emptying.h"
 #include "core/model/places.h"
+#include "core/model/sleep.h"
 #include "core/node/engine_facts.h"
 #include "core/placement/fleet.h"
 
@@ -35,7 +36,7 @@ struct DrainedPlaces {
 };
 
 bool IsWanted(const DesiredService& service) {
-  return service.spec.cron || (service.replicas > 0 && !service.done);
+  return service.spec.cron || (IsOnCall(service) && !service.done);
 }
 
 bool HoldsVolumeOf(const Member& box, const DesiredService& service) {

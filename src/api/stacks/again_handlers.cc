@@ -17,6 +17,7 @@
 #include "core/intent/schedule.h"
 #include "core/intent/versions.h"
 #include "core/jobs/job.h"
+#include "core/model/sleep.h"
 
 namespace hs {
 namespace {
@@ -132,7 +133,7 @@ ApiResult PostStackRestart(const RouteCall& call) {
   for (const DesiredService& service : call.view.services) {
     if (service.stack != stack) continue;
     // A migration or a job runs again only when it is named.
-    if (service.done || service.replicas == 0 || service.spec.cron || JobWords(service.spec.command) > 0) {
+    if (service.done || !IsOnCall(service) || service.spec.cron || JobWords(service.spec.command) > 0) {
       resting.push_back(service.spec.name);
     } else {
       running.push_back(&service);

@@ -5,6 +5,7 @@
 #include "api/find.h"
 #include "api/why/why.h"
 #include "core/health/evidence.h"
+#include "core/model/sleep.h"
 
 namespace hs {
 namespace {
@@ -60,7 +61,11 @@ std::vector<Outage> OutagesOf(const NodeView& view) {
     if (service.done) continue;
     const ServiceCount count = CountService(view, service);
     const bool scales = !service.fixed && service.spec.scale;
-    const std::uint32_t wanted = scales ? std::min(count.desired, service.spec.scale->min) : count.desired;
+    // A start from sleep is no outage until it has failed.
+    const std::uint32_t least = service.sleep == SleepState::kFailed ? 1
+                                : scales                             ? service.spec.scale->min
+                                                                     : 0;
+    const std::uint32_t wanted = scales ? std::min(count.desired, least) : count.desired;
     const Shortage* shortage = ShortageOf(view, service);
     const std::uint32_t missing =
         shortage == nullptr || shortage->of == ShortOf::kVersion ? 0 : shortage->missing;

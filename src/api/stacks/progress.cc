@@ -17,6 +17,7 @@
 #include "core/intent/keys.h"
 #include "core/intent/revision_record.h"
 #include "core/model/mounts.h"
+#include "core/model/sleep.h"
 
 namespace hs {
 namespace {
@@ -149,6 +150,8 @@ bool WaitsForVolume(const NodeView& view, const DesiredService& service) {
 }
 
 bool IsFinished(const NodeView& view, const DesiredService& service, const Level& level) {
+  if (SleepsWhenIdle(service) && !service.tried_on) return false;
+  if (SleepsWhenIdle(service) && service.replicas == 0) return level.older == 0;
   const bool runs_on = WaitsForTheEndOf(view, service) != nullptr && !service.done && service.replicas > 0;
   const bool has_level =
       service.fixed || service.replicas > 0;  // after a start the controller has to give it one
@@ -157,6 +160,8 @@ bool IsFinished(const NodeView& view, const DesiredService& service, const Level
 }
 
 std::string CountsInWords(const DesiredService& service, const Level& level, bool waits) {
+  if (SleepsWhenIdle(service) && service.replicas == 0)
+    return service.tried_on ? "asleep; this version has started well" : "waits for its turn to start";
   if (service.replicas == 0)
     return level.older + level.healthy + level.starting > 0 ? "stops" : "has no replicas";
   if (level.healthy >= service.replicas) {
@@ -391,7 +396,7 @@ Progress DeployProgress(const NodeView& view, std::string_view stack, const Stam
       // The controller ends a rollout over an older version; without one it has nothing to go back to.
       // A replica that gets another box counts beside the one that ends there.
       all_crash = all_crash && level.older == 0 &&
-                  level.crashed >= std::max(service.replicas, level.healthy + level.starting);
+                  level.crashed >= std::max({1U, service.replicas, level.healthy + level.starting});
       const bool counts_attempts = waiting != nullptr && service.spec.restart.max_attempts != 0;
       all_crash = all_crash && !counts_attempts;
       crash_reason += fmt::format("{}{} ended{}{}", crash_reason.empty() ? "" : "; ", service.spec.name,

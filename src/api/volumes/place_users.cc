@@ -13,6 +13,7 @@
 #include "core/intent/affinity_groups.h"
 #include "core/intent/path_notes.h"
 #include "core/model/host_paths.h"
+#include "core/model/sleep.h"
 #include "core/placement/fleet.h"
 
 namespace hs {
@@ -167,7 +168,7 @@ std::vector<std::string> PathRemarks(const NodeView& view, const StackSpec& stac
     if (spec.survive > 0) {
       remarks.push_back(fmt::format("{} of {} is not mirrored: after a failover it has other files",
                                     place->Name(), spec.name));
-    } else if (spec.replicas > 1 || spec.scale) {
+    } else if (spec.replicas > 1 || (spec.scale && !IsSingleSleeper(spec))) {
       remarks.push_back(fmt::format("replicas of {} on different boxes have different files in {}", spec.name,
                                     place->Name()));
     } else if (!spec.copies.empty()) {

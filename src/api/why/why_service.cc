@@ -21,6 +21,7 @@
 #include "core/intent/keys.h"
 #include "core/intent/schedule.h"
 #include "core/model/architecture.h"
+#include "core/model/sleep.h"
 #include "core/node/engine_facts.h"
 
 namespace hs {
@@ -208,6 +209,7 @@ std::string DoorWords(const NodeView& view, const ServiceSpec& spec) {
 
 std::string AsAsked(const NodeView& view, const DesiredService& service, std::uint32_t desired) {
   const std::string& name = service.spec.name;
+  if (IsAsleep(service)) return name + " is asleep: the next request or connection starts it";
   if (desired == 0) return fmt::format("{} is as asked: none wanted, none runs", name);
   if (const std::string door = DoorWords(view, service.spec); !door.empty())
     return desired == 1 ? fmt::format("{} is healthy{}", name, door)
@@ -297,6 +299,10 @@ Finding Find(const NodeView& view, const DesiredService& service, int chain) {
     found.cause = ScheduleWords(view, service, failed);
     found.advice = {"homeostat logs " + name + "  shows its logs",
                     "homeostat restart " + name + "  repeats the run"};
+  } else if (service.sleep == SleepState::kQueued ||
+             (service.sleep == SleepState::kFailed && count.desired == 0)) {
+    found.cause = fmt::format("{} waits to start, for {}room under the quota and on the boxes", name,
+                              service.tried_on ? "" : "its turn among the new versions or for ");
   } else if (count.healthy < count.desired) {
     FindBelowLevel(view, service, count, versions, chain, found);
   } else if (versions.old > 0 && count.desired > 0) {

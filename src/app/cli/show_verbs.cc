@@ -53,6 +53,7 @@ void ShowTable(CliContext& context, const std::string& target, std::initializer_
     };
     const WallMs since = cells.contains("since_ms") ? cells.at("since_ms").to_number<WallMs>() : 0;
     if (since > 0) cells["age"] = JsonText(AgeText(now - since));
+    if (is_set("asleep")) cells["note"] = "asleep";
     if (is_set("failed")) cells["note"] = "rollout failed";
     if (is_set("stopped")) cells["note"] = "stopped";
     for (const char* key : {"stack", "image", "ports", "age"}) {
@@ -60,6 +61,20 @@ void ShowTable(CliContext& context, const std::string& target, std::initializer_
     }
   }
   ShowList(context, json::serialize(rows), columns);
+}
+
+// Earlier versions have no such list.
+std::string AsleepLine(const json::value& status) {
+  constexpr std::size_t kNamed = 8;
+  const json::value* asleep = status.as_object().if_contains("asleep");
+  if (asleep == nullptr || asleep->as_array().empty()) return {};
+  std::vector<std::string> names;
+  for (const json::value& name : asleep->as_array()) {
+    if (names.size() < kNamed) names.emplace_back(TextOf(name));
+  }
+  const std::size_t more = asleep->as_array().size() - names.size();
+  return fmt::format("asleep    {}{}\n", fmt::join(names, ", "),
+                     more == 0 ? "" : fmt::format(" and {} more", more));
 }
 
 void ShowNodes(CliContext& context) {
@@ -222,6 +237,7 @@ void ShowStatus(CliContext& context, bool check) {
   out += fmt::format("roles     {}\n", fmt::join(roles, ", "));
   out += steady ? fmt::format("steady    yes, for {:.0f} s\n", status.at("steady_s").to_number<double>())
                 : std::string("steady    no\n");
+  out += AsleepLine(status);
   for (const auto& reason : status.at("pending").as_array())
     out += fmt::format("pending   {}\n", TextOf(reason));
   for (const auto& item : status.at("short").as_array()) {

@@ -83,13 +83,6 @@ std::vector<SleepTracker::Claim> SleepTracker::Claims(Time now, const SleepInput
       if (entry.runs || turns-- > 0) claim(Rank::kRunning, Rank::kTrial, "a new version is started once");
     } else if (entry.runs && counts.healthy == 0 && counts.starting > 0) {
       claim(Rank::kRunning, Rank::kRunning, "its start has not ended");
-    } else if (counts.healthy + counts.draining > 0) {
-      // Its dependencies stop after it. In a circle they stop together.
-      claim(Rank::kRunning, Rank::kRunning, "");
-      std::erase_if(claims.back().group, [&](const std::string& other) {
-        return !entries_.at(other).runs ||
-               WakeGroupOf(input.services, *FindDesired(input.services, other)).contains(name);
-      });
     }
   }
   std::ranges::stable_sort(claims, {}, [](const Claim& claim) {

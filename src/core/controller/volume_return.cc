@@ -8,6 +8,7 @@
 #include "core/intent/mirror_notes.h"
 #include "core/model/pool_label.h"
 #include "core/model/shutdown_label.h"
+#include "core/model/sleep.h"
 #include "core/placement/fleet.h"
 #include "core/worker/lease.h"
 
@@ -22,7 +23,7 @@ constexpr Duration kRebootTime = 30min;
 constexpr Duration kAgainAfter = 10s;
 
 bool IsWanted(const Sight& sight, const DesiredService& service) {
-  if (service.replicas > 0) return true;
+  if (IsOnCall(service)) return true;
   // It stood still for a copy when its box was lost.
   const std::vector<std::string> volumes = BindingVolumes(service.spec);
   return std::ranges::any_of(volumes, [&](const std::string& name) { return IsHeld(sight.documents, name); });

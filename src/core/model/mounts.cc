@@ -4,6 +4,7 @@
 #include <string_view>
 
 #include "core/model/places.h"
+#include "core/model/sleep.h"
 
 namespace hs {
 namespace {
@@ -28,6 +29,8 @@ std::string NetworkOwnerOf(const ServiceSpec& spec) {
   return spec.network_mode.starts_with(kNetworkOf) ? spec.network_mode.substr(kNetworkOf.size()) : "";
 }
 
-bool WritesAlone(const ServiceSpec& spec) { return spec.replicas <= 1 && !spec.scale && WrittenPlace(spec); }
+bool WritesAlone(const ServiceSpec& spec) {
+  return spec.replicas <= 1 && (!spec.scale || IsSingleSleeper(spec)) && WrittenPlace(spec);
+}
 
 }  // namespace hs

@@ -21,6 +21,12 @@ inline bool SleepsWhenIdle(const DesiredService& service) { return MaySleep(serv
 inline bool IsAsleep(const DesiredService& service) {
   return SleepsWhenIdle(service) && service.tried_on && service.sleep == SleepState::kAsleep;
 }
+// Its x-scale only lets it sleep. In all else it is a service of one replica.
+inline bool IsSingleSleeper(const ServiceSpec& spec) { return MaySleep(spec) && spec.scale->max == 1; }
+// It has replicas, or gets one with the next request.
+inline bool IsOnCall(const DesiredService& service) {
+  return service.replicas > 0 || SleepsWhenIdle(service);
+}
 inline Duration IdleOf(const ScaleSpec& scale) { return scale.idle == 0s ? kSleepIdleDefault : scale.idle; }
 
 // Whether requests wait while no replica serves.

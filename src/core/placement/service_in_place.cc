@@ -5,6 +5,7 @@
 
 #include "core/model/in_place.h"
 #include "core/model/mounts.h"
+#include "core/model/sleep.h"
 #include "core/placement/service_plan.h"
 
 namespace hs {
@@ -50,6 +51,10 @@ void ServicePlan::LeaveForNew(Piece& piece) {
 }
 
 void ServicePlan::DecideInPlace() {
+  // A connection may have come in the instant in which it fell asleep.
+  if (SleepsWhenIdle(*service_) && service_->replicas > 0 && found_->pieces.size() == 1 &&
+      Good(found_->pieces.front()) && !MustLeaveRegion())
+    TakeBackStops();
   const std::uint32_t target = service_->replicas;
   Counts counts = Count();
   if (counts.old > 0 || IsOnTrial()) FindFailedRollout();

@@ -32,6 +32,7 @@ void Agent::ArmSense() {
     notify_->Look(ReadClocks().mono, node_->following().controller == identity_.node);
     GuardPorts();
     proxies_->TellWays();
+    proxies_->MeasureUse();
     if (disk_.Survey()) labels_.MakeDue();  // its trouble is told with them
     if (fills_.Look(now, *processes_)) labels_.MakeDue();
     meter_->SetFills(fills_.Measures());

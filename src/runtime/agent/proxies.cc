@@ -87,6 +87,12 @@ Result<std::uint16_t> Proxies::PrepareNames(const DoorPorts& ports, const AgentO
   names_ = std::make_unique<ServiceNames>(box_.loop(), std::move(config), [](const std::string& problem) {
     if (!problem.empty()) Log("names of services: {}", problem);
   });
+  const auto wake = [this](const std::string& service) { box_.Feed(ServicesUsed{{service}}); };
+  door_->OnWaiting(wake);
+  names_->proxy().OnWaiting(wake);
+  use_ = std::make_unique<UseMeter>(box_.loop(),
+                                    std::vector<std::string>{config_.dir, directory_.PathOf("names")},
+                                    [this](ServicesUsed used) { box_.Feed(std::move(used)); });
   NetworkOptions network;
   network.dir = directory_.PathOf("network");
   network.node = identity_.node;

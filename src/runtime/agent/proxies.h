@@ -7,6 +7,7 @@
 #include "runtime/agent/options.h"
 #include "runtime/agent/transport.h"
 #include "runtime/door/door.h"
+#include "runtime/door/use_meter.h"
 #include "runtime/network/service_names.h"
 #include "runtime/process/pacer.h"
 
@@ -26,6 +27,7 @@ class Proxies {
   // The last table again, with the present tunnels.
   void Apply();
   void TellWays();
+  void MeasureUse() { use_->Look(table_); }  // once a second
   bool HaveReadAuthorities() const;
   // Ends both for good.
   void Shutdown(std::function<void()> done);
@@ -48,6 +50,7 @@ class Proxies {
   DoorTable table_;  // as the node gave it
   bool has_services_ = false;
   Pacer idle_{box_.loop(), 8, 5ms};  // drained replicas that have nothing left to do
+  std::unique_ptr<UseMeter> use_;
   std::unique_ptr<ServiceNames> names_;
   std::unique_ptr<HaproxyDoor> door_;  // calls `names_`, and so ends first
 };

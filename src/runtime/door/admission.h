@@ -7,6 +7,9 @@
 // - Requests that came before the room became short take none of it. Behind an upper floor they wait until the deadline, also
 //   when their clients have left. If they counted, no new request would get in, and replicas would work only on old ones.
 //
+// With an empty `service` the lines are for a defaults section that many backends share. That has no variable for each
+// service, so there all waiting requests take room.
+//
 // Pure.
 #pragma once
 

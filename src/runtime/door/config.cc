@@ -20,6 +20,7 @@
 #include "runtime/door/sites.h"
 #include "runtime/door/stats.h"
 #include "runtime/door/sticky.h"
+#include "runtime/door/waiting.h"
 
 namespace hs {
 
@@ -49,17 +50,8 @@ std::string BindText(const Endpoint& endpoint) {
 
 std::string Milliseconds(std::int64_t ms) { return fmt::format("{}ms", ms); }
 
-void RenderGlobal(std::string& out, const DoorTable& table, const DoorConfig& config) {
-  out += fmt::format(R"(global
-{}{}{}  nbthread {}
-  maxconn {}
-  ssl-default-bind-options ssl-min-ver TLSv1.3
-  ssl-default-server-options ssl-min-ver TLSv1.3
-  tune.ssl.cachesize 1000
-  crt-base {}
-{}
-defaults
-  mode http
+std::string RenderDefaults(const DoorConfig& config) {
+  return fmt::format(R"(  mode http
   backlog {}
   timeout connect {}
   timeout client 5m
@@ -74,10 +66,24 @@ defaults
   http-error status 503 content-type "text/plain" string "no replica can answer now: try again\n" hdr Retry-After 1
 {}
 )",
+                     kWaiting, Milliseconds(ToMs(config.connect_timeout)), Milliseconds(ToMs(kQueueDeadline)),
+                     RenderUnreadRequest(config) + RenderSmallRetries());
+}
+
+void RenderGlobal(std::string& out, const DoorTable& table, const DoorConfig& config) {
+  out += fmt::format(R"(global
+{}{}{}  nbthread {}
+  maxconn {}
+  ssl-default-bind-options ssl-min-ver TLSv1.3
+  ssl-default-server-options ssl-min-ver TLSv1.3
+  tune.ssl.cachesize 1000
+  crt-base {}
+{}
+defaults
+{})",
                      RenderWorker(config), RenderCurves(), RenderHeaderRoom(config), config.threads,
                      config.connections_max, EscapeWord(config.dir + "/sites"),
-                     RenderRulesGlobal(table, config), kWaiting, Milliseconds(ToMs(config.connect_timeout)),
-                     Milliseconds(ToMs(kQueueDeadline)), RenderUnreadRequest(config) + RenderSmallRetries());
+                     RenderRulesGlobal(table, config), RenderDefaults(config));
 }
 
 // Of a frontend of HTTP: whether a request comes from a process of the cluster's own boxes. Of this one it
@@ -103,7 +109,8 @@ void RenderUrgencyAtDoor(std::string& out) {
 // Of a frontend of HTTP, its last lines: requests are counted and go to the backend in txn.way (RoutesOf). The agent gets a
 // short line of some of them, see stats.h. Clients read 503 where a floor below refused (refusals-are-425.md).
 void RenderWay(std::string& out, const DoorTable& table, const DoorConfig& config) {
-  out += fmt::format(R"(  http-request track-sc0 var(txn.way) table {0}
+  out += fmt::format(
+      R"(  http-request track-sc0 var(txn.way) table {0}
   http-request set-var(txn.rate) sc0_http_req_rate({0})
 {3}  log {1} len 512 format raw local0
 {2}  acl refused status 425 503
@@ -115,8 +122,8 @@ void RenderWay(std::string& out, const DoorTable& table, const DoorConfig& confi
 {4}  use_backend %[var(txn.way)]
 
 )",
-                     kBudgetTable, EscapeWord(SeenByWorker(config, RequestLogPath(config))), LogFormat(),
-                     kBeginRule, RenderForwardChoice(table));
+      kBudgetTable, EscapeWord(SeenByWorker(config, RequestLogPath(config))), LogFormat(), kBeginRule,
+      RenderHttpWait(table, config, "var(txn.way)", "forward_http") + RenderForwardChoice(table));
 }
 
 // `secure`: the one that speaks HTTPS.
@@ -183,7 +190,9 @@ void RenderPort(std::string& out, const DoorTable& table, const DoorService& ser
     // What comes above its share waits outside, at most as long as its client does.
     out += fmt::format("  mode tcp\n  maxconn {}\n{}", tcp_share, kClientAlive);
     const std::string backend =
-        RenderTcpForwardChoice(service.name) + fmt::format("  default_backend t_{}\n", service.name);
+        (service.may_sleep ? RenderTcpWait(table, config, "str(t_" + service.name + ")", "forward_tcp")
+                           : "") +
+        RenderTcpForwardChoice(service) + fmt::format("  default_backend t_{}\n", service.name);
     out += port.header ? RenderHeader(config, std::to_string(port.port), backend) : backend + '\n';
   }
 }
@@ -199,7 +208,7 @@ std::string AlpnList(const std::vector<const DoorService*>& services, bool tcp) 
   return list;
 }
 
-void RenderInbound(std::string& out, const std::vector<const DoorService*>& services,
+void RenderInbound(std::string& out, const DoorTable& table, const std::vector<const DoorService*>& services,
                    const DoorConfig& config, std::uint16_t port, bool tcp) {
   const std::string alpn = AlpnList(services, tcp);
   if (alpn.empty() || port == 0) return;
@@ -216,15 +225,17 @@ void RenderInbound(std::string& out, const std::vector<const DoorService*>& serv
   if (tcp) {
     out += fmt::format(
         "  mode tcp\n  maxconn {}\n{}  tcp-request content reject unless {{ ssl_fc_alpn -m found }}\n"
-        "{}  use_backend int_%[ssl_fc_alpn]\n\n",
-        TcpShare(config), kClientAlive, kForwardedRule);
+        "{}{}  use_backend int_%[ssl_fc_alpn]\n\n",
+        TcpShare(config), kClientAlive, RenderTcpWait(table, config, "ssl_fc_alpn,regsub(^,int_)"),
+        kForwardedRule);
   } else {
     // Without a service both floors agree on, the request was meant for a service this node does not know
     // (yet).
     out += fmt::format(
         "  http-request return status 503 errorfile {} unless {{ ssl_fc_alpn -m found }}\n"
-        "{}  http-request del-header X-Homeostat-Service\n{}  use_backend in_%[ssl_fc_alpn]\n\n",
-        EscapeWord(RefusalPath(config)), kBeginRule, kForwardedRule);
+        "{}  http-request del-header X-Homeostat-Service\n{}{}  use_backend in_%[ssl_fc_alpn]\n\n",
+        EscapeWord(RefusalPath(config)), kBeginRule,
+        RenderHttpWait(table, config, "ssl_fc_alpn,regsub(^,in_)"), kForwardedRule);
   }
 }
 
@@ -267,8 +278,7 @@ void RenderServers(std::string& out, const Backends& backends, const std::string
 // trying them all again is less than that.
 // HTTP/2 connections are not shared: a client that reads slowly would hold up the other streams.
 void RenderUpper(std::string& out, const std::string& name, bool http2) {
-  out += fmt::format(R"(backend b_{0}
-  balance leastconn
+  out += fmt::format(R"(  balance leastconn
   http-reuse {2}
   retry-on conn-failure empty-response junk-response 425
   acl spent sc0_gpc0_rate({1}),mul(20),sub(txn.rate) gt 0
@@ -286,15 +296,13 @@ void RenderUpper(std::string& out, const std::string& name, bool http2) {
 
 // The floor of the replicas. The rules of overload control come last, since most requests and answers skip them.
 void RenderLower(std::string& out, const DoorService& service, const DoorConfig& config) {
-  out += fmt::format(R"(
-backend in_{}
-  balance leastconn
+  out += fmt::format(R"(  balance leastconn
   option abortonclose
   retry-on conn-failure empty-response junk-response
   http-request disable-l7-retry unless {{ method GET HEAD OPTIONS PUT DELETE TRACE }}
   errorfile 503 {}
 )",
-                     service.name, EscapeWord(RefusalPath(config)));
+                     EscapeWord(RefusalPath(config)));
   out += RenderTimeouts(service);
   out += RenderAnswerLimit(config);
   out += RenderStickyReplica(service, config);
@@ -305,14 +313,32 @@ backend in_{}
   out += RenderAnswerCounting();
 }
 
+// A backend's own rules take about 70 KB of HAProxy's memory, and there may be hundreds of services that sleep.
+bool SharesRules(const DoorService& service, const DoorServerWriter& words) {
+  return service.may_sleep && service.sticky.empty() && RenderTimeouts(service).empty() &&
+         !words.SpeaksHttp2("b_" + service.name);
+}
+
+// Sections that name no defaults take the last ones.
+void RenderSharedRules(std::string& out, const DoorConfig& config) {
+  out += "defaults upper\n" + RenderDefaults(config);
+  RenderUpper(out, "%[be_name,field(2,_,0)]", false);
+  out += "\ndefaults lower\n" + RenderDefaults(config);
+  RenderLower(out, {}, config);
+  out += "\ndefaults\n" + RenderDefaults(config);
+}
+
 void RenderBackends(std::string& out, const DoorService& service, const Backends& backends,
                     const DoorServerWriter& words, const DoorConfig& config) {
   const std::string& name = service.name;
-  RenderUpper(out, name, words.SpeaksHttp2("b_" + name));
+  const bool shares = SharesRules(service, words);
+  out += fmt::format("backend b_{}{}\n", name, shares ? " from upper" : "");
+  if (!shares) RenderUpper(out, name, words.SpeaksHttp2("b_" + name));
   out += RenderTimeouts(service);
   out += RenderStickyBox(service, config);
   RenderServers(out, backends, "b_" + name, std::cref(words));
-  RenderLower(out, service, config);
+  out += fmt::format("\nbackend in_{}{}\n", name, shares ? " from lower" : "");
+  if (!shares) RenderLower(out, service, config);
   // Lines of servers are no part of the shape, and another protocol needs a reload.
   if (words.SpeaksHttp2("in_" + name)) out += "  # h2c\n";
   RenderServers(out, backends, "in_" + name, std::cref(words));
@@ -430,9 +456,12 @@ std::string RenderConfig(const DoorTable& table, const DoorConfig& config, const
   out += RenderAnswersTable();
   RenderOwn(out, config);
   out += RenderForwarding(table, config);
-  RenderInbound(out, services, config, ports.http, false);
-  RenderInbound(out, services, config, ports.tcp, true);
+  out += RenderWaiting(table, config);
+  RenderInbound(out, table, services, config, ports.http, false);
+  RenderInbound(out, table, services, config, ports.tcp, true);
   const DoorServerWriter words(table, config);
+  if (std::ranges::any_of(services, [&](const DoorService* service) { return SharesRules(*service, words); }))
+    RenderSharedRules(out, config);
   for (const DoorService* service : services) RenderBackends(out, *service, backends, words, config);
   return out;
 }
@@ -463,7 +492,8 @@ std::set<std::string> BackendNamesOf(const std::string& rendered) {
   std::set<std::string> names;
   std::istringstream lines(rendered);
   for (std::string line; std::getline(lines, line);) {
-    if (line.starts_with(kBackendLine)) names.insert(line.substr(kBackendLine.size()));
+    if (line.starts_with(kBackendLine))
+      names.insert(line.substr(0, line.find(" from ")).substr(kBackendLine.size()));
   }
   return names;
 }

@@ -33,6 +33,7 @@
 #include "runtime/door/renewals.h"
 #include "runtime/door/sessions.h"
 #include "runtime/door/starting.h"
+#include "runtime/door/waiting.h"
 #include "runtime/os/files.h"
 #include "runtime/os/spawn.h"
 #include "runtime/process/proc_tree.h"
@@ -136,6 +137,7 @@ struct HaproxyDoor::Impl : std::enable_shared_from_this<Impl> {
                    Wake();
                  }};
   AgentSocket agent_socket{io};
+  WakeGate gate{io};
   DoorTable want;
   DoorSites want_sites;
   DoorSites sites;  // of this round, without those of refused services
@@ -186,6 +188,7 @@ void HaproxyDoor::Impl::Close() {
   limited->Close();
   drains->closed = true;
   agent_socket.Close();
+  gate.Close();
   held.Release();
   Wake();
 }
@@ -205,6 +208,7 @@ Result<DoorPorts> HaproxyDoor::Prepare() {
 
 void HaproxyDoor::Apply(DoorTable table, bool needed) {
   impl_->needed = impl_->needed || (needed && !table.services.empty());
+  impl_->gate.Expect(GateTableOf(table));
   impl_->want = std::move(table);
   ++impl_->generation;
   if (!impl_->drains->unused) impl_->limited->names = WithReplicasHere(impl_->want);
@@ -247,6 +251,10 @@ void HaproxyDoor::AwaitStatus(std::function<void()> done) {
   impl_->awaiting_status.push_back(std::move(done));
 }
 
+void HaproxyDoor::OnWaiting(std::function<void(const std::string& service)> take) {
+  impl_->gate.Tell(std::move(take));
+}
+
 void HaproxyDoor::LookAtLimits() { impl_->limited->Look(); }
 
 void HaproxyDoor::OnSamples(std::function<void(std::vector<ReplicaSample>)> take) {
@@ -267,7 +275,9 @@ awaitable<void> HaproxyDoor::Impl::Run() {
     Round round;
     wake.expires_at(WallTimer::time_point::max());
     const Result<void> listens = agent_socket.Open(config);
+    const Result<void> holds = gate.Open(config);
     co_await Converge(round);
+    if (!holds) round.Failed(holds.error(), kRetryRefused);
     if (!listens) round.Retry(kRetryRefused);  // other boxes route for this door meanwhile
     if (closed) co_return;
     if (seen != generation) continue;
@@ -536,6 +546,7 @@ awaitable<void> HaproxyDoor::Impl::Adjust(const DoorTable& table, const HaproxyP
   ServerCommands commands =
       ServerCommandsOf(*have, WithForwarders(BackendsOf(table), table), DoorServerWriter(table, config));
   if (!co_await Tell(commands.come, processes, round)) co_return;
+  gate.Reached(GateTableOf(table));
   if (reloads) {  // routes still lead to who drains; the next worker does not know them
     std::erase_if(commands.go, [](const std::string& command) { return command.ends_with(" state drain"); });
   } else {

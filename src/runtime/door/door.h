@@ -77,6 +77,9 @@ class HaproxyDoor {
   // `take` gets the samples of this box's replicas, about three times a second while they have requests.
   void OnSamples(std::function<void(std::vector<ReplicaSample>)> take);
 
+  // `take` gets each service that a request waits for (wake_gate.h).
+  void OnWaiting(std::function<void(const std::string& service)> take);
+
   // Ends HAProxy for good (the node leaves). `done` is called when it is gone or 5 s have passed.
   void Shutdown(std::function<void()> done);
 

@@ -4,6 +4,7 @@
 #include "runtime/door/header_limit.h"
 #include "runtime/door/rules.h"
 #include "runtime/door/sticky.h"
+#include "runtime/door/waiting.h"
 #include "runtime/os/files.h"
 
 namespace hs {
@@ -17,6 +18,7 @@ std::map<std::string, Routes> DoorMapsOf(const DoorTable& table, const DoorSites
       {AcmePath(config), AcmeOf(table, sites)},
       {SecurePath(config), secure_open ? SecureOf(table, sites, config) : Routes{}},
       {StickyPath(config), StickyServersOf(table, config)},
+      {WaitsPath(config), WaitsOf(table)},
       {HstsPath(config), HstsOf(table)}};
   maps.merge(CallerMapsOf(table, config));
   return maps;

@@ -7,6 +7,7 @@
 #include "core/model/route_rules.h"
 #include "runtime/door/rules.h"
 #include "runtime/door/stats.h"
+#include "runtime/door/waiting.h"
 
 namespace hs {
 namespace {
@@ -90,16 +91,19 @@ backend peer:state
 }
 
 // Requests are counted, so that the retry budget holds and a forwarder reports the demand.
-std::string RenderRouted(const DoorConfig& config, const ForwardTimeouts& timeouts) {
+std::string RenderRouted(const DoorTable& table, const DoorConfig& config, const ForwardTimeouts& timeouts) {
+  const std::string or_sleeps = HasSleepers(table) ? fmt::format(" or {{ var(txn.routed),map({}) -m found }}",
+                                                                 EscapeWord(WaitsPath(config)))
+                                                   : "";
   return fmt::format(R"(frontend routed
   {0}
   http-request set-var(txn.service) req.hdr(x-homeostat-forward)
   http-request set-var(txn.routed) str(b_),concat(,txn.service)
   http-request del-header X-Homeostat-Forward
-  http-request return status 503 errorfile {1} unless {{ var(txn.routed),nbsrv -m int gt 0 }}
+  http-request return status 503 errorfile {1} unless {{ var(txn.routed),nbsrv -m int gt 0 }}{7}
   http-request track-sc0 var(txn.routed) table {2}
   http-request set-var(txn.rate) sc0_http_req_rate({2})
-  use_backend %[var(txn.routed)]
+{8}  use_backend %[var(txn.routed)]
 
 backend peer:http
 {6}  server it {3} proto h1
@@ -110,7 +114,7 @@ backend peer:h2
 frontend routed_tcp
   mode tcp
   {4} accept-proxy
-  use_backend t_%[fc_pp_unique_id]
+{9}  use_backend t_%[fc_pp_unique_id]
 
 backend peer:tcp
   mode tcp
@@ -119,7 +123,9 @@ backend peer:tcp
 )",
                      InnerBind(config, "routed"), EscapeWord(RefusalPath(config)), kBudgetTable,
                      InnerSocket(config, "routed"), InnerBind(config, "routedt"),
-                     InnerSocket(config, "routedt"), timeouts.longest);
+                     InnerSocket(config, "routedt"), timeouts.longest, or_sleeps,
+                     RenderHttpWait(table, config, "var(txn.routed)"),
+                     RenderTcpWait(table, config, "fc_pp_unique_id,regsub(^,t_)"));
 }
 
 // Tries a forwarder, then the last table, then a forwarder again. A refusal has reached no replica, whatever the method.
@@ -180,7 +186,7 @@ std::string AgentSocketPath(const DoorConfig& config) { return config.dir + "/ag
 std::string RenderForwarding(const DoorTable& table, const DoorConfig& config) {
   const std::vector<const DoorService*> services = Usable(table);
   const ForwardTimeouts timeouts = ForwardTimeoutsOf(services);
-  std::string out = RenderAgentCheck(config) + RenderRouted(config, timeouts);
+  std::string out = RenderAgentCheck(config) + RenderRouted(table, config, timeouts);
   if (!config.door) return out;
   const Backends backends = WithForwarders({}, table);
   for (const ForwardKind& kind : kForwardKinds) {
@@ -212,11 +218,12 @@ std::string RenderForwardChoice(const DoorTable& table) {
 )";
 }
 
-std::string RenderTcpForwardChoice(const std::string& service) {
-  return fmt::format(R"(  unique-id-format {0}
+std::string RenderTcpForwardChoice(const DoorService& service) {
+  return fmt::format(R"(  unique-id-format {1}
   use_backend agentless_tcp if {{ nbsrv(agent) eq 0 }} {{ nbsrv(int_{0}) eq 0 }} {{ nbsrv(forward_tcp) gt 0 }}
 )",
-                     service);
+                     service.name,
+                     service.may_sleep ? fmt::format("%[var(txn.held,{})]", service.name) : service.name);
 }
 
 std::string_view ForwardedAlpnNames(bool tcp) {

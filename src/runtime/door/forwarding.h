@@ -32,7 +32,7 @@ std::string RenderForwarding(const DoorTable& table, const DoorConfig& config);
 // Of a frontend of HTTP, before its last `use_backend`. txn.way is set.
 std::string RenderForwardChoice(const DoorTable& table);
 // Of the frontend of a service's TCP port. A connection cannot be tried again, so a box with a replica keeps its own table.
-std::string RenderTcpForwardChoice(const std::string& service);
+std::string RenderTcpForwardChoice(const DoorService& service);
 
 // Of an inbound listener: what its list of ALPN names ends with, and its first `use_backend`.
 std::string_view ForwardedAlpnNames(bool tcp);

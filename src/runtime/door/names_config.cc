@@ -6,6 +6,7 @@
 #include <bit>
 
 #include "core/door/near_replicas.h"
+#include "runtime/door/waiting.h"
 
 namespace hs {
 namespace {
@@ -45,8 +46,8 @@ bool IsOpenHere(const NamedService& service, const PublishedPort& port, const Na
   return port.port != 0 && !is_the_doors && (!port.on_host || !service.local.empty());
 }
 
-void RenderPorts(std::string& out, const NamedService& service, const NamesConfig& config,
-                 std::set<Endpoint>& bound) {
+void RenderPorts(std::string& out, const NamesTable& table, const NamedService& service,
+                 const NamesConfig& config, std::set<Endpoint>& bound) {
   for (const PublishedPort& port : service.ports) {
     const Endpoint place = PlaceOf(port, config);
     if (!IsOpenHere(service, port, config) || !place || !bound.insert(place).second) continue;
@@ -55,11 +56,14 @@ void RenderPorts(std::string& out, const NamedService& service, const NamesConfi
                        IsSafeName(service.name) ? service.name : "");
     out += BindLines(place, bound);
     const std::string last =
-        fmt::format("  tcp-request content set-dst-port int({})\n  default_backend {}_{}\n", port.target,
+        fmt::format("  tcp-request content set-dst-port int({})\n{}  default_backend {}_{}\n", port.target,
+                    service.may_sleep ? RenderTcpWait(table, fmt::format("str(c_{})", service.line)) : "",
                     port.on_host ? "s" : "c", service.line);
+    // A PROXY header names a port only if both ends have an address.
+    const std::string source = service.may_sleep ? "  tcp-request content set-src str(127.0.0.1)\n" : "";
     // A connection over a socket of the file system has no port until it has an address.
     out += port.header ? RenderHeader(config.haproxy, std::to_string(port.port),
-                                      "  tcp-request content set-dst str(127.0.0.1)\n" + last)
+                                      "  tcp-request content set-dst str(127.0.0.1)\n" + source + last)
                        : last + '\n';
   }
 }
@@ -73,7 +77,7 @@ void RenderInnerPorts(std::string& out, const NamedService& service) {
 
 // The first group with room gives the server, by chance among its replicas. The table `near` counts the open connections
 // that each group got so. `contstats` counts the bytes of an open connection every 5 s.
-std::string RenderCallers(const NamesConfig& config) {
+std::string RenderCallers(const NamesTable& table, const NamesConfig& config) {
   std::string out = fmt::format(R"(  option contstats
   tcp-request content set-var(txn.line) dst,map_ip({},0)
   tcp-request content track-sc0 src,concat(/,txn.line) table {}
@@ -91,7 +95,7 @@ std::string RenderCallers(const NamesConfig& config) {
          fmt::format(
              R"(  tcp-request content set-var(txn.near) var(txn.group),concat(/,txn.pick),map({}) if {{ var(txn.pick) -m found }}
   tcp-request content track-sc1 var(txn.group) table near if {{ var(txn.near) -m found }}
-  use_backend c_%[var(txn.line)]
+{}  use_backend c_%[var(txn.line)]
 
 backend {}
   stick-table type string len 64 size 64k expire 1m store conn_cnt,conn_cur,bytes_in_cnt,bytes_out_cnt
@@ -99,7 +103,7 @@ backend near
   stick-table type string len 16 size 64k expire 1m store conn_cur
 
 )",
-             EscapeWord(NearPath(config)), kCallsTable);
+             EscapeWord(NearPath(config)), RenderTcpWait(table, "str(c_),concat(,txn.line)"), kCallsTable);
 }
 
 void RenderBoth(std::string& out, std::uint32_t line, const Backends& backends, const NamesConfig& config) {
@@ -145,7 +149,9 @@ Routes NearOf(const NamesTable& table) {
   return near;
 }
 
-bool IsServed(const NamedService& service) { return std::ranges::any_of(service.servers, IsReady); }
+bool IsServed(const NamedService& service) {
+  return service.holds || std::ranges::any_of(service.servers, IsReady);
+}
 
 Routes LinesOf(const NamesTable& table) {
   Routes lines;
@@ -223,6 +229,8 @@ std::uint32_t LinesIn(const std::string& rendered) {
 std::string RenderNames(const NamesTable& table, const NamesConfig& config, std::uint32_t lines_min,
                         const std::set<Endpoint>& taken) {
   const DoorConfig& haproxy = config.haproxy;
+  const std::string called =
+      fmt::format("ssl_fc_sni,field(2,-,0),field(1,.),map({},0)", EscapeWord(ServicesPath(config)));
   std::string out = fmt::format(
       R"(global
 {}  nbthread {}
@@ -248,21 +256,23 @@ frontend inbound
   bind {}@{} ssl crt {} ca-file {} verify required
   tcp-request content reject if {{ ssl_c_s_dn(CN),map({}) -m found }}
   tcp-request content set-dst-port ssl_fc_sni,field(1,-)
-  use_backend s_%[ssl_fc_sni,field(2,-,0),field(1,.),map({},0)]
+{}  use_backend s_%[{}]
 
 )",
       RenderWorker(haproxy) + RenderCurves(), haproxy.threads, haproxy.connections_max,
       ToMs(haproxy.connect_timeout), haproxy.inbound_ip.IsV4() ? "ipv4" : "ipv6",
       Endpoint{haproxy.inbound_ip, config.inbound_port}.ToString(), EscapeWord(haproxy.certificate_pem),
-      EscapeWord(haproxy.ca_pem), EscapeWord(RemovedPath(haproxy)), EscapeWord(ServicesPath(config)));
+      EscapeWord(haproxy.ca_pem), EscapeWord(RemovedPath(haproxy)),
+      RenderTcpWait(table, called + ",regsub(^,s_)"), called);
   if (!table.gateway.IsUnspecified()) {
     out += fmt::format("frontend callers\n  bind ipv4@{}\n",
                        Endpoint{table.gateway, config.outbound_port}.ToString());
     for (const NamedService& service : table.services) RenderInnerPorts(out, service);
-    out += RenderCallers(config);
+    out += RenderCallers(table, config);
   }
   std::set<Endpoint> bound = taken;
-  for (const NamedService& service : table.services) RenderPorts(out, service, config, bound);
+  for (const NamedService& service : table.services) RenderPorts(out, table, service, config, bound);
+  out += RenderWaiting(table, haproxy);
   std::uint32_t lines = std::max(kLinesAtFirst, lines_min);
   for (const NamedService& service : table.services) lines = std::max(lines, std::bit_ceil(service.line + 1));
   const Backends backends = NamedBackendsOf(table);

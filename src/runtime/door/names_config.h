@@ -53,6 +53,8 @@ struct NamedService {
   std::vector<DoorServer> servers;
   std::vector<PublishedPort> ports;  // of the box, that are carried here
   std::vector<InnerPort> inner_ports;
+  bool may_sleep = false;
+  bool holds = false;  // as in DoorService
   friend bool operator==(const NamedService&, const NamedService&) = default;
 };
 
@@ -87,7 +89,7 @@ std::string CalledServerName(const NamedService& service, const DoorServer& serv
 Backends NamedBackendsOf(const NamesTable& table);
 std::string NamedServerWords(const std::string& name, const ServerRun& server, const NamesConfig& config);
 
-// Whether a replica can be reached, here or elsewhere.
+// Whether a replica can be reached, here or elsewhere, or callers wait for one.
 bool IsServed(const NamedService& service);
 
 }  // namespace hs

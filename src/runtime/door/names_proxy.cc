@@ -21,6 +21,7 @@
 #include "runtime/door/files.h"
 #include "runtime/door/limiter.h"
 #include "runtime/door/starting.h"
+#include "runtime/door/waiting.h"
 #include "runtime/os/files.h"
 #include "runtime/os/spawn.h"
 #include "runtime/transport/sockets.h"
@@ -77,6 +78,7 @@ struct NamesProxy::Impl : std::enable_shared_from_this<Impl> {
   OnStatus on_status;
   OnServed on_served;
   asio::steady_timer wake;
+  WakeGate gate{io};
   NamesTable want;
   std::uint64_t generation = 0;
   std::uint64_t served = 0;  // the newest generation that HAProxy had all of
@@ -100,6 +102,7 @@ NamesProxy::~NamesProxy() {
   impl_->closed = true;
   impl_->on_status = nullptr;
   impl_->on_served = nullptr;
+  impl_->gate.Close();
   impl_->wake.cancel();
 }
 
@@ -116,6 +119,10 @@ Result<NamesConfig> NamesProxy::Prepare() {
 
 const NamesTable& NamesProxy::table() const { return impl_->want; }
 
+void NamesProxy::OnWaiting(std::function<void(const std::string& service)> take) {
+  impl_->gate.Tell(std::move(take));
+}
+
 void NamesProxy::SetBusy(std::set<std::string> services) {
   if (services == impl_->want.busy) return;
   impl_->want.busy = std::move(services);
@@ -126,6 +133,7 @@ void NamesProxy::SetBusy(std::set<std::string> services) {
 void NamesProxy::Apply(NamesTable table) {
   table.busy = impl_->want.busy;
   if (impl_->started && table == impl_->want) return;
+  impl_->gate.Expect(GateTableOf(table));
   impl_->want = std::move(table);
   ++impl_->generation;
   if (impl_->started) {
@@ -190,9 +198,10 @@ awaitable<bool> NamesProxy::Impl::IsSettled() {
 awaitable<Duration> NamesProxy::Impl::WholeRound() {
   const std::uint64_t seen = generation;
   const NamesTable table = want;
+  const Result<void> holds = gate.Open(config.haproxy);
   const Next next = co_await Converge(table);
   if (closed) co_return kNamesLook;
-  const std::string error = next ? problems : next.error().message;
+  const std::string error = !next ? next.error().message : holds ? problems : holds.error().message;
   const bool whole = next && *next == kNamesLook;
   settled_until = whole && error.empty() && !deletes && !awaits_address ? Wall::now() + kNamesLookAtAll
                                                                         : Wall::time_point{};
@@ -227,6 +236,7 @@ awaitable<NamesProxy::Impl::Next> NamesProxy::Impl::Converge(const NamesTable& t
   }
   // A line is looked up last: by then it has its servers.
   const Next next = co_await AdjustServers(table);
+  if (next) gate.Reached(GateTableOf(table));
   Result<void> mapped = co_await AdjustMap(RemovedPath(config.haproxy), RefusedOf(table));
   if (mapped) mapped = co_await AdjustMap(ServicesPath(config), ServicesOf(table));
   if (mapped && !table.gateway.IsUnspecified()) mapped = co_await AdjustMap(NearPath(config), NearOf(table));

@@ -47,6 +47,9 @@ class NamesProxy {
   // where there is none.
   void WhenIdle(std::string server, std::function<void()> done);
 
+  // `take` gets each service that a request waits for (wake_gate.h).
+  void OnWaiting(std::function<void(const std::string& service)> take);
+
   // Ends HAProxy for good (the node leaves). `done` is called when it is gone or 5 s have passed.
   void Shutdown(std::function<void()> done);
 

@@ -123,7 +123,7 @@ void NetworkHost::Impl::FindServers() {
   for (const DoorService& service : table.services) {
     if (lines.Of(service.name) == 0 || !open.contains(service.name)) continue;
     const IpAddress address = AddressOfService(service.name);
-    if (std::ranges::any_of(service.servers, Serves)) {
+    if (service.holds || std::ranges::any_of(service.servers, Serves)) {
       rules.serving.insert(address);
       if (!KeptBy(service).IsUnspecified()) rules.serving.insert(KeptBy(service));
     }
@@ -212,6 +212,8 @@ NamesTable NetworkHost::Name(const DoorTable& table, std::string& problem) {
     if (one.line == 0) continue;
     if (impl_->prepared) one.address = impl_->AddressOfService(service.name);
     one.any_port = service.any_port;
+    one.may_sleep = service.may_sleep;
+    one.holds = service.holds;
     one.inner_ports = service.inner_ports;
     // Replicas that start are among them: their callers are sorted out before the proxy.
     one.local = OpenOnes(service.local);

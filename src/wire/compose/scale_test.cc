@@ -91,7 +91,7 @@ TEST(ComposeScale, SaysWhereAndWhatIsWrong) {
       {"x-scale: 5", "services.a.x-scale"},
       {"x-scale: {min: 2}", "has no max"},
       {"x-scale: {min: 5, max: 2}", "c.yaml:4:23: services.a.x-scale.max: max 2 is below min 5"},
-      {"x-scale: {min: 0, max: 2}", "services.a.x-scale.min"},
+      {"x-scale: {min: -1, max: 2}", "services.a.x-scale.min"},
       {"x-scale: {min: one, max: 2}", "services.a.x-scale.min"},
       {"x-scale: {max: 2, target: cpu}", "\"cpu\" is not a target"},
       {"x-scale: {max: 2, target: {latency: 5}}", "services.a.x-scale.target.latency"},
