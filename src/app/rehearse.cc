@@ -8,6 +8,7 @@
 
 #include "app/cli/stacks/compose_file.h"
 #include "app/curve_text.h"
+#include "app/rehearse_pool.h"
 #include "core/model/latency.h"
 #include "sim/load/rehearsal.h"
 #include "sim/load/trace.h"
@@ -144,6 +145,12 @@ int Rehearse(const RehearseWords& words) {
   };
   const auto options = OptionsOf(words);
   if (!options) return fail(options.error());
+  if (words.pool_max > 0) {
+    const auto text = PoolRehearsalText(words, *options);
+    if (!text) return fail(text.error());
+    fmt::print("{}", *text);
+    return 0;
+  }
   if (words.curve) {
     const auto curve = sim::MeasureSafetyCurve(*options);
     if (!curve) return fail(curve.error());

@@ -21,8 +21,13 @@ struct RehearseWords {
   std::size_t nodes = 3;
   std::uint64_t seed = 1;
   bool fill_gaps = false;
-  bool curve = false;  // one run for each safety of x-scale, without boxes
-  bool json = false;   // of the curve
+  bool curve = false;          // one run for each safety of x-scale, without boxes
+  bool json = false;           // of the curve or the pool
+  std::uint32_t pool_max = 0;  // 0: there is no pool
+  std::uint32_t pool_spare = 0;
+  std::string pool_idle = "10m";
+  std::uint32_t box_cores = 4;
+  std::string box_start_up = "60s";
 };
 
 // Prints the table or the curve; the exit code.

@@ -12,6 +12,7 @@
 #include "app/own_verbs.h"
 #include "app/rehearse.h"
 #include "app/stage/serve_stage.h"
+#include "core/model/pool.h"
 #include "sim/scenario/scenario.h"
 #include "sim/scenario/scenario_words.h"
 #include "sim/stacks/rollout_figure.h"
@@ -31,6 +32,7 @@ struct SimWords {
   std::string span = "60s";
   std::string fault_gap = "3s";
   bool once = false;
+  bool pools_only = false;
   bool verbose = false;
   bool events = false;
   std::vector<std::size_t> scale;
@@ -79,6 +81,7 @@ int RunSeeds(const SimWords& words) {
   options.faults_for = Duration(*span);
   options.fault_gap = Duration(*gap);
   options.keep_events = words.events;
+  options.pools_only = words.pools_only;
   options.hosts_min = words.nodes_min;
   options.hosts_max = std::max(words.nodes_min, words.nodes_max);
   fmt::print("  seed nodes     steps writes converged     took  digest            result\n");
@@ -142,6 +145,18 @@ void AddRehearseOptions(CLI::App* sim, RehearseWords* rehearse) {
       sim->add_flag("--curve", rehearse->curve,
                     "draw cost against missing replicas for each safety of x-scale, beside Kubernetes' HPA");
   curve->needs("--compose", "--trace");
+  auto* pool = sim->add_option("--pool", rehearse->pool_max,
+                               "rehearse a pool of at most so many boxes beside --nodes; prints box-hours");
+  pool->check(CLI::Range(1U, kPoolMachinesMax))
+      ->needs("--compose", "--trace")
+      ->excludes("--curve", "--kill", "--return", "--csv");
+  sim->add_option("--pool-spare", rehearse->pool_spare, "its spare boxes (default 0)")->needs(pool);
+  sim->add_option("--pool-idle", rehearse->pool_idle, "its time before a box is given back (default 10m)")
+      ->needs(pool);
+  sim->add_option("--box-cores", rehearse->box_cores, "of each box, with 4 GiB a core (default 4)")
+      ->check(CLI::Range(1, 1024))
+      ->needs(pool);
+  sim->add_option("--box-startup", rehearse->box_start_up, "from order to join (default 60s)")->needs(pool);
 }
 
 // The curve is computed without boxes, over the whole trace, and has no single course.
@@ -166,6 +181,7 @@ void AddSimVerb(CLI::App& app, int& exit_code) {
   sim->add_option("--fault-gap", words->fault_gap, "mean virtual time between faults (default 3s)");
   sim->add_flag("--once", words->once, "do not run each seed a second time to compare digests");
   sim->add_flag("-v,--verbose", words->verbose, "print the features and faults of seeds that passed, too");
+  sim->add_flag("--pools-only", words->pools_only, "of each seed, run only a cluster with a pool");
   sim->add_flag("--events", words->events, "print every event of every node");
   sim->add_option("--scale", words->scale,
                   "membership alone with so many nodes (10,100,1000): joins, losses, cuts; prints a table")

@@ -116,9 +116,12 @@ void BoxPools::State::NoteLevels(const Sight& sight) {
   auto before = std::exchange(trends, {});
   for (const DesiredService& service : sight.wanted.asked()) {
     const auto level = levels.find(service.spec.name);
-    if (service.fixed || level == levels.end()) continue;
-    trends.emplace(level->first, std::move(before[level->first]))
-        .first->second.Note(sight.now, level->second.wanted);
+    if (service.fixed) continue;
+    std::uint32_t wanted = service.spec.scale->min;
+    // A service that waits for room to wake has the level 0.
+    if (level != levels.end()) wanted = level->second.sleep == SleepState::kQueued ? 1 : level->second.wanted;
+    LevelTrend& trend = trends[service.spec.name] = std::move(before[service.spec.name]);
+    trend.Note(sight.now, wanted);
   }
 }
 

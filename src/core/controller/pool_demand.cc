@@ -265,7 +265,7 @@ PoolNeed NeedOf(const PoolDemand& demand) {
   ReplicaCounts raised = demand.levels;
   for (const DesiredService& service : demand.services) {
     const auto level = raised.find(service.spec.name);
-    if (level != raised.end() && !service.fixed && level->second > service.spec.scale->min)
+    if (level != raised.end() && !service.fixed && level->second > std::max(service.spec.scale->min, 1U))
       level->second += (level->second * kKeepMarginPercent + 99) / 100;
   }
   if (need.kept < ranked.size() && raised != demand.levels)

@@ -18,6 +18,7 @@ namespace {
 constexpr std::uint32_t kCurveSafeties[] = {1, 5, 10, 20, 30, 40, 50, 60, 70, 80, 90, 100};
 constexpr std::size_t kCurveWarmUp =
     600;  // seconds of the trace's beginning, played backwards and not counted
+constexpr std::size_t kBoxesWarmUp = 3600;
 constexpr std::size_t kCurveSecondsMin = 60;  // four of HPA's decisions
 constexpr int kCurveReplicasMax = 10000;      // that the peak may need
 
@@ -55,9 +56,10 @@ class CurveReplicas {
 
 class CurveRuns {
  public:
-  CurveRuns(const RehearsalOptions& options, const ServiceSpec& spec) : options_(options), spec_(spec) {
+  CurveRuns(const RehearsalOptions& options, const ServiceSpec& spec, RoomForReplicas room = {})
+      : options_(options), spec_(spec), room_(std::move(room)) {
     const std::vector<double>& trace = options.traffic.rate;
-    warm_up_ = std::min(kCurveWarmUp, trace.size());
+    warm_up_ = std::min(room_ ? kBoxesWarmUp : kCurveWarmUp, trace.size());
     rate_.assign(trace.rend() - static_cast<std::ptrdiff_t>(warm_up_), trace.rend());
     rate_.insert(rate_.end(), trace.begin(), trace.end());
     first_level_ = Bounded(static_cast<int>(Needed(rate_.front())));
@@ -65,7 +67,7 @@ class CurveRuns {
 
   CurvePoint OfHpa() const {
     return Play([this, hpa = Hpa(), level = first_level_](const CurveSecond& second) mutable {
-      level = Bounded(hpa.Step(second.busy, second.ready, second.starting, level));
+      level = Bounded(hpa.Step(second.busy, second.ready, level - second.ready, level));
       return level;
     });
   }
@@ -139,8 +141,9 @@ class CurveRuns {
       second.ready = replicas.ready();
       second.starting = replicas.all() - replicas.ready();
       const int existed = replicas.all();
-      const int started =
-          replicas.Order(law(second), static_cast<double>(at + 1) + ToSeconds(options_.start_up));
+      const int level = law(second);
+      const int started = replicas.Order(room_ ? room_(level) : level,
+                                         static_cast<double>(at + 1) + ToSeconds(options_.start_up));
       if (at < warm_up_) continue;
       arrivals += second.arrivals;
       refused += second.refused;
@@ -157,6 +160,7 @@ class CurveRuns {
 
   const RehearsalOptions& options_;
   const ServiceSpec& spec_;
+  RoomForReplicas room_;      // null: all have a box
   std::vector<double> rate_;  // with the warm-up
   std::size_t warm_up_ = 0;
   int first_level_ = 1;
@@ -185,11 +189,23 @@ Result<void> CheckForCurve(const ServiceSpec& spec, const TrafficOptions& traffi
 
 }  // namespace
 
-Result<SafetyCurve> MeasureSafetyCurve(const RehearsalOptions& options) {
+Result<ServiceSpec> ServiceOfCurve(const RehearsalOptions& options) {
   const auto spec = std::ranges::find(options.stack.services, options.traffic.service, &ServiceSpec::name);
   if (spec == options.stack.services.end())
     return BadInput("the stack has no service " + options.traffic.service);
   if (auto fits = CheckForCurve(*spec, options.traffic); !fits) return std::unexpected(fits.error());
+  return *spec;
+}
+
+CurvePoint PlayOnBoxes(const RehearsalOptions& options, const ServiceSpec& spec, bool by_hpa,
+                       RoomForReplicas room) {
+  const CurveRuns runs(options, spec, std::move(room));
+  return by_hpa ? runs.OfHpa() : runs.OfSafety(spec.scale->safety == 0 ? kSafetyDefault : spec.scale->safety);
+}
+
+Result<SafetyCurve> MeasureSafetyCurve(const RehearsalOptions& options) {
+  const auto spec = ServiceOfCurve(options);
+  if (!spec) return std::unexpected(spec.error());
   const CurveRuns runs(options, *spec);
   std::map<std::uint32_t, CurvePoint> known;
   const auto point_of = [&](std::uint32_t safety) {

@@ -35,4 +35,13 @@ struct SafetyCurve {
 // or is too short or too high to judge.
 Result<SafetyCurve> MeasureSafetyCurve(const RehearsalOptions& options);
 
+// The service that takes the load, or the error of MeasureSafetyCurve.
+Result<ServiceSpec> ServiceOfCurve(const RehearsalOptions& options);
+
+// Called each second with the replicas that are wanted, also during the warm-up before the trace. Returns how many have a box.
+using RoomForReplicas = std::function<int(int)>;
+// One point, of HPA or of the service's own safety, where boxes can run out. The warm-up is long enough for boxes to settle.
+CurvePoint PlayOnBoxes(const RehearsalOptions& options, const ServiceSpec& spec, bool by_hpa,
+                       RoomForReplicas room);
+
 }  // namespace hs::sim

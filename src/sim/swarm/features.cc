@@ -31,6 +31,7 @@ constexpr FeatureRow kFeatureRows[] = {
     {Feature::kLeaks, "leaks", 0.15, 4},
     {Feature::kSmallDisks, "small disks", 0.1},
     {Feature::kSickDisks, "sick disks", 0.15, 2},
+    {Feature::kPools, "pools", 0.25},
 };
 
 const FeatureRow& RowOf(Feature feature) {

@@ -23,6 +23,7 @@
 #include "sim/nodes/reboots.h"
 #include "sim/placement/callers.h"
 #include "sim/placement/fragment_checkers.h"
+#include "sim/pool/pool_seed.h"
 #include "sim/stacks/judged_versions.h"
 #include "sim/stacks/portless_workers.h"
 #include "sim/stacks/releases.h"
@@ -305,6 +306,8 @@ bool SeedRun::HasWorked(Feature feature) const {
     case Feature::kGarbage:
     case Feature::kZones:
       return true;  // the boxes start with them
+    case Feature::kPools:
+      return true;  // RunPoolSeed demands its orders itself
     case Feature::kRegions:
       return had_regions_;
     case Feature::kTraffic:
@@ -402,12 +405,20 @@ Features FeaturesOf(std::uint64_t seed, const SwarmOptions& options) {
 }
 
 SwarmResult RunSeed(std::uint64_t seed, const SwarmOptions& options) {
-  SeedRun run(seed, options);
-  run.Boot();
-  run.BeginFeatures();
-  run.RunFaults();
-  run.Settle();
-  return run.Judge();
+  SwarmResult result{.seed = seed, .features = {Feature::kPools}};
+  if (!options.pools_only) {
+    SeedRun run(seed, options);
+    run.Boot();
+    run.BeginFeatures();
+    run.RunFaults();
+    run.Settle();
+    result = run.Judge();
+  }
+  if (result.features.contains(Feature::kPools)) {
+    Prng prng(seed);
+    RunPoolSeed(DrawWorld(seed, options, prng), options, GeneratorOf(seed, Feature::kPools), result);
+  }
+  return result;
 }
 
 }  // namespace hs::sim

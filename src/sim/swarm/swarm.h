@@ -20,6 +20,7 @@ struct SwarmOptions {
   Duration write_gap = 4s;  // mean time between people's writes
   Duration converge_within = 180s;
   bool random_tunables = true;
+  bool pools_only = false;   // every seed has a pool (sim/pool/pool_seed.h), and nothing else
   bool keep_events = false;  // every event of every node, in SwarmResult::events
 };
 
