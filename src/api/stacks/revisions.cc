@@ -12,6 +12,7 @@
 #include "core/intent/versions.h"
 #include "core/model/members.h"
 #include "core/model/notes.h"
+#include "core/model/sleep.h"
 #include "core/network/kept_addresses.h"
 
 namespace hs {
@@ -118,7 +119,7 @@ void KeepFallbacks(const NodeView& view, std::uint64_t present, const std::set<s
 }
 
 std::optional<DataPlace> OnlyOneWrites(const ServiceSpec& spec) {
-  if (spec.replicas > 1 || spec.scale || spec.global) return std::nullopt;
+  if (spec.replicas > 1 || ScalesOut(spec) || spec.global) return std::nullopt;
   const auto volume = WrittenPlace(spec, PlaceKind::kVolume);
   return volume ? volume : WrittenPlace(spec, PlaceKind::kBoxPath);
 }

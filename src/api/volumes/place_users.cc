@@ -168,7 +168,7 @@ std::vector<std::string> PathRemarks(const NodeView& view, const StackSpec& stac
     if (spec.survive > 0) {
       remarks.push_back(fmt::format("{} of {} is not mirrored: after a failover it has other files",
                                     place->Name(), spec.name));
-    } else if (spec.replicas > 1 || (spec.scale && !IsSingleSleeper(spec))) {
+    } else if (spec.replicas > 1 || ScalesOut(spec)) {
       remarks.push_back(fmt::format("replicas of {} on different boxes have different files in {}", spec.name,
                                     place->Name()));
     } else if (!spec.copies.empty()) {

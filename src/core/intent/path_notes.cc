@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/model/places.h"
+#include "core/model/sleep.h"
 
 namespace hs {
 
@@ -26,7 +27,7 @@ std::vector<PathRecord> RecordsDue(const std::vector<DesiredService>& asked, con
   const auto service = std::ranges::find(
       asked, version.name, [](const DesiredService& each) -> const std::string& { return each.spec.name; });
   if (service == asked.end()) return due;
-  const bool alone = service->replicas <= 1 && service->spec.replicas <= 1 && !service->spec.scale;
+  const bool alone = service->replicas <= 1 && service->spec.replicas <= 1 && !ScalesOut(service->spec);
   // A mirror must fail over, whatever else its services write.
   const bool binds = alone && !service->group.survives;
   for (const DataPlace& place : PlacesOfService(version)) {

@@ -16,7 +16,7 @@ inline bool StopsFirst(const ServiceSpec& spec, std::uint32_t replicas) {
   if (spec.singleton == Singleton::kFence) return true;  // the next one needs its lease
   if (!spec.ipv4_address.empty()) return true;
   if (spec.update.order != UpdateOrder::kAutomatic) return spec.update.order == UpdateOrder::kStopFirst;
-  if (replicas > 1 || (spec.scale && !IsSingleSleeper(spec))) return false;  // the file asks for several
+  if (replicas > 1 || ScalesOut(spec)) return false;  // the file asks for several
   return WrittenPlace(spec) || std::ranges::any_of(spec.ports, &PublishedPort::on_host);
 }
 

@@ -30,7 +30,7 @@ std::string NetworkOwnerOf(const ServiceSpec& spec) {
 }
 
 bool WritesAlone(const ServiceSpec& spec) {
-  return spec.replicas <= 1 && (!spec.scale || IsSingleSleeper(spec)) && WrittenPlace(spec);
+  return spec.replicas <= 1 && !ScalesOut(spec) && WrittenPlace(spec);
 }
 
 }  // namespace hs

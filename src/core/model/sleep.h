@@ -21,8 +21,10 @@ inline bool SleepsWhenIdle(const DesiredService& service) { return MaySleep(serv
 inline bool IsAsleep(const DesiredService& service) {
   return SleepsWhenIdle(service) && service.tried_on && service.sleep == SleepState::kAsleep;
 }
-// Its x-scale only lets it sleep. In all else it is a service of one replica.
-inline bool IsSingleSleeper(const ServiceSpec& spec) { return MaySleep(spec) && spec.scale->max == 1; }
+// With `min: 0, max: 1` it only sleeps. In all else that is a service of one replica, such as a database.
+inline bool ScalesOut(const ServiceSpec& spec) {
+  return spec.scale && !(MaySleep(spec) && spec.scale->max == 1);
+}
 // It has replicas, or gets one with the next request.
 inline bool IsOnCall(const DesiredService& service) {
   return service.replicas > 0 || SleepsWhenIdle(service);

@@ -65,7 +65,7 @@ std::vector<std::string> OwnNames(const ServiceSpec& spec) {
   for (std::string& name : names) name = Lower(name);
   std::ranges::sort(names);
   names.erase(std::unique(names.begin(), names.end()), names.end());
-  if (spec.replicas > 1 || spec.global || (spec.scale && !IsSingleSleeper(spec))) {
+  if (spec.replicas > 1 || spec.global || ScalesOut(spec)) {
     std::erase_if(names, [&](const std::string& name) {
       return std::ranges::none_of(spec.health.command,
                                   [&](const std::string& word) { return MentionsName(Lower(word), name); });

@@ -6,6 +6,7 @@
 #include "core/model/in_place.h"
 #include "core/model/mounts.h"
 #include "core/model/places.h"
+#include "core/model/sleep.h"
 
 namespace hs {
 namespace {
@@ -33,7 +34,7 @@ bool WaitsFor(const std::vector<DesiredService>& wanted, const std::string& serv
 
 bool HasOneReplicaOnABox(const DesiredService& service) {
   return service.spec.global ||
-         (service.replicas <= 1 && !service.spec.scale && StopsFirst(service.spec, service.replicas));
+         (service.replicas <= 1 && !ScalesOut(service.spec) && StopsFirst(service.spec, service.replicas));
 }
 
 }  // namespace

@@ -8,6 +8,7 @@
 
 #include "base/hash.h"
 #include "core/jobs/job.h"
+#include "core/model/sleep.h"
 #include "core/volumes/mount_changes.h"
 #include "core/volumes/paths.h"
 
@@ -88,7 +89,8 @@ std::string NotKeptWarning(const std::string& path) {
 }
 
 bool KeepsImageVolumes(const ServiceSpec& spec) {
-  return (spec.global || (spec.replicas <= 1 && !spec.scale)) && !spec.cron && JobWords(spec.command) == 0;
+  return (spec.global || (spec.replicas <= 1 && !ScalesOut(spec))) && !spec.cron &&
+         JobWords(spec.command) == 0;
 }
 
 bool NeedsImageScratch(const ServiceSpec& spec) {

@@ -6,6 +6,7 @@
 
 #include "core/control/staffing.h"
 #include "core/model/latency.h"
+#include "core/model/sleep.h"
 
 namespace hs::sim {
 namespace {
@@ -99,6 +100,12 @@ void Traffic::Tell(const TrafficSecond& second, const std::vector<std::uint32_t>
     report.nodes.push_back({.node = host.disk.node, .cpu = load.cpu, .cores = 4, .lag_ms = host.lag_ms});
     report.services.push_back(std::move(load));
     world_.Feed(i, LoadMeasured{std::move(report)});
+    const DesiredService* service =
+        host.Thinking() ? FindDesired(host.node->Services(), options_.service) : nullptr;
+    if (service == nullptr || !MaySleep(service->spec)) continue;
+    ServicesUsed used{.services = {}, .measured = true};
+    if (second.arrivals + second.backlog > 0) used.services.push_back(options_.service);
+    world_.Feed(i, std::move(used));
   }
 }
 

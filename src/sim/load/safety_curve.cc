@@ -101,7 +101,8 @@ class CurveRuns {
     return std::max(1.0, std::ceil(rate / options_.traffic.per_replica_s - 1e-9));
   }
   int Bounded(int level) const {
-    return std::clamp(level, static_cast<int>(spec_.scale->min), static_cast<int>(spec_.scale->max));
+    return std::clamp(level, std::max(1, static_cast<int>(spec_.scale->min)),
+                      static_cast<int>(spec_.scale->max));
   }
 
   ServiceLoad LoadOf(const CurveSecond& second) const {
