@@ -36,6 +36,7 @@ enum class Feature : std::uint8_t {
   kMoves,
   kSickReplicas,
   kLeaks,
+  kSleep,
   kSmallDisks,
   kSickDisks,
   kPools,

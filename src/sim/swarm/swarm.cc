@@ -16,6 +16,7 @@
 #include "sim/fence/fenced_service.h"
 #include "sim/jobs/job_users.h"
 #include "sim/load/leaks.h"
+#include "sim/load/sleepers.h"
 #include "sim/membership/sick_disks.h"
 #include "sim/membership/starvation.h"
 #include "sim/mirror/mirrored_service.h"
@@ -146,6 +147,7 @@ class SeedRun {
   std::optional<SickDisks> sick_disks_;
   std::optional<Reboots> reboots_;
   std::optional<Leaks> leaks_;
+  std::optional<Sleepers> sleepers_;
   std::optional<VolumeMovers> movers_;
 };
 
@@ -208,6 +210,7 @@ void SeedRun::BeginFeatures() {
     sick_.emplace(world_, ledger_, PrngOf(kSickReplicas), counts_).Drill(!Has(kRegions));
   if (Has(kSmallDisks)) small_disks_.emplace(world_, ledger_, PrngOf(kSmallDisks), counts_).Drill();
   if (Has(kSickDisks)) sick_disks_.emplace(world_, ledger_, PrngOf(kSickDisks), counts_).Drill();
+  if (Has(kSleep)) sleepers_.emplace(world_, ledger_, PrngOf(kSleep), counts_).Drill();
   if (Has(kCalls)) BeginCalls();
   if (Has(kReleases)) releases_.emplace(world_, ledger_, PrngOf(kReleases));
   if (Has(kPaths)) paths_.emplace(world_, ledger_, PrngOf(kPaths), counts_);
@@ -252,6 +255,7 @@ void SeedRun::RunFaults() {
   schedule(faults_, databases_, etcd_, mirrored_, paths_, runs_, fenced_, bus_, containers_, reboots_,
            addresses_, releases_);
   if (movers_) movers_->Schedule(end, [this, end](HostIndex victim) { faults_->Strike(victim, end); });
+  if (sleepers_) sleepers_->Schedule(end);
   if (sick_) sick_->Schedule(end);
   if (versions_) versions_->Schedule(end);
   schedule(small_disks_);
@@ -281,6 +285,7 @@ void SeedRun::Settle() {
   if (bus_) bus_->Settle(0, limit);
   if (etcd_) etcd_->AwaitEnd(limit);
   if (containers_) containers_->Settle(limit);
+  if (sleepers_) sleepers_->Settle(0, limit);
   if (movers_) movers_->Settle(0, limit);
   const Time healed = world_.now();
   if (runs_) runs_->Settle(0, limit);
@@ -348,6 +353,8 @@ bool SeedRun::HasWorked(Feature feature) const {
       return counted("drills with a sick disk");
     case Feature::kReboots:
       return counted("reboots");
+    case Feature::kSleep:
+      return counted("services woken");
     case Feature::kLeaks:
       return counted("leaks evicted");
     case Feature::kMoves:
@@ -364,6 +371,7 @@ SwarmResult SeedRun::Judge() {
   for (const auto* more : {&safety_.violations(), &allotments_.violations(), &singletons_.violations(),
                            &second_deploys_.violations()})
     violations.insert(violations.end(), more->begin(), more->end());
+  collect(sleepers_);
   collect(sick_, callers_, databases_, etcd_, mirrored_, reboots_, fenced_, bus_, containers_, addresses_,
           workers_, paths_, runs_, starvation_, movers_);
   collect(sick_disks_, leaks_, versions_, small_disks_);
