@@ -1,5 +1,6 @@
 // What surrounds every page: the way to the others, and the state of the connection.
 import { useEffect, useRef, useState } from 'preact/hooks'
+import { AuditPage } from './access.tsx'
 import { BoxPage } from './box.tsx'
 import { CertificatesPage } from './certificates.tsx'
 import { ClusterPage } from './cluster.tsx'
@@ -39,9 +40,9 @@ function useRoute(): string[] {
 }
 
 const TITLES: Record<string, string> = {
-  stacks: 'Stacks', timeline: 'Timeline', volumes: 'Volumes', jobs: 'Jobs and data', certificates: 'Certificates', secrets: 'Secrets', deploy: 'Deploy',
+  stacks: 'Stacks', timeline: 'Timeline', volumes: 'Volumes', jobs: 'Jobs and data', certificates: 'Certificates', secrets: 'Secrets', deploy: 'Deploy', audit: 'Audit and tokens',
 }
-const ONLY_NOW = ['volumes', 'volume', 'jobs', 'job', 'object', 'certificates', 'secrets'] // pages that cannot look back
+const ONLY_NOW = ['volumes', 'volume', 'jobs', 'job', 'object', 'certificates', 'secrets', 'audit'] // pages that cannot look back
 
 function Page({ page, name }: { page: string; name: string }) {
   switch (page) {
@@ -57,6 +58,7 @@ function Page({ page, name }: { page: string; name: string }) {
     case 'object': return <ObjectPage key={name} name={name} />
     case 'certificates': return <CertificatesPage />
     case 'secrets': return <SecretsPage />
+    case 'audit': return <AuditPage />
     case 'deploy': return <DeployPage />
     default: return <ClusterPage />
   }
@@ -87,6 +89,7 @@ export function Frame({ onLeave }: { onLeave: () => void }) {
           <a href="#/certificates" {...at('certificates')}>Certificates</a>
           {store.may('deploy') && <a href="#/secrets" {...at('secrets')}>Secrets</a>}
           {store.may('deploy') && <a href="#/deploy" {...at('deploy')}>Deploy</a>}
+          {store.may('admin') && <a href="#/audit" {...at('audit')}>Audit</a>}
         </nav>
         {store.moment === undefined && <button class="quiet" onClick={() => { store.lookBack(store.now() - 60_000) }}>Look back</button>}
         <button class="quiet" onClick={onLeave}>Log out</button>
@@ -142,7 +145,8 @@ function Connected() {
   const move = async (): Promise<void> => {
     setFailure('')
     try {
-      const { token, id } = await connection.ask<{ token: string; id: string }>('/v1/tokens', 'POST', { use: 'api', ttl_s: 60 })
+      const make = (more: object) => connection.ask<{ token: string; id: string }>('/v1/tokens', 'POST', { use: 'api', ttl_s: 60, ...more })
+      const { token, id } = await make({ inherit_name: true }).catch(() => make({})) // before version 0.4, tokens have no names
       location.assign(`${connection.origin}/#login=${token},${id}`)
     } catch (reason) {
       setFailure(messageOf(reason))

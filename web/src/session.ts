@@ -26,7 +26,7 @@ async function exchange(token: string, id: string): Promise<Session> {
   const made = await fetch('/v1/tokens', {
     method: 'POST',
     headers: bearer(token),
-    body: JSON.stringify({ use: 'api', ttl_s: LIFE_S }),
+    body: JSON.stringify({ use: 'api', ttl_s: LIFE_S, inherit_name: true }),
   })
   if (made.status === 401) throw new Error('This link was used before, or it is older than 5 minutes. Get a new one: homeostat dashboard')
   if (!made.ok) throw new Error(`The box answered with status ${made.status}. Open the link again.`)
