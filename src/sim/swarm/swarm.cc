@@ -6,6 +6,7 @@
 #include <optional>
 
 #include "sim/address/addresses.h"
+#include "sim/audit/audit_logs.h"
 #include "sim/backup/databases.h"
 #include "sim/bus/bus_service.h"
 #include "sim/checkers.h"
@@ -120,6 +121,7 @@ class SeedRun {
   EventRecorder events_{result_.events};
   EngineEvents engine_events_{counts_};
   ObjectUsers objects_;
+  AuditLogs audit_;
   bool had_regions_ = false;
   bool switches_calls_ = false;  // as the faults begin
 
@@ -155,7 +157,8 @@ SeedRun::SeedRun(std::uint64_t seed, const SwarmOptions& options)
     : options_(options),
       prng_(seed),
       world_(DrawWorld(seed, options, prng_)),
-      objects_(world_, Prng(Mix64(seed ^ 0x0b1ec7ULL)), result_.object_counts) {
+      objects_(world_, Prng(Mix64(seed ^ 0x0b1ec7ULL)), result_.object_counts),
+      audit_(world_, Prng(Mix64(seed ^ 0xa0d17ULL))) {
   result_.seed = seed;
   result_.hosts = world_.size();
   result_.features = FeaturesOf(seed, options);
@@ -260,6 +263,7 @@ void SeedRun::RunFaults() {
   if (versions_) versions_->Schedule(end);
   schedule(small_disks_);
   objects_.Schedule(end);
+  audit_.Schedule(end);
   if (leaks_) leaks_->Schedule(end);
   if (Has(Feature::kJobs)) jobs_.emplace(objects_.boxes(), PrngOf(Feature::kJobs)).Schedule(end);
   world_.RunUntil(end);
@@ -294,6 +298,7 @@ void SeedRun::Settle() {
       limit, [&] { return Converged(world_); }, 500ms);
   result_.converged_after = world_.now() - healed;
   result_.not_converged = NotConverged(world_);
+  if (result_.not_converged.empty()) audit_.Finish(result_.violations);
   if (addresses_) addresses_->Settle();
   if (jobs_) jobs_->Settle(limit, result_.violations);
   if (callers_) {
