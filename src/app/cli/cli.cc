@@ -9,6 +9,7 @@
 
 #include "app/cli/address/address_verb.h"
 #include "app/cli/client_verbs.h"
+#include "app/cli/exec/compose_run.h"
 #include "app/cli/stacks/stack_scope.h"
 #include "app/cli/stacks/units_verb.h"
 #include "app/cli/usage/completion.h"
@@ -129,11 +130,11 @@ int RunCli(int argc, char** argv, const AddVerbs& more, const AddClientVerbs& cl
   AddContextVerb(app, context);
   AddCompletionVerb(app, context);
   AddHelp(app);
+  RefuseEmptyWords(app);  // while the words that a folder can stand in for are still required
   AddStackScope(app, context);
   GroupVerbs(app);
-  RefuseEmptyWords(app);
   try {
-    context.arguments = MarkExecCommand(app, {argv, argv + argc});
+    context.arguments = MarkExecCommand(app, MarkServiceOfRun(app, {argv, argv + argc}));
     ParseLiterally(app, context.arguments);
     return context.exit_code;
   } catch (const CLI::Success& e) {

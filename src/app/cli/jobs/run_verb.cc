@@ -1,6 +1,7 @@
 // run: a command over many objects, lines or numbers, on all boxes; with --service, a one-off command.
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <unistd.h>
 
 #include <CLI/CLI.hpp>
 #include <fstream>
@@ -40,7 +41,7 @@ std::vector<std::string> ReadLines(const std::string& name) {
   return *std::move(lines);
 }
 
-// `run web ls` is what users of Compose type. It stays a job, since a program may have a service's name.
+// `run web ls` is what users of Compose type. In a script it stays a job, since a program may have a service's name.
 void HintAtService(CliContext& context, const RunFlags& flags) {
   const std::vector<std::string>& command = flags.job.command;
   if (!flags.job.over.empty() || !flags.lines.empty() || flags.job.tasks > 0 || !flags.image.empty()) return;
@@ -92,7 +93,9 @@ void AddRunVerb(CLI::App& app, CliContext& context) {
       "no job: run it once, in a new container or process with this service's image, variables, "
       "secrets, networks and volumes");
   for (CLI::Option* option : AddExecFlags(*run, flags->one_off)) option->needs(service);
-  run->callback([&context, flags, of_jobs, service] {
+  const CLI::Option* as_compose = run->add_flag("--rm")->description(
+      "as in Compose: the first word is a service of this folder's stack, also in a script");
+  run->callback([&context, flags, of_jobs, as_compose, service] {
     if (service->count() == 0) return Run(context, *flags);
     for (const CLI::Option* option : of_jobs) {
       if (option->count() > 0)
@@ -101,6 +104,7 @@ void AddRunVerb(CLI::App& app, CliContext& context) {
     ExecFlags& one_off = flags->one_off;
     if (one_off.subject.empty()) throw CliError("--service is empty: is a variable of your script not set?");
     one_off.one_off = true;
+    if (as_compose->count() > 0 && ::isatty(STDIN_FILENO) == 0) one_off.input = true;
     one_off.command = flags->job.command;
     one_off.environment = flags->job.environment;
     RunInService(context, one_off);

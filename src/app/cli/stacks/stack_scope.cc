@@ -62,6 +62,9 @@ constexpr ScopeRow kScopeRows[] = {
     {.verb = "cp", .words = ScopeWords::kPaths, .changes = true},
 };
 
+// Without a word, these mean the stack of the folder.
+constexpr std::string_view kBareVerbs[] = {"logs", "history", "rollback", "stop", "start", "restart"};
+
 // As deploy makes it of --name.
 std::string StackCalled(const std::string& word) {
   return compose::LabelOf(word, [](const std::string&) { return false; });
@@ -104,6 +107,8 @@ class StackScope {
     const ScopeRow* row = app_.get_subcommands().empty() ? nullptr : Row();
     if (row == nullptr) return;
     auto options = OptionsOf(*row);
+    if (std::ranges::count(kBareVerbs, row->verb) > 0 && options.front()->count() == 0)
+      TakeFolder(*options.front());
     std::erase_if(options, [](const CLI::Option* option) { return option->count() == 0; });
     if (row->words == ScopeWords::kStack || row->words == ScopeWords::kNewStack) {
       if (!named_.empty() && !options.empty()) RequireSameStack(*options.front());
@@ -142,6 +147,17 @@ class StackScope {
     });
     if (row.words != ScopeWords::kPaths && options.size() > 1) options.resize(1);
     return options;
+  }
+
+  void TakeFolder(CLI::Option& option) {
+    const Result<std::string> stack = StackOfFolder();
+    if (!stack) throw CliError(stack.error().message + "; name a stack instead");
+    if (stack->empty()) throw CLI::RequiredError(option.get_name());
+    if (!ServicesOfStack(*stack))
+      throw CliError(fmt::format("this folder's stack, {}, is not deployed", *stack));
+    named_ = *stack;
+    filled_ = true;
+    ReplaceWords(option, {named_});
   }
 
   void RequireSameStack(const CLI::Option& option) const {
@@ -201,10 +217,12 @@ class StackScope {
     if (word.contains('/')) return word;
     if (!folder_) folder_ = StackOfFolder();
     if (*folder_ && (*folder_)->empty()) return word;
+    // A script with `run --rm` was written for Compose, which knows only the folder's stack.
+    const bool as_compose = row.verb == "run" && Verb().count("--rm") > 0;
+    if (as_compose && !*folder_) throw CliError(folder_->error().message + "; choose a stack with -p STACK");
     FolderChoice choice{.word = word,
                         .stack = folder_->value_or(""),
-                        // Either may be redirected: psql < dump.sql, 2>&1 | less.
-                        .terminal = ::isatty(STDIN_FILENO) != 0 || ::isatty(STDERR_FILENO) != 0,
+                        .terminal = as_compose || IsOnTerminal(),
                         .changes = row.changes,
                         .in_folder = std::nullopt,
                         .in_cluster = context_.FindService(word)};
@@ -228,6 +246,9 @@ class StackScope {
 };
 
 }  // namespace
+
+// Either may be redirected: psql < dump.sql, 2>&1 | less.
+bool IsOnTerminal() { return ::isatty(STDIN_FILENO) != 0 || ::isatty(STDERR_FILENO) != 0; }
 
 Result<ChosenService> ChooseInFolder(const FolderChoice& choice) {
   const std::string& word = choice.word;
@@ -256,6 +277,12 @@ void AddStackScope(CLI::App& app, CliContext& context) {
   app.add_option_function<std::string>(
       "-p,--project-name", [scope](const std::string& word) { scope->TakeFlag(word); },
       "the stack that is meant; on a terminal the default is this folder's");
+  for (const std::string_view verb : kBareVerbs) {
+    CLI::Option* word = app.get_subcommand(std::string(verb))
+                            ->get_options([](CLI::Option* option) { return option->get_positional(); })
+                            .front();
+    word->required(false)->description(word->get_description() + "; default: this folder's stack");
+  }
   app.parse_complete_callback([scope] { scope->Apply(); });
 }
 

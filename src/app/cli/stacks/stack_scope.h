@@ -19,6 +19,9 @@ namespace hs {
 // Adds -p. To be called when all verbs are there.
 void AddStackScope(CLI::App& app, CliContext& context);
 
+// A person types the command.
+bool IsOnTerminal();
+
 struct FolderChoice {
   std::string word;       // as typed
   std::string stack;      // of the folder; empty: its compose file cannot be read
