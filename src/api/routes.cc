@@ -299,7 +299,7 @@ constexpr RouteRow kRoutes[] = {
     {"PUT",
      "/v1/secrets/{secret}",
      Access::kDeploy,
-     "store a secret; services that use it restart",
+     "store a secret; services that mount it restart",
      PutSecret,
      {},
      "its value, at most 500 KiB"},

@@ -9,7 +9,7 @@ import { clock, localTimes } from './words.ts'
 export interface Revision { revision: number; at_ms: number; by: string; action: string; outcome: string; cause: string; current: boolean }
 export interface Composed { revision: number; newest: number; text: string; inexact: string[] }
 
-const TONES: Record<string, string> = { running: 'good', 'rolling out': 'busy', failed: 'bad' }
+const TONES: Record<string, string> = { running: 'good', serving: 'good', 'rolling out': 'busy', failed: 'bad' }
 const SIGNS = { same: '  ', added: '+ ', removed: '- ', gap: '… ' }
 const DIFF_LINES_MAX = 1000
 

@@ -4,16 +4,16 @@ import { Rows, ServiceLinks, Unanswered } from './parts.tsx'
 import { useAnswer, useStore, useTick } from './store.ts'
 import { clock } from './words.ts'
 
-interface Secret { secret: string; at_ms: number; services: string[] }
+interface Secret { secret: string; at_ms: number; services: string[]; mounted_by?: string[] }
 
 const LOOK_PAUSE = 10_000
 const pathOf = (secret: string): string => `/v1/secrets/${encodeURIComponent(secret)}`
 const isClustersOwn = ({ secret }: Secret): boolean => secret.startsWith('acme.') // certificates, and the account that orders them
 
-function actionsOf({ secret, services }: Secret): Action[] {
+function actionsOf({ secret, services, mounted_by: mounting = services }: Secret): Action[] {
   const replace: Action = {
     name: 'Replace', needs: 'deploy', ask: `Replace the value of ${secret}?`, method: 'PUT', path: pathOf(secret), secret: { named: false }, body: ({ text }) => text,
-    tells: services.length > 0 ? `If it differs, ${services.join(', ')} will restart with it.` : 'No service uses it.',
+    tells: mounting.length > 0 ? `If it differs, ${mounting.join(', ')} will restart with it.` : 'No service restarts.',
   }
   const remove: Action = { name: 'Remove', needs: 'deploy', danger: true, ask: `Remove the secret ${secret}?`, tells: 'Its value cannot be recovered.', method: 'DELETE', path: pathOf(secret) }
   return services.length > 0 ? [replace] : [replace, remove]

@@ -9,6 +9,7 @@
 #include "api/json.h"
 #include "api/stacks/revisions.h"
 #include "api/stacks/stack_history.h"
+#include "core/intent/document_news.h"
 #include "core/intent/keys.h"
 #include "core/model/mounts.h"
 #include "core/model/notes.h"
@@ -120,9 +121,11 @@ ApiResult GetSecrets(const RouteCall& call) {
     if (secret == nullptr || IsNote(secret->name)) continue;
     json::array users;
     for (const std::string& user : UsersOfSecret(call.view, secret->name)) users.push_back(JsonText(user));
-    out.push_back(json::object{{"secret", JsonText(secret->name)},
-                               {"at_ms", document.stamp.wall_ms},
-                               {"services", std::move(users)}});
+    out.push_back(
+        json::object{{"secret", JsonText(secret->name)},
+                     {"at_ms", document.stamp.wall_ms},
+                     {"services", std::move(users)},
+                     {"mounted_by", SafeTexts(ServicesThatMount(call.view.services, secret->name))}});
   }
   return ApiResponse{200, json::serialize(out), "application/json"};
 }
@@ -141,7 +144,7 @@ ApiResult PutSecret(const RouteCall& call) {
   }
   WriteCommand command;
   command.documents = writer.writes();
-  const auto users = UsersOfSecret(call.view, name);
+  const auto users = ServicesThatMount(call.view.services, name);
   command.note = fmt::format("{} is kept", name);
   if (!users.empty())
     command.note += fmt::format("; if it changed, {} start again with it", fmt::join(users, ", "));

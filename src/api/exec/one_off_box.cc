@@ -12,6 +12,7 @@
 #include "core/jobs/job.h"
 #include "core/model/places.h"
 #include "core/placement/fleet.h"
+#include "core/placement/host_path_refusal.h"
 
 namespace hs {
 
@@ -41,6 +42,9 @@ Result<NodeId> BoxForOneOff(const NodeView& view, const DesiredService& service)
   if (boxes.empty() && bound)
     return BadInput(fmt::format("{} has to run on {}, which does not answer; homeostat nodes shows its state",
                                 spec.name, NodeName(view, *hosts.begin())));
+  const auto refuses = [&](const Member& box) { return RefusesHostPaths(box.meta->labels, spec); };
+  if (boxes.empty() && std::ranges::all_of(view.members, refuses))
+    return BadInput(fmt::format("{} mounts a host path, and no box runs with --allow-host-paths", spec.name));
   if (boxes.empty())
     return BadInput(fmt::format("no box that answers meets the constraints of {}", spec.name));
 

@@ -16,6 +16,7 @@
 #include "core/intent/identities.h"
 #include "core/intent/path_notes.h"
 #include "core/model/devices.h"
+#include "core/model/host_paths.h"
 #include "core/placement/foresight.h"
 
 namespace hs {
@@ -50,6 +51,7 @@ ServiceSpec AsWritten(const DesiredService& service) {
   ServiceSpec spec = service.spec;
   std::erase_if(spec.constraints, [&](const Constraint& constraint) {
     return constraint.label == kDeviceOfBox ||
+           constraint.label == std::string("node.labels.") + kHostPathsLabel ||
            (constraint.label == "node.id" && constraint.value == service.group.box.Hex());
   });
   return spec;

@@ -15,6 +15,7 @@
 #include "core/intent/keys.h"
 #include "core/intent/revision_record.h"
 #include "core/intent/revision_writer.h"
+#include "core/intent/versions.h"
 #include "core/model/mounts.h"
 
 namespace hs {
@@ -53,15 +54,33 @@ RevisionOutcome OutcomeOfNewest(const NodeView& view, const Revision& newest) {
   return {IsRollingOut(view, stack, meant) ? "rolling out" : "running"};
 }
 
+// The numbers of the revisions whose replicas run. A version belongs to the newest revision that has it.
+std::set<std::uint64_t> ServingRevisions(const NodeView& view, const Documents& documents,
+                                         const std::vector<Revision>& revisions) {
+  std::set<SpecHash> running;
+  for (const ReplicaRow& row : ReplicasOf(view)) {
+    if (row.status->state == ReplicaState::kRunning) running.insert(row.status->spec);
+  }
+  std::set<std::uint64_t> serving;
+  for (const Revision& revision : revisions) {
+    for (const ServiceSpec& spec : VersionsOf(documents, revision)) {
+      if (running.erase(HashOf(spec)) > 0) serving.insert(revision.number);
+    }
+  }
+  return serving;
+}
+
 // A revision for other services carries a failed version along, so `rollback` skips it. It has not failed itself.
-RevisionOutcome OutcomeOfFormer(const NodeView& view, const Documents& documents, const Revision& revision) {
+RevisionOutcome OutcomeOfFormer(const NodeView& view, const Documents& documents, const Revision& revision,
+                                bool serves) {
+  const char* word = serves ? "serving" : "replaced";
   const auto failure = FailureOf(documents, revision.id());
-  if (!failure) return {"replaced"};
+  if (!failure) return {word};
   const std::set<std::string> meant = ServicesMeantBy(view, revision.id());
   const bool carried = std::ranges::any_of(revision.spec().services, [&](const ServiceSpec& spec) {
     return ServiceOfFailure(failure->cause) == spec.name && !IsAmong(spec, meant);
   });
-  return carried ? RevisionOutcome{"replaced"} : RevisionOutcome{"failed", failure->cause};
+  return carried ? RevisionOutcome{word} : RevisionOutcome{"failed", failure->cause};
 }
 
 // A deploy of the text takes passwords and secrets from the present revision.
@@ -210,11 +229,13 @@ ApiResult GetRevisions(const RouteCall& call) {
   if (revisions.empty()) return NoStack(call.view, stack);
   std::vector<std::uint64_t> passed;
   const Revision* rollback = RevisionToGoBackTo(documents, revisions, passed);
+  const std::set<std::uint64_t> serving = ServingRevisions(call.view, documents, revisions);
   json::array out;
   for (const Revision& revision : revisions) {
     const bool current = &revision == &revisions.front();
     const RevisionOutcome outcome =
-        current ? OutcomeOfNewest(call.view, revision) : OutcomeOfFormer(call.view, documents, revision);
+        current ? OutcomeOfNewest(call.view, revision)
+                : OutcomeOfFormer(call.view, documents, revision, serving.contains(revision.number));
     json::object images, folders;
     for (const ServiceSpec& spec : revision.spec().services) {
       if (spec.container) images[SafeText(spec.name)] = SafeText(spec.container->image);

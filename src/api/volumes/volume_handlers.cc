@@ -25,6 +25,7 @@
 #include "core/model/format.h"
 #include "core/model/pool_label.h"
 #include "core/placement/fleet.h"
+#include "core/placement/host_path_refusal.h"
 
 namespace hs {
 namespace {
@@ -138,8 +139,10 @@ std::string WhyNotOn(const NodeView& view, const Member& box, const std::vector<
     }
     if (service.group.box) spec.constraints.pop_back();  // to the box where it is now
     if (!Fleet::Matches(box, spec))
-      return fmt::format("{} may not run on {}: its placement constraints exclude that box", spec.name,
-                         box.meta->name);
+      return fmt::format("{} may not run on {}: {}", spec.name, box.meta->name,
+                         RefusesHostPaths(box.meta->labels, spec)
+                             ? "that box does not allow host paths (--allow-host-paths)"
+                             : "its placement constraints exclude that box");
   }
   return {};
 }

@@ -12,6 +12,7 @@
 #include "api/load/memory_trouble.h"
 #include "api/mirror/mirror_views.h"
 #include "api/stacks/outage.h"
+#include "api/stacks/stop_handlers.h"
 #include "api/stacks/verdicts.h"
 #include "api/why/outliers.h"
 #include "api/why/shortage_advice.h"
@@ -361,6 +362,8 @@ Why WhyService(const NodeView& view, const DesiredService& service) {
     } else if (!held.empty()) {
       why.advice.push_back(held);
     }
+  } else if (IsStopped(view, service)) {
+    why.advice.push_back(fmt::format("it was stopped by homeostat stop; homeostat start {} starts it", name));
   } else if (!service.done && HasLive(view, ScaleKey(name)) && service.replicas != service.spec.replicas) {
     why.advice.push_back(fmt::format("the replica count of {} comes from a scale command; its stack says {}",
                                      service.replicas, service.spec.replicas));

@@ -1,12 +1,42 @@
 #include "core/intent/document_news.h"
 
+#include <algorithm>
+
 #include "core/intent/closed_ports.h"
+#include "core/model/mounts.h"
 #include "core/model/notes.h"
 
 namespace hs {
+namespace {
+
+// `stop` and `start` write or remove a note right after the scale override.
+std::string ScaleInWords(const DocumentChanged& change, const std::string& name, const Documents& documents,
+                         const std::vector<DesiredService>& services) {
+  const auto* scale = std::get_if<ScaleOverride>(&change.after.body);
+  for (const DesiredService& service : services) {
+    if (service.spec.name != name) continue;
+    const auto note = documents.find(StopNote(service.stack, name).Key());
+    if (note != documents.end() && note->second.stamp >= change.after.stamp)
+      return note->second.IsTombstone() ? "its stop was lifted" : "asked to stop";
+  }
+  return scale == nullptr ? "the scale override was removed"
+                          : "asked for " + std::to_string(scale->replicas) + " replicas";
+}
+
+}  // namespace
+
+std::vector<std::string> ServicesThatMount(const std::vector<DesiredService>& services,
+                                           const std::string& secret) {
+  std::vector<std::string> names;
+  for (const DesiredService& service : services) {
+    if (std::ranges::count(service.spec.mounts, secret, SecretOf) > 0) names.push_back(service.spec.name);
+  }
+  return names;
+}
 
 std::optional<Decision> NewsOf(const DocumentChanged& change, const ParsedKey& key,
-                               const std::string& subject) {
+                               const std::string& subject, const Documents& documents,
+                               const std::vector<DesiredService>& services) {
   if (change.before && change.before->body == change.after.body) return std::nullopt;
   const bool gone = change.after.IsTombstone();
   const auto either = [&](const char* kind_gone, const char* kind, const char* words_gone,
@@ -19,10 +49,7 @@ std::optional<Decision> NewsOf(const DocumentChanged& change, const ParsedKey& k
                       "revision " + std::to_string(key.revision) + (gone ? " was removed" : " was deployed")};
     case KeyKind::kScale: {
       if (change.key == ClosedPortsKey()) return std::nullopt;
-      const auto* scale = std::get_if<ScaleOverride>(&change.after.body);
-      return Decision{"intent.scale", subject,
-                      scale == nullptr ? "the scale override was removed"
-                                       : "asked for " + std::to_string(scale->replicas) + " replicas"};
+      return Decision{"intent.scale", subject, ScaleInWords(change, subject, documents, services)};
     }
     case KeyKind::kDrain:
       return either("intent.undrain", "intent.drain", "may take work again",
@@ -61,7 +88,9 @@ std::optional<Decision> NewsOf(const DocumentChanged& change, const ParsedKey& k
                       "an image was pushed: every box knows it by its name");
       if (IsNote(subject)) return std::nullopt;
       return either("secret.removed", "secret.kept", "the secret was removed",
-                    "a secret was made or changed; services that use it start again");
+                    ServicesThatMount(services, subject).empty()
+                        ? "a secret was made or changed"
+                        : "a secret was made or changed; services that use it start again");
     case KeyKind::kFallback: {
       const auto* fallback = std::get_if<FallbackDoc>(&change.after.body);
       if (fallback == nullptr) return std::nullopt;

@@ -227,7 +227,8 @@ void Node::Impl::On(const DocumentChanged& change) {
   if (change.after.stamp.node != self_) return;
   const bool of_node = key->kind == KeyKind::kDrain || key->kind == KeyKind::kNode;
   const auto author = changed_by_.extract(change.key);
-  auto news = NewsOf(change, *key, of_node ? NameOf(key->node) : key->name);
+  auto news =
+      NewsOf(change, *key, of_node ? NameOf(key->node) : key->name, intent_.documents(), wanted_.services());
   if (!news) return;
   if (!author.empty()) news->cause += ", by " + author.mapped();
   Emit(std::move(*news));

@@ -12,6 +12,7 @@
 #include "core/model/mounts.h"
 #include "core/model/places.h"
 #include "core/model/pool_label.h"
+#include "core/placement/host_path_refusal.h"
 
 namespace hs {
 namespace {
@@ -362,7 +363,7 @@ std::string Fleet::Uneven(const ServiceSpec& spec, const Spread& spread, BoxInde
 
 Fleet::NoPlace Fleet::WhyNot(const ServiceSpec& spec) const {
   std::size_t away = 0, drained = 0, quarantined = 0, bad_disk = 0, unfit = 0, cpu_full = 0, memory_full = 0,
-              crowded = 0, bare = 0, foreign = 0, pooled = 0;
+              crowded = 0, bare = 0, foreign = 0, pooled = 0, closed = 0;
   std::uint64_t cpu_free_max = 0, memory_free_max = 0;
   std::string device;
   for (const Box& box : boxes_) {
@@ -376,7 +377,11 @@ Fleet::NoPlace Fleet::WhyNot(const ServiceSpec& spec) const {
       device = *lacks;
     } else if (!Matches(*box.member, spec)) {
       ++unfit;
-      if (WouldLoseData(*box.member, spec)) ++pooled;
+      if (WouldLoseData(*box.member, spec)) {
+        ++pooled;
+      } else if (RefusesHostPaths(box.member->meta->labels, spec)) {
+        ++closed;
+      }
     } else if (box.drained) {
       ++drained;
     } else if (box.quarantined) {
@@ -408,7 +413,8 @@ Fleet::NoPlace Fleet::WhyNot(const ServiceSpec& spec) const {
   say(bare, "lack " + DeviceInWords(device));
   if (foreign > 0) say(foreign, "cannot run its image, which is for " + VariantsInWords(*spec.container));
   say(pooled, "belong to a pool that keeps no data");
-  say(unfit - pooled, "do not meet the placement constraints");
+  say(closed, "do not allow host paths (--allow-host-paths)");
+  say(unfit - pooled - closed, "do not meet the placement constraints");
   say(drained, "drained or barred from work");
   say(bad_disk, "have a disk that takes no writes");
   say(quarantined, "in quarantine");

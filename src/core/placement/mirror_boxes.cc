@@ -6,6 +6,7 @@
 #include "core/model/devices.h"
 #include "core/model/mirror_label.h"
 #include "core/model/pool_label.h"
+#include "core/placement/host_path_refusal.h"
 
 namespace hs {
 namespace {
@@ -23,7 +24,10 @@ std::string WhyUnfitForService(const Member& box, const DesiredService& service)
   ServiceSpec spec = service.spec;
   if (service.group.box && !spec.constraints.empty()) spec.constraints.pop_back();  // to its present box
   if (LacksVariant(spec, box.meta->labels)) return " cannot run the image of " + spec.name;
-  if (!Fleet::Matches(box, spec)) return " does not meet the constraints of " + spec.name;
+  if (!Fleet::Matches(box, spec))
+    return (RefusesHostPaths(box.meta->labels, spec) ? " does not allow the host paths of "
+                                                     : " does not meet the constraints of ") +
+           spec.name;
   for (const Constraint& constraint : spec.constraints) {
     if (constraint.label == kDeviceOfBox && !HasDevice(box.meta->labels, constraint.value))
       return " lacks " + DeviceInWords(constraint.value);

@@ -51,7 +51,8 @@ void AddSecretVerb(CLI::App& app, CliContext& context) {
   });
   auto name = std::make_shared<std::string>();
   auto file = std::make_shared<std::string>();
-  auto* create = secret->add_subcommand("create", "Create or change a secret; services that use it restart");
+  auto* create =
+      secret->add_subcommand("create", "Create or change a secret; services that mount it restart");
   create->add_option("NAME", *name, "as the compose file calls it")->required();
   create->add_option("FILE", *file, "where it is; - is the standard input")->required();
   create->callback(

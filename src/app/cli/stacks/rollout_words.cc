@@ -63,7 +63,7 @@ bool HasWayBack(CliContext& context, const std::string& stack) {
     const json::value revisions =
         ParseBody(context.Get("/v1/stacks/" + PercentEncoded(stack) + "/revisions"));
     return std::ranges::any_of(revisions.as_array(), [](const json::value& revision) {
-      return Word(revision, "outcome") == "replaced";
+      return Word(revision, "outcome") == "replaced" || Word(revision, "outcome") == "serving";
     });
   } catch (const CliError&) {
     return false;
