@@ -22,6 +22,7 @@
 #include "core/intent/affinity_groups.h"
 #include "core/intent/closed_ports.h"
 #include "core/intent/keys.h"
+#include "core/model/numbered.h"
 #include "core/model/places.h"
 
 namespace hs {
@@ -136,6 +137,12 @@ std::string ServiceMeant(const NodeView& view, const std::string& word) {
   for (const DesiredService& service : view.services) {
     const std::string& name = short_name(service);
     if (name == word || service.stack + "/" + name == word) found.push_back(service.spec.name);
+    if (!IsNumberOfSet(service.spec)) continue;
+    const NumberedSet& set = service.spec.set;
+    if (set.name == word) return word;
+    if ((set.name_in_file == word || service.stack + "/" + set.name_in_file == word) &&
+        std::ranges::count(found, set.name) == 0)
+      found.push_back(set.name);
   }
   return found.size() == 1 ? found.front() : word;
 }

@@ -16,6 +16,7 @@
 #include "api/mirror/mirror_views.h"
 #include "api/nodes/still_there.h"
 #include "api/pool/pool_views.h"
+#include "api/stacks/numbered_sets.h"
 #include "api/stacks/outage.h"
 #include "api/stacks/progress.h"
 #include "api/stacks/service_facts.h"
@@ -149,6 +150,7 @@ json::object ReplicaJson(const NodeView& view, const ReplicaRow& row, ReplicaVer
                    {"restarts", status.restarts},
                    {"error", SafeText(row.unreachable ? "its node does not answer" : status.last_error)},
                    {"stack", service == nullptr ? json::value(nullptr) : SafeText(service->stack)}};
+  if (service != nullptr && IsNumberOfSet(service->spec)) out["number_of"] = SafeText(service->spec.set.name);
   facts.AddTo(out, status, service);
   out["memory_kills"] = status.memory_kills.count;
   AddOutlierJson(row, out);
@@ -166,6 +168,7 @@ json::object ServiceJson(const NodeView& view, const DesiredService& service, co
   // `desired` is 0 only until its volume is free, or until the controller has given it a level.
   if (service.held || (!service.fixed && service.replicas == 0 && !IsAsleep(service))) out["pending"] = true;
   if (IsAsleep(service)) out["asleep"] = true;
+  if (IsNumberOfSet(service.spec)) out["number_of"] = SafeText(service.spec.set.name);
   facts.AddTo(out, service);
   return out;
 }
@@ -176,6 +179,22 @@ json::array AsleepJson(const NodeView& view) {
     if (IsAsleep(service)) out.push_back(SafeText(service.spec.name));
   }
   return out;
+}
+
+json::object NumberedSetJson(const NodeView& view, const std::vector<const DesiredService*>& numbers) {
+  const ServiceFacts facts(view);
+  ReplicaVersions versions(view);
+  json::array rows, replicas;
+  for (const DesiredService* number : numbers) {
+    rows.push_back(ServiceJson(view, *number, facts));
+    for (const auto& row : ReplicasOf(view, number->spec.name))
+      replicas.push_back(ReplicaJson(view, row, versions));
+  }
+  return {{"service", SafeText(numbers.front()->spec.set.name)},
+          {"kind", "service"},
+          {"stack", SafeText(numbers.front()->stack)},
+          {"numbers", std::move(rows)},
+          {"replicas", std::move(replicas)}};
 }
 
 json::array OutagesJson(const NodeView& view) {
@@ -373,12 +392,14 @@ ApiResult GetServices(const RouteCall& call) {
 
 ApiResult GetReplicas(const RouteCall& call) {
   const std::string service = QueryText(call, "service");
+  const std::vector<std::string> names = NameAndNumbers(call.view, service);
   json::array out;
   ReplicaVersions facts(call.view);
   for (const auto& row : ReplicasOf(call.view)) {
-    if (service.empty() || row.status->service == service) out.push_back(ReplicaJson(call.view, row, facts));
+    if (service.empty() || std::ranges::count(names, row.status->service) > 0)
+      out.push_back(ReplicaJson(call.view, row, facts));
   }
-  const bool unknown = !service.empty() && out.empty() && FindService(call.view, service) == nullptr;
+  const bool unknown = !service.empty() && out.empty() && ServiceOrNumber(call.view, service) == nullptr;
   if (unknown) return NoService(call.view, service);
   return Json(std::move(out));
 }
@@ -392,11 +413,13 @@ ApiResult GetEvents(const RouteCall& call) {
   if (!since) return ErrorResponse(400, kBadSince);
   const std::string subject = QueryText(call, "subject");
   if (call.HasFlag("follow")) return FollowEventsCommand{subject, static_cast<WallMs>(*since)};
+  const std::vector<std::string> names = NameAndNumbers(call.view, subject);
   json::array out;
   for (const auto& body : call.view.events) {
     const auto* event = body == nullptr ? nullptr : std::get_if<Event>(body.get());
     if (event == nullptr || event->at_ms < static_cast<WallMs>(*since)) continue;
-    if (subject.empty() || IsAbout(event->subject, subject)) out.push_back(EventJson(*event));
+    const auto fits = [&](const std::string& name) { return IsAbout(event->subject, name); };
+    if (subject.empty() || std::ranges::any_of(names, fits)) out.push_back(EventJson(*event));
   }
   if (out.size() > *count) out.erase(out.begin(), out.end() - static_cast<std::ptrdiff_t>(*count));
   return Json(std::move(out));
@@ -459,6 +482,8 @@ ApiResult GetInspect(const RouteCall& call) {
     out["replicas"] = std::move(replicas);
     return Json(std::move(out));
   }
+  if (const auto numbers = NumbersIn(view, word); !numbers.empty())
+    return Json(NumberedSetJson(view, numbers));
   if (const auto row = FindReplica(view, word)) {
     json::object out = ReplicaJson(view, *row, facts);
     out["kind"] = "replica";

@@ -14,6 +14,7 @@
 #include "api/handlers.h"
 #include "api/json.h"
 #include "api/mirror/mirror_remarks.h"
+#include "api/stacks/numbered_sets.h"
 #include "api/stacks/partial_deploy.h"
 #include "api/stacks/progress.h"
 #include "api/stacks/pulled_images.h"
@@ -25,6 +26,7 @@
 #include "core/intent/box_labels.h"
 #include "core/intent/desired.h"
 #include "core/intent/keys.h"
+#include "core/intent/numbers.h"
 #include "core/intent/own_names.h"
 #include "core/intent/quota.h"
 #include "core/intent/revision_record.h"
@@ -78,7 +80,7 @@ const char* OwnerOf(const MemberMeta& meta, std::uint16_t port) {
 Result<void> CheckPorts(const NodeView& view, const StackSpec& stack) {
   std::string complaints;
   for (const ServiceSpec& service : stack.services) {
-    const DesiredService* before = FindService(view, service.name);
+    const DesiredService* before = ServiceOrNumber(view, service.name);
     for (const PublishedPort& published : service.ports) {
       if (before != nullptr && std::ranges::find(before->spec.ports, published) != before->spec.ports.end())
         continue;
@@ -183,7 +185,7 @@ ApiResult DeployStack(const NodeView& view, const StackSpec& asked, std::vector<
   const auto& deployed = present == nullptr ? none : std::get<StackSpec>(present->body).services;
   for (ServiceSpec& service : stack.services) {
     // A file knows nothing of restarts: the same file again must change nothing.
-    const DesiredService* before = FindService(view, service.name);
+    const DesiredService* before = ServiceOrNumber(view, service.name);
     if (before != nullptr) service.generation = std::max(service.generation, before->spec.generation);
     const auto written = std::ranges::find(deployed, service.name, &ServiceSpec::name);
     const bool same = before != nullptr && written != deployed.end() && *written == service;
@@ -241,7 +243,8 @@ ApiResult DeployStack(const NodeView& view, const StackSpec& asked, std::vector<
   if (!removed.empty()) command.note += fmt::format("; removed: {}", fmt::join(removed, ", "));
   for (const std::string& remark : MirrorRemarks(view, command.documents, stack.name))
     command.note += "; " + remark;
-  for (const std::string& remark : SharedNameRemarks(view, stack)) command.note += "; " + remark;
+  for (const std::string& remark : SharedNameRemarks(view, {stack.name, WithNumbers(documents, stack)}))
+    command.note += "; " + remark;
   if (const auto noted = NoteIdentities(view, stack.name, command); !noted)
     return ErrorResponse(noted.error());
   for (const std::string& remark : PathRemarks(view, stack)) command.note += "; " + remark;
@@ -261,13 +264,20 @@ ApiResult DeleteStack(const RouteCall& call) {
 
 ApiResult PutScale(const RouteCall& call) {
   const auto& name = call.path.at("service");
-  const auto* service = FindService(call.view, name);
+  const auto* service = ServiceOrNumber(call.view, name);
   if (service == nullptr) return NoService(call.view, name);
   const auto body = BodyObject(call, {"replicas"});
   if (!body) return ErrorResponse(body.error());
   const auto replicas = WholeNumber(*body, "replicas", -1, 100000);
   if (!replicas) return ErrorResponse(replicas.error());
   if (*replicas < 0) return ErrorResponse(400, "the body must be {\"replicas\": N}");
+  if (service->spec.name != name) return ScaleNumbers(call.view, name, static_cast<std::uint32_t>(*replicas));
+  if (IsNumberOfSet(service->spec) && *replicas > 1)
+    return ErrorResponse(
+        400, fmt::format("{0} is one number of {1}: homeostat scale {1}={2} changes how many there are", name,
+                         service->spec.set.name, *replicas));
+  if (!service->spec.ipv4_address.empty() && *replicas > 1)
+    return ErrorResponse(400, fmt::format("{} has an ipv4_address, which only one replica can have", name));
   if (service->spec.singleton != Singleton::kNone && *replicas > 1)
     return ErrorResponse(400, fmt::format("{} has x-singleton: it is one replica, or none", name));
   if (service->spec.cron && *replicas > 1)
@@ -290,6 +300,7 @@ ApiResult DeleteScale(const RouteCall& call) {
   const auto& name = call.path.at("service");
   if (!HasLive(call.view, ScaleKey(name)))
     return ErrorResponse(404, fmt::format("{} was not scaled by a command", name));
+  if (!NumbersIn(call.view, name).empty()) return ScaleNumbers(call.view, name, std::nullopt);
   WriteCommand command;
   command.documents.emplace_back(ScaleKey(name), std::monostate{});
   command.note = fmt::format("{} goes back to the replica count of its compose file", name);

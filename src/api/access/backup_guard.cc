@@ -6,10 +6,12 @@
 
 #include "api/find.h"
 #include "api/stacks/revisions.h"
+#include "api/stacks/stack_history.h"
 #include "core/intent/keys.h"
 #include "core/jobs/job.h"
 #include "core/model/backup_names.h"
 #include "core/model/notes.h"
+#include "core/model/numbered.h"
 
 namespace hs {
 namespace {
@@ -35,8 +37,17 @@ std::vector<BackupPlan> PlansIn(const StackSpec& stack, const std::string& volum
   std::vector<BackupPlan> plans;
   for (const ServiceSpec& service : stack.services) {
     std::ranges::copy_if(service.copies, std::back_inserter(plans),
-                         [&](const BackupPlan& plan) { return plan.volume == volume; });
+                         [&](const BackupPlan& plan) { return FitsSlot(plan.volume, volume); });
   }
+  return plans;
+}
+
+// A later scale command may add any number.
+std::vector<BackupPlan> PlansOfAnyNumber(const ServiceSpec& service) {
+  if (!IsNumbered(service) || service.copies.empty()) return service.copies;
+  std::vector<BackupPlan> plans;
+  for (const ServiceSpec& number : NumbersOf(service, kNumbersMax))
+    std::ranges::copy(number.copies, std::back_inserter(plans));
   return plans;
 }
 
@@ -86,7 +97,7 @@ std::optional<std::string> TouchByWrites(const NodeView& view, const GuardedWrit
     for (const ServiceSpec& service : next->services) {
       if (IsJobOnBackups(service) && !IsDeployedAlready(present, service))
         return fmt::format("the x-job of {} reads or writes backups", service.name);
-      for (const BackupPlan& plan : service.copies) {
+      for (const BackupPlan& plan : PlansOfAnyNumber(service)) {
         if (auto touch = TouchByPlan(view, present, plan)) return touch;
       }
     }

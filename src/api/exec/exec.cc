@@ -9,6 +9,7 @@
 #include "api/find.h"
 #include "api/handlers.h"
 #include "api/json.h"
+#include "api/stacks/numbered_sets.h"
 
 namespace hs {
 namespace {
@@ -100,8 +101,9 @@ const ReplicaRow* Choose(const std::vector<ReplicaRow>& rows, const std::string&
 ApiResult ToReplica(const RouteCall& call, ExecCommand order) {
   const std::string& word = call.path.at("subject");
   const std::vector<ReplicaRow> rows = ReplicasOf(call.view);
-  const ReplicaRow* row = Choose(rows, word);
-  if (row == nullptr && (FindReplica(call.view, word) || FindService(call.view, word) != nullptr))
+  const DesiredService* service = ServiceOrNumber(call.view, word);
+  const ReplicaRow* row = Choose(rows, service == nullptr ? word : service->spec.name);
+  if (row == nullptr && (FindReplica(call.view, word) || service != nullptr))
     return ErrorResponse(409, fmt::format("{} does not run now; homeostat why {} says why", word, word));
   if (row == nullptr) {
     return ErrorResponse(
@@ -155,9 +157,10 @@ ApiResult PostOneOff(const RouteCall& call) {
   if (!order) return ErrorResponse(order.error());
   order->work = ExecWork::kOneOff;
   order->name = call.path.at("service");
-  const DesiredService* service = FindService(call.view, order->name);
+  const DesiredService* service = ServiceOrNumber(call.view, order->name);
   if (service == nullptr)
     return ErrorResponse(404, fmt::format("no service '{}'; homeostat ls shows them", order->name));
+  order->name = service->spec.name;
   // A node that asks has chosen this box. The order is never passed on a second time.
   const Result<NodeId> box = call.request.who->node ? call.view.self : BoxForOneOff(call.view, *service);
   if (!box) return ErrorResponse(409, box.error().message);

@@ -10,6 +10,7 @@
 #include "api/json.h"
 #include "api/load/loads.h"
 #include "api/load/measured_calls.h"
+#include "api/stacks/numbered_sets.h"
 #include "base/text.h"
 #include "core/observation/history.h"
 
@@ -220,7 +221,7 @@ ApiResult GetServiceHistory(const RouteCall& call) {
   const auto step = QuerySeconds(call, "step", 1);
   if (!since || !step) return ErrorResponse(400, "since and step must be whole numbers of seconds above 0");
   const std::string& service = call.path.at("service");
-  if (FindService(call.view, service) == nullptr) return NoService(call.view, service);
+  if (ServiceOrNumber(call.view, service) == nullptr) return NoService(call.view, service);
   const auto knows = HearsAll(call.view);
   if (knows && !call.HasFlag("local")) {
     return AskNodeCommand{*knows,
@@ -230,7 +231,8 @@ ApiResult GetServiceHistory(const RouteCall& call) {
   ReadHistoryCommand command{.series = {}, .since_s = *since, .step_s = *step, .only_known = true};
   for (const char* what : {"arrivals_s", "completions_s", "refused_s", "errors_s", "capacity_s", "in_flight",
                            "queued", "replicas", "cpu_cores", "memory_bytes", "metric", "p50_ms", "p99_ms"})
-    command.series.push_back(fmt::format("service.{}.{}", service, what));
+    for (const std::string& name : NameAndNumbers(call.view, service))
+      command.series.push_back(fmt::format("service.{}.{}", name, what));
   return command;
 }
 

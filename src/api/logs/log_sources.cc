@@ -11,6 +11,7 @@
 
 #include "api/find.h"
 #include "api/logs/ended_runs.h"
+#include "api/stacks/numbered_sets.h"
 #include "api/stacks/stack_history.h"
 #include "core/intent/keys.h"
 #include "core/model/format.h"
@@ -65,7 +66,8 @@ std::vector<LogSource> LogSourcesOf(const NodeView& view, const std::vector<std:
 // Adds what `word` means to the command's names. False: it means nothing.
 bool AddLogNames(const NodeView& view, const std::string& word, ReadLogsCommand& command) {
   std::string name = ServiceMeant(view, word);
-  if (FindService(view, name) == nullptr) {
+  for (const DesiredService* number : NumbersIn(view, name)) command.names.push_back(number->spec.name);
+  if (ServiceOrNumber(view, name) == nullptr) {
     const std::string stack = word.substr(0, word.size() - (word.ends_with('/') ? 1 : 0));
     if (FindStack(view, stack) != nullptr) {
       for (const std::string& service : ServicesEverOf(view, stack)) command.names.push_back(service);
@@ -86,7 +88,7 @@ bool AddLogNames(const NodeView& view, const std::string& word, ReadLogsCommand&
 // Boxes keep logs by the name of the service, which a removed stack may have had. This is a time after that stack's lines and before
 // those of the stack that `word` means. 0: no other stack was removed before this one was first deployed, or that is not known.
 WallMs OwnLogsBegin(const NodeView& view, const std::string& word) {
-  const DesiredService* service = FindService(view, ServiceMeant(view, word));
+  const DesiredService* service = ServiceOrNumber(view, ServiceMeant(view, word));
   const std::string stack = service != nullptr ? service->stack : word.substr(0, word.find('/'));
   const Document* first = DocumentAt(view, AuthorNote({stack, 1}).Key());
   if (first == nullptr || FindStack(view, stack) == nullptr) return 0;

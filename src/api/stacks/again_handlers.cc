@@ -7,6 +7,7 @@
 #include "api/find.h"
 #include "api/handlers.h"
 #include "api/json.h"
+#include "api/stacks/numbered_sets.h"
 #include "api/stacks/old_revision_handlers.h"
 #include "api/stacks/revisions.h"
 #include "api/stacks/stack_history.h"
@@ -45,7 +46,7 @@ ApiResult RestartServices(const NodeView& view, const std::vector<const DesiredS
           409, fmt::format("{} runs the previous version, because the newest failed: deploy a fixed one",
                            service->spec.name));
     }
-    others.erase(service->spec.name);
+    others.erase(StoredNameOf(service->spec));
   }
   for (ServiceSpec& spec : stack.services) spec.generation += others.contains(spec.name) ? 0 : 1;
   ApiResult result = DeployStack(view, stack, {}, services.front()->number);
@@ -106,8 +107,12 @@ ApiResult PostRollback(const RouteCall& call) {
 
 ApiResult PostRestart(const RouteCall& call) {
   const std::string& name = call.path.at("service");
-  const DesiredService* service = FindService(call.view, name);
+  const DesiredService* service = ServiceOrNumber(call.view, name);
   if (service == nullptr) return NoService(call.view, name);
+  if (StoredNameOf(service->spec) != name)
+    return ErrorResponse(409, fmt::format("{0} is one number of {1}: homeostat restart {1} replaces all in "
+                                          "turn; stop and start work on {0} alone",
+                                          name, service->spec.set.name));
   if (FindStack(call.view, service->stack) == nullptr) return NoService(call.view, name);
   if (IsStopped(call.view, *service))
     return ErrorResponse(409, fmt::format("{0} is stopped: homeostat start {0} starts it", name));

@@ -11,6 +11,7 @@
 #include "core/intent/own_names.h"
 #include "core/intent/versions.h"
 #include "core/model/mounts.h"
+#include "core/model/numbered.h"
 
 namespace hs {
 namespace {
@@ -73,7 +74,8 @@ Result<void> CheckUntouched(const NodeView& view, const std::set<std::string>& u
   }
   for (const ServiceSpec& spec : versions(documents)) {
     const auto was = std::ranges::find(before, spec.name, &ServiceSpec::name);
-    if (!untouched.contains(spec.name) || was == before.end() || HashOf(*was) == HashOf(spec)) continue;
+    if (!untouched.contains(StoredNameOf(spec)) || was == before.end() || HashOf(*was) == HashOf(spec))
+      continue;
     return BadInput(fmt::format("{} would change too ({}): name it too. Nothing was changed",
                                 NameInFile(spec), fmt::join(DifferencesOf(*was, spec), ", ")));
   }

@@ -330,6 +330,8 @@ std::string WhyNotRunning(const NodeView& view, const DesiredService& service) {
 }  // namespace
 
 bool IsAmong(const ServiceSpec& spec, const std::set<std::string>& only) {
+  if (!spec.set.name.empty() && (only.contains(spec.set.name) || only.contains(spec.set.name_in_file)))
+    return true;
   return only.empty() || only.contains(spec.name) ||
          (!spec.short_name.empty() && only.contains(spec.short_name));
 }

@@ -8,6 +8,7 @@
 #include "core/intent/format_check.h"
 #include "core/intent/identities.h"
 #include "core/intent/keys.h"
+#include "core/intent/numbers.h"
 #include "core/intent/origin.h"
 #include "core/intent/versions.h"
 #include "core/model/members.h"
@@ -28,6 +29,7 @@ bool AllKnowFormatOf(const DocumentBody& body, const NodeView& view, const Docum
 
 // With any number of replicas, since `scale` changes that without a revision.
 bool MayKeepAddresses(const StackSpec& stack) {
+  if (std::ranges::any_of(stack.services, IsNumbered)) return true;  // its numbers may make members of others
   std::set<std::uint64_t> images;
   return std::ranges::any_of(stack.services, [&](const ServiceSpec& spec) {
     return spec.container && CanKeepAddress(spec, 1) && !images.insert(ImageOf(*spec.container)).second;
@@ -93,7 +95,8 @@ void RestartForFormerFolders(const NodeView& view, const Documents& documents, s
     };
     if (std::ranges::any_of(versions[i].mounts, has_other_files) &&
         std::ranges::any_of(ReplicasOf(view, versions[i].name), runs))
-      ++stack.services[i].generation;
+      std::ranges::find(stack.services, StoredNameOf(versions[i]), &ServiceSpec::name)->generation =
+          versions[i].generation + 1;
   }
 }
 
@@ -108,7 +111,7 @@ void KeepFallbacks(const NodeView& view, std::uint64_t present, const std::set<s
     const DesiredService* service = FindService(view, spec.name);
     const FallbackDoc* note = FallbackOf(documents, spec.name);
     if (service == nullptr || service->stack != stack.name || service->fallback.empty() || note == nullptr ||
-        !untouched.contains(spec.name))
+        !untouched.contains(StoredNameOf(spec)))
       return;
     notes.emplace_back(FallbackKey(spec.name),
                        FallbackDoc{spec.name, revision, HashOf(spec), note->to, note->cause, note->replica});
@@ -127,10 +130,10 @@ std::optional<DataPlace> OnlyOneWrites(const ServiceSpec& spec) {
 Result<void> CheckVolumesRemain(const Documents& documents, const Revision& revision,
                                 const Revision& present) {
   std::set<std::string> in_use;
-  for (const ServiceSpec& spec : present.spec().services) {
+  for (const ServiceSpec& spec : WithNumbers(documents, present.spec())) {
     for (std::string& volume : BindingVolumes(spec)) in_use.insert(std::move(volume));
   }
-  for (const ServiceSpec& spec : revision.spec().services) {
+  for (const ServiceSpec& spec : WithNumbers(documents, revision.spec())) {
     for (const std::string& volume : BindingVolumes(spec)) {
       const bool never_made = !documents.contains(VolumeKey(volume)) && (spec.replicas == 0 || spec.cron);
       if (in_use.contains(volume) || never_made || FindVolume(documents, volume) != nullptr) continue;

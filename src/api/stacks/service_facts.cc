@@ -9,6 +9,7 @@
 #include "api/stacks/stack_history.h"
 #include "api/stacks/stop_handlers.h"
 #include "core/intent/desired.h"
+#include "core/model/numbered.h"
 #include "core/model/route_rules.h"
 
 namespace hs {
@@ -87,9 +88,9 @@ ServiceFacts::ServiceFacts(const NodeView& view) : view_(view) {
 WallMs ServiceFacts::VersionSince(const DesiredService& service) const {
   WallMs since = service.revision.wall_ms;
   if (const auto known = revisions_.find(service.stack); known != revisions_.end()) {
-    const ServiceSpec* newest = WrittenIn(*known->second.front(), service.spec.name);
+    const ServiceSpec* newest = WrittenIn(*known->second.front(), StoredNameOf(service.spec));
     for (const Document* revision : known->second) {
-      const ServiceSpec* written = WrittenIn(*revision, service.spec.name);
+      const ServiceSpec* written = WrittenIn(*revision, StoredNameOf(service.spec));
       if (written == nullptr || newest == nullptr || *written != *newest) break;
       since = DeployedAt(view_, *revision);
     }

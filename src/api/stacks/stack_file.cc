@@ -242,6 +242,8 @@ void WriteOwnKeys(const ServiceSpec& spec, json::object& out) {
   if (spec.bus)
     out["x-bus"] = spec.bus_events ? json::value(json::object{{"events", true}}) : json::value(true);
   if (spec.outliers != OutlierPolicy{}) out["x-outliers"] = OutliersEntry(spec.outliers);
+  if (spec.numbering != Numbering::kNone)
+    out["x-first-slot"] = spec.numbering == Numbering::kFromZero ? 0 : 1;
   if (!spec.movable) out["x-move"] = "never";
   if (spec.singleton != Singleton::kNone) out["x-singleton"] = ToString(spec.singleton);
   if (!spec.cron) return;

@@ -102,6 +102,7 @@ void WriteNetworks(const ServiceSpec& spec, bool joins_default, Declared& declar
     Put(options, "com.docker.network.driver.mtu", use.mtu);
     Put(network, "driver_opts", std::move(options));
     Put(aliases, "aliases", JsonTexts(use.aliases));
+    if (uses.empty()) PutText(aliases, "ipv4_address", spec.ipv4_address);
     const std::string key = declared.networks.KeyOf(use.name, std::move(network));
     aliased = aliased || !aliases.empty();
     uses[key] = std::move(aliases);

@@ -5,6 +5,7 @@
 #include <cctype>
 
 #include "api/stacks/stack_file_parts.h"
+#include "core/model/numbered.h"
 
 namespace hs::stack_file {
 namespace {
@@ -101,7 +102,7 @@ std::string Declarations::KeyOf(const std::string& name, json::object keys) {
   const std::string own = stack_ + "_";
   const bool has_own = name.size() > own.size() && name.starts_with(own) &&
                        std::isalnum(static_cast<unsigned char>(name[own.size()])) != 0;
-  const std::string base = has_own ? name.substr(own.size()) : name;
+  const std::string base = WithSlot(has_own ? name.substr(own.size()) : name, "n");
   std::string key = base;
   for (int i = 2; all_.contains(key); ++i) key = fmt::format("{}-{}", base, i);
   if (name != (keys.contains("external") ? key : own + key)) keys["name"] = JsonText(name);

@@ -6,6 +6,7 @@
 #include "api/find.h"
 #include "api/handlers.h"
 #include "api/json.h"
+#include "api/stacks/numbered_sets.h"
 #include "api/stacks/revisions.h"
 #include "api/stacks/stack_history.h"
 #include "core/intent/keys.h"
@@ -32,7 +33,9 @@ std::vector<const DesiredService*> ServicesInPath(const RouteCall& call) {
   const bool whole = call.path.contains("stack");
   std::vector<const DesiredService*> services;
   for (const DesiredService& service : call.view.services) {
-    if ((whole ? service.stack : service.spec.name) == NameInPath(call)) services.push_back(&service);
+    if (whole ? service.stack == NameInPath(call)
+              : service.spec.name == NameInPath(call) || StoredNameOf(service.spec) == NameInPath(call))
+      services.push_back(&service);
   }
   return services;
 }
@@ -90,6 +93,15 @@ ApiResult PostStart(const RouteCall& call) {
     if (const std::string key = StopNote(service->stack, name).Key(); HasLive(call.view, key))
       command.documents.emplace_back(key, std::monostate{});
     started.push_back(name + " starts " + LevelInWords(spec, fits ? level : std::nullopt));
+  }
+  std::set<std::string> sets;  // that were scaled to 0 as a whole
+  for (const DesiredService* service : services) {
+    const std::string& set = service->spec.set.name;
+    if (set.empty() || service->spec.replicas > 0 || !HasLive(call.view, ScaleKey(set)) ||
+        !sets.insert(set).second)
+      continue;
+    command.documents.emplace_back(ScaleKey(set), std::monostate{});
+    started.push_back(set + " starts with the replicas of its compose file");
   }
   if (started.empty()) {
     return ApiResponse{

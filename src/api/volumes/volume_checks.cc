@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "api/json.h"
+#include "core/intent/numbers.h"
 #include "core/model/places.h"
 #include "core/volumes/mount_changes.h"
 
@@ -10,7 +11,7 @@ namespace hs {
 
 std::set<std::string> VolumesMountedBy(const StackSpec& stack) {
   std::set<std::string> names;
-  for (const ServiceSpec& service : stack.services) {
+  for (const ServiceSpec& service : WithNumbers({}, stack)) {
     for (const DataPlace& place : PlacesOfService(service)) {
       if (place.kind == PlaceKind::kVolume) names.insert(place.root);
     }
@@ -41,8 +42,9 @@ Result<void> CheckExternalVolumes(const std::vector<std::string>& external,
   const std::set<std::string> mounted = VolumesMountedBy(next);
   const std::set<std::string> in_use = VolumesMountedBy(present);
   std::string problems;
-  for (const std::string& name : external) {
-    if (!mounted.contains(name) || stored.contains(name) || in_use.contains(name)) continue;
+  for (const std::string& name : mounted) {
+    const auto declares = [&](const std::string& text) { return FitsSlot(text, name); };
+    if (std::ranges::none_of(external, declares) || stored.contains(name) || in_use.contains(name)) continue;
     problems += fmt::format(
         "the volume {0} is external, and no box has it. Make it with `homeostat volume create {0}` or "
         "`homeostat volume import {0} FILE`.\n",

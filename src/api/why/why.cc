@@ -7,6 +7,7 @@
 #include "api/address/addresses.h"
 #include "api/mirror/mirror_views.h"
 #include "api/pool/pool_views.h"
+#include "api/stacks/numbered_sets.h"
 #include "api/why/why_parts.h"
 
 namespace hs {
@@ -37,6 +38,18 @@ void AddEvents(const NodeView& view, const std::vector<std::string>& subjects, W
 }
 
 namespace {
+
+// The first number that lacks its replica speaks for all.
+Why WhyNumbers(const NodeView& view, const std::string& set) {
+  Why why{.subject = set, .cause = {}, .advice = {}, .events = {}};
+  for (const DesiredService* number : NumbersIn(view, set)) {
+    Why own = WhyService(view, *number);
+    if (CountService(view, *number).healthy < number->replicas) return own;
+    why.cause += (why.cause.empty() ? "" : "; ") + own.cause;
+  }
+  AddEvents(view, NameAndNumbers(view, set), why);
+  return why;
+}
 
 Why WhyCluster(const NodeView& view) {
   Why why{.subject = "cluster", .cause = {}, .advice = {}, .events = {}};
@@ -72,6 +85,7 @@ Why WhyCluster(const NodeView& view) {
 
 Result<Why> Explain(const NodeView& view, std::string_view subject) {
   if (const auto* service = FindService(view, subject)) return WhyService(view, *service);
+  if (!NumbersIn(view, subject).empty()) return WhyNumbers(view, std::string(subject));
   if (FindReplica(view, subject)) return *WhyReplica(view, subject);
   if (auto address = WhyAddress(view, subject)) return *std::move(address);
   if (auto machine = WhyMachine(view, subject)) return *std::move(machine);

@@ -52,12 +52,15 @@ std::string ShortageOf(CliContext& context, const std::string& service, std::uin
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(3);
   while (std::chrono::steady_clock::now() < deadline) {
     const auto status = ParseBody(context.Get("/v1/status"));
+    const auto services = ParseBody(context.Get("/v1/services"));
+    std::vector<std::string> names{service};
+    for (const auto& item : services.as_array())
+      if (Word(item, "number_of") == service) names.push_back(Word(item, "service"));
     for (const auto& item : status.at("short").as_array()) {
       // An earlier version serves on where a rollout stopped.
-      if (Word(item, "service") == service && Word(item, "of") != "version")
+      if (std::ranges::count(names, Word(item, "service")) > 0 && Word(item, "of") != "version")
         return fmt::format("{} of {}: {}", Word(item, "missing"), service, Word(item, "reason"));
     }
-    const auto services = ParseBody(context.Get("/v1/services"));
     for (const auto& item : services.as_array()) {
       if (Word(item, "service") == service && Word(item, "healthy") == std::to_string(replicas)) return "";
     }
@@ -72,7 +75,11 @@ void RequireAll(CliContext& context, const std::vector<std::string>& wanted, con
   if (wanted.size() < 2) return;  // the API's own answer will do
   std::vector<std::string> there;
   const auto listed = ParseBody(context.Get(list));
-  for (const auto& item : listed.as_array()) there.push_back(Word(item, what));
+  for (const auto& item : listed.as_array()) {
+    const std::string set = Word(item, "number_of");
+    if (!set.empty() && std::ranges::count(there, set) == 0) there.push_back(set);
+    there.push_back(Word(item, what));
+  }
   for (const auto& name : wanted) {
     if (std::ranges::find(there, name) != there.end()) continue;
     throw CliError(

@@ -5,6 +5,7 @@
 #include <string_view>
 #include <utility>
 
+#include "core/model/numbered.h"
 #include "core/model/sleep.h"
 #include "core/model/zone.h"
 #include "core/network/peers.h"
@@ -131,6 +132,11 @@ void AddServers(const DoorInput& input, const std::vector<Found>& found,
     if (ready > 0 || at->draining > 0) elsewhere.push_back({member, Reachable(*member), ready});
   }
   std::ranges::sort(elsewhere, {}, [](const Elsewhere& of) { return of.member->id; });
+  for (std::size_t i = elsewhere.size(); i > 1; --i) {  // a summary lists each number of a set alone
+    if (elsewhere[i - 1].member != elsewhere[i - 2].member) continue;
+    elsewhere[i - 2].ready += elsewhere[i - 1].ready;
+    elsewhere.erase(elsewhere.begin() + static_cast<std::ptrdiff_t>(i - 1));
+  }
   const auto by_name = [](const DoorServer& a, const DoorServer& b) { return a.name < b.name; };
   std::sort(service.local.begin(), service.local.end(), by_name);
   service.servers = service.local;
@@ -191,7 +197,7 @@ bool KeepsEntrance(const DoorInput& input, std::string_view name, const std::vec
                    std::vector<DoorService>& services) {
   for (const DesiredService& heir : input.services) {
     if (std::ranges::find(heir.succeeds, name) == heir.succeeds.end()) continue;
-    const auto own = std::ranges::find(services, heir.spec.name, &DoorService::name);
+    const auto own = std::ranges::find(services, StoredNameOf(heir.spec), &DoorService::name);
     DoorService service;
     service.name = name;
     service.stack = heir.stack;
@@ -213,6 +219,40 @@ bool KeepsEntrance(const DoorInput& input, std::string_view name, const std::vec
     return true;
   }
   return false;
+}
+
+struct SetParts {
+  std::vector<std::size_t> numbers;  // places among the services
+  std::vector<Found> found;
+  std::vector<SummedServer> summed;
+};
+
+// The entry of a numbered service has the replicas of all numbers, and takes their routes and ports.
+DoorService JoinNumbers(const DoorInput& input, SetParts parts, std::vector<DoorService>& services) {
+  const NumberedSet& set = input.services[parts.numbers.front()].spec.set;
+  DoorService whole = services[parts.numbers.front()];
+  whole.name = set.name;
+  whole.short_name = set.name_in_file;
+  for (NetworkUse& use : whole.networks) {
+    const auto common = std::ranges::find(set.networks, use.name, &NetworkUse::name);
+    use.aliases = common == set.networks.end() ? std::vector<std::string>{} : common->aliases;
+  }
+  whole.local.clear();
+  whole.replicas.clear();
+  std::ranges::stable_sort(parts.found, {}, &Found::node);
+  AddServers(input, parts.found, parts.summed, whole);
+  AddAddresses(parts.found, parts.summed, whole);
+  AddStarting(input, parts.found, whole);
+  for (const std::size_t place : parts.numbers) {
+    DoorService& number = services[place];
+    number.http.reset();
+    number.more_routes.clear();
+    number.route_rules.clear();
+    number.tls = {};
+    number.sticky.clear();
+    number.ports.clear();
+  }
+  return whole;
 }
 
 // One that nobody asks for any more.
@@ -250,6 +290,7 @@ DoorTable BuildDoorTable(const DoorInput& input) {
     for (const ReplicaStatus& status : report->replicas)
       by_service[status.service].push_back({node, member, reachable, &status});
   }
+  std::map<std::string_view, SetParts> sets;
   DoorTable table;
   for (const DesiredService& desired : input.services) {
     DoorService service;
@@ -278,10 +319,30 @@ DoorTable BuildDoorTable(const DoorInput& input) {
     AddAddresses(found == by_service.end() ? kNoneFound : found->second,
                  summed == input.summed.end() ? kNoneSummed : summed->second, service);
     if (found != by_service.end()) AddStarting(input, found->second, service);
+    if (IsNumberOfSet(desired.spec)) {
+      service.set = desired.spec.set.name;
+      SetParts& parts = sets[desired.spec.set.name];
+      parts.numbers.push_back(table.services.size());
+      if (found != by_service.end()) std::ranges::copy(found->second, std::back_inserter(parts.found));
+      if (summed != input.summed.end()) std::ranges::copy(summed->second, std::back_inserter(parts.summed));
+    }
     table.services.push_back(std::move(service));
     if (found != by_service.end()) by_service.erase(found);
   }
   ConnectPeers(input.services, table.services);
+  for (auto& [name, parts] : sets) {
+    // The other side of a cut may have given the name to another stack.
+    if (std::ranges::count(table.services, name, &DoorService::name) > 0) continue;
+    // Replicas from before it had numbers, and numbers that were scaled away, drain where their requests are.
+    for (auto rest = by_service.lower_bound(name);
+         rest != by_service.end() && rest->first.starts_with(name);) {
+      const bool own =
+          rest->first == name || FitsSlot(std::string(name).append("-").append(kSlotTemplate), rest->first);
+      if (own) std::ranges::copy(rest->second, std::back_inserter(parts.found));
+      rest = own ? by_service.erase(rest) : std::next(rest);
+    }
+    table.services.push_back(JoinNumbers(input, std::move(parts), table.services));
+  }
   for (const auto& [name, found] : by_service) {
     if (KeepsEntrance(input, name, found, table.services)) continue;
     DoorService service = Remains(name, found, input.self);

@@ -8,6 +8,7 @@
 
 #include "core/intent/affinity_groups.h"
 #include "core/intent/notes.h"
+#include "core/intent/numbers.h"
 #include "core/intent/schedule.h"
 #include "core/intent/versions.h"
 #include "core/model/mounts.h"
@@ -169,6 +170,15 @@ std::map<std::string_view, const ServiceSpec*> Departed(const Stack& stack) {
   return departed;
 }
 
+// Whether replicas from before it had numbers may serve until the numbers do.
+bool WasUnnumbered(const Stack& stack, const std::string& set) {
+  for (const Revision& revision : stack.revisions) {
+    const ServiceSpec* before = FindSpec(revision.spec().services, set);
+    if (before != nullptr && !IsNumbered(*before)) return MayRunBeside(*before);
+  }
+  return false;
+}
+
 std::string RouteName(const HttpRoute& route) { return (route.host.empty() ? "*" : route.host) + route.path; }
 
 // The same for the spellings that every door takes for one route: /café, /caf%C3%A9 and /café/.
@@ -196,6 +206,7 @@ class Claims {
   std::string Add(const std::string& stack, const ServiceSpec& service) {
     const std::string who = "service '" + service.name + "' of stack '" + stack + "'";
     std::string complaints = Take("service/" + service.name, "the name is taken by", who);
+    if (IsNumberOfSet(service)) return complaints;  // its set has the ports and routes
     for (const auto& port : service.ports) {
       auto& same = ports_[{port.port, port.udp}];
       const auto other = std::ranges::find_if(same, [&](const auto& taken) {
@@ -261,6 +272,8 @@ std::vector<DesiredService> ServicesOf(std::vector<Stack> stacks, const Document
         if (MayRunBeside(*before) && ShareAnEntrance(*before, spec))
           entry->second.succeeds.emplace_back(name);
       }
+      if (IsNumberOfSet(spec) && WasUnnumbered(stack, spec.set.name))
+        entry->second.succeeds.push_back(spec.set.name);
       if (const auto found = fallen.find(spec.name); found != fallen.end()) {
         entry->second.fallback = found->second->cause;
         entry->second.fallback_replica = found->second->replica;
@@ -369,6 +382,8 @@ Writes RemoveStackWrites(const Documents& documents, std::string_view stack) {
     for (const Revision& revision : known.revisions) {
       if (target) writes.emplace_back(revision.document->key, std::monostate{});
       for (const ServiceSpec& spec : revision.spec().services) (target ? mine : others).insert(spec.name);
+      for (const ServiceSpec& spec : WithNumbers(documents, revision.spec()))
+        (target ? mine : others).insert(spec.name);
     }
   }
   if (!writes.empty())
@@ -394,12 +409,21 @@ Result<void> CheckDeploy(const Documents& documents, const StackSpec& stack) {
     // What is deployed is not on trial: its complaints about itself are dropped.
     for (const ServiceSpec& spec : known.revisions.front().spec().services)
       (void)claims.Add(known.name, spec);
+    for (const ServiceSpec& spec : WithNumbers(documents, known.revisions.front().spec()))
+      if (IsNumberOfSet(spec)) (void)claims.Add(known.name, spec);
   }
   for (const ServiceSpec& spec : stack.services) {
     if (!IsValidName(spec.name)) complaints += "\nservice name '" + spec.name + "' is not valid";
     if (spec.command.empty()) complaints += "\nservice '" + spec.name + "' has no command";
     complaints += claims.Add(stack.name, spec);
+    if (const std::string why = WhyNotNumbered(spec); !why.empty()) return BadInput(spec.name + ": " + why);
+    const ServiceSpec* owner = FindSpec(stack.services, NetworkOwnerOf(spec));
+    if (owner != nullptr && IsNumbered(*owner))
+      complaints += "\nservice '" + spec.name + "' cannot share the network of '" + owner->name +
+                    "', whose replicas have numbers";
   }
+  for (const ServiceSpec& spec : WithNumbers(documents, stack))
+    if (IsNumberOfSet(spec)) complaints += claims.Add(stack.name, spec);
   if (complaints.empty()) return {};
   return BadInput(complaints.substr(1));
 }

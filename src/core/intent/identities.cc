@@ -7,6 +7,7 @@
 #include "core/intent/affinity_groups.h"
 #include "core/model/given_address.h"
 #include "core/model/in_place.h"
+#include "core/model/numbered.h"
 #include "core/model/replica_address.h"
 
 namespace hs {
@@ -149,7 +150,9 @@ std::vector<std::string> HostnameRemarks(const Documents& documents, const std::
     if (IsNotedAmong(after, former)) continue;
     for (const DesiredService& service : after) {
       const ServiceSpec& spec = service.spec;
-      if (service.stack != stack || !HasIdentity(spec) || !spec.container->hostname.empty() ||
+      if (service.stack != stack || !HasIdentity(spec) ||
+          (!spec.container->hostname.empty() &&
+           !(IsNumberOfSet(spec) && spec.container->hostname == spec.name)) ||
           spec.name == former.identity.hostname || IdentityNote(stack, NameInFile(spec)).In(documents))
         continue;
       const auto volume = std::ranges::find_if(former.volumes, [&](const std::string& name) {

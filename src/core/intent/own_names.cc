@@ -5,6 +5,7 @@
 #include <set>
 
 #include "core/model/mounts.h"
+#include "core/model/numbered.h"
 
 namespace hs {
 namespace {
@@ -27,7 +28,9 @@ StackSpec WithOwnNames(const Documents& documents, StackSpec stack) {
   std::map<std::string, std::string> given;  // what ours are called, by their names at home
   for (const DesiredService& service : DesiredServices(documents)) {
     if (service.stack != stack.name) {
-      others.insert(service.spec.name);
+      others.insert({service.spec.name, StoredNameOf(service.spec)});
+    } else if (IsNumberOfSet(service.spec)) {
+      given.emplace(service.spec.set.name_in_file, service.spec.set.name);
     } else {
       given.emplace(NameInFile(service.spec), service.spec.name);
     }
@@ -39,7 +42,12 @@ StackSpec WithOwnNames(const Documents& documents, StackSpec stack) {
     const std::string home = NameInFile(spec);
     const auto before = given.find(home);
     std::string name = before == given.end() ? spec.name : before->second;
-    if (others.contains(name)) name = OwnName(stack.name, home, taken);
+    const auto is_its_number = [&](const std::string& other) {
+      return other.starts_with(name) && FitsSlot((name + "-").append(kSlotTemplate), other);
+    };
+    if (others.contains(name) ||
+        (before == given.end() && IsNumbered(spec) && std::ranges::any_of(others, is_its_number)))
+      name = OwnName(stack.name, home, taken);
     if (name == spec.name) continue;
     taken.insert(name);
     renamed.emplace(spec.name, name);

@@ -3,6 +3,7 @@
 #include <cstdio>
 
 #include "base/size_text.h"
+#include "core/model/numbered.h"
 #include "core/model/sleep.h"
 
 namespace hs {
@@ -12,8 +13,10 @@ constexpr std::string_view kServicePrefix = "service.";
 
 bool Covers(const QuotaDoc& quota, const DesiredService& service) {
   // Everything deployed today is a service; batch work comes with jobs.
-  return quota.subject == "services" || (quota.subject.starts_with(kServicePrefix) &&
-                                         quota.subject.substr(kServicePrefix.size()) == service.spec.name);
+  return quota.subject == "services" ||
+         (quota.subject.starts_with(kServicePrefix) &&
+          (quota.subject.substr(kServicePrefix.size()) == service.spec.name ||
+           quota.subject.substr(kServicePrefix.size()) == StoredNameOf(service.spec)));
 }
 
 std::string Cores(std::uint64_t millicores) {

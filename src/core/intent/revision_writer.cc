@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/intent/numbers.h"
 #include "core/intent/versions.h"
 #include "core/model/mounts.h"
 
@@ -93,7 +94,7 @@ void RevisionWriter::RenewUsers(const std::string& except) {
     std::vector<SecretDoc> texts = TextsKeptFor(newest, stack);
     std::erase_if(texts, [&](const SecretDoc& text) { return is_changed(text.name); });
     // A version that failed is tried again only where the new text makes it another one.
-    for (const ServiceSpec& spec : stack.services) {
+    for (const ServiceSpec& spec : WithNumbers(documents_, stack)) {
       const FallbackDoc* fallback = FallbackOf(documents_, spec.name);
       if (fallback == nullptr || fallback->revision != newest.number) continue;
       FallbackDoc again = *fallback;
@@ -140,7 +141,7 @@ bool RevisionWriter::Revise(const StackSpec& stack, const std::vector<SecretDoc>
       return fallback != nullptr && fallback->revision == newest.number;
     };
     if (newest.spec() == stack && TextsKeptFor(newest.id(), stack) == own_texts &&
-        std::ranges::none_of(stack.services, fell_back)) {
+        std::ranges::none_of(WithNumbers(documents_, stack), fell_back)) {
       Put(StackKey(stack.name, newest.number), stack);
       return false;
     }

@@ -5,6 +5,7 @@
 
 #include "base/hash.h"
 #include "core/intent/affinity_groups.h"
+#include "core/intent/numbers.h"
 #include "core/model/notes.h"
 
 namespace hs {
@@ -51,7 +52,7 @@ class Settler {
 
 std::vector<ServiceSpec> VersionsOf(const Documents& documents, const StackSpec& revision,
                                     std::uint64_t number, const ReplaceVersion& replace) {
-  std::vector<ServiceSpec> versions = revision.services;
+  std::vector<ServiceSpec> versions = WithNumbers(documents, revision);
   Settler settler(documents, {revision.name, number}, versions, replace);
   for (std::size_t i = 0; i < versions.size(); ++i) settler.Settle(i);
   return versions;
@@ -64,7 +65,9 @@ std::vector<ServiceSpec> VersionsOf(const Documents& documents, const Revision& 
 
 bool AreTheSame(const Documents& documents, const Revision& a, const Revision& b) {
   const auto without_restarts = [](ServiceSpec& spec) { spec.generation = 0; };
-  return VersionsOf(documents, a, without_restarts) == VersionsOf(documents, b, without_restarts);
+  return std::ranges::equal(a.spec().services, b.spec().services, {}, &ServiceSpec::replicas,
+                            &ServiceSpec::replicas) &&
+         VersionsOf(documents, a, without_restarts) == VersionsOf(documents, b, without_restarts);
 }
 
 const RunDoc* RunOf(const Documents& documents, const std::string& service) {

@@ -17,7 +17,7 @@ namespace hs {
 // Puts another version in the place of the one that the revision has.
 using ReplaceVersion = std::function<void(ServiceSpec&)>;
 
-// As many as the revision has, in its order. HashOf each is what its replicas report.
+// In the order of the revision, with one for each number (numbers.h). HashOf each is what its replicas report.
 // `number`: of the revision, which may have kept secrets (notes.h).
 std::vector<ServiceSpec> VersionsOf(const Documents& documents, const StackSpec& revision,
                                     std::uint64_t number, const ReplaceVersion& replace = {});

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "core/model/given_address.h"
+#include "core/model/numbered.h"
 #include "core/model/route_rules.h"
 #include "core/model/sleep.h"
 
@@ -516,6 +517,7 @@ Result<void> Check(const ServiceSpec& spec) {
     return wrong(
         "outliers: doubt_ppm is at most 100000, errors_permille at most 1000, and slower at least 2");
   if (const std::string why = WhyNoGivenAddress(spec); !why.empty()) return wrong("ipv4_address: " + why);
+  if (const std::string why = WhyNotNumbered(spec); !why.empty()) return wrong("numbering: " + why);
   if (spec.global && spec.scale) return wrong("global: has no scale");
   if (const std::string why = WhyCannotSleep(spec); !why.empty()) return wrong("scale: " + why);
   if (spec.scale && spec.scale->safety > kSafetyMax)

@@ -60,6 +60,11 @@ bool NamesReplicas(const DoorService& service, const std::string& name) {
 std::vector<std::string> OwnNames(const ServiceSpec& spec) {
   std::vector<std::string> names{spec.name};
   if (!spec.short_name.empty()) names.push_back(spec.short_name);
+  const auto asks_for_set = [&](const std::string& word) {
+    return MentionsName(word, spec.set.name_in_file);
+  };
+  if (!spec.set.name.empty() && std::ranges::any_of(spec.health.command, asks_for_set))
+    names.push_back(spec.set.name_in_file);
   for (const NetworkUse& use : spec.networks)
     names.insert(names.end(), use.aliases.begin(), use.aliases.end());
   for (std::string& name : names) name = Lower(name);
@@ -83,6 +88,10 @@ DoorTable ForDoor(DoorTable table, std::uint16_t door_port) {
     if (!service.any_port) continue;
     service.replicas.clear();
     service.identity = {};
+    if (!service.set.empty() && service.set != service.name) {  // requests reach a number through its set
+      service.local.clear();
+      service.servers.clear();
+    }
     for (std::vector<DoorServer>* servers : {&service.local, &service.servers}) {
       std::erase_if(*servers, [](const DoorServer& server) {
         return IsStarting(server) && server.state == ServerState::kDown;

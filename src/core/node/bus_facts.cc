@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/intent/desired.h"
+#include "core/model/numbered.h"
 
 namespace hs {
 namespace {
@@ -19,8 +20,7 @@ std::map<SpecHash, std::string> FormerBusVersions(const NodeView& view) {
   }
   // Earlier revisions of another stack may have had the name, and NATS refuses a user that is in two accounts.
   for (const DesiredService& service : view.services) {
-    if (const auto known = stacks.find(service.spec.name); known != stacks.end())
-      known->second = service.stack;
+    if (stacks.contains(StoredNameOf(service.spec))) stacks[service.spec.name] = service.stack;
   }
   std::map<SpecHash, std::string> versions;
   for (const auto& [node, report] : view.reports) {

@@ -5,6 +5,7 @@
 #include "core/model/devices.h"
 #include "core/model/members.h"
 #include "core/model/mirror_label.h"
+#include "core/model/numbered.h"
 #include "core/model/pool_label.h"
 #include "core/placement/service_plan.h"
 
@@ -19,7 +20,8 @@ void ServicePlan::Survey(const DesiredService& service, const ServicePieces& fou
   outline.renewed = std::ranges::none_of(found.pieces, old) &&
                     (service.replicas == 0 || std::ranges::any_of(found.pieces, serves));
   for (const std::string& name : service.succeeds) heirs_[name] = service.spec.name;
-  if (MayBeMember(service.spec, service.replicas)) outline.member = &service;
+  if (MayBeMember(service.spec, service.replicas) || (IsNumberOfSet(service.spec) && service.replicas > 0))
+    outline.member = &service;
   // One that does not get healthy holds the others up for a while.
   const UpdatePolicy& update = service.spec.update;
   const Duration trial = outline.member == nullptr ? Duration{} : std::max(update.monitor, update.delay);
@@ -157,6 +159,7 @@ std::string ServicePlan::WhyNoPlace(Fleet::NoPlace& none) const {
 bool ServicePlan::IsFellow(const Outline& other) const {
   const DesiredService* const own = outlines_.at(service_->spec.name).member;
   if (own == nullptr || other.member == nullptr || other.member == own) return false;
+  if (IsNumberOfSet(own->spec) && own->spec.set.name == other.member->spec.set.name) return true;
   return other.member->stack == own->stack &&
          (own->group.name.empty() || other.member->group.name != own->group.name) &&
          ImageOf(*other.member->spec.container) == ImageOf(*own->spec.container);
@@ -168,7 +171,7 @@ std::string ServicePlan::AwaitedMember() const {
   if (!outlines_.at(service_->spec.name).healthy) return {};
   for (const auto& [name, other] : outlines_)
     if (other.changes && IsFellow(other)) return name;
-  return {};
+  return AwaitedNumber();
 }
 
 // Members count as replicas of one service, so that no box takes a majority with it. Whether there are others.

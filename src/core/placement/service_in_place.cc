@@ -74,6 +74,7 @@ void ServicePlan::DecideInPlace() {
       const bool paced = !RunsToItsEnd() && counts.stay <= target;
       if (paced && counts.leaving + counts.good_settling >= AtOnce()) continue;
       if (paced && WellPlaced(piece) && piece.Healthy() && GateKeepsOld()) continue;
+      if (paced && !WellPlaced(piece) && WaitsForItsTurn(piece)) continue;
       LeaveForNew(piece);
       counts = Count();
     }

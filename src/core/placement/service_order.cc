@@ -62,7 +62,7 @@ ServicePlan::Wait ServicePlan::WaitFor(const Dependency& dependency, bool first)
   }
   const auto elsewhere = input_.survivors_elsewhere.find(name);
   const bool runs_elsewhere = elsewhere != input_.survivors_elsewhere.end() && elsewhere->second;
-  if (other.done || (other.new_failed && dependency.optional)) return {};
+  if (other.done || (other.new_failed && dependency.optional) || IsCoveredByItsSet(other)) return {};
   if (first ? other.new_failed && other.healthy : other.wanted->replicas == 0) return {};
   const std::string failed = other.new_failed ? name : "";
   if (other.old_stays) return {name + " to run its new version", failed};

@@ -106,6 +106,11 @@ class ServicePlan {
   std::set<ReplicaId> InTheWayOf(const Outline& heir, const std::vector<Piece>& pieces);
   bool IsFellow(const Outline& other) const;
   std::string AwaitedMember() const;
+  std::vector<const Outline*> OtherNumbers(const DesiredService& service) const;
+  std::string AwaitedNumber() const;
+  bool WaitsForItsTurn(const Piece& piece);
+  bool IsCoveredByItsSet(const Outline& number) const;
+  void FallBackOtherNumbers();
   bool SpreadFellows();
 
   // service_paths.cc: those that mount paths of a box

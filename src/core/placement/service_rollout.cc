@@ -127,9 +127,12 @@ void ServicePlan::FallBack() {
   if (!IsOnTrial() || !input_.intent_known) return;
   const ServiceSpec* ran = ProvenOldSpec();
   const SpecHash to = ran == nullptr ? service_->before : HashOf(*ran);
-  if (!input_.specs.contains(to)) return;
+  if (!input_.specs.contains(to) ||
+      std::ranges::count(draft_.fallbacks, service_->spec.name, &FallbackDoc::service) > 0)
+    return;
   draft_.fallbacks.push_back({service_->spec.name, service_->number, service_->hash, to, failed_cause_,
                               ReplicaName(service_->spec.name, failed_->id)});
+  FallBackOtherNumbers();
 }
 
 // Of the versions that are not the wanted one, the most frequent whose spec is still known.

@@ -4,6 +4,7 @@
 
 #include "core/model/awaited_port.h"
 #include "core/model/members.h"
+#include "core/model/numbered.h"
 #include "core/network/peers.h"
 
 namespace hs {
@@ -19,7 +20,7 @@ bool IsAway(const std::string& name, const std::vector<DesiredService>& wanted, 
   const auto found = std::ranges::lower_bound(
       wanted, name, {}, [](const DesiredService& one) -> const std::string& { return one.spec.name; });
   if (found == wanted.end() || found->spec.name != name || found->done || found->replicas == 0) return false;
-  const DoorService* service = FindInDoor(table, name);
+  const DoorService* service = FindInDoor(table, StoredNameOf(found->spec));  // one number is enough
   return service != nullptr && !HasRunningReplica(*service);
 }
 

@@ -8,6 +8,7 @@
 
 #include "base/hash.h"
 #include "core/jobs/job.h"
+#include "core/model/numbered.h"
 #include "core/model/sleep.h"
 #include "core/volumes/mount_changes.h"
 #include "core/volumes/paths.h"
@@ -89,7 +90,7 @@ std::string NotKeptWarning(const std::string& path) {
 }
 
 bool KeepsImageVolumes(const ServiceSpec& spec) {
-  return (spec.global || (spec.replicas <= 1 && !ScalesOut(spec))) && !spec.cron &&
+  return (spec.global || IsNumbered(spec) || (spec.replicas <= 1 && !ScalesOut(spec))) && !spec.cron &&
          JobWords(spec.command) == 0;
 }
 
@@ -134,6 +135,7 @@ std::vector<std::string> AddImageVolumes(ComposeFile& compose, const std::set<st
       mount.kind = keeps ? MountKind::kVolume : MountKind::kMemory;
       mount.source =
           keeps ? AnonymousVolume(compose.stack.name, service.name, path) : std::string(kImageScratch);
+      if (keeps && IsNumbered(service)) mount.source.append("-").append(kSlotTemplate);
       if (keeps && std::ranges::count(service.mounts, mount.source, &Mount::source) > 0)  // /a.b and /a/b
         mount.source += fmt::format("-{:016x}", Hash64(path));
       mount.target = path;

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <set>
 
+#include "core/model/numbered.h"
 #include "core/model/replica_text.h"
 #include "wire/compose/folders.h"
 
@@ -97,6 +98,12 @@ bool Names(const Draft& draft, const std::string& other) {
          std::ranges::any_of(draft.variables, [&](const auto& variable) { return in(variable.second); });
 }
 
+bool NamesItsNumbers(const Draft& draft) {
+  if (!IsNumbered(draft.spec)) return false;
+  const std::string& hostname = draft.spec.container->hostname;
+  return Names(draft, draft.name + "-1") || (UsesSlot(hostname) && Names(draft, WithSlot(hostname, "1")));
+}
+
 // Members of a cluster, such as kafka-1 and kafka-2, open their ports when they have found each other. So they must be
 // found before their ports are open, and no such check is made up for them.
 void LetMembersMeet(std::span<Draft> drafts) {
@@ -106,7 +113,7 @@ void LetMembersMeet(std::span<Draft> drafts) {
              Names(other, draft.name);
     };
     if (draft.container && !draft.image.reference.empty() && !draft.health &&
-        std::ranges::any_of(drafts, is_fellow))
+        (std::ranges::any_of(drafts, is_fellow) || NamesItsNumbers(draft)))
       draft.image.health_given = true;
   }
 }
@@ -146,7 +153,7 @@ class Circles {
   bool told_ = false;
 };
 
-// A resolver at an address that the file gives to a service: the address is another one here.
+// A resolver at an address that the file gives to a service: the box's resolver, which would ask it, is not on that network.
 void DropFixedResolvers(std::span<Draft> drafts) {
   std::set<std::string> fixed;
   for (const Draft& draft : drafts) fixed.insert(draft.addresses.begin(), draft.addresses.end());

@@ -36,6 +36,7 @@ struct NetworkDeclaration {
   bool internal = false;
   std::uint16_t mtu = 0;
   bool ipv6 = false;
+  bool of_lan = false;  // with Docker its containers would be on the box's own network
 };
 
 // Of `configs` and `secrets`.
@@ -104,6 +105,7 @@ struct Draft {
   std::vector<std::pair<std::string, Spot>> dependencies;  // ServiceSpec::name of each
   std::optional<Spot> replicas;
   std::optional<Spot> survive;
+  std::optional<Spot> ipv4_address;
   bool restart_given = false;
   bool priority_given = false;
   std::uint16_t exposed = 0;   // the first port of `expose`

@@ -292,8 +292,10 @@ TEST(ComposeForms, WhatSwarmFillsInIsFilledIn) {
   EXPECT_EQ(one.container->hostname, "{{.Node.Hostname}}-1") << "the box fills in the rest";
   EXPECT_THAT(one.environment, ElementsAre(Pair("A", "shop_a"), Pair("B", "{{.Message}}")));
   const ComposeFile three = FileWith("hostname: 'db{{.Task.Slot}}'\ndeploy: {replicas: 3}");
-  EXPECT_THAT(ServiceOf(three, "a").container->hostname, IsEmpty());
-  EXPECT_THAT(three.warnings, ElementsAre(HasSubstr("replicas have none")));
+  EXPECT_EQ(ServiceOf(three, "a").container->hostname, "db{{.Task.Slot}}");
+  EXPECT_EQ(ServiceOf(three, "a").numbering, Numbering::kFromOne);
+  EXPECT_THAT(three.warnings, IsEmpty());
+  EXPECT_EQ(one.numbering, Numbering::kNone);
 }
 
 TEST(ComposeForms, SwarmCronjobsRunByTheirSchedule) {

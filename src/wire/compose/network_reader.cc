@@ -19,7 +19,7 @@ class NetworkReader {
         if (const auto name = reader_.NonEmpty(entry)) Use(entry, *name, {});
       }
     } else if (spot.node->kind != YamlNode::Kind::kNull) {
-      for (const auto& [name, entry] : reader_.Map(spot)) Use(entry, name, Aliases(entry));
+      for (const auto& [name, entry] : reader_.Map(spot)) Use(entry, name, Aliases(name, entry));
     }
     std::ranges::sort(spec_.networks, {}, &NetworkUse::name);
   }
@@ -101,7 +101,23 @@ class NetworkReader {
   }
 
  private:
-  std::vector<std::string> Aliases(const Spot& spot) {
+  void GiveAddress(const std::string& network, const Spot& spot) {
+    const auto text = draft_.Given(spot);
+    if (!text) return;
+    const auto declared = draft_.project.networks.find(network);
+    if (declared != draft_.project.networks.end() && declared->second.of_lan)
+      return reader_.Problem(spot,
+                             "no container gets an address of the boxes' own network; publish its `ports`, "
+                             "and give the cluster the address with homeostat address add");
+    if (draft_.ipv4_address && *text != spec_.ipv4_address)
+      return reader_.Problem(spot,
+                             "a container has one address on all its networks; keep only one ipv4_address");
+    spec_.ipv4_address = *text;
+    draft_.ipv4_address = spot;
+    draft_.addresses.push_back(*text);
+  }
+
+  std::vector<std::string> Aliases(const std::string& network, const Spot& spot) {
     std::vector<std::string> aliases;
     if (spot.node->kind == YamlNode::Kind::kNull) return aliases;
     const auto nothing = [](const Spot&) {};
@@ -111,7 +127,7 @@ class NetworkReader {
     };
     const Reader::Handler handlers[] = {
         {"aliases", [&](const Spot& at) { aliases = reader_.Texts(at); }},
-        {"ipv4_address", address},
+        {"ipv4_address", [&](const Spot& at) { GiveAddress(network, at); }},
         {"ipv6_address", address},
         {"link_local_ips", address},
         {"mac_address", address},

@@ -7,6 +7,7 @@
 
 #include "core/backup/database_dumps.h"
 #include "core/backup/pipefail.h"
+#include "core/model/numbered.h"
 #include "wire/compose/names.h"
 #include "wire/compose/volume_options.h"
 #include "wire/names.h"
@@ -21,6 +22,7 @@ constexpr std::size_t kPlaceMax = 200;
 struct Naming {
   bool external = false;
   std::string name;
+  bool takes_slot = false;
 };
 
 class Declaration {
@@ -50,13 +52,13 @@ class Declaration {
   void Name(const Spot& spot) {
     auto text = reader_.NonEmpty(spot);
     if (!text) return;
-    if (text->find("{{") != std::string::npos)
-      return reader_.Problem(
-          spot,
-          "is one name for all replicas, and {{ }} is not filled in; write a service and a "
-          "volume for each replica");
+    if ((naming_.takes_slot ? WithSlot(*text, "1") : *text).contains("{{"))
+      return reader_.Problem(spot,
+                             "{{ }} is not filled in here; only {{.Task.Slot}} is, in the name of a volume");
+    *text = WithSlot(*text, kSlotTemplate);
     std::ranges::replace(*text, '/', '_');  // of drivers that keep volumes in folders
-    if (!IsComposeName(*text)) return reader_.Problem(spot, "must be letters, digits, `_`, `.` and `-`");
+    if (!IsComposeName(WithSlot(*text, "256")))
+      return reader_.Problem(spot, "must be letters, digits, `_`, `.` and `-`");
     naming_.name = *text;
   }
 
@@ -172,6 +174,7 @@ BackupPlan ReadCopies(Reader& reader, const Spot& spot) {
 void ReadVolumes(Reader& reader, const Spot& spot, Project& project) {
   ForEach(reader, spot, [&](const std::string& key, const Spot& entry) {
     Naming naming;
+    naming.takes_slot = true;
     Declaration declaration(reader, naming);
     std::string driver;
     std::map<std::string, std::string> options;
@@ -195,6 +198,10 @@ void ReadVolumes(Reader& reader, const Spot& spot, Project& project) {
           entry, fmt::format("the driver {} is not used: the volume lives on the box of its service", driver),
           "driver " + driver);
     }
+    if (UsesSlot(naming.name) && volume.kind != MountKind::kVolume && volume.kind != MountKind::kMemory)
+      reader.Problem(entry,
+                     "has {{.Task.Slot}} in its name, but its driver_opts give all numbers the same folder; "
+                     "remove one of them");
     project.volumes.emplace(key, std::move(volume));
   });
 }
@@ -230,6 +237,7 @@ void ReadNetworks(Reader& reader, const Spot& spot, Project& project) {
     const bool own = driver.empty() || driver == "bridge" || driver == "overlay" || driver == "default";
     if (driver == "host" || driver == "none") network.name = driver;
     if (!own && driver != "host" && driver != "none") {
+      network.of_lan = driver == "macvlan" || driver == "ipvlan";
       reader.Warn(
           entry, fmt::format("the driver {} is not used: services reach each other by name, and others reach "
                              "them through `ports`",

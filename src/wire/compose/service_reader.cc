@@ -6,8 +6,11 @@
 #include <array>
 #include <iterator>
 
+#include "core/model/given_address.h"
+#include "core/model/numbered.h"
 #include "core/model/replica_text.h"
 #include "core/model/sleep.h"
+#include "core/volumes/mount_changes.h"
 #include "wire/compose/bus_reader.h"
 #include "wire/compose/cron_reader.h"
 #include "wire/compose/job_reader.h"
@@ -103,6 +106,11 @@ class ServiceReader {
         {"x-stored", [this](const Spot& at) { ReadStoredService(draft_, at); }},
         {"x-outliers", [this](const Spot& at) { ReadOutliers(reader_, at, spec_.outliers); }},
         {"x-bus", [this](const Spot& at) { ReadBus(reader_, at, spec_); }},
+        {"x-first-slot",
+         [this](const Spot& at) {
+           if (const auto first = reader_.Integer(at, 0, 1))
+             spec_.numbering = *first == 0 ? Numbering::kFromZero : Numbering::kFromOne;
+         }},
         {"x-move", [this](const Spot& at) { Move(at); }},
         {"x-singleton",
          [this](const Spot& at) {
@@ -124,10 +132,11 @@ class ServiceReader {
 
   void Finish(const Spot& spot) {
     FinishEnvironment(draft_);
-    if (draft_.container) {
-      TakeSwarmCronjob(spot);
-      FillServiceTemplates();
-    }
+    if (draft_.container) TakeSwarmCronjob(spot);
+    FindNumbering(spot);
+    if (draft_.container) FillServiceTemplates();
+    if (const std::string why = WhyNoGivenAddress(spec_); !why.empty())
+      reader_.Problem(*draft_.ipv4_address, why);
     spec_.environment.assign(draft_.variables.begin(), draft_.variables.end());
     if (spec_.environment.size() > 1024) reader_.Problem(spot, "has more than 1024 variables");
     if (!draft_.container && !command_ && spot.node->kind == YamlNode::Kind::kMap)
@@ -171,12 +180,39 @@ class ServiceReader {
                              schedule));
   }
 
+  // A single replica without a volume for its number is an ordinary service, whose slot is 1.
+  void FindNumbering(const Spot& spot) {
+    const auto in_volume = [](const Mount& mount) {
+      return mount.kind == MountKind::kVolume && UsesSlot(mount.source);
+    };
+    const auto in_text = [this](const auto& entry) {
+      return UsesSlot(entry.first.empty() ? spec_.container->hostname : draft_.variables.at(entry.first));
+    };
+    const bool several = draft_.container && spec_.replicas > 1 && !spec_.global && !spec_.scale;
+    if (!IsNumbered(spec_) && (std::ranges::any_of(spec_.mounts, in_volume) ||
+                               (several && std::ranges::any_of(draft_.templates, in_text))))
+      spec_.numbering = Numbering::kFromOne;
+    if (!IsNumbered(spec_)) return;
+    if (const std::string why = job_ ? "a job has no numbers" : WhyNotNumbered(spec_); !why.empty())
+      reader_.Problem(spot, "uses {{.Task.Slot}}: " + why);
+    if (spec_.update.order == UpdateOrder::kStartFirst || spec_.update.parallelism > 1)
+      reader_.Warn(spot,
+                   "has numbers, so one replica at a time stops and starts again; update_config's order and "
+                   "parallelism have no effect");
+    for (Mount& mount : spec_.mounts) {
+      if (mount.kind == MountKind::kVolume &&
+          mount.source == AnonymousVolume(draft_.project.stack, spec_.name, mount.target))
+        mount.source.append("-").append(kSlotTemplate);
+    }
+  }
+
   // Swarm's {{ }}: what the file knows. Where a replica starts, the names of its box and its own are filled in.
   void FillServiceTemplates() {
     TemplateValues values{{".Service.Name", draft_.project.stack + "_" + draft_.name},
                           {".Node.Platform.OS", "linux"}};
     if (spec_.global) values[".Task.Slot"] = fmt::format("{{{{{}}}}}", kNodeId);
-    if (!spec_.global && !spec_.scale && spec_.replicas <= 1) values[".Task.Slot"] = "1";
+    if (!spec_.global && !spec_.scale && spec_.replicas <= 1 && !IsNumbered(spec_))
+      values[".Task.Slot"] = "1";
     const TemplateValues later{{std::string(kNodeHostname), ""},
                                {std::string(kNodeId), ""},
                                {std::string(kTaskName), ""},
@@ -184,12 +220,14 @@ class ServiceReader {
     for (const auto& [name, at] : draft_.templates) {
       std::string& text = name.empty() ? spec_.container->hostname : draft_.variables.at(name);
       text = FillTemplates(text, values);
-      const std::string rest = FillTemplates(text, later);
+      const std::string rest = FillTemplates(IsNumbered(spec_) ? WithSlot(text, "1") : text, later);
+      if (name.empty() && IsNumbered(spec_) && !rest.empty() && !IsWord(rest, ".-_", 253))
+        reader_.Problem(at, "is not a host's name");
       const bool slot = rest.find(".Task.Slot") != std::string::npos;
       if (slot)
-        reader_.Warn(
-            at,
-            "has no number in place of {{.Task.Slot}}, since replicas have none; write a service for each");
+        reader_.Warn(at,
+                     "has no number in place of {{.Task.Slot}}, since replicas with x-scale have none; use "
+                     "deploy.replicas");
       if (name.empty() && rest.find("{{") != std::string::npos) text.clear();
     }
   }

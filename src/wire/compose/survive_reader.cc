@@ -6,6 +6,7 @@
 #include <map>
 #include <string>
 
+#include "core/model/numbered.h"
 #include "wire/compose/unsynced_settings.h"
 
 namespace hs::compose {
@@ -41,7 +42,8 @@ void WarnOfUnmirrored(Draft& draft, const Spot& spot) {
                        mount.device));
   }
   if (std::ranges::none_of(draft.spec.mounts, IsNamedVolume)) return;
-  if (draft.spec.replicas > 1 || draft.spec.scale)
+  const auto is_shared = [](const Mount& mount) { return IsNamedVolume(mount) && !UsesSlot(mount.source); };
+  if ((draft.spec.replicas > 1 || draft.spec.scale) && std::ranges::any_of(draft.spec.mounts, is_shared))
     warn(fmt::format("all replicas of {} run on the box that writes its volumes, and fail over together",
                      draft.name));
   const std::string program = draft.container              ? draft.image.reference

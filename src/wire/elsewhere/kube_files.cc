@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <tuple>
 
+#include "core/model/numbered.h"
 #include "wire/elsewhere/kube_parts.h"
 #include "wire/names.h"
 #include "wire/units/compose_text.h"
@@ -96,14 +97,17 @@ class Files {
   // One that no other pod has.
   std::string Own(const std::string& name) {
     const std::string member = service_.member < 0 ? "" : fmt::format("-{}", service_.member);
-    return Volume(fmt::format("pod {} {} {}", service_.workload, name, member),
-                  service_.workload + "-" + name + member);
+    std::string ours = Volume(fmt::format("pod {} {} {}", service_.workload, name, member),
+                              service_.workload + "-" + name + member);
+    if (service_.numbers > 0)
+      shared_.volumes[ours] = "{name: \"${COMPOSE_PROJECT_NAME}_" + ours + "-{{.Task.Slot}}\"}";
+    return ours;
   }
 
   std::string PartOf(Field mount) {
     if (!mount["subPathExpr"]) return mount["subPath"].Text();
     std::string part = WithVariables(mount["subPathExpr"].Text(), service_.environment);
-    if (part.contains("{{") || part.contains("$("))
+    if (WithSlot(part, "").contains("{{") || part.contains("$("))
       service_.notes.push_back(
           fmt::format("the subPathExpr {} stays text: all replicas share that folder", part));
     return part;

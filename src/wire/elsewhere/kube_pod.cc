@@ -8,6 +8,7 @@
 #include <map>
 #include <utility>
 
+#include "core/model/numbered.h"
 #include "wire/compose/compose.h"
 #include "wire/elsewhere/kube_parts.h"
 #include "wire/names.h"
@@ -154,6 +155,10 @@ class Container {
           fmt::format("set {} in the shell or in .env: {}, which is not in these files", variable, what));
     }
     const Field field = source["fieldRef"]["fieldPath"];
+    if (service_.numbers > 0 && field.Is("metadata.name"))
+      return Set(name, service_.name + "-{{.Task.Slot}}");
+    if (service_.numbers > 0 && field.Is("metadata.labels['apps.kubernetes.io/pod-index']"))
+      return Set(name, "{{.Task.Slot}}");
     if (field.Is("metadata.name")) return Set(name, service_.member < 0 ? "{{.Task.Name}}" : service_.name);
     if (field.Is("spec.nodeName")) return Set(name, "{{.Node.Hostname}}");
     if (field.Is("metadata.namespace")) return Set(name, service_.space.empty() ? "default" : service_.space);
@@ -308,6 +313,12 @@ class PodReader {
     return workload_.kind == "StatefulSet" ? std::max(1, spec_["replicas"].Number().value_or(1)) : 1;
   }
 
+  // Pods of one container are the numbers of one service. Further containers need a service beside each pod.
+  bool HasNumbers() const {
+    return Members() > 1 && std::cmp_less_equal(Members(), kNumbersMax) &&
+           pod_["containers"].Items().size() == 1 && pod_["initContainers"].Items().empty();
+  }
+
   std::vector<Service> Read(int member) {
     member_ = member;
     name_ = ServiceNameOf(workload_.name);
@@ -349,6 +360,7 @@ class PodReader {
     service.part = container["name"].Text();
     service.main = main;
     service.member = member_;
+    service.numbers = HasNumbers() ? Members() : 0;
     for (const auto& [key, value] : made_["metadata"]["labels"].Entries())
       service.labels.emplace_back(key, value.Text());
     Container(service, pod_, container, spec_["volumeClaimTemplates"], all_, shared_).Read();
@@ -362,8 +374,9 @@ class PodReader {
       service.lines.emplace_back(key, std::move(value));
     };
     if (!waits_.empty()) line("depends_on", fmt::format("{{{}}}", fmt::join(waits_, ", ")));
-    if (member_ >= 0) {
-      line("hostname", Quoted(name_));
+    if (HasNumbers()) line("x-first-slot", "0");
+    if (member_ >= 0 || HasNumbers()) {
+      line("hostname", Quoted(HasNumbers() ? name_ + "-{{.Task.Slot}}" : name_));
       service.deploy.emplace_back("endpoint_mode", "dnsrr");  // the name of a pod gives its address
     } else if (const std::string host = pod_["hostname"].Text(); !host.empty()) {
       line("hostname", Quoted(host));
@@ -444,7 +457,8 @@ Result<std::vector<Service>> ServicesOf(const Object& workload, const Manifests&
       "Deployment", "StatefulSet", "DaemonSet", "ReplicaSet",
       "Pod",        "Job",         "CronJob",   "ReplicationController"};
   if (std::ranges::find(kKinds, workload.kind) == std::end(kKinds)) return std::vector<Service>();
-  const int members = PodReader(workload, all, shared).Members();
+  const PodReader pods(workload, all, shared);
+  const int members = pods.HasNumbers() ? 1 : pods.Members();
   if (members > kMembersMax)
     return BadInput(fmt::format("the StatefulSet {} has {} pods, and a stack at most {} services",
                                 workload.name, members, kMembersMax));

@@ -75,6 +75,13 @@ class Reach {
           const std::string name = own + "." + space + std::string(end);
           if (all_.Mentions(name)) service->aliases.push_back(name);
         }
+      if (service->numbers > 0) {
+        const std::string own = service->name + "-{{.Task.Slot}}." + object.name;
+        service->aliases.push_back(own);
+        // Programs put these together from their own host name.
+        for (const char* end : {"", ".svc", ".svc.cluster.local"})
+          service->aliases.push_back(own + "." + space + end);
+      }
       if (service->member >= 0) service->aliases.push_back(service->name + "." + object.name);
       for (const Field& port : object.body["spec"]["ports"].Items()) Port(*service, object, port, behind);
     }
@@ -126,7 +133,9 @@ class Reach {
     const Field spec = object.body["spec"], whom = spec["scaleTargetRef"];
     const std::string name(whom["name"].Peek());
     const auto found = by_workload_.find({object.space, ServiceNameOf(name)});
-    if (found == by_workload_.end() || found->second.front()->member >= 0) return;
+    if (found == by_workload_.end() || found->second.front()->member >= 0 ||
+        found->second.front()->numbers > 0)
+      return;
     if (whom["kind"] && all_.Find(whom["kind"].Peek(), object.space, name) == nullptr) return;
     whom["name"].Text();
     whom["kind"].Text();

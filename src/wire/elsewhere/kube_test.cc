@@ -1,5 +1,6 @@
 #include <gmock/gmock.h>
 
+#include "core/model/numbered.h"
 #include "wire/compose/parse_test.h"
 #include "wire/elsewhere/convert.h"
 
@@ -103,11 +104,15 @@ kind: Service
 metadata: {name: db, namespace: shop}
 spec: {clusterIP: None, selector: {app: web}, ports: [{port: 2379}]}
 )");
-  ASSERT_EQ(file.stack.services.size(), 3u);
-  const ServiceSpec& last = ServiceOf(file, "web-2");
+  ASSERT_EQ(file.stack.services.size(), 1u);
+  ASSERT_EQ(file.stack.services[0].replicas, 3u);
+  const ServiceSpec last = NumbersOf(file.stack.services[0], 3).back();
+  EXPECT_EQ(last.container->hostname, "web-2");
   EXPECT_THAT(last.command, ElementsAre("--name", "web-2"));
   EXPECT_EQ(last.mounts[0].source, "shop_web-data-2");
-  EXPECT_THAT(last.networks[0].aliases, ElementsAre("db", "web-2.db"));
+  EXPECT_THAT(last.set.networks[0].aliases, ElementsAre("db"));
+  EXPECT_THAT(last.networks[0].aliases,
+              ::testing::IsSupersetOf({"web-2.db", "web-2.db.shop.svc.cluster.local"}));
   EXPECT_TRUE(last.dnsrr);
 }
 

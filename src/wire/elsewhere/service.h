@@ -29,13 +29,14 @@ struct PortCheck {
 // Values are YAML on one line, unless it is said otherwise.
 struct Service {
   std::string name;
-  std::string space;               // a namespace, if the other system has them
-  std::string workload;            // what it is part of: containers that run side by side
-  std::string part;                // its name there
-  bool main = true;                // what calls the workload reaches this one
-  bool once = false;               // ends before or after the others
-  int member = -1;                 // with a number, if each replica has a name and volumes of its own
-  Pairs labels;                    // as they are there
+  std::string space;     // a namespace, if the other system has them
+  std::string workload;  // what it is part of: containers that run side by side
+  std::string part;      // its name there
+  bool main = true;      // what calls the workload reaches this one
+  bool once = false;     // ends before or after the others
+  int member = -1;       // with a number, if each replica has a name and volumes of its own
+  int numbers = 0;       // above 0: so many replicas with {{.Task.Slot}} from 0, in place of members
+  Pairs labels;          // as they are there
   std::vector<std::string> notes;  // what a person has to know or do
   Pairs lines;
   Pairs environment;  // as it is

@@ -40,7 +40,8 @@ std::vector<std::string> ReplicasLeft(CliContext& context, const ServiceOrStack&
   std::vector<std::string> left;
   for (const json::value& row : replicas.as_array()) {
     const bool meant = subject.service.empty() ? Word(row, "stack") == subject.stack
-                                               : Word(row, "service") == subject.service;
+                                               : Word(row, "service") == subject.service ||
+                                                     Word(row, "number_of") == subject.service;
     if (meant && Word(row, "state") != "done")
       left.push_back(
           fmt::format("{} on {} ({})", Word(row, "replica"), Word(row, "node"), Word(row, "state")));

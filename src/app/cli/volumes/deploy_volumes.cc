@@ -12,6 +12,7 @@
 #include "app/cli/volumes/volume_talk.h"
 #include "app/cli/words.h"
 #include "base/encoding.h"
+#include "core/intent/numbers.h"
 #include "runtime/image/image_volumes.h"
 
 namespace hs {
@@ -101,7 +102,7 @@ ComposeSources DeployVolumes::Informed(ComposeSources sources) {
 
 // A service on ./data would bind those on ./data/a and ./data/b to one box, where one of them has no data.
 void DeployVolumes::CheckOneBox(const StackSpec& stack) {
-  for (const ServiceSpec& service : stack.services) {
+  for (const ServiceSpec& service : WithNumbers({}, stack)) {
     const std::set<std::string> volumes = VolumesMountedBy({stack.name, {service}});
     const ServiceSpec* old = PresentService(Present(stack.name), service);
     if (service.global || volumes.size() < 2 ||

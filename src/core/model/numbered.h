@@ -1,0 +1,37 @@
+// Services whose replicas have numbers, as Swarm's slots and the pods of a StatefulSet do. Pure functions.
+//
+// A revision stores such a service once, with {{.Task.Slot}} in its texts. It runs as one service of one replica for each
+// number: db-1, db-2. So each number has the volumes, mirrors, backups and identity of an ordinary service.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/model/workload.h"
+
+namespace hs {
+
+inline constexpr std::uint32_t kNumbersMax = 256;
+inline constexpr std::string_view kSlotTemplate = "{{.Task.Slot}}";
+
+inline bool IsNumbered(const ServiceSpec& stored) { return stored.numbering != Numbering::kNone; }
+inline bool IsNumberOfSet(const ServiceSpec& spec) { return !spec.set.name.empty(); }
+// The name under which its revision has it.
+inline const std::string& StoredNameOf(const ServiceSpec& spec) {
+  return IsNumberOfSet(spec) ? spec.set.name : spec.name;
+}
+
+bool UsesSlot(std::string_view text);
+std::string WithSlot(std::string_view text, std::string_view number);
+// Whether `name` is `text`, or what a number makes of it.
+bool FitsSlot(std::string_view text, std::string_view name);
+
+// Why the service cannot have the numbers that it asks for; empty: it can, or asks for none.
+std::string WhyNotNumbered(const ServiceSpec& stored);
+
+// The services of the first `count` numbers. With 0, those of its file are there without replicas.
+std::vector<ServiceSpec> NumbersOf(const ServiceSpec& stored, std::uint32_t count);
+
+}  // namespace hs
