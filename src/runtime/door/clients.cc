@@ -35,17 +35,27 @@ std::string RenderProxyProtocol(const DoorConfig& config) {
   return out.empty() ? out : out + "  tcp-request connection expect-proxy layer4 if sends_header\n";
 }
 
+std::string RenderClientAddress(const DoorConfig& config) {
+  return config.trusted_proxies.empty() ? "  tcp-request session set-var(sess.client) src,concat()\n" : "";
+}
+
 std::string RenderClient(const DoorConfig& config, std::string_view scheme) {
-  const bool proxies = !config.trusted_proxies.empty();
-  return fmt::format(
-      R"({0}  http-request del-header X-Forwarded- -m beg{1}
-  http-request del-header Forwarded{1}
-  http-request set-header X-Forwarded-Proto {2}{3}
+  if (config.trusted_proxies.empty()) {
+    return fmt::format(R"(  http-request del-header X-Forwarded- -m beg
+  http-request del-header Forwarded
+  http-request set-header X-Real-IP %[var(sess.client)]
+  http-request add-header X-Forwarded-Proto {}
+  http-request add-header X-Forwarded-For %[var(sess.client)]
+)",
+                       scheme);
+  }
+  return RenderClientBehindProxies(config) +
+         fmt::format(R"(  http-request del-header X-Forwarded- -m beg unless proxy
+  http-request del-header Forwarded unless proxy
+  http-request set-header X-Forwarded-Proto {} unless {{ req.hdr(X-Forwarded-Proto) -m found }}
   option forwardfor
 )",
-      proxies ? RenderClientBehindProxies(config) : "  http-request set-header X-Real-IP %[src]\n",
-      proxies ? " unless proxy" : "", scheme,
-      proxies ? " unless { req.hdr(X-Forwarded-Proto) -m found }" : "");
+                     scheme);
 }
 
 }  // namespace hs

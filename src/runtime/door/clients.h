@@ -16,4 +16,7 @@ std::string RenderProxyProtocol(const DoorConfig& config);
 // X-Forwarded-For that is no named proxy. That is 0.0.0.0 where the entry is no address.
 std::string RenderClient(const DoorConfig& config, std::string_view scheme);
 
+// For RenderClient, before any rule of HTTP: turns the client's address into text once for a connection.
+std::string RenderClientAddress(const DoorConfig& config);
+
 }  // namespace hs

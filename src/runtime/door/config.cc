@@ -21,6 +21,7 @@
 #include "runtime/door/stats.h"
 #include "runtime/door/sticky.h"
 #include "runtime/door/waiting.h"
+#include "runtime/door/whole_hosts.h"
 
 namespace hs {
 
@@ -77,6 +78,7 @@ void RenderGlobal(std::string& out, const DoorTable& table, const DoorConfig& co
   ssl-default-bind-options ssl-min-ver TLSv1.3
   ssl-default-server-options ssl-min-ver TLSv1.3
   tune.ssl.cachesize 1000
+  tune.pattern.cache-size 0
   crt-base {}
 {}
 defaults
@@ -106,23 +108,30 @@ void RenderUrgencyAtDoor(std::string& out) {
 )";
 }
 
+// Counts nothing while txn.way is not set.
+std::string RenderCounting() {
+  return fmt::format(R"(  http-request track-sc0 var(txn.way) table {}
+  http-request set-var(txn.rate) sc0_http_req_rate
+{}  http-request set-log-level silent if {{ rand(1000),mul(txn.rate) ge {} }}
+)",
+                     kBudgetTable, kBeginRule, kLinesPerSecond * 1000);
+}
+
 // Of a frontend of HTTP, its last lines: requests are counted and go to the backend in txn.way (RoutesOf). The agent gets a
 // short line of some of them, see stats.h. Clients read 503 where a floor below refused (refusals-are-425.md).
 void RenderWay(std::string& out, const DoorTable& table, const DoorConfig& config) {
   out += fmt::format(
-      R"(  http-request track-sc0 var(txn.way) table {0}
-  http-request set-var(txn.rate) sc0_http_req_rate({0})
-{3}  log {1} len 512 format raw local0
+      R"({0}  log {1} len 512 format raw local0
 {2}  acl refused status 425 503
   acl refused_by_us res.hdr(X-Homeostat-Refused) -m found
   http-after-response allow unless refused refused_by_us
   http-after-response set-var(txn.refused) int(1)
   http-after-response set-status 503 reason "Service Unavailable"
   http-after-response del-header X-Homeostat-Refused
-{4}  use_backend %[var(txn.way)]
+{3}  use_backend %[var(txn.way)]
 
 )",
-      kBudgetTable, EscapeWord(SeenByWorker(config, RequestLogPath(config))), LogFormat(), kBeginRule,
+      RenderCounting(), EscapeWord(SeenByWorker(config, RequestLogPath(config))), LogFormat(),
       RenderHttpWait(table, config, "var(txn.way)", "forward_http") + RenderForwardChoice(table));
 }
 
@@ -140,24 +149,30 @@ void RenderDoor(std::string& out, const DoorTable& table, const DoorConfig& conf
   }
   out += RenderProxyProtocol(config);
   RenderInside(out, config);
-  out += RenderRequestLimit(config) + RenderClient(config, secure ? "https" : "http");
+  out += RenderClientAddress(config) + RenderRequestLimit(config) +
+         RenderClient(config, secure ? "https" : "http");
+  RenderUrgencyAtDoor(out);
+  out +=
+      "  http-request set-var(txn.host) req.fhdr(host),host_only,lower\n  acl settled var(txn.way) -m "
+      "found\n";
+  if (AllowsWholeHosts(table))
+    out += fmt::format(
+        "  http-request set-var(txn.way) var(txn.host),map({})\n{}  http-request allow if settled\n",
+        EscapeWord(WholeHostsPath(config, secure)), RenderCounting());
   // What services call each other by is in the same map as what they are published under: a host with a slash
   // could name both at once.
   out += fmt::format(
       R"(  http-request return status 400 content-type "text/plain" string "a host has no slash\n" if {{ req.hdr(host) -m sub / }}
-{}  http-request set-var(txn.host) req.fhdr(host),host_only,lower
-)",
+{})",
       RenderPath(table));
   out += RenderSites(table, config, secure);
   out += fmt::format(R"(  http-request set-var(txn.way) var(txn.host),concat(,txn.path,/),map_beg({})
-{}  acl settled var(txn.way) -m found
-  http-request set-var(txn.way) str(*),concat(,txn.path,/),map_beg({}) unless settled or internal
+{}  http-request set-var(txn.way) str(*),concat(,txn.path,/),map_beg({}) unless settled or internal
   http-request return status 404 content-type "text/plain" string "no service is reached by this host and path\n" unless settled
 )",
                      routes, RenderInternalNames(table, config, secure), routes);
   out += RenderConfinement(table, config);
   out += RenderRules(table, config);
-  RenderUrgencyAtDoor(out);
   RenderWay(out, table, config);
 }
 
@@ -179,7 +194,7 @@ void RenderPort(std::string& out, const DoorTable& table, const DoorService& ser
   out += fmt::format("frontend p_{}\n{}", port.port, BindLines(endpoint, bound));
   out += RenderProxyProtocol(config);
   if (port.http) {
-    out += RenderRequestLimit(config) + RenderClient(config, "http");
+    out += RenderClientAddress(config) + RenderRequestLimit(config) + RenderClient(config, "http");
     RenderInside(out, config);
     RenderUrgencyAtDoor(out);
     out += RenderForged(service, "");

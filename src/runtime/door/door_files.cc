@@ -5,6 +5,7 @@
 #include "runtime/door/rules.h"
 #include "runtime/door/sticky.h"
 #include "runtime/door/waiting.h"
+#include "runtime/door/whole_hosts.h"
 #include "runtime/os/files.h"
 
 namespace hs {
@@ -13,6 +14,8 @@ std::map<std::string, Routes> DoorMapsOf(const DoorTable& table, const DoorSites
                                          const DoorConfig& config, bool secure_open) {
   std::map<std::string, Routes> maps{
       {RoutesPath(config), RoutesOf(table)},
+      {WholeHostsPath(config, false), WholeHostsOf(table, false)},
+      {WholeHostsPath(config, true), WholeHostsOf(table, true)},
       {RemovedPath(config), RemovedOf(table)},
       {BoxesPath(config), BoxesOf(table)},
       {AcmePath(config), AcmeOf(table, sites)},

@@ -110,10 +110,7 @@ Result<std::vector<BackendStats>> ParsePublished(std::string_view text) {
 }
 
 std::string LogFormat() {
-  return fmt::format(
-      "  http-request set-log-level silent unless {{ rand(1000),mul(txn.rate) lt {} }}\n"
-      "  log-format \"%b %ST %[date(0,us),sub(txn.begin)] %ts %[var(txn.refused)]\"\n",
-      kLinesPerSecond * 1000);
+  return "  log-format \"%b %ST %[date(0,us),sub(txn.begin)] %ts %[var(txn.refused)]\"\n";
 }
 
 Result<std::vector<BackendStats>> ParseDoorTable(std::string_view text) {

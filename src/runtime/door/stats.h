@@ -59,8 +59,8 @@ struct RequestLine {
   double seconds = 0;  // from the whole request to the end of the answer
 };
 
-// HAProxy's log-format of a request line, and the rule before it. They need txn.begin, and in txn.rate the service's
-// requests in the last second. They write about kLinesPerSecond of them, all when there are fewer: a line costs
+// HAProxy's log-format of a request line. It needs txn.begin.
+// A door writes about kLinesPerSecond of them for a service, all when there are fewer: a line costs
 // HAProxy a tenth of a request, and a quantile of hundreds is good enough.
 inline constexpr int kLinesPerSecond = 500;
 std::string LogFormat();
