@@ -124,6 +124,7 @@ void SafetyChecker::CheckStop(Time now, const Host& host, ReplicaId id) {
   if (service == view.services.end()) return;  // removed
   if (StopsInCut(service->spec))
     return;  // may stop with no other: SingletonChecker or FencedService judges it
+  if (!service->spec.set.name.empty()) return;  // a number stops first: NumberedReplicas judges it
   std::uint32_t asked = std::min(service->replicas, LeastWished(now, service->spec.name));
   // Where the old version stops first, a rollout is one batch short.
   const UpdatePolicy& update = service->spec.update;

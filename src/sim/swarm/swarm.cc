@@ -21,6 +21,7 @@
 #include "sim/membership/sick_disks.h"
 #include "sim/membership/starvation.h"
 #include "sim/mirror/mirrored_service.h"
+#include "sim/network/numbered_replicas.h"
 #include "sim/network/replica_addresses.h"
 #include "sim/nodes/reboots.h"
 #include "sim/placement/callers.h"
@@ -142,6 +143,7 @@ class SeedRun {
   std::optional<TimedRuns> runs_;
   std::optional<PathWriters> paths_;
   std::optional<ReplicaAddresses> containers_;
+  std::optional<NumberedReplicas> numbers_;
   std::optional<Addresses> addresses_;
   std::optional<PortlessWorkers> workers_;
   std::optional<SickReplicas> sick_;
@@ -226,6 +228,7 @@ void SeedRun::BeginFeatures() {
   if (Has(kBus)) bus_.emplace(world_, ledger_, PrngOf(kBus), counts_);
   if (Has(kSchedules)) runs_.emplace(world_, ledger_, PrngOf(kSchedules), counts_);
   if (Has(kReplicaAddresses)) containers_.emplace(world_, ledger_, PrngOf(kReplicaAddresses), counts_);
+  if (Has(kReplicaAddresses)) numbers_.emplace(world_, ledger_, PrngOf(kReplicaAddresses).Fork(), counts_);
   if (Has(kReboots)) reboots_.emplace(world_, ledger_, PrngOf(kReboots), counts_);
   if (Has(kFloatingAddress)) {
     Prng prng = PrngOf(kFloatingAddress);
@@ -257,6 +260,7 @@ void SeedRun::RunFaults() {
   const auto schedule = [end](auto&... parts) { ((parts ? parts->Schedule(end) : void()), ...); };
   schedule(faults_, databases_, etcd_, mirrored_, paths_, runs_, fenced_, bus_, containers_, reboots_,
            addresses_, releases_);
+  schedule(numbers_);
   if (movers_) movers_->Schedule(end, [this, end](HostIndex victim) { faults_->Strike(victim, end); });
   if (sleepers_) sleepers_->Schedule(end);
   if (sick_) sick_->Schedule(end);
@@ -306,6 +310,7 @@ void SeedRun::Settle() {
     callers_->HoldStill(4min);
     ++counts_["services that followed their calls"];
   }
+  if (numbers_ && !had_regions_ && result_.not_converged.empty()) numbers_->Settle(limit);
   if (reboots_ && !had_regions_ && result_.not_converged.empty()) reboots_->RemoveStack(limit);
 }
 
@@ -379,7 +384,7 @@ SwarmResult SeedRun::Judge() {
   collect(sleepers_);
   collect(sick_, callers_, databases_, etcd_, mirrored_, reboots_, fenced_, bus_, containers_, addresses_,
           workers_, paths_, runs_, starvation_, movers_);
-  collect(sick_disks_, leaks_, versions_, small_disks_);
+  collect(numbers_, sick_disks_, leaks_, versions_, small_disks_);
   for (HostIndex i = 0; i < world_.size(); ++i) {
     for (const std::string& loss : ledger_.Missing(i))
       violations.push_back(world_.host(i).meta.name + " " + loss);
