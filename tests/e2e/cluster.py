@@ -374,7 +374,7 @@ class Cluster:
 
     def replicas(self, service=None, node=None):
         rows = (node or self.any_node()).get("/v1/replicas")
-        return [row for row in rows if service in (None, row["service"])]
+        return [row for row in rows if service in (None, row["service"], row.get("number_of"))]
 
     def healthy(self, service, node=None):
         return [r for r in self.replicas(service, node) if r["state"] == "running" and r["health"] == "healthy"]

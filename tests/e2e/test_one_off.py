@@ -187,8 +187,7 @@ class Reaching(Commands):
         self.output("run", "--service", "web", "--", "sh", "-c", "echo kept >/srv/data/note; echo lost >/note")
         self.assertEqual(self.output("exec", "web", "sh", "-c", "cat /srv/data/note; ls /note 2>/dev/null; true"), "kept\n")
         # The service's name leads to its replica, not to the one-off command.
-        self.assertEqual(self.output("run", "--service", "web", "--", "wget", "-qO-", "http://web:8000/hostname").strip(),
-                         self.cluster.replicas("web")[0]["replica"])
+        self.assertEqual(self.output("run", "--service", "web", "--", "wget", "-qO-", "http://web:8000/hostname").strip(), "web")
         self.assertEqual(self.pids(), replicas)
 
     def test_a_service_at_zero_or_in_a_crash_loop_keeps_one_volume(self) -> None:
@@ -342,7 +341,7 @@ class Reaching(Commands):
             for _ in range(2):
                 connection = self.connect(forward.stdout.readline())
                 connection.sendall(b"GET /hostname HTTP/1.0\r\n\r\n")
-                self.assertIn(b"\r\n\r\nweb-", read_to_end(connection))
+                self.assertIn(b"\r\n\r\nweb\n", read_to_end(connection))
             closed = forward.stdout.readline()
             self.assertRaises(ConnectionResetError, lambda: read_to_end(self.connect(closed)))
             self.assertIn(b"port 9001: Connection refused", forward.stderr.readline())
