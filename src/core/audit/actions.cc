@@ -44,6 +44,8 @@ constexpr AuditRule kRouteRules[] = {
     {"POST", "/v1/nodes/{node}/restored", "nodes restored"},
     {"DELETE", "/v1/nodes/{node}", "nodes rm"},
     {"POST", "/v1/leave", "leave"},
+    {"PUT", "/v1/pools/{pool}", "pool set"},
+    {"DELETE", "/v1/pools/{pool}", "pool rm"},
     {"PUT", "/v1/quotas/{subject}", "quota set"},
     {"DELETE", "/v1/quotas/{subject}", "quota rm"},
     {"POST", "/v1/jobs/{job}/stop", "jobs stop"},

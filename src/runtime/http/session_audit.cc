@@ -5,13 +5,24 @@
 #include <algorithm>
 
 #include "api/audit/request_entry.h"
+#include "api/stacks/stack_history.h"
 #include "core/audit/actions.h"
 #include "core/intent/keys.h"
+#include "core/model/notes.h"
 
 namespace hs {
 namespace {
 
 constexpr Duration kAuditCopyWait = 500ms;
+
+void NameRevokedToken(const WriteCommand& write, ApiBackend& backend, AuditEntry& entry) {
+  for (const auto& [key, body] : write.documents) {
+    if (!TypedNote<TokenName>::About(key)) continue;
+    const NodeView view = backend.View();
+    if (const auto token = TypedNote<TokenName>::Read(DocumentAt(view, key)))
+      entry.subject = TokenInWords(*token);
+  }
+}
 
 }  // namespace
 
@@ -19,8 +30,9 @@ Task<void> SessionAudit::Begin(const ApiRequest& request, const ApiResult& resul
   entry_ = EntryOfRequest(request, result);
   if (!entry_) co_return;
   SetCaller(*entry_, request.who->name, peer_, static_cast<std::uint32_t>(::getpid()));
-  Record();
   const auto* write = std::get_if<WriteCommand>(&result);
+  if (write != nullptr) NameRevokedToken(*write, backend_, *entry_);
+  Record();
   // After these the connection may be closed at any moment, so nothing may delay their answer.
   const auto shuts_out = [](const auto& document) {
     const auto key = ParseKey(document.first);

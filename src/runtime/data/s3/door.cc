@@ -134,11 +134,11 @@ bool Door::Answer(HttpConnection& http, const HttpHead& head, ConnectionAudit& a
   if (!good && resource != Resource::kService)
     return SendError(
         http, Fault{400, request.key.empty() ? "InvalidBucketName" : "InvalidURI", good.error().message});
+  const auto operation = FindOperation(head.method, resource, request.target.query, request.head.headers);
+  if (operation) audit.Expect(AuditOf(*operation, request), "S3 key " + request.claim.key_id);
   if (IsVolumeBackup(request.Name())) return SendError(http, BackupDenied());
   if (const auto filled = CheckNoneIsEmpty(request.head); !filled) return SendError(http, filled.error());
-  const auto operation = FindOperation(head.method, resource, request.target.query, request.head.headers);
   if (!operation) return SendError(http, Fault{501, "NotImplemented", operation.error().message});
-  audit.Expect(AuditOf(*operation, request), "S3 key " + request.claim.key_id);
   return Run(*operation, request);
 }
 
