@@ -61,6 +61,14 @@ class Order(ClusterCase):
         self.wait_until_gone()
         self.assertEqual(self.noted("saves"), ["saved", "saved"])
 
+    def test_a_deploy_that_removes_both_ends_the_app_first(self):
+        self.deploy("shrinking", "trap 'sleep 2; wget -qO- http://db/ >> /notes/saves; exit 0' TERM; sleep 9999 & wait")
+        rest = {"rest": self.container(0, "sleep 9999", stop_grace_period="0s", volumes=[])}
+        self.cluster.cli("deploy", "--yes", "-f", self.write_compose(json.dumps({"name": "shrinking", "services": rest})),
+                         timeout=4 * PATIENCE)
+        self.wait_until_gone()
+        self.assertEqual(self.noted("saves"), ["saved"])
+
     def test_after_a_power_cut_the_app_waits_for_its_database(self):
         self.deploy("booting",
                     "echo start >> /notes/starts; wget -qO- http://db/ || exit 1; trap 'exit 0' TERM; sleep 9999 & wait",

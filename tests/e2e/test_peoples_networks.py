@@ -1,11 +1,11 @@
-"""Containers on the networks that people have: private ranges behind a router, senders that keep one socket."""
+"""Containers on the networks that people have: a small MTU, private ranges behind a router, senders that keep one socket."""
 
 import contextlib
 import ipaddress
 import socket
 import threading
 
-from container_boxes import Boxes, on, serve_images, service
+from container_boxes import GLOBAL, Boxes, on, serve_images, service
 from container_sockets import PORT, Place, containers
 
 COMPANY = ("10.62.1.1", "10.63.1.1", "10.80.1.1")
@@ -16,7 +16,7 @@ def setUpModule():
 
 
 class BehindARouter(Boxes):
-    """The boxes reach the company's networks by their default route."""
+    """The boxes have an MTU of 1280, and reach the company's networks by their default route."""
 
     SIZE = 2
 
@@ -29,8 +29,20 @@ class BehindARouter(Boxes):
             cls.router.run("ip", "address", "add", f"{address}/32", "dev", "lo")
         cls.router.serve(cls.cleanups)
         for i in range(cls.SIZE):
+            cls.net.run(i, "ip", "link", "set", "eth0", "mtu", "1280")
             cls.net.run(i, "ip", "route", "add", "default", "via", "10.77.0.254")
         cls.cluster.nodes[1].words = ["--container-range", "172.30.0.0/16"]
+
+    def test_the_first_large_datagram_arrives(self):
+        self.deploy(service("web", GLOBAL))
+        first, second = self.mirrors("web", 2)
+        self.all_reach_each_other([first, second], "with small datagrams")
+        with second.open(socket.SOCK_DGRAM, timeout=10) as listener, first.open(socket.SOCK_DGRAM) as sender:
+            listener.bind(("", PORT + 1))
+            for size in (1250, 9000):
+                sender.sendto(b"x" * size, (second.address, PORT + 1))
+                self.assertEqual(len(listener.recv(1 << 16)), size)
+        self.assert_comes_back(self.connect(first, second), bytes(range(256)) * 4000)
 
     def test_the_company_is_reached_and_reaches_published_ports(self):
         self.deploy(service("office", on(self.cluster.nodes[1]), f"ports: ['7200:{PORT}/udp']"), name="office")
