@@ -33,7 +33,7 @@ bool IsNotedAmong(const std::vector<DesiredService>& services, const NotedIdenti
 }  // namespace
 
 bool HasIdentity(const ServiceSpec& spec) {
-  return spec.container && spec.replicas <= 1 && !spec.global && !spec.scale && StopsFirst(spec, 1);
+  return spec.container && spec.replicas <= 1 && !spec.global && !ScalesOut(spec) && StopsFirst(spec, 1);
 }
 
 Identities::Identities(const Documents& documents, const std::vector<DesiredService>& services)
