@@ -29,7 +29,7 @@ constexpr FeatureRow kFeatureRows[] = {
     {Feature::kMoves, "moves", 0.2},
     {Feature::kSickReplicas, "sick replicas", 0.12, 3},
     {Feature::kLeaks, "leaks", 0.15, 4},
-    {Feature::kSleep, "sleep", 0.15},
+    {Feature::kSleep, "sleep", 0.15, 4},
     {Feature::kSmallDisks, "small disks", 0.1},
     {Feature::kSickDisks, "sick disks", 0.15, 2},
     {Feature::kPools, "pools", 0.25},
