@@ -97,6 +97,24 @@ class DoorApps(ClusterCase):
                 status, _, body = get(node.door, path, headers={"Cookie": "c" * cookie})
                 self.assertEqual((status, b"64 KB" in body), (wanted, True), body)
 
+    def test_a_box_changes_its_largest_headers(self):
+        self.deploy_app("cookies", "[python3, -S, -E, cookies.py]", "{host: big.test}")
+        node = self.cluster.nodes[2]
+
+        def send(size):
+            return get(node.door, host="big.test", headers={"Cookie": "c" * size})[::2]
+        for words, wanted in ((["--door-headers", "16k"], (431, b"the request's headers are larger than 16 KB\n")),
+                              ([], (200, b"17000"))):
+            node.stop_agent()
+            node.start(extra=words)
+            self.cluster.wait(lambda wanted=wanted: send(17_000) == wanted and send(16_000) == (200, b"16000"), PATIENCE,
+                              f"the limit of {words} holds")
+        self.cluster.wait_steady(PATIENCE)
+        for size in ("16", "1m", "much"):
+            argv = [self.cluster.binary, "up", "--data", node.data, "--listen", node.address, "--door-headers", size]
+            done = subprocess.run(argv, capture_output=True, text=True, timeout=PATIENCE, check=False)
+            self.assertIn("give a size from 16k to 256k", done.stderr)
+
     def test_a_wildcard_stands_for_one_label_and_an_exact_host_goes_first(self):
         certificate, key = make_certificate(self.cluster.directory, "wild", "DNS:*.shop.test")
         self.cluster.deploy(self.compose(
