@@ -6,12 +6,14 @@ the machine does meets all of them. Where the replica is on another box, the bar
 
 With --rules, copies of the door's HAProxy take turns instead. Each leaves one group of rules out, which shows what it costs.
 With --released, our door and that of the last release take turns.
+With --peers, the door at its defaults and with headers of 16 KB take turns with Traefik, Caddy and nginx, each on one thread.
 """
 
 import argparse
 import contextlib
 import os
 import re
+import shutil
 import signal
 import statistics
 import subprocess
@@ -21,6 +23,7 @@ import time
 import typing
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
+from door_peers import PEERS, start_peer  # noqa: E402
 from door_rules import variants  # noqa: E402
 from fleet import Table, alone  # noqa: E402
 from cluster import Cluster, binary_path  # noqa: E402
@@ -86,8 +89,9 @@ class Run(typing.NamedTuple):
 
 
 def cpu_ns(words: str) -> int:
-    """Of all HAProxy workers whose command line has these words."""
-    found = subprocess.run(["pgrep", "-f", f"haproxy.*{words}"], capture_output=True, text=True, check=False).stdout
+    """Of all proxies whose command line has these words."""
+    pattern = f"(haproxy|{'|'.join(PEERS)}).*{words}"
+    found = subprocess.run(["pgrep", "-f", pattern], capture_output=True, text=True, check=False).stdout
     total = 0
     for pid in found.split():
         for task in os.listdir(f"/proc/{pid}/task"):
@@ -206,6 +210,36 @@ def measure_released(table: typing.Any, seconds: float, rounds: int) -> None:
                       refused=sum(run.refused for run in ours))
 
 
+def measure_peers(table: typing.Any, seconds: float, rounds: int) -> None:
+    if missing := [program for program in PEERS if not shutil.which(program)]:
+        sys.exit(f"not in PATH: {', '.join(missing)}. conda-forge has traefik and caddy")
+    with contextlib.ExitStack() as stack:
+        def keep(process: "subprocess.Popen[bytes]") -> None:
+            stack.callback(stack.enter_context(process).kill)
+        ways = {}
+        for name, first, more in (("door", "127.0.0.11", ""), ("door with 16 KB", "127.0.0.21", "--door-headers 16k")):
+            cluster = stack.enter_context(Cluster(2, first=first, binary=binary_path(), extra=f"--door-threads 1 {more}".split()))
+            deploy(cluster.start())
+            ways[name] = (cluster.nodes[0].door, f"{cluster.directory}/n")
+        for process in start_bare(cluster, 1):
+            keep(process)
+        ways["bare"] = (f"{cluster.nodes[0].ip}:6001", f"{cluster.directory}/bare")
+        for port, program in enumerate(PEERS, 6200):
+            address, folder = ways[program] = (f"{cluster.nodes[0].ip}:{port}", f"{cluster.directory}/peer-{program}")
+            keep(start_peer(program, folder, address, cluster.replicas("near")[0]["address"]))
+        for address, _ in ways.values():
+            await_answer(cluster, address, "near.test")
+        turns = [{name: ask(address, "near.test", seconds, words) for name, (address, words) in ways.items()}
+                 for _ in range(rounds)]
+    for ours, theirs, bar in (("door with 16 KB", "bare", "0.75"), ("door", "bare", ""), ("door", "traefik", "1.8"),
+                              ("door", "caddy", ""), ("door", "nginx", "")):
+        ratio = statistics.median(turn[ours].requests_s / turn[theirs].requests_s for turn in turns)
+        table.row(f"requests/s, {ours} / {theirs}", round(ratio, 3), "", bar,
+                  cpu_us=round(statistics.median(turn[ours].cpu_us for turn in turns), 1),
+                  peer_cpu_us=round(statistics.median(turn[theirs].cpu_us for turn in turns), 1),
+                  refused=sum(turn[ours].refused + turn[theirs].refused for turn in turns))
+
+
 def start_variants(cluster: Cluster, started: "list[subprocess.Popen[bytes]]") -> dict[str, tuple[str, str]]:
     """Name -> its address, and the file of its configuration."""
     box = cluster.nodes[0]
@@ -256,6 +290,7 @@ def main() -> None:
     parser.add_argument("--rounds", type=int, default=7)
     parser.add_argument("--rules", action="store_true", help="CPU for a request without each group of rules")
     parser.add_argument("--released", action="store_true", help=f"beside the door of {V0_3.commit}")
+    parser.add_argument("--peers", action="store_true", help="beside Traefik, Caddy and nginx")
     parser.add_argument("--json", action="store_true")
     options = parser.parse_args()
     alone()  # type: ignore[no-untyped-call]
@@ -263,6 +298,9 @@ def main() -> None:
     table: typing.Any = Table(options.json)  # type: ignore[no-untyped-call]
     if options.rules:
         measure_rules(table, options.seconds, options.rounds)
+        return
+    if options.peers:
+        measure_peers(table, options.seconds, options.rounds)
         return
     if options.released:
         measure_released(table, options.seconds, options.rounds)

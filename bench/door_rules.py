@@ -12,7 +12,7 @@ class Variant(typing.NamedTuple):
     flags: list[str]
 
 
-ROUTE = r"txn\.(path|host|to)\b|challenge|internal|settled|has no slash"
+ROUTE = r"txn\.(path|host)\b|challenge|internal|unless settled|has no slash"
 # What is left out -> the lines that do it.
 GROUPS = {
     "the copy of each request for retries": r"retry-on",
@@ -46,6 +46,7 @@ def without(config: str, pattern: str, service: str) -> str:
     text = "".join(lines)
     if "set-var(txn.way)" in text:
         return text
+    text = text.replace("allow if settled", "allow")
     text = text.replace("track-sc0 var(txn.way)", f"track-sc0 str(in_{service})")
     text = text.replace("use_backend %[var(txn.way)] if", f"use_backend in_{service} if")
     return text.replace("use_backend %[var(txn.way)]", f"default_backend in_{service}")
