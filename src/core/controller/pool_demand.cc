@@ -16,7 +16,7 @@ namespace {
 
 constexpr Duration kLeadGuess = 60s;
 // A box is kept while services that scale would need it with so many more replicas.
-constexpr std::uint32_t kKeepMarginPercent = 10;
+constexpr std::uint32_t kKeepMarginPercent = 15;
 
 using ReplicaCounts = std::map<std::string, std::uint32_t>;
 

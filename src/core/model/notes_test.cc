@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "core/model/format.h"
+#include "core/model/pool.h"
 #include "core/model/start_label.h"
 
 namespace hs {
@@ -44,6 +45,21 @@ class NoteBytes : public ::testing::Test {
   const NodeId box_a_ = NodeId::FromHex(a_).value(), box_b_ = NodeId::FromHex(b_).value();
   const Endpoint address_{IpAddress::V4(10, 0, 0, 1), 7700};
 };
+
+TEST_F(NoteBytes, AboutPools) {
+  const PoolSpec spec{.name = "burst", .max = 5, .min = 1, .labels = {{"kind", "a=b c"}}, .keeps_data = true};
+  Expect(PoolNote("burst"), spec, ".pool-burst", "5 1 0 600 600 0\nlabel kind=a=b c\ndata\n");
+  EXPECT_EQ(FormatOf(PoolNote("burst").Body(spec)), 4U);
+  const PoolMachine machine{
+      "burst-2", MachineState::kDraining, box_b_, 7, 8, 0, true, false, "", "for web", "idle", ""};
+  Expect(LedgerNote("burst"),
+         {.pool = "burst", .actor = box_a_, .machines = {machine}, .limit = "a limit", .orders_ms = {7}},
+         ".ledger-burst",
+         a_ + " 0 0 0 0 0 0 0 0 0\nlimit a limit\norder 7\nmachine burst-2 3 " + b_ +
+             " 7 8 0 1 0 \tfor web\tidle\t\t\n");
+  Expect(JobQueuesNote(box_a_), {box_a_, {{"j1", -1, 9, 4, 60, {box_b_}}}}, ".queues-" + a_,
+         "job j1 -1 9 4 60 " + b_ + "\n");
+}
 
 TEST_F(NoteBytes, AboutStacks) {
   const std::string shop = ".stack-f3fbbc384d518cd9.";

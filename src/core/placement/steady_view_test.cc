@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "core/model/pool_label.h"
 #include "core/placement/test_world.h"
 
 namespace hs {
@@ -28,6 +29,16 @@ TEST(SteadyView, TheGreaterPartHasTheMajorityAndHalfDoesNot) {
     club.Look(true);
     EXPECT_EQ(club.Presence().Majority(), row.majority) << club.Presence().Words();
   }
+}
+
+TEST(SteadyView, TheLossOfAllBoxesOfAPoolLeavesTheMajority) {
+  Club club(5);
+  for (int n : {3, 4, 5}) {
+    club.world.members.at(Box(n)).meta.Edit().labels[kPoolLabel] = "burst";
+    club.world.SetState(n, MemberState::kUnreachable);
+  }
+  club.Look(true);
+  EXPECT_EQ(club.Presence().Words(), "2 of 2 boxes are here");
 }
 
 TEST(SteadyView, SilenceNeverUncountsHoweverLongOrSteadyItIs) {

@@ -177,7 +177,7 @@ void PoolDriver::Resize() {
     ledger_.wanted_for = cause;
   std::string limit = has < wanted ? Order(wanted - has) : "";
   if (spec.removing) {
-    limit = wanted > 0 ? "its removal waits for work or data that has no other place" : "";
+    limit = wanted > 0 ? "its removal waits: " + need.cause : "";
   } else if (limit.empty()) {
     limit = need.boxes > spec.max ? fmt::format("more boxes are needed than its maximum of {}", spec.max)
                                   : need.unhelped;

@@ -156,6 +156,8 @@ class PoolRun : public Watcher {
     for (const auto& [stack, revisions] : RevisionsOf(DocumentsOn(0)))
       removals.push_back(RemoveStackWrites(DocumentsOn(0), stack));
     for (Writes& removal : removals) ledger_.Write(0, std::move(removal));
+    Await("removed work does not stop", 120s,
+          [&] { return RevisionsOf(DocumentsOn(0)).empty() && Serving() == 0; });
     world_.RunFor(5s);
     Writes writes;
     for (const auto& [key, document] : DocumentsOn(0)) {
