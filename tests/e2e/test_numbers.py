@@ -45,7 +45,7 @@ class Case(Boxes):
         return self.hs("exec", name, "--", "hostname").strip(), one.address
 
     def remove(self, stack: str = "test") -> None:
-        self.hs("rm", "--yes", stack)
+        self.hs("rm", stack)
         self.soon(self.cluster.replicas, [], "replicas")
 
     def log(self, name: str) -> list[str]:
@@ -88,7 +88,7 @@ class Identity(Case):
         is_the_same("with a new version")
         for step in (1, 2):
             box = self.cluster.nodes[(home + step) % 3].name
-            self.hs("volume", "move", "test_data", box)
+            self.hs("volume", "move", "--yes", "test_data", box)
             self.soon(lambda: [row["node"] for row in self.cluster.healthy("db")], [box], "its box")
             is_the_same(f"on {box}")
         self.remove()

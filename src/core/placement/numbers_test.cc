@@ -51,6 +51,23 @@ TEST_F(NumberTurns, ABadVersionTakesOneNumberHoweverLongItLasts) {
   EXPECT_EQ(Run(), 2);
 }
 
+TEST_F(NumberTurns, OtherServicesOfTheImageDoNotDisturbTheirSpread) {
+  for (const char* name : {"a", "b"}) {
+    ServiceSpec spec = w_.Spec(name, "1");
+    spec.container.emplace();
+    spec.networks = {{"net", {}}};
+    spec.update.order = UpdateOrder::kStopFirst;
+    spec.movable = false;
+    w_.Want(spec, 1);
+  }
+  Run();
+  w_.AddBox(2);
+  w_.AddBox(3);
+  Deploy("1");
+  Run();
+  for (const int box : {2, 3}) EXPECT_EQ(w_.reports[Box(box)].replicas.size(), 1U);
+}
+
 TEST_F(NumberTurns, TheyLeaveADrainedBoxOneAtATime) {
   Deploy("1");
   Run();

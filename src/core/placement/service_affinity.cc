@@ -179,6 +179,8 @@ bool ServicePlan::SpreadFellows() {
   bool any = false;
   for (const auto& [name, other] : outlines_) {
     if (other.boxes.empty() || !IsFellow(other)) continue;
+    // Sentinels of the same image must not push two numbers of a Redis onto one box.
+    if (IsNumberOfSet(service_->spec) && other.wanted->spec.set.name != service_->spec.set.name) continue;
     any = true;
     for (const BoxIndex box : other.boxes) fleet_.Add(spread_, box);
   }
