@@ -78,14 +78,14 @@ class Mail(ClusterCase):
         self.serve()
         (self.maildir / "busy").touch()
         self.use(f"{USER}:{PASSWORD}", "to=a@example.org")
-        stack = self.compose('\n  report: {x-process: {command: [/no/größe]}, restart: "no", x-cron: "0 0 1 1 *"}')
+        stack = self.compose('\n  report: {x-process: {command: [id]}, user: größe, restart: "no", x-cron: "0 0 1 1 *"}')
         self.cluster.deploy(stack)
         self.cluster.cli("restart", "--no-wait", "report")
         self.cluster.wait(lambda: len(self.mails()) == 2, 30 + PATIENCE, "the mail is sent twice")
         first, second = self.mails()
         self.assertRegex(first["Message-ID"], r"^<\S+@example\.org>$")
         self.assertEqual(first["Message-ID"], second["Message-ID"])
-        self.assertIn("/no/größe", first.get_content())
+        self.assertIn("größe", first.get_content())
 
 
 if __name__ == "__main__":
