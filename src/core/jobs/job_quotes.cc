@@ -30,7 +30,10 @@ void QuoteJob(JobSpec& spec, JobState& state, std::string (*resolve)(std::string
   passwords.HideInCommand(spec.command);
   for (std::string& word : spec.command) word = resolve(MarkQuote(word));
   spec.environment.clear();
-  spec.image.layers.clear();  // with the commands and variables of variants
+  for (ImageLayers& variant : spec.image.layers) {
+    variant.command.clear();
+    variant.environment.clear();
+  }
   quote(spec.reduce);
   quote(state.progress.stopped);
   for (std::string& line : state.notes) quote(line);

@@ -3,6 +3,8 @@
 #include <functional>
 #include <map>
 
+#include "base/quote.h"
+#include "core/jobs/job_quotes.h"
 #include "wire/data/packing.h"
 #include "wire/released/reasons.h"
 
@@ -372,7 +374,7 @@ std::optional<JobRequest> ReadRequest(std::string_view bytes) {
 std::string ShownText(const std::vector<ShownJob>& jobs) {
   Packer out;
   for (ShownJob job : jobs) {
-    job.spec.environment.clear();
+    QuoteJob(job.spec, job.state, RevealQuotes);  // while its variables are known
     job.state.finished = {};
     out.Text(JobText(job.spec)).Text(StateText(job.state));
   }
