@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/quote.h"
 #include "base/text.h"
 
 namespace hs {
@@ -21,9 +22,13 @@ constexpr std::size_t kLedgerTextMax = 300;
 }  // namespace
 
 std::string LedgerText(std::string_view text) {
-  std::string line(Trim(text).substr(0, kLedgerTextMax));
-  std::ranges::replace_if(
-      line, [](char c) { return c < ' ' || c > '~'; }, ' ');
+  std::string line;
+  for (const SentencePart& part : SplitAtQuotes(Trim(text).substr(0, kLedgerTextMax))) {
+    std::string plain(part.text);
+    std::ranges::replace_if(
+        plain, [](char c) { return c < ' ' || c > '~'; }, ' ');
+    line += part.quoted ? MarkQuote(plain) : plain;
+  }
   return line;
 }
 

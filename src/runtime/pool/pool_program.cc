@@ -9,6 +9,8 @@
 #include <utility>
 #include <vector>
 
+#include "base/passwords.h"
+#include "base/quote.h"
 #include "base/text.h"
 #include "runtime/os/fd.h"
 #include "runtime/os/files.h"
@@ -79,8 +81,8 @@ std::string FailureOf(const Result<ProgramEnd>& end, Duration limit) {
   if (!end) return "it does not start: " + end.error().message;
   if (end->timed_out) return fmt::format("it did not end within {} s, and was killed", limit / 1s);
   if (end->exit_code == 0) return {};
-  const std::string cause = CauseIn(end->error);
-  return fmt::format("exit code {}{}{}", end->exit_code, cause.empty() ? "" : ": ", cause);
+  const std::string cause = MarkQuote(CauseIn(end->error));
+  return fmt::format("it ends with exit code {}{}{}", end->exit_code, cause.empty() ? "" : ": ", cause);
 }
 
 }  // namespace
@@ -95,6 +97,11 @@ PoolCalled RunPoolProgram(const PoolCaller& caller, const CallPool& call, std::s
   if (call.verb != PoolVerb::kList) words.push_back(call.machine);
   auto end = RunForPool(caller, call.pool, std::move(words), call.limit, std::move(stop));
   PoolCalled called{.id = call.id, .error = FailureOf(end, call.limit), .timed_out = end && end->timed_out};
+  if (HasQuotes(called.error)) {
+    Passwords passwords;
+    passwords.AddCommand({call.program});
+    called.error = passwords.HideInQuotes(called.error);
+  }
   if (!called.error.empty() || call.verb != PoolVerb::kList) return called;
   if (end->truncated) return {call.id, "it printed more than 1 MiB"};
   called.output = std::move(end->out);

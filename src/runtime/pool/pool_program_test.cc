@@ -3,6 +3,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "base/quote.h"
+
 namespace hs {
 namespace {
 
@@ -24,7 +26,7 @@ TEST(PoolProgram, AListThatFailsHasACauseAndNoLines) {
       {"", "the program is empty"}};
   for (const auto& [program, cause] : rows) {
     const PoolCalled called = ListBy(program);
-    EXPECT_THAT(called.error, testing::StartsWith(cause));
+    EXPECT_THAT(RevealQuotes(called.error), testing::HasSubstr(cause));
     EXPECT_EQ(called.output, "");
   }
 }
