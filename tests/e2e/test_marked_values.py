@@ -18,7 +18,7 @@ from cluster import Cluster
 from marked_callers import Caller
 from marked_stacks import Marks, draw_stack
 from released import V0_3
-from support import PATIENCE, PATIENT, long_only, run
+from support import LONG, PATIENCE, PATIENT, long_only, run
 from surface import words_of
 from test_notify import Hook
 
@@ -63,11 +63,17 @@ class Search:
         (self.folder / "compose.yaml").write_text(json.dumps(stack))
         return str(self.folder / "compose.yaml")
 
+    def failing_pool(self) -> str:
+        token, word = self.marks.plant("token of a pool"), self.marks.word("output of a pool")
+        (self.folder / "pool").write_text(f"#!/bin/sh\nTOKEN={token}\necho {word} $TOKEN >&2; exit 6\n")
+        return str(self.folder / "pool")
+
     def make_all_fail(self) -> None:
         marks, cli = self.marks, self.asked.cli
         (self.folder / "key").write_text(marks.plant("mounted secret"))
         cli("notify", "add", f"{self.hook.url}/{marks.plant('address of alerts')}")
         cli("deploy", "--no-wait", "-f", self.file_of(self.stack))
+        cli("pool", "add", "cloud", "--max", "1", "--by", self.failing_pool(), check=False)  # version 0.3 has none
         for service, words in FAILURES.items():
             self.wait(lambda: words in cli("events", service), f"{service}: {words}")
         cli("restart", "--no-wait", "nightly")
@@ -108,7 +114,8 @@ class Search:
     def change(self) -> None:
         """Every refusal and every note is an answer too. Nothing of the stack is left afterwards."""
         names = self.names()
-        self.read.all_verbs(list(words_of(self.cluster.binary)), names)
+        if LONG:
+            self.read.all_verbs(list(words_of(self.cluster.binary)), names)
         for caller in (self.read, self.deploy):
             for method in ("POST", "PUT", "DELETE"):
                 caller.all_routes(method, {**names, "service": ["refused"], "subject": ["refused"]})
@@ -121,7 +128,7 @@ class Search:
         for verb in (["plan"], ["deploy", "--no-wait"], ["deploy", "--no-wait"]):
             done = self.deploy.verb(*verb, "-f", self.file_of(guest))
             for thing in ("volume shop_good", "secret shop_key"):
-                self.expect(f"{thing} with the stack shop" in done.stdout, "shared", f"{verb}: {done.stdout}{done.stderr}")
+                self.expect(f"{thing} with the stack shop" in done.stdout + done.stderr, "shared", str(done))
         self.asked.cli("rm", "guest")
 
     def copy_out(self) -> None:
@@ -209,6 +216,7 @@ class MarkedValues(unittest.TestCase):
 
     def test_no_role_gets_what_is_hidden_from_it(self) -> None:
         search = Search(self.cleanups)
+        search.wait(lambda: search.marks.found_in(str(search.asked.get("/v1/pools"))), "the pool's program has failed")
         search.run()
         self.assertIn("could not be started: (hidden): No such file", search.read.verb("events", "absent").stdout)
         shown = {mark.place for mark in search.marks.found_in(search.deploy.verb("events", "refused").stdout)}
