@@ -170,6 +170,7 @@ Result<void> NetworkHost::Impl::PlugInWire(ReplicaId id, const Attached& fresh, 
 
 Result<void> NetworkHost::Impl::Connect(ReplicaId id, const Attached& fresh, int mtu) {
   const fs::path netns = NamespaceOf(id);
+  RemoveLink(WireOf(id));  // sockets that linger keep a namespace and its wire
   RemoveNamespace(netns);  // of a life of the box that ended before its replica did
   if (auto made = MakeNamespace(netns); !made) return made;
   if (!fresh.HasAddress()) return {};
