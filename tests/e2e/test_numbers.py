@@ -132,6 +132,8 @@ class Identity(Case):
         self.assertEqual(self.log("ring-3"), ["3 r3 a", "3 r3 b"])
         self.assertRegex(self.log("ring")[-1], " b$")
         self.assertIn("ring-2", self.hs("events", "ring"))
+        self.soon(lambda: [row["healthy"] for row in self.cluster.nodes[0].get("/v1/top")["services"]
+                           if row["service"] == "ring"], [3], "its row in top")
 
 
 @long_only

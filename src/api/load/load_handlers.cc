@@ -108,6 +108,28 @@ json::object ServiceTop(const NodeView& view, const DesiredService& service,
   return out;
 }
 
+// Doors count the requests of all numbers together, so their set gets a row of its own.
+void AddSetsToTop(const NodeView& view, const std::map<std::string, ServiceLoad>& loads, json::array& rows) {
+  std::set<std::string> sets;
+  for (const DesiredService& service : view.services)
+    if (IsNumberOfSet(service.spec)) sets.insert(service.spec.set.name);
+  for (const std::string& name : sets) {
+    const auto numbers = NumbersIn(view, name);
+    if (!numbers.front()->spec.http && numbers.front()->spec.ports.empty()) continue;
+    DesiredService whole = *numbers.front();
+    whole.spec.name = name;
+    json::object row = ServiceTop(view, whole, loads);
+    std::map<std::string, std::uint64_t> sums;
+    for (const DesiredService* number : numbers) {
+      const json::object own = ServiceTop(view, *number, loads);
+      for (const char* key : {"desired", "granted", "running", "healthy", "measured"})
+        sums[key] += own.at(key).to_number<std::uint64_t>();
+    }
+    for (const auto& [key, sum] : sums) row[key] = sum;
+    rows.push_back(std::move(row));
+  }
+}
+
 struct ClusterSum {
   std::size_t nodes = 0;
   std::size_t present = 0;
@@ -169,6 +191,7 @@ json::object TopJson(const NodeView& view) {
   }
   const auto service_loads = ServiceLoadsOf(view);
   for (const auto& service : view.services) services.push_back(ServiceTop(view, service, service_loads));
+  AddSetsToTop(view, service_loads, services);
   json::object top{{"by", SafeText(NodeName(view, view.self))},
                    {"cluster", ClusterTop(view, loads)},
                    {"nodes", std::move(nodes)},
