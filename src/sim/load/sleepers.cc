@@ -8,9 +8,9 @@
 namespace hs::sim {
 namespace {
 
-constexpr const char* kSleepStack = "wiki";
-constexpr const char* kSleepWeb = "wiki-web";
-constexpr const char* kSleepDb = "wiki-db";
+constexpr const char* kSleepStack = "zine";
+constexpr const char* kSleepWeb = "zine-web";
+constexpr const char* kSleepDb = "zine-db";
 constexpr Duration kSleepDrillLimit = 3min;
 
 }  // namespace
