@@ -3,6 +3,7 @@
 import contextlib
 import dataclasses
 import itertools
+import json
 import os
 import pathlib
 import subprocess
@@ -138,6 +139,10 @@ class Life:
             self.net.unplug(node.number)
         for node in nodes:
             node.kill_box()
+            for link in json.loads(self.net.run(node.number, "ip", "-json", "link")):
+                if link["ifname"].startswith("hs"):
+                    with contextlib.suppress(subprocess.CalledProcessError):  # it has ended with its process
+                        self.net.run(node.number, "ip", "link", "delete", link["ifname"])
             remove_network_of(node.data)
 
     def switch_on(self, nodes):
