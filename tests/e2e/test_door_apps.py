@@ -19,8 +19,7 @@ GREETER = os.path.join(HERE, "apps", "grpc", "greeter.py")
 HAS_GRPC = os.path.isdir("/usr/lib/python3/dist-packages/grpc")
 
 
-class DoorApps(ClusterCase):
-    SIZE, FIRST = 3, "127.36.100.1"
+class AppCase(ClusterCase):
     EXTRA = (*ClusterCase.EXTRA, *PATIENT)
 
     def deploy_app(self, app, command, route):
@@ -29,6 +28,32 @@ class DoorApps(ClusterCase):
                                   f"    x-http: {route}\n")
         shutil.copytree(os.path.join(HERE, "apps", app), os.path.join(os.path.dirname(path), app))
         self.cluster.deploy(path)
+
+
+class LargestHeaders(AppCase):
+    SIZE, FIRST = 1, "127.36.148.1"
+
+    def test_a_box_changes_its_largest_headers(self):
+        self.deploy_app("cookies", "[python3, -S, -E, cookies.py]", "{host: big.test}")
+        node = self.cluster.nodes[0]
+
+        def send(size):
+            return get(node.door, host="big.test", headers={"Cookie": "c" * size})[::2]
+        for words, wanted in ((["--door-headers", "16k"], (431, b"the request's headers are larger than 16 KB\n")),
+                              ([], (200, b"17000"))):
+            node.stop_agent()
+            node.start(extra=words)
+            self.cluster.wait(lambda wanted=wanted: send(17_000) == wanted and send(16_000) == (200, b"16000"), PATIENCE,
+                              f"the limit of {words} holds")
+        self.cluster.wait_steady(PATIENCE)
+        for size in ("16", "1m", "much"):
+            argv = [self.cluster.binary, "up", "--data", node.data, "--listen", node.address, "--door-headers", size]
+            done = subprocess.run(argv, capture_output=True, text=True, timeout=PATIENCE, check=False)
+            self.assertIn("give a size from 16k to 256k", done.stderr)
+
+
+class DoorApps(AppCase):
+    SIZE, FIRST = 3, "127.36.100.1"
 
     @unittest.skipUnless(HAS_GRPC, "needs python3-grpcio")
     def test_grpc_passes_with_streams_and_trailers(self):
@@ -96,24 +121,6 @@ class DoorApps(ClusterCase):
             for path, cookie, wanted in (("/", 66_000, 431), ("/68000", 1, 502), ("/100000", 1, 503)):
                 status, _, body = get(node.door, path, headers={"Cookie": "c" * cookie})
                 self.assertEqual((status, b"64 KB" in body), (wanted, True), body)
-
-    def test_a_box_changes_its_largest_headers(self):
-        self.deploy_app("cookies", "[python3, -S, -E, cookies.py]", "{host: big.test}")
-        node = self.cluster.nodes[2]
-
-        def send(size):
-            return get(node.door, host="big.test", headers={"Cookie": "c" * size})[::2]
-        for words, wanted in ((["--door-headers", "16k"], (431, b"the request's headers are larger than 16 KB\n")),
-                              ([], (200, b"17000"))):
-            node.stop_agent()
-            node.start(extra=words)
-            self.cluster.wait(lambda wanted=wanted: send(17_000) == wanted and send(16_000) == (200, b"16000"), PATIENCE,
-                              f"the limit of {words} holds")
-        self.cluster.wait_steady(PATIENCE)
-        for size in ("16", "1m", "much"):
-            argv = [self.cluster.binary, "up", "--data", node.data, "--listen", node.address, "--door-headers", size]
-            done = subprocess.run(argv, capture_output=True, text=True, timeout=PATIENCE, check=False)
-            self.assertIn("give a size from 16k to 256k", done.stderr)
 
     def test_a_wildcard_stands_for_one_label_and_an_exact_host_goes_first(self):
         certificate, key = make_certificate(self.cluster.directory, "wild", "DNS:*.shop.test")
