@@ -170,8 +170,8 @@ class CommandProbe : public std::enable_shared_from_this<CommandProbe> {
     request.standard[0] = their_input.get();
     int ends[2] = {-1, -1};
     if (pipe2(ends, O_CLOEXEC) == 0) {
+      fcntl(ends[0], F_SETFL, O_NONBLOCK);
       said_.assign(ends[0]);
-      said_.non_blocking(true);
       request.standard = {their_input.get(), ends[1], ends[1]};
     }
     const Result<pid_t> pid = SpawnProgram(request);
@@ -209,11 +209,12 @@ class CommandProbe : public std::enable_shared_from_this<CommandProbe> {
  private:
   // It may write as much as it likes; the end is kept.
   void Listen() {
-    // Not async_read_some: what it has read would be missing while its handler waits behind that of the end.
-    said_.async_wait(asio::posix::descriptor_base::wait_read, [self = shared_from_this()](error_code error) {
-      if (!error) self->Keep(self->said_.read_some(asio::buffer(self->piece_), error));
-      if (!error || error == asio::error::would_block) self->Listen();
-    });
+    said_.async_read_some(asio::buffer(piece_),
+                          [self = shared_from_this()](error_code error, std::size_t got) {
+                            if (error) return;
+                            self->Keep(got);
+                            self->Listen();
+                          });
   }
   void Keep(std::size_t got) {
     words_.append(piece_.data(), got);
