@@ -68,6 +68,35 @@ class Stacks(ClusterCase):
         self.assertIn("shop/db", self.hs("scale", "db=0", folder="blog", terminal=True, code=1).stderr)
         self.assertEqual(json.loads(self.hs("inspect", "db").stdout)["desired"], 1)
 
+    def test_a_bare_verb_means_the_stack_of_its_folder(self) -> None:
+        of_shop = self.pids("web")
+        self.hs("stop", folder="blog")
+        desired = {row["service"]: row["desired"] for row in json.loads(self.hs("ls", "--json").stdout)}
+        self.hs("start", folder="blog")
+        self.assertEqual(desired, {"blog-web": 0, "db": 1, "web": 1})
+        self.hs("deploy", folder="blog", env={"X": "2"})
+        for verb in ("rollback", "restart", "logs"):
+            self.hs(verb, folder="blog", terminal=True)
+        history = json.loads(self.hs("history", "--json", folder="blog").stdout)
+        self.assertEqual([row["action"] for row in history[:2]], ["restart", "rollback to 1"])
+        self.wait_healthy("blog-web", 1)
+        self.assertEqual(self.pids("web"), of_shop)
+        self.assertIn("is required", self.hs("stop", code=1).stderr)
+        self.assertIn("is required", self.hs("rm", folder="blog", code=1).stderr)
+        self.assertIn("is empty", self.hs("stop", "", folder="blog", code=1).stderr)
+        self.assertIn("is not deployed", self.hs("stop", folder="blog", env={"COMPOSE_PROJECT_NAME": "new"}, code=1).stderr)
+
+    def test_run_takes_a_service_as_compose_does(self) -> None:
+        show = ("web", "sh", "-c", "echo $OF $A $0", "--rm")
+        for words, terminal in ((("-e", "A=1"), True), (("--rm", "--env=A=1"), True), (("--rm", "-TeA=1"), False)):
+            self.assertEqual(self.hs("run", *words, *show, folder="blog", terminal=terminal).stdout, "blog 1 --rm\n")
+        self.assertEqual(self.hs("run", "--rm", "web", "cat", folder="blog", text="piped").stdout, "piped")
+        self.assertEqual(self.hs("-p", "blog", "run", "web", "printenv", "OF", terminal=True).stdout, "blog\n")
+        self.assertIn("has no service 'db'", self.hs("run", "--rm", "db", "true", folder="blog", code=1).stderr)
+        self.assertIn("batch job", self.hs("run", "web", "true", "-d", folder="blog").stderr)
+        self.assertIn("batch job", self.hs("run", "-d", "--", "web", folder="blog", terminal=True).stderr)
+        self.hs("run", "true", folder="blog", terminal=True)
+
     def test_a_word_behind_f_is_a_file_and_never_a_service(self) -> None:
         self.assertIn("cannot read", self.hs("deploy", "-f", "web", folder="blog", env={"X": "1"}, code=1).stderr)
 

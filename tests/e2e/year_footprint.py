@@ -10,6 +10,7 @@ import time
 from cluster import processes_of
 
 GROWTH_MAX = 0.10
+AUDIT_MAX_KB = 25 << 10  # the audit log grows up to its stated size, and counts only beyond that
 UNITS = {"memory": "kB", "descriptors": "", "processes": "", "disk": "kB"}
 SAMPLES, SAMPLE_PAUSE_S = 12, 0.4
 
@@ -33,7 +34,8 @@ def sample_processes(box):
 def sample_disk(box):
     """Entry of the data directory -> kB. du complains of files that go meanwhile, and counts the others."""
     done = subprocess.run(["du", "-skx", "--", *os.listdir(box.data)], cwd=box.data, capture_output=True, text=True, check=False)
-    return collections.Counter({name: int(size) for size, name in (line.split("\t") for line in done.stdout.splitlines())})
+    sizes = collections.Counter({name: int(size) for size, name in (line.split("\t") for line in done.stdout.splitlines())})
+    return sizes - collections.Counter(audit=AUDIT_MAX_KB)
 
 
 def measure(boxes):
