@@ -101,7 +101,7 @@ NodeView Node::Impl::View(Now now, DocumentsSeen* seen) const {
   for (std::size_t i = 0; i < view.services.size(); ++i) {
     DesiredService& service = view.services[i];
     if (service.spec.global) service.replicas = wanted_.services()[i].replicas;
-    service.sleep = wanted_.services()[i].sleep;
+    if (i < wanted_.services().size()) service.sleep = wanted_.services()[i].sleep;
     if (service.fixed) continue;
     const auto level = levels.find(service.spec.name);
     service.replicas = level == levels.end() ? wanted_.services()[i].replicas : level->second.wanted;

@@ -3,6 +3,7 @@
 #include <limits>
 #include <tuple>
 
+#include "core/model/sleep.h"
 #include "core/placement/service_plan.h"
 
 namespace hs {
@@ -81,7 +82,9 @@ void ServicePlan::NoteTrial() {
   const auto open = [&](const Piece& piece) { return !piece.leaving && !IsProven(piece); };
   const bool goes_on =
       input_.on_trial.contains(service_->hash) && (pieces.empty() || std::ranges::any_of(pieces, open));
-  if (replaces || goes_on) draft_.on_trial.insert(service_->hash);
+  // The version before may have been asleep, with no replica to replace.
+  const bool untried = SleepsWhenIdle(*service_) && !service_->tried_on && service_->before;
+  if (replaces || goes_on || untried) draft_.on_trial.insert(service_->hash);
 }
 
 bool ServicePlan::Tolerates(std::uint32_t failures) const {
