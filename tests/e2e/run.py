@@ -25,7 +25,7 @@ import unittest
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 # These keep a processor busy, or judge what a load does.
-BUSY = {"test_overload", "test_scaling", "test_loads", "test_dashboard", "test_simulated", "test_package"}
+BUSY = {"test_pools", "test_overload", "test_scaling", "test_loads", "test_dashboard", "test_simulated", "test_package"}
 CAUSE_LENGTH = 1500  # characters of each traceback that are repeated at the end
 sys.path.insert(0, HERE)
 os.environ.setdefault("HOMEOSTAT_PRESET", "quick")
