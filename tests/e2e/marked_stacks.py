@@ -44,7 +44,7 @@ class Marks:
         return {self.planted[value] for value in re.findall("mk[0-9a-f]{10}", text) if value in self.planted}
 
 
-def draw_stack(marks: Marks, box: str, folder: str) -> dict[str, Any]:
+def draw_stack(marks: Marks, box: str, folder: str, image: str) -> dict[str, Any]:
     """All services run on `box`, and mount their volumes below `folder`."""
     def service(name: str, then: str = "exec sleep 9999", **more: Any) -> dict[str, Any]:
         variables = {"DB_PASSWORD": marks.plant(f"{name}: password"), "PLAIN": marks.word(f"{name}: variable"),
@@ -60,11 +60,13 @@ def draw_stack(marks: Marks, box: str, folder: str) -> dict[str, Any]:
         return {name: {"x-copies": {"every": "1h", "keep": 9, "by": marks.script(f"{name}: by", by),
                                     "back": marks.script(f"{name}: back", back)}}}
 
+    container: dict[str, Any] = {"image": image, "network_mode": "none"}
     blurts = "echo $$PLAIN $$DB_PASSWORD $$STORE $$(cat /run/secrets/key) >&2; exit 3"
     services = {
         **service("forms", command=["sh", "-c", marks.script("command", "exec sleep 9999", len(COMMANDS))],
                   environment={f"V{i}": form.format(marks.plant(form)) for i, form in enumerate(VALUES)}),
-        **service("refused", healthcheck=check("refused", blurts), secrets=["key"]),
+        **service("refused", healthcheck=check("refused", blurts), secrets=["key"], **container),
+        **service("hollow", command=[marks.word("program of a container")], **container),
         **service("slow", healthcheck=check("slow", "sleep 99", "200ms")),
         **service("killed", healthcheck=check("killed", "kill -9 $$$$")),
         **service("crashes", "echo $$PLAIN; exit 4"),

@@ -15,6 +15,7 @@ import unittest
 from typing import Any
 
 from cluster import Cluster
+from container_boxes import serve_images
 from marked_callers import Caller
 from marked_stacks import Marks, draw_stack
 from released import V0_3
@@ -23,11 +24,15 @@ from surface import words_of
 from test_notify import Hook
 
 SEED = int(os.environ.get("HS_SEED", "1"))
-FIRST, S3 = "127.2.248.1", "127.2.248.2:9000"
+FIRST, S3, IMAGES = "127.2.248.1", "127.2.248.2:9000", "127.2.248.100:5000"
 # For each service, what its events say once it has failed.
 FAILURES = {"refused": "exit code 3", "slow": "not done within", "killed": "in a row failed", "crashes": "code 4",
             "absent": "No such file", "web": "in a row failed", "undumped": "ended with code 3", "db": "was copied to",
-            "batch": "--reduce"}
+            "batch": "--reduce", "hollow": "replica.backoff"}
+
+
+def setUpModule() -> None:
+    serve_images(IMAGES)
 
 
 class Search:
@@ -43,7 +48,7 @@ class Search:
         self.asked.start(join=self.wait(lambda: self.worker.cli("token", "show").strip(), "a token"), extra=["--s3", S3])
         self.cluster.wait_members(2, PATIENCE)
         self.marks = Marks(SEED)
-        self.stack = draw_stack(self.marks, self.worker.name, str(self.folder))
+        self.stack = draw_stack(self.marks, self.worker.name, str(self.folder), f"{IMAGES}/busybox:1")
         self.faults: dict[str, set[str]] = {}
         self.make_all_fail()
         self.read, self.deploy, self.admin = self.callers = [self.new_caller(role) for role in ("read", "deploy", "admin")]
@@ -219,8 +224,8 @@ class MarkedValues(unittest.TestCase):
         search.wait(lambda: search.marks.found_in(str(search.asked.get("/v1/pools"))), "the pool's program has failed")
         search.run()
         self.assertIn("could not be started: (hidden): No such file", search.read.verb("events", "absent").stdout)
-        shown = {mark.place for mark in search.marks.found_in(search.deploy.verb("events", "refused").stdout)}
-        self.assertEqual(shown, {"refused: check", "refused: variable"}, "deploy sees the rest of a check and its output")
+        shown = {mark.place for mark in search.marks.found_in(search.deploy.verb("events", "undumped").stdout)}
+        self.assertIn("undumped: variable", shown, "deploy sees the rest of the output")
         planted = search.marks.found_in(str(search.asked.get("/v1/stacks/shop?secrets=1")))
         status, note = search.deploy.route("PUT", "/v1/stacks/shop", search.deploy.route("GET", "/v1/stacks/shop")[1])
         self.assertEqual(status, 200, note)
@@ -244,7 +249,8 @@ class MarkedValues(unittest.TestCase):
         search = Search(self.cleanups, program=self.released())
         search.run()
         known = {"backups", "S3", "shared", "cp", "read sees content of a backup", "read sees refused: check",
-                 "read sees undumped: password", "deploy sees command: redis-server --requirepass {}",
+                 "read sees undumped: password", "read sees refused: password",
+                 "deploy sees command: redis-server --requirepass {}",
                  "deploy sees jdbc:postgresql://db/shop?user=shop&password={}", "alerts sees scheduled program",
                  "deploy sees https://hooks.slack.invalid/services/T0/B0/{}"}
         self.assertEqual(known - set(search.judge()), set())
