@@ -1,0 +1,209 @@
+"""Services with x-scale.min 0: they stop when idle, and a request, a connection or a call by name waits while they start."""
+
+import concurrent.futures
+import pathlib
+import socket
+import tempfile
+import unittest
+
+import registry
+from cluster import CommandFailed, is_running
+from support import ClusterCase, PATIENT, get, long_only, metric, run, settle
+
+WAIT = 120
+SCALE = "x-scale: {min: 0, max: 1, idle: 2s}"
+
+
+class SleepCase(ClusterCase):
+    SIZE, EXTRA = 2, PATIENT
+
+    def wait_asleep(self, *services):
+        def asleep(node):
+            running = {row["service"] for row in self.cluster.replicas(node=node)}
+            return set(services) <= set(self.cluster.status(node)["asleep"]) - running
+        self.cluster.wait(lambda: all(map(asleep, self.cluster.nodes)), WAIT, f"{services} sleep", every=0.2)
+
+    def connect(self, node, port):
+        return self.cluster.wait(lambda: socket.create_connection((node.name, port), WAIT), WAIT, f"port {port} accepts")
+
+    def ask(self, host="web", box=0, **more):
+        return get(self.cluster.nodes[box].door, host=host, timeout=WAIT, **more)[0]
+
+
+class Processes(SleepCase):
+    FIRST = "127.49.3.11"
+
+    def setUp(self):
+        self.folder = pathlib.Path(tempfile.mkdtemp(dir=self.cluster.directory))
+        self.pool = concurrent.futures.ThreadPoolExecutor(8)
+        self.addCleanup(self.pool.shutdown)
+
+    def service(self, name="web", more="", route="", version="1"):
+        """Notes each start. It hangs before it listens while the file `slow` exists, and ends while `broken` does."""
+        script = (f"echo $$$$ >> {self.folder}/{name}; while [ -e {self.folder}/slow ]; do sleep 0.1; done; "
+                  f"[ -e {self.folder}/broken ] && exit 7; exec python3 -S -E -u echo.py")
+        return self.echo_service(name, 1, version=version, command=f'[sh, -c, "{script}"]',
+                                 more=f"{SCALE}\nx-http: {{host: {name}{route}}}\n{more}\n")
+
+    def starts(self, name="web"):
+        return [int(pid) for pid in (self.folder / name).read_text().split()]
+
+    def deploy(self, *services, name="test"):
+        self.cluster.deploy(self.compose(*services, name=name))
+        self.cluster.wait_steady(WAIT)
+
+    def test_requests_and_connections_wait_at_every_door_also_through_a_reload(self):
+        self.deploy(self.service(more='depends_on: [db]\nports: ["9491"]'), self.service("db"),
+                    self.service("closed", route=", from: [192.0.2.0/24]"))
+        self.wait_asleep("web", "db", "closed")
+        self.assertEqual([is_running(pid) for pid in self.starts()], [False])
+        self.assertIn("asleep    closed, db, web", self.cluster.cli("status", "--check"))
+        self.assertIn("is asleep", self.cluster.cli("why", "web"))
+        self.assertEqual(self.ask("closed"), 403)
+        metric(self.cluster.nodes[0], "homeostat_members")
+        with self.assertRaisesRegex(CommandFailed, "db and web could never wake"):
+            self.cluster.cli("quota", "set", "services", "--replicas", "1")
+
+        (self.folder / "slow").touch()
+        answers = [self.pool.submit(self.ask, box=box, method=method) for box in (0, 1) for method in ("GET", "POST")]
+        connections = [self.connect(node, 9491) for node in self.cluster.nodes]
+        self.cluster.wait(lambda: len(self.starts("db")) == len(self.starts()) == 2, WAIT, "both start")
+        self.cluster.deploy(self.compose(self.echo_service("other", 1, more="x-http: {host: other}\n"), name="other"))
+        for node in self.cluster.nodes:
+            self.wait_door(node, host="other")
+        (self.folder / "slow").unlink()
+        for connection in connections:
+            with connection:
+                connection.sendall(b"GET / HTTP/1.0\r\n\r\n")
+                self.assertIn(b" 200 ", connection.recv(100))
+        self.assertEqual([answer.result() for answer in answers], [200] * 4)
+        self.assertEqual(len(self.starts("closed")), 1)
+
+        self.cluster.cli("stop", "test")
+        before = self.starts()
+        self.assertEqual(self.ask(), 503)
+        self.assertEqual(self.starts(), before)
+
+    @long_only
+    def test_a_service_that_does_not_start_answers_503_until_it_does(self):
+        self.deploy(self.service())
+        self.wait_asleep("web")
+        (self.folder / "broken").touch()
+        self.assertEqual([self.ask() for _ in range(50)], [503] * 50)
+        self.assertLess(len(self.starts()), 20)
+        self.cluster.wait(lambda: "code 7" in self.cluster.cli("why", "web"), WAIT, "why has the cause")
+        self.assertEqual(run(self.cluster, "--data", self.cluster.nodes[0].data, "status", "--check").returncode, 1)
+        self.deploy_fails(self.compose(self.service(version="2")))
+        (self.folder / "broken").unlink()
+        self.wait_asleep("web")
+        self.assertEqual(self.ask(), 200)
+
+    @long_only
+    def test_under_a_scale_command_callers_outwait_a_slow_start_but_no_failed_one(self):
+        self.deploy(self.service())
+        for broken, status in ((False, 200), (True, 503)):
+            self.wait_asleep("web")
+            (self.folder / "slow").touch()
+            scaled = self.pool.submit(self.cluster.cli, "scale", "web=1", check=False)
+            answer = self.pool.submit(self.ask)
+            settle(4)  # its first health checks fail
+            self.assertFalse(answer.done())
+            if broken:
+                (self.folder / "broken").touch()
+            (self.folder / "slow").unlink()
+            self.assertEqual(answer.result(), status)
+            (self.folder / "broken").unlink(missing_ok=True)
+            scaled.result()
+            self.cluster.cli("scale", "web=auto", check=False)
+
+    @long_only
+    def test_callers_and_their_databases_take_turns_under_a_quota(self):
+        self.cluster.cli("quota", "set", "services", "--replicas", "2")
+        self.addCleanup(self.cluster.cli, "quota", "rm", "services")
+        self.deploy(*(self.service(name, f"depends_on: [db{name}]") + self.service(f"db{name}") for name in "ab"))
+        self.wait_asleep("a", "b", "dba", "dbb")
+        self.assertEqual(list(self.pool.map(self.ask, "ab")), [200, 200])
+
+    @long_only
+    def test_it_sleeps_on_through_a_restart_of_all_agents_and_a_failed_version_goes_back(self):
+        def version(text):
+            return text.replace("{replicas: 1}", "{update_config: {failure_action: rollback}}")
+        self.deploy(version(self.service()))
+        self.wait_asleep("web")
+        for node in self.cluster.nodes:
+            node.kill_agent()
+        for node in self.cluster.nodes:
+            node.start()
+        self.cluster.wait_members(2)
+        self.cluster.wait_steady(WAIT)
+        self.wait_asleep("web")
+        self.assertEqual(len(self.starts()), 1)
+        self.assertEqual(self.ask(box=1), 200)
+        self.wait_asleep("web")
+        self.deploy_fails(self.compose(version(self.service()).replace("exec python3", "exec false")))
+        self.wait_asleep("web")
+        self.assertEqual(self.ask(), 200)
+
+
+@unittest.skipIf(registry.missing(), registry.missing())
+class Containers(SleepCase):
+    FIRST, IMAGES_AT = "127.49.3.21", "127.49.3.200:5000"
+
+    def deploy(self, stack, volume="{}"):
+        """`db` appends what it gets to its volume, and answers with the size of all."""
+        first, second = (f'{{placement: {{constraints: ["node.hostname == {node.name}"]}}}}' for node in self.cluster.nodes)
+        self.cluster.deploy(self.write_compose(f"""
+            name: {stack}
+            services:
+              db:
+                image: {self.IMAGES_AT}/busybox:1
+                command: [nc, -ll, -p, "5000", -e, sh, -c, "cat >> /data/rows; wc -c < /data/rows"]
+                init: true
+                ports: ["9492:5000"]
+                volumes: ["data:/data"]
+                deploy: {first}
+                {SCALE}
+              caller:
+                image: {self.IMAGES_AT}/busybox:1
+                command: [sleep, "100000"]
+                init: true
+                deploy: {second}
+            volumes:
+              data: {volume}
+        """))
+        self.wait_asleep("db")
+
+    def store(self, connection, data):
+        with connection:
+            connection.sendall(data)
+            connection.shutdown(socket.SHUT_WR)
+            return connection.recv(100).strip()
+
+    def test_a_database_wakes_by_its_port_and_its_name_and_an_open_connection_keeps_it_awake(self):
+        self.deploy("shop")
+        self.assertEqual(self.store(self.connect(self.cluster.nodes[1], 9492), b"x" * 100000), b"100000")
+        self.wait_asleep("db")
+        said = run(self.cluster, "--data", self.cluster.nodes[1].data, "exec", "caller", "--",
+                   "sh", "-c", "echo abc | nc db 5000", timeout=WAIT)
+        self.assertEqual(said.stdout.strip(), "100004", said.stderr)
+        connection = self.connect(self.cluster.nodes[0], 9492)
+        settle(5)
+        self.cluster.wait(lambda: self.cluster.healthy("db"), WAIT, "it is awake")
+        self.assertEqual(self.store(connection, b"x"), b"100005")
+
+    @long_only
+    def test_backups_go_on_and_can_be_restored(self):
+        commands = ', by: [sh, -c, "cat /data/rows || echo"], back: [sh, -c, "cat > /data/rows"]'
+        for stack, how in (("files", ""), ("dumps", commands)):
+            def made():
+                events = self.cluster.cli("why", "db", parse=True)["events"]
+                return {event["cause"] for event in events if event["kind"] == "copy.made"}
+            self.deploy(stack, f"{{x-copies: {{every: 30s{how}}}}}")
+            self.assertEqual(self.store(self.connect(self.cluster.nodes[0], 9492), b"abc"), b"3")
+            self.wait_asleep("db")
+            before = made()
+            self.cluster.wait(lambda: made() - before, WAIT, "a backup is made", every=0.5)
+            self.wait_asleep("db")
+            self.cluster.cli("backup", "restore", f"{stack}_data", "--yes", timeout=WAIT)
+            self.assertEqual(self.store(self.connect(self.cluster.nodes[0], 9492), b"d"), b"4")
+            self.cluster.cli("rm", stack)
