@@ -78,7 +78,8 @@ class Mail(ClusterCase):
         self.serve()
         (self.maildir / "busy").touch()
         self.use(f"{USER}:{PASSWORD}", "to=a@example.org")
-        stack = self.compose('\n  report: {x-process: {command: [id]}, user: größe, restart: "no", x-cron: "0 0 1 1 *"}')
+        stack = self.compose('\n  report: {x-process: {command: [id]}, working_dir: /dev/null/größe, '
+                             'restart: "no", x-cron: "0 0 1 1 *"}')
         self.cluster.deploy(stack)
         self.cluster.cli("restart", "--no-wait", "report")
         self.cluster.wait(lambda: len(self.mails()) == 2, 30 + PATIENCE, "the mail is sent twice")
