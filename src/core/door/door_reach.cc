@@ -39,6 +39,15 @@ std::map<std::string, CallerGroup> CallerGroupsOf(const DoorTable& table) {
   }
   for (const auto& [address, keys] : claims)
     if (keys.size() == 1) groups.at(*keys.begin()).addresses.insert(address);
+  // A fixed address may lie outside the box's range for such containers. It is confined also while it does not serve.
+  for (const DoorService& caller : table.services) {
+    const auto part = [&](int shift) { return static_cast<std::uint8_t>(caller.identity.address >> shift); };
+    const IpAddress address = IpAddress::V4(part(24), part(16), part(8), part(0));
+    if (caller.identity.address == 0 || !IsConfined(caller) || claims.contains(address)) continue;
+    CallerGroup& waiting = groups["0"];
+    waiting.confined = true;
+    waiting.addresses.insert(address);
+  }
   return groups;
 }
 

@@ -3,6 +3,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "core/network/names.h"
+
 namespace hs {
 namespace {
 
@@ -33,6 +35,15 @@ TEST(DoorReach, AContainerReachesTheServicesOfItsNetworks) {
 
 TEST(DoorReach, ContainersWithTheSameNetworksShareTheirEntries) {
   EXPECT_EQ(CallerGroupsOf({{CallerAt("a", 1, {"front"}), CallerAt("b", 2, {"front"})}}).size(), 1U);
+}
+
+TEST(DoorReach, AFixedAddressIsConfinedBeforeItServes) {
+  DoorService db = CallerAt("db", 2, {"back"});
+  db.local.clear();
+  db.identity.address = 0x0a500002;
+  const CallerGroup group = CallerGroupAt(ForDoor({{db}}, 8080), 2);
+  EXPECT_TRUE(group.confined);
+  EXPECT_TRUE(group.services.empty());
 }
 
 TEST(DoorReach, ASidecarCountsAsItsHostAndADisputedAddressAsNobody) {

@@ -87,7 +87,7 @@ DoorTable ForDoor(DoorTable table, std::uint16_t door_port) {
   for (DoorService& service : table.services) {
     if (!service.any_port) continue;
     service.replicas.clear();
-    service.identity = {};
+    if (!std::ranges::all_of(service.networks, &NetworkUse::internal)) service.identity = {};
     if (!service.set.empty() && service.set != service.name) {  // requests reach a number through its set
       service.local.clear();
       service.servers.clear();
