@@ -25,7 +25,7 @@ RELEASED = os.path.join(ROOT, "tests", "released")
 LIST = os.path.join(RELEASED, "surface.txt")
 VERSIONS = ("0.1", "0.2", "0.3")  # each has a compose file with the keys that it added
 OPTION = re.compile(r"^  (-[^ ]+(?:,[^ ]+)*)(?: ([A-Z]+(?:=VALUE)?)(?::\S+)?(?: in \[.*?\])?"
-                    r"(?:=(\S+))?)?(?: \.\.\.)?(?: REQUIRED)?(?: Excludes: \S+)?(?:  +(.*))?$")
+                    r"(?:=(\S+))?)?(?: \.\.\.)?(?: REQUIRED)?(?: Excludes: \S+)?(?:(?:  +| (?=[a-z]))(.*))?$")
 TUNABLE = re.compile(r"^  (\w+) +(\d+) (\w*) +\d+\.\.\d+, (cluster|node): ")
 BY_NAME = {"labels", "roles_since"}  # objects whose keys are data
 PASSING = {"pending", "lines"}  # lists that hold something only now and then
