@@ -104,7 +104,8 @@ void PoolDriver::TakeList(WallMs now_ms, const PoolCalled& called) {
   const auto machines = ParseMachineList(called.output);
   if (!called.error.empty() || !machines) {
     ++list_failures_;
-    list_error_ = "list failed: " + (called.error.empty() ? machines.error().message : called.error);
+    list_error_ =
+        "list failed: " + (called.error.empty() ? MarkQuote(machines.error().message) : called.error);
     return;
   }
   list_failures_ = 0;

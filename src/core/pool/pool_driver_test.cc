@@ -4,6 +4,7 @@
 
 #include <algorithm>
 
+#include "base/quote.h"
 #include "core/pool/level_trend.h"
 
 namespace hs {
@@ -103,7 +104,9 @@ TEST_F(PoolDriverTest, AListThatFailsIsNoEmptyList) {
   Need(2, 2000);
   EXPECT_EQ(created_.size(), 1U);
   EXPECT_TRUE(deleted_.empty());
-  EXPECT_TRUE(ledger().trouble.starts_with("list failed: it printed '<html>")) << ledger().trouble;
+  EXPECT_EQ(HideQuotes(ledger().trouble), "list failed: (hidden)");
+  EXPECT_TRUE(RevealQuotes(ledger().trouble).starts_with("list failed: it printed '<html>"))
+      << ledger().trouble;
   garbage_.clear();
   Run(40);
   EXPECT_EQ(machines_.size(), 2U);
