@@ -23,19 +23,39 @@ from registry import Registry, missing  # noqa: E402
 REGISTRY = "127.49.4.200:5000"
 SERVICE = """\
   {name}:
-    image: {registry}/{image}
+    image: {registry}/busybox:1
+    command: httpd -f -p 80 -h /etc
     init: true
     x-http: {{host: {name}, port: 80}}
     x-scale: {{min: 0, max: 1, idle: 1s}}
 """
-HTTPD = "busybox:1\n    command: httpd -f -p 80 -h /etc"
-CROWDED = "crowded"  # runs nginx: the short listen queue of httpd drops connections of a crowd, also while it is awake
+# The short listen queue of httpd drops connections of a crowd, also while it is awake.
+CROWDED = "crowded"
+PROCESS = """\
+  {name}:
+    x-process:
+      command:
+        - python3
+        - -c
+        - |
+          import os, socket
+          server = socket.create_server(("127.49.4.1", int(os.environ["PORT"])), backlog=2000)
+          while True:
+              try:
+                  with server.accept()[0] as client:
+                      if client.recv(9999):
+                          client.sendall(b"HTTP/1.0 200 OK\\r\\nContent-Length: 2\\r\\n\\r\\nok")
+              except OSError:
+                  pass
+    x-http: {{host: {name}}}
+    x-scale: {{min: 0, max: 1, idle: 5s}}
+"""
 PER_STACK = 100
 
 
-def deploy(cluster: typing.Any, stack: str, names: list[str], image: str = HTTPD) -> None:
+def deploy(cluster: typing.Any, stack: str, names: list[str], service: str = SERVICE) -> None:
     path = pathlib.Path(cluster.directory, f"{stack}.yaml")
-    services = "".join(SERVICE.format(name=name, registry=REGISTRY, image=image) for name in names)
+    services = "".join(service.format(name=name, registry=REGISTRY) for name in names)
     path.write_text(f"name: {stack}\nservices:\n{services}", encoding="utf-8")
     cluster.deploy(str(path), timeout=900)
 
@@ -46,10 +66,9 @@ def await_sleep(cluster: typing.Any) -> None:
 
 async def ask(door: str, host: str) -> bool:
     ip, _, port = door.rpartition(":")
-    path = "/" if host == CROWDED else "/passwd"
     try:
         reader, writer = await asyncio.open_connection(ip, int(port))
-        writer.write(f"GET {path} HTTP/1.0\r\nHost: {host}\r\n\r\n".encode())
+        writer.write(f"GET /passwd HTTP/1.0\r\nHost: {host}\r\n\r\n".encode())
         answer = await asyncio.wait_for(reader.read(), 90)
         writer.close()
     except (OSError, asyncio.TimeoutError) as error:
@@ -137,8 +156,7 @@ def main() -> int:
             first_answers(cluster, table, options.runs, f"first answer among {options.services}")
         # Last, since HAProxy keeps the buffers of a crowd for a while.
         if options.only in (None, "failures"):
-            registry.push("nginx")
-            deploy(cluster, CROWDED, [CROWDED], "nginx:1")
+            deploy(cluster, CROWDED, [CROWDED], PROCESS)
             await_sleep(cluster)
             table.row("1,000 requests at once: failed", asyncio.run(failures_of_crowd(door)), "", "as awake",
                       awake=asyncio.run(failures_of_crowd(door)))
