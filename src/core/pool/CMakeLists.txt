@@ -1,1 +1,1 @@
-hs_library(hs_pool_rules DEPS hs_model)
+hs_library(hs_pool_rules DEPS hs_model fmt::fmt)
