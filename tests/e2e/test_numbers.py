@@ -96,9 +96,9 @@ class Identity(Case):
         self.assertEqual(self.identity("db"), first)
 
     def test_ipv4_address_is_honoured_or_refused(self) -> None:
-        def deploy(last: int, *lines: str) -> None:
+        def deploy(last: int, *lines: str, peer: int = 9) -> None:
             self.deploy(service("fixed", f"networks: {{inner: {{ipv4_address: 172.28.0.{last}}}}}", *lines),
-                        service("peer", "networks: {inner: {ipv4_address: 172.28.0.9}}", on(self.cluster.nodes[1]),
+                        service("peer", f"networks: {{inner: {{ipv4_address: 172.28.0.{peer}}}}}", on(self.cluster.nodes[1]),
                                 "healthcheck: {test: 'true', interval: 1s}"),
                         more="networks: {inner: {internal: true, ipam: {config: [{subnet: 172.28.0.0/24}]}}}\n")
 
@@ -110,6 +110,7 @@ class Identity(Case):
         deploy(6)
         self.assertEqual(self.identity("fixed")[1], "172.28.0.6")
         self.assertRaisesRegex(CommandFailed, "peer of the stack test has it", deploy, 9)
+        self.assertRaisesRegex(CommandFailed, "while peer runs with it", deploy, 9, peer=6)
         self.assertRaisesRegex(CommandFailed, "several replicas cannot have one address", deploy, 6, "deploy: {replicas: 2}")
 
     def test_each_number_has_its_volume_and_the_verbs_take_all(self) -> None:

@@ -5,10 +5,12 @@
 #include <algorithm>
 
 #include "core/intent/affinity_groups.h"
+#include "core/intent/desired.h"
 #include "core/model/given_address.h"
 #include "core/model/in_place.h"
 #include "core/model/numbered.h"
 #include "core/model/replica_address.h"
+#include "core/model/sleep.h"
 
 namespace hs {
 namespace {
@@ -123,6 +125,7 @@ Writes IdentityWrites(const Documents& documents, const std::vector<DesiredServi
 
 Result<void> CheckGivenAddresses(const Documents& documents, const std::vector<DesiredService>& after,
                                  const std::string& stack) {
+  std::vector<DesiredService> before;
   for (const DesiredService& service : after) {
     const std::uint32_t given = service.stack == stack ? GivenAddressOf(service.spec) : 0;
     if (given == 0) continue;
@@ -138,6 +141,16 @@ Result<void> CheckGivenAddresses(const Documents& documents, const std::vector<D
         return BadInput(fmt::format(
             "{} cannot have the ipv4_address {}: {} of the stack {} has it. Choose another",
             NameInFile(service.spec), service.spec.ipv4_address, NameInFile(other.spec), other.stack));
+    }
+    // Its present holder may wait for this service before it stops.
+    if (before.empty()) before = DesiredServices(documents);
+    for (const DesiredService& holder : before) {
+      if (GivenAddressOf(holder.spec) == given && holder.spec.name != service.spec.name &&
+          holder.replicas > 0 && FindDesired(after, holder.spec.name) != nullptr)
+        return BadInput(
+            fmt::format("{0} cannot have the ipv4_address {1} while {2} runs with it: homeostat stop {2}, "
+                        "deploy, then homeostat start {2}",
+                        NameInFile(service.spec), service.spec.ipv4_address, holder.spec.name));
     }
   }
   return {};
