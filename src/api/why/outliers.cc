@@ -9,6 +9,7 @@
 
 #include "api/stacks/calls.h"
 #include "core/model/outlier_text.h"
+#include "core/model/sleep.h"
 #include "core/placement/outlier_rule.h"
 
 namespace hs {
@@ -58,6 +59,7 @@ std::set<std::string> CalledBy(const NodeView& view, const DesiredService& servi
 
 // Empty: nothing is known against it.
 std::string DependencyTrouble(const NodeView& view, const DesiredService& service) {
+  if (IsAsleep(service)) return "";
   const ServiceCount count = CountService(view, service);
   if (count.desired == 0) return "it is stopped, or scaled to 0 replicas";
   if (count.healthy < count.desired)

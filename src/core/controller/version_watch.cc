@@ -5,6 +5,8 @@
 #include <utility>
 
 #include "core/model/format.h"
+#include "core/model/numbered.h"
+#include "core/model/sleep.h"
 
 namespace hs {
 namespace {
@@ -32,6 +34,35 @@ std::map<std::string_view, std::vector<ServingReplica>> ServingReplicas(
   return serving;
 }
 
+// The version that a number still runs, or else the one that it has replaced. Zero: none is known.
+SpecHash FormerVersionOfNumber(const Sight& sight, const DesiredService& number) {
+  for (const auto& [node, seen] : sight.Reports()) {
+    for (const ReplicaStatus& status : seen.report->replicas)
+      if (status.service == number.spec.name && status.spec != number.hash &&
+          status.state == ReplicaState::kRunning)
+        return status.spec;
+  }
+  const auto note = WatchNote(number.stack, number.spec.name).In(sight.documents);
+  return note && note->version == number.hash ? note->before : number.before;
+}
+
+// The numbers of a set go back together. Otherwise each would try the worse version in its turn.
+void WriteVerdictFallbacks(const Sight& sight, const DesiredService& service, const FallbackDoc& fallback,
+                           Writes& writes) {
+  const auto write = [&](const FallbackDoc& one) {
+    const std::string key = FallbackKey(one.service);
+    if (std::ranges::count(writes, key, &Writes::value_type::first) == 0) writes.emplace_back(key, one);
+  };
+  for (const DesiredService& other : sight.wanted.services()) {
+    if (!IsNumberOfSet(other.spec) || other.spec.set.name != service.spec.set.name ||
+        other.spec.name == service.spec.name || !other.fallback.empty())
+      continue;
+    if (const SpecHash to = FormerVersionOfNumber(sight, other); sight.wanted.specs().contains(to))
+      write({other.spec.name, other.number, other.hash, to, fallback.cause, fallback.replica});
+  }
+  write(fallback);
+}
+
 }  // namespace
 
 // A file need not name a database in `depends_on`, so any service of the stack that stops serving counts.
@@ -41,7 +72,8 @@ bool VersionWatch::IsDependencyDown(const Sight& sight, const DesiredService& se
   for (const DesiredService& other : sight.wanted.services()) {
     const std::string& name = other.spec.name;
     const bool named = std::ranges::count(service.spec.depends_on, name, &Dependency::service) > 0;
-    if (&other == &service || other.done || other.spec.cron || (!named && other.stack != service.stack))
+    if (&other == &service || other.done || other.spec.cron || IsAsleep(other) ||
+        (!named && other.stack != service.stack))
       continue;
     if (serving.contains(name)) {
       watched.neighbours.insert(name);
@@ -65,6 +97,10 @@ void VersionWatch::Judge(const Sight& sight, const VersionScene& scene, Watched&
     step = {};
     if (note) note->went_back = false;
   }
+  // A worse version that has written its volume stays, but reaches no further number.
+  if (IsNumberOfSet(service.spec) && note && !note->worse.empty() &&
+      service.spec.update.on_failure != UpdateFailure::kContinue)
+    step.gate = RolloutGate::kFirst;
   if (step.gate != RolloutGate::kOpen) outcome.gates[service.hash] = step.gate;
   if (step.compares) {
     outcome.pending.push_back({name + ": the answers of the new version are compared with the old ones",
@@ -73,7 +109,7 @@ void VersionWatch::Judge(const Sight& sight, const VersionScene& scene, Watched&
   }
   if (step.fallback && sight.now >= watched.fell_back_at + kFallBackAgainAfter) {
     watched.fell_back_at = sight.now;
-    outcome.writes.emplace_back(FallbackKey(name), *step.fallback);
+    WriteVerdictFallbacks(sight, service, *step.fallback, outcome.writes);
   }
   if (std::exchange(watched.written, note) == note) return;
   const auto stored = WatchNote(service.stack, name);

@@ -2,11 +2,23 @@
 
 #include <algorithm>
 
+#include "core/model/numbered.h"
+#include "core/model/sleep.h"
+
 namespace hs {
 namespace {
 
 bool TakesRequests(const ReplicaStatus& status) {
   return status.state == ReplicaState::kRunning && status.health != Health::kUnhealthy;
+}
+
+// Each number of a set has a hash of its own. Those with the wanted version are compared, and so are those that wait for it.
+bool IsComparedWith(const std::vector<DesiredService>& services, const DesiredService& service,
+                    const ReplicaStatus& own, const ReplicaStatus& other) {
+  if (!IsNumberOfSet(service.spec)) return other.spec == own.spec;
+  const DesiredService* number = FindDesired(services, other.service);
+  return number != nullptr && number->spec.set.name == service.spec.set.name &&
+         (other.spec == number->hash) == (own.spec == service.hash);
 }
 
 }  // namespace
@@ -27,7 +39,9 @@ std::vector<JudgedReplica> JudgedReplicas(const Sight& sight, const std::vector<
       if (member == nullptr || (!IsPresent(member->state) && member->state != MemberState::kAgentDown))
         continue;
       for (const ReplicaStatus& other : seen.report->replicas) {
-        if (other.spec != status.spec || other.id == status.id || !TakesRequests(other)) continue;
+        if (other.id == status.id || !TakesRequests(other) ||
+            !IsComparedWith(services, *service, status, other))
+          continue;
         replica.peers.push_back(other.id);
         if (node != sight.self && IsEjected(other)) replica.ejected_elsewhere.push_back(other.id);
       }

@@ -2,6 +2,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/model/numbered.h"
+#include "core/model/sleep.h"
 #include "core/node/judged_replicas.h"
 #include "core/node/node_impl.h"
 #include "core/worker/answer_routes.h"
@@ -33,7 +35,9 @@ void Node::Impl::TakeAnswers(const AnswerReport& report) {
   answers_.Take(now_.mono, report);
   if (outliers_.NextDeadline() == kNever) return;
   const auto is_concerned = [&](const ReplicaStatus& own) {
-    return outliers_.StatusOf(own.id).state == OutlierState::kEjected &&
+    if (outliers_.StatusOf(own.id).state != OutlierState::kEjected) return false;
+    const DesiredService* service = FindDesired(wanted_.services(), own.service);
+    return (service != nullptr && IsNumberOfSet(service->spec)) ||
            std::ranges::count(report.samples, own.spec, &ReplicaSample::spec) > 0;
   };
   if (std::ranges::any_of(supervisor_.statuses(), is_concerned)) JudgeAnswers();

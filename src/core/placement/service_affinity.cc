@@ -171,6 +171,8 @@ std::string ServicePlan::AwaitedMember() const {
   if (!outlines_.at(service_->spec.name).healthy) return {};
   for (const auto& [name, other] : outlines_)
     if (other.changes && IsFellow(other)) return name;
+  for (const Outline* other : OtherNumbers(*service_))  // its answers have not cleared the new version
+    if (other->new_healthy && input_.gates.contains(other->wanted->hash)) return other->wanted->spec.name;
   return AwaitedNumber();
 }
 

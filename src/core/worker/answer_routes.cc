@@ -47,7 +47,9 @@ std::map<NodeId, AnswerReport> RouteAnswers(const Sight& sight, const DoorTable&
                                             const AnswerReport& own) {
   std::map<NodeId, AnswerReport> reports;
   for (const ReplicaSample& sample : own.samples) {
-    const std::vector<NodeId> peers = AnswerPeers(sight, FindInDoor(table, sample.service));
+    const DoorService* service = FindInDoor(table, sample.service);
+    if (service != nullptr && !service->set.empty()) service = FindInDoor(table, service->set);
+    const std::vector<NodeId> peers = AnswerPeers(sight, service);
     std::set<NodeId> receivers(peers.begin(), peers.end());
     for (const NodeId id : {sight.region.controller, sight.region.standby}) {
       if (TakesAnswers(sight, id)) receivers.insert(id);
