@@ -1,1 +1,1 @@
-hs_library(hs_pool_rules DEPS hs_model fmt::fmt)
+hs_library(hs_pool_rules DEPS hs_model fmt)
