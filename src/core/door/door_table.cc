@@ -255,6 +255,20 @@ DoorService JoinNumbers(const DoorInput& input, SetParts parts, std::vector<Door
   return whole;
 }
 
+// A service that has given up its numbers has their replicas until they end.
+void TakeFormerNumbers(const DoorInput& input, const DesiredService& heir,
+                       std::map<std::string_view, std::vector<Found>>& by_service) {
+  for (const std::string& name : heir.succeeds) {
+    if (!by_service.contains(name) || FindDesired(input.services, name) != nullptr ||
+        !FitsSlot((heir.spec.name + "-").append(kSlotTemplate), name))
+      continue;
+    std::vector<Found>& own = by_service[heir.spec.name];
+    std::ranges::copy(by_service.at(name), std::back_inserter(own));
+    std::ranges::stable_sort(own, {}, &Found::node);
+    by_service.erase(name);
+  }
+}
+
 // One that nobody asks for any more.
 DoorService Remains(std::string_view name, const std::vector<Found>& found, NodeId self) {
   DoorService service;
@@ -293,6 +307,7 @@ DoorTable BuildDoorTable(const DoorInput& input) {
   std::map<std::string_view, SetParts> sets;
   DoorTable table;
   for (const DesiredService& desired : input.services) {
+    TakeFormerNumbers(input, desired, by_service);
     DoorService service;
     service.name = desired.spec.name;
     service.http = desired.spec.http;

@@ -179,6 +179,21 @@ bool WasUnnumbered(const Stack& stack, const std::string& set) {
   return false;
 }
 
+// The numbers that a service had in earlier revisions. They may serve until it does without them.
+std::set<std::string> FormerNumbersOf(const Documents& documents, const Stack& stack,
+                                      const std::string& name) {
+  std::set<std::string> numbers;
+  for (const Revision& revision : stack.revisions) {
+    const ServiceSpec* before = FindSpec(revision.spec().services, name);
+    if (before == nullptr || !IsNumbered(*before)) continue;
+    for (const ServiceSpec& number : WithNumbers(documents, {stack.name, {*before}})) {
+      if (!MayRunBeside(number)) return numbers;
+      numbers.insert(number.name);
+    }
+  }
+  return numbers;
+}
+
 std::string RouteName(const HttpRoute& route) { return (route.host.empty() ? "*" : route.host) + route.path; }
 
 // The same for the spellings that every door takes for one route: /café, /caf%C3%A9 and /café/.
@@ -246,6 +261,9 @@ std::vector<DesiredService> ServicesOf(std::vector<Stack> stacks, const Document
     if (stack.revisions.empty()) continue;
     const Revision& newest = stack.revisions.front();
     const auto departed = Departed(stack);
+    const bool had_numbers = std::ranges::any_of(stack.revisions, [](const Revision& revision) {
+      return std::ranges::any_of(revision.spec().services, IsNumbered);
+    });
     std::map<std::string, const FallbackDoc*> fallen;
     const auto fall_back = [&](ServiceSpec& spec) {
       if (const FallbackDoc* fallback = FallBack(documents, stack, spec)) fallen.emplace(spec.name, fallback);
@@ -274,6 +292,9 @@ std::vector<DesiredService> ServicesOf(std::vector<Stack> stacks, const Document
       }
       if (IsNumberOfSet(spec) && WasUnnumbered(stack, spec.set.name))
         entry->second.succeeds.push_back(spec.set.name);
+      if (had_numbers)
+        std::ranges::copy(FormerNumbersOf(documents, stack, spec.name),
+                          std::back_inserter(entry->second.succeeds));
       if (const auto found = fallen.find(spec.name); found != fallen.end()) {
         entry->second.fallback = found->second->cause;
         entry->second.fallback_replica = found->second->replica;
