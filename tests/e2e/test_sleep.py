@@ -149,9 +149,9 @@ class Processes(SleepCase):
 class Containers(SleepCase):
     FIRST, IMAGES_AT = "127.49.3.21", "127.49.3.200:5000"
 
-    def deploy(self, stack, volume="{}"):
+    def deploy(self, stack, volume="{}", more=""):
         """`db` appends what it gets to its volume, and answers with the size of all."""
-        first, second = (f'{{placement: {{constraints: ["node.hostname == {node.name}"]}}}}' for node in self.cluster.nodes)
+        first, second = (f'placement: {{constraints: ["node.hostname == {node.name}"]}}' for node in self.cluster.nodes)
         self.cluster.deploy(self.write_compose(f"""
             name: {stack}
             services:
@@ -161,13 +161,13 @@ class Containers(SleepCase):
                 init: true
                 ports: ["9492:5000"]
                 volumes: ["data:/data"]
-                deploy: {first}
+                deploy: {{{first}{more}}}
                 {SCALE}
               caller:
                 image: {self.IMAGES_AT}/busybox:1
                 command: [sleep, "100000"]
                 init: true
-                deploy: {second}
+                deploy: {{{second}}}
             volumes:
               data: {volume}
         """))
@@ -190,6 +190,23 @@ class Containers(SleepCase):
         settle(5)
         self.cluster.wait(lambda: self.cluster.healthy("db"), WAIT, "it is awake")
         self.assertEqual(self.store(connection, b"x"), b"100005")
+
+    def test_a_database_wakes_on_its_box_when_that_is_drained_or_others_took_its_room(self):
+        node = self.cluster.nodes[0]
+        size = node.get("/v1/size")
+        cores = size["cpu_millicores"]["there"] / size["boxes"] / 1000
+
+        def reserves(share):
+            return f'resources: {{reservations: {{cpus: "{share * cores:.2f}"}}}}'
+        self.deploy("tight", more=", " + reserves(0.6))
+        with self.subTest("drained"):
+            self.cluster.cli("drain", node.name)
+            self.assertEqual(self.store(self.connect(self.cluster.nodes[1], 9492), b"a"), b"1")
+        self.cluster.cli("drain", "--undo", node.name)
+        self.wait_asleep("db")
+        filler = self.echo_service("filler", 2).replace("replicas: 2", "replicas: 2, " + reserves(0.45))
+        self.cluster.deploy(self.compose(filler))
+        self.assertEqual(self.store(self.connect(node, 9492), b"b"), b"2")
 
     @long_only
     def test_backups_go_on_and_can_be_restored(self):

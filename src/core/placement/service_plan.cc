@@ -6,6 +6,8 @@
 #include "base/rendezvous.h"
 #include "core/model/devices.h"
 #include "core/model/mounts.h"
+#include "core/model/shutdown_label.h"
+#include "core/model/sleep.h"
 
 namespace hs {
 namespace {
@@ -32,6 +34,29 @@ BoxIndex QuarantinedWriter(Time now, const Fleet& fleet, const AffinityGroup& gr
 BoxIndex PlaceOn(NodeId id, const Fleet& fleet, ServiceSpec spec, const Spread& spread) {
   spec.constraints.push_back({"node.id", id.Hex(), true});
   return fleet.AnyOpen(spec) ? fleet.Place(spec, spread) : kNoBox;
+}
+
+// Sleep must not cost a service the box of its data, where a running replica would have stayed. So it wakes there through a drain
+// or a quarantine, and in room that movable replicas have taken meanwhile. That may overbook the box, which in turn must not lock
+// out its other services with data. `outlines`: of all services, by name.
+bool RegainsBoxOfData(const Fleet& fleet, BoxIndex box, const DesiredService& service,
+                      const ServiceSpec& place, const auto& outlines) {
+  if (box == kNoBox || !fleet.Fits(box, place)) return false;
+  const Member& member = fleet.MemberOf(box);
+  if (member.state != MemberState::kAlive || IsShuttingDown(*member.meta)) return false;
+  bool is_for_sleep = SleepsWhenIdle(service);
+  std::uint64_t cpu = place.reserve.cpu_millicores, memory = place.reserve.memory_bytes;
+  for (const auto& [name, outline] : outlines) {
+    const auto count = static_cast<std::uint64_t>(std::ranges::count(outline.boxes, box));
+    const DesiredService& other = *outline.wanted;
+    if (count == 0 || other.done || (MayMove(other.spec) && !other.spec.global && !other.group.box)) continue;
+    cpu += count * other.spec.reserve.cpu_millicores;
+    memory += count * other.spec.reserve.memory_bytes;
+    is_for_sleep = is_for_sleep || (SleepsWhenIdle(other) && fleet.Open(box));
+  }
+  const Capacity& capacity = member.meta->capacity;
+  return is_for_sleep && (capacity.cpu_millicores == 0 || cpu <= capacity.cpu_millicores) &&
+         (capacity.memory_bytes == 0 || memory <= capacity.memory_bytes);
 }
 
 }  // namespace
@@ -164,6 +189,10 @@ void ServicePlan::Start(const ServiceSpec& spec, SpecHash hash, std::uint32_t co
     const bool unpacked = wakes && box != kNoBox;
     if (box == kNoBox) box = fleet_.Place(place, spread_);
     if (box == kNoBox) box = QuarantinedWriter(input_.now, fleet_, service_->group, place);
+    if (box == kNoBox && Count().stay + started_ == 0) {
+      const BoxIndex home = fleet_.Find(followed_ != nullptr ? followed_->box : service_->group.box);
+      if (RegainsBoxOfData(fleet_, home, *service_, place, outlines_)) box = home;
+    }
     if (box == kNoBox) {
       const Counts counts = Count();
       if (counts.old > 0 && counts.stay + counts.leaving + started_ > service_->replicas)
