@@ -21,6 +21,8 @@ std::string JobOfService(std::string_view service, SpecHash version) {
 }
 
 bool Selects(const std::string& glob, const std::string& name) {
+  // The cluster's own objects hold S3 secrets, the variables of jobs, and the parts of large backups.
+  if (name.starts_with('.')) return false;
   if (IsInBackups(name) && !IsInBackups(glob)) return false;
   if (!name.starts_with(std::string_view(glob).substr(0, glob.find_first_of("*?[")))) return false;
   return glob.ends_with('/') || ::fnmatch(glob.c_str(), name.c_str(), 0) == 0;

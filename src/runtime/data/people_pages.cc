@@ -77,6 +77,9 @@ bool IsBarred(const DataCaller& caller, std::string_view name) {
 bool ListObjects(HttpConnection& http, const HttpTargetParts& target, ObjectStore& objects,
                  const DataCaller& caller) {
   if (IsBarred(caller, target.Get("prefix"))) return Tell(http, BackupsRefused(caller));
+  // The cluster's own objects name S3 keys and the parts of backups.
+  if (target.Get("prefix").starts_with('.') && !MayTouchBackups(caller))
+    return http.Respond(200, kJson, "[]");
   const std::string limit_text = target.Get("limit", "1000");
   std::size_t limit = 0;
   std::from_chars(limit_text.data(), limit_text.data() + limit_text.size(), limit);
