@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cctype>
+#include <cstdint>
 
 #include "base/quote.h"
 #include "base/text.h"
@@ -15,8 +16,9 @@ using Spans = std::vector<std::string_view>;  // within the text that was search
 // Shorter ones are also parts of other words.
 constexpr std::size_t kFoundFrom = 6;
 
-constexpr std::string_view kAnywhere[] = {"PASSW",  "PASSPHRASE", "SECRET",     "TOKEN",     "CREDENTIAL",
-                                          "APIKEY", "ACCESSKEY",  "ACCOUNTKEY", "PRIVATEKEY"};
+constexpr std::string_view kAnywhere[] = {"PASSW",      "PASSPHRASE",    "SECRET",    "TOKEN",
+                                          "CREDENTIAL", "APIKEY",        "ACCESSKEY", "ACCOUNTKEY",
+                                          "PRIVATEKEY", "ENCRYPTIONKEY", "MASTERKEY"};
 constexpr std::string_view kSecretWords[] = {"PASS", "PWD",        "KEY",           "KEYS", "SALT", "PAT",
                                              "AUTH", "MASTERAUTH", "AUTHORIZATION", "PW",   "SIG"};
 // As the last word.
@@ -61,11 +63,31 @@ struct PasswordOption {
   std::string_view option;
   bool attached = false;  // -pWORD, and never -p WORD
 };
-constexpr PasswordOption kPasswordOptions[] = {
-    {"redis-", "-a"}, {"valkey-", "-a"},    {"keydb-", "-a"}, {"mysql", "-p", true},  {"mariadb", "-p", true},
-    {"mongo", "-p"},  {"sshpass", "-p"},    {"cqlsh", "-p"},  {"cypher-shell", "-p"}, {"rabbitmqadmin", "-p"},
-    {"sqlcmd", "-P"}, {"mosquitto_", "-P"}, {"ldap", "-w"},   {"curl", "-u"},         {"curl", "--user"}};
+constexpr PasswordOption kPasswordOptions[] = {{"redis-", "-a"},
+                                               {"valkey-", "-a"},
+                                               {"keydb-", "-a"},
+                                               {"mysql", "-p", true},
+                                               {"mariadb", "-p", true},
+                                               {"mongo", "-p"},
+                                               {"sshpass", "-p"},
+                                               {"cqlsh", "-p"},
+                                               {"cypher-shell", "-p"},
+                                               {"rabbitmqadmin", "-p"},
+                                               {"sqlcmd", "-P"},
+                                               {"mosquitto_", "-P"},
+                                               {"ldap", "-w"},
+                                               {"curl", "-u"},
+                                               {"curl", "--user"},
+                                               {"curl", "-u", true},
+                                               {"curl", "--user=", true},
+                                               {"etcdctl", "--user"},
+                                               {"etcdctl", "--user=", true},
+                                               {"sqlcmd", "-P", true},
+                                               {"redis-cli", "AUTH"},
+                                               {"influx", "-t"}};
 constexpr std::string_view kBeforePassword[] = {"requirepass", "masterauth", "Bearer"};
+// Addresses in which a single word before the @ is no user's name.
+constexpr std::string_view kTokenSchemes[] = {"http", "https", "redis", "rediss", "nats", "discord", "slack"};
 // Addresses whose path is all that a sender needs.
 constexpr std::string_view kHookParts[] = {"hook", "hc-ping.", "api.telegram.org", "ntfy.", "/api/push/"};
 
@@ -76,9 +98,9 @@ bool IsNameLetter(char c) { return std::isalnum(static_cast<unsigned char>(c)) !
 
 bool IsOrdinary(std::string_view value) { return std::ranges::count(kOrdinary, value) > 0; }
 
-// $NAME, ${NAME} or $(command): the shell fills it in.
+// $NAME, ${NAME} or $(command): the shell fills it in. The default in ${NAME:-WORD} may be a password.
 bool IsShellReference(std::string_view value) {
-  return value.starts_with("${") || value.starts_with("$(") ||
+  return (value.starts_with("${") && !value.contains(":-")) || value.starts_with("$(") ||
          (value.starts_with('$') &&
           value.find_first_not_of("$ABCDEFGHIJKLMNOPQRSTUVWXYZ_0123456789") == value.npos);
 }
@@ -86,6 +108,7 @@ bool IsShellReference(std::string_view value) {
 // The word, or the text in quotation marks, with which `rest` begins.
 std::string_view LeadingValue(std::string_view rest) {
   rest = Trim(rest, " \t");
+  if (rest.starts_with("\\\n")) rest = Trim(rest.substr(2), " \t");
   if (rest.starts_with("\\\"")) rest.remove_prefix(1);
   if (rest.empty() || !"\"'\0"sv.contains(rest[0])) return rest.substr(0, rest.find_first_of(kWordEnds));
   return rest.substr(1, std::min(rest.find(rest[0], 1), rest.find('\0', 1)) - 1);
@@ -96,17 +119,19 @@ bool HasTokenShape(std::string_view word) {
          std::ranges::any_of(kValueParts, [&](std::string_view part) { return word.contains(part); });
 }
 
-// NAME=VALUE as in shells, queries and connection strings; NAME: VALUE as in headers and JSON.
+// NAME=VALUE as in shells, queries and connection strings; NAME: VALUE as in headers and JSON; 'NAME', 'VALUE' as in PHP.
 void FindAssigned(std::string_view text, Spans& found) {
-  for (auto at = text.find_first_of("=:"); at != text.npos; at = text.find_first_of("=:", at + 1)) {
-    const std::string_view before = Trim(text.substr(0, at), "\"' \\");
+  for (auto at = text.find_first_of("=:,"); at != text.npos; at = text.find_first_of("=:,", at + 1)) {
+    if (text[at] == ',' && !text.substr(0, at).ends_with('\'')) continue;
+    const std::string_view before = Trim(text.substr(0, at), "\"' \\]");
     std::size_t begin = before.size();
     while (begin > 0 && IsNameLetter(before[begin - 1])) --begin;
     std::string_view rest = text.substr(at + 1);
     if (rest.empty() || rest[0] == '\0' || !IsSecretName(before.substr(begin))) continue;
     const bool host_or_file = !" \"'\\"sv.contains(rest[0]) || (begin > 0 && before[begin - 1] == '/');
-    if (text[at] == ':' && host_or_file) continue;
-    for (const std::string_view scheme : {" Bearer", " Basic", " Token"}) {
+    const bool header = before.substr(begin).starts_with("X-") || before.substr(begin) == "Authorization";
+    if (text[at] == ':' && host_or_file && !header) continue;
+    for (const std::string_view scheme : {" Bearer", " Basic", " Token", "Bearer ", "Basic ", "> "}) {
       if (rest.starts_with(scheme)) rest.remove_prefix(scheme.size());
     }
     const bool whole_word = begin > 0 && before[begin - 1] == '\0' && before[begin] == '-';
@@ -114,15 +139,26 @@ void FindAssigned(std::string_view text, Spans& found) {
   }
 }
 
+// Generated passwords often have a / ? or # that nobody has escaped. `url` begins behind its scheme.
+std::string_view AuthorityOf(std::string_view url) {
+  const std::string_view plain = url.substr(0, url.find_first_of("/?#"));
+  if (plain.contains('@') || !plain.contains(':') || plain.starts_with('[') || !url.contains('@'))
+    return plain;
+  const std::string_view port = plain.substr(plain.rfind(':') + 1);
+  if (ParseInteger<std::uint16_t>(port) || IsShellReference(port)) return plain;
+  return url.substr(0, url.find_first_of("/?#", url.find('@')));
+}
+
 // scheme://user:PASSWORD@host, https://TOKEN@host, and the path of a webhook.
 void FindInUrls(std::string_view text, Spans& found) {
   for (auto at = text.find("://"); at != text.npos; at = text.find("://", at + 1)) {
     std::string_view url = text.substr(at + 3);
     url = url.substr(0, url.find_first_of(" \t\r\n\"\0"sv));
-    const std::string_view host = url.substr(0, url.find_first_of("/?#"));
-    const bool web = text.substr(0, at).ends_with("http") || text.substr(0, at).ends_with("https");
+    const std::string_view host = AuthorityOf(url);
+    const bool token = std::ranges::any_of(
+        kTokenSchemes, [&](std::string_view scheme) { return text.substr(0, at).ends_with(scheme); });
     if (const std::string_view login = host.substr(0, host.rfind('@'));
-        login != host && (web || login.contains(':')))
+        login != host && (token || login.contains(':')))
       found.push_back(login.substr(login.find(':') + 1));  // npos + 1 is 0
     if (url != host &&
         std::ranges::any_of(kHookParts, [&](std::string_view part) { return url.contains(part); }))
@@ -134,7 +170,8 @@ void FindInUrls(std::string_view text, Spans& found) {
 std::string_view PasswordOfDriver(std::string_view word) {
   const std::string_view login = word.substr(0, word.rfind('@'));
   const char separator = word.contains("jdbc:oracle:") ? '/' : ':';
-  const bool known = separator == '/' || word.contains("@tcp(") || word.contains("@unix(");
+  const bool known = separator == '/' || word.contains("@tcp(") || word.contains("@unix(") ||
+                     (!word.contains("://") && (word.contains("@(") || word.contains("@/")));
   return known && login != word && login.contains(separator) ? login.substr(login.find(separator) + 1) : "";
 }
 
@@ -144,7 +181,12 @@ void FindByWords(std::string_view text, Spans& found) {
     found.push_back(HasTokenShape(word) ? word : PasswordOfDriver(word));
     bool announces = (word.starts_with('-') && !word.contains('=') && IsSecretName(word)) ||
                      std::ranges::count(kBeforePassword, word) > 0 ||
-                     ((word == "PASSWORD" || word == "BY") && text.starts_with(" '"));
+                     ((Upper(word) == "PASSWORD" || Upper(word) == "BY") && text.starts_with(" '"));
+    if (const std::string_view name = word.substr(0, word.find('='));
+        name.starts_with('-') && name.contains("hook")) {
+      const std::string_view url = name == word ? LeadingValue(text) : word.substr(name.size() + 1);
+      if (url.contains("://")) found.push_back(url);
+    }
     for (std::size_t i = 0; i < std::size(kPasswordOptions); ++i) {
       const PasswordOption& known = kPasswordOptions[i];
       if (word.contains(known.program)) options.insert(i);

@@ -9,10 +9,13 @@ from typing import Any
 COMMANDS = ["redis-server --requirepass {}", "app --db-password={}", "app --api-key '{}'", "redis-cli -h db -a {} ping",
             "mysqladmin ping -uroot -p{}", "PGPASSWORD={} pg_dump shop", "curl -u admin:{} http://app.invalid",
             "curl -H 'Authorization: Bearer {}' http://app.invalid", "java -Dspring.datasource.password={} -jar app.jar",
-            "mongosh -u root -p {}", "sqlcmd -U sa -P {}", "wget 'http://app.invalid/ping?x=1&token={}'"]
+            "mongosh -u root -p {}", "sqlcmd -U sa -P {}", "wget 'http://app.invalid/ping?x=1&token={}'",
+            "curl -uadmin:{} app.invalid", "curl -H 'X-Api-Key:{}' app.invalid", "app --webhook-url=https://app.invalid/{}"]
 VALUES = ["jdbc:postgresql://db/shop?user=shop&password={}", "Server=db;User Id=sa;Password={};", "host=db password={} user=a",
           "amqp://shop:{}@queue/", "shop:{}@tcp(db:3306)/shop", "jdbc:oracle:thin:shop/{}@db:1521/x", '{{"apiKey": "{}"}}',
-          "https://hooks.slack.invalid/services/T0/B0/{}", "https://chat.invalid/api/webhooks/1/{}", "https://{}@dsn.invalid/1"]
+          "https://hooks.slack.invalid/services/T0/B0/{}", "https://chat.invalid/api/webhooks/1/{}", "https://{}@dsn.invalid/1",
+          "postgres://shop:a/{}@db/shop", "nats://{}@bus:4222", "shop:{}@/shop", "define('DB_PASSWORD', '{}');",
+          "rails['smtp_password'] = '{}'"]
 
 
 @dataclasses.dataclass(frozen=True)
@@ -80,6 +83,9 @@ def draw_stack(marks: Marks, box: str, folder: str, image: str) -> dict[str, Any
     for name in ("web", "batch", "nightly"):
         del services[name]["healthcheck"]
     del services["batch"]["deploy"]
+    # This reads like a failed check of an older box, and must still come back whole.
+    common = marks.word("a word that is a password too")
+    services["forms"]["environment"].update(PROBE=f"GET /ping?db={common}", DB_PASSWORD=common)
     services["batch"]["x-job"] = {"tasks": 1, "reduce": marks.script("reduce", blurts)}
     services["web"]["x-health"] = {"http": f"/none?a={marks.word('query')}&token={marks.plant('token in a query')}",
                                    "interval": "1s"}

@@ -183,6 +183,10 @@ class Search:
 
     def reach_by_s3(self) -> None:
         key = self.asked.cli("data", "key", "create", parse=True)
+        self.expect(key["id"] not in self.read.verb("data", "ls", ".keys/").stdout, "own objects", "read lists S3 keys")
+        for folder in (".keys/", ".jobs/"):
+            done = self.deploy.verb("run", "--over", folder + "*", "--", "cat")
+            self.expect("no object matches" in done.stderr, "own objects", f"a job reads {folder}")
 
         def s3(*words: str) -> subprocess.CompletedProcess[str]:
             return subprocess.run(["s3cmd", "-c", os.devnull, "--no-ssl", f"--host={S3}", f"--host-bucket={S3}",
@@ -227,9 +231,11 @@ class MarkedValues(unittest.TestCase):
         shown = {mark.place for mark in search.marks.found_in(search.deploy.verb("events", "undumped").stdout)}
         self.assertIn("undumped: variable", shown, "deploy sees the rest of the output")
         planted = search.marks.found_in(str(search.asked.get("/v1/stacks/shop?secrets=1")))
+        self.assertIn("GET /ping?db=mk", search.deploy.route("GET", "/v1/stacks/shop/compose")[1])
         status, note = search.deploy.route("PUT", "/v1/stacks/shop", search.deploy.route("GET", "/v1/stacks/shop")[1])
         self.assertEqual(status, 200, note)
         self.assertEqual(search.marks.found_in(str(search.asked.get("/v1/stacks/shop?secrets=1"))), planted, "sent back whole")
+        self.assertNotIn("(hidden)", str(search.asked.get("/v1/stacks/shop?secrets=1")))
         search.change()
         self.assertEqual(search.asked.get("/v1/stacks"), [])
         search.refused("deploy", "--no-wait", "-f", search.with_plan(keep=8))

@@ -14,6 +14,12 @@ std::size_t EndOfJsonString(std::string_view text, std::size_t begin) {
   return std::min(at + 1, text.size());
 }
 
+// A part of a stack, or a compose file. Callers deploy these again, so no guess at a sentence may change them.
+bool IsDeployable(std::string_view key, std::string_view literal) {
+  return key == "command" || key == "environment" || key == "by" || key == "back" ||
+         (key == "text" && literal.contains("\\nservices:"));
+}
+
 Passwords PasswordsOfAllRevisions(const NodeView& view) {
   Passwords passwords;
   for (const Document& document : view.documents) {
@@ -43,11 +49,14 @@ std::string AnswerFilter::Json(std::string text) const {
   std::optional<Passwords> known;
   std::string out;
   std::size_t done = 0;
+  std::string_view key;
   for (auto begin = text.find('"'); begin != std::string::npos; begin = text.find('"', done)) {
     out.append(text, done, begin - done);
     done = EndOfJsonString(text, begin);
     const std::string_view literal = std::string_view(text).substr(begin, done - begin);
-    if (!concerned(literal)) {
+    if (done < text.size() && text[done] == ':') key = literal.substr(1, literal.size() - 2);
+    if (!concerned(literal) ||
+        (who_.may == Access::kDeploy && IsDeployable(key, literal) && !HasQuotes(literal))) {
       out += literal;
       continue;
     }
