@@ -8,7 +8,7 @@ import unittest
 from cluster import processes_of
 from load import Load
 from pool_machines import HERE, PATIENCE, Site, needs_sshd, put
-from support import long_only, run
+from support import long_only, run, settle
 
 
 @needs_sshd
@@ -79,6 +79,25 @@ class Replacement(PoolCase):
             fault(site.running[name])
             site.wait(lambda: set(site.serving().values()) - {node} and len(site.ordered()) == 1, "only another box is left",
                       2 * PATIENCE)
+
+    def test_a_scheduled_run_ends_before_its_box_is_given_back(self):
+        site = self.start(1, 1)
+        site.add_pool("--max", "1", "--min", "1", "--idle", "1s")
+        site.wait(site.serving, "a box serves")
+        standing = self.cluster.nodes[0].name
+        self.cluster.cli("drain", standing)
+        notes = put(site.folder / "notes", "", 0o666)
+        put(site.folder / "stack/app/run", f"echo begin >>{notes}; until grep -q go {notes}; do sleep 0.2; done\n")
+        stack = "name: site\nservices:\n  bill: {x-process: {bundle: app, command: [sh, run]}, x-cron: '* * * * *'}\n"
+        self.cluster.deploy(str(put(site.folder / "stack/compose.yaml", stack)))
+        site.wait(notes.read_text, "the run begins")
+        self.cluster.cli("drain", "--undo", standing)
+        site.add_pool("--min", "0")
+        site.wait(lambda: not site.serving(), "the box drains")
+        settle(8)
+        self.assertEqual((notes.read_text(), list(site.ordered())), ("begin\n", ["burst-1"]))
+        notes.write_text("go\n")
+        site.wait(lambda: not site.ordered(), "the box is given back")
 
     def test_another_box_goes_on_and_no_call_outlives_its_agent(self):
         site = self.start(3, 2)

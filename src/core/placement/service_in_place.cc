@@ -5,6 +5,7 @@
 
 #include "core/model/in_place.h"
 #include "core/model/mounts.h"
+#include "core/model/pool_label.h"
 #include "core/model/sleep.h"
 #include "core/placement/service_plan.h"
 
@@ -68,8 +69,17 @@ void ServicePlan::DecideInPlace() {
            "the new version has no place: " + WhyNoPlace(none) + "; the old version stays",
            ShortOf::kVersion});
     }
+    // A pool drains its boxes only to save money. That is no reason to do a scheduled run or a migration twice.
+    const auto ends_first = [&](const Piece& piece) {
+      return IsPoolBox(*fleet_.MemberOf(piece.box).meta) &&
+             (service_->spec.cron || awaited_ends_.contains(service_->spec.name)) &&
+             piece.spec == service_->hash && !Astray(piece) && !Stranded(piece) && !IsAtFault(piece) &&
+             piece.status != nullptr &&
+             (piece.status->state == ReplicaState::kStarting ||
+              piece.status->state == ReplicaState::kRunning);
+    };
     for (Piece& piece : found_->pieces) {
-      if (piece.leaving || Good(piece) || !replaceable) continue;
+      if (piece.leaving || Good(piece) || !replaceable || ends_first(piece)) continue;
       if ((failed_ != nullptr || held_) && counts.stay <= target && WellPlaced(piece)) continue;
       const bool paced = !RunsToItsEnd() && counts.stay <= target;
       if (paced && counts.leaving + counts.good_settling >= AtOnce()) continue;
