@@ -177,7 +177,7 @@ TEST(Cli, TokensThatHaveEndedAreMarked) {
             R"([{"id":"a","use":"api","expires_ms":1700000000000},{"id":"b","use":"join","expires_ms":0},)"
             R"({"id":"c","use":"api","role":"read","expires_ms":4102444800000}])")});
   EXPECT_EQ(RunWords({"token", "ls", "--addr", node.path()}).out,
-            "ID  USE   ROLE   EXPIRES\n"
+            "ID  USE   ROLE   EXPIRES                           NAME\n"
             "a   api   admin  2023-11-14 22:13:20 UTC, expired\n"
             "b   join  -      never\n"
             "c   api   read   2100-01-01 00:00:00 UTC\n");
@@ -187,7 +187,8 @@ TEST(Cli, AServiceIsFoundAsTheNodeUnderstandsItsName) {
   const std::string about = Http("200 OK", R"({"kind":"service","service":"shop-web","stack":"shop"})");
   const CannedNode node(
       {about, Http("200 OK", R"({"note":"asked"})"),
-       Http("200 OK", R"({"short":[{"service":"shop-web","missing":8,"of":"room","reason":"no room"}]})")});
+       Http("200 OK", R"({"short":[{"service":"shop-web","missing":8,"of":"room","reason":"no room"}]})"),
+       Http("200 OK", "[]")});
   const auto outcome = RunWords({"scale", "shop/web=9", "--addr", node.path()});
   EXPECT_EQ(outcome.exit_code, 2) << outcome.err;
   EXPECT_EQ(outcome.err, "homeostat: accepted, but cannot be placed now: 8 of shop-web: no room\n");
