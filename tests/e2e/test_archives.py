@@ -6,6 +6,7 @@ import io
 import lzma
 import os
 import shutil
+import stat
 import subprocess
 import tarfile
 import tempfile
@@ -200,11 +201,26 @@ class Copies(ArchiveCase):
     def sent(self, tree: str) -> bytes:
         return self.output(HELPER, "send", "-", "-", os.path.dirname(tree), "tree", "-") + CP_END
 
-    def test_cp_keeps_all_also_into_another_mount(self) -> None:
+    def assert_same_but_harmless(self, tree: str, copy: str, *without: str) -> None:
+        wanted = {name: facts for name, facts in describe(tree, without).items() if facts["kind"] != stat.S_IFCHR}
+        for facts in wanted.values():
+            facts.get("attributes", {}).pop("security.capability", None)
+            if facts["kind"] != stat.S_IFDIR:
+                facts["mode"] = oct(int(facts["mode"], 8) & 0o1777)
+        self.assertEqual(differences(wanted, describe(copy, without)), [])
+
+    def test_cp_out_keeps_all_but_devices_and_privileges(self) -> None:
+        for seed in SEEDS:
+            with self.subTest(seed=seed):
+                tree, into = self.tree(seed), self.folder()
+                self.output(HELPER, "take", "-", "-", into, ".", "tree", "keep", given=self.sent(tree))
+                self.assert_same_but_harmless(tree, os.path.join(into, "tree"))
+
+    def test_cp_in_keeps_all_also_into_another_mount(self) -> None:
         for seed in SEEDS:
             with self.subTest(seed=seed):
                 tree, into, outer = self.tree(seed), self.folder(), self.folder()
-                self.output(HELPER, "take", "-", "-", into, ".", "tree", "keep", given=self.sent(tree))
+                self.output(HELPER, "take", "/", "-", into, ".", "tree", "keep", given=self.sent(tree))
                 self.assert_same(tree, os.path.join(into, "tree"))
                 self.assertEqual(os.listdir(into), ["tree"])
 
@@ -213,7 +229,7 @@ class Copies(ArchiveCase):
                 self.output("mount", "--bind", volume, point)
                 self.addCleanup(self.output, "umount", point)
                 archive = self.output(HELPER, "send", "-", "-", self.directory, name, "-") + CP_END
-                self.output(HELPER, "take", "-", "-", outer, ".", name, "keep", given=archive)
+                self.output(HELPER, "take", "/", "-", outer, ".", name, "keep", given=archive)
                 self.assert_same(tree, os.path.join(volume, "tree"))
                 self.assertEqual((os.listdir(volume), os.listdir(outer)), (["tree"], [name]))
 
@@ -227,7 +243,7 @@ class Copies(ArchiveCase):
                 os.chown(into, 65534, 65534)
                 done = call(helper, "take", "-", "-", into, ".", "tree", "-", given=self.sent(tree), user=65534)
                 self.assertEqual(done.returncode, 0, done.stderr)
-                self.assert_same(tree, os.path.join(into, "tree"), "owner", "attributes")
+                self.assert_same_but_harmless(tree, os.path.join(into, "tree"), "owner", "attributes")
 
 
 class BundlesAndLayers(ArchiveCase):
