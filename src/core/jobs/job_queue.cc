@@ -8,10 +8,10 @@
 namespace hs {
 
 std::optional<Decision> JobQueueNews::Step(Time now, const JobSpec& spec, const JobCoordinator& coordinator) {
-  constexpr Duration kPause = 2s;
+  constexpr Duration kNewsPause = 2s;
   constexpr double kSecondsMax = 1e6;
   const JobProgress progress = coordinator.Progress(now);
-  if (progress.over ? told_ == began_ : now < told_ + kPause) return std::nullopt;
+  if (progress.over ? told_ == began_ : now < told_ + kNewsPause) return std::nullopt;
   told_ = now;
   const std::uint32_t open = progress.over ? 0 : progress.tasks - progress.done - progress.failed;
   // Until a task has ended, each takes at least as long as the first ones have run.
