@@ -94,7 +94,8 @@ class Memory(ClusterCase):
         database = self.deploy_database(hog_service("app", 40))
         path = os.path.join("/var/tmp", os.path.basename(self.cluster.directory) + ".cache")
         self.addCleanup(os.remove, path)
-        subprocess.run([*self.box.prefix, "dd", "if=/dev/zero", f"of={path}", "bs=1M", "count=200", "status=none"], check=True)
+        subprocess.run([*self.box.prefix, "dd", "if=/dev/zero", f"of={path}", "bs=1M", "count=200", "conv=fsync", "status=none"],
+                       check=True)
         outsider = subprocess.Popen([*self.box.prefix, sys.executable, "-S", "-c", FILLS, str(self.box.group)])
         self.addCleanup(outsider.wait)
         self.addCleanup(outsider.kill)
