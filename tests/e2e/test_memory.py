@@ -159,17 +159,18 @@ class Memory(ClusterCase):
         self.assertEqual((self.kills("pool"), metric(self.node, KILLS)), (3, 3))
 
 
-# Takes memory until 16 MiB of the group are left.
+# Takes memory until 16 MiB of the group are left. The kernel may update memory.stat only every 2 s.
 FILLS = """
 import re, sys, time
 held = []
 def used():
     with open(sys.argv[1] + "/memory.stat") as file:
         return int(re.search(r"^(?:total_rss|anon) (\\d+)", file.read(), re.M)[1])
-while used() < 384 << 20 and len(held) < 200:
-    held.append(b"x" * (1 << 20))
-    time.sleep(0.02)
-time.sleep(600)
+for _ in range(200):
+    time.sleep(3)
+    for _ in range(min(384 - (used() >> 20), 200 - len(held))):
+        held.append(b"x" * (1 << 20))
+        time.sleep(0.02)
 """
 
 if __name__ == "__main__":
