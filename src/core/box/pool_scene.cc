@@ -150,7 +150,7 @@ PoolBox PoolBoxOf(const Sight& sight, const PoolAtWork& pool, const WorkOnBoxes&
 
 void AddPoolBoxes(const Sight& sight, const PoolAtWork& pool, const WorkOnBoxes& work,
                   PoolDriver::Scene& scene) {
-  // Of two boxes with one name, the one that is more reason to leave the machine alone.
+  // If two boxes share a name, the one that protects the machine from deletion counts.
   const auto weight = [](const PoolBox& box) {
     return std::tuple(box.is_foreign, box.presence == PoolBox::Presence::kHere, !box.data.empty());
   };
