@@ -12,54 +12,35 @@
 #include <boost/asio/steady_timer.hpp>
 #include <cerrno>
 #include <cstring>
-#include <deque>
-#include <vector>
+#include <map>
 
-#include "core/model/sleep.h"
 #include "runtime/door/waiting.h"
+#include "runtime/os/clock.h"
 #include "runtime/os/unix_socket.h"
 #include "runtime/transport/client_hello.h"
 
 namespace hs {
 namespace {
 
-using GateClock = std::chrono::steady_clock;
 using GateStream = boost::asio::posix::stream_descriptor;
-
-constexpr Duration kGateLook = 500ms;
-constexpr Duration kGateBriefly = 5s;
-// Between two requests that go on.
-constexpr Duration kGateGapMin = 1ms;
-constexpr Duration kGateGapMax = 20ms;
 
 }  // namespace
 
 struct WakeGate::Impl : std::enable_shared_from_this<Impl> {
   explicit Impl(boost::asio::io_context& io) : listener(io), timer(io), pause(io) {}
 
-  struct Waiter {
-    std::shared_ptr<GateStream> stream;
-    GateClock::time_point came;
-  };
-  struct Queue {
-    std::deque<Waiter> waiters;
-    GateClock::time_point told{};
-    GateClock::time_point next{};  // the first waiter goes on then, if the backend is open
-  };
-
   void Accept();
   void Take(const std::shared_ptr<GateStream>& stream);
   void Look();
-  void LookAt(GateClock::time_point at);
+  void Arm();
 
   GateStream listener;
   boost::asio::steady_timer timer;
   boost::asio::steady_timer pause;
   OnWaiting on_waiting;
-  GateTable expected;
-  GateTable closed;
-  std::map<std::string, Queue> queues;  // by backend; none is empty
-  std::size_t waiting = 0;
+  WakeQueue queue;
+  std::map<std::uint64_t, std::shared_ptr<GateStream>> held;  // by request
+  std::uint64_t requests = 0;
   std::size_t waiting_max = 0;
 };
 
@@ -88,52 +69,25 @@ void WakeGate::Impl::Take(const std::shared_ptr<GateStream>& stream) {
   const ssize_t size = ::recv(stream->native_handle(), hello.data(), hello.size(), 0);
   if (size <= 0 || !listener.is_open()) return;
   const std::string backend(ServerNameIn({hello.data(), static_cast<std::size_t>(size)}));
-  if (!closed.contains(backend) && !queues.contains(backend)) return;
-  Queue& queue = queues[backend];
-  const bool first = queue.waiters.empty();
-  if (!first && waiting >= waiting_max) return;
-  queue.waiters.push_back({stream, GateClock::now()});
-  ++waiting;
-  if (first) Look();
+  const Time now = MonotonicNow();
+  if (!queue.Hold(now, backend, ++requests, waiting_max)) return;
+  held[requests] = stream;
+  if (queue.NextDeadline() <= now) Look();
 }
 
-void WakeGate::Impl::LookAt(GateClock::time_point at) {
-  if (queues.empty()) return;
-  timer.expires_at(at);
+void WakeGate::Impl::Arm() {
+  if (held.empty()) return;
+  timer.expires_after(queue.NextDeadline() - MonotonicNow());
   timer.async_wait([self = shared_from_this()](const boost::system::error_code& cancelled) {
     if (!cancelled) self->Look();
   });
 }
 
 void WakeGate::Impl::Look() {
-  const auto now = GateClock::now();
-  auto again = now + kGateLook;
-  std::vector<std::string> needed;
-  for (auto& [backend, queue] : queues) {
-    std::deque<Waiter>& waiters = queue.waiters;
-    const std::size_t before = waiters.size();
-    if (const auto gate = closed.find(backend); gate != closed.end()) {
-      const Duration patience = gate->second.empty() ? kGateBriefly : kWakePatience;
-      while (!waiters.empty() && now - waiters.front().came >= patience) waiters.pop_front();
-      if (!gate->second.empty() && now - queue.told >= kGateLook) {
-        queue.told = now;
-        needed.push_back(gate->second);
-      }
-    } else {
-      queue.next = std::max(queue.next, now - kGateGapMax);
-      while (!waiters.empty() && queue.next <= now) {
-        const auto came = waiters.front().came;
-        waiters.pop_front();
-        if (!waiters.empty())
-          queue.next += std::clamp<Duration>(waiters.front().came - came, kGateGapMin, kGateGapMax);
-      }
-      if (!waiters.empty()) again = std::min(again, queue.next);
-    }
-    waiting -= before - waiters.size();
-  }
-  std::erase_if(queues, [](const auto& entry) { return entry.second.waiters.empty(); });
-  LookAt(again);
-  for (const std::string& service : needed) {
+  const WakeQueue::Outputs outputs = queue.Step(MonotonicNow());
+  for (const std::uint64_t request : outputs.released) held.erase(request);
+  Arm();
+  for (const std::string& service : outputs.needed) {
     if (on_waiting) on_waiting(service);
   }
 }
@@ -142,19 +96,15 @@ WakeGate::WakeGate(boost::asio::io_context& io) : impl_(std::make_shared<Impl>(i
 
 void WakeGate::Tell(OnWaiting on_waiting) { impl_->on_waiting = std::move(on_waiting); }
 
-void WakeGate::Expect(GateTable table) {
-  for (const auto& [backend, service] : table) impl_->closed[backend] = service;
-  impl_->expected = std::move(table);
-}
+void WakeGate::Expect(GateTable table) { impl_->queue.Expect(std::move(table)); }
 
 void WakeGate::Reached(GateTable table) {
-  impl_->closed = impl_->expected;
-  impl_->closed.merge(table);
-  impl_->LookAt(GateClock::now());
+  impl_->queue.Reached(MonotonicNow(), std::move(table));
+  impl_->Arm();
 }
 
 Result<void> WakeGate::Open(const DoorConfig& config) {
-  if (impl_->listener.is_open() || impl_->closed.empty()) return {};
+  if (impl_->listener.is_open() || !impl_->queue.IsAnyClosed()) return {};
   const std::string path = GateSocketPath(config);
   Fd socket = BindUnix(path, SOCK_STREAM);
   const WorkerUser& worker = config.worker;
@@ -176,8 +126,8 @@ void WakeGate::Close() {
   boost::system::error_code ignored;
   impl_->listener.close(ignored);
   impl_->on_waiting = nullptr;
-  impl_->queues.clear();
-  impl_->waiting = 0;
+  impl_->queue = {};
+  impl_->held.clear();
 }
 
 }  // namespace hs

@@ -1,17 +1,13 @@
 // The socket at which requests of one HAProxy wait for a service that sleeps (waiting.h).
-//
-// Invariants:
-//  1. A backend counts as closed from before HAProxy loses its last server until after it has a new one.
-//  2. Waiting requests go on in the order and at about the pace of their arrival, so a slow start makes no burst of them.
-//  3. A request waits at most kWakePatience. Then it goes on, and HAProxy refuses it.
+// core/door/wake_queue.h decides how long. A request goes on when its connection is closed.
 #pragma once
 
 #include <functional>
-#include <map>
 #include <memory>
 #include <string>
 
 #include "base/result.h"
+#include "core/door/wake_queue.h"
 #include "runtime/door/config.h"
 
 namespace boost::asio {
@@ -19,10 +15,6 @@ class io_context;
 }
 
 namespace hs {
-
-// Backends without a server for which requests wait -> the service that they wake. Empty: another box has sent them, since
-// it heard of a replica here before this HAProxy did. They wait briefly, and wake nothing.
-using GateTable = std::map<std::string, std::string>;
 
 class WakeGate {
  public:
@@ -33,11 +25,9 @@ class WakeGate {
   WakeGate(const WakeGate&) = delete;
   WakeGate& operator=(const WakeGate&) = delete;
 
-  // Called at the first request that waits for a service, and twice a second while any does.
+  // For each service that WakeQueue says is needed.
   void Tell(OnWaiting on_waiting);
-  // HAProxy is about to get this table.
   void Expect(GateTable table);
-  // HAProxy has all servers of this table.
   void Reached(GateTable table);
   // Does nothing if it is open, or while no backend is closed. A full disk can make it fail.
   Result<void> Open(const DoorConfig& config);
