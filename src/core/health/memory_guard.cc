@@ -20,10 +20,36 @@ constexpr Duration kEvictionPatience = 5s;
 constexpr Duration kTroublePatience = 2s;  // memory of a process that ends belongs to nobody for a moment
 constexpr Duration kExcuseLasts = 5min;    // longer than a replica's back-off
 
+std::uint64_t TakenBytes(const MemoryLevel& level) {
+  return level.total_bytes - std::min(level.total_bytes, level.available_bytes);
+}
+
+// A smaller process outside is not worth the kernel's choice.
+std::uint64_t LargeBytes(const MemoryLevel& level) { return level.total_bytes / 10; }
+
 std::int64_t HeldByOthers(const MemorySample& sample) {
   std::uint64_t accounted = sample.level.FreeBytes();
   for (const MemoryUser& user : sample.users) accounted += user.used_bytes.value_or(0);
   return -static_cast<std::int64_t>(accounted);
+}
+
+// Of the largest replica of each.
+std::map<std::string, std::uint64_t> SizesOfServices(const MemorySample& sample) {
+  std::map<std::string, std::uint64_t> sizes;
+  for (const MemoryUser& user : sample.users)
+    sizes[user.service] = std::max(sizes[user.service], user.used_bytes.value_or(0));
+  return sizes;
+}
+
+// A service is below its former size, and that size no longer fits. A reservation stands in for a size that is not known.
+bool LacksRoomToReturn(const MemorySample& sample, std::map<std::string, std::uint64_t> former) {
+  for (const MemoryUser& user : sample.users) former.try_emplace(user.service, user.reserved_bytes);
+  std::map<std::string, std::uint64_t> sizes = SizesOfServices(sample);
+  const MemoryLevel& level = sample.level;
+  return std::ranges::any_of(former, [&](const auto& entry) {
+    const std::uint64_t lost = entry.second - std::min(entry.second, sizes[entry.first]);
+    return lost >= level.StepBytes() && lost + level.FloorBytes() > level.FreeBytes();
+  });
 }
 
 std::string EvictionWords(const MemoryUser& user, std::int64_t grown_bytes, const MemoryLevel& level) {
@@ -61,6 +87,8 @@ bool MemoryGuard::Wants(Time now, const MemoryLevel& level) {
     stalled_seconds_ = level.stalled_seconds;
     stall_read_at_ = now;
   }
+  if (!level.IsTight() && (!baseline_ || now - baseline_->since >= kExcuseLasts))
+    baseline_ = {TakenBytes(level), now, {}};
   if (!sampled_ || level.IsTight() != sampled_->IsTight()) return true;
   if (!level.IsTight()) return false;
   const std::uint64_t free = level.FreeBytes();
@@ -99,6 +127,39 @@ void MemoryGuard::Follow(Time now, const MemorySample& sample) {
   }
 }
 
+// A process outside can fill the box between two samples. The kernel has then killed work, and the box never looked short.
+void MemoryGuard::FollowOutside(Time now, const MemorySample& sample) {
+  const MemoryLevel& level = sample.level;
+  if (excuse_ && excuse_->intruder) {
+    const bool stays = level.IsTight() ? sample.outside && sample.outside->pid == excuse_->intruder->pid
+                                       : TakenBytes(level) >= excuse_->intruder->bytes;
+    if (!stays) excuse_->intruder.reset();
+  }
+  if (!level.IsTight() || !sample.outside) return;
+  const std::uint64_t bytes = sample.outside->bytes;
+  std::map<std::string, std::uint64_t> sizes = SizesOfServices(sample);
+  const bool intrudes =
+      baseline_ && bytes >= baseline_->outside_bytes + LargeBytes(level) &&
+      ((excuse_ && excuse_->outside) || LacksRoomToReturn(sample, baseline_->service_bytes));
+  if (intrudes) {
+    for (const auto& [service, size] : baseline_->service_bytes)
+      sizes[service] = std::max(sizes[service], size);
+    if (!excuse_) excuse_ = Excuse{.kept_bytes = sizes};
+    excuse_->outside = true;
+    excuse_->others_bytes = HeldByOthers(sample);
+    excuse_->short_at = now;
+  }
+  if (excuse_ && (intrudes || excuse_->intruder)) excuse_->intruder = sample.outside;
+  if (intrudes || !baseline_ || now - baseline_->since >= kExcuseLasts) baseline_ = {bytes, now, {}};
+  baseline_->outside_bytes = std::min(baseline_->outside_bytes, bytes);
+  baseline_->service_bytes = std::move(sizes);
+}
+
+std::uint64_t MemoryGuard::KeptBytes(const MemoryUser& user, const MemoryLevel& level) const {
+  if (!excuse_ || !excuse_->kept_bytes.contains(user.service)) return user.reserved_bytes;
+  return std::max(user.reserved_bytes, excuse_->kept_bytes.at(user.service) + level.StepBytes());
+}
+
 std::optional<Eviction> MemoryGuard::Choose(const MemorySample& sample,
                                             const MemoryGrowth::Taken& taken) const {
   std::int64_t fastest = 1;
@@ -110,9 +171,7 @@ std::optional<Eviction> MemoryGuard::Choose(const MemorySample& sample,
       if (grows) return std::nullopt;  // it does not end, and another's end would not change that
       continue;
     }
-    std::uint64_t kept = user.reserved_bytes;
-    if (excuse_ && excuse_->kept_bytes.contains(user.service))
-      kept = std::max(kept, excuse_->kept_bytes.at(user.service) + sample.level.StepBytes());
+    const std::uint64_t kept = KeptBytes(user, sample.level);
     if (user.used_bytes.value_or(0) > kept) candidates.push_back({&user, *user.used_bytes - kept, grows});
   }
   const EvictionCandidate* first = FirstToEvict(candidates, sample.level.FloorBytes());
@@ -140,13 +199,7 @@ std::optional<Eviction> MemoryGuard::Relieve(Time now, const MemorySample& sampl
     return eviction;
   }
   if (excuse_ && taken.by_others < step) return std::nullopt;
-  if (!excuse_) {
-    excuse_ = Excuse{.kept_bytes = {}, .short_at = now};
-    for (const MemoryUser& user : sample.users) {
-      std::uint64_t& kept = excuse_->kept_bytes[user.service];
-      kept = std::max(kept, user.used_bytes.value_or(0));
-    }
-  }
+  if (!excuse_) excuse_ = Excuse{.kept_bytes = SizesOfServices(sample), .short_at = now};
   excuse_->outside = taken.by_others >= step;
   excuse_->others_bytes = HeldByOthers(sample);
   growth_.Restart(sample);
@@ -172,7 +225,7 @@ void MemoryGuard::NameTrouble(Time now, const MemorySample& sample) {
 // With its usual scores all work would be killed before the process that takes the memory, again and again.
 bool MemoryGuard::YieldsToOutside(Time now, const MemorySample& sample) const {
   const MemoryLevel& level = sample.level;
-  if (!sample.outside || sample.outside->bytes < level.total_bytes / 10) return false;
+  if (!sample.outside || sample.outside->bytes < LargeBytes(level)) return false;
   const MemoryGrowth::Taken taken = growth_.Until(sample);
   const auto step = static_cast<std::int64_t>(level.StepBytes());
   if (taken.by_work >= std::max(step, taken.by_others)) return false;
@@ -185,6 +238,7 @@ MemoryOrders MemoryGuard::Step(Time now, const MemorySample& sample) {
   sampled_ = sample.level;
   sampled_at_ = now;
   Follow(now, sample);
+  FollowOutside(now, sample);
   MemoryOrders orders;
   if (IsShort(now, sample.level)) {
     orders.evict = Relieve(now, sample);
@@ -200,6 +254,11 @@ MemoryOrders MemoryGuard::Step(Time now, const MemorySample& sample) {
     const bool settled = peak != peaks_.end() && now - peak->second.at >= kSettlesAfter;
     orders.scores[user.run] = yields ? KernelScoreBeside(user, *sample.outside, sample.level.total_bytes)
                                      : KernelScore(user, settled, sample.level.total_bytes);
+    const std::uint64_t kept = KeptBytes(user, sample.level);
+    if (yields || !excuse_ || !excuse_->intruder || user.used_bytes.value_or(0) > kept) continue;
+    MemoryUser regrown = user;  // it may be back at its size before the next sample
+    regrown.largest_bytes = std::max(user.largest_bytes, kept);
+    orders.scores[user.run] = KernelScoreBeside(regrown, *excuse_->intruder, sample.level.total_bytes);
   }
   return orders;
 }

@@ -7,6 +7,7 @@
 //  2. Nothing is evicted unless the cluster's work has grown. A box that is full and stable loses nothing.
 //  3. Where something else filled the box, each service may keep what it had then. So a restart is no leak.
 //  4. After an eviction the next one waits until that work is gone, for 5 s at most.
+//  5. The kernel takes a large process outside that has filled the box before work that only returns to its size.
 #pragma once
 
 #include <cstdint>
@@ -49,6 +50,13 @@ class MemoryGuard {
     bool outside = false;                             // something else grew last
     std::int64_t others_bytes = 0;                    // what that held then, plus a constant
     Time short_at{};                                  // last
+    std::optional<OutsideProcess> intruder = {};      // the large process that took the memory
+  };
+  // Sizes from before a process outside grew.
+  struct Baseline {
+    std::uint64_t outside_bytes = 0;  // of the largest one, at most
+    Time since{};                     // of `outside_bytes`
+    std::map<std::string, std::uint64_t> service_bytes;
   };
   struct Peak {
     std::uint64_t bytes = 0;
@@ -57,6 +65,8 @@ class MemoryGuard {
 
   bool IsShort(Time now, const MemoryLevel& level) const;
   void Follow(Time now, const MemorySample& sample);
+  void FollowOutside(Time now, const MemorySample& sample);
+  std::uint64_t KeptBytes(const MemoryUser& user, const MemoryLevel& level) const;
   std::optional<Eviction> Relieve(Time now, const MemorySample& sample);
   std::optional<Eviction> Choose(const MemorySample& sample, const MemoryGrowth::Taken& taken) const;
   void NameTrouble(Time now, const MemorySample& sample);
@@ -64,6 +74,7 @@ class MemoryGuard {
 
   MemoryGrowth growth_;
   std::optional<Excuse> excuse_;
+  std::optional<Baseline> baseline_;
   std::map<std::uint64_t, Peak> peaks_;    // by run
   std::map<std::uint64_t, Time> evicted_;  // runs that are still there
   std::optional<MemoryLevel> sampled_;     // at the last Step

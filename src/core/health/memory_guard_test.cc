@@ -163,5 +163,37 @@ TEST_F(MemoryGuardTest, ScoresOfASettledBoxLeadTheKernelToALeakThatTheAgentNever
   EXPECT_GT(Badness("db"), Badness("reserved"));
 }
 
+TEST_F(MemoryGuardTest, WorkThatASuddenProcessOutsideHasCostIsNotKilledAgain) {
+  Start("db", 600);
+  Start("leak", 10);
+  Pass(1h);
+  outside_ = 430 << 20;
+  End("db");
+  Pass(1s);
+  Start("db", 0);
+  Grow("db", 0, 555, 1ms);
+  EXPECT_THAT(evicted_, ::testing::IsEmpty());
+  EXPECT_LT(Badness("db"), 430);
+  outside_ = 0;
+  Pass(10s);
+  Set("leak", 400);
+  EXPECT_GT(Badness("leak"), Badness("db")) << "the usual order is back";
+}
+
+TEST_F(MemoryGuardTest, AnOldProcessOutsideIsNotBlamedForALeak) {
+  Start("leak", 10);
+  Grow("outside", 0, 400, 1min);
+  Grow("leak", 10, 500);
+  EXPECT_GT(Badness("leak"), 1000);
+}
+
+TEST_F(MemoryGuardTest, AProcessOutsideThatFitsLeavesThePrioritiesInForce) {
+  Start("db", 300, 300, 900);
+  Start("batch", 250, 0, 100);
+  Grow("outside", 0, 150);
+  Grow("db", 300, 590);
+  EXPECT_THAT(evicted_, ::testing::ElementsAre("batch"));
+}
+
 }  // namespace
 }  // namespace hs
