@@ -95,6 +95,18 @@ bool MayShow(const AnswerCounts& counts, std::uint32_t waiting, Symptom symptom)
   return slow.bad + waiting >= std::max(2.0, kSlowShareLeast * slow.all);
 }
 
+// Doors prefer replicas with few open requests. One that hangs gets the next only when a client gives up, which may take minutes.
+// So all the time since its last answer is a window too.
+std::vector<Time> WindowsOf(const OutlierCase& of) {
+  std::vector<Time> starts;
+  for (const Duration window : kOutlierWindows) starts.push_back(of.now - window);
+  const auto is_silent = [&](Time from) { return of.own.Sum(from).timed == AnswerCounts{}.timed; };
+  if (!is_silent(starts.back())) return starts;
+  const auto last = std::ranges::find_if(of.own.merged, is_silent, &AnswerHistory::Entry::at);
+  if (last != of.own.merged.end()) starts.push_back(last->at);
+  return starts;
+}
+
 }  // namespace
 
 Proportion PeersSince(const OutlierCase& of, const OutlierEvidence& evidence, Time from) {
@@ -108,8 +120,8 @@ Proportion PeersSince(const OutlierCase& of, const OutlierEvidence& evidence, Ti
 
 std::optional<OutlierEvidence> FindOutlier(const OutlierCase& of, Time since) {
   const double doubt = DoubtOf(of.policy);
-  for (const Duration window : kOutlierWindows) {
-    const Time from = std::max(since, of.now - window);
+  for (const Time start : WindowsOf(of)) {
+    const Time from = std::max(since, start);
     const AnswerCounts counts = of.own.Sum(from);
     for (const Symptom symptom : {Symptom::kErrors, Symptom::kSlow}) {
       if (!MayShow(counts, of.own.exact.back().waiting, symptom)) continue;

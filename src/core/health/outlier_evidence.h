@@ -23,7 +23,7 @@ struct OutlierEvidence {
   Proportion own, peers;
 };
 
-// Looks at the last 0.8 to 28 s, and at nothing before `since`.
+// Looks at the last 0.8 to 28 s and at a longer silence, but at nothing before `since`.
 std::optional<OutlierEvidence> FindOutlier(const OutlierCase& of, Time since);
 // Whether a replica that is on trial since `since` shows its symptom again. That needs less evidence.
 std::optional<OutlierEvidence> FindRelapse(const OutlierCase& of, Time since, Symptom symptom);

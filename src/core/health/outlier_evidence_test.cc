@@ -73,5 +73,19 @@ TEST(OutlierEvidence, OneThatWasQuickHasNoWarmup) {
   EXPECT_FALSE(three.IsOutlier());
 }
 
+TEST(OutlierEvidence, OneThatHangsIsFoundByRareRequestsThatClientsGiveUp) {
+  for (const bool answers_others : {false, true}) {
+    ThreeReplicas three;
+    three.Run(2min, Answered(4, 0));
+    for (int request = 0; request < 3; ++request) {
+      three.Run(60s, {});
+      three.Run(300ms, {.requests = 1, .abandoned = 1});
+      three.Run(300ms, Answered(answers_others ? 1 : 0, 0));
+    }
+    three.Run(40s, {});
+    EXPECT_EQ(three.IsOutlier(), !answers_others);
+  }
+}
+
 }  // namespace
 }  // namespace hs
