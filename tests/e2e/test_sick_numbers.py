@@ -106,14 +106,15 @@ class SickNumbers(Boxes):
             self.cluster.wait_steady(2 * PATIENCE)
             self.served_by("old1", "old2", "old3")
         self.assertEqual(self.bad_numbers(), {"bad1"})
+        self.assertLess(self.answers.count((500, "bad1")), 2 * 50)
         self.release("new")
         self.served_by("new1", "new2", "new3")
 
-    def test_a_bad_version_that_has_written_stays_on_one_number(self) -> None:
+    def test_a_bad_version_that_has_written_stays_on_one_number_which_is_ejected(self) -> None:
         self.mounts = ", own:/data"
         self.begin()
         self.assertRaisesRegex(CommandFailed, "It keeps running", self.release, "bad")
-        self.served_by("bad1", "old2", "old3")
+        self.served_by("old2", "old3")
         self.cluster.cli("rollback", "test")
         self.served_by("old1", "old2", "old3")
         self.assertEqual(self.bad_numbers(), {"bad1"})

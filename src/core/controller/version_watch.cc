@@ -6,6 +6,7 @@
 
 #include "core/model/format.h"
 #include "core/model/numbered.h"
+#include "core/model/places.h"
 #include "core/model/sleep.h"
 
 namespace hs {
@@ -44,6 +45,20 @@ SpecHash FormerVersionOfNumber(const Sight& sight, const DesiredService& number)
   }
   const auto note = WatchNote(number.stack, number.spec.name).In(sight.documents);
   return note && note->version == number.hash ? note->before : number.before;
+}
+
+// None for a number with data: it may fail while it recovers, and an early verdict could not take its version back.
+std::vector<SpecHash> OldNumbersBeside(const Sight& sight, const DesiredService& number,
+                                       const auto& serving) {
+  std::vector<SpecHash> versions;
+  if (!IsNumberOfSet(number.spec) || WrittenPlace(number.spec)) return versions;
+  for (const DesiredService& other : sight.wanted.services()) {
+    if (&other == &number || other.spec.set.name != number.spec.set.name) continue;
+    const auto found = serving.find(other.spec.name);
+    if (found != serving.end() && found->second.front().spec != other.hash)
+      versions.push_back(found->second.front().spec);
+  }
+  return versions;
 }
 
 // The numbers of a set go back together. Otherwise each would try the worse version in its turn.
@@ -141,6 +156,7 @@ VersionWatch::Outcome VersionWatch::Look(const Sight& sight, const NodeReports& 
     }
     if (watched != watched_.end() && !watched->second.trial.is_over()) {
       scene.dependency_down = IsDependencyDown(sight, service, serving, watched->second);
+      scene.old_numbers = OldNumbersBeside(sight, service, serving);
       Judge(sight, scene, watched->second, outcome);
     }
     if (!stale || (watched != watched_.end() && watched->second.written)) continue;

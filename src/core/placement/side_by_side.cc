@@ -22,12 +22,17 @@ Proportion SlowOrWaiting(const AnswerHistory& history, Time from, std::size_t sl
 
 }  // namespace
 
+AnswerCounts SideBySide::OldAnswers(const VersionScene& scene, Time from, Time to) const {
+  AnswerCounts sum = scene.answers.Sum(old_, from, to);
+  for (const SpecHash number : scene.old_numbers) AddTo(sum, scene.answers.Sum(number, from, to));
+  return sum;
+}
+
 VersionSlice SideBySide::SliceUntil(const VersionScene& scene, Time end) const {
-  const AnswerTable& answers = scene.answers;
-  return {ErrorsOf(answers.Sum(scene.service.hash, sliced_until_, end)),
-          ErrorsOf(answers.Sum(old_, sliced_until_, end)),
-          answers.Sum(old_, sliced_until_ - kSampleSkew, sliced_until_).errors,
-          answers.Sum(old_, end, end + kSampleSkew).errors};
+  return {ErrorsOf(scene.answers.Sum(scene.service.hash, sliced_until_, end)),
+          ErrorsOf(OldAnswers(scene, sliced_until_, end)),
+          OldAnswers(scene, sliced_until_ - kSampleSkew, sliced_until_).errors,
+          OldAnswers(scene, end, end + kSampleSkew).errors};
 }
 
 // A client whose every fourth request fails, before four replicas in turn, sends all of those to one of them.
@@ -47,7 +52,7 @@ void SideBySide::CompareTimes(const VersionScene& scene, std::size_t old_slow_cl
   }
   if (first == nullptr) return;
   const Time recent = std::max(from_, scene.now - kSlowSpan);
-  const AnswerCounts old = scene.answers.Sum(old_, recent);
+  const AnswerCounts old = OldAnswers(scene, recent);
   if (ErrorsOf(old).share() > 0.25) return;  // errors are quick
   const std::size_t slow_class = old.requests > 0 ? SlowClass(old, spec.outliers) : old_slow_class;
   if (slow_class >= kTimeClasses) return;
@@ -56,7 +61,7 @@ void SideBySide::CompareTimes(const VersionScene& scene, std::size_t old_slow_cl
   outcome.slow = is_slow(recent) && SlowOf(old, slow_class).share() < 0.25;
   if (!outcome.slow || scene.now - first->first_at < WarmupOf(spec.outliers) + kSlowSpan / 2) return;
   const Proportion fresh = SlowOrWaiting(*first, from_, slow_class);
-  const Proportion others = SlowOf(scene.answers.Sum(old_, from_), slow_class);
+  const Proportion others = SlowOf(OldAnswers(scene, from_), slow_class);
   if (is_slow(from_) && is_slow(scene.now - kSlowSpan / 2) &&
       ChanceOfWorse(fresh, others) < DoubtOf(spec.outliers))
     outcome.worse = {SlowWords(fresh, others, slow_class, kMeanwhile) + ConfidenceWords(spec)};
@@ -73,8 +78,7 @@ SideBySide::Outcome SideBySide::Step(const VersionScene& scene, std::size_t old_
   } else {
     slices_.pop_back();
   }
-  Outcome outcome{ErrorsOf(scene.answers.Sum(scene.service.hash, from_)),
-                  ErrorsOf(scene.answers.Sum(old_, from_))};
+  Outcome outcome{ErrorsOf(scene.answers.Sum(scene.service.hash, from_)), ErrorsOf(OldAnswers(scene, from_))};
   outcome.moved = HaveOnlyMoved(outcome.fresh, outcome.old);
   CompareTimes(scene, old_slow_class, outcome);
   if (proof && !HaveOnlyMoved(proof->fresh, proof->old))

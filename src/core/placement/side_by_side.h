@@ -26,6 +26,7 @@ class SideBySide {
   Outcome Step(const VersionScene& scene, std::size_t old_slow_class);
 
  private:
+  AnswerCounts OldAnswers(const VersionScene& scene, Time from, Time to = kNever) const;
   VersionSlice SliceUntil(const VersionScene& scene, Time end) const;
   bool HaveOnlyMoved(Proportion fresh, Proportion old) const;
   void CompareTimes(const VersionScene& scene, std::size_t old_slow_class, Outcome& outcome) const;

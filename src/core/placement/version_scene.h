@@ -25,6 +25,8 @@ struct VersionScene {
   std::vector<ServingReplica> replicas{};  // of all versions
   bool changing = false;                   // a further replica starts or stops
   bool dependency_down = false;            // a service that this one may need does not serve
+  std::vector<SpecHash>
+      old_numbers{};  // the versions of other numbers of its set that serve and are yet to be replaced
 };
 
 // A version is clearly worse.

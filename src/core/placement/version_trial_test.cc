@@ -33,7 +33,9 @@ class Trials : public testing::Test {
     replicas_.push_back({ReplicaId{last_id_}, version, static_cast<WallMs>(last_id_)});
   }
   VersionScene Scene() const {
-    return {now_, ToMs(now_.time_since_epoch()), service_, answers_, replicas_, false, dependency_down_};
+    return {
+        now_,        ToMs(now_.time_since_epoch()), service_, answers_, replicas_, false, dependency_down_,
+        old_numbers_};
   }
   void Run(Duration span) {
     for (const Time end = now_ + span; now_ < end && !outcome_.fallback;) {
@@ -41,6 +43,8 @@ class Trials : public testing::Test {
       AnswerReport report;
       for (const ServingReplica& replica : replicas_)
         report.samples.push_back({replica.id, "web", replica.spec, {}});
+      for (const SpecHash number : old_numbers_)
+        report.samples.push_back({ReplicaId{number.value}, "other", number, {}});
       for (int i = 0; i < per_sample_; ++i) {
         ReplicaSample& sample = report.samples[++requests_ % report.samples.size()];
         const Answer answer = behave_(sample.spec == kNewVersion, requests_);
@@ -81,6 +85,7 @@ class Trials : public testing::Test {
   std::uint64_t last_id_ = 0, requests_ = 0;
   int per_sample_ = 10;
   bool dependency_down_ = false;
+  std::vector<SpecHash> old_numbers_;
   Behave behave_ = [](bool, std::uint64_t) { return Answer{}; };
   std::optional<VersionTrial> trial_;
   VersionTrial::Outcome outcome_;
@@ -94,6 +99,16 @@ TEST_F(Trials, AVersionThatFailsGivesWayWithinTwoSeconds) {
   const FallbackDoc fallback = outcome_.fallback.value_or(FallbackDoc{});
   EXPECT_EQ(fallback.to, kOldVersion);
   EXPECT_TRUE(fallback.cause.contains("(100 %), the old one 0 of")) << fallback.cause;
+}
+
+TEST_F(Trials, ANumberThatFailsIsComparedWithTheOtherNumbers) {
+  behave_ = [](bool is_new, std::uint64_t) { return Answer{is_new}; };
+  old_numbers_ = {SpecHash{101}, SpecHash{102}};
+  replicas_.resize(1);
+  Deploy();
+  replicas_.erase(replicas_.begin());
+  Run(2s);
+  EXPECT_EQ(outcome_.fallback.value_or(FallbackDoc{}).to, kOldVersion);
 }
 
 TEST_F(Trials, FivePercentOfErrorsAreFound) {
