@@ -15,6 +15,7 @@
 #include "core/intent/keys.h"
 #include "core/intent/mirror_notes.h"
 #include "core/model/mirror_postponed.h"
+#include "core/model/sleep.h"
 #include "core/node/engine_facts.h"
 
 namespace hs {
@@ -244,7 +245,7 @@ void DescribeMirror(const NodeView& view, const MirrorOrder& order, const Mirror
 // Empty: all its services could start there. Takes their room.
 std::string WhyNoRoom(const MirrorHealth& health, const MirrorSideHealth& copy, FreeRoom& room) {
   for (const DesiredService* service : health.services) {
-    for (std::uint32_t i = 0; i < service->replicas; ++i) {
+    for (std::uint32_t i = 0; i < ReplicasOnCall(*service); ++i) {
       if (!room.TakeOn(copy.box, *service))
         return fmt::format("{} has an equal copy, but lacks the room for {} or may not run it", copy.name,
                            service->spec.name);

@@ -12,6 +12,7 @@
 #include "api/why/why_parts.h"
 #include "core/intent/affinity_groups.h"
 #include "core/intent/keys.h"
+#include "core/model/sleep.h"
 
 namespace hs {
 namespace {
@@ -262,7 +263,7 @@ void AddMirrorToWhy(const NodeView& view, const DesiredService& service, Why& wh
   const bool stops = condition == MirrorCondition::kHeld || condition == MirrorCondition::kNoWriter ||
                      condition == MirrorCondition::kPreparing || condition == MirrorCondition::kChanging;
   const std::string words = fmt::format("volume {}: {}", VolumesInWords(*mirror), mirror->says);
-  if (stops && service.replicas > 0 && !service.done) {
+  if (stops && IsOnCall(service) && !service.done) {
     // What the plan advises for a plain volume on a lost box does not hold.
     why.cause = fmt::format("{} waits for its {}", service.spec.name, words);
     why.code = ReasonCode::kNone;

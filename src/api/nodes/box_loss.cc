@@ -18,6 +18,7 @@
 #include "core/intent/affinity_groups.h"
 #include "core/intent/path_notes.h"
 #include "core/model/places.h"
+#include "core/model/sleep.h"
 #include "core/node/engine_facts.h"
 
 namespace hs {
@@ -52,6 +53,11 @@ class LossSurvey {
       routed_ = routed_ || service.spec.http || !service.spec.ports.empty();
     }
     for (const ReplicaRow& row : ReplicasOf(view)) Count(row);
+    for (const DesiredService& service : view.services) {
+      // It would wake on the box of its data.
+      if (IsAsleep(service) && service.group.box && serving_.try_emplace(service.spec.name, 1).second)
+        serving_on_[service.group.box][service.spec.name] = 1;
+    }
   }
 
   std::vector<Loss> Of(const Member& box) const {
@@ -132,14 +138,14 @@ class LossSurvey {
       losses.back().text += " Its mirror has no other copy that is known to be equal.";
     }
     for (const DesiredService* service : mirror.services) {
-      if (copy->cost.empty() || service->replicas == 0) continue;
+      if (copy->cost.empty() || !IsOnCall(*service)) continue;
       const std::string& name = service->spec.name;
       const bool by_itself = copy->survival == Survival::kByItself;
       losses.push_back({by_itself ? LossKind::kInterruption : LossKind::kOutage, "", name,
                         fmt::format("{} {}.", name, copy->cost), copy->survival == Survival::kByCommand});
       if (copy != &mirror.copies.front() || copy->survival == Survival::kNot) continue;
       for (const MirrorSideHealth& next : mirror.copies) {
-        for (std::uint32_t i = 0; &next != copy && next.recorded && i < service->replicas; ++i)
+        for (std::uint32_t i = 0; &next != copy && next.recorded && i < ReplicasOnCall(*service); ++i)
           rooms.TakeOn(next.box, *service);
       }
     }

@@ -90,6 +90,24 @@ TEST(BoxLoss, AVolumeWithoutBackupsIsLostWholeAndItsServiceStaysDown) {
             "n1 outage: db stops until you act: the volume data is on that box.\n");
 }
 
+TEST(BoxLoss, ASleepingServiceIsLostWithTheBoxOfItsVolume) {
+  LossScene scene;
+  scene.AddVolume();
+  const std::string awake = scene.Told();
+  scene.spec.scale = ScaleSpec{.min = 0, .max = 1};
+  scene.on = {};
+  scene.change = [](NodeView& view) {
+    view.services[0].replicas = 0;
+    view.services[0].tried_on = TestNode(1);
+    view.services[0].sleep = SleepState::kAsleep;
+  };
+  EXPECT_EQ(scene.Told(), awake);
+  NodeView view = scene.View();
+  view.members[0].meta.Edit().roles.disk = DiskFault::kHung;
+  EXPECT_THAT(json::serialize(Body(Ask(view, "GET", "/v1/why/db"))),
+              testing::HasSubstr("cannot start: its data is on n1, whose disk hangs"));
+}
+
 TEST(BoxLoss, ABackupCountsOnlyIfItIsThereOutlivesTheBoxAndHasNotFailedItsTest) {
   const struct {
     std::function<void(LossScene&)> change;

@@ -25,10 +25,11 @@ inline bool IsAsleep(const DesiredService& service) {
 inline bool ScalesOut(const ServiceSpec& spec) {
   return spec.scale && !(MaySleep(spec) && spec.scale->max == 1);
 }
-// It has replicas, or gets one with the next request.
-inline bool IsOnCall(const DesiredService& service) {
-  return service.replicas > 0 || SleepsWhenIdle(service);
+// The replicas that it has, or gets with the next request.
+inline std::uint32_t ReplicasOnCall(const DesiredService& service) {
+  return service.replicas == 0 && SleepsWhenIdle(service) ? 1 : service.replicas;
 }
+inline bool IsOnCall(const DesiredService& service) { return ReplicasOnCall(service) > 0; }
 inline Duration IdleOf(const ScaleSpec& scale) { return scale.idle == 0s ? kSleepIdleDefault : scale.idle; }
 
 // Whether requests wait while no replica serves.

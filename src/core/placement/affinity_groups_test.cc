@@ -2,6 +2,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "core/placement/mirror_boxes.h"
 #include "core/placement/test_world.h"
 
 namespace hs {
@@ -62,6 +63,21 @@ TEST(AffinityGroups, AMirroredServiceStartsOnItsNewWriterAlsoDuringAQuarantine) 
   w.services[0].group.standby = Box(1);
   w.Settle();
   EXPECT_EQ(BoxOf(w, "db"), 2);
+}
+
+TEST(AffinityGroups, ASleepingServiceKeepsItsRoomOnTheSecondBoxOfItsMirror) {
+  World w(1);
+  w.members[Box(1)].meta.Edit().capacity = {1000, 1ULL << 30};
+  DesiredService db;
+  db.spec.reserve.cpu_millicores = 600;
+  db.spec.scale = ScaleSpec{.min = 0, .max = 1};
+  db.fixed = false;
+  db.replicas = 0;
+  db.group.standby = Box(1);
+  Fleet fleet(w.now, w.members, {});
+  ASSERT_NE(fleet.Place(db.spec, fleet.NewSpread()), kNoBox);
+  ReserveOnStandbys({db}, fleet);
+  EXPECT_EQ(fleet.Place(db.spec, fleet.NewSpread()), kNoBox);
 }
 
 TEST(AffinityGroups, AServiceWaitsForTheBoxThatHasItsVolumeAndNeverStartsEmptyElsewhere) {

@@ -6,6 +6,7 @@
 #include "core/model/devices.h"
 #include "core/model/mirror_label.h"
 #include "core/model/pool_label.h"
+#include "core/model/sleep.h"
 #include "core/placement/host_path_refusal.h"
 
 namespace hs {
@@ -15,8 +16,8 @@ constexpr std::size_t kUnfitBoxesNamed = 3;
 
 Resources ReserveOfAllReplicas(const DesiredService& service) {
   Resources all = service.spec.reserve;
-  all.cpu_millicores *= service.replicas;
-  all.memory_bytes *= service.replicas;
+  all.cpu_millicores *= ReplicasOnCall(service);
+  all.memory_bytes *= ReplicasOnCall(service);
   return all;
 }
 
