@@ -317,8 +317,12 @@ void LookAtAnswers(const NodeView& view, const DesiredService& service, const St
 
 std::string WhyNotRunning(const NodeView& view, const DesiredService& service) {
   if (!service.fallback.empty()) return "went back to the version before";
-  if (service.done || service.replicas == 0) return {};
+  if (service.done) return {};
   if (WorseVersion(view, service)) return "answered worse than the version before";
+  if (service.replicas == 0) {  // only the events still tell how its rollout went
+    const bool failed = !IsAsleep(service) && Stopped(view, {service.spec.name}, service.revision) != nullptr;
+    return failed ? "did not become healthy" : "";
+  }
   const Level level = LevelOf(view, service, service.revision);
   const std::string trouble = level.trouble.empty() ? "" : ": " + level.trouble;
   if (WaitsForTheEndOf(view, service) != nullptr) return "did not complete" + trouble;
@@ -470,12 +474,12 @@ std::vector<FailedRollout> FailedRollouts(const NodeView& view) {
   for (const DesiredService& service : view.services) {
     const bool suspect = suspects.contains(service.spec.name) || WorseVersion(view, service);
     if (service.fallback.empty() && (service.done || !suspect)) continue;
-    if (service.replicas == 0 && !service.done) continue;
+    if (!IsOnCall(service) && !service.done) continue;
     std::string cause = WhyRolloutFailed(view, service);
     if (cause.empty()) continue;
     const Level level = LevelOf(view, service, service.revision);
     failed.push_back({&service, std::move(cause), AilingReplicaOf(view, service),
-                      (service.fallback.empty() ? level.serving : level.healthy) > 0,
+                      (service.fallback.empty() ? level.serving : level.healthy) > 0 || IsAsleep(service),
                       WorseVersion(view, service).has_value()});
   }
   return failed;

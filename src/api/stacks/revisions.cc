@@ -60,6 +60,9 @@ Documents DocumentsAfter(const NodeView& view, const Writes& writes) {
 RevisionWriter WriterOf(const NodeView& view) {
   RevisionWriter::Facts facts{.revisions_kept = view.tunables.revisions_kept};
   for (const ReplicaRow& row : ReplicasOf(view)) facts.running.insert(row.status->spec);
+  for (const DesiredService& service : view.services) {
+    if (!service.fallback.empty()) facts.running.insert(service.hash);  // also while it sleeps or is stopped
+  }
   Documents documents = DocumentMap(view);
   if (AllKeepNotes(view, documents))
     facts.failure = [&view](const std::string& stack) { return WhyNotRolledOut(view, stack); };

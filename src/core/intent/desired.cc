@@ -110,6 +110,10 @@ SpecHash VersionBefore(const Documents& documents, const Stack& stack, const std
                        SpecHash newest) {
   const FallbackDoc* fallback = FallbackOf(documents, service);
   for (std::size_t i = 1; i < stack.revisions.size(); ++i) {
+    // The revision that went back may have been deleted for disk space.
+    if (fallback != nullptr && fallback->to != newest && stack.revisions[i].number < fallback->revision &&
+        fallback->revision < stack.revisions[i - 1].number)
+      return fallback->to;
     const std::vector<ServiceSpec> versions = VersionsOf(documents, stack.revisions[i]);
     const ServiceSpec* spec = FindSpec(versions, service);
     if (spec == nullptr) continue;
