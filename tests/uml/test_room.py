@@ -39,6 +39,20 @@ class NewMirror(ShopCase):
         self.assertEqual(writer.run("cat /sys/fs/ext4/drbd20000/errors_count"), "0\n")
 
 
+class Forecast(ShopCase):
+    def test_a_mirror_that_fills_the_smaller_disk_of_its_follower_is_named_before_it_is_full(self):
+        folder = volume_on(self.writer)
+        self.follower.run(f"fallocate -l {free_in(self.follower, '/data') - 700 * MIB} /data/other")
+        share = (free_in(self.writer, folder) + 700 * MIB) // 70
+        for number in range(70):
+            due = time.monotonic() + 4
+            self.writer.run(f"fallocate -l {share} {folder}/{number}")
+            if re.search(f"{self.follower.name}.*mirrored volume shop_data will be full", self.shop.command("status").stdout):
+                return
+            time.sleep(max(0, due - time.monotonic()))
+        self.fail("no forecast")
+
+
 class SlowPath(ShopCase):
     options = {**ShopCase.options, "environment": "HOMEOSTAT_MIRROR_SPARE_MB=512 HOMEOSTAT_MIRROR_RESET_MB=1"}
     CARRIES = 4 * MIB

@@ -288,7 +288,11 @@ void CopyState::Report() {
   if (routine && status.record.generation != 0) status.record.mark = 0;
   if (device_.mounted) {
     status.volumes = device_.volumes;
-    const std::uint64_t step = std::max<std::uint64_t>(device_.size_bytes / 64, 1);
+    // Finer as the room ends, since both boxes forecast from it.
+    const std::uint64_t limit = RoomFor(device_.used_bytes).facts.limit_bytes;
+    const std::uint64_t fine =
+        std::max<std::uint64_t>(std::bit_floor(limit - std::min(limit, device_.used_bytes)) / 128, 1 << 20);
+    const std::uint64_t step = std::clamp<std::uint64_t>(device_.size_bytes / 64, 1, fine);
     status.used_bytes = (device_.used_bytes + step - 1) / step * step;
   }
   if (device_.out_of_sync_bytes != 0) status.behind_bytes = std::bit_ceil(device_.out_of_sync_bytes);

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/text.h"
+#include "core/model/sleep.h"
 #include "runtime/agent/disk_survey.h"
 #include "runtime/container/network_mounts.h"
 #include "runtime/os/files.h"
@@ -42,8 +43,8 @@ bool HasResult(const std::future<Value>& future) {
   return future.valid() && future.wait_for(0s) == std::future_status::ready;
 }
 
-// By name. A mirrored volume is not in DATA/volumes, so its mount is never touched.
-void AddWrittenPaths(const std::filesystem::path& data_dir, const RunningReplica& replica,
+// By name. A mirrored volume is not in DATA/volumes, so its mount is never touched. `replica`: null if none runs.
+void AddWrittenPaths(const std::filesystem::path& data_dir, const RunningReplica* replica,
                      const ServiceSpec& spec, std::map<std::string, std::filesystem::path>& paths) {
   for (std::size_t i = 0; i < spec.mounts.size(); ++i) {
     const Mount& mount = spec.mounts[i];
@@ -52,11 +53,11 @@ void AddWrittenPaths(const std::filesystem::path& data_dir, const RunningReplica
     if (mount.kind == MountKind::kVolume)
       paths["the volume " + mount.source] = data_dir / "volumes" / mount.source;
     if (mount.kind == MountKind::kHostPath) paths["the path " + mount.source] = mount.source;
-    if (mount.kind != MountKind::kNetwork) continue;
+    if (mount.kind != MountKind::kNetwork || replica == nullptr) continue;
     // It is mounted in the namespace of the shim.
-    const std::filesystem::path inside = ReplicaDir(data_dir, replica.id).path() / MountPointOf(i);
+    const std::filesystem::path inside = ReplicaDir(data_dir, replica->id).path() / MountPointOf(i);
     paths["the volume " + mount.source] =
-        "/proc/" + std::to_string(replica.pids.shim.pid) + "/root" + inside.string();
+        "/proc/" + std::to_string(replica->pids.shim.pid) + "/root" + inside.string();
   }
 }
 
@@ -115,8 +116,16 @@ void FillWatch::BeginReadings(Time now, const ProcessHost& processes) {
     const auto service =
         std::ranges::find(services, replica.service,
                           [](const DesiredService& one) -> const std::string& { return one.spec.name; });
-    if (service != services.end()) AddWrittenPaths(data_dir, replica, service->spec, paths);
+    if (service != services.end()) AddWrittenPaths(data_dir, &replica, service->spec, paths);
   }
+  // A service that sleeps or runs by a schedule will write there again.
+  std::map<std::string, std::filesystem::path> wanted;
+  for (const DesiredService& service : services) {
+    if (service.spec.cron || SleepsWhenIdle(service))
+      AddWrittenPaths(data_dir, nullptr, service.spec, wanted);
+  }
+  std::erase_if(wanted, [&](const auto& entry) { return !places_.contains(entry.first); });
+  paths.merge(wanted);
   for (const auto& [name, path] : paths) {
     Place& place = PlaceNamed(name);
     place.used_at = now;
@@ -132,7 +141,7 @@ void FillWatch::BeginReadings(Time now, const ProcessHost& processes) {
 }
 
 void FillWatch::TakeReading(Time now, const std::string& name, Place& place) {
-  Reading reading = place.reading.get();
+  const Reading reading = place.reading.get();
   if (reading.room.total.bytes == 0) return;
   place.device = reading.device;
   const auto first =
@@ -142,22 +151,43 @@ void FillWatch::TakeReading(Time now, const std::string& name, Place& place) {
     place.rests_until = now + kSameDiskRest;
     return;
   }
-  // A mirror reserves its space in large steps, and its service fills that steadily.
-  for (const MirrorStatus& mirror : name.empty() ? OwnMirrors() : std::vector<MirrorStatus>{})
-    reading.room.free.bytes += mirror.size_bytes - std::min(mirror.size_bytes, mirror.used_bytes);
-  place.free_bytes = reading.room.free.bytes;
-  saved_free_.try_emplace(name, place.free_bytes);
-  place.disk.Sample(now, reading.room);
+  const auto sample = [&](const std::string& of, const DiskRoom& room) {
+    Place& sampled = PlaceNamed(of);
+    sampled.used_at = now;
+    sampled.free_bytes = room.free.bytes;
+    saved_free_.try_emplace(of, room.free.bytes);
+    sampled.disk.Sample(now, room);
+  };
+  sample(name, reading.room);
+  if (!name.empty()) return;
+  // A mirror reserves its space in large steps, and its service fills that steadily. Nothing else can use it.
+  for (const auto& [of, mirror] : OwnMirrors()) {
+    DiskRoom room = reading.room;
+    room.free.bytes += mirror.size_bytes - std::min(mirror.size_bytes, mirror.used_bytes);
+    room.total.inodes = 0;
+    sample(of, room);
+  }
 }
 
-// Those whose used space this box knows.
-std::vector<MirrorStatus> FillWatch::OwnMirrors() {
+// By the name of their place. The used space is the writer's word; a mirror without one is left out.
+std::map<std::string, MirrorStatus> FillWatch::OwnMirrors() {
   if (box_.node().MirrorOrders().empty()) return {};
   const NodeView view = box_.View();
-  const auto own = view.reports.find(view.self);
-  if (own == view.reports.end()) return {};
-  std::vector<MirrorStatus> mirrors = std::get<NodeReport>(*own->second).mirrors;
-  std::erase_if(mirrors, [](const MirrorStatus& mirror) { return mirror.used_bytes == 0; });
+  std::map<std::string, MirrorStatus> mirrors;
+  for (const MirrorOrder& order : box_.node().MirrorOrders()) {
+    MirrorStatus own;
+    for (const NodeId box : order.boxes) {
+      const auto report = view.reports.find(box);
+      if (report == view.reports.end()) continue;
+      for (const MirrorStatus& side : std::get<NodeReport>(*report->second).mirrors) {
+        if (side.id != order.id) continue;
+        if (box == view.self) own.size_bytes = side.size_bytes;
+        own.used_bytes = std::max(own.used_bytes, side.used_bytes);
+      }
+    }
+    if (own.size_bytes > 0 && own.used_bytes > 0 && !order.volumes.empty())
+      mirrors["the mirrored volume " + order.volumes.front()] = std::move(own);
+  }
   return mirrors;
 }
 
@@ -165,12 +195,7 @@ void FillWatch::LookAtSurvey(Time now) {
   FillingDisk& disk = PlaceNamed("").disk;
   if (HasResult(survey_)) {
     Survey survey = survey_.get();
-    for (const MirrorStatus& mirror : OwnMirrors()) {
-      const auto& orders = box_.node().MirrorOrders();
-      const auto order = std::ranges::find(orders, mirror.id, &MirrorOrder::id);
-      if (order != orders.end() && !order->volumes.empty())
-        survey.users.push_back({"the mirrored volume " + order->volumes.front(), {mirror.used_bytes, 0}});
-    }
+    for (const auto& [name, mirror] : OwnMirrors()) survey.users.push_back({name, {mirror.used_bytes, 0}});
     disk.Surveyed(now, survey.took, std::move(survey.users));
   }
   if (survey_.valid() || !disk.WantsSurvey(now)) return;

@@ -57,7 +57,7 @@ class FillWatch {
   void TakeReading(Time now, const std::string& name, Place& place);
   void LookAtSurvey(Time now);
   void Save(Time now);
-  std::vector<MirrorStatus> OwnMirrors();
+  std::map<std::string, MirrorStatus> OwnMirrors();
 
   BoxDriver& box_;
   const std::filesystem::path data_dir_;
