@@ -3,6 +3,9 @@
 #include <fmt/format.h>
 
 #include <map>
+#include <ranges>
+
+#include "core/model/sleep.h"
 
 namespace hs {
 namespace {
@@ -44,6 +47,23 @@ std::map<std::string, MemoryTrouble> MemoryTroublesAmong(const NodeView& view,
     MemoryTrouble& newest = by_service[row.status->service];
     if (kills.last_ms >= newest.at_ms) newest = TroubleOfKills(view, row);
   }
+  // Replicas that sleep or have ended their run take their counts with them.
+  for (const auto& body : view.events | std::views::reverse) {
+    const auto* event = std::get_if<Event>(body.get());
+    if (event == nullptr || event->reason.code != ReasonCode::kMemoryKill ||
+        event->at_ms < view.wall_ms - ToMs(kMemoryKillShown))
+      continue;
+    const DesiredService* service = FindService(view, event->reason.about);
+    if (service == nullptr || (!service->spec.cron && !SleepsWhenIdle(*service)) ||
+        event->at_ms < service->revision.wall_ms)
+      continue;
+    const std::string& name = service->spec.name;
+    by_service.try_emplace(
+        name, MemoryTrouble{NodeName(view, event->node),
+                            fmt::format("{} ran out of memory at {}: {}", event->subject,
+                                        WhenText(event->at_ms), event->cause),
+                            fmt::format("fix the leak of {}, or give it more memory", name), event->at_ms});
+  }
   return by_service;
 }
 
@@ -59,7 +79,7 @@ WallMs ShortSince(const NodeView& view, const NodesSaying& trouble) {
 
 std::optional<MemoryTrouble> MemoryTroubleOf(const NodeView& view, const std::string& service) {
   const auto found = MemoryTroublesAmong(view, ReplicasOf(view, service));
-  return found.empty() ? std::nullopt : std::optional(found.begin()->second);
+  return found.contains(service) ? std::optional(found.at(service)) : std::nullopt;
 }
 
 std::vector<NodesSaying> MemoryTroubles(const NodeView& view) {

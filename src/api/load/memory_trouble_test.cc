@@ -27,5 +27,20 @@ TEST(MemoryTrouble, AKillIsATroubleAndAnAlertAtOnceForTenMinutes) {
   EXPECT_FALSE(MemoryTroubleOf(view, "web"));
 }
 
+TEST(MemoryTrouble, AKillOutlastsTheReplicaOfAServiceThatSleeps) {
+  NodeView view = TestView();
+  view.wall_ms = 1'700'000'000'000;
+  Event killed;
+  killed.at_ms = view.wall_ms;
+  killed.reason = {ReasonCode::kMemoryKill, "web"};
+  view.events.push_back(std::make_shared<const RecordBody>(killed));
+  view.services[1].spec.scale = ScaleSpec{.min = 0, .max = 1};
+  view.services[1].fixed = false;
+  EXPECT_TRUE(MemoryTroubleOf(view, "web"));
+  EXPECT_FALSE(MemoryTroubleOf(view, "api"));
+  view.wall_ms += ToMs(11min);
+  EXPECT_FALSE(MemoryTroubleOf(view, "web"));
+}
+
 }  // namespace
 }  // namespace hs

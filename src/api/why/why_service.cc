@@ -278,6 +278,17 @@ std::string UnattendedWords(const std::string& name, const Unattended& found) {
       name, box);
 }
 
+// Empty: it is awake, or the box of its data is well.
+std::string WhyCannotWake(const NodeView& view, const DesiredService& service) {
+  const Member* box = IsAsleep(service) ? FindMember(view, service.group.box) : nullptr;
+  if (box == nullptr) return {};
+  const bool hangs = box->meta->roles.disk == DiskFault::kHung;
+  if (!hangs && IsPresent(box->state)) return {};
+  return fmt::format("{} is asleep and cannot start: its data is on {}, {}", service.spec.name,
+                     box->meta->name,
+                     hangs ? "whose disk hangs" : fmt::format("which is {}", ToString(box->state)));
+}
+
 Finding Find(const NodeView& view, const DesiredService& service, int chain) {
   const std::string& name = service.spec.name;
   Finding found;
@@ -317,8 +328,12 @@ Finding Find(const NodeView& view, const DesiredService& service, int chain) {
     found.cause = fmt::format(
         "{} replicas of {} are healthy where {} are asked for: the surplus drains before it stops",
         count.healthy, name, count.desired);
+  } else if (std::string locked = WhyCannotWake(view, service); !locked.empty()) {
+    found.cause = std::move(locked);
+    found.advice = {"homeostat why " + NodeName(view, service.group.box) + "  says what is wrong there"};
   } else if (auto memory = MemoryTroubleOf(view, name)) {
-    found.cause = fmt::format("{} runs now, but on {} {}", name, memory->box, memory->cause);
+    found.cause = fmt::format("{} {} now, but on {} {}", name, IsAsleep(service) ? "sleeps" : "runs",
+                              memory->box, memory->cause);
     found.advice = {std::move(memory->advice)};
   } else if (auto ailment = Ailment(view, service)) {
     found = *std::move(ailment);
