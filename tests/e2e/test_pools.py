@@ -116,7 +116,8 @@ class Replacement(PoolCase):
         site.image = {"installed": False}
         site.deploy_web(1, 2)
         site.add_pool("--max", "1")
-        self.cluster.cli("scale", "web=2", check=False)
+        scaled = run(self.cluster, "scale", "web=2", "--data", self.cluster.any_node().data)
+        self.assertIn("The pool burst orders boxes", scaled.stderr)
         site.wait(lambda: site.answering_box() == "burst-1", "the new box serves")
         link = self.cluster.cli("dashboard", "--print").strip()
         subprocess.run(["node", HERE / "pools.mjs", shutil.which("chromium"), link], check=True, timeout=2 * PATIENCE)

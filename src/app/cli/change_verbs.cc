@@ -11,6 +11,7 @@
 #include "api/find.h"
 #include "app/cli/answer_codes.h"
 #include "app/cli/nodes/shutdown.h"
+#include "app/cli/stacks/await_stack.h"
 #include "app/cli/times.h"
 #include "app/cli/verbs.h"
 #include "app/cli/words.h"
@@ -106,7 +107,7 @@ void Scale(CliContext& context, const std::vector<std::string>& texts) {
     if (!wish.replicas) continue;
     const std::string reason = ShortageOf(context, wish.service, *wish.replicas);
     if (reason.empty()) continue;
-    PrintError(fmt::format("homeostat: accepted, but cannot be placed now: {}\n", reason));
+    PrintError(fmt::format("homeostat: {}\n", NotPlacedWords(context, reason)));
     context.exit_code = 2;
   }
 }

@@ -109,7 +109,7 @@ Ending AwaitHealthy(CliContext& context, const std::string& stack, const std::st
                                                    : std::chrono::steady_clock::time_point::max();
       if (progress.at("short").as_bool() && now - short_since > kShortHolds) {
         if (progress.at("stopped").as_bool()) return {1, Word(progress, "reason")};
-        return {2, "accepted, but cannot be placed now: " + Word(progress, "reason")};
+        return {2, NotPlacedWords(context, Word(progress, "reason"))};
       }
     } catch (const CliError& error) {
       // The deploy itself is written; an agent that restarts meanwhile must not end the wait.
@@ -136,6 +136,18 @@ Ending AwaitHealthy(CliContext& context, const std::string& stack, const std::st
 }
 
 }  // namespace
+
+std::string NotPlacedWords(CliContext& context, const std::string& reason) {
+  std::string words = "accepted, but cannot be placed now: " + reason;
+  const auto status = ParseBody(context.Get("/v1/status"));
+  if (const auto* pools = status.as_object().if_contains("pools")) {
+    for (const auto& pool : pools->as_array()) {
+      words += fmt::format(". The pool {0} orders boxes if they help, up to {1}: homeostat why {0}",
+                           Word(pool, "pool"), Word(pool, "max"));
+    }
+  }
+  return words;
+}
 
 void AwaitStack(CliContext& context, const Awaited& awaited, const std::string& answer,
                 std::optional<std::int64_t> timeout_s) {

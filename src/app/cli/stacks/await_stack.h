@@ -21,4 +21,7 @@ struct Awaited {
 void AwaitStack(CliContext& context, const Awaited& awaited, const std::string& answer,
                 std::optional<std::int64_t> timeout_s);
 
+// The message of exit code 2, with the pools that may help.
+std::string NotPlacedWords(CliContext& context, const std::string& reason);
+
 }  // namespace hs
