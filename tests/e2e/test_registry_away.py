@@ -15,7 +15,7 @@ STORE, HUB = "127.47.8.200:5000", "127.47.8.201:5000"
 
 
 class Hub(http.server.BaseHTTPRequestHandler):
-    """Stands before a real registry, and wants a token as Docker Hub does. `server.failures`: a status by method."""
+    """Stands before a real registry, and wants a token as Docker Hub does. `server.failures`: a status by method, 0 for none."""
 
     def handle(self):
         if self.rfile.peek(1)[:1].isalpha():  # skopeo tries TLS first
@@ -38,6 +38,8 @@ class Hub(http.server.BaseHTTPRequestHandler):
 
     def do_GET(self):
         status, headers, body = self.answer()
+        if not status:
+            return
         self.send_response(status)
         for name, value in headers.items():
             self.send_header(name, value)
@@ -103,7 +105,8 @@ class RegistryAway(ClusterCase):
         self.assertNotIn("cluster has", self.deploy("moving:1"))
         self.assertEqual(self.hub.asked, ["HEAD"])
         second = self.tag("moving:1", "v2s2")
-        self.assertIn("may not be the newest", self.deploy("moving:1", {"GET": 503}))
+        for status in (503, 522, 0):
+            self.assertIn("may not be the newest", self.deploy("moving:1", {"GET": status}))
         self.assert_runs(first)
         self.deploy("moving:1")
         self.assert_runs(second)

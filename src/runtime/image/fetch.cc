@@ -44,6 +44,7 @@ constexpr Known kKnown[] = {
     {"token has expired", "{} refuses the stored log-in: renew it with `homeostat registry login {}`"},
     {"service unavailable", "{} is unavailable (HTTP 503): try again later"},
     {"bad gateway", "{} is unavailable (HTTP 502): try again later"},
+    {"\": eof", "{} closes connections without an answer: try again later"},
     {"manifest unknown", "{} has no such image or tag"},
     {"name unknown", "{} has no such image"},
     {"repository name not known", "{} has no such image"},
@@ -92,7 +93,8 @@ std::string Translate(const ProgramEnd& reply, const std::string& registry) {
 bool IsRegistryAway(const ProgramEnd& reply) {
   constexpr std::string_view kSigns[] = {"toomanyrequests", "too many requests",   "internal server error",
                                          "bad gateway",     "service unavailable", "gateway time",
-                                         "dial tcp",        "handshake timeout",   "connection reset"};
+                                         "dial tcp",        "handshake timeout",   "connection reset",
+                                         "from registry 5", "http status: 5",      "\": eof"};
   const std::string said = Lower(LastWords(reply.error));
   return reply.timed_out ||
          std::ranges::any_of(kSigns, [&](std::string_view sign) { return said.contains(sign); });
