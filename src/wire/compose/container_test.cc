@@ -153,6 +153,11 @@ TEST(ComposeContainer, TraefiksLabelsAreTheRoute) {
   EXPECT_FALSE(ImageSpec("labels: {traefik.enable: false, traefik.http.routers.r.rule: 'Host(`a`)'}").http);
   EXPECT_EQ(ImageSpec("x-http: {host: own}\nlabels: {traefik.http.routers.r.rule: 'Host(`a`)'}").http->host,
             "own");
+  EXPECT_THAT(
+      TestProject()
+          .Read({ImageService("x-http: {host: own}\nlabels: {traefik.http.routers.r.middlewares: login}")})
+          .warnings,
+      ElementsAre(HasSubstr("routers.r.middlewares has no effect")));
 }
 
 TEST(ComposeContainer, AServiceMayHaveSeveralRoutes) {

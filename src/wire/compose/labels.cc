@@ -184,6 +184,19 @@ void RefuseClearText(Draft& draft, const std::vector<std::pair<Spot, HttpRoute>>
   }
 }
 
+// Middlewares that it defines still serve other services.
+void WarnOfUnreadLabels(Draft& draft, const std::vector<KeyValue>& labels) {
+  for (const KeyValue& label : labels) {
+    const std::string key = Lower(label.key);
+    if (!key.starts_with("traefik.") || key == "traefik.enable" ||
+        key.starts_with("traefik.http.middlewares."))
+      continue;
+    draft.reader.Warn(label.spot,
+                      label.key + " has no effect: only x-http gives this service routes and guards",
+                      "label " + key);
+  }
+}
+
 }  // namespace
 
 std::uint16_t PortIn(const std::string& text) {
@@ -222,7 +235,8 @@ void ReadRouteLabels(Draft& draft, const Spot& spot) {
       port = PortIn(value);
     draft.labels.emplace_back(label.key, value);
   }
-  if (!enabled || !draft.container || draft.x_http) return;
+  if (!enabled) return;
+  if (!draft.container || draft.x_http) return WarnOfUnreadLabels(draft, labels);
   if (port != 0) draft.spec.container->port = port;
   for (const KeyValue& label : labels)
     ReadBalancerLabel(draft, Lower(label.key), label.value.value_or(""), label.spot);
