@@ -6,7 +6,6 @@ Both servers listen on the loopback of a network namespace that has no way out. 
 import json
 import os
 import pathlib
-import re
 import shutil
 import socket
 import subprocess
@@ -15,6 +14,7 @@ import urllib.request
 from xml.etree import ElementTree
 
 from cluster import ROOT
+from pool_examples import bmc_command, example
 from pool_machines import PATIENCE, Site, needs_sshd, put
 from support import long_only
 
@@ -24,25 +24,6 @@ AWS = f"""#!/bin/sh
 export AWS_ACCESS_KEY_ID=dummy AWS_SECRET_ACCESS_KEY=dummy AWS_EC2_METADATA_DISABLED=true AWS_DEFAULT_REGION=eu-central-1
 export AWS_CONFIG_FILE=/dev/null AWS_SHARED_CREDENTIALS_FILE=/dev/null
 exec /usr/bin/aws --endpoint-url {ENDPOINT} "$@"
-"""
-BMC = """name "bmc"
-set_working_mc 0x20
-startlan 1
-addr 127.0.0.{number} 623
-priv_limit admin
-allowed_auths_admin md5
-guid {number:032x}
-endlan
-chassis_control "{folder}/chassis"
-user 2 true "admin" "dummy" admin 10 md5
-"""
-CHASSIS = """#!/bin/sh
-cd "${0%/*}" || exit
-case $* in
-  "get power") if [ -e on ]; then echo power:1; else echo power:0; fi ;;
-  "set power 1") touch on ;;
-  "set power 0") rm -f on ;;
-esac
 """
 
 
@@ -70,11 +51,7 @@ class Examples(unittest.TestCase):
         self.site.callback(server.kill)
 
     def example(self, name, **settings):
-        text = pathlib.Path(ROOT, "examples/pools", name).read_text()
-        for key, value in settings.items():
-            text, count = re.subn(rf"(?m)^((export )?{key})=.*", rf'\1="{value}"', text)
-            self.assertEqual(count, 1, key)
-        return put(self.site.folder / name, text)
+        return put(self.site.folder / name, example(name, **settings))
 
     def fill_and_empty(self, program, provided):
         """Returns the ids that the boxes had."""
@@ -108,11 +85,7 @@ class Examples(unittest.TestCase):
     def test_ipmi_whose_machines_keep_their_disks(self):
         site = self.site
         for number in (1, 2):
-            folder = site.folder / f"bmc{number}"
-            put(folder / "chassis", CHASSIS, 0o755)
-            commands = put(folder / "commands", "mc_setbmc 0x20\nmc_add 0x20 0 no-device-sdrs 1 1 0 0x80 1 1\nmc_enable 0x20\n")
-            self.serve("ipmi_sim", "-n", "-p", "-s", folder, "-f", commands, "-c",
-                       put(folder / "lan.conf", BMC.format(number=number, folder=folder)))
+            self.serve(*bmc_command(site.folder / f"bmc{number}", f"127.0.0.{number}"))
 
         def powered():
             return {f"burst-{n}": f"10.77.0.10{n}" for n in (1, 2) if (site.folder / f"bmc{n}/on").exists()}

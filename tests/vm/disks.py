@@ -19,7 +19,7 @@ BASE = ("systemd-sysv", "udev", "dbus", "kmod", "iproute2", "procps", "openssh-s
         "linux-image-cloud-amd64")
 NEEDED = ("haproxy", "curl", "nftables", "runc", "skopeo", "uacme")  # what the package depends on or recommends
 MIRRORING = ("drbd-utils", "e2fsprogs", "etcd-server")  # what x-survive needs
-OFFERED = NEEDED + MIRRORING + ("ufw", "docker.io")
+OFFERED = NEEDED + MIRRORING + ("ufw", "docker.io", "ipmitool")
 RELEASED = {"bookworm": ("libfmt9", "libarchive13", "libsqlite3-0")}  # what the package of 0.2 depends on as well
 # They only cost time on an emulated processor.
 MASKED = ("apt-daily.timer", "apt-daily-upgrade.timer", "dpkg-db-backup.timer", "e2scrub_all.timer", "e2scrub_reap.service",

@@ -28,6 +28,7 @@ configs: {hba: {content: "host all all all trust\\n"}}
 """
 # An emulated processor takes minutes to compare the usual 1 GiB after each boot.
 ENVIRONMENT = "[Service]\nEnvironment=HOMEOSTAT_MIRROR_SIZE_MB=128\n"
+IDENTITY = "homeostat exec db -- /busybox sh -c '/busybox hostname && /busybox hostname -i'"
 
 
 def sql(box, statement):
@@ -149,6 +150,7 @@ class Mirrored(MachinesCase):
     def test_a_pulled_plug_loses_no_acknowledged_row_and_writes_resume(self):
         for _ in range(2):
             writer, follower = self.protected()
+            identity = follower.run(IDENTITY)
             writer.pull_plug()
             pulled = time.monotonic()
             try:
@@ -157,6 +159,7 @@ class Mirrored(MachinesCase):
                 print(f"after the plug of {writer.name}: mounted on {follower.name} in {self.seconds(mounted - pulled)}, "
                       f"first commit in {self.seconds(self.await_writes(pulled))}", flush=True)
                 self.assert_all_rows_on(follower)
+                self.assertEqual(follower.run(IDENTITY), identity)
             finally:
                 writer.power_on()
                 writer.wait_for_boot()
