@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "core/control/asking.h"
 #include "core/model/devices.h"
+#include "core/model/mirror_label.h"
 #include "core/placement/mirror_boxes.h"
 
 namespace hs {
@@ -120,11 +121,47 @@ std::uint64_t TasksWorthBoxes(const PoolDemand& demand) {
       {tasks, quota.replicas.value_or(tasks), quota.cpu_millicores.value_or(tasks * 1000) / 1000});
 }
 
+// Volumes with x-survive that have no second side, and would get none on these boxes.
+std::set<std::string> UnmirroredOn(const PoolDemand& demand, const MemberTable& boxes) {
+  std::map<std::string, std::vector<const DesiredService*>> users;  // by volume
+  for (const DesiredService& service : demand.services) {
+    if (!service.group.survives || service.group.standby) continue;
+    const auto writer = boxes.find(service.group.box);
+    if (writer != boxes.end() && CanMirror(*writer->second.meta))
+      users[service.group.volume].push_back(&service);
+  }
+  if (users.empty()) return {};
+  RegionReport running;
+  for (const auto& [service, counts] : demand.occupied) {
+    running.services.push_back({.service = service});
+    for (const auto& [node, count] : counts)
+      running.services.back().nodes.push_back({.node = node, .staying = count});
+  }
+  const RegionReport* const summaries[] = {&running};
+  std::set<std::string> volumes;
+  for (const auto& [volume, services] : users) {
+    if (!ChooseSecondBox({Time{},
+                          services.front()->group.box,
+                          boxes,
+                          {},
+                          {},
+                          services,
+                          demand.services,
+                          {},
+                          {},
+                          summaries})
+             .box)
+      volumes.insert(volume);
+  }
+  return volumes;
+}
+
 // What is placed with some boxes of the pool.
 struct PoolYield {
   ReplicaCounts placed, placed_after_loss;
   std::uint64_t tasks = 0;
   std::set<std::string> short_services;
+  std::set<std::string> unmirrored;
   bool is_all = true;
 };
 
@@ -140,8 +177,12 @@ PoolYield YieldOf(const PoolDemand& demand, const std::vector<Member>& pool, std
   std::ranges::for_each(pool | std::views::take(count), add);
   const TrialPlacement whole(demand, boxes, levels);
   const std::uint64_t tasks = TasksWorthBoxes(demand);
-  PoolYield yield{whole.placed(), {}, std::min(tasks, whole.FreeCores()), whole.short_services()};
-  yield.is_all = yield.short_services.empty() && yield.tasks == tasks;
+  PoolYield yield{whole.placed(),
+                  {},
+                  std::min(tasks, whole.FreeCores()),
+                  whole.short_services(),
+                  UnmirroredOn(demand, boxes)};
+  yield.is_all = yield.short_services.empty() && yield.unmirrored.empty() && yield.tasks == tasks;
   if (!demand.spares_a_box || largest == nullptr) return yield;
   boxes.erase(largest->id);
   ReplicaCounts minimums;
@@ -158,6 +199,10 @@ std::string LackOf(PoolYield yield, const PoolYield& best) {
     if (yield.placed[service] < count)
       return fmt::format("the other boxes have no place for {} of {}",
                          Plural(count - yield.placed[service], "replica"), service);
+  }
+  for (const std::string& volume : yield.unmirrored) {
+    if (!best.unmirrored.contains(volume))
+      return "no other box can take the second copy of the volume " + volume;
   }
   for (const auto& [service, count] : best.placed_after_loss) {
     if (yield.placed_after_loss[service] < count)
@@ -241,6 +286,7 @@ Member ExpectedBox(const PoolSpec& spec, const PoolLedger& ledger, const std::ve
   for (std::uint8_t& byte : box.id.bytes) byte = static_cast<std::uint8_t>(std::exchange(draw, Mix64(draw)));
   MemberMeta& meta = box.meta.Edit();
   meta.labels = ledger.labels.empty() ? LabelsOfPoolBox(spec) : ledger.labels;
+  if (ledger.labels.empty()) meta.labels[kMirrorLabel] = kMirrorLabelValue;  // the package brings DRBD
   meta.capacity = ledger.capacity;
   if (ledger.labels.empty() && !others.empty())
     meta.capacity = std::ranges::max_element(others, {}, SizeOfBox)->meta->capacity;

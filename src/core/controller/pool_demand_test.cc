@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "core/model/mirror_label.h"
+
 namespace hs {
 namespace {
 
@@ -66,6 +68,23 @@ TEST_F(PoolDemandTest, RoomOnTheSecondBoxOfAMirrorIsTaken) {
   EXPECT_EQ(BoxesFor(10), 0U);
   db.group.standby = demand_.others[0].id;
   EXPECT_EQ(BoxesFor(10), 1U);
+}
+
+TEST_F(PoolDemandTest, AMirrorWithoutASecondSideOrdersABoxThatCanTakeIt) {
+  services_.push_back({.spec = {.name = "db"}, .replicas = 1});
+  services_.back().group = {.name = "/data", .box = demand_.others[0].id, .volume = "data", .survives = true};
+  spec_.keeps_data = true;
+  EXPECT_EQ(BoxesFor(1), 0U) << "the volume's own box cannot mirror";
+  demand_.others[0].meta.Edit().labels[kMirrorLabel] = kMirrorLabelValue;
+  EXPECT_EQ(BoxesFor(1), 1U);
+  ledger_.labels = LabelsOfPoolBox(spec_);
+  EXPECT_EQ(BoxesFor(1), 0U) << "the last box that joined could not mirror";
+  ledger_.labels.clear();
+  spec_.keeps_data = false;
+  EXPECT_EQ(BoxesFor(1), 0U);
+  spec_.keeps_data = true;
+  demand_.others[1].meta.Edit().labels[kMirrorLabel] = kMirrorLabelValue;
+  EXPECT_EQ(BoxesFor(1), 0U) << "a permanent box can take it";
 }
 
 TEST_F(PoolDemandTest, OneBoxShowsWhetherALargeReplicaFits) {
