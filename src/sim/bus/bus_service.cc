@@ -4,6 +4,7 @@
 
 #include "core/engines/life_cycle_status.h"
 #include "core/intent/desired.h"
+#include "core/model/pool_label.h"
 
 namespace hs::sim {
 namespace {
@@ -94,6 +95,7 @@ std::string BusService::WhyUnwell(HostIndex host) const {
     return "the bus has " + std::to_string(running) + " servers, of which " + std::to_string(serving) +
            " serve";
   for (HostIndex other = 0; other < world_.size(); ++other) {
+    if (IsPoolBox(world_.host(other).meta) || !world_.host(other).exists) continue;  // it comes and goes
     if (const std::string why = HealthOfEngine(kBusRules, FactsOf(other)).why; !why.empty())
       return "a box says that " + why;
     if (BusReporter(FactsOf(other)) != BusReporter(FactsOf(host))) return "boxes name different reporters";
@@ -120,7 +122,7 @@ void BusService::Settle(HostIndex host, Duration limit) {
   Write(host, false);
   const auto is_gone = [this] {
     for (HostIndex i = 0; i < world_.size(); ++i) {
-      if (boxes_[i].server || IsAtWork(FactsOf(i))) return false;
+      if (world_.host(i).exists && (boxes_[i].server || IsAtWork(FactsOf(i)))) return false;
     }
     return true;
   };

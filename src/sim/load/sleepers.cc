@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/intent/desired.h"
+#include "core/model/pool_label.h"
 #include "sim/load/measurements.h"
 
 namespace hs::sim {
@@ -82,7 +83,7 @@ void Sleepers::Expect(Duration limit, const std::string& what, const std::functi
 
 void Sleepers::Visit(Duration limit) {
   HostIndex door = prng_.Below(doors_.size());
-  if (!world_.host(door).Thinking()) door = 0;
+  if (!world_.host(door).Thinking() || IsPoolBox(world_.host(door).meta)) door = 0;  // it may be deleted
   visited_until_[door] = kNever;
   world_.Feed(door, ServicesUsed{{kSleepWeb}});
   Expect(limit, "a visitor is served", [&] {

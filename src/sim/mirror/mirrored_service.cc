@@ -35,7 +35,8 @@ MirroredService::MirroredService(World& world, Ledger& ledger, EtcdCluster& etcd
   // Both sides of a cut could make a new volume.
   world.RunUntilTrue(60s, [&] {
     for (HostIndex i = 0; i < world.size(); ++i)
-      if (FindVolume(world.host(i).disk.documents, kMirroredVolume) == nullptr) return false;
+      if (world.host(i).exists && FindVolume(world.host(i).disk.documents, kMirroredVolume) == nullptr)
+        return false;
     return checker_.acknowledged() > 0;
   });
   if (prng_.Chance(0.7)) world.RunFor(8s);

@@ -3,10 +3,15 @@
 #include <algorithm>
 #include <optional>
 
+#include "sim/bus/bus_service.h"
 #include "sim/fence/fenced_service.h"
+#include "sim/load/sleepers.h"
+#include "sim/mirror/mirrored_service.h"
 #include "sim/pool/pool_data.h"
 #include "sim/pool/provider.h"
+#include "sim/stacks/timed_runs.h"
 #include "sim/swarm/faults.h"
+#include "sim/volumes/path_writers.h"
 
 namespace hs::sim {
 namespace {
@@ -68,15 +73,30 @@ class PoolRun : public Watcher {
                                    " orders for a need of 2");
   }
 
+  // The checkers of data expect it to last, so they run only where the provider's losses cannot destroy it.
+  void BeginFeatures() {
+    auto& counts = result_.volume_counts;
+    if (prng_.Chance(0.3)) sleepers_.emplace(world_, ledger_, prng_.Fork(), counts).Drill();
+    if (prng_.Chance(0.3)) runs_.emplace(world_, ledger_, prng_.Fork(), counts);
+    if (spec_.keeps_data) return;
+    if (prng_.Chance(0.3)) paths_.emplace(world_, ledger_, prng_.Fork(), counts);
+    if (prng_.Chance(0.2)) bus_.emplace(world_, ledger_, prng_.Fork(), counts);
+    if (permanent_ < 3 || prng_.Chance(0.5)) return;
+    etcd_.emplace(world_, ledger_, prng_.Fork());
+    if (prng_.Chance(0.6)) {
+      mirrored_.emplace(world_, ledger_, *etcd_, prng_.Fork(), counts);
+    } else {
+      fenced_.emplace(world_, ledger_, *etcd_, prng_.Fork());
+    }
+  }
+
   void RunFaults() {
     const Time end = world_.now() + options_.faults_for * 3 / 2;
     std::vector<Fault> kinds = FaultInjector::RandomSubset(prng_);
     std::erase(kinds, Fault::kNewDisk);  // the provider loses the disks here
     faults_.emplace(world_, std::move(kinds), options_.fault_gap * 2, prng_.Fork()).Schedule(end);
     people_.Schedule(end, options_.write_gap * 3);
-    if (permanent_ >= 3 && !spec_.keeps_data && prng_.Chance(0.3))
-      fenced_.emplace(world_, ledger_, etcd_.emplace(world_, ledger_, prng_.Fork()), prng_.Fork())
-          .Schedule(end);
+    EachFeature([end](auto& feature) { feature.Schedule(end); });
     while (world_.now() < end) {
       provider_.Behave(prng_.Chance(0.3) ? 0 : 0.5 * prng_.Unit(),
                        prng_.Chance(0.2) ? prng_.Below(spec_.max) : kPoolMachinesMax);
@@ -95,6 +115,7 @@ class PoolRun : public Watcher {
     provider_.Behave(0, kPoolMachinesMax);
     world_.HealEverything();
     world_.RunFor(40s);  // late calls take effect
+    SettleFeatures();
     ClearAway();
     Load(0, permanent_ + 1);
     Await("the load is not served after the faults", kPoolPatience,
@@ -105,14 +126,36 @@ class PoolRun : public Watcher {
     Await("it is not removed", kPoolPatience, [&] { return !PoolNote(spec_.name).In(DocumentsOn(0)); });
     if (provider_.machines() > 0) result_.violations.emplace_back("pool: a machine is leaked");
     Await("the cluster does not converge", options_.converge_within, [&] { return Converged(world_); });
-    for (const auto* lines : {&provider_.violations(), &data_.violations()}) {
-      for (const std::string& line : *lines) result_.violations.push_back("pool: " + line);
-    }
+    const auto collect = [this](const auto& checker) {
+      for (const std::string& line : checker.violations()) result_.violations.push_back("pool: " + line);
+    };
+    collect(provider_);
+    collect(data_);
+    EachFeature(collect);
     result_.steps += world_.steps();
     result_.digest ^= world_.digest();
   }
 
  private:
+  void EachFeature(const auto& visit) {
+    [&](auto&... features) { ((features ? visit(*features) : void()), ...); }(sleepers_, runs_, paths_, bus_,
+                                                                              mirrored_, fenced_);
+  }
+
+  // Meanwhile the pool gives its boxes back.
+  void SettleFeatures() {
+    const Duration limit = options_.converge_within;
+    people_.Settle(0);
+    Load(0, 0);
+    if (paths_) paths_->Settle(0);
+    if (fenced_) fenced_->Settle(0, limit);
+    if (mirrored_) mirrored_->Settle(0, limit);
+    if (bus_) bus_->Settle(0, limit);
+    if (sleepers_) sleepers_->Settle(0, limit);
+    if (runs_) runs_->Settle(0, limit);
+    world_.RunFor(1s);  // their last writes are stored
+  }
+
   const Documents& DocumentsOn(HostIndex host) const { return world_.host(host).node->AllDocuments(); }
 
   void Await(const std::string& failure, Duration limit, const std::function<bool()>& done) {
@@ -194,6 +237,11 @@ class PoolRun : public Watcher {
   std::optional<FaultInjector> faults_;
   std::optional<EtcdCluster> etcd_;
   std::optional<FencedService> fenced_;
+  std::optional<MirroredService> mirrored_;
+  std::optional<BusService> bus_;
+  std::optional<PathWriters> paths_;
+  std::optional<TimedRuns> runs_;
+  std::optional<Sleepers> sleepers_;
   std::uint32_t volumes_ = 0;
 };
 
@@ -202,6 +250,7 @@ class PoolRun : public Watcher {
 void RunPoolSeed(WorldOptions like, const SwarmOptions& options, Prng prng, SwarmResult& result) {
   PoolRun run(std::move(like), options, prng, result);
   run.Drill();
+  run.BeginFeatures();
   run.RunFaults();
   run.Settle();
 }
