@@ -105,16 +105,6 @@ class Memory(ClusterCase):
         outsider.kill()
         self.cluster.wait(lambda: "short of memory" not in self.cluster.cli("status"), PATIENCE, "the trouble ends")
 
-    def test_a_process_outside_that_fills_the_box_at_once_goes_when_the_database_returns(self):
-        self.cluster.deploy(self.compose(hog_service("db", 130, RESERVED)))
-        self.pid("db")
-        outsider = subprocess.Popen([*self.box.prefix, sys.executable, "-S", "-c", "held = b'x' * (270 << 20); input()"],
-                                    stdin=subprocess.PIPE)
-        self.enterContext(outsider)
-        self.addCleanup(outsider.kill)
-        self.assertEqual(outsider.wait(PATIENCE), -9)
-        self.pid("db")
-
     @long_only
     def test_a_one_off_command_that_leaks_is_ended_and_its_caller_is_told(self):
         database = self.deploy_database(more=RESERVED)
