@@ -49,7 +49,8 @@ class Pool(MachinesCase):
 
     def answering_box(self):
         """Fails unless the request is served."""
-        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(f"http://{self.first.ip}:8080/", timeout=60) as page:
+        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+        with opener.open(f"http://{self.first.ip}:8080/", timeout=60) as page:
             return page.read().decode().strip()
 
     def test_a_machine_is_switched_on_serves_and_is_switched_off_twice(self):
@@ -57,7 +58,8 @@ class Pool(MachinesCase):
         first.put("/bin/busybox", "/root/trial/web/busybox")
         first.run("chmod +x /root/trial/web/busybox")
         self.deploy(STACK)
-        first.write("/root/ipmi.sh", example("ipmi.sh", IPMI_PASSWORD="dummy", cipher_suite=3, machines=f"{HOST}={self.spare.ip}"))
+        first.write("/root/ipmi.sh",
+                    example("ipmi.sh", IPMI_PASSWORD="dummy", cipher_suite=3, machines=f"{HOST}={self.spare.ip}"))
         first.run("homeostat pool add burst --max 1 --idle 5s --by /root/ipmi.sh --ssh-key /root/.ssh/id_ed25519")
         for orders in (1, 2):
             self.assertFalse(self.is_powered())

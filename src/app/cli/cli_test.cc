@@ -188,7 +188,7 @@ TEST(Cli, AServiceIsFoundAsTheNodeUnderstandsItsName) {
   const CannedNode node(
       {about, Http("200 OK", R"({"note":"asked"})"),
        Http("200 OK", R"({"short":[{"service":"shop-web","missing":8,"of":"room","reason":"no room"}]})"),
-       Http("200 OK", "[]")});
+       Http("200 OK", "[]"), Http("403 Forbidden", R"({"error":"no status"})")});
   const auto outcome = RunWords({"scale", "shop/web=9", "--addr", node.path()});
   EXPECT_EQ(outcome.exit_code, 2) << outcome.err;
   EXPECT_EQ(outcome.err, "homeostat: accepted, but cannot be placed now: 8 of shop-web: no room\n");

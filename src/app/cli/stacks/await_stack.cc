@@ -139,7 +139,12 @@ Ending AwaitHealthy(CliContext& context, const std::string& stack, const std::st
 
 std::string NotPlacedWords(CliContext& context, const std::string& reason) {
   std::string words = "accepted, but cannot be placed now: " + reason;
-  const auto status = ParseBody(context.Get("/v1/status"));
+  boost::json::value status;
+  try {
+    status = ParseBody(context.Get("/v1/status"));
+  } catch (const CliError&) {
+    return words;  // a missing hint must not change the exit code
+  }
   if (const auto* pools = status.as_object().if_contains("pools")) {
     for (const auto& pool : pools->as_array()) {
       words += fmt::format(". The pool {0} orders boxes if they help, up to {1}: homeostat why {0}",
