@@ -41,7 +41,7 @@ std::map<std::string, std::uint64_t> SizesOfServices(const MemorySample& sample)
   return sizes;
 }
 
-// A service is below its former size, and that size no longer fits. A reservation stands in for a size that is not known.
+// Whether free memory is too small for a service to regain its size in `former`, or else its reservation.
 bool LacksRoomToReturn(const MemorySample& sample, std::map<std::string, std::uint64_t> former) {
   for (const MemoryUser& user : sample.users) former.try_emplace(user.service, user.reserved_bytes);
   std::map<std::string, std::uint64_t> sizes = SizesOfServices(sample);
