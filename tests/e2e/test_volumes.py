@@ -162,7 +162,8 @@ class Volumes(ClusterCase):
                     node.start()
                 move.wait(PATIENCE)
                 self.wait_keeper()
-                self.cluster.wait(lambda count=before: self.starts() == count + 1, PATIENCE, "it goes on with what it had")
+                self.cluster.wait(lambda count=before: self.starts() > count, PATIENCE, "it goes on with what it had")
+                self.assertEqual(self.starts(), before + 1, self.cluster.cli("events"))
                 if self.volume()["node"] == new.name:  # the copy was faster
                     home, new = new, home
                 self.assertEqual(os.path.getsize(self.path(home, "large")), 64 << 20)

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include <fstream>
+#include <future>
 
 #include "runtime/os/spawn.h"
 #include "runtime/process/cgroup.h"
@@ -188,6 +189,29 @@ TEST_F(ProcessHostTest, TheNextAgentKnowsWhatEndedWellByItself) {
   ASSERT_TRUE(Next<ReplicaExited>());
   Revive();
   EXPECT_TRUE(host_->Scan().at(0).done);
+}
+
+TEST_F(ProcessHostTest, TheNextAgentDoesNotAdoptWhatWasForgottenWhileTheDiskWasBusy) {
+  std::promise<void> disk_is_free;
+  while_unpacking_ = [free = disk_is_free.get_future().share()] { free.wait(); };
+  Revive();
+  Start({"sh", "-c", "echo last words; exit 1"});
+  ASSERT_TRUE(Next<ReplicaExited>());
+  const auto unpacked = std::make_shared<ServiceSpec>(*host_->SpecOf(kId));
+  unpacked->bundle.bytes[0] = 1;
+  for (std::uint64_t other = 1; other <= 8; ++other) host_->Start({ReplicaId{other}, unpacked, 0});
+  host_->Forget({kId});
+  // The copy is what an agent leaves that is killed now.
+  const fs::path replica = ReplicaDir(dir_, kId).path();
+  fs::copy(replica, dir_ / "left");
+  disk_is_free.set_value();
+  Revive();
+  fs::remove_all(dir_ / "ended");
+  fs::rename(dir_ / "left", replica);
+
+  EXPECT_EQ(std::ranges::count(host_->Scan(), kId, &AdoptedReplica::id), 0);
+  EXPECT_FALSE(fs::exists(replica));
+  EXPECT_THAT(Log(), ::testing::HasSubstr("last words"));
 }
 
 // After a reboot the number of a shim's session can be that of a daemon which forked twice.

@@ -203,6 +203,7 @@ class ProcessHost::Impl : public std::enable_shared_from_this<Impl> {
       return;
     }
     RemoveGroup(id, *entry);
+    NoteForgotten(entry->dir);
     std::erase_if(detaching_, [](const auto& one) { return one.wait_for(0s) == std::future_status::ready; });
     auto detached = std::make_shared<std::promise<void>>();
     detaching_.push_back(detached->get_future().share());
@@ -376,6 +377,10 @@ class ProcessHost::Impl : public std::enable_shared_from_this<Impl> {
     if (!encoded) return "left alone: " + encoded.error().message;
     Result<ServiceSpec> spec = options_.decode_spec(*encoded);
     if (!spec) return "left alone: its spec does not parse: " + spec.error().message;
+    if (IsForgotten(dir) && !dir.IsLocked()) {
+      dir.Retire(spec->name);
+      return "";
+    }
     entry->spec = *HostedSpec(std::make_shared<const ServiceSpec>(*spec));
     FollowSpec(id, *entry);
     entry->memory_kills.Load();

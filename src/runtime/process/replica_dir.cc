@@ -58,7 +58,7 @@ Result<void> ReplicaDir::Prepare(const std::string& encoded_spec, std::uint32_t 
   const bool fresh = fs::create_directories(path_, error);
   if (error) return SystemError(path_, error.value());
   if (fresh) (void)SyncFolder(path_.parent_path());
-  fs::remove(path_ / "done", error);  // of the run before
+  for (const char* note : {"done", "forgotten"}) fs::remove(path_ / note, error);  // of the run before
   const WetSign wet(path_ / "wet");
   if (wet.IsOfAnotherBoot()) fs::remove_all(work(), error);  // power was lost while the disk still wrote it
   if (bundle && !fs::exists(work(), error)) {

@@ -1,7 +1,7 @@
 // One replica's directory, DATA/replicas/<16 hex of its id>/:
 //
 //   spec      what it runs, as the caller encodes it; durable before the first start
-//   restarts  how often it was started again; done: it ended well by itself
+//   restarts  how often it was started again; done: it ended well by itself; forgotten: it was stopped for good
 //   address   ip:port it was given; kept over restarts as long as the port is free
 //   cgroup    path of its cgroup, if it has one
 //   memory-kills   see memory_kills.h

@@ -31,4 +31,8 @@ void NoteEnd(const ReplicaDir& dir, const ReplicaEnd& end) {
 
 bool IsDone(const ReplicaDir& dir) { return ReadFile(dir.path() / "done").has_value(); }
 
+void NoteForgotten(const ReplicaDir& dir) { (void)ReplaceFile(dir.path() / "forgotten", "", 0640); }
+
+bool IsForgotten(const ReplicaDir& dir) { return ReadFile(dir.path() / "forgotten").has_value(); }
+
 }  // namespace hs

@@ -17,4 +17,8 @@ ReplicaEnd EndOf(ReplicaId id, const ServiceSpec& spec, const ReplicaDir& dir, c
 void NoteEnd(const ReplicaDir& dir, const ReplicaEnd& end);
 bool IsDone(const ReplicaDir& dir);  // it was noted, and ended well
 
+// A directory is removed some time after its replica was stopped for good. The next agent must not start that one again.
+void NoteForgotten(const ReplicaDir& dir);
+bool IsForgotten(const ReplicaDir& dir);
+
 }  // namespace hs
