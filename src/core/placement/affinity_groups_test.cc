@@ -58,11 +58,23 @@ TEST(AffinityGroups, AMirroredServiceStartsOnItsNewWriterAlsoDuringAQuarantine) 
   w.members[Box(2)].quarantined_until = w.now + 1h;
   w.Want(WithVolume(w, "db"), 1);
   AffinityGroup(w, "db", 2);
-  w.Settle();
-  EXPECT_EQ(BoxOf(w, "db"), 0);
   w.services[0].group.standby = Box(1);
   w.Settle();
   EXPECT_EQ(BoxOf(w, "db"), 2);
+}
+
+TEST(AffinityGroups, AQuarantineDoesNotKeepAServiceFromItsVolumeButLackOfRoomDoes) {
+  for (const bool has_room : {true, false}) {
+    World w(3);
+    w.members[Box(2)].quarantined_until = w.now + 1h;
+    w.members[Box(2)].meta.Edit().capacity.memory_bytes = has_room ? 1 << 21 : 1 << 19;
+    ServiceSpec spec = WithVolume(w, "db");
+    spec.reserve.memory_bytes = 1 << 20;
+    w.Want(spec, 1);
+    AffinityGroup(w, "db", 2);
+    w.Settle();
+    EXPECT_EQ(BoxOf(w, "db"), has_room ? 2 : 0);
+  }
 }
 
 TEST(AffinityGroups, ASleepingServiceKeepsItsRoomOnTheSecondBoxOfItsMirror) {

@@ -272,6 +272,15 @@ bool Fleet::IsShort(const Box& box) {
   return box.member->meta->roles.strained || box.LoadPermille() >= kShortPermille;
 }
 
+BoxIndex Fleet::PlaceDespiteQuarantine(BoxIndex box, const ServiceSpec& spec, const Spread& spread) const {
+  if (box == kNoBox || !boxes_[box].quarantined) return kNoBox;
+  Fleet lifted = *this;
+  Box& welcome = lifted.boxes_[box];
+  welcome.quarantined = false;
+  welcome.open = OpenInNeed(welcome) && !welcome.bad_disk;
+  return lifted.Place(spec, spread);
+}
+
 bool Fleet::HasRoomToSpare(BoxIndex box, const ServiceSpec& spec) const {
   const Box& b = boxes_[box];
   return b.open && b.Fits(spec.reserve) && !IsShort(b) && b.LoadPermille(spec.reserve) < kShortPermille &&

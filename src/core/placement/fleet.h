@@ -75,6 +75,8 @@ class Fleet {
   // The best box for one more replica, or kNoBox. One whose disk takes no writes only where no other may take
   // it, full or not. One that lacks a device only where no other has room.
   BoxIndex Place(const ServiceSpec& spec, const Spread& spread) const;
+  // The same as if `box` were not in quarantine. kNoBox also where it is in none.
+  BoxIndex PlaceDespiteQuarantine(BoxIndex box, const ServiceSpec& spec, const Spread& spread) const;
   // The box may take one more replica, and is not short of CPU or memory with it.
   bool HasRoomToSpare(BoxIndex box, const ServiceSpec& spec) const;
   // Whether `a` holds more than `b` in the widest domain in which they differ, or by itself.

@@ -191,7 +191,10 @@ void ServicePlan::Start(const ServiceSpec& spec, SpecHash hash, std::uint32_t co
     if (box == kNoBox) box = QuarantinedWriter(input_.now, fleet_, service_->group, place);
     if (box == kNoBox && Count().stay + started_ == 0) {
       const BoxIndex home = fleet_.Find(followed_ != nullptr ? followed_->box : service_->group.box);
-      if (RegainsBoxOfData(fleet_, home, *service_, place, outlines_)) box = home;
+      // A box that has flapped serves better than none.
+      box = RegainsBoxOfData(fleet_, home, *service_, place, outlines_)
+                ? home
+                : fleet_.PlaceDespiteQuarantine(home, place, spread_);
     }
     if (box == kNoBox) {
       const Counts counts = Count();
