@@ -8,7 +8,6 @@
 #include <utility>
 
 #include "base/text.h"
-#include "core/model/sleep.h"
 #include "runtime/agent/disk_survey.h"
 #include "runtime/container/network_mounts.h"
 #include "runtime/os/files.h"
@@ -48,16 +47,14 @@ void AddWrittenPaths(const std::filesystem::path& data_dir, const RunningReplica
                      const ServiceSpec& spec, std::map<std::string, std::filesystem::path>& paths) {
   for (std::size_t i = 0; i < spec.mounts.size(); ++i) {
     const Mount& mount = spec.mounts[i];
-    if (mount.read_only || mount.source.empty() || mount.source.find_first_of("\t\n") != std::string::npos)
-      continue;
-    if (mount.kind == MountKind::kVolume)
-      paths["the volume " + mount.source] = data_dir / "volumes" / mount.source;
-    if (mount.kind == MountKind::kHostPath) paths["the path " + mount.source] = mount.source;
+    const std::string place = FillPlaceOf(mount);
+    if (place.empty()) continue;
+    if (mount.kind == MountKind::kVolume) paths[place] = data_dir / "volumes" / mount.source;
+    if (mount.kind == MountKind::kHostPath) paths[place] = mount.source;
     if (mount.kind != MountKind::kNetwork || replica == nullptr) continue;
     // It is mounted in the namespace of the shim.
     const std::filesystem::path inside = ReplicaDir(data_dir, replica->id).path() / MountPointOf(i);
-    paths["the volume " + mount.source] =
-        "/proc/" + std::to_string(replica->pids.shim.pid) + "/root" + inside.string();
+    paths[place] = "/proc/" + std::to_string(replica->pids.shim.pid) + "/root" + inside.string();
   }
 }
 
@@ -118,11 +115,9 @@ void FillWatch::BeginReadings(Time now, const ProcessHost& processes) {
                           [](const DesiredService& one) -> const std::string& { return one.spec.name; });
     if (service != services.end()) AddWrittenPaths(data_dir, &replica, service->spec, paths);
   }
-  // A service that sleeps or runs by a schedule will write there again.
   std::map<std::string, std::filesystem::path> wanted;
   for (const DesiredService& service : services) {
-    if (service.spec.cron || SleepsWhenIdle(service))
-      AddWrittenPaths(data_dir, nullptr, service.spec, wanted);
+    if (KeepsFillPlaces(service)) AddWrittenPaths(data_dir, nullptr, service.spec, wanted);
   }
   std::erase_if(wanted, [&](const auto& entry) { return !places_.contains(entry.first); });
   paths.merge(wanted);
@@ -160,35 +155,15 @@ void FillWatch::TakeReading(Time now, const std::string& name, Place& place) {
   };
   sample(name, reading.room);
   if (!name.empty()) return;
-  // A mirror reserves its space in large steps, and its service fills that steadily. Nothing else can use it.
-  for (const auto& [of, mirror] : OwnMirrors()) {
-    DiskRoom room = reading.room;
-    room.free.bytes += mirror.size_bytes - std::min(mirror.size_bytes, mirror.used_bytes);
-    room.total.inodes = 0;
-    sample(of, room);
-  }
+  for (const auto& [of, mirror] : OwnMirrors()) sample(of, RoomOfMirror(reading.room, mirror));
 }
 
-// By the name of their place. The used space is the writer's word; a mirror without one is left out.
-std::map<std::string, MirrorStatus> FillWatch::OwnMirrors() {
+std::map<std::string, MirrorSpace> FillWatch::OwnMirrors() {
   if (box_.node().MirrorOrders().empty()) return {};
   const NodeView view = box_.View();
-  std::map<std::string, MirrorStatus> mirrors;
-  for (const MirrorOrder& order : box_.node().MirrorOrders()) {
-    MirrorStatus own;
-    for (const NodeId box : order.boxes) {
-      const auto report = view.reports.find(box);
-      if (report == view.reports.end()) continue;
-      for (const MirrorStatus& side : std::get<NodeReport>(*report->second).mirrors) {
-        if (side.id != order.id) continue;
-        if (box == view.self) own.size_bytes = side.size_bytes;
-        own.used_bytes = std::max(own.used_bytes, side.used_bytes);
-      }
-    }
-    if (own.size_bytes > 0 && own.used_bytes > 0 && !order.volumes.empty())
-      mirrors["the mirrored volume " + order.volumes.front()] = std::move(own);
-  }
-  return mirrors;
+  std::map<NodeId, std::span<const MirrorStatus>> sides;
+  for (const auto& [box, report] : view.reports) sides[box] = std::get<NodeReport>(*report).mirrors;
+  return MirrorSpacesOn(view.self, box_.node().MirrorOrders(), sides);
 }
 
 void FillWatch::LookAtSurvey(Time now) {

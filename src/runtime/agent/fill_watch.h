@@ -14,6 +14,7 @@
 #include <string>
 #include <vector>
 
+#include "core/health/fill_places.h"
 #include "core/health/filling_disk.h"
 #include "runtime/agent/box_driver.h"
 #include "runtime/process/process_host.h"
@@ -57,7 +58,7 @@ class FillWatch {
   void TakeReading(Time now, const std::string& name, Place& place);
   void LookAtSurvey(Time now);
   void Save(Time now);
-  std::map<std::string, MirrorStatus> OwnMirrors();
+  std::map<std::string, MirrorSpace> OwnMirrors();
 
   BoxDriver& box_;
   const std::filesystem::path data_dir_;

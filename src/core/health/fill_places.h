@@ -1,0 +1,34 @@
+// Which places of a box get a forecast of their space (filling_disk.h), and what counts as a mirror's free space.
+#pragma once
+
+#include <map>
+#include <span>
+#include <string>
+
+#include "core/health/disk_use.h"
+#include "core/model/document.h"
+#include "core/model/mirror.h"
+
+namespace hs {
+
+// The name of the place that a replica fills through this mount. Empty: it fills none, or the history cannot store the name.
+std::string FillPlaceOf(const Mount& mount);
+
+// Its places stay watched while no replica runs, since one will write there again.
+bool KeepsFillPlaces(const DesiredService& service);
+
+struct MirrorSpace {
+  std::uint64_t size_bytes = 0;  // reserved on this box
+  std::uint64_t used_bytes = 0;
+};
+
+// Of the mirrors on `self`, by the name of their place. Only a writer knows the used space, so a mirror without one is left out.
+// `sides`: what each box reports.
+std::map<std::string, MirrorSpace> MirrorSpacesOn(
+    NodeId self, std::span<const MirrorOrder> orders,
+    const std::map<NodeId, std::span<const MirrorStatus>>& sides);
+
+// A mirror reserves its space in large steps, and its service fills that steadily. Nothing else can use it.
+DiskRoom RoomOfMirror(DiskRoom disk, const MirrorSpace& mirror);
+
+}  // namespace hs
