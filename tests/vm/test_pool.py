@@ -8,14 +8,14 @@ import disks
 from case import MachinesCase, ask, install, start_node
 from machines import HOST, wait
 from pool_examples import bmc_command, example
-from ssh_case import give_key
+from ssh_case import PATIENCE, give_key
 
 STACK = """services:
   web:
     command: [sh, -c, 'hostname > index.html; exec ./busybox httpd -f -p $$PORT']
     x-process: {bundle: ./web}
     x-http: {path: /}
-    deploy: {replicas: 1, placement: {max_replicas_per_node: 1}}
+    deploy: {replicas: 1, resources: {reservations: {memory: 800M}}}
 """
 
 
@@ -60,11 +60,12 @@ class Pool(MachinesCase):
         self.deploy(STACK)
         first.write("/root/ipmi.sh",
                     example("ipmi.sh", IPMI_PASSWORD="dummy", cipher_suite=3, machines=f"{HOST}={self.spare.ip}"))
-        first.run("homeostat pool add burst --max 1 --idle 5s --by /root/ipmi.sh --ssh-key /root/.ssh/id_ed25519")
+        first.run(f"homeostat pool add burst --max 1 --idle 5s --join-within {PATIENCE}s --by /root/ipmi.sh "
+                  "--ssh-key /root/.ssh/id_ed25519")
         for orders in (1, 2):
             self.assertFalse(self.is_powered())
             first.attempt("homeostat scale web=2")
-            wait(lambda: self.is_powered() and self.answering_box() == self.spare.name, "the machine serves")
+            wait(lambda: self.is_powered() and self.answering_box() == self.spare.name, "the machine serves", PATIENCE)
             first.run("homeostat scale web=1")
             wait(lambda: self.answering_box() and not self.is_powered(), "the machine is off")
             wait(lambda: not ask(first, "pool ls")[0]["machines"], "the pool is empty")
