@@ -54,6 +54,8 @@ struct Device {
   bool sends = false;                // a catch-up from this box has exchanged its bitmaps, and runs
   Traffic traffic;                   // of a primary, during a catch-up or a comparison
   std::uint64_t received_bytes = 0;  // from the peer; it rises while the peer writes. Give it once a second
+  // While requests of the file system are open: all that DRBD has read and written. Else 0. Give it once a second.
+  std::uint64_t busy_at_bytes = 0;
   bool mounted = false;
   // The rest is known while it is mounted. While that hangs, give the last values.
   bool broken = false;               // the file system had an error, or has become read-only

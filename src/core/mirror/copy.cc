@@ -50,6 +50,7 @@ Outputs CopyState::Step(Now now, const Input& input) {
     // Without etcd a step can change the record, and the next step follows from that.
     for (MirrorRecord before; before = record(), Advance(), before != record();) {
     }
+    WatchForLostRequest();
     Poll();
     Save();
     Report();

@@ -5,6 +5,8 @@
 // As for every takeover, time decides only when the swap is tried, and safety rests on the swap.
 #include <fmt/format.h>
 
+#include <utility>
+
 #include "core/mirror/copy_state.h"
 #include "core/model/patience.h"
 
@@ -20,6 +22,8 @@ constexpr Duration kAgentlessWriterMax = 60s;
 constexpr Duration kStepGapMax = 5s;
 constexpr Duration kSaveStuckAfter = 5s;
 constexpr Duration kProofLasts = 3s;
+// A hung disk, here or on the peer, is found within 20 s.
+constexpr Duration kRequestLostAfter = 30s;
 
 }  // namespace
 
@@ -29,6 +33,7 @@ void CopyState::WatchForHang() {
   const bool was_blocked = now_.mono - stepped_ > kStepGapMax;
   stepped_ = now_.mono;
   if (was_blocked) writerless_since_ = kNever;
+  if (was_blocked && !lost_request_) stalled_since_ = now_.mono;
   // One lost answer of etcd changes nothing: the writer may have stored marks meanwhile, and the next answer shows them.
   if (CanSwap()) etcd_seen_at_ = now_.mono;
   const bool unseen = was_blocked || now_.mono - etcd_seen_at_ > kStepGapMax;
@@ -68,5 +73,20 @@ bool CopyState::IsOwnDiskProven() {
 }
 
 bool CopyState::IsOwnDiskStuck() const { return saving_ && now_.mono - saving_since_ > kSaveStuckAfter; }
+
+// DRBD 8.4 never answers a flush that the disk completes while I/O is suspended (docs/internals/HUNG-DISKS.md).
+void CopyState::WatchForLostRequest() {
+  const Box* const me = BoxOf(self());
+  const bool is_explained = device_.held || IsOwnDiskStuck() || (me != nullptr && me->disk_hangs);
+  const bool has_moved = std::exchange(busy_at_bytes_, device_.busy_at_bytes) != device_.busy_at_bytes;
+  if (busy_at_bytes_ == 0 || has_moved || is_explained) stalled_since_ = now_.mono;
+  const bool was_lost =
+      std::exchange(lost_request_, now_.mono - stalled_since_ >= Patient(kRequestLostAfter));
+  if (!lost_request_) return;
+  Say(record().writer == self() ? MirrorState::kHeld : MirrorState::kUnable,
+      fmt::format("DRBD on {} has lost a request, and only a boot frees its device. Reset that box",
+                  Name(self())));
+  if (!was_lost) Tell("mirror.failed", why_);
+}
 
 }  // namespace hs::mirror

@@ -228,6 +228,7 @@ class CopyState {
   // Whether this box's disk has just completed a write. If that is not known, the state is stored again.
   bool IsOwnDiskProven();
   bool IsOwnDiskStuck() const;
+  void WatchForLostRequest();
 
   const std::string id_;
   const Settings settings_;
@@ -285,6 +286,9 @@ class CopyState {
   std::uint64_t watched_bytes_ = 0;
   Time record_quiet_since_{};  // etcd answers, and the writer has not changed the record
   Time writer_quiet_since_{};  // also, no block has arrived and the writer's agent is absent
+  std::uint64_t busy_at_bytes_ = 0;
+  Time stalled_since_{};  // requests are open, nothing holds them, and none completes
+  bool lost_request_ = false;
 
   // Of the connection.
   bool connects_ = false;  // it was told to, and not to stop

@@ -80,7 +80,10 @@ bool CopyDriver::IsEmpty() const {
 
 const Device& CopyDriver::ReadDevice(Depth depth) {
   Device device = drbd_.Status();
-  if (depth == Depth::kDrbd) device.received_bytes = device_.received_bytes;
+  if (depth == Depth::kDrbd) {
+    device.received_bytes = device_.received_bytes;
+    device.busy_at_bytes = device_.busy_at_bytes;
+  }
   device.exists = device_.exists;
   device.size_bytes = device_.size_bytes;
   device.free_bytes = device_.free_bytes;

@@ -55,6 +55,14 @@ void TakeStatusWord(std::string_view word, Device& device) {
   }
 }
 
+// Of the line "ns:6144 nr:0 dw:274344 ...". `key`: as " dw:".
+std::uint64_t DrbdCounter(std::string_view line, std::string_view key) {
+  std::uint64_t count = 0;
+  if (const std::size_t at = line.find(key); at != std::string_view::npos)
+    std::from_chars(line.data() + at + key.size(), line.data() + line.size(), count);
+  return count;
+}
+
 }  // namespace
 
 Device ParseDrbdStatus(std::string_view text, int minor) {
@@ -70,6 +78,8 @@ Device ParseDrbdStatus(std::string_view text, int minor) {
     }
     device.up = true;
     while (words >> word) TakeStatusWord(word, device);
+    if (DrbdCounter(line, " ap:") > 0)
+      device.busy_at_bytes = (DrbdCounter(line, " dw:") + DrbdCounter(line, " dr:")) * 1024;
   }
   return device;
 }

@@ -31,9 +31,13 @@ TEST(DrbdStatus, EachMinorIsReadFromItsOwnLines) {
                     .peer_disk = Disk::kInconsistent,
                     .out_of_sync_bytes = std::uint64_t{234496} * 1024,
                     .sends = true,
-                    .traffic = {.disk_read_bytes = std::uint64_t{34173} * 1024}}));
+                    .traffic = {.disk_read_bytes = std::uint64_t{34173} * 1024},
+                    .busy_at_bytes = std::uint64_t{274344 + 34173} * 1024}));
   EXPECT_EQ(ParseDrbdStatus(kProcDrbd, 20000), Device{.up = true});
-  EXPECT_EQ(ParseDrbdStatus(kProcDrbd, 20001), (Device{.up = true, .primary = true, .held = true}));
+  EXPECT_EQ(
+      ParseDrbdStatus(kProcDrbd, 20001),
+      (Device{
+          .up = true, .primary = true, .held = true, .busy_at_bytes = std::uint64_t{41813 + 255421} * 1024}));
   EXPECT_EQ(ParseDrbdStatus(kProcDrbd, 20002), (Device{.up = true,
                                                        .disk = Disk::kUpToDate,
                                                        .link = Link::kVerifying,

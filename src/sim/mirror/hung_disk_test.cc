@@ -42,6 +42,27 @@ TEST_P(MirrorOnSickDisk, TheFollowerTakesOverFromAHungWriter) {
   }
 }
 
+TEST_P(MirrorOnSickDisk, AFormerWriterWithALostRequestGivesItsCopyUp) {
+  Begin();
+  Hang(0);
+  c().hosts().LoseRequest(0);
+  c().RunFor(60s);
+  c().Heal();
+  EXPECT_FALSE(c().RunUntil(20s, [&] { return c().Is(0, MirrorState::kUnable); }))
+      << "the hang does not count";
+  EXPECT_TRUE(c().RunUntil(20s, [&] { return c().Is(0, MirrorState::kUnable); })) << c().Describe();
+  c().PowerOff(0);
+}
+
+TEST_P(MirrorOnSickDisk, AWriterWithALostRequestSaysThatItsWritesAreHeld) {
+  Begin();
+  c().hosts().LoseRequest(0);
+  c().RunFor(40s);
+  EXPECT_TRUE(c().Is(0, MirrorState::kHeld)) << c().Describe();
+  EXPECT_EQ(c().decisions().at("mirror.failed"), 1U);
+  c().PowerOff(0);
+}
+
 TEST_P(MirrorOnSickDisk, AHungFollowerIsDropped) {
   Begin();
   Hang(1);

@@ -70,7 +70,7 @@ void MirrorHosts::LosePower(std::size_t box) {
   KillProgram(box);
   Box& host = boxes_[box];
   ++host.boots;
-  host.mounted = host.broken = host.writing = false;
+  host.mounted = host.broken = host.lost_request = host.writing = false;
   host.open.clear();
   drbd_.LosePower(box);
 }
@@ -106,6 +106,7 @@ mirror::Device MirrorHosts::DeviceOf(std::size_t box) const {
       .peer_primary = side.peer_primary,
       .out_of_sync_bytes = side.up ? block_bytes * std::popcount(side.image.dirty) : 0,
       .sends = side.source && side.link == mirror::Link::kSyncing,
+      .busy_at_bytes = host.lost_request ? 1U : 0U,
       .mounted = host.mounted,
       .broken = host.broken};
   if (!host.mounted) return device;

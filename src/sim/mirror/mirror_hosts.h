@@ -48,6 +48,8 @@ class MirrorHosts {
   void StallDisk(std::size_t box, Time until) { drbd_.side(box).disk_busy_until = until; }
   // Its mounted file system has an error, and takes no write until it is mounted again.
   void BreakFiles(std::size_t box) { boxes_.at(box).broken = boxes_.at(box).mounted; }
+  // Until the box loses power, DRBD shows an open request, and the file system cannot be unmounted.
+  void LoseRequest(std::size_t box) { boxes_.at(box).lost_request = true; }
   void SetUsedBytes(std::uint64_t bytes) { used_bytes_ = bytes; }
   // Makes the volumes large: the first pass over them takes at least this long.
   void SetFirstPass(Duration took) { first_pass_ = took; }
@@ -81,6 +83,7 @@ class MirrorHosts {
     bool disk_full = false;
     bool mounted = false;
     bool broken = false;
+    bool lost_request = false;
     bool writing = false;
     std::vector<std::string> open;          // volumes, once for each user
     std::function<void(std::string)> pass;  // ends the pass that is under way

@@ -131,7 +131,7 @@ void MirrorHosts::RunOnFiles(std::size_t box, const mirror::Task& task, const Fi
   if (task.work == Work::kMount || task.work == Work::kUnmount) {
     const bool mounts = task.work == Work::kMount;
     if (mounts && drbd_.Blocks(box)[0] != kFileSystemMagic) return finish("wrong fs type");
-    if (!host.open.empty()) return finish("target is busy");
+    if (!host.open.empty() || host.lost_request) return finish("target is busy");
     // As a call of the kernel, it goes on when the program is killed.
     return drbd_.Submit(box, {1, checker_.NextNumber(), true, [this, box, mounts, finish](bool ok) {
                                 Box& again = boxes_[box];
