@@ -21,7 +21,7 @@ class LostFlush(ShopCase):
     def test_a_writer_is_named_and_its_reset_loses_nothing(self):
         self.follower.run(DISCONNECT)
         self.await_words(f"DRBD on {self.writer.name} has lost a request", self.follower)
-        self.assertNotEqual(self.shop.command("status", "--check", box=self.follower, check=False).returncode, 0)
+        self.assertRegex(self.shop.command("status", box=self.follower).stdout, "trouble .*writes are held")
         self.writer.pull_plug()
         self.shop.boot(self.writer)
         self.assert_whole_again()
