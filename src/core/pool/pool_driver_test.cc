@@ -133,6 +133,16 @@ TEST_F(PoolDriverTest, MachinesThatNeverJoinAreDeletedAndCostNoMoreThanTheBudget
   EXPECT_TRUE(ledger().trouble.ends_with("has not joined within 20 s: ssh: refused")) << ledger().trouble;
 }
 
+TEST_F(PoolDriverTest, APoolThatKeepsDataWaitsForTheAgentOfALastAttemptToJoin) {
+  scene_.spec.join_within_s = 20;
+  scene_.spec.keeps_data = true;
+  join_error_ = "the connection was lost";
+  Need(1, 35);
+  EXPECT_EQ(deleted_, Names{});
+  Need(1, 15);
+  EXPECT_EQ(deleted_, Names{"burst-1"});
+}
+
 TEST_F(PoolDriverTest, PausesGrowAndANewSpecEndsThem) {
   scene_.spec.orders_per_hour = 1000;
   errors_[PoolVerb::kCreate] = "no credit";

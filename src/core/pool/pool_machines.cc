@@ -52,7 +52,9 @@ void PoolDriver::AwaitJoin(PoolMachine& machine) {
                                     ? "create reported no error, but list does not show the machine"
                                     : progress.error);
   }
-  if (left_ms <= 0 && progress.call == 0) {
+  // An agent that the last attempt has started could get a volume while its machine is being deleted.
+  const bool may_get_data = scene_.spec.keeps_data && machine.state == MachineState::kJoining;
+  if (left_ms + (may_get_data ? kJoinedWaitMs : 0) <= 0 && progress.call == 0) {
     const char* const lack =
         machine.address.empty() ? "list shows no address for it" : "its agent has not reached the cluster";
     return FailOrder(machine, fmt::format("it has not joined within {} s: {}", scene_.spec.join_within_s,
