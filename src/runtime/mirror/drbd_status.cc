@@ -27,7 +27,7 @@ Link LinkNamed(std::string_view name) {
   return Link::kConnecting;
 }
 
-// A word of "cs:Connected ro:Primary/Secondary ds:UpToDate/UpToDate C r-----", or of the counters below that.
+// A word of "cs:Connected ro:Primary/Secondary ds:UpToDate/UpToDate C r-----".
 void TakeStatusWord(std::string_view word, Device& device) {
   const std::string_view value = word.substr(word.find(':') + 1);
   const std::string_view own = value.substr(0, value.find('/'));
@@ -41,15 +41,6 @@ void TakeStatusWord(std::string_view word, Device& device) {
   } else if (word.starts_with("ds:")) {
     device.disk = DiskNamed(own);
     device.peer_disk = DiskNamed(peers);
-  } else if (word.starts_with("dr:") && device.primary && device.link > Link::kConnected) {
-    std::from_chars(value.data(), value.data() + value.size(), device.traffic.disk_read_bytes);
-    device.traffic.disk_read_bytes *= 1024;
-  } else if (word.starts_with("nr:")) {
-    std::from_chars(value.data(), value.data() + value.size(), device.received_bytes);
-    device.received_bytes *= 1024;
-  } else if (word.starts_with("oos:")) {
-    std::from_chars(value.data(), value.data() + value.size(), device.out_of_sync_bytes);
-    device.out_of_sync_bytes *= 1024;
   } else if (value == word && word.size() == 6 && word[0] == 's') {
     device.held = true;
   }
@@ -63,6 +54,15 @@ std::uint64_t DrbdCounter(std::string_view line, std::string_view key) {
   return count;
 }
 
+// Amounts are in KiB.
+void TakeCounters(std::string_view line, Device& device) {
+  const auto bytes = [&](std::string_view key) { return DrbdCounter(line, key) * 1024; };
+  device.received_bytes = bytes(" nr:");
+  device.out_of_sync_bytes = bytes(" oos:");
+  if (device.primary && device.link > Link::kConnected) device.traffic.disk_read_bytes = bytes(" dr:");
+  if (DrbdCounter(line, " ap:") > 0) device.busy_at_bytes = bytes(" dw:") + bytes(" dr:");
+}
+
 }  // namespace
 
 Device ParseDrbdStatus(std::string_view text, int minor) {
@@ -72,14 +72,12 @@ Device ParseDrbdStatus(std::string_view text, int minor) {
     std::istringstream words(line);
     std::string word;
     words >> word;
-    if (device.up ? !word.starts_with("ns:") : word != std::to_string(minor) + ":") {
-      if (device.up) break;
-      continue;
+    if (device.up) {
+      if (word.starts_with("ns:")) TakeCounters(line, device);
+      break;
     }
-    device.up = true;
-    while (words >> word) TakeStatusWord(word, device);
-    if (DrbdCounter(line, " ap:") > 0)
-      device.busy_at_bytes = (DrbdCounter(line, " dw:") + DrbdCounter(line, " dr:")) * 1024;
+    device.up = word == std::to_string(minor) + ":";
+    while (device.up && words >> word) TakeStatusWord(word, device);
   }
   return device;
 }
