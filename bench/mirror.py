@@ -25,7 +25,7 @@ PARTS = ["pgbench", "stall", "failover", "unsynced", "pacemaker"]
 AWAIT_MOUNT = """python3 -IS -c '
 import select
 table = open("/proc/self/mountinfo")
-while "/dev/drbd" not in table.read():
+while "/mirrors/" not in table.read():
     select.select([], [], [table])
     table.seek(0)'"""
 

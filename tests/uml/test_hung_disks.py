@@ -48,10 +48,10 @@ class HungDisks(ShopCase):
         self.assertEqual(self.assert_whole_again()[0], self.writer)
 
     def test_an_ext4_error_is_told_and_repaired(self):
-        self.writer.run("echo test >$(echo /sys/fs/ext4/drbd*/trigger_fs_error)")
+        self.writer.run("echo test >/sys/fs/ext4/dm-20000/trigger_fs_error")
         self.shop.until("an event tells it", lambda: "mirror.fs-error" in self.shop.command("events").stdout)
         self.assertEqual(self.assert_whole_again()[0], self.writer)
-        self.assertEqual(self.writer.run("cat /sys/fs/ext4/drbd*/errors_count"), "0\n")
+        self.assertEqual(self.writer.run("cat /sys/fs/ext4/dm-20000/errors_count"), "0\n")
         self.assertTrue(volume_on(self.writer))
 
 

@@ -5,7 +5,7 @@ import tempfile
 import unittest
 
 from boxes import HERE, each, missing
-from shop import PROGRAM, Shop, volume_on
+from shop import DATA, PROGRAM, Shop, volume_on
 
 sys.path.append(str(HERE.parent / "e2e"))
 from released import V0_3  # noqa: E402
@@ -40,7 +40,7 @@ class FromVersion03(unittest.TestCase):
         self.assertTrue(volume_on(follower))
         self.shop.boot(writer)
 
-    def test_it_is_upgraded_under_writes_fails_over_and_goes_back_after_a_power_cut(self):
+    def test_it_is_upgraded_under_writes_fails_over_and_goes_back(self):
         writer, follower = self.assert_whole(self.released)
         pid = writer.run("pgrep -of '[s]qlite_server.py'")
         self.shop.program = PROGRAM
@@ -55,8 +55,16 @@ class FromVersion03(unittest.TestCase):
         self.fail_over(writer, follower)
         self.assertEqual(self.assert_whole(PROGRAM), (follower, writer))
 
+        self.shop.program = self.released
+        self.shop.stop_agent(follower)
+        self.shop.start_agent(follower)
+        follower.run(f"sed -n '/^free_mirrors_for_0_3/,/^}}/p' {HERE.parents[1]}/packaging/remote >/run/step\n"
+                     f". /run/step; look() {{ :; }}; version=0.3.0 data={DATA}; free_mirrors_for_0_3")
+        self.shop.until("0.3 mounts the mirror", lambda: "/dev/drbd" in follower.run("cat /proc/mounts"))
+        self.shop.await_writes()
+        self.assertEqual(self.shop.lost(), [])
+
         for box in self.shop.boxes:
             box.pull_plug()
-        self.shop.program = self.released
         each(self.shop.boxes, self.shop.boot)
         self.assert_whole(self.released)

@@ -32,11 +32,11 @@ class NewMirror(ShopCase):
             self.assertGreater(free_in(box, "/data"), 1024 * MIB, "plain volumes have room too")
 
     def test_the_file_system_is_repaired_after_an_error(self):
-        self.writer.run("echo test >/sys/fs/ext4/drbd20000/trigger_fs_error")
+        self.writer.run("echo test >/sys/fs/ext4/dm-20000/trigger_fs_error")
         self.shop.until("it is repaired", lambda: "mirror.fs-repaired" in self.shop.command("events").stdout)
         self.assertIn("mirror.fs-error", self.shop.command("events").stdout)
         writer, _ = self.assert_whole_again()
-        self.assertEqual(writer.run("cat /sys/fs/ext4/drbd20000/errors_count"), "0\n")
+        self.assertEqual(writer.run("cat /sys/fs/ext4/dm-20000/errors_count"), "0\n")
 
 
 class Forecast(ShopCase):

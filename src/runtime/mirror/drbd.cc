@@ -66,11 +66,6 @@ Result<void> AwaitFenceThreads() {
   return Fail(Reaction::kRetryLater, "a fence-peer handler of DRBD has not ended yet");
 }
 
-std::uint64_t DeviceBytes(int minor) {
-  const std::string sectors = ReadFile(fmt::format("/sys/block/drbd{}/size", minor)).value_or("");
-  return std::strtoull(sectors.c_str(), nullptr, 10) * 512;
-}
-
 // Both boxes derive it from the cluster's key. While that changes, a new connection fails until both have the new one.
 Result<std::string> SecretOf(const Place& place) {
   const auto key = ReadFile(place.data_dir + "/gossip.key");
@@ -106,6 +101,11 @@ Device Drbd::Status() const {
 
 std::string Drbd::PathOf(int minor) { return fmt::format("/dev/drbd{}", minor); }
 dev_t Drbd::NumberOf(int minor) { return makedev(kDrbdMajor, static_cast<unsigned>(minor)); }
+
+std::uint64_t Drbd::BytesOf(int minor) {
+  const std::string sectors = ReadFile(fmt::format("/sys/block/drbd{}/size", minor)).value_or("");
+  return std::strtoull(sectors.c_str(), nullptr, 10) * 512;
+}
 
 // drbdsetup would start the program for 8.4 itself, which costs a process.
 Result<void> Drbd::Setup(std::vector<std::string> words) const {
@@ -246,12 +246,12 @@ Result<void> Drbd::LimitRate(std::uint64_t bytes_a_second) const {
 
 Result<void> Drbd::Grow(std::uint64_t bytes) const {
   const auto minor = Minor();
-  if (minor && DeviceBytes(*minor) >= bytes) return {};
+  if (minor && BytesOf(*minor) >= bytes) return {};
   const Link link = Status().link;
   const bool alone = link == Link::kStandAlone || link == Link::kConnecting;
   if (auto resized = SetupMinor("resize", {alone ? "--assume-peer-has-space" : "--assume-clean"}); !resized)
     return resized;
-  if (minor && Settles(*this, [&](const Device&) { return DeviceBytes(*minor) >= bytes; })) return {};
+  if (minor && Settles(*this, [&](const Device&) { return BytesOf(*minor) >= bytes; })) return {};
   return Fail(Reaction::kRetryLater, "the other copy has not reserved the room yet");
 }
 

@@ -26,6 +26,7 @@ class Drbd {
   Device Status() const;
   static std::string PathOf(int minor);
   static dev_t NumberOf(int minor);
+  static std::uint64_t BytesOf(int minor);
 
   Result<void> Open() const;
   // `patience`: the tunable mirror_patience.

@@ -33,7 +33,7 @@ bool HasExt4Errors(const std::string& folder) {
   return options.contains("\nemergency_ro\n") || options.contains("\nshutdown\n");
 }
 
-Result<void> RepairIfDamaged(const Tools& tools, const std::string& device) {
+Result<void> RepairIfDamaged(const Tools& tools, const std::string& device, const std::string& for_people) {
   std::array<unsigned char, 1024> block{};
   if (const Fd file(::open(device.c_str(), O_RDONLY | O_CLOEXEC));
       !file || ::pread(file.get(), block.data(), block.size(), kSuperblockAt) != std::ssize(block))
@@ -44,7 +44,7 @@ Result<void> RepairIfDamaged(const Tools& tools, const std::string& device) {
   const Result<ProgramEnd> checked = tools.Try({"e2fsck", "-f", "-p", device}, {});
   if (!checked) return std::unexpected(checked.error());
   if (checked->exit_code <= 3) return {};  // 1 and 2: errors were corrected
-  return BadInput("the file system is damaged. Run: e2fsck " + device);
+  return BadInput("the file system is damaged. Run: e2fsck " + for_people);
 }
 
 }  // namespace hs::mirror

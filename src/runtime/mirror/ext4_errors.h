@@ -14,7 +14,7 @@ namespace hs::mirror {
 bool HasExt4Errors(const std::string& folder);
 
 // Checks the file system on an unmounted device if the kernel has recorded an error. The journal is enough after a crash.
-// Damage whose repair could lose files is left to a person.
-Result<void> RepairIfDamaged(const Tools& tools, const std::string& device);
+// Damage whose repair could lose files is left to a person, who is told to check `for_people`: the same bytes.
+Result<void> RepairIfDamaged(const Tools& tools, const std::string& device, const std::string& for_people);
 
 }  // namespace hs::mirror

@@ -48,7 +48,7 @@ TEST_F(Ext4Errors, AnErrorIsSeenUntilTheFileSystemIsChecked) {
   ASSERT_TRUE(Unmount() && Mount());
   EXPECT_TRUE(HasExt4Errors(Mounted()));
   ASSERT_TRUE(Unmount());
-  EXPECT_TRUE(RepairIfDamaged(tools(), Image()));
+  EXPECT_TRUE(RepairIfDamaged(tools(), Image(), Image()));
   ASSERT_TRUE(Mount());
   EXPECT_FALSE(HasExt4Errors(Mounted()));
 }
@@ -57,7 +57,7 @@ TEST_F(Ext4Errors, DamageWhoseRepairCouldLoseFilesIsLeftToAPerson) {
   CauseError();
   ASSERT_TRUE(Unmount());
   ASSERT_TRUE(tools().Do({"debugfs", "-w", "-R", "clri <2>", Image()}));
-  const Result<void> repaired = RepairIfDamaged(tools(), Image());
+  const Result<void> repaired = RepairIfDamaged(tools(), Image(), Image());
   ASSERT_FALSE(repaired);
   EXPECT_EQ(repaired.error().message, "the file system is damaged. Run: e2fsck " + Image());
 }

@@ -20,6 +20,7 @@
 #include "runtime/mirror/copy_files.h"
 #include "runtime/mirror/drbd.h"
 #include "runtime/mirror/ext4_errors.h"
+#include "runtime/mirror/flush_bypass.h"
 #include "runtime/os/files.h"
 #include "wire/mirror/frames.h"
 
@@ -39,7 +40,7 @@ Fd OpenMount(const Place& place) {
 
 std::string WhyBusy(int minor) {
   std::vector<std::string> names;
-  for (const Holder& holder : HoldersOf(Drbd::NumberOf(minor)))
+  for (const Holder& holder : HoldersOf(FilesDeviceNumber(minor)))
     names.push_back(fmt::format("{} (pid {})", holder.name, holder.pid));
   if (names.empty()) return "the volume is still mounted at another place or in a container";
   names.resize(std::min<std::size_t>(names.size(), 5));
@@ -63,7 +64,7 @@ std::optional<FilesLook> ParseFilesLook(const std::string& line) {
 
 bool IsMounted(int minor) {
   std::istringstream lines(ReadFile("/proc/self/mountinfo").value_or(""));
-  const std::string wanted = fmt::format("{}:{}", major(Drbd::NumberOf(minor)), minor);
+  const std::string wanted = fmt::format("{}:{}", major(FilesDeviceNumber(minor)), minor);
   for (std::string line; std::getline(lines, line);) {
     std::string id, parent, device, root;
     std::istringstream(line) >> id >> parent >> device >> root;
@@ -119,20 +120,23 @@ void SyncForEver(const Place& place) {
 // The device is all zeros, so tables and journal are not written. A discard would give the reserved room away.
 Result<void> Format(const Tools& tools, const Place& place, int minor) {
   const std::uint64_t journal_mb = std::clamp<std::uint64_t>(SizeOfCopy(place).value_or(0) >> 24, 4, 128);
+  const Result<FilesDevice> device = OpenFilesDevice(tools, place, minor);
+  if (!device) return std::unexpected(device.error());
   return tools.Do({"mke2fs", "-qF", "-t", "ext4", "-T", "default", "-b", std::to_string(kBlockBytes), "-i",
                    "16384", "-m", "0", "-e", "remount-ro", "-J", fmt::format("size={}", journal_mb), "-E",
-                   "nodiscard,lazy_itable_init=1,lazy_journal_init=1", Drbd::PathOf(minor)},
+                   "nodiscard,lazy_itable_init=1,lazy_journal_init=1", device->path},
                   {});
 }
 
 Result<void> Mount(const Tools& tools, const Place& place, int minor) {
   if (IsMounted(minor)) return {};
-  const std::string device = Drbd::PathOf(minor);
-  if (auto sound = RepairIfDamaged(tools, device); !sound) return sound;
+  const Result<FilesDevice> device = OpenFilesDevice(tools, place, minor);
+  if (!device) return std::unexpected(device.error());
+  if (auto sound = RepairIfDamaged(tools, device->path, Drbd::PathOf(minor)); !sound) return sound;
   ::mkdir(place.Mount().c_str(), 0);
-  if (::mount(device.c_str(), place.Mount().c_str(), "ext4", 0, "errors=remount-ro,noinit_itable") == 0)
+  if (::mount(device->path.c_str(), place.Mount().c_str(), "ext4", 0, "errors=remount-ro,noinit_itable") == 0)
     return {};
-  const auto fault = SystemError("mounting " + device);
+  const auto fault = SystemError("mounting " + device->path);
   ::rmdir(place.Mount().c_str());
   return fault;
 }
@@ -143,7 +147,8 @@ Result<void> Unmount(const Place& place, int minor) {
     if (::umount2(place.Mount().c_str(), UMOUNT_NOFOLLOW) != 0 && errno == EBUSY) continue;
     // This also detaches it in mount namespaces that were copied while it was mounted.
     ::rmdir(place.Mount().c_str());
-    if (::access(fmt::format("/sys/fs/ext4/drbd{}", minor).c_str(), F_OK) != 0) return {};
+    if (RemoveFlushBypass(minor) && ::access(fmt::format("/sys/fs/ext4/drbd{}", minor).c_str(), F_OK) != 0)
+      return {};
   }
   return Fail(Reaction::kRetryLater, WhyBusy(minor));
 }

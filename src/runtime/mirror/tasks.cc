@@ -7,6 +7,7 @@
 
 #include "runtime/mirror/copy_files.h"
 #include "runtime/mirror/drbd.h"
+#include "runtime/mirror/flush_bypass.h"
 #include "runtime/mirror/plain_volumes.h"
 #include "runtime/mirror/used_ranges.h"
 
@@ -21,7 +22,7 @@ void KillUsers(int minor) {
   std::set<pid_t> killed;
   for (bool found = true; found;) {
     found = false;
-    for (const Holder& holder : HoldersOf(Drbd::NumberOf(minor))) {
+    for (const Holder& holder : HoldersOf(FilesDeviceNumber(minor))) {
       if (holder.name == "homeostat" || !killed.insert(holder.pid).second) continue;
       ::kill(holder.pid, SIGKILL);
       found = true;
@@ -73,6 +74,8 @@ Result<void> WorkOnDevice(const Tools& tools, const Place& place, const Task& ta
     case Work::kAbort:
       return Abort(tools, place);
     case Work::kDemote:
+      // A mount that was killed halfway leaves one.
+      if (const auto minor = drbd.Minor()) RemoveFlushBypass(*minor);
       return drbd.Demote();
     case Work::kClose:
       return drbd.Close();
@@ -123,13 +126,14 @@ Result<void> WorkOnFiles(const Tools& tools, const Place& place, const std::stri
   if (is(Work::kMount)) return Mount(tools, place, *minor);
   if (!IsMounted(*minor)) return Fail(Reaction::kRetryLater, "the copy is not mounted");
   if (is(Work::kPrecopyIn) || is(Work::kPrecopyOut)) {
-    return PrecopyPlain(place, Drbd::NumberOf(*minor), task.volumes, is(Work::kPrecopyIn),
+    return PrecopyPlain(place, FilesDeviceNumber(*minor), task.volumes, is(Work::kPrecopyIn),
                         task.force ? TreePass::kFirst : TreePass::kNext);
   }
   if (is(Work::kImport) && !volume.empty()) return ImportPlain(place, volume);
   if (is(Work::kExport) && !volume.empty()) return ExportPlain(tools, place, volume);
   if (is(Work::kGrow)) {
     if (auto grown = drbd.Grow(task.bytes); !grown) return grown;
+    if (auto grown = GrowFlushBypass(place, *minor); !grown) return grown;
     return GrowFiles(place, task.bytes);
   }
   if (is(Work::kTrim)) {

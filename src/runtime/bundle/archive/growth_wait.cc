@@ -13,11 +13,11 @@ namespace {
 constexpr std::uint64_t kBytesBetweenLooks = 1 << 20;
 constexpr Duration kGrowthLook = 100ms;
 
-// The numbers are those of runtime/mirror/drbd.cc. No path leads to the data directory from a confined process.
+// The minors are those of runtime/mirror/drbd.cc. No path leads to the data directory from a confined process.
 std::optional<GrowthWait::Room> RoomOfMirrorHere() {
   struct stat folder {};
   struct statvfs files {};
-  if (::stat(".", &folder) != 0 || major(folder.st_dev) != 147 || minor(folder.st_dev) / 1000 != 20 ||
+  if (::stat(".", &folder) != 0 || major(folder.st_dev) == 0 || minor(folder.st_dev) / 1000 != 20 ||
       ::statvfs(".", &files) != 0)
     return std::nullopt;
   return GrowthWait::Room{files.f_blocks, files.f_bavail, files.f_files, files.f_favail};
