@@ -1,9 +1,20 @@
-// What keeps a catch-up short: it skips free space, takes half of the path, and resumes after a reboot.
+// What keeps a catch-up short: it skips free space, takes half of the path, and resumes after a reboot or a stall.
+#include <fmt/format.h>
+
+#include <utility>
+
 #include "core/mirror/copy_state.h"
 
 namespace hs::mirror {
+namespace {
+
+constexpr Duration kCatchUpStallMax = 60s;
+
+}  // namespace
 
 void CopyState::WatchCatchUp() {
+  if (std::exchange(unsent_bytes_, device_.out_of_sync_bytes) != device_.out_of_sync_bytes || !device_.sends)
+    catch_up_moved_ = now_.mono;
   if (!device_.sends) {
     trimmed_bytes_ = 0;
     failures_.erase(Work::kTrim);
@@ -14,6 +25,16 @@ void CopyState::WatchCatchUp() {
   }
   const bool runs = device_.primary && device_.link > Link::kConnected;
   pace_.Count(now_.mono, runs ? std::optional(device_.traffic) : std::nullopt);
+}
+
+// DRBD has no time limit for a catch-up. A new connection resumes it from the bitmap.
+void CopyState::RestartStalledCatchUp() {
+  if (!device_.sends || device_task_ || FollowerOf(record()) || IsOwnDiskStuck()) return;
+  if (!Due(catch_up_moved_ + Patient(kCatchUpStallMax))) return;
+  catch_up_moved_ = now_.mono;
+  Tell("mirror.stalled", fmt::format("the catch-up of {} has made no progress for {} s, so {} connects again",
+                                     Name(local_.peer), Patient(kCatchUpStallMax) / 1s, Name(self())));
+  Do(Work::kDisconnect);
 }
 
 // DRBD counts a range as equal once both disks have discarded it.

@@ -172,6 +172,7 @@ class CopyState {
 
   // copy_catch_up.cc
   void WatchCatchUp();
+  void RestartStalledCatchUp();
   void SkipFreeSpace();
   void KeepPace();
   // Its release reports free space, leaves the pace to the writer, and raises `left_mark` during a catch-up.
@@ -303,6 +304,8 @@ class CopyState {
   Pace pace_;
   std::optional<std::uint64_t> paced_;  // the limit that was set during this connection
   std::uint64_t trimmed_bytes_ = 0;
+  std::uint64_t unsent_bytes_ = 0;  // of the catch-up, since `catch_up_moved_`
+  Time catch_up_moved_{};
   bool comparing_ = false;  // a range
   Time range_began_{};
   std::uint64_t range_end_bytes_ = 0;

@@ -21,6 +21,7 @@ void CopyState::Write() {
     return;
   }
   KeepFollower();
+  RestartStalledCatchUp();
   Compare();
   Mark();
   if (why_.empty()) why_ = unrecorded;

@@ -33,13 +33,15 @@ std::string PeerAddress(int minor) { return fmt::format("127.147.{}.{}:789", min
 
 // By default a silent box is given up after 1 s + 0.5 s, and one that answers and does not write after 4 x 3 s.
 // The limits of the tunable keep each value within DRBD's range.
-std::vector<std::string> WithTimeouts(std::vector<std::string> words, Duration patience) {
+// Without `tcp-cork=no` a catch-up can stall at its end. DRBD's worker then waits for answers to requests in its corked socket, and
+// each incoming write postpones TCP's timer for sending them.
+std::vector<std::string> WithNetOptions(std::vector<std::string> words, Duration patience) {
   const auto ping_interval = WithPatience(1s, patience) / 1s;
   const Duration ping_timeout = WithPatience(kMirrorPatienceUsual, patience) - ping_interval * 1s;
   words.insert(
       words.end(),
       {fmt::format("--ping-int={}", ping_interval), fmt::format("--ping-timeout={}", ping_timeout / 100ms),
-       fmt::format("--timeout={}", WithPatience(3s, patience) / 100ms), "--ko-count=4"});
+       fmt::format("--timeout={}", WithPatience(3s, patience) / 100ms), "--ko-count=4", "--tcp-cork=no"});
   return words;
 }
 
@@ -183,19 +185,19 @@ Result<void> Drbd::Connect(const NodeId& peer, Duration patience) const {
   // A copy that began empty gains nothing from checksums.
   const bool blank = ::access(place_.File("blank").c_str(), F_OK) == 0;
   // A catch-up asks for half of `max-buffers` pages in 0.1 s at most, which is 640 MiB/s.
-  return Setup(
-      WithTimeouts({"connect", place_.Resource(), "ipv4:" + OwnAddress(*minor), "ipv4:" + PeerAddress(*minor),
-                    "--protocol=C", "--cram-hmac-alg=sha256", "--shared-secret=" + *secret, "--connect-int=1",
-                    "--max-buffers=32768", "--verify-alg=sha256", "--csums-alg=sha256",
-                    blank ? "--csums-after-crash-only=yes" : "--csums-after-crash-only=no"},
-                   patience));
+  return Setup(WithNetOptions(
+      {"connect", place_.Resource(), "ipv4:" + OwnAddress(*minor), "ipv4:" + PeerAddress(*minor),
+       "--protocol=C", "--cram-hmac-alg=sha256", "--shared-secret=" + *secret, "--connect-int=1",
+       "--max-buffers=32768", "--verify-alg=sha256", "--csums-alg=sha256",
+       blank ? "--csums-after-crash-only=yes" : "--csums-after-crash-only=no"},
+      patience));
 }
 
 Result<void> Drbd::SetPatience(Duration patience) const {
   const auto minor = Minor();
   if (!minor) return Fail(Reaction::kRetryLater, "DRBD has no resource " + place_.Resource());
   return Setup(
-      WithTimeouts({"net-options", "ipv4:" + OwnAddress(*minor), "ipv4:" + PeerAddress(*minor)}, patience));
+      WithNetOptions({"net-options", "ipv4:" + OwnAddress(*minor), "ipv4:" + PeerAddress(*minor)}, patience));
 }
 
 Result<void> Drbd::Disconnect() const {

@@ -416,6 +416,19 @@ TEST_F(Mirror, ItGrowsDuringACatchUp) {
   Protected();
 }
 
+TEST_F(Mirror, ACatchUpThatStandsStillGetsANewConnection) {
+  Begin();
+  c().hosts().drbd().SetSlow(true);
+  c().SetBoxes(0, 2);
+  ASSERT_TRUE(Becomes(2, kCatchingUp));
+  const std::uint64_t session = c().hosts().drbd().side(0).session;
+  const auto has_changed = [&] { return c().hosts().drbd().side(0).session != session; };
+  EXPECT_FALSE(c().RunUntil(50s, has_changed));
+  EXPECT_TRUE(c().RunUntil(20s, has_changed));
+  c().hosts().drbd().SetSlow(false);
+  Protected();
+}
+
 TEST_F(Mirror, ACatchUpResumesAfterARebootUnlessTheDiskIsFromASnapshot) {
   Begin({.settings = {.reset_max_bytes = 0}});
   std::size_t resets = 0;
