@@ -4,9 +4,11 @@
 #include <variant>
 
 #include "core/intent/affinity_groups.h"
+#include "core/intent/keys.h"
 #include "core/intent/mirror_notes.h"
 #include "core/model/places.h"
 #include "core/model/shutdown_label.h"
+#include "core/worker/sight.h"
 #include "sim/placement/spread_checker.h"
 
 namespace hs::sim {
@@ -54,11 +56,35 @@ void SafetyChecker::OnInput(Time now, const Host& host, const Input& input) {
 void SafetyChecker::OnOutput(Time now, const Host& host, const Output& output) {
   if (const auto* signal = std::get_if<SignalReplica>(&output)) CheckStop(now, host, signal->id);
   if (const auto* kill = std::get_if<KillReplica>(&output)) CheckStop(now, host, kill->id);
+  if (const auto* emit = std::get_if<EmitEvent>(&output); emit != nullptr && emit->event.kind == "plan.stop")
+    CheckOrderedStop(now, host, emit->event.subject);
   if (const auto* start = std::get_if<StartReplica>(&output)) {
     stopping_.erase({host.index, start->id});
     const auto found = host.processes.find(start->id);
     if (found != host.processes.end() && found->second.alive) {
       Report(now, host, "asked to start " + ReplicaName(start->spec->name, start->id) + ", which runs");
+    }
+  }
+}
+
+// A controller must not stop a replica of a revision that has yet to reach it.
+void SafetyChecker::CheckOrderedStop(Time now, const Host& controller, const std::string& replica) {
+  for (HostIndex i = 0; i < world_.size(); ++i) {
+    const Host& box = world_.host(i);
+    if (!box.Thinking() || !controller.node->See().Here().contains(box.disk.node)) continue;
+    for (const auto& [id, process] : box.processes) {
+      if (!process.Answers(now) || ReplicaName(process.spec.name, id) != replica || StopsInCut(process.spec))
+        continue;
+      const SpecHash version = HashOf(process.spec);
+      const auto wanted = std::ranges::find(box.node->Services(), version, &DesiredService::hash);
+      if (wanted == box.node->Services().end() || controller.node->See().wanted.specs().contains(version))
+        continue;
+      Stamp newest;
+      for (const auto& [key, document] :
+           DocumentsUnder(controller.node->AllDocuments(), "stack/" + wanted->stack + "/"))
+        newest = std::max(newest, document.stamp);
+      if (newest < wanted->revision)
+        Report(now, controller, "stops " + replica + ", whose revision it lacks");
     }
   }
 }

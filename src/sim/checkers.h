@@ -27,6 +27,7 @@ class SafetyChecker : public Watcher {
 
  private:
   void CheckStop(Time now, const Host& host, ReplicaId id);
+  void CheckOrderedStop(Time now, const Host& controller, const std::string& replica);
   void CheckFollowing(Time now, const Host& host);
   void RememberWishes(Time now, const Host& host);
   void RememberLevels(Time now, const Host& host);

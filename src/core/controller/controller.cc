@@ -35,6 +35,15 @@ SteadyView::Presence PresenceOf(const Sight& sight, ControlMemory& memory) {
   return presence;
 }
 
+// One of `uncompared` that runs replicas, which this node's documents may not know yet. Zero: there is none.
+NodeId UncomparedWorker(const std::vector<NodeId>& uncompared, const NodeReports& reports) {
+  const auto found = std::ranges::find_if(uncompared, [&](NodeId id) {
+    const auto seen = reports.find(id);
+    return seen != reports.end() && !seen->second.report->replicas.empty();
+  });
+  return found == uncompared.end() ? NodeId{} : *found;
+}
+
 // Services of which as many replicas as are wanted ran to their end, in all regions together.
 std::vector<DoneDoc> DoneIn(const Sight& sight, const PlanDraft& draft) {
   std::vector<DoneDoc> done;
@@ -157,6 +166,7 @@ PlanDraft Controller::Draft(const Sight& sight, const Input& input, const NodeRe
   std::vector<DesiredService> here;  // as many as this region may have of each
   if (sight.map.Several()) here = sight.wanted.services();
   const std::vector<DesiredService>& services = sight.map.Several() ? here : sight.wanted.services();
+  const NodeId uncompared = UncomparedWorker(input.uncompared, reports);
   ReconcileInput look{.now = sight.now,
                       .started_at = sight.started,
                       .tunables = sight.tunables,
@@ -171,9 +181,10 @@ PlanDraft Controller::Draft(const Sight& sight, const Input& input, const NodeRe
                       .moves = memory.moves,
                       .faults = memory.faults,
                       .presence = PresenceOf(sight, memory),
-                      .intent_known = sight.intent_known,
+                      .intent_known = sight.intent_known && !uncompared,
                       .unmet = input.unmet,
                       .on_trial = memory.on_trial};
+  look.compares_again = sight.intent_known && uncompared;
   look.gates = std::move(gates);
   look.paths = PathRecords(sight.documents);
   look.sick = &memory.sick;
@@ -189,6 +200,11 @@ PlanDraft Controller::Draft(const Sight& sight, const Input& input, const NodeRe
     look.survivors_elsewhere = SurvivorsElsewhere(sight);
   }
   PlanDraft draft = Reconcile(look, prng);
+  if (uncompared) {
+    const std::string name = NameOf(sight.members, uncompared);
+    draft.pending.push_back(
+        {"the configuration is being compared with that of " + name, {ReasonCode::kBoxAwaited, name}});
+  }
   memory.moves.Note(sight.now, draft.moves_begun, draft.moves_failed);
   memory.faults.Note(sight.now, draft.faults);
   memory.sick.Note(sight.now, draft.sick_replaced);

@@ -35,6 +35,7 @@ class Controller {
   struct Input {
     const std::map<ReplicaId, WorkVerdict>& evidence;  // of replicas on boxes without an agent
     std::vector<std::string> unmet{};                  // names of boxes that the disk remembers, not met yet
+    std::vector<NodeId> uncompared{};                  // members that may have newer documents
   };
   struct Outcome {
     std::vector<Decision> events;

@@ -218,7 +218,8 @@ Outputs Node::Impl::Step(Now now, const Input& input) {
     lease_.Until(now.mono, Presence());
     return {};
   }
-  now_ = now;
+  const bool was_idle = now.mono - std::exchange(now_, now).mono > PendingComparisons::kStallMin;
+  if (was_idle && now.mono - PendingComparisons::kStallMin > membership_.NextDeadline()) NoteStall();
   std::visit([this](const auto& value) { Apply(value); }, input);
   do {
     Settle();

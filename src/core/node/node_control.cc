@@ -114,7 +114,7 @@ void Node::Impl::Plan() {
     }
   }
   if (ActsAlone()) sync_.GoOnAlone();
-  Controller::Input input{.evidence = evidence_.verdicts()};
+  Controller::Input input{.evidence = evidence_.verdicts(), .uncompared = comparisons_.Pending(now_.mono)};
   for (const NodeId& id : company_.unseen()) {
     if (!excluded_.removed().contains(id)) input.unmet.push_back(NameOf(id));
   }

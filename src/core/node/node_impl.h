@@ -26,6 +26,7 @@
 #include "core/node/load_relay.h"
 #include "core/node/local_mirrors.h"
 #include "core/node/node.h"
+#include "core/node/pending_comparisons.h"
 #include "core/node/region_tracker.h"
 #include "core/node/roles.h"
 #include "core/observation/board.h"
@@ -107,7 +108,8 @@ class Node::Impl {
   void Apply(const LanHeard& input);
   void Apply(const DiskChecked& input);
   void Apply(const LeaseDue&) {}  // Step() takes it, and settles nothing
-  void Apply(const BoxSlept& input) { AsMember(input); }
+  void Apply(const BoxSlept& input);
+  void NoteStall();
   void Hear(const DatagramReceived& datagram, bool straight);
   void HearRelayed(const DatagramReceived& datagram, const Relayed& relayed);
   void Take(const ClientWrite& write);
@@ -237,6 +239,7 @@ class Node::Impl {
   bool Leads() const { return roles_.region().controller == self_; }
   bool IsRegionLeader() const { return Leads() && regions_.region_leader() == self_; }
   void Agree();
+  void NoteDigest(NodeId member, std::uint64_t digest);
   void SendOver(NodeId to, const std::vector<NodeId>& relays, GossipMessage message);
   void Publish(RecordKind kind, std::uint64_t sub, RecordBody body);
   // Documents of this node's own. Nothing waits for the answer.
@@ -272,6 +275,7 @@ class Node::Impl {
   IntentStore intent_;
   Wanted wanted_;
   DocumentSync sync_;
+  PendingComparisons comparisons_;
   Exclusions excluded_;
   std::vector<ClientWrite> early_writes_;          // came before the others were found
   std::map<std::string, std::string> changed_by_;  // by the document's key, until its event tells it

@@ -20,6 +20,18 @@ void Node::Impl::Apply(const Tick&) {
   roles_.OnTick(now);
 }
 
+void Node::Impl::Apply(const BoxSlept& input) {
+  NoteStall();
+  AsMember(input);
+}
+
+void Node::Impl::NoteStall() {
+  comparisons_.Stalled(now_.mono);
+  for (const auto& [id, member] : regions_.map().Here(membership_.members())) {
+    if (id != self_ && IsPresent(member.state)) comparisons_.Returned(now_.mono, id);
+  }
+}
+
 // ------------------------------------------------------------------------------------------------ messages
 
 void Node::Impl::Apply(const DatagramReceived& input) {

@@ -33,7 +33,10 @@ void Node::Impl::Apply(const ServicesUsed& input) {
 
 void Node::Impl::Gather(NodeId from, const LoadReport& report) {
   if (from != self_) {
-    for (const NodeLoad& node : report.nodes) steady_.HeardByLoads(node.node, node.documents);
+    for (const NodeLoad& node : report.nodes) {
+      steady_.HeardByLoads(node.node, node.documents);
+      NoteDigest(node.node, node.documents);
+    }
     loads_.Take(now_.mono, from, report);
     return PassOn(false);
   }

@@ -90,7 +90,9 @@ void Node::Impl::On(const Membership::MemberChanged& change) {
   }
   if (IsPresent(after.state)) {
     memory_.last_words.erase(after.id);
+    if (!was_present) comparisons_.Returned(now_.mono, after.id);
   } else {
+    comparisons_.Forget(after.id);
     steady_.Forget(after.id);
     loads_.Forget(after.id);
     door_.Forget(after.id);
@@ -143,8 +145,13 @@ void Node::Impl::Agree() {
   lease_.Agreed();
 }
 
+void Node::Impl::NoteDigest(NodeId member, std::uint64_t digest) {
+  if (digest == intent_.digest() && comparisons_.HeardSame(now_.mono, member)) PlanSoon();
+}
+
 void Node::Impl::On(const Membership::PeerDigests& digests) {
   steady_.HeardByGossip(digests.peer, digests.intent);
+  NoteDigest(digests.peer, digests.intent);
   const bool same = digests.intent == intent_.digest();
   if (same) {
     if (sync_.HeardSame([&] { return VouchesForDocuments(See(), digests.peer); })) Agree();

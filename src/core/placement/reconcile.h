@@ -89,6 +89,8 @@ struct ReconcileInput {
   std::map<SpecHash, RolloutGate> gates{};
   // Services that are to stop once this caller has ended.
   std::map<std::string, std::string> held_by_callers{};
+  // `intent_known` is false only for a comparison with a member that has returned. A pause does not wait for that.
+  bool compares_again = false;
 };
 
 // A redeploy that failed: stays so until the replica gets healthy or another revision comes.

@@ -20,7 +20,7 @@ bool ServicePlan::Paused() {
   const std::string cause = "x-singleton: pause, and " + input_.presence.Words() + ", not more than half";
   for (Piece& piece : found_->pieces) {
     const bool told = piece.prior != nullptr && piece.prior->stop_survivor == piece.id;
-    if (!input_.intent_known && !told) continue;
+    if (!input_.intent_known && !input_.compares_again && !told) continue;
     piece.leaving = true;
     piece.survivor = piece.id;
     if (!told) {

@@ -1,0 +1,35 @@
+// The members whose documents may be newer than this node's, because the two were out of touch.
+//
+// Their reports can arrive before their documents. A controller would then take the replicas of a newer revision for unwanted.
+// A member is pending from its arrival or return, or from a stall of this node, until it is heard with the same documents.
+// The wait ends by itself, since a member of an older release may never hold the same documents.
+#pragma once
+
+#include <map>
+#include <vector>
+
+#include "base/ids.h"
+#include "base/time.h"
+
+namespace hs {
+
+class PendingComparisons {
+ public:
+  // After so late a wake, the others may have stopped sending documents to this node.
+  static constexpr Duration kStallMin = 1s;
+
+  void Returned(Time now, NodeId member);
+  // This node stood still until `now`. Call Returned for each member too.
+  void Stalled(Time now);
+  // Returns whether the member was pending.
+  bool HeardSame(Time now, NodeId member);
+  void Forget(NodeId member) { until_.erase(member); }
+
+  std::vector<NodeId> Pending(Time now) const;
+
+ private:
+  std::map<NodeId, Time> until_;
+  Time fresh_from_{};  // what arrives before may have waited in a socket since before the stall
+};
+
+}  // namespace hs
