@@ -271,6 +271,16 @@ TEST(MirrorHealth, APersonIsToldOfNoSurvivalHeldWritesAndDifferences) {
               ElementsAre("mirror-held/data after 30", "survival/data after 600", "engine/etcd after 600"));
 }
 
+TEST(MirrorHealth, AServiceWhoseWritesWaitIsDown) {
+  MirrorScene scene;
+  EXPECT_TRUE(scene.Get("/v1/status").at("down").as_array().empty());
+  NodeView view = scene.View();
+  view.members[0].meta.Edit().roles.disk = DiskFault::kHung;
+  EXPECT_THAT(json::serialize(Body(Ask(view, "GET", "/v1/status")).at("down")), HasSubstr("the disk of n1"));
+  scene.writer.state = MirrorState::kHeld;
+  EXPECT_THAT(json::serialize(scene.Get("/v1/status").at("down")), HasSubstr("writes are held on n1"));
+}
+
 TEST(MirrorHealth, AnErrorOfTheFileSystemIsToldForTenMinutes) {
   const MirrorScene scene;
   NodeView view = scene.View();

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "api/find.h"
+#include "api/mirror/mirror_health.h"
 #include "api/why/why.h"
 #include "core/health/evidence.h"
 #include "core/model/sleep.h"
@@ -24,6 +25,16 @@ std::uint32_t HealthyOf(const NodeView& view, const DesiredService& service, con
   for (const ReplicaRow& row : ReplicasOf(view, service.spec.name))
     attended += IsServing(*row.status) && IsPresent(row.member->state);
   return std::max(attended, std::min(count.healthy, count.desired - std::min(count.desired, missing)));
+}
+
+// Replicas whose writes wait pass their checks until these touch a file. Empty: the service can write.
+std::string WhyWritesWait(const NodeView& view, const std::vector<MirrorHealth>& mirrors,
+                          const DesiredService& service) {
+  const MirrorHealth* mirror = HealthOfMirroredService(mirrors, service);
+  if (mirror != nullptr && mirror->condition == MirrorCondition::kHeld) return mirror->says;
+  const Member* box = service.group.box ? FindMember(view, service.group.box) : nullptr;
+  if (box == nullptr || !HasHungDisk(*box)) return {};
+  return "the disk of " + box->meta->name + ", which has its volume, hangs";
 }
 
 // Zero: there is none.
@@ -57,6 +68,7 @@ void FindBeginning(const NodeView& view, Outage& outage) {
 
 std::vector<Outage> OutagesOf(const NodeView& view) {
   std::vector<Outage> outages;
+  const std::vector<MirrorHealth> mirrors = HealthOfMirrors(view);
   for (const DesiredService& service : view.services) {
     if (service.done) continue;
     const ServiceCount count = CountService(view, service);
@@ -70,7 +82,11 @@ std::vector<Outage> OutagesOf(const NodeView& view) {
     const std::uint32_t missing =
         shortage == nullptr || shortage->of == ShortOf::kVersion ? 0 : shortage->missing;
     const std::uint32_t healthy = HealthyOf(view, service, count, missing);
-    if (healthy >= wanted) continue;
+    if (healthy >= wanted) {
+      std::string waits = healthy == 0 ? "" : WhyWritesWait(view, mirrors, service);
+      if (!waits.empty()) outages.push_back({&service, 0, healthy, view.wall_ms, true, std::move(waits)});
+      continue;
+    }
     const bool runs = service.spec.cron && missing == 0;
     if (runs && FailedRun(view, service) == nullptr) continue;  // it is under way, or tried again
     Outage outage{.service = &service, .healthy = healthy, .wanted = wanted};

@@ -1,7 +1,8 @@
 // Services that have fewer healthy replicas than people asked for, and since when: for `status`.
 //
 // The reports say what runs now. The events say since when it does not: a service is down from the first replica that it
-// lost after the last one that became healthy. Where the events do not reach back so far, the time is a bound. Pure.
+// lost after the last one that became healthy. Where the events do not reach back so far, the time is a bound.
+// A service whose writes wait for a mirror or a hung disk is down too. Pure.
 #pragma once
 
 #include <optional>
