@@ -69,6 +69,27 @@ class Growth(PoolCase):
         self.assertEqual(self.site.most, 5)
 
 
+class Data(PoolCase):
+    def test_a_box_is_admitted_for_a_volume_and_stays_until_that_is_removed(self):
+        site = self.start(1, 2)
+        site.add_pool("--max", "2", "--idle", "1s", "--keeps-data", "--label", "tier=burst")
+        stack = ("name: site\nvolumes: {data: {}}\nservices:\n  db:\n    volumes: ['data:/mnt']\n"
+                 "    x-process: {command: [sh, -c, 'echo row >>/mnt/rows; exec sleep 600']}\n"
+                 "    deploy: {placement: {constraints: [node.labels.tier == burst]}}\n")
+        path = put(site.folder / "stack/compose.yaml", stack)
+        run(self.cluster, "deploy", "-f", str(path), "--data", self.cluster.any_node().data)
+        site.wait(lambda: [row["node"] for row in self.cluster.healthy("db")] == ["burst-1"], "it runs on a new box")
+        self.assertIn("only a box's pool", self.refused_label("burst-1", "homeostat.pool-data-"))
+        self.cluster.cli("rm", "site", "--yes")
+        settle(8)
+        self.assertEqual((list(site.ordered()), len(site.calls("create"))), (["burst-1"], 1))
+        self.cluster.cli("volume", "rm", "site_data", "--yes")
+        site.wait(lambda: not site.ordered(), "the box is given back")
+
+    def refused_label(self, box, change):
+        return run(self.cluster, "nodes", "label", box, change, "--data", self.cluster.any_node().data).stderr
+
+
 @long_only
 class Replacement(PoolCase):
     def test_a_box_that_is_taken_back_or_dead_is_replaced(self):

@@ -11,6 +11,7 @@
 #include "api/find.h"
 #include "core/intent/box_labels.h"
 #include "core/model/format.h"
+#include "core/model/pool_label.h"
 
 namespace hs {
 
@@ -37,6 +38,7 @@ ApiResult PostLabels(const RouteCall& call) {
   bool sets = false;
   for (const auto& change : changes->get_object()) {
     const std::string key(change.key().data(), change.key().size());
+    if (key == kPoolDataLabel) return ErrorResponse(409, "only a box's pool sets the label " + key);
     if (change.value().is_null()) {
       if (given.erase(key) == 0 && all.contains(key)) {
         return ErrorResponse(409, fmt::format("the label '{}' of {} comes from the box itself: change its "

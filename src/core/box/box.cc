@@ -8,14 +8,18 @@
 #include "core/intent/affinity_groups.h"
 #include "core/intent/box_labels.h"
 #include "core/intent/keys.h"
+#include "core/model/pool_label.h"
 
 namespace hs {
 namespace {
 
-// `note`: the labels that people gave the box.
+// `note`: the labels that people gave the box, and that of its admission to a pool that keeps data.
 Labels AllLabels(Labels own, const std::string& claims, const Document* note) {
   if (!claims.empty()) own[kAddressLabel] = claims;
-  return WithGivenLabels(std::move(own), LabelsOfNote(note));
+  const Labels given = LabelsOfNote(note);
+  if (own.contains(kPoolLabel) && given.contains(kPoolDataLabel))
+    own[kPoolDataLabel] = given.at(kPoolDataLabel);
+  return WithGivenLabels(std::move(own), given);
 }
 
 }  // namespace

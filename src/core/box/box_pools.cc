@@ -33,6 +33,13 @@ Writes WritesOfPool(const Turn& turn, const PoolDriver::Actions& actions) {
   std::map<std::string, DocumentBody> writes;
   for (const NodeId& box : actions.drain) writes[DrainKey(box)] = DrainOrder{box};
   for (const NodeId& box : actions.undrain) writes[DrainKey(box)] = std::monostate{};
+  for (const NodeId& box : actions.admit) {
+    const auto note = LabelNote(box);
+    GivenLabels given =
+        note.In(turn.node.AllDocuments()).value_or(GivenLabels{NameOf(turn.node.Members(), box)});
+    given.labels[kPoolDataLabel] = "yes";
+    writes.insert(note.Write(given));
+  }
   for (const NodeId& box : actions.remove) {
     writes[NodeKey(box)] = std::monostate{};
     for (const std::string& key : {DrainKey(box), StartNoteOf(box).Key(), LabelNote(box).Key(),

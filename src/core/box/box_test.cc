@@ -8,6 +8,7 @@
 #include "core/intent/box_labels.h"
 #include "core/intent/keys.h"
 #include "core/model/hosts.h"
+#include "core/model/pool_label.h"
 
 namespace hs {
 namespace {
@@ -137,6 +138,13 @@ TEST_F(BoxTest, ItsFirstMessageClaimsWhatTheKernelHasAndHasTheGivenLabels) {
   EXPECT_EQ(OwnClaim(), ClaimState::kHolding);
   EXPECT_EQ(OwnLabels().at("rack"), "r1");
   EXPECT_EQ(OwnLabels().at("disk"), "ssd");
+}
+
+TEST_F(BoxTest, OnlyABoxOfAPoolTakesTheLabelOfAnAdmission) {
+  Start({Stored(LabelNote(self_).Body({"box", {{kPoolDataLabel, "yes"}}}))});
+  EXPECT_FALSE(OwnLabels().contains(kPoolDataLabel));
+  Feed(BoxSeen{{{kPoolLabel, "burst"}}});
+  EXPECT_TRUE(OwnLabels().contains(kPoolDataLabel));
 }
 
 TEST_F(BoxTest, AnAddressIsClaimedOnlyWhileTheKernelTakesItAndItsNoteExists) {

@@ -23,6 +23,16 @@ bool IsRemovedBox(const Sight& sight, NodeId id) {
   return key != sight.documents.end() && key->second.IsTombstone();
 }
 
+bool IsAdmitted(const Sight& sight, NodeId id) {
+  return LabelNote(id).In(sight.documents).value_or(GivenLabels{}).labels.contains(kPoolDataLabel);
+}
+
+// A box adds the label of its admission itself, a second later.
+Member WithDataLabel(Member box, bool gets_it) {
+  if (gets_it && KeepsNoData(*box.meta)) box.meta.Edit().labels[kPoolDataLabel] = "yes";
+  return box;
+}
+
 // But for a drain.
 bool CanWork(const Sight& sight, const Member& box) {
   const bool restarts =
@@ -123,20 +133,22 @@ PoolBox PoolBoxOf(const Sight& sight, const PoolAtWork& pool, const WorkOnBoxes&
   PoolBox box{.id = id, .presence = kUnmet};
   const auto row = std::ranges::find(pool.ledger.machines, id, &PoolMachine::box);
   bool may_keep_data = row == pool.ledger.machines.end() ? pool.spec.keeps_data : row->keeps_data;
-  if (const Member* member = sight.members.Find(id); member != nullptr && !member->meta->name.empty()) {
-    const MemberMeta& meta = *member->meta;
-    box.presence = IsPresent(member->state)              ? kHere
-                   : member->state == MemberState::kLeft ? kLeft
-                   : IsShuttingDown(meta)                ? kRebooting
-                                                         : kSilent;
+  if (const Member* known = sight.members.Find(id); known != nullptr && !known->meta->name.empty()) {
+    const Member member = WithDataLabel(*known, IsAdmitted(sight, id));
+    const MemberMeta& meta = *member.meta;
+    box.presence = IsPresent(member.state)              ? kHere
+                   : member.state == MemberState::kLeft ? kLeft
+                   : IsShuttingDown(meta)               ? kRebooting
+                                                        : kSilent;
     box.is_foreign = !IsPoolBox(meta) || meta.labels.at(kPoolLabel) != pool.spec.name;
-    box.is_current = IsCurrent(sight, *member);
+    box.is_current = IsCurrent(sight, member);
     box.capacity = meta.capacity;
     box.labels = meta.labels;
-    if (member->quarantined_until > sight.now) box.sickness = "it keeps failing, and is in quarantine";
+    if (member.quarantined_until > sight.now) box.sickness = "it keeps failing, and is in quarantine";
     if (meta.roles.disk != DiskFault::kNone)
       box.sickness = std::string("its disk is ") + ToString(meta.roles.disk);
-    may_keep_data = !KeepsNoData(meta);
+    // Another actor may have admitted it behind a cut.
+    may_keep_data = !KeepsNoData(meta) || (may_keep_data && pool.spec.keeps_data);
   }
   const auto drain = sight.documents.find(DrainKey(id));
   box.drained = drain != sight.documents.end() && !drain->second.IsTombstone();
@@ -185,7 +197,7 @@ void AddWorkers(const Sight& sight, const std::vector<PoolAtWork>& all, PoolDema
     const bool works = CanWork(sight, member);
     const auto row = std::ranges::find(demand.ledger.machines, id, &PoolMachine::box);
     if (works && row != demand.ledger.machines.end() && (row->state == kServing || row->state == kDraining)) {
-      demand.own.push_back(member);
+      demand.own.push_back(WithDataLabel(member, row->keeps_data));
       if (!PinnedData(sight, id).empty()) demand.pinned.insert(id);
     } else if (works && !closed.contains(id)) {
       demand.others.push_back(member);

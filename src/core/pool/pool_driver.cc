@@ -126,11 +126,15 @@ void PoolDriver::Adopt() {
   const auto adopt = [&](const std::string& name) {
     const PoolMachine* row = RowOf(name);
     if (row != nullptr && row->state != MachineState::kGone) return;
-    const bool was_deleted =
-        row != nullptr && scene_.now_ms < row->since_ms + CallLimitMs() && BoxOf(name) == nullptr;
+    const PoolBox* box = BoxOf(name);
+    const WallMs unsure_until_ms = row == nullptr ? 0 : row->unsure_until_ms;
+    const bool is_listed_late =
+        row != nullptr && box == nullptr && scene_.now_ms < row->since_ms + CallLimitMs();
     PoolMachine& machine = NewRow(name, "it exists without an order");
     actions_.events.push_back({"pool.found", name, machine.ordered_for});
-    if (was_deleted) Delete(machine, "it is listed again after its deletion");
+    if (!is_listed_late && scene_.now_ms >= unsure_until_ms) return;
+    machine.unsure_until_ms = unsure_until_ms;
+    box == nullptr ? Delete(machine, "it is listed again after its deletion") : TurnAway(machine, *box);
   };
   for (const auto& [name, box] : scene_.boxes) {
     if (!box.is_foreign && box.presence != PoolBox::Presence::kUnmet) adopt(name);

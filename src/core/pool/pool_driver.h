@@ -8,6 +8,8 @@
 //  2. A machine is ordered only just after a good list. It counts until a list that began after its `delete` lacks it.
 //  3. A machine is not deleted while its box has data, or may have.
 //  4. A name rests while a call for it may still take effect.
+//  5. A box joins without the right to keep data. It is admitted once the ledger has it as serving, which no box is while a `delete`
+//     may still hit its machine.
 //
 // The caller stores the ledger and the changes of boxes before it makes the calls, and takes no Step meanwhile. If that write fails,
 // it makes a new driver from the stored ledger.
@@ -39,7 +41,7 @@ struct PoolBox {
   std::string work = {};
   std::string data = {};
   Capacity capacity = {};
-  Labels labels = {};
+  Labels labels = {};  // with kPoolDataLabel from its admission on
 };
 
 struct PoolNeed {
@@ -62,7 +64,8 @@ class PoolDriver {
   };
   struct Actions {
     std::vector<NodeId> drain, undrain, remove;
-    bool ends = false;  // the pool's documents are to be removed
+    std::vector<NodeId> admit;  // get kPoolDataLabel
+    bool ends = false;          // the pool's documents are to be removed
     std::vector<CallPool> calls;
     std::vector<JoinMachine> joins;
     std::vector<Decision> events;
@@ -118,6 +121,7 @@ class PoolDriver {
   void Follow(PoolMachine& machine);
   void AwaitJoin(PoolMachine& machine);
   void Welcome(PoolMachine& machine, const PoolBox& box);
+  void TurnAway(PoolMachine& machine, const PoolBox& box);
   void FailOrder(PoolMachine& machine, const std::string& cause);
   void Watch(PoolMachine& machine);
   void AwaitDrain(PoolMachine& machine, const PoolBox& box);

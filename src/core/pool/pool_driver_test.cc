@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <array>
 
 #include "base/quote.h"
 #include "core/pool/level_trend.h"
@@ -35,6 +36,7 @@ class PoolDriverTest : public ::testing::Test {
     for (auto& [name, box] : scene_.boxes) {
       if (std::ranges::count(actions.drain, box.id) > 0) box.drained = true;
       if (std::ranges::count(actions.undrain, box.id) > 0) box.drained = false;
+      if (std::ranges::count(actions.admit, box.id) > 0) box.labels[kPoolDataLabel] = "yes";
     }
     scene_.removed.insert(actions.remove.begin(), actions.remove.end());
     std::erase_if(scene_.boxes, [&](const auto& entry) { return scene_.removed.contains(entry.second.id); });
@@ -48,6 +50,7 @@ class PoolDriverTest : public ::testing::Test {
       EXPECT_TRUE(driver_.Called(scene_.now_ms, answer));
     }
     for (const JoinMachine& join : actions.joins) {
+      join_labels_ = join.labels;
       if (join_error_.empty())
         scene_.boxes[join.machine] = {.id = NodeId{{++joined_}}, .labels = join.labels};
       EXPECT_TRUE(driver_.Joined(scene_.now_ms, {join.id, join_error_}));
@@ -70,6 +73,7 @@ class PoolDriverTest : public ::testing::Test {
   std::string garbage_, join_error_;
   bool delivers_ = true, ended_ = false;
   std::uint8_t joined_ = 0;
+  Labels join_labels_;
   Names created_, deleted_;
 };
 
@@ -133,14 +137,38 @@ TEST_F(PoolDriverTest, MachinesThatNeverJoinAreDeletedAndCostNoMoreThanTheBudget
   EXPECT_TRUE(ledger().trouble.ends_with("has not joined within 20 s: ssh: refused")) << ledger().trouble;
 }
 
-TEST_F(PoolDriverTest, APoolThatKeepsDataWaitsForTheAgentOfALastAttemptToJoin) {
-  scene_.spec.join_within_s = 20;
+TEST_F(PoolDriverTest, ABoxGetsTheRightToKeepDataOnlyAfterItHasJoined) {
   scene_.spec.keeps_data = true;
+  Need(1, 10);
+  EXPECT_FALSE(join_labels_.contains(kPoolDataLabel));
+  EXPECT_TRUE(first().labels.contains(kPoolDataLabel));
+  EXPECT_TRUE(ledger().labels.contains(kPoolDataLabel)) << "the next box is expected to take data too";
+}
+
+TEST_F(PoolDriverTest, ABoxThatJoinsWhileADeleteMayTakeEffectGetsNoData) {
+  scene_.spec = {.name = "burst", .max = 1, .keeps_data = true, .join_within_s = 20};
   join_error_ = "the connection was lost";
-  Need(1, 35);
-  EXPECT_EQ(deleted_, Names{});
-  Need(1, 15);
-  EXPECT_EQ(deleted_, Names{"burst-1"});
+  errors_[PoolVerb::kDelete] = "timeout";
+  Need(1, 25);
+  ASSERT_EQ(deleted_, Names{"burst-1"});
+  for (const std::uint8_t id : std::array<std::uint8_t, 2>{98, 99}) {
+    scene_.boxes["burst-1"] = {.id = NodeId{{id}}, .work = "it still runs web", .labels = join_labels_};
+    Run(5);
+    EXPECT_FALSE(first().labels.contains(kPoolDataLabel));
+    EXPECT_TRUE(first().drained);
+  }
+}
+
+TEST_F(PoolDriverTest, AMachineThatAppearsWhileADeleteMayTakeEffectIsNotJoined) {
+  scene_.spec = {.name = "burst", .max = 1, .keeps_data = true};
+  errors_[PoolVerb::kCreate] = "bad gateway";
+  Need(1, 10);
+  ASSERT_EQ(deleted_, Names{"burst-1"});
+  Run(150);
+  machines_.insert("burst-1");
+  Run(60);
+  EXPECT_TRUE(scene_.boxes.empty());
+  EXPECT_TRUE(machines_.empty());
 }
 
 TEST_F(PoolDriverTest, PausesGrowAndANewSpecEndsThem) {

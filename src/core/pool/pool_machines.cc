@@ -21,7 +21,7 @@ void PoolDriver::Follow(PoolMachine& machine) {
   if (machine.state == kGone) return;
   if (const auto listed = listed_.find(machine.name); listed != listed_.end()) {
     // The `create` has taken effect.
-    if (!std::exchange(machine.was_listed, true) && machine.state != kDeleting) machine.unsure_until_ms = 0;
+    if (!std::exchange(machine.was_listed, true) && machine.state <= kJoining) machine.unsure_until_ms = 0;
     if (!listed->second.empty()) machine.address = listed->second;
   }
   const PoolBox* box = BoxOf(machine.name);
@@ -30,13 +30,16 @@ void PoolDriver::Follow(PoolMachine& machine) {
                  "a box that is not of this pool has its name, so the machine is left alone");
   const bool is_new_box =
       box != nullptr && box->presence != PoolBox::Presence::kUnmet && box->id != machine.box;
-  if (is_new_box && machine.state != kDeleting) return Welcome(machine, *box);
-  if (machine.state <= kJoining) return AwaitJoin(machine);
-  if (machine.state != kDeleting) return Watch(machine);
-  if (box == nullptr) return AwaitEnd(machine);
-  // It has joined at the last moment, or this row is older than the box. Watch decides whether it may go.
-  machine.box = box->id;
-  Enter(machine, kLeaving, "pool.draining", "it joined while its machine was being deleted");
+  if (machine.state == kDeleting) return box == nullptr ? AwaitEnd(machine) : TurnAway(machine, *box);
+  const bool may_be_deleted = machine.state > kJoining && scene_.now_ms < machine.unsure_until_ms;
+  if (is_new_box) return may_be_deleted ? TurnAway(machine, *box) : Welcome(machine, *box);
+  machine.state <= kJoining ? AwaitJoin(machine) : Watch(machine);
+}
+
+// It has joined at the last moment, or this row is older than the box. Watch decides whether it may go.
+void PoolDriver::TurnAway(PoolMachine& machine, const PoolBox& box) {
+  machine.box = box.id;
+  Enter(machine, MachineState::kLeaving, "pool.draining", "it joined while its machine was being deleted");
 }
 
 void PoolDriver::AwaitJoin(PoolMachine& machine) {
@@ -52,9 +55,7 @@ void PoolDriver::AwaitJoin(PoolMachine& machine) {
                                     ? "create reported no error, but list does not show the machine"
                                     : progress.error);
   }
-  // An agent that the last attempt has started could get a volume while its machine is being deleted.
-  const bool may_get_data = scene_.spec.keeps_data && machine.state == MachineState::kJoining;
-  if (left_ms + (may_get_data ? kJoinedWaitMs : 0) <= 0 && progress.call == 0) {
+  if (left_ms <= 0 && progress.call == 0) {
     const char* const lack =
         machine.address.empty() ? "list shows no address for it" : "its agent has not reached the cluster";
     return FailOrder(machine, fmt::format("it has not joined within {} s: {}", scene_.spec.join_within_s,
@@ -66,9 +67,10 @@ void PoolDriver::AwaitJoin(PoolMachine& machine) {
     return;
   if (std::exchange(machine.state, MachineState::kJoining) != MachineState::kJoining) machine.since_ms = now;
   progress.join = next_call_++;
-  actions_.joins.push_back({progress.join, ledger_.pool, machine.name, machine.address,
-                            LabelsOfPoolBox(scene_.spec), std::chrono::milliseconds(left_ms),
-                            machine.ordered_ms});
+  Labels labels = LabelsOfPoolBox(scene_.spec);
+  labels.erase(kPoolDataLabel);
+  actions_.joins.push_back({progress.join, ledger_.pool, machine.name, machine.address, std::move(labels),
+                            std::chrono::milliseconds(left_ms), machine.ordered_ms});
 }
 
 bool PoolDriver::Joined(WallMs now_ms, const MachineJoined& joined) {
@@ -94,9 +96,10 @@ void PoolDriver::Welcome(PoolMachine& machine, const PoolBox& box) {
     ledger_.capacity = box.capacity;
     ledger_.labels.clear();
     for (const auto& [key, value] : box.labels) ledger_.labels[LedgerText(key)] = LedgerText(value);
+    if (scene_.spec.keeps_data) ledger_.labels[kPoolDataLabel] = "yes";
   }
   machine.box = box.id;
-  machine.keeps_data = box.labels.contains(kPoolDataLabel);
+  machine.keeps_data = scene_.spec.keeps_data || box.labels.contains(kPoolDataLabel);
   Enter(machine, MachineState::kServing, "pool.joined",
         fmt::format("it joined {} s after its order", took_ms / 1000));
 }
@@ -143,8 +146,9 @@ void PoolDriver::Watch(PoolMachine& machine) {
     cause = "its pool is removed";
   if (!cause.empty() && machine.state != MachineState::kLeaving)
     Enter(machine, MachineState::kLeaving, "pool.draining", cause);
-  if (machine.state == MachineState::kServing) return machine.waits.clear();
-  AwaitDrain(machine, *box);
+  if (machine.state != MachineState::kServing) return AwaitDrain(machine, *box);
+  machine.waits.clear();
+  if (machine.keeps_data && !box->labels.contains(kPoolDataLabel)) actions_.admit.push_back(box->id);
 }
 
 void PoolDriver::AwaitDrain(PoolMachine& machine, const PoolBox& box) {
