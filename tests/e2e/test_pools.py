@@ -75,19 +75,18 @@ class Data(PoolCase):
         site.add_pool("--max", "2", "--idle", "1s", "--keeps-data", "--label", "tier=burst")
         stack = ("name: site\nvolumes: {data: {}}\nservices:\n  db:\n    volumes: ['data:/mnt']\n"
                  "    x-process: {command: [sh, -c, 'echo row >>/mnt/rows; exec sleep 600']}\n"
-                 "    deploy: {placement: {constraints: [node.labels.tier == burst]}}\n")
+                 "    healthcheck: {disable: true}\n    deploy: {placement: {constraints: [node.labels.tier == burst]}}\n")
         path = put(site.folder / "stack/compose.yaml", stack)
         run(self.cluster, "deploy", "-f", str(path), "--data", self.cluster.any_node().data)
         site.wait(lambda: [row["node"] for row in self.cluster.healthy("db")] == ["burst-1"], "it runs on a new box")
-        self.assertIn("only a box's pool", self.refused_label("burst-1", "homeostat.pool-data-"))
-        self.cluster.cli("rm", "site", "--yes")
+        unlabel = run(self.cluster, "nodes", "label", "burst-1", "--rm", "homeostat.pool-data",
+                      "--data", self.cluster.any_node().data)
+        self.assertIn("only a box's pool", unlabel.stderr)
+        self.cluster.cli("rm", "site")
         settle(8)
         self.assertEqual((list(site.ordered()), len(site.calls("create"))), (["burst-1"], 1))
-        self.cluster.cli("volume", "rm", "site_data", "--yes")
+        self.cluster.cli("volume", "rm", "site_data")
         site.wait(lambda: not site.ordered(), "the box is given back")
-
-    def refused_label(self, box, change):
-        return run(self.cluster, "nodes", "label", box, change, "--data", self.cluster.any_node().data).stderr
 
 
 @long_only
