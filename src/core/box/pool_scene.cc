@@ -27,6 +27,13 @@ bool IsAdmitted(const Sight& sight, NodeId id) {
   return LabelNote(id).In(sight.documents).value_or(GivenLabels{}).labels.contains(kPoolDataLabel);
 }
 
+// By this box's own evidence, or by its controller's.
+bool DoAllHoldOurDocuments(const Sight& sight) {
+  const auto report = sight.board.Region(sight.region.controller);
+  return sight.DocumentsHere() == sight.documents_digest ||
+         (report != nullptr && std::get<RegionReport>(*report).documents == sight.documents_digest);
+}
+
 // A box adds the label of its admission itself, a second later.
 Member WithDataLabel(Member box, bool gets_it) {
   if (gets_it && KeepsNoData(*box.meta)) box.meta.Edit().labels[kPoolDataLabel] = "yes";
@@ -132,9 +139,10 @@ PoolBox PoolBoxOf(const Sight& sight, const PoolAtWork& pool, const WorkOnBoxes&
   using enum PoolBox::Presence;
   PoolBox box{.id = id, .presence = kUnmet};
   const auto row = std::ranges::find(pool.ledger.machines, id, &PoolMachine::box);
-  bool may_keep_data = row == pool.ledger.machines.end() ? pool.spec.keeps_data : row->keeps_data;
+  const bool is_admitted = IsAdmitted(sight, id);
+  bool may_keep_data = is_admitted || (row != pool.ledger.machines.end() && row->keeps_data);
   if (const Member* known = sight.members.Find(id); known != nullptr && !known->meta->name.empty()) {
-    const Member member = WithDataLabel(*known, IsAdmitted(sight, id));
+    const Member member = WithDataLabel(*known, is_admitted);
     const MemberMeta& meta = *member.meta;
     box.presence = IsPresent(member.state)              ? kHere
                    : member.state == MemberState::kLeft ? kLeft
@@ -147,8 +155,7 @@ PoolBox PoolBoxOf(const Sight& sight, const PoolAtWork& pool, const WorkOnBoxes&
     if (member.quarantined_until > sight.now) box.sickness = "it keeps failing, and is in quarantine";
     if (meta.roles.disk != DiskFault::kNone)
       box.sickness = std::string("its disk is ") + ToString(meta.roles.disk);
-    // Another actor may have admitted it behind a cut.
-    may_keep_data = !KeepsNoData(meta) || (may_keep_data && pool.spec.keeps_data);
+    may_keep_data = may_keep_data || !KeepsNoData(meta);
   }
   const auto drain = sight.documents.find(DrainKey(id));
   box.drained = drain != sight.documents.end() && !drain->second.IsTombstone();
@@ -231,6 +238,7 @@ PoolDriver::Scene SceneOfPool(const Sight& sight, const PoolAtWork& pool, const 
                               const std::map<std::string, LevelTrend>& trends) {
   PoolDriver::Scene scene{sight.wall_ms, pool.spec,
                           sight.documents.at(PoolNote(pool.spec.name).Key()).stamp.wall_ms};
+  scene.is_ledger_spread = DoAllHoldOurDocuments(sight);
   WorkOnBoxes work = FindWork(sight);
   AddPoolBoxes(sight, pool, work, scene);
   PoolDemand demand{pool.spec,

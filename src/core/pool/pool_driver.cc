@@ -296,11 +296,8 @@ PoolMachine& PoolDriver::NewRow(const std::string& name, const std::string& caus
   std::erase_if(ledger_.machines, [&](const PoolMachine& machine) { return machine.name == name; });
   progress_.erase(name);
   const auto number = [&](const PoolMachine& machine) { return MachineNumber(ledger_.pool, machine.name); };
-  const PoolMachine row{.name = name,
-                        .ordered_ms = scene_.now_ms,
-                        .since_ms = scene_.now_ms,
-                        .keeps_data = scene_.spec.keeps_data,
-                        .ordered_for = cause};
+  const PoolMachine row{
+      .name = name, .ordered_ms = scene_.now_ms, .since_ms = scene_.now_ms, .ordered_for = cause};
   return *ledger_.machines.insert(std::ranges::lower_bound(ledger_.machines, number(row), {}, number), row);
 }
 

@@ -8,8 +8,8 @@
 //  2. A machine is ordered only just after a good list. It counts until a list that began after its `delete` lacks it.
 //  3. A machine is not deleted while its box has data, or may have.
 //  4. A name rests while a call for it may still take effect.
-//  5. A box joins without the right to keep data. It is admitted once the ledger has it as serving, which no box is while a `delete`
-//     may still hit its machine.
+//  5. A box joins without the right to keep data. It is admitted once all boxes hold a ledger that has it as serving. No box
+//     becomes serving while a `delete` may still hit its machine.
 //
 // The caller stores the ledger and the changes of boxes before it makes the calls, and takes no Step meanwhile. If that write fails,
 // it makes a new driver from the stored ledger.
@@ -61,6 +61,7 @@ class PoolDriver {
     std::map<std::string, PoolBox> boxes = {};  // by name
     std::set<NodeId> removed = {};              // of the boxes in the ledger
     PoolNeed need = {};                         // for ledger() as it is before the Step
+    bool is_ledger_spread = true;               // all present boxes hold it, so any next actor does
   };
   struct Actions {
     std::vector<NodeId> drain, undrain, remove;

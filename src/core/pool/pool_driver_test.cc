@@ -137,10 +137,13 @@ TEST_F(PoolDriverTest, MachinesThatNeverJoinAreDeletedAndCostNoMoreThanTheBudget
   EXPECT_TRUE(ledger().trouble.ends_with("has not joined within 20 s: ssh: refused")) << ledger().trouble;
 }
 
-TEST_F(PoolDriverTest, ABoxGetsTheRightToKeepDataOnlyAfterItHasJoined) {
+TEST_F(PoolDriverTest, ABoxGetsTheRightToKeepDataOnceAllKnowThatItServes) {
   scene_.spec.keeps_data = true;
+  scene_.is_ledger_spread = false;
   Need(1, 10);
-  EXPECT_FALSE(join_labels_.contains(kPoolDataLabel));
+  EXPECT_FALSE(first().labels.contains(kPoolDataLabel));
+  scene_.is_ledger_spread = true;
+  Run(1);
   EXPECT_TRUE(first().labels.contains(kPoolDataLabel));
   EXPECT_TRUE(ledger().labels.contains(kPoolDataLabel)) << "the next box is expected to take data too";
 }
@@ -156,6 +159,7 @@ TEST_F(PoolDriverTest, ABoxThatJoinsWhileADeleteMayTakeEffectGetsNoData) {
     Run(5);
     EXPECT_FALSE(first().labels.contains(kPoolDataLabel));
     EXPECT_TRUE(first().drained);
+    EXPECT_FALSE(ledger().machines.at(0).keeps_data) << "its silence must not keep the machine";
   }
 }
 

@@ -2,6 +2,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <utility>
 
 #include "core/pool/pool_driver.h"
 
@@ -38,7 +39,7 @@ void PoolDriver::Follow(PoolMachine& machine) {
 
 // It has joined at the last moment, or this row is older than the box. Watch decides whether it may go.
 void PoolDriver::TurnAway(PoolMachine& machine, const PoolBox& box) {
-  machine.box = box.id;
+  if (std::exchange(machine.box, box.id) != box.id) machine.keeps_data = box.labels.contains(kPoolDataLabel);
   Enter(machine, MachineState::kLeaving, "pool.draining", "it joined while its machine was being deleted");
 }
 
@@ -148,7 +149,8 @@ void PoolDriver::Watch(PoolMachine& machine) {
     Enter(machine, MachineState::kLeaving, "pool.draining", cause);
   if (machine.state != MachineState::kServing) return AwaitDrain(machine, *box);
   machine.waits.clear();
-  if (machine.keeps_data && !box->labels.contains(kPoolDataLabel)) actions_.admit.push_back(box->id);
+  if (machine.keeps_data && scene_.is_ledger_spread && !box->labels.contains(kPoolDataLabel))
+    actions_.admit.push_back(box->id);
 }
 
 void PoolDriver::AwaitDrain(PoolMachine& machine, const PoolBox& box) {
