@@ -68,7 +68,7 @@ bool IsStarting(const NodeView& view, const DesiredService& service) {
 void AddServices(const NodeView& view, std::vector<Alert>& alerts) {
   for (const Outage& outage : OutagesOf(view)) {
     const DesiredService& service = *outage.service;
-    if (service.spec.cron) continue;
+    if (service.spec.cron || outage.writes_wait) continue;
     alerts.push_back({.key = "service/" + service.spec.name,
                       .title = fmt::format("{}: {} of {} replicas are healthy", service.spec.name,
                                            outage.healthy, outage.wanted),

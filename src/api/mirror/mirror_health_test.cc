@@ -279,6 +279,7 @@ TEST(MirrorHealth, AServiceWhoseWritesWaitIsDown) {
   EXPECT_THAT(json::serialize(Body(Ask(view, "GET", "/v1/status")).at("down")), HasSubstr("the disk of n1"));
   scene.writer.state = MirrorState::kHeld;
   EXPECT_THAT(json::serialize(scene.Get("/v1/status").at("down")), HasSubstr("writes are held on n1"));
+  EXPECT_EQ(std::ranges::count(FindAlerts(scene.View(), {}), "service/db", &Alert::key), 0);
 }
 
 TEST(MirrorHealth, AnErrorOfTheFileSystemIsToldForTenMinutes) {

@@ -84,7 +84,8 @@ std::vector<Outage> OutagesOf(const NodeView& view) {
     const std::uint32_t healthy = HealthyOf(view, service, count, missing);
     if (healthy >= wanted) {
       std::string waits = healthy == 0 ? "" : WhyWritesWait(view, mirrors, service);
-      if (!waits.empty()) outages.push_back({&service, 0, healthy, view.wall_ms, true, std::move(waits)});
+      if (!waits.empty())
+        outages.push_back({&service, 0, healthy, view.wall_ms, true, std::move(waits), true});
       continue;
     }
     const bool runs = service.spec.cron && missing == 0;

@@ -18,8 +18,9 @@ struct Outage {
   std::uint32_t healthy = 0;
   std::uint32_t wanted = 0;  // of a service with x-scale: its minimum, since a level that rises is no fault
   WallMs since_ms = 0;
-  bool or_earlier = false;  // no event says when it began: it was so at since_ms already
-  std::string cause;        // as `why` has it
+  bool or_earlier = false;   // no event says when it began: it was so at since_ms already
+  std::string cause;         // as `why` has it
+  bool writes_wait = false;  // its replicas pass their checks. The mirror or the disk has an alert of its own
 };
 
 // What does not run at all first, then by name.
