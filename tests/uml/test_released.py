@@ -51,9 +51,11 @@ class FromVersion03(unittest.TestCase):
             self.shop.await_writes()
         self.assertEqual(self.assert_whole(PROGRAM), (writer, follower))
         self.assertEqual(writer.run("pgrep -of '[s]qlite_server.py'"), pid, "the upgrade restarted the database")
+        self.assertIn("without dm-delay", writer.attempt(f"{PROGRAM} doctor --data {DATA}")[1])
 
         self.fail_over(writer, follower)
         self.assertEqual(self.assert_whole(PROGRAM), (follower, writer))
+        self.assertNotIn("without dm-delay", follower.attempt(f"{PROGRAM} doctor --data {DATA}")[1])
 
         self.shop.program = self.released
         self.shop.stop_agent(follower)

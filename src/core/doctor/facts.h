@@ -116,6 +116,7 @@ struct MirrorFacts {
   bool has_backups = false;
   bool wanted = false;                  // the cluster has a volume with x-survive
   std::vector<OtherCopy> other_copies;  // whose round trip was measured
+  bool mounts_drbd_itself = false;      // a mirror is mounted without the bypass for flushes
 };
 
 struct BoxFacts {

@@ -16,6 +16,12 @@ Findings JudgeMirrorFitness(const BoxFacts& box) {
                                box.disk.path, box.disk.copy_on_write),
                    "For mirrors, put the data directory on ext4 or xfs."});
   }
+  if (box.mirrors.mounts_drbd_itself) {
+    out.push_back(
+        {Severity::kNote, "kernel", "dm-delay",
+         "a mirror is mounted without dm-delay, so a broken connection can block it until a boot",
+         "Check that `modprobe dm-delay` works. Then hand the mirror over with: homeostat volume move"});
+  }
   for (const OtherCopy& copy : box.mirrors.other_copies) {
     if (copy.round_trip_ms <= static_cast<double>(ToMs(kMirrorRoundTripMax))) continue;
     out.push_back(

@@ -20,5 +20,11 @@ TEST(MirrorFitness, ACopyOnWriteDiskAndAFarCopyAreNotes) {
   EXPECT_EQ(ExitCodeOf(findings), 0);
 }
 
+TEST(MirrorFitness, AMountThatCanLoseAFlushIsNamed) {
+  const Findings findings = JudgeMirrorFitness({.mirrors = {.mounts_drbd_itself = true}});
+  ASSERT_EQ(findings.size(), 1U);
+  EXPECT_THAT(findings[0].problem, testing::HasSubstr("without dm-delay"));
+}
+
 }  // namespace
 }  // namespace hs::doctor

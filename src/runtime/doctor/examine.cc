@@ -90,6 +90,7 @@ BoxFacts LookAtBox(const Setup& setup, const std::stop_token& stop) {
   const MirrorLack lack = LackForMirrors();
   box.mirrors = {
       .why_unable = lack.cause, .remedy = lack.remedy, .has_backups = !MirrorsOnDisk(setup.data_dir).empty()};
+  box.mirrors.mounts_drbd_itself = HasMountOfDrbdItself(setup.data_dir);
   box.disk = LookAtDataDisk(setup.data_dir);
   if (const auto fault = setup.door ? TryBind(PortUse::kDoor, setup.door, setup.data_dir) : std::nullopt)
     box.ports.push_back(*fault);

@@ -64,6 +64,16 @@ Fd ListenAsMirrorProgram(const std::string& data_dir) {
   return BindUnix(MirrorsFolder(data_dir) + "/socket", SOCK_STREAM);
 }
 
+bool HasMountOfDrbdItself(const std::string& data_dir) {
+  const std::vector<std::string> ids = MirrorsOnDisk(data_dir);
+  std::ifstream mounts("/proc/self/mounts");
+  for (std::string device, folder, rest; std::getline(mounts >> device >> folder, rest);) {
+    const auto is_there = [&](const std::string& id) { return folder.ends_with("/" + id + "/mount"); };
+    if (device.starts_with("/dev/drbd") && std::ranges::any_of(ids, is_there)) return true;
+  }
+  return false;
+}
+
 MirrorLack LackForMirrors() {
   if (::geteuid() != 0) return {"its agent does not run as root", "Start the agent as root"};
   if (MirrorLack lack = LackOfDrbdModule(); !lack.cause.empty()) return lack;

@@ -25,6 +25,9 @@ Fd ConnectToMirrorProgram(const std::string& data_dir);
 // For that program.
 Fd ListenAsMirrorProgram(const std::string& data_dir);
 
+// Whether a mirror is mounted without runtime/mirror/flush_bypass.h. It touches no mount.
+bool HasMountOfDrbdItself(const std::string& data_dir);
+
 struct MirrorLack {
   std::string cause;  // empty: this box can keep a copy
   std::string remedy;
