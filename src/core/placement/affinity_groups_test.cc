@@ -77,6 +77,19 @@ TEST(AffinityGroups, AQuarantineDoesNotKeepAServiceFromItsVolumeButLackOfRoomDoe
   }
 }
 
+TEST(AffinityGroups, AQuarantineOfTheBoxWithItsVolumeDoesNotStopADeploy) {
+  World w(3);
+  w.Want(WithVolume(w, "db"), 1);
+  AffinityGroup(w, "db", 2);
+  w.Settle();
+  w.members[Box(2)].quarantined_until = w.now + 1h;
+  w.Want(WithVolume(w, "db", "2"), 1);
+  AffinityGroup(w, "db", 2);
+  w.Settle();
+  EXPECT_TRUE(w.update.report.shortages.empty());
+  EXPECT_EQ(BoxOf(w, "db"), 2);
+}
+
 TEST(AffinityGroups, ASleepingServiceKeepsItsRoomOnTheSecondBoxOfItsMirror) {
   World w(1);
   w.members[Box(1)].meta.Edit().capacity = {1000, 1ULL << 30};

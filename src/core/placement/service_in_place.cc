@@ -60,8 +60,16 @@ void ServicePlan::DecideInPlace() {
   Counts counts = Count();
   if (counts.old > 0 || IsOnTrial()) FindFailedRollout();
   if (input_.intent_known) {
+    // As in Start, a quarantine does not keep the only replica from its data. It gets the room that it leaves.
+    const auto restarts_in_quarantine = [this] {
+      ServiceSpec place = InItsPlace(service_->spec);
+      place.reserve = {};
+      const BoxIndex home = fleet_.Find(followed_ != nullptr ? followed_->box : service_->group.box);
+      return fleet_.PlaceDespiteQuarantine(home, place, spread_) != kNoBox;
+    };
     // Where nothing could take its place it stays: the box that has its volume is drained.
-    const bool replaceable = target == 0 || fleet_.AnyOpen(InItsPlace(service_->spec)) || MustLeaveRegion();
+    const bool replaceable = target == 0 || fleet_.AnyOpen(InItsPlace(service_->spec)) || MustLeaveRegion() ||
+                             (counts.stay <= 1 && restarts_in_quarantine());
     if (!replaceable && counts.old > 0 && failed_ == nullptr) {
       Fleet::NoPlace none = fleet_.WhyNot(InItsPlace(service_->spec));
       draft_.shortages.push_back(
