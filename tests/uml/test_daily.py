@@ -5,7 +5,8 @@ from case import ShopCase
 from shop import DATA, PROGRAM, drbd_of, volume_on
 
 SERVER = "pgrep -f '^/usr/bin/python3 -IS .*sqlite_server'"
-MIRROR = "pgrep -f 'homeostat-mirro[r] serve'"
+# pgrep reads each process's memory, and so waits for one that writes to a mapped file while writes are held.
+MIRROR = "grep -lsx homeostat-mirro /proc/[0-9]*/comm | cut -d / -f 3 | grep ."
 ODD_FILES = """mkdir odd; cd odd; echo a >file; ln file hard; ln -s /etc/passwd soft; mkfifo pipe; truncate -s 1G holes
 chown 12:34 file; chmod 4750 file; touch -d 2001-02-03 file; python3 -IS -c 'import os; os.setxattr("file", "user.a", b"b")'"""
 LISTING = """stat -c '%U %a' .; cd odd; stat -c '%N %F %h %u %g %a %s %Y' *
