@@ -22,9 +22,10 @@ constexpr std::string_view kReasonNames[] = {
     "listens-elsewhere",
     "record-ended", "failing-for", "slow-start", "stop-cancelled",
     "syslog-away", "path-fails",
-    "run-timed-out", "writes-lost", "stopped-for"};
+    "run-timed-out", "writes-lost", "stopped-for",
+    "scaling-futile", "door-sheds"};
 // clang-format on
-static_assert(std::size(kReasonNames) == static_cast<std::size_t>(ReasonCode::kStoppedFor) + 1);
+static_assert(std::size(kReasonNames) == static_cast<std::size_t>(ReasonCode::kDoorSheds) + 1);
 
 }  // namespace
 

@@ -88,6 +88,9 @@ enum class ReasonCode : std::uint8_t {
   kWritesLost =
       51,  // the volume that came back from a backup; the milliseconds of writes that the backup lacks
   kStoppedFor = 52,  // a replica was stopped on purpose: "restore", "deploy" or "command"
+  // Overload.
+  kScalingFutile = 53,  // more replicas brought no more answers: the service; what it waits for, if known
+  kDoorSheds = 54,      // a door refuses connections for lack of CPU or memory
 };
 
 // A number or name of a later release gives kNone.

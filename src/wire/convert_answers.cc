@@ -22,6 +22,8 @@ static void Unpack(const pb::ReplicaSample& in, ReplicaSample& out, Check& check
   out.waiting = in.waiting();
   out.crowded = in.crowded();
   out.uploading = in.uploading();
+  out.lasting = std::min(in.lasting(), in.waiting());
+  out.overdue = std::min(in.overdue(), in.waiting());
   if (in.liveness() <= static_cast<std::uint32_t>(Liveness::kUnresponsive))
     out.liveness = static_cast<Liveness>(in.liveness());
 }
@@ -43,6 +45,8 @@ void Pack(const AnswerReport& in, pb::AnswerReport& out) {
     packed.set_waiting(sample.waiting);
     packed.set_crowded(sample.crowded);
     packed.set_uploading(sample.uploading);
+    packed.set_lasting(sample.lasting);
+    packed.set_overdue(sample.overdue);
     packed.set_liveness(static_cast<std::uint32_t>(sample.liveness));
   }
 }

@@ -55,6 +55,12 @@ struct ReplicaSample {
   // not sent to other boxes.
   std::uint32_t rejected = 0;
   bool speaks_http = false;
+  // Counts those of `waiting` whose kind of request is known to last, such as long polls
+  // (core/control/request_kinds.h). It is 0 for plain TCP, and from released versions.
+  std::uint32_t lasting = 0;
+  // Counts those of `waiting` whose kind is known to be answered promptly, and which have waited at least 5 s
+  // and ten times as long as usual. It is 0 for plain TCP, and from released versions.
+  std::uint32_t overdue = 0;
   friend bool operator==(const ReplicaSample&, const ReplicaSample&) = default;
 };
 

@@ -57,6 +57,7 @@ struct ServiceLoad {
   float metric = 0;            // The sum of the app's own metric over the replicas that reported it.
   std::uint32_t metric_replicas = 0;  // how many replicas reported `metric`
   LatencyCounts latency;              // the response times of completed requests, measured at the door
+  float abandoned_s = 0;              // requests whose client waited for an answer, and then left
   friend bool operator==(const ServiceLoad&, const ServiceLoad&) = default;
 };
 

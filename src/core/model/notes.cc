@@ -108,6 +108,8 @@ void LayOut(Envelope& note, StoppedService& stopped) {
 
 void LayOut(Envelope& note, PulledImages& images) { note.text("{*}", images.json); }
 
+void LayOut(Envelope& note, KnownKinds& kinds) { note.text("{*}", kinds.text); }
+
 void LayOut(Envelope& note, Pull& pull) {
   note.text("{} {} {} {} {}\n{*}", pull.toward, pull.box, pull.most, pull.bytes_s, pull.percent, pull.zone);
 }
@@ -512,6 +514,7 @@ template struct TypedNote<StoppedService>;
 template struct TypedNote<Pull>;
 template struct TypedNote<UseHistory>;
 template struct TypedNote<PulledImages>;
+template struct TypedNote<KnownKinds>;
 template struct TypedNote<WatchedVersion>;
 template struct TypedNote<FailedMigration>;
 template struct TypedNote<TriedVersion>;
@@ -594,6 +597,10 @@ TypedNote<Pull> PullNote(std::string_view stack, std::string_view service) {
 }
 TypedNote<UseHistory> UseNote(std::string_view stack, std::string_view service) {
   return {NameBelow(stack) + "use-" + std::string(service)};
+}
+// No service's name begins with a hyphen.
+TypedNote<KnownKinds> KindsNote(std::string_view stack, std::string_view service) {
+  return {NameBelow(stack) + "use--" + std::string(service)};
 }
 bool IsUseNoteKey(std::string_view key) {
   const std::size_t of_stack = NotesOf(std::string_view()).size();

@@ -195,6 +195,13 @@ TypedNote<Pull> PullNote(std::string_view stack, std::string_view service);
 
 // Names the document with the measured use of a service's replicas. It outlives the service's versions.
 TypedNote<UseHistory> UseNote(std::string_view stack, std::string_view service);
+// What each kind of request to a service normally takes (core/control/request_kinds.h). It outlives the
+// service's versions too.
+struct KnownKinds {
+  std::string text;
+};
+TypedNote<KnownKinds> KindsNote(std::string_view stack, std::string_view service);
+// Returns whether the key is that of a UseNote or a KindsNote. Both hold measurements.
 bool IsUseNoteKey(std::string_view key);
 
 // The stored state of the comparison between a new version and the previous version's request statistics

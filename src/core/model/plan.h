@@ -101,6 +101,7 @@ struct ServiceLevel {
   double per_replica_s = 0;  // requests a second one replica is known to carry; 0: not learned yet
   std::string cause;         // a message with the measurements behind the decision
   SleepState sleep = SleepState::kAwake;
+  Reason reason = {};  // of `cause`
   friend bool operator==(const ServiceLevel&, const ServiceLevel&) = default;
 };
 
