@@ -1,0 +1,43 @@
+// A Node app with pages, assets, long polls and web sockets on one event loop.
+// A page blocks that loop for 50 ms, as rendering does, but uses no CPU.
+const crypto = require('crypto');
+const fs = require('fs');
+const http = require('http');
+
+const PAGE_MS = 50;
+const POLL_MS = 10000;
+const WEB_SOCKET_GUID = '258EAFA5-E914-47DA-95CA-C5AB0DC85B11';  // RFC 6455
+const assets = new Map(fs.readdirSync('/app/public/static').map(
+    name => [`/static/${name}`, fs.readFileSync(`/app/public/static/${name}`)]));
+let listeners = 0;
+
+function countUntilClosed(stream) {
+  listeners++;
+  stream.on('close', () => listeners--);
+}
+
+const server = http.createServer((request, response) => {
+  if (assets.has(request.url)) return response.end(assets.get(request.url));
+  if (request.url === '/health') return response.end('ok');
+  if (request.url === '/listeners') return response.end(String(listeners));
+  if (request.url === '/poll') {
+    countUntilClosed(response);
+    const timer = setTimeout(() => response.end('No news'), POLL_MS);
+    return response.on('close', () => clearTimeout(timer));
+  }
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, PAGE_MS);
+  response.setHeader('Content-Type', 'text/html');
+  response.end(`<html>${'<p>A message.</p>'.repeat(400)}Chat room</html>`);
+});
+
+server.on('upgrade', (request, socket) => {
+  const accept = crypto.createHash('sha1').update(request.headers['sec-websocket-key'] + WEB_SOCKET_GUID).digest('base64');
+  const greeting = Buffer.from('No news');
+  countUntilClosed(socket);
+  socket.on('error', () => socket.destroy()).on('end', () => socket.destroy()).resume();
+  socket.write('HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n' +
+               `Sec-WebSocket-Accept: ${accept}\r\n\r\n`);
+  socket.write(Buffer.concat([Buffer.from([0x81, greeting.length]), greeting]));
+});
+
+server.listen(80);

@@ -1,0 +1,1 @@
+"""The parts of bench/storm.py: its sites, the boxes that they run on, their visitors, and the cases."""
