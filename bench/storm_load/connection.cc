@@ -2,8 +2,6 @@
 
 #include <arpa/inet.h>
 #include <netinet/tcp.h>
-#include <openssl/err.h>
-#include <openssl/ssl.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -57,21 +55,7 @@ std::optional<std::string> ShortFrame(std::string_view bytes) {
   return Sized(bytes.substr(2), static_cast<unsigned char>(bytes[1]));
 }
 
-bool MustWait(SSL* tls, ssize_t result) {
-  if (tls == nullptr) return result < 0 && errno == EAGAIN;
-  const int error = SSL_get_error(tls, static_cast<int>(result));
-  ERR_clear_error();
-  return error == SSL_ERROR_WANT_READ || error == SSL_ERROR_WANT_WRITE;
-}
-
 }  // namespace
-
-Run::Run(Options given) : options(std::move(given)) {
-  if (!options.tls) return;
-  tls = SSL_CTX_new(TLS_client_method());
-  Require(tls != nullptr, "SSL_CTX_new");
-  SSL_CTX_set_mode(tls, SSL_MODE_RELEASE_BUFFERS);
-}
 
 Outcome Answer::Judge(int expected_status, bool body_is_right) const {
   if (status == 0) return &Second::broken;
@@ -92,8 +76,8 @@ void Connection::Get(const std::string& path, const std::string& headers, Handle
         std::string("X-Forwarded-For: ") + inet_ntop(AF_INET, &address, text.data(), text.size()) + "\r\n";
   }
   request_ += "\r\n";
-  sent_ = 0;
   reused_ = socket_ >= 0;
+  if (reused_) QueueRequest();
   if (reused_ && !Send()) Close();
   if (socket_ < 0) Connect();
   handler_ = std::move(handler);
@@ -107,7 +91,6 @@ void Connection::AwaitEnd(Handler handler) {
 void Connection::Connect() {
   const Options& options = run_.options;
   reused_ = false;
-  sent_ = 0;
   socket_ = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
   Require(socket_ >= 0, "socket");
   const int on = 1;
@@ -121,13 +104,8 @@ void Connection::Connect() {
   Require(
       connect(socket_, reinterpret_cast<const sockaddr*>(&door), sizeof door) == 0 || errno == EINPROGRESS,
       "connect");
-  if (run_.tls != nullptr) {
-    tls_ = SSL_new(run_.tls);
-    Require(tls_ != nullptr, "SSL_new");
-    SSL_set_fd(tls_, socket_);
-    SSL_set_tlsext_host_name(tls_, options.host.c_str());
-    SSL_set_connect_state(tls_);
-  }
+  if (options.tls) tls_.emplace(options.host, unsent_);
+  QueueRequest();
   ++run_.tally.At(run_.loop.Now()).connections;
   run_.loop.Watch(socket_, [this] { Advance(); });
 }
@@ -136,18 +114,22 @@ void Connection::Close() {
   handler_ = nullptr;
   received_.clear();
   if (socket_ < 0) return;
-  SSL_free(std::exchange(tls_, nullptr));
+  unsent_.clear();
+  tls_.reset();
   run_.loop.Forget(socket_);
   close(std::exchange(socket_, -1));
 }
 
+void Connection::QueueRequest() {
+  if (tls_) return tls_->Write(request_, unsent_);
+  unsent_ += request_;
+}
+
 bool Connection::Send() {
-  while (sent_ < request_.size()) {
-    const std::string_view rest = std::string_view(request_).substr(sent_);
-    const ssize_t count = tls_ != nullptr ? SSL_write(tls_, rest.data(), static_cast<int>(rest.size()))
-                                          : write(socket_, rest.data(), rest.size());
-    if (count <= 0) return MustWait(tls_, count);
-    sent_ += static_cast<std::size_t>(count);
+  while (!unsent_.empty()) {
+    const ssize_t count = write(socket_, unsent_.data(), unsent_.size());
+    if (count < 0) return errno == EAGAIN;
+    unsent_.erase(0, static_cast<std::size_t>(count));
   }
   return true;
 }
@@ -155,15 +137,16 @@ bool Connection::Send() {
 bool Connection::Receive() {
   static std::array<char, 65536> buffer;
   while (true) {
-    const ssize_t count = tls_ != nullptr ? SSL_read(tls_, buffer.data(), buffer.size())
-                                          : read(socket_, buffer.data(), buffer.size());
-    if (count <= 0) return MustWait(tls_, count);
-    received_.append(buffer.data(), static_cast<std::size_t>(count));
+    const ssize_t count = read(socket_, buffer.data(), buffer.size());
+    if (count <= 0) return count < 0 && errno == EAGAIN;
+    const std::string_view bytes(buffer.data(), static_cast<std::size_t>(count));
+    if (!tls_) received_ += bytes;
+    if (tls_ && !tls_->Read(bytes, received_, unsent_)) return false;
   }
 }
 
 void Connection::Advance() {
-  const bool ended = !Send() || (sent_ == request_.size() && !Receive());
+  const bool ended = !Receive() || !Send();
   const std::optional<Answer> answer = Parse(ended);
   if (!answer && !ended) return;
   Handler handler = std::exchange(handler_, nullptr);

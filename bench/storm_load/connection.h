@@ -1,8 +1,6 @@
 // One client's HTTP/1.1 connection, with or without TLS. It connects when a request needs it, and is kept alive.
 #pragma once
 
-#include <openssl/types.h>
-
 #include <cstdint>
 #include <functional>
 #include <optional>
@@ -11,17 +9,15 @@
 #include "loop.h"
 #include "options.h"
 #include "tally.h"
+#include "tls.h"
 
 namespace storm {
 
 // What all clients of a run share.
 struct Run {
-  explicit Run(Options given);
-
   Options options;
   Loop loop;
   Tally tally;
-  SSL_CTX* tls = nullptr;
 };
 
 struct Answer {
@@ -56,6 +52,7 @@ class Connection {
  private:
   std::uint32_t Address() const;
   void Connect();
+  void QueueRequest();
   void Advance();
   bool Send();     // false: the connection has ended
   bool Receive();  // the same
@@ -64,11 +61,11 @@ class Connection {
   Run& run_;
   std::size_t client_;
   int socket_ = -1;
-  SSL* tls_ = nullptr;
+  std::optional<TlsClient> tls_;
   bool reused_ = false;
   bool last_answer_ = false;  // the peer has announced that it closes
   std::string request_;
-  std::size_t sent_ = 0;
+  std::string unsent_;  // as on the wire
   std::string received_;
   Handler handler_;
 };

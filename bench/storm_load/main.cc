@@ -42,7 +42,7 @@ void Print(const Tally& tally) {
 }
 
 int Generate(const Options& options) {
-  Run run(options);
+  Run run{options, {}, {}};
   Visitors visitors(run);
   Listeners listeners(run);
   SampleCpu(run, 0);

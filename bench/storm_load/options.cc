@@ -12,7 +12,7 @@ namespace storm {
 const char* const kUsage = R"(usage: storm_load --doors IP:PORT,... [OPTION...] RATE:SECONDS...
 
 Visitors arrive at random, RATE a second, whether or not earlier ones were served. They take the doors in turn.
-  --tls                HTTPS, with a full handshake for each connection. The certificate is not checked
+  --tls                HTTPS with TLS 1.3, and a full handshake for each connection. The certificate is not checked
   --host NAME          for the Host header and SNI (localhost)
   --from IP            the first visitor's loopback address (127.128.0.1)
   --addresses N        how many addresses the visitors have; 1 is a single client (1000000)
