@@ -45,15 +45,16 @@ def closed_loop_rate(visit: Callable[[], object], seconds: float) -> float:
         return sum(clients.map(client, range(CLIENTS))) / (time.monotonic() - began)
 
 
-def exchange(connection: socket.socket, host: str, path: str, form: str | None = None) -> bytes:
-    """Returns the body, and closes the connection. Raises ValueError unless the status is 200."""
-    with contextlib.closing(http.client.HTTPConnection(host)) as client:
-        client.sock = connection
-        client.request("POST" if form else "GET", path, form, {"Content-Type": "application/x-www-form-urlencoded"})
-        answer = client.getresponse()
-        body = answer.read()
-    if answer.status != 200:
-        raise ValueError(f"{path}: status {answer.status}: {body[:300]!r}")
+def exchange(connection: socket.socket, *paths: str, form: str | None = None) -> bytes:
+    """Asks for each path, closes the connection, and returns the last body. Raises ValueError unless each status is 200."""
+    with contextlib.closing(http.client.HTTPConnection(HOST)) as client:
+        client.sock, client.auto_open = connection, 0
+        for path in paths:
+            client.request("POST" if form else "GET", path, form, {"Content-Type": "application/x-www-form-urlencoded"})
+            answer = client.getresponse()
+            body = answer.read()
+            if answer.status != 200:
+                raise ValueError(f"{path}: status {answer.status}: {body[:300]!r}")
     return body
 
 
@@ -98,31 +99,26 @@ class Stage(contextlib.ExitStack):
     def _await_site(self) -> None:
         site, marker = self.site, self.site.marker.encode()
         self._web = containers(self.cluster, "web")[0]
-        if form := site.install:
-            self.cluster.wait(lambda: self.ask_replica(*form), 120, "the site is installed", every=0.5)
+        if site.install:
+            path, form = site.install
+            self.cluster.wait(lambda: self.ask_replica(path, form=form), 120, "the site is installed", every=0.5)
         self.cluster.wait(lambda: marker in self.ask_replica(site.page), 120, "the replica serves its page", every=0.5)
         for node in self.cluster.nodes:
             self.cluster.wait(lambda: marker in self.ask_door(node, site.page), 60, f"{node.name} serves the page", every=0.5)
 
-    def ask_replica(self, path: str, form: str | None = None) -> bytes:
+    def ask_replica(self, *paths: str, form: str | None = None) -> bytes:
         """From inside the container, so that no door sees it."""
         with inside(self._web.netns):
-            return exchange(socket.create_connection(("127.0.0.1", 80), timeout=60), HOST, path, form)
+            return exchange(socket.create_connection(("127.0.0.1", 80), timeout=60), *paths, form=form)
 
     def ask_door(self, node: Node, path: str) -> bytes:
         connection = socket.create_connection((node.name, self.port), timeout=60)
-        return exchange(self._client_tls.wrap_socket(connection, server_hostname=HOST) if self.tls else connection, HOST, path)
+        return exchange(self._client_tls.wrap_socket(connection, server_hostname=HOST) if self.tls else connection, path)
 
     def capacity(self) -> float:
-        """Whole visits a second that the one replica serves."""
-        def visit() -> None:
-            for path in (self.site.page, *self.site.assets):
-                self.ask_replica(path)
-
-        if self.site.capacity:
-            return self.site.capacity
-        closed_loop_rate(visit, 1)  # starts the workers, and fills their caches
-        return closed_loop_rate(visit, 5)
+        """Whole visits a second that the one replica serves. The better of two runs counts, since the first fills caches."""
+        return self.site.capacity or max(closed_loop_rate(lambda: self.ask_replica(self.site.page, *self.site.assets), 4)
+                                         for _ in range(2))
 
     def limit_door(self, node: Node, cores: float) -> None:
         """HAProxy's later workers inherit the limit from its master."""
