@@ -54,7 +54,7 @@ def _gunicorn(flags: str) -> str:
 
 
 def _nginx_and_gunicorn(flags: str) -> Service:
-    return _app("gunicorn:20", f"nginx -c /app/nginx.conf && {_gunicorn(flags)}")
+    return _app("gunicorn:20", _gunicorn(f"--config /app/with_nginx.py {flags}"))
 
 
 _POSTGRES = {"image": f"{REGISTRY}/postgres:15", "command": ["postgres", "-c", "max_connections=1000"],
