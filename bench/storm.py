@@ -35,12 +35,13 @@ def parse_options() -> argparse.Namespace:
     parser.add_argument("--connections", type=int, default=1, help="over which a visitor loads the assets (1)")
     parser.add_argument("--door-cores", type=float, default=0.05, help="HAProxy's CPU limit in door-cpu (0.05)")
     parser.add_argument("--seed", type=int, default=1)
-    parser.add_argument("--binary", type=os.path.abspath, default=binary_path(), help="another homeostat to measure")
+    parser.add_argument("--binary", default=binary_path(), help="another homeostat to measure")
     parser.add_argument("--verbose", action="store_true", help="every second, the events and `why` on stderr")
     parser.add_argument("--json", action="store_true")
     options = parser.parse_args()
     if options.calm < 1 or options.storm <= SETTLING_S or options.after < NORMAL_SECONDS:
         parser.error(f"give --calm from 1, --storm from {SETTLING_S + 1}, and --after from {NORMAL_SECONDS}")
+    options.binary = os.path.abspath(options.binary)
     for program in (options.binary, generator_path()):
         if not os.access(program, os.X_OK):
             parser.error(f"{program} is not built: run tools/build with the targets homeostat and storm_load")
@@ -56,7 +57,7 @@ def measure(name: str, case: Case, factor: float, options: argparse.Namespace, t
             run.report_interventions()
             if options.verbose:
                 print(stage.cluster.cli("events", "-n", "200"), stage.cluster.cli("why", "web", check=False), file=sys.stderr)
-            return run.passed
+        return run.passed
     except Exception as error:  # the other cases still run
         traceback.print_exc()
         table.row(name, None, "", not_measured=str(error).partition("\n")[0])
