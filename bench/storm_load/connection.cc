@@ -20,9 +20,7 @@ namespace {
 constexpr std::size_t kNowhere = std::string_view::npos;
 
 // A shortage of the generator's own must not count against the site.
-void Require(bool succeeded, const char* call) {
-  if (!succeeded) throw std::system_error(errno, std::generic_category(), call);
-}
+[[noreturn]] void Fail(const char* call) { throw std::system_error(errno, std::generic_category(), call); }
 
 std::size_t LeadingNumber(std::string_view text, int base = 10) {
   std::size_t number = 0;
@@ -92,18 +90,17 @@ void Connection::Connect() {
   const Options& options = run_.options;
   reused_ = false;
   socket_ = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-  Require(socket_ >= 0, "socket");
+  if (socket_ < 0) Fail("socket");
   const int on = 1;
   setsockopt(socket_, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
   setsockopt(socket_, IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, &on, sizeof on);
   sockaddr_in own{};
   own.sin_family = AF_INET;
   own.sin_addr.s_addr = htonl(options.proxy != 0 ? options.proxy : Address());
-  Require(bind(socket_, reinterpret_cast<const sockaddr*>(&own), sizeof own) == 0, "bind");
+  if (bind(socket_, reinterpret_cast<const sockaddr*>(&own), sizeof own) != 0) Fail("bind");
   const sockaddr_in& door = options.doors[client_ % options.doors.size()];
-  Require(
-      connect(socket_, reinterpret_cast<const sockaddr*>(&door), sizeof door) == 0 || errno == EINPROGRESS,
-      "connect");
+  if (connect(socket_, reinterpret_cast<const sockaddr*>(&door), sizeof door) != 0 && errno != EINPROGRESS)
+    Fail("connect");
   if (options.tls) tls_.emplace(options.host, unsent_);
   QueueRequest();
   ++run_.tally.At(run_.loop.Now()).connections;
