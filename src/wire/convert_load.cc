@@ -56,6 +56,7 @@ static void Pack(const ServiceLoad& in, pb::ServiceLoad& out) {
   out.set_completions_s(in.completions_s);
   out.set_refused_s(in.refused_s);
   out.set_errors_s(in.errors_s);
+  out.set_abandoned_s(in.abandoned_s);
   out.set_in_flight(in.in_flight);
   out.set_queued(in.queued);
   out.set_cpu(in.cpu);
@@ -76,6 +77,7 @@ static void Unpack(const pb::ServiceLoad& in, ServiceLoad& out, Check& check) {
   Take(in.completions_s(), out.completions_s, "completions_s", check);
   Take(in.refused_s(), out.refused_s, "refused_s", check);
   Take(in.errors_s(), out.errors_s, "errors_s", check);
+  Take(in.abandoned_s(), out.abandoned_s, "abandoned_s", check);
   Take(in.in_flight(), out.in_flight, "in_flight", check);
   Take(in.queued(), out.queued, "queued", check);
   Take(in.cpu(), out.cpu, "cpu", check);

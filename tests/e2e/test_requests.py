@@ -3,6 +3,7 @@
 import http.client
 import json
 import os
+import pathlib
 import re
 import socket
 import unittest
@@ -135,6 +136,27 @@ class Requests(RequestsCase):
         self.wait_rows("/cart", 4)
         send(second, b"/private", b"office.test")
         self.wait_rows("/private", 3)
+
+
+class Departures(RequestsCase):
+    def test_a_client_that_leaves_is_logged_and_one_that_half_closes_is_served(self) -> None:
+        with Cluster(1, first="127.76.10.1", extra=PATIENT) as cluster:
+            self.deploy(cluster)
+            node = cluster.nodes[0]
+            ip, _, port = node.door.rpartition(":")
+            with socket.create_connection((ip, int(port)), PATIENCE, ("127.76.10.99", 0)) as client:
+                client.sendall(b"GET /late/stays HTTP/1.1\r\nHost: shop.test\r\n\r\n")
+                client.shutdown(socket.SHUT_WR)
+
+                def leave() -> bool:  # The door samples its sockets, so a busy box may miss a client.
+                    send(node, b"/late/leaves", patience=1)
+                    return any((row["outcome"], row["status"]) == ("abandoned", None) for row in self.rows("/leaves"))
+                cluster.wait(leave, PATIENCE, "a request is logged as abandoned")
+                self.assertIn(b" 200 ", client.recv(4096))
+            self.assertNotIn("abandoned", [row["outcome"] for row in self.wait_rows("/stays")])
+            stored = [path.read_bytes() for path in pathlib.Path(node.data, "requests").rglob("*") if path.is_file()]
+            self.assertIn(b"/stays", b"".join(stored))
+            self.assertNotIn(b"127.76.10.99", b"".join(stored))
 
 
 @long_only

@@ -4,12 +4,12 @@
 #include <utility>
 
 #include "core/door/door_table.h"
+#include "core/door/request_outcome.h"
+#include "core/model/comparison.h"
 
 namespace hs {
 namespace {
 
-// A client that leaves sooner has not waited for a response.
-constexpr Duration kClientWaited = 500ms;
 // A working server closes within this time after its client.
 constexpr Duration kServerCloses = 1s;
 // A client that has sent data within this time may still be uploading.
@@ -20,9 +20,11 @@ constexpr std::size_t kKnownClientsMax = 4096;
 constexpr int kAwaitedBound = 10;
 constexpr std::size_t kUndecidedMax = 4096;
 
-void CountLost(AnswerCounts& counts, std::uint32_t AnswerCounts::*kind) {
-  ++counts.requests;
-  ++(counts.*kind);
+constexpr EndedRequest kPortRefused{EndedRequest::By::kFault, EndedRequest::Phase::kConnect};
+constexpr EndedRequest kReplicaClosed{EndedRequest::By::kFault, EndedRequest::Phase::kHeaders};
+
+EndedRequest ClientLeftAfter(Duration waited) {
+  return {.by = EndedRequest::By::kClient, .phase = EndedRequest::Phase::kHeaders, .lasted = waited};
 }
 
 }  // namespace
@@ -63,11 +65,9 @@ ConnectionTracker::Port& ConnectionTracker::PortOf(const Replica& replica, const
 
 void ConnectionTracker::CountResponse(Replica& replica, int status) {
   AnswerCounts& counts = replica.sample.counts;
-  ++counts.requests;
-  ++(status >= 500 ? counts.errors : counts.connections);
-  if (status / 100 == 4) ++counts.client_errors;
-  if (status == 401) ++counts.unauthorized;
-  if (status >= 502 && status <= 504) ++counts.unavailable;
+  const EndedRequest request{.status = status};
+  CountRequest(request, counts);
+  if (ClassifyRequest(request) != RequestOutcome::kFailed) ++counts.connections;
   if (!replica.routed) ++counts.timed[0];
 }
 
@@ -80,9 +80,9 @@ void ConnectionTracker::RecordEnd(const EndedConnection& connection) {
     // A service may publish a port that it never opens, and a scanner tries them all.
     const auto& ports = ports_[replica.service];
     if (ports.empty() ? connection.asked : !replica.owns_ip || ports.contains(connection.target.port)) {
-      CountLost(replica.sample.counts,
-                connection.end == End::kRefused ? &AnswerCounts::errors : &AnswerCounts::abandoned);
-      if (connection.end == End::kRefused) ++replica.sample.counts.unavailable;
+      // A frozen replica stops accepting once its backlog is full. That counts like a client that gave up.
+      CountRequest(connection.end == End::kRefused ? kPortRefused : ClientLeftAfter(kClientWaited),
+                   replica.sample.counts);
     }
     return;
   }
@@ -93,7 +93,14 @@ void ConnectionTracker::RecordEnd(const EndedConnection& connection) {
   if (connection.answered && connection.status / 100 != 4 && port.clients.size() < kKnownClientsMax)
     port.clients.insert(connection.client.ip);
   const auto open = open_.extract({connection.source, connection.target});
-  if (open && open.mapped().abandoned) return;
+  if (open && open.mapped().abandoned) {
+    // The request is counted already. Its late response shows that the replica is overloaded, and does not hang.
+    if (connection.answered && open.mapped().received_bytes == 0) {
+      ++replica.sample.counts.timed[TimeClassOf(connection.lasted)];
+      replica.changed = true;
+    }
+    return;
+  }
   if (connection.answered) return CountResponse(replica, connection.status);
   if (connection.end != End::kClosed) return JudgeUnanswered(connection, connection.end == End::kClientReset);
   if (undecided_.size() < kUndecidedMax) undecided_.push_back(connection);
@@ -108,11 +115,11 @@ void ConnectionTracker::JudgeUnanswered(const EndedConnection& connection, bool 
   if (!connection.asked && (client_left || !brief)) return;  // a scan, or an idle connection
   if (brief) port.awaited = std::clamp(port.awaited + (client_left ? -3 : 1), -kAwaitedBound, kAwaitedBound);
   if (!client_left) {
-    if (port.answers || port.awaited > 1) CountLost(replica.sample.counts, &AnswerCounts::errors);
+    if (port.answers || port.awaited > 1) CountRequest(kReplicaClosed, replica.sample.counts);
     const bool knows_all = !port.clients.empty() && port.clients.size() < kKnownClientsMax;
     if (knows_all && !port.clients.contains(connection.client.ip)) ++replica.sample.rejected;
   } else if (port.answers) {
-    if (!brief) CountLost(replica.sample.counts, &AnswerCounts::abandoned);
+    CountRequest(ClientLeftAfter(connection.lasted), replica.sample.counts);
   } else if (brief) {
     CountResponse(replica, 0);  // A one-way message was delivered.
   }
@@ -139,8 +146,9 @@ ConnectionTracker::Open ConnectionTracker::JudgeOpen(Replica& replica, const Soc
   if (socket.acked_ago < kServerCloses || std::exchange(open.judged, true)) return open;
   // The last ACK is that of the client's FIN. A client that half-closes right after its request is still waiting.
   const bool unanswered = socket.received_bytes == 0 || socket.sent_ago < socket.received_ago;
-  open.abandoned = unanswered && socket.sent_ago - socket.acked_ago >= kClientWaited;
-  if (open.abandoned) CountLost(replica.sample.counts, &AnswerCounts::abandoned);
+  const EndedRequest request = ClientLeftAfter(socket.sent_ago - socket.acked_ago);
+  open.abandoned = unanswered && ClassifyRequest(request) == RequestOutcome::kAbandoned;
+  if (open.abandoned) CountRequest(request, replica.sample.counts);
   return open;
 }
 

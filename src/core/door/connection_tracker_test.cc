@@ -69,6 +69,14 @@ TEST_F(TrackedConnections, AClientThatGivesUpOnAFrozenReplicaCountsOnce) {
       << "a half-close with the request";
 }
 
+TEST_F(TrackedConnections, AResponseAfterItsClientHasLeftShowsThatTheReplicaWorks) {
+  End({.answered = true});
+  ASSERT_EQ(Look({{source_, target_, Phase::kHalfClosed, true, 0, 7s, 7s, 2s}}).counts.abandoned, 1U);
+  AnswerCounts late;
+  late.timed.back() = 1;
+  EXPECT_EQ(End({.asked = true, .answered = true, .lasted = 40s, .status = 200}), late);
+}
+
 TEST_F(TrackedConnections, OnlyAnAddressThatWasNeverServedCountsAsRejected) {
   const auto end = [&](Endpoint client, int status) {
     tracker_.RecordEnd({ReplicaId{1}, EndedConnection::End::kServerReset, true, status != 0, 1ms, status,

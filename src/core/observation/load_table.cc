@@ -32,6 +32,7 @@ void AddService(ServiceLoad& sum, const ServiceLoad& part) {
   sum.completions_s += part.completions_s;
   sum.refused_s += part.refused_s;
   sum.errors_s += part.errors_s;
+  sum.abandoned_s += part.abandoned_s;
   sum.in_flight += part.in_flight;
   sum.queued += part.queued;
   sum.cpu += part.cpu;

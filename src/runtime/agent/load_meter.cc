@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cmath>
 #include <set>
+#include <utility>
 
 #include "api/load/loads.h"
 #include "api/record/history_answer.h"
@@ -13,6 +14,7 @@
 #include "runtime/agent/log.h"
 #include "runtime/agent/request_recorder.h"
 #include "runtime/network/call_meter.h"
+#include "runtime/network/socket_states.h"
 #include "runtime/process/launch.h"
 
 namespace hs {
@@ -132,6 +134,13 @@ Result<void> LoadMeter::Open() {
         if (!telemetry_.traffic().has_base_line()) CountEarlyFailure(line, ClusterNow().wall_ms, recorder_);
       },
       [requests](const std::vector<WorkerStats>& workers) { requests->RecordCounts(workers); });
+  telemetry_.ObserveClients([fails = false]() mutable {
+    auto sockets = ListPeerClosedSockets();
+    if (!std::exchange(fails, !sockets) && !sockets)
+      Log("HTTP/1 clients that leave are not detected, since the kernel does not list sockets: {}",
+          sockets.error().message);
+    return std::move(sockets).value_or(std::vector<PeerClosedSocket>{});
+  });
   if (auto opened = telemetry_.Open([this] { proxies_.door().LookAtLimits(); }); !opened) return opened;
   for (const std::string& words : sense_.Missing()) Log("load: {}", words);
   return {};

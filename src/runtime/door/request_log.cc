@@ -24,7 +24,7 @@ struct DoorLogWord {
     kState,
     kRefused,
     kSampled,
-    kCounted,
+    kCounted,  // "-", or a count and, after commas, the client's address, its port and the microseconds until the headers
     kPace,
     kMs,
     kWay,
@@ -55,24 +55,52 @@ std::string PathOfLoggedTarget(std::string_view target) {
   return path;
 }
 
-// `state`: who ended the request, and in which phase (configuration.txt, 8.5). Empty: the request went well.
-std::string_view OutcomeOfLoggedRequest(const FailedRequest& failed, std::string_view state, bool refused) {
+// Returns the outcome's word in `logs --requests`, or nothing for a request that is not kept.
+std::string_view OutcomeWord(const FailedRequest& failed) {
   const int status = failed.request.status;
-  const char who = state[0];
-  const bool has_headers = status > 0 && (state[1] == 'D' || state[1] == 'L');
-  if (status == 101) return "";
-  if (who == 'C' && (!has_headers || status == 400))
-    return failed.counted || failed.request.duration_ms >= kSlowRequestMs ? "abandoned" : "";
-  if (state == "SH" || state == "PH") return "broken";  // A replica got it, whatever the client is told.
-  if (refused) return "refused";
-  if (status == 504 || (who == 'c' && status == 408) || (who == 's' && status != 503)) return "timeout";
-  if (who == 'L' || who == 'P') {
-    if (status >= 400) return "refused";
-  } else if (who != '-' && who != 'C' && who != 'c') {
-    return status == 503 ? "refused" : "broken";
+  switch (failed.outcome) {
+    case RequestOutcome::kAbandoned:
+      if (status == 408) return "timeout";
+      return failed.counted || failed.request.duration_ms >= kSlowRequestMs ? "abandoned" : "";
+    case RequestOutcome::kWithdrawn:
+      return failed.counted ? "abandoned" : "";
+    case RequestOutcome::kBroken:
+      return "broken";
+    case RequestOutcome::kRefused:
+    case RequestOutcome::kUnreached:
+      return "refused";
+    case RequestOutcome::kTimedOut:
+      return "timeout";
+    case RequestOutcome::kFailed:
+      return status == 504 ? "timeout" : "failed";
+    case RequestOutcome::kDoorAnswered:
+      if (status >= 400) return "refused";
+      break;
+    case RequestOutcome::kClientError:
+      if (status == 425) return "failed";
+      break;
+    case RequestOutcome::kServed:
+      break;
   }
-  if (status >= 500 || status == 425) return "failed";
-  return failed.counted ? "slow" : "";
+  return failed.counted && status != 101 ? "slow" : "";
+}
+
+std::string_view WordOfLine(std::string_view line, int index) {
+  for (; index > 0; --index) TakeUpTo(line, ' ');
+  return TakeUpTo(line, ' ');
+}
+
+std::optional<Endpoint> ClientEndpoint(std::string_view ip, std::string_view port) {
+  const Result<IpAddress> address = IpAddress::Parse(std::string(ip));
+  const auto number = ParseInteger<std::uint16_t>(port);
+  return address && number ? std::optional(Endpoint{*address, *number}) : std::nullopt;
+}
+
+// Refuses a time that a jump of the clock has made negative or huge.
+std::optional<Duration> LoggedMicroseconds(std::string_view word) {
+  const auto us = ParseInteger<std::int64_t>(word);
+  if (!us || *us < 0 || *us > std::chrono::microseconds(24h).count()) return std::nullopt;
+  return *us * 1us;
 }
 
 }  // namespace
@@ -97,13 +125,14 @@ std::string WithSampledRefusals(const std::string& rules) {
 std::string RenderRequestLog(const DoorConfig& config) {
   return fmt::format(
       R"(  log {} len 1024 format raw local0
-  log-format "{} %[var(txn.sampled)] %[var(txn.counted)] %[var(txn.pace)] %Ta %[var(txn.way)] %s %[var(txn.replica),bytes(0,16),base64] %[var(txn.host),bytes(0,102),base64] %HM %HP"
+  log-format "{} %[var(txn.sampled)] %[var(txn.counted),concat(,txn.waiting)] %[var(txn.pace)] %Ta %[var(txn.way)] %s %[var(txn.replica),bytes(0,16),base64] %[var(txn.host),bytes(0,102),base64] %HM %HP"
 {}  acl endless status 100:199
   acl endless res.hdr(content-type) -i -m beg text/event-stream
   http-response set-log-level silent if {{ status 200:424 426:499 101 }} !slow !{{ var(txn.sampled) -m found }}
   http-after-response allow if !failed !slow
   http-after-response set-var(txn.replica) res.hdr(X-Homeostat-Replica)
   http-after-response del-header X-Homeostat-Replica
+  http-after-response set-var-fmt(txn.waiting) ,%[fc_src],%[fc_src_port],%[date(0,us),sub(txn.begin)] if slow
   http-after-response set-var(txn.counted) sc0_inc_gpc1 if failed or !endless
 )",
       EscapeWord(SeenByWorker(config, RequestLogPath(config))), LogFormat(), RenderFailedAndSlow());
@@ -124,6 +153,43 @@ std::optional<std::string_view> SampledPartOf(std::string_view line) {
   return line.substr(0, line.size() - rest.size() - 1);
 }
 
+std::optional<WaitingClient> ParseWaitingClient(std::string_view line) {
+  const std::string_view word = WordOfLine(line, DoorLogWord::kCounted);
+  if (!word.contains(',')) return std::nullopt;
+  const std::vector<std::string_view> parts = Split(word, ',');
+  if (parts.size() != 4) return std::nullopt;
+  const auto client = ClientEndpoint(parts[1], parts[2]);
+  const auto lasted = LoggedMicroseconds(WordOfLine(line, DoorLogWord::kWallUs));
+  const auto until_headers = LoggedMicroseconds(parts[3]);
+  if (!client || !lasted || !until_headers) return std::nullopt;
+  return WaitingClient{WordOfLine(line, 0), *client, *lasted, *until_headers};
+}
+
+std::string WithClientLeft(std::string_view line) {
+  std::string marked(line);
+  const std::string_view word = WordOfLine(line, DoorLogWord::kRefused);
+  if (word == "-") marked.replace(static_cast<std::size_t>(word.data() - line.data()), 1, kClientLeftMark);
+  return marked;
+}
+
+std::vector<WaitingClient> ParseWaitingClients(std::string_view sessions) {
+  std::vector<WaitingClient> clients;
+  while (!sessions.empty()) {
+    const std::string_view session = TakeUpTo(sessions, '\n');
+    const auto field = [session](std::string_view name) {
+      const std::size_t at = session.find(name);
+      return at == std::string_view::npos ? "" : WordOfLine(session.substr(at + name.size()), 0);
+    };
+    const std::string_view frontend = field(" fe="), source = field(" src="), backend = field(" be=");
+    const std::size_t colon = source.rfind(':');
+    const bool is_public = frontend == "door" || frontend == "secure_door" || frontend.starts_with("p_");
+    if (!is_public || colon == std::string_view::npos || !ServiceOfHttpBackend(backend)) continue;
+    if (const auto client = ClientEndpoint(source.substr(0, colon), source.substr(colon + 1)))
+      clients.push_back({backend, *client});
+  }
+  return clients;
+}
+
 // A request that went well has an empty outcome.
 static std::optional<FailedRequest> ParseLoggedLine(std::string_view line, bool also_good) {
   using At = DoorLogWord;
@@ -136,14 +202,17 @@ static std::optional<FailedRequest> ParseLoggedLine(std::string_view line, bool 
   // HAProxy 2.6 takes a wait for the processor for a jump of the clock, and leaves it out of its timers.
   request.duration_ms =
       std::max(request.duration_ms, ParseInteger<std::int64_t>(words[At::kWallUs]).value_or(0) / 1000);
-  const bool refused = words[At::kRefused] == "1";
-  request.outcome = OutcomeOfLoggedRequest(failed, words[At::kState], refused);
+  const EndedRequest ended =
+      ReadRequestEnd(request.status, words[At::kState], words[At::kRefused],
+                     std::clamp<std::int64_t>(request.duration_ms, 0, ToMs(24h)) * 1ms);
+  failed.outcome = ClassifyRequest(ended);
+  request.outcome = OutcomeWord(failed);
   if (request.outcome.empty() && !also_good) return std::nullopt;
   std::string_view way = words[At::kWay];
   TakeUpTo(way, '_');
   failed.service = TakeUpTo(way, '@');
   if (!IsSafeName(failed.service)) return std::nullopt;
-  if (refused) request.status = 503;
+  if (ended.refused) request.status = 503;
   if (request.status < 0 || request.outcome == "abandoned") request.status = 0;
   request.duration_ms = std::max<std::int64_t>(request.duration_ms, 0);
   request.method = words[At::kMethod];
@@ -163,12 +232,14 @@ std::optional<FailedRequest> ParseFailedRequest(std::string_view line) {
 
 std::optional<DoorRequest> ParseDoorRequest(std::string_view line) {
   std::optional<FailedRequest> logged = SampledPartOf(line) ? ParseLoggedLine(line, true) : std::nullopt;
-  if (!logged || logged->request.outcome == "refused") return std::nullopt;
+  if (!logged) return std::nullopt;
+  using enum RequestOutcome;
   LoggedRequest& request = logged->request;
+  const RequestOutcome outcome = logged->outcome;
   // Statuses 501 and 505 reject the client's method or protocol, as scanners provoke.
-  const bool failed = request.status >= 500 && request.status != 501 && request.status != 505;
-  // Without a server, the door itself has answered, for example with a redirect to HTTPS.
-  const bool served = request.status >= 100 && request.status < 400 && logged->server != "<NOSRV>";
+  const bool failed = (outcome == kFailed || outcome == kTimedOut || outcome == kBroken) &&
+                      request.status >= 500 && request.status != 501 && request.status != 505;
+  const bool served = outcome == kServed;
   if (!failed && !served) return std::nullopt;
   return DoorRequest{std::move(logged->service), std::move(request.method), std::move(request.path), failed};
 }

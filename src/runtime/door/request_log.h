@@ -11,9 +11,12 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "api/logs/request_line.h"
+#include "base/endpoint.h"
 #include "base/ids.h"
+#include "core/door/request_outcome.h"
 #include "core/health/failing_paths.h"
 #include "runtime/door/config.h"
 
@@ -31,13 +34,27 @@ std::string RenderReplicaHeader();
 // Returns the part of a line that ParseRequestLine reads, or nothing if its request was not sampled.
 std::optional<std::string_view> SampledPartOf(std::string_view line);
 
+// What the line of a failed or slow request says about its client. The client's address is never stored.
+struct WaitingClient {
+  std::string_view backend;
+  Endpoint client;
+  Duration lasted{}, until_headers{};
+};
+std::optional<WaitingClient> ParseWaitingClient(std::string_view line);
+// Returns the line with kClientLeftMark, which all readers of lines understand.
+std::string WithClientLeft(std::string_view line);
+
+// Reads the answer to `show sess`. Returns the client and the backend of each HTTP request that came in at the door.
+std::vector<WaitingClient> ParseWaitingClients(std::string_view sessions);
+
 struct FailedRequest {
   std::string service{};
   LoggedRequest request{};  // without the names of the replica and the door
   std::optional<ReplicaId> replica{};
   std::string server{};  // of the door's backend: a replica, a node's id or kOwnServer
   bool counted = false;  // in BackendStats::failed_or_slow
-  double weight = 1;     // how many refusals by a rule this line stands for
+  RequestOutcome outcome = RequestOutcome::kServed;
+  double weight = 1;  // how many refusals by a rule this line stands for
 };
 // Returns nothing for a request that went well or has no service, and for a malformed line.
 std::optional<FailedRequest> ParseFailedRequest(std::string_view line);

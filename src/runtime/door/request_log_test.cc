@@ -47,6 +47,29 @@ TEST(DoorRequestLog, TheEndOfARequestGivesItsOutcome) {
       << "the replica closed without an answer, and the client got the door's refusal";
 }
 
+TEST(DoorRequestLog, TheLineOfASlowRequestNamesItsClient) {
+  const std::string line = "b_web 200 3000000 -- - 1 7,2001:db8::1,4711,2500000 - 3000 b_web own - - GET /\n";
+  const WaitingClient waiting = ParseWaitingClient(line).value();
+  EXPECT_EQ(waiting.client.ToString(), "[2001:db8::1]:4711");
+  EXPECT_EQ(waiting.until_headers, 2500ms);
+  EXPECT_EQ(ParseFailedRequest(line).value().request.outcome, "slow");
+  EXPECT_EQ(ParseFailedRequest(WithClientLeft(line)).value().request.outcome, "abandoned");
+  EXPECT_FALSE(ParseDoorRequest(WithClientLeft(line)));
+  for (const char* word : {"-", "7", "7,,,", "7,-,-,5", "7,::1,1,-5", "7,::1,99999,5"})
+    EXPECT_FALSE(ParseWaitingClient(fmt::format("b_web 200 3 -- - 1 {} - 0 b_web own - - GET /\n", word)));
+}
+
+TEST(DoorRequestLog, OnlyHttpSessionsAtTheDoorHaveWaitingClients) {
+  const auto clients = ParseWaitingClients(
+      "0x1: proto=tcpv6 src=::1:4711 fe=secure_door be=b_web srv=own ts=00\n"
+      "0x2: proto=tcpv4 src=10.0.0.2:4712 fe=inbound be=in_web srv=r ts=00\n"
+      "0x3: proto=tcpv4 src=10.0.0.3:4713 fe=p_5432 be=t_db srv=r ts=00\n"
+      "0x4: proto=unix_stream src=unix:1 fe=GLOBAL be=<NONE> srv=<none>\n0x5: fe=door be=b_web\n");
+  ASSERT_EQ(clients.size(), 1U);
+  EXPECT_EQ(clients[0].client.ToString(), "[::1]:4711");
+  EXPECT_EQ(clients[0].backend, "b_web");
+}
+
 TEST(DoorRequestLog, OnlySampledAnswersOfReplicasJudgeAPath) {
   const struct {
     const char* line;

@@ -56,21 +56,6 @@ std::vector<std::string_view> FieldsUpTo(std::string_view row, std::size_t last)
   return fields;
 }
 
-// HAProxy's two letters of how a session ended (configuration manual, 8.5), its status, and whether an
-// inbound listener refused.
-RequestEnd EndOf(int status, std::string_view cause, bool refused) {
-  const char who = cause[0];
-  const char when = cause[1];
-  if (refused) return RequestEnd::kRefused;
-  if (who == 'C' || who == 'c')  // the client left; after the headers a replica has worked for it
-    return when == 'D' && status >= 100 ? RequestEnd::kAnswered : RequestEnd::kLeft;
-  // Waited for too long or found the queue full; or a rule of ours that answered in a replica's place.
-  if (status == 503 && (when == 'Q' || who == 'P' || who == 'L')) return RequestEnd::kRefused;
-  if (who != '-' && who != 'L' && who != 'P') return RequestEnd::kBroken;
-  if (status < 100) return RequestEnd::kBroken;
-  return status >= 500 ? RequestEnd::kFailed : RequestEnd::kAnswered;
-}
-
 std::uint64_t Rise(std::uint64_t before, std::uint64_t now) { return now >= before ? now - before : now; }
 
 double Scaled(std::uint32_t count, double weight) { return static_cast<double>(count) * weight; }
@@ -154,6 +139,33 @@ Result<std::vector<BackendStats>> ParseDoorTable(std::string_view text) {
   return backends;
 }
 
+EndedRequest ReadRequestEnd(int status, std::string_view state, std::string_view mark, Duration lasted) {
+  using By = EndedRequest::By;
+  using Phase = EndedRequest::Phase;
+  EndedRequest request{By::kFault, Phase::kHeaders, std::max(status, 0),
+                       lasted,     mark == "1",     mark == kClientLeftMark};
+  const char who = state[0], when = state[1];
+  if (who == '-' && status >= 100) request.by = By::kReplica;
+  if (who == 'C' || who == 'c') request.by = By::kClient;
+  if (who == 'L' || (who == 'P' && when != 'H')) request.by = By::kDoor;
+  if (who == 's') request.by = By::kTimeout;
+  // HAProxy logs status 400 or 408 for a client that stops during its upload.
+  const bool has_headers = status >= 100 && !(request.by == By::kClient && (status == 400 || status == 408));
+  if (when == 'Q') {
+    request.phase = Phase::kQueue;
+  } else if (when == 'D' || when == 'L' || when == '-') {
+    if (has_headers) request.phase = Phase::kBody;
+  } else if (when == 'C' || (status == 503 && state != "SH" && state != "PH")) {
+    request.phase = Phase::kConnect;
+  }
+  return request;
+}
+
+std::optional<std::string_view> ServiceOfHttpBackend(std::string_view backend) {
+  if (!backend.starts_with("in_") && !backend.starts_with("b_")) return std::nullopt;
+  return backend.substr(backend.find('_') + 1);
+}
+
 std::optional<RequestLine> ParseRequestLine(std::string_view line) {
   while (line.ends_with('\n') || line.ends_with('\0')) line.remove_suffix(1);
   const std::vector<std::string_view> words = Split(line, ' ');
@@ -163,12 +175,32 @@ std::optional<RequestLine> ParseRequestLine(std::string_view line) {
   if (!ReadInteger(words[1], status) || status < -1 || status > 999) return std::nullopt;
   if (!ReadInteger(words[2], us)) return std::nullopt;
   // The time of day may be set back meanwhile.
-  const double seconds = static_cast<double>(std::max<std::int64_t>(us, 0)) / 1e6;
-  return RequestLine{words[0], EndOf(status, words[3], words[4] == "1"), seconds, status == 101};
+  const Duration lasted = std::clamp<std::int64_t>(us, 0, std::chrono::microseconds(24h * 365).count()) * 1us;
+  const EndedRequest request = ReadRequestEnd(status, words[3], words[4], lasted);
+  const RequestOutcome outcome = ClassifyRequest(request);
+  const bool abandoned = outcome == RequestOutcome::kAbandoned;
+  return RequestLine{.backend = words[0],
+                     .end = RequestEndOf(outcome),
+                     .seconds = ToSeconds(lasted),
+                     .upgraded = status == 101,
+                     .late = abandoned && request.phase == EndedRequest::Phase::kBody,
+                     .gave_up = abandoned && !request.client_left && lasted < kPollWaited};
 }
 
 std::uint32_t DoorTraffic::Lines::count() const {
   return std::accumulate(ends.begin(), ends.end(), std::uint32_t{0});
+}
+
+// Of a request that reached no backend HAProxy writes the frontend's name.
+DoorTraffic::Lines* DoorTraffic::LinesOf(std::string_view backend) {
+  const std::optional<std::string_view> service = ServiceOfHttpBackend(backend);
+  if (!service || !taken_) return nullptr;
+  if (const auto lines = lines_.find(*service); lines != lines_.end()) return &lines->second;
+  return lines_.size() < kBackendsMax ? &lines_[std::string(*service)] : nullptr;
+}
+
+void DoorTraffic::AddAbandoned(std::string_view backend) {
+  if (Lines* lines = LinesOf(backend)) ++lines->abandoned;
 }
 
 void DoorTraffic::Add(Time now, std::string_view line) {
@@ -177,16 +209,9 @@ void DoorTraffic::Add(Time now, std::string_view line) {
     ++lines_refused_;
     return;
   }
-  // Of a request that reached no backend HAProxy writes the frontend's name.
-  const bool straight = request->backend.starts_with("in_");
-  if ((!straight && !request->backend.starts_with("b_")) || !taken_) return;
-  const std::string_view service = request->backend.substr(straight ? 3 : 2);
-  auto lines = lines_.find(service);
-  if (lines == lines_.end()) {
-    if (lines_.size() >= kBackendsMax) return;
-    lines = lines_.emplace(std::string(service), Lines{}).first;
-  }
-  Lines& sum = lines->second;
+  Lines* const lines = LinesOf(request->backend);
+  if (lines == nullptr) return;
+  Lines& sum = *lines;
   const double since = ToSeconds(now - *taken_);
   ++sum.ends[static_cast<std::size_t>(request->end)];
   sum.seconds += request->seconds;
@@ -196,7 +221,9 @@ void DoorTraffic::Add(Time now, std::string_view line) {
   if (request->seconds >= record::kSlowSeconds && !request->upgraded &&
       (request->end == RequestEnd::kAnswered || request->end == RequestEnd::kLeft))
     ++sum.slow;
-  if (request->end != RequestEnd::kAnswered && request->end != RequestEnd::kFailed) return;
+  if (request->late) ++sum.late;
+  if (request->gave_up) ++sum.gave_up;
+  if (request->end != RequestEnd::kAnswered && request->end != RequestEnd::kFailed && !request->late) return;
   sum.answered_seconds += request->seconds;
   ++sum.latency[LatencyBucket(request->seconds)];
 }
@@ -291,8 +318,9 @@ ServiceLoad DoorTraffic::LoadOf(const std::string& service, const Moved& moved, 
       std::min(connections_ended, static_cast<double>(moved.connections_failed));
   const auto rate = [&](double count) { return static_cast<float>(count / elapsed_s); };
   load.arrivals_s = rate(arrived + connections_in);
-  load.completions_s =
-      rate(end(RequestEnd::kAnswered) + end(RequestEnd::kFailed) + connections_ended - connections_failed);
+  load.completions_s = rate(end(RequestEnd::kAnswered) + end(RequestEnd::kFailed) +
+                            Scaled(lines.late, weight) + connections_ended - connections_failed);
+  load.abandoned_s = rate(lines.abandoned + Scaled(lines.gave_up, weight));
   load.refused_s = rate(end(RequestEnd::kRefused));
   load.errors_s = rate(end(RequestEnd::kFailed) + end(RequestEnd::kBroken) + connections_failed);
   for (std::size_t bucket = 0; bucket < lines.latency.size(); ++bucket) {

@@ -20,6 +20,7 @@
 
 #include "base/result.h"
 #include "base/time.h"
+#include "core/door/request_outcome.h"
 #include "core/model/door_totals.h"
 #include "core/model/latency.h"
 #include "core/model/load.h"
@@ -58,11 +59,23 @@ Result<std::vector<BackendStats>> ParsePublished(std::string_view text);
 inline constexpr std::string_view kBudgetTable = "budget";
 Result<std::vector<BackendStats>> ParseDoorTable(std::string_view text);
 
+// The fifth word of a line, where the agent has found that the client had left (request_log.h).
+inline constexpr std::string_view kClientLeftMark = "g";
+
+// Reads how a request ended. `state` has HAProxy's two letters (configuration manual, 8.5). `mark` is the line's fifth word.
+EndedRequest ReadRequestEnd(int status, std::string_view state, std::string_view mark, Duration lasted);
+
+// Returns the service of a backend that takes people's HTTP requests, and nothing for another name.
+std::optional<std::string_view> ServiceOfHttpBackend(std::string_view backend);
+
 struct RequestLine {
   std::string_view backend;
   RequestEnd end = RequestEnd::kAnswered;
   double seconds = 0;     // from the whole request to the end of the answer
   bool upgraded = false;  // It became a tunnel, such as a WebSocket.
+  bool late = false;      // A replica answered it after its client had left.
+  bool gave_up =
+      false;  // HAProxy itself saw its client leave, after a wait that was too short for a long poll.
 };
 
 // The first words of HAProxy's log-format for a request. It needs txn.begin.
@@ -93,6 +106,8 @@ class DoorTraffic {
 
   // One line of the log, as it comes.
   void Add(Time now, std::string_view line);
+  // Counts a request whose client has left without HAProxy's notice. The request may still be in flight.
+  void AddAbandoned(std::string_view backend);
 
   // The load since the last Take; of services with traffic only, sorted. Nothing the first time.
   std::optional<std::vector<ServiceLoad>> Take(Time now, const std::vector<WorkerStats>& workers);
@@ -116,7 +131,8 @@ class DoorTraffic {
     double answered_seconds = 0;
     double inside = 0;        // as far as since the last Take
     std::uint32_t older = 0;  // begun before it
-    std::uint32_t slow = 0;
+    std::uint32_t slow = 0, late = 0, gave_up = 0;
+    std::uint32_t abandoned = 0;  // by AddAbandoned, so not sampled
     std::uint32_t count() const;
   };
   // What moved in the counts of one service since the last Take.
@@ -125,6 +141,7 @@ class DoorTraffic {
     std::uint64_t connections_in = 0, connections_failed = 0;  // of TCP
     std::uint64_t in_flight = 0, connections = 0, queued = 0;  // now
   };
+  Lines* LinesOf(std::string_view backend);  // null: its requests are not measured
   enum class Kind : std::uint8_t { kDoor, kDoorTcp, kInbound };
   static void Tally(Moved& moved, Kind kind, const BackendStats& before, const BackendStats& now);
   std::map<std::string, Moved> Differences(const std::vector<WorkerStats>& workers);

@@ -129,6 +129,7 @@ TEST(RequestLine, SaysHowARequestEnded) {
       {"200 1500 SD -", RequestEnd::kBroken, "cut in the middle"},
       {"-1 1500 CR -", RequestEnd::kLeft, "the client went"},
       {"-1 1500 CH -", RequestEnd::kLeft, "the client went while a replica worked"},
+      {"200 1500 -- g", RequestEnd::kLeft, "the client had left before the answer"},
       {"200 1500 CD -", RequestEnd::kAnswered, "the client went while it was answered"},
   };
   for (const auto& row : kRows) {

@@ -45,6 +45,16 @@ bool IsLargeAndEmpty(const WorkerStats& worker) {
          std::ranges::none_of(worker.backends, is_busy);
 }
 
+// The search for clients that have left pauses this many times as long as it took, up to a limit.
+constexpr int kDepartureTimeShare = 50;
+constexpr Duration kDeparturePauseMax = 5s;
+
+bool HasHttpRequests(const WorkerStats& worker) {
+  return std::ranges::any_of(worker.backends, [](const BackendStats& row) {
+    return row.in_flight > 0 && (row.name.starts_with("b_") || row.name.starts_with("near_"));
+  });
+}
+
 // Of both answers to what a worker is asked.
 Result<std::vector<BackendStats>> ParseWorker(std::string_view text) {
   const std::size_t table_at = std::min(text.find(kTableHead), text.size());
@@ -64,6 +74,8 @@ struct DoorTelemetry::Impl : std::enable_shared_from_this<Impl> {
 
   void AwaitLines();
   void ReadLines();
+  bool RecordDeparture(Time now, std::string_view line);
+  awaitable<void> FindDepartures(bool has_requests);
   awaitable<void> Run(Done done);
   awaitable<std::optional<std::vector<WorkerStats>>> AskWorkers(Time deadline);
   awaitable<bool> IsStillQuiet(pid_t worker);
@@ -77,6 +89,9 @@ struct DoorTelemetry::Impl : std::enable_shared_from_this<Impl> {
   std::function<void()> on_lines;
   std::function<void(std::string_view)> on_line;
   std::function<void(const std::vector<WorkerStats>&)> on_counts;
+  std::function<std::vector<PeerClosedSocket>()> list_closed;
+  DepartedClients departed;
+  Time next_listing{}, next_sessions{};
   pid_t known_worker = 0;            // of the last second
   std::optional<WorkerStats> quiet;  // the last counts, if the only worker had many services and no request
   Time quiet_until{};
@@ -129,12 +144,46 @@ void DoorTelemetry::Impl::ReadLines() {
   int lines = 0;
   for (; lines < kLinesAtOnce; ++lines) {
     error_code error;
-    const std::string_view line(buffer.data(), socket.receive(asio::buffer(buffer), 0, error));
+    std::string_view line(buffer.data(), socket.receive(asio::buffer(buffer), 0, error));
     if (error) break;
+    std::string marked;
+    if (RecordDeparture(now, line)) line = marked = WithClientLeft(line);
     if (const auto sampled = SampledPartOf(line)) traffic.Add(now, *sampled);
     if (on_line) on_line(line);
   }
   if (lines > 0 && on_lines) on_lines();
+}
+
+// Returns whether the client of the line's request had left before the response.
+bool DoorTelemetry::Impl::RecordDeparture(Time now, std::string_view line) {
+  const std::optional<WaitingClient> request = ParseWaitingClient(line);
+  if (!request) return false;
+  const Time began = now - request->lasted, responded = began + request->until_headers;
+  if (departed.CountEndedRequest(request->client, began, responded)) traffic.AddAbandoned(request->backend);
+  return departed.HasLeft(request->client, began, responded);
+}
+
+// A request that hangs has no line for minutes. So HAProxy's sessions show the service that its client waited for.
+awaitable<void> DoorTelemetry::Impl::FindDepartures(bool has_requests) {
+  const Time start = clock();
+  if (closed || !list_closed || start < next_listing) co_return;
+  const bool countable =
+      departed.RecordSockets(start, has_requests ? list_closed() : std::vector<PeerClosedSocket>{});
+  const Time listed = clock();
+  next_listing = start + std::min<Duration>(kDepartureTimeShare * (listed - start), kDeparturePauseMax);
+  if (!countable || listed < next_sessions) co_return;
+  const std::string question = fmt::format("@!{} show sess", known_worker);
+  const Result<std::string> sessions =
+      co_await AskHaproxy(MasterSocketPath(config), question, kMeasureTimeout);
+  next_sessions = listed + std::min<Duration>(kDepartureTimeShare * (clock() - listed), kDeparturePauseMax);
+  if (!sessions) co_return;
+  for (const WaitingClient& request : ParseWaitingClients(*sessions)) {
+    if (departed.CountOpenRequest(request.client)) traffic.AddAbandoned(request.backend);
+  }
+}
+
+void DoorTelemetry::ObserveClients(std::function<std::vector<PeerClosedSocket>()> list) {
+  impl_->list_closed = std::move(list);
 }
 
 void DoorTelemetry::Observe(std::function<void(std::string_view)> on_line,
@@ -172,9 +221,11 @@ awaitable<void> DoorTelemetry::Impl::Run(Done done) {
   measuring = false;
   if (closed) co_return;
   done(workers ? traffic.Take(clock(), *workers) : std::nullopt);
-  if (closed || !workers || !on_counts) co_return;
+  if (closed || !workers) co_return;
   ReadLines();
-  on_counts(*workers);
+  if (on_counts) on_counts(*workers);
+  const bool has_requests = std::ranges::any_of(*workers, HasHttpRequests);
+  co_await FindDepartures(has_requests);
 }
 
 // HAProxy prints 200 columns for each backend. The frontends are few, and show whether any backend can have changed.

@@ -16,6 +16,7 @@
 
 #include "base/result.h"
 #include "base/time.h"
+#include "core/door/departed_clients.h"
 #include "core/model/load.h"
 #include "runtime/door/config.h"
 #include "runtime/door/stats.h"
@@ -44,6 +45,9 @@ class DoorTelemetry {
   // `on_line` gets each line of the log. `on_counts` is called at each measurement, after the lines that came before it.
   void Observe(std::function<void(std::string_view)> on_line,
                std::function<void(const std::vector<WorkerStats>&)> on_counts);
+
+  // Finds the clients that have left. `list` is called at each measurement at which requests are in flight.
+  void ObserveClients(std::function<std::vector<PeerClosedSocket>()> list);
 
   // Calls `done` once, within 800 ms; at once with nothing while an earlier call is not done.
   // `names_dir`: of the proxy between services, whose published ports are counted too; empty: it has none.

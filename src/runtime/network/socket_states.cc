@@ -80,6 +80,17 @@ Result<std::vector<SocketState>> ListSocketStates(bool with_closed) {
                              ReadSocketState);
 }
 
+Result<std::vector<PeerClosedSocket>> ListPeerClosedSockets() {
+  const auto states = ListSocketsInStates(1U << TCP_CLOSE_WAIT, ReadSocketState);
+  if (!states) return std::unexpected(states.error());
+  std::vector<PeerClosedSocket> sockets;
+  sockets.reserve(states->size());
+  // The peer's last ACK came with its FIN.
+  for (const SocketState& state : *states)
+    sockets.push_back({state.peer, state.acked_ago, state.received_ago, state.sent_ago});
+  return sockets;
+}
+
 Result<std::vector<SocketState>> ListPeerSocketStates() {
   return ListSocketsInStates(1U << TCP_ESTABLISHED | 1U << TCP_CLOSE_WAIT, ReadPeerSocketState);
 }

@@ -5,6 +5,7 @@
 
 #include "base/result.h"
 #include "core/door/connection_tracker.h"
+#include "core/door/departed_clients.h"
 
 namespace hs {
 
@@ -13,6 +14,9 @@ Result<std::vector<SocketState>> ListSocketStates(bool with_closed);
 
 // Returns the connections that this end has not closed, each with the state that its other end must have.
 Result<std::vector<SocketState>> ListPeerSocketStates();
+
+// Returns the sockets in CLOSE-WAIT. The kernel leaves out all others.
+Result<std::vector<PeerClosedSocket>> ListPeerClosedSockets();
 
 // Converts an address and a port of an inet_diag_sockid.
 Endpoint DiagEndpoint(int family, const std::uint32_t* words, std::uint16_t port);

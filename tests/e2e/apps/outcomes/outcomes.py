@@ -10,7 +10,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
     def do_GET(self) -> None:
         word, port = self.path.split("/")[1], os.environ["PORT"]
-        time.sleep({"slow": 1.2, "events": 1.2, "socket": 1.2, "hang": 600}.get(word, 0))
+        time.sleep({"slow": 1.2, "late": 3.5, "events": 1.2, "socket": 1.2, "hang": 600}.get(word, 0))
         self.close_connection = word in ("events", "socket", "cut")
         answers = {"events": "200 OK\r\nContent-Type: text/event-stream\r\n\r\ndata: 1\n\n",
                    "socket": "101 Switching\r\nConnection: upgrade\r\nUpgrade: chat\r\n\r\n",
