@@ -104,6 +104,7 @@ void Node::Impl::RecordOwnAnswers(const AnswerReport& own) {
   for (const ReplicaStatus& status : supervisor_.statuses()) {
     const auto sample = std::ranges::find(own.samples, status.id, &ReplicaSample::replica);
     if (sample == own.samples.end()) continue;
+    supervisor_.RecordAnswers(now_.mono, *sample);
     // A failed probe proves nothing of an unknown protocol. So only a client that gives up justifies a restart.
     ReplicaSample evidence = *sample;
     if (!GetsHttpRequests(*supervisor_.SpecOf(status.id))) evidence.waiting = 0;

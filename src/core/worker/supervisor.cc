@@ -463,6 +463,7 @@ void Supervisor::Probe(Now now, Own& own) {
                  "it has no health check, and has run for " + Seconds(now.mono - own.up_since));
   }
   own.probe = next_probe_number_++;
+  own.probed_at = now.mono;
   own.probe_lost_at = now.mono + own.spec.health.timeout + kProbeLostAfter;
   outputs_.push_back(ProbeReplica{own.status.id, own.probe, own.spec.health, own.status.address});
 }
@@ -485,6 +486,12 @@ void Supervisor::ProbeSucceeded(Now now, Own& own) {
 
 void Supervisor::ProbeFailed(Now now, Own& own, const std::string& detail, ReasonCode code) {
   const HealthCheck& check = own.spec.health;
+  own.probe_timed_out = now.mono - own.probed_at >= check.timeout;
+  if (IsOnlyBusy(own)) {
+    own.failures = 0;
+    own.next_probe = now.mono + check.interval;
+    return;
+  }
   if (own.failures == 0) own.ailing_since = now.mono;
   if (own.unproven && own.status.state == ReplicaState::kRunning) {
     // It may well have been healthy, and one answer may just be late. But nobody knows that it ever was: it

@@ -21,6 +21,7 @@
 //     A replica without a check is healthy once it has run for a second while the agent was awake. A container with a
 //     port also waits until the port accepts connections (port_wait.h).
 //     An unready replica gets no requests. If it stays unready it is restarted, unless a dependency is down.
+//     A check that only timed out does not count while the replica serves requests.
 //  4. An order to run what already runs changes nothing, so restarts of the agent neither double nor stop
 //     work.
 //
@@ -175,6 +176,8 @@ class Supervisor {
   const ServiceRules& rules() const { return rules_; }
   // Sets the migrations whose database may not be ready yet. Call it before passing a ReplicaExited to Step.
   void SetEarlyMigrations(std::set<std::string> services) { early_migrations_ = std::move(services); }
+  // Records a sample of real requests, which show whether a replica that misses its health check is only busy.
+  void RecordAnswers(Time now, const ReplicaSample& sample);
   // When Step(now, Tick{}) is due; kNever when nothing is waited for.
   Time NextDeadline() const;
 
@@ -222,6 +225,10 @@ class Supervisor {
     std::uint32_t kills = 0;  // the SIGKILLs sent since the stop signal
 
     std::uint64_t probe = 0;  // The id of the probe in flight, or 0 if there is none.
+    Time probed_at{};
+    bool probe_timed_out = false;  // the last one
+    // When a sample last showed a response without an error, and requests that waited.
+    Time served_at{}, awaited_at{};
     Time probe_lost_at = kNever;
     Time next_probe = kNever;
     Time next_counted{};  // While the replica starts, failed probes before this time do not count.
@@ -328,6 +335,7 @@ class Supervisor {
   void PortLookedAt(Now now, Own& own, const ProbeResult& look);
   void ProbeSucceeded(Now now, Own& own);
   void ProbeFailed(Now now, Own& own, const std::string& detail, ReasonCode code);
+  static bool IsOnlyBusy(const Own& own);
   void WeighRestart(Now now, Own& own, const std::string& detail);
   void Enter(Now now, Own& own, ReplicaState state, std::string cause);
   void FindPredecessor(Now now, Own& own);

@@ -75,5 +75,72 @@ TEST_F(SupervisorHealthTest, OneThatNeedsNobodyIsRestartedAfterTwiceItsRetries) 
   EXPECT_LE(LivesFor(10min), 30s);
 }
 
+// A healthy replica whose checks take their whole timeout, and fail.
+struct CheckedReplica {
+  Tunables tunables;
+  Now now{Time{} + 1h, 1'000'000};
+  Supervisor supervisor{tunables, NodeId{{7}}, {}, Prng(1), now};
+  std::uint64_t probe = 0;
+  bool unhealthy = false, restarted = false;
+
+  CheckedReplica() {
+    ServiceSpec spec{.name = "web", .health = {.interval = 1s, .timeout = 1s}};
+    SliceReceived order;
+    order.slice.node = NodeId{{7}};
+    order.slice.assignments = {{kDatabase, spec.name, HashOf(spec), {}, "test"}};
+    order.specs[kDatabase] = spec;
+    Step(order);
+    Step(ReplicaStarted{kDatabase, 100, {}});
+    Step(ProbeResult{kDatabase, std::exchange(probe, 0), true, "", {}});
+  }
+  void Step(const SupervisorInput& input) {
+    for (const SupervisorOutput& output : supervisor.Step(now, input)) {
+      restarted = restarted || std::holds_alternative<SignalReplica>(output);
+      if (const auto* const asked = std::get_if<ProbeReplica>(&output)) probe = asked->probe;
+    }
+    unhealthy = unhealthy || supervisor.statuses().at(0).health == Health::kUnhealthy;
+  }
+  void Run(Duration span, ReplicaSample sample, bool times_out) {
+    sample.replica = kDatabase;
+    for (const Time end = now.mono + span; now.mono < end && !restarted;) {
+      now.mono += 1s;
+      supervisor.RecordAnswers(now.mono, sample);
+      if (probe == 0) {
+        Step(Tick{});
+        if (times_out) continue;
+      }
+      Step(ProbeResult{kDatabase, std::exchange(probe, 0), false, "", {}});
+    }
+  }
+};
+
+TEST(BusyReplica, ACheckThatOnlyTimesOutDoesNotCountWhileRequestsAreServed) {
+  const struct {
+    Duration span;
+    ReplicaSample sample;
+    bool times_out, unhealthy, restarted;
+    const char* why;
+  } rows[] = {
+      {5min, {.counts = {.requests = 20}, .waiting = 500}, true, false, false, "a storm"},
+      {5min,
+       {.counts = {.requests = 9, .abandoned = 9, .timed = {2}}},
+       true,
+       false,
+       false,
+       "all clients leave"},
+      {5min, {.counts = {.requests = 20}}, false, true, true, "the check itself reports a failure"},
+      {5min, {.counts = {.requests = 9, .errors = 9, .timed = {9}}}, true, true, true, "only errors"},
+      {15s, {.waiting = 8, .crowded = true}, true, true, false, "its database is locked"},
+      {30s, {.waiting = 8, .crowded = true}, true, true, true, "it hangs"},
+      {15s, {}, true, true, true, "it hangs without requests"},
+  };
+  for (const auto& row : rows) {
+    CheckedReplica replica;
+    replica.Run(row.span, row.sample, row.times_out);
+    EXPECT_EQ(replica.unhealthy, row.unhealthy) << row.why;
+    EXPECT_EQ(replica.restarted, row.restarted) << row.why;
+  }
+}
+
 }  // namespace
 }  // namespace hs
