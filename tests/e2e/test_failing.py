@@ -182,10 +182,45 @@ class LookAlikes(FailingCase):
         for name, path in (("late", "/"), ("early", "/"), ("early", "/never")):
             self.every(3, self.ask, name, path)
 
-        self.cluster.wait(lambda: "answers/early" in alerts(), 260, "the slowest alert is sent")
+        settle(200)  # The long polls end after 130 s, and begin again.
+        self.cluster.wait(lambda: len(alerts()) >= 4, 60, "all alerts are sent")
         self.assertEqual(alerts(), [f"answers/{name}" for name in ("early", "few", "late", "port-few")])
         self.assertEqual([client.exception() for client in clients if client.done()], [])
         self.assertEqual({name: self.pids(name) for name in before}, before)
+
+
+class SmallSites(FailingCase):
+    SIZE, FIRST = 1, "127.76.11.1"
+
+    @long_only
+    def test_a_hang_late_answers_and_a_failing_replica_are_found_and_a_storm_restarts_nothing(self):
+        checked = self.service("storm", mood="has one worker").replace(
+            "healthcheck: {disable: true}", "x-health: {http: /, interval: 1s, timeout: 1s}")
+        pair = self.service("pair", True, more="deploy: {replicas: 2}")
+        self.deploy(self.service("only", True), self.service("late", True), pair, checked)
+        for name in ("only", "late", "pair", "storm"):
+            self.wait_served(name)
+        self.wait_healthy("pair", 2)
+        before = {name: self.pids(name) for name in ("only", "late", "storm")}
+        sick = self.cluster.replicas("pair")[0]
+        os.kill(self.cluster.replicas("only")[0]["pid"], signal.SIGSTOP)
+        (self.moods / "late").write_text("takes 4 s")
+        (self.moods / "pair").write_text(f"fails in process {sick['pid']}")
+        self.every(1, self.ask, "only", "/", 1)
+        self.every(1, self.ask, "late", "/", 1)
+        self.every(2, self.ask, "pair")
+        for _ in range(40):
+            self.pool.submit(self.stay, "storm", "/")
+
+        self.wait_why("only", "only hangs", 60)
+        self.cluster.wait(lambda: "replica.ejected" in self.cluster.cli("events"), 60, "a replica is ejected")
+        ejected = [line for line in self.cluster.cli("events").splitlines() if "replica.ejected" in line]
+        self.assertEqual([line for line in ejected if sick["replica"] not in line], [])
+        self.wait_served("only", 90)
+        self.assertNotEqual(self.pids("only"), before.pop("only"))
+        self.wait_why("late", "no response in time", 90)
+        self.assertEqual({name: self.pids(name) for name in before}, before)
+        self.assertNotIn("health checks in a row failed", self.cluster.cli("events"))
 
 
 class Containers(FailingCase):

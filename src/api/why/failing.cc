@@ -58,7 +58,7 @@ std::string FailureText(const FailingService& failure) {
   if (failure.kind == FailureKind::kHang)
     return fmt::format("{} hangs: at least {} got no response since {}", failure.service,
                        CountText(failure.failed, "request"), since);
-  const char* how = "got an error, a closed connection or no response";
+  const char* how = "got an error, a closed connection or no response in time";
   if (failure.kind == FailureKind::kRefused) how = "were refused, because no replica could take them";
   if (failure.kind == FailureKind::kUnreached)
     how = "failed between the doors (reverse proxies) and the replicas";

@@ -18,6 +18,11 @@ std::uint32_t WholeRequests(double count) {
   return static_cast<std::uint32_t>(std::min(std::round(count), 4e9));
 }
 
+// A page that is always slow looks like a long poll. A visitor leaves at most one poll for each page that it loads.
+std::optional<FailureWindow::Span> IfNearlyAll(std::optional<FailureWindow::Span> proof) {
+  return proof && proof->failed >= 0.75 * proof->requests ? proof : std::nullopt;
+}
+
 }  // namespace
 
 FailureDetector::Track& FailureDetector::TrackOf(Time now, const std::string& service, bool suspicious) {
@@ -52,6 +57,18 @@ bool FailureDetector::IsExcusedAtDoors(Time now, const ServiceLoad& load) {
   return true;
 }
 
+// A request that hangs does not end for minutes. So each new peak of the overdue requests counts as a failure. Slow
+// requests that do end raise that peak only for a short time.
+double FailureDetector::CountStuck(Time now, Track& track) {
+  const double overdue = track.hang.CountOverdue();
+  const double growth = std::max(0.0, overdue - track.overdue_most);
+  if (growth > 0 || now - track.overdue_grew_at >= kFailureForgotten) {
+    track.overdue_most = overdue;
+    track.overdue_grew_at = now;
+  }
+  return growth;
+}
+
 void FailureDetector::RecordAnswers(Time now, const AnswerReport& report) {
   for (const ReplicaSample& sample : report.samples) {
     if (const auto end = stop_ends_.find(sample.service); end != stop_ends_.end() && end->second == kNever)
@@ -61,11 +78,13 @@ void FailureDetector::RecordAnswers(Time now, const AnswerReport& report) {
         TrackOf(now, sample.service, counts.errors > 0 || counts.abandoned > 0 || sample.waiting > 0);
     track.hang.Record(now, sample);
     const double waiting = track.hang.CountWaiting(now);
-    track.backlog.Record(now, counts, waiting);
     track.lateness.Record(now, sample, waiting);
-    const std::uint32_t polls = track.hang.HasAbandonedPolls() ? counts.abandoned : 0;
-    track.errors.Record(now, counts.requests - polls,
-                        std::min(counts.errors + (counts.abandoned - polls), counts.requests - polls));
+    const bool left_polls = track.hang.HoldsOnlyPolls(now) || track.hang.HasAbandonedPolls();
+    const std::uint32_t polls = left_polls ? counts.abandoned : 0;
+    const double stuck = CountStuck(now, track);
+    track.errors.Record(
+        now, counts.requests - polls + stuck,
+        std::min(counts.errors + (counts.abandoned - polls), counts.requests - polls) + stuck);
   }
 }
 
@@ -74,8 +93,12 @@ void FailureDetector::RecordDoors(Time now, const std::vector<ServiceLoad>& load
     // A request may fail in a later second than it arrives in, and then counts twice.
     const double failed = load.refused_s + load.errors_s;
     const double requests = std::max<double>(load.arrivals_s, failed);
-    if (IsExcusedAtDoors(now, load) || requests <= 0) continue;
-    Track& track = TrackOf(now, load.service, failed > 0);
+    if (IsExcusedAtDoors(now, load) || requests + load.abandoned_s <= 0) continue;
+    Track& track = TrackOf(now, load.service, failed + load.abandoned_s > 0);
+    const double abandoned = track.hang.HoldsOnlyPolls(now) ? 0 : load.abandoned_s;
+    track.hang.RecordDepartures(abandoned);
+    track.abandoned.Record(now, requests, abandoned);
+    track.abandoned_or_polls.Record(now, requests, load.abandoned_s);
     track.refused.Record(now, requests, load.refused_s);
     track.at_doors.Record(now, requests, failed);
   }
@@ -89,14 +112,15 @@ bool FailureDetector::Step(Time now, WallMs wall_ms) {
     const std::pair<FailureKind, std::optional<FailureWindow::Span>> proofs[] = {
         {FailureKind::kHang, track.hang.Evaluate(now)},
         {FailureKind::kErrors, track.errors.Evaluate(now)},
-        {FailureKind::kErrors, track.backlog.Evaluate(now)},
         {track.lateness.HasLateResponses() ? FailureKind::kErrors : FailureKind::kHang,
          track.lateness.Evaluate(now, track.hang.CountWaiting(now))},
         {FailureKind::kRefused, track.refused.Evaluate(now)},
+        {FailureKind::kErrors, track.abandoned.Evaluate(now)},
+        {FailureKind::kErrors, IfNearlyAll(track.abandoned_or_polls.Evaluate(now))},
         {FailureKind::kUnreached, track.at_doors.Evaluate(now)}};
-    if (track.hang.IsSilent() || track.lateness.IsStalled() || track.backlog.HasGrown(now) ||
-        track.errors.HasRecentFailure(now) || track.at_doors.HasRecentFailure(now) ||
-        track.refused.HasRecentFailure(now))
+    if (track.hang.IsSilent() || track.lateness.IsStalled() ||
+        track.abandoned_or_polls.HasRecentFailure(now) || track.errors.HasRecentFailure(now) ||
+        track.at_doors.HasRecentFailure(now) || track.refused.HasRecentFailure(now))
       due_ = now + kFailureStep;
     for (const auto& [kind, proof] : proofs) {
       if (!proof) continue;
@@ -104,7 +128,7 @@ bool FailureDetector::Step(Time now, WallMs wall_ms) {
       findings_.push_back(known != before.end() && known->kind == kind
                               ? *known
                               : FailingService{service, kind, WholeRequests(proof->failed),
-                                               WholeRequests(proof->requests),
+                                               WholeRequests(std::max(proof->requests, proof->failed)),
                                                std::max<WallMs>(0, wall_ms - ToMs(now - proof->since))});
       break;
     }

@@ -13,7 +13,6 @@
 #include <string>
 #include <vector>
 
-#include "core/health/backlog_detector.h"
 #include "core/health/failure_window.h"
 #include "core/health/hang_detector.h"
 #include "core/health/lateness_detector.h"
@@ -38,18 +37,21 @@ class FailureDetector {
   const std::vector<FailingService>& findings() const { return findings_; }  // sorted by service
   // Returns whether a hang of the service is certain enough for a restart.
   bool JustifiesRestart(const std::string& service) const {
-    return tracks_.contains(service) && tracks_.at(service).hang.Hangs();
+    return tracks_.contains(service) && tracks_.at(service).hang.JustifiesRestart();
   }
 
  private:
   struct Track {
     HangDetector hang;
-    BacklogDetector backlog;
     LatenessDetector lateness;
     FailureWindow errors, refused, at_doors;
+    FailureWindow abandoned, abandoned_or_polls;  // at the doors
+    double overdue_most = 0;                      // the recent peak of the overdue requests
+    Time overdue_grew_at{};
     Time heard_at{};
   };
   Track& TrackOf(Time now, const std::string& service, bool suspicious);
+  static double CountStuck(Time now, Track& track);
   bool IsExcusedAtDoors(Time now, const ServiceLoad& load);
 
   std::map<std::string, Track> tracks_;

@@ -24,8 +24,14 @@ struct DetectedSite {
   Time now{1h};
   double arrives_in_s = 0;
   std::multiset<Time> waiting{};
+  bool knows_kinds = false;
   int failed = 0;
 
+  std::uint32_t CountOverdue() const {
+    if (!knows_kinds) return 0;
+    return static_cast<std::uint32_t>(
+        std::distance(waiting.begin(), waiting.upper_bound(now + patience - 5s)));
+  }
   void Tick(const Fates& fates) {
     now += 500ms;
     AnswerCounts counts;
@@ -41,8 +47,11 @@ struct DetectedSite {
     counts.requests = counts.timed[0] + counts.abandoned;
     failed += static_cast<int>(counts.errors + counts.abandoned);
     if (counts.requests > 0 || !waiting.empty())
-      detector.RecordAnswers(
-          now, {{{ReplicaId{1}, "web", {}, counts, static_cast<std::uint32_t>(waiting.size())}}});
+      detector.RecordAnswers(now, {{{.replica = ReplicaId{1},
+                                     .service = "web",
+                                     .counts = counts,
+                                     .waiting = static_cast<std::uint32_t>(waiting.size()),
+                                     .overdue = CountOverdue()}}});
     if (detector.NextDeadline() <= now) detector.Step(now, ToMs(now - Time{}));
   }
   // Returns whether there was a finding at any time.
@@ -94,7 +103,7 @@ TEST(FailureDetector, IgnoresUsualErrorsShortOutagesAndLongPolls) {
 
 TEST(FailureDetector, FindsRequestsThatPileUpWhileOthersAreServed) {
   for (const double rate : {0.5, 200.0}) {
-    DetectedSite site{rate, 5min};
+    DetectedSite site{.rate = rate, .patience = 5min, .knows_kinds = true};
     EXPECT_FALSE(site.Run(1min));
     EXPECT_TRUE(site.Run(110s, DetectedSite::Fate::kWaits, 0.5)) << rate;
   }
@@ -119,7 +128,8 @@ std::uint32_t FirstFindingAt(FailureDetector& detector, std::uint32_t lead,
     ReplicaSample sample{ReplicaId{1}, "web", {}, {}};
     if (second < lead) sample.counts.timed[0] = 1;
     if (second >= lead) fill(second - lead, sample);
-    sample.counts.requests = sample.counts.timed.front() + sample.counts.timed.back();
+    sample.counts.requests =
+        sample.counts.timed.front() + sample.counts.timed.back() + sample.counts.abandoned;
     detector.RecordAnswers(now, {{sample}});
     if (detector.NextDeadline() <= now && detector.Step(now, 1'000'000)) return second - lead;
   }
@@ -133,18 +143,21 @@ TEST(FailureDetector, TheProbeAndTheGrowthTellLongPollsFromHangs) {
     Liveness liveness;
     std::uint32_t clients;  // one more every 5 s
     bool late_responses, found, restarted;
+    bool overdue = false;
   };
   for (const Row& row : {Row{"long polls level off", kAlive, 18, false, false, false},
                          {"as many clients of a frozen process", kUnresponsive, 18, false, true, true},
                          {"two patient clients", kUnresponsive, 2, false, true, false},
                          {"two clients of another protocol", kUnknown, 2, false, false, false},
                          {"an outside API hangs", kAlive, 999, false, true, true},
-                         {"it hangs while long polls still end", kAlive, 999, true, true, false},
+                         {"it hangs while long polls still end", kAlive, 999, true, true, false, true},
                          {"only long polls at night", kAlive, 12, true, false, false},
-                         {"every response has become late", kUnresponsive, 6, true, true, false}}) {
+                         {"every response has become late", kUnresponsive, 6, true, true, false, true},
+                         {"every response has always been late", kUnresponsive, 6, true, false, false}}) {
     FailureDetector detector;
     const std::uint32_t at = FirstFindingAt(detector, 60, [&](std::uint32_t second, ReplicaSample& sample) {
       sample.waiting = std::min(row.clients, 1 + second / 5);
+      if (row.overdue) sample.overdue = sample.waiting - 1;
       if (second > 55) sample.liveness = row.liveness;
       if (row.late_responses && second % 15 == 14) sample.counts.timed.back() = 1;
     });
@@ -154,26 +167,47 @@ TEST(FailureDetector, TheProbeAndTheGrowthTellLongPollsFromHangs) {
   }
 }
 
-TEST(FailureDetector, ABacklogFromTheStartIsAFailureUnlessItsRequestsAreAnswered) {
-  for (const bool answered : {false, true}) {
+TEST(FailureDetector, KnownKindsTellLongPollsFromAHangAtAFullReplica) {
+  const struct {
+    std::uint32_t lasting, overdue, ends_at;
+    bool found;
+    const char* why;
+  } rows[] = {{0, 2, 999, true, "it hangs"},
+              {50, 2, 999, true, "it hangs beside long polls"},
+              {50, 0, 999, false, "it only holds long polls, and their clients leave"},
+              {0, 8, 15, false, "its database is locked for 15 s"}};
+  for (const auto& row : rows) {
     FailureDetector detector;
-    const std::uint32_t at = FirstFindingAt(detector, 0, [&](std::uint32_t second, ReplicaSample& sample) {
-      sample.waiting = second;
-      sample.counts.timed.front() = 1;
-      sample.counts.timed.back() = answered && second > 150 ? 1 : 0;
+    const std::uint32_t at = FirstFindingAt(detector, 60, [&](std::uint32_t second, ReplicaSample& sample) {
+      if (second >= row.ends_at) {
+        sample.counts.timed.front() = 1;
+        return;
+      }
+      sample.lasting = std::min(row.lasting, 1 + second);
+      sample.waiting = sample.lasting + row.overdue;
+      sample.overdue = second >= 5 ? row.overdue : 0;
+      sample.counts.abandoned = row.lasting > 0 ? 1 : 0;
+      sample.crowded = row.overdue > 0;
     });
-    EXPECT_EQ(at == 0, answered);
+    EXPECT_EQ(at > 0, row.found) << row.why;
+    EXPECT_LT(at, 35U) << row.why;
+    EXPECT_FALSE(detector.JustifiesRestart("web")) << "not yet: " << row.why;
   }
 }
 
-TEST(FailureDetector, ABacklogOfUnderTenRequestsMustGrowForThreeMinutes) {
-  for (const auto& [gap, most, found] : {std::tuple(16U, 9U, false), {16U, 10U, true}, {24U, 9U, true}}) {
+TEST(FailureDetector, AnswersThatComeAfterTheirClientsHaveLeftAreFailuresUnlessTheyAreLongPolls) {
+  for (const auto& [lasting, left, found] : {std::tuple(0U, 1.F, 1U), {3U, 1.F, 0U}, {3U, 2.F, 1U}}) {
     FailureDetector detector;
-    const auto fill = [every = gap, limit = most](std::uint32_t second, ReplicaSample& sample) {
-      sample.waiting = std::min(limit, 1 + second / every);
-      sample.counts.timed.front() = second % every == 8 ? 1 : 0;
-    };
-    EXPECT_EQ(FirstFindingAt(detector, 60, fill) > 0, found) << most << " requests, " << gap << " s apart";
+    for (int second = 0; second < 90; ++second) {
+      const Time now = Time{1h} + second * 1s;
+      detector.RecordAnswers(
+          now,
+          {{{.service = "web", .counts = {.requests = 2, .timed = {2}}, .waiting = 3, .lasting = lasting}}});
+      detector.RecordDoors(now,
+                           {{.service = "web", .arrivals_s = 2, .completions_s = 2, .abandoned_s = left}});
+      detector.Step(now, 1'000'000);
+    }
+    EXPECT_EQ(detector.findings().size(), found) << lasting << " polls, " << left << " of 2 clients leave";
   }
 }
 

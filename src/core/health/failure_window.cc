@@ -20,7 +20,7 @@ constexpr Duration kRecoveryLasts = 1min;
 }  // namespace
 
 void FailureWindow::Record(Time now, double requests, double failed) {
-  if (requests <= 0) return;
+  if (requests <= 0 && failed <= 0) return;
   if (buckets_.empty() || now - buckets_.back().since >= kFailureBucket) buckets_.push_back({now});
   buckets_.back().requests += requests;
   buckets_.back().failed += failed;

@@ -14,10 +14,6 @@ namespace hs {
 // requests.
 inline constexpr Duration kFailureForgotten = 3min;
 
-// A backlog of requests counts as a failure if it grows for longer than this. Long polls also pile up, but
-// only until all clients have connected or the first polls end.
-inline constexpr Duration kPollsLevelOff = 100s;
-
 class FailureWindow {
  public:
   struct Span {
@@ -26,7 +22,7 @@ class FailureWindow {
     double failed = 0;
   };
 
-  // Records a number of requests, of which `failed` failed.
+  // Records a number of requests, and of failures. A failure may belong to a request that was recorded earlier.
   void Record(Time now, double requests, double failed);
   // Returns the shortest period whose failed requests show a sustained failure. Returns nothing if there is
   // no such period, or if later requests show a recovery.

@@ -1,7 +1,8 @@
 // Decides whether a service hangs: requests wait at its replicas, and none responds.
 //
-// A silence begins with the first request that waits after a response. Long polls cause silences too, so the detector
-// learns how long a service's silences usually are. docs/internals/FAILING.md has the rule.
+// A silence begins with the first request that waits after a response. Requests that are known to last are left out.
+// Long polls over plain TCP, and those of a kind that is not known yet, cause silences too. So the detector learns how
+// long a service's silences usually are. docs/internals/FAILING.md has the rule.
 #pragma once
 
 #include <map>
@@ -20,36 +21,45 @@ inline bool HasResponses(const AnswerCounts& counts) {
 class HangDetector {
  public:
   void Record(Time now, const ReplicaSample& sample);
+  // Records clients that the doors saw leave. Their requests may go on waiting at the replicas.
+  void RecordDepartures(double clients);
   // If the service hangs, returns the period without responses and its count of unanswered requests.
   std::optional<FailureWindow::Span> Evaluate(Time now);
-  double CountWaiting(Time now);  // Counts the requests that wait at all replicas of the service.
+  // These count the requests at all replicas of the service. Those that are known to last do not count as waiting.
+  double CountWaiting(Time now);
+  double CountOverdue() const;
   bool IsSilent() const { return silence_.has_value(); }
-  bool Hangs() const { return silence_ && silence_->hangs; }
-  // Returns whether the requests that clients abandon are probably long polls, and so indicate no hang. Two
-  // conditions must hold: clients wait long before they disconnect, and the first request was abandoned
-  // within the service's first minute or first 10 responses.
+  bool JustifiesRestart() const { return silence_ && silence_->justifies_restart; }
+  // Returns whether the service holds requests that are known to last, and none that is overdue. Clients that
+  // leave then leave long polls.
+  bool HoldsOnlyPolls(Time now) const;
+  // Guesses the same without a known kind of request. Two conditions must hold: clients wait long before they
+  // disconnect, and the first request was abandoned within the service's first minute or first 10 responses.
   bool HasAbandonedPolls() const { return !began_well_ && HasPatientClients(); }
 
  private:
   struct Waiting {
     Time at;
-    std::uint32_t requests = 0;
+    std::uint32_t requests = 0;  // without `lasting`
+    std::uint32_t lasting = 0, overdue = 0;
   };
   struct Silence {
     Time since;
     Time lost_at;
     double lost = 0;           // requests that waited and then failed
+    double left = 0;           // clients that the doors saw leave; `lost` may count them too
     double waiting_first = 0;  // The peak number of waiting requests in the first 5 s without a response.
     double waiting_most = 0;
     Time grew_at{};
     bool alive = false;  // The last probe of a replica was answered.
     bool crowded = false;
-    bool hangs = false;
+    bool hangs = false, justifies_restart = false;
   };
   bool HasPatientClients() const;
 
   std::map<ReplicaId, Waiting> waiting_;
   std::optional<Silence> silence_;
+  std::optional<Time> lasting_at_;  // when a request that is known to last was last seen
   Time first_response_at_ = kNever;
   std::uint64_t early_responses_ = 0;  // Counts the responses before a client first abandoned a request.
   bool has_abandoned_ = false;

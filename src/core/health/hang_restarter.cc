@@ -31,7 +31,7 @@ void HangRestarter::Record(Time now, const ReplicaSample& sample, std::uint32_t 
   run.first_request_at = std::min(run.first_request_at, now);
   if (HasResponses(sample.counts)) {
     run = {.restarts = restarts, .first_request_at = run.first_request_at, .responded = true};
-  } else if (sample.waiting > 0 || sample.counts.abandoned > 0) {
+  } else if (sample.waiting > sample.lasting || sample.counts.abandoned > 0) {
     run.stalled = true;
   }
 }

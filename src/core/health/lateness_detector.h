@@ -26,20 +26,14 @@ class LatenessDetector {
   // A time in which requests wait without a break, and none gets a prompt response.
   struct Stall {
     Time since;
-    double waiting_before = 0, waiting_least = 0;
-    // The largest increase in the number of waiting requests during this stall.
-    double growth = 0;
-    Time grew_at{};
     double ended = 0, late = 0;
+    bool overdue = false;  // A request has waited much longer than its kind usually takes.
     bool unresponsive = false;
     bool proven = false;
   };
-  void EndStall();
 
   std::optional<Stall> stall_;
-  // The numbers of recent responses that took under 10 s (`prompt_`) and longer (`late_`). Responses during
-  // the current Stall are not counted.
-  double prompt_ = 0, late_ = 0;
+  bool was_prompt_ = false;  // The service has responded promptly before.
 };
 
 }  // namespace hs

@@ -15,6 +15,7 @@ constexpr double kOddsRatioLeast = 4;
 constexpr double kSlowShareLeast = 0.6;
 constexpr double kLooksPerDoubt = 1000;
 constexpr double kRelapseDoubt = 0.01;
+constexpr Duration kErrorRunLeast = 10s;
 
 // Requests that began after `from` and still wait count as slow. Older ones may be long polls.
 Proportion BadOf(const AnswerHistory& history, const OutlierEvidence& terms, Time from, Time to = kNever) {
@@ -94,6 +95,22 @@ std::vector<Time> WindowsOf(const OutlierCase& of) {
   return starts;
 }
 
+// With few requests, no window has enough of them for repeated looks. An unbroken run of errors is a single look.
+std::optional<OutlierEvidence> FindErrorRun(const OutlierCase& of, Time since) {
+  Time first_error = kNever;
+  const auto extend = [&](const std::deque<AnswerHistory::Entry>& entries) {
+    for (auto entry = entries.rbegin(); entry != entries.rend(); ++entry) {
+      if (entry->at <= since || entry->counts.requests > entry->counts.errors) return false;
+      if (entry->counts.errors > 0) first_error = entry->at;
+    }
+    return true;
+  };
+  if (extend(of.own.exact)) extend(of.own.merged);
+  if (first_error > of.now - kErrorRunLeast) return std::nullopt;
+  const auto found = CompareSince(of, Symptom::kErrors, first_error - 1ms, DoubtOf(of.policy));
+  return found && found->peers.bad == 0 ? found : std::nullopt;
+}
+
 }  // namespace
 
 Proportion PeersSince(const OutlierCase& of, const OutlierEvidence& evidence, Time from) {
@@ -124,7 +141,7 @@ std::optional<OutlierEvidence> FindOutlier(const OutlierCase& of, Time since) {
       if (chance <= doubt / kLooksPerDoubt) return found;
     }
   }
-  return std::nullopt;
+  return FindErrorRun(of, since);
 }
 
 std::optional<OutlierEvidence> FindRelapse(const OutlierCase& of, Time since, Symptom symptom) {

@@ -28,7 +28,7 @@ struct OutlierEvidence {
 };
 
 // Returns evidence if the replica responds worse than its peers. It examines the last 0.8 to 28 s, and any
-// longer period without responses, but nothing before `since`.
+// longer period without responses or with only errors, but nothing before `since`.
 std::optional<OutlierEvidence> FindOutlier(const OutlierCase& of, Time since);
 // Returns evidence if a replica that was readmitted at `since` is failing or slow again. A relapse needs less
 // evidence than a first ejection.

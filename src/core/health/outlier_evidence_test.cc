@@ -16,7 +16,7 @@ struct ThreeReplicas {
   AnswerTable table;
   Time now = Time{} + 1h;
   OutlierPolicy policy;
-  std::uint32_t own_waiting = 0, peer_waiting = 0;
+  std::uint32_t own_waiting = 0;
   Liveness liveness = Liveness::kUnknown;
 
   void Run(Duration span, const AnswerCounts& own, const AnswerCounts& peer = Answered(4, 0)) {
@@ -24,8 +24,8 @@ struct ThreeReplicas {
       now += 300ms;
       table.Take(now,
                  {{{.replica = ReplicaId{1}, .counts = own, .waiting = own_waiting, .liveness = liveness},
-                   {.replica = ReplicaId{2}, .counts = peer, .waiting = peer_waiting},
-                   {.replica = ReplicaId{3}, .counts = peer, .waiting = peer_waiting}}});
+                   {.replica = ReplicaId{2}, .counts = peer},
+                   {.replica = ReplicaId{3}, .counts = peer}}});
     }
   }
   bool IsOutlier(bool sticky = false) const {
@@ -108,25 +108,20 @@ TEST(OutlierEvidence, ASilentReplicaStaysIfLongPollsExplainItsOpenRequests) {
   using enum Liveness;
   struct Row {
     const char* why;
-    std::uint32_t before, waiting, at_peers;
-    Duration peer_time;
+    std::uint32_t before, waiting;
     Liveness liveness;
-    bool sticky, outlier;
+    bool outlier;
   };
-  for (const Row& row : {Row{"it responded while it held them", 16, 17, 0, 1ms, kUnknown, false, false},
-                         {"it ignores the probe", 16, 17, 0, 1ms, kUnresponsive, false, true},
-                         {"they came after its last response", 1, 17, 0, 1ms, kAlive, false, true},
-                         {"its sticky peers hold polls too", 0, 17, 8, 1ms, kAlive, true, false},
-                         {"it holds many more than they do", 0, 40, 8, 1ms, kAlive, true, true},
-                         {"its sticky peers are only busy", 0, 17, 8, 400ms, kAlive, true, true}}) {
+  for (const Row& row : {Row{"it responded while it held them", 16, 17, kUnknown, false},
+                         {"it ignores the probe", 16, 17, kUnresponsive, true},
+                         {"they came after its last response", 1, 17, kAlive, true}}) {
     ThreeReplicas three;
     three.own_waiting = row.before;
-    three.peer_waiting = row.at_peers;
-    three.Run(2min, Answered(4, 0), Answered(6, 0, row.peer_time));
+    three.Run(2min, Answered(4, 0), Answered(6, 0));
     three.own_waiting = row.waiting;
     three.liveness = row.liveness;
-    three.Run(1min, {}, Answered(6, 0, row.peer_time));
-    EXPECT_EQ(three.IsOutlier(row.sticky), row.outlier) << row.why;
+    three.Run(1min, {}, Answered(6, 0));
+    EXPECT_EQ(three.IsOutlier(), row.outlier) << row.why;
   }
 }
 

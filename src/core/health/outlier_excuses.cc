@@ -48,14 +48,9 @@ bool MayBeItsUsers(const OutlierCase& of, Symptom symptom) {
 }
 
 // Doors prefer idle replicas, so a replica falls silent once it holds the most polls.
-// With sticky sessions, a replica may get nothing but polls.
+// Polls of a known kind are left out of the samples. This covers plain TCP, and polls that have never ended.
 bool MayOnlyHoldPolls(const OutlierCase& of, Time from) {
-  if (of.own.Sum(from).requests > 0) return false;
-  std::uint32_t polls = CountWaitingAtLastResponse(of.own);
-  if (of.sticky) {
-    for (const AnswerHistory* peer : of.peers) polls += peer->CountHeldPolls();
-  }
-  return of.own.MayWaitForPolls(polls);
+  return of.own.Sum(from).requests == 0 && of.own.MayWaitForPolls(CountWaitingAtLastResponse(of.own));
 }
 
 // A cold cache is slow from the replica's start. Requests fill it, so few requests take longer than the warmup.

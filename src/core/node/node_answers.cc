@@ -20,6 +20,13 @@ bool HasFirstFailures(const AnswerTable& answers, const AnswerReport& report) {
   });
 }
 
+// Requests that are known to last say nothing about a replica's speed.
+AnswerReport WithoutLasting(AnswerReport report) {
+  for (ReplicaSample& sample : report.samples)
+    sample.waiting -= std::min(sample.waiting, std::exchange(sample.lasting, 0));
+  return report;
+}
+
 }  // namespace
 
 void Node::Impl::Apply(const AnswersMeasured& input) {
@@ -29,7 +36,7 @@ void Node::Impl::Apply(const AnswersMeasured& input) {
   for (auto& [to, report] : RouteAnswers(See(), door_.table(), own))
     outputs_.emplace_back(SendLink{to, AddressOf(to), std::move(report)});
   RecordOwnAnswers(own);
-  answers_.Take(now_.mono, own);
+  answers_.Take(now_.mono, WithoutLasting(own));
   if (HasFirstFailures(answers_, own)) PlanSoon();
   if (probation_.NextDeadline() != kNever) dirty_.statuses = true;
   JudgeAnswers();
@@ -51,7 +58,7 @@ void Node::Impl::JudgeAnswers() {
 // An ejected replica has no samples of its own. Those of its peers may end the ejection.
 void Node::Impl::TakeAnswers(const AnswerReport& report) {
   failures_.RecordAnswers(now_.mono, report);
-  answers_.Take(now_.mono, report);
+  answers_.Take(now_.mono, WithoutLasting(report));
   if (HasFirstFailures(answers_, report)) PlanSoon();
   if (outliers_.NextDeadline() == kNever) return;
   const auto is_concerned = [&](const ReplicaStatus& own) {

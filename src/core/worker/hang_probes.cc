@@ -43,6 +43,9 @@ std::optional<ProbeReplica> HangProbes::Correct(Time now, const ReplicaStatus& s
   sample.uploading =
       sample.liveness == Liveness::kUnresponsive ? 0 : std::min(sample.waiting, sample.uploading);
   sample.waiting -= sample.uploading;
+  // An upload is overdue if its kind is usually small. A frozen process answers no long poll.
+  sample.overdue -= std::min(sample.overdue, sample.uploading);
+  sample.lasting = sample.liveness == Liveness::kUnresponsive ? 0 : std::min(sample.lasting, sample.waiting);
   return sample.speaks_http && (stalls || only_rejects) ? Ask(now, status) : std::nullopt;
 }
 

@@ -7,12 +7,14 @@
 #include <utility>
 
 #include "core/door/door_table.h"
+#include "core/door/request_outcome.h"
 #include "core/model/comparison.h"
 
 namespace hs::sim {
 namespace {
 
 constexpr Duration kSampleEvery = 300ms;
+constexpr Duration kQueuedAtMost = 3s, kOverdueAfter = 5s;
 
 Duration SpanOfSeconds(double seconds) {
   return std::chrono::duration_cast<Duration>(std::chrono::duration<double>(seconds));
@@ -53,6 +55,16 @@ void Answers::OnOutput(Time /*now*/, const Host& host, const Output& output) {
 
 void Answers::Arrive() {
   if (world_.now() >= end_) return;
+  queue_.push_back(world_.now());
+  ServeQueue();
+  world_.At(world_.now() + SpanOfSeconds(-std::log(1 - prng_.Unit()) / options_.rate), [this] { Arrive(); });
+}
+
+void Answers::ServeQueue() {
+  while (!queue_.empty() && (world_.now() - queue_.front() > kQueuedAtMost || Dispatch())) queue_.pop_front();
+}
+
+bool Answers::Dispatch() {
   std::optional<std::tuple<std::uint32_t, Time, ReplicaId, HostIndex>> best;
   for (const auto& [host, ids] : ready_) {
     const Host& box = world_.host(host);
@@ -63,8 +75,11 @@ void Answers::Arrive() {
       if (!best || key < *best) best = key;
     }
   }
-  if (best) Send(std::get<ReplicaId>(*best), std::get<3>(*best));
-  world_.At(world_.now() + SpanOfSeconds(-std::log(1 - prng_.Unit()) / options_.rate), [this] { Arrive(); });
+  if (!best) return true;
+  const Target& target = targets_[std::get<ReplicaId>(*best)];
+  if (limit_ > 0 && target.open - target.lasting >= limit_) return false;
+  Send(std::get<ReplicaId>(*best), std::get<3>(*best));
+  return true;
 }
 
 void Answers::Send(ReplicaId id, HostIndex host) {
@@ -75,13 +90,20 @@ void Answers::Send(ReplicaId id, HostIndex host) {
   ++targets_[id].open;
   Served& served = served_[id];
   served = {served.requests + 1, served.errors + (fails ? 1 : 0), world_.now()};
-  world_.At(world_.now() + std::min(time, options_.patience), [this, id, time, fails, behaviour] {
+  EndedRequest request{.status = !fails ? 200 : behaviour.unavailable ? 503 : 500, .lasted = time};
+  if (time > options_.patience)
+    request = {EndedRequest::By::kClient, EndedRequest::Phase::kHeaders, 0, options_.patience};
+  const bool overdue = !behaviour.lasting && request.lasted > kOverdueAfter;
+  if (overdue) world_.At(world_.now() + kOverdueAfter, [this, id] { ++targets_[id].overdue; });
+  if (behaviour.lasting) ++targets_[id].lasting;
+  world_.At(world_.now() + request.lasted, [this, id, request, overdue, lasting = behaviour.lasting] {
     Target& target = targets_[id];
     --target.open;
-    ++target.counts.requests;
-    ++(time > options_.patience ? target.counts.abandoned : target.counts.timed[TimeClassOf(time)]);
-    if (fails && time <= options_.patience) ++target.counts.errors;
-    if (fails && time <= options_.patience && behaviour.unavailable) ++target.counts.unavailable;
+    if (overdue) --target.overdue;
+    if (lasting) --target.lasting;
+    CountRequest(request, target.counts);
+    if (request.status != 0) ++target.counts.timed[TimeClassOf(request.lasted)];
+    ServeQueue();
   });
 }
 
@@ -89,8 +111,12 @@ void Answers::Sample(HostIndex host) {
   AnswersMeasured measured;
   for (auto& [id, target] : targets_) {
     if (target.host != host || (target.counts.requests == 0 && target.open == 0)) continue;
-    measured.samples.push_back(
-        {.replica = id, .counts = std::exchange(target.counts, {}), .waiting = target.open});
+    measured.samples.push_back({.replica = id,
+                                .counts = std::exchange(target.counts, {}),
+                                .waiting = target.open,
+                                .crowded = !queue_.empty(),
+                                .lasting = target.lasting,
+                                .overdue = target.overdue});
   }
   if (!measured.samples.empty() && world_.host(host).Thinking()) world_.Feed(host, std::move(measured));
   if (world_.now() < end_) world_.At(world_.now() + kSampleEvery, [this, host] { Sample(host); });

@@ -4,6 +4,7 @@
 // HAProxy's leastconn. A replica is ready when its own box's door table says so. Each box samples every 300 ms, at its own moment.
 #pragma once
 
+#include <deque>
 #include <functional>
 #include <map>
 #include <string>
@@ -19,6 +20,7 @@ struct Behaviour {
   double error_share = 0;
   double seconds = 0.003;    // the median; single times are up to twice as short or long
   bool unavailable = false;  // Its errors have status 503.
+  bool lasting = false;      // Its kind is known to last. All other kinds are known to be answered promptly.
 };
 
 struct AnswersOptions {
@@ -40,6 +42,9 @@ class Answers : public Watcher {
   Answers(World& world, Prng prng, AnswersOptions options);
 
   void SetBehaviour(Behave behave) { behave_ = std::move(behave); }
+  void SetRate(double rate) { options_.rate = rate; }
+  // A replica then gets at most `limit` requests at a time. Further ones wait for 3 s, and are then refused.
+  void SetLimit(std::uint32_t limit) { limit_ = limit; }
   // Requests arrive from now until `end`.
   void RunUntil(Time end);
 
@@ -51,16 +56,20 @@ class Answers : public Watcher {
  private:
   struct Target {
     HostIndex host = 0;
-    std::uint32_t open = 0;
+    std::uint32_t open = 0, lasting = 0, overdue = 0;
     AnswerCounts counts{};
   };
   void Arrive();
+  bool Dispatch();  // Returns false if all ready replicas are full.
+  void ServeQueue();
   void Send(ReplicaId id, HostIndex host);
   void Sample(HostIndex host);
 
   World& world_;
   Prng prng_;
-  const AnswersOptions options_;
+  AnswersOptions options_;
+  std::uint32_t limit_ = 0;  // 0: none
+  std::deque<Time> queue_;   // when each waiting request arrived
   Behave behave_ = [](HostIndex, ReplicaId, const Process&) { return Behaviour{}; };
   Time end_{};
   std::map<HostIndex, std::vector<ReplicaId>> ready_;

@@ -25,8 +25,8 @@ struct Ward : Watcher {
   std::map<std::string, Time> out_since;
   std::map<std::string, Duration> out_for;
 
-  explicit Ward(std::uint64_t seed = 1, std::size_t hosts = 3, double rate = 40)
-      : world({.seed = seed, .hosts = hosts}), answers(world, Prng(seed), {"web", rate, 2s}) {
+  explicit Ward(std::uint64_t seed = 1, std::size_t hosts = 3, double rate = 40, Duration patience = 2s)
+      : world({.seed = seed, .hosts = hosts}), answers(world, Prng(seed), {"web", rate, patience}) {
     world.Watch(this);
     for (HostIndex i = 0; i < hosts; ++i) {
       world.StartAgent(i);
@@ -165,6 +165,44 @@ TEST(Outliers, WhatAllSufferEjectsNobody) {
   }
 }
 
+TEST(Outliers, AStormOrALockedDatabaseEjectsAndRestartsNothing) {
+  for (std::uint64_t seed = 1; seed <= 6; ++seed) {
+    SCOPED_TRACE(seed);
+    Ward ward(seed, 3, 4, 1min);
+    ward.spec.replicas = static_cast<std::uint32_t>(1 + seed % 3);
+    ward.spec.http = HttpRoute{};
+    ward.spec.health.kind = HealthKind::kNone;
+    ward.answers.SetLimit(8);
+    double slow_box = 1;
+    Time locked_until{};
+    ward.answers.SetBehaviour([&](HostIndex, ReplicaId id, const Process&) {
+      const double locked_s = std::max(0.0, ToSeconds(locked_until - ward.world.now()));
+      return Behaviour{.seconds = locked_s + (id == ward.First() ? 0.2 * slow_box : 0.2)};
+    });
+    ward.Begin();
+    for (const double rate : {200, 4, 800, 4}) {
+      ward.answers.SetRate(rate);
+      slow_box = rate > 4 ? 20 : 1;  // One replica suffers more from the storm, and is still needed.
+      ward.world.RunFor(rate > 4 ? 60s : 20s);
+    }
+    locked_until = ward.world.now() + 15s;
+    ward.world.RunFor(2min);
+    EXPECT_EQ(ward.told["replica.ejected"], 0) << ward.first_ejection;
+    EXPECT_EQ(ward.told["replica.backoff"] + ward.told["plan.replace"], 0);
+  }
+}
+
+TEST(Outliers, AReplicaThatHoldsAllLongPollsStays) {
+  Ward ward(1, 3, 10, 5min);
+  ward.Begin();
+  ward.sick[ward.First()] = {.seconds = 100, .lasting = true};
+  ward.answers.SetRate(2000);  // The others are busy for a moment, so that it gets several polls.
+  ward.world.RunFor(3s);
+  ward.answers.SetRate(10);
+  ward.world.RunFor(40s);
+  EXPECT_EQ(ward.told["replica.ejected"], 0) << ward.first_ejection;
+}
+
 TEST(Outliers, ErrorsThatFollowTheRequestsReplaceNobody) {
   Ward ward;
   ward.Begin();
@@ -241,7 +279,7 @@ TEST(Outliers, GoodReplicasStayThroughNoiseColdCachesAndAFlakyDependency) {
   std::uint64_t long_out = 0, ejections = 0;
   for (std::uint64_t seed = 1; seed <= runs; ++seed) {
     Prng prng(Mix64(seed));
-    Ward ward(seed, 3, 10 + prng.Unit() * 190);
+    Ward ward(seed, 3, seed % 4 == 0 ? 0.3 + prng.Unit() * 3 : 10 + prng.Unit() * 190);
     ward.spec.replicas = static_cast<std::uint32_t>(2 + prng.Below(9));
     const Behaviour usual{prng.Unit() * prng.Unit() * 0.05, 0.002 + prng.Unit() * 0.03};
     const double slow_path = prng.Unit() * 0.05, cold = 1 + prng.Unit() * 50, warms_s = 1 + prng.Unit() * 10;

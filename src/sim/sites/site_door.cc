@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/door/door_table.h"
+#include "core/door/request_outcome.h"
 #include "core/model/comparison.h"
 #include "sim/load/memory_model.h"
 #include "sim/sites/site.h"
@@ -14,7 +15,8 @@ namespace {
 
 // These follow runtime/door.
 constexpr Duration kProxySamplePause = 300ms;
-constexpr Duration kProxyLongWait = 2s;     // A client that leaves sooner is not counted.
+constexpr Duration kProxyOverdueLeast = 5s;
+constexpr std::uint32_t kProxyKindAnswers = 5;
 constexpr Duration kProxyTcpLateness = 5s;  // An abandoned TCP connection is noticed this much later.
 constexpr Duration kProxyServerTimeout = 5min;
 constexpr std::size_t kProxyAttempts = 4;
@@ -88,6 +90,7 @@ void SiteDoor::Dispatch(std::uint64_t number) {
   ++server->open;
   server->turn = number;
   server->used = true;
+  if (!server->tcp) ApplyKind(number);
   ScheduleSample(server->host);
   const auto& processes = world_.host(server->host).processes;
   const auto process = processes.find(server->id);
@@ -97,31 +100,56 @@ void SiteDoor::Dispatch(std::uint64_t number) {
       [this, number, id = server->id](SiteResponse response) { RecordResponse(number, id, response); });
 }
 
+void SiteDoor::ApplyKind(std::uint64_t number) {
+  Exchange& exchange = exchanges_.at(number);
+  const Kinds& kinds = kinds_[exchange.service];
+  exchange.lasting = exchange.request.polls && kinds.polls_last;
+  if (exchange.lasting) ++exchange.server->lasting;
+  if (exchange.request.polls || kinds.answers < kProxyKindAnswers) return;
+  world_.At(world_.now() + std::max(kProxyOverdueLeast, 10 * kinds.usual),
+            [this, number, server = exchange.server] {
+              const auto found = exchanges_.find(number);
+              if (found == exchanges_.end() || found->second.server != server) return;
+              found->second.overdue = true;
+              ++server->overdue;
+            });
+}
+
+void SiteDoor::ForgetKind(Exchange& exchange) {
+  if (std::exchange(exchange.lasting, false)) --exchange.server->lasting;
+  if (std::exchange(exchange.overdue, false)) --exchange.server->overdue;
+}
+
 void SiteDoor::RecordResponse(std::uint64_t number, ReplicaId from, SiteResponse response) {
   const auto found = exchanges_.find(number);
   if (found == exchanges_.end() || found->second.server == nullptr || found->second.server->id != from)
     return;
-  const Exchange& exchange = found->second;
+  Exchange& exchange = found->second;
   Server& server = *exchange.server;
   if (response.status == kConnectionClosed)
     return RecordBroken(number, !server.tcp && exchange.request.repeatable);
   --server.open;
+  ForgetKind(exchange);
+  const Duration took = world_.now() - exchange.sent_at;
+  Kinds& kinds = kinds_[exchange.service];
+  if (exchange.request.polls) {
+    kinds.polls_last = kinds.polls_last || took >= kPollWaited;
+  } else if (took < kProxyOverdueLeast) {
+    kinds.usual += (took - kinds.usual) / std::min(++kinds.answers, 20U);
+  }
   AnswerCounts& counts = server.counts;
-  ++counts.requests;
-  ++counts.timed[server.tcp ? 0 : TimeClassOf(world_.now() - exchange.sent_at)];
-  if (response.status >= 500) ++counts.errors;
-  if (response.status >= 502) ++counts.unavailable;
-  if (response.status / 100 == 4) ++counts.client_errors;
+  CountRequest({.status = response.status}, counts);
+  ++counts.timed[server.tcp ? 0 : TimeClassOf(took)];
   if (server.tcp && response.status < 500) ++counts.connections;
   Finish(number, response);
 }
 
 void SiteDoor::RecordBroken(std::uint64_t number, bool retries) {
+  ForgetKind(exchanges_.at(number));
   Server& server = *std::exchange(exchanges_.at(number).server, nullptr);
   --server.open;
-  ++server.counts.requests;
-  ++server.counts.errors;
-  if (retries) ++server.counts.unavailable;
+  using Phase = EndedRequest::Phase;
+  CountRequest({EndedRequest::By::kFault, retries ? Phase::kConnect : Phase::kHeaders}, server.counts);
   retries ? Dispatch(number) : Finish(number, {});
 }
 
@@ -129,6 +157,11 @@ void SiteDoor::GiveUp(std::uint64_t number) {
   const auto found = exchanges_.find(number);
   if (found == exchanges_.end()) return;
   Server* server = found->second.server;
+  const EndedRequest left{EndedRequest::By::kClient, EndedRequest::Phase::kHeaders, 0,
+                          world_.now() - found->second.sent_at};
+  if (server != nullptr && !server->tcp && ClassifyRequest(left) == RequestOutcome::kAbandoned &&
+      left.lasted < kPollWaited)
+    ++proxies_[found->second.door].loads[found->second.service].abandoned_s;
   // HAProxy does not notice an HTTP client that closes without a reset. The request stays open at the replica.
   if (server != nullptr && !server->tcp && !found->second.request.resets) {
     found->second.request.repeatable = false;
@@ -137,11 +170,10 @@ void SiteDoor::GiveUp(std::uint64_t number) {
     return std::exchange(found->second.reply, [](SiteResponse) {})({.status = kUserGaveUp});
   }
   if (server != nullptr) {
-    const std::uint32_t counted = world_.now() - found->second.sent_at >= kProxyLongWait ? 1 : 0;
-    world_.At(world_.now() + (server->tcp ? kProxyTcpLateness : 0s), [server, counted] {
+    ForgetKind(found->second);
+    world_.At(world_.now() + (server->tcp ? kProxyTcpLateness : 0s), [server, left] {
       --server->open;
-      server->counts.requests += counted;
-      server->counts.abandoned += counted;
+      CountRequest(left, server->counts);
     });
   }
   Finish(number, {.status = kUserGaveUp});
@@ -179,7 +211,9 @@ void SiteDoor::ReportSample(HostIndex host) {
       measured.samples.push_back({.replica = id,
                                   .counts = std::exchange(server.counts, {}),
                                   .waiting = server.open,
-                                  .speaks_http = server.service != kSiteDatabase});
+                                  .speaks_http = server.service != kSiteDatabase,
+                                  .lasting = server.lasting,
+                                  .overdue = server.overdue});
   }
   if (measured.samples.empty()) return;
   ScheduleSample(host);

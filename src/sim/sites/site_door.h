@@ -2,6 +2,7 @@
 //
 // A request goes to the ready replica with the fewest open requests, unless a cookie names a ready one. A refused connection is
 // retried at another replica, and so is an HTTP GET that was closed. Services without a route are reached by TCP, which shows no latency.
+// A kind of request is known after its first responses: one for long polls, and five for all others together.
 // Concurrency limits and their queues are left out.
 #pragma once
 
@@ -39,7 +40,7 @@ class SiteDoor : public Watcher {
     HostIndex host = 0;
     std::string service{};
     bool tcp = false;
-    std::uint32_t open = 0;
+    std::uint32_t open = 0, lasting = 0, overdue = 0;
     std::uint64_t turn = 0;  // the number of its last request
     AnswerCounts counts{};
     bool reported_waiting = false;
@@ -53,6 +54,12 @@ class SiteDoor : public Watcher {
     Server* server = nullptr;  // null while no replica has the request
     Time sent_at{};
     std::vector<ReplicaId> tried{};
+    bool lasting = false, overdue = false;  // how `server` counts it
+  };
+  struct Kinds {
+    bool polls_last = false;
+    std::uint32_t answers = 0;  // to other requests
+    Duration usual{};           // their moving average
   };
   struct Proxy {
     std::shared_ptr<const DoorTable> table = std::make_shared<DoorTable>();
@@ -62,6 +69,8 @@ class SiteDoor : public Watcher {
 
   Server* ChooseServer(const Exchange& exchange);
   void Dispatch(std::uint64_t number);
+  void ApplyKind(std::uint64_t number);
+  static void ForgetKind(Exchange& exchange);
   void RecordResponse(std::uint64_t number, ReplicaId from, SiteResponse response);
   void RecordBroken(std::uint64_t number, bool retries);
   void GiveUp(std::uint64_t number);
@@ -77,6 +86,7 @@ class SiteDoor : public Watcher {
   std::vector<Proxy> proxies_;
   std::map<ReplicaId, Server> servers_;
   std::map<std::uint64_t, Exchange> exchanges_;
+  std::map<std::string, Kinds> kinds_;  // by service
   std::uint64_t requests_ = 0;
 };
 

@@ -17,6 +17,7 @@ struct SiteRequest {
   double effort = 1;       // a factor on the time of the answer
   Time gives_up_at{};
   bool resets = false;  // The user gives up with a TCP reset, not with a plain close.
+  bool polls = false;   // a long poll, which is a kind of request of its own
   ReplicaId cookie{};
 };
 

@@ -106,6 +106,7 @@ class SiteRun : public Watcher {
     if (arrivals_.Chance(site_.habits.missing_share)) request.due_status = 404;
     if (arrivals_.Chance(site_.habits.error_share)) request.due_status = 500;
     if (request.user == 1) request.gives_up_at += site_.habits.long_polls;
+    request.polls = request.user == 1 && site_.habits.long_polls > 0s;
     request.resets = site_.seed % 5 == 0;
     request.cookie = sessions_[request.user].replica;
     const auto gap = std::chrono::duration_cast<Duration>(-std::log(1 - arrivals_.Unit()) / site_.rate * 1s);

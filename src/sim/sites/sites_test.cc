@@ -72,6 +72,33 @@ TEST(DrawnSites, ASlowRolloutThatIsRolledBackRaisesAnAlert) {
   EXPECT_EQ(outcome.alerts, std::vector<std::string>{"app: the new version was rolled back"});
 }
 
+// Returns the seconds from the sickness's start to the first line of the trace that has `text`.
+double SecondsUntil(const SiteOutcome& outcome, std::string_view text) {
+  for (const std::string& line : outcome.trace) {
+    if (line.contains(text)) return std::stod(line);
+  }
+  return 1e9;
+}
+
+TEST(DrawnSites, AnOnlyReplicaThatHangsIsReportedAndRestartedAlthoughItsClientsLeaveAtOnce) {
+  for (const SiteReach reach : {SiteReach::kRoute, SiteReach::kPort}) {
+    const SiteOutcome outcome = RunSite(
+        {.seed = 1, .reach = reach, .patience = 1s, .sickness = SiteSickness::kReplicaHangs, .sequel = 90s},
+        true);
+    EXPECT_LT(SecondsUntil(outcome, "service.failing"), 38);
+    EXPECT_LT(SecondsUntil(outcome, "it hung"), 65);
+  }
+}
+
+TEST(DrawnSites, OneOfTwoReplicasThatFailsRareRequestsIsReplaced) {
+  for (std::uint64_t seed = 1; seed <= 5; ++seed) {
+    const SiteOutcome outcome =
+        RunSite({.seed = seed, .replicas = 2, .rate = 0.5, .sickness = SiteSickness::kReplicaFails}, true);
+    EXPECT_LT(SecondsUntil(outcome, "replica.ejected"), 50) << seed;
+    EXPECT_LE(outcome.failed, 18U) << seed;
+  }
+}
+
 TEST(DrawnSites, HardSeedsBreakNoRule) {
   for (const auto& [seed, why] : {std::pair(1121, "the first answer after a slow start is a usual 404"),
                                   std::pair(1257, "sticky users reach a bad version after its rollout"),

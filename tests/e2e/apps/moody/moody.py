@@ -3,7 +3,10 @@
 import os
 import pathlib
 import socketserver
+import threading
 import time
+
+WORKER = threading.Lock()
 
 
 class Handler(socketserver.BaseRequestHandler):
@@ -20,11 +23,14 @@ class Handler(socketserver.BaseRequestHandler):
             time.sleep(130)
         while b"/upload" in request and self.request.recv(9999):
             pass
-        if mood == "is late":
-            time.sleep(25)
+        time.sleep({"is late": 25, "takes 4 s": 4}.get(mood, 0))
+        if mood == "has one worker":
+            with WORKER:
+                time.sleep(0.2)
         if mood == "hangs":
             time.sleep(3600)
-        status = 500 if mood == "fails" or (mood == "fails orders" and b"/orders/" in request) else 200
+        fails = mood in ("fails", f"fails in process {os.getpid()}")
+        status = 500 if fails or (mood == "fails orders" and b"/orders/" in request) else 200
         self.request.sendall(b"HTTP/1.1 %d X\r\nContent-Length: 0\r\nConnection: close\r\n\r\n" % status)
 
 
