@@ -224,7 +224,6 @@ class RandomMessages {
       ServiceLoad service{.service = Name(), .arrivals_s = Measure(), .completions_s = Measure()};
       service.refused_s = Measure();
       service.errors_s = Measure();
-      service.abandoned_s = service.errors_s / 2;
       service.in_flight = Measure();
       service.queued = Measure();
       service.cpu = Measure();
