@@ -93,10 +93,8 @@ std::optional<WorseAnswers> CompareCallers(const VersionScene& scene, Time from,
       continue;
     note.callers = {history.spec};
     return WorseAnswers{"since the new version was deployed, its caller " + history.service + " failed " +
-                            ProportionWords(UnansweredOf(scene.answers.Sum(history.spec, from))) +
-                            ", against " + ProportionWords(RecordOfCallers(note)) + " before" +
-                            ConfidenceWords(spec),
-                        false};
+                        ProportionWords(UnansweredOf(scene.answers.Sum(history.spec, from))) + ", against " +
+                        ProportionWords(RecordOfCallers(note)) + " before" + ConfidenceWords(spec)};
   }
   return std::nullopt;
 }

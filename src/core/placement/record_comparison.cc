@@ -114,10 +114,9 @@ bool FailsThroughout(const VersionScene& scene, SpecHash version, Time from, Tim
 
 std::optional<WorseAnswers> RecordComparison::FindPartialFailure(const VersionScene& scene,
                                                                  const WatchedVersion& record, Time first_at,
-                                                                 bool known_worse) {
-  if (scene.dependency_down) excused_until_ = scene.now;
+                                                                 Time disturbed_at, bool known_worse) {
   const ServiceSpec& spec = scene.service.spec;
-  const Time from = std::max(first_at, excused_until_);
+  const Time from = std::max(first_at, disturbed_at);
   const Proportion fresh = ErrorsOf(scene.answers.Sum(record.version, from)), old = RecordedErrors(record);
   if (record.cleared || record.restarted || fresh.bad < kPartialFailuresMin || old.all < kPartialRecordMin ||
       old.share() > kPartialErrorsOld || scene.now - first_at > kAnswersKept ||
@@ -133,17 +132,16 @@ std::optional<WorseAnswers> RecordComparison::FindPartialFailure(const VersionSc
   for (const AnswerHistory* history : replicas) AddTo(typical, history->Sum(from));
   const Proportion old_last = ErrorsOf(NewestAnswers(scene, record.before, kPartialEdgeRequests).counts);
   if (ErrorsOf(typical).share() < kPartialErrorsMin || old_last.share() > kPartialErrorsInThird ||
-      !FailsThroughout(scene, record.version, first_at, excused_until_, fresh.all) ||
+      !FailsThroughout(scene, record.version, first_at, disturbed_at, fresh.all) ||
       (!known_worse && FailsInBursts(replicas, fresh, from, scene.now)))
     return std::nullopt;
   return WorseAnswers{
       .words = ErrorWords(fresh, old, kBeforeRollout) + (confident ? ConfidenceWords(spec) : ""),
-      .total = true};
+      .from_the_start = true};
 }
 
 std::optional<WorseAnswers> RecordComparison::Look(const VersionScene& scene, const WatchedVersion& record,
                                                    Time from, bool from_the_start) const {
-  if (from < excused_until_) return std::nullopt;
   const ServiceSpec& spec = scene.service.spec;
   const auto replicas = TypicalReplicas(scene, record, from);
   const Duration span = (scene.now - from) / kRecordSpans;
@@ -193,8 +191,7 @@ std::optional<WorseAnswers> RecordComparison::Look(const VersionScene& scene, co
 }
 
 std::optional<WorseAnswers> RecordComparison::Step(const VersionScene& scene, const WatchedVersion& record,
-                                                   Time first_at, bool cleared) {
-  if (scene.dependency_down) excused_until_ = scene.now;
+                                                   Time first_at, Time disturbed_at, bool in_rollout) {
   if (served_s_ == 0) served_s_ = record.served_per_minute / 60.0;
   const Duration age = scene.now - first_at;
   const AnswerCounts recent = scene.answers.Sum(record.version, scene.now - kWellSpan);
@@ -206,11 +203,11 @@ std::optional<WorseAnswers> RecordComparison::Step(const VersionScene& scene, co
     if (age >= 3 * kWellSpan) served_s_ = (well.requests - well.errors) / ToSeconds(kWellSpan);
     return std::nullopt;
   }
-  if (!cleared && age >= kFromTheStartMin) {
+  if (in_rollout && age >= kFromTheStartMin && first_at >= disturbed_at) {
     if (auto worse = Look(scene, record, first_at, true)) return worse;
   }
   for (const Duration window : kRecordWindows) {
-    if (age < window) break;
+    if (scene.now - window < std::max(first_at, disturbed_at)) break;
     if (auto worse = Look(scene, record, scene.now - window, false)) return worse;
   }
   return std::nullopt;

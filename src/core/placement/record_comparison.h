@@ -16,15 +16,16 @@ namespace hs {
 class RecordComparison {
  public:
   // Returns evidence if the new version performs worse than the old version's statistics in `record`.
-  // `first_at` is when the new version began to serve. `cleared` is true if the new version has already
-  // passed its initial check; only recent time windows are then compared.
+  // `first_at` is when the new version began to serve. Responses until `disturbed_at` do not count. While
+  // `in_rollout`, the version's whole life is compared besides the recent time windows.
   std::optional<WorseAnswers> Step(const VersionScene& scene, const WatchedVersion& record, Time first_at,
-                                   bool cleared);
+                                   Time disturbed_at, bool in_rollout);
   // Detects a new version that fails many requests, though not all. Returns evidence if it has failed at
   // least a quarter of its requests since `first_at`, while the old version rarely failed. `known_worse` is
   // true if Step has already found the new version worse than the old one.
-  std::optional<WorseAnswers> FindPartialFailure(const VersionScene& scene, const WatchedVersion& record,
-                                                 Time first_at, bool known_worse);
+  static std::optional<WorseAnswers> FindPartialFailure(const VersionScene& scene,
+                                                        const WatchedVersion& record, Time first_at,
+                                                        Time disturbed_at, bool known_worse);
   // Returns whether the new version has been no worse than `record` for a minute, on enough requests.
   static bool HasRecovered(const VersionScene& scene, const WatchedVersion& record);
 
@@ -32,8 +33,7 @@ class RecordComparison {
   std::optional<WorseAnswers> Look(const VersionScene& scene, const WatchedVersion& record, Time from,
                                    bool from_the_start) const;
 
-  Time excused_until_{};  // Errors until this time are ignored, since a dependency was down.
-  double served_s_ = 0;   // the new version's successful requests a second when it last was healthy
+  double served_s_ = 0;  // the new version's successful requests a second when it last was healthy
 };
 
 }  // namespace hs

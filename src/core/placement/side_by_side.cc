@@ -88,7 +88,8 @@ void SideBySide::CompareTimes(const VersionScene& scene, std::size_t old_slow_cl
     return;
   if (is_slow(from_) && is_slow(scene.now - kSlowSpan / 2) &&
       ChanceOfWorse(fresh, others) < DoubtOf(spec.outliers))
-    outcome.worse = {SlowWords(fresh, others, slow_class, kMeanwhile) + ConfidenceWords(spec)};
+    outcome.worse = {.words = SlowWords(fresh, others, slow_class, kMeanwhile) + ConfidenceWords(spec),
+                     .from_the_start = true};
 }
 
 SideBySide::Outcome SideBySide::Step(const VersionScene& scene, std::size_t old_slow_class) {
@@ -106,7 +107,8 @@ SideBySide::Outcome SideBySide::Step(const VersionScene& scene, std::size_t old_
   outcome.moved = HaveOnlyMoved(outcome.fresh, outcome.old);
   CompareTimes(scene, old_slow_class, outcome);
   if (proof && !HaveOnlyMoved(proof->fresh, proof->old))
-    outcome.worse = {ErrorWords(proof->fresh, proof->old, kMeanwhile) + ConfidenceWords(spec)};
+    outcome.worse = {.words = ErrorWords(proof->fresh, proof->old, kMeanwhile) + ConfidenceWords(spec),
+                     .from_the_start = true};
   return outcome;
 }
 

@@ -67,8 +67,7 @@ std::optional<WorseAnswers> WeighFailures(const ServiceSpec& spec, const Failure
                                              " " + when
                                        : ErrorWords(of.fresh, old, when);
   return WorseAnswers{.words = words + (confident ? ConfidenceWords(spec) : ""),
-                      .from_the_start = !of.rejects,
-                      .total = !of.rejects};
+                      .from_the_start = !of.rejects};
 }
 
 // For an old version without requests. Only HTTP statuses count, since scanners provoke closed connections.
@@ -79,7 +78,7 @@ std::optional<WorseAnswers> WeighWithoutRecord(const ServiceSpec& spec, const Fa
     return std::nullopt;
   return WorseAnswers{.words = "the new version failed " + ProportionWords(of.fresh) +
                                "; no request to the old one was seen in its last ten minutes",
-                      .total = true};
+                      .from_the_start = true};
 }
 
 // Without old replicas all users fail while the verdict waits. So status 500 decides at once, unless an outage
@@ -138,13 +137,13 @@ TotalFailure::Outcome WeighHang(const VersionScene& scene, bool beside_old, Time
                                 " and answered none in " + std::to_string(ToMs(scene.now - first_at) / 1000) +
                                 " s; the old one answered " + std::to_string(old.all - old.bad) +
                                 (beside_old ? " in the same period" : " before the rollout"),
-                       .total = true}};
+                       .from_the_start = true}};
 }
 
 }  // namespace
 
 TotalFailure::Outcome TotalFailure::Step(const VersionScene& scene, bool beside_old, Time excused_until,
-                                         WatchedVersion& note) {
+                                         Time disturbed_at, WatchedVersion& note) {
   const ServiceSpec& spec = scene.service.spec;
   const AnswerCounts judged = scene.answers.Sum(note.version, std::max(from_, excused_until));
   if (HasGoodAnswers(judged, note)) note.unproven = note.old_failed = false;
@@ -153,7 +152,7 @@ TotalFailure::Outcome TotalFailure::Step(const VersionScene& scene, bool beside_
   const std::uint32_t last = note.failed > 1 ? 2 : 1;  // a single error may be a usual one
   if (beside_old)
     note.old_failed = UnansweredOf(NewestAnswers(scene, note.before, last).counts).share() > 0.5;
-  if (scene.dependency_down && (!beside_old || note.old_failed)) {
+  if (disturbed_at == scene.now && (!beside_old || note.old_failed)) {
     from_ = resumed_at_ = scene.now;
     carried_ = note.first_failures = 0;
     after_outage_ = true;

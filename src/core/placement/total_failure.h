@@ -23,8 +23,9 @@ class TotalFailure {
   };
   // Checks whether the new version has failed nearly all its requests so far, and stores the check's state in
   // `note`. `beside_old` is true while old replicas still serve. Errors before `excused_until` may be due to
-  // a slow start, and are not enough for a verdict.
-  Outcome Step(const VersionScene& scene, bool beside_old, Time excused_until, WatchedVersion& note);
+  // a slow start, and are not enough for a verdict. Counting begins anew while `disturbed_at` is now.
+  Outcome Step(const VersionScene& scene, bool beside_old, Time excused_until, Time disturbed_at,
+               WatchedVersion& note);
 
  private:
   Time from_;  // Only responses after this time are evaluated.

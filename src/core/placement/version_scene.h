@@ -45,8 +45,8 @@ struct VersionScene {
 // The evidence that a new version responds clearly worse than the old version.
 struct WorseAnswers {
   std::string words;  // a message with the measured values
-  bool from_the_start = true;
-  bool total = false;  // The version has failed a large share of its requests since the first one.
+  // The version has been worse since its first requests, so an outage is an unlikely cause.
+  bool from_the_start = false;
   // This kind of difference is often intended, so it is reported but never causes a rollback.
   bool only_reported = false;
 };

@@ -4,6 +4,7 @@
 #include <limits>
 #include <map>
 
+#include "base/check.h"
 #include "base/text.h"
 #include "core/model/places.h"
 #include "core/model/sleep.h"
@@ -131,18 +132,40 @@ bool FailsAtUsualRate(const VersionScene& scene, Time from, const WatchedVersion
   return UnansweredOf(run.counts).bad <= 1 + 2 * usual_per_second * ToSeconds(run.last_at - run.first_at);
 }
 
-// The rollback that a hold has suspended under an earlier controller.
-std::optional<FallbackDoc> SuspendedFallback(const DesiredService& service, const WatchedVersion& note,
-                                             bool beside_old) {
-  const UpdateFailure policy = service.spec.update.on_failure;
-  const bool goes_back =
-      policy == UpdateFailure::kRollback || (policy == UpdateFailure::kPause && beside_old);
-  if (note.worse.empty() || note.only_reported || !goes_back || WrittenPlace(service.spec))
-    return std::nullopt;
-  return FallbackDoc{service.spec.name, service.number, note.version, note.before, note.worse, ""};
+Decision WorseEvent(const DesiredService& service, const std::string& words) {
+  return {service.on_hold ? "version.on-hold" : "version.worse",
+          service.spec.name,
+          words,
+          {ReasonCode::kVersionCompared, service.spec.name, std::to_string(service.hash.value)}};
 }
 
 }  // namespace
+
+bool IsLegalTransition(TrialState from, TrialState to) {
+  using enum TrialState;
+  switch (from) {
+    case kComparing:
+      return to != kComparing;
+    case kWatching:
+      return to != kComparing && to != kWatching;
+    case kReported:
+      return to == kWatching || to == kSuspended || to == kRollingBack;
+    case kSuspended:
+      return to == kWatching || to == kRollingBack;
+    case kRollingBack:
+    case kOver:
+      return false;
+  }
+  return false;
+}
+
+bool RollsBack(const ServiceSpec& spec, const WorseAnswers& worse, bool beside_old) {
+  // The old version may not be able to read what the new one has written.
+  const bool only_writer = WrittenPlace(spec) && (!beside_old || spec.global);
+  if (only_writer || worse.only_reported) return false;
+  return spec.update.on_failure == UpdateFailure::kRollback ||
+         (spec.update.on_failure == UpdateFailure::kPause && (beside_old || worse.from_the_start));
+}
 
 std::optional<VersionTrial> VersionTrial::Begin(const VersionScene& scene,
                                                 const std::optional<WatchedVersion>& note) {
@@ -159,21 +182,36 @@ std::optional<VersionTrial> VersionTrial::Begin(const VersionScene& scene,
   trial.request_gap_ = RequestGapOf(scene, old);
   trial.usual_errors_ = UsualErrorsOf(scene, old);
   trial.rate_before_ = scene.answers.Sum(old, scene.now - kRateSpan).requests / ToSeconds(kRateSpan);
-  if (!note) return trial;
-  trial.fallback_ = SuspendedFallback(service, *note, trial.Count(scene).old > 0);
-  trial.rate_before_ = note->served_per_minute / 60.0;
-  if (note->cleared) trial.verdict_ = Verdict::kPassed;
-  if (trial.Count(scene).old > 0 || age < kClearWithin) return trial;
-  trial.ends_at_ = scene.now + kWatchSpan - age;
-  if (!note->cleared) trial.verdict_ = Verdict::kNotJudged;
+  if (note) trial.Resume(scene);
   return trial;
+}
+
+void VersionTrial::Enter(TrialState state) {
+  HS_CHECK(IsLegalTransition(state_, state));
+  state_ = state;
+}
+
+// Derives the state from the note of an earlier controller.
+void VersionTrial::Resume(const VersionScene& scene) {
+  const DesiredService& service = scene.service;
+  const bool beside_old = Count(scene).old > 0;
+  const bool rolled_out = !beside_old && scene.now - began_ >= kClearWithin;
+  rate_before_ = note_.served_per_minute / 60.0;
+  if (rolled_out) ends_at_ = began_ + kWatchSpan;
+  if (note_.worse.empty()) {
+    if (note_.cleared || rolled_out) Enter(TrialState::kWatching);
+    return;
+  }
+  fallback_ = {service.spec.name, service.number, note_.version, note_.before, note_.worse, ""};
+  const bool goes_back = RollsBack(service.spec, {.only_reported = note_.only_reported}, beside_old);
+  Enter(goes_back ? TrialState::kSuspended : TrialState::kReported);
 }
 
 std::optional<WatchedVersion> VersionTrial::note() const {
   const bool has_reference = note_.requests > 0 || !note_.callers.empty();
   const bool awaits_requests = note_.unproven && !note_.restarted && (published_ || note_.first_failures > 0);
-  return !over_ && (has_reference || awaits_requests || !note_.worse.empty()) ? std::optional(note_)
-                                                                              : std::nullopt;
+  return !is_over() && (has_reference || awaits_requests || !note_.worse.empty()) ? std::optional(note_)
+                                                                                  : std::nullopt;
 }
 
 bool VersionTrial::HasRecord() const { return note_.requests >= kRecordRequestsMin; }
@@ -233,10 +271,10 @@ bool VersionTrial::AwaitsGoodAnswer(const VersionScene& scene, const Serving& se
   return scene.now - first_at_ < std::min<Duration>(kFirstWithin, 1s + three_turns);
 }
 
-void VersionTrial::Conclude(const VersionScene& scene, Verdict verdict, const std::string& cause,
+void VersionTrial::Conclude(const VersionScene& scene, bool passed, const std::string& cause,
                             Outcome& outcome) {
-  verdict_ = verdict;
-  note_.cleared = verdict == Verdict::kPassed;
+  Enter(TrialState::kWatching);
+  note_.cleared = passed;
   if (note_.cleared) note_.unproven = note_.old_failed = false;
   const ServiceSpec& spec = scene.service.spec;
   if (!spec.http && spec.ports.empty() && !HasRecord()) return;  // no door carries its work
@@ -255,7 +293,7 @@ void VersionTrial::Weigh(const VersionScene& scene, const Serving& serving, cons
   const bool moved = seen.moved && !rejects && seen.fresh.all >= RequestsToClear(kSmallExcess);
   if (old.all >= kRecordRequestsMin && !seen.slow &&
       ((small == Leaning::kCleared && !note_.unproven) || moved)) {
-    return Conclude(scene, Verdict::kPassed,
+    return Conclude(scene, /*passed=*/true,
                     ErrorWords(seen.fresh, old, beside ? "in the same period" : "before the rollout"),
                     outcome);
   }
@@ -282,40 +320,46 @@ void VersionTrial::Weigh(const VersionScene& scene, const Serving& serving, cons
   if (note_.unproven && note()) cause += "; monitoring of its responses continues";
   if (old_fails) cause = "the old version failed most of its requests";
   if (!measured) cause = "the boxes of the new version run a release that does not measure responses";
-  Conclude(scene, Verdict::kNotJudged, cause, outcome);
+  Conclude(scene, /*passed=*/false, cause, outcome);
 }
 
 void VersionTrial::Condemn(const VersionScene& scene, const Serving& serving, const WorseAnswers& worse,
-                           bool beside_old, Outcome& outcome) {
+                           Outcome& outcome) {
   const DesiredService& service = scene.service;
-  const UpdateFailure policy = service.spec.update.on_failure;
-  // The old version may not be able to read what the new one has written.
-  const bool only_writer = WrittenPlace(service.spec) && (!beside_old || service.spec.global);
-  const bool in_rollout = beside_old || (verdict_ == Verdict::kNone && worse.from_the_start);
-  const bool goes_back = !only_writer && !worse.only_reported &&
-                         (policy == UpdateFailure::kRollback ||
-                          (policy == UpdateFailure::kPause && (in_rollout || worse.total)));
+  const std::string& name = service.spec.name;
+  const bool in_rollout = serving.old > 0 || (state_ == TrialState::kComparing && worse.from_the_start);
+  Enter(!RollsBack(service.spec, worse, serving.old > 0) ? TrialState::kReported
+        : service.on_hold                                ? TrialState::kSuspended
+                                                         : TrialState::kRollingBack);
   const std::string words = worse.words + " (if that is intended: homeostat deploy --force)";
-  outcome.events.push_back(
-      {service.on_hold ? "version.on-hold" : "version.worse",
-       service.spec.name,
-       words,
-       {ReasonCode::kVersionCompared, service.spec.name, std::to_string(note_.version.value)}});
-  if (goes_back) {
-    fallback_ = {service.spec.name,
-                 service.number,
-                 note_.version,
-                 note_.before,
-                 words,
-                 serving.first ? ReplicaName(service.spec.name, serving.first) : ""};
-  }
+  outcome.events.push_back(WorseEvent(service, words));
+  fallback_ = {name,         service.number, note_.version,
+               note_.before, words,          serving.first ? ReplicaName(name, serving.first) : ""};
   // `deploy` reports it. An alert follows only if the version has served for long, and beyond its first replica.
   const bool spread = serving.fresh > 1 && first_at_ != kNever && scene.now - first_at_ >= kSuspectMin;
-  if (goes_back && in_rollout && !spread && !service.on_hold) return;
+  if (state_ == TrialState::kRollingBack && in_rollout && !spread) return;
   note_.worse = words;
   note_.only_reported = worse.only_reported;
-  note_.went_back = goes_back && !service.on_hold;
+  note_.went_back = state_ == TrialState::kRollingBack;
   note_.since_ms = scene.wall_ms;
+}
+
+void VersionTrial::ResumeRollback(const VersionScene& scene, Outcome& outcome) {
+  Enter(TrialState::kRollingBack);
+  note_.went_back = true;
+  outcome.events.push_back(WorseEvent(scene.service, note_.worse));
+}
+
+void VersionTrial::Recover(const VersionScene& scene, Outcome& outcome) {
+  Enter(TrialState::kWatching);
+  outcome.events.push_back({"version.recovered", scene.service.spec.name,
+                            "the new version has answered as well as the old one for 60 s"});
+  note_.worse.clear();
+  note_.callers.clear();
+  note_.unproven = note_.old_failed = false;
+  note_.cleared = true;
+  excused_until_ = scene.now;
+  side_by_side_.reset();
 }
 
 // The comparisons begin anew after each error of a replica that is still starting.
@@ -333,33 +377,34 @@ void VersionTrial::ExcuseSlowStarts(const VersionScene& scene) {
 
 // Only for a version that the finding would take back. Any other is reported by the stricter comparison.
 std::optional<WorseAnswers> VersionTrial::FindPartialFailure(const VersionScene& scene,
-                                                             const Serving& serving, bool known_worse) {
-  const ServiceSpec& spec = scene.service.spec;
-  if (fallback_ || serving.old > 0 || first_at_ == kNever || WrittenPlace(spec) ||
-      spec.update.on_failure == UpdateFailure::kContinue)
+                                                             const Serving& serving, bool known_worse) const {
+  if (serving.old > 0 || first_at_ == kNever) return std::nullopt;
+  auto worse = RecordComparison::FindPartialFailure(scene, note_, std::max(began_, excused_until_),
+                                                    disturbed_at_, known_worse);
+  if (!worse || !RollsBack(scene.service.spec, *worse, false) || FailsAtUsualRate(scene, began_, note_))
     return std::nullopt;
-  auto worse = record_.FindPartialFailure(scene, note_, std::max(began_, excused_until_), known_worse);
-  return worse && !FailsAtUsualRate(scene, began_, note_) ? worse : std::nullopt;
+  return worse;
 }
 
 SideBySide::Outcome VersionTrial::Compare(const VersionScene& scene, const Serving& serving) {
   ExcuseSlowStarts(scene);
   SideBySide::Outcome seen;
-  if (side_by_side_ && (serving.old > 0 || verdict_ == Verdict::kNone))
+  if (side_by_side_ && (serving.old > 0 || state_ == TrialState::kComparing))
     seen = side_by_side_->Step(scene, note_.slow_class);
   if (note_.unproven) {
-    TotalFailure::Outcome total = total_.Step(scene, serving.old > 0, excused_until_, note_);
+    TotalFailure::Outcome total = total_.Step(scene, serving.old > 0, excused_until_, disturbed_at_, note_);
     failed_at_ = total.failed_at;
     if (total.worse) seen.worse = std::move(total.worse);
   }
   if (note_.old_failed) excused_until_ = std::max(excused_until_, scene.now - kRateSpan);
   if (!seen.worse && serving.old_measured == 0 && first_at_ != kNever && HasRecord())
-    seen.worse = record_.Step(scene, note_, std::max(first_at_, excused_until_), note_.cleared);
+    seen.worse = record_.Step(scene, note_, std::max(first_at_, excused_until_), disturbed_at_,
+                              state_ == TrialState::kComparing);
   if (seen.worse && note_.unproven && serving.old == 0 && FailsAtUsualRate(scene, began_, note_))
     seen.worse.reset();
   if (auto partial = FindPartialFailure(scene, serving, seen.worse.has_value()))
     seen.worse = std::move(partial);
-  if (serving.old > 0 || serving.fresh == 0 || scene.changing || scene.dependency_down)
+  if (serving.old > 0 || serving.fresh == 0 || scene.changing || disturbed_at_ == scene.now)
     alone_since_ = scene.now;
   if (seen.worse) {
     note_.callers.clear();
@@ -367,6 +412,29 @@ SideBySide::Outcome VersionTrial::Compare(const VersionScene& scene, const Servi
     seen.worse = CompareCallers(scene, std::max(alone_since_, excused_until_), note_);
   }
   return seen;
+}
+
+void VersionTrial::StepUndecided(const VersionScene& scene, const Serving& serving, Outcome& outcome) {
+  // Errors that debugging causes say nothing about a version that has worked.
+  if (state_ == TrialState::kWatching && scene.service.on_hold && serving.old == 0 && !note_.unproven)
+    return Enter(TrialState::kOver);
+  const SideBySide::Outcome seen = Compare(scene, serving);
+  if (seen.worse) return Condemn(scene, serving, *seen.worse, outcome);
+  if (state_ == TrialState::kComparing) Weigh(scene, serving, seen, outcome);
+  const bool lacks_requests = note_.unproven && scene.now - began_ < kUnprovenWatchSpan;
+  if (scene.now >= ends_at_ && !lacks_requests) Enter(TrialState::kOver);
+}
+
+void VersionTrial::StepWorse(const VersionScene& scene, const Serving& serving, Outcome& outcome) {
+  if (state_ == TrialState::kSuspended) {
+    if (!scene.service.on_hold) return ResumeRollback(scene, outcome);
+  } else if (const auto partial = FindPartialFailure(scene, serving, true)) {
+    return Condemn(scene, serving, *partial, outcome);
+  }
+  if (scene.wall_ms - note_.since_ms <= ToMs(kSuspectMin)) return;
+  if (note_.callers.empty() ? RecordComparison::HasRecovered(scene, note_)
+                            : HaveCallersRecovered(scene, note_))
+    Recover(scene, outcome);
 }
 
 VersionTrial::Outcome VersionTrial::Step(const VersionScene& scene) {
@@ -378,49 +446,26 @@ VersionTrial::Outcome VersionTrial::Step(const VersionScene& scene) {
     first_at_ = scene.now;
     side_by_side_.emplace(note_.before, scene.now, usual_errors_);
   }
-  const bool on_hold = scene.service.on_hold;
-  const bool suspended = fallback_ && !note_.worse.empty() && !note_.went_back;
-  if (suspended && !on_hold) {
-    note_.went_back = true;
-    outcome.events.push_back(
-        {"version.worse",
-         scene.service.spec.name,
-         note_.worse,
-         {ReasonCode::kVersionCompared, scene.service.spec.name, std::to_string(note_.version.value)}});
-  } else if (on_hold && serving.old == 0 && verdict_ != Verdict::kNone && !note_.unproven &&
-             note_.worse.empty()) {
-    over_ = true;  // Errors that debugging causes say nothing about a version that has worked.
-  } else if (!fallback_ && note_.worse.empty()) {
-    const SideBySide::Outcome seen = Compare(scene, serving);
-    if (seen.worse) {
-      Condemn(scene, serving, *seen.worse, serving.old > 0, outcome);
-    } else if (verdict_ == Verdict::kNone) {
-      Weigh(scene, serving, seen, outcome);
-    }
-    const bool lacks_requests = note_.unproven && scene.now - began_ < kUnprovenWatchSpan;
-    over_ = !seen.worse && scene.now >= ends_at_ && !lacks_requests;
-  } else if (const auto partial = FindPartialFailure(scene, serving, true)) {
-    Condemn(scene, serving, *partial, false, outcome);
-  } else if ((!fallback_ || suspended) && scene.wall_ms - note_.since_ms > ToMs(kSuspectMin) &&
-             (note_.callers.empty() ? RecordComparison::HasRecovered(scene, note_)
-                                    : HaveCallersRecovered(scene, note_))) {
-    outcome.events.push_back({"version.recovered", scene.service.spec.name,
-                              "the new version has answered as well as the old one for 60 s"});
-    fallback_.reset();
-    note_.worse.clear();
-    note_.callers.clear();
-    note_.unproven = note_.old_failed = false;
-    excused_until_ = scene.now;
-    side_by_side_.reset();
-    note_.cleared = true;
-    verdict_ = Verdict::kPassed;
+  if (scene.dependency_down) disturbed_at_ = scene.now;
+  switch (state_) {
+    case TrialState::kComparing:
+    case TrialState::kWatching:
+      StepUndecided(scene, serving, outcome);
+      break;
+    case TrialState::kReported:
+    case TrialState::kSuspended:
+      StepWorse(scene, serving, outcome);
+      break;
+    case TrialState::kRollingBack:
+    case TrialState::kOver:
+      break;
   }
-  const bool falls_back = fallback_ && (note_.worse.empty() || note_.went_back);
+  const bool falls_back = state_ == TrialState::kRollingBack;
   outcome.compares = serving.fresh > 0 && (falls_back || outcome.gate != RolloutGate::kOpen);
   if (scene.service.spec.update.on_failure == UpdateFailure::kContinue) return {.events = outcome.events};
   if (!note_.worse.empty() && serving.old > 0) outcome.gate = RolloutGate::kFirst;
   if (falls_back) {
-    fallback_->revision = scene.service.number;
+    fallback_.revision = scene.service.number;
     outcome.gate = RolloutGate::kFirst;
     outcome.fallback = fallback_;
   }

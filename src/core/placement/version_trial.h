@@ -4,11 +4,9 @@
 // Invariants:
 //  1. A rollout waits only while requests are expected, and never longer than the warm-up and 15 s.
 //     With sticky sessions, it waits up to 3 minutes for the verdict on a version that has only failed.
-//  2. A version that is worse than old replicas beside it is rolled back, unless its policy is
-//     `failure_action: continue`.
-//  3. A version that is worse only than the old version's stored statistics is reported. It is rolled back
-//     only with `failure_action: rollback`, or if it has failed many requests since its very first request.
-//  4. A version that has been the only writer of a volume is never rolled back.
+//  2. One rule decides whether a worse version is rolled back or only reported: RollsBack.
+//  3. The state changes only along the table of IsLegalTransition.
+//  4. Responses decide nothing against the old version's record while a dependency is down.
 //  5. Errors of a replica that is still starting (core/model/first_answers.h) decide nothing.
 //  6. The trial's state is stored in a document (WatchedVersion), so that the next controller can continue
 //     it.
@@ -25,6 +23,19 @@
 #include "core/placement/total_failure.h"
 
 namespace hs {
+
+enum class TrialState : std::uint8_t {
+  kComparing,    // The rollout waits at its gates for a verdict.
+  kWatching,     // The version has passed, was not judged, or has recovered. It can still be found worse.
+  kReported,     // The version is worse, and stays.
+  kSuspended,    // The version is worse, and a hold delays its rollback.
+  kRollingBack,  // final
+  kOver,         // final
+};
+bool IsLegalTransition(TrialState from, TrialState to);
+
+// Returns whether a version that is worse is rolled back. `beside_old` is true while old replicas serve.
+bool RollsBack(const ServiceSpec& spec, const WorseAnswers& worse, bool beside_old);
 
 class VersionTrial {
  public:
@@ -48,10 +59,10 @@ class VersionTrial {
   // Returns the state of the version comparison, for the caller to store. Returns nothing if the comparison
   // is over, or has no request statistics to work with and expects none.
   std::optional<WatchedVersion> note() const;
-  bool is_over() const { return over_; }
+  TrialState state() const { return state_; }
+  bool is_over() const { return state_ == TrialState::kOver; }
 
  private:
-  enum class Verdict : std::uint8_t { kNone, kPassed, kNotJudged };
   struct Serving {
     std::uint32_t fresh = 0, fresh_measured = 0, old = 0, old_measured = 0;
     ReplicaId first;  // the first replica of the new version
@@ -59,10 +70,24 @@ class VersionTrial {
 
   VersionTrial(WatchedVersion note, Time began, Time now)
       : note_(std::move(note)), began_(began), alone_since_(now), total_(began, now, note_.first_failures) {}
+
+  // The transitions.
+  void Enter(TrialState state);
+  void Resume(const VersionScene& scene);
+  void Conclude(const VersionScene& scene, bool passed, const std::string& cause, Outcome& outcome);
+  void Condemn(const VersionScene& scene, const Serving& serving, const WorseAnswers& worse,
+               Outcome& outcome);
+  void ResumeRollback(const VersionScene& scene, Outcome& outcome);
+  void Recover(const VersionScene& scene, Outcome& outcome);
+
+  // One step in kComparing or kWatching, and one in kReported or kSuspended.
+  void StepUndecided(const VersionScene& scene, const Serving& serving, Outcome& outcome);
+  void StepWorse(const VersionScene& scene, const Serving& serving, Outcome& outcome);
+
   void ExcuseSlowStarts(const VersionScene& scene);
   SideBySide::Outcome Compare(const VersionScene& scene, const Serving& serving);
   std::optional<WorseAnswers> FindPartialFailure(const VersionScene& scene, const Serving& serving,
-                                                 bool known_worse);
+                                                 bool known_worse) const;
   bool AwaitsGoodAnswer(const VersionScene& scene, const Serving& serving) const;
   Serving Count(const VersionScene& scene) const;
   bool HasRecord() const;
@@ -70,10 +95,8 @@ class VersionTrial {
   RolloutGate GateForLoad(const VersionScene& scene, const Serving& serving, bool first_cleared) const;
   void Weigh(const VersionScene& scene, const Serving& serving, const SideBySide::Outcome& seen,
              Outcome& outcome);
-  void Condemn(const VersionScene& scene, const Serving& serving, const WorseAnswers& worse, bool beside_old,
-               Outcome& outcome);
-  void Conclude(const VersionScene& scene, Verdict verdict, const std::string& cause, Outcome& outcome);
 
+  TrialState state_ = TrialState::kComparing;
   WatchedVersion note_;
   Time began_;
   // Since when only the new version has been serving, with all its dependencies available.
@@ -83,9 +106,9 @@ class VersionTrial {
   // answer requests successfully.
   Time failed_at_ = kNever;
   Time excused_until_{};  // The time of the latest error from a replica that was still starting.
+  Time disturbed_at_{};   // When a dependency was last down.
   // The mean time between requests, if the service had traffic when the rollout began.
   std::optional<Duration> request_gap_;
-  Verdict verdict_ = Verdict::kNone;
   // The fraction of requests that the old version normally failed. It is the lowest value of three
   // consecutive periods before the rollout, so that a short outage does not count as normal.
   double usual_errors_ = 0;
@@ -97,9 +120,8 @@ class VersionTrial {
   Time ends_at_ = kNever;
   std::optional<SideBySide> side_by_side_;
   RecordComparison record_;
-  std::optional<FallbackDoc> fallback_;
+  FallbackDoc fallback_;    // valid in kSuspended and kRollingBack
   bool published_ = false;  // The service has a route or a published port.
-  bool over_ = false;
 };
 
 }  // namespace hs
