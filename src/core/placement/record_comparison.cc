@@ -28,16 +28,13 @@ constexpr double kPartialErrorsMin = 0.25, kPartialErrorsInThird = 0.15, kPartia
 // The second number decides where a flawless record is too short for the default confidence.
 constexpr std::uint32_t kPartialFailuresMin = 10, kPartialFailuresEnough = 20;
 constexpr std::uint32_t kPartialRecordMin = 5;
-constexpr std::uint32_t kPartialEdgeRequests =
-    10;  // the old version's last requests, and the new one's first
 constexpr Duration kPartialSpanMin = 20s;
 
 Proportion RecordedErrors(const WatchedVersion& record) { return {record.failed, record.requests}; }
 
 bool FailsMore(const VersionScene& scene, const WatchedVersion& record, const AnswerCounts& counts) {
   const double usual = RecordedErrors(record).share();
-  return ErrorsOf(counts).share() >= std::max(3 * usual, usual + ErrorDifferenceOf(scene.service.spec)) ||
-         (usual < 0.5 && ErrorsOf(counts).share() >= 0.95);
+  return ErrorsOf(counts).share() >= std::max(3 * usual, usual + ErrorDifferenceOf(scene.service.spec));
 }
 
 bool IsSlower(const WatchedVersion& record, const AnswerCounts& counts) {
@@ -82,10 +79,9 @@ bool FailsInBursts(const std::vector<const AnswerHistory*>& replicas, Proportion
   return false;
 }
 
-// Returns whether the first requests had an error, and each third of all `requests` has errors and good answers.
-// One outage has only two edges, so it leaves a third with one kind. Samples until `excused_until` are in no third.
-bool FailsThroughout(const VersionScene& scene, SpecHash version, Time from, Time excused_until,
-                     std::uint32_t requests) {
+// Returns whether each third of the `requests` since `from` has errors and good answers. One outage has only two
+// edges, so it leaves a third with one kind.
+bool FailsThroughout(const VersionScene& scene, SpecHash version, Time from, std::uint32_t requests) {
   std::map<Time, AnswerCounts> samples;
   for (const auto& [id, history] : scene.answers.all()) {
     if (history.spec != version) continue;
@@ -94,27 +90,23 @@ bool FailsThroughout(const VersionScene& scene, SpecHash version, Time from, Tim
         if (entry.at > from && entry.counts.requests > 0) AddTo(samples[entry.at], entry.counts);
     }
   }
-  AnswerCounts first;
   std::array<AnswerCounts, 3> thirds{};
   std::uint64_t seen = 0;
   for (const auto& [at, counts] : samples) {
-    if (first.requests < kPartialEdgeRequests) AddTo(first, counts);
-    if (at <= excused_until) continue;
     AddTo(thirds.at(std::min<std::uint64_t>(2, 3 * seen / requests)), counts);
     seen += counts.requests;
   }
-  return ErrorsOf(first).share() > kPartialErrorsOld &&
-         std::ranges::all_of(thirds, [](const AnswerCounts& third) {
-           return third.errors > 1 && third.errors < third.requests &&
-                  ErrorsOf(third).share() >= kPartialErrorsInThird;
-         });
+  return std::ranges::all_of(thirds, [](const AnswerCounts& third) {
+    return third.errors > 1 && third.errors < third.requests &&
+           ErrorsOf(third).share() >= kPartialErrorsInThird;
+  });
 }
 
 }  // namespace
 
 std::optional<WorseAnswers> RecordComparison::FindPartialFailure(const VersionScene& scene,
                                                                  const WatchedVersion& record, Time first_at,
-                                                                 Time disturbed_at, bool known_worse) {
+                                                                 Time disturbed_at) {
   const ServiceSpec& spec = scene.service.spec;
   const Time from = std::max(first_at, disturbed_at);
   const Proportion fresh = ErrorsOf(scene.answers.Sum(record.version, from)), old = RecordedErrors(record);
@@ -126,14 +118,14 @@ std::optional<WorseAnswers> RecordComparison::FindPartialFailure(const VersionSc
   if (!confident && (old.bad > 0 || fresh.bad < kPartialFailuresEnough || spec.outliers.doubt_ppm != 0))
     return std::nullopt;
   const AnswerRun run = NewestAnswers(scene, record.version, fresh.all, from);
-  if (!known_worse && run.last_at - run.first_at < kPartialSpanMin) return std::nullopt;
+  if (run.last_at - run.first_at < kPartialSpanMin) return std::nullopt;
   const auto replicas = TypicalReplicas(scene, record, from);
   AnswerCounts typical;
   for (const AnswerHistory* history : replicas) AddTo(typical, history->Sum(from));
-  const Proportion old_last = ErrorsOf(NewestAnswers(scene, record.before, kPartialEdgeRequests).counts);
+  const Proportion old_last = ErrorsOf(NewestAnswers(scene, record.before, kPartialFailuresMin).counts);
   if (ErrorsOf(typical).share() < kPartialErrorsMin || old_last.share() > kPartialErrorsInThird ||
-      !FailsThroughout(scene, record.version, first_at, disturbed_at, fresh.all) ||
-      (!known_worse && FailsInBursts(replicas, fresh, from, scene.now)))
+      !FailsThroughout(scene, record.version, from, fresh.all) ||
+      FailsInBursts(replicas, fresh, from, scene.now))
     return std::nullopt;
   return WorseAnswers{
       .words = ErrorWords(fresh, old, kBeforeRollout) + (confident ? ConfidenceWords(spec) : ""),

@@ -21,11 +21,10 @@ class RecordComparison {
   std::optional<WorseAnswers> Step(const VersionScene& scene, const WatchedVersion& record, Time first_at,
                                    Time disturbed_at, bool in_rollout);
   // Detects a new version that fails many requests, though not all. Returns evidence if it has failed at
-  // least a quarter of its requests since `first_at`, while the old version rarely failed. `known_worse` is
-  // true if Step has already found the new version worse than the old one.
+  // least a quarter of its requests since `first_at`, while the old version rarely failed.
   static std::optional<WorseAnswers> FindPartialFailure(const VersionScene& scene,
                                                         const WatchedVersion& record, Time first_at,
-                                                        Time disturbed_at, bool known_worse);
+                                                        Time disturbed_at);
   // Returns whether the new version has been no worse than `record` for a minute, on enough requests.
   static bool HasRecovered(const VersionScene& scene, const WatchedVersion& record);
 

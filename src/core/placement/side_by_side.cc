@@ -104,7 +104,6 @@ SideBySide::Outcome SideBySide::Step(const VersionScene& scene, std::size_t old_
     slices_.pop_back();
   }
   Outcome outcome{ErrorsOf(scene.answers.Sum(scene.service.hash, from_)), ErrorsOf(OldAnswers(scene, from_))};
-  outcome.moved = HaveOnlyMoved(outcome.fresh, outcome.old);
   CompareTimes(scene, old_slow_class, outcome);
   if (proof && !HaveOnlyMoved(proof->fresh, proof->old))
     outcome.worse = {.words = ErrorWords(proof->fresh, proof->old, kMeanwhile) + ConfidenceWords(spec),

@@ -17,10 +17,7 @@ class SideBySide {
 
   struct Outcome {
     Proportion fresh, old;  // the errors of the new and the old version so far
-    // The service's total error rate is unchanged: load balancing has only shifted failing requests to the
-    // new version.
-    bool moved = false;
-    bool slow = false;  // the first new replica is slow now, perhaps since its cache is cold
+    bool slow = false;      // the first new replica is slow now, perhaps since its cache is cold
     std::optional<WorseAnswers> worse{};
   };
   // The threshold for a slow response normally comes from the old replicas' current latencies. If they have

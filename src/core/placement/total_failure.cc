@@ -56,10 +56,8 @@ std::optional<WorseAnswers> WeighFailures(const ServiceSpec& spec, const Failure
   // A short outage fails few of the old version's requests, and a long one most.
   const double tolerated = std::max(2 * of.recorded.share(), of.lasted >= kFailsAloneFor ? 0.15 : 0.0);
   if (of.beside.bad > tolerated * of.beside.all + of.fresh.bad / 8.0) return std::nullopt;
-  const bool confident = ChanceOfWorse(of.fresh, old) < DoubtOf(spec.outliers) / (old.bad > 0 ? 100 : 1);
-  const double old_share_max = of.rejects && of.fresh.bad == of.fresh.all ? 0.5 : 0.2;
-  if (!confident &&
-      (of.fresh.bad < kFailuresEnough || old.share() > old_share_max || spec.outliers.doubt_ppm != 0))
+  const bool confident = ChanceOfWorse(of.fresh, old) < DoubtOf(spec.outliers);
+  if (!confident && (of.fresh.bad < kFailuresEnough || old.share() > 0.2 || spec.outliers.doubt_ppm != 0))
     return std::nullopt;
   const char* const when = beside ? "before and during the rollout" : "before the rollout";
   const std::string words = of.rejects ? "the new version answered " + ProportionWords(of.fresh) +
@@ -131,8 +129,8 @@ TotalFailure::Outcome WeighHang(const VersionScene& scene, bool beside_old, Time
                                     : Proportion{note.failed, note.requests};
   if (scene.now - first_at < WarmupOf(scene.service.spec.outliers) ||
       hung < (beside_old ? 1 : kFailuresAlone) || old.all - old.bad < kFailuresBesideOld)
-    return {scene.now};
-  return {scene.now,
+    return {.fails = true};
+  return {true,
           WorseAnswers{.words = "the new version got " + Plural(waiting, "request") +
                                 " and answered none in " + std::to_string(ToMs(scene.now - first_at) / 1000) +
                                 " s; the old one answered " + std::to_string(old.all - old.bad) +
@@ -149,9 +147,7 @@ TotalFailure::Outcome TotalFailure::Step(const VersionScene& scene, bool beside_
   if (HasGoodAnswers(judged, note)) note.unproven = note.old_failed = false;
   if (!note.unproven) return {};
   // An old replica that stops may break connections, so only one that serves shows an outage.
-  const std::uint32_t last = note.failed > 1 ? 2 : 1;  // a single error may be a usual one
-  if (beside_old)
-    note.old_failed = UnansweredOf(NewestAnswers(scene, note.before, last).counts).share() > 0.5;
+  if (beside_old) note.old_failed = UnansweredOf(NewestAnswers(scene, note.before, 1).counts).share() > 0.5;
   if (disturbed_at == scene.now && (!beside_old || note.old_failed)) {
     from_ = resumed_at_ = scene.now;
     carried_ = note.first_failures = 0;
@@ -174,22 +170,19 @@ TotalFailure::Outcome TotalFailure::Step(const VersionScene& scene, bool beside_
   if (note.requests == 0 && (of.rejects || note.restarted)) return {};
   const Proportion old_later =
       FailuresOfKind(scene.answers.Sum(note.before, run.first_at + kOldSampleSkew), of.rejects);
-  if (beside_old && old_later.bad == 0 && MayFailByTurn(scene, of)) return {run.last_at};
+  if (beside_old && old_later.bad == 0 && MayFailByTurn(scene, of)) return {.fails = true};
   const bool beside = beside_old && old_later.all >= kOldRequestsMin;
   Duration span = beside ? kFailsBesideFor : after_outage_ ? kFailsAfterOutageFor : kFailsAloneFor;
-  // Sticky users reach the new version all at once, when the old replicas have stopped.
-  if (!spec.sticky.empty() && !after_outage_) span = kFailsBesideFor;
   if ((!beside_old || !spec.sticky.empty()) && !after_outage_ && IsPlainlyBroken(scene, note)) span = 0s;
   if (of.rejects) span = std::max(span, RejectionSpan(spec, note));
   if (run.counts.abandoned > run.counts.errors)
     span = std::max(span, WarmupOf(spec.outliers));  // a cold cache
-  const bool improves = HasGoodAnswers(NewestAnswers(scene, note.version, 1).counts, note);
-  if (FailuresOfKind(judged, of.rejects).bad == 0 || improves || of.lasted < span) return {run.last_at};
+  if (FailuresOfKind(judged, of.rejects).bad == 0 || of.lasted < span) return {.fails = true};
   if (!beside_old) of.beside = {};
-  if (of.recorded.all + of.beside.all == 0) return {run.last_at, WeighWithoutRecord(spec, of, run.counts)};
+  if (of.recorded.all + of.beside.all == 0) return {true, WeighWithoutRecord(spec, of, run.counts)};
   if (of.rejects && AsksForLogin(run.counts))
-    return {run.last_at, beside_old ? std::nullopt : WeighLogin(scene, of, run, note)};
-  return {run.last_at, WeighFailures(spec, of, beside)};
+    return {true, beside_old ? std::nullopt : WeighLogin(scene, of, run, note)};
+  return {true, WeighFailures(spec, of, beside)};
 }
 
 }  // namespace hs

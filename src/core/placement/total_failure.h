@@ -18,7 +18,7 @@ class TotalFailure {
       : from_(began), resumed_at_(now), carried_(carried) {}
 
   struct Outcome {
-    Time failed_at = kNever;  // The time of the latest failed request that counts against the new version.
+    bool fails = false;  // Requests have failed or wait, and that counts against the new version.
     std::optional<WorseAnswers> worse{};
   };
   // Checks whether the new version has failed nearly all its requests so far, and stores the check's state in

@@ -255,19 +255,18 @@ RolloutGate VersionTrial::GateForLoad(const VersionScene& scene, const Serving& 
 // The first replica serves alone while its first request is due, and while it fails all that it gets.
 bool VersionTrial::AwaitsGoodAnswer(const VersionScene& scene, const Serving& serving) const {
   if (!note_.unproven || note_.old_failed) return false;
-  const Duration three_turns = request_gap_.value_or(0s) * 3 * (serving.old + 1);
-  if (failed_at_ != kNever && serving.fresh_measured > 0) {
+  if (fails_all_ && serving.fresh_measured > 0) {
     if (scene.now - first_at_ < kStickyFailuresAwaited &&
         FailsItsStickyUsers(scene, std::max(began_, excused_until_), note_))
       return true;
-    return scene.now - failed_at_ < kAfterWarmup + three_turns &&
-           scene.now - first_at_ < GatePatienceOf(scene.service.spec);
+    return scene.now - first_at_ < GatePatienceOf(scene.service.spec);
   }
   if (!request_gap_ || *request_gap_ > kAwaitedGapMax) return false;
   if (first_at_ == kNever) return scene.now - moved_at_ < kFirstWithin;
   // A TCP connection without an answer is sampled only when its box next lists the sockets.
   const ServiceSpec& spec = scene.service.spec;
   if (!spec.http && !spec.ports.empty()) return scene.now - first_at_ < kFirstWithin;
+  const Duration three_turns = *request_gap_ * 3 * (serving.old + 1);
   return scene.now - first_at_ < std::min<Duration>(kFirstWithin, 1s + three_turns);
 }
 
@@ -288,11 +287,7 @@ void VersionTrial::Weigh(const VersionScene& scene, const Serving& serving, cons
   const bool beside = seen.old.all >= kRecordRequestsMin;
   const Proportion old = beside ? seen.old : Proportion{note_.failed, note_.requests};
   const Leaning small = LeaningOf(seen.fresh, old.share(), kSmallExcess);
-  // A version that answers only 404 lacks the usual errors too.
-  const bool rejects = note_.unproven && seen.fresh.share() < 0.5;
-  const bool moved = seen.moved && !rejects && seen.fresh.all >= RequestsToClear(kSmallExcess);
-  if (old.all >= kRecordRequestsMin && !seen.slow &&
-      ((small == Leaning::kCleared && !note_.unproven) || moved)) {
+  if (old.all >= kRecordRequestsMin && !seen.slow && small == Leaning::kCleared && !note_.unproven) {
     return Conclude(scene, /*passed=*/true,
                     ErrorWords(seen.fresh, old, beside ? "in the same period" : "before the rollout"),
                     outcome);
@@ -300,7 +295,7 @@ void VersionTrial::Weigh(const VersionScene& scene, const Serving& serving, cons
   const bool measured = serving.fresh == 0 || serving.fresh_measured > 0;
   const bool comparable = serving.old_measured > 0 || note_.requests > 0;
   const bool old_fails = usual_errors_ >= 0.5;  // a fix does not wait
-  const bool suspect = seen.slow || (small == Leaning::kBad && !seen.moved);
+  const bool suspect = seen.slow || small == Leaning::kBad;
   const AnswerCounts own = scene.answers.Sum(note_.version, began_);
   const bool login = note_.unproven && !suspect && AsksForLogin(own);
   if (measured && comparable && !old_fails && !login) {
@@ -377,13 +372,11 @@ void VersionTrial::ExcuseSlowStarts(const VersionScene& scene) {
 
 // Only for a version that the finding would take back. Any other is reported by the stricter comparison.
 std::optional<WorseAnswers> VersionTrial::FindPartialFailure(const VersionScene& scene,
-                                                             const Serving& serving, bool known_worse) const {
+                                                             const Serving& serving) const {
   if (serving.old > 0 || first_at_ == kNever) return std::nullopt;
-  auto worse = RecordComparison::FindPartialFailure(scene, note_, std::max(began_, excused_until_),
-                                                    disturbed_at_, known_worse);
-  if (!worse || !RollsBack(scene.service.spec, *worse, false) || FailsAtUsualRate(scene, began_, note_))
-    return std::nullopt;
-  return worse;
+  auto worse =
+      RecordComparison::FindPartialFailure(scene, note_, std::max(began_, excused_until_), disturbed_at_);
+  return worse && RollsBack(scene.service.spec, *worse, /*beside_old=*/false) ? worse : std::nullopt;
 }
 
 SideBySide::Outcome VersionTrial::Compare(const VersionScene& scene, const Serving& serving) {
@@ -393,7 +386,7 @@ SideBySide::Outcome VersionTrial::Compare(const VersionScene& scene, const Servi
     seen = side_by_side_->Step(scene, note_.slow_class);
   if (note_.unproven) {
     TotalFailure::Outcome total = total_.Step(scene, serving.old > 0, excused_until_, disturbed_at_, note_);
-    failed_at_ = total.failed_at;
+    fails_all_ = total.fails;
     if (total.worse) seen.worse = std::move(total.worse);
   }
   if (note_.old_failed) excused_until_ = std::max(excused_until_, scene.now - kRateSpan);
@@ -402,8 +395,7 @@ SideBySide::Outcome VersionTrial::Compare(const VersionScene& scene, const Servi
                               state_ == TrialState::kComparing);
   if (seen.worse && note_.unproven && serving.old == 0 && FailsAtUsualRate(scene, began_, note_))
     seen.worse.reset();
-  if (auto partial = FindPartialFailure(scene, serving, seen.worse.has_value()))
-    seen.worse = std::move(partial);
+  if (auto partial = FindPartialFailure(scene, serving)) seen.worse = std::move(partial);
   if (serving.old > 0 || serving.fresh == 0 || scene.changing || disturbed_at_ == scene.now)
     alone_since_ = scene.now;
   if (seen.worse) {
@@ -428,7 +420,7 @@ void VersionTrial::StepUndecided(const VersionScene& scene, const Serving& servi
 void VersionTrial::StepWorse(const VersionScene& scene, const Serving& serving, Outcome& outcome) {
   if (state_ == TrialState::kSuspended) {
     if (!scene.service.on_hold) return ResumeRollback(scene, outcome);
-  } else if (const auto partial = FindPartialFailure(scene, serving, true)) {
+  } else if (const auto partial = FindPartialFailure(scene, serving)) {
     return Condemn(scene, serving, *partial, outcome);
   }
   if (scene.wall_ms - note_.since_ms <= ToMs(kSuspectMin)) return;

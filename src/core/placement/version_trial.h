@@ -86,8 +86,7 @@ class VersionTrial {
 
   void ExcuseSlowStarts(const VersionScene& scene);
   SideBySide::Outcome Compare(const VersionScene& scene, const Serving& serving);
-  std::optional<WorseAnswers> FindPartialFailure(const VersionScene& scene, const Serving& serving,
-                                                 bool known_worse) const;
+  std::optional<WorseAnswers> FindPartialFailure(const VersionScene& scene, const Serving& serving) const;
   bool AwaitsGoodAnswer(const VersionScene& scene, const Serving& serving) const;
   Serving Count(const VersionScene& scene) const;
   bool HasRecord() const;
@@ -102,11 +101,9 @@ class VersionTrial {
   // Since when only the new version has been serving, with all its dependencies available.
   Time alone_since_;
   TotalFailure total_;
-  // When a request to the new version last failed. It is updated only until that version has been seen to
-  // answer requests successfully.
-  Time failed_at_ = kNever;
-  Time excused_until_{};  // The time of the latest error from a replica that was still starting.
-  Time disturbed_at_{};   // When a dependency was last down.
+  bool fails_all_ = false;  // While the version is unproven: its requests fail or wait.
+  Time excused_until_{};    // The time of the latest error from a replica that was still starting.
+  Time disturbed_at_{};     // When a dependency was last down.
   // The mean time between requests, if the service had traffic when the rollout began.
   std::optional<Duration> request_gap_;
   // The fraction of requests that the old version normally failed. It is the lowest value of three

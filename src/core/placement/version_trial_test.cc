@@ -224,8 +224,9 @@ TEST_F(Trials, AGateBehindWhichNothingStartsOpens) {
 TEST_F(Trials, ErrorsThatAllLandOnTheNewReplicaByTurnCondemnNothing) {
   behave_ = [](bool, std::uint64_t request) { return Answer{request % 4 == 3}; };
   Deploy();
-  Run(20s);
-  EXPECT_EQ(told_, "version.passed ");
+  Run(80s);
+  EXPECT_EQ(told_, "");
+  EXPECT_EQ(outcome_.gate, RolloutGate::kOpen);
 }
 
 TEST_F(Trials, TheFirstFewRequestsDoNotDecideWhatErrorsAreUsual) {
@@ -234,8 +235,8 @@ TEST_F(Trials, TheFirstFewRequestsDoNotDecideWhatErrorsAreUsual) {
   Run(3s);
   trial_ = VersionTrial::Begin(Scene(), std::nullopt);
   Add(kNewVersion);
-  Run(20s);
-  EXPECT_EQ(told_, "version.passed ");
+  Run(80s);
+  EXPECT_EQ(told_, "");
 }
 
 TEST_F(Trials, AnOutageOfADependencyCondemnsNothing) {
