@@ -15,8 +15,6 @@ constexpr double kBurstDoubt = 0.01;
 // The longer one is for few requests or few errors.
 constexpr Duration kRecordWindows[] = {30s, 180s};
 constexpr Duration kWellSpan = 10s;
-constexpr Duration kLongPollMin = 10s;
-constexpr double kPollShareMax = 0.75;  // of the former rate of answers
 constexpr Duration kRecoverySpan = 60s;
 constexpr std::uint32_t kRecoveryRequests = 100;
 constexpr std::uint32_t kRecoveryFlawless = 20;  // enough if none of them fails
@@ -39,11 +37,6 @@ bool FailsMore(const VersionScene& scene, const WatchedVersion& record, const An
 
 bool IsSlower(const WatchedVersion& record, const AnswerCounts& counts) {
   return record.slow_class < kTimeClasses && SlowOf(counts, record.slow_class).share() > 0.5;
-}
-
-// When the visitors leave, long polls and uploads are the only requests that still end.
-bool MayBeOnlyPolls(const AnswerCounts& counts, double served_s, double former_s) {
-  return SlowOf(counts, TimeClassOf(kLongPollMin)).share() > 0.5 && served_s < kPollShareMax * former_s;
 }
 
 // The replicas of the version that have answered since `from`, but for the one that did worst, if there are several.
@@ -139,7 +132,6 @@ std::optional<WorseAnswers> RecordComparison::Look(const VersionScene& scene, co
   const Duration span = (scene.now - from) / kRecordSpans;
   bool fails = true, slow = true;
   AnswerCounts sum, warm_sum;
-  double errors_least = 1;
   for (int i = 0; i < kRecordSpans && (fails || slow); ++i) {
     const Time begin = from + span * i;
     AnswerCounts counts, warm;
@@ -151,11 +143,9 @@ std::optional<WorseAnswers> RecordComparison::Look(const VersionScene& scene, co
     }
     fails = fails && FailsMore(scene, record, counts);
     slow = slow && IsSlower(record, warm);
-    errors_least = std::min(errors_least, ErrorsOf(counts).share());
     AddTo(sum, counts);
     AddTo(warm_sum, warm);
   }
-  fails = fails && errors_least >= ErrorsOf(sum).share() / 3;
   if (!fails && !slow) return std::nullopt;
   const AnswerCounts all = scene.answers.Sum(record.version, from);
   const double seconds = ToSeconds(scene.now - from);
@@ -168,9 +158,6 @@ std::optional<WorseAnswers> RecordComparison::Look(const VersionScene& scene, co
         ErrorWords(ErrorsOf(all), RecordedErrors(record), kBeforeRollout) + ConfidenceWords(spec),
         from_the_start};
   }
-  if ((!from_the_start || record.slow > 0) &&
-      MayBeOnlyPolls(all, served_s, std::max(served_s_, record.served_per_minute / 60.0)))
-    return std::nullopt;
   const Proportion recorded{record.slow, record.requests};
   if (slow && served_s < 1.5 * served_s_ &&
       ChanceOfWorse(SlowOf(warm_sum, record.slow_class), recorded) < doubt) {
@@ -200,7 +187,7 @@ std::optional<WorseAnswers> RecordComparison::Step(const VersionScene& scene, co
   }
   for (const Duration window : kRecordWindows) {
     if (scene.now - window < std::max(first_at, disturbed_at)) break;
-    if (auto worse = Look(scene, record, scene.now - window, false)) return worse;
+    if (auto worse = Look(scene, record, scene.now - window, in_rollout)) return worse;
   }
   return std::nullopt;
 }

@@ -9,32 +9,11 @@ constexpr Duration kSliceSpan = 1s;
 // Longer than the time between two samples of a box.
 constexpr Duration kSampleSkew = 400ms;
 constexpr Duration kSlowSpan = 10s;
-constexpr Duration kOldPollAge = 10s;
 // Below this share of errors, too few of them move between replicas to matter.
 constexpr double kMovedErrorsMin = 0.01;
 constexpr const char* kMeanwhile = "in the same period";
 
-// Requests that still wait count as slow, or a version that never answers would not be judged.
-Proportion SlowOrWaiting(const AnswerHistory& history, Time from, std::size_t slow_class) {
-  const Proportion slow = SlowOf(history.Sum(from), slow_class);
-  const std::uint32_t waiting = history.Overdue(StartOfClass(slow_class));
-  return {slow.bad + waiting, slow.all + waiting};
-}
-
-// The door prefers idle replicas. So a quick replica that holds long polls may get no other request for a while.
-bool MayHoldPolls(const VersionScene& scene, SpecHash old, const AnswerHistory& fresh,
-                  std::size_t slow_class) {
-  const Time from = scene.now - kAnswersKept;
-  const AnswerCounts own = fresh.Sum(from);
-  const bool mostly_quick = own.requests > own.errors + 2 * SlowOf(own, slow_class).bad;
-  return mostly_quick && std::ranges::any_of(scene.answers.all(), [&](const auto& entry) {
-           const AnswerHistory& history = entry.second;
-           return history.spec == old && (history.Overdue(kOldPollAge) > 0 ||
-                                          SlowOf(history.Sum(from), TimeClassOf(kOldPollAge)).bad > 0);
-         });
-}
-
-// A cookie keeps all reports or long polls of a user at one replica. The service as a whole is then no slower.
+// A cookie keeps all reports of a user at one replica. The service as a whole is then no slower.
 bool MayBeOneSlowUser(Proportion fresh, Proportion old, Proportion before) {
   return Proportion{fresh.bad + old.bad, fresh.all + old.all}.share() <=
          2 * std::max(old.share(), before.share());
@@ -70,18 +49,25 @@ void SideBySide::CompareTimes(const VersionScene& scene, std::size_t old_slow_cl
         replica.spec == scene.service.hash ? scene.answers.Find(replica.id) : nullptr;
     if (history != nullptr && (first == nullptr || history->first_at < first->first_at)) first = history;
   }
-  if (first == nullptr || MayGetOnlyPolls(scene, old_, *first)) return;
+  if (first == nullptr) return;
   const Time recent = std::max(from_, scene.now - kSlowSpan);
   const AnswerCounts old = OldAnswers(scene, recent);
   if (ErrorsOf(old).share() > 0.25) return;  // errors are quick
   const std::size_t slow_class = old.requests > 0 ? SlowClass(old, spec.outliers) : old_slow_class;
   if (slow_class >= kTimeClasses) return;
-  const auto is_slow = [&](Time from) { return SlowOrWaiting(*first, from, slow_class).share() > 0.5; };
+  // Requests that still wait count as slow, or a version that never answers would not be judged.
+  const std::uint32_t waiting =
+      OldVersionWaitsToo(scene, old_) ? 0 : first->Overdue(StartOfClass(slow_class));
+  const auto slow_since = [&](Time from) {
+    const Proportion slow = SlowOf(first->Sum(from), slow_class);
+    return Proportion{slow.bad + waiting, slow.all + waiting};
+  };
+  const auto is_slow = [&](Time from) { return slow_since(from).share() > 0.5; };
   // A replica that has become fast takes many more requests, so the newest seconds soon outweigh the others.
   outcome.slow = is_slow(recent) && SlowOf(old, slow_class).share() < 0.25;
+  if (old.requests == 0) return;  // The load may have changed since the old version last served.
   if (!outcome.slow || scene.now - first->first_at < WarmupOf(spec.outliers) + kSlowSpan / 2) return;
-  if (MayHoldPolls(scene, old_, *first, slow_class)) return;
-  const Proportion fresh = SlowOrWaiting(*first, from_, slow_class);
+  const Proportion fresh = slow_since(from_);
   const Proportion others = SlowOf(OldAnswers(scene, from_), slow_class);
   if (!spec.sticky.empty() &&
       MayBeOneSlowUser(fresh, others, SlowOf(OldAnswers(scene, scene.now - kAnswersKept, from_), slow_class)))

@@ -22,8 +22,6 @@ constexpr double kMissingAnswersMin = 5;
 constexpr Duration kMissingAnswersWait = 100s;  // at most, so that an outage is reported within two minutes
 // Longer than the time between two samples of a box.
 constexpr Duration kOldSampleSkew = 400ms;
-constexpr Duration kHungRequestAge = 5s;
-constexpr int kStalledSamples = 10;  // about 3 s
 
 struct FailureCase {
   bool rejects = false;  // The failures are answers with 4xx.
@@ -97,29 +95,15 @@ std::optional<WorseAnswers> WeighLogin(const VersionScene& scene, const FailureC
   return WorseAnswers{.words = LoginWords(run.counts), .only_reported = true};
 }
 
-// Long polls, long reports and a dependency that hangs keep the old version's requests waiting too.
-bool OldVersionWaitsToo(const VersionScene& scene, SpecHash old) {
-  const auto is_stalled = [](const AnswerHistory::Entry& entry) {
-    return entry.waiting > 0 && entry.counts.requests == 0;
-  };
-  return std::ranges::any_of(scene.answers.all(), [&](const auto& entry) {
-    const AnswerHistory& history = entry.second;
-    return history.spec == old &&
-           (history.Overdue(kHungRequestAge) > 0 ||
-            SlowOf(history.Sum(scene.now - kAnswersKept), TimeClassOf(kHungRequestAge)).bad > 0 ||
-            !std::ranges::search_n(history.exact, kStalledSamples, true, {}, is_stalled).empty());
-  });
-}
-
-// For a version at which no request has ended. The door does not see most clients give up. It prefers idle
-// replicas, so a replica that hangs beside old ones gets only one request.
+// For a version at which no request has ended. The door prefers idle replicas, so a replica that hangs beside
+// old ones gets only one request.
 TotalFailure::Outcome WeighHang(const VersionScene& scene, bool beside_old, Time from,
                                 const WatchedVersion& note) {
   std::uint32_t waiting = 0, hung = 0;
   Time first_at = kNever;
   for (const ServingReplica& replica : scene.replicas) {
     const AnswerHistory* history = replica.spec == note.version ? scene.answers.Find(replica.id) : nullptr;
-    if (history == nullptr || MayGetOnlyPolls(scene, note.before, *history)) continue;
+    if (history == nullptr) continue;
     waiting += history->exact.back().waiting;
     hung += history->Overdue(kHungRequestAge);
     first_at = std::min(first_at, std::max(from, history->first_at));

@@ -31,7 +31,7 @@ class TotalFailure {
   Time from_;  // Only responses after this time are evaluated.
   Time resumed_at_;
   std::uint32_t carried_;
-  bool after_outage_ = false;  // Counting was restarted because a dependency was down.
+  bool after_outage_ = false;  // Counting was restarted by an outage of a dependency, or by overload.
 };
 
 }  // namespace hs

@@ -52,13 +52,10 @@ bool HasGoodAnswers(const AnswerCounts& counts, const WatchedVersion& record) {
   return UnansweredOf(counts).bad + (rejects_anyway ? 0.0 : counts.client_errors) < 0.8 * counts.requests;
 }
 
-bool MayGetOnlyPolls(const VersionScene& scene, SpecHash old, const AnswerHistory& fresh) {
-  if (scene.service.spec.sticky.empty() || fresh.Sum(Time{}).requests > 0) return false;
-  std::uint32_t polls = 0;
-  for (const auto& [id, history] : scene.answers.all()) {
-    if (history.spec == old) polls += history.CountHeldPolls();
-  }
-  return fresh.MayWaitForPolls(polls);
+bool OldVersionWaitsToo(const VersionScene& scene, SpecHash old) {
+  return std::ranges::any_of(scene.answers.all(), [&](const auto& entry) {
+    return entry.second.spec == old && entry.second.Overdue(kHungRequestAge) > 0;
+  });
 }
 
 bool AsksForLogin(const AnswerCounts& counts) {

@@ -85,8 +85,10 @@ std::string LoginWords(const AnswerCounts& counts);
 // Returns a suffix such as ", at a confidence of 99.9 %".
 std::string ConfidenceWords(const ServiceSpec& spec);
 
-// Returns whether long polling may explain why the new replica `fresh` has completed no request. That is
-// possible if the service has sticky sessions, and replicas of the version `old` also keep requests open.
-bool MayGetOnlyPolls(const VersionScene& scene, SpecHash old, const AnswerHistory& fresh);
+// A request that has waited this long may hang. The table of answers leaves out kinds that are known to last.
+inline constexpr Duration kHungRequestAge = 5s;
+// Returns whether such requests wait at the version `old`. Requests that wait at the new version then prove
+// nothing: a dependency may hang, or they may be long polls of an unknown kind, as on a TCP port.
+bool OldVersionWaitsToo(const VersionScene& scene, SpecHash old);
 
 }  // namespace hs

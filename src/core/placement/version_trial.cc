@@ -9,6 +9,7 @@
 #include "core/model/places.h"
 #include "core/model/sleep.h"
 #include "core/placement/caller_comparison.h"
+#include "core/placement/overload.h"
 
 namespace hs {
 namespace {
@@ -130,6 +131,20 @@ bool FailsAtUsualRate(const VersionScene& scene, Time from, const WatchedVersion
   if (UnansweredOf(run.counts).share() < 0.25) return false;  // It hangs, or answers 4xx.
   const double usual_per_second = note.served_per_minute / 60.0 * note.failed / (note.requests - note.failed);
   return UnansweredOf(run.counts).bad <= 1 + 2 * usual_per_second * ToSeconds(run.last_at - run.first_at);
+}
+
+// Overload does not excuse a version that only fails. One that has passed causes no queue at the usual load.
+bool IsServiceOverloaded(const VersionScene& scene, const WatchedVersion& note) {
+  const AnswerCounts own = scene.answers.Sum(note.version, scene.now - kRateSpan);
+  return own.requests > own.errors && IsOverloaded(scene.answers, scene.now, {note.version, note.before},
+                                                   note.cleared ? 0 : note.served_per_minute);
+}
+
+bool IsACallerOverloaded(const VersionScene& scene, Time began, const WatchedVersion& note) {
+  return std::ranges::any_of(note.callers, [&](SpecHash caller) {
+    return IsOverloaded(scene.answers, scene.now, {caller},
+                        scene.answers.Sum(caller, began - 1min, began).requests);
+  });
 }
 
 Decision WorseEvent(const DesiredService& service, const std::string& words) {
@@ -396,7 +411,8 @@ SideBySide::Outcome VersionTrial::Compare(const VersionScene& scene, const Servi
   if (seen.worse && note_.unproven && serving.old == 0 && FailsAtUsualRate(scene, began_, note_))
     seen.worse.reset();
   if (auto partial = FindPartialFailure(scene, serving)) seen.worse = std::move(partial);
-  if (serving.old > 0 || serving.fresh == 0 || scene.changing || disturbed_at_ == scene.now)
+  if (serving.old > 0 || serving.fresh == 0 || scene.changing || disturbed_at_ == scene.now ||
+      IsACallerOverloaded(scene, began_, note_))
     alone_since_ = scene.now;
   if (seen.worse) {
     note_.callers.clear();
@@ -438,7 +454,7 @@ VersionTrial::Outcome VersionTrial::Step(const VersionScene& scene) {
     first_at_ = scene.now;
     side_by_side_.emplace(note_.before, scene.now, usual_errors_);
   }
-  if (scene.dependency_down) disturbed_at_ = scene.now;
+  if (scene.dependency_down || IsServiceOverloaded(scene, note_)) disturbed_at_ = scene.now;
   switch (state_) {
     case TrialState::kComparing:
     case TrialState::kWatching:

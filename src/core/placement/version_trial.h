@@ -6,7 +6,8 @@
 //     With sticky sessions, it waits up to 3 minutes for the verdict on a version that has only failed.
 //  2. One rule decides whether a worse version is rolled back or only reported: RollsBack.
 //  3. The state changes only along the table of IsLegalTransition.
-//  4. Responses decide nothing against the old version's record while a dependency is down.
+//  4. Responses decide nothing against the old version's record while a dependency is down, or while the
+//     service is overloaded (overload.h).
 //  5. Errors of a replica that is still starting (core/model/first_answers.h) decide nothing.
 //  6. The trial's state is stored in a document (WatchedVersion), so that the next controller can continue
 //     it.
@@ -98,12 +99,12 @@ class VersionTrial {
   TrialState state_ = TrialState::kComparing;
   WatchedVersion note_;
   Time began_;
-  // Since when only the new version has been serving, with all its dependencies available.
+  // Since when only the new version has been serving, without an outage of a dependency or overload.
   Time alone_since_;
   TotalFailure total_;
   bool fails_all_ = false;  // While the version is unproven: its requests fail or wait.
   Time excused_until_{};    // The time of the latest error from a replica that was still starting.
-  Time disturbed_at_{};     // When a dependency was last down.
+  Time disturbed_at_{};     // When a dependency was last down, or the service overloaded.
   // The mean time between requests, if the service had traffic when the rollout began.
   std::optional<Duration> request_gap_;
   // The fraction of requests that the old version normally failed. It is the lowest value of three

@@ -20,6 +20,8 @@ class Trials : public testing::Test {
     bool fails = false;
     Duration time = 3ms;
     int status = 0;  // 401, 404 or 503; 0: 200 or 500
+    bool client_left = false;
+    bool lasting = false;  // Its kind is known to last, so it is not timed.
   };
   // `request`: its number among all.
   using Behave = std::function<Answer(bool is_new, std::uint64_t request)>;
@@ -51,14 +53,16 @@ class Trials : public testing::Test {
       now_ += 250ms;
       AnswerReport report;
       for (const ServingReplica& replica : replicas_)
-        report.samples.push_back({replica.id, "web", replica.spec, {}});
+        report.samples.push_back(
+            {.replica = replica.id, .service = "web", .spec = replica.spec, .crowded = crowded_});
       for (const SpecHash number : old_numbers_)
         report.samples.push_back({ReplicaId{number.value}, "other", number, {}});
       for (int i = 0; i < per_sample_ && now_.time_since_epoch() % sample_gap_ == 0s; ++i) {
         ReplicaSample& sample = report.samples[++requests_ % report.samples.size()];
         const Answer answer = behave_(sample.spec == service_.hash, requests_);
         ++sample.counts.requests;
-        ++sample.counts.timed.at(TimeClassOf(answer.time));
+        sample.counts.abandoned += answer.client_left ? 1 : 0;
+        sample.counts.timed.at(TimeClassOf(answer.time)) += answer.client_left || answer.lasting ? 0 : 1;
         sample.counts.errors += answer.fails ? 1 : 0;
         sample.counts.client_errors += answer.status / 100 == 4 ? 1 : 0;
         sample.counts.unauthorized += answer.status == 401 ? 1 : 0;
@@ -68,6 +72,8 @@ class Trials : public testing::Test {
       if (!services_.empty())
         report.samples.push_back(
             {ReplicaId{999}, "front", kCallerVersion, {.requests = 1, .errors = caller_fails_ ? 1U : 0U}});
+      if (caller_overloaded_) report.samples.back().counts = {.requests = 4, .abandoned = 3, .timed = {1}};
+      if (caller_overloaded_) report.samples.back().crowded = true;
       answers_.Take(now_, report);
       if (!trial_) continue;
       outcome_ = trial_->Step(Scene());
@@ -140,7 +146,8 @@ class Trials : public testing::Test {
   int per_sample_ = 10;
   Duration sample_gap_ = 250ms;
   int failed_ = 0;
-  bool caller_fails_ = false;
+  bool crowded_ = false;
+  bool caller_fails_ = false, caller_overloaded_ = false;
   std::vector<DesiredService> services_;
   std::map<SpecHash, ServiceSpec> specs_;
   bool dependency_down_ = false;
@@ -257,13 +264,13 @@ TEST_F(Trials, ASlowVersionHasTheWarmUpToBecomeFast) {
   EXPECT_EQ(told_, "version.worse ");
 }
 
-TEST_F(Trials, LateAnswersAreLongPollsOnlyIfTheyAreFew) {
+TEST_F(Trials, LateAnswersCountUnlessTheirKindLasts) {
   RollOutWell();
-  behave_ = [](bool, std::uint64_t) { return Answer{false, 30s}; };
   per_sample_ = 1;
+  behave_ = [](bool, std::uint64_t) { return Answer{.time = 30s, .lasting = true}; };
   Run(1min);
   EXPECT_EQ(told_, "");
-  per_sample_ = 10;
+  behave_ = [](bool, std::uint64_t) { return Answer{.time = 30s}; };
   Run(35s);
   EXPECT_EQ(told_, "version.worse ");
 }
@@ -625,21 +632,13 @@ TEST_F(Trials, AStickyUserWhoWasSlowBeforeCondemnsNothing) {
   EXPECT_EQ(told_, "");
 }
 
-TEST_F(Trials, AStickyReplicaMayGetOnlyPollsUnlessTheyPileUpOrItIgnoresTheProbe) {
-  service_.spec.sticky = "replica";
-  const ReplicaSample old{.counts = {.requests = 60, .timed = {60}}, .waiting = 20};
+TEST_F(Trials, WaitingRequestsProveNothingWhileTheyWaitAtTheOldVersionToo) {
   Deploy();
-  RunSamples(45s, old, {.waiting = 20});
+  RunSamples(3min, {.counts = {.requests = 2, .timed = {2}}, .waiting = 20}, {.waiting = 20});
   EXPECT_EQ(outcome_.gate, RolloutGate::kOpen);
-  RunSamples(1min, old, {.waiting = 20, .liveness = Liveness::kAlive});
   EXPECT_FALSE(outcome_.fallback);
-  const auto undecided = trial_;
-  for (const ReplicaSample& hung : {ReplicaSample{.waiting = 40, .liveness = Liveness::kAlive},
-                                    ReplicaSample{.waiting = 20, .liveness = Liveness::kUnresponsive}}) {
-    trial_ = undecided;
-    RunSamples(1s, old, hung);
-    EXPECT_TRUE(outcome_.fallback) << hung.waiting;
-  }
+  RunSamples(1s, {.counts = {.requests = 2, .timed = {2}}}, {.waiting = 20});
+  EXPECT_TRUE(outcome_.fallback);
 }
 
 TEST_F(Trials, AVersionThatFailedItsFewStickyUsersWaitsThreeMinutesWhileRequestsArrive) {
@@ -654,6 +653,140 @@ TEST_F(Trials, AVersionThatFailedItsFewStickyUsersWaitsThreeMinutesWhileRequests
   EXPECT_EQ(outcome_.gate, RolloutGate::kFirst);
   RunSamples(10s, old, {});
   EXPECT_EQ(outcome_.gate, RolloutGate::kOpen);
+}
+
+// A good version whose rollout follows the gates, and meets a storm.
+class StormyRollout : public Trials {
+ public:
+  struct Shape {
+    std::size_t replicas;
+    bool stop_first;
+    int calm_per_sample;
+    Duration storm_at;  // after the deploy
+    std::uint64_t percent_left;
+  };
+
+  void ExpectNoHarm(const Shape& shape) {
+    service_.spec.update.on_failure = UpdateFailure::kRollback;
+    replicas_.resize(shape.replicas);
+    per_sample_ = shape.calm_per_sample;
+    Run(5min);
+    for (Duration at = -5s; at < 4min; at += 1s) {
+      if (at == shape.storm_at) BeginStorm(shape.percent_left);
+      if (at == 0s) trial_ = VersionTrial::Begin(Scene(), std::nullopt);
+      if (at == 0s || (at > 0s && outcome_.gate != RolloutGate::kFirst)) ReplaceOne(shape);
+      Run(1s);
+    }
+    EXPECT_EQ(replicas_.front().spec, kNewVersion);
+    EXPECT_EQ(outcome_.gate, RolloutGate::kOpen);
+    crowded_ = false;
+    per_sample_ = shape.calm_per_sample;
+    behave_ = [](bool, std::uint64_t) { return Answer{}; };
+    Run(1min);
+    EXPECT_FALSE(told_.contains("worse")) << outcome_.fallback.value_or(FallbackDoc{}).cause;
+  }
+
+ private:
+  void TestBody() override {}
+  void BeginStorm(std::uint64_t percent_left) {
+    crowded_ = true;
+    per_sample_ = 10;
+    behave_ = [percent_left](bool, std::uint64_t request) {
+      return Answer{.time = 6ms, .client_left = Mix64(request) % 100 < percent_left};
+    };
+  }
+  void ReplaceOne(const Shape& shape) {
+    if (replicas_.front().spec != kOldVersion) return;
+    if (shape.stop_first || replicas_.size() > shape.replicas) replicas_.erase(replicas_.begin());
+    if (replicas_.empty() || replicas_.size() < shape.replicas || replicas_.front().spec == kOldVersion)
+      Add(kNewVersion);
+  }
+};
+
+TEST(TrialsInAStorm, OverloadAloneCausesNoRollbackAndTheRolloutEnds) {
+  for (const auto& [replicas, stop_first] :
+       {std::pair(1U, true), std::pair(1U, false), std::pair(3U, false)}) {
+    for (const int calm_per_sample : {1, 8}) {
+      for (const Duration storm_at : {-5s, 0s, 2s, 60s}) {
+        for (const std::uint64_t percent_left : {30U, 60U, 95U}) {
+          SCOPED_TRACE(testing::Message() << replicas << " replicas, stop-first " << stop_first << ", "
+                                          << 4 * calm_per_sample << " requests/s, storm at "
+                                          << ToSeconds(storm_at) << " s, " << percent_left << " % leave");
+          StormyRollout().ExpectNoHarm({replicas, stop_first, calm_per_sample, storm_at, percent_left});
+        }
+      }
+    }
+  }
+}
+
+TEST_F(Trials, AVersionThatFailsInAStormIsRolledBack) {
+  crowded_ = true;
+  behave_ = [](bool is_new, std::uint64_t request) {
+    return Answer{.fails = is_new, .client_left = !is_new && request % 3 == 0};
+  };
+  RollOutStopFirst();
+  Run(2s);
+  EXPECT_TRUE(outcome_.fallback);
+}
+
+TEST_F(Trials, ASlowVersionIsNotExcusedByTheQueueThatItCauses) {
+  RollOutStopFirst();
+  crowded_ = true;
+  per_sample_ = 2;
+  behave_ = [](bool, std::uint64_t) { return Answer{.time = 500ms}; };
+  Run(80s);
+  EXPECT_TRUE(outcome_.fallback);
+}
+
+TEST_F(Trials, AFloodOfHeavyRequestsDoesNotCondemnAVersionThatHasPassed) {
+  RollOutWell();
+  crowded_ = true;
+  per_sample_ = 2;
+  behave_ = [](bool, std::uint64_t) { return Answer{.time = 500ms}; };
+  Run(4min);
+  EXPECT_EQ(told_, "");
+}
+
+TEST_F(Trials, AnOverloadedCallerCondemnsNothing) {
+  RollOutBehindACaller();
+  caller_overloaded_ = true;
+  Run(2min);
+  EXPECT_EQ(told_, "");
+}
+
+TEST(TrialStates, NothingFollowsARollbackOrTheEndAndNoGateClosesAgain) {
+  using enum TrialState;
+  for (const TrialState state : {kComparing, kWatching, kReported, kSuspended, kRollingBack, kOver}) {
+    EXPECT_FALSE(IsLegalTransition(kRollingBack, state));
+    EXPECT_FALSE(IsLegalTransition(kOver, state));
+    EXPECT_FALSE(IsLegalTransition(state, kComparing));
+    EXPECT_EQ(IsLegalTransition(state, kOver), state == kComparing || state == kWatching);
+  }
+}
+
+TEST(TheRollbackRule, FollowsThePolicyTheEvidenceAndTheVolume) {
+  using enum UpdateFailure;
+  const struct {
+    const char* why;
+    UpdateFailure policy;
+    WorseAnswers worse;
+    bool beside_old, writes, expected;
+  } rows[] = {
+      {"old replicas are a fair reference", kPause, {}, true, false, true},
+      {"a later failure may be an outage", kPause, {}, false, false, false},
+      {"it has never worked", kPause, {.from_the_start = true}, false, false, true},
+      {"the policy covers later failures", kRollback, {}, false, false, true},
+      {"the policy forbids it", kContinue, {.from_the_start = true}, true, false, false},
+      {"a new login", kRollback, {.only_reported = true}, true, false, false},
+      {"the only writer", kRollback, {.from_the_start = true}, false, true, false},
+      {"an old replica writes too", kPause, {}, true, true, true},
+  };
+  for (const auto& row : rows) {
+    ServiceSpec spec;
+    spec.update.on_failure = row.policy;
+    if (row.writes) spec.mounts.push_back({.kind = MountKind::kVolume, .source = "data", .target = "/data"});
+    EXPECT_EQ(RollsBack(spec, row.worse, row.beside_old), row.expected) << row.why;
+  }
 }
 
 TEST_F(Trials, APersonCanPreventTheTrial) {
