@@ -191,6 +191,7 @@ static void Pack(const ServiceLevel& in, pb::ServiceLevel& out) {
   out.set_per_replica_s(in.per_replica_s);
   out.set_sleep(static_cast<std::uint32_t>(in.sleep));
   out.set_cause(CleanText(in.cause, kWordsMax));
+  PackReasonOf(in.reason, {}, out);
 }
 
 static void Unpack(const pb::ServiceLevel& in, ServiceLevel& out, Check& check) {
@@ -201,6 +202,7 @@ static void Unpack(const pb::ServiceLevel& in, ServiceLevel& out, Check& check) 
   out.per_replica_s = in.per_replica_s();
   check.TakeNumber(in.sleep(), static_cast<std::uint64_t>(SleepState::kFailed), out.sleep, "sleep");
   check.TakeText(in.cause(), kWordsMax, out.cause, "cause");
+  out.reason = UnpackReasonOf(in, {}, check);
 }
 
 static void Pack(const ServiceInRegion& in, pb::ServiceInRegion& out) {

@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <cmath>
 
+#include "base/text.h"
+#include "core/control/bottleneck.h"
 #include "core/model/latency.h"
 #include "core/model/sleep.h"
 
@@ -73,6 +75,33 @@ bool ScalesByWork(const ServiceSpec& spec) {
          std::ranges::all_of(spec.ports, &PublishedPort::http);
 }
 
+bool HasAnswers(const ServiceSpec& spec, const ScaleSample& sample) {
+  if (!spec.scale) return false;
+  const ScaleTarget target = spec.scale->target;
+  if (target == ScaleTarget::kInFlight)
+    return sample.in_flight - sample.queued <= kWorkSecondsMax * sample.completions;
+  return target == ScaleTarget::kAutomatic || target == ScaleTarget::kCpu;
+}
+
+Bottleneck BottleneckOf(const DesiredService& service, const LevelsInput& input) {
+  return FindBottleneck(
+      service, {input.services, input.loads, input.calls, input.on_full_boxes.contains(service.spec.name)});
+}
+
+std::string AnswerWords(const StageAnswers& stage) {
+  return fmt::format("{} answered {:.0f} requests/s",
+                     Plural(static_cast<std::uint64_t>(std::llround(stage.replicas)), "replica"),
+                     stage.PerSecond());
+}
+
+const char* WhyResumed(FutilityNews news) {
+  if (news == FutilityNews::kHelpsAgain) return "more replicas have brought more answers";
+  if (news == FutilityNews::kAnswersRose) return "the same replicas answer more requests than before";
+  if (news == FutilityNews::kUnconfirmed)
+    return "the latest test did not show that more replicas are useless";
+  return "the service is no longer overloaded";
+}
+
 }  // namespace
 
 std::optional<ScaleSample> SampleOf(const DesiredService& service, const LevelsInput& input) {
@@ -91,11 +120,16 @@ std::optional<ScaleSample> SampleOf(const DesiredService& service, const LevelsI
   sample.arrivals = load->arrivals_s;
   sample.refused = load->refused_s;
   sample.completions = load->completions_s;
+  sample.errors = load->errors_s;
+  sample.abandoned = load->abandoned_s;
   sample.in_flight = load->in_flight;
   sample.queued = sample.backlog = load->queued;
   if (!load->latency.empty()) sample.response_mean_s = LatencyMean(load->latency);
   if (load->replicas > 0) sample.cpu_share = load->cpu / CoresOf(service, load->replicas);
   if (ScalesByWork(service.spec)) sample.in_flight = WorkInFlight(*load, sample);
+  sample.has_answers = HasAnswers(service.spec, sample);
+  sample.needs_box = input.has_pool && input.on_full_boxes.contains(service.spec.name) &&
+                     BottleneckOf(service, input).service == service.spec.name;
   // A metric that some replicas do not give would be read as a falling queue.
   if (load->metric_replicas > 0 && load->metric_replicas >= counts.healthy) sample.app_metric = load->metric;
   // Each box that counts a subject sees all its messages. Two do so for a moment when one takes over.
@@ -121,7 +155,28 @@ Levels::Entry& Levels::EntryOf(Time now, const DesiredService& service, const Le
   if (cause.empty())
     cause = "the initial replica count is " + std::to_string(level) + "; no load has been measured yet";
   Entry entry{Scaler(now, GoalOf(spec), level), std::move(cause)};
+  if (published != input.published.end() && published->second.reason.code == ReasonCode::kScalingFutile) {
+    entry.scaler.InheritFutility(now);
+    entry.futile = {entry.cause, published->second.reason};
+    entry.traffic_seen = true;
+  }
   return scalers_.emplace(service.spec.name, std::move(entry)).first->second;
+}
+
+Decision Levels::RecordFutility(const DesiredService& service, const LevelsInput& input, FutilityNews news,
+                                Entry& entry) {
+  const std::string& name = service.spec.name;
+  if (news != FutilityNews::kFutile) {
+    entry.cause = fmt::format("the replica count follows the load again: {}", WhyResumed(news));
+    entry.futile = {};
+    return {"scale.resumed", name, entry.cause};
+  }
+  const auto& [fewer, more] = entry.scaler.futility().comparison();
+  Bottleneck bottleneck = BottleneckOf(service, input);
+  entry.futile = {fmt::format("more replicas do not help {}, so it is held at {}: {}, and {}. {}", name,
+                              entry.scaler.level(), AnswerWords(fewer), AnswerWords(more), bottleneck.words),
+                  {ReasonCode::kScalingFutile, name, std::move(bottleneck.service)}};
+  return {"scale.futile", name, entry.futile.message, entry.futile.reason};
 }
 
 std::optional<SafetyNews> Levels::NewsOfSafety(Time now, const DesiredService& service,
@@ -177,6 +232,8 @@ LevelsOutcome Levels::Step(Time now, const LevelsInput& input) {
     if (by_doors && !entry.traffic_seen) sample.reset();
     const ScaleDecision decision = entry.scaler.Step(now, sample);
     const auto after = static_cast<std::uint32_t>(decision.level);
+    if (decision.futility != FutilityNews::kNone)
+      outcome.futility.push_back(RecordFutility(service, input, decision.futility, entry));
     if (decision.changed) {
       entry.cause = decision.reason;
       outcome.changes.push_back({service.spec.name, before, after, after > before, decision.reason});
@@ -186,7 +243,14 @@ LevelsOutcome Levels::Step(Time now, const LevelsInput& input) {
     const double capacity = entry.scaler.capacity().value_or(0);
     if (decision.changed || std::abs(capacity - entry.capacity_told) > kCapacityNews * entry.capacity_told)
       entry.capacity_told = capacity;
-    outcome.levels.push_back({service.spec.name, after, after, entry.capacity_told, entry.cause});
+    ServiceLevel level{service.spec.name, after, after, entry.capacity_told, entry.cause};
+    if (entry.futile.reason) {
+      level.cause = entry.futile.message;
+      level.reason = entry.futile.reason;
+    } else if (entry.scaler.futility().IsUntested()) {
+      level.reason = {ReasonCode::kLosesRequests, service.spec.name};
+    }
+    outcome.levels.push_back(std::move(level));
   }
   return outcome;
 }

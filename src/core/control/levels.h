@@ -6,6 +6,9 @@
 //  2. A deploy keeps the level. The level is forgotten only when the service is removed.
 //  3. Before the first measurement, the level is the last published one, or else the running replica count,
 //     kept within min and max. A new controller does not scale down for a whole scale-down window.
+//  4. A level has a reason while no pool should order a box for its rise. The reason is kScalingFutile while more
+//     replicas bring no more answers, and a new controller continues that verdict. It is kLosesRequests while
+//     an overload has raised the level, and the replicas that fit have yet to show that they help.
 //
 // It ignores quotas and capacity, which share_out.h applies afterwards.
 #pragma once
@@ -14,12 +17,14 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <vector>
 
 #include "base/time.h"
 #include "core/control/scaler.h"
 #include "core/model/document.h"
+#include "core/model/event.h"
 #include "core/model/load.h"
 #include "core/model/plan.h"
 
@@ -44,6 +49,10 @@ struct LevelsInput {
   // The sleeping services. They get no replica count, and their autoscaler starts without history when they
   // wake.
   std::set<std::string> resting{};
+  std::span<const CallLoad> calls{};
+  // The services that have most of their replicas on boxes with no CPU left for them.
+  std::set<std::string> on_full_boxes{};
+  bool has_pool = false;
 };
 
 // A change of one service's desired replica count.
@@ -67,6 +76,7 @@ struct LevelsOutcome {
   std::vector<ServiceLevel> levels;
   std::vector<LevelChange> changes;  // The caller reports these as events.
   std::vector<SafetyNews> safety;    // The caller reports these as events.
+  std::vector<Decision> futility;    // events: scale.futile and scale.resumed
 };
 
 class Levels {
@@ -89,8 +99,11 @@ class Levels {
     // reported in an event.
     std::optional<ScaleDecision::BySafety> by_safety{};
     Time by_safety_told{};
+    Condition futile{};  // The explanation, while scaling is futile.
   };
   Entry& EntryOf(Time now, const DesiredService& service, const LevelsInput& input);
+  static Decision RecordFutility(const DesiredService& service, const LevelsInput& input, FutilityNews news,
+                                 Entry& entry);
   static std::optional<SafetyNews> NewsOfSafety(Time now, const DesiredService& service,
                                                 const ScaleDecision& decision, Entry& entry);
 

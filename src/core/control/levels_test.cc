@@ -53,6 +53,55 @@ TEST(Levels, AServiceOnHoldScalesUpAndNotDown) {
   EXPECT_EQ(level_at(1), 1u);
 }
 
+TEST(Levels, ANewControllerContinuesAVerdictOfFutilityUntilTheOverloadEnds) {
+  LevelsFixture web;
+  const Reason futile{ReasonCode::kScalingFutile, "web", "db"};
+  web.published["web"] = {.service = "web", .wanted = 2, .granted = 2, .cause = "held", .reason = futile};
+  web.Load(30, 200);
+  for (int i = 0; i < 20; ++i) {
+    const ServiceLevel level = web.Second().levels.at(0);
+    ASSERT_EQ(std::tuple(level.wanted, level.cause, level.reason), std::tuple(2U, "held", futile));
+  }
+  web.loads.clear();
+  std::vector<Decision> events;
+  for (int i = 0; i < 15 && events.empty(); ++i) events = web.Second().futility;
+  ASSERT_EQ(events.size(), 1U);
+  EXPECT_EQ(events[0].kind, "scale.resumed");
+  EXPECT_FALSE(web.Second().levels.at(0).reason);
+}
+
+TEST(Levels, OnlySomeTargetsHaveAnswersToCompare) {
+  const struct {
+    const char* why;
+    ScaleTarget target;
+    float in_flight;
+    bool has_answers;
+  } cases[] = {
+      {"automatic", ScaleTarget::kAutomatic, 30, true},
+      {"CPU", ScaleTarget::kCpu, 30, true},
+      {"requests in flight", ScaleTarget::kInFlight, 30, true},
+      {"connections that stay open", ScaleTarget::kInFlight, 5000, false},
+      {"a metric", ScaleTarget::kMetric, 30, false},
+      {"messages", ScaleTarget::kSubject, 30, false},
+  };
+  for (const auto& c : cases) {
+    LevelsFixture web;
+    web.services[0].spec.scale->target = c.target;
+    web.Load(c.in_flight);
+    EXPECT_EQ(SampleOf(web.services[0], web.Input())->has_answers, c.has_answers) << c.why;
+  }
+}
+
+TEST(Levels, ReplicasOnFullBoxesNeedABoxOnlyIfAPoolCanBringOne) {
+  LevelsFixture web;
+  web.Load(30);
+  LevelsInput input = web.Input();
+  input.on_full_boxes = {"web"};
+  EXPECT_FALSE(SampleOf(web.services[0], input)->needs_box);
+  input.has_pool = true;
+  EXPECT_TRUE(SampleOf(web.services[0], input)->needs_box);
+}
+
 TEST(Levels, AFixedServiceHasNone) {
   LevelsFixture desk;
   desk.services[0].fixed = true;

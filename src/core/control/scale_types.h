@@ -30,6 +30,9 @@ struct ScaleGoal {
   friend bool operator==(const ScaleGoal&, const ScaleGoal&) = default;
 };
 
+// Below this ScaleSample::coverage, some box has not reported.
+inline constexpr double kCoverageFull = 0.999;
+
 // One second of one service. Rates are per second; every number is finite and not negative.
 struct ScaleSample {
   double arrivals = 0;     // all offered requests, including refused ones and retries
@@ -49,6 +52,24 @@ struct ScaleSample {
   // The fraction of the expected nodes and replicas that reported.
   double coverage = 1;
   Duration start_up = 1s;  // the measured time from a scaling decision until the replica serves
+  double errors = 0;       // answers with a status of 500 or more, and broken connections
+  double abandoned = 0;    // requests whose client left before the answer
+  // False if the service's work does not show as answers: it scales by a metric, by messages, or by
+  // connections that stay open.
+  bool has_answers = true;
+  // The replicas' boxes have no CPU left for them, and a pool may add a box.
+  bool needs_box = false;
+};
+
+// A change of the verdict that more replicas bring no more answers (futility.h).
+enum class FutilityNews : std::uint8_t {
+  kNone,
+  kFutile,  // The verdict was reached, or a retry confirmed it.
+  // The verdict has ended:
+  kHelpsAgain,     // A retry brought more answers.
+  kAnswersRose,    // The same replicas give more answers.
+  kUnconfirmed,    // A retry could not be judged.
+  kOverloadEnded,  // The load is served.
 };
 
 struct ScaleDecision {
@@ -58,6 +79,7 @@ struct ScaleDecision {
     kDown,       // Fewer replicas were needed for a whole scale-down window.
     kBounds,     // A change of min or max forced the replica count to change.
     kUncertain,  // The replica count would fall, but some load reports are missing.
+    kFutile,     // The removed replicas brought no more answers.
   };
   // Whether the `safety` setting results in more or fewer replicas than its default would.
   enum class BySafety : std::uint8_t { kSame, kMore, kFewer };
@@ -68,6 +90,7 @@ struct ScaleDecision {
   BySafety by_safety = BySafety::kSame;
   // An explanation for operators, with the measured values. Set when `changed`.
   std::string reason;
+  FutilityNews futility = FutilityNews::kNone;
 };
 
 }  // namespace hs

@@ -22,19 +22,18 @@ constexpr double kBandMin = 0.1;        // and at least this many replicas
 constexpr double kCatchUp = 2;          // seconds in which backlog should be gone, on top of the dead time
 constexpr Duration kSensing =
     1500ms;  // from load to decision: half a second of mean age, then the sample's way
-constexpr double kDeadTimeMax = 120;    // seconds ahead of which a forecast is judged at most
-constexpr Duration kWindowMin = 30s;    // the down window of a service that never flaps
-constexpr Duration kWindowFlap = 60s;   // after a jump, and the longest when it only trembles
-constexpr Duration kWindowMax = 300s;   // and when it jumps again and again
-constexpr double kJumpSeconds = 10;     // a level this young came by a jump
-constexpr Duration kSameJump = 8s;      // raises this soon after a jump answer the same one
-constexpr double kGapHeld = 28;         // longest gap, in dead times, over which the next jump is waited for
-constexpr double kGapWindows = 4;       // the window then, in mean gaps
-constexpr double kStaysMin = 0.01;      // seconds: the least a request is taken to stay
-constexpr double kStaysNews = 0.1;      // share of the newest second in that
-constexpr double kCoverageMin = 0.999;  // below, somebody is silent
-constexpr double kGrowthTold = 1.05;    // a forecast this far above the present load is told as one
-constexpr double kAboveSeen = 1.25;     // a low safety needs at most so many times the highest load seen
+constexpr double kDeadTimeMax = 120;   // seconds ahead of which a forecast is judged at most
+constexpr Duration kWindowMin = 30s;   // the down window of a service that never flaps
+constexpr Duration kWindowFlap = 60s;  // after a jump, and the longest when it only trembles
+constexpr Duration kWindowMax = 300s;  // and when it jumps again and again
+constexpr double kJumpSeconds = 10;    // a level this young came by a jump
+constexpr Duration kSameJump = 8s;     // raises this soon after a jump answer the same one
+constexpr double kGapHeld = 28;        // longest gap, in dead times, over which the next jump is waited for
+constexpr double kGapWindows = 4;      // the window then, in mean gaps
+constexpr double kStaysMin = 0.01;     // seconds: the least a request is taken to stay
+constexpr double kStaysNews = 0.1;     // share of the newest second in that
+constexpr double kGrowthTold = 1.05;   // a forecast this far above the present load is told as one
+constexpr double kAboveSeen = 1.25;    // a low safety needs at most so many times the highest load seen
 
 std::int64_t Whole(double need) { return static_cast<std::int64_t>(std::ceil(need - 1e-9)); }
 
@@ -173,6 +172,11 @@ void Scaler::Remember(std::deque<Need>& highest, const Need& need, Duration wind
   while (highest.front().at + window < need.at) highest.pop_front();
 }
 
+std::int64_t Scaler::Most() const {
+  if (futility_.IsInDoubt()) return level_;
+  return std::clamp(futility_.Ceiling().value_or(goal_.max), goal_.min, goal_.max);
+}
+
 ScaleDecision Scaler::Bounded() {
   const std::int64_t inside = std::clamp(level_, goal_.min, goal_.max);
   ScaleDecision decision;
@@ -228,7 +232,7 @@ std::string Scaler::Numbers(const ScaleSample& sample) const {
 }
 
 ScaleDecision Scaler::Raise(Time now, const ScaleSample& sample) {
-  const std::int64_t wanted = std::min(Whole(need_), goal_.max);
+  const std::int64_t wanted = std::min(Whole(need_), Most());
   const std::int64_t before = level_;
   level_ = std::max(level_, wanted);
   // What is wanted back a moment after it was sent away was sent away too soon. A jump that nothing announced
@@ -240,12 +244,13 @@ ScaleDecision Scaler::Raise(Time now, const ScaleSample& sample) {
     down_window_ = std::min(down_window_ * 2, kWindowFlap);
     flap_checked_ = now;
   }
+  const char* remark = Whole(need_) > goal_.max ? ", its maximum" : "";
+  if (futility_.IsFutile()) remark = ", to test whether more replicas help now";
   return {.level = level_,
           .cause = ScaleDecision::Cause::kUp,
           .changed = true,
           .capped = Whole(need_) > goal_.max,
-          .reason = fmt::format("{} to {} replicas{}: {}", before, level_,
-                                Whole(need_) > goal_.max ? ", its maximum" : "", Numbers(sample))};
+          .reason = fmt::format("{} to {} replicas{}: {}", before, level_, remark, Numbers(sample))};
 }
 
 // Jumps that keep coming find what the last one needed; what comes alone, twice, or seldom, is not waited
@@ -282,7 +287,7 @@ ScaleDecision Scaler::Lower(Time now, double band, const SafetyRule& rule) {
 
 ScaleDecision Scaler::Decide(Time now, const ScaleSample& sample, double band, const SafetyRule& rule) {
   ScaleDecision hold{.level = level_, .capped = Whole(need_ - band / 2) > goal_.max};
-  if (Whole(need_ - band / 2) > level_ && level_ < goal_.max) return Raise(now, sample);
+  if (Whole(need_ - band / 2) > level_ && level_ < Most()) return Raise(now, sample);
   if (Whole(highest_.front().replicas + band / 2) >= level_ || level_ <= goal_.min) return hold;
   if (now - blind_ < down_window_) {
     hold.cause = ScaleDecision::Cause::kUncertain;
@@ -293,7 +298,7 @@ ScaleDecision Scaler::Decide(Time now, const ScaleSample& sample, double band, c
 
 // The default safety keeps the level between its present need and the highest of its window.
 ScaleDecision::BySafety Scaler::Compare(double band) const {
-  const auto bounded = [this](double need) { return std::clamp(Whole(need), goal_.min, goal_.max); };
+  const auto bounded = [this](double need) { return std::clamp(Whole(need), goal_.min, Most()); };
   if (goal_.safety < kSafetyDefault && level_ < bounded(usual_need_ - band / 2))
     return ScaleDecision::BySafety::kFewer;
   const std::int64_t kept = std::min(level_, bounded(highest_.front().replicas + band / 2));
@@ -303,6 +308,22 @@ ScaleDecision::BySafety Scaler::Compare(double band) const {
 }
 
 ScaleDecision Scaler::Step(Time now, const std::optional<ScaleSample>& sample) {
+  const std::int64_t before = level_;
+  const FutilityNews news = sample ? futility_.Step(now, *sample, level_) : FutilityNews::kNone;
+  ScaleDecision decision = FollowLoad(now, sample);
+  decision.futility = news;
+  if (level_ > Most()) {
+    decision.level = level_ = Most();
+    decision.cause = ScaleDecision::Cause::kFutile;
+    decision.changed = true;
+    decision.reason =
+        fmt::format("{} to {} replicas: more replicas have not brought more answers", before, level_);
+  }
+  futility_.RecordLevel(level_);
+  return decision;
+}
+
+ScaleDecision Scaler::FollowLoad(Time now, const std::optional<ScaleSample>& sample) {
   ScaleDecision decision = Bounded();
   const bool metric_missing =
       sample && ((goal_.target == ScaleGoal::Target::kCpuShare && !sample->cpu_share) ||
@@ -311,7 +332,7 @@ ScaleDecision Scaler::Step(Time now, const std::optional<ScaleSample>& sample) {
     blind_ = now;
     return decision;
   }
-  if (sample->coverage < kCoverageMin) blind_ = now;
+  if (sample->coverage < kCoverageFull) blind_ = now;
   capacity_.Observe(*sample);
   // What the silent ones carry is taken to be like what the others carry.
   const double load = Load(*sample) / sample->coverage;

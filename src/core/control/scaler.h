@@ -9,13 +9,14 @@
 //  - If the need exceeds the level by more than a dead band, the level rises at once to the need, rounded up.
 //  - If the need stayed below the level for the whole scale-down window, the level falls by a part of the
 //    surplus.
+//  - If more replicas of an overloaded service bring no more answers, they are removed at once (futility.h).
 // The `safety` setting changes the parameters of these rules (safety.h).
 //
 // Invariants:
 //  1. min <= level <= max, always.
-//  2. The level falls only if max was lowered, or if the load was fully measured in every second of the
-//     default scale-down window.
-//  3. The `safety` setting gives the minimum interval between two scale-downs.
+//  2. The level falls only if max was lowered, if scaling is futile, or if the load was fully measured in
+//     every second of the default scale-down window.
+//  3. The `safety` setting gives the minimum interval between two scale-downs for a lower need.
 //  4. The same samples give the same decisions.
 //
 // ShareOut accounts for other services, boxes and quotas afterwards. A new controller creates a new Scaler at
@@ -29,6 +30,7 @@
 #include "base/time.h"
 #include "core/control/capacity_learner.h"
 #include "core/control/demand.h"
+#include "core/control/futility.h"
 #include "core/control/scale_types.h"
 
 namespace hs {
@@ -47,6 +49,10 @@ class Scaler {
   // the history are kept.
   void SetGoal(const ScaleGoal& goal);
 
+  // Holds the service at its current level, as an earlier controller did because scaling was futile.
+  void InheritFutility(Time now) { futility_.Inherit(now, level_); }
+
+  const FutilityDetector& futility() const { return futility_; }
   std::int64_t level() const { return level_; }
   // Returns the estimated load per second that one replica can serve, if known.
   std::optional<double> capacity() const;
@@ -71,6 +77,9 @@ class Scaler {
   static void Remember(std::deque<Need>& highest, const Need& need, Duration window);
   ScaleDecision Decide(Time now, const ScaleSample& sample, double band, const SafetyRule& rule);
   ScaleDecision::BySafety Compare(double band) const;
+  ScaleDecision FollowLoad(Time now, const std::optional<ScaleSample>& sample);
+  // Returns the most replicas that a raise may order.
+  std::int64_t Most() const;
   ScaleDecision Bounded();
   ScaleDecision Raise(Time now, const ScaleSample& sample);
   void Jumped(Time now, double dead_time);
@@ -81,6 +90,7 @@ class Scaler {
   std::int64_t level_;
   CapacityLearner capacity_;
   Demand demand_;
+  FutilityDetector futility_;
   std::optional<double> stays_;  // how long a request stays in flight, in seconds
   double need_ = 0;
   // The load forecasts that have yet to be compared with the measured load, one a second, oldest first.

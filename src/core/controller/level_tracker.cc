@@ -8,9 +8,12 @@
 
 #include "core/control/allotments.h"
 #include "core/control/asking.h"
+#include "core/control/bottleneck.h"
 #include "core/controller/counts.h"
 #include "core/controller/sleep_facts.h"
 #include "core/intent/quota.h"
+#include "core/model/notes.h"
+#include "core/model/pool.h"
 #include "core/model/sleep.h"
 
 namespace hs {
@@ -58,6 +61,30 @@ double CoverageOf(const Sight& sight, const LoadReport& load) {
   return static_cast<double>(heard) / static_cast<double>(std::max<std::size_t>(1, present));
 }
 
+// Returns the services that have most of their replicas on boxes with no CPU left for them. The replicas of
+// this region stand for all.
+std::set<std::string> ServicesOnFullBoxes(const Sight& sight, const LoadReport& load) {
+  std::map<std::string, int> balance;  // the replicas that are short of CPU, minus the others
+  for (const auto& [node, observed] : sight.Reports()) {
+    const auto box = std::ranges::lower_bound(load.nodes, node, {}, &NodeLoad::node);
+    if (box == load.nodes.end() || box->node != node) continue;
+    std::map<std::string_view, int> serving;
+    for (const ReplicaStatus& status : observed.report->replicas)
+      serving[status.service] += IsServing(status) ? 1 : 0;
+    for (const auto& [name, replicas] : serving) {
+      const auto used = std::ranges::lower_bound(load.services, name, {}, &ServiceLoad::service);
+      if (used == load.services.end() || used->service != name || used->replicas == 0) continue;
+      const double cores_each = static_cast<double>(used->cpu) / used->replicas;
+      balance[used->service] += IsShortOfCpu(*box, replicas, cores_each) ? replicas : -replicas;
+    }
+  }
+  std::set<std::string> services;
+  for (const auto& [name, replicas] : balance) {
+    if (replicas > 0) services.insert(name);
+  }
+  return services;
+}
+
 }  // namespace
 
 std::vector<Decision> LevelTracker::Open(const Sight& sight) {
@@ -92,14 +119,19 @@ std::vector<Decision> LevelTracker::Step(const Sight& sight, const LoadReport& l
     if (!verdict.runs) resting.insert(name);
   }
   const auto counts = CountReplicas(sight, starts);
-  LevelsOutcome outcome = levels_.Step(sight.now, {.services = sight.wanted.asked(),
-                                                   .counts = counts,
-                                                   .loads = load.services,
-                                                   .coverage = CoverageOf(sight, load),
-                                                   .start_up = starts.start_up(),
-                                                   .published = PublishedLevels(sight),
-                                                   .resting = std::move(resting)});
+  LevelsOutcome outcome =
+      levels_.Step(sight.now, {.services = sight.wanted.asked(),
+                               .counts = counts,
+                               .loads = load.services,
+                               .coverage = CoverageOf(sight, load),
+                               .start_up = starts.start_up(),
+                               .published = PublishedLevels(sight),
+                               .resting = std::move(resting),
+                               .calls = load.calls,
+                               .on_full_boxes = ServicesOnFullBoxes(sight, load),
+                               .has_pool = !TypedNote<PoolSpec>::All(sight.documents).empty()});
   ApplySleep(sight, outcome.levels);
+  for (Decision& decision : outcome.futility) news.push_back(std::move(decision));
   for (LevelChange& change : outcome.changes)
     news.push_back({change.up ? "scale.up" : "scale.down", change.service, std::move(change.reason)});
   for (SafetyNews& safety : outcome.safety)
@@ -135,7 +167,8 @@ void LevelTracker::ApplySleep(const Sight& sight, std::vector<ServiceLevel>& lev
     }
     level->wanted = service.fixed ? service.replicas : verdict.runs ? std::max(level->wanted, 1U) : 0;
     level->sleep = verdict.state;
-    if (level->wanted <= 1) level->cause = verdict.cause;
+    if (level->wanted == 0) level->reason = {};
+    if (level->wanted <= 1 && !level->reason) level->cause = verdict.cause;
   }
 }
 
