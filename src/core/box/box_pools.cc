@@ -129,7 +129,7 @@ void BoxPools::State::NoteLevels(const Sight& sight) {
     // A service that waits for room to wake has the level 0.
     if (level != levels.end()) wanted = level->second.sleep == SleepState::kQueued ? 1 : level->second.wanted;
     LevelTrend& trend = trends[service.spec.name] = std::move(before[service.spec.name]);
-    trend.Note(sight.now, wanted);
+    trend.Note(sight.now, wanted, level == levels.end() ? ReasonCode::kNone : level->second.reason.code);
   }
 }
 

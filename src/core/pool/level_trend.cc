@@ -10,7 +10,13 @@ constexpr Duration kTrendSpanMin = 30s;  // the scaler may take several seconds 
 
 }  // namespace
 
-void LevelTrend::Note(Time now, std::uint32_t level) {
+void LevelTrend::Note(Time now, std::uint32_t level, ReasonCode reason) {
+  // A verdict leaves the replicas that help. A later rise is a retry.
+  const bool is_verdict = reason == ReasonCode::kScalingFutile && (reason != reason_ || level < latest_);
+  latest_ = level;
+  reason_ = reason;
+  if (reason != ReasonCode::kNone && !is_verdict && !changes_.empty())
+    level = std::min(level, changes_.back().second);
   if (changes_.empty() || changes_.back().second != level) changes_.emplace_back(now, level);
   while (changes_.size() > 1 && changes_[1].first < now - kTrendMemory) changes_.pop_front();
 }
@@ -28,7 +34,7 @@ std::uint32_t LevelTrend::Ahead(Time now, Duration lead) const {
   // Each is the highest of a long time, so that the return from a dip is no rise.
   const auto before = [&](int spans) { return HighestBetween(now - kTrendMemory, now - spans * span); };
   const std::uint32_t level = changes_.back().second, middle = before(1), first = before(2);
-  if (level <= middle || middle <= first) return level;
+  if (reason_ != ReasonCode::kNone || level <= middle || middle <= first) return level;
   return level + static_cast<std::uint32_t>(std::min(level - middle, middle - first) * lead / span);
 }
 

@@ -291,6 +291,29 @@ TEST(LevelTrend, CarriesARampOnButNeitherAStepNorTheReturnFromADip) {
   EXPECT_EQ(ahead({18, 10, 14, 18}), 18U);
 }
 
+TEST(LevelTrend, FollowsNoRiseThatIsUntestedOrFutile) {
+  using enum ReasonCode;
+  const struct {
+    const char* why;
+    std::uint32_t level;
+    ReasonCode reason;
+    std::uint32_t followed;
+  } steps[] = {
+      {"calm", 1, kNone, 1},
+      {"the first rise of a storm", 20, kLosesRequests, 1},
+      {"three replicas help", 3, kScalingFutile, 3},
+      {"a retry", 6, kScalingFutile, 3},
+      {"a fourth helps", 4, kScalingFutile, 4},
+      {"the database has grown", 20, kNone, 20},
+  };
+  LevelTrend trend;
+  Time now{1h};
+  for (const auto& step : steps) {
+    trend.Note(now += 1s, step.level, step.reason);
+    EXPECT_EQ(trend.Ahead(now, 1min), step.followed) << step.why;
+  }
+}
+
 TEST(MachineList, TakesNamesWithAndWithoutAddressesAndNothingElse) {
   EXPECT_EQ(ParseMachineList("a-1\tNone\r\n\n a-2  root@[::1]:22\na-3").value(),
             (std::vector<ListedMachine>{{"a-1", ""}, {"a-2", "root@[::1]:22"}, {"a-3", ""}}));
