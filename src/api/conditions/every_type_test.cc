@@ -121,6 +121,8 @@ NodeView ViewWith(ConditionType type) {
     case kRouteMistake: return OnSite([](Site& s) { s.Replica("web").SetError("it listens on 81", ReasonCode::kListensElsewhere); });
     case kRolledBack: return OnSite([](Site& s) { JudgeVersion(s, true); });
     case kRolloutFailed: return OnSite([](Site& s) { s.Service("web").fallback = "it exited"; });
+    case kScalingFutile: return OnSite([](Site& s) {
+      s.view.steady.pending.push_back({"more replicas do not help web", {ReasonCode::kScalingFutile, "web", "db"}}); });
     case kScalingPaused: return OnSite([](Site& s) {
       s.Service("web").fixed = false;
       s.Service("web").spec.scale = ScaleSpec{.min = 2, .max = 4, .target = ScaleTarget::kMetric, .metric = "queue"};

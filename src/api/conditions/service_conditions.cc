@@ -10,6 +10,7 @@
 #include "api/stacks/stack_history.h"
 #include "api/stacks/verdicts.h"
 #include "api/why/failing.h"
+#include "api/why/futile_scaling.h"
 #include "api/why/outliers.h"
 
 namespace hs {
@@ -155,6 +156,10 @@ void FindServiceConditions(Findings& found) {
     AddFailingRequests(service, with_outliers.contains(service.spec.name), found);
     AddWorseVersion(service, found);
     AddPausedScaling(service, found);
+    if (auto futile = FutileScaling(view, service)) {
+      found.Add(OfService(ConditionType::kScalingFutile, service,
+                          "it is overloaded, and more replicas do not help", *std::move(futile), 0));
+    }
   }
   for (const auto& [service, kill] : MemoryTroubles(view)) {
     found.AddWithTrouble(

@@ -5,6 +5,7 @@
 
 #include "api/load/loads.h"
 #include "api/why/failing.h"
+#include "api/why/futile_scaling.h"
 #include "api/why/outliers.h"
 #include "api/why/why_parts.h"
 #include "core/intent/keys.h"
@@ -64,6 +65,12 @@ std::optional<Finding> LosesRequests(const NodeView& view, const DesiredService&
   // A request is counted when it arrives, and may fail in a later second.
   const double asked_s = std::max({load.arrivals_s, load.refused_s, load.errors_s});
   const auto many = [&](double lost) { return lost >= std::max(kLostLeast, kLostShare * asked_s); };
+  if (many(load.refused_s) && FutileScaling(view, service)) {
+    return Finding{.cause = fmt::format("{} refuses {:.1f} of {:.1f} requests/s", service.spec.name,
+                                        load.refused_s, asked_s),
+                   .advice = {},
+                   .code = ReasonCode::kLosesRequests};
+  }
   if (many(load.refused_s)) {
     std::string cause = fmt::format(
         "{} refuses {:.1f} of {:.1f} requests/s: that is more traffic in total than its {} can handle",

@@ -18,6 +18,7 @@
 #include "api/stacks/sleep_warnings.h"
 #include "api/stacks/stop_handlers.h"
 #include "api/stacks/verdicts.h"
+#include "api/why/futile_scaling.h"
 #include "api/why/outliers.h"
 #include "api/why/shortage_advice.h"
 #include "api/why/why_parts.h"
@@ -366,6 +367,7 @@ Finding Find(const NodeView& view, const DesiredService& service, int chain) {
     found.cause = AsAsked(view, service, count.desired);
     found.well = true;
   }
+  if (count.healthy > 0) AddFutileScaling(view, service, found);
   for (const RouteMistake& mistake : RouteMistakes(view, name)) {
     found.cause = found.well ? mistake.saying.what : found.cause + "; " + mistake.saying.what;
     found.well = false;

@@ -97,6 +97,8 @@ constexpr ConditionRow kRows[] = {
      "a box's [door](DOOR.md) cannot serve a published service"},
     {kRouteMistake, "route-mistake", "route", kService, kWarning, 10min, kNothing, kAlone,
      "a route or a published port does not lead to its healthy service"},
+    {kScalingFutile, "scaling-futile", "bottleneck", kService, kWarning, 5min, kNothing, kFollows,
+     "a service is overloaded, and [more replicas do not help](SCALING.md#when-more-replicas-do-not-help)"},
     {kScalingPaused, "scaling-paused", "scaling", kService, kWarning, 10min, kNothing, kFollows,
      "the metric that `x-scale` follows is not reported"},
     {kRunFailed, "run-failed", "run", kService, kWarning, 0s, kNothing, kFollows,

@@ -59,6 +59,7 @@ enum class ConditionType : std::uint8_t {
   kPathFails,
   kDoorFails,
   kRouteMistake,
+  kScalingFutile,
   kScalingPaused,
   kRunFailed,
   kRunOverdue,

@@ -112,6 +112,11 @@ NodeView Node::Impl::View(Now now, DocumentsSeen* seen) const {
     view.slices[self_] = orders_.slice();  // a new controller may not have written ours yet
   view.events = board_.Events();
   view.steady = steady_.Fresh(sight, share_.Knows(regions_.map().own()));
+  // The cluster is steady meanwhile, as it is while a version is compared.
+  for (const auto& [name, level] : levels) {
+    if (level.reason.code == ReasonCode::kScalingFutile)
+      view.steady.pending.emplace_back(level.cause, level.reason);
+  }
   view.intent_digest = intent_.digest();
   view.links = LinksOf(sight, router_.routing());
   LoadReport load = loads_.table().Sum(now.mono);
