@@ -60,8 +60,10 @@ void Traffic::Second() {
   TrafficSecond second;
   std::vector<std::uint32_t> by_host;
   const std::uint32_t ready = Ready(by_host);
+  double capacity_s = ready * options_.per_replica_s;
+  if (options_.shared_s) capacity_s = std::min(capacity_s, options_.shared_s());
   for (int tick = 0; tick < RequestQueue::kTicks; ++tick) {
-    const RequestQueue::Passed passed = queue_.Tick(rate, ready * options_.per_replica_s);
+    const RequestQueue::Passed passed = queue_.Tick(rate, capacity_s);
     second.arrivals += passed.arrivals;
     second.refused += passed.arrivals - passed.taken;
     second.completions += passed.done;

@@ -9,6 +9,7 @@
 // service time, exponentially spread.
 #pragma once
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -27,6 +28,8 @@ struct TrafficOptions {
   double deadline_s = 1;             // a request waits no longer
   double cores = 1;                  // that a replica uses at its capacity
   Measurements* reporter = nullptr;  // null: these requests are all that agents measure
+  // The requests that all replicas together answer in a second, as with one database. Null: no such limit.
+  std::function<double()> shared_s = nullptr;
 };
 
 // One second as it was. Rates are per second.

@@ -30,6 +30,7 @@
 #include "sim/placement/callers.h"
 #include "sim/placement/fragment_checkers.h"
 #include "sim/placement/full_boxes.h"
+#include "sim/pool/bottleneck_seed.h"
 #include "sim/pool/pool_seed.h"
 #include "sim/record/recorded_events.h"
 #include "sim/stacks/judged_versions.h"
@@ -224,6 +225,10 @@ void SeedRun::BeginTraffic() {
   const auto steady = static_cast<std::size_t>(ToMs(options_.converge_within) / 1000) + 60;
   for (const char* service : {"shop1", "blog1"}) {
     TrafficOptions of{.service = service, .reporter = callers_ ? &callers_->measurements() : &*measurements_};
+    if (of.service == "blog1" && result_.seed % 2 == 0) {  // Its database is the limit.
+      of.shared_s = [] { return 120.0; };
+      of.cores = 0.2;
+    }
     double rate = 0;
     for (std::size_t second = 0; second < changing + steady; ++second) {
       if (second % 10 == 0 && second < changing) rate = prng.Chance(0.3) ? 0 : prng.Unit() * 700;
@@ -477,7 +482,10 @@ SwarmResult RunSeed(std::uint64_t seed, const SwarmOptions& options) {
   }
   if (result.features.contains(Feature::kPools)) {
     Prng prng(seed);
-    RunPoolSeed(DrawWorld(seed, options, prng), options, GeneratorOf(seed, Feature::kPools), result);
+    const WorldOptions like = DrawWorld(seed, options, prng);
+    RunPoolSeed(like, options, GeneratorOf(seed, Feature::kPools), result);
+    if (Prng storm(Mix64(seed ^ 0x570a3ULL)); storm.Chance(0.4))
+      RunBottleneckSeed(like, options, storm, result);
   }
   return result;
 }
