@@ -15,6 +15,7 @@ constexpr double kCpuShareBusy = 0.7;   // share of their CPU above which replic
 constexpr double kGainCertain = 3;      // standard errors
 constexpr double kGainLikely = 2;
 constexpr double kSameAnswers = 1.05;  // a smaller ratio of answers is no difference
+constexpr double kLateAnswerSeconds = 2;
 constexpr double kGainWorthReplica = 1.15;
 constexpr double kChangedAnswers = 1.25;
 constexpr int kSecondsUnsettled = 2;  // loads are that much older than replica counts
@@ -33,6 +34,11 @@ bool TurnsRequestsAway(const ScaleSample& sample) {
   const double few = kUnservedShare * sample.arrivals;
   return sample.refused + sample.abandoned > few ||
          sample.backlog > std::max(few, static_cast<double>(sample.healthy));
+}
+
+// A door that takes waiting requests for long polls admits them all, and they wait inside the replicas.
+bool HasLateAnswers(const ScaleSample& sample) {
+  return sample.completions < sample.arrivals / 2 && sample.response_mean_s.value_or(0) > kLateAnswerSeconds;
 }
 
 // In the first seconds of an overload, the requests pile up inside the replicas, and none is lost yet.
@@ -101,7 +107,7 @@ bool FutilityDetector::Record(const ScaleSample& sample, bool is_overloaded) {
     return false;
   }
   if (!is_overloaded || sample.coverage < kCoverageFull) return false;
-  stage_.push_back({replicas, answers, TurnsRequestsAway(sample)});
+  stage_.push_back({replicas, answers, TurnsRequestsAway(sample) || HasLateAnswers(sample)});
   if (stage_.size() > kStageMax) stage_.pop_front();
   return answers > 0;
 }

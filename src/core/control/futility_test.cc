@@ -47,6 +47,10 @@ struct Site {
     const auto replicas = static_cast<double>(sample.healthy);
     sample.in_flight = backlog + (left > 0 ? replicas : sample.completions / each);
     sample.cpu_share = cpu_when_full * sample.completions / each / replicas;
+    if (!refuses && left > 0) {
+      sample.refused = sample.backlog = sample.queued = 0;
+      sample.response_mean_s = 10;
+    }
     return sample;
   }
 
@@ -91,7 +95,7 @@ struct Site {
   Duration start_up = 2s, warm_up = 0s;
   std::int64_t room = 1000;  // the replicas that fit
   double coverage = 1;
-  bool needs_box = false, has_answers = true;
+  bool needs_box = false, has_answers = true, refuses = true;
 
   Prng prng;
   Time now{};
@@ -130,6 +134,14 @@ TEST(Futility, ReplicasThatBringNoAnswersGoAgainAndEnoughStay) {
       EXPECT_FALSE(site.scaler.futility().IsFutile());
     }
   }
+}
+
+TEST(Futility, RequestsThatWaitInsideTheReplicasAreAnOverloadToo) {
+  Site site(1);
+  site.database = 20;
+  site.refuses = false;
+  site.Run(30, 10);
+  EXPECT_LT(site.UntilFutile(60, 1000), 45);
 }
 
 TEST(Futility, RetriesComeWithGrowingPausesAndFindALargerDatabase) {

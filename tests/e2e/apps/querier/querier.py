@@ -1,7 +1,7 @@
 """A replica with one worker that spends each request in a database, which all replicas share.
 
-The database is the folder DATABASE. Each file in it is a connection, which one request locks for 50 ms. So a replica answers at most 20
-requests a second, and all replicas together 20 for each file. `/healthz` answers at once.
+The database is the folder DATABASE. Each file in it is a connection, which one request locks for 50 ms. So a replica answers
+at most 20 requests a second, and all replicas together 20 for each file. `/healthz` answers at once.
 """
 
 import fcntl
