@@ -11,7 +11,7 @@ SECONDS = 180  # for a verdict or a retry, which take 10 s to a minute
 
 
 class Bottleneck(ClusterCase):
-    SIZE, FIRST = 2, "127.76.40.1"
+    SIZE, FIRST = 2, "127.76.41.1"
 
     def deploy(self, database):
         path = self.write_compose(f"""

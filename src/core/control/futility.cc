@@ -41,10 +41,12 @@ bool HasLateAnswers(const ScaleSample& sample) {
   return sample.completions < sample.arrivals / 2 && sample.response_mean_s.value_or(0) > kLateAnswerSeconds;
 }
 
-// In the first seconds of an overload, the requests pile up inside the replicas, and none is lost yet.
+// In the first seconds of an overload, the requests pile up inside the replicas, and none is lost yet. A single
+// request may just be answered in the next second.
 bool IsOverloadedSecond(const ScaleSample& sample) {
   return sample.has_answers && sample.healthy > 0 &&
-         (TurnsRequestsAway(sample) || sample.completions < (1 - kUnservedShare) * sample.arrivals);
+         (TurnsRequestsAway(sample) ||
+          sample.arrivals - sample.completions > std::max(1.0, kUnservedShare * sample.arrivals));
 }
 
 // Returns by how many standard errors the rate of `one` exceeds `factor` times the rate of `other`. If the

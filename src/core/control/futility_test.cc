@@ -130,7 +130,7 @@ TEST(Futility, ReplicasThatBringNoAnswersGoAgainAndEnoughStay) {
       EXPECT_GT(site.highest, site.scaler.level());
       EXPECT_GE(static_cast<double>(site.scaler.level()) * c.each, c.database);
       EXPECT_LE(site.Run(400, c.storm), c.mean_max);
-      site.Run(15, c.each / 10);
+      site.Run(20, c.each / 10);
       EXPECT_FALSE(site.scaler.futility().IsFutile());
     }
   }
