@@ -122,6 +122,8 @@ networks = Need("bridges, veth, nftables and a writable /proc/sys", lambda: succ
     "ip link add hub type bridge; ip link add type veth; nft add table inet probe; echo 1 >/proc/sys/net/ipv4/ip_forward",
     "--net"), namespaces, programs("ip", "nft"))
 cgroups = Need("a writable cgroup v2", makes_cgroup_v2)
+cpu_limits = Need("a writable CPU cgroup", lambda: makes_cgroup(CGROUPS / "cpu", "cpu.cfs_quota_us")
+                  or makes_cgroup(CGROUPS, "cpu.max"))
 memory_limits = Need("a writable memory cgroup", lambda: makes_cgroup(CGROUPS / "memory", "memory.limit_in_bytes")
                      or makes_cgroup(CGROUPS, "memory.max"))
 container_rights = Need("the right to run containers", lambda: not (mounts.missing() or namespaces.missing()))

@@ -87,6 +87,7 @@ NodeView ViewWith(ConditionType type) {
     case kDiskFails: return OnSite([](Site& s) { s.Box(3).meta.Edit().roles.disk = DiskFault::kFull; });
     case kDiskLow: return OnSite([](Site& s) { s.Report(ReasonCode::kDiskLow); });
     case kBoxMemory: return OnSite([](Site& s) { s.Report(ReasonCode::kMemoryShort); });
+    case kDoorSheds: return OnSite([](Site& s) { s.Report(ReasonCode::kDoorSheds); });
     case kNextKernel: return OnSite([](Site& s) { s.Report(ReasonCode::kNextKernel); });
     case kSyslogOverdue: return OnSite([](Site& s) { s.Report(ReasonCode::kSyslogAway); });
     case kDrainOverdue: return OnSite([](Site& s) { s.Store({DrainKey(TestNode(2)), DrainOrder{TestNode(2)}}); });

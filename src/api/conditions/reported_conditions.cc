@@ -90,8 +90,23 @@ ConditionFinding SharedFinding(const NodeView& view, const NodesSaying& trouble)
   return finding;
 }
 
+ConditionFinding SheddingFinding(const NodeView& view, const std::string& box, const Reason& reason) {
+  ConditionFinding finding{
+      .type = ConditionType::kDoorSheds,
+      .subject = box,
+      .message = fmt::format("the door of {} is overloaded", box),
+      .advice = reason.about == "memory"
+                    ? "give that box more memory, or spread the clients over more boxes"
+                    : "give that box more cores or door-threads, or spread the clients over more boxes"};
+  for (const DesiredService& service : view.services) {
+    if (service.spec.http) finding.related.push_back(service.spec.name);
+  }
+  return finding;
+}
+
 // Returns nothing for a trouble that is not about one box's own resources.
-std::optional<ConditionFinding> OwnFinding(const Member& box, const NodesSaying& trouble) {
+std::optional<ConditionFinding> OwnFinding(const NodeView& view, const Member& box,
+                                           const NodesSaying& trouble) {
   const std::string& name = box.meta->name;
   const std::string& place = trouble.reason.about;
   switch (trouble.reason.code) {
@@ -112,6 +127,8 @@ std::optional<ConditionFinding> OwnFinding(const Member& box, const NodesSaying&
                               .subject = name,
                               .message = fmt::format("the box {} is short of memory", name),
                               .advice = "stop a process there, lower the number of replicas, or add a box"};
+    case ReasonCode::kDoorSheds:
+      return SheddingFinding(view, name, trouble.reason);
     case ReasonCode::kNextKernel:
       return ConditionFinding{
           .type = ConditionType::kNextKernel,
@@ -129,7 +146,7 @@ void AddReportedTrouble(const NodesSaying& trouble, Findings& found) {
   bool is_shared = true;
   for (const Member& box : view.members) {
     if (!IsPresent(box.state) || !std::ranges::binary_search(trouble.nodes, box.meta->name)) continue;
-    std::optional<ConditionFinding> own = OwnFinding(box, trouble);
+    std::optional<ConditionFinding> own = OwnFinding(view, box, trouble);
     if (!own) break;
     is_shared = false;
     own->cause = trouble.what;

@@ -85,6 +85,7 @@ Present PresentOf(const NodeView& view) {
     const std::string_view kind = condition.row().key;
     if (kind == "service" || kind == "answers" || kind == "run")
       troubled(condition.subject, condition.since_ms == 0 ? view.wall_ms : condition.since_ms);
+    if (condition.type == ConditionType::kDoorSheds) present.shedding_doors.insert(condition.subject);
     if (kind == "copy" || kind == "backup-test") present.failed_backups.insert(condition.subject);
   }
   return present;

@@ -39,6 +39,9 @@ CauseWords WordsOfCause(Cause cause) {
       return {"link", "the link between {} failed"};
     case Cause::kDoor:
       return {"door", "the door of {} failed"};
+    case Cause::kDoorSheds:
+      return {"door-sheds", "the door of {} was overloaded and refused connections",
+              "If such load is normal, give {} more cores or memory, or spread the clients over more boxes."};
     case Cause::kMirror:
       return {"mirror", "the mirror of {} lost one of its copies"};
     case Cause::kBadVersion:

@@ -110,8 +110,9 @@ Result<Why> ExplainWith(const NodeView& view, const std::vector<OpenCondition>& 
   Result<Why> why = Explain(view, subject);
   const std::string name = why ? why->subject : std::string(subject);
   const auto open = std::ranges::find_if(conditions, [&](const OpenCondition& condition) {
-    // A service is not unwell because its box or its volume has a condition.
-    const bool is_own = condition.subject == name || FindService(view, name) == nullptr;
+    // A service is not unwell because its box or its volume has a condition. A door that sheds refuses its clients.
+    const bool is_own = condition.subject == name || condition.type == ConditionType::kDoorSheds ||
+                        FindService(view, name) == nullptr;
     return (name == "cluster" || (is_own && condition.Concerns(name))) &&
            (!why || condition.severity > Severity::kInfo);
   });

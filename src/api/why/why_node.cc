@@ -82,7 +82,8 @@ std::string AliveCause(const NodeView& view, const Member& member) {
   for (std::size_t i = 0; report != nullptr && i < report->troubles.size(); ++i) {
     const auto& [message, reason] = report->troubles[i];
     if (i == 0 || reason.code == ReasonCode::kDiskFault || reason.code == ReasonCode::kDiskLow ||
-        reason.code == ReasonCode::kDiskFills || reason.code == ReasonCode::kMemoryShort)
+        reason.code == ReasonCode::kDiskFills || reason.code == ReasonCode::kMemoryShort ||
+        reason.code == ReasonCode::kDoorSheds)
       cause += "; " + message;
   }
   if (report != nullptr && report->use.is_memory_tight) cause += "; its memory is nearly full";

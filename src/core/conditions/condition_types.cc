@@ -35,6 +35,8 @@ constexpr ConditionRow kRows[] = {
      "a disk or a mirrored volume is nearly full, or will be full soon"},
     {kBoxMemory, "box-memory", "box-memory", kBox, kWarning, 1min, kNothing, kAlone,
      "a box is short of memory"},
+    {kDoorSheds, "door-sheds", "door-sheds", kBox, kWarning, 1min, kNothing, kAlone,
+     "a box's door [refuses connections](DOOR.md#when-the-door-is-the-limit) for lack of CPU or memory"},
     {kNextKernel, "next-kernel", "kernel", kBox, kWarning, 5min, kNothing, kAlone,
      "the cluster has mirrors, and a box's [next kernel](MIRRORS.md#kernel-updates) lacks DRBD"},
     {kSyslogOverdue, "syslog-overdue", "syslog", kBox, kWarning, 10min, kNothing, kAlone,

@@ -26,6 +26,7 @@ enum class ConditionType : std::uint8_t {
   kDiskFails,
   kDiskLow,
   kBoxMemory,
+  kDoorSheds,
   kNextKernel,
   kSyslogOverdue,
   kDrainOverdue,

@@ -39,12 +39,14 @@ constexpr Symptom kSymptoms[] = {{"replica.backoff", Cause::kCrash, Remedy::kRes
                                  {"job.failed", Cause::kJob},
                                  {"route.detour", Cause::kLink, Remedy::kNone, true},
                                  {"door.failed", Cause::kDoor, Remedy::kNone, true},
+                                 {"door.sheds", Cause::kDoorSheds, Remedy::kNone, true},
                                  {"mirror.alone", Cause::kMirror, Remedy::kNone, true},
                                  {"mirror.disk-failed", Cause::kMirror, Remedy::kNone, true}};
 constexpr std::pair<std::string_view, Cause> kResolvingKinds[] = {{"replica.returned", Cause::kSickReplica},
                                                                   {"service.recovered", Cause::kRequestsFail},
                                                                   {"route.direct", Cause::kLink},
                                                                   {"door.ok", Cause::kDoor},
+                                                                  {"door.admits", Cause::kDoorSheds},
                                                                   {"mirror.in-step", Cause::kMirror}};
 
 // The loss of a box can raise these kinds of alerts.
@@ -517,6 +519,7 @@ class SymptomGrouper {
     });
     if (root != nullptr) return root;
     if (kind == "service") return Explaining({onset_ms, event.node, event.kind, subject}, Cause::kShortage);
+    if (kind == "door-sheds") return by_key_[{Cause::kDoorSheds, subject}];
     Incident* mirror = of_loss ? by_key_[{Cause::kMirror, subject}] : nullptr;
     return mirror != nullptr && !mirror->unresolved.empty() ? mirror : nullptr;
   }
@@ -573,6 +576,7 @@ class SymptomGrouper {
     if (bursting_.contains(&incident)) return true;
     if (incident.cause == Cause::kLink) return open && present_.detours.contains(incident.subjects);
     if (incident.cause == Cause::kDoor) return open && present_.failed_doors.contains(subject);
+    if (incident.cause == Cause::kDoorSheds) return open && present_.shedding_doors.contains(subject);
     if (incident.cause == Cause::kMirror) return open && present_.degraded_volumes.contains(subject);
     if (incident.cause == Cause::kBackup) return present_.failed_backups.contains(subject);
     // A leak goes on between its kills, until the next one is overdue or the replica is replaced.

@@ -36,6 +36,7 @@ enum class Cause : std::uint8_t {
   kDisk,
   kLink,
   kDoor,
+  kDoorSheds,
   // This cause concerns a volume.
   kMirror,
   // The following causes concern a service.
@@ -118,6 +119,7 @@ struct Present {
   std::set<std::string> absent_boxes;
   std::set<std::string> failed_disks;  // The names of the boxes whose disk has failed.
   std::set<std::string> failed_doors;
+  std::set<std::string> shedding_doors;
   std::set<std::string> degraded_volumes;
   std::set<std::set<std::string>> detours;  // pairs of boxes that have no direct link
   // For each service with a problem, holds when the problem began.

@@ -309,6 +309,7 @@ Result<void> Agent::Run() {
     disk_.Start(options_.tunables.mirror_patience);
     memory_ = std::make_shared<MemoryWatch>(driver_, *processes_, *one_offs_, identity_.node, DataPath());
     memory_->ReadLevels();
+    proxies_->GuardDoor(node_->Members().at(identity_.node).meta->name, [this] { TellBox(); });
     ArmPulse();
     // The others may have ended the change of keys that this box is in the middle of.
     if (identity_.other && identity_.other->former) {

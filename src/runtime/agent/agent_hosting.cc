@@ -60,6 +60,7 @@ void Agent::TellBox() {
     troubles.push_back({problem, {ReasonCode::kDeviceFile}});
   if (syslog_ && !syslog_->Trouble().empty())
     troubles.push_back({syslog_->Trouble(), {ReasonCode::kSyslogAway}});
+  if (std::optional<Condition> sheds = proxies_->DoorTrouble()) troubles.push_back(*std::move(sheds));
   Feed(BoxSeen{std::move(labels), std::move(troubles)});
 }
 

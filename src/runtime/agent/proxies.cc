@@ -1,5 +1,7 @@
 #include "runtime/agent/proxies.h"
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <boost/asio/post.hpp>
 #include <thread>
@@ -12,6 +14,7 @@
 #include "runtime/agent/log.h"
 #include "runtime/door/files.h"
 #include "runtime/door/wake_gate.h"
+#include "runtime/network/conntrack_limit.h"
 #include "runtime/network/range.h"
 #include "runtime/network/rules.h"
 #include "runtime/os/files.h"
@@ -110,6 +113,25 @@ Result<std::uint16_t> Proxies::PrepareNames(const DoorPorts& ports, const AgentO
       Log("failed TCP connections are not detected: {}", listens.error().message);
   }
   return *port;
+}
+
+void Proxies::GuardDoor(std::string box_name, std::function<void()> changed) {
+  DoorGuard::Callbacks callbacks;
+  callbacks.worker = [this] { return door_->worker(); };
+  callbacks.trouble_changed = [this, name = std::move(box_name), tell = std::move(changed)] {
+    const std::optional<Condition>& trouble = guard_->trouble();
+    box_.Feed(Happened{trouble ? Decision{"door.sheds", name, trouble->message, trouble->reason}
+                               : Decision{"door.admits", name, "the door admits all connections again"}});
+    tell();
+  };
+  guard_ = std::make_unique<DoorGuard>(box_.loop(), config_, std::move(callbacks));
+}
+
+void Proxies::MeasureUse() {
+  use_->Look(table_);
+  if (is_conntrack_sized_ || table_.services.empty()) return;
+  is_conntrack_sized_ = RaiseConntrackLimit(static_cast<std::uint64_t>(sysconf(_SC_PHYS_PAGES)) *
+                                            static_cast<std::uint64_t>(getpagesize()));
 }
 
 WakeGate& Proxies::GateOf(GateProxy proxy) {
@@ -243,6 +265,7 @@ void Proxies::TellWays() {
 }
 
 void Proxies::Shutdown(std::function<void()> done) {
+  guard_.reset();
   door_->Shutdown([this, done = std::move(done)] { names_->Shutdown(done); });
 }
 

@@ -5,6 +5,7 @@
 #pragma once
 
 #include "runtime/agent/connection_meter.h"
+#include "runtime/agent/door_guard.h"
 #include "runtime/agent/options.h"
 #include "runtime/agent/transport.h"
 #include "runtime/door/door.h"
@@ -29,7 +30,10 @@ class Proxies {
   // The last table again, with the present tunnels.
   void Apply();
   void TellWays();
-  void MeasureUse() { use_->Look(table_); }  // once a second
+  void MeasureUse();  // once a second
+  // Once, when the node runs. `changed` is called when DoorTrouble() changes.
+  void GuardDoor(std::string box_name, std::function<void()> changed);
+  std::optional<Condition> DoorTrouble() const { return guard_ ? guard_->trouble() : std::nullopt; }
   bool HaveReadAuthorities() const;
   // Ends both for good.
   void Shutdown(std::function<void()> done);
@@ -53,6 +57,7 @@ class Proxies {
   DoorConfig config_;
   DoorTable table_;  // as the node gave it
   bool has_services_ = false;
+  bool is_conntrack_sized_ = false;
   Pacer idle_{box_.loop(), 8, 5ms};  // drained replicas that have nothing left to do
   std::unique_ptr<UseMeter> use_;
   ConnectionMeter connections_{box_.loop(), [this](std::vector<ReplicaSample> samples) {
@@ -60,6 +65,7 @@ class Proxies {
                                }};
   std::unique_ptr<ServiceNames> names_;
   std::unique_ptr<HaproxyDoor> door_;  // calls `names_`, and so ends first
+  std::unique_ptr<DoorGuard> guard_;   // calls `door_`
 };
 
 }  // namespace hs

@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "core/control/limit.h"
 #include "runtime/door/forwarding.h"
+#include "runtime/door/ramps.h"
 #include "runtime/door/sessions.h"
 
 namespace hs {
@@ -139,7 +140,7 @@ std::string DoorServerWriter::operator()(const std::string& backend, const std::
     // Said in full: HAProxy 3.3 would send the request's host, and want it in the certificate.
     words += fmt::format(" ssl crt {} ca-file {} verify required sni str({}) alpn {}",
                          EscapeWord(config_.certificate_pem), EscapeWord(config_.ca_pem), name, service);
-    if (backend.starts_with("b_")) words += shared;
+    if (backend.starts_with("b_")) words += shared + std::string(kRampWords);
   } else if (backend.starts_with("in_")) {
     // Shared by the requests of one connection from a door, and let go before most applications would close
     // them. The limit is where ConcurrencyLimit starts.

@@ -16,9 +16,11 @@
 #include "runtime/door/connection_log.h"
 #include "runtime/door/forwarding.h"
 #include "runtime/door/header_limit.h"
+#include "runtime/door/ramps.h"
 #include "runtime/door/request_log.h"
 #include "runtime/door/rules.h"
 #include "runtime/door/shaping.h"
+#include "runtime/door/shedding.h"
 #include "runtime/door/sites.h"
 #include "runtime/door/stats.h"
 #include "runtime/door/sticky.h"
@@ -73,6 +75,8 @@ std::string RenderDefaults(const DoorConfig& config) {
                      RenderUnreadRequest(config) + RenderSmallRetries());
 }
 
+// By default HAProxy keeps no idle connection once a quarter of its descriptors are in use. Behind 2,000 web sockets,
+// each request to another box would then cost a handshake.
 void RenderGlobal(std::string& out, const DoorTable& table, const DoorConfig& config) {
   out += fmt::format(R"(global
 {}{}{}  nbthread {}
@@ -81,12 +85,14 @@ void RenderGlobal(std::string& out, const DoorTable& table, const DoorConfig& co
   ssl-default-server-options ssl-min-ver TLSv1.3
   tune.ssl.cachesize 1000
   tune.pattern.cache-size 0
+  tune.pool-low-fd-ratio 80
+  tune.pool-high-fd-ratio 90
   crt-base {}
-{}{}
+{}{}{}
 defaults
 {})",
                      RenderWorker(config), RenderCurves(), RenderHeaderRoom(config), config.threads,
-                     config.connections_max, EscapeWord(config.dir + "/sites"),
+                     config.connections_max, EscapeWord(config.dir + "/sites"), RenderSheddingGlobal(),
                      std::ranges::any_of(table.services, HasTcp) ? kConnectionRulesGlobal : "",
                      RenderRulesGlobal(table, config), RenderDefaults(config));
 }
@@ -148,9 +154,10 @@ void RenderDoor(std::string& out, const DoorTable& table, const DoorConfig& conf
   } else {
     out += "frontend door\n" + BindLines(config.door, bound);
   }
+  out += RenderConnectionShedding() + (secure ? RenderHandshakeWindow(config) : "");
   out += RenderProxyProtocol(config);
   RenderInside(out, config);
-  out += RenderClientAddress(config) + RenderRequestLimit(config) +
+  out += RenderClientAddress(config) + RenderRequestShedding() + RenderRequestLimit(config) +
          RenderClient(config, secure ? "https" : "http");
   RenderUrgencyAtDoor(out);
   out +=
@@ -194,9 +201,10 @@ void RenderPort(std::string& out, const DoorTable& table, const DoorService& ser
                 const PublishedPort& port, const Endpoint& endpoint, const DoorConfig& config,
                 std::uint32_t tcp_share, std::set<Endpoint>& bound) {
   out += fmt::format("frontend p_{}\n{}", port.port, BindLines(endpoint, bound));
-  out += RenderProxyProtocol(config);
+  out += RenderConnectionShedding() + RenderProxyProtocol(config);
   if (port.http) {
-    out += RenderClientAddress(config) + RenderRequestLimit(config) + RenderClient(config, "http");
+    out += RenderClientAddress(config) + RenderRequestShedding() + RenderRequestLimit(config) +
+           RenderClient(config, "http");
     RenderInside(out, config);
     RenderUrgencyAtDoor(out);
     out += RenderForged(service, "");
@@ -242,14 +250,14 @@ void RenderInbound(std::string& out, const DoorTable& table, const std::vector<c
                      tcp ? "tcp-request content reject" : "http-request deny deny_status 403",
                      EscapeWord(RemovedPath(config)));
   if (tcp) {
-    out += RenderConnectionLog(config);
+    out += RenderConnectionShedding() + RenderConnectionLog(config);
     out += fmt::format(
         "  mode tcp\n  maxconn {}\n{}  tcp-request content reject unless {{ ssl_fc_alpn -m found }}\n"
         "{}{}  use_backend int_%[ssl_fc_alpn]\n\n",
         TcpShare(config), kClientAlive, RenderTcpWait(table, config, "ssl_fc_alpn,regsub(^,int_)"),
         kForwardedRule);
   } else {
-    out += RenderReplicaHeader();
+    out += RenderInboundShedding(config) + RenderReplicaHeader();
     // Without a service both floors agree on, the request was meant for a service this node does not know
     // (yet).
     out += fmt::format(
@@ -360,6 +368,7 @@ void RenderBackends(std::string& out, const DoorService& service, bool shares, c
   out += fmt::format("backend b_{}{}\n", name, shares ? " from upper" : "");
   if (!shares) RenderUpper(out, name, words.SpeaksHttp2("b_" + name));
   out += RenderTimeouts(service);
+  out += kRampQueueTimeout;
   out += RenderStickyBox(service, config);
   RenderServers(out, backends, "b_" + name, std::cref(words));
   out += fmt::format("\nbackend in_{}{}\n", name, shares ? " from lower" : "");
@@ -479,6 +488,7 @@ std::string RenderConfig(const DoorTable& table, const DoorConfig& config, const
     }
   }
   RenderBudget(out);
+  out += RenderSheddingTables();
   out += RenderAnswersTable();
   RenderOwn(out, config);
   out += RenderForwarding(table, config);

@@ -167,6 +167,7 @@ struct HaproxyDoor::Impl : std::enable_shared_from_this<Impl> {
   std::optional<WallTimer::time_point> silent_since;  // the master
   std::optional<WallTimer::time_point> stuck_since;   // the worker, though its master answers
   pid_t watched = 0;
+  pid_t newest_worker = 0;
   bool first_round = true;
   // The last whole round, if it left nothing to do.
   struct Settled {
@@ -263,6 +264,8 @@ void HaproxyDoor::AwaitStatus(std::function<void()> done) {
 }
 
 WakeGate& HaproxyDoor::gate() { return impl_->gate; }
+
+int HaproxyDoor::worker() const { return impl_->newest_worker; }
 
 void HaproxyDoor::LookAtLimits() { impl_->limited->Look(); }
 
@@ -425,6 +428,7 @@ awaitable<void> HaproxyDoor::Impl::Converge(Round& round) {
     co_return;
   }
   silent_since.reset();
+  newest_worker = processes->worker;
   if (watched != processes->master) {
     watched = processes->master;
     asio::co_spawn(io, Watch(watched), asio::detached);

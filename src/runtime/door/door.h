@@ -81,6 +81,9 @@ class HaproxyDoor {
 
   WakeGate& gate();
 
+  // The process id of HAProxy's newest worker when it last answered, or 0.
+  int worker() const;
+
   // Ends HAProxy for good (the node leaves). `done` is called when it is gone or 5 s have passed.
   void Shutdown(std::function<void()> done);
 

@@ -68,6 +68,25 @@ Result<std::vector<SocketState>> ListSocketsInStates(std::uint32_t wanted,
 
 }  // namespace
 
+Result<std::uint32_t> AcceptQueueLength(const Endpoint& listener) {
+  Result<Netlink> kernel = Netlink::Open(NETLINK_SOCK_DIAG);
+  if (!kernel) return std::unexpected(kernel.error());
+  inet_diag_req request{};
+  request.idiag_family = AF_INET;
+  request.idiag_states = 1U << TCP_LISTEN;
+  request.id.idiag_sport = htons(listener.port);
+  std::uint32_t length = 0;
+  const Result<void> listed =
+      kernel->List({TCPDIAG_GETSOCK, NLM_F_DUMP, request}, [&](const nlmsghdr& message) {
+        const auto& row = *static_cast<const inet_diag_msg*>(NLMSG_DATA(&message));
+        const Endpoint local = DiagEndpoint(row.idiag_family, row.id.idiag_src, row.id.idiag_sport);
+        if (local == listener || (local.ip.IsUnspecified() && listener.ip.IsUnspecified()))
+          length += row.idiag_rqueue;
+      });
+  if (!listed) return std::unexpected(listed.error());
+  return length;
+}
+
 Endpoint DiagEndpoint(int family, const std::uint32_t* words, std::uint16_t port) {
   IpAddress ip = AddressOf(ntohl(words[0]));
   if (family == AF_INET6) std::memcpy(ip.bytes.data(), words, ip.bytes.size());

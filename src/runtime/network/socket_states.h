@@ -18,6 +18,9 @@ Result<std::vector<SocketState>> ListPeerSocketStates();
 // Returns the sockets in CLOSE-WAIT. The kernel leaves out all others.
 Result<std::vector<PeerClosedSocket>> ListPeerClosedSockets();
 
+// Returns how many connections wait to be accepted at a listener. One on all addresses counts with both families.
+Result<std::uint32_t> AcceptQueueLength(const Endpoint& listener);
+
 // Converts an address and a port of an inet_diag_sockid.
 Endpoint DiagEndpoint(int family, const std::uint32_t* words, std::uint16_t port);
 

@@ -1,0 +1,43 @@
+// Keeps the limits of a door's servers for other boxes, as core/door/connection_ramp.h decides them. Pure text.
+//
+// Only services with many requests have such limits. The caller sends the questions and the orders to HAProxy's master.
+#pragma once
+
+#include <map>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/door/connection_ramp.h"
+
+namespace hs {
+
+// Words of such a server. With a queue of its own, a full server is still chosen by least connections. Otherwise a dead
+// box, which refuses at once and so is never full, would get every request and every retry.
+inline constexpr std::string_view kRampWords = " maxqueue 100000";
+// A line of its backend. Requests wait there only for handshakes.
+inline constexpr std::string_view kRampQueueTimeout = "  timeout queue 10s\n";
+
+class DoorRamps {
+ public:
+  static std::string RatesQuestion();
+  // Reads the answer to RatesQuestion(), and returns the questions about servers.
+  std::vector<std::string> ServerQuestions(Time now, std::string_view rates);
+  // Reads the answer to one of those questions, and returns the orders.
+  std::vector<std::string> Orders(Time now, std::string_view servers);
+  // A reload has replaced that worker. Returns the orders that lift its limits.
+  std::vector<std::string> Retire(int worker);
+
+  // There are limits, or an earlier agent may have left some.
+  bool HasLimits() const { return !ramps_.empty() || !knows_all_; }
+  bool HasWaiting() const { return has_waiting_; }
+
+ private:
+  std::map<std::string, Time, std::less<>> busy_until_;  // by backend
+  std::map<std::string, ConnectionRamp> ramps_;          // by BACKEND/SERVER
+  bool knows_all_ = false;
+  bool has_waiting_ = false;
+};
+
+}  // namespace hs

@@ -1,0 +1,41 @@
+#include "runtime/door/ramps.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+namespace hs {
+namespace {
+
+using testing::ElementsAre;
+using testing::IsEmpty;
+
+constexpr std::string_view kBusyWeb = "# table: budget\n0x1: key=b_web use=0 exp=1 http_req_rate(1000)=500\n";
+
+TEST(DoorRamps, OnlyABusyServicesServersOnOtherBoxesAreLimited) {
+  DoorRamps ramps;
+  ramps.ServerQuestions(Time{}, kBusyWeb);
+  EXPECT_THAT(
+      ramps.Orders(
+          Time{},
+          "# pxname\nb_web,own,0,0,1,1,,\nb_web,n2,0,0,1,1,,\nb_quiet,n2,0,0,1,1,,\nin_web,r1,0,0,1,1,9,\n"),
+      ElementsAre("@1 set maxconn server b_web/n2 9"));
+  EXPECT_THAT(ramps.ServerQuestions(Time{} + 1s, ""), ElementsAre("@1 show stat b_web 4 -1"));
+  EXPECT_THAT(ramps.Orders(Time{} + 1s, "# pxname\nb_web,n2,40,0,9,9,9,\n"),
+              ElementsAre("@1 set maxconn server b_web/n2 17"));
+  EXPECT_TRUE(ramps.HasWaiting());
+  EXPECT_THAT(DoorRamps(ramps).Retire(77), ElementsAre("@!77 set maxconn server b_web/n2 1000000"));
+  EXPECT_THAT(ramps.Orders(Time{} + 6s, "# pxname\nb_web,n2,0,0,1,9,17,\n"),
+              ElementsAre("@1 set maxconn server b_web/n2 1000000"));
+  EXPECT_THAT(ramps.ServerQuestions(Time{} + 11s, ""), IsEmpty());
+  EXPECT_FALSE(ramps.HasLimits());
+}
+
+TEST(DoorRamps, TheLimitsOfAnEarlierAgentAreLifted) {
+  DoorRamps ramps;
+  EXPECT_THAT(ramps.ServerQuestions(Time{}, ""), ElementsAre("@1 show stat -1 4 -1"));
+  EXPECT_THAT(ramps.Orders(Time{}, "# pxname\nb_web,n2,0,0,1,9,17,\n"),
+              ElementsAre("@1 set maxconn server b_web/n2 1000000"));
+}
+
+}  // namespace
+}  // namespace hs
