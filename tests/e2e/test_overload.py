@@ -40,10 +40,10 @@ class Overload(ClusterCase):
         for node in self.cluster.nodes:
             self.wait_door(node)
 
-    def drive(self, *words, rate=OVER):
+    def drive(self, *words):
         """(while it lasted, afterwards): sums over seconds, by class."""
         doors = ",".join(node.door for node in self.cluster.nodes)
-        done = subprocess.run([built("overload_load"), "--doors", doors, *words, f"{USUAL}:4", f"{rate}:{SECONDS}",
+        done = subprocess.run([built("overload_load"), "--doors", doors, *words, f"{USUAL}:4", f"{OVER}:{SECONDS}",
                                f"{USUAL}:5"], capture_output=True, text=True, check=True, timeout=PATIENCE)
         rows = [json.loads(line) for line in done.stdout.splitlines()]
 
@@ -81,8 +81,7 @@ class Overload(ClusterCase):
             self.assertEqual(headers.get("retry-after"), "1")
             self.assertNotIn("x-homeostat-refused", headers)
             self.assertIn(b"try again", body)
-        # The retries triple this rate. At twice as much, the doors of a slow machine run out of CPU before they can prioritize.
-        over, after, total = self.drive("--urgent", "0.1", "--retries", "3", rate=OVER // 2)
+        over, after, total = self.drive("--urgent", "0.05", "--retries", "3")
         self.assertGreater(total(over, "born_served", True), 0.8 * total(over, "offered", True))
         self.assertLess(total(over, "born_served", False), 0.5 * total(over, "offered", False))
         self.assertGreaterEqual(total(after, "born_served"), 0.95 * total(after, "offered"), "it did not recover")
