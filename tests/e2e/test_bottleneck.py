@@ -3,9 +3,10 @@
 import os
 import pathlib
 import shutil
+import time
 import unittest
 
-from support import ClusterCase, HERE, long_only
+from support import ClusterCase, HERE, get, long_only
 
 SECONDS = 180  # for a verdict or a retry, which take 10 s to a minute
 
@@ -38,6 +39,9 @@ class Bottleneck(ClusterCase):
         self.deploy(database)
         door = self.cluster.nodes[0]
         self.wait_door(door)
+        for _ in range(20):
+            self.assertEqual(get(door.door)[0], 200)
+            time.sleep(0.25)
         with self.load(door, rate=120) as load:
             self.cluster.wait(lambda: self.scale_events("futile"), SECONDS, "the verdict", every=1)
             self.assertTrue(self.scale_events("up"), "more replicas were tried")

@@ -18,6 +18,7 @@ constexpr double kSameAnswers = 1.05;  // a smaller ratio of answers is no diffe
 constexpr double kLateAnswerSeconds = 2;
 constexpr double kGainWorthReplica = 1.15;
 constexpr double kChangedAnswers = 1.25;
+constexpr double kCalmFade = 0.95;    // with each calm second that has answers
 constexpr int kSecondsUnsettled = 2;  // loads are that much older than replica counts
 constexpr int kSecondsCalm = 10;      // without overload, after which it is over
 constexpr int kSecondsUntested = 20;  // the longest that a pool waits for a comparison
@@ -149,9 +150,19 @@ void FutilityDetector::Retry(Time now, std::int64_t level) {
   verdict_->since = now;
 }
 
+// Replicas that start within a second leave no time to measure the stage before. But each replica of that stage could
+// answer one request after the other, as quickly as in calm. A bound above the later answers belongs to other requests.
+StageAnswers FutilityDetector::BaseFor(const StageAnswers& more) const {
+  const StageAnswers& base = *overload_.base;
+  if (base.seconds >= kStageMin || calm_seconds_sum_ <= 0) return base;
+  const double least = base.replicas * calm_answers_ / calm_seconds_sum_;
+  if (least <= base.PerSecond() || least > kChangedAnswers * more.PerSecond()) return base;
+  return {.replicas = base.replicas, .answers = least * kStagePatienceMin, .seconds = kStagePatienceMin};
+}
+
 FutilityNews FutilityDetector::Compare(Time now, const ScaleSample& sample) {
   if (stage_.size() < kStageMin) return FutilityNews::kNone;
-  const StageAnswers fewer = *overload_.base, more = NewerHalf();
+  const StageAnswers more = NewerHalf(), fewer = BaseFor(more);
   const double half_gain = (1 + more.replicas / fewer.replicas) / 2;
   const double excess = ExcessOfRate(more, fewer, half_gain);
   const bool has_collapsed = more.PerSecond() < fewer.PerSecond() / 2;
@@ -229,6 +240,10 @@ FutilityNews FutilityDetector::Step(Time now, const ScaleSample& sample, std::in
   if (overload_.seconds_risen && sample.starting == 0)
     overload_.seconds_risen = std::min(*overload_.seconds_risen, kSecondsUntested) + 1;
   if (!is_overloaded) {
+    if (seconds_calm_ > kSecondsUnsettled && sample.completions > 0 && sample.response_mean_s) {
+      calm_answers_ = kCalmFade * calm_answers_ + sample.completions;
+      calm_seconds_sum_ = kCalmFade * calm_seconds_sum_ + sample.completions * *sample.response_mean_s;
+    }
     if (seconds_calm_ > 1) overload_.is_in_doubt = false;
     if (seconds_calm_ < kSecondsCalm) return FutilityNews::kNone;
     overload_ = {};

@@ -89,6 +89,7 @@ class FutilityDetector {
   StageAnswers NewerHalf() const { return Sum(stage_.size() / 2, stage_.size()); }
   std::size_t Patience(const ScaleSample& sample) const;
   bool IsComparable(double replicas, std::int64_t level) const;
+  StageAnswers BaseFor(const StageAnswers& more) const;
   FutilityNews Compare(Time now, const ScaleSample& sample);
   FutilityNews WatchHeld(Time now, std::int64_t level);
   FutilityNews KeepSchedule(Time now, const ScaleSample& sample, std::int64_t level);
@@ -101,6 +102,8 @@ class FutilityDetector {
   int seconds_calm_ = 0;
   int seconds_silent_ = 0;  // overloaded, and without any answer
   bool lacks_cpu_ = false;
+  // Decaying sums over the answers in calm, and over their times.
+  double calm_answers_ = 0, calm_seconds_sum_ = 0;
   Overload overload_;
   std::optional<Verdict> verdict_;
   Comparison comparison_;

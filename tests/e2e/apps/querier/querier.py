@@ -1,7 +1,7 @@
 """A replica with one worker that spends each request in a database, which all replicas share.
 
 The database is the folder DATABASE. Each file in it is a connection, which one request locks for 50 ms. So a replica answers
-at most 20 requests a second, and all replicas together 20 for each file. `/healthz` answers at once. It starts in 3 s.
+at most 20 requests a second, and all replicas together 20 for each file. `/healthz` answers at once.
 """
 
 import fcntl
@@ -41,5 +41,4 @@ class Server(http.server.ThreadingHTTPServer):
     request_queue_size = 1024
 
 
-time.sleep(3)
 Server((os.environ.get("HOST", "127.0.0.1"), int(os.environ["PORT"])), Handler).serve_forever()
