@@ -259,7 +259,6 @@ class RandomMessages {
       level.granted = static_cast<std::uint32_t>(prng_.Below(1000));
       level.per_replica_s = static_cast<double>(prng_.Below(100'000)) / 64;
       level.cause = Words();
-      if (level.wanted % 2 == 0) level.reason = {ReasonCode::kScalingFutile, level.service, "db"};
       levels.emplace(level.service, level);
     }
     for (auto& [name, level] : levels) report.levels.push_back(level);

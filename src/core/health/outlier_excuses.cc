@@ -37,6 +37,23 @@ std::uint32_t CountWaitingAtLastResponse(const AnswerHistory& history) {
   return last == history.merged.rend() ? 0 : last->waiting;
 }
 
+// Returns the requests that have stayed open for 10 s while the replica responded to others. By Little's law, the
+// response times explain a number of open requests, and these are left out.
+std::uint32_t CountHeldPolls(const AnswerHistory& history) {
+  constexpr Duration kHeldFor = 10s;
+  const Time from = history.exact.back().at - kHeldFor;
+  const AnswerCounts counts = history.Sum(from);
+  if (history.exact.front().at > from || counts.timed == AnswerCounts{}.timed) return 0;
+  double held = history.exact.back().waiting;
+  for (auto entry = history.exact.rbegin(); entry != history.exact.rend(); ++entry) {
+    held = std::min<double>(held, entry->waiting);
+    if (entry->at <= from) break;
+  }
+  for (std::size_t i = 0; i < TimeClassOf(kHeldFor); ++i)
+    held -= counts.timed[i] * ToSeconds(StartOfClass(i + 1)) / ToSeconds(kHeldFor);
+  return static_cast<std::uint32_t>(std::max(0.0, held));
+}
+
 }  // namespace
 
 bool MayBeItsUsers(const OutlierCase& of, Symptom symptom) {
@@ -50,7 +67,13 @@ bool MayBeItsUsers(const OutlierCase& of, Symptom symptom) {
 // Doors prefer idle replicas, so a replica falls silent once it holds the most polls.
 // Polls of a known kind are left out of the samples. This covers plain TCP, and polls that have never ended.
 bool MayOnlyHoldPolls(const OutlierCase& of, Time from) {
-  return of.own.Sum(from).requests == 0 && of.own.MayWaitForPolls(CountWaitingAtLastResponse(of.own));
+  if (of.own.Sum(from).requests > 0) return false;
+  std::uint32_t polls = CountWaitingAtLastResponse(of.own);
+  // With sticky sessions, a replica may get nothing but polls.
+  if (of.sticky) {
+    for (const AnswerHistory* peer : of.peers) polls += CountHeldPolls(*peer);
+  }
+  return of.own.MayWaitForPolls(polls);
 }
 
 // A cold cache is slow from the replica's start. Requests fill it, so few requests take longer than the warmup.

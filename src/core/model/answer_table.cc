@@ -8,7 +8,6 @@ namespace hs {
 namespace {
 
 constexpr Duration kMergedSpan = 10s;
-constexpr Duration kHeldPollSpan = 10s;
 
 void MergeOld(Time now, AnswerHistory& history) {
   auto& merged = history.merged;
@@ -42,21 +41,6 @@ std::uint32_t AnswerHistory::Overdue(Duration age) const {
     ended += entry->counts.requests;
   }
   return 0;
-}
-
-// By Little's law, the response times explain a number of open requests. The rest have not ended.
-std::uint32_t AnswerHistory::CountHeldPolls() const {
-  const Time from = exact.back().at - kHeldPollSpan;
-  const AnswerCounts counts = Sum(from);
-  if (exact.front().at > from || counts.timed == AnswerCounts{}.timed) return 0;
-  double held = exact.back().waiting;
-  for (auto entry = exact.rbegin(); entry != exact.rend(); ++entry) {
-    held = std::min<double>(held, entry->waiting);
-    if (entry->at <= from) break;
-  }
-  for (std::size_t i = 0; i < TimeClassOf(kHeldPollSpan); ++i)
-    held -= counts.timed[i] * ToSeconds(StartOfClass(i + 1)) / ToSeconds(kHeldPollSpan);
-  return static_cast<std::uint32_t>(std::max(0.0, held));
 }
 
 // The number of polls varies, so half as many again are allowed. Requests to a hung replica pile up beyond that.

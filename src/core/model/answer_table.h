@@ -39,9 +39,6 @@ struct AnswerHistory {
   // Returns a lower bound on the number of requests that have waited for `age` or longer at the newest
   // sample.
   std::uint32_t Overdue(Duration age) const;
-  // Estimates the number of long polls: requests that have stayed open for the last 10 s, while the replica
-  // responded to other requests.
-  std::uint32_t CountHeldPolls() const;
   // Returns whether the waiting requests may be long polls, and so do not indicate a hang. `polls` is the
   // expected number of long polls, as seen earlier or at other replicas. Returns false if the replica does
   // not answer its box's probe.

@@ -102,7 +102,7 @@ void Answers::Send(ReplicaId id, HostIndex host) {
     if (overdue) --target.overdue;
     if (lasting) --target.lasting;
     CountRequest(request, target.counts);
-    if (request.status != 0) ++target.counts.timed[TimeClassOf(request.lasted)];
+    if (request.status != 0 && !lasting) ++target.counts.timed[TimeClassOf(request.lasted)];
     ServeQueue();
   });
 }

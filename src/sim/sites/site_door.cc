@@ -133,13 +133,21 @@ void SiteDoor::RecordResponse(std::uint64_t number, ReplicaId from, SiteResponse
   const Duration took = world_.now() - exchange.sent_at;
   Kinds& kinds = kinds_[exchange.service];
   if (exchange.request.polls) {
-    kinds.polls_last = kinds.polls_last || took >= kPollWaited;
+    // The proxy counts open requests by kind, so the polls that are already open last too.
+    if (took >= kPollWaited && !std::exchange(kinds.polls_last, true)) {
+      for (auto& [other, open] : exchanges_) {
+        if (other != number && open.service == exchange.service && open.request.polls &&
+            open.server != nullptr && !open.server->tcp)
+          ApplyKind(other);
+      }
+    }
   } else if (took < kProxyOverdueLeast) {
     kinds.usual += (took - kinds.usual) / std::min(++kinds.answers, 20U);
   }
   AnswerCounts& counts = server.counts;
   CountRequest({.status = response.status}, counts);
-  ++counts.timed[server.tcp ? 0 : TimeClassOf(took)];
+  const bool lasted = !server.tcp && exchange.request.polls && kinds.polls_last && took >= kProxyOverdueLeast;
+  if (!lasted) ++counts.timed[server.tcp ? 0 : TimeClassOf(took)];
   if (server.tcp && response.status < 500) ++counts.connections;
   Finish(number, response);
 }
