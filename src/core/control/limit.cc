@@ -4,331 +4,207 @@
 #include <cmath>
 #include <utility>
 
-namespace hs {
+#include "core/control/queue_room.h"
 
+namespace hs {
 namespace {
 
-constexpr double kOver = 1.5;  // limit over the requests that keep the replica busy; also the step of a probe
-constexpr double kCalmMemory = 10;   // seconds
-constexpr double kPeakMemory = 30;   // seconds
-constexpr double kCalmAnswers = 30;  // completions before a residence time is believed
-constexpr double kRaiseAfter = 1;    // seconds of calm
-constexpr double kLowerAfter = 3;
-constexpr std::uint32_t kCalmMin = 8;
-constexpr double kMeasureMemory = 10;  // seconds at one limit
-constexpr double kFewest = 5;          // completions before anything is concluded
-constexpr double kJudged = 20;         // and before a probe is judged
-constexpr double kStuckAfter = 1;      // seconds without a completion
-constexpr double kStuckGrowth = 1.25;
-// A limit that binds after calm is doubled at each look up to about so many, or to what is answered in so many seconds.
-constexpr double kRaiseTo = 64, kRaiseSeconds = 3;
-// While requests take longer than they should it is doubled so often only, and after so many seconds.
-constexpr int kLateRaisesMax = 2;
-constexpr double kTrialSeconds = 0.25;
-constexpr double kMany = 16;           // requests inside that may be too many although nobody waits
-constexpr double kLateFor = 2;         // seconds of them after which it is looked whether they are
-constexpr double kDrift = 0.05;        // a second, by which the residence time rises at most in calm
-constexpr double kFirstProbe = 3;      // by which the limit falls to find the first residence time
-constexpr double kWaitInside = 0.025;  // seconds of work that may wait inside: nobody notices
-constexpr double kPaceMemory = 1;      // seconds
-// While the first answers are not due yet.
-constexpr double kEarlyAfter = 0.2;  // seconds without a completion, at least
-constexpr double kEarlyGrowth = 2;
-constexpr std::uint32_t kEarlyMax = 512;
-constexpr double kSpreadMin = 0.05, kSpreadMax = 4;
-constexpr double kOtherBelief = 1.25;  // a residence time further off than this is worth a second look
-constexpr double kStep = 1.5;          // by which one conclusion may raise the residence time
-constexpr double kSure = 2;            // from this change of the limit on it may raise it by more
-constexpr std::uint32_t kSmall = 2;    // from here on a look further down would cost more than it finds
-constexpr int kShallow = 3;            // probes downwards that stay near before one goes on
-constexpr Duration kPauseFirst = 1s, kPauseMax = 16s;
-
-std::uint32_t Bounded(double limit) {
-  return static_cast<std::uint32_t>(std::clamp(std::round(limit), 1.0, static_cast<double>(kLimitMax)));
-}
-
-// How much of a change of the limit the throughput followed: 1 all, 0 nothing.
-double Followed(double rate, double limit, double rate_before, double limit_before) {
-  return std::log(rate / rate_before) / std::log(limit / limit_before);
-}
+// Times are seconds.
+constexpr double kUnnoticed = 0.005;
+constexpr double kCalmAfter = 1;
+// In calm a replica may hold this much work for one worker, within these bounds.
+constexpr double kCalmWork = 0.5, kCalmLeast = 8;
+constexpr double kTimely = 1.5, kLate = 3;  // stretches
+constexpr double kGrowth = 4;               // of the limit while it opens, in one answer's time
+constexpr double kCutMost = 4;
+constexpr double kLatestAnswers = 16, kRoundAnswers = 32;
+constexpr double kRoundLeast = 0.25, kRoundMost = 4;
+// A change of the requests inside by this factor shows whether the throughput follows. Chance does not explain as much.
+constexpr double kComparable = 2.5;
+constexpr double kProbeStep = 3;
+constexpr int kProbeRoundsFirst = 2, kProbeRoundsMax = 32, kRoundsUnprobedMax = 128;
+constexpr double kProbedSeconds = 0.7;  // Slower answers would become too slow with more requests inside.
 
 }  // namespace
 
-std::uint32_t ConcurrencyLimit::Step(Time now, const ReplicaTick& tick) {
-  const double seconds = seen_ ? ToSeconds(now - last_) : 0;
-  const bool full = tick.waiting && waiting_before_ && tick.inside >= limit_;
-  if (seen_ && seconds > 0) {
-    const double fade = std::exp(-seconds / kPaceMemory);
-    pace_ = pace_ * fade + tick.completed / seconds * (1 - fade);
-    filling_ = filling_ * fade + (tick.inside - inside_before_) / seconds * (1 - fade);
-    answered_ = answered_ || tick.completed > 0;
-    fullness_.See(now, tick.completed, tick.inside);
-    if (Crowded(now, seconds, tick)) {
-      calm_seconds_ = 0;
-      full_seconds_ += seconds;
-    } else if (full) {
-      Full(now, seconds, tick);
-    } else {
-      Calm(now, seconds, tick);
-    }
-    if (limit_ < Unnoticed()) {
-      probe_ = Probe::kNone;
-      Set(Bounded(kOver * Unnoticed()));
-    }
+void AnswerTimes::Add(const AnswerTimes& more) {
+  count += more.count;
+  normal += more.normal;
+  took += more.took;
+}
+
+void AnswerTimes::Scale(double factor) { *this = {count * factor, normal * factor, took * factor}; }
+
+double AnswerTimes::Useful() const { return normal + kUnnoticed * count; }
+
+double AnswerTimes::Weight(double usual) const { return std::min(count, Useful() / (usual + kUnnoticed)); }
+
+std::uint32_t ConcurrencyLimit::limit() const { return static_cast<std::uint32_t>(std::round(limit_)); }
+
+std::uint32_t ConcurrencyLimit::Step(Time time, const LimitTick& tick) {
+  const double now = ToSeconds(time - Time{});
+  const double seconds = limit_ == 0 ? 0 : std::max(0.0, now - looked_at_);
+  looked_at_ = now;
+  least_ = std::max<double>(2, tick.replicas);
+  if (tick.queued > 0) queued_at_ = now;
+  if (tick.answers.count > 0 || tick.queued == 0) answered_at_ = now;
+  latest_.Scale(std::exp(-tick.answers.count / kLatestAnswers));
+  latest_.Add(tick.answers);
+
+  if (limit_ == 0 || now - queued_at_ >= kCalmAfter) phase_ = Phase::kCalm;
+  if (phase_ == Phase::kCalm) {
+    const double fade = std::exp(-seconds / kCalmAfter);
+    round_.answers.Scale(fade);
+    round_.seconds *= fade;
+    if (tick.queued == 0 || limit_ == 0) Calm(tick);
+    if (tick.queued > 0) BeginOpening(now);
   }
-  seen_ = true;
-  last_ = now;
+  if (now > settled_at_ || phase_ != Phase::kSteering) {
+    round_.answers.Add(tick.answers);
+    round_.seconds += seconds;
+    round_.inside_seconds += tick.inside * seconds;
+  }
+  if (phase_ == Phase::kOpening) {
+    Open(now, seconds, tick);
+  } else if (phase_ == Phase::kSteering) {
+    Steer(now, tick);
+  }
+  // A request that gets past those that hang shows whether the replicas work.
+  const double took = latest_.count > 0 ? std::min(latest_.took / latest_.count, 1.0) : 0;
+  if (now - answered_at_ >= std::max({kStalledTimes * tick.usual, kGain * took, 0.1})) {
+    answered_at_ = now;
+    limit_ = std::max(limit_, std::min(tick.inside, kCutMost * limit_)) + 1;
+  }
   inside_before_ = tick.inside;
-  waiting_before_ = tick.waiting;
-  return limit_;
+  limit_ = std::clamp(limit_, least_, kLimitMax * std::max<double>(1, tick.replicas));
+  return limit();
 }
 
-bool ConcurrencyLimit::Crowded(Time now, double seconds, const ReplicaTick& tick) {
-  if (!tick.waiting || tick.inside < limit_ || full_ || residence_ == 0) return false;
-  if (!std::exchange(crowded_, true)) {
-    fullness_.Begin();
-    surge_ = {};
-    held_ = 0;
-  }
-  held_ += seconds;
-  const Fullness::Word word = fullness_.Judge(seconds, residence_);
-  if (Surged(now, seconds, tick)) return true;
-  const bool late = fullness_.Late(residence_);
-  if (word == Fullness::Word::kFull || (late && late_raises_ == kLateRaisesMax)) {
-    const double done = fullness_.Completed();
-    TestFull(now, {fullness_.Inside(), done, done > 0 ? done / fullness_.Rate() : 0});
-  } else if (word == Fullness::Word::kFollows && (!late || held_ >= kTrialSeconds) &&
-             limit_ < std::max(kRaiseTo, kRaiseSeconds * pace_)) {
-    if (late) ++late_raises_;
-    held_ = 0;
-    Set(Bounded(2.0 * limit_));
-  }
-  return true;
+double ConcurrencyLimit::Wanted(const Round& round) const {
+  return round.seconds > 0 ? kGain * slowdown_ * round.answers.Useful() / round.seconds + 1 : 0;
 }
 
-bool ConcurrencyLimit::Surged(Time now, double seconds, const ReplicaTick& tick) {
-  const auto limit = static_cast<double>(limit_);
-  const Surge::Verdict verdict = surge_.Step({seconds, tick.completed, tick.queued, limit, residence_});
-  if (verdict == Surge::Verdict::kFull) TestFull(now, {limit, surge_.completed(), surge_.seconds()});
-  if (verdict == Surge::Verdict::kDouble) {
-    fullness_.Begin();
-    held_ = 0;
-    Set(Bounded(2 * limit));
-  }
-  return verdict != Surge::Verdict::kNone;
+void ConcurrencyLimit::Calm(const LimitTick& tick) {
+  if (latest_.count >= kLatestAnswers / 2) slowdown_ = std::max(1.0, std::min(slowdown_, latest_.Stretch()));
+  const double each =
+      tick.usual > 0 ? std::clamp<double>(kCalmWork / tick.usual, kCalmLeast, kLimitAtFirst) : kCalmLeast;
+  limit_ = std::max({each * tick.replicas, Wanted(round_), std::min(limit_, 1.25 * tick.inside + 4)});
 }
 
-void ConcurrencyLimit::TestFull(Time now, const Measure& seen) {
-  full_ = true;
-  crowded_ = false;
-  if (seen.done <= 0) return;
-  now_ = seen;
-  BeginProbe(now, Probe::kDown, std::min(limit_ - 1, Wanted(seen.Rate())));
+void ConcurrencyLimit::BeginOpening(double now) {
+  phase_ = Phase::kOpening;
+  raised_at_ = flushed_at_ = now;
+  working_ = 0;
+  keeps_up_ = false;
+  round_ = {};
+  latest_ = {};
 }
 
-void ConcurrencyLimit::Calm(Time now, double seconds, const ReplicaTick& tick) {
-  tick_before_ = -1;
-  stuck_seconds_ = 0;
-  const bool late = residence_ > 0 && fullness_.Late(residence_);
-  late_seconds_ = late && tick.inside >= kMany ? late_seconds_ + std::min(seconds, kLongLook) : 0;
-  if (late_seconds_ >= kLateFor && !full_) {
-    late_seconds_ = 0;
-    return TestFull(now, {tick.inside, pace_, 1});
+void ConcurrencyLimit::Open(double now, double seconds, const LimitTick& tick) {
+  const AnswerTimes& answers = round_.answers;
+  const double stretch = std::max(latest_.Stretch(), answers.Stretch()) / slowdown_;
+  const double asked = tick.inside + tick.queued, usual = slowdown_ * tick.usual;
+  // The requests that the replicas have worked on in the last answer's time. Saturation stops the growth by itself.
+  const double memory = std::max({usual, seconds, 0.1});
+  working_ = working_ * std::exp(-2 * seconds / memory) + slowdown_ * tick.answers.Useful() / memory;
+  double raised = std::min(kGrowth * working_, kGain * asked);
+  // Slow answers cannot raise the limit before the queue's deadline. No request is refused without a sign of saturation.
+  const double last_moment = 0.75 * ToSeconds(kQueueDeadline);
+  if (tick.answers.count > 0) keeps_up_ = round_.inside_seconds <= kGain * answers.normal;
+  if (now - flushed_at_ >= last_moment && tick.usual >= (keeps_up_ ? last_moment / kGrowth : last_moment)) {
+    raised = std::max(raised, asked);
+    flushed_at_ = now;
   }
-  const bool fills = tick.inside >= kMany && filling_ > pace_ * (late ? 0.1 : 0.5);
-  if (tick.waiting || waiting_before_ || fills) {
-    calm_seconds_ = 0;
-    return;
+  if (stretch <= kTimely && raised > limit_) {
+    limit_ = raised;
+    raised_at_ = now;
   }
-  calm_seconds_ += seconds;
-  crowded_ = false;
-  if (calm_seconds_ >= kRaiseAfter) {
-    full_seconds_ = 0;
-    full_ = false;
-    late_raises_ = 0;
-  }
-  since_set_ = -1;
-  if (probe_ != Probe::kNone && calm_seconds_ >= kRaiseAfter) {
-    probe_ = Probe::kNone;
-    if (residence_ > 0) Set(before_probe_);
-  }
-  const double fade = std::exp(-seconds / kCalmMemory);
-  calm_inside_ *= fade;
-  calm_done_ *= fade;
-  if (seconds <= kLongLook) {  // in a longer one some came and went unseen
-    calm_inside_ += (tick.inside + inside_before_) / 2 * seconds;
-    calm_done_ += tick.completed;
-  }
-  // One look counts half: it may be the first moment of an overload. So may one at the limit, which tells
-  // nothing.
-  peak_ *= std::exp(-seconds / kPeakMemory);
-  if (tick.inside > peak_ && tick.inside < limit_) peak_ += (tick.inside - peak_) / 2;
-  if (tick.completed == 0 && tick.inside == 0) return;
-  if (calm_seconds_ >= kRaiseAfter && calm_done_ >= kCalmAnswers && calm_inside_ > 0) {
-    // It rises slowly: an overload that begins slowly looks calm.
-    const double taken = calm_inside_ / calm_done_;
-    residence_ = residence_ == 0 ? taken : std::min(taken, residence_ * (1 + kDrift * seconds));
-    shallow_ = kShallow;  // some waiting is in it
-  }
-  const std::uint32_t wish = std::max(kCalmMin, Bounded(kOver * peak_));
-  if (wish > limit_ && residence_ == 0 && limit_ >= kLimitAtFirst) return;
-  if (wish > limit_ ? calm_seconds_ >= kRaiseAfter
-                    : wish < limit_ && calm_seconds_ >= kLowerAfter && calm_done_ >= kCalmAnswers) {
-    Set(wish);
-    since_set_ = -1;  // nothing inside is there because of the limit
-  }
-}
-
-void ConcurrencyLimit::Full(Time now, double seconds, const ReplicaTick& tick) {
-  calm_seconds_ = 0;
-  full_seconds_ += seconds;
-  stuck_seconds_ = tick.completed > 0 ? 0 : stuck_seconds_ + seconds;
-  if (Stuck()) return;
-  // What was inside when the limit moved still leaves at the old pace.
-  if (since_set_ >= 0) {
-    if (residence_ > 0 && tick.inside > limit_) return;  // they still leave
-    since_set_ += tick.completed;
-    if (since_set_ >= limit_) since_set_ = -1;
-    return;
-  }
-  LearnNoise(tick.completed, seconds);
-  now_.limit = limit_;
-  now_.done += tick.completed;
-  now_.seconds += seconds;
-  if (now_.seconds > kMeasureMemory || now_.done > 4 * Needed(kOver)) {
-    now_.done /= 2;
-    now_.seconds /= 2;
-  }
-  if (now_.done < kFewest) return;
-  if (probe_ == Probe::kNone) {
-    Steer(now);
-  } else {
-    JudgeProbe(now);
-  }
-}
-
-// Nothing was completed for too long: more are let in.
-bool ConcurrencyLimit::Stuck() {
-  // What has only just come cannot be done yet: that it waits says nothing against the replica.
-  const bool early = limit_ < kEarlyMax && (residence_ > 0 ? full_seconds_ < residence_ : !answered_);
-  const double gap = calm_done_ > 0 ? kCalmMemory / calm_done_ : 0;  // between two answers, in calm
-  if (stuck_seconds_ < (early ? std::clamp(3 * gap, kEarlyAfter, kStuckAfter) : kStuckAfter)) return false;
-  stuck_seconds_ = 0;
-  if (probe_ != Probe::kNone) limit_ = std::max(limit_, before_probe_);
+  const bool may_rise = now - raised_at_ < std::max(kRoundLeast, kGain * usual);
+  if (answers.count < 4 || (may_rise && stretch <= kLate)) return;
+  // The stretch of saturated replicas may still be rising, so this point can overstate their throughput.
+  reference_ = {tick.inside, tick.inside / std::max(1.0, latest_.Stretch()), kLate};
   probe_ = Probe::kNone;
-  Set(Bounded(std::ceil(limit_ * (early ? kEarlyGrowth : kStuckGrowth))));
-  return true;
+  rounds_until_probe_ = probe_pause_ = kProbeRoundsFirst;
+  BeginRound(now, stretch > kLate ? std::clamp(Wanted(round_), limit_ / kCutMost, limit_) : limit_);
 }
 
-void ConcurrencyLimit::LearnNoise(double completed, double seconds) {
-  const double rate = completed / seconds;
-  if (tick_before_ >= 0 && rate + tick_before_ > 0) {
-    const double difference = (rate - tick_before_) * seconds;
-    const double mean = (rate + tick_before_) / 2 * seconds;
-    noise_ += 0.1 * (difference * difference / 2 / std::max(1.0, mean) - noise_);
-    noise_ = std::clamp(noise_, kSpreadMin, kSpreadMax);
-  }
-  tick_before_ = rate;
+void ConcurrencyLimit::BeginRound(double now, double limit) {
+  phase_ = Phase::kSteering;
+  limit = std::max(limit, least_);
+  // Answers show a higher limit one answer's time later.
+  if (limit > 1.25 * limit_ && latest_.count > 0) settled_at_ = now + latest_.took / latest_.count;
+  limit_ = limit;
+  round_ = {};
 }
 
-std::uint32_t ConcurrencyLimit::Wanted(double rate) const {
-  const double busy = rate * residence_;
-  return std::max(Bounded(busy) + 1, Bounded(kOver * busy));
-}
-
-double ConcurrencyLimit::Needed(double factor) const {
-  // The difference of two logarithms of rates has a variance of 2 noise / n; half the change shall be two
-  // standard errors of it. One in forty conclusions is wrong then, hence kStep.
-  const double half = std::log(factor) / 2;
-  return std::max(kFewest, 8 * noise_ / (half * half));
-}
-
-void ConcurrencyLimit::Steer(Time now) {
-  if (residence_ == 0) {  // the first word of it comes from below
-    if (now_.done >= Needed(kFirstProbe)) BeginProbe(now, Probe::kDown, Bounded(limit_ / kFirstProbe));
+void ConcurrencyLimit::Steer(double now, const LimitTick& tick) {
+  // The requests of a higher limit still leave.
+  if (std::max(tick.inside, inside_before_) > 1.25 * limit_ + tick.replicas) {
+    round_ = {};
     return;
   }
-  const double wanted = std::clamp<double>(Wanted(now_.Rate()), std::ceil(limit_ / 2.0),
-                                           std::min(2.0 * limit_, 1.0 * kLimitMax));
-  const double chance = std::max(0.1, 2 * std::sqrt(noise_ / now_.done));
-  if (std::abs(wanted - limit_) >= std::max(1.0, chance * limit_)) {
-    pause_ = kPauseFirst;
-    Set(static_cast<std::uint32_t>(wanted));
-    return;
-  }
-  // Another throughput than before at about the same limit: it may be another replica now.
-  if (probed_rate_ > 0 && std::abs(std::log(now_.Rate() / probed_rate_)) > 3 * chance) {
-    pause_ = kPauseFirst;
-    probed_rate_ = now_.Rate();
-    shallow_ = kShallow;
-  }
-  if (now - probed_ < pause_ || now_.done < Needed(kOver)) return;
-  if (last_probe_ == Probe::kUp && limit_ > 1) {
-    BeginProbe(now, Probe::kDown, std::min(limit_ - 1, Bounded(limit_ / kOver)));
-  } else {
-    BeginProbe(now, Probe::kUp, std::max(limit_ + 1, Bounded(limit_ * kOver)));
-  }
+  const AnswerTimes& answers = round_.answers;
+  if (answers.count < 4) return;
+  const Point point{round_.inside_seconds / round_.seconds, answers.Useful() / round_.seconds, kTimely};
+  const bool enough = answers.Weight(tick.usual) >= std::max(kRoundAnswers, 2 * point.inside) &&
+                      round_.seconds >= kRoundLeast;
+  const bool is_starved =
+      IsStarved(point) && answers.count >= kLatestAnswers / 2 && round_.seconds >= kRoundLeast;
+  if (!enough && !is_starved && round_.seconds < kRoundMost) return;
+
+  const Probe probed = std::exchange(probe_, Probe::kNone);
+  const double slowdown_before = slowdown_;
+  Compare(point, answers.Stretch());
+  const double stretch = answers.Stretch() / slowdown_;
+  const bool has_room = probed == Probe::kNone && stretch <= (1 + kTimely) / 2 && tick.queued > 0;
+  if (slowdown_ > slowdown_before || has_room) return BeginOpening(now);
+  const double wanted = std::clamp(Wanted(round_), stretch <= kTimely ? limit_ : limit_ / kCutMost,
+                                   std::max(limit_, kGain * point.inside + 1));
+  if (slowdown_ < slowdown_before / kTimely) rounds_until_probe_ = probe_pause_ = kProbeRoundsFirst;
+  if (probed == Probe::kNone && --rounds_until_probe_ <= 0) probe_ = ChooseProbe(point, answers, tick);
+  if (probe_ == Probe::kNone) return BeginRound(now, wanted);
+  rounds_until_probe_ = probe_pause_ = std::min(kProbeRoundsMax, 4 * probe_pause_);
+  last_probe_ = probe_;
+  reference_ = point;
+  BeginRound(now, probe_ == Probe::kUp ? point.inside * kProbeStep : point.inside / kProbeStep);
 }
 
-void ConcurrencyLimit::BeginProbe(Time now, Probe probe, std::uint32_t limit) {
-  if (probe_ == Probe::kNone) before_probe_ = limit_;
-  probe_ = last_probe_ = probe;
-  probed_ = now;
-  reference_ = now_;
-  probed_rate_ = now_.Rate();
-  Set(limit);
-  // Further down nobody would notice a difference.
-  if (limit_ == limit) return;
-  EndProbe(now, false, limit_);
+// Saturated replicas have at least one busy worker. Fewer suggest that the normal times are too short.
+bool ConcurrencyLimit::IsStarved(const Point& point) const {
+  return slowdown_ * point.useful < 0.5 && round_.answers.Stretch() > kLate * slowdown_;
 }
 
-void ConcurrencyLimit::JudgeProbe(Time now) {
-  const double factor = std::max(now_.limit, reference_.limit) / std::min(now_.limit, reference_.limit);
-  if (factor == 1) return EndProbe(now, false, before_probe_);
-  // Answers that stay away count too: at a limit far too low, few come.
-  const double evidence = std::max(now_.done, reference_.Rate() * now_.seconds);
-  if (evidence < std::max(Needed(factor), kJudged)) return;
-  const bool followed = Followed(now_.Rate(), now_.limit, reference_.Rate(), reference_.limit) > 0.5;
-  const double before = residence_;
-  if (probe_ == Probe::kUp) {
-    if (!followed) return EndProbe(now, false, before_probe_);
-    residence_ = std::max(residence_, std::min(kStep * residence_, reference_.Inside()));
-    return EndProbe(now, true, Wanted(now_.Rate()));
-  }
-  if (followed) {  // not full down here: this is what a request takes
-    const double most = factor < kSure ? kStep * before : now_.Inside();
-    residence_ = before == 0 ? reference_.Inside() : std::max(before, std::min(most, now_.Inside()));
-    if (factor >= kSure) full_ = false;
-    return EndProbe(now, residence_ != before, std::max(Wanted(reference_.Rate()), Bounded(now_.limit) + 1));
-  }
-  residence_ = before == 0 ? 0 : std::min(before, now_.Inside());
-  // What is believed may fit any limit above the knee, so now and then it is looked for further down.
-  const bool doubtful = before == 0 || before > kOtherBelief * now_.Inside() || shallow_ >= kShallow;
-  if (doubtful && limit_ > kSmall) {
-    shallow_ = 0;
-    return BeginProbe(now, Probe::kDown, std::min(limit_ - 1, Bounded(limit_ / kOver)));
-  }
-  if (residence_ == 0) residence_ = now_.Inside();
-  ++shallow_;
-  EndProbe(now, residence_ != before, Wanted(now_.Rate()));
+// A stretch of 2 may be the work of this limit, or a slowdown. Only another limit tells which.
+ConcurrencyLimit::Probe ConcurrencyLimit::ChooseProbe(const Point& point, const AnswerTimes& answers,
+                                                      const LimitTick& tick) const {
+  const bool is_slow = answers.took > kProbedSeconds * answers.Weight(tick.usual);
+  if (slowdown_ > 1 && point.inside >= kProbeStep * least_ && (is_slow || last_probe_ == Probe::kUp))
+    return Probe::kDown;
+  const bool is_doubtful =
+      Wanted(round_) < 0.8 * point.inside ||
+      (rounds_until_probe_ <= -kRoundsUnprobedMax && answers.Stretch() > kGain * slowdown_);
+  // Many replicas behind one database are starved too, since each gets a request.
+  const bool is_starved = IsStarved(point) && point.inside <= kGain * least_;
+  return (is_starved && tick.replicas == 1) || ((is_starved || is_doubtful) && !is_slow) ? Probe::kUp
+                                                                                         : Probe::kNone;
 }
 
-void ConcurrencyLimit::EndProbe(Time now, bool learned, std::uint32_t limit) {
-  probe_ = Probe::kNone;
-  probed_ = now;
-  pause_ = learned ? kPauseFirst : std::clamp(2 * pause_, kPauseFirst, kPauseMax);
-  Set(limit);
-}
-
-std::uint32_t ConcurrencyLimit::Unnoticed() const {
-  return static_cast<std::uint32_t>(std::min(pace_ * kWaitInside, static_cast<double>(kLimitMax)));
-}
-
-void ConcurrencyLimit::Set(std::uint32_t limit) {
-  limit_ = std::max(std::clamp<std::uint32_t>(limit, 1, kLimitMax), Unnoticed());
-  since_set_ = 0;
-  now_ = {};
-  tick_before_ = -1;
+// The throughput of saturated replicas stays when they get fewer requests.
+void ConcurrencyLimit::Compare(const Point& point, double stretch) {
+  const auto [low, high] =
+      std::minmax({reference_, point}, [](auto& a, auto& b) { return a.inside < b.inside; });
+  const bool is_comparable = low.useful > 0 && low.inside > 0 && high.inside >= kComparable * low.inside;
+  // A limit that sinks slowly is compared with where it began.
+  if (is_comparable || point.inside >= 0.9 * reference_.inside || reference_.stretch_least == kLate)
+    reference_ = point;
+  slowdown_ = std::clamp(stretch, 1.0, slowdown_);
+  if (!is_comparable) return;
+  const double followed = std::log(high.useful / low.useful) / std::log(high.inside / low.inside);
+  const double stretch_low = low.inside / low.useful;
+  if (followed < 0.15) slowdown_ = std::clamp(stretch_low / kTimely, 1.0, slowdown_);
+  // A box with more requests inside also takes throughput from other boxes that share its bottleneck.
+  if (followed > (point.inside == high.inside ? 0.8 : 0.65) && stretch_low > high.stretch_least * slowdown_)
+    slowdown_ = std::min(stretch_low, std::max(stretch, slowdown_));
 }
 
 }  // namespace hs

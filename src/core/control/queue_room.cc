@@ -10,7 +10,8 @@ namespace {
 constexpr double kMemory = 1;  // seconds
 constexpr Duration kLastsLongEnough = 200ms;
 constexpr double kWaitMin = 0.05, kWaitMax = 0.125;  // seconds
-constexpr Duration kHope = 10s;                      // without an answer: the first ones may not be due yet
+constexpr double kBacklog = 0.8;  // seconds of work. Chance alone queues less, even at 90 % of the capacity.
+constexpr Duration kHope = 10s;   // without an answer: the first ones may not be due yet
 
 }  // namespace
 
@@ -34,7 +35,7 @@ std::uint32_t QueueRoom::Step(Time now, const QueueTick& tick) {
   const double patience = std::min(kWaitMax, std::max(kWaitMin, residence / 2));
   const double room = std::ceil(done_ / seconds_ * patience - 0.01);  // a hair is nobody
   const bool unknown = done_ < 1 && now - answered_at_ < kHope;
-  short_ = stands_ && !unknown && (short_ || !tick.open);
+  short_ = stands_ && !unknown && (short_ || (!tick.open && tick.queued > kBacklog * done_ / seconds_));
   room_ = static_cast<std::uint32_t>(std::clamp<double>(room, short_ ? kRoomMin : kRoomAtFirst, kRoomMax));
   return room_;
 }

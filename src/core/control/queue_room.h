@@ -9,10 +9,10 @@
 // the replica if that is longer. For any other queue, the room is at least kRoomAtFirst.
 //
 // - The queue counts as standing after 200 ms without being empty, until it has been empty for 200 ms.
-// - While a replica's limit may still rise, a standing queue is not cut. A service that answers nothing keeps
+// - A standing queue is cut only when it holds 0.8 s of work, and the limit is not about to rise. A service that answers nothing keeps
 //   kRoomAtFirst for 10 s: its first answers may not be due yet.
 // - The room is never below kRoomMin, so that a stalled service finds requests waiting when it recovers.
-// - HAProxy serves the newest first. Requests that came before the room shrank wait until the deadline, behind all others.
+// - While the room is short, HAProxy serves the newest first. Requests that came before the room shrank wait until the deadline, behind all others.
 //   They take none of the room: HAProxy counts those that came later (runtime/door/admission.h).
 #pragma once
 
@@ -25,14 +25,14 @@ namespace hs {
 inline constexpr std::uint32_t kRoomAtFirst = 1000;
 inline constexpr std::uint32_t kRoomMin = 2;
 inline constexpr std::uint32_t kRoomMax = 2000;
-inline constexpr Duration kQueueDeadline = 2s;
+inline constexpr Duration kQueueDeadline = 3s;
 
 // Sums over a service's replicas on this node, since the last sample.
 struct QueueTick {
   double completed = 0;
   double inside = 0;  // requests in flight now
   double queued = 0;  // requests in the queue now
-  // The concurrency limit of at least one replica may still rise (ConcurrencyLimit::open).
+  // The concurrency limit may still rise (ConcurrencyLimit::open).
   bool open = false;
 };
 

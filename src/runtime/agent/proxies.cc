@@ -9,6 +9,8 @@
 #include "core/door/door_need.h"
 #include "core/door/door_reach.h"
 #include "core/door/door_table.h"
+#include "core/model/notes.h"
+#include "core/model/numbered.h"
 #include "core/network/call_paths.h"
 #include "core/network/names.h"
 #include "runtime/agent/log.h"
@@ -81,7 +83,23 @@ Result<DoorPorts> Proxies::PrepareDoor(const AgentOptions& options, const Endpoi
     for (ReplicaSample& sample : samples) connections_.RecordHttpSample(sample);
     box_.Feed(AnswersMeasured{std::move(samples)});
   });
+  door_->KeepKinds(
+      [this](const std::string& service) { return ReadKinds(service); },
+      [this](const std::string& service, std::string text) { WriteKinds(service, std::move(text)); });
   return door_->Prepare();
+}
+
+std::string Proxies::ReadKinds(const std::string& name) const {
+  const DoorService* service = FindInDoor(table_, name);
+  if (service == nullptr) return {};
+  return KindsNote(service->stack, name).In(box_.node().AllDocuments()).value_or(KnownKinds{}).text;
+}
+
+// A write that fails is made again later, since the note still differs.
+void Proxies::WriteKinds(const std::string& name, std::string text) {
+  const DoorService* service = FindInDoor(table_, name);
+  if (service == nullptr || service->stack.empty()) return;
+  box_.Write({KindsNote(service->stack, name).Write({std::move(text)})}, "", [](const Result<Stamp>&) {});
 }
 
 // Connections between services have a HAProxy, a port and a certificate of their own.
@@ -219,6 +237,13 @@ void Proxies::Apply() {
     }
   }
   TellWays();
+  std::map<std::string, std::uint16_t> http_ports;
+  for (const DesiredService& service : box_.node().Services()) {
+    const ServiceSpec& spec = service.spec;
+    if (config_.door && spec.container && !spec.ports.empty() && spec.http_protocol == HttpProtocol::kHttp1)
+      http_ports[IsNumberOfSet(spec) ? spec.set.name : spec.name] = spec.container->port;
+  }
+  names_->proxy().SetHttpPorts(std::move(http_ports));
   names_->Apply(table);
   table = ForDoor(std::move(table), config_.door.port);
   has_services_ = !table.services.empty();

@@ -44,6 +44,8 @@ class Proxies {
   bool door_has_services() const { return has_services_; }
 
  private:
+  std::string ReadKinds(const std::string& name) const;
+  void WriteKinds(const std::string& name, std::string text);
   WakeGate& GateOf(GateProxy proxy);
   void ConnectGate(GateProxy proxy);
   Result<void> MakeDoorKey(const std::string& file, bool below);

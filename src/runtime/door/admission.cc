@@ -4,9 +4,13 @@
 
 #include "base/hash.h"
 #include "core/control/queue_room.h"
+#include "runtime/door/ranks.h"
 
 namespace hs {
 namespace {
+
+constexpr int kUploadBytes = 64 << 10;
+constexpr int kOpenKindsMax = 300;  // of all services on the box
 
 // Counts the waiting requests that came while the room was short: one more for each that is let in, one less for each answer.
 // Threads may lose an update. The length of the queue corrects it whenever that is below the count or the room.
@@ -24,15 +28,48 @@ std::string RoomOf(const std::string& service, const DoorConfig& config) {
                      EscapeWord(RoomsPath(config)), kRoomAtFirst);
 }
 
+// Of a file's path the first segment and the extension count, and of any other path three segments. So does the name of
+// the first parameter, except for assets. Words with a digit are
+// left out. While the table has many kinds, as under a scan, all new ones share the kind 0.
+std::string RenderKind(const DoorConfig& config) {
+  return fmt::format(
+      R"raw(  http-request set-var(txn.kind) 'path,regsub("^(/[^/]*)/.*([.][a-zA-Z0-9]+)$","\1/\2"),field(1,/,4),regsub("[^/.]*[0-9][^/.]*","",g)'
+  http-request set-var(txn.query) 'query,field(1,=),bytes(0,32),regsub("^.*[0-9].*$","")' unless asset
+  http-request set-var(txn.kind) method,concat(,txn.kind),concat(?,txn.query),xxh32
+  http-request set-var(txn.kind) var(txn.kind),concat({6}) if asset
+  http-request set-var-fmt(txn.kind) {7}%[var(txn.rank),div(4)] if timed !asset !{{ be_name,concat(/,txn.kind),map_str_int({4},0) eq 1 }}
+  http-request set-var(txn.kind) var(txn.kind),concat({1}) if {{ req.body_size gt {2} }}
+  http-request set-var(txn.kind) int(0) if {{ table_cnt({0}) ge {3} }} !{{ be_name,concat(/,txn.kind),in_table({0}) }}
+  http-request set-var(txn.open) be_name,concat(/,txn.kind)
+  http-request track-sc1 var(txn.open) table {0}
+  http-request set-var(txn.order) var(txn.open),map_str_int({4},0)
+  http-request return status 503 errorfile {5} if {{ var(txn.order) -m int gt 1 }} {{ var(txn.open),table_conn_cur({0}),mul(2),sub(txn.order) gt 0 }}
+)raw",
+      kOpenTable, kUploadMark, kUploadBytes, kOpenKindsMax, EscapeWord(KindsPath(config)),
+      EscapeWord(RefusalPath(config)), kAssetMark, kTimedMark);
+}
+
 }  // namespace
 
+std::string RenderOpenTable() {
+  return fmt::format("backend {}\n  stick-table type string len 220 size 20k expire 10s store conn_cur\n\n",
+                     kOpenTable);
+}
+
+std::string KindsPath(const DoorConfig& config) { return config.dir + "/kinds.map"; }
+
+std::uint32_t KindValue(const KindOrder& order) {
+  return order.open_max > 0 ? 2 * order.open_max : order.ahead;
+}
+
 // HAProxy orders a queue by the time of arrival plus an offset. This one falls twice as fast as time passes, and must stay
-// above -524 s. Less urgent requests wait behind old ones too, so the whole queue counts for them.
+// above -524 s. Less urgent requests wait behind old ones too, so the whole queue counts for them. A pattern
+// cannot be a negative number.
 std::string RenderAdmission(const std::string& service, const DoorConfig& config) {
   std::string read_recent, count_recent;
   if (!service.empty()) {
     read_recent = fmt::format(
-        R"(  http-request set-var(txn.ahead) var({0},0),add(0) if short !less_urgent {{ var(txn.ahead),sub(txn.room) ge 0 }} {{ var({0},0),sub(txn.ahead) lt 0 }}
+        R"(  http-request set-var(txn.ahead) var({0},0),add(0) if short !behind {{ var(txn.ahead),sub(txn.room) ge 0 }} {{ var({0},0),sub(txn.ahead) lt 0 }}
 )",
         RecentVariable(service));
     count_recent = fmt::format(R"(  http-request set-var({0}) var(txn.ahead),add(1) if short
@@ -42,24 +79,33 @@ std::string RenderAdmission(const std::string& service, const DoorConfig& config
   }
   return fmt::format(R"(  acl urgent req.hdr(priority) -m found
   acl crowded {0} gt 0
-  http-request allow if !crowded !urgent
-  http-request set-var(txn.urgency) int(3)
-  http-request set-var(txn.urgency) 'req.fhdr(priority),regsub("^.*u=([0-7]).*$","\1")' if {{ req.fhdr(priority) -m reg u=[0-7] }}
-  http-request set-priority-class var(txn.urgency),sub(3)
+  http-request allow if !crowded !urgent {{ be_name,map({6}) -m found }}
+{8}{7}  acl first var(txn.class) -m int lt 0
+  acl behind var(txn.class) -m int gt 0
+  http-request set-var(txn.class) int(0)
+  http-request set-var(txn.class) 'req.fhdr(priority),regsub("^.*u=([0-7]).*$","\1"),sub(3),mul(3)' if {{ req.fhdr(priority) -m reg u=[0-7] }}
+  http-request set-var(txn.class) int(-1) if !first {{ var(txn.order) -m int eq 1 }} or !first asset
+  http-request set-var(txn.class) int(-2) if begun {{ var(txn.class),add(1) 0:1 }}
+  http-request set-priority-class var(txn.class)
+  http-request set-priority-class var(txn.class),add(16) if floods {{ var(txn.class),add(2) ge 0 }}
   http-request allow unless crowded
-  acl more_urgent var(txn.urgency) -m int lt 3
-  acl less_urgent var(txn.urgency) -m int gt 3
+  http-request sc-inc-gpc0(0)
   acl short var(txn.room) -m int lt {2}
   http-request set-var(txn.room) {1}
+  http-request set-priority-class var(txn.class),add(16) if !short !first
   http-request set-var(txn.ahead) {0}
-{4}  http-request set-var(txn.places) var(txn.room)
-  http-request set-var(txn.places) var(txn.room),mul(8) if more_urgent
-  http-request set-var(txn.places) var(txn.room),add(1),div(2) if less_urgent
+{4}  http-request set-var(proc.flooded) date if floods
+  http-request set-var(txn.places) var(txn.room)
+  http-request set-var(txn.places) var(txn.room),mul(8),add(50) if first
+  http-request set-var(txn.places) var(txn.room),mul(16),add(200) if {{ var(txn.class),add(2) le 0 }}
+  http-request set-var(txn.places) var(txn.room),mul(16),add(300) if !floods {{ date,sub(proc.flooded) le 1 }}
+  http-request set-var(txn.places) var(txn.room),add(1),div(2) if behind
   http-request return status 503 errorfile {3} if {{ var(txn.ahead),sub(txn.places) ge 0 }}
-{5}  http-request set-priority-offset date(0,ms),mod(250000),mul(-2)
+{5}  http-request set-priority-offset date(0,ms),mod(250000),mul(-2) if short
 )",
                      OfBackend("queue", service), RoomOf(service, config), kRoomAtFirst,
-                     EscapeWord(RefusalPath(config)), read_recent, count_recent);
+                     EscapeWord(RefusalPath(config)), read_recent, count_recent,
+                     EscapeWord(KindsPath(config)), RenderKind(config), RenderRankAcls());
 }
 
 // Other refusals with that status come at once, name a server, or find none.

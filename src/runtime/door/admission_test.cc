@@ -1,4 +1,6 @@
 // The rules of a backend of replicas, on a real HAProxy.
+#include "runtime/door/admission.h"
+
 #include "runtime/door/answers.h"
 #include "runtime/door/door_fixture_test.h"
 #include "runtime/door/limiter.h"
@@ -61,12 +63,14 @@ TEST_F(DoorWorld, ARequestThatWaitedUntilTheDeadlineInAnOverloadIsNotTriedAgain)
   KillReplica("r1");
 }
 
-TEST_F(DoorWorld, QuickAnswersAreCountedInTheTableOnlyWhenTheyAreLarge) {
+TEST_F(DoorWorld, QuickAnswersOfAPlainServiceAreCountedInTheTableOnlyWhenTheyAreLarge) {
   Box& box = MakeBox(1);
   const DoorServer one = StartReplica("r1", 1, 20001);
   Apply(box, Web({one}, {one}));
   ASSERT_TRUE(Eventually([&] { return Ask(box.config.door, "/").status == 200; })) << StatusOf(box);
   ASSERT_TRUE(Tell(box, "set maxconn server in_web/r1 100"));  // its master answers from here on
+  OnLoop([&] { box.door.reset(); });
+  ASSERT_TRUE(Tell(box, "add map " + KindsPath(box.config) + " in_web 1"));
   const auto counted_of = [&](const char* path) {
     const auto all = [&] {
       auto table = ParseAnswers(AskWorker(box, "show table answers"));
@@ -80,6 +84,29 @@ TEST_F(DoorWorld, QuickAnswersAreCountedInTheTableOnlyWhenTheyAreLarge) {
   };
   EXPECT_TRUE(Eventually([&] { return counted_of("/") == 0; }));
   EXPECT_EQ(counted_of("/auth"), 1U) << "50 KB";
+}
+
+TEST_F(DoorWorld, PathsOfOneShapeAreOneKind) {
+  Box& box = MakeBox(1);
+  const DoorServer one = StartReplica("r1", 1, 20001);
+  Apply(box, Web({one}, {one}));
+  ASSERT_TRUE(Eventually([&] { return Ask(box.config.door, "/").status == 200; })) << StatusOf(box);
+  ASSERT_TRUE(Tell(box, "set maxconn server in_web/r1 100"));  // its master answers from here on
+  const auto kinds = [&] { return ParseOpenKinds(AskWorker(box, "show table open")).value()["in_web"]; };
+  const auto is_new = [&](const char* path, const char* method = "GET") {
+    const auto before = kinds();
+    EXPECT_NE(Ask(box.config.door, path, "any", method).status, 0);
+    return std::ranges::any_of(kinds(), [&](const auto& kind) { return !before.contains(kind.first); });
+  };
+  EXPECT_TRUE(is_new("/api/orders/17"));
+  EXPECT_FALSE(is_new("/api/orders/3fa9c1de/items"));
+  EXPECT_TRUE(is_new("/api/orders/17", "POST"));
+  EXPECT_TRUE(is_new("/api/poll"));
+  EXPECT_TRUE(is_new("/api/poll?page=1"));
+  EXPECT_FALSE(is_new("/api/poll?page=2&all"));
+  EXPECT_TRUE(is_new("/static/css/site.css"));
+  EXPECT_FALSE(is_new("/static/a/b/c/print.css"));
+  EXPECT_TRUE(is_new("/static/css/site.php"));
 }
 
 }  // namespace

@@ -1,6 +1,7 @@
 #include "runtime/door/answer_sampler.h"
 
 #include <algorithm>
+#include <cmath>
 #include <utility>
 
 #include "core/model/comparison.h"
@@ -28,7 +29,7 @@ std::uint32_t TakeFromTable(double in_table, std::uint32_t counted, std::uint32_
 }  // namespace
 
 // Counters do not say which request ended. It is assumed that the oldest give up, and that the newest are answered.
-std::uint32_t AnswerSampler::CountLongWaits(Time now, const LastingTick& tick) {
+std::uint32_t AnswerSampler::CountLongWaits(Time now, const ReplicaLook& tick) {
   const double lasting = tick.streams + tick.open_ended;
   const double streams_ended = std::max(0.0, std::exchange(lasting_, lasting) - lasting);
   std::uint32_t long_waits = 0;
@@ -41,7 +42,7 @@ std::uint32_t AnswerSampler::CountLongWaits(Time now, const LastingTick& tick) {
   return long_waits;
 }
 
-void AnswerSampler::Look(Time now, const LastingTick& tick, std::uint32_t answered,
+void AnswerSampler::Look(Time now, const ReplicaLook& tick, std::uint32_t answered,
                          const FailureCount& failures, bool fresh) {
   const FailureCount before = std::exchange(failures_, failures);
   AnswerCounts counts;
@@ -74,6 +75,12 @@ void AnswerSampler::Look(Time now, const LastingTick& tick, std::uint32_t answer
   sample_.crowded = tick.waiting;
   if (answered > 0 || sample_.waiting == 0) silent_since_ = kNever;
   if (sample_.waiting > 0) silent_since_ = std::min(silent_since_, now);
+}
+
+void AnswerSampler::SetOpenKinds(double lasting, double overdue) {
+  sample_.lasting = std::min(sample_.waiting, static_cast<std::uint32_t>(std::ceil(lasting)));
+  sample_.overdue =
+      std::min(sample_.waiting - sample_.lasting, static_cast<std::uint32_t>(std::round(overdue)));
 }
 
 std::optional<ReplicaSample> AnswerSampler::Take() {

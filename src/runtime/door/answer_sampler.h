@@ -7,8 +7,9 @@
 #include <deque>
 #include <optional>
 
-#include "core/control/lasting.h"
+#include "base/time.h"
 #include "core/model/answers.h"
+#include "runtime/door/answers.h"
 
 namespace hs {
 
@@ -24,14 +25,16 @@ struct FailureCount {
 class AnswerSampler {
  public:
   // `tick` and `answered`: since the last look. `fresh`: the counters have nothing to do with those of the last look.
-  void Look(Time now, const LastingTick& tick, std::uint32_t answered, const FailureCount& failures,
+  void Look(Time now, const ReplicaLook& tick, std::uint32_t answered, const FailureCount& failures,
             bool fresh);
+  // Call it after Look, with this replica's share of its service's counts.
+  void SetOpenKinds(double lasting, double overdue);
   // Without replica, service and version. None: it had no request since the last one.
   std::optional<ReplicaSample> Take();
 
  private:
   // Updates `waiting_since_`, and returns how many of the clients that gave up had waited long.
-  std::uint32_t CountLongWaits(Time now, const LastingTick& tick);
+  std::uint32_t CountLongWaits(Time now, const ReplicaLook& tick);
 
   std::deque<Time> waiting_since_;  // an estimate for each request without headers; oldest first
   double lasting_ = 0;              // the streams and open-ended bodies at the last look

@@ -24,7 +24,7 @@ TEST(AnswerSampler, A503ThatTheTableCountsEarlyWaitsForItsError) {
 
 TEST(AnswerSampler, OnlyALongWaitForHeadersMakesARequestAbandoned) {
   AnswerSampler sampler;
-  LastingTick tick;
+  ReplicaLook tick;
   tick.inside = 3;
   tick.streams = 2;
   sampler.Look(Time{}, tick, 0, {}, false);
@@ -37,7 +37,7 @@ TEST(AnswerSampler, OnlyALongWaitForHeadersMakesARequestAbandoned) {
 
 TEST(AnswerSampler, ARequestCanBeAbandonedWhileOthersAreAnswered) {
   AnswerSampler sampler;
-  LastingTick tick;
+  ReplicaLook tick;
   tick.inside = 1;
   for (int look = 0; look <= 31; ++look) {
     tick.given_up = look >= 30 ? 1 : 0;

@@ -15,6 +15,10 @@ constexpr int kUncountedMicroseconds = 10'000;
 constexpr int kUncountedBytes = 16 << 10;  // sent at once, so it does not last
 constexpr int kUnauthorizedClasses = 100;  // is added to the class of an answer with status 401
 
+constexpr double kAnswerClassRatio = 2.1544;
+// Bodies that begin and end within a longer time between two looks are not seen.
+constexpr double kLongLook = 0.25;
+
 double SecondsOfClass(int digits) { return std::pow(kAnswerClassRatio, digits) / 1000; }
 
 // What follows `name` in a row, up to the next blank.
@@ -25,18 +29,33 @@ std::string_view ValueInRow(std::string_view row, std::string_view name) {
   return row.substr(0, row.find(' '));
 }
 
+// Calls `take` with each row, and with its key before and after the last slash. `take` returns false for a malformed row.
+template <typename Take>
+Result<void> ReadTableRows(std::string_view text, Take take) {
+  if (!text.ends_with("\n\n")) return BadInput("a table of HAProxy's counts is truncated");
+  while (!text.empty()) {
+    const std::string_view row = TakeUpTo(text, '\n');
+    if (row.empty() || row.starts_with('#')) continue;
+    const std::string_view key = ValueInRow(row, " key=");
+    const std::size_t slash = key.rfind('/');
+    if (slash == std::string_view::npos || !take(row, key.substr(0, slash), key.substr(slash + 1)))
+      return BadInput(fmt::format("a row in a table of HAProxy's counts cannot be parsed: '{:.100}'", row));
+  }
+  return {};
+}
+
 }  // namespace
 
 std::string RenderAnswersTable() {
   return fmt::format(
-      "backend {}\n  stick-table type string len 256 size 100k expire 1m store conn_cnt,conn_cur\n\n",
+      "backend {}\n  stick-table type string len 256 size 100k expire 30s store conn_cnt,conn_cur,gpt0\n\n",
       kAnswersTable);
 }
 
 // An interim answer (100, 103) is left out too: its request is not answered yet. A length of 0 may belong to a 101.
 std::string RenderUncountedAnswers() {
   return fmt::format(
-      R"(  http-response allow if !crowded {{ date(0,us),sub(txn.begin) lt {} }} {{ res.hdr_val(content-length) 1:{} }} !{{ status 401 502:504 }}
+      R"(  http-response allow if !{{ var(txn.kind) -m found }} !crowded {{ date(0,us),sub(txn.begin) lt {} }} {{ res.hdr_val(content-length) 1:{} }} !{{ status 401 502:504 }}
   http-response allow if {{ status 100 102:199 }}
 )",
       kUncountedMicroseconds, kUncountedBytes);
@@ -51,62 +70,92 @@ std::string RenderAnswerCounting() {
   http-response set-var-fmt(txn.answer) %b/%s/%[var(txn.took),mul(txn.took),mul(txn.took),concat(),length]
   http-response set-var-fmt(txn.answer) %b/%s/-%[var(txn.answer),field(3,/)] if {{ status 502:504 }}
   http-response set-var-fmt(txn.answer) %b/%s/%[var(txn.answer),field(3,/),add({1})] if {{ status 401 }}
-  http-response track-sc2 var(txn.answer),concat(s) table {0} if stream
-  http-response track-sc2 var(txn.answer),concat(o) table {0} unless stream
+  http-response track-sc2 var(txn.answer),concat(s,txn.kind) table {0} if stream
+  http-response track-sc2 var(txn.answer),concat(o,txn.kind) table {0} unless stream
+  http-response sc-set-gpt0(2) sc2_get_gpt0,add(txn.took)
 )",
                      kAnswersTable, kUnauthorizedClasses);
 }
 
 Result<std::map<std::string, ReplicaAnswers>> ParseAnswers(std::string_view text) {
-  if (!text.ends_with("\n\n")) return BadInput("HAProxy's table of response counts is truncated");
   std::map<std::string, ReplicaAnswers> replicas;
-  while (!text.empty()) {
-    const std::string_view row = TakeUpTo(text, '\n');
-    if (row.empty() || row.starts_with('#')) continue;
-    const std::string_view key = ValueInRow(row, " key=");
-    const std::size_t slash = key.rfind('/');
-    int digits = 0;
-    AnswerCount count;
-    if (slash == std::string_view::npos || !(key.ends_with('s') || key.ends_with('o')) ||
-        !ReadInteger(key.substr(slash + 1, key.size() - slash - 2), digits) ||
-        !ReadInteger(ValueInRow(row, " conn_cnt="), count.all) ||
-        !ReadInteger(ValueInRow(row, " conn_cur="), count.open))
-      return BadInput(
-          fmt::format("a row of HAProxy's table of response counts cannot be parsed: '{:.100}'", row));
-    replicas[std::string(key.substr(0, slash))][{digits, key.ends_with('o')}] = count;
-  }
+  const Result<void> read =
+      ReadTableRows(text, [&](std::string_view row, std::string_view owner, std::string_view last) {
+        const std::size_t form = last.find_first_of("so");
+        int digits = 0;
+        AnswerCount count;
+        if (form == std::string_view::npos || !ReadInteger(last.substr(0, form), digits) ||
+            !ReadInteger(ValueInRow(row, " conn_cnt="), count.all) ||
+            !ReadInteger(ValueInRow(row, " conn_cur="), count.open))
+          return false;
+        (void)ReadInteger(ValueInRow(row, " gpt0="), count.took_ms);  // A released version's table has none.
+        replicas[std::string(owner)][{digits, last[form] == 'o', std::string(last.substr(form + 1))}] = count;
+        return true;
+      });
+  if (!read) return std::unexpected(read.error());
   return replicas;
 }
 
-LastingTick AnswersSince(const ReplicaAnswers& before, const ReplicaAnswers& now) {
-  LastingTick tick;
-  for (const auto& [key, count] : now) {
-    const auto& [digits, open_ended] = key;
-    (open_ended ? tick.open_ended : tick.streams) += static_cast<double>(count.open);
+Result<std::map<std::string, std::map<std::string, double>>> ParseOpenKinds(std::string_view text) {
+  std::map<std::string, std::map<std::string, double>> backends;
+  const Result<void> read =
+      ReadTableRows(text, [&](std::string_view row, std::string_view owner, std::string_view last) {
+        const auto open = ParseInteger<std::uint32_t>(ValueInRow(row, " conn_cur="));
+        if (open) backends[std::string(owner)][std::string(last)] = *open;
+        return open.has_value();
+      });
+  if (!read) return std::unexpected(read.error());
+  return backends;
+}
+
+ReplicaLook AnswersSince(const ReplicaAnswers& before, const ReplicaAnswers& now, double seconds,
+                         const RequestKinds& known, KindsTick& kinds) {
+  ReplicaLook look;
+  for (const auto& [row, count] : now) {
     // A row that expired counts from nothing.
-    const auto known = before.find(key);
-    const std::uint64_t was = known == before.end() || known->second.all > count.all ? 0 : known->second.all;
-    const auto answers = static_cast<double>(count.all - was);
+    const auto found = before.find(row);
+    const AnswerCount was =
+        found == before.end() || found->second.all > count.all ? AnswerCount{} : found->second;
+    const auto answers = static_cast<double>(count.all - was.all), open = static_cast<double>(count.open);
+    if (answers == 0 && count.open + was.open == 0) continue;
+    const double seconds_max = SecondsOfClass(std::abs(row.time_class) % kUnauthorizedClasses);
+    const bool is_late = seconds_max > kPromptSeconds * 1.01;
+    KindTick& kind = kinds.kinds[row.kind];
+    (row.open_ended ? look.open_ended : look.streams) += open;
+    if (!row.open_ended) kind.streams += open;
+    if (row.time_class < 0) {
+      kind.unavailable += answers;
+    } else if (is_late) {
+      kind.late += answers;
+    } else {
+      kind.prompt += row.open_ended ? std::max(0.0, answers + static_cast<double>(was.open) - open) : answers;
+      kind.seconds += (count.took_ms - was.took_ms) / 1000.0;
+      if (row.open_ended) kind.seconds += open * std::min(seconds, kLongLook);
+    }
     if (answers == 0) continue;
-    tick.answers.push_back({SecondsOfClass(std::abs(digits) % kUnauthorizedClasses), answers});
-    if (digits >= kUnauthorizedClasses) tick.unauthorized += answers;
-    if (digits < 0) tick.unavailable += answers;
-    if (open_ended) tick.open_ended_begun += answers;
+    if (row.time_class >= kUnauthorizedClasses) look.unauthorized += answers;
+    if (row.time_class < 0) look.unavailable += answers;
+    if (is_late && row.time_class > 0 && known.Lasts(row.kind)) {
+      look.lasted += answers;
+    } else {
+      look.answers.push_back({seconds_max, answers});
+    }
   }
-  std::ranges::stable_sort(tick.answers, {}, &TimedAnswers::seconds_max);
-  return tick;
+  std::ranges::stable_sort(look.answers, {}, &TimedAnswers::seconds_max);
+  return look;
 }
 
 // Only the table counts a 101, so what it had early is made up for at the next look and no later.
-void UncountedAnswers::AddTo(LastingTick& tick, double answered) {
-  double counted = 0;
+double UncountedAnswers::AddTo(ReplicaLook& tick, double answered) {
+  double counted = tick.lasted;
   for (const TimedAnswers& answers : tick.answers) counted += answers.count;
   const double uncounted = answered - counted - early_;
   early_ = std::clamp(-uncounted, 0.0, counted);
-  if (uncounted <= 0) return;
+  if (uncounted <= 0) return 0;
   const double seconds = SecondsOfClass(kUncountedClass);
   tick.answers.insert(std::ranges::lower_bound(tick.answers, seconds, {}, &TimedAnswers::seconds_max),
                       {seconds, uncounted});
+  return uncounted;
 }
 
 }  // namespace hs

@@ -16,7 +16,9 @@
 #include "runtime/door/connection_log.h"
 #include "runtime/door/forwarding.h"
 #include "runtime/door/header_limit.h"
+#include "runtime/door/overflow.h"
 #include "runtime/door/ramps.h"
+#include "runtime/door/ranks.h"
 #include "runtime/door/request_log.h"
 #include "runtime/door/rules.h"
 #include "runtime/door/shaping.h"
@@ -118,11 +120,11 @@ void RenderUrgencyAtDoor(std::string& out) {
 }
 
 // Counts nothing while txn.way is not set.
-std::string RenderCounting() {
+std::string RenderCounting(const DoorConfig& config) {
   return fmt::format(R"(  http-request track-sc0 var(txn.way) table {}
   http-request set-var(txn.rate) sc0_http_req_rate
-{}{})",
-                     kBudgetTable, kBeginRule, RenderRequestSampling());
+{}{}{})",
+                     kBudgetTable, kBeginRule, RenderRequestSampling(), RenderRanking(config));
 }
 
 // Of a frontend of HTTP, its last lines: requests are counted and go to the backend in txn.way (RoutesOf). The agent gets a
@@ -138,7 +140,7 @@ void RenderWay(std::string& out, const DoorTable& table, const DoorConfig& confi
 {2}  use_backend %[var(txn.way)]
 
 )",
-      RenderCounting(), RenderRequestLog(config),
+      RenderCounting(config).append(kBeginVisitRule), RenderRequestLog(config),
       RenderHttpWait(table, config, "var(txn.way)", "forward_http") + RenderForwardChoice(table));
 }
 
@@ -166,7 +168,7 @@ void RenderDoor(std::string& out, const DoorTable& table, const DoorConfig& conf
   if (AllowsWholeHosts(table))
     out += fmt::format(
         "  http-request set-var(txn.way) var(txn.host),map({})\n{}  http-request allow if settled\n",
-        EscapeWord(WholeHostsPath(config, secure)), RenderCounting());
+        EscapeWord(WholeHostsPath(config, secure)), RenderCounting(config));
   // What services call each other by is in the same map as what they are published under: a host with a slash
   // could name both at once.
   out += fmt::format(
@@ -215,13 +217,27 @@ void RenderPort(std::string& out, const DoorTable& table, const DoorService& ser
   } else {
     // What comes above its share waits outside, at most as long as its client does.
     out += fmt::format("  mode tcp\n  maxconn {}\n{}", tcp_share, kClientAlive);
-    const std::string backend =
-        (service.may_sleep ? RenderTcpWait(table, config, "str(t_" + service.name + ")", "forward_tcp")
-                           : "") +
-        RenderConnectionLog(config) + RenderTcpForwardChoice(service) +
-        fmt::format("  default_backend t_{}\n", service.name);
+    std::string first;
+    if (service.may_sleep) {
+      first = RenderTcpWait(table, config, "str(t_" + service.name + ")", "forward_tcp");
+    } else if (!port.header && service.http_protocol == HttpProtocol::kHttp1) {
+      first = RenderOverflowChoice(service.name) + RenderOverflowWay();
+    }
+    const std::string backend = first + RenderConnectionLog(config) + RenderTcpForwardChoice(service) +
+                                fmt::format("  default_backend t_{}\n", service.name);
     out += port.header ? RenderHeader(config, std::to_string(port.port), backend) : backend + '\n';
   }
+}
+
+// The headers of these requests stay as their clients sent them, as at the port itself.
+void RenderOverflow(std::string& out, const DoorTable& table, const DoorConfig& config) {
+  if (std::ranges::any_of(table.services, HasTcp)) out += RenderOverflowSections(config);
+  const std::string entrance = RenderOverflowEntrance(table, config);
+  if (entrance.empty()) return;
+  out += entrance;
+  RenderInside(out, config);
+  RenderUrgencyAtDoor(out);
+  RenderWay(out, table, config);
 }
 
 // The list of services that the inbound listener lets a door ask for.
@@ -263,7 +279,7 @@ void RenderInbound(std::string& out, const DoorTable& table, const std::vector<c
     out += fmt::format(
         "  http-request return status 503 errorfile {} unless {{ ssl_fc_alpn -m found }}\n"
         "{}  http-request del-header X-Homeostat-Service\n{}{}  use_backend in_%[ssl_fc_alpn]\n\n",
-        EscapeWord(RefusalPath(config)), kBeginRule,
+        EscapeWord(RefusalPath(config)), std::string(kBeginRule).append(kReadRankRule),
         RenderHttpWait(table, config, "ssl_fc_alpn,regsub(^,in_)"), kForwardedRule);
   }
 }
@@ -272,13 +288,13 @@ void RenderInbound(std::string& out, const DoorTable& table, const std::vector<c
 void RenderOwn(std::string& out, const DoorConfig& config) {
   out += fmt::format(R"(frontend own
   bind unix@{}{}
-{}  http-request set-var(txn.service) req.hdr(x-homeostat-service)
+{}  http-request set-var(txn.service) req.hdr(x-homeostat-service,1)
   http-request del-header X-Homeostat-Service
   use_backend in_%[var(txn.service)]
 
 )",
                      EscapeWord(OwnSocketPath(config)), WorkersOnly(config),
-                     RenderReplicaHeader().append(kBeginRule));
+                     RenderReplicaHeader().append(kBeginRule).append(kReadRankRule));
 }
 
 // Requests of each service (stats.h), and how many of them met a full replica in the last second (gpc0): one table for all.
@@ -315,14 +331,14 @@ void RenderUpper(std::string& out, const std::string& name, bool http2) {
   acl spent sc0_gpc0_rate({1}),mul(20),sub(txn.rate) gt 0
   http-request disable-l7-retry unless {{ method GET HEAD OPTIONS PUT DELETE TRACE }}
   http-request disable-l7-retry if spent !{{ rand(40) eq 0 }}
-  http-request set-header X-Homeostat-Service {0}
+  http-request set-header X-Homeostat-Service {0}{3}
   acl refused status 425 503
   acl refused_by_us res.hdr(X-Homeostat-Refused) -m found
   acl others_wait res.hdr(X-Homeostat-Full) -m found
   http-response sc-inc-gpc0(0) if others_wait or refused refused_by_us
   http-response del-header X-Homeostat-Full if others_wait
 )",
-                     name, kBudgetTable, http2 ? "safe" : "always");
+                     name, kBudgetTable, http2 ? "safe" : "always", kRankSuffix);
 }
 
 // The floor of the replicas. The rules of overload control come last, since most requests and answers skip them.
@@ -381,6 +397,7 @@ void RenderBackends(std::string& out, const DoorService& service, bool shares, c
   for (const char* prefix : {"t_", "int_"}) {
     out += fmt::format("backend {}{}\n  mode tcp\n  balance leastconn\n{}", prefix, name, kServerAlive);
     out += kConnectionRules;
+    if (std::string_view(prefix) == "t_") out += RenderFirstAnswers();
     RenderServers(out, backends, prefix + name, std::cref(words));
     out += '\n';
   }
@@ -488,8 +505,9 @@ std::string RenderConfig(const DoorTable& table, const DoorConfig& config, const
     }
   }
   RenderBudget(out);
+  out += RenderAnswersTable() + RenderOpenTable() + RenderClientsTable();
+  RenderOverflow(out, table, config);
   out += RenderSheddingTables();
-  out += RenderAnswersTable();
   RenderOwn(out, config);
   out += RenderForwarding(table, config);
   out += RenderWaiting(table, config);

@@ -273,6 +273,12 @@ void HaproxyDoor::OnSamples(std::function<void(std::vector<ReplicaSample>)> take
   impl_->limited->on_samples = std::move(take);
 }
 
+void HaproxyDoor::KeepKinds(std::function<std::string(const std::string&)> read,
+                            std::function<void(const std::string&, std::string)> write) {
+  impl_->limited->read_kinds = std::move(read);
+  impl_->limited->write_kinds = std::move(write);
+}
+
 void HaproxyDoor::Shutdown(std::function<void()> done) {
   impl_->Close();
   asio::co_spawn(

@@ -79,6 +79,10 @@ class HaproxyDoor {
   // `take` gets the samples of this box's replicas, about three times a second while they have requests.
   void OnSamples(std::function<void(std::vector<ReplicaSample>)> take);
 
+  // The two read and write what the cluster has learned about a service's requests (KindsNote).
+  void KeepKinds(std::function<std::string(const std::string& service)> read,
+                 std::function<void(const std::string& service, std::string text)> write);
+
   WakeGate& gate();
 
   // The process id of HAProxy's newest worker when it last answered, or 0.

@@ -1,7 +1,12 @@
 #include "runtime/door/door_files.h"
 
+#include <algorithm>
+#include <filesystem>
+
+#include "runtime/door/admission.h"
 #include "runtime/door/callers.h"
 #include "runtime/door/header_limit.h"
+#include "runtime/door/overflow.h"
 #include "runtime/door/rules.h"
 #include "runtime/door/sticky.h"
 #include "runtime/door/waiting.h"
@@ -30,10 +35,14 @@ std::map<std::string, Routes> DoorMapsOf(const DoorTable& table, const DoorSites
 Result<void> WriteDoorFiles(const DoorTable& table, const DoorSites& sites, const DoorConfig& config,
                             bool secure_open) {
   Result<void> written = WriteSites(config, sites);
+  std::error_code exists;
+  if (std::ranges::any_of(table.services, &DoorService::any_port))
+    std::filesystem::create_directory(NamesFolderBeside(config), exists);
   for (const auto& [path, wanted] : DoorMapsOf(table, sites, config, secure_open)) {
     if (written) written = ReplaceFile(path, RenderRoutes(wanted));
   }
   if (written) written = ReplaceFile(RoomsPath(config), RenderRoutes(RoomsOf(table)));
+  if (written) written = ReplaceFile(KindsPath(config), "");
   if (written) written = ReplaceFile(RefusalPath(config), RenderRefusal());
   if (written) written = ReplaceFile(UnreadAnswerPath(config), RenderUnreadAnswer(config));
   return written ? WriteRules(table, config) : written;

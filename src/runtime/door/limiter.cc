@@ -7,9 +7,11 @@
 #include <cmath>
 #include <set>
 #include <string_view>
+#include <utility>
 
 #include "base/text.h"
 #include "core/door/door_table.h"
+#include "runtime/door/admission.h"
 
 namespace hs {
 
@@ -30,16 +32,28 @@ bool Read(std::string_view text, Number& value) {
   return ReadInteger(text, value);
 }
 
-constexpr std::array<std::string_view, 13> kColumns = {
+constexpr std::array<std::string_view, 14> kColumns = {
     "qcur",       "scur",     "slim", "hrsp_2xx", "hrsp_3xx", "hrsp_4xx", "hrsp_5xx",
-    "hrsp_other", "cli_abrt", "econ", "eresp",    "wretr",    "wredis"};
+    "hrsp_other", "cli_abrt", "econ", "eresp",    "wretr",    "wredis",   "status"};
 constexpr std::size_t kClientErrorColumn = 5;
 constexpr std::size_t kServerErrorColumn = 6;
 constexpr std::size_t kGivenUpColumn = 8;
 constexpr std::size_t kBrokenColumns = 9;
 constexpr std::size_t kRetriedColumns = 11;
+constexpr std::size_t kStatusColumn = 13;
 constexpr Duration kSamplePause = 250ms;
 constexpr Duration kServerExpectedFor = 1min;
+
+constexpr std::string_view kTableTitle = "# table: ";
+constexpr std::string_view kNoTable = "No such table";
+
+// Returns the part of `answer` that shows this table.
+std::optional<std::string_view> TableIn(std::string_view answer, std::string_view name) {
+  const std::size_t begin = answer.find(fmt::format("{}{},", kTableTitle, name));
+  if (begin == std::string_view::npos) return std::nullopt;
+  const std::size_t end = answer.find("\n\n", begin);
+  return answer.substr(begin, end == std::string_view::npos ? end : end + 2 - begin);
+}
 
 // Where these are, as the head line says.
 struct CountColumns {
@@ -87,7 +101,7 @@ Result<std::vector<ServerCount>> ParseCounts(const std::string& text) {
     (void)columns.Get(fields, kBrokenColumns, count.failures.refused);
     (void)columns.Get(fields, kServerErrorColumn, count.failures.statuses);
     (void)columns.Get(fields, kClientErrorColumn, count.failures.client_errors);
-    for (std::size_t column = kBrokenColumns; column < kColumns.size(); ++column) {
+    for (std::size_t column = kBrokenColumns; column < kStatusColumn; ++column) {
       std::uint64_t failures = 0;
       (void)columns.Get(fields, column, failures);
       (column < kRetriedColumns ? count.failures.broken : count.failures.retried) += failures;
@@ -96,6 +110,8 @@ Result<std::vector<ServerCount>> ParseCounts(const std::string& text) {
       return Fail(Reaction::kRetryLater,
                   fmt::format("a line of HAProxy's statistics cannot be read: {:.100}", line));
     }
+    if (const std::size_t at = columns.at[kStatusColumn]; at < fields.size())
+      count.serves = !fields[at].starts_with("DRAIN") && !fields[at].starts_with("MAINT");
     count.backend = std::string(fields[0]);
     count.server = std::string(fields[1]);
     counts.push_back(std::move(count));
@@ -112,32 +128,37 @@ std::string Limiter::Question(const std::vector<std::string>& services) {
   return question;
 }
 
-LastingShare Limiter::Replica::Look(Time now, const ServerCount& count, const ReplicaAnswers* answers_now,
-                                    bool waiting, bool fresh) {
-  const auto inside = static_cast<double>(count.inside);
-  LastingShare share{.work = inside, .completed = fresh ? 0 : static_cast<double>(count.answered - answered)};
-  if (answers_now != nullptr) {
-    if (fresh) lasting = {};
-    LastingTick tick = AnswersSince(fresh ? *answers_now : answers, *answers_now);
-    uncounted.AddTo(tick, share.completed);
-    tick.inside = inside;
-    tick.waiting = waiting;
-    tick.given_up = fresh ? 0 : static_cast<double>(count.given_up - given_up);
-    if (is_new) {
-      LastingTick all = AnswersSince({}, *answers_now);
-      uncounted.AddTo(all, static_cast<double>(count.answered));
-      all.inside = inside;
-      sampler.Look(now, all, static_cast<std::uint32_t>(count.answered), count.failures, false);
-    } else {
-      sampler.Look(now, tick, static_cast<std::uint32_t>(share.completed), count.failures, fresh);
-    }
-    share = lasting.Step(now, tick);
-    answers = *answers_now;
-  }
-  answered = count.answered;
-  given_up = count.given_up;
+std::string Limiter::QuestionForTables() {
+  return fmt::format("@1 show table {};@1 show table {} data.conn_cur gt 0", kAnswersTable, kOpenTable);
+}
+
+bool Limiter::Replica::Look(Time now, const ServerCount& count_now, const ReplicaAnswers& answers_now,
+                            bool is_new, const RequestKinds& known, KindsTick& kinds) {
+  // After a reload the new worker counts from nothing.
+  const bool fresh =
+      seen == Time{} || count_now.answered < count.answered || count_now.given_up < count.given_up;
+  const bool skips = fresh && !is_new;
+  const auto answered = static_cast<std::uint32_t>(skips ? 0 : count_now.answered - count.answered);
+  ReplicaLook look =
+      AnswersSince(skips ? answers_now : answers, answers_now, ToSeconds(now - seen), known, kinds);
+  kinds.untimed += uncounted.AddTo(look, answered);
+  look.inside = count_now.inside;
+  look.waiting = kinds.queued > 0;
+  look.given_up = fresh ? 0 : static_cast<double>(count_now.given_up - count.given_up);
+  sampler.Look(now, look, answered, count_now.failures, skips);
+  const double streams_now = std::min(look.streams, look.inside);
+  new_streams = fresh ? 0 : std::max(0.0, streams_now - streams);
+  streams = streams_now;
+  answers = answers_now;
+  count = count_now;
   seen = now;
-  return share;
+  kinds.inside += Unfinished();
+  return !fresh;
+}
+
+std::optional<std::string> Limiter::ExchangeKinds(Time now, const std::string& service,
+                                                  std::string_view stored) {
+  return services_["in_" + service].kinds.Exchange(now, stored);
 }
 
 void Limiter::ExpectServers(Time now, const std::vector<std::string>& servers) {
@@ -162,64 +183,103 @@ std::vector<ReplicaSample> Limiter::TakeSamples(Time now) {
 }
 
 Result<std::vector<std::string>> Limiter::Step(Time now, const std::string& answer) {
-  const std::size_t table_at = answer.find("# table:");
-  const bool has_table = table_at != std::string::npos;
   const Result<std::vector<ServerCount>> counts =
-      ParseCounts(answer.substr(0, std::min(table_at, answer.find("No such table"))));
+      ParseCounts(answer.substr(0, std::min(answer.find(kTableTitle), answer.find(kNoTable))));
   if (!counts) return std::unexpected(counts.error());
-  auto answers = ParseAnswers(has_table ? std::string_view(answer).substr(table_at) : "\n\n");
+  const std::optional<std::string_view> open_table = TableIn(answer, kOpenTable);
+  auto answers = ParseAnswers(TableIn(answer, kAnswersTable).value_or("\n\n"));
   if (!answers) return std::unexpected(answers.error());
-  std::map<std::string, std::uint32_t> queued, working;  // by backend: requests; replicas that have some
+  auto open = ParseOpenKinds(open_table.value_or("\n\n"));
+  if (!open) return std::unexpected(open.error());
+
   std::set<std::string> told;
   for (const ServerCount& count : *counts) {
-    if (count.backend.size() <= kPrefix) continue;
+    if (count.backend.size() <= kPrefix || count.server != kBackend) continue;
     told.insert(count.backend);
-    if (count.server == kBackend) queued[count.backend] = count.queued;
-    if (count.server != kBackend && count.inside > 0) ++working[count.backend];
+    services_[count.backend].tick = {.queued = static_cast<double>(count.queued)};
+  }
+  for (const ServerCount& count : *counts) {
+    if (count.server == kBackend || !told.contains(count.backend)) continue;
+    Service& service = services_[count.backend];
+    Replica& replica = service.replicas[count.server];
+    const bool is_new = expected_.erase(count.server) > 0 && replica.seen == Time{};
+    if (replica.Look(now, count, (*answers)[count.backend + "/" + count.server], is_new, service.kinds,
+                     service.tick))
+      continue;
+    service.told_room = 0;
+    for (auto& [key, value] : service.told_kinds) value = 0;
   }
   std::vector<std::string> commands;
-  std::map<std::string, QueueTick> sums;
-  std::set<std::string> admitting;
+  if (open_table && !std::exchange(has_cleared_, true))
+    commands.push_back("clear map " + EscapeWord(KindsPath(config_)));
   busy_ = false;
-  for (const ServerCount& count : *counts) {
-    if (count.server == kBackend || count.backend.size() <= kPrefix) continue;
-    Replica& replica = services_[count.backend].replicas[count.server];
-    replica.is_new = expected_.erase(count.server) > 0 && replica.seen == Time{};
-    // After a reload the new worker counts from nothing.
-    const bool fresh =
-        replica.seen == Time{} || count.answered < replica.answered || count.given_up < replica.given_up;
-    if (fresh) services_[count.backend].told = 0;
-    const bool waiting = queued[count.backend] > 0;
-    const LastingShare share = replica.Look(
-        now, count, has_table ? &(*answers)[count.backend + "/" + count.server] : nullptr, waiting, fresh);
-    const double work = std::round(share.work);
-    const ReplicaTick tick{.completed = share.completed,
-                           .inside = work,
-                           .waiting = waiting && !share.admitting,
-                           .queued = queued[count.backend] / std::max<double>(1, working[count.backend])};
-    const std::uint32_t limit =
-        static_cast<std::uint32_t>(std::round(share.places)) + replica.limit.Step(now, tick);
-    if (share.admitting) admitting.insert(count.backend);
-    if (count.limit != limit)
-      commands.push_back(fmt::format("set maxconn server {}/{} {}", count.backend, count.server, limit));
-    QueueTick& sum = sums[count.backend];
-    sum.completed += share.completed;
-    sum.inside += work;
-    sum.open = sum.open || replica.limit.open();
-    busy_ = busy_ || share.completed > 0 || count.inside > 0 || waiting;
-  }
-  std::erase_if(services_, [&](const auto& service) { return !told.contains(service.first); });
   for (auto& [backend, service] : services_) {
     std::erase_if(service.replicas, [&](const auto& replica) { return replica.second.seen != now; });
-    QueueTick sum = sums[backend];
-    sum.queued = admitting.contains(backend) ? 0 : queued[backend];  // they are about to get places
-    const std::uint32_t room = service.room.Step(now, sum);
-    if (room == service.told) continue;
-    service.told = room;
+    if (!told.contains(backend)) {
+      TellKinds({}, service, commands);
+      continue;
+    }
+    KindsTick& tick = service.tick;
+    for (const auto& [name, count] : (*open)[backend]) {
+      KindTick& kind = tick.kinds[name];
+      kind.open = std::max(0.0, count - kind.streams);
+    }
+    busy_ = busy_ || !tick.kinds.empty() || tick.untimed + tick.inside + tick.queued > 0;
+    if (open_table) Decide(now, backend, service, commands);
+  }
+  std::erase_if(services_, [&](const auto& service) { return !told.contains(service.first); });
+  return commands;
+}
+
+void Limiter::Decide(Time now, const std::string& backend, Service& service,
+                     std::vector<std::string>& commands) {
+  const KindsTick& tick = service.tick;
+  const KindsShare share = service.kinds.Step(now, tick);
+  LimitTick work = WorkOf(tick, share, service.kinds.usual());
+  // A replica that drains takes no part of the limit.
+  const auto serves = [](const auto& entry) { return entry.second.count.serves; };
+  work.replicas = static_cast<std::uint32_t>(
+      std::max<std::ptrdiff_t>(1, std::ranges::count_if(service.replicas, serves)));
+  const double limit = service.limit.Step(now, work);
+  for (auto& [server, replica] : service.replicas) {
+    // HAProxy does not count open requests by replica and kind at once.
+    const double queued = replica.count.serves ? tick.queued / work.replicas : 0;
+    const double part = (replica.Unfinished() + queued) / std::max(1.0, tick.inside + tick.queued);
+    replica.sampler.SetOpenKinds(part * share.lasting, part * share.overdue);
+    // More streams may begin until the next look than have begun since the last one, most of all when they took every place.
+    const double growth = queued > 0 && replica.new_streams >= limit / work.replicas / 2 ? 8 : 2;
+    const auto places =
+        static_cast<std::uint32_t>(std::ceil(limit / work.replicas) + std::round(part * share.places) +
+                                   replica.streams + growth * replica.new_streams);
+    // One command lets only a bounded number of requests out of the queue.
+    if (replica.count.limit != places || (queued > 0 && replica.count.inside < places))
+      commands.push_back(fmt::format("set maxconn server {}/{} {}", backend, server, places));
+  }
+  const std::uint32_t room = service.room.Step(now, BacklogOf(work, share, service.limit.open()));
+  if (std::exchange(service.told_room, room) != room)
     commands.push_back(
         fmt::format("set map {} {} {}", EscapeWord(RoomsPath(config_)), backend.substr(kPrefix), room));
+  std::map<std::string, std::uint32_t> wanted;
+  for (const auto& [kind, order] : share.orders) wanted[backend + "/" + kind] = KindValue(order);
+  if (share.plain && work.inside < limit * 3 / 4) wanted[backend] = 1;
+  TellKinds(wanted, service, commands);
+}
+
+// `add map` would add a key a second time, and `set map` none at all.
+void Limiter::TellKinds(const std::map<std::string, std::uint32_t>& wanted, Service& service,
+                        std::vector<std::string>& commands) const {
+  const std::string path = EscapeWord(KindsPath(config_));
+  for (const auto& [key, value] : service.told_kinds) {
+    const auto now = wanted.find(key);
+    if (now == wanted.end() || value == 0) commands.push_back(fmt::format("del map {} {}", path, key));
   }
-  return commands;
+  for (const auto& [key, value] : wanted) {
+    const auto told = service.told_kinds.find(key);
+    const std::uint32_t before = told == service.told_kinds.end() ? 0 : told->second;
+    if (before != value)
+      commands.push_back(fmt::format("{} map {} {} {}", before == 0 ? "add" : "set", path, key, value));
+  }
+  service.told_kinds = wanted;
 }
 
 }  // namespace hs

@@ -4,20 +4,22 @@
 // now is in what it tells (`slim`), so a worker fresh from a reload, a new agent or a lost command need no
 // case of their own.
 //
-// One ConcurrencyLimit and one LastingCount per replica, and one QueueRoom per service, for HTTP. Forgets a replica that is no
-// longer told. Pure: no sockets.
+// Each service has one RequestKinds, one ConcurrencyLimit and one QueueRoom, for HTTP. Its replicas on this box get equal
+// parts of the limit. Forgets a replica that is no longer told. Pure: no sockets.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "base/result.h"
 #include "base/time.h"
-#include "core/control/lasting.h"
 #include "core/control/limit.h"
 #include "core/control/queue_room.h"
+#include "core/control/request_kinds.h"
 #include "runtime/door/answer_sampler.h"
 #include "runtime/door/answers.h"
 #include "runtime/door/config.h"
@@ -34,6 +36,7 @@ struct ServerCount {
   std::uint64_t answered = 0;
   std::uint64_t given_up = 0;  // by clients
   FailureCount failures{};
+  bool serves = true;  // The server gets new requests.
 };
 
 // Reads answers to `show stat`, one after the other. Columns are found by name. A line that cannot be read is
@@ -47,9 +50,16 @@ class Limiter {
   // The question whose answer Step takes: what of `services` (names) is there.
   static std::string Question(const std::vector<std::string>& services);
 
-  // Commands that bring HAProxy to the new limits; none when nothing changed. The table of answers (answers.h)
-  // follows the counts in `answer`; a HAProxy that an older version configured has none, and all its requests are work.
+  // The question for the tables, whose answer follows the last of those.
+  static std::string QuestionForTables();
+
+  // Commands that bring HAProxy to the new limits; none when nothing changed. A HAProxy that a released version
+  // configured lacks a table, and keeps its limits until its reload.
   Result<std::vector<std::string>> Step(Time now, const std::string& answer);
+
+  // Call this every few seconds, and before the first Step with the service. As RequestKinds::Exchange.
+  std::optional<std::string> ExchangeKinds(Time now, const std::string& service, std::string_view stored);
+  bool Knows(const std::string& service) const { return services_.contains("in_" + service); }
 
   // These servers are new to HAProxy, so even the counts of the first look at them belong in a sample.
   void ExpectServers(Time now, const std::vector<std::string>& servers);
@@ -62,29 +72,39 @@ class Limiter {
 
  private:
   struct Replica {
-    ConcurrencyLimit limit;
-    LastingCount lasting;
     ReplicaAnswers answers;
     UncountedAnswers uncounted;
     AnswerSampler sampler;
-    std::uint64_t answered = 0;
-    std::uint64_t given_up = 0;
+    ServerCount count;       // at the last look
+    double streams = 0;      // the same
+    double new_streams = 0;  // by how many they have risen with that look
     Time seen{};
-    bool is_new = false;  // See ExpectServers.
 
-    // `answers_now`: null without a table. `fresh`: the counts have nothing to do with those of the last look.
-    LastingShare Look(Time now, const ServerCount& count, const ReplicaAnswers* answers_now, bool waiting,
-                      bool fresh);
+    // Adds what happened since the last look to `kinds`. `is_new`: see ExpectServers. Returns false if the counts have
+    // nothing to do with those of the last look.
+    bool Look(Time now, const ServerCount& count_now, const ReplicaAnswers& answers_now, bool is_new,
+              const RequestKinds& known, KindsTick& kinds);
+    double Unfinished() const { return std::max(0.0, count.inside - streams); }
   };
   struct Service {
+    RequestKinds kinds;
+    ConcurrencyLimit limit;
     QueueRoom room;
-    std::uint32_t told = 0;  // what HAProxy was told last; 0: unknown
     std::map<std::string, Replica> replicas;
+    KindsTick tick;
+    // What HAProxy was told last; 0: unknown.
+    std::uint32_t told_room = 0;
+    std::map<std::string, std::uint32_t> told_kinds;  // by key of the map
   };
+  void Decide(Time now, const std::string& backend, Service& service, std::vector<std::string>& commands);
+  void TellKinds(const std::map<std::string, std::uint32_t>& wanted, Service& service,
+                 std::vector<std::string>& commands) const;
+
   DoorConfig config_;
   std::map<std::string, Service> services_;  // by backend
   std::map<std::string, Time> expected_;     // by server, since when
   bool busy_ = false;
+  bool has_cleared_ = false;  // the kinds that an earlier agent has told
   Time sampled_at_{};
 };
 

@@ -7,10 +7,11 @@
 namespace hs {
 namespace {
 
+using ::testing::AllOf;
 using ::testing::Contains;
 using ::testing::ElementsAre;
 using ::testing::IsEmpty;
-using ::testing::Not;
+using ::testing::MatchesRegex;
 using ::testing::StartsWith;
 
 DoorConfig LimitedConfig() {
@@ -52,54 +53,74 @@ TEST(Limiter, OneQuestionAsksForAllServices) {
 
 class Overloaded : public ::testing::Test {
  protected:
-  // A tenth of a second in which r1 answers ten and has all it may have, with `queued` waiting.
-  std::vector<std::string> Look(int queued, int answers = 10) {
+  // A tenth of a second in which the 4 workers of r1 answer ten pages of 40 ms and ten assets. With a queue, r1 has all that it may have.
+  std::vector<std::string> Look(int queued) {
     now_ += 100ms;
-    answered_ += answers;
-    const auto commands = limiter_.Step(
-        now_, kHead + Line("r1", 0, told_, told_, answered_) + Line("BACKEND", queued, told_, 0, answered_));
-    EXPECT_TRUE(commands);
+    const int inside = queued > 0 ? told_ : 2;
+    answered_ += 10;
+    took_ms_ += 100 * std::max(4, inside);
+    const auto commands =
+        limiter_.Step(now_, kHead + Line("r1", 0, inside, told_, 2 * answered_) +
+                                Line("BACKEND", queued, inside, 0, 2 * answered_) +
+                                fmt::format("\n# table: answers, type: string\n"
+                                            "0x1: key=in_web/r1/5s1 gpt0={0} conn_cnt={1} conn_cur=0\n"
+                                            "0x2: key=in_web/r1/1s2 gpt0=0 conn_cnt={1} conn_cur=0\n\n"
+                                            "# table: open, type: string\n0x3: key=in_web/1 conn_cur={2}\n\n",
+                                            took_ms_, answered_, inside + queued));
+    EXPECT_TRUE(commands) << commands.error().message;
     for (const std::string& command : *commands) {
       int limit = 0;
       if (std::sscanf(command.c_str(), "set maxconn server in_web/r1 %d", &limit) == 1) told_ = limit;
     }
     return *commands;
   }
+  std::vector<std::string> Looks(int count, int queued) {
+    std::vector<std::string> all;
+    for (int i = 0; i < count; ++i) std::ranges::move(Look(queued), std::back_inserter(all));
+    return all;
+  }
 
   Limiter limiter_{LimitedConfig()};
   Time now_{1s};
-  int told_ = static_cast<int>(kLimitAtFirst), answered_ = 1000;
+  int told_ = static_cast<int>(kLimitAtFirst), answered_ = 1000, took_ms_ = 0;
 };
 
 TEST_F(Overloaded, AQueueThatStandsIsShortenedAndTheLimitFoundAndBothAreToldOnce) {
-  EXPECT_THAT(Look(50), ElementsAre("set map /d/rooms.map web 1000")) << "unknown what an earlier agent left";
-  std::vector<std::string> all;
-  for (int i = 0; i < 100; ++i) {
-    for (const std::string& command : Look(50)) all.push_back(command);
-  }
-  EXPECT_THAT(all, Contains("set map /d/rooms.map web 5")) << "100 a second";
-  EXPECT_THAT(all, Contains(StartsWith("set maxconn server in_web/r1 ")));
-  EXPECT_LT(told_, 16);
-  EXPECT_LT(all.size(), 60U);
+  EXPECT_THAT(Looks(30, 0),
+              AllOf(Contains("clear map /d/kinds.map"), Contains("set map /d/rooms.map web 1000")))
+      << "unknown what an earlier agent left";
+  const std::vector<std::string> all = Looks(100, 200);
+  EXPECT_THAT(all, Contains(MatchesRegex("set map /d/rooms.map web [5-7]"))) << "100 pages a second";
+  EXPECT_EQ(told_, 11) << "twice the workers and the assets' share, and one";
+  EXPECT_LT(all.size(), 20U);
   EXPECT_TRUE(limiter_.busy());
 }
 
 TEST_F(Overloaded, AFreshWorkerIsToldAgain) {
-  for (int i = 0; i < 30; ++i) Look(50);
+  EXPECT_THAT(Looks(30, 0), Contains("add map /d/kinds.map in_web/2 1")) << "assets go first";
+  Looks(30, 200);
   const int before = told_;
   told_ = static_cast<int>(kLimitAtFirst);  // what the configuration says
   answered_ = -5;                           // and it counts from nothing
-  const std::vector<std::string> commands = Look(50);
+  const std::vector<std::string> commands = Look(200);
   EXPECT_THAT(commands, Contains(fmt::format("set maxconn server in_web/r1 {}", before)));
   EXPECT_THAT(commands, Contains(StartsWith("set map /d/rooms.map web ")));
+  EXPECT_THAT(commands, Contains("add map /d/kinds.map in_web/2 1"));
 }
 
-TEST_F(Overloaded, AReplicaThatIsGoneIsForgotten) {
-  for (int i = 0; i < 30; ++i) Look(50);
-  ASSERT_TRUE(limiter_.Step(now_ += 100ms, kHead + Line("BACKEND", 0, 0, 0, answered_)));
+TEST_F(Overloaded, AServiceThatIsGoneIsForgotten) {
+  Looks(30, 0);
+  EXPECT_THAT(limiter_.Step(now_ += 100ms, "").value(), ElementsAre("del map /d/kinds.map in_web/2"));
   EXPECT_FALSE(limiter_.busy());
-  told_ = static_cast<int>(kLimitAtFirst);
-  EXPECT_THAT(Look(0), Not(Contains(StartsWith("set maxconn")))) << "it starts anew";
+  EXPECT_FALSE(limiter_.Knows("web"));
+}
+
+TEST(Limiter, AWorkerOfAReleasedVersionKeepsItsLimits) {
+  Limiter limiter(LimitedConfig());
+  const std::string answer =
+      kHead + Line("r1", 0, 9, 9, 5) + Line("BACKEND", 4, 13, 0, 5) +
+      "\n# table: answers, type: string\n0x1: key=in_web/r1/5s conn_cnt=5 conn_cur=0\n\nNo such table\n\n";
+  EXPECT_THAT(limiter.Step(Time{1s}, answer).value(), IsEmpty());
 }
 
 TEST(Limiter, AnAnswerInWordsChangesNothing) {

@@ -23,6 +23,7 @@ namespace {
 constexpr Duration kBusyPause = 100ms;
 constexpr Duration kIdlePauseMax = 5s;
 constexpr Duration kLimitsTimeout = 1s;
+constexpr Duration kKindsExchangePause = 2s;
 constexpr int kQuickLooks = 10;
 constexpr std::size_t kCommandsAtOnce = 100;  // a line is at most as long as HAProxy's buffer, 16 KB
 
@@ -42,12 +43,21 @@ awaitable<std::string> Counts(const std::string& socket, const std::vector<std::
     const auto first = services.begin() + static_cast<std::ptrdiff_t>(i);
     const std::size_t size = std::min(kCommandsAtOnce, services.size() - i);
     std::string question = Limiter::Question({first, first + static_cast<std::ptrdiff_t>(size)});
-    if (i + size == services.size()) question += ";@1 show table " + std::string(kAnswersTable);
+    if (i + size == services.size()) question += ";" + Limiter::QuestionForTables();
     const Result<std::string> answer = co_await AskHaproxy(socket, question, kLimitsTimeout);
     if (!answer) co_return std::string();
     text += *answer;
   }
   co_return text;
+}
+
+void ExchangeKinds(Time now, bool of_all, Limiter& limiter, const LimitedServices& services) {
+  // A write may change the door's table, and with it the names.
+  for (const std::string& name : std::vector(services.names)) {
+    if (services.closed || !services.read_kinds || (!of_all && limiter.Knows(name))) continue;
+    if (auto text = limiter.ExchangeKinds(now, name, services.read_kinds(name)))
+      services.write_kinds(name, *std::move(text));
+  }
 }
 
 }  // namespace
@@ -94,6 +104,7 @@ awaitable<void> LiftLimits(DoorConfig config, int worker, std::vector<std::strin
 awaitable<void> KeepLimits(DoorConfig config, std::shared_ptr<LimitedServices> services) {
   const std::string socket = MasterSocketPath(config);
   Limiter limiter(config);
+  Time exchanged_at{};
   Backoff idle(2 * kBusyPause, kIdlePauseMax);
   services->pause.emplace(co_await asio::this_coro::executor);
   while (!services->closed) {
@@ -101,6 +112,9 @@ awaitable<void> KeepLimits(DoorConfig config, std::shared_ptr<LimitedServices> s
       const std::string counts = co_await Counts(socket, names);
       const Time now{std::chrono::duration_cast<Duration>(WallTimer::now().time_since_epoch())};
       limiter.ExpectServers(now, std::exchange(services->added, {}));
+      const bool exchanges = now - exchanged_at >= kKindsExchangePause;
+      if (exchanges) exchanged_at = now;
+      ExchangeKinds(now, exchanges, limiter, *services);
       // A service that has only just come, or is going, has no counts: HAProxy says so in words, to be asked
       // again.
       const Result<std::vector<std::string>> commands = limiter.Step(now, counts);

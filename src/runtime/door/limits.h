@@ -23,6 +23,9 @@ struct LimitedServices {
   bool rests = false;                                          // the next look is far off
   std::optional<boost::asio::steady_timer> pause;              // until it
   std::function<void(std::vector<ReplicaSample>)> on_samples;  // may be empty
+  // These read and write the text of a service's KindsNote. Both may be empty.
+  std::function<std::string(const std::string& service)> read_kinds;
+  std::function<void(const std::string& service, std::string text)> write_kinds;
 
   std::vector<std::string> added;  // local servers that were added since the last look
   int quick_looks = 0;             // This many looks follow at the pace of a busy box.

@@ -7,6 +7,7 @@
 
 #include "core/door/near_replicas.h"
 #include "runtime/door/connection_log.h"
+#include "runtime/door/overflow.h"
 #include "runtime/door/waiting.h"
 
 namespace hs {
@@ -47,6 +48,23 @@ bool IsOpenHere(const NamedService& service, const PublishedPort& port, const Na
   return port.port != 0 && !is_the_doors && (!port.on_host || !service.local.empty());
 }
 
+bool MayOverflow(const NamesTable& table, const NamedService& service, const PublishedPort& port) {
+  const auto http = table.http_ports.find(service.name);
+  return http != table.http_ports.end() && http->second == port.target && IsSafeName(service.name) &&
+         !service.may_sleep && !port.on_host && !port.header;
+}
+
+// The lines of the services with such a port.
+std::set<std::uint32_t> LinesThatOverflow(const NamesTable& table) {
+  std::set<std::uint32_t> lines;
+  for (const NamedService& service : table.services) {
+    for (const PublishedPort& port : service.ports) {
+      if (MayOverflow(table, service, port)) lines.insert(service.line);
+    }
+  }
+  return lines;
+}
+
 void RenderPorts(std::string& out, const NamesTable& table, const NamedService& service,
                  const NamesConfig& config, std::set<Endpoint>& bound) {
   for (const PublishedPort& port : service.ports) {
@@ -56,10 +74,14 @@ void RenderPorts(std::string& out, const NamesTable& table, const NamedService& 
     out += fmt::format("frontend p_{}_{}:{}\n", service.line, bound.size(),
                        IsSafeName(service.name) ? service.name : "");
     out += BindLines(place, bound);
+    std::string ways = service.may_sleep ? RenderTcpWait(table, fmt::format("str(c_{})", service.line)) : "";
+    if (MayOverflow(table, service, port)) {
+      out += RenderOverflowChoice(service.name);
+      ways = RenderOverflowWay();
+    }
     const std::string last =
         fmt::format("  tcp-request content set-dst-port int({})\n{}  default_backend {}_{}\n", port.target,
-                    service.may_sleep ? RenderTcpWait(table, fmt::format("str(c_{})", service.line)) : "",
-                    port.on_host ? "s" : "c", service.line);
+                    ways, port.on_host ? "s" : "c", service.line);
     // A PROXY header names a port only if both ends have an address.
     const std::string source = service.may_sleep ? "  tcp-request content set-src str(127.0.0.1)\n" : "";
     // A connection over a socket of the file system has no port until it has an address.
@@ -107,11 +129,13 @@ backend near
              EscapeWord(NearPath(config)), RenderTcpWait(table, "str(c_),concat(,txn.line)"), kCallsTable);
 }
 
-void RenderBoth(std::string& out, std::uint32_t line, const Backends& backends, const NamesConfig& config) {
+void RenderBoth(std::string& out, std::uint32_t line, bool overflows, const Backends& backends,
+                const NamesConfig& config) {
   for (const char* prefix : {"c_", "s_"}) {
     const std::string name = fmt::format("{}{}", prefix, line);
     out += fmt::format("backend {}\n  balance leastconn\n", name);
     out += kConnectionRules;
+    if (name.starts_with("c_") && overflows) out += RenderFirstAnswers();
     if (name.starts_with("c_")) out += "  use-server %[var(txn.near)] if { var(txn.near) -m found }\n";
     const auto found = backends.find(name);
     if (found == backends.end()) continue;
@@ -279,7 +303,10 @@ frontend inbound
   std::uint32_t lines = std::max(kLinesAtFirst, lines_min);
   for (const NamedService& service : table.services) lines = std::max(lines, std::bit_ceil(service.line + 1));
   const Backends backends = NamedBackendsOf(table);
-  for (std::uint32_t line = 1; line <= lines; ++line) RenderBoth(out, line, backends, config);
+  const std::set<std::uint32_t> overflowing = LinesThatOverflow(table);
+  if (!overflowing.empty()) out += RenderOverflowSections(haproxy);
+  for (std::uint32_t line = 1; line <= lines; ++line)
+    RenderBoth(out, line, overflowing.contains(line), backends, config);
   return out;
 }
 

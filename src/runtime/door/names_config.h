@@ -24,6 +24,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <set>
 #include <string>
 #include <vector>
@@ -63,6 +64,9 @@ struct NamesTable {
   std::vector<NamedService> services;
   std::vector<NodeId> refused;   // removed nodes
   std::set<std::string> busy{};  // services of which no replica is preferred
+  // By service, the container's port to which the door sends requests. A published port that leads there may overflow into
+  // the door (overflow.h).
+  std::map<std::string, std::uint16_t> http_ports{};
   friend bool operator==(const NamesTable&, const NamesTable&) = default;
 };
 

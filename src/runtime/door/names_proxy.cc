@@ -80,6 +80,7 @@ struct NamesProxy::Impl : std::enable_shared_from_this<Impl> {
   asio::steady_timer wake;
   WakeGate gate{io};
   NamesTable want;
+  std::map<std::string, std::uint16_t> http_ports;
   std::uint64_t generation = 0;
   std::uint64_t served = 0;  // the newest generation that HAProxy had all of
   bool started = false;
@@ -128,7 +129,12 @@ void NamesProxy::SetBusy(std::set<std::string> services) {
   impl_->wake.cancel();
 }
 
+void NamesProxy::SetHttpPorts(std::map<std::string, std::uint16_t> ports) {
+  impl_->http_ports = std::move(ports);
+}
+
 void NamesProxy::Apply(NamesTable table) {
+  table.http_ports = impl_->http_ports;
   table.busy = impl_->want.busy;
   if (impl_->started && table == impl_->want) return;
   impl_->gate.Expect(GateTableOf(table));

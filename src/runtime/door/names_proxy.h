@@ -42,6 +42,8 @@ class NamesProxy {
   void Apply(NamesTable table);
   // Sets NamesTable::busy, for this table and those that follow.
   void SetBusy(std::set<std::string> services);
+  // Sets NamesTable::http_ports, for the tables that follow.
+  void SetHttpPorts(std::map<std::string, std::uint16_t> ports);
   // The newest one. Valid until the next Apply.
   const NamesTable& table() const;
 

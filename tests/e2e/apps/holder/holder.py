@@ -1,6 +1,6 @@
 """An app that holds connections open.
 
-/held says how many, /held/poll how many of a kind. /work has two workers of 40 ms.
+/held says how many, /held/poll how many of a kind. Two workers share /work and /page.
 """
 
 import asyncio
@@ -14,6 +14,7 @@ HEADS = {
     "/poll": b"",
     "/upload": b"",
 }
+WORK_SECONDS = {"/work": 0.04, "/page": 0.1}
 held = {}
 workers = asyncio.Semaphore(2)
 
@@ -27,9 +28,9 @@ async def serve(reader, writer):
             while await reader.read(4096):
                 pass
             return
-        if path == "/work":
+        if path in WORK_SECONDS:
             async with workers:
-                await asyncio.sleep(0.04)
+                await asyncio.sleep(WORK_SECONDS[path])
         body = str(sum(path in ("/held", "/held" + kind) for kind in held.values())).encode()
         writer.write(b"HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: %d\r\n\r\n%s" % (len(body), body))
     except (OSError, asyncio.IncompleteReadError):

@@ -1,0 +1,173 @@
+// Learns what each kind of request to a service normally takes, and finds the open requests that are no work.
+//
+// A kind is a method and the shape of a path. The door names it by a hash, so this class sees no text of a client.
+// docs/internals/CONTROL.md, "Kinds of requests", has the rules.
+//
+// Invariants:
+//  1. A normal time rises only while no request waits. An overload never becomes the norm.
+//  2. Only the replicas' answers and the elapsed time decide. A kind that lasts and is answered promptly all the same
+//     keeps only its usual number of places, so no header or path escapes the limit.
+//  3. At most kRequestKindsMax kinds are remembered, beside those with open requests.
+//
+// Pure. It sees only counts, never single requests.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "base/time.h"
+#include "core/control/limit.h"
+#include "core/control/queue_room.h"
+
+namespace hs {
+
+inline constexpr std::size_t kRequestKindsMax = 128;
+// A kind gets at most this many places beyond its usual number.
+inline constexpr double kPresumedMax = 1024;
+// An answer is *prompt* if it takes less than this many seconds, and otherwise *late*.
+inline constexpr double kPromptSeconds = 4.64;
+// The name of a kind with large request bodies ends with this letter. Their time depends on the client.
+inline constexpr char kUploadMark = 'u';
+// The name of a kind of files such as style sheets and images ends with this letter.
+inline constexpr char kAssetMark = 'f';
+// A name of this letter and a number is that of requests which a published port has seen answered in so many milliseconds.
+inline constexpr char kTimedMark = 't';
+
+// The measurements of one kind on one box since the last look.
+struct KindTick {
+  double open = 0;     // requests that are queued or in a replica now, without `streams`
+  double streams = 0;  // requests whose answer is a web socket, an event stream or a transfer of known length
+  double prompt = 0;   // prompt answers. One of unknown length counts when it ends.
+  double seconds = 0;  // the time that prompt answers have taken, or are taking
+  double late = 0;
+  double unavailable = 0;  // answers with status 502 to 504, which are among neither of the others
+};
+
+struct KindsTick {
+  std::map<std::string, KindTick> kinds{};
+  double untimed = 0;  // answers of a few milliseconds, whose kind was not measured
+  double inside = 0;   // requests in the replicas now, without streams
+  double queued = 0;
+};
+
+// How the door treats the requests of one kind.
+struct KindOrder {
+  bool ahead = false;          // They leave the queue before others.
+  std::uint32_t open_max = 0;  // Further ones are refused. 0: any number
+  friend bool operator==(const KindOrder&, const KindOrder&) = default;
+};
+
+struct KindsShare {
+  AnswerTimes answers{};  // of the requests that are work
+  double places = 0;      // open requests that do not count against the limit, queued ones included
+  double lasting = 0;     // those of `places` whose kind is proven to last
+  double overdue = 0;     // as ReplicaSample::overdue
+  double quick = 0;       // open requests that take far less than the usual time, or are about to be streams
+  std::map<std::string, KindOrder> orders{};  // only those that differ from the default
+  // The service has so many requests, all of them quick, that telling their kinds is not worth the door's time.
+  bool plain = false;
+};
+
+// Returns what is left for the limit. Requests with places of their own that are still queued are about to leave the queue.
+LimitTick WorkOf(const KindsTick& tick, const KindsShare& share, double usual);
+
+// Returns what the room of the queue follows. Quick requests make no backlog.
+QueueTick BacklogOf(const LimitTick& work, const KindsShare& share, bool open);
+
+// The counts of open requests over time, as far as needed to tell how many have stayed.
+class OpenLevels {
+ public:
+  void Record(double now, double open);
+  // Returns the least number that was open in the last `seconds`.
+  double Standing(double now, double seconds) const;
+
+ private:
+  struct Level {
+    double since = 0;
+    double open = 0;
+  };
+  std::vector<Level> levels_;  // Both fields rise.
+};
+
+class RequestKinds {
+ public:
+  KindsShare Step(Time now, const KindsTick& tick);
+
+  // Returns the normal time of the service's work in seconds: the mean over its kinds, weighted by the time spent on each.
+  // 0: unknown.
+  double usual() const;
+  bool Lasts(const std::string& kind) const;
+
+  // Takes over from `stored`, the text of the service's KindsNote, what is unknown here. Returns a new text for the note if
+  // that would tell other boxes something that matters. The pauses between such texts grow from 5 s to 30 minutes.
+  std::optional<std::string> Exchange(Time now, std::string_view stored);
+
+ private:
+  enum class Role : std::uint8_t {
+    kWork,
+    kHolds,  // Its open requests get places of their own, on a presumption that the next answers can refute.
+    kLasts,  // The same, and proven by late answers.
+  };
+  struct Kind {
+    Role role = Role::kWork;
+    double normal = 0;   // seconds
+    double learned = 0;  // The number of answers behind `normal`, up to a bound. 0: `normal` is unknown.
+    double usual_open = 0;
+    double inside = 0;  // an estimate of its requests in the replicas
+    double streams = 0;
+    double places = 0;
+    double refuting = 0;  // prompt answers since a request last stayed
+    bool overtaken = false;
+    bool stalled = false;
+    double unfinished_seconds = 0;  // spent on answers that have not ended
+    AnswerTimes latest{};           // the prompt answers of about the last 5 s
+    OpenLevels levels{};
+    double flowing = 0;  // the open requests that recent answers explain (Little's law), with a margin
+    // Times are seconds on the caller's clock.
+    double seen_at = 0;
+    double stayed_at = 0;
+    double first_at = 0;  // of the first prompt answer
+    double prompt_at = -1e9;
+    double late_at = -1e9;
+    double streamed_at = -1e9;  // when most of its answers last became streams
+    double unavailable_at = -1e9;
+
+    // Returns how many requests have been open for so long, at least.
+    double Stayed(double now, double seconds) const;
+  };
+
+  void AddKinds(double now, const KindsTick& tick);
+  void EstimateInside(double now, const KindsTick& tick);
+  AnswerTimes TakeAnswers(double now, double seconds, const KindTick& tick, Kind& kind) const;
+  void LearnNormal(double now, const AnswerTimes& answers, bool quiet, bool waiting, bool is_asset,
+                   Kind& kind) const;
+  void ChooseRole(double now, const AnswerTimes& prompt, bool work_stalls, Kind& kind) const;
+  void GrantPlaces(double now, double seconds, const KindTick& tick, double prompt, Kind& kind) const;
+  void SetUsual(double seconds);
+  void Forget();
+  std::string Text() const;
+  void Adopt(std::string_view text);
+  bool IsWorthStoring(std::string_view stored) const;
+
+  std::map<std::string, Kind> kinds_;
+  // Decaying sums over answers, of the normal time and of its square.
+  double normal_sum_ = 0, normal_squares_ = 0;
+  double pace_ = 0;     // answers a second
+  double stretch_ = 1;  // of the last look with answers
+  double inside_before_ = 0;
+  double looked_at_ = 0;
+  double queued_at_ = -1e9;
+  double first_work_at_ = 1e18;  // since when the usual time is that of work
+  double worked_at_ = -1e9;      // when work was last answered
+
+  std::string adopted_;
+  double exchanged_at_ = 0;
+  double store_not_before_ = 0;
+  double store_pause_ = 0;
+};
+
+}  // namespace hs

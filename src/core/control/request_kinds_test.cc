@@ -1,0 +1,195 @@
+#include "core/control/request_kinds.h"
+
+#include <fmt/format.h>
+#include <gtest/gtest.h>
+
+#include "core/control/door_model_test.h"
+
+namespace hs {
+namespace {
+
+using SitePath = ModelledSite::Path;
+
+const SitePath kSocket{.kind = "3", .seconds = 0.002, .needs_worker = false, .stream = true};
+const SitePath kPoll{.kind = "4", .seconds = 25, .needs_worker = false, .repeats = true};
+const SitePath kChat{.kind = "5", .seconds = 10, .needs_worker = false, .random = true, .repeats = true};
+const SitePath kChunks{.kind = "6", .seconds = 1000, .needs_worker = false, .headers_first = true};
+const SitePath kUpload{.kind = "7u", .seconds = 60, .needs_worker = false};
+
+void CalmDown(ModelledSite& site) {
+  site.visitors = 2;
+  site.Run(20);
+}
+
+void ExpectStormIsShed(ModelledSite& site, double inside_max = 35) {
+  site.visitors = 5 * site.Capacity();
+  site.Run(5);
+  const ModelledSite::Seen seen = site.Run(20);
+  EXPECT_GT(seen.whole, 0.9 * 20 * site.Capacity());
+  EXPECT_LT(seen.inside_max, inside_max);
+}
+
+TEST(RequestKinds, HundredsThatLastAreLetInAtOnceAndAStormIsShedBesideThem) {
+  for (const SitePath& path : {kSocket, kPoll, kChunks, kUpload}) {
+    for (const bool calm : {false, true}) {
+      SCOPED_TRACE(fmt::format("kind {}, calm before: {}", path.kind, calm));
+      ModelledSite site;
+      if (calm) CalmDown(site);
+      site.Come(path, 900);
+      EXPECT_EQ(site.Run(30).Refused(), 0);
+      CalmDown(site);
+      ExpectStormIsShed(site);
+    }
+  }
+}
+
+TEST(RequestKinds, ThousandsThatLastAreLetInBesidePages) {
+  for (const SitePath& path : {kSocket, kPoll}) {
+    ModelledSite site;
+    CalmDown(site);
+    double refused = 0;
+    for (int i = 0; i < 100; ++i) {
+      site.Come(path, 50);
+      refused += site.Run(0.1).Refused();
+    }
+    EXPECT_EQ(refused + site.Run(30).Refused(), 0) << path.kind;
+  }
+}
+
+TEST(RequestKinds, NewLongPollsAreFoundWhilePagesFillTheQueueBehindThem) {
+  ModelledSite site;
+  site.visitors = 10;
+  site.Run(10);
+  double refused = 0;
+  for (int i = 0; i < 40; ++i) {
+    site.Come(kPoll, 25);
+    refused += site.Run(0.1).refused[kPoll.kind];
+  }
+  EXPECT_EQ(refused + site.Run(10).refused[kPoll.kind], 0);
+  EXPECT_EQ(site.share.places, 1000);
+}
+
+TEST(RequestKinds, WebSocketsThatTakeTheWorkersSecondsToReconnectAreNotRefused) {
+  ModelledSite site;
+  site.workers = 1;
+  site.page.seconds = 0.004;
+  CalmDown(site);
+  double refused = 0;
+  for (int i = 0; i < 10; ++i) {
+    site.Come({.kind = "3", .seconds = 0.003, .stream = true}, 100);
+    refused += site.Run(0.1).Refused();
+  }
+  EXPECT_EQ(refused + site.Run(5).Refused(), 0);
+}
+
+TEST(RequestKinds, PagesThatAPortHasTimedAreWorkBehindAnyBacklog) {
+  ModelledSite site;
+  site.page.kind = "t200";
+  site.visitors = 100;
+  site.Stall(3);  // The connections that came before the overflow are answered first.
+  EXPECT_LT(site.Run(4).inside_max, 20);
+  ExpectStormIsShed(site);
+}
+
+TEST(RequestKinds, WhatWasLearnedServesAnotherBoxAtOnce) {
+  ModelledSite first;
+  first.assets = 5;
+  CalmDown(first);
+  // Polls that are also answered early look like work at first. Their clients try again.
+  double missing = 1000;
+  for (int second = 0; second < 40; ++second) {
+    first.Come(kChat, static_cast<int>(missing));
+    missing = first.Run(1).refused[kChat.kind];
+  }
+  CalmDown(first);
+  EXPECT_EQ(first.share.lasting, 1000);
+  const std::string text = first.kinds.Exchange(first.Now(), "").value();
+  first.Run(30);
+  EXPECT_EQ(first.kinds.Exchange(first.Now(), text), std::nullopt) << text;
+
+  ModelledSite second;
+  second.assets = 5;
+  EXPECT_EQ(second.kinds.Exchange(Time{1s}, "garbage\n1 x y\n;; 1 1\n" + text), std::nullopt);
+  EXPECT_NEAR(second.kinds.usual(), 0.2, 0.03);
+  second.Come(kChat, 1000);
+  EXPECT_EQ(second.Run(0.2).Refused(), 0);
+  EXPECT_GT(second.share.places, 990);
+  ExpectStormIsShed(second);
+}
+
+TEST(RequestKinds, WorkUnderThePathOfALongPollOrAnAssetHasTheLimit) {
+  for (const SitePath& path : {kPoll, kUpload, ModelledSite().asset}) {
+    SCOPED_TRACE(path.kind);
+    ModelledSite site;
+    site.assets = 1;
+    CalmDown(site);
+    site.Come(path, 20);
+    site.Run(70);
+    site.assets = 0;
+    site.page.kind = path.kind;
+    site.visitors = 5 * site.Capacity();
+    site.Run(10);
+    ExpectStormIsShed(site, 80);
+  }
+}
+
+TEST(RequestKinds, LongPollsMayShareAKindWithQuickRequests) {
+  ModelledSite site;
+  CalmDown(site);
+  const SitePath handshake{.kind = kPoll.kind, .seconds = 0.002, .needs_worker = false};
+  const auto connect = [&](int clients, double pause) {
+    double refused = 0;
+    for (int i = 0; i < clients; ++i) {
+      site.Come(handshake, 1);
+      refused += site.Run(pause / 2).Refused();
+      site.Come(kPoll, 1);
+      refused += site.Run(pause / 2).Refused();
+    }
+    return refused;
+  };
+  EXPECT_EQ(connect(20, 1) + connect(300, 0.1) + site.Run(30).Refused(), 0);
+  EXPECT_EQ(site.share.lasting, 320);
+  EXPECT_EQ(site.share.overdue, 0);
+  ExpectStormIsShed(site);
+}
+
+TEST(RequestKinds, AnAppThatSendsItsHeadersBeforeItWorksIsStillProtected) {
+  ModelledSite site;
+  site.page.headers_first = true;
+  CalmDown(site);
+  ExpectStormIsShed(site);
+}
+
+TEST(RequestKinds, AKindThatHangsIsOverdueAndKeepsNoOtherOut) {
+  ModelledSite site;
+  SitePath report{.kind = "8", .seconds = 0.1, .needs_worker = false};
+  site.Come(report, 2);
+  CalmDown(site);
+  report.seconds = 1000;
+  double pages_refused = 0;
+  for (int i = 0; i < 300; ++i) {
+    site.Come(report, 1);
+    const double refused = site.Run(0.2).refused[site.page.kind];
+    if (i >= 50) pages_refused += refused;
+  }
+  EXPECT_EQ(pages_refused, 0);
+  EXPECT_GT(site.share.overdue, 8);
+  EXPECT_LT(site.share.overdue, 150) << "half of them were refused";
+  EXPECT_EQ(site.share.lasting, 0);
+}
+
+TEST(RequestKinds, AScannersPathsDisplaceNoKindThatIsInUse) {
+  ModelledSite site;
+  CalmDown(site);
+  site.visitors = 0;
+  for (int i = 0; i < 2000; ++i) {
+    site.Come({.kind = std::to_string(100 + i), .seconds = 0.001, .needs_worker = false}, 4);
+    site.Run(0.01);
+  }
+  const std::string text = site.kinds.Exchange(Time{1h}, "").value();
+  EXPECT_LE(std::ranges::count(text, '\n'), kRequestKindsMax + 20);
+  EXPECT_TRUE(text.contains("\n1 2")) << text;
+}
+
+}  // namespace
+}  // namespace hs

@@ -1,0 +1,93 @@
+"""Visitors who load a page and its assets, at five times the capacity: whole visits are served, by a route and by a port."""
+
+import json
+import os
+import subprocess
+import time
+
+from cluster import binary_path
+from support import HERE, PATIENCE, ClusterCase, get, long_only
+
+CAPACITY = 20  # pages a second
+CALM, STORM, AFTER = 4, 7, 4  # seconds
+STACK = """
+name: shop
+services:
+  web:
+    x-process: {{command: [python3, -S, {program}]}}
+    environment: {{VERSION: "{version}"}}
+    stop_grace_period: 1s
+    {entrance}
+"""
+
+
+class Storm(ClusterCase):
+    SIZE, FIRST = 2, "127.76.50.1"
+
+    def deploy(self, entrance, version=1):
+        program = os.path.join(HERE, "apps", "holder", "holder.py")
+        self.cluster.deploy(self.write_compose(STACK.format(program=program, entrance=entrance, version=version)))
+        self.wait_healthy("web", 1)
+
+    def visitors(self, doors, *words):
+        program = os.path.join(os.path.dirname(binary_path()), "storm_load")
+        assets = [word for number in range(5) for word in ("--asset", f"/files/{number}.css:1")]
+        return self.enterContext(subprocess.Popen(
+            [program, "--doors", ",".join(doors), "--from", "127.76.52.1", "--addresses", "200", "--page", "/page", *assets,
+             "--patience", "3", *words], stdout=subprocess.PIPE, text=True))
+
+    @staticmethod
+    def seconds_of(visitors):
+        return [json.loads(line) for line in visitors.communicate(timeout=PATIENCE)[0].splitlines()]
+
+    def assert_survives(self, doors, *words):
+        seconds = self.seconds_of(self.visitors(doors, *words, f"4:{CALM}", f"{5 * CAPACITY}:{STORM}", f"4:{AFTER}"))
+        during, after = seconds[CALM + 3:CALM + STORM], seconds[CALM + STORM + 2:]
+        self.assertGreater(sum(second["served"] for second in during), 0.7 * CAPACITY * len(during), seconds)
+        self.assertEqual(sum(second["first_try"] for second in after), sum(second["arrived"] for second in after), seconds)
+
+    def routed_doors(self):
+        self.deploy("x-http: {path: /}")
+        for node in self.cluster.nodes:
+            self.wait_door(node)
+        return [node.door for node in self.cluster.nodes]
+
+    def test_whole_visits_are_served_by_a_route(self):
+        self.assert_survives(self.routed_doors(), "--connections", "3")
+
+    def test_a_published_port_is_protected_and_passes_bytes_unchanged_in_calm(self):
+        self.deploy("ports: ['7650']")
+        doors = [node.door.rpartition(":")[0] + ":7650" for node in self.cluster.nodes]
+
+        def head(door):
+            return subprocess.run(["curl", "-si", "-m", "5", f"http://{door}/held"], capture_output=True).stdout
+        for door in doors:
+            self.cluster.wait(lambda: b"\r\nContent-Length: 1\r\n" in head(door), PATIENCE, "the app's own spelling")
+        self.assert_survives(doors)
+
+    def test_a_flooding_address_is_refused_before_other_visitors(self):
+        doors = self.routed_doors()
+        ordinary = self.visitors(doors, f"{CAPACITY // 2}:{CALM + STORM}")
+        flood = self.visitors(doors, "--from", "127.76.53.1", "--addresses", "1", f"0:{CALM}", f"{10 * CAPACITY}:{STORM}")
+        during = self.seconds_of(ordinary)[CALM + 3:]
+        self.assertGreater(sum(second["refused"] for second in self.seconds_of(flood)), 5 * CAPACITY * STORM)
+        self.assertGreater(sum(second["first_try"] for second in during), 0.85 * sum(second["arrived"] for second in during))
+
+    @long_only
+    def test_a_box_that_never_had_the_replica_knows_its_long_polls(self):
+        """Unknown long polls are let in after 1.5 s, and known ones at once."""
+        first, second = self.cluster.nodes
+        entrance = "x-http: {{path: /}}\n    deploy: {{placement: {{constraints: [node.hostname == {}]}}}}"
+        polls = ("--listeners", "100", "--page", "/poll", "--patience", "60", "0:1")
+        self.deploy(entrance.format(first.name))
+        self.wait_door(first)
+        self.seconds_of(self.visitors([first.door], *polls, "0:20"))
+        self.deploy(entrance.format(second.name), version=2)
+        self.wait_door(second)
+        self.visitors([second.door], *polls, "0:3")
+        waits, end = [], time.monotonic() + 2.5
+        while (began := time.monotonic()) < end:
+            held = get(second.door, "/held/poll")[2]
+            waits.append(time.monotonic() - began)
+        self.assertEqual(held, b"100")
+        self.assertLess(max(waits), 0.9)
