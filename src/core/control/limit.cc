@@ -57,7 +57,10 @@ std::uint32_t ConcurrencyLimit::Step(Time time, const LimitTick& tick) {
     round_.answers.Scale(fade);
     round_.seconds *= fade;
     if (tick.queued == 0 || limit_ == 0) Calm(tick);
-    if (tick.queued > 0) BeginOpening(now);
+    if (tick.queued > 0) {
+      BeginOpening(now);
+      flushed_at_ -= std::min(seconds, kCalmAfter);  // The queue may be as old as the last look.
+    }
   }
   if (now > settled_at_ || phase_ != Phase::kSteering) {
     round_.answers.Add(tick.answers);

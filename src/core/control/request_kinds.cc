@@ -41,6 +41,9 @@ bool IsKindName(std::string_view name) {
 }  // namespace
 
 LimitTick WorkOf(const KindsTick& tick, const KindsShare& share, double usual) {
+  // A burst of a rare and slow kind cannot be answered in the usual time.
+  if (tick.queued > 0 && share.slow.count > (tick.inside + tick.queued - share.places) / 2)
+    usual = std::max(usual, share.slow.normal / std::max(1.0, share.slow.count));
   return {.answers = share.answers,
           .inside = std::max(0.0, tick.inside - share.places),
           .queued = std::clamp(std::floor(tick.inside + tick.queued - share.places), 0.0, tick.queued),
@@ -209,11 +212,14 @@ void RequestKinds::EstimateInside(double now, const KindsTick& tick) {
     kind.inside = std::clamp(kind.inside - of.prompt - of.late - of.unavailable, 0.0, of.open);
     unplaced += of.open - kind.inside;
   }
+  double unnamed = tick.inside;
   const double admitted = unplaced > tick.queued ? 1 - tick.queued / unplaced : 0;
   for (auto& [name, kind] : kinds_) {
     kind.inside += admitted * (measured(name).open - kind.inside);
     kind.levels.Record(now, std::round(kind.inside));
+    unnamed -= kind.inside;
   }
+  unnamed_.Record(now, was_plain_ ? 0 : std::max(0.0, std::round(unnamed)));
 }
 
 KindsShare RequestKinds::Step(Time time, const KindsTick& tick) {
@@ -231,7 +237,8 @@ KindsShare RequestKinds::Step(Time time, const KindsTick& tick) {
            kind.levels.Standing(now, std::max(1.0, 3 * kind.normal)) > 0;
   });
 
-  KindsShare share{.answers = {.count = tick.untimed}};
+  // A plain service answers in milliseconds, so its requests that stay are no work.
+  KindsShare share{.answers = {.count = tick.untimed}, .places = unnamed_.Standing(now, kStuckAfter)};
   double normal_sum = 0, normal_squares = 0;
   for (auto& [name, kind] : kinds_) {
     const auto found = tick.kinds.find(name);
@@ -251,6 +258,8 @@ KindsShare RequestKinds::Step(Time time, const KindsTick& tick) {
       normal_sum += answers.normal;
       if (answers.count > 0) normal_squares += answers.normal * answers.normal / answers.count;
     }
+    if (kind.role == Role::kWork && kind.normal > kPresumedAfter)
+      share.slow.Add({.count = measured.open, .normal = measured.open * kind.normal});
     if (kind.stalled) queued_at_ = now;  // Its requests are refused instead.
     share.places += std::min(kind.places, measured.open);
     if (kind.role == Role::kLasts) share.lasting += kind.places;
@@ -284,6 +293,7 @@ KindsShare RequestKinds::Step(Time time, const KindsTick& tick) {
   first_work_at_ = usual() < kQuickSeconds ? 1e18 : std::min(first_work_at_, now);
   pace_ = pace_ * std::exp(-seconds) + share.answers.count;
   share.plain = pace_ >= kPlainPace && usual() < kPlainSeconds && share.places == 0 && !waiting;
+  was_plain_ = share.plain;
   inside_before_ = tick.inside - share.places;
   Forget();
   return share;

@@ -67,6 +67,7 @@ struct KindsShare {
   double lasting = 0;     // those of `places` whose kind is proven to last
   double overdue = 0;     // as ReplicaSample::overdue
   double quick = 0;       // open requests that take far less than the usual time, or are about to be streams
+  AnswerTimes slow{};     // the open requests that normally take over 1.5 s, and the sum of those times
   std::map<std::string, KindOrder> orders{};  // only those that differ from the default
   // The service has so many requests, all of them quick, that telling their kinds is not worth the door's time.
   bool plain = false;
@@ -159,6 +160,8 @@ class RequestKinds {
   double pace_ = 0;     // answers a second
   double stretch_ = 1;  // of the last look with answers
   double inside_before_ = 0;
+  OpenLevels unnamed_;  // the requests inside that came while the service was plain
+  bool was_plain_ = false;
   double looked_at_ = 0;
   double queued_at_ = -1e9;
   double first_work_at_ = 1e18;  // since when the usual time is that of work

@@ -82,6 +82,27 @@ TEST(RequestKinds, WebSocketsThatTakeTheWorkersSecondsToReconnectAreNotRefused) 
   EXPECT_EQ(refused + site.Run(5).Refused(), 0);
 }
 
+TEST(RequestKinds, ABurstOfARareSlowKindIsLetIn) {
+  ModelledSite site;
+  const SitePath report{.kind = "8", .seconds = 3.5, .needs_worker = false};
+  site.Come(report, 2);
+  CalmDown(site);
+  site.Run(600);
+  site.Come(report, 30);
+  EXPECT_EQ(site.Run(10).Refused(), 0);
+}
+
+TEST(RequestKinds, RequestsThatCameWithoutAKindAndStayGetPlaces) {
+  RequestKinds kinds;
+  Time now{1s};
+  const auto run = [&](const KindsTick& tick) {
+    for (int i = 0; i < 9; ++i) kinds.Step(now += 100ms, tick);
+    return kinds.Step(now += 100ms, tick);
+  };
+  EXPECT_TRUE(run({.untimed = 100, .inside = 20}).plain);
+  EXPECT_EQ(run({.kinds = {{"4", {.open = 500}}}, .inside = 128, .queued = 500}).places, 128);
+}
+
 TEST(RequestKinds, PagesThatAPortHasTimedAreWorkBehindAnyBacklog) {
   ModelledSite site;
   site.page.kind = "t200";

@@ -38,8 +38,8 @@ std::string RenderKind(const DoorConfig& config) {
   http-request set-var(txn.kind) method,concat(,txn.kind),concat(?,txn.query),xxh32
   http-request set-var(txn.kind) var(txn.kind),concat({6}) if asset
   http-request set-var-fmt(txn.kind) {7}%[var(txn.rank),div(4)] if timed !asset !{{ be_name,concat(/,txn.kind),map_str_int({4},0) eq 1 }}
-  http-request set-var(txn.kind) var(txn.kind),concat({1}) if {{ req.body_size gt {2} }}
   http-request set-var(txn.kind) int(0) if {{ table_cnt({0}) ge {3} }} !{{ be_name,concat(/,txn.kind),in_table({0}) }}
+  http-request set-var(txn.kind) var(txn.kind),concat({1}) if {{ req.body_size gt {2} }}
   http-request set-var(txn.open) be_name,concat(/,txn.kind)
   http-request track-sc1 var(txn.open) table {0}
   http-request set-var(txn.order) var(txn.open),map_str_int({4},0)
@@ -94,18 +94,19 @@ std::string RenderAdmission(const std::string& service, const DoorConfig& config
   http-request set-var(txn.room) {1}
   http-request set-priority-class var(txn.class),add(16) if !short !first
   http-request set-var(txn.ahead) {0}
-{4}  http-request set-var(proc.flooded) date if floods
+{4}  http-request set-var({9}_flooded) date if floods
   http-request set-var(txn.places) var(txn.room)
   http-request set-var(txn.places) var(txn.room),mul(8),add(50) if first
   http-request set-var(txn.places) var(txn.room),mul(16),add(200) if {{ var(txn.class),add(2) le 0 }}
-  http-request set-var(txn.places) var(txn.room),mul(16),add(300) if !floods {{ date,sub(proc.flooded) le 1 }}
+  http-request set-var(txn.places) var(txn.room),mul(16),add(300) if !floods {{ date,sub({9}_flooded) le 1 }}
   http-request set-var(txn.places) var(txn.room),add(1),div(2) if behind
   http-request return status 503 errorfile {3} if {{ var(txn.ahead),sub(txn.places) ge 0 }}
 {5}  http-request set-priority-offset date(0,ms),mod(250000),mul(-2) if short
 )",
                      OfBackend("queue", service), RoomOf(service, config), kRoomAtFirst,
                      EscapeWord(RefusalPath(config)), read_recent, count_recent,
-                     EscapeWord(KindsPath(config)), RenderKind(config), RenderRankAcls());
+                     EscapeWord(KindsPath(config)), RenderKind(config), RenderRankAcls(),
+                     RecentVariable(service));
 }
 
 // Other refusals with that status come at once, name a server, or find none.

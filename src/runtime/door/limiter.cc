@@ -161,6 +161,14 @@ std::optional<std::string> Limiter::ExchangeKinds(Time now, const std::string& s
   return services_["in_" + service].kinds.Exchange(now, stored);
 }
 
+void Limiter::ForgetWhatWasTold() {
+  has_cleared_ = false;
+  for (auto& [backend, service] : services_) {
+    service.told_room = 0;
+    service.told_kinds.clear();
+  }
+}
+
 void Limiter::ExpectServers(Time now, const std::vector<std::string>& servers) {
   std::erase_if(expected_, [now](const auto& entry) { return now - entry.second > kServerExpectedFor; });
   for (const std::string& server : servers) expected_[server] = now;

@@ -61,6 +61,9 @@ class Limiter {
   std::optional<std::string> ExchangeKinds(Time now, const std::string& service, std::string_view stored);
   bool Knows(const std::string& service) const { return services_.contains("in_" + service); }
 
+  // The last commands may have been lost, so the next Step tells everything again.
+  void ForgetWhatWasTold();
+
   // These servers are new to HAProxy, so even the counts of the first look at them belong in a sample.
   void ExpectServers(Time now, const std::vector<std::string>& servers);
 

@@ -108,6 +108,13 @@ TEST_F(Overloaded, AFreshWorkerIsToldAgain) {
   EXPECT_THAT(commands, Contains("add map /d/kinds.map in_web/2 1"));
 }
 
+TEST_F(Overloaded, AfterLostCommandsTheKindsAreToldAnew) {
+  Looks(30, 0);
+  limiter_.ForgetWhatWasTold();
+  EXPECT_THAT(Look(0), ElementsAre("clear map /d/kinds.map", "set map /d/rooms.map web 1000",
+                                   "add map /d/kinds.map in_web/2 1"));
+}
+
 TEST_F(Overloaded, AServiceThatIsGoneIsForgotten) {
   Looks(30, 0);
   EXPECT_THAT(limiter_.Step(now_ += 100ms, "").value(), ElementsAre("del map /d/kinds.map in_web/2"));

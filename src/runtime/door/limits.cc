@@ -27,13 +27,16 @@ constexpr Duration kKindsExchangePause = 2s;
 constexpr int kQuickLooks = 10;
 constexpr std::size_t kCommandsAtOnce = 100;  // a line is at most as long as HAProxy's buffer, 16 KB
 
-awaitable<void> Tell(const std::string& socket, const std::vector<std::string>& commands) {
+// False: some commands may have been lost.
+awaitable<bool> Tell(const std::string& socket, const std::vector<std::string>& commands) {
   std::string line;
   for (std::size_t i = 0; i < commands.size(); ++i) {
     line += (line.empty() ? "@1 " : ";@1 ") + commands[i];
     if ((i + 1) % kCommandsAtOnce != 0 && i + 1 != commands.size()) continue;
-    (void)co_await AskHaproxy(socket, std::exchange(line, {}), kLimitsTimeout);
+    const Result<std::string> answer = co_await AskHaproxy(socket, std::exchange(line, {}), kLimitsTimeout);
+    if (!answer) co_return false;
   }
+  co_return true;
 }
 
 // All that HAProxy counts of these services; empty when it does not answer.
@@ -117,8 +120,12 @@ awaitable<void> KeepLimits(DoorConfig config, std::shared_ptr<LimitedServices> s
       ExchangeKinds(now, exchanges, limiter, *services);
       // A service that has only just come, or is going, has no counts: HAProxy says so in words, to be asked
       // again.
-      const Result<std::vector<std::string>> commands = limiter.Step(now, counts);
-      if (commands && !services->closed) co_await Tell(socket, *commands);
+      Result<std::vector<std::string>> commands = Fail(Reaction::kRetryLater, "HAProxy does not answer");
+      if (!counts.empty()) commands = limiter.Step(now, counts);
+      if (commands && !services->closed) {
+        const bool told = co_await Tell(socket, *commands);
+        if (!told) limiter.ForgetWhatWasTold();
+      }
       if (commands && !services->closed && services->on_samples) {
         if (auto samples = limiter.TakeSamples(now); !samples.empty())
           services->on_samples(std::move(samples));

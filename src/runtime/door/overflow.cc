@@ -53,11 +53,12 @@ std::string RenderOverflowChoice(const std::string& service) {
   return fmt::format(R"raw(  unique-id-format {0}
   tcp-request inspect-delay 1s
   acl answers_http var(txn.usual) -m int gt 0
+  acl has_method req.payload(0,3) -m str GET POS PUT HEA DEL OPT PAT
   acl asks var(txn.path) -m found
   acl overflows var(txn.overflows) -m found
   tcp-request content track-sc1 str({0}) table ports
   tcp-request content set-var(txn.usual) sc1_get_gpt0
-  tcp-request content set-var(txn.path) 'req.payload(0,0),bytes(0,128),field(1,?),word(1," ",2),regsub("[^/.]*[0-9][^/.]*","",g),concat(/{0}),crc32' if answers_http {{ req.len gt 0 }}
+  tcp-request content set-var(txn.path) 'req.payload(0,0),bytes(0,128),field(1,?),word(1," ",2),regsub("[^/.]*[0-9][^/.]*","",g),concat(/{0}),crc32' if answers_http has_method
   tcp-request content set-var(txn.period) date,div({1}),concat(/{0})
   tcp-request content set-var(txn.before) date,div({1}),sub(1),concat(/{0})
   tcp-request content set-var(txn.awaited) var(txn.period),table_gpt0(awaited)
@@ -65,7 +66,7 @@ std::string RenderOverflowChoice(const std::string& service) {
   tcp-request content set-var(txn.room) int({2}),div(txn.usual),add({3}) if asks
   tcp-request content set-var(txn.room) var(txn.before),table_gpc0(awaited),mul(txn.usual),div({4}),add(txn.room) if asks
   tcp-request content sc-inc-gpc0(1) if asks {{ var(txn.awaited),sub(txn.room) ge 0 }}
-  tcp-request content set-var(txn.overflows) int(1) if {{ sc1_gpc0_rate gt 0 }} !{{ req.payload(0,1) -m bin 16 }} !{{ req.payload(0,3) -m str PRI }}
+  tcp-request content set-var(txn.overflows) int(1) if asks {{ sc1_gpc0_rate gt 0 }}
   tcp-request content set-dst-port var(txn.path,0),table_gpt0(paths),add(1) if overflows
   tcp-request content accept if overflows
   tcp-request content track-sc0 var(txn.path) table paths if asks
@@ -82,7 +83,7 @@ std::string RenderOverflowWay() {
 }
 
 // The usual time is that of pages and not of assets: it rises quickly and falls slowly. It is learned while few wait.
-// A port that begins to speak first has changed its protocol.
+// Any answer in another protocol ends the protection, until the port answers HTTP again.
 std::string RenderFirstAnswers() {
   return fmt::format(R"(  acl counted var(txn.path) -m found
   acl is_http var(txn.head) -m beg 485454502F312E

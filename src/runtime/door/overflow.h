@@ -3,8 +3,8 @@
 // service's routes. docs/decisions/ports-overflow-into-the-door.md has the reasons.
 //
 // Invariants:
-//  1. A port that has never answered with an HTTP/1 status line is left alone, and so is a connection that begins with
-//     TLS or HTTP/2.
+//  1. A port that has never answered with an HTTP/1 status line is left alone, and so is a connection that does not
+//     begin with an HTTP/1 method within 1 s.
 //  2. A connection that is not handed over passes as plain bytes for as long as it lasts.
 //  3. The rules need no agent. They hand connections over until none has overflowed or been refused for 5 to 10 s.
 //
