@@ -50,7 +50,7 @@ def _nginx(configuration: str) -> Service:
 
 
 def _gunicorn(flags: str) -> str:
-    return f"exec gunicorn --chdir /app --bind 0.0.0.0:8000 {flags} shop"
+    return f"exec gunicorn --chdir /app --bind 0.0.0.0:8000 {flags} articles"
 
 
 def _nginx_and_gunicorn(flags: str) -> Service:

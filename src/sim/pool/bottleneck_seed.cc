@@ -22,7 +22,7 @@ constexpr std::size_t kCalmSeconds = 15;
 
 class BottleneckRun : public Watcher {
  public:
-  BottleneckRun(WorldOptions like, const SwarmOptions& options, Prng prng, SwarmResult& result)
+  BottleneckRun(const WorldOptions& like, const SwarmOptions& options, Prng prng, SwarmResult& result)
       : options_(options), result_(result), prng_(prng), world_(like) {
     world_.Watch(this);
   }
