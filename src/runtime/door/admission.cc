@@ -85,9 +85,12 @@ std::string RenderAdmission(const std::string& service, const DoorConfig& config
   http-request set-var(txn.class) int(0)
   http-request set-var(txn.class) 'req.fhdr(priority),regsub("^.*u=([0-7]).*$","\1"),sub(3),mul(3)' if {{ req.fhdr(priority) -m reg u=[0-7] }}
   http-request set-var(txn.class) int(-1) if !first {{ var(txn.order) -m int eq 1 }} or !first asset
-  http-request set-var(txn.class) int(-2) if begun {{ var(txn.class),add(1) 0:1 }}
-  http-request set-priority-class var(txn.class)
-  http-request set-priority-class var(txn.class),add(16) if floods {{ var(txn.class),add(2) ge 0 }}
+  http-request set-var(txn.class) int(-2) if begun {{ var(txn.class),add(1) eq 0 }}
+  acl usual var(txn.class) -m int eq 0
+  http-request set-var(txn.shift) int(0)
+  http-request set-var(txn.shift) int(-1) if usual begun
+  http-request set-priority-class var(txn.class),add(txn.shift)
+  http-request set-priority-class var(txn.class),add(txn.shift),add(16) if floods {{ var(txn.class),add(2) ge 0 }}
   http-request allow unless crowded
   http-request sc-inc-gpc0(0)
   acl short var(txn.room) -m int lt {2}
@@ -96,9 +99,10 @@ std::string RenderAdmission(const std::string& service, const DoorConfig& config
   http-request set-var(txn.ahead) {0}
 {4}  http-request set-var({9}_flooded) date if floods
   http-request set-var(txn.places) var(txn.room)
+  http-request set-var(txn.places) var(txn.room),mul(2),add(4) if usual begun
   http-request set-var(txn.places) var(txn.room),mul(8),add(50) if first
   http-request set-var(txn.places) var(txn.room),mul(16),add(200) if {{ var(txn.class),add(2) le 0 }}
-  http-request set-var(txn.places) var(txn.room),mul(16),add(300) if !floods {{ date,sub({9}_flooded) le 1 }}
+  http-request set-var(txn.places) var(txn.room),mul(3),add(16),add(txn.places) if !floods {{ date,sub({9}_flooded) le 1 }}
   http-request set-var(txn.places) var(txn.room),add(1),div(2) if behind
   http-request return status 503 errorfile {3} if {{ var(txn.ahead),sub(txn.places) ge 0 }}
 {5}  http-request set-priority-offset date(0,ms),mod(250000),mul(-2) if short

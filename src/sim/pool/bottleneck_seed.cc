@@ -126,7 +126,7 @@ class BottleneckRun : public Watcher {
 
 void RunBottleneckSeed(WorldOptions like, const SwarmOptions& options, Prng prng, SwarmResult& result) {
   like.hosts = kStormBoxes + kStormPoolMax + 1;
-  BottleneckRun(std::move(like), options, prng, result).Run();
+  BottleneckRun(like, options, prng, result).Run();
 }
 
 }  // namespace hs::sim
