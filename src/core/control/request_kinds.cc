@@ -239,7 +239,7 @@ KindsShare RequestKinds::Step(Time time, const KindsTick& tick) {
 
   // A plain service answers in milliseconds, so its requests that stay are no work.
   KindsShare share{.answers = {.count = tick.untimed}, .places = unnamed_.Standing(now, kStuckAfter)};
-  double normal_sum = 0, normal_squares = 0;
+  double normal_sum = 0, normal_squares = 0, slowest = 0;
   for (auto& [name, kind] : kinds_) {
     const auto found = tick.kinds.find(name);
     const KindTick measured = found == tick.kinds.end() ? KindTick{} : found->second;
@@ -260,6 +260,7 @@ KindsShare RequestKinds::Step(Time time, const KindsTick& tick) {
     }
     if (kind.role == Role::kWork && kind.normal > kPresumedAfter)
       share.slow.Add({.count = measured.open, .normal = measured.open * kind.normal});
+    if (kind.role == Role::kWork) slowest = std::max(slowest, kind.normal);
     if (kind.stalled) queued_at_ = now;  // Its requests are refused instead.
     share.places += std::min(kind.places, measured.open);
     if (kind.role == Role::kLasts) share.lasting += kind.places;
@@ -274,8 +275,11 @@ KindsShare RequestKinds::Step(Time time, const KindsTick& tick) {
     // Neither they nor the queue behind a new kind that may be about to get places are a backlog.
     if (kind.role == Role::kWork && kind.learned == 0 && measured.open >= kNewCrowd && !work_stalls)
       share.quick += tick.queued;
-    if (kind.role == Role::kWork && (is_quick || now - kind.streamed_at < kPresumedAfter))
+    if (kind.role == Role::kWork && now - kind.streamed_at < kPresumedAfter) {
       share.quick += measured.open;
+    } else if (kind.role == Role::kWork && is_quick) {
+      share.quick += measured.open * (1 - kind.normal / usual());
+    }
     const KindOrder order{
         .ahead = kind.role == Role::kWork ? is_quick && !kind.stalled : has_places,
         .open_max =
@@ -290,6 +294,8 @@ KindsShare RequestKinds::Step(Time time, const KindsTick& tick) {
     normal_sum_ = normal_sum_ * fade + normal_sum + 0.001 * share.answers.count;
     normal_squares_ = normal_squares_ * fade + normal_squares + 1e-6 * share.answers.count;
   }
+  // After a deploy of a quicker version, the sums remember times that no kind has any more.
+  if (slowest > 0 && usual() > slowest) normal_squares_ = normal_sum_ * slowest;
   first_work_at_ = usual() < kQuickSeconds ? 1e18 : std::min(first_work_at_, now);
   pace_ = pace_ * std::exp(-seconds) + share.answers.count;
   share.plain = pace_ >= kPlainPace && usual() < kPlainSeconds && share.places == 0 && !waiting;

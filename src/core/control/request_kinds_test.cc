@@ -103,6 +103,18 @@ TEST(RequestKinds, RequestsThatCameWithoutAKindAndStayGetPlaces) {
   EXPECT_EQ(run({.kinds = {{"4", {.open = 500}}}, .inside = 128, .queued = 500}).places, 128);
 }
 
+TEST(RequestKinds, AQuickerVersionIsProtectedAtOnce) {
+  ModelledSite site;
+  site.visitors = 10;
+  site.Run(60);
+  site.page.seconds = 0.02;
+  site.visitors = 50;
+  site.Run(4);
+  site.patience = 1;
+  site.visitors = 1000;
+  EXPECT_GT(site.Run(8).whole, 0.9 * 8 * site.Capacity());
+}
+
 TEST(RequestKinds, PagesThatAPortHasTimedAreWorkBehindAnyBacklog) {
   ModelledSite site;
   site.page.kind = "t200";
