@@ -5,7 +5,7 @@
 // case of their own.
 //
 // Each service has one RequestKinds, one ConcurrencyLimit and one QueueRoom, for HTTP. Its replicas on this box get equal
-// parts of the limit. Forgets a replica that is no longer told. Pure: no sockets.
+// parts of the limit. Forgets a replica that HAProxy does not list. Pure: no sockets.
 #pragma once
 
 #include <algorithm>
