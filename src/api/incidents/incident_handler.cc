@@ -136,7 +136,12 @@ class Inquiry {
           return !IsPresent(member.state) || record::Records(member);
         })) {
     for (const DesiredService& service : view.services) {
-      if (service.spec.http || !service.spec.ports.empty()) published_.push_back(service.spec.name);
+      const std::vector<PublishedPort>& ports = service.spec.ports;
+      if (service.spec.http || std::ranges::any_of(ports, &PublishedPort::http)) {
+        routed_.push_back(service.spec.name);
+      } else if (!ports.empty()) {
+        unread_.push_back(service.spec.name);
+      }
     }
   }
 
@@ -253,6 +258,10 @@ class Inquiry {
     return present_.InOneStack(*incident.subjects.begin(), service);
   }
 
+  bool ConcernsAny(const Incident& incident, const std::vector<std::string>& services) const {
+    return std::ranges::any_of(services, [&](const std::string& name) { return Concerns(incident, name); });
+  }
+
   std::size_t SpanOf(std::size_t index) const {
     const Incident& incident = listed_[index];
     std::size_t tail = 0;
@@ -295,10 +304,12 @@ class Inquiry {
       if (Concerns(incident, name.substr(0, suffix))) (suffix == std::string::npos ? failed : slow) += count;
     }
     if (failed + slow == 0) {
-      // A door counts a request only when it ends.
-      if (incident.requests_fail) return {.text = "The number of failed requests is unknown."};
-      if (std::ranges::none_of(published_, [&](const std::string& name) { return Concerns(incident, name); }))
-        return {found.requests[span].requests, 0, 0};
+      // A door counts a request only when it ends, and a connection that it refuses has no request.
+      const bool has_route = ConcernsAny(incident, routed_);
+      if (incident.requests_fail || incident.cause == Cause::kDoorSheds ||
+          (!has_route && ConcernsAny(incident, unread_)))
+        return {.text = "The number of failed requests is unknown."};
+      if (!has_route) return {found.requests[span].requests, 0, 0};
     }
     const std::uint64_t requests = std::max(failed + slow, found.requests[span].requests);
     const bool overlaps = failed > 0 && std::ranges::any_of(listed_, [&](const Incident& other) {
@@ -326,8 +337,11 @@ class Inquiry {
     if (!felt.failed || felt.text.empty()) return "";
     if (incident.cause <= Cause::kAgentDown && incident.cause != Cause::kPartition)
       return "Requests sent to the affected box's own door are not counted.";
-    return incident.ongoing && incident.requests_fail
-               ? "Requests that are still waiting for a response are not counted."
+    if (incident.cause == Cause::kDoorSheds) return "The refused connections are not counted.";
+    if (incident.ongoing && incident.requests_fail)
+      return "Requests that are still waiting for a response are not counted.";
+    return ConcernsAny(incident, unread_)
+               ? "Failures inside the connections of a published port are not counted."
                : "";
   }
 
@@ -384,7 +398,8 @@ class Inquiry {
   std::size_t limit_;
   std::vector<record::Span> hours_;
   bool all_doors_count_;
-  std::vector<std::string> published_;  // the services with a route or port
+  std::vector<std::string> routed_;  // the services whose requests the door reads
+  std::vector<std::string> unread_;  // those that publish only ports whose bytes pass unread
   std::vector<Incident> listed_;
   std::map<WallMs, WallMs> power_cuts_;  // the beginning of each, by its end
   std::size_t omitted_ = 0;

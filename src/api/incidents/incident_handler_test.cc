@@ -57,6 +57,21 @@ TEST_F(IncidentBeforePowerCut, ItsEndIsTheLastEntryOfTheRecord) {
   EXPECT_EQ(FailedRequests(), "2");
 }
 
+TEST_F(IncidentBeforePowerCut, FailuresThatNoDoorCanSeeAreUnknown) {
+  At(100, "disk.failed", "n1");
+  At(110, "disk.ok", "n1");
+  for (DesiredService& service : view_.services) {
+    service.spec.http.reset();
+    service.spec.ports.resize(1);
+  }
+  EXPECT_EQ(FailedRequests(), "null");
+  view_.services.front().spec.ports.front().http = true;
+  EXPECT_EQ(FailedRequests(), "0");
+  At(10, "door.sheds", "n1");
+  At(20, "door.admits", "n1");
+  EXPECT_EQ(FailedRequests(), "null");
+}
+
 TEST_F(IncidentBeforePowerCut, TheRestartEndsIt) {
   At(584, "disk.failed", "n1");
   EXPECT_EQ(FailedRequests(), "2");
