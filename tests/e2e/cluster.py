@@ -171,6 +171,8 @@ def remove_network_of(data):
         subprocess.run(["ip", "link", "delete", "hsv" + path.rsplit("-", 1)[1][:12]], stderr=subprocess.DEVNULL, check=False)
         subprocess.run(["umount", "--lazy", path], stderr=subprocess.DEVNULL, check=False)
         os.remove(path)
+    if os.path.exists(os.path.join(data, "door", "sites")) and shutil.which("nft"):
+        subprocess.run(["nft", "delete", "table", "inet", f"hs_{node}_door"], stderr=subprocess.DEVNULL, check=False)
     if os.path.exists(f"/sys/class/net/hs-{node}"):
         subprocess.run(["ip", "link", "delete", f"hs-{node}"], check=False)
         subprocess.run(["nft", "delete", "table", "ip", f"hs_{node}_ports"], stderr=subprocess.DEVNULL, check=False)

@@ -55,6 +55,7 @@ class DoorCase(ClusterCase):
 
 class Shedding(DoorCase):
     SIZE, FIRST = 1, "127.76.31.1"
+    EXTRA = (*DoorCase.EXTRA, "--trust-proxy", "127.76.37.0/24,fd00::/8")
 
     def setUp(self):
         super().setUp()
@@ -92,6 +93,8 @@ class Shedding(DoorCase):
                     served = secure.recv(12) == b"HTTP/1.1 200"
         except TimeoutError:
             return "late"
+        except ConnectionRefusedError:
+            return "refused by the kernel"
         except OSError:
             return "refused"
         return "late" if time.monotonic() - began > patience else "served" if served else "failed"
@@ -114,6 +117,7 @@ class Shedding(DoorCase):
 
     @long_only
     @needs.cpu_limits
+    @needs.networks
     def test_a_door_without_cpu_refuses_the_flood_and_serves_the_others(self):
         self.limit_door("cpu", ("cpu.cfs_quota_us", 10_000), ("cpu.max", 10_000))
         with concurrent.futures.ThreadPoolExecutor(8) as visitors:
@@ -121,17 +125,19 @@ class Shedding(DoorCase):
             self.assertEqual(set(visitors.map(lambda _: self.visit(), range(200))), {"served"})
             capacity = 200 / (time.monotonic() - began)
         flood, ordinary = (some[len(some) // 2:] for some in self.storm(4 * capacity, 20))
-        self.assertGreater((flood + ordinary).count("served"), 0.4 * capacity * 10)
+        self.assertGreater((flood + ordinary).count("served"), 0.7 * capacity * 10)
+        self.assertGreater(flood.count("refused by the kernel"), 0.1 * len(flood))
         self.assertGreater(ordinary.count("served"), 0.8 * len(ordinary))
         self.assertLess(flood.count("served"), 0.5 * len(flood))
         self.assert_explained("lacks the CPU")
         # The agent dies while its last order refuses the flood.
         with concurrent.futures.ThreadPoolExecutor(1) as background:
             storm = background.submit(self.storm, 4 * capacity, 7)
-            self.cluster.wait(lambda: self.visit(FLOODER) == "refused", PATIENCE, "the door refuses again", every=0.01)
+            self.cluster.wait(lambda: self.visit(FLOODER) == "refused by the kernel", PATIENCE, "it refuses again", every=0.01)
             self.node.kill_agent()
             storm.result()
         self.cluster.wait(lambda: self.visit() == "served", PATIENCE, "the backlog is gone")
+        time.sleep(3)  # The agent's last order expires.
         with concurrent.futures.ThreadPoolExecutor(100) as visitors:
             self.assertEqual(set(visitors.map(lambda _: self.visit(FLOODER), range(100))), {"served"})
 

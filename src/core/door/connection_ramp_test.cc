@@ -19,6 +19,20 @@ TEST(ConnectionRamp, AThousandLastingRequestsAreAdmittedInStepsWithinTwoSeconds)
   EXPECT_GT(limit, 1000U);
 }
 
+TEST(ConnectionRamp, HandshakesThatAreUnderWayMakeNoRoomForMore) {
+  ConnectionRamp ramp;
+  std::uint32_t limit = 40;
+  for (Time now{}; now < Time{} + 1s; now += 100ms) limit = ramp.Step(now, limit, limit - 1);
+  EXPECT_LE(limit, 50U);
+}
+
+TEST(ConnectionRamp, HandshakesThatHaveFailedHoldNothingUp) {
+  ConnectionRamp ramp;
+  std::uint32_t limit = 40;
+  for (Time now{}; now < Time{} + 3s; now += 100ms) limit = ramp.Step(now, std::min(limit, 1000U), 5000);
+  EXPECT_GT(limit, 1000U);
+}
+
 TEST(ConnectionRamp, TheLimitStaysWhileTheConnectionsOfAPeakAreOpen) {
   ConnectionRamp ramp;
   const std::uint32_t at_peak = ramp.Step(Time{}, 100);

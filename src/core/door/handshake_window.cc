@@ -1,6 +1,7 @@
 #include "core/door/handshake_window.h"
 
 #include <algorithm>
+#include <cmath>
 #include <ranges>
 
 namespace hs {
@@ -26,13 +27,21 @@ constexpr std::int64_t kHandshakesMin = 32;
 constexpr double kQueueSecondsOfFlooding = 0.25;
 constexpr double kQueueSecondsMax = 1;
 
+// The kernel passes more than the door serves. The window's refusals then show that the overload lasts.
+constexpr double kPassedTimes = 2;
+constexpr double kServedMemory = 5;  // seconds
+
 double SecondsBetween(Time from, Time to) { return std::chrono::duration<double>(to - from).count(); }
 
 }  // namespace
 
 std::optional<WindowLimits> HandshakeWindow::Step(Time now, const HandshakeSample& sample) {
+  if (!points_.empty()) served_most_ *= std::exp(-SecondsBetween(points_.back().at, now) / kServedMemory);
   RecordSample(now, sample);
-  if (!sheds_ && IsOverloaded()) {
+  served_most_ = std::max(served_most_, RecentRates().served);
+  points_.back().per_second = PerSecond();
+  resets_backlog_ = !sheds_ && IsOverloaded();
+  if (resets_backlog_) {
     sheds_ = true;
     sheds_since_ = now;
   } else if (sheds_ && HasRecovered()) {
@@ -46,7 +55,7 @@ std::optional<WindowLimits> HandshakeWindow::Step(Time now, const HandshakeSampl
 std::optional<Duration> HandshakeWindow::Pause() const {
   if (!sheds_ && !backlog_begin_) return std::nullopt;
   if (!sheds_) return kGrowthSpan;
-  if (Limits().flooding == WindowLimits::kClosed) return kSamplePauseMin;
+  if (resets_backlog_ || Limits().flooding == WindowLimits::kClosed) return kSamplePauseMin;
   const double seconds = kHandshakesPerSample / std::max(1.0, RecentRates().served);
   return std::clamp<Duration>(std::chrono::milliseconds(static_cast<std::int64_t>(1000 * seconds)),
                               kSamplePauseMin, kSamplePauseMax);
@@ -75,8 +84,9 @@ void HandshakeWindow::RecordSample(Time now, const HandshakeSample& sample) {
   const std::int64_t begun = sample.unfinished - calm.unfinished + calm.backlog;
   const std::int64_t backlog = std::clamp<std::int64_t>(begun, 0, sample.runnable) + sample.queued;
   backlog_begin_ = backlog >= kHandshakesMin ? std::optional(calm) : std::nullopt;
+  if (resets_backlog_) points_.clear();  // Those connections would count as served.
   points_.push_back({sample, now, backlog});
-  while (now - points_[1].at >= kHandshakeRateSpan) points_.pop_front();
+  while (points_.size() > 1 && now - points_[1].at >= kHandshakeRateSpan) points_.pop_front();
 }
 
 const HandshakeWindow::Point& HandshakeWindow::Before(Duration age) const {
@@ -117,8 +127,14 @@ bool HandshakeWindow::IsOverloaded() const {
 
 bool HandshakeWindow::HasRecovered() const {
   const Rates rates = RecentRates();
-  return points_.back().at - sheds_since_ >= kHandshakeRateSpan &&
+  const bool kernel_refuses =
+      rates.arrived > (1 - kShedShareMin) * static_cast<double>(points_.front().per_second);
+  return points_.back().at - sheds_since_ >= kHandshakeRateSpan && !kernel_refuses &&
          rates.arrived - rates.admitted <= rates.arrived * kShedShareMin;
+}
+
+std::int64_t HandshakeWindow::PerSecond() const {
+  return std::max(kHandshakesMin, static_cast<std::int64_t>(kPassedTimes * served_most_));
 }
 
 // Each runnable task takes a place in the window, so requests on open connections and handshakes with other boxes go first.
@@ -132,7 +148,9 @@ WindowLimits HandshakeWindow::Limits() const {
     return last.queued > kHandshakesMin && static_cast<double>(last.queued) > rates.arrived * seconds;
   };
   return {.ordinary = is_queue_over(kQueueSecondsMax) ? WindowLimits::kClosed : empty + window,
-          .flooding = is_queue_over(kQueueSecondsOfFlooding) ? WindowLimits::kClosed : empty + window / 2};
+          .flooding = is_queue_over(kQueueSecondsOfFlooding) ? WindowLimits::kClosed : empty + window / 2,
+          .per_second = last.per_second,
+          .resets_backlog = resets_backlog_};
 }
 
 }  // namespace hs

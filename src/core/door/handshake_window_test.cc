@@ -20,7 +20,8 @@ class ModelDoor {
     int served = 0, ordinary_served = 0, refused = 0;
   };
 
-  explicit ModelDoor(double capacity) : capacity_(capacity) {}
+  // Without root, the agent can neither load rules into the kernel nor reset connections.
+  explicit ModelDoor(double capacity, bool has_root = true) : capacity_(capacity), has_root_(has_root) {}
 
   void Burst(int count) { kernel_.insert(kernel_.end(), static_cast<std::size_t>(count), {now_}); }
   void Reload() {
@@ -32,6 +33,8 @@ class ModelDoor {
   Outcome Run(Duration span, const Load& load) {
     outcome_ = {};
     for (const Time end = now_ + span; now_ < end; now_ += 1ms) {
+      const double passed = limits_ && has_root_ ? static_cast<double>(limits_->per_second) : 1e9;
+      for (double& tokens : tokens_) tokens = std::min(tokens + passed / 1000, 1 + passed / 8);
       Arrive(load.ordinary, due_[0], {now_});
       Arrive(load.flooding, due_[1], {now_, true});
       Arrive(load.silent, due_[2], {now_, false, true});
@@ -40,6 +43,9 @@ class ModelDoor {
       counts_.runnable = std::ssize(inside_) + load.busy_requests;
       counts_.queued = std::ssize(kernel_);
       limits_ = window_.Step(now_, counts_);
+      if (limits_ && limits_->resets_backlog && has_root_)
+        outcome_.refused +=
+            static_cast<int>(std::erase_if(inside_, [](const Client& one) { return !one.is_half_done; }));
       look_at_ = now_ + window_.Pause().value_or(500ms);
     }
     return outcome_;
@@ -53,6 +59,11 @@ class ModelDoor {
 
   void Arrive(double rate, double& due, const Client& client) {
     for (due += rate / 1000; due >= 1; --due) {
+      if (tokens_[client.floods] < 1) {
+        ++outcome_.refused;
+        continue;
+      }
+      --tokens_[client.floods];
       if (kernel_.size() < 1024) kernel_.push_back(client);
     }
   }
@@ -61,7 +72,7 @@ class ModelDoor {
     ++counts_.arrived;
     if (limits_ && counts_.unfinished >= (client.floods ? limits_->flooding : limits_->ordinary)) {
       ++outcome_.refused;
-      budget_ -= 0.01;
+      budget_ -= 0.03;
       return;
     }
     ++counts_.admitted;
@@ -89,12 +100,13 @@ class ModelDoor {
   }
 
   const double capacity_;
+  const bool has_root_;
   HandshakeWindow window_;
   HandshakeSample counts_;
   std::optional<WindowLimits> limits_;
   std::deque<Client> kernel_, inside_;
   Time now_{}, look_at_{};
-  double due_[3] = {}, budget_ = 0;
+  double due_[3] = {}, tokens_[2] = {}, budget_ = 0;
   Outcome outcome_;
 };
 
@@ -102,18 +114,33 @@ constexpr double kModelCapacities[] = {50, 200, 1000, 4000};
 
 TEST(HandshakeWindow, AStormIsServedNearCapacityAndLeavesNoTrace) {
   for (const double capacity : kModelCapacities) {
-    for (const double times : {1.5, 3.0, 5.0, 20.0}) {
+    for (const double times : {1.5, 3.0, 5.0, 20.0, 60.0}) {
       SCOPED_TRACE(testing::Message() << capacity << " a second, times " << times);
       ModelDoor door(capacity);
       door.Run(3s, {.ordinary = capacity / 5});
       door.Run(5s, {.ordinary = capacity * times});
-      EXPECT_GT(door.Run(20s, {.ordinary = capacity * times}).served, 0.7 * capacity * 20);
+      EXPECT_GT(door.Run(20s, {.ordinary = capacity * times}).served, 0.85 * capacity * 20);
       door.Run(3s, {.ordinary = capacity / 5});
       EXPECT_EQ(door.Run(2s, {.ordinary = capacity / 5}).refused, 0);
       door.Burst(1000);
       EXPECT_EQ(door.Run(30s, {.ordinary = capacity / 5}).refused, 0);
     }
   }
+}
+
+TEST(HandshakeWindow, ASmallerStormIsServedWithoutTheKernel) {
+  for (const double capacity : kModelCapacities) {
+    ModelDoor door(capacity, false);
+    door.Run(5s, {.ordinary = capacity * 3});
+    EXPECT_GT(door.Run(20s, {.ordinary = capacity * 3}).served, 0.7 * capacity * 20) << capacity;
+  }
+}
+
+TEST(HandshakeWindow, ADoorThatGetsMoreCpuInAStormUsesIt) {
+  ModelDoor door(1000);
+  door.Run(10s, {.ordinary = 5000, .cpu = 0.1});
+  door.Run(5s, {.ordinary = 5000});
+  EXPECT_GT(door.Run(5s, {.ordinary = 5000}).served, 0.85 * 1000 * 5);
 }
 
 TEST(HandshakeWindow, AnAddressThatFloodsIsRefusedFirst) {

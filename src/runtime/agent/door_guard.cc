@@ -8,15 +8,20 @@
 #include <boost/asio/redirect_error.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/use_awaitable.hpp>
+#include <future>
 #include <utility>
 
 #include "base/text.h"
 #include "core/door/door_memory.h"
 #include "runtime/agent/clock.h"
+#include "runtime/agent/log.h"
 #include "runtime/container/memory_groups.h"
 #include "runtime/door/control.h"
 #include "runtime/door/ramps.h"
 #include "runtime/door/shedding.h"
+#include "runtime/door/socket_reset.h"
+#include "runtime/door/syn_limit.h"
+#include "runtime/network/rules.h"
 #include "runtime/network/socket_states.h"
 #include "runtime/sense/memory_levels.h"
 
@@ -25,7 +30,7 @@ namespace {
 
 constexpr Duration kGuardPause = 250ms;
 constexpr Duration kGuardQuickPause = 100ms;
-constexpr Duration kGuardAskEvery = 500ms;  // while the door is busy, but has no backlog
+constexpr Duration kGuardAskEvery = 250ms;  // while the door is busy, but has no backlog
 constexpr Duration kGuardAskTimeout = 1s;
 constexpr Duration kGuardGroupsSeen = 10s;
 constexpr Duration kSheddingToldFor = 10s;
@@ -54,12 +59,13 @@ struct DoorGuard::Impl {
   boost::asio::awaitable<void> Run();
   boost::asio::awaitable<void> Look();
   boost::asio::awaitable<void> Shed(std::vector<DoorMemory> tight);
-  boost::asio::awaitable<void> Ramp();
+  boost::asio::awaitable<void> Ramp(bool reads_rates);
   // Returns an empty text if HAProxy does not answer.
   boost::asio::awaitable<std::string> Ask(std::string line);
   boost::asio::awaitable<void> Order(std::vector<std::string> orders);
   // The memory of the box and of the door's cgroups, where the door could be short of it.
   std::vector<DoorMemory> TightMemory(Time now, std::uint64_t resident_bytes);
+  void LimitInKernel(Time now);
   void UpdateTrouble(Time now);
 
   DoorConfig config;
@@ -76,6 +82,10 @@ struct DoorGuard::Impl {
   Time groups_due{}, ask_due{};
 
   HandshakeWindow window{};
+  std::int64_t kernel_rate = 0;       // WindowLimits::per_second of the last sample; 0: none
+  std::optional<Time> kernel_told{};  // absent: the kernel has no rules
+  std::future<Result<void>> nft{};
+  bool nft_fails = false;
   DoorRamps ramps{};
   bool lacks_cpu = false, lacks_memory = false;
   bool is_memory_tight = false;
@@ -136,7 +146,7 @@ boost::asio::awaitable<void> DoorGuard::Impl::Look() {
     ask_due = now + kGuardAskEvery;
   }
   if (is_due || is_alert || is_memory_tight) co_await Shed(std::move(tight));
-  if (is_due || ramps.HasWaiting()) co_await Ramp();
+  if (is_due || ramps.IsBusy()) co_await Ramp(is_due);
 }
 
 boost::asio::awaitable<void> DoorGuard::Impl::Shed(std::vector<DoorMemory> tight) {
@@ -155,11 +165,32 @@ boost::asio::awaitable<void> DoorGuard::Impl::Shed(std::vector<DoorMemory> tight
   std::vector<std::string> orders;
   if (std::exchange(lacks_cpu, limits.has_value()) || limits) orders.push_back(WindowOrders(limits));
   if (std::exchange(lacks_memory, is_short) || is_short) orders.push_back(MemoryOrder(is_short));
+  kernel_rate = limits ? limits->per_second : 0;
+  LimitInKernel(ReadClocks().mono);
   co_await Order(std::move(orders));
+  // Without the right to do so, the door works the backlog off.
+  if (limits && limits->resets_backlog && !closed) (void)ResetUnansweredSocketsOf(worker, config.tls_door);
 }
 
-boost::asio::awaitable<void> DoorGuard::Impl::Ramp() {
-  const std::string rates = co_await Ask(DoorRamps::RatesQuestion());
+void DoorGuard::Impl::LimitInKernel(Time now) {
+  if (closed) return;
+  if (nft.valid()) {
+    if (nft.wait_for(0s) != std::future_status::ready) return;
+    const Result<void> loaded = nft.get();
+    if (!std::exchange(nft_fails, !loaded) && !loaded)
+      Log("the door spends CPU on the connections that it refuses, since nftables cannot refuse them: {}",
+          loaded.error().message);
+  }
+  const bool limits = lacks_cpu && kernel_rate > 0;
+  if (limits ? kernel_told && now - *kernel_told < kSynLimitLasts / 3 : !kernel_told) return;
+  kernel_told = limits ? std::optional(now) : std::nullopt;
+  nft = std::async(std::launch::async, LoadRules,
+                   limits ? RenderSynLimit(config, kernel_rate) : RenderSynLimitRemoval(config));
+}
+
+boost::asio::awaitable<void> DoorGuard::Impl::Ramp(bool reads_rates) {
+  std::string rates;
+  if (reads_rates) rates = co_await Ask(DoorRamps::RatesQuestion());
   const std::vector<std::string> questions = ramps.ServerQuestions(ReadClocks().mono, rates);
   for (const std::string& question : questions) {
     const std::string servers = co_await Ask(question);
@@ -188,9 +219,10 @@ boost::asio::awaitable<void> DoorGuard::Impl::Run() {
   while (!closed) {
     co_await Look();
     if (closed) break;
+    LimitInKernel(ReadClocks().mono);
     UpdateTrouble(ReadClocks().mono);
-    pause.expires_after(is_memory_tight || ramps.HasWaiting() ? kGuardQuickPause
-                                                              : window.Pause().value_or(kGuardPause));
+    pause.expires_after(is_memory_tight || ramps.IsBusy() ? kGuardQuickPause
+                                                          : window.Pause().value_or(kGuardPause));
     boost::system::error_code error;
     co_await pause.async_wait(boost::asio::redirect_error(boost::asio::use_awaitable, error));
   }
@@ -206,6 +238,8 @@ DoorGuard::DoorGuard(boost::asio::io_context& io, DoorConfig config, Callbacks c
 DoorGuard::~DoorGuard() {
   impl_->closed = true;
   impl_->pause.cancel();
+  if (impl_->nft.valid()) impl_->nft.wait();
+  if (impl_->kernel_told) (void)LoadRules(RenderSynLimitRemoval(impl_->config));
 }
 
 const std::optional<Condition>& DoorGuard::trouble() const { return impl_->trouble; }

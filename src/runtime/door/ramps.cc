@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 
-#include <array>
+#include <algorithm>
 #include <utility>
 
 #include "base/text.h"
@@ -28,7 +28,7 @@ std::vector<std::string> DoorRamps::ServerQuestions(Time now, std::string_view r
     rates.remove_prefix(at + kUpperKey.size());
     busy_until_["b_" + std::string(rates.substr(0, rates.find_first_of(" @")))] = now + kRampLasts;
   }
-  has_waiting_ = false;
+  is_busy_ = false;
   if (!knows_all_) return {"@1 show stat -1 4 -1"};
   // A backend is asked about for as long again, so that an order that lifts a limit can be repeated.
   std::erase_if(busy_until_, [&](const auto& backend) { return now >= backend.second + kRampLasts; });
@@ -46,19 +46,24 @@ std::vector<std::string> DoorRamps::ServerQuestions(Time now, std::string_view r
 std::vector<std::string> DoorRamps::Orders(Time now, std::string_view servers) {
   knows_all_ = knows_all_ || servers.starts_with("# pxname");
   std::vector<std::string> orders;
+  const std::vector<std::string_view> names = Split(TakeUpTo(servers, '\n'), ',');
   while (!servers.empty()) {
-    std::string_view line = TakeUpTo(servers, '\n');
-    std::array<std::string_view, 7> fields;
-    for (std::string_view& field : fields) field = TakeUpTo(line, ',');
-    if (!fields[0].starts_with("b_") || fields[1] == kOwnServer) continue;
+    const std::vector<std::string_view> fields = Split(TakeUpTo(servers, '\n'), ',');
+    if (fields.size() < 7 || !fields[0].starts_with("b_") || fields[1] == kOwnServer) continue;
     const auto count = [&](std::size_t column) {
-      return ParseInteger<std::uint32_t>(fields[column]).value_or(0);
+      return column < fields.size() ? ParseInteger<std::uint32_t>(fields[column]).value_or(0) : 0;
     };
+    const auto named = [&](std::string_view name) {
+      const auto found = std::ranges::find(names, name);
+      return found == names.end() ? 0 : count(static_cast<std::size_t>(found - names.begin()));
+    };
+    const std::uint32_t finished = named("ssl_sess") + named("ssl_reused_sess");
+    const std::uint32_t unfinished = std::max(named("connect"), finished) - finished;
     const std::string server = fmt::format("{}/{}", fields[0], fields[1]);
     const auto busy = busy_until_.find(fields[0]);
     const bool is_busy = busy != busy_until_.end() && now < busy->second;
-    has_waiting_ = has_waiting_ || count(2) > 0;
-    const std::uint32_t limit = is_busy ? ramps_[server].Step(now, count(4)) : kRampLifted;
+    is_busy_ = is_busy_ || is_busy || count(2) > 0;
+    const std::uint32_t limit = is_busy ? ramps_[server].Step(now, count(4), unfinished) : kRampLifted;
     if (limit != (count(6) == 0 ? kRampLifted : count(6)))
       orders.push_back(fmt::format("@1 set maxconn server {} {}", server, limit));
   }

@@ -31,13 +31,13 @@ class DoorRamps {
 
   // There are limits, or an earlier agent may have left some.
   bool HasLimits() const { return !ramps_.empty() || !knows_all_; }
-  bool HasWaiting() const { return has_waiting_; }
+  bool IsBusy() const { return is_busy_; }  // A service had limits, or waiting requests, at the last look.
 
  private:
   std::map<std::string, Time, std::less<>> busy_until_;  // by backend
   std::map<std::string, ConnectionRamp> ramps_;          // by BACKEND/SERVER
   bool knows_all_ = false;
-  bool has_waiting_ = false;
+  bool is_busy_ = false;
 };
 
 }  // namespace hs

@@ -18,16 +18,24 @@ TEST(DoorRamps, OnlyABusyServicesServersOnOtherBoxesAreLimited) {
       ramps.Orders(
           Time{},
           "# pxname\nb_web,own,0,0,1,1,,\nb_web,n2,0,0,1,1,,\nb_quiet,n2,0,0,1,1,,\nin_web,r1,0,0,1,1,9,\n"),
-      ElementsAre("@1 set maxconn server b_web/n2 9"));
+      ElementsAre("@1 set maxconn server b_web/n2 3"));
   EXPECT_THAT(ramps.ServerQuestions(Time{} + 1s, ""), ElementsAre("@1 show stat b_web 4 -1"));
   EXPECT_THAT(ramps.Orders(Time{} + 1s, "# pxname\nb_web,n2,40,0,9,9,9,\n"),
-              ElementsAre("@1 set maxconn server b_web/n2 17"));
-  EXPECT_TRUE(ramps.HasWaiting());
+              ElementsAre("@1 set maxconn server b_web/n2 13"));
+  EXPECT_TRUE(ramps.IsBusy());
   EXPECT_THAT(DoorRamps(ramps).Retire(77), ElementsAre("@!77 set maxconn server b_web/n2 1000000"));
   EXPECT_THAT(ramps.Orders(Time{} + 6s, "# pxname\nb_web,n2,0,0,1,9,17,\n"),
               ElementsAre("@1 set maxconn server b_web/n2 1000000"));
   EXPECT_THAT(ramps.ServerQuestions(Time{} + 11s, ""), IsEmpty());
   EXPECT_FALSE(ramps.HasLimits());
+}
+
+TEST(DoorRamps, UnfinishedHandshakesAreReadByTheNamesOfTheirColumns) {
+  DoorRamps ramps;
+  ramps.ServerQuestions(Time{}, kBusyWeb);
+  EXPECT_THAT(ramps.Orders(
+                  Time{}, "# pxname,,,,,,,ssl_sess,connect,ssl_reused_sess,\nb_web,n2,0,0,40,40,,1,50,19,\n"),
+              ElementsAre("@1 set maxconn server b_web/n2 41"));
 }
 
 TEST(DoorRamps, TheLimitsOfAnEarlierAgentAreLifted) {

@@ -11,7 +11,6 @@ namespace {
 
 // A limit in a table has 32 bits and no sign, and threads may lose an update of the count.
 constexpr std::int64_t kUnfinishedAtFirst = 1'000'000'000;
-constexpr int kFloodPerSecond = 20;  // A browser opens six connections.
 constexpr std::uint64_t kTlsConnectionBytes = 48
                                               << 10;  // OpenSSL's part, which is in none of HAProxy's pools
 constexpr std::string_view kShortOfMemory = "{ table_cnt(shed_memory) gt 0 }";

@@ -13,4 +13,7 @@ namespace hs {
 // False: the kernel refuses. pidfd_getfd(2) needs Linux 5.6, and the right to trace the process.
 bool ResetSocketsOf(pid_t process, const std::set<int>& descriptors, const Endpoint& peer);
 
+// The same for the connections that the process has accepted at `listener`, and has neither read from nor answered.
+bool ResetUnansweredSocketsOf(pid_t process, const Endpoint& listener);
+
 }  // namespace hs
