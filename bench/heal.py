@@ -8,6 +8,7 @@ app's own start, which is measured too.
 
 import argparse
 import collections
+import contextlib
 import http.client
 import json
 import os
@@ -131,13 +132,16 @@ class Heal:
         asked, victim, led = self.choose(run)
         before = {row["replica"] for row in self.cluster.replicas()}
         lost = sum(row["node"] == victim.name for row in self.cluster.replicas())
+        doomed = processes_of(victim.data)  # The search takes a core for 0.1 s, which a real loss does not.
         with DoorWatch(asked.door) as watch, Load(f"http://{asked.door}/", self.options.rate) as load:
             time.sleep(2)
             stamp = time.strftime("%Y-%m-%dT%H:%M:%S", time.gmtime())
+            moment = time.monotonic()
             if how == "killed":
-                moment = victim.kill_box()
+                for pid in doomed:
+                    with contextlib.suppress(ProcessLookupError):
+                        os.kill(pid, signal.SIGKILL)
             else:
-                moment = time.monotonic()
                 cut(victim.ip)
             self.cluster.wait(lambda: len(set(watch.first) - before) >= lost, 60, "the replacements answer")
             time.sleep(2)
@@ -148,6 +152,7 @@ class Heal:
             show_buckets(result, moment)
         new = sorted(at - moment for name, at in watch.first.items() if name not in before)
         if how == "killed":
+            victim.kill_box()
             victim.start()
         else:
             uncut()

@@ -120,13 +120,13 @@ def reconnect(run: Run, words: tuple[str, ...]) -> None:
     run.row("listeners that the app holds again", max(held[-3:]), "", least=LISTENERS)
 
 
-def escape(run: Run, words: tuple[str, ...]) -> None:
+def escape(run: Run, words: tuple[str, ...], least: int = 85) -> None:
     """Only the storm's visitors use the disguise, so the door has not seen it in calm."""
     capacity = run.stage.capacity()
     ordinary = run.visitors("ordinary visitors", [(usual_rate(run, capacity), run.seconds)])
     disguised = run.visitors("disguised visitors", run.phases(0, run.factor * capacity), *words)
     run.finish()
-    run.report_goodput(capacity, 85, disguised, ordinary)
+    run.report_goodput(capacity, least, disguised, ordinary)
     run.report_recovery(ordinary, run.storm.stop)
 
 
@@ -139,10 +139,15 @@ def headers(*lines: str) -> tuple[str, ...]:
     return tuple(word for line in lines for word in ("--header", line))
 
 
-def behind_ports(site: Site) -> Case:
+def viral(run: Run, least: int = 85) -> None:
+    """The storm asks for a page that nobody has asked for before."""
+    escape(run, ("--page", "/?shared={n}"), least)
+
+
+def behind_ports(site: Site, play: Callable[..., None] = storm) -> Case:
     keys = {"ports": [f"{PUBLISHED_PORT}:80"],
             "x-health": {"http": site.health, "start_period": "120s" if site.install else "0s"}}
-    return Case(site.with_keys("web", keys), functools.partial(storm, least=70))
+    return Case(site.with_keys("web", keys), functools.partial(play, least=70))
 
 
 CASES = {
@@ -153,6 +158,8 @@ CASES = {
     "ports": behind_ports(GUNICORN),
     "ports-wordpress": behind_ports(WORDPRESS),
     "ports-node": behind_ports(NODE),
+    "viral": Case(WORDPRESS, viral),
+    "ports-viral": behind_ports(WORDPRESS, viral),
     "door-cpu": Case(STATIC, door_cpu),
     "lock": Case(GUNICORN, locked_database, ()),
     "lock-wordpress": Case(WORDPRESS, locked_database, ()),

@@ -30,7 +30,7 @@ def route(host: str) -> dict[str, Any]:
     return {"x-http": {"host": host, "port": 80, "tls": {"cert": "site.crt", "key": "site.key"}}}
 
 
-def closed_loop_rate(visit: Callable[[], object], seconds: float) -> float:
+def closed_loop_rate(visit: Callable[[], object], seconds: float, count: int = CLIENTS) -> float:
     """Visits a second of clients that each begin a visit when their last one has ended."""
     began = time.monotonic()
 
@@ -41,8 +41,8 @@ def closed_loop_rate(visit: Callable[[], object], seconds: float) -> float:
             visits += 1
         return visits
 
-    with ThreadPoolExecutor(CLIENTS) as clients:
-        return sum(clients.map(client, range(CLIENTS))) / (time.monotonic() - began)
+    with ThreadPoolExecutor(count) as clients:
+        return sum(clients.map(client, range(count))) / (time.monotonic() - began)
 
 
 def exchange(connection: socket.socket, *paths: str, form: str | None = None) -> bytes:
@@ -116,9 +116,13 @@ class Stage(contextlib.ExitStack):
         return exchange(self._client_tls.wrap_socket(connection, server_hostname=HOST) if self.tls else connection, path)
 
     def capacity(self) -> float:
-        """Whole visits a second that the one replica serves. The better of two runs counts, since the first fills caches."""
-        return self.site.capacity or max(closed_loop_rate(lambda: self.ask_replica(self.site.page, *self.site.assets), 4)
-                                         for _ in range(2))
+        """Whole visits a second that the one replica serves. The best of three runs counts.
+
+        The first run fills caches, and a small site serves more to few clients.
+        """
+        paths = (self.site.page, *self.site.assets)
+        return self.site.capacity or max(closed_loop_rate(lambda: self.ask_replica(*paths), 4, count)
+                                         for count in (CLIENTS, CLIENTS, 2))
 
     def limit_door(self, node: Node, cores: float) -> None:
         """HAProxy's later workers inherit the limit from its master."""
