@@ -65,6 +65,13 @@ class Storm(ClusterCase):
             self.cluster.wait(lambda: b"\r\nContent-Length: 1\r\n" in head(door), PATIENCE, "the app's own spelling")
         self.assert_survives(doors)
 
+    def test_a_new_page_whose_requests_share_a_processor_is_no_long_poll(self):
+        doors = self.routed_doors()
+        for _ in range(4):
+            self.assertEqual(get(doors[0], "/compute")[0], 200)
+        seconds = self.seconds_of(self.visitors(doors, "--page", "/compute/viral", "--patience", "5", "50:12"))
+        self.assertGreater(sum(second["served"] for second in seconds[6:12]), 0.5 * 6 / 0.3, seconds)
+
     def test_a_flooding_address_is_refused_before_other_visitors(self):
         doors = self.routed_doors()
         ordinary = self.visitors(doors, f"{CAPACITY // 2}:{CALM + STORM}")

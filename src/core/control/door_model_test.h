@@ -1,4 +1,5 @@
-// A model of one replica behind a door with all laws of overload control, for their tests. It steps from event to event.
+// A model of a service behind its doors with all laws of overload control, for their tests. It steps from event to event.
+// All replicas share the workers, as if those were their database's.
 #pragma once
 
 #include <algorithm>
@@ -12,9 +13,7 @@
 #include <vector>
 
 #include "base/prng.h"
-#include "core/control/limit.h"
-#include "core/control/queue_room.h"
-#include "core/control/request_kinds.h"
+#include "core/control/service_limiter.h"
 
 namespace hs {
 
@@ -51,15 +50,31 @@ class ModelledSite {
   Path page{"1", 0.2};
   Path asset{"2", 0.001, false};
   int assets = 0;
+  bool computes = false;  // The workers are processors, which all requests inside take in turns.
+  double timed_page = 0, timed_usual = 0;  // what a published port says
   bool each_page_is_new = false;
   double visitors = 0;  // a second
   double patience = 5;
   double now = 1;
-  RequestKinds kinds;
-  ConcurrencyLimit limit;
-  KindsShare share;
 
-  explicit ModelledSite(std::uint64_t seed = 1) : random_(seed) { Look(); }
+  explicit ModelledSite(std::uint64_t seed = 1) : random_(seed) {
+    AddReplica(0);
+    MeasureCpu();
+  }
+  // These are of the first box.
+  RequestKinds& kinds() { return boxes_.front().limiter.kinds(); }
+  const KindsShare& share() const { return boxes_.front().limits.share; }
+  // `box` is at most the number of boxes so far. A new box reads the note that the first one has written.
+  void AddReplica(std::size_t box) {
+    if (box < boxes_.size()) {
+      ++boxes_[box].replicas;
+      boxes_[box].places += kLimitOfAdded;
+      return;
+    }
+    if (box > 0) note_ = kinds().Exchange(Now(), note_).value_or(note_);
+    boxes_.emplace_back().limiter.kinds().Exchange(Now(), note_);
+    Look(boxes_.back());
+  }
   double Capacity() const {
     return workers / (page.seconds + (asset.needs_worker ? assets * asset.seconds : 0));
   }
@@ -68,6 +83,11 @@ class ModelledSite {
   void Stall(double seconds) {
     stalled_until_ = now + seconds;
     At(stalled_until_, [] {});
+  }
+  // These pages reach the workers without passing the door, as they do before a port overflows.
+  void Bypass(std::size_t pages) {
+    backlog_.insert(backlog_.end(), pages, {page});
+    Serve();
   }
   void Come(const Path& path, int count) {
     for (int i = 0; i < count; ++i) Ask({path, NewVisit(1, false)});
@@ -98,12 +118,26 @@ class ModelledSite {
     int missing = 0;
     bool awaits_page = false;
   };
+  struct Box;
   struct Request {
     Path path;
     std::size_t visit = 0;
     double admitted = 0;
+    Box* box = nullptr;
+    double left = 0;  // seconds of work, once it has begun
   };
-  using Place = std::tuple<bool, double, std::uint64_t>;  // not ahead, order, number
+  using Place = std::tuple<int, double, std::uint64_t>;  // class, order, number
+  struct Box {
+    ServiceLimiter limiter;
+    ServiceLimits limits;
+    KindsTick tick;
+    std::map<Place, Request> queue;
+    std::map<std::string, double> bodies;
+    double replicas = 1, places = 0, inside = 0, streams = 0;
+    std::size_t recent = 0;
+
+    double Load() const { return (inside + static_cast<double>(queue.size())) / replicas; }
+  };
 
   double Draw(double mean) { return -mean * std::log(1 - random_.Unit() * 0.999999 - 1e-9); }
   void At(double at, std::function<void()> event) { events_.emplace(at, std::move(event)); }
@@ -113,37 +147,43 @@ class ModelledSite {
   }
 
   // As runtime/door/admission.cc decides.
-  void Ask(Request request) {
+  void Ask(Request request, bool is_begun = false) {
+    Box& box = *(request.box = &*std::ranges::min_element(boxes_, {}, &Box::Load));
+    const auto& [of_replicas, room, share] = box.limits;
     const auto known = share.orders.find(request.path.kind);
     KindOrder order = known == share.orders.end() ? KindOrder{} : known->second;
     order.ahead = order.ahead || request.path.kind.ends_with(kAssetMark);
-    KindTick& tick = tick_.kinds[request.path.kind];
-    const bool is_short = room_.room() < kRoomAtFirst;
-    const std::size_t before =
-        is_short && queue_.size() >= room_.room() ? std::min(recent_, queue_.size()) : queue_.size();
+    KindTick& tick = box.tick.kinds[request.path.kind];
+    const bool is_short = room < kRoomAtFirst;
+    const std::size_t queued = box.queue.size();
+    const std::size_t before = is_short && queued >= room ? std::min(box.recent, queued) : queued;
     if ((order.open_max > 0 && tick.open + tick.streams >= order.open_max) ||
-        before >= (order.ahead ? 8 * room_.room() + 200 : room_.room()))
+        before >= (!order.ahead ? room
+                   : is_begun   ? 16 * room + 200
+                                : 8 * room + 50))
       return void(++seen_.refused[request.path.kind]);
-    recent_ = is_short ? before + 1 : 0;
+    box.recent = is_short ? before + 1 : 0;
     ++tick.open;
-    const Place place{!order.ahead, is_short ? -now : now, ++numbered_};
-    queue_.emplace(place, std::move(request));
-    At(now + ToSeconds(kQueueDeadline), [this, place] {
-      if (const auto waited = queue_.extract(place)) {
+    const Place place{order.ahead ? 0 : is_short ? 1 : 2, is_short ? -now : now, ++numbered_};
+    box.queue.emplace(place, std::move(request));
+    At(now + ToSeconds(kQueueDeadline), [this, &box, place] {
+      if (const auto waited = box.queue.extract(place)) {
         ++seen_.refused[waited.mapped().path.kind];
-        --tick_.kinds[waited.mapped().path.kind].open;
+        --box.tick.kinds[waited.mapped().path.kind].open;
       }
     });
   }
 
   void Serve() {
-    while (!queue_.empty() && inside_ < connections_max_) {
-      Request request = std::move(queue_.extract(queue_.begin()).mapped());
-      request.admitted = now;
-      ++inside_;
-      if (request.path.needs_worker) backlog_.push_back(request);
-      if (!request.path.needs_worker) Begin(request);
-      if (request.path.headers_first) ++bodies_[request.path.kind];
+    for (Box& box : boxes_) {
+      while (!box.queue.empty() && box.inside < box.places) {
+        Request request = std::move(box.queue.extract(box.queue.begin()).mapped());
+        request.admitted = now;
+        ++box.inside;
+        if (request.path.needs_worker) backlog_.push_back(request);
+        if (!request.path.needs_worker) Begin(request);
+        if (request.path.headers_first) ++box.bodies[request.path.kind];
+      }
     }
     seen_.inside_max = std::max(seen_.inside_max, static_cast<double>(backlog_.size()) + busy_);
     for (; !backlog_.empty() && busy_ < workers && now >= stalled_until_; backlog_.pop_front()) {
@@ -152,20 +192,34 @@ class ModelledSite {
     }
   }
 
-  void Begin(const Request& request) {
-    At(now + (request.path.random ? Draw(request.path.seconds) : request.path.seconds),
-       [this, request] { Answer(request); });
+  void Begin(Request request) {
+    if (request.left == 0)
+      request.left = request.path.random ? Draw(request.path.seconds) : request.path.seconds;
+    const bool takes_turns = computes && request.path.needs_worker;
+    const double turn = takes_turns ? std::min(request.left, 0.01) : request.left;
+    if (takes_turns) cpu_seconds_ += turn;
+    request.left -= turn;
+    At(now + turn, [this, request] {
+      busy_ -= request.path.needs_worker;
+      if (request.left > 0) return backlog_.push_back(request);
+      if (request.box != nullptr) Answer(request);
+    });
+  }
+
+  void MeasureCpu() {
+    At(now + 1, [this] { MeasureCpu(); });
+    cores_ = std::exchange(cpu_seconds_, 0);
   }
 
   void Answer(const Request& request) {
     const Path& path = request.path;
-    busy_ -= path.needs_worker;
-    if (recent_ > 0 && !queue_.empty()) --recent_;
-    KindTick& tick = tick_.kinds[path.kind];
+    Box& box = *request.box;
+    if (box.recent > 0 && !box.queue.empty()) --box.recent;
+    KindTick& tick = box.tick.kinds[path.kind];
     --tick.open;
-    path.stream ? ++tick.streams : --inside_;
+    path.stream ? ++tick.streams : --box.inside;
     const double took = path.headers_first ? 0 : now - request.admitted;
-    if (path.headers_first) --bodies_[path.kind];
+    if (path.headers_first) --box.bodies[path.kind];
     ++(took < kPromptSeconds ? tick.prompt : tick.late);
     if (took < kPromptSeconds) tick.seconds += took;
     ++seen_.answered[path.kind];
@@ -177,42 +231,43 @@ class ModelledSite {
       seen_.times.push_back(now - visit.began);
     }
     if (!std::exchange(visit.awaits_page, false)) return;
-    for (int i = 0; i < assets; ++i) Ask({asset, request.visit});
+    for (int i = 0; i < assets; ++i) Ask({asset, request.visit}, true);
   }
 
-  // As runtime/door/limiter.cc does.
-  void Look() {
-    At(now + 0.1, [this] { Look(); });
-    const Time at = Now();
+  void Look(Box& box) {
+    At(now + 0.1, [this, &box] { Look(box); });
     double streams = 0;
-    for (auto& [kind, tick] : tick_.kinds) {
+    for (auto& [kind, tick] : box.tick.kinds) {
       streams += tick.streams;
-      if (const auto open = bodies_.find(kind); open != bodies_.end()) tick.seconds += 0.1 * open->second;
+      if (const auto open = box.bodies.find(kind); open != box.bodies.end())
+        tick.seconds += 0.1 * open->second;
     }
-    tick_.inside = inside_ - streams;
-    tick_.queued = static_cast<double>(queue_.size());
-    share = kinds.Step(at, tick_);
-    const LimitTick work = WorkOf(tick_, share, kinds.usual());
-    connections_max_ = limit.Step(at, work) + std::ceil(share.places) + streams +
-                       2 * std::max(0.0, streams - std::exchange(streams_, streams));
-    room_.Step(at, BacklogOf(work, share, limit.open()));
-    std::erase_if(tick_.kinds,
+    box.tick.cores = cores_;
+    box.tick.timed = timed_usual;
+    if (timed_page > 0) box.tick.kinds[page.kind].timed = timed_page;
+    box.tick.inside = box.inside - streams;
+    box.tick.queued = static_cast<double>(box.queue.size());
+    const ReplicaRequests each{.inside = box.tick.inside / box.replicas,
+                               .streams = streams / box.replicas,
+                               .new_streams = std::max(0.0, streams - box.streams) / box.replicas};
+    box.streams = streams;
+    box.limits = box.limiter.Step(Now(), box.tick, std::vector(static_cast<std::size_t>(box.replicas), each));
+    box.places = 0;
+    for (const ReplicaPlaces& replica : box.limits.replicas) box.places += replica.places;
+    std::erase_if(box.tick.kinds,
                   [](const auto& entry) { return entry.second.open + entry.second.streams == 0; });
-    for (auto& [kind, tick] : tick_.kinds) tick = {.open = tick.open, .streams = tick.streams};
+    for (auto& [kind, tick] : box.tick.kinds) tick = {.open = tick.open, .streams = tick.streams};
   }
 
   Prng random_;
-  QueueRoom room_;
-  KindsTick tick_;
   Seen seen_;
   std::multimap<double, std::function<void()>> events_;
-  std::map<Place, Request> queue_;
+  std::deque<Box> boxes_;
+  std::string note_;
   std::deque<Request> backlog_;
   std::deque<Visit> visits_;
-  std::map<std::string, double> bodies_;
-  double connections_max_ = kLimitAtFirst, inside_ = 0, streams_ = 0, stalled_until_ = 0;
+  double stalled_until_ = 0, cpu_seconds_ = 0, cores_ = 0;
   int busy_ = 0;
-  std::size_t recent_ = 0;
   std::uint64_t numbered_ = 0;
 };
 

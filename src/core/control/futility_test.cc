@@ -136,6 +136,17 @@ TEST(Futility, ReplicasThatBringNoAnswersGoAgainAndEnoughStay) {
   }
 }
 
+TEST(Futility, ReplicasThatStartAtOnceAreComparedWithTheResponseTimeInCalm) {
+  FutilityDetector detector;
+  Time now{};
+  for (int i = 0; i < 20; ++i)
+    detector.Step(now += 1s, {.arrivals = 2, .completions = 2, .response_mean_s = 0.2, .healthy = 1}, 1);
+  detector.Step(now += 1s, {.arrivals = 100, .refused = 90, .healthy = 1}, 1);
+  for (int i = 0; i < 15; ++i)
+    detector.Step(now += 1s, {.arrivals = 100, .refused = 80, .completions = 20, .healthy = 20}, 20);
+  EXPECT_EQ(detector.Ceiling(), 4) << "one replica answers at least 5 a second";
+}
+
 TEST(Futility, RequestsThatWaitInsideTheReplicasAreAnOverloadToo) {
   Site site(1);
   site.database = 20;

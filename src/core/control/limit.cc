@@ -11,8 +11,9 @@ namespace {
 
 // Times are seconds.
 constexpr double kUnnoticed = 0.005;
-constexpr double kCalmAfter = 1;
-// In calm a replica may hold this much work for one worker, within these bounds.
+constexpr double kCalmAfter = 1, kCalmMemory = 60;
+// In calm a box's replicas may hold this much work for one worker, within these bounds. They may all wait for one
+// database, so only their answers show that several can hold more.
 constexpr double kCalmWork = 0.5, kCalmLeast = 8;
 constexpr double kTimely = 1.5, kLate = 3;  // stretches
 constexpr double kGrowth = 4;               // of the limit while it opens, in one answer's time
@@ -39,6 +40,11 @@ double AnswerTimes::Useful() const { return normal + kUnnoticed * count; }
 
 double AnswerTimes::Weight(double usual) const { return std::min(count, Useful() / (usual + kUnnoticed)); }
 
+void ConcurrencyLimit::Round::Fade(double factor) {
+  answers.Scale(factor);
+  seconds *= factor;
+}
+
 std::uint32_t ConcurrencyLimit::limit() const { return static_cast<std::uint32_t>(std::round(limit_)); }
 
 std::uint32_t ConcurrencyLimit::Step(Time time, const LimitTick& tick) {
@@ -47,16 +53,19 @@ std::uint32_t ConcurrencyLimit::Step(Time time, const LimitTick& tick) {
   looked_at_ = now;
   least_ = std::max<double>(2, tick.replicas);
   if (tick.queued > 0) queued_at_ = now;
-  if (tick.answers.count > 0 || tick.queued == 0) answered_at_ = now;
+  if (tick.answers.count > 0 || tick.queued == 0 || (tick.computes && tick.usual > 0)) answered_at_ = now;
   latest_.Scale(std::exp(-tick.answers.count / kLatestAnswers));
   latest_.Add(tick.answers);
 
   if (limit_ == 0 || now - queued_at_ >= kCalmAfter) phase_ = Phase::kCalm;
   if (phase_ == Phase::kCalm) {
-    const double fade = std::exp(-seconds / kCalmAfter);
-    round_.answers.Scale(fade);
-    round_.seconds *= fade;
-    if (tick.queued == 0 || limit_ == 0) Calm(tick);
+    round_.Fade(std::exp(-seconds / kCalmAfter));
+    if (!tick.has_refused) {
+      calm_.Fade(std::exp(-seconds / kCalmMemory));
+      calm_.answers.Add(tick.answers);
+      calm_.seconds += seconds;
+    }
+    if (tick.queued == 0 || limit_ < kCalmLeast) Calm(tick);
     if (tick.queued > 0) {
       BeginOpening(now);
       flushed_at_ -= std::min(seconds, kCalmAfter);  // The queue may be as old as the last look.
@@ -89,9 +98,13 @@ double ConcurrencyLimit::Wanted(const Round& round) const {
 
 void ConcurrencyLimit::Calm(const LimitTick& tick) {
   if (latest_.count >= kLatestAnswers / 2) slowdown_ = std::max(1.0, std::min(slowdown_, latest_.Stretch()));
-  const double each =
-      tick.usual > 0 ? std::clamp<double>(kCalmWork / tick.usual, kCalmLeast, kLimitAtFirst) : kCalmLeast;
-  limit_ = std::max({each * tick.replicas, Wanted(round_), std::min(limit_, 1.25 * tick.inside + 4)});
+  // The first requests that a door sees of a service may be the overflow of its port.
+  const bool may_be_full = tick.is_bypassed || (tick.usual == 0 && tick.inside == 0);
+  const double least = may_be_full ? kCalmLeast / 2 : kCalmLeast;
+  const double unproven =
+      tick.usual > 0 ? std::clamp<double>(kCalmWork / tick.usual, least, kLimitAtFirst) : least;
+  limit_ =
+      std::max({unproven, kGain * tick.replicas, Wanted(round_), std::min(limit_, 1.25 * tick.inside + 4)});
 }
 
 void ConcurrencyLimit::BeginOpening(double now) {
@@ -128,7 +141,9 @@ void ConcurrencyLimit::Open(double now, double seconds, const LimitTick& tick) {
   reference_ = {tick.inside, tick.inside / std::max(1.0, latest_.Stretch()), kLate};
   probe_ = Probe::kNone;
   rounds_until_probe_ = probe_pause_ = kProbeRoundsFirst;
-  BeginRound(now, stretch > kLate ? std::clamp(Wanted(round_), limit_ / kCutMost, limit_) : limit_);
+  // Requests that share a processor end together, so a short round overstates it too.
+  const double wanted = std::min(Wanted(round_), kGain * slowdown_ * reference_.useful + 1);
+  BeginRound(now, stretch > kLate ? std::clamp(wanted, limit_ / kCutMost, limit_) : limit_);
 }
 
 void ConcurrencyLimit::BeginRound(double now, double limit) {
@@ -158,9 +173,10 @@ void ConcurrencyLimit::Steer(double now, const LimitTick& tick) {
   const Probe probed = std::exchange(probe_, Probe::kNone);
   const double slowdown_before = slowdown_;
   Compare(point, answers.Stretch());
+  slowdown_ = std::min(slowdown_, SlowdownMost(point, answers.Stretch(), tick));
   const double stretch = answers.Stretch() / slowdown_;
   const bool has_room = probed == Probe::kNone && stretch <= (1 + kTimely) / 2 && tick.queued > 0;
-  if (slowdown_ > slowdown_before || has_room) return BeginOpening(now);
+  if (slowdown_ > 1.1 * slowdown_before || has_room) return BeginOpening(now);
   const double wanted = std::clamp(Wanted(round_), stretch <= kTimely ? limit_ : limit_ / kCutMost,
                                    std::max(limit_, kGain * point.inside + 1));
   if (slowdown_ < slowdown_before / kTimely) rounds_until_probe_ = probe_pause_ = kProbeRoundsFirst;
@@ -170,6 +186,13 @@ void ConcurrencyLimit::Steer(double now, const LimitTick& tick) {
   last_probe_ = probe_;
   reference_ = point;
   BeginRound(now, probe_ == Probe::kUp ? point.inside * kProbeStep : point.inside / kProbeStep);
+}
+
+// To one box, the requests of other boxes in a shared database look like a slowdown. If each box let more in for that,
+// all answers would come too late. So a long slowdown counts only as far as it costs throughput that the box had in calm.
+double ConcurrencyLimit::SlowdownMost(const Point& point, double stretch, const LimitTick& tick) const {
+  return std::max({1.0, kProbedSeconds / (tick.usual + kUnnoticed),
+                   stretch * kTimely / kGain * calm_.UsefulRate() / point.useful});
 }
 
 // Saturated replicas have at least one busy worker. Fewer suggest that the normal times are too short.

@@ -13,7 +13,7 @@
 // Invariants:
 //  1. max(2, replicas) <= limit <= kLimitMax x replicas.
 //  2. Without a queue, the limit stays above the requests inside.
-//  3. While nothing is answered, the limit grows by one for each 6 usual times, and never falls.
+//  3. While nothing is answered, the limit never falls. It grows by one for each 6 usual times, unless the replicas compute.
 //
 // Pure. Does not know of queues' order, kinds or HAProxy.
 #pragma once
@@ -25,7 +25,9 @@
 namespace hs {
 
 inline constexpr std::uint32_t kLimitAtFirst = 128;  // of a replica, until its box's agent has looked
-inline constexpr std::uint32_t kLimitMax = 4096;     // of a replica
+// The same of a replica that is added to a running door. With more, it would take the whole queue of an overload.
+inline constexpr std::uint32_t kLimitOfAdded = 2;
+inline constexpr std::uint32_t kLimitMax = 4096;  // of a replica
 
 inline constexpr double kGain = 2;  // the limit, over the requests that keep the replicas busy
 // While nothing is answered, one more request is let in after this many normal times. A single worker then needs a sixth
@@ -47,6 +49,10 @@ struct AnswerTimes {
   double Stretch() const { return count > 0 ? took / Useful() : 0; }
 };
 
+// Doors send most requests to the box that refuses them, since it has the fewest open. So another box may have no queue
+// for seconds in the midst of an overload. It takes nothing for normal for this long after it last refused requests.
+inline constexpr Duration kOverloadEcho = 20s;
+
 // The measurements since the last look, about 100 ms ago. Requests that last are left out.
 struct LimitTick {
   AnswerTimes answers{};
@@ -54,6 +60,9 @@ struct LimitTick {
   double queued = 0;  // requests in the door's queue now
   double usual = 0;   // seconds that the service's work normally takes; 0: unknown
   std::uint32_t replicas = 1;
+  bool computes = false;     // The replicas use the processor, so their requests do not hang.
+  bool is_bypassed = false;  // A published port has let requests in before these.
+  bool has_refused = false;  // within kOverloadEcho
 };
 
 class ConcurrencyLimit {
@@ -83,6 +92,9 @@ class ConcurrencyLimit {
     AnswerTimes answers{};
     double seconds = 0;
     double inside_seconds = 0;
+
+    void Fade(double factor);
+    double UsefulRate() const { return seconds > 0 ? answers.Useful() / seconds : 0; }
   };
 
   void Calm(const LimitTick& tick);
@@ -93,6 +105,7 @@ class ConcurrencyLimit {
   Probe ChooseProbe(const Point& point, const AnswerTimes& answers, const LimitTick& tick) const;
   // Corrects `slowdown_` by the point of this round and that of the one before.
   void Compare(const Point& point, double stretch);
+  double SlowdownMost(const Point& point, double stretch, const LimitTick& tick) const;
   void BeginRound(double now, double limit);
   double Wanted(const Round& round) const;
 
@@ -113,6 +126,7 @@ class ConcurrencyLimit {
 
   double inside_before_ = 0;
   Round round_;
+  Round calm_;          // about the last minute without a queue
   AnswerTimes latest_;  // about the last 16 answers
   Point reference_;
   Probe probe_ = Probe::kNone;  // of this round

@@ -85,6 +85,33 @@ TEST(ConcurrencyLimit, AStormWithoutAnythingKnownIsServedAtCapacity) {
   }
 }
 
+TEST(ConcurrencyLimit, ReplicasOnSeveralBoxesThatShareOneDatabaseServeItsCapacity) {
+  for (const std::size_t replicas : {3U, 8U, 20U}) {
+    for (const bool before_storm : {false, true}) {
+      for (const bool random : {false, true}) {
+        for (std::uint64_t seed = 1; seed <= ModelSeeds(); ++seed) {
+          SCOPED_TRACE(fmt::format("{} replicas, before: {}, random {}, seed {}", replicas, before_storm,
+                                   random, seed));
+          ModelledSite site(seed);
+          Become(site, {"", 4, 0.2, random, 5});
+          site.visitors = 2;
+          site.Run(20);
+          if (!before_storm) site.visitors = 100;
+          for (std::size_t added = 1; added < replicas; ++added) {
+            site.Run(4 / static_cast<double>(replicas));
+            site.AddReplica(added % 3);
+          }
+          site.visitors = 100;
+          site.Run(before_storm ? 5 : 1);
+          ModelledSite::Seen seen = site.Run(60);
+          EXPECT_GT(seen.whole, 0.9 * 60 * site.Capacity());
+          EXPECT_LT(seen.inside_max, site.patience * site.Capacity());
+        }
+      }
+    }
+  }
+}
+
 TEST(ConcurrencyLimit, WaitsStayShortThroughALongStorm) {
   for (std::uint64_t seed = 1; seed <= ModelSeeds(); ++seed) {
     for (const bool random : {false, true}) {
@@ -189,6 +216,20 @@ TEST(ConcurrencyLimit, RequestsThatTakeLongerThanBeforeAreNoOverload) {
   }
 }
 
+TEST(ConcurrencyLimit, TheUsualLoadIsServedAgainWhenADependencyTakesSeconds) {
+  for (const double seconds : {2.0, 3.5}) {
+    for (std::uint64_t seed = 1; seed <= ModelSeeds(); ++seed) {
+      ModelledSite site(seed);
+      Become(site, {"", 1000, 0.1});
+      site.visitors = 20;
+      site.Run(30);
+      site.page.seconds = seconds;
+      site.Run(20 * seconds);
+      EXPECT_EQ(site.Run(30).Refused(), 0) << seconds << " s, seed " << seed;
+    }
+  }
+}
+
 TEST(ConcurrencyLimit, ADatabaseThatWasLockedLeavesLittleWorkBehind) {
   for (const double visitors : {2, 10, 100}) {
     SCOPED_TRACE(visitors);
@@ -258,7 +299,7 @@ TEST(QueueRoom, NobodyIsTooManyWhileTheLimitMayStillRise) {
 TEST(QueueRoom, SlowServicesMayBeWaitedForLongerAndDeadOnesHardly) {
   QueueRoom room;
   Time now{1s};
-  for (int i = 0; i < 50; ++i, now += 100ms) room.Step(now, {.completed = 2, .inside = 8, .queued = 19});
+  for (int i = 0; i < 50; ++i, now += 100ms) room.Step(now, {.completed = 2, .inside = 8, .queued = 29});
   EXPECT_EQ(room.room(), 3U) << "20 a second, kQueueDeadline";
   for (int i = 0; i < 50; ++i, now += 100ms) room.Step(now, {.completed = 0, .inside = 8, .queued = 19});
   EXPECT_EQ(room.room(), kRoomAtFirst) << "its answers may not be due yet";

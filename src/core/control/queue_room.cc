@@ -10,8 +10,9 @@ namespace {
 constexpr double kMemory = 1;  // seconds
 constexpr Duration kLastsLongEnough = 200ms;
 constexpr double kWaitMin = 0.05, kWaitMax = 0.125;  // seconds
-constexpr double kBacklog = 0.8;  // seconds of work. Chance alone queues less, even at 90 % of the capacity.
-constexpr Duration kHope = 10s;   // without an answer: the first ones may not be due yet
+// A backlog is 0.8 s of work. At a small site chance alone queues that much, so there it is 24 requests, or 2 s of work.
+constexpr double kBacklogSeconds = 0.8, kBacklogRequests = 24, kBacklogSecondsMax = 2;
+constexpr Duration kHope = 10s;  // without an answer: the first ones may not be due yet
 
 }  // namespace
 
@@ -34,8 +35,11 @@ std::uint32_t QueueRoom::Step(Time now, const QueueTick& tick) {
   const double residence = done_ > 0 ? inside_ / done_ : 0;
   const double patience = std::min(kWaitMax, std::max(kWaitMin, residence / 2));
   const double room = std::ceil(done_ / seconds_ * patience - 0.01);  // a hair is nobody
-  const bool unknown = done_ < 1 && now - answered_at_ < kHope;
-  short_ = stands_ && !unknown && (short_ || (!tick.open && tick.queued > kBacklog * done_ / seconds_));
+  const Duration silence = now - answered_at_;
+  const bool unknown = done_ < 1 && silence < kHope && (!short_ || silence >= kQueueDeadline);
+  const double rate = done_ / seconds_;
+  const double backlog = std::clamp(kBacklogRequests, kBacklogSeconds * rate, kBacklogSecondsMax * rate);
+  short_ = stands_ && !unknown && (short_ || (!tick.open && tick.queued > backlog));
   room_ = static_cast<std::uint32_t>(std::clamp<double>(room, short_ ? kRoomMin : kRoomAtFirst, kRoomMax));
   return room_;
 }

@@ -1,20 +1,15 @@
 #include "core/control/request_kinds.h"
 
-#include <fmt/format.h>
-
 #include <algorithm>
 #include <cmath>
 #include <utility>
-
-#include "base/text.h"
+#include <vector>
 
 namespace hs {
 namespace {
 
 // Times are seconds.
-constexpr double kQuietInside = 4;  // With no more requests than this inside, an answer has hardly waited.
 constexpr double kLearnedMax = 32;
-constexpr double kQuickSeconds = 0.01;
 constexpr double kQuickShare = 0.25;  // of the usual time, below which a kind goes ahead
 constexpr double kStaysAfter = 5;
 constexpr double kStayedGrowth = 8;
@@ -27,48 +22,8 @@ constexpr double kRefutingAnswers = 20;
 constexpr double kUsualMemory = 60;
 constexpr double kOpenMemory = 3600;
 constexpr double kPlainPace = 200, kPlainSeconds = 0.025;
-constexpr double kStorePauseFirst = 5, kStorePauseMax = 1800;
-constexpr std::string_view kUsualName = "usual";
-
-double UsualPlaces(double usual_open) { return 1.25 * usual_open + 4; }
-
-bool IsKindName(std::string_view name) {
-  return !name.empty() && name.size() <= 12 && std::ranges::all_of(name, [](char c) {
-    return (c >= '0' && c <= '9') || c == kUploadMark || c == kAssetMark;
-  });
-}
 
 }  // namespace
-
-LimitTick WorkOf(const KindsTick& tick, const KindsShare& share, double usual) {
-  // A burst of a rare and slow kind cannot be answered in the usual time.
-  if (tick.queued > 0 && share.slow.count > (tick.inside + tick.queued - share.places) / 2)
-    usual = std::max(usual, share.slow.normal / std::max(1.0, share.slow.count));
-  return {.answers = share.answers,
-          .inside = std::max(0.0, tick.inside - share.places),
-          .queued = std::clamp(std::floor(tick.inside + tick.queued - share.places), 0.0, tick.queued),
-          .usual = usual};
-}
-
-QueueTick BacklogOf(const LimitTick& work, const KindsShare& share, bool open) {
-  return {.completed = work.answers.Weight(work.usual),
-          .inside = work.inside,
-          .queued = std::max(std::min(1.0, work.queued), work.queued - share.quick),
-          .open = open};
-}
-
-void OpenLevels::Record(double now, double open) {
-  double since = now;
-  for (; !levels_.empty() && levels_.back().open >= open; levels_.pop_back()) since = levels_.back().since;
-  if (open > 0) levels_.push_back({since, open});
-  // No question goes further back than a minute.
-  if (levels_.size() > 1 && now - levels_[1].since > 60) levels_.erase(levels_.begin());
-}
-
-double OpenLevels::Standing(double now, double seconds) const {
-  const auto younger = std::ranges::upper_bound(levels_, now - seconds, {}, &Level::since);
-  return younger == levels_.begin() ? 0 : std::prev(younger)->open;
-}
 
 double RequestKinds::usual() const { return normal_sum_ > 0 ? normal_squares_ / normal_sum_ : 0; }
 
@@ -109,13 +64,15 @@ void RequestKinds::LearnNormal(double now, const AnswerTimes& answers, bool quie
     if (is_asset && usual() >= kQuickSeconds)
       kind.normal = std::min(first, kQuickShare * kQuickShare * usual());
     kind.learned = 1;
-  } else if (quiet || (!waiting && kind.learned < kLearnedMax)) {
+  } else if (quiet || (!waiting && kind.learned < (has_refused_ ? kQuietInside : kLearnedMax))) {
     kind.normal += (mean - kind.normal) * answers.count / (kind.learned + answers.count);
     kind.learned = std::min(kLearnedMax, kind.learned + answers.count);
   } else if (kind.learned == 1 && kind.role == Role::kWork && kind.latest.count >= 2 * kQuietInside) {
     kind.learned = 2;
   } else if (const double latest = kind.latest.took / kind.latest.count;
-             kind.latest.count >= std::min(kind.learned, kLearnedMax / 2) && 1.5 * latest < kind.normal) {
+             kind.latest.count >= std::max(std::min(kind.learned, kLearnedMax / 2), 2 * kind.inside) &&
+             1.5 * latest < kind.normal) {
+    // The quickest answers of a burst come first, so most of its requests must have ended.
     kind.normal = latest;
   }
 }
@@ -124,7 +81,20 @@ double RequestKinds::Kind::Stayed(double now, double seconds) const {
   return levels.Standing(now, seconds) - flowing;
 }
 
-void RequestKinds::ChooseRole(double now, const AnswerTimes& prompt, bool work_stalls, Kind& kind) const {
+// Pages that share a processor all finish late, so none is answered at first. Long polls use no processor while they wait.
+double RequestKinds::PresumedAfter(double now, const KindsTick& tick) const {
+  const bool work_stalls = std::ranges::any_of(kinds_, [&](const auto& entry) {
+    const Kind& kind = entry.second;
+    return kind.role == Role::kWork && kind.learned > 1 && now - kind.prompt_at > kPresumedAfter &&
+           kind.levels.Standing(now, std::max(1.0, 3 * kind.normal)) > 0;
+  });
+  if (work_stalls) return kOpenMemory;
+  if (tick.Computes()) return 3 * kStaysAfter;
+  return std::clamp(3 * usual(), kPresumedAfter, 0.75 * ToSeconds(kQueueDeadline));
+}
+
+void RequestKinds::ChooseRole(double now, const AnswerTimes& prompt, double presumed_after,
+                              Kind& kind) const {
   const bool stays = kind.Stayed(now, kStaysAfter) >= 0.5;
   const bool is_overtaken = stays && prompt.took < prompt.count * kPromptSeconds / 4;
   kind.overtaken = kind.overtaken || is_overtaken;
@@ -133,9 +103,8 @@ void RequestKinds::ChooseRole(double now, const AnswerTimes& prompt, bool work_s
   kind.refuting = now - kind.stayed_at < 2 * kStaysAfter ? 0 : kind.refuting + prompt.count;
   switch (kind.role) {
     case Role::kWork: {
-      const double patience = std::clamp(3 * usual(), kPresumedAfter, 0.75 * ToSeconds(kQueueDeadline));
-      const bool hardly_answered = kind.learned <= 1 && !work_stalls &&
-                                   kind.Stayed(now, patience) > 0.75 * kind.levels.Standing(now, patience);
+      const bool hardly_answered = kind.learned <= 1 && kind.Stayed(now, presumed_after) >
+                                                            0.75 * kind.levels.Standing(now, presumed_after);
       const bool late_again = stays && now - queued_at_ > kStaysAfter && now - kind.late_at > kStaysAfter &&
                               now - kind.late_at < 60;
       if (hardly_answered || is_overtaken || late_again) kind.role = Role::kHolds;
@@ -187,11 +156,12 @@ void RequestKinds::AddKinds(double now, const KindsTick& tick) {
     Kind& kind = kinds_[name];
     kind.seen_at = now;
     if (name.ends_with(kUploadMark) && kind.role == Role::kWork) kind.role = Role::kHolds;
-    if (!name.starts_with(kTimedMark) || kind.learned > 0) continue;
-    kind.normal = std::min(kPromptSeconds, ParseInteger<int>(name.substr(1)).value_or(0) / 1000.0);
+    if (measured.timed == 0 || kind.learned > 1) continue;
+    kind.normal = std::min(kPromptSeconds, measured.timed);
     kind.learned = kQuietInside;
     if (usual() < kQuickSeconds) SetUsual(kind.normal);
   }
+  if (usual() < kQuickSeconds && tick.timed >= kQuickSeconds) SetUsual(std::min(kPromptSeconds, tick.timed));
 }
 
 void RequestKinds::SetUsual(double seconds) {
@@ -222,8 +192,48 @@ void RequestKinds::EstimateInside(double now, const KindsTick& tick) {
   unnamed_.Record(now, was_plain_ ? 0 : std::max(0.0, std::round(unnamed)));
 }
 
-KindsShare RequestKinds::Step(Time time, const KindsTick& tick) {
+// Returns the prompt and late answers of the requests that had no place of their own, with their normal time.
+AnswerTimes RequestKinds::WorkAmong(AnswerTimes prompt, const KindTick& tick, const Kind& kind) const {
+  if (kind.role != Role::kWork && kind.places >= tick.open) return {};
+  prompt.Add({.count = tick.late, .took = tick.late * kPromptSeconds});
+  // A new path that is late in an overload must not raise the limit.
+  const double unknown = looked_at_ - queued_at_ < 1 && usual() >= kQuickSeconds ? usual() : kPromptSeconds;
+  prompt.normal = prompt.count * (kind.learned > 0 ? kind.normal : unknown);
+  if (kind.role != Role::kWork) prompt.Scale(1 - kind.places / tick.open);
+  return prompt;
+}
+
+void RequestKinds::AddOpenRequests(double now, const std::string& name, const KindTick& tick, Kind& kind,
+                                   KindsShare& share) const {
+  if (tick.streams - std::exchange(kind.streams, tick.streams) >= std::max(2.0, tick.prompt / 2))
+    kind.streamed_at = now;
+  share.places += std::min(kind.places, tick.open);
+  if (kind.role == Role::kLasts) share.lasting += kind.places;
+  if (kind.role != Role::kWork) {
+    if (kind.places >= tick.open) share.orders[name].ahead = true;
+    return;
+  }
+  if (kind.normal > kPresumedAfter) share.slow.Add({.count = tick.open, .normal = tick.open * kind.normal});
+  if (const double wait = std::max(kStaysAfter, kOverdueTimes * kind.normal);
+      kind.learned > 0 && now - kind.prompt_at >= wait)
+    share.overdue += kind.levels.Standing(now, wait);
+  const bool is_quick = kind.learned > 0 && usual() >= kQuickSeconds && kind.normal < kQuickShare * usual();
+  // Web sockets that reconnect at once are finite in number, and each is work only once.
+  if (now - kind.streamed_at < kPresumedAfter) {
+    share.quick += tick.open;
+  } else if (is_quick) {
+    share.quick += tick.open * (1 - kind.normal / usual());
+  }
+  if (kind.stalled) {
+    share.orders[name].open_max = static_cast<std::uint32_t>(kind.places + kQuietInside + tick.streams);
+  } else if (is_quick) {
+    share.orders[name].ahead = true;
+  }
+}
+
+KindsShare RequestKinds::Step(Time time, const KindsTick& tick, bool has_refused) {
   const double now = ToSeconds(time - Time{});
+  has_refused_ = has_refused;
   const double seconds = looked_at_ == 0 ? 0 : std::max(0.0, now - looked_at_);
   looked_at_ = now;
   if (tick.queued > 0) queued_at_ = now;
@@ -231,67 +241,36 @@ KindsShare RequestKinds::Step(Time time, const KindsTick& tick) {
   const bool quiet = !waiting && inside_before_ <= kQuietInside;
   AddKinds(now, tick);
   EstimateInside(now, tick);
-  const bool work_stalls = std::ranges::any_of(kinds_, [&](const auto& entry) {
-    const Kind& kind = entry.second;
-    return kind.role == Role::kWork && kind.learned > 1 && now - kind.prompt_at > kPresumedAfter &&
-           kind.levels.Standing(now, std::max(1.0, 3 * kind.normal)) > 0;
-  });
+  const double presumed_after = PresumedAfter(now, tick);
 
   // A plain service answers in milliseconds, so its requests that stay are no work.
   KindsShare share{.answers = {.count = tick.untimed}, .places = unnamed_.Standing(now, kStuckAfter)};
-  double normal_sum = 0, normal_squares = 0, slowest = 0;
+  double normal_squares = 0, slowest = 0;
   for (auto& [name, kind] : kinds_) {
     const auto found = tick.kinds.find(name);
     const KindTick measured = found == tick.kinds.end() ? KindTick{} : found->second;
-    AnswerTimes answers = TakeAnswers(now, seconds, measured, kind);
+    const AnswerTimes answers = TakeAnswers(now, seconds, measured, kind);
     if (answers.count > 0) LearnNormal(now, answers, quiet, waiting, name.ends_with(kAssetMark), kind);
-    ChooseRole(now, answers, work_stalls, kind);
+    ChooseRole(now, answers, presumed_after, kind);
     GrantPlaces(now, seconds, measured, answers.count, kind);
 
-    const bool has_places = kind.role != Role::kWork && kind.places >= measured.open;
-    if (!has_places) {
-      const double work = kind.role == Role::kWork ? 1 : 1 - kind.places / measured.open;
-      answers.Add({.count = measured.late, .took = measured.late * kPromptSeconds});
-      answers.normal = answers.count * (kind.learned > 0 ? kind.normal : kPromptSeconds);
-      answers.Scale(work);
-      share.answers.Add(answers);
-      normal_sum += answers.normal;
-      if (answers.count > 0) normal_squares += answers.normal * answers.normal / answers.count;
-    }
-    if (kind.role == Role::kWork && kind.normal > kPresumedAfter)
-      share.slow.Add({.count = measured.open, .normal = measured.open * kind.normal});
+    const AnswerTimes work = WorkAmong(answers, measured, kind);
+    share.answers.Add(work);
+    if (work.count > 0) normal_squares += work.normal * work.normal / work.count;
     if (kind.role == Role::kWork) slowest = std::max(slowest, kind.normal);
     if (kind.stalled) queued_at_ = now;  // Its requests are refused instead.
-    share.places += std::min(kind.places, measured.open);
-    if (kind.role == Role::kLasts) share.lasting += kind.places;
-    if (const double wait = std::max(kStaysAfter, kOverdueTimes * kind.normal);
-        kind.role == Role::kWork && kind.learned > 0 && now - kind.prompt_at >= wait)
-      share.overdue += kind.levels.Standing(now, wait);
-    const bool is_quick = kind.learned > 0 && usual() >= kQuickSeconds && kind.normal < kQuickShare * usual();
-    // Web sockets that reconnect at once are finite in number, and each is work only once.
-    if (measured.streams - std::exchange(kind.streams, measured.streams) >=
-        std::max(2.0, measured.prompt / 2))
-      kind.streamed_at = now;
-    // Neither they nor the queue behind a new kind that may be about to get places are a backlog.
-    if (kind.role == Role::kWork && kind.learned == 0 && measured.open >= kNewCrowd && !work_stalls)
+    AddOpenRequests(now, name, measured, kind, share);
+    // The queue behind a new kind that may be about to get places is no backlog.
+    if (kind.role == Role::kWork && kind.learned == 0 && measured.open >= kNewCrowd &&
+        presumed_after < kOpenMemory && kind.levels.Standing(now, ToSeconds(kQueueDeadline)) == 0)
       share.quick += tick.queued;
-    if (kind.role == Role::kWork && now - kind.streamed_at < kPresumedAfter) {
-      share.quick += measured.open;
-    } else if (kind.role == Role::kWork && is_quick) {
-      share.quick += measured.open * (1 - kind.normal / usual());
-    }
-    const KindOrder order{
-        .ahead = kind.role == Role::kWork ? is_quick && !kind.stalled : has_places,
-        .open_max =
-            kind.stalled ? static_cast<std::uint32_t>(kind.places + kQuietInside + measured.streams) : 0};
-    if (order != KindOrder{}) share.orders[name] = order;
   }
   if (share.answers.count > 0) {
     stretch_ = share.answers.Stretch();
     worked_at_ = now;
     // Only time with answers ages the usual time, so it outlasts an idle night.
     const double fade = std::exp(-std::min(seconds, 1.0) / kUsualMemory);
-    normal_sum_ = normal_sum_ * fade + normal_sum + 0.001 * share.answers.count;
+    normal_sum_ = normal_sum_ * fade + share.answers.normal + 0.001 * share.answers.count;
     normal_squares_ = normal_squares_ * fade + normal_squares + 1e-6 * share.answers.count;
   }
   // After a deploy of a quicker version, the sums remember times that no kind has any more.
@@ -317,67 +296,6 @@ void RequestKinds::Forget() {
   for (const auto& [worth, name] : idle) {
     if (kinds_.size() > kRequestKindsMax) kinds_.erase(name);
   }
-}
-
-// A line has a name, the normal time in microseconds or -1, and the usual number of open requests or -1 for work.
-std::string RequestKinds::Text() const {
-  std::string text = fmt::format("{} {:.0f} -1\n", kUsualName, usual() * 1e6);
-  for (const auto& [name, kind] : kinds_) {
-    const bool lasts = kind.role == Role::kLasts || (kind.role == Role::kHolds && kind.usual_open >= 1);
-    if (!IsKindName(name) || (kind.learned < kQuietInside && !lasts)) continue;
-    text += fmt::format("{} {:.0f} {:.0f}\n", name, kind.learned > 0 ? kind.normal * 1e6 : -1,
-                        lasts ? kind.usual_open : -1);
-  }
-  return text;
-}
-
-void RequestKinds::Adopt(std::string_view text) {
-  while (!text.empty()) {
-    const std::vector<std::string_view> words = Split(TakeUpTo(text, '\n'), ' ');
-    int normal_us = 0, usual_open = 0;
-    if (words.size() < 3 || !ReadInteger(words[1], normal_us) || !ReadInteger(words[2], usual_open)) continue;
-    const double normal = std::clamp(normal_us / 1e6, 0.0, kPromptSeconds);
-    if (words[0] == kUsualName && normal_sum_ == 0) SetUsual(normal);
-    if (!IsKindName(words[0]) || kinds_.size() >= kRequestKindsMax) continue;
-    Kind& kind = kinds_[std::string(words[0])];
-    if (usual_open >= 0) {
-      kind.role = std::max(kind.role, Role::kHolds);
-      kind.usual_open = std::max(kind.usual_open, std::min<double>(usual_open, kLimitMax));
-    }
-    if (normal_us < 0 || kind.learned >= kQuietInside) continue;
-    // A new version or another box may take another time, so a few answers outweigh this one.
-    kind.normal = normal;
-    kind.learned = kQuietInside;
-  }
-}
-
-bool RequestKinds::IsWorthStoring(std::string_view stored) const {
-  RequestKinds before, after;
-  before.Adopt(stored);
-  after.Adopt(Text());
-  const bool has_work = usual() >= kQuickSeconds;
-  return std::ranges::any_of(after.kinds_, [&](const auto& entry) {
-    const Kind& kind = entry.second;
-    const auto old = before.kinds_.find(entry.first);
-    if (old == before.kinds_.end()) return has_work || kind.role != Role::kWork;
-    return kind.role != old->second.role ||
-           std::max(kind.normal, old->second.normal) >
-               3 * std::min(kind.normal, old->second.normal) + kQuickSeconds ||
-           kind.usual_open > UsualPlaces(old->second.usual_open);
-  });
-}
-
-std::optional<std::string> RequestKinds::Exchange(Time time, std::string_view stored) {
-  const double now = ToSeconds(time - Time{});
-  if (stored != adopted_) Adopt(adopted_ = stored);
-  const bool is_in_use =
-      std::ranges::any_of(kinds_, [&](const auto& entry) { return entry.second.seen_at > exchanged_at_; });
-  if (now < store_not_before_ || !is_in_use) return std::nullopt;
-  exchanged_at_ = now;
-  if (!IsWorthStoring(stored)) return std::nullopt;
-  store_pause_ = std::clamp(2 * store_pause_, kStorePauseFirst, kStorePauseMax);
-  store_not_before_ = now + store_pause_;
-  return Text();
 }
 
 }  // namespace hs

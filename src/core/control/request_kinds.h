@@ -17,10 +17,10 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "base/time.h"
 #include "core/control/limit.h"
+#include "core/control/open_levels.h"
 #include "core/control/queue_room.h"
 
 namespace hs {
@@ -34,8 +34,6 @@ inline constexpr double kPromptSeconds = 4.64;
 inline constexpr char kUploadMark = 'u';
 // The name of a kind of files such as style sheets and images ends with this letter.
 inline constexpr char kAssetMark = 'f';
-// A name of this letter and a number is that of requests which a published port has seen answered in so many milliseconds.
-inline constexpr char kTimedMark = 't';
 
 // The measurements of one kind on one box since the last look.
 struct KindTick {
@@ -45,6 +43,7 @@ struct KindTick {
   double seconds = 0;  // the time that prompt answers have taken, or are taking
   double late = 0;
   double unavailable = 0;  // answers with status 502 to 504, which are among neither of the others
+  double timed = 0;  // the seconds that a published port has seen such a request take in calm; 0: unknown
 };
 
 struct KindsTick {
@@ -52,6 +51,10 @@ struct KindsTick {
   double untimed = 0;  // answers of a few milliseconds, whose kind was not measured
   double inside = 0;   // requests in the replicas now, without streams
   double queued = 0;
+  double timed = 0;  // as KindTick::timed, for the port's usual request
+  double cores = 0;  // that the replicas have used in the last second
+
+  bool Computes() const { return cores >= 0.1; }
 };
 
 // How the door treats the requests of one kind.
@@ -73,30 +76,10 @@ struct KindsShare {
   bool plain = false;
 };
 
-// Returns what is left for the limit. Requests with places of their own that are still queued are about to leave the queue.
-LimitTick WorkOf(const KindsTick& tick, const KindsShare& share, double usual);
-
-// Returns what the room of the queue follows. Quick requests make no backlog.
-QueueTick BacklogOf(const LimitTick& work, const KindsShare& share, bool open);
-
-// The counts of open requests over time, as far as needed to tell how many have stayed.
-class OpenLevels {
- public:
-  void Record(double now, double open);
-  // Returns the least number that was open in the last `seconds`.
-  double Standing(double now, double seconds) const;
-
- private:
-  struct Level {
-    double since = 0;
-    double open = 0;
-  };
-  std::vector<Level> levels_;  // Both fields rise.
-};
-
 class RequestKinds {
  public:
-  KindsShare Step(Time now, const KindsTick& tick);
+  // `has_refused`: as in LimitTick.
+  KindsShare Step(Time now, const KindsTick& tick, bool has_refused = false);
 
   // Returns the normal time of the service's work in seconds: the mean over its kinds, weighted by the time spent on each.
   // 0: unknown.
@@ -141,13 +124,23 @@ class RequestKinds {
     double Stayed(double now, double seconds) const;
   };
 
+  static constexpr double kQuietInside =
+      4;  // With no more requests than this inside, an answer has hardly waited.
+  static constexpr double kQuickSeconds = 0.01;
+  static double UsualPlaces(double usual_open) { return 1.25 * usual_open + 4; }
+
   void AddKinds(double now, const KindsTick& tick);
   void EstimateInside(double now, const KindsTick& tick);
   AnswerTimes TakeAnswers(double now, double seconds, const KindTick& tick, Kind& kind) const;
   void LearnNormal(double now, const AnswerTimes& answers, bool quiet, bool waiting, bool is_asset,
                    Kind& kind) const;
-  void ChooseRole(double now, const AnswerTimes& prompt, bool work_stalls, Kind& kind) const;
+  void ChooseRole(double now, const AnswerTimes& prompt, double presumed_after, Kind& kind) const;
   void GrantPlaces(double now, double seconds, const KindTick& tick, double prompt, Kind& kind) const;
+  // Returns for how many seconds the requests of a new kind must stay unanswered to count as long polls.
+  double PresumedAfter(double now, const KindsTick& tick) const;
+  AnswerTimes WorkAmong(AnswerTimes prompt, const KindTick& tick, const Kind& kind) const;
+  void AddOpenRequests(double now, const std::string& name, const KindTick& tick, Kind& kind,
+                       KindsShare& share) const;
   void SetUsual(double seconds);
   void Forget();
   std::string Text() const;
@@ -162,6 +155,7 @@ class RequestKinds {
   double inside_before_ = 0;
   OpenLevels unnamed_;  // the requests inside that came while the service was plain
   bool was_plain_ = false;
+  bool has_refused_ = false;
   double looked_at_ = 0;
   double queued_at_ = -1e9;
   double first_work_at_ = 1e18;  // since when the usual time is that of work

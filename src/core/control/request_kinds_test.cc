@@ -66,7 +66,7 @@ TEST(RequestKinds, NewLongPollsAreFoundWhilePagesFillTheQueueBehindThem) {
     refused += site.Run(0.1).refused[kPoll.kind];
   }
   EXPECT_EQ(refused + site.Run(10).refused[kPoll.kind], 0);
-  EXPECT_EQ(site.share.places, 1000);
+  EXPECT_EQ(site.share().places, 1000);
 }
 
 TEST(RequestKinds, WebSocketsThatTakeTheWorkersSecondsToReconnectAreNotRefused) {
@@ -117,11 +117,49 @@ TEST(RequestKinds, AQuickerVersionIsProtectedAtOnce) {
 
 TEST(RequestKinds, PagesThatAPortHasTimedAreWorkBehindAnyBacklog) {
   ModelledSite site;
-  site.page.kind = "t200";
+  site.timed_page = 0.2;
   site.visitors = 100;
   site.Stall(3);  // The connections that came before the overflow are answered first.
   EXPECT_LT(site.Run(4).inside_max, 20);
   ExpectStormIsShed(site);
+}
+
+TEST(RequestKinds, PagesThatShareAProcessorAreWorkAlsoUnderANewPath) {
+  for (const double seconds : {0.05, 0.15, 0.3}) {
+    for (const bool by_port : {false, true}) {
+      for (const bool is_new : {false, true}) {
+        for (const double factor : {5, 20}) {
+          SCOPED_TRACE(fmt::format("{} s, port {}, new {}, {} times", seconds, by_port, is_new, factor));
+          ModelledSite site;
+          site.computes = true;
+          site.workers = 1;
+          site.page.seconds = seconds;
+          site.assets = 5;
+          site.asset.kind += kAssetMark;
+          if (by_port) {
+            (is_new ? site.timed_usual : site.timed_page) = seconds;
+            site.Bypass(20);
+          } else {
+            site.visitors = 0.1 * site.Capacity();
+            site.Run(60);
+            if (is_new) site.page.kind = "9";
+          }
+          site.visitors = factor * site.Capacity();
+          site.Run(5);
+          EXPECT_GT(site.Run(35).whole, (by_port ? 0.7 : 0.9) * 35 * site.Capacity());
+        }
+      }
+    }
+  }
+}
+
+TEST(RequestKinds, NewLongPollsAreFoundOnceThePagesBeforeThemHaveLeftTheProcessor) {
+  ModelledSite site;
+  site.computes = true;
+  site.visitors = 8;
+  site.Run(20.3);
+  site.Come(kPoll, 500);
+  EXPECT_EQ(site.Run(10).Refused(), 0);
 }
 
 TEST(RequestKinds, WhatWasLearnedServesAnotherBoxAtOnce) {
@@ -135,18 +173,18 @@ TEST(RequestKinds, WhatWasLearnedServesAnotherBoxAtOnce) {
     missing = first.Run(1).refused[kChat.kind];
   }
   CalmDown(first);
-  EXPECT_EQ(first.share.lasting, 1000);
-  const std::string text = first.kinds.Exchange(first.Now(), "").value();
+  EXPECT_EQ(first.share().lasting, 1000);
+  const std::string text = first.kinds().Exchange(first.Now(), "").value();
   first.Run(30);
-  EXPECT_EQ(first.kinds.Exchange(first.Now(), text), std::nullopt) << text;
+  EXPECT_EQ(first.kinds().Exchange(first.Now(), text), std::nullopt) << text;
 
   ModelledSite second;
   second.assets = 5;
-  EXPECT_EQ(second.kinds.Exchange(Time{1s}, "garbage\n1 x y\n;; 1 1\n" + text), std::nullopt);
-  EXPECT_NEAR(second.kinds.usual(), 0.2, 0.03);
+  EXPECT_EQ(second.kinds().Exchange(Time{1s}, "garbage\n1 x y\n;; 1 1\n" + text), std::nullopt);
+  EXPECT_NEAR(second.kinds().usual(), 0.2, 0.03);
   second.Come(kChat, 1000);
   EXPECT_EQ(second.Run(0.2).Refused(), 0);
-  EXPECT_GT(second.share.places, 990);
+  EXPECT_GT(second.share().places, 990);
   ExpectStormIsShed(second);
 }
 
@@ -181,8 +219,8 @@ TEST(RequestKinds, LongPollsMayShareAKindWithQuickRequests) {
     return refused;
   };
   EXPECT_EQ(connect(20, 1) + connect(300, 0.1) + site.Run(30).Refused(), 0);
-  EXPECT_EQ(site.share.lasting, 320);
-  EXPECT_EQ(site.share.overdue, 0);
+  EXPECT_EQ(site.share().lasting, 320);
+  EXPECT_EQ(site.share().overdue, 0);
   ExpectStormIsShed(site);
 }
 
@@ -206,9 +244,9 @@ TEST(RequestKinds, AKindThatHangsIsOverdueAndKeepsNoOtherOut) {
     if (i >= 50) pages_refused += refused;
   }
   EXPECT_EQ(pages_refused, 0);
-  EXPECT_GT(site.share.overdue, 8);
-  EXPECT_LT(site.share.overdue, 150) << "half of them were refused";
-  EXPECT_EQ(site.share.lasting, 0);
+  EXPECT_GT(site.share().overdue, 8);
+  EXPECT_LT(site.share().overdue, 150) << "half of them were refused";
+  EXPECT_EQ(site.share().lasting, 0);
 }
 
 TEST(RequestKinds, AScannersPathsDisplaceNoKindThatIsInUse) {
@@ -219,7 +257,7 @@ TEST(RequestKinds, AScannersPathsDisplaceNoKindThatIsInUse) {
     site.Come({.kind = std::to_string(100 + i), .seconds = 0.001, .needs_worker = false}, 4);
     site.Run(0.01);
   }
-  const std::string text = site.kinds.Exchange(Time{1h}, "").value();
+  const std::string text = site.kinds().Exchange(Time{1h}, "").value();
   EXPECT_LE(std::ranges::count(text, '\n'), kRequestKindsMax + 20);
   EXPECT_TRUE(text.contains("\n1 2")) << text;
 }

@@ -142,6 +142,13 @@ Result<void> LoadMeter::Open() {
     return std::move(sockets).value_or(std::vector<PeerClosedSocket>{});
   });
   if (auto opened = telemetry_.Open([this] { proxies_.door().LookAtLimits(); }); !opened) return opened;
+  proxies_.door().ReadCoresBy([this](const std::string& service) {
+    double cores = 0;
+    if (load_ == nullptr) return cores;
+    for (const ReplicaMeasure& replica : load_->replicas)
+      cores += replica.service == service ? replica.used_cores : 0;
+    return cores;
+  });
   for (const std::string& words : sense_.Missing()) Log("load: {}", words);
   return {};
 }

@@ -4,6 +4,7 @@
 
 #include "base/hash.h"
 #include "core/control/queue_room.h"
+#include "core/control/request_kinds.h"
 #include "runtime/door/ranks.h"
 
 namespace hs {
@@ -37,23 +38,24 @@ std::string RenderKind(const DoorConfig& config) {
   http-request set-var(txn.query) 'query,field(1,=),bytes(0,32),regsub("^.*[0-9].*$","")' unless asset
   http-request set-var(txn.kind) method,concat(,txn.kind),concat(?,txn.query),xxh32
   http-request set-var(txn.kind) var(txn.kind),concat({6}) if asset
-  http-request set-var-fmt(txn.kind) {7}%[var(txn.rank),div(4)] if timed !asset !{{ be_name,concat(/,txn.kind),map_str_int({4},0) eq 1 }}
   http-request set-var(txn.kind) int(0) if {{ table_cnt({0}) ge {3} }} !{{ be_name,concat(/,txn.kind),in_table({0}) }}
   http-request set-var(txn.kind) var(txn.kind),concat({1}) if {{ req.body_size gt {2} }}
   http-request set-var(txn.open) be_name,concat(/,txn.kind)
   http-request track-sc1 var(txn.open) table {0}
+  http-request sc-set-gpt0(1) var(txn.rank),div(4) if timed !asset
   http-request set-var(txn.order) var(txn.open),map_str_int({4},0)
   http-request return status 503 errorfile {5} if {{ var(txn.order) -m int gt 1 }} {{ var(txn.open),table_conn_cur({0}),mul(2),sub(txn.order) gt 0 }}
 )raw",
       kOpenTable, kUploadMark, kUploadBytes, kOpenKindsMax, EscapeWord(KindsPath(config)),
-      EscapeWord(RefusalPath(config)), kAssetMark, kTimedMark);
+      EscapeWord(RefusalPath(config)), kAssetMark);
 }
 
 }  // namespace
 
 std::string RenderOpenTable() {
-  return fmt::format("backend {}\n  stick-table type string len 220 size 20k expire 10s store conn_cur\n\n",
-                     kOpenTable);
+  return fmt::format(
+      "backend {}\n  stick-table type string len 220 size 20k expire 10s store conn_cur,gpt0\n\n",
+      kOpenTable);
 }
 
 std::string KindsPath(const DoorConfig& config) { return config.dir + "/kinds.map"; }

@@ -20,10 +20,11 @@
 #include <string>
 #include <string_view>
 
-#include "core/control/request_kinds.h"
 #include "runtime/door/config.h"
 
 namespace hs {
+
+struct KindOrder;
 
 // Its keys are BACKEND/KIND.
 inline constexpr std::string_view kOpenTable = "open";

@@ -3,7 +3,7 @@
 
 #include "runtime/door/answers.h"
 #include "runtime/door/door_fixture_test.h"
-#include "runtime/door/limiter.h"
+#include "runtime/door/server_counts.h"
 #include "runtime/door/stats.h"
 
 namespace hs {

@@ -14,9 +14,11 @@
 #include <vector>
 
 #include "base/result.h"
-#include "core/control/request_kinds.h"
 
 namespace hs {
+
+class RequestKinds;
+struct KindsTick;
 
 inline constexpr std::string_view kAnswersTable = "answers";
 
@@ -42,8 +44,12 @@ using ReplicaAnswers = std::map<AnswerRow, AnswerCount>;
 
 // These read the answer to `show table`. A row that cannot be read is an error. Keys are BACKEND/SERVER.
 Result<std::map<std::string, ReplicaAnswers>> ParseAnswers(std::string_view text);
-// For kOpenTable: the open requests by backend and kind.
-Result<std::map<std::string, std::map<std::string, double>>> ParseOpenKinds(std::string_view text);
+struct OpenKind {
+  double open = 0;
+  std::uint32_t timed_ms = 0;  // what a published port has said of its last request (overflow.h); 0: nothing
+};
+// For kOpenTable, by backend and kind.
+Result<std::map<std::string, std::map<std::string, OpenKind>>> ParseOpenKinds(std::string_view text);
 
 struct TimedAnswers {
   double seconds_max = 0;  // the class's upper bound on the time to the response headers

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "core/control/request_kinds.h"
+
 namespace hs {
 namespace {
 

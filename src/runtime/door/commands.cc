@@ -77,6 +77,7 @@ void Add(std::vector<std::string>& out, const std::string& backend, const std::s
   const std::string id = backend + "/" + name;
   out.push_back(fmt::format("add server {} {}", id, words(backend, name, want)));
   if (IsForwardBackend(backend)) out.push_back(fmt::format("enable health {}", id));
+  if (backend.starts_with("in_")) out.push_back(fmt::format("set maxconn server {} {}", id, kLimitOfAdded));
   out.push_back(fmt::format("set server {} state ready", id));
 }
 

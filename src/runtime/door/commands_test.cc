@@ -106,7 +106,7 @@ TEST(HaproxyCommands, AllRequestsForALocalReplicaMeetInTheInboundBackend) {
       RuntimeCommands(have, want, Config()),
       ElementsAre(
           "add server in_web/r1 127.0.0.1:9 weight 1 maxconn 128 pool-max-conn 256 pool-purge-delay 2s",
-          "set server in_web/r1 state ready",
+          "set maxconn server in_web/r1 2", "set server in_web/r1 state ready",
           "add server b_web/own unix@/d/own.sock weight 1 proto h1 pool-max-conn 256 pool-purge-delay 30s",
           "set server b_web/own state ready"));
   DoorTable gone = want;

@@ -269,6 +269,10 @@ int HaproxyDoor::worker() const { return impl_->newest_worker; }
 
 void HaproxyDoor::LookAtLimits() { impl_->limited->Look(); }
 
+void HaproxyDoor::ReadCoresBy(std::function<double(const std::string&)> read) {
+  impl_->limited->read_cores = std::move(read);
+}
+
 void HaproxyDoor::OnSamples(std::function<void(std::vector<ReplicaSample>)> take) {
   impl_->limited->on_samples = std::move(take);
 }

@@ -83,6 +83,9 @@ class HaproxyDoor {
   void KeepKinds(std::function<std::string(const std::string& service)> read,
                  std::function<void(const std::string& service, std::string text)> write);
 
+  // `read` returns the cores that a service's replicas on this box have used in the last second.
+  void ReadCoresBy(std::function<double(const std::string& service)> read);
+
   WakeGate& gate();
 
   // The process id of HAProxy's newest worker when it last answered, or 0.

@@ -7,7 +7,7 @@
 #include <boost/asio/ip/tcp.hpp>
 
 #include "runtime/door/door_fixture_test.h"
-#include "runtime/door/limiter.h"
+#include "runtime/door/server_counts.h"
 
 namespace hs {
 namespace {

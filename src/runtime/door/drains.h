@@ -23,7 +23,7 @@
 #include "base/time.h"
 #include "core/model/door.h"
 #include "runtime/door/config.h"
-#include "runtime/door/limiter.h"
+#include "runtime/door/server_counts.h"
 
 namespace hs {
 

@@ -3,15 +3,13 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <array>
-#include <cmath>
 #include <set>
 #include <string_view>
 #include <utility>
 
-#include "base/text.h"
 #include "core/door/door_table.h"
 #include "runtime/door/admission.h"
+#include "runtime/door/overflow.h"
 
 namespace hs {
 
@@ -20,27 +18,6 @@ namespace {
 constexpr std::string_view kBackend = "BACKEND";
 constexpr std::size_t kPrefix = 3;  // "in_"
 
-std::vector<std::string_view> Fields(std::string_view line) {
-  std::vector<std::string_view> fields;
-  while (!line.empty()) fields.push_back(TakeUpTo(line, ','));
-  return fields;
-}
-
-template <typename Number>
-bool Read(std::string_view text, Number& value) {
-  if (text.empty()) return true;  // what does not apply to a line is left out
-  return ReadInteger(text, value);
-}
-
-constexpr std::array<std::string_view, 14> kColumns = {
-    "qcur",       "scur",     "slim", "hrsp_2xx", "hrsp_3xx", "hrsp_4xx", "hrsp_5xx",
-    "hrsp_other", "cli_abrt", "econ", "eresp",    "wretr",    "wredis",   "status"};
-constexpr std::size_t kClientErrorColumn = 5;
-constexpr std::size_t kServerErrorColumn = 6;
-constexpr std::size_t kGivenUpColumn = 8;
-constexpr std::size_t kBrokenColumns = 9;
-constexpr std::size_t kRetriedColumns = 11;
-constexpr std::size_t kStatusColumn = 13;
 constexpr Duration kSamplePause = 250ms;
 constexpr Duration kServerExpectedFor = 1min;
 
@@ -55,69 +32,7 @@ std::optional<std::string_view> TableIn(std::string_view answer, std::string_vie
   return answer.substr(begin, end == std::string_view::npos ? end : end + 2 - begin);
 }
 
-// Where these are, as the head line says.
-struct CountColumns {
-  std::array<std::size_t, kColumns.size()> at;
-  std::string_view known_head;  // The answer for each service repeats it.
-
-  CountColumns() { at.fill(std::string_view::npos); }
-  void Find(std::string_view head) {
-    if (head == known_head) return;
-    known_head = head;
-    const std::vector<std::string_view> names = Fields(head);
-    for (std::size_t i = 0; i < kColumns.size(); ++i) {
-      const auto found = std::ranges::find(names, kColumns[i]);
-      at[i] = found == names.end() ? std::string_view::npos : static_cast<std::size_t>(found - names.begin());
-    }
-  }
-  template <typename Number>
-  bool Get(const std::vector<std::string_view>& fields, std::size_t column, Number& value) const {
-    return at[column] < fields.size() && Read(fields[at[column]], value);
-  }
-};
-
 }  // namespace
-
-Result<std::vector<ServerCount>> ParseCounts(const std::string& text) {
-  std::vector<ServerCount> counts;
-  CountColumns columns;
-  for (std::string_view rest = text; !rest.empty();) {
-    const std::string_view line = TakeUpTo(rest, '\n');
-    if (line.empty()) continue;
-    if (line.starts_with("# ")) {
-      columns.Find(line.substr(2));
-      continue;
-    }
-    const std::vector<std::string_view> fields = Fields(line);
-    ServerCount count;
-    bool whole = fields.size() > 2 && columns.Get(fields, 0, count.queued) &&
-                 columns.Get(fields, 1, count.inside) && columns.Get(fields, 2, count.limit);
-    for (std::size_t column = 3; column < kGivenUpColumn; ++column) {
-      std::uint64_t answers = 0;
-      whole = whole && columns.Get(fields, column, answers);
-      count.answered += answers;
-    }
-    (void)columns.Get(fields, kGivenUpColumn, count.given_up);
-    (void)columns.Get(fields, kBrokenColumns, count.failures.refused);
-    (void)columns.Get(fields, kServerErrorColumn, count.failures.statuses);
-    (void)columns.Get(fields, kClientErrorColumn, count.failures.client_errors);
-    for (std::size_t column = kBrokenColumns; column < kStatusColumn; ++column) {
-      std::uint64_t failures = 0;
-      (void)columns.Get(fields, column, failures);
-      (column < kRetriedColumns ? count.failures.broken : count.failures.retried) += failures;
-    }
-    if (!whole) {
-      return Fail(Reaction::kRetryLater,
-                  fmt::format("a line of HAProxy's statistics cannot be read: {:.100}", line));
-    }
-    if (const std::size_t at = columns.at[kStatusColumn]; at < fields.size())
-      count.serves = !fields[at].starts_with("DRAIN") && !fields[at].starts_with("MAINT");
-    count.backend = std::string(fields[0]);
-    count.server = std::string(fields[1]);
-    counts.push_back(std::move(count));
-  }
-  return counts;
-}
 
 std::string Limiter::Question(const std::vector<std::string>& services) {
   std::string question;
@@ -158,7 +73,7 @@ bool Limiter::Replica::Look(Time now, const ServerCount& count_now, const Replic
 
 std::optional<std::string> Limiter::ExchangeKinds(Time now, const std::string& service,
                                                   std::string_view stored) {
-  return services_["in_" + service].kinds.Exchange(now, stored);
+  return services_["in_" + service].limiter.kinds().Exchange(now, stored);
 }
 
 void Limiter::ForgetWhatWasTold() {
@@ -190,7 +105,8 @@ std::vector<ReplicaSample> Limiter::TakeSamples(Time now) {
   return samples;
 }
 
-Result<std::vector<std::string>> Limiter::Step(Time now, const std::string& answer) {
+Result<std::vector<std::string>> Limiter::Step(Time now, const std::string& answer,
+                                               const std::function<double(const std::string&)>& read_cores) {
   const Result<std::vector<ServerCount>> counts =
       ParseCounts(answer.substr(0, std::min(answer.find(kTableTitle), answer.find(kNoTable))));
   if (!counts) return std::unexpected(counts.error());
@@ -202,17 +118,19 @@ Result<std::vector<std::string>> Limiter::Step(Time now, const std::string& answ
 
   std::set<std::string> told;
   for (const ServerCount& count : *counts) {
-    if (count.backend.size() <= kPrefix || count.server != kBackend) continue;
-    told.insert(count.backend);
-    services_[count.backend].tick = {.queued = static_cast<double>(count.queued)};
+    if (count.backend.size() <= kPrefix) continue;
+    KindsTick& tick = services_[count.backend].tick;
+    if (told.insert(count.backend).second) tick = {};
+    // The backend's own count lacks the requests that wait for one server (management.txt, qcur).
+    tick.queued += count.queued;
   }
   for (const ServerCount& count : *counts) {
     if (count.server == kBackend || !told.contains(count.backend)) continue;
     Service& service = services_[count.backend];
     Replica& replica = service.replicas[count.server];
     const bool is_new = expected_.erase(count.server) > 0 && replica.seen == Time{};
-    if (replica.Look(now, count, (*answers)[count.backend + "/" + count.server], is_new, service.kinds,
-                     service.tick))
+    if (replica.Look(now, count, (*answers)[count.backend + "/" + count.server], is_new,
+                     service.limiter.kinds(), service.tick))
       continue;
     service.told_room = 0;
     for (auto& [key, value] : service.told_kinds) value = 0;
@@ -228,48 +146,42 @@ Result<std::vector<std::string>> Limiter::Step(Time now, const std::string& answ
       continue;
     }
     KindsTick& tick = service.tick;
-    for (const auto& [name, count] : (*open)[backend]) {
+    for (const auto& [name, row] : (*open)[backend]) {
       KindTick& kind = tick.kinds[name];
-      kind.open = std::max(0.0, count - kind.streams);
+      kind.open = std::max(0.0, row.open - kind.streams);
+      if (row.timed_ms > 0) (IsTimeOfPath(row.timed_ms) ? kind.timed : tick.timed) = row.timed_ms / 1000.0;
     }
+    if (read_cores && tick.inside > 0) tick.cores = read_cores(backend.substr(kPrefix));
     busy_ = busy_ || !tick.kinds.empty() || tick.untimed + tick.inside + tick.queued > 0;
-    if (open_table) Decide(now, backend, service, commands);
+    if (open_table) TellLimits(now, backend, service, commands);
   }
   std::erase_if(services_, [&](const auto& service) { return !told.contains(service.first); });
   return commands;
 }
 
-void Limiter::Decide(Time now, const std::string& backend, Service& service,
-                     std::vector<std::string>& commands) {
-  const KindsTick& tick = service.tick;
-  const KindsShare share = service.kinds.Step(now, tick);
-  LimitTick work = WorkOf(tick, share, service.kinds.usual());
-  // A replica that drains takes no part of the limit.
-  const auto serves = [](const auto& entry) { return entry.second.count.serves; };
-  work.replicas = static_cast<std::uint32_t>(
-      std::max<std::ptrdiff_t>(1, std::ranges::count_if(service.replicas, serves)));
-  const double limit = service.limit.Step(now, work);
+void Limiter::TellLimits(Time now, const std::string& backend, Service& service,
+                         std::vector<std::string>& commands) {
+  std::vector<ReplicaRequests> requests;
+  requests.reserve(service.replicas.size());
+  for (const auto& [server, replica] : service.replicas)
+    requests.push_back({replica.Unfinished(), static_cast<double>(replica.count.queued), replica.streams,
+                        replica.new_streams, replica.count.serves});
+  const auto [of_replicas, room, share] = service.limiter.Step(now, service.tick, requests);
+  auto next = of_replicas.begin();
   for (auto& [server, replica] : service.replicas) {
-    // HAProxy does not count open requests by replica and kind at once.
-    const double queued = replica.count.serves ? tick.queued / work.replicas : 0;
-    const double part = (replica.Unfinished() + queued) / std::max(1.0, tick.inside + tick.queued);
-    replica.sampler.SetOpenKinds(part * share.lasting, part * share.overdue);
-    // More streams may begin until the next look than have begun since the last one, most of all when they took every place.
-    const double growth = queued > 0 && replica.new_streams >= limit / work.replicas / 2 ? 8 : 2;
-    const auto places =
-        static_cast<std::uint32_t>(std::ceil(limit / work.replicas) + std::round(part * share.places) +
-                                   replica.streams + growth * replica.new_streams);
+    const auto [places, lasting, overdue] = *next++;
+    replica.sampler.SetOpenKinds(lasting, overdue);
     // One command lets only a bounded number of requests out of the queue.
-    if (replica.count.limit != places || (queued > 0 && replica.count.inside < places))
+    const bool could_take = service.tick.queued > 0 && replica.count.serves && replica.count.inside < places;
+    if (replica.count.limit != places || could_take)
       commands.push_back(fmt::format("set maxconn server {}/{} {}", backend, server, places));
   }
-  const std::uint32_t room = service.room.Step(now, BacklogOf(work, share, service.limit.open()));
   if (std::exchange(service.told_room, room) != room)
     commands.push_back(
         fmt::format("set map {} {} {}", EscapeWord(RoomsPath(config_)), backend.substr(kPrefix), room));
   std::map<std::string, std::uint32_t> wanted;
   for (const auto& [kind, order] : share.orders) wanted[backend + "/" + kind] = KindValue(order);
-  if (share.plain && work.inside < limit * 3 / 4) wanted[backend] = 1;
+  if (share.plain) wanted[backend] = 1;
   TellKinds(wanted, service, commands);
 }
 

@@ -4,12 +4,12 @@
 // now is in what it tells (`slim`), so a worker fresh from a reload, a new agent or a lost command need no
 // case of their own.
 //
-// Each service has one RequestKinds, one ConcurrencyLimit and one QueueRoom, for HTTP. Its replicas on this box get equal
-// parts of the limit. Forgets a replica that HAProxy does not list. Pure: no sockets.
+// Each service has one ServiceLimiter, for HTTP. Forgets a replica that HAProxy does not list. Pure: no sockets.
 #pragma once
 
 #include <algorithm>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -17,31 +17,13 @@
 
 #include "base/result.h"
 #include "base/time.h"
-#include "core/control/limit.h"
-#include "core/control/queue_room.h"
-#include "core/control/request_kinds.h"
+#include "core/control/service_limiter.h"
 #include "runtime/door/answer_sampler.h"
 #include "runtime/door/answers.h"
 #include "runtime/door/config.h"
+#include "runtime/door/server_counts.h"
 
 namespace hs {
-
-// One line of `show stat`, as far as it matters here.
-struct ServerCount {
-  std::string backend;
-  std::string server;  // BACKEND for the sum of a backend
-  std::uint32_t queued = 0;
-  std::uint32_t inside = 0;
-  std::uint32_t limit = 0;  // of a server; 0: none
-  std::uint64_t answered = 0;
-  std::uint64_t given_up = 0;  // by clients
-  FailureCount failures{};
-  bool serves = true;  // The server gets new requests.
-};
-
-// Reads answers to `show stat`, one after the other. Columns are found by name. A line that cannot be read is
-// an error.
-Result<std::vector<ServerCount>> ParseCounts(const std::string& text);
 
 class Limiter {
  public:
@@ -55,7 +37,9 @@ class Limiter {
 
   // Commands that bring HAProxy to the new limits; none when nothing changed. A HAProxy that a released version
   // configured lacks a table, and keeps its limits until its reload.
-  Result<std::vector<std::string>> Step(Time now, const std::string& answer);
+  Result<std::vector<std::string>> Step(
+      Time now, const std::string& answer,
+      const std::function<double(const std::string& service)>& read_cores = {});
 
   // Call this every few seconds, and before the first Step with the service. As RequestKinds::Exchange.
   std::optional<std::string> ExchangeKinds(Time now, const std::string& service, std::string_view stored);
@@ -90,16 +74,14 @@ class Limiter {
     double Unfinished() const { return std::max(0.0, count.inside - streams); }
   };
   struct Service {
-    RequestKinds kinds;
-    ConcurrencyLimit limit;
-    QueueRoom room;
+    ServiceLimiter limiter;
     std::map<std::string, Replica> replicas;
     KindsTick tick;
     // What HAProxy was told last; 0: unknown.
     std::uint32_t told_room = 0;
     std::map<std::string, std::uint32_t> told_kinds;  // by key of the map
   };
-  void Decide(Time now, const std::string& backend, Service& service, std::vector<std::string>& commands);
+  void TellLimits(Time now, const std::string& backend, Service& service, std::vector<std::string>& commands);
   void TellKinds(const std::map<std::string, std::uint32_t>& wanted, Service& service,
                  std::vector<std::string>& commands) const;
 

@@ -122,6 +122,24 @@ TEST_F(Overloaded, AServiceThatIsGoneIsForgotten) {
   EXPECT_FALSE(limiter_.Knows("web"));
 }
 
+TEST(Limiter, RequestsThatWaitForOneReplicaRaiseItsLimit) {
+  Limiter limiter(LimitedConfig());
+  int told = 4, answered = 0;
+  for (Time now{1s}; now < Time{3s}; now += 100ms, answered += told) {
+    const auto commands = limiter.Step(
+        now,
+        kHead + Line("r1", 200, told, told, answered) + Line("r2", 0, 0, 4, 0) + Line("r3", 0, 0, 4, 0) +
+            Line("r4", 0, 0, 4, 0) + Line("BACKEND", 0, 200 + told, 0, answered) +
+            fmt::format(
+                "\n# table: answers, type: string\n0x1: key=in_web/r1/7s1 gpt0={} conn_cnt={} conn_cur=0\n\n"
+                "# table: open, type: string\n0x3: key=in_web/1 conn_cur={}\n\n",
+                100 * answered, answered, 200 + told));
+    for (const std::string& command : commands.value())
+      std::sscanf(command.c_str(), "set maxconn server in_web/r1 %d", &told);
+  }
+  EXPECT_GT(told, 200) << "it answers any number in 100 ms";
+}
+
 TEST(Limiter, AWorkerOfAReleasedVersionKeepsItsLimits) {
   Limiter limiter(LimitedConfig());
   const std::string answer =

@@ -26,6 +26,7 @@ struct LimitedServices {
   // These read and write the text of a service's KindsNote. Both may be empty.
   std::function<std::string(const std::string& service)> read_kinds;
   std::function<void(const std::string& service, std::string text)> write_kinds;
+  std::function<double(const std::string& service)> read_cores;  // may be empty
 
   std::vector<std::string> added;  // local servers that were added since the last look
   int quick_looks = 0;             // This many looks follow at the pace of a busy box.

@@ -19,7 +19,7 @@
 #include "runtime/door/control.h"
 #include "runtime/door/ending.h"
 #include "runtime/door/files.h"
-#include "runtime/door/limiter.h"
+#include "runtime/door/server_counts.h"
 #include "runtime/door/starting.h"
 #include "runtime/door/waiting.h"
 #include "runtime/os/files.h"

@@ -6,14 +6,17 @@
 #include <filesystem>
 
 #include "runtime/door/commands.h"
+#include "runtime/door/ranks.h"
 
 namespace hs {
 namespace {
 
 // Waiting connections are counted by the period in which they came. After two periods they count as long polls.
 constexpr int kOverflowPeriodSeconds = 2;
-// This many may always wait, and in addition this much work for one worker, and twice as many as the answers explain.
+// So many may always wait, and in addition this much work for one worker, and twice as many as the answers explain.
+// Every box lets as many pass, so only half of them may be slow pages. A browser asks for six assets at once.
 constexpr int kAwaitedLeast = 6, kAwaitedWorkMs = 250;
+constexpr int kSlowPageMs = 250;
 constexpr int kFirstAnswerLeastMs = 2;
 // A quicker path is no work, and a slower one may be a long poll.
 constexpr int kTimedLeastMs = 10, kTimedMostMs = 4600;
@@ -48,13 +51,14 @@ backend {}overflow
 }
 
 // A port that answers HTTP waits up to 1 s for a connection's first bytes, since browsers open connections in advance.
-// The destination port of a connection that overflows is 1 more than the milliseconds that its path has taken.
+// The destination port of a connection that overflows is 1 more than its time in milliseconds (IsTimeOfPath).
 std::string RenderOverflowChoice(const std::string& service) {
   return fmt::format(R"raw(  unique-id-format {0}
   tcp-request inspect-delay 1s
   acl answers_http var(txn.usual) -m int gt 0
   acl has_method req.payload(0,3) -m str GET POS PUT HEA DEL OPT PAT
   acl asks var(txn.path) -m found
+  acl asks_asset 'req.payload(0,0),bytes(0,512),field(1,?),word(2," ")' -i -m end {6}
   acl overflows var(txn.overflows) -m found
   tcp-request content track-sc1 str({0}) table ports
   tcp-request content set-var(txn.usual) sc1_get_gpt0
@@ -64,10 +68,13 @@ std::string RenderOverflowChoice(const std::string& service) {
   tcp-request content set-var(txn.awaited) var(txn.period),table_gpt0(awaited)
   tcp-request content set-var(txn.awaited) var(txn.before),table_gpt0(awaited),add(txn.awaited)
   tcp-request content set-var(txn.room) int({2}),div(txn.usual),add({3}) if asks
+  tcp-request content set-var(txn.room) int({3}),div(2) if asks {{ var(txn.usual) -m int gt {5} }} !asks_asset
   tcp-request content set-var(txn.room) var(txn.before),table_gpc0(awaited),mul(txn.usual),div({4}),add(txn.room) if asks
   tcp-request content sc-inc-gpc0(1) if asks {{ var(txn.awaited),sub(txn.room) ge 0 }}
   tcp-request content set-var(txn.overflows) int(1) if asks {{ sc1_gpc0_rate gt 0 }}
-  tcp-request content set-dst-port var(txn.path,0),table_gpt0(paths),add(1) if overflows
+  tcp-request content set-var(txn.timed) var(txn.path,0),table_gpt0(paths) if overflows
+  tcp-request content set-var(txn.timed) var(txn.usual),or(1) if overflows !{{ var(txn.timed) -m int gt 0 }}
+  tcp-request content set-dst-port var(txn.timed),add(1) if overflows
   tcp-request content accept if overflows
   tcp-request content track-sc0 var(txn.path) table paths if asks
   tcp-request content track-sc2 var(txn.period) table awaited if asks
@@ -75,7 +82,7 @@ std::string RenderOverflowChoice(const std::string& service) {
   tcp-request content set-var(txn.began) date(0,ms) if asks or !answers_http
 )raw",
                      service, kOverflowPeriodSeconds, kAwaitedWorkMs, kAwaitedLeast,
-                     kOverflowPeriodSeconds * 1000 / 2);
+                     kOverflowPeriodSeconds * 1000 / 2, kSlowPageMs, kAssetEndings);
 }
 
 std::string RenderOverflowWay() {

@@ -11,12 +11,17 @@
 // Pure.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 
 #include "runtime/door/config.h"
 
 namespace hs {
+
+// With each connection the door learns how many milliseconds its path has taken in calm. That number is even. For a path
+// without a known time it is odd, and is the usual time of the port's first answers.
+constexpr bool IsTimeOfPath(std::uint32_t timed_ms) { return timed_ms % 2 == 0; }
 
 // Where the proxy with this folder hands connections over. The door listens there.
 std::string OverflowSocketPath(const std::string& proxy_dir);

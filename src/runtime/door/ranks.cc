@@ -10,8 +10,8 @@ constexpr int kFloodSeconds = 4;
 constexpr int kFloodLeast = 20;  // requests in that time
 constexpr int kFloodShare = 5;
 constexpr int kAssetsCountedAsOne = 8;
-constexpr std::string_view kAssetAcl =
-    "  acl asset path_end -i .css .js .mjs .png .jpg .jpeg .gif .svg .webp .avif .ico .woff .woff2\n";
+
+std::string RenderAssetAcl() { return fmt::format("  acl asset path_end -i {}\n", kAssetEndings); }
 
 }  // namespace
 
@@ -32,7 +32,7 @@ std::string RenderRanking(const DoorConfig& config) {
   http-request set-var(txn.rank) var(txn.rank),add(2) if ranked {{ src_gpc0_rate(clients) gt {4} }} {{ src_gpc0_rate(clients),mul({5}),div({6}),sub(txn.rate) gt 0 }}
   http-request set-src var(txn.source) if ranked
 )",
-                     kAssetAcl, kVisitMs, config.trusted_proxies.empty() ? "src" : "var(txn.client)",
+                     RenderAssetAcl(), kVisitMs, config.trusted_proxies.empty() ? "src" : "var(txn.client)",
                      kAssetsCountedAsOne, kFloodLeast, kFloodShare, kFloodSeconds);
 }
 
@@ -41,7 +41,7 @@ std::string RenderRankAcls() {
   acl floods var(txn.rank),and(2) eq 2
   acl timed var(txn.rank) -m int ge 4
 )",
-                     kAssetAcl);
+                     RenderAssetAcl());
 }
 
 }  // namespace hs

@@ -16,6 +16,9 @@
 
 namespace hs {
 
+inline constexpr std::string_view kAssetEndings =
+    ".css .js .mjs .png .jpg .jpeg .gif .svg .webp .avif .ico .woff .woff2";
+
 // A section with the table of clients.
 std::string RenderClientsTable();
 // Lines of a public frontend, after txn.rate is set.

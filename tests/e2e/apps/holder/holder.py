@@ -1,10 +1,12 @@
 """An app that holds connections open.
 
-/held says how many, /held/poll how many of a kind. Two workers share /work and /page.
+/held says how many, /held/poll how many of a kind. Two workers share /work and /page. All requests of /compute share one processor,
+as those of PHP do.
 """
 
 import asyncio
 import os
+import time
 
 HEADS = {
     "/socket": b"HTTP/1.1 101 Switching Protocols\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n"
@@ -31,6 +33,11 @@ async def serve(reader, writer):
         if path in WORK_SECONDS:
             async with workers:
                 await asyncio.sleep(WORK_SECONDS[path])
+        for _ in range(60 if path.startswith("/compute") else 0):
+            end = time.monotonic() + 0.005
+            while time.monotonic() < end:
+                pass
+            await asyncio.sleep(0)
         body = str(sum(path in ("/held", "/held" + kind) for kind in held.values())).encode()
         writer.write(b"HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: %d\r\n\r\n%s" % (len(body), body))
     except (OSError, asyncio.IncompleteReadError):
