@@ -1,53 +1,46 @@
-// Decides how many requests of a busy service a door may have under way to one other box.
+// Decides how many requests of a service a door may have under way to one other box.
 //
-// Each further request needs a connection, and so a handshake that costs as much as 20 to 100 requests. After a stall of
-// 0.3 s, a busy door would begin hundreds at once, and finish none in time. With a limit, the requests wait for a
-// connection that becomes free. The limit follows the use of finished connections upward, so requests that last are only delayed.
+// Each further request needs a connection, and so a handshake that costs as much as 20 to 100 requests. HAProxy advances
+// all handshakes in turn. After a stall of 0.3 s, a busy door would begin hundreds at once, and finish none in time.
+// With a limit, the requests wait for a connection that becomes free. The limit follows the use of finished connections
+// upward, so requests that last are only delayed.
 //
 // Invariant: the limit is always above the number of requests under way.
 #pragma once
 
-#include <algorithm>
 #include <cstdint>
-#include <utility>
 
 #include "base/time.h"
 
 namespace hs {
 
-// Below this many requests a second, a door has the CPU for a handshake with each, and has no limit.
+// So many handshakes at once still finish in time. This is the limit while no ramp runs.
+inline constexpr std::uint32_t kRampAtRest = 192;
+// From this many requests a second on, a service is *busy*: the door lacks the CPU for a handshake with each.
 inline constexpr std::uint32_t kRampFromRate = 100;
+
+struct RampSample {
+  std::int64_t under_way = 0;
+  std::int64_t queued = 0;
+  std::int64_t begun = 0;  // handshakes since the start of HAProxy's worker
+  std::int64_t ended = 0;  // those that have finished, or may have failed
+  bool is_busy = true;
+};
 
 class ConnectionRamp {
  public:
-  // Returns the limit. Call it every 100 ms. While requests wait, it rises from 2 to 1,000 in 1.6 s, plus the handshakes' time.
-  // `unfinished`: all connections that were ever begun and have not finished their handshake, also those that failed.
-  std::uint32_t Step(Time now, std::uint32_t under_way, std::uint32_t unfinished = 0) {
-    if (now >= period_ends_) {
-      peak_before_ = std::exchange(peak_, 0);
-      period_ends_ = now + kPeriod;
-    }
-    unfinished_least_ = std::min(unfinished_least_, unfinished);
-    if (now >= failed_known_until_) {
-      if (failed_known_until_ != Time{}) failed_ = unfinished_least_;
-      unfinished_least_ = unfinished;
-      failed_known_until_ = now + kHandshakeMax;
-    }
-    failed_ = std::clamp(failed_, unfinished - std::min(unfinished, under_way), unfinished);
-    peak_ = std::max(peak_, under_way - (unfinished - failed_));
-    const std::uint32_t peak = std::max(peak_, peak_before_);
-    return std::max(under_way + 1, peak + std::max(kSpareMin, peak / 2));
-  }
+  // Returns the limit. Call it every 100 ms while the service is busy or requests wait.
+  std::uint32_t Step(Time now, const RampSample& sample);
 
  private:
-  // Each spare place is a handshake in the next stall, and a few of those make the stall longer.
-  static constexpr std::uint32_t kSpareMin = 2;
-  static constexpr Duration kPeriod = 10s;       // HAProxy closes half of the unused connections in 30 s.
-  static constexpr Duration kHandshakeMax = 2s;  // One that takes longer counts as failed.
+  struct Period {
+    std::int64_t peak = 0;  // of the requests on finished connections
+    std::int64_t begun = 0;
+  };
 
-  std::uint32_t failed_ = 0, unfinished_least_ = 0;
-  Time failed_known_until_{};
-  std::uint32_t peak_ = 0, peak_before_ = 0;
+  RampSample last_;
+  std::int64_t handshakes_ = 0;  // under way
+  Period period_, period_before_;
   Time period_ends_{};
 };
 

@@ -34,7 +34,7 @@ constexpr Duration kGuardAskEvery = 250ms;  // while the door is busy, but has n
 constexpr Duration kGuardAskTimeout = 1s;
 constexpr Duration kGuardGroupsSeen = 10s;
 constexpr Duration kSheddingToldFor = 10s;
-constexpr std::uint64_t kTicksPerAsk = 3;  // of 10 ms of the worker's CPU, since a question takes 0.5 ms
+constexpr std::uint64_t kTicksPerAsk = 2;  // of 10 ms of the worker's CPU, since a question takes 0.5 ms
 
 struct WorkerUse {
   std::uint64_t ticks = 0;

@@ -141,7 +141,7 @@ std::string DoorServerWriter::operator()(const std::string& backend, const std::
     // Said in full: HAProxy 3.3 would send the request's host, and want it in the certificate.
     words += fmt::format(" ssl crt {} ca-file {} verify required sni str({}) alpn {}",
                          EscapeWord(config_.certificate_pem), EscapeWord(config_.ca_pem), name, service);
-    if (backend.starts_with("b_")) words += shared + std::string(kRampWords);
+    if (backend.starts_with("b_")) words += shared + RampWords();
   } else if (backend.starts_with("in_")) {
     // Shared by the requests of one connection from a door, and let go before most applications would close
     // them. The limit is where ConcurrencyLimit starts.

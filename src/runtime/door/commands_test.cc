@@ -50,7 +50,7 @@ TEST(HaproxyCommands, EachDifferenceHasItsCommands) {
        empty,
        One(remote),
        {"add server b_web/r1 127.0.0.1:1 weight 1 ssl crt /d/node.pem ca-file /d/ca.crt verify required "
-        "sni str(r1) alpn web proto h1 pool-max-conn 256 pool-purge-delay 30s maxqueue 100000",
+        "sni str(r1) alpn web proto h1 pool-max-conn 256 pool-purge-delay 30s maxconn 192 maxqueue 100000",
         "set server b_web/r1 state ready"}},
       {"replicas on this node, by its own socket",
        empty,

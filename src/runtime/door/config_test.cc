@@ -48,7 +48,7 @@ TEST(HaproxyConfig, LocalReplicasAreReachedByTheOwnSocketAndOtherNodesOverMutual
       config,
       HasSubstr("\n  server n2 127.0.0.12:7701 weight 3 ssl crt /var/lib/homeostat/node.pem ca-file "
                 "/var/lib/homeostat/ca.crt verify required sni str(n2) alpn web proto h1 pool-max-conn 256 "
-                "pool-purge-delay 30s maxqueue 100000\n"));
+                "pool-purge-delay 30s maxconn 192 maxqueue 100000\n"));
   EXPECT_THAT(config,
               HasSubstr("\n  server n2 127.0.0.12:7702 weight 1 ssl"));  // bytes enter by the other listener
 }
