@@ -12,9 +12,10 @@ namespace {
 // Times are seconds.
 constexpr double kUnnoticed = 0.005;
 constexpr double kCalmAfter = 1, kCalmMemory = 60;
-// In calm a box's replicas may hold this much work for one worker, within these bounds. They may all wait for one
-// database, so only their answers show that several can hold more.
-constexpr double kCalmWork = 0.5, kCalmLeast = 8;
+// In calm a replica may hold this much work for one worker, within these bounds. That holds for only a few replicas of a
+// box, since they may all wait for one database.
+constexpr double kCalmWork = 0.5, kCalmLeast = 8, kCalmReplicas = 3;
+constexpr double kProvenMemory = 86400;
 constexpr double kTimely = 1.5, kLate = 3;  // stretches
 constexpr double kGrowth = 4;               // of the limit while it opens, in one answer's time
 constexpr double kCutMost = 4;
@@ -51,6 +52,11 @@ std::uint32_t ConcurrencyLimit::Step(Time time, const LimitTick& tick) {
   const double now = ToSeconds(time - Time{});
   const double seconds = limit_ == 0 ? 0 : std::max(0.0, now - looked_at_);
   looked_at_ = now;
+  proven_ *= tick.has_refused ? 0 : std::exp(-seconds / kProvenMemory);
+  // Answers that end together in their normal time were worked on together.
+  if (seconds < tick.usual && tick.answers.count > 0 && tick.answers.Stretch() <= (1 + kTimely) / 2)
+    proven_ =
+        std::max(proven_, std::min({tick.answers.Weight(tick.usual), inside_before_, 1.0 * kLimitAtFirst}));
   least_ = std::max<double>(2, tick.replicas);
   if (tick.queued > 0) queued_at_ = now;
   if (tick.answers.count > 0 || tick.queued == 0 || (tick.computes && tick.usual > 0)) answered_at_ = now;
@@ -104,7 +110,8 @@ void ConcurrencyLimit::Calm(const LimitTick& tick) {
   const double unproven =
       tick.usual > 0 ? std::clamp<double>(kCalmWork / tick.usual, least, kLimitAtFirst) : least;
   limit_ =
-      std::max({unproven, kGain * tick.replicas, Wanted(round_), std::min(limit_, 1.25 * tick.inside + 4)});
+      std::max({unproven * (tick.has_refused ? 1 : std::min<double>(tick.replicas, kCalmReplicas)), proven_,
+                kGain * tick.replicas, Wanted(round_), std::min(limit_, 1.25 * tick.inside + 4)});
 }
 
 void ConcurrencyLimit::BeginOpening(double now) {

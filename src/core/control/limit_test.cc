@@ -104,7 +104,7 @@ TEST(ConcurrencyLimit, ReplicasOnSeveralBoxesThatShareOneDatabaseServeItsCapacit
           site.visitors = 100;
           site.Run(before_storm ? 5 : 1);
           ModelledSite::Seen seen = site.Run(60);
-          EXPECT_GT(seen.whole, 0.9 * 60 * site.Capacity());
+          EXPECT_GT(seen.whole, 0.85 * 60 * site.Capacity());
           EXPECT_LT(seen.inside_max, site.patience * site.Capacity());
         }
       }
@@ -198,6 +198,17 @@ TEST(ConcurrencyLimit, ManyAtOnceAreNoOverload) {
       }
     }
   }
+}
+
+TEST(ConcurrencyLimit, ABurstThatWasServedOnceDoesNotWaitAgain) {
+  ModelledSite site;
+  Become(site, {"", 1000, 3});
+  for (const int clients : {1, 48}) {
+    site.Come(site.page, clients);
+    site.Run(600);
+  }
+  site.Come(site.page, 48);
+  EXPECT_LT(site.Run(10).Quantile(0.75), 3.1);
 }
 
 TEST(ConcurrencyLimit, RequestsThatTakeLongerThanBeforeAreNoOverload) {

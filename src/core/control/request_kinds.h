@@ -54,7 +54,7 @@ struct KindsTick {
   double timed = 0;  // as KindTick::timed, for the port's usual request
   double cores = 0;  // that the replicas have used in the last second
 
-  bool Computes() const { return cores >= 0.1; }
+  bool Computes() const { return cores >= 0.05; }
 };
 
 // How the door treats the requests of one kind.
