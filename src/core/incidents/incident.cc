@@ -459,6 +459,9 @@ class SymptomGrouper {
       return at_ms <= burst.begun_by_ms + 3 * kTogetherMs && burst.from_ms <= at_ms + kKnockOnMs;
     };
     const auto explains = [&](const Incident& incident) {
+      // Replicas serve on without their agent, so its restart costs no capacity.
+      if (incident.cause == Cause::kAgentDown && incident.services.empty() && burst.IsOverload())
+        return false;
       return FailsRequestsDuring(incident, burst) ||
              (incident.cause <= Cause::kMirror && incident.cause != Cause::kLink &&
               (follows(incident.begin_ms) || follows(incident.last_ms)));

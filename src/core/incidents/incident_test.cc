@@ -361,6 +361,14 @@ TEST_F(IncidentGrouping, ABurstBelongsToTheFaultOrStopThatCausedIt) {
   EXPECT_EQ(found_[2].subjects, SubjectNames{"db"});
 }
 
+TEST_F(IncidentGrouping, AnAgentsRestartDoesNotExplainAnOverload) {
+  Shop();
+  Fail("web", 100, 140, 3000, 0);
+  At(110, 1, "member.agent-down", "n2");
+  At(111, 1, "member.alive", "n2");
+  EXPECT_EQ(std::ranges::count(Causes(), Cause::kOverload), 1);
+}
+
 TEST_F(IncidentGrouping, OrdinaryWorkIsNoIncident) {
   At(1, 1, "member.alive", "n2");
   At(2, 1, "plan.short", "web");
