@@ -20,6 +20,7 @@
 #include "runtime/agent/log.h"
 #include "runtime/agent/memory_watch.h"
 #include "runtime/agent/service_passwords.h"
+#include "runtime/agent/start_address.h"
 #include "runtime/agent/tunnel_program.h"
 #include "runtime/container/preloads.h"
 #include "runtime/crypto/primitives.h"
@@ -73,13 +74,17 @@ Agent::~Agent() {
 }
 
 Result<void> Agent::OpenSockets() {
+  const bool finds_address = options_.listen.ip.IsUnspecified() && !options_.advertise;
+  if (finds_address) AwaitNetwork(directory_);
   // A socket on 0.0.0.0 does not answer at an IPv6 address. One on :: answers at both.
-  if (options_.listen.ip.IsUnspecified() && !options_.advertise.value_or(OwnEndpointFor({})).ip.IsV4())
+  if (options_.listen.ip.IsUnspecified() &&
+      !options_.advertise.value_or(StartEndpointFor(directory_, {})).ip.IsV4())
     options_.listen.ip = {};
   auto sockets = Listen(options_.listen);
   if (!sockets) return std::unexpected(sockets.error());
   sockets_ = *sockets;
-  advertised_ = options_.advertise ? *options_.advertise : OwnEndpointFor(sockets_.endpoint);
+  advertised_ = options_.advertise ? *options_.advertise : StartEndpointFor(directory_, sockets_.endpoint);
+  if (finds_address) RememberAddress(directory_, advertised_.ip);
   door_endpoint_ = options_.door ? *options_.door : Endpoint{sockets_.endpoint.ip, kDefaultDoorPort};
   if (IsBarred(options_.labels, Role::kDoor)) door_endpoint_ = {};
   if (options_.name.empty()) options_.name = advertised_.ip.ToString();

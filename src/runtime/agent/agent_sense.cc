@@ -4,6 +4,7 @@
 #include "runtime/agent/clock.h"
 #include "runtime/agent/log.h"
 #include "runtime/agent/memory_watch.h"
+#include "runtime/agent/start_address.h"
 #include "runtime/process/file_tree.h"
 
 namespace hs {
@@ -60,7 +61,7 @@ void Agent::PollSyslog() {
 void Agent::ReadOwnAddress() {
   if (options_.advertise || !sockets_.endpoint.ip.IsUnspecified() || ends_soon_) return;
   const bool kept = !advertised_.ip.IsLoopback() && HasAddress(advertised_.ip);
-  Feed(OwnAddressSeen{kept, kept ? advertised_.ip : OwnEndpointFor(sockets_.endpoint).ip});
+  Feed(OwnAddressSeen{kept, kept ? advertised_.ip : StartEndpointFor(directory_, sockets_.endpoint).ip});
 }
 
 void Agent::Do(RestartAgent& output) {

@@ -27,6 +27,7 @@ Result<void> StateWriter::Open(StoreContent& content) {
   unreadable_ = content.warnings;
   reads_all_ = unreadable_.empty();
   former_peers_ = content.peers;
+  saved_addresses_ = {content.peers.begin(), content.peers.end()};
   knew_others_ = std::ranges::any_of(content.documents, [this](const Document& document) {
     return document.key.starts_with("node/") && document.key != NodeKey(identity_.node) &&
            !document.IsTombstone();
@@ -82,8 +83,12 @@ void StateWriter::SavePeersSoon() {
     if (failure) return;
     std::vector<std::pair<NodeId, Endpoint>> peers;
     for (const auto& [id, member] : box_.node().Members()) {
-      if (id != identity_.node && member.state != MemberState::kLeft)
-        peers.emplace_back(id, member.meta->address);
+      if (id == identity_.node || member.state == MemberState::kLeft) continue;
+      // A box that started before its network announces a loopback address, until its agent has started again.
+      const auto saved = saved_addresses_.find(id);
+      const bool is_interim = member.meta->address.ip.IsLoopback() && saved != saved_addresses_.end() &&
+                              !saved->second.ip.IsLoopback();
+      peers.emplace_back(id, is_interim ? saved->second : member.meta->address);
     }
     // A peer that this agent has not met since its start may still be alive.
     for (const auto& [id, address] : former_peers_) {
@@ -91,6 +96,7 @@ void StateWriter::SavePeersSoon() {
       if (!box_.node().Members().contains(id) && (key == nullptr || !key->IsTombstone()))
         peers.emplace_back(id, address);
     }
+    saved_addresses_ = {peers.begin(), peers.end()};
     store_->SavePeers(std::move(peers));
     const std::uint32_t boot = box_.node().Members().at(identity_.node).incarnation.boot;
     if (boot <= identity_.boot_counter) return;

@@ -4,6 +4,7 @@
 // documents could be read at the start. A peer that this agent has not met yet stays in the list until it is removed.
 #pragma once
 
+#include <map>
 #include <set>
 
 #include "runtime/agent/box_driver.h"
@@ -43,6 +44,7 @@ class StateWriter {
   bool reads_all_ = true;
   bool knew_others_ = false;
   Peers former_peers_;
+  std::map<NodeId, Endpoint> saved_addresses_;
   boost::asio::steady_timer save_peers_{box_.loop()};
   bool saves_peers_ = false;
   std::unique_ptr<Store> store_;
