@@ -6,6 +6,7 @@
 #include <CLI/App.hpp>
 #include <CLI/Config.hpp>
 #include <CLI/Formatter.hpp>
+#include <algorithm>
 #include <cstddef>
 #include <cstdlib>
 #include <filesystem>
@@ -15,6 +16,7 @@
 #include <sstream>
 #include <stop_token>
 #include <thread>
+#include <utility>
 #include <vector>
 
 #include "app/cli/context.h"
@@ -24,6 +26,7 @@
 #include "core/model/route_rules.h"
 #include "runtime/agent/agent.h"
 #include "runtime/agent/log.h"
+#include "runtime/container/folder_disk.h"
 #include "runtime/doctor/examine.h"
 #include "runtime/network/range.h"
 #include "runtime/process/file_limit.h"
@@ -129,7 +132,8 @@ void TakeLabels(const UpWords& words, AgentOptions& options, Checker& checker) {
 
 // The ports for HTTPS say by themselves what they are for.
 void TakeDoors(const UpWords& words, AgentOptions& options, Checker& checker) {
-  if (words.doors == std::vector<std::string>{"none"}) {
+  if (!words.doors.empty() &&
+      std::ranges::all_of(words.doors, [](const auto& door) { return door == "none"; })) {
     options.door = Endpoint{};
     return;
   }
@@ -144,7 +148,7 @@ void TakeDoors(const UpWords& words, AgentOptions& options, Checker& checker) {
     }
     const bool secure = door->port == 443 || door->port == kDefaultTlsDoorPort;
     std::optional<Endpoint>& place = secure ? options.tls_door : options.door;
-    if (place)
+    if (place && *place != *door)
       checker.Complain("--door",
                        std::string("only one address is allowed for ") + (secure ? "HTTPS" : "HTTP") +
                            ", and one was already given: " + place->ToString(),
@@ -223,10 +227,14 @@ void TakeTunables(const UpWords& words, AgentOptions& options, Checker& checker)
   for (const std::string& broken : CheckTunables(options.tunables)) checker.Complain("--set", broken);
 }
 
+std::string DataDirOf(const UpWords& words) {
+  return std::filesystem::absolute(words.data.empty() ? DefaultDataDir(ProcessEnvironment(), ::geteuid() == 0)
+                                                      : words.data);
+}
+
 AgentOptions Check(const UpWords& words, Checker& checker) {
   AgentOptions options;
-  options.data_dir = std::filesystem::absolute(
-      words.data.empty() ? DefaultDataDir(ProcessEnvironment(), ::geteuid() == 0) : words.data);
+  options.data_dir = DataDirOf(words);
   if (!words.listen.empty()) {
     if (const auto listen = checker.Take("--listen", Endpoint::Parse(words.listen, kDefaultPort)))
       options.listen = *listen;
@@ -307,6 +315,17 @@ void NotifyReady() {
                length) < 0)
     PrintError("homeostat: the service manager could not be told that this node is up\n");
   ::close(fd);
+}
+
+// On the empty folder below a missing mount, the agent would form a new cluster. An installed box keeps the mount point
+// beside its configuration file.
+void AwaitDataDisk(const std::string& data_dir, const std::string& config) {
+  const std::string memory = std::filesystem::is_regular_file(config) ? config + ".disk" : "";
+  for (std::string told;; std::this_thread::sleep_for(500ms)) {
+    const Result<void> mounted = CheckDiskMounted(data_dir, memory, "identity");
+    if (mounted) return;
+    if (std::exchange(told, mounted.error().message) != mounted.error().message) Log("{}", told);
+  }
 }
 
 // Logs what `doctor` finds wrong, beside the running agent.
@@ -393,6 +412,8 @@ void AddUpVerb(CLI::App& app, int& exit_code) {
   up->callback([words, up, config, join, &exit_code] {
     Checker checker;
     if (config->count() > 0) checker.Read(words->config, *up);
+    LogAsJson(words->log_json);
+    if (checker.problems().empty()) AwaitDataDisk(DataDirOf(*words), words->config);
     AgentOptions options = Check(*words, checker);
     if (join->count() > 0 && words->join.empty())
       checker.Complain("--join", "it is empty; leave it out to form a new cluster");
@@ -403,7 +424,6 @@ void AddUpVerb(CLI::App& app, int& exit_code) {
       return;
     }
     options.replica_files = RaiseFileLimit();
-    LogAsJson(words->log_json);
     std::jthread checks;
     options.on_ready = [&checks, &options] {
       NotifyReady();

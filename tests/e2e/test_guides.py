@@ -74,7 +74,9 @@ class GuideBoxes(Boxes):
         "YOUR_SECRET_KEY": weed.KEYS["secretKey"],
         "https://s3.example.org": f"http://{OUTSIDE}:8333",
     }
-    functions = Boxes.functions | {
+    functions = {
+        "ssh": '(BOX=$1; eval "$2")',
+        "systemctl": '[ "$*" = "restart homeostat" ] && touch "$HOME/$BOX.restart"',
         "ufw": ":",  # these boxes have no firewall
         "docker": f'shift; DOCKER_HOST=unix://$HOME/docker/socket "{find_compose()}" -f compose.yaml -f ~/offline.yaml "$@"',
     }
@@ -96,11 +98,6 @@ class GuideBoxes(Boxes):
     def shell(self, line):
         """Returns stderr too, as a terminal shows it."""
         return super().shell(f"exec 2>&1; {line}")
-
-    def join(self):
-        for box in self.cluster.nodes[1:]:  # `nodes add` passes the door's port on
-            shutil.copy(self.home / "box1.conf", self.home / f"{box.name}.conf")
-        super().join()
 
     def trust_only_origin(self):
         save_certificate(self.home)

@@ -33,10 +33,6 @@ LINES = {  # -> the method of Boxes that stands in
     "homeostat nodes add box2 box3": "join",
 }
 WORDS = {"/etc/homeostat/homeostat.conf": "$HOME/$BOX.conf"}
-FUNCTIONS = {
-    "ssh": '(BOX=$1; eval "$2")',
-    "systemctl": '[ "$*" = "restart homeostat" ] && touch "$HOME/$BOX.restart"',
-}
 # Boxes.__init__ replaces the Internet: Docker Hub by a registry with tests/images, Let's Encrypt by pebble, DNS by .curlrc.
 PROGRAMS = ("curl", "skopeo", "touch")  # and homeostat
 
@@ -54,7 +50,7 @@ def mount(exits, *words):
 class Boxes:
     """The three boxes, and a reader's shell on one of them. Everything runs until `exits` is closed."""
 
-    lines, words, functions, programs = LINES, WORDS, FUNCTIONS, PROGRAMS
+    lines, words, functions, programs = LINES, WORDS, {}, PROGRAMS
 
     def __init__(self, exits, images=IMAGES):
         subprocess.run([MAKE, *images], check=True, capture_output=True)  # apt has no network in the boxes
@@ -97,6 +93,8 @@ class Boxes:
             shutil.copy(os.path.join(ROOT, "packaging", "homeostat.conf"), self.home / f"{box.name}.conf")
 
     def join(self):
+        for box in self.cluster.nodes[1:]:  # `nodes add` passes the door on
+            shutil.copy(self.home / "box1.conf", self.home / f"{box.name}.conf")
         self.cluster.start(PATIENCE)
         self.cluster.wait_members(3, PATIENCE)
 
@@ -137,7 +135,7 @@ class Page(unittest.TestCase):
     def test_each_substitute_is_needed(self):
         lines = [step.line for step in steps_of(PAGE.read_text()) if isinstance(step, Command)]
         self.assertLessEqual(set(LINES), set(lines))
-        for word in (*WORDS, *FUNCTIONS):
+        for word in WORDS:
             self.assertIn(word, "\n".join(lines))
 
     def test_each_version_of_the_compose_file_is_accepted(self):

@@ -6,6 +6,7 @@
 #include <filesystem>
 #include <fstream>
 #include <sstream>
+#include <utility>
 
 #include "base/text.h"
 
@@ -50,6 +51,7 @@ class Reader {
     const std::string value(Trim(text.substr(equals + 1)));
     if (value.empty()) return Complain(place, "has no value; write one, or take the line out");
     if (!lines_.contains(option) && option->count() > 0) return;  // the command line has it
+    if (std::exchange(values_[option], value) == value) return;   // a script has added its line again
     if (option->get_expected_max() <= 1 && lines_.contains(option))
       return Complain(place, fmt::format("is set already in line {}", lines_[option]));
     const bool is_switch = option->get_expected_max() == 0;
@@ -84,7 +86,8 @@ class Reader {
   const std::string path_;
   CLI::App& verb_;
   FlagPlaces& places_;
-  std::map<CLI::Option*, int> lines_;  // the last one of each
+  std::map<CLI::Option*, int> lines_;           // the last one of each
+  std::map<CLI::Option*, std::string> values_;  // the same
   std::vector<std::string> problems_;
 };
 

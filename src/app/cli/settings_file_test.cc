@@ -47,6 +47,14 @@ TEST(SettingsFile, EachLineIsAFlag) {
   EXPECT_TRUE(verb.quiet);
 }
 
+TEST(SettingsFile, ARepeatedLineIsHarmless) {
+  const Verb verb("",
+                  "name = box1\nquiet = yes\nlabel = a=1\nname=box1  # again\nquiet = yes\nlabel = a=1\n");
+  EXPECT_THAT(verb.problems, ElementsAre());
+  EXPECT_EQ(verb.name, "box1");
+  EXPECT_THAT(verb.labels, ElementsAre("a=1"));
+}
+
 TEST(SettingsFile, TheCommandLineWinsForEachFlagAsAWhole) {
   const Verb verb("--label rack=r1 --quiet", "name = box1\nlabel = zone=a\nquiet = no\n");
   EXPECT_THAT(verb.problems, ElementsAre());

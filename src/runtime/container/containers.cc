@@ -187,7 +187,10 @@ Result<ContainerRunner::Launch> ContainerRunner::LaunchOf(const fs::path& dir, R
   const ContainerSpec& container = *spec.container;
   const std::string replica = ReplicaName(spec.name, id);
   ContainerPlace& place = prepared.place;
-  place.root = dir / "root";
+  // runc refuses a root whose path has a link, and the data directory may be one.
+  std::error_code unresolved;
+  place.root = fs::canonical(dir / "root", unresolved);
+  if (unresolved) return SystemError(dir / "root", unresolved.value());
   place.capabilities = OwnCapabilities();
   place.cgroup = GroupOf(options_.node, id);
   place.network_namespace = prepared.network.netns;

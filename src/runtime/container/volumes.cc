@@ -12,14 +12,17 @@
 #include <sstream>
 #include <system_error>
 
+#include "base/hash.h"
 #include "core/volumes/mount_changes.h"
 #include "core/volumes/paths.h"
 #include "core/volumes/shared_mounts.h"
 #include "runtime/container/config.h"
+#include "runtime/container/folder_disk.h"
 #include "runtime/container/network_mounts.h"
 #include "runtime/container/preload_files.h"
 #include "runtime/container/preloads.h"
 #include "runtime/container/volume_folder.h"
+#include "runtime/os/fd.h"
 
 namespace hs {
 namespace {
@@ -52,6 +55,26 @@ Result<void> MoveInto(const fs::path& draft, const fs::path& path) {
   return {};
 }
 
+// Without this, a power cut leaves files that have their names and no content, and nothing fills them again.
+// A few files are synced one by one, since syncfs also waits for the writes of all other programs.
+Result<void> SyncDraft(const fs::path& draft) {
+  constexpr std::size_t kSyncedAloneMax = 32;
+  std::error_code error;
+  std::vector<fs::path> paths;
+  for (fs::recursive_directory_iterator it(draft, error), end; !error && it != end; it.increment(error)) {
+    const fs::file_type type = it->symlink_status(error).type();
+    if (type == fs::file_type::regular || type == fs::file_type::directory) paths.push_back(it->path());
+    if (paths.size() > kSyncedAloneMax) break;
+  }
+  const auto is_synced = [](const fs::path& path) {
+    const Fd file(open(path.c_str(), O_RDONLY | O_NOFOLLOW | O_CLOEXEC));
+    return file && fsync(file.get()) == 0;
+  };
+  const bool is_done =
+      !error && paths.size() <= kSyncedAloneMax && std::ranges::all_of(paths, is_synced) && is_synced(draft);
+  return is_done ? Result<void>() : PreloadFiles(draft).Sync();
+}
+
 // Makes `path` by `fill`ing a draft of it first. `mark`: in front of the draft's name; containers and plain processes may
 // make the same volume at one time.
 Result<void> MakeFilled(const fs::path& path, std::string_view mark,
@@ -62,7 +85,9 @@ Result<void> MakeFilled(const fs::path& path, std::string_view mark,
   fs::create_directories(draft, error);
   if (!error) fs::permissions(draft, static_cast<fs::perms>(kPlainMode), error);
   if (error) return VolumeError(draft, error);
-  if (auto filled = fill(draft); !filled) {
+  Result<void> filled = fill(draft);
+  if (filled) filled = SyncDraft(draft);
+  if (!filled) {
     fs::remove_all(draft, error);
     return filled;
   }
@@ -117,8 +142,7 @@ Result<void> FillNewSubpath(const Mount& mount, const VolumePlace& place, const 
   fs::remove_all(filled, ignored);
   Result<void> made = MakeFilled(filled, MarkOf(place), [&](const fs::path& draft) {
     Result<void> done = place.copy_image ? place.copy_image(mount.target, draft) : Result<void>();
-    if (done) done = GiveTo(place.owner, draft);
-    return done && IsInMirror(place.data_dir, mount.source) ? PreloadFiles(draft).Sync() : done;
+    return done ? GiveTo(place.owner, draft) : done;
   });
   // In a volume that is a mount point, the subpath begins empty.
   if (made && rename(filled.c_str(), folder.c_str()) != 0 && errno != EXDEV)
@@ -146,9 +170,7 @@ Result<Bind> VolumeOf(const Mount& mount, const VolumePlace& place) {
       } else if (!mount.no_copy && mount.file.empty() && place.copy_image) {
         filled = place.copy_image(mount.target, draft);
       }
-      if (filled) filled = GiveTo(place.owner, draft);
-      // Otherwise the other box may take over files that have their names and no content, and never fill them again.
-      return filled && IsInMirror(place.data_dir, mount.source) ? PreloadFiles(draft).Sync() : filled;
+      return filled ? GiveTo(place.owner, draft) : filled;
     });
     if (!made) return std::unexpected(made.error());
   }
@@ -189,13 +211,11 @@ Result<Bind> ContentOf(const Mount& mount, std::size_t index, const VolumePlace&
   std::error_code error;
   if (!fs::exists(path, error)) {
     const auto made = MakeFilled(path, MarkOf(place), [&](const fs::path& draft) {
-      const Result<void> unpacked = place.unpack(mount.content, draft);
-      return unpacked ? GiveTo(place.owner, draft) : unpacked;
+      Result<void> done = place.unpack(mount.content, draft);
+      if (done) done = GiveTo(place.owner, draft);
+      return done && !mount.file.empty() ? Dress(draft / mount.file, mount) : done;
     });
     if (!made) return std::unexpected(made.error());
-    if (!mount.file.empty()) {
-      if (auto dressed = Dress(path / mount.file, mount); !dressed) return std::unexpected(dressed.error());
-    }
   }
   return Bind{mount.file.empty() ? path : path / mount.file, mount.target, true};
 }
@@ -299,6 +319,12 @@ Result<Bind> SharedPathOf(const ServiceSpec& spec, std::size_t index, const Volu
 
 Result<Bind> PathOf(const ServiceSpec& spec, std::size_t index, const VolumePlace& place) {
   const Mount& mount = spec.mounts[index];
+  // With propagation, the container expects mounts to come later, or makes them itself.
+  if (mount.propagation == Propagation::kPrivate) {
+    const fs::path memory = place.data_dir / "mounts" / fmt::format("{:016x}", Hash64(mount.source));
+    if (const auto mounted = CheckDiskMounted(mount.source, memory); !mounted)
+      return std::unexpected(mounted.error());
+  }
   std::error_code error;
   if (!fs::exists(mount.source, error)) fs::create_directories(mount.source, error);
   if (error) return VolumeError(mount.source, error);
