@@ -448,9 +448,11 @@ awaitable<void> HaproxyDoor::Impl::Converge(Round& round) {
   const bool reloads = ShapeOf(wanted) != ShapeOf(loaded);
   // Before a reload too: the worker that gives way must cut what hangs on dead servers.
   co_await Adjust(table, *processes, reloads, round);
-  if (!reloads && round.errors.empty() && !round.again)
+  bool renews = false;
+  if (!reloads) renews = co_await CanRenewHaproxy(config, processes->master);
+  if (!reloads && !renews && round.errors.empty() && !round.again)
     settled = {seen, processes->worker, WallTimer::now() + kLookAtAll};
-  if (!reloads) co_return refused.clear();
+  if (!reloads && !renews) co_return refused.clear();
   if (co_await Reload(table, wanted, *processes, round)) {
     round.Retry(0ms);  // servers that changed meanwhile, and what the new worker says it has
   }

@@ -247,6 +247,12 @@ awaitable<NamesProxy::Impl::Next> NamesProxy::Impl::Converge(const NamesTable& t
   if (mapped && !table.gateway.IsUnspecified())
     mapped = co_await AdjustMap(LinesPath(config), LinesOf(table));
   if (!mapped) co_return std::unexpected(mapped.error());
+  const bool renews = co_await CanRenewHaproxy(config.haproxy, processes->master);
+  if (renews) {
+    const auto renewed = co_await Reload(table, wanted, processes->reloads);
+    if (renewed) co_return kNamesPoll;
+    problems += (problems.empty() ? "" : "; ") + renewed.error().message;
+  }
   co_return next;
 }
 

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <boost/asio/redirect_error.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/this_coro.hpp>
@@ -10,6 +11,7 @@
 #include <chrono>
 #include <cstdlib>
 
+#include "base/text.h"
 #include "runtime/door/control.h"
 #include "runtime/os/files.h"
 #include "runtime/os/run_async.h"
@@ -25,6 +27,17 @@ constexpr Duration kStartReloadTimeout = 10s;
 constexpr Duration kReloadPoll = 10ms;
 // The master starts itself afresh at a reload, and forgets who was asking: ask again soon.
 constexpr Duration kReloadPollTimeout = 100ms;
+
+// proc(5): a line of `maps` has the permissions, and ends with the path and a mark if that file was unlinked.
+bool RunsReplacedCode(pid_t master) {
+  constexpr std::string_view kUnlinked = " (deleted)";
+  const std::string maps = ReadFile(fmt::format("/proc/{}/maps", master)).value_or("");
+  return std::ranges::any_of(Split(maps, '\n'), [&](std::string_view line) {
+    if (!line.ends_with(kUnlinked) || !line.contains(" r-xp ") || !line.contains('/')) return false;
+    line.remove_suffix(kUnlinked.size());
+    return access(std::string(line.substr(line.find('/'))).c_str(), F_OK) == 0;
+  });
+}
 
 }  // namespace
 
@@ -66,6 +79,12 @@ awaitable<Result<void>> StartHaproxy(const DoorConfig& config, std::string socke
   if (end->exit_code != 0)
     co_return Fail(Reaction::kRetryLater, "HAProxy does not start: " + AlertsOf(end->out));
   co_return Result<void>{};
+}
+
+awaitable<bool> CanRenewHaproxy(const DoorConfig& config, pid_t master) {
+  if (!RunsReplacedCode(master)) co_return false;
+  const Result<void> accepted = co_await CheckHaproxyConfig(config.binary, ConfigPath(config));
+  co_return accepted.has_value();
 }
 
 void RaiseCpuShare(pid_t master) {

@@ -33,4 +33,8 @@ void RaiseCpuShare(pid_t master);
 // `reloads_before`: as AskProcesses() told it.
 boost::asio::awaitable<Result<void>> ReloadHaproxy(const DoorConfig& config, std::uint32_t reloads_before);
 
+// Returns whether an update has replaced HAProxy's program or one of its libraries, and the new files accept the
+// configuration. A reload then runs them.
+boost::asio::awaitable<bool> CanRenewHaproxy(const DoorConfig& config, pid_t master);
+
 }  // namespace hs

@@ -111,8 +111,8 @@ struct NetworkHost::Impl {
   // Whether the firewall may have changed.
   bool KeepFirewall();
 
-  // Returns when it has looked for changes. False: there is none.
-  bool KnockAtResolver() const;
+  // Returns when it has looked for changes. It is silent if that takes over a second.
+  HelperState KnockAtResolver() const;
   void WakeResolver();
 
   std::mutex mutex;

@@ -1,5 +1,6 @@
 // Names of services, on this box: their addresses, who may use them, and what the resolver reads.
 #include <net/if.h>
+#include <poll.h>
 #include <sys/time.h>
 #include <unistd.h>
 
@@ -26,7 +27,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr timeval kResolverPatience{1, 0};
+constexpr int kResolverPatienceMs = 1000;
 
 std::vector<DoorServer> OpenOnes(std::vector<DoorServer> servers) {
   for (DoorServer& server : servers) {
@@ -168,20 +169,16 @@ void NetworkHost::Impl::ReplaceRules(const Rules& before) {
   if (!were_known || !LeadDatagramsAlike(before, rules)) ForgetStaleUdpFlows(before, rules);
 }
 
-bool NetworkHost::Impl::KnockAtResolver() const {
-  const Fd socket = ConnectUnix(options.dir / "dns.sock");
-  if (!socket) return false;
-  setsockopt(socket.get(), SOL_SOCKET, SO_RCVTIMEO, &kResolverPatience, sizeof kResolverPatience);
-  char none = 0;
-  (void)recv(socket.get(), &none, 1, 0);
-  return true;
+HelperState NetworkHost::Impl::KnockAtResolver() const {
+  const Fd socket = ConnectUnix(options.dir / "dns.sock", SOCK_NONBLOCK);
+  if (!socket) return errno == EAGAIN ? HelperState::kSilent : HelperState::kAbsent;
+  pollfd closed{socket.get(), POLLIN, 0};
+  return poll(&closed, 1, kResolverPatienceMs) > 0 ? HelperState::kServing : HelperState::kSilent;
 }
 
 void NetworkHost::Impl::WakeResolver() {
   if (options.resolver.empty()) return;
-  const HelperState seen = resolver.IsOutdated(options.resolver) ? HelperState::kUnfit
-                           : KnockAtResolver()                   ? HelperState::kServing
-                                                                 : HelperState::kAbsent;
+  const HelperState seen = resolver.IsOutdated(options.resolver) ? HelperState::kUnfit : KnockAtResolver();
   if (!resolver.Look(seen).start) return;
   (void)resolver.StartDaemon({{options.resolver, options.dir, NamespacePrefix()}, OwnEnvironment()});
 }
