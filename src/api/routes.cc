@@ -129,6 +129,7 @@ constexpr QueryRow kObjectsQuery[] = {{"prefix", "only names with this prefix"},
                                       {"n", "the maximum number, default 100"}};
 constexpr QueryRow kRemoveQuery[] = {
     {"force", "1: remove the node even if it is up and runs replicas", true},
+    {"ask", "1: require a confirmation also for the data of a box that is offline", true},
     {"confirm", "1: confirm that data stored only on this box may be lost", true}};
 constexpr QueryRow kVolumeBoxQuery[] = {
     {"box",

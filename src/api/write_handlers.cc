@@ -433,7 +433,8 @@ ApiResult DeleteNode(const RouteCall& call) {
   }
   const std::string stored = DataOnlyOn(view, id);
   const auto objects_survive = CheckObjectsSurviveRemoval(view, id, name);
-  const bool refuses = !objects_survive || (here && !stored.empty() && !call.HasFlag("force"));
+  const bool refuses =
+      !objects_survive || ((here || call.HasFlag("ask")) && !stored.empty() && !call.HasFlag("force"));
   if (refuses && !call.HasFlag("confirm"))
     return RefuseLoss(name, stored,
                       objects_survive ? "--yes or --force removes the box" : "--yes removes the box",
@@ -445,12 +446,16 @@ ApiResult DeleteNode(const RouteCall& call) {
   if (HasLive(view, DrainKey(id))) command.documents.emplace_back(DrainKey(id), std::monostate{});
   if (HasLive(view, LabelNote(id).Key())) command.documents.push_back(LabelNote(id).Remove());
   command.note = fmt::format("{} is removed: its key is no longer trusted", name);
-  if (!stored.empty()) command.note += "; the cluster loses the data that only that box had: " + stored;
   if (!objects_survive) command.note += "; objects that were stored only on that box are lost";
   if (member != nullptr && member->state == MemberState::kAgentDown)
     command.note +=
         "; start the agent on that box once more (homeostat up), so that it removes its remaining replicas "
         "and networks";
+  if (!stored.empty())
+    command.note += "; the cluster loses the data that only that box had: " + stored +
+                    ". The files stay on its disk. To get a volume back, pack the content of volumes/NAME in "
+                    "its data directory with tar. Then run the homeostat commands: stop SERVICE; volume rm "
+                    "NAME; volume import NAME FILE; start SERVICE";
   return command;
 }
 

@@ -1,5 +1,6 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
+#include <unistd.h>
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
@@ -16,6 +17,7 @@
 #include "app/cli/stacks/stack_verbs.h"
 #include "app/cli/times.h"
 #include "app/cli/verbs.h"
+#include "app/cli/volumes/volume_talk.h"
 #include "app/cli/words.h"
 #include "base/encoding.h"
 #include "base/text.h"
@@ -178,6 +180,25 @@ std::string FlagQuery(std::initializer_list<std::pair<const char*, bool>> flags)
     if (set) query += fmt::format("{}{}=1", query.empty() ? "?" : "&", name);
   }
   return query;
+}
+
+// A person at a terminal is asked before data is lost. A script removes an offline box without a confirmation.
+std::string RemoveNode(CliContext& context, const std::string& name, bool force, bool yes) {
+  const std::string target = "/v1/nodes/" + PercentEncoded(name);
+  if (!force && !yes && isatty(STDIN_FILENO) != 0 && isatty(STDERR_FILENO) != 0) {
+    HttpCall call;
+    call.method = "DELETE";
+    call.target = target + "?ask=1";
+    HttpReply reply = context.Raw(call);
+    if (reply.status == 200) return std::move(reply.body);
+    // Other errors come again below. An agent of an earlier release refuses the parameter.
+    yes = reply.status == 409 && ParseBody(reply.body).at("error").as_object().contains("confirm");
+    if (yes) {
+      PrintError(fmt::format("homeostat: {}\n", ErrorText(reply)));
+      AskToGoOn("Removing " + name + " loses that data");
+    }
+  }
+  return context.Call("DELETE", target + FlagQuery({{"force", force}, {"confirm", yes}}), "");
 }
 
 constexpr auto kLook = std::chrono::milliseconds(200);
@@ -408,10 +429,7 @@ void AddNodeVerbs(CLI::App& nodes, CliContext& context) {
   rm->add_flag("-y,--yes", *yes, "proceed even if data that only this box has is lost");
   rm->callback([&context, names, force, yes] {
     for (const auto& name : *names) {
-      PrintNote(context, context.Call("DELETE",
-                                      "/v1/nodes/" + PercentEncoded(name) +
-                                          FlagQuery({{"force", *force}, {"confirm", *yes}}),
-                                      ""));
+      PrintNote(context, RemoveNode(context, name, *force, *yes));
     }
   });
 
