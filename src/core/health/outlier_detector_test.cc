@@ -45,6 +45,19 @@ TEST(OutlierDetector, ErrorsThatMoveToThePeersEndTheEjectionAlsoAfterFewRequests
   EXPECT_EQ(replica.told, "replica.returned remedy.suspended ");
 }
 
+TEST(OutlierDetector, AReplicaThatGetsThePagesOfAnOverloadStaysUnlessTheyAreSlowerThere) {
+  for (const Duration page : {300ms, 5000ms}) {
+    ReplicaSample mixed = QuickSample(20, 0), pages = QuickSample(0, 0);
+    mixed.counts.requests += mixed.counts.timed[TimeClassOf(300ms)] = 4;
+    pages.counts.requests = pages.counts.timed[TimeClassOf(page)] = 4;
+    pages.crowded = true;
+    WatchedReplica replica;
+    replica.Run(20s, mixed, mixed);
+    replica.RunUntilTold(pages, mixed);
+    EXPECT_EQ(replica.told, page == 300ms ? "" : "replica.ejected ");
+  }
+}
+
 TEST(OutlierDetector, AReplicaThatAnswersNothingWhileRequestsWaitFailsItsTrial) {
   WatchedReplica replica;
   replica.Run(20s, QuickSample(4, 0), QuickSample(4, 0));

@@ -131,8 +131,8 @@ std::optional<OutlierEvidence> FindOutlier(const OutlierCase& of, Time since) {
       if (!MayShow(counts, of.own.exact.back().waiting, symptom)) continue;
       const auto found = CompareSince(of, symptom, from, doubt);
       if (!found || !PrecedesPeers(of, *found, from)) continue;
-      if (symptom == Symptom::kSlow &&
-          (MayOnlyHoldPolls(of, from) || MayBeCold(of, *found, from) || MayBeItsBox(of, *found, from)))
+      if (symptom == Symptom::kSlow && (MayOnlyHoldPolls(of, from) || MayBeCold(of, *found, from) ||
+                                        MayBeItsBox(of, *found, from) || MayOnlyGetPages(of, *found, from)))
         continue;
       // The peers' last 30 s are the larger sample. Their recent answers may be the better ones, after a shared outage.
       const double chance =

@@ -103,6 +103,22 @@ bool MayBeItsBox(const OutlierCase& of, const OutlierEvidence& found, Time from)
   return lately.all > 0 && lately.share() < 0.8;
 }
 
+// In an overload, doors do not give each box the same mix of pages and assets.
+bool MayOnlyGetPages(const OutlierCase& of, const OutlierEvidence& found, Time from) {
+  const AnswerCounts own = of.own.Sum(from);
+  if (CountTimed(own) == 0 || std::ranges::none_of(of.own.exact, &AnswerHistory::Entry::crowded))
+    return false;
+  std::size_t median = found.slow_class;
+  while (median + 1 < kTimeClasses && SlowOf(own, median + 1).share() >= 0.5) ++median;
+  Proportion alike{};
+  for (const AnswerHistory* peer : of.peers) {
+    const Proportion slow = SlowOf(peer->Sum(from), std::max(found.slow_class, median - 1));
+    alike.bad += slow.bad;
+    alike.all += slow.all;
+  }
+  return alike.all > 0 && alike.share() >= 0.1;
+}
+
 bool MayStillBeStarting(const OutlierCase& of) {
   return ServingAge(of) < WarmupOf(of.policy) && !HasGoodAnswer(of.own.Sum(of.restarted_at));
 }
