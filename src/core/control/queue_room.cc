@@ -38,7 +38,10 @@ std::uint32_t QueueRoom::Step(Time now, const QueueTick& tick) {
   const Duration silence = now - answered_at_;
   const bool unknown = done_ < 1 && silence < kHope && (!short_ || silence >= kQueueDeadline);
   const double rate = done_ / seconds_;
-  const double backlog = std::clamp(kBacklogRequests, kBacklogSeconds * rate, kBacklogSecondsMax * rate);
+  // Behind a burst of long polls, the recent answers understate what even one worker serves.
+  const double least = tick.usual > 0 ? std::min(2 * kBacklogRequests, kBacklogSecondsMax / tick.usual) : 0;
+  const double backlog =
+      std::max(least, std::clamp(kBacklogRequests, kBacklogSeconds * rate, kBacklogSecondsMax * rate));
   short_ = stands_ && !unknown && (short_ || (!tick.open && tick.queued > backlog));
   room_ = static_cast<std::uint32_t>(std::clamp<double>(room, short_ ? kRoomMin : kRoomAtFirst, kRoomMax));
   return room_;

@@ -34,6 +34,7 @@ struct QueueTick {
   double queued = 0;  // requests in the queue now
   // The concurrency limit may still rise (ConcurrencyLimit::open).
   bool open = false;
+  double usual = 0;  // as LimitTick::usual
 };
 
 class QueueRoom {

@@ -83,12 +83,17 @@ double RequestKinds::Kind::Stayed(double now, double seconds) const {
 
 // Pages that share a processor all finish late, so none is answered at first. Long polls use no processor while they wait.
 double RequestKinds::PresumedAfter(double now, const KindsTick& tick) const {
-  const bool work_stalls = std::ranges::any_of(kinds_, [&](const auto& entry) {
-    const Kind& kind = entry.second;
-    return kind.role == Role::kWork && kind.learned > 1 && now - kind.prompt_at > kPresumedAfter &&
-           kind.levels.Standing(now, std::max(1.0, 3 * kind.normal)) > 0;
-  });
-  if (work_stalls) return kOpenMemory;
+  double stalled = 0, inside = 0;
+  for (const auto& [name, kind] : kinds_) {
+    if (kind.role != Role::kWork) continue;
+    inside += kind.inside;
+    if (kind.learned <= 1 || now - kind.prompt_at <= kPresumedAfter) continue;
+    const double patience = std::max(1.0, 3 * kind.normal);
+    if (kind.levels.Standing(now, std::max(patience, now - unqueued_at_ - 1e-3)) > 0) return kOpenMemory;
+    stalled += kind.levels.Standing(now, patience);
+  }
+  // Behind a queue, the requests inside are an estimate. A few pages may all be waiting there.
+  if (stalled > inside / 3) return kOpenMemory;
   if (tick.Computes()) return 3 * kStaysAfter;
   return std::clamp(3 * usual(), kPresumedAfter, 0.75 * ToSeconds(kQueueDeadline));
 }
@@ -236,7 +241,7 @@ KindsShare RequestKinds::Step(Time time, const KindsTick& tick, bool has_refused
   has_refused_ = has_refused;
   const double seconds = looked_at_ == 0 ? 0 : std::max(0.0, now - looked_at_);
   looked_at_ = now;
-  if (tick.queued > 0) queued_at_ = now;
+  (tick.queued > 0 ? queued_at_ : unqueued_at_) = now;
   const bool waiting = now - queued_at_ < 1;
   const bool quiet = !waiting && inside_before_ <= kQuietInside;
   AddKinds(now, tick);

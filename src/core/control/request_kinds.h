@@ -157,7 +157,7 @@ class RequestKinds {
   bool was_plain_ = false;
   bool has_refused_ = false;
   double looked_at_ = 0;
-  double queued_at_ = -1e9;
+  double queued_at_ = -1e9, unqueued_at_ = 0;
   double first_work_at_ = 1e18;  // since when the usual time is that of work
   double worked_at_ = -1e9;      // when work was last answered
 

@@ -69,6 +69,24 @@ TEST(RequestKinds, NewLongPollsAreFoundWhilePagesFillTheQueueBehindThem) {
   EXPECT_EQ(site.share().places, 1000);
 }
 
+TEST(RequestKinds, PagesThatWaitBehindNewLongPollsDoNotCountAsStalled) {
+  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+    ModelledSite site(seed);
+    site.workers = 1;
+    site.page.seconds = 0.05;
+    site.visitors = 5;
+    site.Run(10.05);
+    site.Come(kPoll, 60);
+    site.Come(site.page, 4);
+    double refused = 0;
+    for (int i = 0; i < 90; ++i) {
+      site.Come(kPoll, 10);
+      refused += site.Run(0.1).Refused();
+    }
+    EXPECT_EQ(refused, 0) << "seed " << seed;
+  }
+}
+
 TEST(RequestKinds, WebSocketsThatTakeTheWorkersSecondsToReconnectAreNotRefused) {
   ModelledSite site;
   site.workers = 1;

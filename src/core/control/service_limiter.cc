@@ -26,7 +26,8 @@ QueueTick BacklogOf(const LimitTick& work, const KindsShare& share, bool open) {
   return {.completed = work.answers.Weight(work.usual),
           .inside = work.inside,
           .queued = std::max(std::min(1.0, work.queued), work.queued - share.quick),
-          .open = open};
+          .open = open,
+          .usual = work.usual};
 }
 
 }  // namespace
