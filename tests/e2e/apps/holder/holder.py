@@ -1,7 +1,7 @@
 """An app that holds connections open.
 
-/held says how many, /held/poll how many of a kind. Two workers share /work and /page. All requests of /compute share one processor,
-as those of PHP do.
+/held says how many, /held/poll how many of a kind. Two workers share /work and /page.
+All requests of /compute share one processor, as those of PHP do.
 """
 
 import asyncio
