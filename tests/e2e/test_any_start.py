@@ -13,7 +13,7 @@ import time
 import unittest
 
 import needs
-from cluster import Cluster, processes_of
+from cluster import Cluster, processes_of, remove_cgroups_of, remove_network_of
 from container_boxes import serve_images, service
 from load import Load
 from namespaces import Net, NetCluster
@@ -125,6 +125,8 @@ class Disks(BoxCase):
         shell("umount", "--lazy", self.node.data)
         shell("cp", "--sparse=always", image, self.folder / "after")
         self.mount("-o", "loop", self.folder / "after", self.node.data)
+        self.addCleanup(remove_network_of, self.node.data)  # Both read the identity, so they precede the unmount.
+        self.addCleanup(remove_cgroups_of, self.node.data)
         self.addCleanup(self.node.kill_box)
         self.node.start()
         self.assertEqual(self.inside("cat /app.conf"), "listen 80\n")
