@@ -104,7 +104,7 @@ TEST(ConcurrencyLimit, ReplicasOnSeveralBoxesThatShareOneDatabaseServeItsCapacit
           site.visitors = 100;
           site.Run(before_storm ? 5 : 1);
           ModelledSite::Seen seen = site.Run(60);
-          EXPECT_GT(seen.whole, 0.85 * 60 * site.Capacity());
+          EXPECT_GT(seen.whole, 0.9 * 60 * site.Capacity());
           EXPECT_LT(seen.inside_max, site.patience * site.Capacity());
         }
       }
