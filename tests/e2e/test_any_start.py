@@ -13,7 +13,7 @@ import time
 import unittest
 
 import needs
-from cluster import Cluster, processes_of, remove_cgroups_of, remove_network_of
+from cluster import Cluster, is_running, processes_of, remove_cgroups_of, remove_network_of
 from container_boxes import serve_images, service
 from load import Load
 from namespaces import Net, NetCluster
@@ -159,6 +159,25 @@ class Helpers(BoxCase):
             self.node.start()
             self.wait(lambda: running() == {str(program)}, "only the new file runs")
             self.assertEqual(load.stop()["failed"], 0)
+
+
+@long_only
+@needs.programs("etcd")
+class SlowHelpers(BoxCase):
+    SIZE, FIRST = 3, "127.77.8.1"
+
+    def test_the_object_store_and_etcd_are_replaced_if_they_hang(self):
+        self.cluster.start().wait_members(3)
+        self.deploy(service("app", "x-singleton: fence"))
+        self.node.cli("data", "put", str(self.folder / "compose.yaml"))
+        hung = {pid for pid in processes_of(self.node.data)
+                if os.path.realpath(f"/proc/{pid}/exe").endswith(("/etcd", "/homeostat-data"))}
+        self.assertEqual(len(hung), 2)
+        for pid in hung:
+            os.kill(pid, signal.SIGSTOP)
+        self.wait(lambda: not any(map(is_running, hung)), "both have ended")
+        self.wait(lambda: "compose.yaml" in self.node.cli("data", "ls"), "the store answers")
+        self.inside("true")
 
 
 class Removal(BoxCase):

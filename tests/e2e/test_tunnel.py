@@ -147,6 +147,17 @@ class Tunnel(Streams, unittest.TestCase):
         self.cluster.wait(lambda: not tunnels_of(second), PATIENCE, "a tunnel without files ends")
 
     @long_only
+    def test_a_tunnel_that_hangs_is_replaced_also_by_a_later_agent(self):
+        [node] = self.begin(1, "127.77.6.1")
+        server = self.offer(node)
+        self.reach(node, node)
+        self.open(node, server)
+        node.kill_agent()
+        os.kill(tunnels_of(node)[0], signal.SIGSTOP)
+        node.start()
+        self.assert_carries(*self.open(node, server))
+
+    @long_only
     def test_a_blocked_stream_lasts_and_one_to_a_silent_or_removed_box_ends(self):
         first, second, third = self.begin(3, "127.36.21.1")
         server = self.offer(first)

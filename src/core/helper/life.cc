@@ -8,12 +8,11 @@
 namespace hs {
 
 HelperStep HelperLife::Step(Time now, HelperState seen, bool child_runs) {
-  constexpr Duration kSilenceMax = 8s;
   constexpr Duration kLasted = 1s;
   if (seen == HelperState::kAbsent && child_runs && !served_) seen = HelperState::kRunning;
   served_ = served_ || seen == HelperState::kServing;
   silent_since_ = seen == HelperState::kSilent ? std::min(silent_since_, now) : kNever;
-  const bool stop = seen == HelperState::kUnfit || silent_since_ <= now - kSilenceMax;
+  const bool stop = seen == HelperState::kUnfit || silent_since_ <= now - patience_;
   const bool ran = std::exchange(runs_, seen != HelperState::kAbsent && !stop);
   if (runs_) return {};
   if (ran && served_ && now - started_at_ >= kLasted) {

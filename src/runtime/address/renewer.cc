@@ -130,15 +130,19 @@ RenewerLink::RenewerLink(std::string program, std::string socket_path)
 
 Result<void> RenewerLink::Tell(const std::vector<HeldAddress>& held, std::uint16_t door_port) {
   const std::string text = OrderText({door_port, held});
+  const bool unread = HasUnreadDatagram(socket_);
   const bool sent = SendUnix(socket_.get(), socket_path_, text);
   if (held.empty()) {
     helper_.Reset();
     return {};
   }
-  if (!helper_.Look(sent ? HelperState::kServing : HelperState::kAbsent).start)
-    return sent ? Result<void>{}
-                : Fail(Reaction::kRetryLater,
-                       "the process that renews the address exited, and is being restarted");
+  if (!helper_.Look(unread ? HelperState::kSilent
+                    : sent ? HelperState::kServing
+                           : HelperState::kAbsent)
+           .start)
+    return sent || unread ? Result<void>{}
+                          : Fail(Reaction::kRetryLater,
+                                 "the process that renews the address exited, and is being restarted");
   // The first order waits in the socket before the process starts.
   const Fd orders = BindUnix(socket_path_, SOCK_DGRAM);
   if (!orders || !SendUnix(socket_.get(), socket_path_, text))

@@ -33,7 +33,7 @@ class RenewerLink {
   std::string program_;
   std::string socket_path_;
   Fd socket_;
-  Helper helper_{Helper::Options{}};
+  Helper helper_{{.word = std::string(kRenewerFlag), .path = socket_path_}};
 };
 
 }  // namespace hs

@@ -81,7 +81,8 @@ struct DataProgram::Impl : std::enable_shared_from_this<Impl> {
   const std::string folder;
   const std::string program;
   Cluster cluster;
-  Helper helper{{.log = folder + "/log"}};
+  Helper helper{
+      {.log = folder + "/log", .patience = kDiskHelperPatience, .word = "/homeostat-data", .path = dir}};
   Fd socket{::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0)};
   boost::asio::steady_timer timer;
   Watched news;
@@ -96,6 +97,7 @@ struct DataProgram::Impl : std::enable_shared_from_this<Impl> {
   std::string told;
   std::uint64_t told_mark = 0;
   Time told_at{};
+  Time knock_due{};
   Time looked_at{};
   std::size_t boxes = 0;
 };
@@ -263,6 +265,11 @@ void DataProgram::Impl::Tick() {
   if (rests) return glance.needed ? Wake() : Arm(kLook);
   if (!glance.informed) return Arm(kEndLook);
   if (told.empty() || glance.mark != told_mark || now - told_at >= kTellAll) TellWorld(now, glance.mark);
+  if (now >= knock_due) {
+    const HelperState seen = helper.Knock(folder + "/" + kAgentSocket);
+    if (seen != HelperState::kRunning) knock_due = now + kLook;
+    if (seen != HelperState::kRunning && helper.Look(seen).stop) told.clear();
+  }
   if (waits_until != Time{}) PassWaiting(now);
   if (waits_until == Time{}) return Arm(kLook);
   // A start takes 10 ms. One on a busy box is asked for less often.
@@ -281,7 +288,6 @@ void DataProgram::Impl::TellWorld(Time now, std::uint64_t mark) {
     if (!Tell(kWorldWord, bytes)) return errno == EAGAIN ? void() : Launch(now);
     told = std::move(bytes);
     told_at = now;
-    helper.Look(HelperState::kServing);
   }
   told_mark = mark;
 }

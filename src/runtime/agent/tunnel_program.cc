@@ -24,7 +24,7 @@ TunnelProgram::TunnelProgram(boost::asio::io_context& loop, const std::string& d
       timer_(loop),
       world_(tunnel::ParseWorld(ReadFile(folder_ + "/" + tunnel::kWorldFile).value_or(""))
                  .value_or(tunnel::World{})),
-      helper_({.log = folder_ + "/" + tunnel::kLogFile}) {
+      helper_({.log = folder_ + "/" + tunnel::kLogFile, .word = tunnel::kProgram, .path = data_dir_}) {
   Arm(kTunnelLookSoon);
 }
 
@@ -63,7 +63,8 @@ void TunnelProgram::Tick() {
   const Result<void> told = UpdateFile(folder_ + "/" + tunnel::kWorldFile, TextOf(world_));
   if (!told && told.error().message != trouble_) Log("tunnel: {}", told.error().message);
   trouble_ = told ? "" : told.error().message;
-  if (!helper_.Look(runs ? HelperState::kServing : HelperState::kAbsent).start) return;
+  if (!helper_.Look(runs ? helper_.Knock(folder_ + "/" + tunnel::kSocketFile) : HelperState::kAbsent).start)
+    return;
   const auto started = helper_.Start({.argv = {world_.program_dir + "/" + tunnel::kProgram, data_dir_}});
   if (!started) Log("homeostat-tunnel does not start: {}", started.error().message);
 }

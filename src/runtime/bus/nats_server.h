@@ -18,7 +18,9 @@ class NatsServer {
  public:
   // `folder` is absolute.
   NatsServer(std::string folder, NodeId self)
-      : folder_(std::move(folder)), self_(self), process_({folder_ + "/log", folder_ + "/lock"}) {}
+      : folder_(std::move(folder)),
+        self_(self),
+        process_({.log = folder_ + "/log", .pid_lock = folder_ + "/lock", .renews = true}) {}
 
   Helper& process() { return process_; }
   // As the user `nats` or the door's user, where the agent is root.

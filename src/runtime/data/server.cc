@@ -17,6 +17,7 @@
 #include "runtime/crypto/token.h"
 #include "runtime/data/talk/hand_over.h"
 #include "runtime/os/fd.h"
+#include "runtime/os/other_process.h"
 #include "runtime/transport/sockets.h"
 #include "wire/data/world_codec.h"
 
@@ -199,8 +200,9 @@ bool DataServer::TakeFromAgent() {
 void DataServer::TakeWorld(const std::string& bytes) {
   const auto world = DecodeWorld(bytes);
   if (!world || world->program != ProgramMark("/proc/self/exe") ||
-      certificate_ != ProgramMark(dir_ + "/../node.crt")) {
-    // Another release, or this box has another id by now: the agent starts anew as soon as this is gone.
+      certificate_ != ProgramMark(dir_ + "/../node.crt") ||
+      (connections_ == 0 && RunsReplacedCode(::getpid()))) {
+    // Another release or library, or this box has another id by now: the agent starts anew as soon as this is gone.
     ::kill(::getpid(), SIGTERM);
     return;
   }

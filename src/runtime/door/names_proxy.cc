@@ -1,6 +1,7 @@
 #include "runtime/door/names_proxy.h"
 
 #include <fmt/format.h>
+#include <signal.h>
 
 #include <algorithm>
 #include <boost/asio/co_spawn.hpp>
@@ -16,12 +17,14 @@
 #include <optional>
 #include <utility>
 
+#include "core/helper/life.h"
 #include "runtime/door/control.h"
 #include "runtime/door/ending.h"
 #include "runtime/door/files.h"
 #include "runtime/door/server_counts.h"
 #include "runtime/door/starting.h"
 #include "runtime/door/waiting.h"
+#include "runtime/os/clock.h"
 #include "runtime/os/files.h"
 #include "runtime/os/spawn.h"
 #include "runtime/transport/sockets.h"
@@ -89,6 +92,7 @@ struct NamesProxy::Impl : std::enable_shared_from_this<Impl> {
   std::string loaded;          // the configuration that HAProxy runs; empty: not known to run
   std::string reported = "?";  // the last word to on_status
   std::optional<Wall::time_point> silent_since;
+  HelperLife worker_life{{}, kNamesSilence};
   pid_t watched = 0;
   pid_t worker = 0;                  // of the last round
   bool deletes = false;              // a server waits for the end of its last connection
@@ -229,7 +233,7 @@ awaitable<NamesProxy::Impl::Next> NamesProxy::Impl::Converge(const NamesTable& t
     co_return co_await Start(table);
   }
   silent_since.reset();
-  worker = processes->worker;
+  if (std::exchange(worker, processes->worker) != processes->worker) worker_life.Reset();
   if (std::exchange(watched, processes->master) != processes->master)
     asio::co_spawn(io, Watch(watched), asio::detached);
   if (loaded.empty()) loaded = ReadFile(ConfigPath(config.haproxy)).value_or("");  // of an earlier agent
@@ -334,6 +338,9 @@ awaitable<Result<void>> NamesProxy::Impl::Reload(const NamesTable& table, const 
 awaitable<NamesProxy::Impl::Next> NamesProxy::Impl::AdjustServers(const NamesTable& table) {
   const Result<std::string> answer = co_await AskWorker("show servers state");
   Result<Backends> have = answer ? ParseServersState(*answer) : std::unexpected(answer.error());
+  // The master ends with its worker, and is started afresh.
+  if (worker_life.Step(MonotonicNow(), answer ? HelperState::kServing : HelperState::kSilent, false).stop)
+    kill(worker, SIGKILL);
   if (!have) co_return std::unexpected(have.error());
   for (const std::string& name : BackendNamesOf(loaded)) (*have)[name];
   Backends wanted = NamedBackendsOf(table);

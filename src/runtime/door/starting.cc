@@ -3,7 +3,6 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
-#include <algorithm>
 #include <boost/asio/redirect_error.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/this_coro.hpp>
@@ -11,9 +10,9 @@
 #include <chrono>
 #include <cstdlib>
 
-#include "base/text.h"
 #include "runtime/door/control.h"
 #include "runtime/os/files.h"
+#include "runtime/os/other_process.h"
 #include "runtime/os/run_async.h"
 
 namespace hs {
@@ -27,17 +26,6 @@ constexpr Duration kStartReloadTimeout = 10s;
 constexpr Duration kReloadPoll = 10ms;
 // The master starts itself afresh at a reload, and forgets who was asking: ask again soon.
 constexpr Duration kReloadPollTimeout = 100ms;
-
-// proc(5): a line of `maps` has the permissions, and ends with the path and a mark if that file was unlinked.
-bool RunsReplacedCode(pid_t master) {
-  constexpr std::string_view kUnlinked = " (deleted)";
-  const std::string maps = ReadFile(fmt::format("/proc/{}/maps", master)).value_or("");
-  return std::ranges::any_of(Split(maps, '\n'), [&](std::string_view line) {
-    if (!line.ends_with(kUnlinked) || !line.contains(" r-xp ") || !line.contains('/')) return false;
-    line.remove_suffix(kUnlinked.size());
-    return access(std::string(line.substr(line.find('/'))).c_str(), F_OK) == 0;
-  });
-}
 
 }  // namespace
 

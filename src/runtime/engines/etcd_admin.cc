@@ -62,6 +62,10 @@ Result<EngineListing::Gate> ReadEtcdGate(const std::string& folder, const std::s
   return GateIn(etcd::PostOnce(folder, socket, "/v3/kv/range", GateRequest(), kAdminTimeout), generation);
 }
 
+bool IsEtcdAlive(const std::string& folder, const std::string& socket) {
+  return etcd::PostOnce(folder, socket, "/v3/maintenance/status", "{}", kAdminTimeout).has_value();
+}
+
 // etcd 3.4 lists members from its own memory. After a linearizable read that is up to date.
 Result<EtcdList> ListEtcd(const std::string& folder, const MemberList& member_list, NodeId self) {
   const auto read = etcd::Post(folder, EtcdClientSockets(member_list, self), "/v3/kv/range", GateRequest(),

@@ -28,6 +28,8 @@ struct EtcdList {
 // A linearizable read, so it fails without a majority. Fails too when the members are those of another generation.
 Result<EngineListing::Gate> ReadEtcdGate(const std::string& folder, const std::string& socket,
                                          std::uint64_t generation);
+// Returns whether the member answers a request that needs no majority.
+bool IsEtcdAlive(const std::string& folder, const std::string& socket);
 Result<EtcdList> ListEtcd(const std::string& folder, const MemberList& member_list, NodeId self);
 Result<void> ChangeEtcd(const std::string& folder, const EtcdList& list, const EngineChange& change);
 

@@ -77,7 +77,11 @@ std::string OwnBoxName(const EngineFacts& facts) {
 EtcdDriver::EtcdDriver(std::string data_directory)
     : data_directory_(std::move(data_directory)),
       folder_(etcd::FolderIn(data_directory_)),
-      process_({folder_ + "/log", folder_ + "/lock", kEtcdRestartPause}) {}
+      process_({.log = folder_ + "/log",
+                .pid_lock = folder_ + "/lock",
+                .pause = kEtcdRestartPause,
+                .patience = kDiskHelperPatience,
+                .renews = true}) {}
 
 // A member that has lost its log has forgotten its votes, so the file `seat` alone does not count.
 // A log that cannot be looked at is not known to be lost.
@@ -195,7 +199,9 @@ Result<void> EtcdDriver::Start(const EngineFacts& facts, const MemberDuty& duty,
 void EtcdDriver::Probe(const EngineMember& member, EngineStatus& status) {
   const auto gate = ReadEtcdGate(folder_, EtcdClientSocket(member), status.generation);
   const Time now = ReadClocks().mono;
-  process_.Look(gate ? HelperState::kServing : HelperState::kRunning);
+  // etcd answers no client until it has first joined a majority.
+  const bool hangs = !gate && served_at_ != Time{} && !IsEtcdAlive(folder_, EtcdClientSocket(member));
+  process_.Look(gate ? HelperState::kServing : hangs ? HelperState::kSilent : HelperState::kRunning);
   if (gate) {
     served_at_ = now;
     failure_.clear();

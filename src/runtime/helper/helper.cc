@@ -1,8 +1,11 @@
 #include "runtime/helper/helper.h"
 
+#include <linux/sockios.h>
 #include <poll.h>
 #include <signal.h>
 #include <sys/file.h>
+#include <sys/ioctl.h>
+#include <sys/socket.h>
 #include <sys/wait.h>
 
 #include <algorithm>
@@ -13,8 +16,13 @@
 #include <fstream>
 #include <thread>
 
+#include "base/text.h"
 #include "runtime/agent/clock.h"
 #include "runtime/os/fd.h"
+#include "runtime/os/files.h"
+#include "runtime/os/other_process.h"
+#include "runtime/os/run.h"
+#include "runtime/os/unix_socket.h"
 
 namespace hs {
 namespace {
@@ -29,6 +37,11 @@ constexpr std::string_view kStartLine = "homeostat: the agent starts this progra
 constexpr const char* kLockScript = R"(echo $$ >&3 && cd "$0" && exec "$@")";
 
 }  // namespace
+
+bool HasUnreadDatagram(const Fd& sender) {
+  int bytes = 0;
+  return ::ioctl(sender.get(), SIOCOUTQ, &bytes) == 0 && bytes > 0;
+}
 
 pid_t Helper::Pid() {
   std::erase_if(unreaped_, [](pid_t child) { return ::waitpid(child, nullptr, WNOHANG) != 0; });
@@ -48,12 +61,46 @@ bool Helper::IsOutdated(const std::string& program) {
          fs::exists(program, error) && !fs::equivalent(runs, program, error);
 }
 
+bool Helper::IsRenewable(Time now) {
+  if (!options_.renews || now < renewal_due_) return false;
+  renewal_due_ = now + 1min;
+  const pid_t pid = Pid();
+  if (!RunsReplacedCode(pid)) return false;
+  const fs::path process = "/proc/" + std::to_string(pid);
+  const std::string program = ReadFile(process / "cmdline").value_or("");
+  const std::string variables = ReadFile(process / "environ").value_or("");
+  std::vector<std::string> environment;
+  for (const std::string_view variable : Split(variables, '\0'))
+    if (!variable.empty()) environment.emplace_back(variable);
+  return RunChecked({program.substr(0, program.find('\0')), "--version"},
+                    {.timeout = 10s, .environment = environment})
+      .has_value();
+}
+
+HelperState Helper::Knock(const std::string& socket) {
+  if (!knocks_) knocks_ = Fd(::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0));
+  if (HasUnreadDatagram(knocks_)) return HelperState::kSilent;
+  if (SendUnix(knocks_.get(), socket, "")) return HelperState::kServing;
+  return errno == EAGAIN ? HelperState::kSilent : HelperState::kRunning;
+}
+
+// The wait is short, because the agent's loop calls this. A start that comes too early is repeated.
+void Helper::Kill() {
+  const pid_t pid = FindProcess(options_.word, options_.path);
+  const Fd process(OpenPidfd(pid));
+  pollfd end{process.get(), POLLIN, 0};
+  if (pid != 0 && ::kill(pid, SIGKILL) == 0) ::poll(&end, 1, 100);
+}
+
 HelperStep Helper::Look(HelperState seen) {
   std::error_code error;
   if (fs::file_size(options_.log, error) > kHelperLogMax && !error) fs::resize_file(options_.log, 0, error);
   const bool child_runs = Pid() != 0 && child_ != 0;
-  const HelperStep step = life_.Step(ReadClocks().mono, seen, child_runs);
-  if (step.stop) Stop();
+  const Time now = ReadClocks().mono;
+  if (seen == HelperState::kServing && IsRenewable(now)) seen = HelperState::kUnfit;
+  const HelperStep step = life_.Step(now, seen, child_runs);
+  if (step.stop && options_.path.empty()) Stop();
+  if (step.stop && !options_.path.empty()) Kill();
   return step;
 }
 

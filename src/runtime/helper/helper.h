@@ -8,9 +8,13 @@
 #include <vector>
 
 #include "core/helper/life.h"
+#include "runtime/os/fd.h"
 #include "runtime/os/spawn.h"
 
 namespace hs {
+
+// Returns whether a datagram that this Unix socket has sent still waits for its receiver.
+bool HasUnreadDatagram(const Fd& sender);
 
 class Helper {
  public:
@@ -18,13 +22,19 @@ class Helper {
     std::string log{};       // its output is appended here; emptied above 4 MiB. Empty: there is none
     std::string pid_lock{};  // it holds flock(2) on this file, which has its pid. Empty: there is none
     Duration pause{};        // the least time from an end to the next start
+    Duration patience = kHelperPatience;
+    // It is restarted within a minute after an update of its program or a library, if the new one answers `--version`.
+    bool renews = false;
+    std::string word{}, path{};  // They identify a process without `pid_lock`, as in FindProcess.
   };
-  explicit Helper(Options options) : options_(std::move(options)), life_(options_.pause) {}
+  explicit Helper(Options options) : options_(std::move(options)), life_(options_.pause, options_.patience) {}
 
   // Of the last start, or of the holder of the lock. 0: neither runs.
   pid_t Pid();
   // Whether an adopted process runs a file that `program` has replaced, or that of another installation.
   bool IsOutdated(const std::string& program);
+  // Probes a running program by an empty datagram to its socket. It is silent until it has read the previous one.
+  HelperState Knock(const std::string& socket);
   // Takes what the caller has found, and carries out `stop`. The caller carries out `start`.
   HelperStep Look(HelperState seen);
 
@@ -43,8 +53,13 @@ class Helper {
   std::string LastLine() const;
 
  private:
+  bool IsRenewable(Time now);
+  void Kill();
+
   Options options_;
   HelperLife life_;
+  Fd knocks_;
+  Time renewal_due_{};
   bool adopts_ = true;           // this object has started none
   pid_t child_ = 0;              // of the last start
   std::vector<pid_t> unreaped_;  // all children

@@ -47,6 +47,23 @@ TEST_F(Helpers, TheNextAgentAdoptsItAndReplacesItAfterAnUpgrade) {
   EXPECT_TRUE(Soon([&] { return first_.Pid() == 0; }));
 }
 
+TEST_F(Helpers, AnUpdatedProgramTakesOverOnlyIfItStarts) {
+  const std::string program = folder_ + "/sleep";
+  fs::copy_file("/bin/sleep", program);
+  ASSERT_TRUE(first_.StartUnderLock({.argv = {program, "100"}}));
+  ASSERT_TRUE(
+      Soon([&] { return fs::equivalent("/proc/" + std::to_string(first_.Pid()) + "/exe", program); }));
+  const auto renews = [&] {
+    return Helper({.pid_lock = options_.pid_lock, .renews = true}).Look(HelperState::kServing).stop;
+  };
+  EXPECT_FALSE(renews());
+  for (const bool works : {false, true}) {
+    fs::remove(program);
+    fs::copy_file(works ? "/bin/sleep" : "/bin/false", program);
+    EXPECT_EQ(renews(), works);
+  }
+}
+
 TEST_F(Helpers, TheLogNamesTheCauseOfTheLastEndAndStaysSmall) {
   const auto last_line = [&](const std::string& script) {
     EXPECT_TRUE(first_.Start({.argv = {"/bin/sh", "-c", script}}));

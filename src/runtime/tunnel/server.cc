@@ -9,6 +9,7 @@
 
 #include "runtime/data/talk/hand_over.h"
 #include "runtime/os/files.h"
+#include "runtime/os/other_process.h"
 #include "runtime/transport/sockets.h"
 #include "runtime/tunnel/files/folder.h"
 #include "runtime/tunnel/listeners.h"
@@ -121,7 +122,7 @@ class Server {
   void HandOver() {
     const std::string program_dir = shared_->settings.Get()->world.program_dir;
     const std::string next = ProgramMark(program_dir + "/" + kProgram);
-    if (next.empty() || next == own_mark_) return;
+    if (next.empty() || (next == own_mark_ && !RunsReplacedCode(::getpid()))) return;
     listeners_.Follow({});
     agent_.Close();
     lock_.Close();
