@@ -33,7 +33,9 @@ else()
   add_library(hs_program_support OBJECT cmake/arc4random.c)
 endif()
 
-# hs_program(NAME FILE... DEPS target...): a program that is installed on boxes.
+# hs_program(NAME FILE... DEPS target...): a program that is installed on boxes. The target system-programs links it
+# once more into bin-system, with the system's OpenSSL and libarchive.
+add_custom_target(system-programs)
 function(hs_program name)
   cmake_parse_arguments(ARG "" "" "DEPS" ${ARGN})
   list(TRANSFORM ARG_UNPARSED_ARGUMENTS PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/ OUTPUT_VARIABLE files)
@@ -41,6 +43,13 @@ function(hs_program name)
   hs_small_units(${name} ${name} 10 ${files})
   hs_compile_as(${name} edge)
   target_link_libraries(${name} PRIVATE hs_program_support ${ARG_DEPS})
+  add_executable(${name}-system EXCLUDE_FROM_ALL $<TARGET_OBJECTS:${name}>)
+  set_target_properties(${name}-system PROPERTIES HS_SYSTEM_LIBRARIES ON LINKER_LANGUAGE CXX OUTPUT_NAME ${name}
+                        SKIP_BUILD_RPATH ON RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin-system)
+  # The system's libraries must not bind to our own zlib and zstd, whose versions may differ.
+  target_link_options(${name}-system PRIVATE -Wl,--as-needed,--exclude-libs,ALL)
+  target_link_libraries(${name}-system PRIVATE hs_program_support ${ARG_DEPS})
+  add_dependencies(system-programs ${name}-system)
 endfunction()
 
 # hs_optimized_first(PROGRAM): links the optimized libraries (precompiled.cmake) before all else. The linker keeps the first copy of

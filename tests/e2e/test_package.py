@@ -59,6 +59,12 @@ class Package(unittest.TestCase):
         self.assertEqual(self.read("DEBIAN/conffiles"), "/etc/homeostat/homeostat.conf\n")
         self.assertRegex(self.read("DEBIAN/control"), r"(?m)^Depends: .*libc6 .*haproxy")
 
+    def test_the_programs_use_the_systems_openssl_and_libarchive(self) -> None:
+        for program, symbol in (("homeostat", "SSL_read"), ("homeostat-tunnel", "SSL_read"), ("homeostat-data", "SSL_read"),
+                                ("homeostat-resolver", "EVP_DecryptUpdate"), ("homeostat-bundle", "archive_read_new")):
+            self.assertIn(f" U {symbol}", self.run_in("nm", "-D", f"{self.root}/usr/lib/homeostat/{program}").stdout, program)
+        self.assertRegex(self.read("DEBIAN/control"), r"(?m)^Depends: .*libssl3 .*libarchive13 ")
+
     def test_a_build_on_debian_12_runs_with_the_glibc_of_ubuntu_22_04(self) -> None:
         built_with = int(os.confstr("CS_GNU_LIBC_VERSION").split(".")[1])
         allowed = 35 if built_with == 36 else built_with
