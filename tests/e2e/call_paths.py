@@ -3,12 +3,14 @@
 The path is judged from outside. If a socket of the caller's box is the other end of the caller's socket, the proxy has the call.
 """
 
+import concurrent.futures
 import contextlib
 import dataclasses
 import re
 import select
 import socket
-from collections.abc import Iterable, Iterator
+import threading
+from collections.abc import Callable, Iterable, Iterator
 
 from cluster import Node
 from container_boxes import Boxes, on, service
@@ -75,6 +77,24 @@ def outcome(caller: Place, address: str, port: int = ECHO_PORT) -> bytes | str:
         return "refused"
     except ConnectionError:
         return "closed"
+
+
+@contextlib.contextmanager
+def repeating(action: Callable[[], object]) -> Iterator[None]:
+    """Repeats an action in a thread until the block ends, and raises what it raised."""
+    done = threading.Event()
+
+    def repeat() -> None:
+        while not done.wait(0.02):
+            action()
+        action()
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        repeated = pool.submit(repeat)
+        try:
+            yield
+        finally:
+            done.set()
+        repeated.result()
 
 
 class PathsCase(Boxes):

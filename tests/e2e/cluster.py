@@ -175,7 +175,8 @@ def remove_network_of(data):
         subprocess.run(["nft", "delete", "table", "inet", f"hs_{node}_door"], stderr=subprocess.DEVNULL, check=False)
     if os.path.exists(f"/sys/class/net/hs-{node}"):
         subprocess.run(["ip", "link", "delete", f"hs-{node}"], check=False)
-        subprocess.run(["nft", "delete", "table", "ip", f"hs_{node}_ports"], stderr=subprocess.DEVNULL, check=False)
+        for part in ("ports", "resets"):
+            subprocess.run(["nft", "delete", "table", "ip", f"hs_{node}_{part}"], stderr=subprocess.DEVNULL, check=False)
         subprocess.run(["nft", "delete", "table", "ip", f"hs_{node}"], check=False)
         for words in (["nft", "delete", "table", "inet", f"hs_{node}"], ["nft", "delete", "table", "ip", f"hs_{node}_calls"],
                       *(["ip", "rule", "delete", "iif", f"hs-{node}{end}"] for end in ("", "", "t"))):

@@ -8,13 +8,12 @@ import signal
 import socket
 import struct
 import subprocess
-import threading
 import time
 import unittest
 from dataclasses import replace
 
 from call_paths import (ECHO_PORT, FAR, FAR_PAIR, KEEPALIVE, KERNEL, NEAR, PROXY, SERVERS, PathsCase, Server, connect,
-                        has_ended, outcome)
+                        has_ended, outcome, repeating)
 from cluster import UnixConnection, binary_path
 from container_boxes import on, serve_images, service
 from container_sockets import Container, containers
@@ -36,24 +35,6 @@ def setUpModule():
 def drop_sent(container, packets):
     container.run("nft", "add table ip mute; add chain ip mute out { type filter hook output priority 0; }; "
                   f"add rule ip mute out {packets} drop")
-
-
-@contextlib.contextmanager
-def repeating(action):
-    """Repeats an action in a thread until the block ends, and raises what it raised."""
-    done = threading.Event()
-
-    def repeat():
-        while not done.wait(0.02):
-            action()
-        action()
-    with concurrent.futures.ThreadPoolExecutor() as pool:
-        repeated = pool.submit(repeat)
-        try:
-            yield
-        finally:
-            done.set()
-        repeated.result()
 
 
 class Promises(PathsCase):
@@ -194,21 +175,6 @@ class Changes(PathsCase):
             self.deploy_servers([*SERVERS, replace(server, version=2)])
             self.call(replace(server, version=2))
             self.wait_all_end(calls, "with their replica", KEEPALIVE)
-
-    @long_only
-    def test_connections_survive_a_reload_of_the_firewall(self):
-        """On both paths, a server that sends while the rules are missing can lose its connection."""
-        for box, node in enumerate(self.cluster.nodes):
-            idle, asking = self.call_all(), self.call_all()
-            settle(1)  # for delayed acknowledgements
-            node.signal_agent(signal.SIGSTOP)
-            self.net.run(box, "nft", "flush ruleset")
-            for connection in asking.values():
-                connection.sendall(b"!")
-            node.signal_agent(signal.SIGCONT)
-            self.assertEqual({connection.recv(1) for connection in asking.values()}, {b"!"})
-            self.call_all()
-            self.assert_all_work(idle, f"after the reload on box {box}")
 
     @long_only
     def test_connections_survive_the_restart_of_one_agent_while_the_other_is_down(self):

@@ -3,13 +3,14 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/network/absent_boxes.h"
 #include "core/network/kept_addresses.h"
 
 namespace hs {
 namespace {
 
-// The carrier reports silence after 10 s, so connections survive a network partition of 20 s.
-constexpr Duration kCallsOutlastSilence = 10s;
+// The carrier reports silence after 10 s.
+constexpr Duration kCallsOutlastSilence = kCallsOutlastBox - 10s;
 // A replica that its box no longer reports may still be stopping. Its exit normally closes its connections.
 constexpr Duration kCallsOutlastAbsence = 2min;
 

@@ -5,6 +5,8 @@
 #include <functional>
 #include <tuple>
 
+#include "core/network/absent_boxes.h"
+
 namespace hs {
 namespace {
 
@@ -97,6 +99,41 @@ TEST_F(CallPaths, AnUnreachableBoxLosesItsClientsBeforeItsOwnCalls) {
   EXPECT_FALSE(tracker_.IsAlive(kDb));
 }
 
+TEST_F(CallPaths, BoxesAreAwaitedIfHalfOfThemGoAtOnce) {
+  MemberTable members;
+  std::set<NodeId> absent;
+  const auto awaited = [&](std::uint8_t box, MemberState state) {
+    members[Box(box)].state = state;
+    return (absent = FindAbsentBoxes(now_, members, absent)).size();
+  };
+  EXPECT_EQ(awaited(1, MemberState::kAlive) + awaited(3, MemberState::kAlive), 0U);
+  EXPECT_EQ(awaited(2, MemberState::kUnreachable), 0U);
+  EXPECT_EQ(awaited(3, MemberState::kSuspect), 1U);
+  EXPECT_EQ(awaited(3, MemberState::kAlive), 1U);
+  now_ += kCallsOutlastBox;
+  EXPECT_EQ(awaited(3, MemberState::kSuspect), 0U);
+}
+
+TEST_F(CallPaths, OnlyTheCallsOfAnOnlyReplicaWaitForItsBox) {
+  std::vector<DesiredService> services;
+  std::set<NodeId> absent;
+  const std::vector<std::tuple<const char*, std::function<void()>, ServerState>> rows = {
+      {"a cache", [] {}, ServerState::kDrain},
+      {"its box has been away for long", [&] { absent.clear(); }, ServerState::kDown},
+      {"another replica is as good", [&] { services[0].replicas = 2; }, ServerState::kDown},
+      {"a web app", [&] { services[0].spec.http.emplace(); }, ServerState::kDown},
+      {"its volume has moved", [&] { services[0].spec.mounts.emplace_back(); }, ServerState::kDown}};
+  db().servers[0].state = ServerState::kDown;
+  for (const auto& [why, change, expected] : rows) {
+    services.assign(1, {});
+    services[0].spec.name = "db";
+    services[0].replicas = 1;
+    absent = {Box(2)};
+    change();
+    EXPECT_EQ(AwaitAbsentBoxes(table_, services, absent).services[0].servers[0].state, expected) << why;
+  }
+}
+
 TEST_F(CallPaths, AResetWaitsUntilTheProxyHasLeftTheUnreachableBox) {
   EXPECT_FALSE(ProxyTriesUnreachable(table_, kDb, true));
   db().replicas[0].reachable = false;
@@ -112,7 +149,7 @@ TEST_F(CallPaths, ConnectionsSurviveEachShortSilence) {
     EXPECT_EQ(After(1s), Ended{});
     facts_.silent = {Box(2)};
     EXPECT_EQ(After(1s), Ended{});
-    EXPECT_EQ(After(9s), Ended{});
+    EXPECT_EQ(After(19s), Ended{});
   }
   EXPECT_EQ(After(1s), (Ended{{kDb}, {kDb}}));
 }

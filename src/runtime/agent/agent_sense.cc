@@ -43,7 +43,7 @@ void Agent::DoHousekeeping(Time now) {
   volumes_->Look();
   audit_->Look();
   record_->Poll();
-  proxies_->TellWays();
+  proxies_->FollowMembers();
   disk_.PruneLogs(now);
   PollSyslog();
   copies_->Beat();

@@ -11,6 +11,7 @@
 #include "core/door/door_table.h"
 #include "core/model/notes.h"
 #include "core/model/numbered.h"
+#include "core/network/absent_boxes.h"
 #include "core/network/call_paths.h"
 #include "core/network/names.h"
 #include "runtime/agent/log.h"
@@ -46,6 +47,12 @@ bool HasRead(const std::string& dir, const std::string& trusted) {
   std::error_code unknown;
   const auto written = std::filesystem::last_write_time(ConfigPath(config), unknown);
   return !unknown && std::filesystem::file_time_type::clock::now() - written > kReloaded;
+}
+
+bool MayFilterPackets(const ServiceSpec& spec) {
+  const auto allows = [](const std::string& name) { return name.ends_with("NET_ADMIN") || name == "ALL"; };
+  return spec.container &&
+         (spec.container->privileged || std::ranges::any_of(spec.container->cap_add, allows));
 }
 
 }  // namespace
@@ -125,6 +132,7 @@ Result<std::uint16_t> Proxies::PrepareNames(const DoorPorts& ports, const AgentO
   if (const Result<Subnet> range = ParseContainerRange(options.container_range)) network.range = *range;
   const Result<std::uint16_t> port = names_->Prepare(std::move(network));
   if (!port) return std::unexpected(port.error());
+  if (auto written = WriteCarrierKeys(); !written) return std::unexpected(written.error());
   connections_.Watch(names_->network()->call_meter());
   for (const DoorConfig* proxy : {&config_, &config.haproxy}) {
     if (const auto listens = connections_.Listen(*proxy); !listens)
@@ -206,6 +214,14 @@ Result<void> Proxies::WriteTrustedFile() const {
   return directory_.Write(std::filesystem::path(TrustedFile()).filename().string(), both);
 }
 
+Result<void> Proxies::WriteCarrierKeys() const {
+  const std::string path = directory_.PathOf("network") + "/" + kCarrierKeysFile;
+  if (identity_.other)
+    return ReplaceFile(path, identity_.gossip_secret + identity_.other->keys.gossip_secret, 0600);
+  if (unlink(path.c_str()) != 0 && access(path.c_str(), F_OK) == 0) return SystemError(path);
+  return {};
+}
+
 bool Proxies::HaveReadAuthorities() const {
   return HasRead(directory_.PathOf("door"), TrustedFile()) &&
          (!HasNames(table_) || HasRead(directory_.PathOf("names"), TrustedFile()));
@@ -238,27 +254,37 @@ void Proxies::Apply() {
   }
   TellWays();
   std::map<std::string, std::uint16_t> http_ports;
+  std::set<std::string> self_filtering;
   for (const DesiredService& service : box_.node().Services()) {
     const ServiceSpec& spec = service.spec;
+    if (MayFilterPackets(spec))
+      self_filtering.insert(
+          {spec.name, spec.set.name, spec.network_mode.substr(spec.network_mode.find(':') + 1)});
     if (config_.door && spec.container && !spec.ports.empty() && spec.http_protocol == HttpProtocol::kHttp1)
       http_ports[IsNumberOfSet(spec) ? spec.set.name : spec.name] = spec.container->port;
   }
   names_->proxy().SetHttpPorts(std::move(http_ports));
-  names_->Apply(table);
+  absent_ = FindAbsentBoxes(ReadClocks().mono, box_.node().Members(), absent_);
+  names_->Apply(AwaitAbsentBoxes(table, box_.node().Services(), absent_));
+  names_->SetSelfFiltering(std::move(self_filtering));
   table = ForDoor(std::move(table), config_.door.port);
   has_services_ = !table.services.empty();
   const bool needed = NeedsHaproxy(box_.node().Services(), table, static_cast<bool>(config_.door));
   door_->Apply(std::move(table), needed);
 }
 
-// With each table, and each second.
+void Proxies::FollowMembers() {
+  if (!absent_.empty() && absent_ != FindAbsentBoxes(ReadClocks().mono, box_.node().Members(), absent_))
+    return Apply();
+  TellWays();
+}
+
 void Proxies::TellWays() {
   if (!HasNames(table_)) return;
   if (HasConfinedContainers(table_)) {
     if (const auto first = IpAddress::Parse(ReadFile(directory_.PathOf("network/range")).value_or("")))
       door_->Confine(AddressPlan{NumberOf(*first)}.Closed().ToString());
   }
-  constexpr Duration kLostAfter = 20s;  // connections outlast a shorter cut
   const Time now = ReadClocks().mono;
   const Member* const self = box_.node().Members().Find(identity_.node);
   if (self != nullptr) {
@@ -278,7 +304,7 @@ void Proxies::TellWays() {
         // A box behind NAT pings its relays, so that they know where it is.
         .watched = self != nullptr && std::ranges::binary_search(self->meta->relays, id),
         .name = BoxName(member),
-        .lost = member.state == MemberState::kUnreachable && now - member.state_since >= kLostAfter,
+        .lost = member.state == MemberState::kUnreachable && now - member.state_since >= kCallsOutlastBox,
         .agent_down = member.state == MemberState::kAgentDown};
     const auto detour = std::ranges::lower_bound(detours, box.id, {}, &Detour::peer);
     if (detour != detours.end() && detour->peer == id) {

@@ -29,8 +29,8 @@ class Proxies {
   void Do(const ReleaseRequests& output);
   // The last table again, with the present tunnels.
   void Apply();
-  void TellWays();
-  void MeasureUse();  // once a second
+  void FollowMembers();  // once a second
+  void MeasureUse();     // once a second
   // Once, when the node runs. `changed` is called when DoorTrouble() changes.
   void GuardDoor(std::string box_name, std::function<void()> changed);
   std::optional<Condition> DoorTrouble() const { return guard_ ? guard_->trouble() : std::nullopt; }
@@ -41,11 +41,14 @@ class Proxies {
   HaproxyDoor& door() { return *door_; }
   ServiceNames& names() { return *names_; }
   const DoorConfig& door_config() const { return config_; }
+  const DoorTable& table() const { return table_; }
   bool door_has_services() const { return has_services_; }
 
  private:
   std::string ReadKinds(const std::string& name) const;
   void WriteKinds(const std::string& name, std::string text);
+  void TellWays();
+  Result<void> WriteCarrierKeys() const;
   WakeGate& GateOf(GateProxy proxy);
   void ConnectGate(GateProxy proxy);
   Result<void> MakeDoorKey(const std::string& file, bool below);
@@ -57,7 +60,8 @@ class Proxies {
   const DataDir& directory_;
   const Identity& identity_;
   DoorConfig config_;
-  DoorTable table_;  // as the node gave it
+  DoorTable table_;          // as the node gave it
+  std::set<NodeId> absent_;  // as of the last Apply
   bool has_services_ = false;
   bool is_conntrack_sized_ = false;
   Pacer idle_{box_.loop(), 8, 5ms};  // drained replicas that have nothing left to do

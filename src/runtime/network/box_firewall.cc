@@ -9,7 +9,9 @@
 #include <fstream>
 #include <utility>
 
+#include "runtime/network/kernel_changes.h"
 #include "runtime/network/netlink.h"
+#include "runtime/network/own_table.h"
 #include "runtime/network/rules.h"
 #include "runtime/os/run.h"
 
@@ -19,45 +21,15 @@ namespace {
 constexpr Duration kLegacyLook = 5s;  // iptables-legacy has no counter of changes
 constexpr Duration kListingPatience = 20s;
 
-// Rises with every change of any nftables table.
-std::optional<std::uint32_t> RulesGeneration() {
-  Result<Netlink> kernel = Netlink::Open(NETLINK_NETFILTER);
-  if (!kernel) return std::nullopt;
-  std::optional<std::uint32_t> generation;
-  const nfgenmsg header{AF_UNSPEC, NFNETLINK_V0, 0};
-  (void)kernel->List({NFNL_SUBSYS_NFTABLES << 8 | NFT_MSG_GETGEN, NLM_F_ACK, header},
-                     [&](const nlmsghdr& message) {
-                       const NetlinkAttributes found = AttributesOf(message, sizeof header);
-                       if (found[NFTA_GEN_ID].size() == 4) generation = found.As<std::uint32_t>(NFTA_GEN_ID);
-                     });
-  return generation;
-}
-
-Fd SubscribeToRuleChanges() {
-  Fd changes(socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, NETLINK_NETFILTER));
-  if (!changes) return {};
-  const sockaddr_nl group{AF_NETLINK, 0, 0, 1U << (NFNLGRP_NFTABLES - 1)};
-  if (bind(changes.get(), reinterpret_cast<const sockaddr*>(&group), sizeof group) != 0) return {};
-  const int bytes = 2 << 20;
-  setsockopt(changes.get(), SOL_SOCKET, SO_RCVBUFFORCE, &bytes, sizeof bytes);
-  return changes;
-}
-
 // Reads all waiting notifications. Returns true if some were lost, or one is about a table that no agent owns.
 bool TakeForeignRuleChanges(const Fd& changes) {
   bool foreign = false;
-  alignas(nlmsghdr) char buffer[16384];
-  while (true) {
-    ssize_t left = recv(changes.get(), buffer, sizeof buffer, 0);
-    if (left < 0 && errno != ENOBUFS) return foreign || errno != EAGAIN;
-    for (auto* message = reinterpret_cast<nlmsghdr*>(buffer); NLMSG_OK(message, left);
-         message = NLMSG_NEXT(message, left)) {
-      if (NFNL_MSG_TYPE(message->nlmsg_type) == NFT_MSG_NEWGEN) continue;
-      // Chains, rules, sets, elements and objects name their table in the same attribute.
-      if (!AttributesOf(*message, sizeof(nfgenmsg))[NFTA_TABLE_NAME].starts_with("hs_")) foreign = true;
-    }
-    if (left != 0) foreign = true;
-  }
+  const bool whole = ReadNotifications(changes.get(), [&](const nlmsghdr& message) {
+    if (NFNL_MSG_TYPE(message.nlmsg_type) == NFT_MSG_NEWGEN) return;
+    // Chains, rules, sets, elements and objects name their table in the same attribute.
+    if (!AttributesOf(message, sizeof(nfgenmsg))[NFTA_TABLE_NAME].starts_with("hs_")) foreign = true;
+  });
+  return foreign || !whole;
 }
 
 // Listing a table that is not loaded would load it.
@@ -104,7 +76,7 @@ Result<firewall::Ruleset> ReadBoxRules() {
 }
 
 bool BoxFirewall::Read() {
-  changes_ = SubscribeToRuleChanges();
+  changes_ = SubscribeToTableChanges();
   generation_ = RulesGeneration();
   const Result<std::string> listing = NftListing();
   if (!listing) {

@@ -18,8 +18,6 @@ namespace {
 
 constexpr std::uint32_t kCallRulePriority = 105;  // after the rule for addresses on other boxes
 
-std::uint32_t CallRouteTableOf(NodeId node) { return RouteTableOf(node) + (1U << 24); }
-
 NetlinkMessage CallRoutingRule(bool add, const std::string& interface, std::uint8_t action,
                                std::uint8_t tos) {
   fib_rule_hdr header{};
@@ -33,6 +31,8 @@ NetlinkMessage CallRoutingRule(bool add, const std::string& interface, std::uint
 }
 
 }  // namespace
+
+std::uint32_t CallRouteTableOf(NodeId node) { return RouteTableOf(node) + (1U << 24); }
 
 Result<CallPort> FindCallPort(const std::string& wire, const std::string& netns) {
   CallPort port{if_nametoindex(wire.c_str())};

@@ -13,6 +13,8 @@
 
 namespace hs {
 
+std::uint32_t CallRouteTableOf(NodeId node);
+
 struct CallPort {
   unsigned index = 0;                       // of the veth's end on the box
   std::array<unsigned char, 6> hardware{};  // the MAC address of its end in the container

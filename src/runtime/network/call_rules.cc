@@ -7,8 +7,6 @@
 #include <linux/netfilter/nf_tables.h>
 #include <linux/netfilter/nfnetlink.h>
 
-#include <algorithm>
-
 #include "runtime/network/netlink.h"
 
 namespace hs {
@@ -153,12 +151,8 @@ Result<SetCounters> ReadSetCounters(const std::string& table, const std::string&
   question.PutText(NFTA_SET_ELEM_LIST_TABLE, table).PutText(NFTA_SET_ELEM_LIST_SET, set);
   SetCounters counters;
   const Result<void> listed = kernel->List(question, [&](const nlmsghdr& message) {
-    NetlinkAttributes rest = AttributesOf(message, sizeof header).Inside(NFTA_SET_ELEM_LIST_ELEMENTS);
-    while (!rest[NFTA_LIST_ELEM].empty()) {
-      const NetlinkAttributes element = rest.Inside(NFTA_LIST_ELEM);
-      ReadSetCounter(element, counters);
-      rest.bytes.remove_prefix(std::min(sizeof(nlattr) + element.bytes.size(), rest.bytes.size()));
-    }
+    const NetlinkAttributes all = AttributesOf(message, sizeof header).Inside(NFTA_SET_ELEM_LIST_ELEMENTS);
+    for (const NetlinkAttributes element : all.All(NFTA_LIST_ELEM)) ReadSetCounter(element, counters);
   });
   if (!listed) return std::unexpected(listed.error());
   return counters;

@@ -40,7 +40,7 @@ inline std::string CallTableOf(const Rules& rules) { return rules.table + "_call
 // Returns input for `nft -f` that replaces the table with one without pairs. Open connections stay.
 std::string RenderCallTable(const Rules& rules);
 // Changes the pairs and targets in one transaction. Returns false if the kernel does not have `before`.
-bool ChangeCallElements(const std::string& table, const CallRules& before, const CallRules& after);
+bool ChangeCallElements(OwnTable& table, const CallRules& before, const CallRules& after);
 
 struct SetCounter {
   std::uint64_t packets = 0;

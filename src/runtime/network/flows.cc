@@ -144,6 +144,24 @@ Result<std::vector<CallFlow>> ListCallFlows(std::uint32_t mark, std::uint32_t ma
   return flows;
 }
 
+void SkipWindowChecks(const std::function<bool(const CallFlow&)>& matches) {
+  Result<Netlink> kernel = Netlink::Open(NETLINK_NETFILTER);
+  const Result<std::vector<CallFlow>> flows = ListCallFlows(0, 0);
+  if (!kernel || !flows) return;
+  constexpr nf_ct_tcp_flags kLiberal{IP_CT_TCP_FLAG_BE_LIBERAL, IP_CT_TCP_FLAG_BE_LIBERAL};
+  for (const CallFlow& flow : *flows) {
+    if (!flow.established || !matches(flow)) continue;
+    NetlinkMessage change = FlowMessage(IPCTNL_MSG_CT_NEW, flow.key);
+    const std::size_t protocol = change.Open(CTA_PROTOINFO | NLA_F_NESTED);
+    const std::size_t tcp = change.Open(CTA_PROTOINFO_TCP | NLA_F_NESTED);
+    change.PutNumber(CTA_PROTOINFO_TCP_FLAGS_ORIGINAL, kLiberal)
+        .PutNumber(CTA_PROTOINFO_TCP_FLAGS_REPLY, kLiberal);
+    change.Close(tcp);
+    change.Close(protocol);
+    (void)kernel->Do(change, "a flow");
+  }
+}
+
 void ForgetCallFlows(const std::vector<CallFlow>& flows) {
   Result<Netlink> kernel = Netlink::Open(NETLINK_NETFILTER);
   if (!kernel) return;

@@ -39,6 +39,9 @@ struct CallFlow {
 // Lists the entries whose mark has the value `mark` in the bits of `mask`.
 Result<std::vector<CallFlow>> ListCallFlows(std::uint32_t mark, std::uint32_t mask);
 void ForgetCallFlows(const std::vector<CallFlow>& flows);
+// Turns conntrack's window check off for the open TCP connections that match. After a time without rules, conntrack guesses the
+// windows from the next packets. If those are retransmissions, it finds all later packets invalid, and the connection hangs.
+void SkipWindowChecks(const std::function<bool(const CallFlow&)>& matches);
 
 using SocketEnds = std::pair<Endpoint, Endpoint>;  // local and remote
 // Aborts these TCP connections of the thread's network namespace, unless the remote end has closed them.

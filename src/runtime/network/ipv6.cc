@@ -121,7 +121,7 @@ Result<void> Ipv6WayOut::Keep(const std::string& table, const std::string& bridg
   const int forwarding = Ipv6Setting("all/forwarding");
   std::string rules =
       RenderIpv6Rules(table, bridge, gateway, forwarding == 0 || forwarding == kIpv6ForContainers);
-  if (rules != loaded_ || !HasTable(table, true)) {
+  if (rules != loaded_ || !table_.IsIntact()) {
     // A container must not become the box's router.
     SetIpv6(bridge + "/accept_ra", 0);
     SetIpv6(bridge + "/accept_dad", 0);
@@ -130,7 +130,7 @@ Result<void> Ipv6WayOut::Keep(const std::string& table, const std::string& bridg
     if (!kernel) return std::unexpected(kernel.error());
     const NetlinkMessage address = Ipv6AddressMessage(if_nametoindex(bridge.c_str()), gateway, 64);
     if (auto given = kernel->Do(address, "cannot give the bridge an IPv6 address"); !given) return given;
-    if (auto applied = LoadRules(rules); !applied) return applied;
+    if (auto applied = table_.Load(table, rules, true); !applied) return applied;
     loaded_ = std::move(rules);
   }
   if (forwarding != 0 || !BoxHasIpv6()) return {};

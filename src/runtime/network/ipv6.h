@@ -11,6 +11,7 @@
 #include "base/endpoint.h"
 #include "base/ids.h"
 #include "base/result.h"
+#include "runtime/network/own_table.h"
 
 namespace hs {
 
@@ -35,6 +36,7 @@ class Ipv6WayOut {
 
  private:
   std::string loaded_;
+  OwnTable table_;
 };
 
 }  // namespace hs

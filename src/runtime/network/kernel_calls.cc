@@ -81,7 +81,7 @@ Result<void> KernelCalls::Load(const CallScene& scene) {
     return Fail(Reaction::kRetryLater, "the kernel cannot reset connections (CONFIG_INET_DIAG_DESTROY)");
   if (const auto flows = ListOwnCallFlows(scene.rules, false); !flows) return std::unexpected(flows.error());
   if (auto added = SetCallRoutingRules(scene.addresses.self, scene.rules, true); !added) return added;
-  return LoadRules(RenderCallTable(scene.rules));
+  return table_.Load(CallTableOf(scene.rules), RenderCallTable(scene.rules));
 }
 
 void KernelCalls::Prepare(const CallScene& scene) {
@@ -175,7 +175,7 @@ void KernelCalls::ChoosePaths(const CallScene& scene) {
           .append(path) += '\n';
   }
   if (loaded_ && wanted != applied_) {
-    loaded_ = ChangeCallElements(CallTableOf(scene.rules), applied_, wanted);
+    loaded_ = ChangeCallElements(table_, applied_, wanted);
     applied_ = std::move(wanted);
     if (!loaded_) return LoadIfNeeded(scene);  // An empty table is safe, and the next Repair fills it.
   }
@@ -262,7 +262,7 @@ bool KernelCalls::Repair(const CallScene& scene) {
   const bool was_usable = loaded_ && !blocked_;
   const auto lingered = ends_.Lingering();
   const NodeId self = scene.addresses.self;
-  loaded_ = loaded_ && HasTable(CallTableOf(scene.rules)) && SetCallRoutingRules(self, scene.rules, true);
+  loaded_ = loaded_ && table_.IsIntact() && SetCallRoutingRules(self, scene.rules, true);
   Prepare(scene);
   const auto lost_routes =
       std::erase_if(ports_, [&](const auto& port) { return !RouteCallsTo(self, port.first, port.second); });

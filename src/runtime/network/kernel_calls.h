@@ -57,6 +57,7 @@ class KernelCalls {
   bool enabled_ = true;
   bool blocked_ = false;
   std::optional<bool> used_;  // This agent or an earlier one has loaded the table.
+  OwnTable table_;
   bool loaded_ = false;
   std::string problem_;  // why the table is not loaded
   Time retry_at_{};

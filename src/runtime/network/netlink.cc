@@ -73,9 +73,46 @@ std::string_view NetlinkAttributes::operator[](std::size_t type) const {
   return {};
 }
 
+std::vector<NetlinkAttributes> NetlinkAttributes::All(std::size_t type) const {
+  std::vector<NetlinkAttributes> all;
+  for (NetlinkAttributes rest = *this; !rest[type].empty();) {
+    all.push_back(rest.Inside(type));
+    rest.bytes.remove_prefix(std::min(sizeof(nlattr) + all.back().bytes.size(), rest.bytes.size()));
+  }
+  return all;
+}
+
+std::string_view NetlinkAttributes::Text(std::size_t type) const {
+  const std::string_view raw = (*this)[type];
+  return raw.substr(0, raw.find('\0'));
+}
+
 NetlinkAttributes AttributesOf(const nlmsghdr& message, std::size_t header_size) {
   const std::string_view all(reinterpret_cast<const char*>(&message), message.nlmsg_len);
   return {all.substr(std::min<std::size_t>(NLMSG_SPACE(header_size), all.size()))};
+}
+
+Fd SubscribeToNetlink(int protocol, std::uint32_t groups) {
+  Fd changes(socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, protocol));
+  if (!changes) return {};
+  const sockaddr_nl name{AF_NETLINK, 0, 0, groups};
+  if (bind(changes.get(), reinterpret_cast<const sockaddr*>(&name), sizeof name) != 0) return {};
+  const int bytes = 2 << 20;
+  setsockopt(changes.get(), SOL_SOCKET, SO_RCVBUFFORCE, &bytes, sizeof bytes);
+  return changes;
+}
+
+bool ReadNotifications(int socket, const std::function<void(const nlmsghdr&)>& each) {
+  bool whole = true;
+  alignas(nlmsghdr) char buffer[16384];
+  while (true) {
+    ssize_t left = recv(socket, buffer, sizeof buffer, 0);
+    if (left < 0 && errno != ENOBUFS) return whole && errno == EAGAIN;
+    for (auto* message = reinterpret_cast<nlmsghdr*>(buffer); NLMSG_OK(message, left);
+         message = NLMSG_NEXT(message, left))
+      each(*message);
+    if (left != 0) whole = false;
+  }
 }
 
 Result<Netlink> Netlink::Open(int protocol) {

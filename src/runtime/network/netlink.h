@@ -54,6 +54,8 @@ struct NetlinkAttributes {
 
   std::string_view operator[](std::size_t type) const;  // empty: there is none
   NetlinkAttributes Inside(std::size_t type) const { return {(*this)[type]}; }
+  std::vector<NetlinkAttributes> All(std::size_t type) const;  // of a list that has only this type
+  std::string_view Text(std::size_t type) const;               // without its closing zero
   // Zeros where it is missing or has another size.
   template <typename Value>
   Value As(std::size_t type) const {
@@ -64,6 +66,11 @@ struct NetlinkAttributes {
   }
 };
 NetlinkAttributes AttributesOf(const nlmsghdr& message, std::size_t header_size);
+
+// Returns a socket that receives the notifications of the groups in the bit mask, or a closed one.
+Fd SubscribeToNetlink(int protocol, std::uint32_t groups);
+// Reads all notifications that wait. Returns false if some were lost.
+bool ReadNotifications(int socket, const std::function<void(const nlmsghdr&)>& each);
 
 class Netlink {
  public:

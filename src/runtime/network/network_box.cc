@@ -60,6 +60,7 @@ void NetworkHost::Impl::TellTroubles() {
   std::vector<Condition> found;
   for (const std::string& trouble : box_firewall.troubles()) found.emplace_back(trouble);
   for (std::string& trouble : CarrierTroubles()) found.push_back(std::move(trouble));
+  for (std::string& trouble : PathTroubles()) found.push_back(std::move(trouble));
   for (std::string& trouble : AddressTroubles()) found.push_back(std::move(trouble));
   if (!ipv6_problem.empty())
     found.push_back({"containers cannot reach external networks over IPv6: " + ipv6_problem,

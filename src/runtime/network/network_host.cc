@@ -104,7 +104,8 @@ Result<void> NetworkHost::Impl::Prepare() {
   // Rules of an earlier agent hold until this one knows who serves where.
   inherited = HasTable(rules.table);
   KeepForwarding();
-  if (auto applied = inherited ? Result<void>{} : ApplyRules(rules); !applied) return applied;
+  if (auto applied = inherited ? Result<void>{} : own_table.Load(rules.table, RenderRules(rules)); !applied)
+    return applied;
   (void)KeepFirewall();
   // Version 0.2 gave its containers no way to their neighbours.
   for (const auto& [id, one] : attached) {
@@ -150,7 +151,7 @@ Result<Attached> NetworkHost::Impl::Place(ReplicaId id, const ServiceSpec& spec,
   return fresh;
 }
 
-Result<void> NetworkHost::Impl::PlugInWire(ReplicaId id, const Attached& fresh, int mtu) {
+Wire NetworkHost::Impl::WireFor(ReplicaId id, const Attached& fresh, int mtu) const {
   Wire wire;
   wire.netns = NamespaceOf(id);
   wire.bridge = rules.bridge;
@@ -160,6 +161,11 @@ Result<void> NetworkHost::Impl::PlugInWire(ReplicaId id, const Attached& fresh, 
   wire.gateway = rules.plan.Gateway();
   wire.mtu = mtu;
   wire.routed = std::ranges::binary_search(table.reserved, NumberOf(wire.address));
+  return wire;
+}
+
+Result<void> NetworkHost::Impl::PlugInWire(ReplicaId id, const Attached& fresh, int mtu) {
+  const Wire wire = WireFor(id, fresh, mtu);
   Result<void> done = PlugIn(wire);
   if (done && wire.bits != 32) done = RouteNeighboursByBox(wire.netns, rules.plan.Replicas(), wire.gateway);
   // A box on which IPv6 is turned off runs it without, and KeepIpv6 says so.

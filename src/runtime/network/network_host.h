@@ -20,6 +20,7 @@
 #include <memory>
 #include <optional>
 #include <set>
+#include <stop_token>
 #include <string>
 #include <vector>
 
@@ -31,6 +32,7 @@
 #include "core/model/workload.h"
 #include "runtime/door/names_config.h"
 #include "runtime/network/carrier/files.h"
+#include "runtime/network/kernel_changes.h"
 #include "runtime/network/wires.h"
 
 namespace hs {
@@ -89,9 +91,12 @@ class NetworkHost {
   CallMeter& call_meter();
   // For good (the node leaves): no replica, bridge, rule or resolver of this agent stays.
   void Clear();
-  // Puts the rules back if somebody has removed them, follows changes of the box's firewalls, interfaces and
+  // Restores the rules, routes and interfaces that another program has changed. Follows changes of the box's firewalls and
   // resolv.conf, and starts the resolver if it has ended.
-  void Repair();
+  void Repair(const KernelChanges& changes = {});
+  // Probes one round of paths (core/network/path_watch.h), and may block for seconds. The containers of the services in
+  // `self_filtering` may have a firewall of their own, so no probe starts or ends there.
+  void Probe(const std::set<std::string>& self_filtering, const std::stop_token& stop);
   // What keeps the containers' traffic from passing, with the remedy. Does not block; for any thread.
   std::vector<Condition> Troubles() const;
 

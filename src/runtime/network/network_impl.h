@@ -17,7 +17,9 @@
 #include "runtime/network/kernel_calls.h"
 #include "runtime/network/lines.h"
 #include "runtime/network/network_host.h"
+#include "runtime/network/path_probe.h"
 #include "runtime/network/port_checker.h"
+#include "runtime/network/reset_filter.h"
 #include "runtime/network/rules.h"
 
 namespace hs {
@@ -49,6 +51,7 @@ struct NetworkHost::Impl {
   bool HasAskedRange() const { return !options.range || options.range->Overlaps(rules.plan.Range()); }
   Result<void> TakeFreeRange(std::uint64_t seed);
   Result<void> Connect(ReplicaId id, const Attached& attached, int mtu);
+  Wire WireFor(ReplicaId id, const Attached& attached, int mtu) const;
   Result<void> PlugInWire(ReplicaId id, const Attached& attached, int mtu);
   // Gives it another address in the namespace that it has.
   Result<void> Renumber(ReplicaId id, const ServiceSpec& spec);
@@ -111,13 +114,20 @@ struct NetworkHost::Impl {
   // Whether the firewall may have changed.
   bool KeepFirewall();
 
+  // ---- repairs (network_repair.cc) and probes (network_probes.cc)
+  Result<void> RestoreWireOf(ReplicaId id, const Attached& one);
+  void RepairWires(const KernelChanges& changes);
+  void RepairTables();
+  std::map<BoxPath, PathProbe> PlanProbes(const std::set<std::string>& self_filtering);
+  std::vector<std::string> PathTroubles() const;
+
   // Returns when it has looked for changes. It is silent if that takes over a second.
   HelperState KnockAtResolver() const;
   void WakeResolver();
 
   std::mutex mutex;
   NetworkOptions options;
-  Helper resolver{{.pid_lock = std::filesystem::absolute(options.dir / "resolver.lock")}};
+  Helper resolver{{.pid_lock = std::filesystem::absolute(options.dir / "resolver.lock"), .renews = true}};
   std::string tag;
   bool prepared = false;
   Rules rules;
@@ -146,6 +156,14 @@ struct NetworkHost::Impl {
 
   std::unique_ptr<PortChecker> port_checker;
   std::chrono::steady_clock::time_point port_checker_due;  // its next start after a failed one
+
+  OwnTable own_table;
+  ResetFilter reset_filter;
+  bool wires_known = false;  // The bridge and all veths have been restored since the last doubt.
+  std::string wires_problem;
+  PathWatch path_watch;
+  std::size_t probe_round = 0;
+  bool resolver_fails = false;
 
   Ipv6WayOut ipv6;
   std::string ipv6_problem;

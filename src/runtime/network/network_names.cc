@@ -12,6 +12,7 @@
 #include "core/network/names.h"
 #include "core/network/peers.h"
 #include "runtime/network/container_routes.h"
+#include "runtime/network/flows.h"
 #include "runtime/network/forwarding.h"
 #include "runtime/network/network_impl.h"
 #include "runtime/network/resolv_files.h"
@@ -163,10 +164,16 @@ void NetworkHost::Impl::RefreshRules() {
 }
 
 void NetworkHost::Impl::ReplaceRules(const Rules& before) {
-  const bool were_known = rules_known;
-  // Somebody may have removed them. Where that fails, Repair() tries again.
-  rules_known = (rules_known && ChangeElements(before, rules)) || ApplyRules(rules).has_value();
+  const bool changed = rules_known && ChangeElements(own_table, before, rules);
+  const bool were_known = changed || (rules_known && own_table.IsIntact());
+  // Another program may have removed them. If the load fails, Repair() tries again.
+  rules_known = changed || own_table.Load(rules.table, RenderRules(rules)).has_value();
   if (!were_known || !LeadDatagramsAlike(before, rules)) ForgetStaleUdpFlows(before, rules);
+  if (were_known || !rules_known || addresses.here.empty()) return;
+  SkipWindowChecks([&](const CallFlow& flow) {
+    return addresses.here.contains(NumberOf(flow.caller.ip)) ||
+           addresses.here.contains(NumberOf(flow.server.ip));
+  });
 }
 
 HelperState NetworkHost::Impl::KnockAtResolver() const {
@@ -178,7 +185,9 @@ HelperState NetworkHost::Impl::KnockAtResolver() const {
 
 void NetworkHost::Impl::WakeResolver() {
   if (options.resolver.empty()) return;
-  const HelperState seen = resolver.IsOutdated(options.resolver) ? HelperState::kUnfit : KnockAtResolver();
+  const bool unfit =
+      (std::exchange(resolver_fails, false) && resolver.Pid() != 0) || resolver.IsOutdated(options.resolver);
+  const HelperState seen = unfit ? HelperState::kUnfit : KnockAtResolver();
   if (!resolver.Look(seen).start) return;
   (void)resolver.StartDaemon({{options.resolver, options.dir, NamespacePrefix()}, OwnEnvironment()});
 }
@@ -258,29 +267,10 @@ void NetworkHost::Clear() {
   RemoveRules(impl_->PortCheckTable());
   impl_->ipv6.Remove(impl_->rules.table);
   RemoveLink(impl_->rules.bridge);
+  ResetFilter::Remove(impl_->rules);
   StopForwarding();
   RemoveRules(impl_->rules.table);  // last: it restricts forwarding
   impl_->prepared = false;
-}
-
-void NetworkHost::Repair() {
-  const std::lock_guard lock(impl_->mutex);
-  FollowBoxResolvConf(impl_->options.dir);
-  for (const auto& [id, replica] : impl_->attached)
-    if (!replica.asks.IsUnspecified()) RestoreResolvConfMount(impl_->options.dir, id);
-  impl_->RepairCarrier();
-  if (!impl_->prepared) return;
-  if (impl_->ReadPaths() || impl_->awaits_ports) impl_->RefreshRules();
-  if (!HasTable(impl_->rules.table)) impl_->rules_known = false;
-  if (impl_->port_checker) impl_->port_checker->Repair();
-  impl_->KeepForwarding();
-  impl_->KeepIpv6();
-  if (impl_->told && impl_->calls.Repair(impl_->SceneOfCalls())) impl_->InstructCarrier();
-  if (impl_->told && !impl_->rules_known) {
-    impl_->rules_known = ApplyRules(impl_->rules).has_value();
-    ForgetStaleUdpFlows(impl_->rules, impl_->rules);
-  }
-  if (impl_->KeepFirewall()) impl_->RefreshRules();
 }
 
 }  // namespace hs

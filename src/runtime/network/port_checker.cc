@@ -67,12 +67,14 @@ Result<std::unique_ptr<PortChecker>> PortChecker::Start(const std::string& table
   if (!handshakes) return std::unexpected(handshakes.error());
   Fd stop(eventfd(0, EFD_CLOEXEC));
   if (!stop) return SystemError("cannot create an eventfd");
-  if (auto loaded = LoadRules(handshakes->RenderTable(table, proxy)); !loaded)
+  OwnTable own;
+  if (auto loaded = own.Load(table, handshakes->RenderTable(table, proxy)); !loaded)
     return std::unexpected(loaded.error());
-  return std::unique_ptr<PortChecker>(new PortChecker(table, proxy, std::move(*handshakes), std::move(stop)));
+  return std::unique_ptr<PortChecker>(
+      new PortChecker(std::move(own), proxy, std::move(*handshakes), std::move(stop)));
 }
 
-PortChecker::PortChecker(std::string table, const Endpoint& proxy, HeldHandshakes handshakes, Fd stop)
+PortChecker::PortChecker(OwnTable table, const Endpoint& proxy, HeldHandshakes handshakes, Fd stop)
     : table_(std::move(table)),
       proxy_(proxy),
       handshakes_(std::move(handshakes)),
@@ -80,7 +82,7 @@ PortChecker::PortChecker(std::string table, const Endpoint& proxy, HeldHandshake
       thread_([this] { Run(); }) {}
 
 PortChecker::~PortChecker() {
-  RemoveRules(table_);
+  RemoveRules(table_.name());
   eventfd_write(stop_.get(), 1);
   thread_.join();
 }
@@ -95,8 +97,8 @@ void PortChecker::Update(View view) {
   view_ = std::move(view);
 }
 
-void PortChecker::Repair() const {
-  if (!HasTable(table_)) (void)LoadRules(handshakes_.RenderTable(table_, proxy_));
+void PortChecker::Repair() {
+  if (!table_.IsIntact()) (void)table_.Load(table_.name(), handshakes_.RenderTable(table_.name(), proxy_));
 }
 
 void PortChecker::Run() {

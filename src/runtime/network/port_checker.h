@@ -18,6 +18,7 @@
 
 #include "core/network/port_probe.h"
 #include "runtime/network/held_handshakes.h"
+#include "runtime/network/own_table.h"
 
 namespace hs {
 
@@ -34,7 +35,7 @@ class PortChecker {
 
   void Update(View view);
   // Restores the table after a reload of the firewall.
-  void Repair() const;
+  void Repair();
 
  private:
   struct Probe {
@@ -51,7 +52,7 @@ class PortChecker {
     Duration next_round{};  // counted from `began`
   };
 
-  PortChecker(std::string table, const Endpoint& proxy, HeldHandshakes handshakes, Fd stop);
+  PortChecker(OwnTable table, const Endpoint& proxy, HeldHandshakes handshakes, Fd stop);
   void Run();
   Check BeginCheck(HeldHandshake held);
   static void SendProbes(Check& check);
@@ -59,7 +60,7 @@ class PortChecker {
   bool Advance(Check& check);
   void ReportRefusal(const Endpoint& service);
 
-  const std::string table_;
+  OwnTable table_;
   const Endpoint proxy_;
   const HeldHandshakes handshakes_;
   const Fd stop_;

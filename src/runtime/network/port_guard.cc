@@ -109,8 +109,8 @@ void PortGuard::Apply(Time now, std::set<IpAddress> members, std::set<std::uint1
   if (!changed && (now < look_at_ || (wanted.closed.empty() && !wanted.containers))) return;
   look_at_ = wanted.containers ? now : now + kGuardLook;  // their way out returns sooner than kGuardLook
   ports_ = wanted;
-  boost::asio::post(thread_, [wanted = std::move(wanted), changed] {
-    if (changed || !HasTable(wanted.table, true)) (void)LoadRules(RenderGuard(wanted));
+  boost::asio::post(thread_, [this, wanted = std::move(wanted), changed] {
+    if (changed || !table_.IsIntact()) (void)table_.Load(wanted.table, RenderGuard(wanted), true);
   });
 }
 

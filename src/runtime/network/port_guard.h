@@ -18,6 +18,7 @@
 #include "base/endpoint.h"
 #include "base/ids.h"
 #include "base/time.h"
+#include "runtime/network/own_table.h"
 
 namespace hs {
 
@@ -50,6 +51,7 @@ class PortGuard {
  private:
   GuardedPorts ports_;
   Time look_at_{};
+  OwnTable table_;  // Only the thread uses it.
   boost::asio::thread_pool thread_{1};
 };
 

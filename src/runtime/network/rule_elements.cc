@@ -32,6 +32,11 @@ SetElement ElementOf(const std::pair<const IpAddress, IpAddress>& entry) {
   return {{RawOf(entry.first)}, {RawOf(entry.second)}};
 }
 
+std::string ElementBytes(const std::vector<std::uint32_t>& numbers) {
+  if (numbers.empty()) return {};
+  return {reinterpret_cast<const char*>(numbers.data()), numbers.size() * sizeof(std::uint32_t)};
+}
+
 NetlinkMessage BatchEdge(std::uint16_t type) {
   const nfgenmsg header{AF_UNSPEC, NFNETLINK_V0, htons(NFNL_SUBSYS_NFTABLES)};
   return {type, 0, header};
@@ -64,7 +69,7 @@ NetlinkMessage SetChange(const std::string& table, const std::string& set,
 // One transaction: no packet sees a part of it.
 class ElementBatch {
  public:
-  explicit ElementBatch(std::string table) : table_(std::move(table)) {}
+  explicit ElementBatch(OwnTable& table) : table_(table) {}
 
   template <typename Set>
   void Change(const std::string& name, const Set& have, const Set& want) {
@@ -75,7 +80,9 @@ class ElementBatch {
   bool Commit() {
     Result<Netlink> kernel = Netlink::Open(NETLINK_NETFILTER);
     messages_.push_back(BatchEdge(NFNL_MSG_BATCH_END));
-    return kernel && kernel->DoAll(messages_, "cannot update the nftables rules for containers");
+    if (!kernel || !kernel->DoAll(messages_, "cannot update the nftables rules for containers")) return false;
+    table_.RecordChange(removed_, added_);
+    return true;
   }
 
  private:
@@ -86,21 +93,24 @@ class ElementBatch {
     std::set_difference(more.begin(), more.end(), less.begin(), less.end(), std::back_inserter(beyond));
     std::vector<SetElement> elements;
     for (const auto& one : beyond) elements.push_back(ElementOf(one));
+    for (const SetElement& one : elements)
+      (add ? added_ : removed_).push_back({name, ElementBytes(one.key), ElementBytes(one.value)});
     for (std::size_t first = 0; first < elements.size(); first += kElementsAtOnce) {
       const std::size_t count = std::min(elements.size() - first, kElementsAtOnce);
-      messages_.push_back(SetChange(table_, name, std::span(elements).subspan(first, count), add));
+      messages_.push_back(SetChange(table_.name(), name, std::span(elements).subspan(first, count), add));
     }
   }
 
-  std::string table_;
+  OwnTable& table_;
+  std::vector<OwnTable::Element> removed_, added_;
   std::vector<NetlinkMessage> messages_{BatchEdge(NFNL_MSG_BATCH_BEGIN)};
 };
 
 }  // namespace
 
-bool ChangeElements(const Rules& before, const Rules& after) {
+bool ChangeElements(OwnTable& table, const Rules& before, const Rules& after) {
   Rules changed = before;
-  ElementBatch batch(after.table);
+  ElementBatch batch(table);
   const auto change = [&](const std::string& name, auto& have, const auto& want) {
     batch.Change(name, have, want);
     have = want;
@@ -121,7 +131,7 @@ bool ChangeElements(const Rules& before, const Rules& after) {
   return changed == after && batch.Commit();
 }
 
-bool ChangeCallElements(const std::string& table, const CallRules& before, const CallRules& after) {
+bool ChangeCallElements(OwnTable& table, const CallRules& before, const CallRules& after) {
   ElementBatch batch(table);
   batch.Change("pairs", before.pairs, after.pairs);
   batch.Change("targets", before.targets, after.targets);

@@ -229,6 +229,7 @@ table ip {table} {{
     ip saddr . ip daddr @direct accept
     ip saddr . ip daddr @reach {to_proxy}
     ip saddr . ip daddr @peers {dnat}
+    iifname "{bridge}" ip daddr {probed} {dnat}
     ip saddr . ip daddr @reach {ping}
     ip saddr . ip daddr @reach meta l4proto udp dnat to ip daddr map @datagrams
     ip saddr . ip daddr @reach meta l4proto udp dnat to ip daddr map @far_datagrams
@@ -271,15 +272,13 @@ table ip {table} {{
       fmt::arg("host_ports", HostPortRules(rules.host_ports)),
       fmt::arg("serving", Elements(rules.serving, [](const IpAddress& ip) { return ip.ToString(); })),
       fmt::arg("datagrams", Elements(rules.datagrams, EntryText)), fmt::arg("to_proxy", to_proxy),
-      fmt::arg("dnat", dnat), fmt::arg("ping", ping), fmt::arg("udp", udp),
-      fmt::arg("onward", OnwardRules(rules.udp)), fmt::arg("services", services),
+      fmt::arg("dnat", dnat), fmt::arg("probed", rules.plan.Probed().ToString()), fmt::arg("ping", ping),
+      fmt::arg("udp", udp), fmt::arg("onward", OnwardRules(rules.udp)), fmt::arg("services", services),
       fmt::arg("open", rules.plan.Open().ToString()), fmt::arg("replicas", rules.plan.Replicas().ToString()),
       fmt::arg("bridge", rules.bridge),
       fmt::arg("closed", ClosedRules(rules.closed_udp, "udp") + ClosedRules(rules.guarded_tcp, "tcp")),
       fmt::arg("others", RenderRestriction(rules)));
 }
-
-Result<void> ApplyRules(const Rules& rules) { return RunNft({"-f", "-"}, RenderRules(rules)); }
 
 void RemoveRules(const std::string& table) {
   (void)RunNft({"-f", "-"}, fmt::format("table ip {0} {{ }}\ndelete table ip {0}\n", table));

@@ -18,6 +18,7 @@
 #include "base/endpoint.h"
 #include "base/result.h"
 #include "core/firewall/verdict.h"
+#include "runtime/network/own_table.h"
 #include "runtime/network/wires.h"
 
 namespace hs {
@@ -32,6 +33,7 @@ struct AddressPlan {
   Subnet Open() const { return {first, 18}; }                 // replicas that reach the outside
   Subnet Closed() const { return {first + (1U << 14), 18}; }  // those that do not
   Subnet Services() const { return {first + (1U << 15), 17}; }
+  IpAddress Probed() const { return AddressOf(Services().first); }  // leads to the proxy, and to no service
   friend bool operator==(const AddressPlan&, const AddressPlan&) = default;
 };
 
@@ -89,7 +91,6 @@ std::string RenderRules(const Rules& rules);
 // The part of it that restricts forwarding. Replaces that part alone.
 std::string RenderRestriction(const Rules& rules);
 
-Result<void> ApplyRules(const Rules& rules);
 void RemoveRules(const std::string& table);
 
 // In a container's namespace: questions to the resolver's usual port go to this one.
@@ -97,7 +98,7 @@ Result<void> LeadResolverTo(std::uint16_t port);
 
 // Brings the kernel from `before` to `after` without a program, where they differ only in the elements of sets. False: they
 // differ in more, or the table is gone.
-bool ChangeElements(const Rules& before, const Rules& after);
+bool ChangeElements(OwnTable& table, const Rules& before, const Rules& after);
 // The name of a network's set.
 std::string SetOfNetwork(const std::string& network);
 

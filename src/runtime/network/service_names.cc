@@ -11,7 +11,6 @@
 namespace hs {
 namespace {
 
-constexpr Duration kRulesLook = 2s;  // `nft flush ruleset` costs callers as long at most
 constexpr Duration kKernelDrainLook = 250ms;
 
 }  // namespace
@@ -19,8 +18,7 @@ constexpr Duration kKernelDrainLook = 250ms;
 ServiceNames::ServiceNames(boost::asio::io_context& io, NamesConfig proxy, OnProblem on_problem)
     : io_(io),
       on_problem_(on_problem),
-      proxy_(io, std::move(proxy), std::move(on_problem), [this](const NamesTable& table) { Open(table); }),
-      watch_(io) {}
+      proxy_(io, std::move(proxy), std::move(on_problem), [this](const NamesTable& table) { Open(table); }) {}
 
 ServiceNames::~ServiceNames() {
   *live_ = false;
@@ -38,6 +36,7 @@ Result<std::uint16_t> ServiceNames::Prepare(NetworkOptions network) {
   std::filesystem::create_directories(network.dir, error);
   (void)ReplaceFile(network.dir / "inbound",
                     Endpoint{config->haproxy.inbound_ip, config->inbound_port}.ToString(), 0640);
+  node_ = network.node;
   network_ = std::make_shared<NetworkHost>(std::move(network));
   return config->inbound_port;
 }
@@ -45,7 +44,11 @@ Result<std::uint16_t> ServiceNames::Prepare(NetworkOptions network) {
 void ServiceNames::Begin() {
   if (thread_) return;
   thread_.emplace(1);
-  Watch();
+  watch_.emplace(network_, node_);
+}
+
+void ServiceNames::SetSelfFiltering(std::set<std::string> services) {
+  if (watch_) watch_->SetSelfFiltering(std::move(services));
 }
 
 void ServiceNames::See(std::vector<CarrierBox> boxes, std::uint64_t relayed) {
@@ -117,7 +120,7 @@ void ServiceNames::Shutdown(std::function<void()> done) {
   // A table that comes later, or is at work, would make the network anew.
   *std::exchange(live_, std::make_shared<bool>(true)) = false;
   working_ = true;
-  watch_.cancel();
+  watch_.reset();
   if (!thread_) thread_.emplace(1);
   proxy_.Shutdown([this, live = live_, done = std::move(done)]() mutable {
     if (!*live) return;
@@ -135,15 +138,6 @@ void ServiceNames::Open(const NamesTable& table) {
   if (!working_ && table == proxy_.table())
     boost::asio::post(*thread_, [network = network_] { network->RecordProxyCurrent(); });
   boost::asio::post(*thread_, [network = network_, served = std::move(served)] { network->Open(served); });
-}
-
-void ServiceNames::Watch() {
-  watch_.expires_after(kRulesLook);
-  watch_.async_wait([this](const boost::system::error_code& cancelled) {
-    if (cancelled) return;
-    boost::asio::post(*thread_, [network = network_] { network->Repair(); });
-    Watch();
-  });
 }
 
 }  // namespace hs

@@ -14,6 +14,7 @@
 
 #include "runtime/door/names_proxy.h"
 #include "runtime/network/network_host.h"
+#include "runtime/network/network_watch.h"
 
 namespace hs {
 
@@ -45,6 +46,7 @@ class ServiceNames {
 
   // See NetworkHost.
   void EnableKernelCalls(bool enabled);
+  void SetSelfFiltering(std::set<std::string> services);
   // Calls `done` once neither the proxy nor the kernel carries a call to this replica.
   void WhenIdle(std::string server, std::function<void()> done);
   // The replica is gone for good.
@@ -57,7 +59,6 @@ class ServiceNames {
   void Begin();
   void Work();
   void Open(const NamesTable& table);
-  void Watch();
   void AwaitKernelCalls(ReplicaId id, std::function<void()> done);
 
   boost::asio::io_context& io_;
@@ -71,7 +72,8 @@ class ServiceNames {
   std::optional<DoorTable> next_;
   bool kernel_calls_ = true;
   bool working_ = false;
-  boost::asio::steady_timer watch_;
+  NodeId node_;
+  std::optional<NetworkWatch> watch_;
   std::shared_ptr<bool> live_ = std::make_shared<bool>(true);
   std::optional<boost::asio::thread_pool> thread_;  // from the first name on
 };

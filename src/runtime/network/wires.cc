@@ -82,10 +82,11 @@ NetlinkMessage DefaultRouteMessage(int index, const IpAddress& gateway) {
   return message;
 }
 
-NetlinkMessage HostRouteMessage(std::uint16_t type, std::uint16_t flags, int index, const IpAddress& to) {
+NetlinkMessage HostRouteMessage(std::uint16_t type, std::uint16_t flags, int index, const IpAddress& to,
+                                int bits = 32) {
   rtmsg header{};
   header.rtm_family = AF_INET;
-  header.rtm_dst_len = 32;
+  header.rtm_dst_len = static_cast<unsigned char>(bits);
   header.rtm_table = RT_TABLE_MAIN;
   header.rtm_protocol = RTPROT_BOOT;
   header.rtm_scope = RT_SCOPE_LINK;
@@ -178,6 +179,24 @@ int SmallestMtu() {
   }
   freeifaddrs(all);
   return least;
+}
+
+Result<void> AddBridgeRoute(Netlink& kernel, const NetlinkMessage& route, const std::string& to) {
+  int code = 0;
+  Result<void> done = kernel.Do(route, "cannot add the route to " + to, &code);
+  return code == EEXIST ? Result<void>{} : done;
+}
+
+Result<void> RouteToWire(Netlink& kernel, const Wire& wire, int bridge, std::uint16_t flags) {
+  if (!wire.routed && wire.bits != 32 && wire.mtu >= kUsualMtu) return {};
+  NetlinkMessage route = HostRouteMessage(RTM_NEWROUTE, NLM_F_CREATE | flags, bridge, wire.address);
+  if (wire.mtu < kUsualMtu) {
+    // The box then fragments larger packets or reports them to their sender. The wire would drop them silently.
+    const std::size_t metrics = route.Open(RTA_METRICS);
+    route.PutNumber(RTAX_MTU, wire.mtu);
+    route.Close(metrics);
+  }
+  return AddBridgeRoute(kernel, route, wire.address.ToString());
 }
 
 Subnet SubnetFrom(std::string_view raw, int bits) {
@@ -283,6 +302,18 @@ Result<bool> MakeBridge(const std::string& name, const IpAddress& address, int b
   return missing;
 }
 
+Result<void> RestoreBridge(const std::string& name, const IpAddress& address, const Subnet& range) {
+  if (const Result<bool> made = MakeBridge(name, address, range.bits); !made)
+    return std::unexpected(made.error());
+  Result<Netlink> kernel = Netlink::Open();
+  if (!kernel) return std::unexpected(kernel.error());
+  const auto index = static_cast<int>(if_nametoindex(name.c_str()));
+  return AddBridgeRoute(
+      *kernel,
+      HostRouteMessage(RTM_NEWROUTE, NLM_F_CREATE | NLM_F_EXCL, index, AddressOf(range.first), range.bits),
+      range.ToString());
+}
+
 void RemoveLink(const std::string& name) {
   const unsigned index = if_nametoindex(name.c_str());
   Result<Netlink> kernel = Netlink::Open();
@@ -359,15 +390,23 @@ Result<void> PlugIn(const Wire& wire) {
   forget.PutNumber(NDA_DST, htonl(NumberOf(wire.address)));
   (void)kernel->Do(forget, what);
   AwaitCarrier(wire.outside);
-  if (!wire.routed && wire.bits != 32 && wire.mtu >= kUsualMtu) return {};
-  NetlinkMessage route = HostRouteMessage(RTM_NEWROUTE, NLM_F_CREATE | NLM_F_REPLACE, bridge, wire.address);
-  if (wire.mtu < kUsualMtu) {
-    // The box then fragments larger packets or reports them to their sender. The wire would drop them silently.
-    const std::size_t metrics = route.Open(RTA_METRICS);
-    route.PutNumber(RTAX_MTU, wire.mtu);
-    route.Close(metrics);
-  }
-  return kernel->Do(route, what);
+  return RouteToWire(*kernel, wire, bridge, NLM_F_REPLACE);
+}
+
+Result<void> RestoreWire(Wire wire) {
+  Result<Netlink> kernel = Netlink::Open();
+  if (!kernel) return std::unexpected(kernel.error());
+  const auto bridge = static_cast<int>(if_nametoindex(wire.bridge.c_str()));
+  const auto outside = static_cast<int>(if_nametoindex(wire.outside.c_str()));
+  NetlinkMessage join = UpMessage(outside);
+  join.PutNumber(IFLA_MASTER, bridge);
+  if (auto done = kernel->DoAll({join, IsolateMessage(outside)}, "cannot reconnect " + wire.outside); !done)
+    return done;
+  (void)InNamespaceOf(wire.netns, [&]() -> Result<void> {
+    if (const int mtu = MtuOfInterface(kInside); mtu > 0) wire.mtu = mtu;
+    return {};
+  });
+  return RouteToWire(*kernel, wire, bridge, NLM_F_EXCL);
 }
 
 void RemoveRoute(const std::string& bridge, const IpAddress& address) {

@@ -45,6 +45,8 @@ DefaultRoute FindDefaultRoute();
 
 // Makes the bridge with this address where it is missing. True: it was.
 Result<bool> MakeBridge(const std::string& name, const IpAddress& address, int bits);
+// MakeBridge, which also adds the route to the bridge's range if that is missing.
+Result<void> RestoreBridge(const std::string& name, const IpAddress& address, const Subnet& range);
 void RemoveLink(const std::string& name);
 
 // A namespace with nothing but its loopback, kept by the file `path`.
@@ -67,6 +69,8 @@ struct Wire {
   bool routed = false;  // gets a route of its own, in place of one that another agent on this kernel has left
 };
 Result<void> PlugIn(const Wire& wire);
+// Puts an existing wire back on its bridge, with its route. It reads the MTU from the container.
+Result<void> RestoreWire(Wire wire);
 
 // What PlugIn made for an address alone.
 void RemoveRoute(const std::string& bridge, const IpAddress& address);

@@ -64,12 +64,13 @@ AeadKey GossipSeal::KeyFor(std::string_view sender_name) const {
 void GossipSeal::Seal(std::string_view content, std::string& datagram) {
   HS_CHECK(content.size() <= kContentMax);
   ++counter_;  // 2^48 datagrams last 8,900 years at a thousand a second
-  ByteWriter header;
-  header.Number(kSealVersion, 1);
-  header.Raw(self_name_);
-  header.Number(counter_, kCounterBytes);
-  datagram = header.Take();
-  const std::string associated = datagram;
+  std::array<char, kHeaderBytes> header{
+      kSealVersion};  // The carrier seals each packet, so nothing is allocated here.
+  self_name_.copy(header.data() + 1, kNameBytes);
+  for (std::size_t i = 0; i < kCounterBytes; ++i)
+    header[kHeaderBytes - 1 - i] = static_cast<char>(counter_ >> 8 * i);
+  const std::string_view associated(header.data(), header.size());
+  datagram = associated;
   const auto nonce = NonceOf(associated);
   self_key_.Seal({nonce.data(), nonce.size()}, associated, content, datagram);
 }

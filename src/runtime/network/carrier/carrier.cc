@@ -91,7 +91,7 @@ struct PacketCarrier::Impl {
       [this](std::string_view frame) { (void)!write(tun.fd(), frame.data(), frame.size()); }};
   std::string secret;
   std::optional<GossipSeal> sealer;
-  std::optional<GossipSeal> opener;
+  std::map<std::string, GossipSeal> openers;  // by secret
   std::uint64_t seals = 0;
   std::size_t packet_bytes_max = kPacketUsual;
   std::vector<std::string> troubles;
@@ -123,7 +123,13 @@ struct PacketCarrier::Impl {
   void ReadKey() {
     const std::string read = ReadFile(dir + "/../gossip.key").value_or("");
     if (read.empty() || self == 0) return;
-    if (read != secret) opener.emplace(read, orders.node, RandomBootId(), kCarrierPurpose);
+    std::set<std::string> accepted{read};
+    const std::string both = ReadFile(dir + "/" + kCarrierKeysFile).value_or("");
+    for (std::size_t i = 0; i + read.size() <= both.size(); i += read.size())
+      accepted.insert(both.substr(i, read.size()));
+    std::erase_if(openers, [&](const auto& entry) { return !accepted.contains(entry.first); });
+    for (const std::string& one : accepted)
+      if (!openers.contains(one)) openers.try_emplace(one, one, orders.node, RandomBootId(), kCarrierPurpose);
     if (read != secret || seals >= kSealsPerKey) {
       sealer.emplace(read, orders.node, RandomBootId(), kCarrierPurpose);
       seals = 0;
@@ -299,7 +305,9 @@ struct PacketCarrier::Impl {
   void FromBoxes() {
     const std::function<void(const Endpoint&, std::string_view)> take = [this](const Endpoint& from,
                                                                                std::string_view datagram) {
-      const std::optional<NodeId> sender = opener ? opener->Open(datagram, opened) : std::nullopt;
+      std::optional<NodeId> sender;
+      for (auto& entry : openers)
+        if (!sender) sender = entry.second.Open(datagram, opened);
       if (!sender) return;
       if (opened.starts_with(kCarrierRelayed)) return TakeRelayed(sender->Prefix64(), from, opened);
       Take(sender->Prefix64(), {}, from, opened);
@@ -312,8 +320,11 @@ struct PacketCarrier::Impl {
   [[noreturn]] void Run() {
     Clock::time_point next_tick = Clock::now() + kTickEvery;
     while (true) {
-      pollfd waits[] = {
-          {wake.get(), POLLIN, 0}, {tun.fd(), POLLIN, 0}, {udp.fd(), POLLIN, 0}, {ports.fd(), POLLIN, 0}};
+      pollfd waits[] = {{wake.get(), POLLIN, 0},
+                        {tun.fd(), POLLIN, 0},
+                        {udp.fd(), POLLIN, 0},
+                        {ports.fd(), POLLIN, 0},
+                        {tun.changes_fd(), POLLIN, 0}};
       const auto left = std::chrono::ceil<std::chrono::milliseconds>(next_tick - Clock::now());
       poll(waits, std::size(waits), static_cast<int>(std::max(left, 0ms).count()));
       now = Clock::now();
@@ -321,6 +332,7 @@ struct PacketCarrier::Impl {
       if ((waits[1].revents & POLLIN) != 0) FromContainers();
       if (waits[2].revents != 0) FromBoxes();
       if (waits[3].revents != 0) ports.Serve(now);
+      if (waits[4].revents != 0 && tun.HasLostRoutes()) Follow(false);
       if (eventfd_t count = 0; waits[0].revents != 0 && eventfd_read(wake.get(), &count) == 0) {
         ReadOrders();
         eventfd_write(followed.get(), 1);

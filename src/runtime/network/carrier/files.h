@@ -1,6 +1,7 @@
 // The files in DATA/network through which the agent and the carrier talk. Each is replaced whole. Unknown lines are skipped.
 //
 //   carrier   the agent's orders
+//   keys      both secrets of the cluster, one after the other. It exists only while the cluster changes its keys
 //   paths     which boxes answer, and what the carrier cannot do
 //
 // Addresses of containers are IPv4 in host byte order.
@@ -16,6 +17,8 @@
 #include "base/ids.h"
 
 namespace hs {
+
+inline constexpr const char* kCarrierKeysFile = "keys";
 
 struct CarrierBox {
   NodeId id;

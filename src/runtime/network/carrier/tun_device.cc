@@ -57,7 +57,17 @@ Result<void> TunDevice::Open(const std::string& name) {
   std::ofstream("/proc/sys/net/ipv4/conf/" + name + "/forwarding") << 1;
   tun_ = std::move(tun);
   name_ = name;
+  changes_ = SubscribeToNetlink(NETLINK_ROUTE, RTMGRP_IPV4_ROUTE);
   return {};
+}
+
+bool TunDevice::HasLostRoutes() {
+  const bool whole = ReadNotifications(changes_.get(), [&](const nlmsghdr& message) {
+    const std::uint32_t to = ntohl(AttributesOf(message, sizeof(rtmsg)).As<std::uint32_t>(RTA_DST));
+    if (message.nlmsg_type == RTM_DELROUTE && (routed_.contains(to) || (kept_ && to == kKeptFirst)))
+      lost_routes_ = true;
+  });
+  return lost_routes_ = lost_routes_ || !whole;
 }
 
 Result<void> TunDevice::Route(const CarrierOrders& orders) {
@@ -80,14 +90,15 @@ Result<void> TunDevice::Route(const CarrierOrders& orders) {
     old = routed_.erase(old);
   }
   for (const auto& [address, target] : orders.to) {
-    if (!target.routed || routed_.contains(address)) continue;
+    if (!target.routed || (routed_.contains(address) && !lost_routes_)) continue;
     if (auto done = change(true, table, address, 32); !done) return done;
     routed_.insert(address);
   }
-  if (kept_ != orders.kept) {
+  if (kept_ != orders.kept || lost_routes_) {
     if (auto done = change(orders.kept, RT_TABLE_MAIN, kKeptFirst, kKeptBits); !done) return done;
     kept_ = orders.kept;
   }
+  lost_routes_ = false;
   return {};
 }
 
@@ -100,7 +111,7 @@ Result<void> TunDevice::Keep(const CarrierOrders& orders, bool orders_changed) {
   const bool up =
       tun_ && ioctl(control_.get(), SIOCGIFFLAGS, &request) == 0 && (request.ifr_flags & IFF_UP) != 0;
   if (auto opened = up ? Result<void>{} : Open(orders.via); !opened) return opened;
-  if (in_step_ && !orders_changed) return {};
+  if (in_step_ && !orders_changed && !lost_routes_) return {};
   Result<void> routed = Route(orders);
   in_step_ = routed.has_value();
   return routed;

@@ -19,6 +19,9 @@ class TunDevice {
   Result<void> Keep(const CarrierOrders& orders, bool orders_changed);
   void Close() { *this = {}; }
   int fd() const { return tun_.get(); }  // -1: there is none
+  // It is readable when a route of the box has changed. HasLostRoutes reads it, and the next Keep adds those routes again.
+  int changes_fd() const { return changes_.get(); }
+  bool HasLostRoutes();
 
  private:
   Result<void> Open(const std::string& name);
@@ -26,10 +29,12 @@ class TunDevice {
 
   Fd tun_;
   Fd control_;  // for ioctl
+  Fd changes_;
   std::string name_;
   std::set<std::uint32_t> routed_;
   bool kept_ = false;
   bool in_step_ = false;
+  bool lost_routes_ = false;
 };
 
 }  // namespace hs

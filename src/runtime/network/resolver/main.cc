@@ -13,8 +13,11 @@
 #include "runtime/crypto/openssl_setup.h"
 #include "runtime/network/carrier/carrier.h"
 #include "runtime/network/resolver/resolver.h"
+#include "runtime/os/files.h"
 
 int main(int argc, char** argv) {
+  // The agent runs this to see that an updated program starts.
+  if (argc == 2 && std::strcmp(argv[1], "--version") == 0) return std::puts("homeostat-resolver") < 0 ? 1 : 0;
   if (argc != 3) {
     std::fputs("usage: homeostat-resolver DIR NETNS_PREFIX\n", stderr);
     return 2;
@@ -36,6 +39,8 @@ int main(int argc, char** argv) {
   }
   if (const pid_t child = fork(); child != 0) return child > 0 ? 0 : 1;
   setsid();
+  // Packets wait while the carrier does, so it gets the same share of a busy processor as HAProxy (sched(7)).
+  (void)hs::WriteInPlace("/proc/self/autogroup", "-10");
   if (ftruncate(lock, 0) == 0) dprintf(lock, "%d\n", static_cast<int>(getpid()));
   const int nowhere = open("/dev/null", O_RDWR | O_CLOEXEC);
   if (nowhere < 0) return 1;

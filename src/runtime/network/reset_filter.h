@@ -1,0 +1,28 @@
+// Keeps calls to service names open while the agent's nftables tables are missing, as during a reload of the firewall.
+//
+// The kernel translates no packet then, and a socket's peer would answer an untranslated packet with a reset. A traffic
+// control filter on the bridge, which `nft flush ruleset` leaves alone, drops two kinds of packets from the gateway address:
+//  1. Those from the proxy's port. A translated one has a service's address instead.
+//  2. Resets for a segment that matches no socket, unless the table hs_NODE_resets has marked them.
+//
+// Earlier releases leave that table alone, so the filter stays harmless after a downgrade.
+#pragma once
+
+#include "runtime/network/own_table.h"
+#include "runtime/network/rules.h"
+
+namespace hs {
+
+class ResetFilter {
+ public:
+  // Call it after the tables that translate have been restored. It does nothing on a kernel without clsact and cls_bpf.
+  void Keep(const Rules& rules);
+  // The filter itself goes with the bridge.
+  static void Remove(const Rules& rules);
+
+ private:
+  OwnTable marks_;
+  unsigned bridge_ = 0;  // the index of the interface that got the filter
+};
+
+}  // namespace hs
