@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import signal
 import socket
 import subprocess
@@ -10,6 +11,7 @@ from pathlib import Path
 
 import needs
 from cluster import ROOT
+from container_boxes import Boxes, on, serve_images, service
 from support import PATIENCE, ClusterCase, long_only, run
 from test_logs import talker
 
@@ -105,6 +107,35 @@ class OverTcp(SyslogCase):
         self.kill_receiver()
         self.start_receiver()
         self.wait_texts([str(n) for n in range(1, 101)])
+
+
+@long_only
+class InCluster(Boxes):
+    SIZE = 2
+
+    @classmethod
+    def before_start(cls):
+        serve_images("127.77.7.200:5000")
+        cls.cluster.nodes[0].words = ["--syslog", f"tcp://{cls.net.address(0)}:1514"]
+
+    def test_lines_are_sent_again_after_the_receivers_box_has_lost_power(self):
+        sender, receiver = self.cluster.nodes
+        file = Path(receiver.data, "volumes/test_logs/all")
+        self.deploy(service("logs", on(receiver), "ports: ['1514:1514']", "volumes: ['logs:/logs']",
+                            command="[nc, -ll, -p, '1514', -e, sh, -c, 'cat >>/logs/all; true']"),
+                    service("web", on(sender), command="[sh, -c, 'for i in $$(seq 9999); do echo =$$i=; sleep 0.1; done']"),
+                    more="volumes: {logs: {}}")
+
+        def missing(last):
+            return set(range(1, last)) - set(map(int, re.findall(r"=(\d+)=", file.read_text())))
+        self.soon(lambda: missing(150), set(), "missing lines")
+        self.net.unplug(1)
+        receiver.kill_box()
+        os.truncate(file, file.stat().st_size // 2)  # The rest was only in the page cache.
+        self.soon(lambda: "=300=" in sender.cli("logs", "web", "-n", "999", check=False), True, "the app goes on")
+        self.net.mend()
+        receiver.start()
+        self.soon(lambda: missing(350), set(), "missing lines")
 
 
 class OverTls(SyslogCase):

@@ -53,6 +53,7 @@ void Agent::DoHousekeeping(Time now) {
 void Agent::PollSyslog() {
   if (!syslog_) return;
   syslog_->SetServices(node_->Services());
+  syslog_->SetTable(proxies_->table());
   const std::string trouble = syslog_->Trouble();
   for (Decision& event : syslog_->Poll()) Feed(Happened{std::move(event)});
   if (syslog_->Trouble() != trouble) TellBox();

@@ -65,7 +65,7 @@ void SyslogBacklog::Load() {
     const std::string service(TakeUpTo(row, ' '));
     Source& source = sources_[id];
     source.origin = {box_, std::string(row), service, ReplicaName(service, id)};
-    source.read = source.confirmed = at;
+    source.read = source.confirmed = source.settling = source.settled = at;
   }
   if (!whole) trouble_ = path + " is damaged, so some lines are forwarded again";
 }
@@ -75,7 +75,7 @@ void SyslogBacklog::Save() {
   std::string text = fmt::format("{}\n", began_ms_);
   std::size_t unsent = 0;
   for (const auto& [id, source] : sources_) {
-    const Position& at = source.confirmed;
+    const Position& at = source.settled;
     if (at.inode == 0 && ++unsent > kUnsentSavedMax) continue;
     text += fmt::format("{} {} {} {} {} {} {} {} {}\n", id.value, at.inode, at.head_ms, at.offset,
                         at.line_offset, at.line_ms, at.lost_ms, source.origin.service, source.origin.stack);
@@ -89,7 +89,7 @@ void SyslogBacklog::Save() {
 void SyslogBacklog::AddSource(ReplicaId id, const std::string& service) {
   const auto [entry, is_new] = sources_.try_emplace(id);
   Source& source = entry->second;
-  if (is_new) source.read.lost_ms = source.confirmed.lost_ms = began_ms_;
+  if (is_new) source.read = source.confirmed = source.settling = source.settled = {.lost_ms = began_ms_};
   SyslogOrigin& origin = source.origin;
   if (origin.service.empty()) {
     const auto spec = DecodeServiceSpec(ReplicaDir(data_dir_, id).ReadSpec().value_or(""));
@@ -246,23 +246,36 @@ Result<bool> SyslogBacklog::ReadFileOf(ReplicaId id, Source& source, StoredLog& 
 }
 
 std::vector<std::string> SyslogBacklog::Confirm() {
+  std::vector<std::string> losses;
+  for (auto& [id, source] : sources_) {
+    if (source.read.lost_ms != source.confirmed.lost_ms)
+      losses.push_back(SyslogLossText(source.origin, source.read.lost_ms));
+    source.confirmed = source.read;
+  }
+  return losses;
+}
+
+void SyslogBacklog::Settle(bool all) {
   const auto mark = [](const std::filesystem::path& directory) {
     const Fd made(::open((directory / kForwardedMark).c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0640));
     return made || errno == ENOENT;
   };
-  std::vector<std::string> losses;
   for (auto entry = sources_.begin(); entry != sources_.end();) {
     Source& source = entry->second;
-    if (source.read.lost_ms != source.confirmed.lost_ms)
-      losses.push_back(SyslogLossText(source.origin, source.read.lost_ms));
-    const bool forwarded = source.finished && std::ranges::all_of(source.ended, mark);
-    unsaved_ = unsaved_ || forwarded || source.confirmed != source.read;
-    source.confirmed = source.read;
+    const Position settled = all ? source.confirmed : source.settling;
+    const bool forwarded =
+        source.finished && settled == source.read && std::ranges::all_of(source.ended, mark);
+    unsaved_ = unsaved_ || forwarded || source.settled != settled;
+    source.settled = settled;
+    source.settling = source.confirmed;
     if (forwarded) ended_listed_ = false;
     entry = forwarded ? sources_.erase(entry) : std::next(entry);
   }
   Save();
-  return losses;
+}
+
+void SyslogBacklog::Unconfirm() {
+  for (auto& [id, source] : sources_) source.confirmed = source.settling = source.settled;
 }
 
 void SyslogBacklog::Rewind() {

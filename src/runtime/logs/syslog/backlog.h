@@ -1,7 +1,7 @@
 // Reads the output that a box has not yet forwarded. The log files are the only queue.
 //
-// Each replica has two positions: up to where its lines were read, and up to where the receiver has confirmed them. The file
-// DATA/syslog has the confirmed ones. A directory in DATA/ended gets the empty file `forwarded` once all its lines are confirmed,
+// Each replica has positions up to where its lines were read, confirmed by the receiver, and settled (syslog_hosts.h). The file
+// DATA/syslog has the settled ones. A directory in DATA/ended gets the empty file `forwarded` once all its lines are settled,
 // and then needs no position. If either file is lost, lines are repeated, and none is skipped. All calls block.
 #pragma once
 
@@ -28,6 +28,10 @@ class SyslogBacklog {
   std::string Read();
   // All that was read has arrived. Returns a sentence for each replica that has lost lines.
   std::vector<std::string> Confirm();
+  // The lines that were confirmed before the previous Settle will never be sent again. With `all`, nor will any confirmed one.
+  void Settle(bool all);
+  // Withdraws the confirmation of the lines that are not settled. Rewind must follow.
+  void Unconfirm();
   // All that was read since the last Confirm is read again.
   void Rewind();
   // Why a file could not be read or written since the last call; empty: there was no failure.
@@ -46,6 +50,8 @@ class SyslogBacklog {
   using Paths = std::vector<std::filesystem::path>;
   struct Source {
     SyslogOrigin origin;
+    Position settled;
+    Position settling;
     Position confirmed;
     Position read;
     std::string drained_at;  // the Fingerprint at which all lines had been read

@@ -48,6 +48,7 @@ class SyslogBacklogTest : public testing::Test {
   std::string Deliver() {
     std::string texts = Texts();
     losses_ += backlog_->Confirm().size();
+    backlog_->Settle(true);
     return texts;
   }
 
@@ -56,6 +57,18 @@ class SyslogBacklogTest : public testing::Test {
   int ms_ = 100;
   std::size_t losses_ = 0;
 };
+
+TEST_F(SyslogBacklogTest, ConfirmedLinesCanBeRepeatedUntilTheSecondSettling) {
+  for (const char* text : {"a", "b"}) {
+    Print(text);
+    EXPECT_EQ(Texts(), text);
+    backlog_->Confirm();
+    backlog_->Settle(false);
+  }
+  backlog_->Unconfirm();
+  backlog_->Rewind();
+  EXPECT_EQ(Deliver(), "b");
+}
 
 TEST_F(SyslogBacklogTest, OnlyUnconfirmedLinesAreRepeatedAcrossRotationsEndsAndRestarts) {
   Print("a");

@@ -8,6 +8,7 @@
 
 #include "base/text.h"
 #include "core/observation/syslog_delivery.h"
+#include "core/observation/syslog_hosts.h"
 #include "runtime/logs/syslog/backlog.h"
 #include "runtime/logs/syslog/connection.h"
 #include "runtime/os/clock.h"
@@ -34,6 +35,10 @@ class SyslogThread final : public SyslogForwarder {
   void SetServices(const std::vector<DesiredService>& services) override {
     const std::lock_guard lock(mutex_);
     for (const DesiredService& service : services) stacks_[service.spec.name] = service.stack;
+  }
+
+  void SetTable(const DoorTable& table) override {
+    Locked([&] { hosts_.Follow(table, receiver_.port); });
   }
 
   std::vector<Decision> Poll() override {
@@ -75,6 +80,7 @@ class SyslogThread final : public SyslogForwarder {
         connection_.reset();
         backlog.Rewind();
       }
+      Settle(backlog, false);
       const Time now = MonotonicNow();
       std::unique_lock lock(mutex_);
       if (!busy) delivery_.RecordFailure(now, busy.error().message);
@@ -85,6 +91,17 @@ class SyslogThread final : public SyslogForwarder {
       if (!busy.value_or(false)) wake_.wait_for(lock, kSyslogPollInterval, [&] { return stopping_; });
     }
     if (connection_ && connection_->Finish()) backlog.Confirm();
+    Settle(backlog, true);
+  }
+
+  void Settle(SyslogBacklog& backlog, bool stops) {
+    using enum SyslogHosts::Action;
+    const auto action = Locked([&] { return hosts_.Step(MonotonicNow(), stops); });
+    if (action == kSettleOlder || action == kSettleAll) backlog.Settle(action == kSettleAll);
+    if (action != kRepeat) return;
+    connection_.reset();  // It may lead to the lost box.
+    backlog.Unconfirm();
+    backlog.Rewind();
   }
 
   // True: the next step is due at once.
@@ -132,6 +149,7 @@ class SyslogThread final : public SyslogForwarder {
 
   std::mutex mutex_;  // guards the members of this paragraph, and is never held during I/O
   SyslogDelivery delivery_;
+  SyslogHosts hosts_;
   std::map<std::string, std::string> stacks_;  // by service; a replica may outlive its service
   std::vector<Decision> events_;
   Time trouble_due_{};

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "core/intent/desired.h"
+#include "core/model/door.h"
 #include "core/model/event.h"
 #include "runtime/logs/syslog/receiver.h"
 
@@ -19,6 +20,8 @@ class SyslogForwarder {
   virtual ~SyslogForwarder() = default;
   // Tells the stack of each service. Call it before a replica starts, and before Poll.
   virtual void SetServices(const std::vector<DesiredService>& services) = 0;
+  // Tells where the services run, since the receiver may be one of them. Call it before Poll.
+  virtual void SetTable(const DoorTable& table) = 0;
   // Call it once a second. The first call starts the thread. Returns the events to emit.
   virtual std::vector<Decision> Poll() = 0;
   // Why forwarding fails, as of the last Poll; empty: it works.
