@@ -88,6 +88,11 @@ class Machine:
             put(self.disk / "local/sbin" / name, f"#!/bin/sh\n{text}\n", 0o755)
         shutil.copy(HERE / "pool_image/systemctl", self.disk / "local/sbin")
 
+    def install_archive(self):
+        programs = os.path.dirname(self.site.cluster.binary)
+        subprocess.run([f"{ROOT}/packaging/install-folder", programs, self.disk / "tar"], check=True)
+        shutil.copytree(self.disk / "tar/files/usr/local", self.disk / "local", symlinks=True, dirs_exist_ok=True)
+
     def power_on(self):
         words = [*self.node.prefix, "unshare", "--mount", "--pid", "--mount-proc", "--kill-child", HERE / "pool_image/boot",
                  self.disk, self.node.data, self.programs, SSHD]
@@ -158,15 +163,14 @@ class Site(contextlib.ExitStack):
         for machine in self.standing:
             machine.write_image(installed=not self.packaged, config=config)
             if self.packaged:
-                subprocess.run([f"{ROOT}/packaging/install-folder", os.path.dirname(self.cluster.binary), machine.disk / "tar"],
-                               check=True)
-                shutil.copytree(machine.disk / "tar/files/usr/local", machine.disk / "local", symlinks=True, dirs_exist_ok=True)
+                machine.install_archive()
             put(machine.disk / "lib/enabled", "")
             machine.power_on()
             machine.node.process = machine.process
             if machine is self.standing[0]:
                 config += "join = " + self.wait(lambda: self.cluster.cli("token", "show"), "the first box has a token")
-        self.cluster.wait_members(len(self.standing), PATIENCE)
+        if self.standing:
+            self.cluster.wait_members(len(self.standing), PATIENCE)
 
     def connect(self, machine, ip):
         self.net.renumber(machine.node.number, ip)

@@ -17,6 +17,7 @@ import authority
 import needs
 from cluster import ROOT, binary_path
 from namespaces import CLONE_NEWNET, Net, NetCluster
+from pool_machines import Site, needs_sshd, put
 from registry import MAKE, Registry, map_registries
 from support import long_only, run
 from tutorial_page import PAGE, PLUG_HEADING, Command, File, steps_of
@@ -29,8 +30,8 @@ CLONE_NEWNS = 0x20000
 
 # All that differs from the page. Every other line is run by bash, which finds no programs but PROGRAMS.
 LINES = {  # -> the method of Boxes that stands in
-    "apt install ./homeostat_*.deb": "install",  # tests/vm runs these two for real
-    "homeostat nodes add box2 box3": "join",
+    "apt install ./homeostat_*.deb": "install",  # tests/vm runs it
+    "homeostat nodes add box2 box3": "join",  # FirstStep runs it
 }
 WORDS = {"/etc/homeostat/homeostat.conf": "$HOME/$BOX.conf"}
 # Boxes.__init__ replaces the Internet: Docker Hub by a registry with tests/images, Let's Encrypt by pebble, DNS by .curlrc.
@@ -152,6 +153,30 @@ class Page(unittest.TestCase):
                      "- a list\n  ```sh\n  ls\n  ```\n", "```sh\nls  # prints nothing\n```\n", "```console\nls\n```\n"):
             with self.subTest(page), self.assertRaises(ValueError):
                 steps_of(page)
+
+
+@long_only
+@needs_sshd
+class FirstStep(unittest.TestCase):
+    def test_nodes_add_joins_three_boxes_with_the_door_on_port_80(self):
+        """The machines share this one's /usr, so box1 gets the archive instead of the Debian package."""
+        site = self.enterContext(Site(standing=0, spare=3))
+        first, config = site.free[0], pathlib.Path(ROOT, "packaging/homeostat.conf").read_text()
+        for machine in site.free:
+            machine.write_image(installed=False, config=config)
+        first.install_archive()
+        hosts = "".join(f"Host box{one.node.number + 1}\nHostName {one.node.ip}\n" for one in site.free)
+        put(first.disk / "lib/.ssh/config", f"IdentityFile {site.key}\nStrictHostKeyChecking accept-new\n{hosts}")
+        for machine in site.free:
+            machine.power_on()
+            site.cluster.wait(lambda: site.net.run(machine.node.number, "ss", "-Hltn", "sport = 22"), PATIENCE, "sshd listens")
+        _, *steps = steps_of(PAGE.read_text().partition("## 2.")[0])
+        for step in steps:
+            done = first.run("env", "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin", "sh", "-c", step.line)
+            self.assertEqual(done.returncode, 0, f"{step.line}: {done.stdout}{done.stderr}")
+        self.assertEqual(done.stdout.count(" alive "), 3, done.stdout)
+        for machine in site.free:
+            self.assertEqual(re.findall(r"(?m)^door = (.*)", (machine.disk / "config/homeostat.conf").read_text()), [":80"])
 
 
 @long_only
