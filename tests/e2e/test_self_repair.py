@@ -101,10 +101,15 @@ class Administration(RepairCase):
         calls = self.call_all()
         for command in ("ip route flush table all proto 104; ip rule del priority 104; ip rule del priority 105",
                         "ip route flush dev $bridge", "ip address flush dev $bridge", "ip link set $bridge down",
-                        "for wire in $wires; do ip link set $wire nomaster; done", "ip link delete $bridge"):
+                        "for wire in $wires; do ip link set $wire nomaster; done", "ip link delete $bridge",
+                        "ip link set ${bridge}t down; ip link set ${bridge}t up",
+                        "for wire in $wires; do ip link delete $wire; done"):
             for box in range(self.SIZE):
                 self.shell(box, command)
             self.assert_all_work(calls, command)
+        self.shell(0, "tc qdisc del dev $bridge clsact; for wire in $wires; do bridge link set dev $wire isolated off; done")
+        self.soon(lambda: set(re.findall(r"bpf|isolated \w+", self.shell(0, "tc f show dev $bridge egress; bridge -d link"))),
+                  {"bpf", "isolated on"}, "the filter and the isolation")
         self.call_all()
 
 
@@ -122,7 +127,11 @@ class Probes(RepairCase):
         for words in (f"proxy on {other}: connections to TCP port 7703 get no answer", f"containers on {other}, although"):
             self.soon(lambda: words in self.troubles(), True, words)
         self.net.mend()
-        self.shell(0, "ip rule del priority 1")
+        self.shell(0, "ip rule del priority 1; ip route replace 10.80.0.0/16 dev eth0")
+        self.soon(lambda: "another route or interface uses 10.80.0.0/16" in self.troubles(), True, "the route is named")
+        self.shell(0, "ip route del 10.80.0.0/16; nft 'table ip own { chain ports { type filter hook forward priority 0; "
+                   "tcp dport < 1024 drop; }; }'")
+        settle(30)
         self.soon(self.troubles, "", "no trouble")
 
     def test_a_proxy_that_hangs_is_replaced(self):

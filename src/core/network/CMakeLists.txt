@@ -1,1 +1,1 @@
-hs_library(hs_network_rules DEPS hs_model hs_intent)
+hs_library(hs_network_rules DEPS hs_model)

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "core/model/sleep.h"
+
 namespace hs {
 namespace {
 

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "base/time.h"
-#include "core/intent/desired.h"
+#include "core/model/document.h"
 #include "core/model/door.h"
 #include "core/model/member.h"
 

@@ -57,7 +57,7 @@ std::string BrokenPathText(BoxPath::Kind kind, PathResult result, const std::str
   }
   return "its containers cannot reach the IP addresses of containers on " + box +
          ", although the tunnel between the boxes works. Check both boxes for a firewall or routing rule "
-         "that drops forwarded packets";
+         "that drops forwarded packets. The probe uses port 9";
 }
 
 }  // namespace hs

@@ -30,6 +30,7 @@ class SyslogHosts {
  private:
   bool in_cluster_ = false;
   std::set<std::string> hosts_;  // the other boxes on which the receiver serves, and "" for this one
+  bool is_away_ = false;         // The proxy has servers for the receiver, and none of them answers.
   bool owed_ = false;
   Time settle_at_{};
 };

@@ -28,6 +28,9 @@ TEST(SyslogHosts, LinesAreRepeatedOnceTheReceiverServesAgainOrHasMoved) {
   logs.servers[0].tls = false;
   EXPECT_EQ(at(3h), kRepeat);
   EXPECT_EQ(at(3h, true), kSettleAll);
+  logs.servers.clear();
+  EXPECT_EQ(at(4h), kRepeat);
+  EXPECT_EQ(at(4h), kSettleOlder) << "a stopped service may only share the port of a receiver outside";
 }
 
 }  // namespace

@@ -199,8 +199,9 @@ Result<void> EtcdDriver::Start(const EngineFacts& facts, const MemberDuty& duty,
 void EtcdDriver::Probe(const EngineMember& member, EngineStatus& status) {
   const auto gate = ReadEtcdGate(folder_, EtcdClientSocket(member), status.generation);
   const Time now = ReadClocks().mono;
-  // etcd answers no client until it has first joined a majority.
-  const bool hangs = !gate && served_at_ != Time{} && !IsEtcdAlive(folder_, EtcdClientSocket(member));
+  // etcd answers no client until it has first joined a majority. An adopted process probably has.
+  const bool hangs = !gate && (served_at_ != Time{} || process_.starts() == 0) &&
+                     !IsEtcdAlive(folder_, EtcdClientSocket(member));
   process_.Look(gate ? HelperState::kServing : hangs ? HelperState::kSilent : HelperState::kRunning);
   if (gate) {
     served_at_ = now;

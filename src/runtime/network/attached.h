@@ -27,6 +27,7 @@ struct Attached {
   IpAddress asks;       // of a plain process: where on the box's loopback its questions are answered
   bool ipv6 = false;    // it has a way out by IPv6 (ipv6.h)
   bool closed = false;  // with `kept`: it reaches nothing outside
+  int mtu = 0;          // It is not on disk. 0: not read from the container yet
   std::uint16_t resolver_port = kResolverPort;
   std::vector<std::string> dns;  // asked about names that are not the cluster's; none: the box's own servers
 };

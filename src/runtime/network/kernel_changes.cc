@@ -42,8 +42,11 @@ void ReadRouteChanges(int socket, NodeId node, KernelChanges& changes) {
       if (found.As<std::uint32_t>(RTA_TABLE) == CallRouteTableOf(node)) changes.urgent = true;
     } else if (type == RTM_NEWLINK || type == RTM_DELLINK) {
       const auto* const link = static_cast<const ifinfomsg*>(NLMSG_DATA(&message));
-      if (type == RTM_NEWLINK && (link->ifi_flags & IFF_UP) != 0) return;
-      const std::string_view name = AttributesOf(message, sizeof *link).Text(IFLA_IFNAME);
+      const NetlinkAttributes found = AttributesOf(message, sizeof *link);
+      const bool is_open_port = link->ifi_family == AF_BRIDGE && !found[IFLA_PROTINFO].empty() &&
+                                found.Inside(IFLA_PROTINFO).As<std::uint8_t>(IFLA_BRPORT_ISOLATED) == 0;
+      if (type == RTM_NEWLINK && (link->ifi_flags & IFF_UP) != 0 && !is_open_port) return;
+      const std::string_view name = found.Text(IFLA_IFNAME);
       if (name == bridge) changes.bridge = true;
       if (name.starts_with("hsv")) changes.wires.emplace(name);
     }

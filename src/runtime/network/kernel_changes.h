@@ -12,7 +12,7 @@ namespace hs {
 struct KernelChanges {
   bool urgent = false;          // The repair should not wait for its timer.
   bool bridge = false;          // The bridge has gone, or has lost its state, its address or a route.
-  std::set<std::string> wires;  // the veths that have gone, are down, or have left their bridge
+  std::set<std::string> wires;  // the veths that have gone, are down, or are no isolated port of their bridge
 };
 
 Fd SubscribeToTableChanges();

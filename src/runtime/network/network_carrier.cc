@@ -129,6 +129,7 @@ void NetworkHost::Impl::InstructCarrier() {
 
 bool NetworkHost::Impl::ReadPaths() {
   CarrierPaths found = carries ? ParsePaths(ReadFile(options.dir / "paths").value_or("")) : CarrierPaths{};
+  if (paths.silent.empty()) all_answered_at = std::chrono::steady_clock::now();
   if (found.silent != paths.silent) tables.clear();
   return std::exchange(paths, std::move(found)) != paths;
 }
@@ -162,7 +163,8 @@ std::vector<std::string> NetworkHost::Impl::CarrierTroubles() const {
   }
   const auto first =
       std::ranges::find_if(boxes, [&](const CarrierBox& box) { return reachable.contains(box.id); });
-  if (first != boxes.end()) {
+  // By then the other box has replaced a carrier that hangs.
+  if (first != boxes.end() && std::chrono::steady_clock::now() >= all_answered_at + kHelperPatience) {
     found.push_back(fmt::format(
         "its containers cannot reach the IP addresses of containers on {}{}: UDP port {} gets no answer. "
         "Open it between the boxes",

@@ -120,6 +120,7 @@ Result<void> NetworkHost::Impl::Prepare() {
 Result<Attached> NetworkHost::Impl::Place(ReplicaId id, const ServiceSpec& spec, std::uint32_t before) {
   Attached fresh;
   fresh.service = spec.name;
+  fresh.mtu = MtuOf(spec);
   if (spec.container) fresh.dns = spec.container->dns;
   if (AnswersQuestions(spec)) fresh.resolver_port = kResolverPortAside;
   if (spec.network_mode.starts_with(kServiceMode)) {
@@ -299,7 +300,7 @@ Result<Attachment> NetworkHost::Attach(ReplicaId id, const ServiceSpec& spec, co
     const Result<Attached> fresh = impl_->Place(id, spec, place);
     if (!fresh) return std::unexpected(fresh.error());
     if (!fresh->host) {
-      if (auto connected = impl_->Connect(id, *fresh, MtuOf(spec)); !connected) {
+      if (auto connected = impl_->Connect(id, *fresh, fresh->mtu); !connected) {
         RemoveNamespace(impl_->NamespaceOf(id));
         return std::unexpected(connected.error());
       }

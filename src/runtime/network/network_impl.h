@@ -115,7 +115,7 @@ struct NetworkHost::Impl {
   bool KeepFirewall();
 
   // ---- repairs (network_repair.cc) and probes (network_probes.cc)
-  Result<void> RestoreWireOf(ReplicaId id, const Attached& one);
+  Result<void> RestoreWireOf(ReplicaId id, Attached& one);
   void RepairWires(const KernelChanges& changes);
   void RepairTables();
   std::map<BoxPath, PathProbe> PlanProbes(const std::set<std::string>& self_filtering);
@@ -151,7 +151,8 @@ struct NetworkHost::Impl {
   std::map<Endpoint, Endpoint> ipv6_ports;
   std::string routing_problem;
   CarrierPaths paths;
-  std::set<NodeId> asked;  // boxes that were waited for once
+  std::chrono::steady_clock::time_point all_answered_at;  // when `paths` last had no silent box
+  std::set<NodeId> asked;                                 // boxes that were waited for once
   KernelCalls calls;
 
   std::unique_ptr<PortChecker> port_checker;

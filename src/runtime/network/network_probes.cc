@@ -10,6 +10,8 @@
 namespace hs {
 namespace {
 
+constexpr std::uint16_t kDiscardPort = 9;  // RFC 863
+
 bool IsConntrackFull() {
   const auto read = [](const std::string& name) {
     return std::atof(ReadFile("/proc/sys/net/netfilter/nf_conntrack_" + name).value_or("").c_str());
@@ -53,7 +55,8 @@ std::map<BoxPath, PathProbe> NetworkHost::Impl::PlanProbes(const std::set<std::s
           probes.try_emplace({kProxy, box->id}, PathProbe{"", box->address});
         if (paths.confirmed.contains(box->id) && !self_filtering.contains(name) &&
             addresses.far.contains(replica.address.number))
-          probes.try_emplace({kPacket, box->id}, PathProbe{netns, {AddressOf(replica.address.number), 0}});
+          probes.try_emplace({kPacket, box->id},
+                             PathProbe{netns, {AddressOf(replica.address.number), kDiscardPort}});
       }
     }
   }
@@ -65,6 +68,14 @@ std::vector<std::string> NetworkHost::Impl::PathTroubles() const {
     return {"the nftables rules for its containers cannot be loaded: " + own_table.problem()};
   if (!wires_problem.empty()) return {"the network of its containers cannot be repaired: " + wires_problem};
   std::vector<std::string> found;
+  if (path_watch.Broken().contains({BoxPath::Kind::kCall})) {
+    for (const UsedSubnet& used : SubnetsInUse(rules.bridge).value_or(std::vector<UsedSubnet>{})) {
+      if (!used.by_agent && used.subnet.bits >= AddressPlan::kBits &&
+          used.subnet.Overlaps(rules.plan.Range()))
+        return {"its containers cannot be reached, because another route or interface uses " +
+                used.subnet.ToString() + ". Remove that, or set container-range and reboot the box"};
+    }
+  }
   for (const auto& [path, result] : path_watch.Broken()) {
     if (path.kind != BoxPath::Kind::kLookup && IsConntrackFull())
       return {
@@ -90,9 +101,8 @@ void NetworkHost::Probe(const std::set<std::string>& self_filtering, const std::
     const PathResult result = RunPathProbe(path.kind, probes.at(path), stop);
     if (stop.stop_requested()) return;
     lock.lock();
-    if (!impl_->path_watch.Record(path, result)) continue;
-    if (path.kind == BoxPath::Kind::kCall) impl_->wires_known = false;
-    if (path.kind == BoxPath::Kind::kLookup) impl_->resolver_fails = true;
+    if (impl_->path_watch.Record(path, result) && path.kind == BoxPath::Kind::kLookup)
+      impl_->resolver_fails = true;
   }
 }
 

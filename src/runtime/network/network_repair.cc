@@ -8,25 +8,25 @@
 
 namespace hs {
 
-Result<void> NetworkHost::Impl::RestoreWireOf(ReplicaId id, const Attached& one) {
+Result<void> NetworkHost::Impl::RestoreWireOf(ReplicaId id, Attached& one) {
   if (one.host || !one.HasAddress() || !IsNamespace(NamespaceOf(id))) return {};
-  if (if_nametoindex(WireOf(id).c_str()) != 0) return RestoreWire(WireFor(id, one, kUsualMtu));
+  if (one.mtu == 0)
+    one.mtu = MtuInside(NamespaceOf(id)).value_or(std::min(FindDefaultRoute().mtu, kUsualMtu));
+  if (if_nametoindex(WireOf(id).c_str()) != 0) return RestoreWire(WireFor(id, one, one.mtu));
   // A stopped replica loses its veth to a successor with the same address.
   const auto shares = [&](const auto& other) {
     return other.first != id && !other.second.host && AddressIn(other.second) == AddressIn(one);
   };
   if (std::ranges::any_of(attached, shares) || addresses.far.contains(NumberOf(AddressIn(one)))) return {};
-  return PlugInWire(id, one, std::min(FindDefaultRoute().mtu, kUsualMtu));
+  return PlugInWire(id, one, one.mtu);
 }
 
 void NetworkHost::Impl::RepairWires(const KernelChanges& changes) {
-  const bool all = changes.bridge || !wires_known;
+  const bool all = changes.bridge || !wires_known || path_watch.Broken().contains({BoxPath::Kind::kCall});
   Result<void> done;
-  if (all) {
-    done = RestoreBridge(rules.bridge, rules.plan.Gateway(), rules.plan.Range());
-    ipv6 = {};  // The bridge may have lost that address too.
-  }
-  for (const auto& [id, one] : attached) {
+  if (all) done = RestoreBridge(rules.bridge, rules.plan.Gateway(), rules.plan.Range());
+  if (changes.bridge) ipv6 = {};  // The bridge may have lost that address too.
+  for (auto& [id, one] : attached) {
     if (!all && (changes.wires.empty() || !changes.wires.contains(WireOf(id)))) continue;
     if (Result<void> restored = RestoreWireOf(id, one); done) done = std::move(restored);
   }

@@ -34,11 +34,13 @@ void NetworkWatch::SetSelfFiltering(std::set<std::string> services) {
 void NetworkWatch::RunRepairs(NodeId node, const std::stop_token& stop) const {
   const Fd tables = SubscribeToTableChanges(), routes = SubscribeToRouteChanges();
   KernelChanges changes;
-  for (Time last = MonotonicNow(); !stop.stop_requested();) {
-    const auto left_ms = ToMs(last + (changes.urgent ? kRepairPauseMin : kRepairPause) - MonotonicNow());
+  for (Time began = MonotonicNow(), ended = began; !stop.stop_requested();) {
+    const auto left_ms = ToMs(
+        std::max(ended + kRepairPauseMin, changes.urgent ? began : began + kRepairPause) - MonotonicNow());
     if (left_ms <= 0) {
+      began = MonotonicNow();
       network_->Repair(std::exchange(changes, {}));
-      last = MonotonicNow();
+      ended = MonotonicNow();
       continue;
     }
     std::array<pollfd, 3> awaited{

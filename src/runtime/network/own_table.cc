@@ -5,10 +5,32 @@
 #include <linux/netfilter/nf_tables.h>
 #include <linux/netfilter/nfnetlink.h>
 
+#include <utility>
+
+#include "runtime/network/kernel_changes.h"
 #include "runtime/network/netlink.h"
 #include "runtime/network/rules.h"
 
 namespace hs {
+namespace {
+
+// Reads the waiting notifications, and returns how many transactions have changed the table.
+int CountTransactions(const Fd& changes, std::uint8_t family, const std::string& table) {
+  int count = 0;
+  bool counted = false;
+  (void)ReadNotifications(changes.get(), [&](const nlmsghdr& message) {
+    if (NFNL_MSG_TYPE(message.nlmsg_type) == NFT_MSG_NEWGEN) {
+      counted = false;
+    } else if (static_cast<const nfgenmsg*>(NLMSG_DATA(&message))->nfgen_family == family &&
+               AttributesOf(message, sizeof(nfgenmsg)).Text(NFTA_TABLE_NAME) == table &&
+               !std::exchange(counted, true)) {
+      ++count;
+    }
+  });
+  return count;
+}
+
+}  // namespace
 
 std::optional<std::uint32_t> RulesGeneration() {
   Result<Netlink> kernel = Netlink::Open(NETLINK_NETFILTER);
@@ -64,9 +86,12 @@ Result<OwnTable::Content> OwnTable::Read() const {
 Result<void> OwnTable::Load(const std::string& name, const std::string& rules, bool both_families) {
   name_ = name;
   family_ = both_families ? NFPROTO_INET : NFPROTO_IPV4;
+  const Fd changes = SubscribeToTableChanges();
   Result<void> done = LoadRules(rules);
   problem_ = done ? "" : done.error().message.substr(0, done.error().message.find('\n'));
   loaded_ = done ? Read().value_or(Content{}) : Content{};
+  if (CountTransactions(changes, family_, name_) > 1)
+    loaded_ = {};  // What was read may be another program's.
   intact_at_.reset();
   return done;
 }

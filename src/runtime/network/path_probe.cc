@@ -55,6 +55,14 @@ PathResult ProbeLookup(const Fd& socket, const std::string& name, const std::sto
                                                                              : PathResult::kNoAnswer;
 }
 
+// A firewall that filters TCP by port may drop the probe, and yet pass the calls.
+bool IsDatagramRefused(const PathProbe& probe, const std::stop_token& stop) {
+  const Fd socket = OpenSocketIn(probe.netns, AF_INET, SOCK_DGRAM);
+  const SocketAddress address = ToSocketAddress(probe.to, AF_INET);
+  return socket && connect(socket.get(), address.get(), address.size) == 0 &&
+         send(socket.get(), "", 0, 0) == 0 && AwaitProbe(socket, POLLIN, stop) == ECONNREFUSED;
+}
+
 }  // namespace
 
 PathResult RunPathProbe(BoxPath::Kind kind, const PathProbe& probe, const std::stop_token& stop) {
@@ -67,7 +75,10 @@ PathResult RunPathProbe(BoxPath::Kind kind, const PathProbe& probe, const std::s
   if (kind == BoxPath::Kind::kLookup) return ProbeLookup(socket, probe.name, stop);
   if (code == EINPROGRESS) code = AwaitProbe(socket, POLLOUT, stop);
   // Nothing listens on the port of a packet probe, so the container's kernel answers.
-  if (code == ECONNREFUSED) return kind == BoxPath::Kind::kPacket ? PathResult::kWorks : PathResult::kRefused;
+  if (kind == BoxPath::Kind::kPacket)
+    return code == 0 || code == ECONNREFUSED || IsDatagramRefused(probe, stop) ? PathResult::kWorks
+                                                                               : PathResult::kNoAnswer;
+  if (code == ECONNREFUSED) return PathResult::kRefused;
   if (code == ECONNRESET || code == EPIPE) return PathResult::kWorks;
   if (code != 0) return PathResult::kNoAnswer;
   // HAProxy closes a connection that names no service, or that ends before its TLS handshake.

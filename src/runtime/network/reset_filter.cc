@@ -10,6 +10,8 @@
 #include <net/if.h>
 
 #include <array>
+#include <cerrno>
+#include <utility>
 
 #include "runtime/network/netlink.h"
 
@@ -30,7 +32,7 @@ table ip {0}_resets {{
 )";
 
 // tc-bpf(8), with classic BPF in direct-action mode. A jump skips the given number of instructions.
-Result<void> AttachResetFilter(unsigned bridge, const Endpoint& proxy) {
+bool AttachResetFilter(unsigned bridge, const Endpoint& proxy, bool replaces) {
   constexpr std::uint32_t kOnlyReset = 4, kPriority = 104;
   const auto program = std::to_array<sock_filter>({
       {BPF_LD | BPF_W | BPF_ABS, 0, 0, ETH_HLEN + 12},  // the source address
@@ -48,23 +50,26 @@ Result<void> AttachResetFilter(unsigned bridge, const Endpoint& proxy) {
       {BPF_RET, 0, 0, static_cast<std::uint32_t>(TC_ACT_UNSPEC)},
   });
   Result<Netlink> kernel = Netlink::Open();
-  if (!kernel) return std::unexpected(kernel.error());
+  if (!kernel) return false;
+  const auto add = [&](const NetlinkMessage& message) {
+    int code = 0;
+    return kernel->Do(message, "the bridge's filter", &code) || code == EEXIST;
+  };
   tcmsg header{};
   header.tcm_ifindex = static_cast<int>(bridge);
   header.tcm_handle = TC_H_MAKE(TC_H_CLSACT, 0);
   header.tcm_parent = TC_H_CLSACT;
-  NetlinkMessage hooks(RTM_NEWQDISC, NLM_F_ACK | NLM_F_CREATE, header);
+  NetlinkMessage hooks(RTM_NEWQDISC, NLM_F_ACK | NLM_F_CREATE | NLM_F_EXCL, header);
   hooks.PutText(TCA_KIND, "clsact");
-  if (auto added = kernel->Do(hooks, "cannot add the bridge's qdisc"); !added) return added;
   header.tcm_handle = 1;
   header.tcm_parent = TC_H_MAKE(TC_H_CLSACT, TC_H_MIN_EGRESS);
   header.tcm_info = kPriority << 16 | htons(ETH_P_IP);
-  NetlinkMessage filter(RTM_NEWTFILTER, NLM_F_ACK | NLM_F_CREATE, header);
+  NetlinkMessage filter(RTM_NEWTFILTER, NLM_F_ACK | NLM_F_CREATE | (replaces ? 0 : NLM_F_EXCL), header);
   const std::size_t options = filter.PutText(TCA_KIND, "bpf").Open(TCA_OPTIONS);
   filter.PutNumber(TCA_BPF_OPS_LEN, static_cast<std::uint16_t>(program.size()));
   filter.Put(TCA_BPF_OPS, program.data(), sizeof program);
   filter.PutNumber(TCA_BPF_FLAGS, std::uint32_t{TCA_BPF_FLAG_ACT_DIRECT}).Close(options);
-  return kernel->Do(filter, "cannot add the bridge's filter");
+  return add(hooks) && add(filter);
 }
 
 }  // namespace
@@ -75,7 +80,9 @@ void ResetFilter::Keep(const Rules& rules) {
       !marks_.Load(rules.table + "_resets", fmt::format(kResetTable, rules.table, rules.bridge, kResetMark)))
     return;
   const unsigned bridge = if_nametoindex(rules.bridge.c_str());
-  if (std::exchange(bridge_, bridge) != bridge) (void)AttachResetFilter(bridge, rules.proxy);
+  const bool is_new = std::exchange(bridge_, bridge) != bridge;
+  // After a failure, each attempt would make the kernel look for its modules again.
+  if (is_new || attached_) attached_ = AttachResetFilter(bridge, rules.proxy, is_new);
 }
 
 void ResetFilter::Remove(const Rules& rules) { RemoveRules(rules.table + "_resets"); }

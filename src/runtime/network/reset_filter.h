@@ -22,6 +22,7 @@ class ResetFilter {
 
  private:
   OwnTable marks_;
+  bool attached_ = false;
   unsigned bridge_ = 0;  // the index of the interface that got the filter
 };
 

@@ -393,7 +393,16 @@ Result<void> PlugIn(const Wire& wire) {
   return RouteToWire(*kernel, wire, bridge, NLM_F_REPLACE);
 }
 
-Result<void> RestoreWire(Wire wire) {
+std::optional<int> MtuInside(const std::string& netns) {
+  std::optional<int> found;
+  (void)InNamespaceOf(netns, [&]() -> Result<void> {
+    if (const int mtu = MtuOfInterface(kInside); mtu > 0) found = mtu;
+    return {};
+  });
+  return found;
+}
+
+Result<void> RestoreWire(const Wire& wire) {
   Result<Netlink> kernel = Netlink::Open();
   if (!kernel) return std::unexpected(kernel.error());
   const auto bridge = static_cast<int>(if_nametoindex(wire.bridge.c_str()));
@@ -402,10 +411,6 @@ Result<void> RestoreWire(Wire wire) {
   join.PutNumber(IFLA_MASTER, bridge);
   if (auto done = kernel->DoAll({join, IsolateMessage(outside)}, "cannot reconnect " + wire.outside); !done)
     return done;
-  (void)InNamespaceOf(wire.netns, [&]() -> Result<void> {
-    if (const int mtu = MtuOfInterface(kInside); mtu > 0) wire.mtu = mtu;
-    return {};
-  });
   return RouteToWire(*kernel, wire, bridge, NLM_F_EXCL);
 }
 

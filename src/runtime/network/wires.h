@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -69,8 +70,10 @@ struct Wire {
   bool routed = false;  // gets a route of its own, in place of one that another agent on this kernel has left
 };
 Result<void> PlugIn(const Wire& wire);
-// Puts an existing wire back on its bridge, with its route. It reads the MTU from the container.
-Result<void> RestoreWire(Wire wire);
+// Puts an existing wire back on its bridge, with its route.
+Result<void> RestoreWire(const Wire& wire);
+// Returns the MTU of the wire's end in this namespace, if it has one.
+std::optional<int> MtuInside(const std::string& netns);
 
 // What PlugIn made for an address alone.
 void RemoveRoute(const std::string& bridge, const IpAddress& address);

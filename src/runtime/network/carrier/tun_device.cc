@@ -32,8 +32,9 @@ NetlinkMessage TunRoute(bool add, unsigned interface, std::uint32_t table, std::
   header.rtm_protocol = kCarrierRouteProtocol;
   header.rtm_scope = RT_SCOPE_LINK;
   header.rtm_type = RTN_UNICAST;
-  NetlinkMessage message(add ? RTM_NEWROUTE : RTM_DELROUTE, add ? NLM_F_ACK | NLM_F_CREATE : NLM_F_ACK,
-                         header);
+  // Several agents on one kernel share the main table.
+  const std::uint16_t creates = table == RT_TABLE_MAIN ? NLM_F_CREATE : NLM_F_CREATE | NLM_F_REPLACE;
+  NetlinkMessage message(add ? RTM_NEWROUTE : RTM_DELROUTE, add ? NLM_F_ACK | creates : NLM_F_ACK, header);
   message.PutNumber(RTA_DST, htonl(first)).PutNumber(RTA_OIF, interface).PutNumber(RTA_TABLE, table);
   return message;
 }
@@ -57,15 +58,21 @@ Result<void> TunDevice::Open(const std::string& name) {
   std::ofstream("/proc/sys/net/ipv4/conf/" + name + "/forwarding") << 1;
   tun_ = std::move(tun);
   name_ = name;
-  changes_ = SubscribeToNetlink(NETLINK_ROUTE, RTMGRP_IPV4_ROUTE);
+  changes_ = SubscribeToNetlink(NETLINK_ROUTE, RTMGRP_IPV4_ROUTE | RTMGRP_LINK);
   return {};
 }
 
 bool TunDevice::HasLostRoutes() {
   const bool whole = ReadNotifications(changes_.get(), [&](const nlmsghdr& message) {
-    const std::uint32_t to = ntohl(AttributesOf(message, sizeof(rtmsg)).As<std::uint32_t>(RTA_DST));
-    if (message.nlmsg_type == RTM_DELROUTE && (routed_.contains(to) || (kept_ && to == kKeptFirst)))
-      lost_routes_ = true;
+    // An interface that goes down loses its routes without a notification of their own.
+    if (message.nlmsg_type == RTM_NEWLINK || message.nlmsg_type == RTM_DELLINK) {
+      if (AttributesOf(message, sizeof(ifinfomsg)).Text(IFLA_IFNAME) == name_) lost_routes_ = true;
+      return;
+    }
+    const auto* const route = static_cast<const rtmsg*>(NLMSG_DATA(&message));
+    if (message.nlmsg_type == RTM_NEWROUTE && route->rtm_protocol == kCarrierRouteProtocol) return;
+    const std::uint32_t to = ntohl(AttributesOf(message, sizeof *route).As<std::uint32_t>(RTA_DST));
+    if (routed_.contains(to) || (kept_ && to == kKeptFirst)) lost_routes_ = true;
   });
   return lost_routes_ = lost_routes_ || !whole;
 }
