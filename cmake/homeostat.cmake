@@ -46,8 +46,9 @@ function(hs_program name)
   add_executable(${name}-system EXCLUDE_FROM_ALL $<TARGET_OBJECTS:${name}>)
   set_target_properties(${name}-system PROPERTIES HS_SYSTEM_LIBRARIES ON LINKER_LANGUAGE CXX OUTPUT_NAME ${name}
                         SKIP_BUILD_RPATH ON RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin-system)
-  # The system's libraries must not bind to our own zlib and zstd, whose versions may differ.
-  target_link_options(${name}-system PRIVATE -Wl,--as-needed,--exclude-libs,ALL)
+  # The system's libraries must not bind to our own zlib and zstd, whose versions may differ. A cross linker may not find
+  # the libraries that those need.
+  target_link_options(${name}-system PRIVATE -Wl,--as-needed,--exclude-libs,ALL,--allow-shlib-undefined)
   target_link_libraries(${name}-system PRIVATE hs_program_support ${ARG_DEPS})
   add_dependencies(system-programs ${name}-system)
 endfunction()
