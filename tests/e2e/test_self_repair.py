@@ -102,7 +102,7 @@ class Administration(RepairCase):
         for command in ("ip route flush table all proto 104; ip rule del priority 104; ip rule del priority 105",
                         "ip route flush dev $bridge", "ip address flush dev $bridge", "ip link set $bridge down",
                         "for wire in $wires; do ip link set $wire nomaster; done", "ip link delete $bridge",
-                        "ip link set ${bridge}t down; ip link set ${bridge}t up",
+                        "ip link set ${bridge}t down; ip link set ${bridge}t up || true",
                         "for wire in $wires; do ip link delete $wire; done"):
             for box in range(self.SIZE):
                 self.shell(box, command)

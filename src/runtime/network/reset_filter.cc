@@ -27,6 +27,7 @@ table ip {0}_resets {{
   chain leaving {{
     type filter hook postrouting priority 1000;
     tcp flags == rst oifname "{1}" meta mark set {2}
+    tcp sport {3} oifname "{1}" meta mark set {2}
   }}
 }}
 )";
@@ -41,7 +42,7 @@ bool AttachResetFilter(unsigned bridge, const Endpoint& proxy, bool replaces) {
       {BPF_JMP | BPF_JEQ, 0, 8, IPPROTO_TCP},
       {BPF_LDX | BPF_B | BPF_MSH, 0, 0, ETH_HLEN},  // the length of the IP header
       {BPF_LD | BPF_H | BPF_IND, 0, 0, ETH_HLEN},   // the source port
-      {BPF_JMP | BPF_JEQ, 4, 0, proxy.port},
+      {BPF_JMP | BPF_JEQ, 2, 0, proxy.port},
       {BPF_LD | BPF_B | BPF_IND, 0, 0, ETH_HLEN + 13},  // the flags
       {BPF_JMP | BPF_JEQ, 0, 3, kOnlyReset},
       {BPF_LD | BPF_W | BPF_ABS, 0, 0, static_cast<std::uint32_t>(SKF_AD_OFF + SKF_AD_MARK)},
@@ -77,7 +78,8 @@ bool AttachResetFilter(unsigned bridge, const Endpoint& proxy, bool replaces) {
 void ResetFilter::Keep(const Rules& rules) {
   if (!rules.proxy) return;
   if (!marks_.IsIntact() &&
-      !marks_.Load(rules.table + "_resets", fmt::format(kResetTable, rules.table, rules.bridge, kResetMark)))
+      !marks_.Load(rules.table + "_resets",
+                   fmt::format(kResetTable, rules.table, rules.bridge, kResetMark, rules.proxy.port)))
     return;
   const unsigned bridge = if_nametoindex(rules.bridge.c_str());
   const bool is_new = std::exchange(bridge_, bridge) != bridge;

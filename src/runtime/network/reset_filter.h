@@ -1,11 +1,12 @@
 // Keeps calls to service names open while the agent's nftables tables are missing, as during a reload of the firewall.
 //
 // The kernel translates no packet then, and a socket's peer would answer an untranslated packet with a reset. A traffic
-// control filter on the bridge, which `nft flush ruleset` leaves alone, drops two kinds of packets from the gateway address:
+// control filter on the bridge, which `nft flush ruleset` leaves alone, drops two kinds of packets from the gateway address,
+// unless the table hs_NODE_resets has marked them:
 //  1. Those from the proxy's port. A translated one has a service's address instead.
-//  2. Resets for a segment that matches no socket, unless the table hs_NODE_resets has marked them.
+//  2. Resets for a segment that matches no socket.
 //
-// Earlier releases leave that table alone, so the filter stays harmless after a downgrade.
+// Earlier releases leave that table alone, so after a downgrade the filter drops nothing until the next flush.
 #pragma once
 
 #include "runtime/network/own_table.h"
