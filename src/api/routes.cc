@@ -14,6 +14,9 @@
 #include "api/nodes/label_handlers.h"
 #include "api/pool/pool_handlers.h"
 #include "api/record/ask_record.h"
+#include "api/recovery/cluster_backup.h"
+#include "api/recovery/recovery_plan.h"
+#include "api/recovery/recovery_report.h"
 #include "api/stacks/calls.h"
 #include "api/stacks/hold_handlers.h"
 #include "api/stacks/old_revision_handlers.h"
@@ -139,6 +142,11 @@ constexpr QueryRow kLeaveQuery[] = {
     {"now", "1: the node's work is stopped instead of moved", true},
     {"shutdown", "1: the box is shutting down, so the node exits but stays a member of the cluster", true},
     {"confirm", "1: confirm that data stored only on this box may be lost", true}};
+
+constexpr QueryRow kRecoveryQuery[] = {
+    {"drill", "1: the cluster becomes a drill, which does not act on the outside", true},
+    {"check", "1: only check that this cluster can take the backup", true},
+    {"finish", "1: every stack was sent, so turn on the backup of this cluster", true}};
 
 constexpr RouteRow kRoutes[] = {
     {"GET", "/", Access::kPublic, "the dashboard, for browsers", GetPage},
@@ -512,6 +520,31 @@ constexpr RouteRow kRoutes[] = {
      "{\"backup\": NAME}"},
     {"GET", "/v1/volumes/{volume}/backups/work", Access::kAdmin,
      "the state of the last backup test or restore requested from this box", GetBackupWork},
+    {"GET", "/v1/cluster-backup", Access::kAdmin,
+     "the backup of the cluster's configuration: its `state` is off, pending, saved or failed",
+     GetClusterBackup},
+    {"PUT",
+     "/v1/cluster-backup",
+     Access::kAdmin,
+     "back up the cluster's configuration after each change",
+     PutClusterBackup,
+     {},
+     "{\"to\": \"restic:REPOSITORY\", \"keys\": SECRET}"},
+    {"DELETE", "/v1/cluster-backup", Access::kAdmin, "stop backing up the cluster's configuration",
+     DeleteClusterBackup},
+    {"GET",
+     "/v1/recovery",
+     Access::kAdmin,
+     "what homeostat recover has brought back, and what it has not",
+     GetRecovery,
+     {},
+     {},
+     true},
+    {"POST", "/v1/recovery", Access::kAdmin,
+     "store one part of a lost cluster's backup; homeostat recover sends all in order", PostRecovery,
+     kRecoveryQuery,
+     "{\"snapshot\": ID, \"saved_ms\": N, \"stacks\": [NAME, ...], \"part\": as in the snapshot's "
+     "cluster.json}"},
     {"GET", "/v1/images", Access::kRead, "images that were pushed without a registry", GetPushedImages},
     {"GET", "/v1/images/{image}", Access::kDeploy, "one pushed image, with its configuration",
      GetPushedImage},

@@ -4,6 +4,7 @@
 #include <CLI/App.hpp>
 
 #include "app/cli/cli.h"
+#include "app/install/own_box.h"
 #include "app/install/verbs.h"
 #include "app/own_verbs.h"
 #include "app/pool/pool_verb.h"
@@ -36,6 +37,7 @@ int main(int argc, char** argv) {
   };
   return hs::RunCli(argc, argv, own, [](CLI::App& app, hs::CliContext& context) {
     hs::install::AddNodesAddVerb(*app.get_subcommand("nodes"), context);
+    hs::AddRecoverVerb(app, context, hs::install::FindIdleAgentHere);
     hs::install::AddPoolVerb(app, context);
     hs::install::AddUpgradeVerb(app, context);
   });

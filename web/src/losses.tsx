@@ -7,7 +7,7 @@ import { useAnswer, useStore, useTick } from './store.ts'
 import { localTimes } from './words.ts'
 
 export interface Loss { kind: 'data' | 'writes' | 'outage' | 'interruption'; text: string; volume?: string; service?: string }
-interface Losses { summary: string; boxes: { node: string; losses: Loss[] }[] }
+interface Losses { summary: string; all_boxes?: string; boxes: { node: string; losses: Loss[] }[] }
 
 export const LOSS_TONES = { data: 'bad', writes: 'busy', outage: 'busy', interruption: '' }
 const LOOK_PAUSE = 15_000
@@ -42,9 +42,10 @@ function Answer() {
   const worst = answer.boxes[0]?.losses[0]?.kind
   const summary = <strong class={worst ? LOSS_TONES[worst] : 'good'}>{answer.summary}</strong>
   const aside = <p class="faint">Not counted: objects that were uploaded with a single copy.</p>
-  if (!worst) return <><p>{summary}</p>{aside}</>
+  const allBoxes = answer.all_boxes && <p class="faint">{localTimes(answer.all_boxes, now)}</p>
+  if (!worst) return <><p>{summary}</p>{aside}{allBoxes}</>
   return (
-    <details>
+    <><details>
       <summary>{summary}</summary>
       <dl class="facts">
         {answer.boxes.slice(0, BOXES_SHOWN).map(({ node, losses }) => [
@@ -57,6 +58,6 @@ function Answer() {
       </dl>
       {answer.boxes.length > BOXES_SHOWN && <p class="faint">and {answer.boxes.length - BOXES_SHOWN} more boxes</p>}
       {aside}
-    </details>
+    </details>{allBoxes}</>
   )
 }

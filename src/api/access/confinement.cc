@@ -10,6 +10,7 @@
 #include "api/access/shared_names.h"
 #include "api/find.h"
 #include "api/logs/ended_runs.h"
+#include "api/recovery/cluster_backup.h"
 #include "api/stacks/numbered_sets.h"
 #include "core/intent/desired.h"
 #include "core/model/notes.h"
@@ -66,6 +67,8 @@ class StackConfinement {
 
   // `thing`: as ConfinedThingsOf has it.
   Clause CheckUnshared(const std::string& thing) const {
+    if (const auto order = ClusterBackupOrderOf(view_); order && thing == "secret " + order->keys)
+      return "the backup of the cluster uses the " + thing;
     return CheckUsers(thing, [&](const ServiceSpec& spec) { return ConfinedThingsOf(spec).contains(thing); });
   }
 

@@ -7,6 +7,7 @@
 #include "api/find.h"
 #include "api/handlers.h"
 #include "api/json.h"
+#include "api/recovery/cluster_backup.h"
 #include "api/stacks/revisions.h"
 #include "api/stacks/stack_history.h"
 #include "core/intent/document_news.h"
@@ -161,6 +162,8 @@ ApiResult DeleteSecret(const RouteCall& call) {
   if (const auto users = UsersOfSecret(call.view, name); !users.empty())
     return ErrorResponse(409,
                          fmt::format("{} is used by {}: nothing was changed", name, fmt::join(users, ", ")));
+  if (const auto order = ClusterBackupOrderOf(call.view); order && order->keys == name)
+    return ErrorResponse(409, name + " is used by the backup of the cluster: nothing was changed");
   if (const auto users = EarlierUsersOf(call.view, name); !users.empty()) {
     return ErrorResponse(409,
                          fmt::format("{} is used by the version of {} that still runs: nothing was changed. "

@@ -10,6 +10,7 @@
 #include "api/backup/restore_views.h"
 #include "api/find.h"
 #include "api/json.h"
+#include "api/recovery/cluster_backup.h"
 #include "core/backup/backup_request.h"
 #include "core/backup/backups.h"
 #include "core/intent/affinity_groups.h"
@@ -59,6 +60,7 @@ class BackupSubject {
   }
 
   std::string Refusal() const {
+    if (IsDrill(view_)) return kDrillRefusal;
     if (std::string why = WhyBoxCannot(); !why.empty()) return why;
     if (BackupStateFiles(*plan_) || IsOnCall(*service_) || IsHeldNow()) return {};
     return fmt::format(

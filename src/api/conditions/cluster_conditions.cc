@@ -8,6 +8,7 @@
 #include "api/data/data_trouble.h"
 #include "api/engines/engine_views.h"
 #include "api/pool/pool_views.h"
+#include "api/recovery/cluster_backup.h"
 #include "core/node/engine_facts.h"
 
 namespace hs {
@@ -95,6 +96,7 @@ void FindClusterConditions(Findings& found) {
   }
   AddEngines(found);
   AddStoredObjects(found);
+  AddClusterBackupCondition(found);
   AddFailingDestinations(found);
 }
 

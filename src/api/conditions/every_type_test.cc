@@ -14,6 +14,7 @@
 #include "core/backup/automatic_tests.h"
 #include "core/data/holdings.h"
 #include "core/model/pool.h"
+#include "core/model/recovery.h"
 #include "core/model/shutdown_label.h"
 #include "core/model/stall_label.h"
 
@@ -154,6 +155,9 @@ NodeView ViewWith(ConditionType type) {
     case kTokenExpiring: return OnSite([](Site& s) {
       s.Store({AccessKey("3fa9c1de07"), AccessDoc{"3fa9c1de07", {}, Site::Ago(-72h)}}, 90 * 24h);
       s.Store(TokenNameNote("3fa9c1de07").Write({"3fa9c1de07", "ci"})); });
+    case kClusterBackupFails: return OnSite([](Site& s) {
+      s.Store(ClusterBackupOrderNote().Write({"restic:s3:backups", "store", TestNode(1)}));
+      s.Store(ClusterBackupStateNote().Write({.failing_since_ms = Site::Ago(1min), .error = "wrong password"})); });
     case kNotifyFails: return OnSite([](Site& s) {
       const SecretDoc failing = PackFailing({{"hooks.example", "it answers with status 500", Site::Ago(1min)}});
       s.Store({SecretKey(failing.name), failing}); });

@@ -7,6 +7,7 @@
 
 #include "api/backup/backup_test_results.h"
 #include "api/conditions/findings.h"
+#include "api/recovery/cluster_backup.h"
 #include "api/stacks/stack_history.h"
 #include "base/quote.h"
 #include "core/backup/automatic_tests.h"
@@ -273,6 +274,7 @@ void FindPromiseConditions(Findings& found) {
     for (const BackupPlan& plan : service.spec.copies) {
       BackupFinder backups(service, plan, found);
       backups.AddFailure();
+      if (IsDrill(found.view)) continue;
       backups.AddOverdueBackup();
       backups.AddOverdueTest();
     }

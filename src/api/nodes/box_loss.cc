@@ -13,6 +13,7 @@
 #include "api/find.h"
 #include "api/json.h"
 #include "api/load/free_room.h"
+#include "api/recovery/cluster_backup.h"
 #include "api/stacks/revisions.h"
 #include "base/size_text.h"
 #include "core/backup/backup_delivery.h"
@@ -376,6 +377,7 @@ ApiResult GetLosses(const RouteCall& call) {
     rows.push_back(json::object{{"node", SafeText(box.box)}, {"losses", std::move(losses)}});
   }
   return ApiResponse{200, json::serialize(json::object{{"summary", SafeText(LossSummary(boxes))},
+                                                       {"all_boxes", SafeText(LossOfAllBoxes(call.view))},
                                                        {"boxes", std::move(rows)}})};
 }
 

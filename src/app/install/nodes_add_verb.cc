@@ -1,17 +1,17 @@
 // homeostat nodes add: installs Homeostat on boxes over ssh and joins them. No box is changed before all have passed the checks.
 #include <fmt/format.h>
-#include <unistd.h>
 
 #include <CLI/App.hpp>
 #include <algorithm>
 #include <deque>
 #include <memory>
-#include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "app/install/add_box.h"
 #include "app/install/outcomes.h"
+#include "app/install/own_box.h"
 #include "app/install/package_files.h"
 #include "app/install/shell.h"
 #include "app/install/verbs.h"
@@ -37,7 +37,7 @@ class Adder {
 
   void Run() {
     files_.Read(flags_.packages);
-    const ClusterSeen cluster = FindCluster();
+    own_ = FindOwnBox(context_);
     for (const std::string& target : flags_.targets) {
       Outcome& outcome = outcomes_.emplace_back(Outcome{.target = target});
       Shell& shell = shells_.emplace_back();
@@ -45,13 +45,13 @@ class Adder {
       if (connected) outcome.Tell("checking");
       const Result<BoxFacts> box = connected ? shell.Probe() : std::unexpected(connected.error());
       // Seen after the probe, which waits while the box finishes an earlier run's join.
-      const ClusterSeen now = starts_here_ ? cluster : SeeCluster(context_);
+      const ClusterSeen now = own_.is_idle ? own_.cluster : SeeCluster(context_);
       const Result<AddPlan> plan = box ? Plan(*box, target, now) : std::unexpected(box.error());
       if (!plan) outcome.Refuse(plan.error().message);
     }
     if (std::ranges::any_of(outcomes_, [](const Outcome& outcome) { return !outcome.error.empty(); }))
       return Conclude(context_, outcomes_, "no box was changed");
-    if (starts_here_) StartHere(cluster);
+    if (std::exchange(own_.is_idle, false)) StartOwnBox(own_, files_);
     for (std::size_t i = 0; i < shells_.size(); ++i) {
       try {
         Add(shells_[i], outcomes_[i]);
@@ -64,41 +64,11 @@ class Adder {
   }
 
  private:
-  // Where this box's node has yet to start, the cluster is what its disk says, or a new one.
-  ClusterSeen FindCluster() {
-    const bool named = context_.NamesNode();
-    if (::geteuid() == 0) {
-      if (auto here = Shell().Probe()) here_ = *std::move(here);
-    }
-    if (!named && here_) context_.options.data = here_->data;
-    try {
-      ClusterSeen cluster = SeeCluster(context_);
-      if (here_ && here_->cluster != cluster.id) here_.reset();
-      return cluster;
-    } catch (const CliError&) {
-      if (named || !here_ || here_->active || here_->installed == Packaging::kNone) throw;
-    }
-    starts_here_ = true;
-    return {.id = here_->cluster};
-  }
-
   Result<AddPlan> Plan(BoxFacts box, const std::string& target, const ClusterSeen& cluster) {
     // Until this box's node runs, the members are unknown.
-    if (starts_here_ && box.cluster == cluster.id) box.node.clear();
+    if (own_.is_idle && box.cluster == cluster.id) box.node.clear();
     if (!box.active && files_.all().empty()) files_.RepackInstalled();
-    return PlanAdd(box, target, cluster, files_.all(), here_.value_or(BoxFacts()));
-  }
-
-  void StartHere(const ClusterSeen& cluster) {
-    const Outcome outcome{.node = here_->name.empty() ? here_->hostname : here_->name};
-    outcome.Tell("starting the node on this box");
-    Variables variables = files_.VariablesOf(nullptr);
-    variables["token"] = "";
-    variables["settings"] = NameSetting(*here_, cluster);
-    const Result<Answer> started = Shell().Act("add", variables);
-    if (!started) throw CliError(fmt::format("{}: {}", outcome.Subject(), started.error().message));
-    TellLacks(outcome, *started);
-    starts_here_ = false;
+    return PlanAdd(box, target, cluster, files_.all(), own_.facts.value_or(BoxFacts()));
   }
 
   // Probes again: an earlier target may have been the same box.
@@ -127,8 +97,7 @@ class Adder {
   const AddFlags& flags_;
   const Duration timeout_;
   PackageFiles files_;
-  std::optional<BoxFacts> here_;  // this box, where it belongs to the cluster
-  bool starts_here_ = false;
+  OwnBox own_;
   std::deque<Shell> shells_;
   std::vector<Outcome> outcomes_;  // in the same order
 };

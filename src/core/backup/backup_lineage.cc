@@ -104,11 +104,27 @@ Result<std::vector<Backup>> BackupLineage::ForLostVolume(const std::string& volu
                                   ". The newest backup from before that is " + LatestDated(own).name);
 }
 
+Result<std::vector<Backup>> BackupLineage::ForRecoveredVolume(const FormerVolume& former) const {
+  if (listed_.empty() && former.source == FormerVolume::Source::kBackup)
+    return Fail(
+        Reaction::kRetryLater,
+        "the destination has no backups of " + former.name +
+            ", although the lost cluster had stored some there. Check `to` in x-copies. To start with an "
+            "empty volume, stop the service and run homeostat volume rm " +
+            former.name);
+  const LifeStart start = former.life_source_ms != 0 ? LifeStart::kRestored : LifeStart::kImported;
+  const BackupOwner lost{former.cluster, {former.life_since_ms, start, former.life_source_ms}, owner_.now_ms};
+  return BackupLineage(lost, listed_).ForLostVolume(former.name);
+}
+
 Result<std::vector<Backup>> BackupLineage::ForNewVolume(const std::string& volume) const {
   if (std::vector<Backup> own = MadeHere(); !own.empty()) {
     std::vector<Backup> current = Current();
     return current.empty() ? own : current;
   }
+  // After `volume rm` or an import, the lost cluster's data is not wanted.
+  if (owner_.former && (life().since_ms == 0 || life().start == LifeStart::kRestored))
+    return ForRecoveredVolume(*owner_.former);
   std::map<std::string, std::vector<Backup>> by_maker;
   for (const Backup& backup : listed_) by_maker[MakerOf(backup)].push_back(backup);
   if (by_maker.size() <= 1) return listed_;

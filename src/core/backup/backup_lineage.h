@@ -9,15 +9,17 @@
 //  2. A lost volume is restored only from a current backup. A backup is current if this cluster made it after
 //     the volume's content was last replaced, or if the content was replaced from that backup.
 //  3. A cluster without backups of its own restores from the destination automatically only if all backups
-//     there come from a single other cluster.
+//     there come from a single other cluster, or if `recover` has named the cluster that it replaces.
 #pragma once
 
 #include <limits>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "base/result.h"
 #include "core/backup/backup_provenance.h"
+#include "core/model/recovery.h"
 
 namespace hs {
 
@@ -27,6 +29,7 @@ struct BackupOwner {
   VolumeLife life = {};
   // The current time. Records with a later date come from a wrong clock, and are ignored.
   WallMs now_ms = std::numeric_limits<WallMs>::max();
+  std::optional<FormerVolume> former = {};  // what the cluster before a recovery knew about the volume
 };
 
 class BackupLineage {
@@ -70,6 +73,7 @@ class BackupLineage {
   // Returns the short id of the cluster that made the backup, or an empty string if that is unknown.
   std::string MakerOf(const Backup& backup) const;
   std::vector<Backup> MadeHere() const;
+  Result<std::vector<Backup>> ForRecoveredVolume(const FormerVolume& former) const;
 
   BackupOwner owner_;
   std::vector<Backup> listed_;

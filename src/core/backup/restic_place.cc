@@ -104,6 +104,17 @@ Result<void> CheckResticPlace(std::string_view place) {
   return {};
 }
 
+bool NeedsHostPaths(std::string_view place) {
+  const ResticBackend* backend = ResticBackendOf(place);
+  return backend != nullptr && backend->uses_box;
+}
+
+bool IsSameRepository(std::string_view a, std::string_view b) { return Trim(a, "/") == Trim(b, "/"); }
+
+bool IsResticVariable(std::string_view name) {
+  return NamesVariable(kPlainResticVariables, name) || NamesVariable(kResticPathVariables, name);
+}
+
 Result<std::vector<std::string>> ResticVariables(std::string_view place, std::string_view secret,
                                                  bool allow_host_paths) {
   if (const auto valid = CheckResticPlace(place); !valid) return BadInput("`to` " + valid.error().message);
@@ -126,7 +137,7 @@ InitTurn InitTurnOf(const BackupPlan& plan, const std::vector<DesiredService>& s
   bool all_here = true;
   for (const DesiredService& service : services) {
     for (const BackupPlan& other : service.spec.copies) {
-      if (Trim(other.outside, "/") != Trim(plan.outside, "/")) continue;
+      if (!IsSameRepository(other.outside, plan.outside)) continue;
       volumes.insert(other.volume);
       all_here = all_here && service.group.box == self;
     }

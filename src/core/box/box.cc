@@ -102,6 +102,7 @@ BoxOutputs Box::Step(Now now, const BoxInput& input) {
       [&](const BackupTaskDone& done) { StepBackups(turn, done); },
       [&](const VolumeKept& kept) { StepBackups(turn, kept); },
       [&](const FolderCompared& compared) { StepBackups(turn, compared); },
+      [&](const ClusterBackupResult& result) { cluster_backup_.RecordResult(turn, result); },
       [&](const CertificateIssued& issued) { certificates_.Issued(turn, issued); },
       [&](const DnsProviderTried& tried) { certificates_.Tried(now.mono, tried); },
       [&](const PoolCalled& called) { pools_.Called(turn, called); },
@@ -225,6 +226,7 @@ void Box::OnPulse(const Turn& turn, const Pulse& pulse) {
   StepBackups(turn, Tick{});
   if (ServicesUsed used = backups_.Needed(turn.MedianNow(), node_); !used.services.empty())
     turn.news.emplace_back(std::move(used));
+  cluster_backup_.OnPulse(turn);
   mirrors_.Reclaim(turn);
   mirrors_.Look(turn);
   if (++pulses_ % kPulsesBetweenBackupTests == 0) OfferBackupTests(turn);

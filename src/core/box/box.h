@@ -12,6 +12,7 @@
 #include "core/box/box_backups.h"
 #include "core/box/box_bus.h"
 #include "core/box/box_certificates.h"
+#include "core/box/box_cluster_backup.h"
 #include "core/box/box_disk.h"
 #include "core/box/box_engines.h"
 #include "core/box/box_fences.h"
@@ -83,6 +84,7 @@ class Box {
   BoxEngines engines_;
   BoxBus bus_;
   BoxBackups backups_;
+  BoxClusterBackup cluster_backup_{cluster_};
   BoxMirrors mirrors_;
   BoxCertificates certificates_;
   BoxPools pools_;

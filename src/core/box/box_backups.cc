@@ -220,7 +220,8 @@ void BoxBackups::LookAtReturns(Now now, const Node& node, const BoxFacts& host) 
                std::ranges::count(other.spec.depends_on, DependencyCondition::kCompleted,
                                   &Dependency::condition) > 0;
       });
-      duty.owner = {cluster_, LifeAt(node, name), now.wall_ms};
+      duty.owner = {cluster_, LifeAt(node, name), now.wall_ms,
+                    FormerVolumeNote(name).In(node.AllDocuments())};
       returns.in_greater_part = node.InGreaterPart();
     }
   }
@@ -234,7 +235,7 @@ void BoxBackups::LookAtBackups(Now now, const Node& node, const BoxFacts& host) 
   };
   BackupDuties copies;
   for (const DesiredService& service : node.Services()) {
-    if (service.spec.copies.empty()) continue;
+    if (service.spec.copies.empty() || IsDrill(node.AllDocuments())) continue;
     const bool all_here = std::ranges::all_of(BindingVolumes(service.spec), is_here);
     for (const BackupPlan& plan : service.spec.copies) {
       const VolumeDoc* volume = VolumeAt(node, plan.volume);

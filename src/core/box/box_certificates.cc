@@ -7,6 +7,7 @@
 #include "core/certificates/expiry.h"
 #include "core/intent/keys.h"
 #include "core/model/hosts.h"
+#include "core/model/recovery.h"
 #include "core/model/self_signed.h"
 
 namespace hs {
@@ -108,7 +109,8 @@ void BoxCertificates::Step(const Turn& turn) {
     LookAtAccount(turn);
     sites.thumbprint = thumbprint_;
   }
-  if (turn.node.following().controller == turn.self && !by_acme.empty()) {
+  if (turn.node.following().controller == turn.self && !by_acme.empty() &&
+      !IsDrill(turn.node.AllDocuments())) {
     RecordDeploys(turn);
     BeginOrders(turn, held);
     for (const std::string& host : by_acme) {

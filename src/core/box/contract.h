@@ -16,6 +16,7 @@
 #include <cstdint>
 #include <expected>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <variant>
@@ -23,6 +24,8 @@
 
 #include "core/address/address_election.h"
 #include "core/backup/backup_tasks.h"
+#include "core/backup/cluster_saver.h"
+#include "core/backup/cluster_snapshots.h"
 #include "core/box/sensing.h"
 #include "core/bus/bus.h"
 #include "core/certificates/certificates.h"
@@ -212,6 +215,16 @@ struct VolumeKept {
   std::string kept;
 };
 
+// Store a backup of the cluster's configuration, or delete this cluster's expired ones. Answer: ClusterBackupResult.
+struct BackUpCluster {
+  std::string repository;
+  std::string keys;  // restic's variables, as lines of NAME=VALUE
+  ClusterSnapshot snapshot;
+  std::shared_ptr<const SavedCluster> content = {};  // If it is null, delete the expired backups.
+  bool creates = false;                              // Create the repository if there is none.
+  bool shared = false;  // Volumes use the repository too, and their boxes prune it.
+};
+
 // Tell the shims of services with backups how long their replicas may run (core/worker/lease.h).
 struct RenewLeases {
   Time until;  // When the leases expire. Zero keeps the previous expiry.
@@ -268,7 +281,8 @@ using BoxInput =
                  FenceCalled, BackupTaskDone, VolumeKept, FolderCompared, CertificateIssued, DnsProviderTried,
                  PoolCalled, MachineJoined, MemoryLevelsRead, WorkMemoryMeasured, DiskProbed, DataDiskTested,
                  DiskRoomRead, DiskUsersFound, FillHistoryLoaded, GateChanged, RequestWaits, AlertSent,
-                 OneOffsSeen, BackupTestSeen, PortsSeen, OwnAddressSeen, DoorRequestsSeen>;
+                 OneOffsSeen, BackupTestSeen, PortsSeen, OwnAddressSeen, DoorRequestsSeen,
+                 ClusterBackupResult>;
 
 using BoxOutput =
     std::variant<Output, StoreDocuments, DrawSecrets, LookAtAddresses, KeepAddresses, FollowEngine,
@@ -277,7 +291,7 @@ using BoxOutput =
                  RequestCertificate, TryDnsProvider, CallPool, JoinMachine, ReadMemoryLevels,
                  MeasureWorkMemory, EvictWork, SetKernelScores, CheckDataDisk, ReadDiskRoom, FindDiskUsers,
                  SaveFillHistory, ReleaseRequests, SendAlert, EndOneOff, RunBackupTests, YieldBackupTest,
-                 GuardPorts, RestartAgent>;
+                 GuardPorts, RestartAgent, BackUpCluster>;
 using BoxOutputs = std::vector<BoxOutput>;
 
 struct AlertSource;

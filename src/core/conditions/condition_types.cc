@@ -127,6 +127,8 @@ constexpr ConditionRow kRows[] = {
      "etcd or the message bus is unavailable"},
     {kTokenExpiring, "token-expiring", "token", kToken, kWarning, 0s, kNothing, kAlone,
      "a named API token with a lifetime of 28 days or more ends within 7 days"},
+    {kClusterBackupFails, "cluster-backup-fails", "cluster-backup", kDestination, kWarning, 10min, kNothing, kAlone,
+     "the [backup of the cluster](RECOVERY.md) fails or is three days old, or its repository cannot be maintained"},
     {kNotifyFails, "notify-fails", "notify", kDestination, kWarning, 10min, kNothing, kAlone,
      "a destination does not accept alerts or heartbeats"},
 };

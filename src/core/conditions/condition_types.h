@@ -75,6 +75,7 @@ enum class ConditionType : std::uint8_t {
   kPoolFails,
   kEngineDown,
   kTokenExpiring,
+  kClusterBackupFails,
   kNotifyFails,
 };
 

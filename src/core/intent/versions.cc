@@ -7,6 +7,7 @@
 #include "core/intent/affinity_groups.h"
 #include "core/intent/numbers.h"
 #include "core/model/notes.h"
+#include "core/model/recovery.h"
 #include "core/model/rerun.h"
 
 namespace hs {
@@ -56,6 +57,11 @@ class Settler {
 std::vector<ServiceSpec> VersionsOf(const Documents& documents, const StackSpec& revision,
                                     std::uint64_t number, const ReplaceVersion& replace) {
   std::vector<ServiceSpec> versions = WithNumbers(documents, revision);
+  if (IsDrill(documents)) {
+    for (ServiceSpec& spec : versions) {
+      for (NetworkUse& use : spec.networks) use.internal = true;
+    }
+  }
   Settler settler(documents, {revision.name, number}, versions, replace);
   for (std::size_t i = 0; i < versions.size(); ++i) settler.Settle(i);
   return versions;

@@ -1,7 +1,7 @@
 // Computes the version of each service in a revision, from the stack's document and related documents.
 //
 // A version also depends on the values of its secrets, on the versions of the services that it restarts with,
-// and on whether a version has failed.
+// and on whether a version has failed. In a drill, all its networks are internal (core/model/recovery.h).
 //
 // Pure functions over the documents.
 #pragma once

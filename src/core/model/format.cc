@@ -12,6 +12,7 @@
 #include "core/model/hosts.h"
 #include "core/model/notes.h"
 #include "core/model/pool.h"
+#include "core/model/recovery.h"
 #include "core/model/rerun.h"
 #include "core/model/sleep.h"
 
@@ -163,6 +164,9 @@ std::string WhatNeeds(const DocumentBody& body, Format format) {
     return "the cluster has a pool";
   if (const auto* run = std::get_if<RunDoc>(&body); run != nullptr && format == kFormatFifth && IsRerun(*run))
     return run->service + " ran again after a restore";
+  if (const auto* note = std::get_if<SecretDoc>(&body);
+      note != nullptr && format == kFormatLatest && note->name == DrillNote().name)
+    return "the cluster is a drill";
   if (format == kFormatLatest) return FirstUse(body, FirstFieldOfFormat6);
   if (format == kFormatFifth) return FirstUse(body, FirstFieldOfFormat5);
   if (format == kFormatFourth) return FirstUse(body, FirstFieldOfFormat4);

@@ -7,6 +7,7 @@
 #include "core/model/format.h"
 #include "core/model/places.h"
 #include "core/model/pool.h"
+#include "core/model/recovery.h"
 #include "core/model/text_form.h"
 
 namespace hs {
@@ -20,7 +21,7 @@ struct Envelope {
 };
 
 constexpr std::string_view kStackNotes = ".stack-", kMirrorNotes = ".mirror-", kMirrorEnded = "ended ";
-constexpr std::string_view kRetired = "retired-";
+constexpr std::string_view kRetired = "retired-", kProviderNotes = ".provider-";
 
 // The table: for each kind the prefix of its names, and how its fields are laid out.
 template <typename Value>
@@ -407,6 +408,47 @@ void LayOut(Envelope& note, JobQueues& queues) {
   }
 }
 
+template <>
+constexpr std::string_view kNotePrefix<ClusterBackupOrder> = ".cluster-backup-order";
+void LayOut(Envelope& note, ClusterBackupOrder& order) {
+  note.text("{} {} {}", order.box, order.keys, order.repository);
+}
+
+template <>
+constexpr std::string_view kNotePrefix<ClusterBackupState> = ".cluster-backup-state";
+void LayOut(Envelope& note, ClusterBackupState& state) {
+  note.text("{} {} {} {} {}\n", state.content, state.saved_ms, state.tidied_ms, state.failing_since_ms,
+            state.failed_order);
+  note.text.Need(AreTimes({state.saved_ms, state.tidied_ms, state.failing_since_ms}));
+  for (std::string* field : {&state.repository, &state.snapshot, &state.error, &state.tidy_error})
+    note.text.Counted(*field);
+}
+
+template <>
+constexpr std::string_view kNotePrefix<FormerVolume> = ".former-";
+void LayOut(Envelope& note, FormerVolume& volume) {
+  note.text("{} {} {} {} {}", volume.name, volume.cluster, volume.source, volume.life_since_ms,
+            volume.life_source_ms);
+  note.text.Need(volume.source <= FormerVolume::Source::kDeployedFiles);
+}
+
+template <>
+constexpr std::string_view kNotePrefix<RecoveryRecord> = ".recovery";
+void LayOut(Envelope& note, RecoveryRecord& record) {
+  note.text("{} {} {} {} {} {}\n", record.repository, record.cluster, record.snapshot, record.saved_ms,
+            record.started_ms, record.finished);
+  note.text.Need(AreTimes({record.saved_ms, record.started_ms}));
+  note.text.Keyed("stack", record.stacks);
+  note.text.Keyed("without", record.left_out);
+  note.text.Keyed("door", record.door_ports);
+}
+
+template <>
+constexpr std::string_view kNotePrefix<DrillMark> = ".drill";
+template <>
+constexpr bool kCountsIfDamaged<DrillMark> = true;
+void LayOut(Envelope& note, DrillMark& /*value*/) { note.text("yes"); }
+
 template <typename Value>
 TypedNote<Value> NoteWithSubject(std::string_view subject) {
   return {std::string(kNotePrefix<Value>).append(subject)};
@@ -540,6 +582,11 @@ template struct TypedNote<BackingEnds>;
 template struct TypedNote<BackingUnread>;
 template struct TypedNote<AlertingList>;
 template struct TypedNote<AlertTarget>;
+template struct TypedNote<ClusterBackupOrder>;
+template struct TypedNote<ClusterBackupState>;
+template struct TypedNote<FormerVolume>;
+template struct TypedNote<RecoveryRecord>;
+template struct TypedNote<DrillMark>;
 
 std::string NotesOfStacks() { return KeyOfNote(kStackNotes); }
 std::string NotesOf(std::string_view stack) { return KeyOfNote(NameBelow(stack)); }
@@ -644,8 +691,12 @@ TypedNote<PoolSpec> PoolNote(std::string_view pool) { return NoteWithSubject<Poo
 TypedNote<PoolLedger> LedgerNote(std::string_view pool) { return NoteWithSubject<PoolLedger>(pool); }
 TypedNote<JobQueues> JobQueuesNote(NodeId box) { return NoteWithSubject<JobQueues>(box.Hex()); }
 bool IsPoolSpec(const SecretDoc& note) { return note.name.starts_with(kNotePrefix<PoolSpec>); }
-std::string PoolProgramName(std::string_view pool) { return ".provider-" + std::string(pool) + ".by"; }
-std::string PoolLoginName(std::string_view pool) { return ".provider-" + std::string(pool) + ".login"; }
+std::string PoolProgramName(std::string_view pool) {
+  return std::string(kProviderNotes).append(pool) + ".by";
+}
+std::string PoolLoginName(std::string_view pool) {
+  return std::string(kProviderNotes).append(pool) + ".login";
+}
 std::vector<std::pair<std::string, DocumentBody>> ForgetPoolWrites(std::string_view pool) {
   return {PoolNote(pool).Remove(),
           LedgerNote(pool).Remove(),
@@ -670,6 +721,32 @@ TypedNote<BackingUnread> BackingUnreadNote() { return NoteWithSubject<BackingUnr
 TypedNote<AlertingList> SentAlertsNote() { return NoteWithSubject<AlertingList>("told"); }
 TypedNote<AlertingList> FailingAddressesNote() { return NoteWithSubject<AlertingList>("untold"); }
 TypedNote<AlertTarget> AlertTargetNote(const AlertTarget& target) { return NoteFor(target); }
+
+TypedNote<ClusterBackupOrder> ClusterBackupOrderNote() { return NoteWithSubject<ClusterBackupOrder>(""); }
+TypedNote<ClusterBackupState> ClusterBackupStateNote() { return NoteWithSubject<ClusterBackupState>(""); }
+TypedNote<FormerVolume> FormerVolumeNote(std::string_view volume) {
+  return NoteWithSubject<FormerVolume>(HashInHex(volume));
+}
+TypedNote<RecoveryRecord> RecoveryNote() { return NoteWithSubject<RecoveryRecord>(""); }
+TypedNote<DrillMark> DrillNote() { return NoteWithSubject<DrillMark>(""); }
+
+Recovered RecoveryOfSecret(std::string_view name) {
+  const auto is_among = [name](std::initializer_list<std::string_view> prefixes) {
+    return std::ranges::any_of(prefixes,
+                               [name](std::string_view prefix) { return name.starts_with(prefix); });
+  };
+  if (!IsNote(name) || is_among({kStackNotes, kNotePrefix<NotedIdentity>, kNotePrefix<PushedImage>}))
+    return Recovered::kAlways;
+  return is_among({kNotePrefix<AlertTarget>, kNotePrefix<AlertFilter>, kNotePrefix<AddedAddress>,
+                   kNotePrefix<PoolSpec>, kProviderNotes})
+             ? Recovered::kUnlessDrill
+             : Recovered::kNever;
+}
+bool IsSealedName(std::string_view name) {
+  return !IsNote(NameOfText(name)) || name.starts_with(kNotePrefix<AlertTarget>) ||
+         name.starts_with(kProviderNotes) ||
+         (name.starts_with(kNotePrefix<AddedAddress>) && name.ends_with(".by"));
+}
 
 std::string BusSecretOf(std::string_view stack) { return NameBelow(stack) + "bus"; }
 std::string AddressCommandName(const IpAddress& ip) { return AddressNote(ip).name + ".by"; }

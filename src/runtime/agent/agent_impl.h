@@ -16,6 +16,7 @@
 #include "runtime/agent/audit_host.h"
 #include "runtime/agent/bundle_host.h"
 #include "runtime/agent/clock.h"
+#include "runtime/agent/cluster_uploader.h"
 #include "runtime/agent/data_host.h"
 #include "runtime/agent/enter.h"
 #include "runtime/agent/fill_watch.h"
@@ -245,6 +246,7 @@ class Agent : public ApiBackend {
   void Do(DropDraft& output) { copies_->Drop(output.role); }
   // After a failure the folder stays as it is. No service uses it, and a later look finds it again.
   void Do(KeepFormerVolume& output) { (void)copies_->KeepFormer(output.volume); }
+  void Do(BackUpCluster& output);
   void Do(MarkVolumeHome& output);
   void Do(CompareFolder& output);
   void Do(RenewLeases& output);
@@ -310,7 +312,8 @@ class Agent : public ApiBackend {
   std::unique_ptr<BackupIo> copies_;
   std::unique_ptr<BackupTestRunner> backup_tests_;
   std::unique_ptr<DumpLoader> loads_;
-  std::unique_ptr<BackupVerbRunner> backup_verbs_;  // made at its first use, since it has threads
+  std::unique_ptr<BackupVerbRunner> backup_verbs_;     // made at its first use, since it has threads
+  std::unique_ptr<ClusterUploader> cluster_uploader_;  // the same
   std::optional<AddressHost> floating_;
   std::optional<PoolHost> pools_;
   std::unique_ptr<EngineHost> engines_;

@@ -143,6 +143,19 @@ BackupEffects Agent::EffectsForBackups() {
       .snapshot_host = SnapshotHost(identity_.cluster.Hex(), identity_.node)};
 }
 
+void Agent::Do(BackUpCluster& output) {
+  if (!cluster_uploader_) {
+    cluster_uploader_ = std::make_unique<ClusterUploader>(
+        loop_, bundles_->store(),
+        ClusterUploader::Options{DataPath(), std::filesystem::absolute(options_.program_dir) / "homeostat",
+                                 node_->Members().at(identity_.node).meta->name,
+                                 SnapshotHost(identity_.cluster.Hex(), identity_.node),
+                                 options_.allow_host_paths});
+  }
+  cluster_uploader_->Start(std::move(output),
+                           [this](ClusterBackupResult result) { Feed(std::move(result)); });
+}
+
 void Agent::Do(MarkVolumeHome& output) { MarkHome(DataPath(), output.volume, output.stamp); }
 
 void Agent::Do(CompareFolder& output) {

@@ -8,6 +8,7 @@
 #include "sim/address/addresses.h"
 #include "sim/alerting/alert_checker.h"
 #include "sim/audit/audit_logs.h"
+#include "sim/backup/cluster_backups.h"
 #include "sim/backup/databases.h"
 #include "sim/bus/bus_service.h"
 #include "sim/checkers.h"
@@ -147,6 +148,7 @@ class SeedRun {
   std::optional<SmallDisks> small_disks_;
   std::optional<JobUsers> jobs_;
   std::optional<Databases> databases_;
+  std::optional<ClusterBackups> cluster_backups_;
   std::optional<EtcdCluster> etcd_;
   std::optional<MirroredService> mirrored_;
   std::optional<FencedService> fenced_;
@@ -258,6 +260,7 @@ void SeedRun::BeginFeatures() {
   if (Has(kMirrors)) mirrored_.emplace(world_, ledger_, *etcd_, PrngOf(kMirrors), counts_);
   if (mirrored_) mirrored_->DrillStall(*stalls_, PrngOf(kMirrors).Fork());
   if (Has(kBackups)) databases_.emplace(world_, ledger_, PrngOf(kBackups), counts_).Begin();
+  if (Has(kBackups)) cluster_backups_.emplace(world_, ledger_, PrngOf(kBackups).Fork());
   if (Has(kMoves)) movers_.emplace(world_, ledger_, PrngOf(kMoves), counts_).Begin();
   if (Has(kFences)) fenced_.emplace(world_, ledger_, *etcd_, PrngOf(kFences));
   if (Has(kBus)) bus_.emplace(world_, ledger_, PrngOf(kBus), counts_);
@@ -297,7 +300,7 @@ void SeedRun::RunFaults() {
   const auto schedule = [end](auto&... parts) { ((parts ? parts->Schedule(end) : void()), ...); };
   schedule(faults_, databases_, etcd_, mirrored_, paths_, runs_, fenced_, bus_, containers_, reboots_,
            addresses_, releases_);
-  schedule(numbers_);
+  schedule(numbers_, cluster_backups_);
   if (movers_) movers_->Schedule(end, [this, end](HostIndex victim) { faults_->Strike(victim, end); });
   if (sleepers_) sleepers_->Schedule(end);
   if (sick_) sick_->Schedule(end);
@@ -345,6 +348,7 @@ void SeedRun::Settle() {
   result_.not_converged = NotConverged(world_);
   if (result_.not_converged.empty()) audit_.Finish(result_.violations);
   if (result_.not_converged.empty()) recorded_.Finish(result_.violations);
+  if (cluster_backups_ && result_.not_converged.empty()) cluster_backups_->Settle(limit);
   if (addresses_) addresses_->Settle();
   if (jobs_) jobs_->Settle(limit, result_.violations);
   if (callers_) {
@@ -432,7 +436,7 @@ SwarmResult SeedRun::Judge() {
   collect(stalls_, alerts_, sleepers_);
   collect(sick_, callers_, databases_, etcd_, mirrored_, reboots_, fenced_, bus_, containers_, addresses_,
           workers_, paths_, runs_, starvation_, movers_);
-  collect(numbers_, sick_disks_, leaks_, versions_, small_disks_, last_word_, full_boxes_);
+  collect(numbers_, sick_disks_, leaks_, versions_, small_disks_, last_word_, full_boxes_, cluster_backups_);
   for (HostIndex i = 0; i < world_.size(); ++i) {
     for (const std::string& loss : ledger_.Missing(i))
       violations.push_back(world_.host(i).meta.name + " " + loss);

@@ -18,6 +18,7 @@
 #include "api/find.h"
 #include "app/cli/backup/backup_now_verb.h"
 #include "app/cli/backup/backup_test_talk.h"
+#include "app/cli/backup/cluster_backup_verb.h"
 #include "app/cli/backup/provenance_words.h"
 #include "app/cli/data/data_copy.h"
 #include "app/cli/scratch_dir.h"
@@ -341,8 +342,9 @@ void Restore(CliContext& context, RestoreWish wish) {
 
 void AddBackupVerb(CLI::App& app, CliContext& context) {
   auto* backup = app.add_subcommand(
-      "backup", "Manage backups of volumes, which x-copies in the compose file configures");
+      "backup", "Manage backups of the cluster, and of volumes with x-copies in their compose file");
   backup->require_subcommand(1);
+  AddClusterBackupVerb(*backup, context);
   auto wish = std::make_shared<RestoreWish>();
   auto* list = backup->add_subcommand("ls", "List backups, the oldest first");
   list->add_option("VOLUME", wish->volume, "only the backups of this volume");

@@ -26,6 +26,7 @@ void PrintWhatWouldNotFit(CliContext& context) {
         PrintLine(fmt::format("losses          without {}, {}", Word(box, "node"), Word(loss, "text")));
     }
   }
+  if (!Word(losses, "all_boxes").empty()) PrintLine("losses          " + Word(losses, "all_boxes"));
 }
 
 void PrintSize(CliContext& context) {

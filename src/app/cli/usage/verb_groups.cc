@@ -21,7 +21,7 @@ constexpr VerbGroup kVerbGroups[] = {
     {"Change what runs", "plan restart scale stop start rollback hold history rm"},
     {"Look closer", "top dashboard incidents events inspect report"},
     {"Run commands and jobs", "run cp port-forward jobs"},
-    {"Data, secrets and images", "volume backup secret data image registry"},
+    {"Data, secrets and images", "volume backup recover secret data image registry"},
     {"Compose files", "config convert"},
     {"Boxes", "up nodes doctor drain leave upgrade address pool size"},
     {"Access, limits and alerts", "context token audit quota notify"},

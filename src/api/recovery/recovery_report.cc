@@ -1,0 +1,154 @@
+#include "api/recovery/recovery_report.h"
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include <algorithm>
+
+#include "api/find.h"
+#include "api/json.h"
+#include "api/recovery/cluster_backup.h"
+#include "api/recovery/recovery_plan.h"
+#include "api/stacks/progress.h"
+#include "api/stacks/revisions.h"
+#include "api/stacks/stack_history.h"
+#include "api/stacks/stop_handlers.h"
+#include "core/intent/affinity_groups.h"
+#include "core/intent/keys.h"
+#include "core/model/places.h"
+#include "core/volumes/volume_life.h"
+
+namespace hs {
+namespace {
+
+void ReportOnStack(const NodeView& view, const std::string& name, RecoveryReport& report) {
+  const std::string subject = "the stack " + name;
+  const Document* document = FindStack(view, name);
+  if (document == nullptr) return report.missing.push_back(subject + ": it is not deployed");
+  const Progress progress = DeployProgress(view, name, document->stamp);
+  if (progress.done && progress.doorless) {
+    report.waiting.push_back(
+        fmt::format("{}: no door serves it: {}", subject, fmt::join(progress.warnings, "; ")));
+  } else if (progress.done) {
+    report.back.push_back(subject + (progress.all_stopped ? " is stopped" : " is healthy"));
+  } else if (progress.failed || progress.is_short) {
+    report.missing.push_back(subject + ": " + progress.reason);
+  } else {
+    report.waiting.push_back(fmt::format("{}: {}", subject, fmt::join(progress.lines, "; ")));
+  }
+}
+
+// Returns why the restore of the volume does not go on, or an empty string.
+std::string RestoreTrouble(const NodeView& view, const std::vector<std::string>& users,
+                           const std::string& volume) {
+  for (const Event* event : EventsAbout(view, users, view.events.size())) {
+    if (event->reason.Is(ReasonCode::kVolumeBackup, volume))
+      return event->kind == "volume.waits" ? event->cause : "";
+  }
+  return {};
+}
+
+void ReportOnVolume(const NodeView& view, const FormerVolume& former, RecoveryReport& report) {
+  const std::string subject = "the volume " + former.name;
+  std::vector<std::string> users;
+  bool is_needed_now = false, has_replica = false;
+  for (const DesiredService& service : view.services) {
+    if (!MountsVolume(service.spec, former.name)) continue;
+    users.push_back(service.spec.name);
+    is_needed_now = is_needed_now || (service.replicas > 0 && !service.spec.cron);
+    has_replica =
+        has_replica || std::ranges::any_of(ReplicasOf(view, service.spec.name), [](const ReplicaRow& row) {
+          return row.status->state == ReplicaState::kRunning;
+        });
+  }
+  const Document* place = DocumentAt(view, VolumeKey(former.name));
+  const auto* volume = place == nullptr ? nullptr : std::get_if<VolumeDoc>(&place->body);
+  const auto source = SourceIn(DocumentAt(view, VolumeKey(SourceNoteOf(former.name))));
+  if (volume != nullptr && volume->state != VolumeState::kHere) {
+    const std::string trouble = RestoreTrouble(view, users, former.name);
+    // A dump is loaded only once its service runs, which may never happen.
+    const bool goes_on = trouble.empty() && (volume->state == VolumeState::kComing || has_replica);
+    (goes_on ? report.restoring : report.waiting)
+        .push_back(trouble.empty() ? subject + " is being restored" : trouble);
+  } else if (volume != nullptr && source && source->start == LifeStart::kRestored) {
+    report.back.push_back(subject + " is restored from its backup of " + WhenText(source->backup_ms));
+  } else if (volume != nullptr && source && source->start == LifeStart::kImported) {
+    report.back.push_back(subject + " was imported");
+  } else if (former.source == FormerVolume::Source::kDeployedFiles && !users.empty()) {
+    report.back.push_back(subject + " has the files of its last deploy, as before");
+  } else if (former.source == FormerVolume::Source::kNone && (volume != nullptr || !is_needed_now)) {
+    report.missing.push_back(subject + ": it had no backup outside the cluster");
+  } else if (users.empty()) {
+    report.missing.push_back(subject + ": no deployed service uses it");
+  } else if (volume != nullptr) {
+    report.missing.push_back(fmt::format(
+        "{}: it was not restored from its backup: see homeostat backup ls {}", subject, former.name));
+  } else if (!is_needed_now) {
+    report.remarks.push_back(fmt::format("{} is restored when {} starts", subject, users.front()));
+  } else {
+    const bool is_short = std::ranges::any_of(users, [&](const std::string& user) {
+      return ShortageOf(view, *FindService(view, user)) != nullptr;
+    });
+    (is_short ? report.missing : report.waiting).push_back(subject + ": no box has started " + users.front());
+  }
+}
+
+void ReportOnDoors(const NodeView& view, const RecoveryRecord& record, RecoveryReport& report) {
+  const auto has_former_port = [&](const Member& member) {
+    return IsPresent(member.state) && std::ranges::count(record.door_ports, member.meta->door.port) > 0;
+  };
+  if (record.door_ports.empty() || std::ranges::any_of(view.members, has_former_port)) return;
+  report.missing.push_back(
+      fmt::format("the door on port {0}, where clients reached the site: add `door = :{0}` to "
+                  "/etc/homeostat/homeostat.conf, and restart the agent",
+                  record.door_ports.front()));
+}
+
+void ReportOnDrill(const NodeView& view, RecoveryReport& report) {
+  for (const DesiredService& service : view.services) {
+    if (!IsStopped(view, service)) continue;
+    if (service.spec.cron) {
+      report.remarks.push_back("the schedule of " + service.spec.name + " is stopped in a drill");
+    } else if (const std::string why = WhyNotIsolated(service.spec); !why.empty()) {
+      report.missing.push_back(fmt::format(
+          "the service {0}: a drill does not start it, since {1}. homeostat start {0} starts it anyway",
+          service.spec.name, why));
+    }
+  }
+}
+
+}  // namespace
+
+RecoveryReport ReportOnRecovery(const NodeView& view, const RecoveryRecord& record) {
+  RecoveryReport report;
+  for (const std::string& stack : record.stacks) ReportOnStack(view, stack, report);
+  std::vector<FormerVolume> volumes = TypedNote<FormerVolume>::All(DocumentMap(view));
+  std::ranges::sort(volumes, {}, &FormerVolume::name);
+  for (const FormerVolume& volume : volumes) ReportOnVolume(view, volume, report);
+  report.missing.insert(report.missing.end(), record.left_out.begin(), record.left_out.end());
+  ReportOnDoors(view, record, report);
+  if (IsDrill(view)) ReportOnDrill(view, report);
+  if (!record.finished && !IsDrill(view) && !ClusterBackupOrderOf(view))
+    report.missing.emplace_back(
+        "the backup of the cluster: it is turned on when recover has deployed every stack");
+  return report;
+}
+
+ApiResult GetRecovery(const RouteCall& call) {
+  const auto record = TypedNote<RecoveryRecord>::Read(DocumentAt(call.view, RecoveryNote().Key()));
+  if (!record) return ApiResponse{200, R"({"state":"none"})"};
+  const RecoveryReport report = ReportOnRecovery(call.view, *record);
+  return ApiResponse{200, json::serialize(json::object{{"state", record->finished ? "deployed" : "begun"},
+                                                       {"repository", SafeText(record->repository)},
+                                                       {"cluster", SafeText(record->cluster)},
+                                                       {"snapshot", SafeText(record->snapshot)},
+                                                       {"saved_ms", record->saved_ms},
+                                                       {"drill", IsDrill(call.view)},
+                                                       {"back", SafeTexts(report.back)},
+                                                       {"restoring", SafeTexts(report.restoring)},
+                                                       {"waiting", SafeTexts(report.waiting)},
+                                                       {"missing", SafeTexts(report.missing)},
+                                                       {"remarks", SafeTexts(report.remarks)}})};
+}
+
+}  // namespace hs

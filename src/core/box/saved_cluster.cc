@@ -1,0 +1,213 @@
+#include "core/box/saved_cluster.h"
+
+#include <algorithm>
+#include <map>
+#include <utility>
+
+#include "base/hash.h"
+#include "core/backup/backups.h"
+#include "core/intent/affinity_groups.h"
+#include "core/intent/folder_notes.h"
+#include "core/intent/path_notes.h"
+#include "core/intent/versions.h"
+#include "core/model/mounts.h"
+#include "core/model/numbered.h"
+#include "core/model/places.h"
+#include "core/model/pool.h"
+#include "core/volumes/volume_life.h"
+
+namespace hs {
+namespace {
+
+class ClusterSelector {
+ public:
+  explicit ClusterSelector(const SelectionInput& input) : in_(input) {}
+
+  ClusterSelection Select() && {
+    saved_.cluster = in_.cluster;
+    saved_.order = ClusterBackupOrderNote().In(in_.documents).value_or(ClusterBackupOrder{});
+    Count(At(ClusterBackupOrderNote().Key()));
+    for (const auto& [name, revisions] : RevisionsOf(in_.documents)) AddStack(revisions);
+    for (const auto& [key, document] : DocumentsUnder(in_.documents, "quota/")) AddSetting(document);
+    for (const auto& [key, document] : DocumentsUnder(in_.documents, "scale/")) AddSetting(document);
+    for (const DesiredService& service : in_.services) AddStateOf(service);
+    AddVolumes();
+    AddLeftOut();
+    return {std::move(saved_), fingerprint_};
+  }
+
+ private:
+  const Document* At(const std::string& key) const {
+    const auto found = in_.documents.find(key);
+    return found == in_.documents.end() || found->second.IsTombstone() ? nullptr : &found->second;
+  }
+  void Count(std::uint64_t part) { fingerprint_ = CombineHash(fingerprint_, part); }
+  void Count(const Document* document) {
+    Count(document == nullptr ? 0 : FingerprintOfStamp(document->stamp));
+  }
+
+  void AddNote(const std::string& key) {
+    const Document* document = At(key);
+    const auto* note = document == nullptr ? nullptr : std::get_if<SecretDoc>(&document->body);
+    if (note == nullptr) return;
+    saved_.secrets.push_back(*note);
+    Count(document);
+  }
+
+  // Returns the newest revision with a version of the service that runs, or that a rollback has chosen.
+  const Revision& RevisionThatRuns(const std::vector<Revision>& revisions, const std::string& service) {
+    SpecHash rolled_back_to;
+    for (const DesiredService& wanted : in_.services) {
+      if (StoredNameOf(wanted.spec) == service && !wanted.fallback.empty()) rolled_back_to = wanted.hash;
+    }
+    for (const Revision& revision : revisions) {
+      const auto [versions, is_new] = versions_.try_emplace(revision.document);
+      if (is_new) versions->second = VersionsOf(in_.documents, revision);
+      const auto runs = [&](const ServiceSpec& spec) {
+        if (StoredNameOf(spec) != service) return false;
+        return rolled_back_to != SpecHash{} ? HashOf(spec) == rolled_back_to
+                                            : in_.running.contains(HashOf(spec));
+      };
+      if (std::ranges::any_of(versions->second, runs)) return revision;
+    }
+    return revisions.front();
+  }
+
+  void AddStack(const std::vector<Revision>& revisions) {
+    const Revision& newest = revisions.front();
+    SavedStack& stack = saved_.stacks.emplace_back(SavedStack{newest.spec(), newest.number});
+    Count(newest.document);
+    for (ServiceSpec& service : stack.spec.services) {
+      const Revision& chosen = RevisionThatRuns(revisions, service.name);
+      service = *std::ranges::find(chosen.spec().services, service.name, &ServiceSpec::name);
+      Count(chosen.number);
+      for (const Mount& mount : service.mounts) {
+        const SecretDoc* kept =
+            SecretOf(mount).empty() ? nullptr : KeptSecret(in_.documents, chosen.id(), SecretOf(mount));
+        if (kept == nullptr) continue;
+        const SecretDoc own = BroughtBy(newest.id(), Unkept(*kept));
+        if (std::ranges::count(saved_.secrets, own.name, &SecretDoc::name) == 0)
+          saved_.secrets.push_back(own);
+      }
+    }
+    const std::string& name = stack.spec.name;
+    for (const std::string& key :
+         {OriginNote(name).Key(), OwnAddressesNote(name).Key(), EntrypointsNote(name).Key(),
+          PulledImagesNote(name).Key(), CommitNote(newest.id()).Key()})
+      AddNote(key);
+  }
+
+  bool IsOfRemovedPool(const std::string& name) const {
+    return std::ranges::any_of(pools_, [&](const PoolSpec& pool) {
+      return pool.removing && (name == PoolNote(pool.name).name || name == PoolProgramName(pool.name) ||
+                               name == PoolLoginName(pool.name));
+    });
+  }
+
+  void AddSetting(const Document& document) {
+    if (const auto* secret = std::get_if<SecretDoc>(&document.body)) {
+      // AddStack and AddStateOf choose among the notes about stacks.
+      if (RecoveryOfSecret(secret->name) != Recovered::kNever && !document.key.starts_with(NotesOfStacks()) &&
+          !IsOfRemovedPool(secret->name))
+        AddNote(document.key);
+    } else if (const auto* quota = std::get_if<QuotaDoc>(&document.body)) {
+      saved_.quotas.push_back(*quota);
+      Count(&document);
+    } else if (const auto* scale = std::get_if<ScaleOverride>(&document.body)) {
+      saved_.scales.push_back(*scale);
+      Count(&document);
+    }
+  }
+
+  void AddStateOf(const DesiredService& service) {
+    const std::string stop = StopNote(service.stack, service.spec.name).Key();
+    if (StopIn(At(ScaleKey(service.spec.name)), At(stop))) AddNote(stop);
+    if (service.spec.http) saved_.door_ports.assign(in_.door_ports.begin(), in_.door_ports.end());
+  }
+
+  FormerVolume::Source SourceOf(const std::string& volume) const {
+    const auto is_outside = [&](const BackupPlan& plan) {
+      return plan.volume == volume && !plan.outside.empty();
+    };
+    const auto backs_up = [&](const DesiredService& service) {
+      return std::ranges::any_of(service.spec.copies, is_outside);
+    };
+    if (std::ranges::any_of(in_.services, backs_up)) {
+      const VolumeDoc* good = FindVolume(in_.documents, GoodBackupNoteOf(volume));
+      const bool has_backup = (good != nullptr && !good->copy.empty()) ||
+                              LifeIn(At(VolumeKey(LifeNoteOf(volume)))).source_ms != 0;
+      return has_backup ? FormerVolume::Source::kBackup : FormerVolume::Source::kNone;
+    }
+    const VolumeDoc* folder = ValidFolderNote(At(VolumeKey(volume)), At(VolumeKey(FolderNoteOf(volume))));
+    return folder != nullptr && !folder->copy.empty() ? FormerVolume::Source::kDeployedFiles
+                                                      : FormerVolume::Source::kNone;
+  }
+
+  void AddVolumes() {
+    std::map<std::string, FormerVolume> volumes;
+    // A volume that this cluster has not restored yet still has the data of the cluster before.
+    for (FormerVolume& former : TypedNote<FormerVolume>::All(in_.documents)) {
+      const auto mounts = [&](const DesiredService& service) {
+        return MountsVolume(service.spec, former.name);
+      };
+      if (At(VolumeKey(LifeNoteOf(former.name))) == nullptr && std::ranges::any_of(in_.services, mounts))
+        volumes[former.name] = former;
+    }
+    for (const auto& [key, document] : DocumentsUnder(in_.documents, VolumeKey(""))) {
+      const auto* volume = std::get_if<VolumeDoc>(&document.body);
+      if (volume == nullptr || IsHold(volume->name) || volume->name.contains(".kept-") || IsUnused(*volume))
+        continue;
+      const VolumeLife life = LifeIn(At(VolumeKey(LifeNoteOf(volume->name))));
+      volumes[volume->name] = {volume->name, in_.cluster, SourceOf(volume->name), life.since_ms,
+                               life.source_ms};
+    }
+    for (const auto& [name, volume] : volumes) {
+      Count(Hash64(FormerVolumeNote(name).Body(volume).sealed));
+      saved_.volumes.push_back(volume);
+    }
+  }
+
+  void AddLeftOut() {
+    std::set<std::string> sentences;
+    const std::vector<PathRecord> paths = PathRecords(in_.documents);
+    for (const DesiredService& service : in_.services) {
+      for (const DataPlace& place : PlacesOfService(service.spec)) {
+        const auto was_written = [&](const PathRecord& record) { return record.path == place.Name(); };
+        if (place.writes && place.kind == PlaceKind::kBoxPath && std::ranges::any_of(paths, was_written))
+          sentences.insert("the files that " + StoredNameOf(service.spec) + " wrote to the host path " +
+                           place.Name() + ": host paths have no backups");
+        if (place.writes && place.kind == PlaceKind::kVolume && service.spec.global)
+          sentences.insert("the volume " + place.Name() + " of the global service " + service.spec.name +
+                           ": each box had its own");
+      }
+    }
+    if (FindSecret(in_.documents, kBackingSecret) != nullptr)
+      sentences.insert("the objects in the backing store: attach it again with homeostat data backing set");
+    saved_.left_out.assign(sentences.begin(), sentences.end());
+    for (const std::string& sentence : sentences) Count(Hash64(sentence));
+  }
+
+  const SelectionInput& in_;
+  const std::vector<PoolSpec> pools_ = TypedNote<PoolSpec>::All(in_.documents);
+  std::map<const Document*, std::vector<ServiceSpec>>
+      versions_;  // only looked up, so its order does not matter
+  SavedCluster saved_;
+  std::uint64_t fingerprint_ = 0;
+};
+
+}  // namespace
+
+ClusterSelection SelectForBackup(const SelectionInput& input) { return ClusterSelector(input).Select(); }
+
+void AddRunningVersions(const NodeReport& report, std::set<SpecHash>& running) {
+  for (const ReplicaStatus& replica : report.replicas) {
+    if (replica.state == ReplicaState::kRunning) running.insert(replica.spec);
+  }
+}
+
+std::uint64_t FingerprintOfStamp(const Stamp& stamp) {
+  return CombineHash(CombineHash(static_cast<std::uint64_t>(stamp.wall_ms), stamp.logical),
+                     stamp.node.Prefix64());
+}
+
+}  // namespace hs
