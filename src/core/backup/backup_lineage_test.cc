@@ -97,6 +97,21 @@ TEST_F(Lineages, AnUpgradedClusterExpiresItsBackupsWithoutARecord) {
   EXPECT_EQ(Dates(outside_), (Minutes{2, 121}));
 }
 
+TEST_F(Lineages, ARecoveredClusterTakesWhatTheLostOneWouldHaveRestored) {
+  BackupOwner owner{.cluster = "cc", .former = FormerVolume{"data", "bb", FormerVolume::Source::kBackup}};
+  const auto chosen = [&] { return BackupLineage(owner, outside_).ForNewVolume("data"); };
+  EXPECT_FALSE(chosen()) << "an empty destination must not become an empty volume";
+  PlantOutside(1, "aa");
+  PlantOutside(2, "bb");
+  PlantOutside(3, "dd");
+  EXPECT_EQ(Dates(chosen().value()), Minutes{2});
+  owner.former = FormerVolume{"data", "ee", FormerVolume::Source::kBackup, At(4), At(1)};
+  EXPECT_EQ(Dates(chosen().value()), Minutes{1}) << "it was lost before its own first backup";
+  outside_.clear();
+  owner.life = {At(5), LifeStart::kMade};
+  EXPECT_EQ(Dates(chosen().value()), Minutes{}) << "after volume rm";
+}
+
 TEST_F(Lineages, ANewClusterTakesTheBackupsOfOneClusterAndAsksAboutTwo) {
   duty_.plan.keep = 5;
   PlantReleased(1);

@@ -5,6 +5,7 @@
 
 #include "core/model/format.h"
 #include "core/model/pool.h"
+#include "core/model/recovery.h"
 #include "core/model/start_label.h"
 
 namespace hs {
@@ -158,6 +159,18 @@ TEST_F(NoteBytes, AboutVolumes) {
       (std::vector{HoldOf("v"), BackupNoteOf("v"), GoodBackupNoteOf("v"), BackupTestNoteOf("v"),
                    FolderNoteOf("v"), BackupRequestOf("v"), BackupAnswerOf("v")}),
       (std::vector<std::string>{".v", "..v", "...v", "....v", "..-folder.v", "..-request.v", "..-answer.v"}));
+}
+
+TEST_F(NoteBytes, AboutTheBackupOfTheCluster) {
+  Expect(ClusterBackupOrderNote(), {"restic:/mnt/backup", "store", box_a_}, ".cluster-backup-order",
+         a_ + " store restic:/mnt/backup");
+  Expect(ClusterBackupStateNote(), {7, 8, "restic:/b", "5a7e", 9, 10, 11, "two\nlines"},
+         ".cluster-backup-state", "7 8 9 10 11\n9:restic:/b4:5a7e9:two\nlines0:");
+  Expect(RecoveryNote(), {"restic:/b", "aa", "5a7e", 8, 9, true, {"shop"}, {"the path /srv"}, {80}},
+         ".recovery", "restic:/b aa 5a7e 8 9 1\nstack shop\nwithout the path /srv\ndoor 80\n");
+  Expect(FormerVolumeNote("data"), {"data", "aa", FormerVolume::Source::kBackup, 8, 9},
+         FormerVolumeNote("data").name, "data aa 1 8 9");
+  EXPECT_TRUE(Read(DrillNote(), "?")) << "a damaged note does not end a drill";
 }
 
 TEST_F(NoteBytes, WhatALaterVersionAddsIsSkipped) {
