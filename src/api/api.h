@@ -255,6 +255,7 @@ enum class VolumeWork : std::uint8_t {
   kCopies = 5,   // the list of its copies outside the cluster comes as JSON
   kFetch = 6,    // the one of them with the name `path` comes as it is
   kTest = 7,     // its newest copy is restored beside its service; the result comes as JSON
+  kRemove = 8,   // its copies outside the cluster are deleted: `path` has their file names, with commas
 };
 // Copies a volume, or into it. After the answer both sides speak at once: exec_frames.h.
 struct TransferVolumeCommand {

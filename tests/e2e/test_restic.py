@@ -2,7 +2,6 @@
 
 import contextlib
 import os
-import pathlib
 import shutil
 import sqlite3
 import subprocess
@@ -242,8 +241,6 @@ class Faults(FilesCase):
         (self.volume() / "large").write_bytes(os.urandom(1_000_000))
         self.assertEqual([self.back_up()], self.listed())
         self.assertEqual(self.snapshots()[:-1], [foreign])
-        next(pathlib.Path(self.home().data).glob("restic/pruned-*")).write_text("0")  # the next prune is due
-        self.back_up()
         self.assertLess(sum(path.stat().st_size for path in self.top.glob("repository/data/*/*")), 2_000_000)
         self.restic("check")
         os.rename(self.repository, self.top / "unmounted")

@@ -62,8 +62,9 @@ bool DescribeForAudit(const ExecCommand& exec, AuditEntry& entry) {
 }
 
 bool DescribeForAudit(const TransferVolumeCommand& transfer, AuditEntry& entry) {
-  constexpr const char* kWorks[] = {"volume export", "volume import", "volume cp",  "volume move",
-                                    "volume move",   "backup ls",     "backup get", "backup test"};
+  constexpr const char* kWorks[] = {"volume export", "volume import", "volume cp",
+                                    "volume move",   "volume move",   "backup ls",
+                                    "backup get",    "backup test",   "backup rm"};
   entry.action = kWorks[static_cast<std::size_t>(transfer.work)];
   AddToSubject(entry, transfer.path);
   return transfer.work != VolumeWork::kCopies;

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "api/api.h"
+#include "api/backup/snapshot_order.h"
 
 namespace hs {
 
@@ -15,6 +16,8 @@ inline bool IsDumpOrder(const TransferVolumeCommand& command) {
          (command.pack == kDumpPack || command.pack == kLenientDumpPack);
 }
 
-inline bool AcceptsErrors(const TransferVolumeCommand& command) { return command.pack == kLenientDumpPack; }
+inline bool AcceptsErrors(const TransferVolumeCommand& command) {
+  return command.pack == kLenientDumpPack || command.pack == kLenientSnapshotPack;
+}
 
 }  // namespace hs

@@ -9,7 +9,10 @@ namespace hs {
 
 // Also the word for the kReplace in a request, which a box of version 0.4 refuses.
 inline constexpr const char* kSnapshotPack = "snapshot";
+inline constexpr const char* kLenientSnapshotPack = "snapshot-with-errors";  // --accept-errors
 
-inline bool IsSnapshotOrder(const TransferVolumeCommand& command) { return command.pack == kSnapshotPack; }
+inline bool IsSnapshotOrder(const TransferVolumeCommand& command) {
+  return command.pack == kSnapshotPack || command.pack == kLenientSnapshotPack;
+}
 
 }  // namespace hs

@@ -12,6 +12,7 @@
 #include "core/address/address_claim.h"
 #include "core/address/floating_address.h"
 #include "core/backup/automatic_tests.h"
+#include "core/backup/repository_upkeep.h"
 #include "core/data/holdings.h"
 #include "core/model/pool.h"
 #include "core/model/recovery.h"
@@ -140,6 +141,13 @@ NodeView ViewWith(ConditionType type) {
     case kBackupTestOverdue: return OnSite([](Site& s) {
       BackUp(s, {.every = 1h, .by = {"dump"}, .back = {"load"}}, 1h);
       const VolumeDoc note = NoteOfAutomaticTests("data", TestNode(2), {.skipped = "no memory is free"});
+      s.Store({VolumeKey(note.name), note}); });
+    case kRepositoryFails: return OnSite([](Site& s) {
+      const BackupPlan plan{.every = 1h, .outside = "restic:s3:backups"};
+      BackUp(s, plan, 1h);
+      s.Store({VolumeKey("data"), VolumeDoc{"data", TestNode(2)}});
+      const VolumeDoc note = RepositoryUpkeep().RecordCheck({UpkeepNoteOf(UpkeepKind::kCheck, plan, TestNode(2))}, {},
+                                                            BadInput("a pack is missing"), TestNode(2), Site::Ago(1h));
       s.Store({VolumeKey(note.name), note}); });
     case kCertificateInvalid: return OnSite([](Site& s) { s.Report(ReasonCode::kCertificate, "a.example", "17"); });
     case kCertificateExpiring: return OnSite([](Site& s) {

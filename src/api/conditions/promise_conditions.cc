@@ -4,6 +4,7 @@
 #include <fmt/format.h>
 
 #include <algorithm>
+#include <set>
 
 #include "api/backup/backup_test_results.h"
 #include "api/conditions/findings.h"
@@ -12,6 +13,7 @@
 #include "base/quote.h"
 #include "core/backup/automatic_tests.h"
 #include "core/backup/backups.h"
+#include "core/backup/repository_upkeep.h"
 #include "core/intent/keys.h"
 #include "core/intent/schedule.h"
 #include "core/model/numbered.h"
@@ -133,7 +135,9 @@ class BackupFinder {
 
   void AddFailure() {
     const std::string retried = "the backup is retried at increasing intervals; homeostat backup now " +
-                                plan_.volume + "  retries it immediately";
+                                plan_.volume +
+                                "  retries it immediately. If its destination is full, homeostat backup rm " +
+                                plan_.volume + " NAME  deletes a backup";
     const Event* last = LastEvent();
     const ToldAlert* sent = found_.Sent(ConditionType::kBackupFailed, id_);
     if (last != nullptr && (last->kind == "copy.failed" || last->kind == "volume.waits")) {
@@ -191,6 +195,35 @@ class BackupFinder {
         overdue_ms);
     finding.id = plan_.volume;
     found_.Add(std::move(finding));
+  }
+
+  // `reported` has the repositories that another volume has reported.
+  void AddRepositoryFailure(std::set<std::string>& reported) {
+    const auto* volume = BodyAt<VolumeDoc>(view_, VolumeKey(plan_.volume));
+    if (!UsesRestic(plan_) || volume == nullptr) return;
+    const auto last = [&](UpkeepKind kind) {
+      const auto* note = BodyAt<VolumeDoc>(view_, VolumeKey(UpkeepNoteOf(kind, plan_, volume->box)));
+      return note == nullptr ? UpkeepResult{} : UpkeepInNote(*note);
+    };
+    const UpkeepResult check = last(UpkeepKind::kCheck);
+    const UpkeepResult failed = check.HasFailed() ? check : last(UpkeepKind::kPrune);
+    if (!failed.HasFailed() || !reported.insert(UpkeepNoteOf(UpkeepKind::kCheck, plan_, volume->box)).second)
+      return;
+    const bool is_damaged = failed.outcome == UpkeepOutcome::kDamaged;
+    const std::string what = is_damaged          ? "is damaged"
+                             : check.HasFailed() ? "cannot be checked"
+                                                 : "cannot be pruned";
+    ConditionFinding finding =
+        Of(ConditionType::kRepositoryFails, "the repository of its backups " + what,
+           fmt::format("{} {}: {}", plan_.outside, what, MarkQuote(failed.cause)),
+           fmt::format("{}, then run  homeostat backup now {}",
+                       is_damaged ? "its backups may lack files. Run  restic check  and follow its advice"
+                                  : "fix the cause",
+                       plan_.volume),
+           failed.at_ms);
+    finding.id = plan_.volume;
+    finding.needs.clear();
+    found_.AddWithTrouble(std::move(finding), service_.spec.name);
   }
 
  private:
@@ -266,6 +299,7 @@ void AddExpiringToken(const Document& document, const std::string& id, WallMs en
 }  // namespace
 
 void FindPromiseConditions(Findings& found) {
+  std::set<std::string> failing_repositories;
   for (const DesiredService& service : found.view.services) {
     if (service.spec.cron && !service.done && service.replicas > 0) {
       AddOverdueRun(service, found);
@@ -277,6 +311,7 @@ void FindPromiseConditions(Findings& found) {
       if (IsDrill(found.view)) continue;
       backups.AddOverdueBackup();
       backups.AddOverdueTest();
+      backups.AddRepositoryFailure(failing_repositories);
     }
   }
   AddFailedBackupTests(found);

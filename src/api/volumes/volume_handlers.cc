@@ -34,7 +34,8 @@
 namespace hs {
 namespace {
 
-constexpr const char* kWorks[] = {"read", "replace", "put", "move", "receive", "copies", "fetch", "test"};
+constexpr const char* kWorks[] = {"read",   "replace", "put",  "move",  "receive",
+                                  "copies", "fetch",   "test", "remove"};
 
 const VolumeDoc* FindVolume(const NodeView& view, const std::string& name) {
   const auto found = std::ranges::find(view.documents, VolumeKey(name), &Document::key);
@@ -357,8 +358,9 @@ ApiResult PostVolumeTransfer(const RouteCall& call) {
   const bool restores = from_snapshot || body.Text("work") == kRestoreWork;
   const auto* work = std::ranges::find(kWorks, restores ? "replace" : body.Text("work"));
   if (work == std::end(kWorks))
-    return ErrorResponse(
-        400, "the request's field \"work\" must be read, replace, put, move, copies, fetch, test or restore");
+    return ErrorResponse(400,
+                         "the request's field \"work\" must be read, replace, put, move, copies, fetch, "
+                         "test, remove or restore");
   TransferVolumeCommand command;
   command.work = static_cast<VolumeWork>(work - std::begin(kWorks));
   command.volumes = {name};
@@ -368,7 +370,7 @@ ApiResult PostVolumeTransfer(const RouteCall& call) {
   if (IsSnapshotOrder(command)) return ErrorResponse(400, "\"pack\" must be gzip, zstd or xz");
   if (from_snapshot && !IsSnapshot(command.path))
     return ErrorResponse(400, "\"path\" must name a backup of files in a restic repository");
-  if (from_snapshot) command.pack = kSnapshotPack;
+  if (from_snapshot) command.pack = AcceptsErrors(command) ? kLenientSnapshotPack : kSnapshotPack;
   command.archive = body.Flag("archive");
   command.replace = body.Flag("replace");
   command.contents = body.Flag("contents");
@@ -396,6 +398,10 @@ ApiResult PostVolumeTransfer(const RouteCall& call) {
                          fmt::format("no deployed service has a volume '{}' with x-copies (backups)", name));
   if (command.work >= VolumeWork::kCopies) {
     command.box = volume != nullptr && CanBeAsked(view, volume->box) ? volume->box : view.self;
+    if (const Member* box = command.work == VolumeWork::kRemove ? FindMember(view, command.box) : nullptr;
+        box != nullptr && box->id != view.self && FormatOfVersion(box->meta->version) <= kFormatFifth)
+      return ErrorResponse(409, fmt::format("{} is on {}, whose version {} lacks backup rm: upgrade that box",
+                                            name, box->meta->name, box->meta->version));
     return command;
   }
   const std::string wanted = body.Text("box");
@@ -428,7 +434,8 @@ ApiResult PostVolumeTransfer(const RouteCall& call) {
         409, fmt::format("{} is on {}, which runs version {}: upgrade that box, or run the command there",
                          name, box->meta->name, box->meta->version));
   if (const Member* box = AcceptsErrors(command) ? FindMember(view, command.box) : nullptr;
-      box != nullptr && box->id != view.self && FormatOfVersion(box->meta->version) <= kFormatFourth)
+      box != nullptr && box->id != view.self &&
+      FormatOfVersion(box->meta->version) <= (from_snapshot ? kFormatFifth : kFormatFourth))
     return ErrorResponse(
         409, fmt::format("{} is on {}, whose version {} lacks --accept-errors: upgrade that box", name,
                          box->meta->name, box->meta->version));

@@ -26,6 +26,7 @@ std::string ProvenanceText(const Provenance& record) {
                      std::to_string(record.life.since_ms) + "-" + std::to_string(record.life.source_ms) +
                      ".revision-" + std::to_string(record.revision) + ".way-" + record.way;
   if (record.released_ms != 0) text += ".released-" + std::to_string(record.released_ms);
+  if (record.manual) text += ".manual";
   if (!record.migrations.empty()) text += ".done";
   for (const std::string& mark : record.migrations) {
     if (text.size() + mark.size() < kProvenanceBytesMax) text += "-" + mark;
@@ -41,6 +42,7 @@ std::optional<Provenance> ParseProvenance(std::string_view text) {
     const std::string_view key = TakeUpTo(value, '-');
     if (key == "cluster") record.cluster = value;
     if (key == "way") record.way = value;
+    if (key == "manual") record.manual = true;
     if (key == "done") record.migrations = SplitList(value, '-');
     if ((key == "life" && !ReadLifeField(value, record.life)) ||
         (key == "revision" && !ReadInteger(value, record.revision)) ||

@@ -31,6 +31,7 @@ struct Provenance {
   WallMs released_ms = 0;
   // Short hashes of the migrations applied to the data. ProvenanceText omits those that do not fit.
   std::vector<std::string> migrations = {};
+  bool manual = false;  // `backup now` asked for the backup.
   friend bool operator==(const Provenance&, const Provenance&) = default;
 };
 

@@ -10,6 +10,9 @@
 namespace hs {
 namespace {
 
+constexpr Duration kManualBackupLife = 7 * 24h;
+constexpr std::size_t kManualBackupsMax = 20;  // a script that calls `backup now` must not fill the disks
+
 // Each of these numbers the period of a time, in UTC.
 std::int64_t HourNumber(WallMs at_ms) { return at_ms / ToMs(1h); }
 std::int64_t DayNumber(WallMs at_ms) { return at_ms / ToMs(24h); }
@@ -37,6 +40,19 @@ std::set<WallMs> DatesKeptByPlan(const std::vector<Backup>& good, const BackupPl
   keep_newest_of_each(plan.periods.weekly, WeekNumber);
   keep_newest_of_each(plan.periods.monthly, MonthNumber);
   keep_newest_of_each(plan.periods.yearly, YearNumber);
+  return kept;
+}
+
+// Invariant 5. A period keeps only its newest backup, which would replace the one made before a risky change.
+std::set<WallMs> DatesOfManualBackups(const std::vector<Backup>& good, const BackupPlan& plan) {
+  std::set<WallMs> kept;
+  if (plan.periods == KeptPeriods{}) return kept;
+  for (auto backup = good.rbegin(); backup != good.rend() && kept.size() < kManualBackupsMax; ++backup) {
+    const WallMs age_ms = good.back().at_ms - backup->at_ms;
+    if (age_ms >= 0 && age_ms < ToMs(kManualBackupLife) &&
+        ParseProvenance(backup->provenance).value_or(Provenance{}).manual)
+      kept.insert(backup->at_ms);
+  }
   return kept;
 }
 
@@ -70,6 +86,7 @@ std::vector<Backup> ExpiredBackups(std::vector<Backup> backups, std::string_view
   }
   std::set<WallMs> planned = DatesKeptByPlan(split.good, plan);
   planned.merge(DatesOfFallbacks(split.good, plan, spared));
+  planned.merge(DatesOfManualBackups(split.good, plan));
   std::vector<Backup> expired;
   auto next_good = split.good.begin();
   const Backup* last_kept = nullptr;  // among the good ones

@@ -7,6 +7,7 @@
 //     the previous one.
 //  4. After the backup method changes, the last backup of the old method stays until a new dump has been
 //     restored, unless tests are off. Further changes do not end that protection.
+//  5. A plan with periods keeps the 20 newest backups of `backup now` for a week.
 #pragma once
 
 #include <set>

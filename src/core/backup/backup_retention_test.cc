@@ -39,6 +39,30 @@ TEST(BackupExpiry, KeepsTheNewestOfEachPeriodThatHasABackup) {
   EXPECT_THAT(DaysLeftAfter(70, {.periods = {.yearly = 9}}), testing::ElementsAre(6, 70));
 }
 
+Backup ManualDumpAt(Duration at) {
+  const WallMs at_ms = kRetentionMonday + ToMs(at);
+  return {BackupName("data", at_ms, true), 1000, at_ms, 0, ProvenanceText({.cluster = "c", .manual = true})};
+}
+
+TEST(BackupExpiry, AManualBackupOutlastsItsPeriodForAWeek) {
+  const Backup manual = ManualDumpAt(1h);
+  std::vector<Backup> stored{manual};
+  for (int day = 1; day <= 8; ++day) {
+    AddAndExpire(stored, DumpOfDay(day), {.periods = {.daily = 1}});
+    EXPECT_EQ(std::ranges::count(stored, manual), day <= 7 ? 1 : 0) << day;
+  }
+}
+
+TEST(BackupExpiry, ManualBackupsHaveALimit) {
+  std::vector<Backup> by_period, by_count;
+  for (int minute = 1; minute <= 30; ++minute) {
+    AddAndExpire(by_period, ManualDumpAt(minute * 1min), {.periods = {.daily = 7}});
+    AddAndExpire(by_count, ManualDumpAt(minute * 1min), {.keep = 2});
+  }
+  EXPECT_EQ(by_period.size(), 20U);
+  EXPECT_EQ(by_count.size(), 2U);
+}
+
 TEST(BackupExpiry, ASparedBackupStaysInAddition) {
   EXPECT_THAT(DaysLeftAfter(9, {.keep = 2}, {DumpOfDay(3).at_ms}), testing::ElementsAre(3, 8, 9));
   EXPECT_THAT(DaysLeftAfter(9, {.periods = {.daily = 1}}, {DumpOfDay(3).at_ms}), testing::ElementsAre(3, 9));

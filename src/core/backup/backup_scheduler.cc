@@ -5,14 +5,18 @@
 
 #include "base/check.h"
 #include "base/size_text.h"
+#include "base/text.h"
 #include "core/backup/restic_place.h"
 #include "core/backup/restic_snapshots.h"
+#include "core/model/backup_names.h"
 
 namespace hs {
 namespace {
 
 constexpr Duration kReplicaWait = 1min;  // of a request: the service may be starting after the last backup
 constexpr Duration kBackupMemoryWaitMax = 10min;  // or a quarter of the interval
+// Backups that run together compete for memory and disks, so only a long turn gets company.
+constexpr Duration kTurnAlone = 20s;
 
 bool CanBackUp(const BackupDuty& duty) {
   return duty.replica || (duty.stopped && BackupStateFiles(duty.plan));
@@ -42,10 +46,15 @@ std::vector<std::string> BackupScheduler::Needed(Now now) {
     const Known& known = known_[duty.plan.volume];
     const BackupStep step = known.schedule.Next(now, duty.plan.every);
     const bool due = step == BackupStep::kMake || (step == BackupStep::kList && !duty.note.box);
-    const bool under_way = stage_ == Stage::kMaking && duty_.plan.volume == duty.plan.volume;
-    if (due || under_way || known.asked) services.push_back(duty.service);
+    if (due || IsMaking(duty.plan.volume) || known.asked) services.push_back(duty.service);
   }
   return services;
+}
+
+bool BackupScheduler::IsMaking(const std::string& volume) const {
+  return std::ranges::any_of(turns_, [&](const Turn& turn) {
+    return turn.stage == Stage::kMaking && turn.duty.plan.volume == volume;
+  });
 }
 
 bool BackupScheduler::IsBackupDue(Now now, const BackupPlan& plan) const {
@@ -81,7 +90,7 @@ void BackupScheduler::TakeRequest(Now now, const BackupDuty& duty) {
     Answer(volume, RequestState::kTaken, "");
   }
   if (!known.asked) return;
-  if (CanBackUp(duty) || stage_ == Stage::kMaking) known.asked = now.mono;
+  if (CanBackUp(duty) || std::ranges::count(turns_, Stage::kMaking, &Turn::stage) > 0) known.asked = now.mono;
   if (now.mono < *known.asked + kReplicaWait) return;
   known.asked.reset();
   Answer(volume, RequestState::kFailed, duty.service + " has had no healthy replica for 60 s");
@@ -110,86 +119,122 @@ void BackupScheduler::Answer(const std::string& volume, RequestState state, std:
 }
 
 // A request that came during this backup gets the next one, whose answer serves both.
-void BackupScheduler::Finish(RequestState state, std::string text) {
-  if (std::exchange(request_, std::nullopt) == known_[duty_.plan.volume].request)
-    Answer(duty_.plan.volume, state, std::move(text));
+void BackupScheduler::Finish(Turn& turn, RequestState state, std::string text) {
+  if (std::exchange(turn.request, std::nullopt) == known_[turn.duty.plan.volume].request)
+    Answer(turn.duty.plan.volume, state, std::move(text));
 }
 
 void BackupScheduler::BeginNext(Now now) {
+  const auto is_young = [&](const Turn& turn) {
+    return turn.stage != Stage::kIdle && now.mono < turn.began.mono + kTurnAlone;
+  };
+  const auto idle = std::ranges::find(turns_, Stage::kIdle, &Turn::stage);
+  if (idle == turns_.end() || std::ranges::any_of(turns_, is_young)) return;
   const std::vector<BackupDuty>& duties = duties_.duties;
-  for (std::size_t looked = 0; stage_ == Stage::kIdle && looked < duties.size(); ++looked) {
-    duty_ = duties[turn_++ % duties.size()];
-    began_ = now;
-    Known& known = known_[duty_.plan.volume];
-    if (known.life != duty_.record.life || known.way != duty_.record.way) {
-      known.life = duty_.record.life;
-      known.way = duty_.record.way;
-      known.schedule = {};
-      known.schedule.Planned(duty_.plan);
-    }
-    BackupAudit& audit = audits_[duty_.plan.volume];
-    const BackupStep step = duty_.audit_only ? BackupStep::kWait : known.schedule.Next(now, duty_.plan.every);
-    if (step == BackupStep::kList && (CanBackUp(duty_) || duty_.note.box)) {
-      Do(Stage::kListing,
-         ListBackups{UsesRestic(duty_.plan) ? BackupPlace::kOutside : BackupPlace::kCluster});
-    } else if (known.asked && !duty_.awaits_turn && !duty_.audit_only && CanBackUp(duty_) &&
-               known.schedule.HasNewName(now)) {
-      known.asked.reset();
-      request_ = known.request;
-      Do(Stage::kMaking, MakeBackup{duty_.replica});
-    } else if (step == BackupStep::kMake && !duty_.awaits_turn && !known.waits_for_memory &&
-               (duty_.replica || (duty_.sleeps && CanBackUp(duty_)))) {
-      Do(Stage::kMaking, MakeBackup{duty_.replica});
-    } else if (step == BackupStep::kDeliver) {
-      Deliver(*known.schedule.pending(), false);
-    } else if ((duty_.note.box || duty_.good.box) && duties_.in_greater_part && audit.IsDue(now.mono)) {
-      Do(Stage::kAuditing, audit.First(duty_.plan, !duty_.audit_only || !IsFolderOfBox(duty_.plan.outside)));
-    }
+  for (std::size_t looked = 0; idle->stage == Stage::kIdle && looked < duties.size(); ++looked) {
+    const BackupDuty& duty = duties[next_duty_++ % duties.size()];
+    if (MustWait(duty)) continue;
+    *idle = {.role = idle->role, .duty = duty, .began = now};
+    Begin(*idle, now);
   }
 }
 
-BackupLineage BackupScheduler::LineageOf(const BackupResult& inside, const BackupResult& outside) {
+bool BackupScheduler::MustWait(const BackupDuty& duty) const {
+  return std::ranges::any_of(turns_, [&](const Turn& turn) {
+    if (turn.stage == Stage::kIdle) return false;
+    const BackupPlan& other = turn.duty.plan;
+    // A backup of files stops the service, which would break its dump.
+    const bool disturbs = turn.stage == Stage::kMaking && turn.duty.service == duty.service &&
+                          BackupStateFiles(other) != BackupStateFiles(duty.plan) && !other.keeps_running &&
+                          !duty.plan.keeps_running;
+    return disturbs || other.volume == duty.plan.volume ||
+           Trim(other.outside, "/") == Trim(duty.plan.outside, "/");
+  });
+}
+
+void BackupScheduler::Begin(Turn& turn, Now now) {
+  const BackupDuty& duty = turn.duty;
+  Known& known = known_[duty.plan.volume];
+  if (known.life != duty.record.life || known.way != duty.record.way) {
+    known.life = duty.record.life;
+    known.way = duty.record.way;
+    known.schedule = {};
+    known.schedule.Planned(duty.plan);
+  }
+  BackupAudit& audit = audits_[duty.plan.volume];
+  const BackupStep step = duty.audit_only ? BackupStep::kWait : known.schedule.Next(now, duty.plan.every);
+  // Without a backup the repository may not exist, and a failing backup has an alert of its own.
+  const bool may_check = !duty.checked.name.empty() && !duty.audit_only && step == BackupStep::kWait &&
+                         !known.asked && !duty.good.copy.empty() && known.told == DeliveryOutcome::kGood &&
+                         duty.memory_missing_bytes == 0;
+  if (step == BackupStep::kList && (CanBackUp(duty) || duty.note.box)) {
+    Do(turn, Stage::kListing,
+       ListBackups{UsesRestic(duty.plan) ? BackupPlace::kOutside : BackupPlace::kCluster});
+  } else if (known.asked && !duty.awaits_turn && !duty.audit_only && CanBackUp(duty) &&
+             known.schedule.HasNewName(now)) {
+    known.asked.reset();
+    turn.request = known.request;
+    Do(turn, Stage::kMaking, MakeBackup{duty.replica});
+  } else if (step == BackupStep::kMake && !duty.awaits_turn && !known.waits_for_memory &&
+             (duty.replica || (duty.sleeps && CanBackUp(duty)))) {
+    Do(turn, Stage::kMaking, MakeBackup{duty.replica});
+  } else if (step == BackupStep::kDeliver) {
+    Deliver(turn, *known.schedule.pending(), false);
+  } else if (const auto check = may_check ? upkeep_.DueCheck(duty.checked, now.wall_ms) : std::nullopt) {
+    turn.check = *check;
+    Do(turn, Stage::kChecking, *check);
+  } else if ((duty.note.box || duty.good.box) && duties_.in_greater_part && audit.IsDue(now.mono)) {
+    Do(turn, Stage::kAuditing, audit.First(duty.plan, !duty.audit_only || !IsFolderOfBox(duty.plan.outside)));
+  }
+}
+
+BackupLineage BackupScheduler::LineageOf(const Turn& turn, const BackupResult& inside,
+                                         const BackupResult& outside) {
   std::vector<Backup> listed = inside.value_or(std::vector<Backup>());
   if (outside) listed.insert(listed.end(), outside->begin(), outside->end());
-  BackupLineage lineage({duty_.record.cluster, duty_.record.life, began_.wall_ms}, std::move(listed));
-  WallMs& released_ms = known_[duty_.plan.volume].released_ms;
+  BackupLineage lineage({turn.duty.record.cluster, turn.duty.record.life, turn.began.wall_ms},
+                        std::move(listed));
+  WallMs& released_ms = known_[turn.duty.plan.volume].released_ms;
   released_ms = std::max(released_ms, lineage.ReleasedUntil());
   return lineage;
 }
 
-void BackupScheduler::StartSchedule(Now now, const std::vector<Backup>& listed) {
+void BackupScheduler::StartSchedule(const Turn& turn, Now now, const std::vector<Backup>& listed) {
   const std::vector<Backup> counted =
-      WithClusterNames(LineageOf(listed).ForSchedule(duty_.plan), duty_.plan.volume);
-  Known& known = known_[duty_.plan.volume];
-  known.schedule.Listed(now, counted, counted.empty() ? "" : duty_.good.copy);
+      WithClusterNames(LineageOf(turn, listed).ForSchedule(turn.duty.plan), turn.duty.plan.volume);
+  Known& known = known_[turn.duty.plan.volume];
+  known.schedule.Listed(now, counted, counted.empty() ? "" : turn.duty.good.copy);
   if (known.schedule.pending())
     known.provenance = std::ranges::max_element(counted, {}, &Backup::at_ms)->provenance;
 }
 
-void BackupScheduler::Recount(Now now) {
-  const std::string& volume = duty_.plan.volume;
+void BackupScheduler::Recount(const Turn& turn, Now now) {
+  const std::string& volume = turn.duty.plan.volume;
   std::optional<BackupsFound> found = audits_[volume].found();
   if (!found) return;
   BackupSchedule& schedule = known_[volume].schedule;
   found->now_ms = now.wall_ms;
   found->volume = volume;
-  const BackupLineage lineage = LineageOf(found->inside, found->outside.value_or(std::vector<Backup>()));
+  const BackupLineage lineage =
+      LineageOf(turn, found->inside, found->outside.value_or(std::vector<Backup>()));
   DropForeignBackups(lineage, found->inside);
   if (found->outside) DropForeignBackups(lineage, *found->outside);
-  if (schedule.pending() && !duty_.audit_only) found->pending = schedule.pending()->name;
-  const VolumeDoc note = duty_.note.box ? RecountRestorable(duty_.note, duty_.plan, *found) : duty_.note;
-  const VolumeDoc good = duty_.good.box ? RecountGood(duty_.good, *found) : duty_.good;
-  if (note != duty_.note) outputs_.emplace_back(WriteVolumeDoc{note});
-  if (good != duty_.good) {
+  if (schedule.pending() && !turn.duty.audit_only) found->pending = schedule.pending()->name;
+  const VolumeDoc note =
+      turn.duty.note.box ? RecountRestorable(turn.duty.note, turn.duty.plan, *found) : turn.duty.note;
+  const VolumeDoc good = turn.duty.good.box ? RecountGood(turn.duty.good, *found) : turn.duty.good;
+  if (note != turn.duty.note) outputs_.emplace_back(WriteVolumeDoc{note});
+  if (good != turn.duty.good) {
     outputs_.emplace_back(WriteVolumeDoc{good});
-    schedule.Recounted(now, HasDate(lineage.ForSchedule(duty_.plan), good.copied_ms) ? good.copied_ms : 0);
+    schedule.Recounted(now,
+                       HasDate(lineage.ForSchedule(turn.duty.plan), good.copied_ms) ? good.copied_ms : 0);
   }
-  const VolumeDoc& before = duty_.note.box ? duty_.note : duty_.good;
-  const VolumeDoc& after = duty_.note.box ? note : good;
+  const VolumeDoc& before = turn.duty.note.box ? turn.duty.note : turn.duty.good;
+  const VolumeDoc& after = turn.duty.note.box ? note : good;
   if (after.copied_ms >= before.copied_ms || before.copy.empty()) return;
   outputs_.emplace_back(Decision{
       "backup.gone",
-      duty_.service,
+      turn.duty.service,
       before.copy + " was removed or cannot be reached: " + (after.copy.empty() ? "no backup" : after.copy) +
           " counts for " + volume,
       {ReasonCode::kBackupGone, volume}});
@@ -199,142 +244,166 @@ void BackupScheduler::On(Now /*now*/, const ForgetBackups& input) { known_.erase
 
 void BackupScheduler::On(Now now, const BackupTaskDone& input) {
   const BackupResult& result = input.result;
-  const Stage stage = std::exchange(stage_, Stage::kIdle);
+  const auto found = std::ranges::find(turns_, input.role, &Turn::role);
+  HS_CHECK(found != turns_.end());
+  Turn& turn = *found;
+  const Stage stage = std::exchange(turn.stage, Stage::kIdle);
   HS_CHECK(stage != Stage::kIdle);
   if (stage == Stage::kListing) {
-    BackupSchedule& schedule = known_[duty_.plan.volume].schedule;
-    return result ? StartSchedule(now, *result) : schedule.ListFailed(now.mono);
+    BackupSchedule& schedule = known_[turn.duty.plan.volume].schedule;
+    return result ? StartSchedule(turn, now, *result) : schedule.ListFailed(now.mono);
   }
   if (stage == Stage::kAuditing) {
-    std::optional<BackupWork> work = audits_[duty_.plan.volume].Next(now.mono, duties_.cluster_boxes, result);
-    if (work) return Do(Stage::kAuditing, *std::move(work));
-    Recount(now);
+    std::optional<BackupWork> work =
+        audits_[turn.duty.plan.volume].Next(now.mono, duties_.cluster_boxes, result);
+    if (work) return Do(turn, Stage::kAuditing, *std::move(work));
+    Recount(turn, now);
     return BeginNext(now);  // so that audits delay no backup
   }
-  if (stage == Stage::kMaking) return Made(now, result);
+  if (stage == Stage::kChecking) {
+    outputs_.emplace_back(
+        WriteVolumeDoc{upkeep_.RecordCheck(turn.duty.checked, turn.check, result, self_, now.wall_ms)});
+    return;
+  }
+  if (stage == Stage::kPruning) {
+    outputs_.emplace_back(WriteVolumeDoc{upkeep_.RecordPrune(turn.duty.pruned, result, self_, now.wall_ms)});
+    return ReportOutcome(turn);
+  }
+  if (stage == Stage::kMaking) return Made(turn, now, result);
   if (stage == Stage::kDelivering) {
     const auto has_its_name = [&](const Backup& other) {
-      if (other.at_ms != BackupTime(transfer_->name())) return false;
+      if (other.at_ms != BackupTime(turn.transfer->name())) return false;
       const std::optional<Provenance> record = ParseProvenance(other.provenance);
-      return record && record->cluster != duty_.record.cluster;
+      return record && record->cluster != turn.duty.record.cluster;
     };
-    if (result && std::ranges::any_of(*result, has_its_name)) return MakeUnderAnotherName(now);
-    std::optional<BackupWork> work = transfer_->Next(result);
-    return work ? Do(Stage::kDelivering, *std::move(work)) : Judge(now);
+    if (result && std::ranges::any_of(*result, has_its_name)) return MakeUnderAnotherName(turn, now);
+    std::optional<BackupWork> work = turn.transfer->Next(result);
+    return work ? Do(turn, Stage::kDelivering, *std::move(work)) : Judge(turn, now);
   }
+  if (result) {
+    turn.has_deleted = turn.has_deleted || !IsInBackups(turn.removing);
+  } else {
+    turn.verdict.remark = turn.removing + " could not be removed: " + result.error().message;
+    std::erase_if(turn.verdict.expired_inside,
+                  [&](const Backup& twin) { return twin.at_ms == BackupTime(turn.removing); });
+  }
+  RemoveNext(turn, now);
+}
+
+void BackupScheduler::Do(Turn& turn, Stage stage, BackupWork work) {
+  turn.stage = stage;
+  if (auto* put = std::get_if<PutBackup>(&work)) put->provenance = turn.provenance;
+  outputs_.emplace_back(BackupTask{turn.role, turn.duty.plan, std::move(work)});
+}
+
+void BackupScheduler::Made(Turn& turn, Now now, const BackupResult& result) {
+  BackupSchedule& schedule = known_[turn.duty.plan.volume].schedule;
+  known_[turn.duty.plan.volume].memory_wait_ends = kNever;
   if (!result) {
-    verdict_.remark = removing_ + " could not be removed: " + result.error().message;
-    std::erase_if(verdict_.expired_inside,
-                  [&](const Backup& twin) { return twin.at_ms == BackupTime(removing_); });
+    outputs_.emplace_back(DropDraft{turn.role});
+    schedule.Failed(now.mono, turn.duty.plan.every);
+    Finish(turn, RequestState::kFailed, result.error().message);
+    return TellTrouble(turn.duty, DeliveryOutcome::kLost, result.error().message);
   }
-  RemoveNext();
+  schedule.Made(turn.began);
+  Known& known = known_[turn.duty.plan.volume];
+  turn.duty.record.released_ms = known.released_ms;
+  turn.duty.record.manual = turn.request.has_value();
+  known.provenance = ProvenanceText(turn.duty.record);
+  Deliver(turn, {NewBackupName(turn.duty.plan, turn.began.wall_ms)}, true);
 }
 
-void BackupScheduler::Do(Stage stage, BackupWork work) {
-  stage_ = stage;
-  if (auto* put = std::get_if<PutBackup>(&work)) put->provenance = provenance_;
-  outputs_.emplace_back(BackupTask{BackupRole::kScheduler, duty_.plan, std::move(work)});
+void BackupScheduler::Deliver(Turn& turn, PendingBackup backup, bool fresh) {
+  turn.provenance = known_[turn.duty.plan.volume].provenance;
+  turn.transfer.emplace(std::move(backup), turn.duty.plan.outside, fresh);
+  Do(turn, Stage::kDelivering, turn.transfer->First());
 }
 
-void BackupScheduler::Made(Now now, const BackupResult& result) {
-  BackupSchedule& schedule = known_[duty_.plan.volume].schedule;
-  known_[duty_.plan.volume].memory_wait_ends = kNever;
-  if (!result) {
-    outputs_.emplace_back(DropDraft{BackupRole::kScheduler});
-    schedule.Failed(now.mono, duty_.plan.every);
-    Finish(RequestState::kFailed, result.error().message);
-    return TellTrouble(DeliveryOutcome::kLost, result.error().message);
-  }
-  schedule.Made(began_);
-  Known& known = known_[duty_.plan.volume];
-  duty_.record.released_ms = known.released_ms;
-  known.provenance = ProvenanceText(duty_.record);
-  Deliver({NewBackupName(duty_.plan, began_.wall_ms)}, true);
-}
-
-void BackupScheduler::Deliver(PendingBackup backup, bool fresh) {
-  provenance_ = known_[duty_.plan.volume].provenance;
-  transfer_.emplace(std::move(backup), duty_.plan.outside, fresh);
-  Do(Stage::kDelivering, transfer_->First());
-}
-
-void BackupScheduler::Judge(Now now) {
-  outputs_.emplace_back(DropDraft{BackupRole::kScheduler});
-  const std::string& name = transfer_->name();
-  DeliveryReport report = transfer_->report();
-  const BackupLineage lineage = LineageOf(report.inside, report.outside);
+void BackupScheduler::Judge(Turn& turn, Now now) {
+  outputs_.emplace_back(DropDraft{turn.role});
+  const std::string& name = turn.transfer->name();
+  DeliveryReport report = turn.transfer->report();
+  const BackupLineage lineage = LineageOf(turn, report.inside, report.outside);
   if (report.inside) DropForeignBackups(lineage, *report.inside);
   if (report.outside) DropForeignBackups(lineage, *report.outside);
-  if (lineage.life() != duty_.record.life && duties_.in_greater_part)
-    outputs_.emplace_back(WriteVolumeDoc{LifeNote(duty_.plan.volume, self_, lineage.life())});
+  if (lineage.life() != turn.duty.record.life && duties_.in_greater_part)
+    outputs_.emplace_back(WriteVolumeDoc{LifeNote(turn.duty.plan.volume, self_, lineage.life())});
   report.cluster_boxes = duties_.cluster_boxes;
   report.now_ms = now.wall_ms;
-  report.spared = spared_[duty_.plan.volume];
-  verdict_ = JudgeDelivery(name, duty_.plan, report);
-  known_[duty_.plan.volume].schedule.Delivered(now.mono, duty_.plan.every, name, verdict_);
-  LimitExpiry(lineage, report);
-  if (verdict_.restorable) WriteNote(duty_, name, BackupTime(name));
+  report.spared = spared_[turn.duty.plan.volume];
+  turn.verdict = JudgeDelivery(name, turn.duty.plan, report);
+  known_[turn.duty.plan.volume].schedule.Delivered(now.mono, turn.duty.plan.every, name, turn.verdict);
+  LimitExpiry(turn, lineage, report);
+  if (turn.verdict.restorable) WriteNote(turn.duty, name, BackupTime(name));
   // A note without a name makes the next box choose from the lists, where it finds the dispute.
-  if (verdict_.disputed) WriteNote(duty_, "", BackupTime(name));
-  if (verdict_.outcome == DeliveryOutcome::kGood) {
-    outputs_.emplace_back(WriteVolumeDoc{{.name = GoodBackupNoteOf(duty_.plan.volume),
+  if (turn.verdict.disputed) WriteNote(turn.duty, "", BackupTime(name));
+  if (turn.verdict.outcome == DeliveryOutcome::kGood) {
+    outputs_.emplace_back(WriteVolumeDoc{{.name = GoodBackupNoteOf(turn.duty.plan.volume),
                                           .box = self_,
                                           .copy = name,
                                           .copied_ms = BackupTime(name)}});
   }
-  RemoveNext();
+  RemoveNext(turn, now);
 }
 
 // Another cluster began a backup in the same second, and has stored it under that name. The backup in this
 // cluster stays until it expires.
-void BackupScheduler::MakeUnderAnotherName(Now now) {
-  outputs_.emplace_back(DropDraft{BackupRole::kScheduler});
-  Known& known = known_[duty_.plan.volume];
+void BackupScheduler::MakeUnderAnotherName(Turn& turn, Now now) {
+  outputs_.emplace_back(DropDraft{turn.role});
+  Known& known = known_[turn.duty.plan.volume];
   known.schedule = {};
-  known.schedule.Listed(now, {}, duty_.good.copy);
-  if (std::exchange(request_, std::nullopt)) known.asked = now.mono;
+  known.schedule.Listed(now, {}, turn.duty.good.copy);
+  if (std::exchange(turn.request, std::nullopt)) known.asked = now.mono;
 }
 
-void BackupScheduler::LimitExpiry(const BackupLineage& lineage, const DeliveryReport& report) {
+void BackupScheduler::LimitExpiry(Turn& turn, const BackupLineage& lineage, const DeliveryReport& report) {
   // A person who tries one backup after another must not lose the oldest one with each restore.
-  const bool extra = !request_ && lineage.IsExtra(transfer_->name(), duty_.plan);
+  const bool extra = !turn.request && lineage.IsExtra(turn.transfer->name(), turn.duty.plan);
   const auto stays = [&](const Backup& backup) {
-    return extra || !lineage.MayExpire(backup, transfer_->name());
+    return extra || !lineage.MayExpire(backup, turn.transfer->name());
   };
-  std::erase_if(verdict_.expired_outside, stays);
-  std::erase_if(verdict_.expired_inside, [&](const Backup& backup) {
+  std::erase_if(turn.verdict.expired_outside, stays);
+  std::erase_if(turn.verdict.expired_inside, [&](const Backup& backup) {
     return stays(backup) ||
            (backup.provenance.empty() && report.outside && HasDate(*report.outside, backup.at_ms) &&
-            !HasDate(verdict_.expired_outside, backup.at_ms));
+            !HasDate(turn.verdict.expired_outside, backup.at_ms));
   });
 }
 
-void BackupScheduler::RemoveNext() {
+void BackupScheduler::RemoveNext(Turn& turn, Now now) {
   // Without a record, only the backup in the cluster shows who owns the one outside. So it is deleted last.
-  const bool inside = !verdict_.expired_inside.empty() &&
-                      std::ranges::count(verdict_.expired_outside, "", &Backup::provenance) == 0;
-  std::vector<Backup>& expired = inside ? verdict_.expired_inside : verdict_.expired_outside;
+  const bool inside = !turn.verdict.expired_inside.empty() &&
+                      std::ranges::count(turn.verdict.expired_outside, "", &Backup::provenance) == 0;
+  std::vector<Backup>& expired = inside ? turn.verdict.expired_inside : turn.verdict.expired_outside;
   if (!expired.empty()) {
-    removing_ = std::move(expired.front().name);
+    turn.removing = std::move(expired.front().name);
     expired.erase(expired.begin());
-    return Do(Stage::kRemoving,
-              RemoveBackup{inside ? BackupPlace::kCluster : BackupPlace::kOutside, removing_});
+    return Do(turn, Stage::kRemoving,
+              RemoveBackup{inside ? BackupPlace::kCluster : BackupPlace::kOutside, turn.removing});
   }
-  if (verdict_.outcome == DeliveryOutcome::kSuperseded)
-    return Finish(RequestState::kFailed, "another box made a newer backup meanwhile");
-  if (verdict_.outcome != DeliveryOutcome::kGood) {
-    Finish(RequestState::kFailed, verdict_.remark);
-    return TellTrouble(verdict_.outcome, verdict_.remark);
+  if (!turn.duty.pruned.name.empty() && !turn.verdict.proven_in.empty() &&
+      upkeep_.IsPruneDue(turn.duty.pruned, turn.has_deleted, now.wall_ms))
+    return Do(turn, Stage::kPruning, PruneRepository{});
+  ReportOutcome(turn);
+}
+
+void BackupScheduler::ReportOutcome(Turn& turn) {
+  if (turn.request && !turn.duty.checked.name.empty()) upkeep_.RepeatFailedCheck(turn.duty.checked);
+  if (turn.verdict.outcome == DeliveryOutcome::kSuperseded)
+    return Finish(turn, RequestState::kFailed, "another box made a newer backup meanwhile");
+  if (turn.verdict.outcome != DeliveryOutcome::kGood) {
+    Finish(turn, RequestState::kFailed, turn.verdict.remark);
+    return TellTrouble(turn.duty, turn.verdict.outcome, turn.verdict.remark);
   }
-  Finish(RequestState::kDone, transfer_->name());
-  const BackupPlan& plan = duty_.plan;
+  Finish(turn, RequestState::kDone, turn.transfer->name());
+  const BackupPlan& plan = turn.duty.plan;
   known_[plan.volume].told = DeliveryOutcome::kGood;
   outputs_.emplace_back(
       Decision{"copy.made",
-               duty_.service,
-               "the volume " + plan.volume + " was copied to " + transfer_->name() +
+               turn.duty.service,
+               "the volume " + plan.volume + " was copied to " + turn.transfer->name() +
                    (plan.outside.empty() ? "" : (UsesRestic(plan) ? " in " : ", and to ") + plan.outside) +
-                   (verdict_.remark.empty() ? "" : "; " + verdict_.remark),
+                   (turn.verdict.remark.empty() ? "" : "; " + turn.verdict.remark),
                {ReasonCode::kVolumeBackup, plan.volume}});
 }
 
@@ -348,14 +417,14 @@ void BackupScheduler::WriteNote(const BackupDuty& duty, std::string copy, WallMs
                                         .before = duty.leased ? self_ : NodeId{}}});
 }
 
-void BackupScheduler::TellTrouble(DeliveryOutcome outcome, const std::string& why) {
-  if (std::exchange(known_[duty_.plan.volume].told, outcome) == outcome) return;
+void BackupScheduler::TellTrouble(const BackupDuty& duty, DeliveryOutcome outcome, const std::string& why) {
+  if (std::exchange(known_[duty.plan.volume].told, outcome) == outcome) return;
   const char* what = outcome == DeliveryOutcome::kShrunk ? " has a suspiciously small backup: "
                                                          : " could not be backed up: ";
   outputs_.emplace_back(Decision{"copy.failed",
-                                 duty_.service,
-                                 "the volume " + duty_.plan.volume + what + why,
-                                 {ReasonCode::kVolumeBackup, duty_.plan.volume}});
+                                 duty.service,
+                                 "the volume " + duty.plan.volume + what + why,
+                                 {ReasonCode::kVolumeBackup, duty.plan.volume}});
 }
 
 }  // namespace hs

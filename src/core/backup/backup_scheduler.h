@@ -2,7 +2,8 @@
 // expired ones, and reports the outcome.
 //
 // Invariants:
-//  1. Only one backup runs at a time. Volumes take turns, so a volume with a short interval starves no other.
+//  1. Volumes take turns, so a volume with a short interval starves no other. A turn that has lasted 20 s lets
+//     one for another destination begin, up to three at a time. A volume or a destination never has two.
 //  2. A new backup is recorded in the cluster's documents before an older backup is deleted.
 //  3. The time of the last backup is read from the stored backups, so another box or a restarted agent can
 //     continue the schedule.
@@ -10,11 +11,13 @@
 //  5. `backup now` succeeds only after a backup that began after the request has been recorded.
 //  6. Backups of other clusters neither count nor expire (backup_lineage.h).
 //  7. A scheduled backup waits for memory for a limited time, and reports that. `backup now` never waits.
+//  8. A restic repository is pruned and checked in a turn of one of its volumes (repository_upkeep.h).
 //
 // The scheduler has no timers. It acts when the caller passes in the volumes to back up, every few seconds,
 // and when a task finishes.
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -29,6 +32,7 @@
 #include "core/backup/backup_schedule.h"
 #include "core/backup/backup_tasks.h"
 #include "core/backup/backup_transfer.h"
+#include "core/backup/repository_upkeep.h"
 
 namespace hs {
 
@@ -52,6 +56,9 @@ struct BackupDuty {
   bool audit_only = false;
   bool sleeps = false;                     // The service scales to zero when it is idle.
   std::uint64_t memory_missing_bytes = 0;  // what the box lacks for this backup (backup_memory.h)
+  // The last results for the plan's restic repository (repository_upkeep.h). Without a name: there is none.
+  VolumeDoc checked = {};
+  VolumeDoc pruned = {};
 };
 struct BackupDuties {
   std::vector<BackupDuty> duties;
@@ -74,14 +81,21 @@ class BackupScheduler {
   std::vector<std::string> Needed(Now now);
   // Returns whether the schedule or a `backup now` request calls for a backup.
   bool IsBackupDue(Now now, const BackupPlan& plan) const;
-  bool IsMaking(const std::string& volume) const {
-    return stage_ == Stage::kMaking && duty_.plan.volume == volume;
-  }
+  bool IsMaking(const std::string& volume) const;
   // Sets the dates of the backups that retention must keep (restore_history.h).
   void Spare(const std::string& volume, std::set<WallMs> dates) { spared_[volume] = std::move(dates); }
 
  private:
-  enum class Stage : std::uint8_t { kIdle, kListing, kMaking, kDelivering, kRemoving, kAuditing };
+  enum class Stage : std::uint8_t {
+    kIdle,
+    kListing,
+    kMaking,
+    kDelivering,
+    kRemoving,
+    kPruning,
+    kAuditing,
+    kChecking
+  };
   struct Known {
     BackupSchedule schedule;
     DeliveryOutcome told = DeliveryOutcome::kGood;  // the last outcome reported, to avoid repeats
@@ -102,6 +116,21 @@ class BackupScheduler {
     Time memory_wait_ends = kNever;  // kNever: no backup that is due has lacked memory
     bool waits_for_memory = false;
   };
+  // One volume's turn: a backup from its start to the deletion of expired backups, a listing, or a check.
+  struct Turn {
+    BackupRole role;
+    Stage stage = Stage::kIdle;
+    BackupDuty duty = {};
+    Now began = {};
+    std::optional<Stamp> request = {};  // the request that this backup answers
+    std::optional<BackupTransfer> transfer = {};
+    std::string provenance = {};
+    // The evaluation of the new backup's upload. It also lists the expired backups that remain to be deleted.
+    DeliveryVerdict verdict = {};
+    std::string removing = {};
+    bool has_deleted = false;  // a backup outside the cluster
+    CheckRepository check = {};
+  };
 
   void On(Now now, const BackupDuties& input);
   void On(Now now, const ForgetBackups& input);
@@ -109,39 +138,34 @@ class BackupScheduler {
   void TakeRequest(Now now, const BackupDuty& duty);
   void UpdateMemoryWait(Now now, const BackupDuty& duty);
   void Answer(const std::string& volume, RequestState state, std::string text);
-  void Finish(RequestState state, std::string text);
+  void Finish(Turn& turn, RequestState state, std::string text);
   void BeginNext(Now now);
-  void Recount(Now now);
-  BackupLineage LineageOf(const BackupResult& inside, const BackupResult& outside = {});
-  void StartSchedule(Now now, const std::vector<Backup>& listed);
-  void LimitExpiry(const BackupLineage& lineage, const DeliveryReport& report);
-  void Do(Stage stage, BackupWork work);
-  void Deliver(PendingBackup backup, bool fresh);
-  void Made(Now now, const BackupResult& result);
-  void Judge(Now now);
-  void MakeUnderAnotherName(Now now);
-  void RemoveNext();
+  bool MustWait(const BackupDuty& duty) const;
+  void Begin(Turn& turn, Now now);
+  void Recount(const Turn& turn, Now now);
+  BackupLineage LineageOf(const Turn& turn, const BackupResult& inside, const BackupResult& outside = {});
+  void StartSchedule(const Turn& turn, Now now, const std::vector<Backup>& listed);
+  void LimitExpiry(Turn& turn, const BackupLineage& lineage, const DeliveryReport& report);
+  void Do(Turn& turn, Stage stage, BackupWork work);
+  void Deliver(Turn& turn, PendingBackup backup, bool fresh);
+  void Made(Turn& turn, Now now, const BackupResult& result);
+  void Judge(Turn& turn, Now now);
+  void MakeUnderAnotherName(Turn& turn, Now now);
+  void RemoveNext(Turn& turn, Now now);
+  void ReportOutcome(Turn& turn);
   void WriteNote(const BackupDuty& duty, std::string copy, WallMs at_ms);
-  void TellTrouble(DeliveryOutcome outcome, const std::string& why);
+  void TellTrouble(const BackupDuty& duty, DeliveryOutcome outcome, const std::string& why);
 
   NodeId self_;
   std::map<std::string, Known> known_;
   std::map<std::string, BackupAudit> audits_;
   std::map<std::string, std::set<WallMs>> spared_;
+  RepositoryUpkeep upkeep_;
   BackupDuties duties_;
-  std::size_t turn_ = 0;
+  std::size_t next_duty_ = 0;
+  std::array<Turn, 3> turns_{
+      {{BackupRole::kScheduler}, {BackupRole::kSchedulerSecond}, {BackupRole::kSchedulerThird}}};
   BackupOutputs outputs_;
-
-  // The fields below describe the backup in progress.
-  Stage stage_ = Stage::kIdle;
-  BackupDuty duty_;
-  Now began_;
-  std::optional<Stamp> request_;  // the request that this backup answers
-  std::optional<BackupTransfer> transfer_;
-  std::string provenance_;
-  // The evaluation of the new backup's upload. It also lists the expired backups that remain to be deleted.
-  DeliveryVerdict verdict_;
-  std::string removing_;
 };
 
 }  // namespace hs

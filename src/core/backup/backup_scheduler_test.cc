@@ -76,5 +76,25 @@ TEST_F(Scheduling, ABackupWaitsForMemoryUntilItFitsOrTenMinutesHavePassed) {
   }
 }
 
+TEST_F(Scheduling, ATurnThatHangsDelaysOnlyTheVolumesWithItsDestination) {
+  BackupScheduler scheduler(NodeId{});
+  BackupDuties duties;
+  for (const auto& [volume, place] : {std::pair{"a", "/hangs"}, {"b", "/hangs/"}, {"c", "/works"}})
+    duties.duties.push_back({.replica = ReplicaId{1},
+                             .service = volume,
+                             .plan = {.volume = volume, .every = 1h, .outside = place}});
+  const auto step = [&](Duration at) { return scheduler.Step({Time{at}, ToMs(at)}, duties); };
+  const auto first = std::get<BackupTask>(step(0s).at(0));
+  EXPECT_EQ(first.plan.volume, "a");
+  EXPECT_TRUE(step(19s).empty());
+  const auto second = std::get<BackupTask>(step(20s).at(0));
+  EXPECT_EQ(second.plan.volume, "c");
+  EXPECT_NE(second.role, first.role);
+  scheduler.Step({Time{21s}, 21'000}, BackupTaskDone{second.role, {}});  // listed
+  step(25s);
+  EXPECT_TRUE(scheduler.IsMaking("c"));
+  EXPECT_TRUE(step(10min).empty());
+}
+
 }  // namespace
 }  // namespace hs

@@ -3,12 +3,13 @@
 //
 // The caller's duties:
 //  1. It answers each BackupTask with one BackupTaskDone of the same role, never within the call that gave the task.
-//  2. The scheduler and the restorer each have at most one task in progress. Each has one draft, a local file
-//     that holds one backup.
+//  2. Each role has at most one task in progress, and one draft: a local file that holds one backup. A task
+//     that hangs delays no task of another role.
 //  3. A task that fails may still have had its effect, in whole or in part.
 //  4. A write of a document gets no answer. The next input shows whether it took effect.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <string>
 #include <variant>
@@ -24,7 +25,9 @@
 
 namespace hs {
 
-enum class BackupRole : std::uint8_t { kScheduler, kRestorer };
+// The scheduler takes its further roles while a destination is slow.
+enum class BackupRole : std::uint8_t { kScheduler, kRestorer, kSchedulerSecond, kSchedulerThird };
+inline constexpr std::size_t kBackupRoles = 4;
 enum class BackupPlace : std::uint8_t { kCluster, kOutside };
 
 // Lists all backups at one destination. An incomplete listing is an error, unless `in_part` is set.
@@ -65,9 +68,17 @@ struct FeedBackup {
 };
 // Makes durable what was written to the volume.
 struct SyncVolume {};
+// These two work on the plan's restic repository. An error's reaction is kFixInput if the repository is
+// damaged, and kRefuse if another process has locked it.
+// Frees the space of deleted backups.
+struct PruneRepository {};
+// Checks the repository's structure, and reads a share of its data.
+struct CheckRepository {
+  std::uint32_t share = 1;  // from 1 to kRepositoryShares (repository_upkeep.h)
+};
 
 using BackupWork = std::variant<ListBackups, MakeBackup, FetchBackup, PutBackup, RemoveBackup, ClearVolume,
-                                UnpackBackup, FeedBackup, SyncVolume>;
+                                UnpackBackup, FeedBackup, SyncVolume, PruneRepository, CheckRepository>;
 // The list is empty for every task except ListBackups.
 using BackupResult = Result<std::vector<Backup>>;
 

@@ -46,6 +46,8 @@ struct SnapshotCatalog {
   // The ids of snapshots that belong to no backup, such as those of interrupted backups. Delete them only
   // while this box is not making a backup, since its unfinished snapshot would be listed too.
   std::vector<std::string> leftovers;
+  // The short ids of the repository's snapshots that cannot be decrypted, so that their volume is unknown.
+  std::vector<std::string> corrupt = {};
 
   const SnapshotBackup* Find(std::string_view name) const;
   // Returns the snapshot id of the newest file backup that this box made, or an empty string if there is

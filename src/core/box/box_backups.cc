@@ -256,6 +256,10 @@ void BoxBackups::LookAtBackups(Now now, const Node& node, const BoxFacts& host) 
           .revision = service.number,
           .way = WayOf(plan),
           .migrations = MigrationsOf(node.AllDocuments(), node.Services(), plan.volume, cluster_).applied};
+      if (UsesRestic(plan)) {
+        duty.checked = NoteAt(node, UpkeepNoteOf(UpkeepKind::kCheck, plan, volume->box));
+        duty.pruned = NoteAt(node, UpkeepNoteOf(UpkeepKind::kPrune, plan, volume->box));
+      }
       if (const BackupRequest request = RequestAt(node, plan.volume, now); request.box == self_)
         duty.request = request;
       if (all_here) {

@@ -115,6 +115,8 @@ constexpr ConditionRow kRows[] = {
      "a scheduled restore test failed"},
     {kBackupTestOverdue, "backup-test-overdue", "backup-test", kService, kWarning, 10min, kNothing, kFollows,
      "no restore test has had a result for three intervals (`test`), or for 14 days by default"},
+    {kRepositoryFails, "repository-fails", "repository", kService, kWarning, 0s, kNothing, kAlone,
+     "a restic repository is [damaged](BACKUPS.md#a-damaged-repository), or cannot be checked or pruned"},
     {kCertificateInvalid, "certificate-invalid", "certificate", kHost, kCritical, 10min, kNothing, kAlone,
      "a host has no valid certificate"},
     {kCertificateExpiring, "certificate-expiring", "certificate", kHost, kWarning, 10min, kNothing, kAlone,

@@ -68,6 +68,7 @@ enum class ConditionType : std::uint8_t {
   kBackupOverdue,
   kBackupTestFailed,
   kBackupTestOverdue,
+  kRepositoryFails,
   // Other subjects.
   kCertificateInvalid,
   kCertificateExpiring,

@@ -6,15 +6,18 @@
 #include <string.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <boost/asio/post.hpp>
 #include <utility>
 
+#include "api/backup/dump_order.h"
 #include "api/backup/snapshot_order.h"
 #include "api/exec/exec_frames.h"
 #include "base/overloaded.h"
 #include "core/backup/database_dumps.h"
 #include "runtime/backup/before_back.h"
 #include "runtime/backup/file_pump.h"
+#include "runtime/backup/restic/upkeep.h"
 #include "runtime/backup/show_outside.h"
 #include "runtime/container/volume_folder.h"
 #include "runtime/os/fd.h"
@@ -75,7 +78,7 @@ void BackupIo::Start(const BackupTask& task) {
   using Stop = const std::stop_token&;
   std::visit(Overloaded{
                  [&](const ListBackups& list) {
-                   beside_.Do(
+                   ThreadsOf(role).Do(
                        [places = PlacesOf(task.plan), list](Stop stop) {
                          return list.in_part ? places.inside.List(places.plan.volume, stop, true)
                                              : places.List(list.place, stop);
@@ -115,14 +118,34 @@ void BackupIo::Start(const BackupTask& task) {
                    const Result<void> kept = KeepFormer(volume);
                    Ending(role)(kept ? "" : kept.error().message);
                  },
+                 [&](const PruneRepository&) {
+                   Beside(role, [repository = RepositoryOf(task.plan)](Stop stop) {
+                     return repository ? PruneResticRepository(repository->settings(), stop)
+                                       : Fail(Reaction::kRetryLater, repository.error().message);
+                   });
+                 },
+                 [&](const CheckRepository& check) {
+                   Beside(role, [repository = RepositoryOf(task.plan), check](Stop stop) {
+                     return repository ? CheckResticRepository(repository->settings(), check.share, stop)
+                                       : Fail(Reaction::kRetryLater, repository.error().message);
+                   });
+                 },
                  [&](const MakeBackup& make) { Make(task, make.replica); },
                  [&](const FeedBackup& feed) { Feed(task, feed.replica); },
              },
              task.work);
 }
 
+// The threads that the first two roles share with people's requests suffice while no destination is slow.
+SideWork& BackupIo::ThreadsOf(BackupRole role) {
+  if (role <= BackupRole::kRestorer) return beside_;
+  std::unique_ptr<SideWork>& threads = SlotOf(role).threads;
+  if (!threads) threads = std::make_unique<SideWork>(loop_);
+  return *threads;
+}
+
 void BackupIo::Beside(BackupRole role, std::function<Result<void>(const std::stop_token&)> work) {
-  beside_.Do(std::move(work), [this, role](const Result<void>& done) {
+  ThreadsOf(role).Do(std::move(work), [this, role](const Result<void>& done) {
     effects_.done({role, done ? BackupResult() : std::unexpected(done.error())});
   });
 }
@@ -159,11 +182,13 @@ void BackupIo::MakeSnapshot(const BackupTask& task) {
 std::shared_ptr<ByteSink> BackupIo::TransferSnapshot(const TransferVolumeCommand& command,
                                                      const BackupPlan& plan, const fs::path& draft,
                                                      std::shared_ptr<ByteSink> out) {
-  if (command.work == VolumeWork::kRead) return Snapshots().PassAtRest(std::move(out));
-  return Snapshots().Restore(RepositoryOf(plan), command.path, draft, std::move(out));
+  if (command.work == VolumeWork::kRead)
+    return Snapshots().PassAtRest(command.volumes.front(), std::move(out));
+  return Snapshots().Restore(RepositoryOf(plan), command.path, draft, AcceptsErrors(command), std::move(out));
 }
 
 void BackupIo::Make(const BackupTask& task, ReplicaId replica) {
+  SlotOf(task.role).making = task.plan.volume;
   if (UsesRestic(task.plan) && task.plan.by.empty()) return MakeSnapshot(task);
   const fs::path& draft = DraftOf(task.role);
   const int file = open(draft.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
@@ -259,6 +284,7 @@ const fs::path& BackupIo::DraftOf(BackupRole role) {
 }
 
 void BackupIo::Drop(BackupRole role) {
+  SlotOf(role).making.clear();
   const fs::path draft = std::exchange(SlotOf(role).draft, {});
   if (draft.empty()) return;
   beside_.Do(
@@ -318,6 +344,10 @@ BackupPlaces BackupIo::PlacesOf(const BackupPlan& plan) const {
 
 std::shared_ptr<ByteSink> BackupIo::ShowOutside(const TransferVolumeCommand& command, const BackupPlan& plan,
                                                 std::shared_ptr<ByteSink> out) {
+  if (command.work == VolumeWork::kRemove) {
+    const bool is_making = std::ranges::count(slots_, plan.volume, &Slot::making) > 0;
+    return DeleteOutsideBackups(beside_, PlacesOf(plan), command, is_making, std::move(out));
+  }
   return ShowOutsideBackups(beside_, PlacesOf(plan), command, NewDraft(), std::move(out));
 }
 

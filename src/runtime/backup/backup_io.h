@@ -66,7 +66,7 @@ class BackupIo {
   // Every few seconds: keeps `by` and `back` going, and ends a copy that has fallen silent.
   void Beat();
 
-  // VolumeWork::kCopies and kFetch, of a volume with this plan.
+  // VolumeWork::kCopies, kFetch and kRemove, of a volume with this plan.
   std::shared_ptr<ByteSink> ShowOutside(const TransferVolumeCommand& command, const BackupPlan& plan,
                                         std::shared_ptr<ByteSink> out);
   BackupPlaces PlacesOf(const BackupPlan& plan) const;
@@ -80,6 +80,8 @@ class BackupIo {
     std::filesystem::path draft;        // empty: none
     std::shared_ptr<ByteSink> talk;     // to `by` or `back`
     std::shared_ptr<CaughtOutput> out;  // what a copy writes
+    std::string making;                 // the volume, from MakeBackup until the draft is dropped
+    std::unique_ptr<SideWork> threads;  // of a further role of the scheduler, made at their first use
   };
 
   Slot& SlotOf(BackupRole role) { return slots_.at(static_cast<std::size_t>(role)); }
@@ -95,13 +97,14 @@ class BackupIo {
   void Feed(const BackupTask& task, ReplicaId replica);
   void RunBack(const BackupTask& task, ReplicaId replica, const DumpMeter& backup);
   void Prove(const BackupTask& task, ReplicaId replica, const DumpMeter& backup);
+  SideWork& ThreadsOf(BackupRole role);
   void Beside(BackupRole role, std::function<Result<void>(const std::stop_token&)> work);
   // Gives the function that ends a task, with why it failed; empty: it did not.
   std::function<void(std::string)> Ending(BackupRole role);
 
   boost::asio::io_context& loop_;
   const BackupEffects effects_;
-  std::array<Slot, 2> slots_;  // by role
+  std::array<Slot, kBackupRoles> slots_;  // by role
   std::uint64_t drafts_ = 0;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
   std::unique_ptr<FolderComparer>

@@ -18,7 +18,7 @@
 namespace hs {
 namespace {
 
-constexpr Duration kSilenceMax = 30min;  // of what makes a copy: the copies of other volumes wait for it
+constexpr Duration kSilenceMax = 30min;  // of what makes a copy: others with its destination wait for it
 constexpr std::uint64_t kFreeSpaceInterval = 64 << 20;
 constexpr std::uint64_t kRoomLeft = std::uint64_t{2} << 30;
 constexpr std::size_t kErrorMax = 8 << 10;

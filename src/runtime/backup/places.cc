@@ -1,5 +1,7 @@
 #include "runtime/backup/places.h"
 
+#include <algorithm>
+
 #include "core/backup/backup_delivery.h"
 
 namespace hs {
@@ -32,6 +34,21 @@ Result<void> BackupPlaces::Remove(BackupPlace place, const std::string& name,
   if (place == BackupPlace::kCluster) return inside.Remove(name, stop);
   if (UsesRestic(plan)) return restic ? restic->Remove(name, stop) : std::unexpected(restic.error());
   return outside ? outside->Remove(name, stop) : std::unexpected(outside.error());
+}
+
+Result<void> BackupPlaces::DeleteOutside(const std::vector<std::string>& files, bool is_making,
+                                         const std::stop_token& stop) const {
+  if (UsesRestic(plan))
+    return restic ? restic->Delete(files, !is_making, stop) : std::unexpected(restic.error());
+  const BackupResult listed = List(BackupPlace::kOutside, stop);
+  if (!listed) return std::unexpected(listed.error());
+  for (const std::string& file : files) {
+    const auto found =
+        std::ranges::find_if(*listed, [&](const Backup& each) { return BackupFileName(each.name) == file; });
+    if (found == listed->end()) return BadInput(file + " is not a backup in " + plan.outside);
+    if (auto removed = Remove(BackupPlace::kOutside, found->name, stop); !removed) return removed;
+  }
+  return {};
 }
 
 }  // namespace hs

@@ -6,6 +6,7 @@
 #include <filesystem>
 #include <stop_token>
 #include <string>
+#include <vector>
 
 #include "core/backup/backup_tasks.h"
 #include "runtime/backup/inside.h"
@@ -28,6 +29,10 @@ struct BackupPlaces {
   Result<void> Put(BackupPlace place, const std::string& name, const std::filesystem::path& file,
                    const std::stop_token& stop, const std::string& provenance) const;
   Result<void> Remove(BackupPlace place, const std::string& name, const std::stop_token& stop) const;
+  // For `backup rm`: deletes the backups with these file names outside the cluster, and frees their space.
+  // `is_making` is true while this box makes a backup of the volume.
+  Result<void> DeleteOutside(const std::vector<std::string>& files, bool is_making,
+                             const std::stop_token& stop) const;
 };
 
 }  // namespace hs

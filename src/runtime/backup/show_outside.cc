@@ -6,6 +6,7 @@
 
 #include "api/exec/exec_frames.h"
 #include "base/quote.h"
+#include "base/text.h"
 #include "runtime/backup/file_pump.h"
 
 namespace hs {
@@ -83,6 +84,20 @@ std::shared_ptr<ByteSink> ShowOutsideBackups(SideWork& beside, const BackupPlace
               });
             });
   return listener;
+}
+
+std::shared_ptr<ByteSink> DeleteOutsideBackups(SideWork& beside, const BackupPlaces& places,
+                                               const TransferVolumeCommand& command, bool is_making,
+                                               std::shared_ptr<ByteSink> out) {
+  const std::vector<std::string> files = SplitList(command.path == "." ? "" : command.path, ',');
+  beside.Do([places, files,
+             is_making](const std::stop_token& stop) { return places.DeleteOutside(files, is_making, stop); },
+            [out](const Result<void>& done) {
+              if (!done) return Refuse(out, done.error().message);
+              out->Write(ExecFrame('x', "0"));
+              out->End();
+            });
+  return std::make_shared<Listener>(out);
 }
 
 }  // namespace hs

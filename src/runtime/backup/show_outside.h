@@ -1,4 +1,4 @@
-// Lists the backups of a place outside the cluster, or sends one of them, to the person who asks.
+// Lists the backups of a place outside the cluster, sends one of them, or deletes some, for the person who asks.
 #pragma once
 
 #include <filesystem>
@@ -15,5 +15,10 @@ std::shared_ptr<ByteSink> ShowOutsideBackups(SideWork& beside, const BackupPlace
                                              const TransferVolumeCommand& command,
                                              const std::filesystem::path& draft,
                                              std::shared_ptr<ByteSink> out);
+
+// `command`: VolumeWork::kRemove. The work goes on if the person leaves.
+std::shared_ptr<ByteSink> DeleteOutsideBackups(SideWork& beside, const BackupPlaces& places,
+                                               const TransferVolumeCommand& command, bool is_making,
+                                               std::shared_ptr<ByteSink> out);
 
 }  // namespace hs

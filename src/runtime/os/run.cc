@@ -41,7 +41,8 @@ bool CollectOutputs(pid_t pid, Fd out, Fd error, const RunOptions& options, Prog
   while (true) {
     const bool over = IsOver(pid);
     if (over && ((!out && !error) || options.stop.stop_requested())) return true;
-    Duration wait = process ? 1000ms : 10ms;
+    if (options.supervise && !options.supervise(pid)) return false;
+    Duration wait = !process ? 10ms : options.supervise ? 99ms : 1000ms;
     if (options.timeout > Duration{})
       wait = std::min<Duration>(wait, options.timeout - (std::chrono::steady_clock::now() - start));
     if (wait <= Duration{}) return false;

@@ -1,7 +1,10 @@
 // Runs a helper program to its end and collects what it writes. Blocks: the agent's loop uses run_async.h.
 #pragma once
 
+#include <sys/types.h>
+
 #include <cstddef>
+#include <functional>
 #include <optional>
 #include <stop_token>
 #include <string>
@@ -26,6 +29,8 @@ struct RunOptions {
   std::stop_token stop = {};                                 // kills the program
   int out_fd = -1;                                           // gets standard output, which is not kept then
   KillOrder kill_order = KillOrder::kAsCaller;
+  // Called at least every 100 ms, and may signal the program. False has the effect of the timeout.
+  std::function<bool(pid_t)> supervise = {};
 };
 
 struct ProgramEnd {

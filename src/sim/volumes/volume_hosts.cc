@@ -279,6 +279,8 @@ BackupResult VolumeHosts::Finish(HostIndex host, const BackupTask& task) {
     return (std::holds_alternative<Works>(task.work) || ...);
   };
   if (is(ListBackups{}, PutBackup{}, RemoveBackup{})) return CallPlace(host, task);
+  if (is(PruneRepository{}, CheckRepository{}))
+    return prng_.Chance(faults_.refusal) ? TaskFails("no answer") : BackupResult();
   if (world_.host(host).disk_full) return TaskFails("No space left on device");
   if (is(FetchBackup{})) return CallPlace(host, task);
   if (const auto* make = std::get_if<MakeBackup>(&task.work)) return Make(host, task, make->replica);

@@ -72,7 +72,7 @@ class VolumeHosts : public Watcher {
     std::map<ReplicaId, Writer> writers;
     Time start_asked{};  // of the last process with a volume
     Time lease{};
-    std::array<std::optional<StoredBackup>, 2> drafts;  // by role
+    std::array<std::optional<StoredBackup>, kBackupRoles> drafts;  // by role
   };
 
   void EachSecond();

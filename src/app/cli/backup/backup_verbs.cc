@@ -17,6 +17,7 @@
 #include "api/backup/snapshot_order.h"
 #include "api/find.h"
 #include "app/cli/backup/backup_now_verb.h"
+#include "app/cli/backup/backup_rm_verb.h"
 #include "app/cli/backup/backup_test_talk.h"
 #include "app/cli/backup/cluster_backup_verb.h"
 #include "app/cli/backup/provenance_words.h"
@@ -292,7 +293,8 @@ void RestoreSnapshot(CliContext& context, const RestoreWish& wish) {
     AskToGoOn(fmt::format(
         "this stops the services that use the volume {}, and replaces the volume's files with the backup {}",
         wish.volume, wish.name));
-  const json::object order{{"work", kSnapshotPack}, {"path", wish.name}, {"replace", true}};
+  const json::object order{
+      {"work", kSnapshotPack}, {"path", wish.name}, {"replace", true}, {"accept_errors", wish.accept_errors}};
   TransferVolume(context,
                  {.volume = wish.volume, .order = json::serialize(WithSource(context, wish, order))});
 }
@@ -326,9 +328,9 @@ void Restore(CliContext& context, RestoreWish wish) {
   const ScratchDir scratch("/var/tmp");
   const std::string file = scratch.path() / "copy";
   if (IsDump(wish.name)) return RestoreDump(context, wish, file);
-  if (wish.accept_errors)
-    throw CliError(
-        fmt::format("{} is a backup of files, and --accept-errors is only for dumps: omit it", wish.name));
+  if (wish.accept_errors && !IsSnapshot(wish.name))
+    throw CliError(fmt::format(
+        "{} is an archive of files, and --accept-errors is only for dumps and restic: omit it", wish.name));
   if (IsSnapshot(wish.name)) {
     RestoreSnapshot(context, wish);
   } else {
@@ -350,6 +352,8 @@ void AddBackupVerb(CLI::App& app, CliContext& context) {
   list->add_option("VOLUME", wish->volume, "only the backups of this volume");
   list->callback([&context, wish] { PrintCopies(context, wish->volume); });
   AddBackupNowVerb(*backup, context);
+  AddBackupRmVerb(*backup, context,
+                  [&context](const std::string& volume) { return CopiesOf(context, volume); });
   auto* test = backup->add_subcommand(
       "test", "Restore the newest backup into an isolated copy of the service, and check its health");
   test->add_option("VOLUME", wish->volume, "the volume's name, from 'backup ls'")->required();
@@ -359,7 +363,7 @@ void AddBackupVerb(CLI::App& app, CliContext& context) {
   restore->add_option("NAME", wish->name, "the backup to restore (default: the newest good one)");
   restore->add_flag("-y,--yes", wish->yes, "do not ask");
   restore->add_flag("--accept-errors", wish->accept_errors,
-                    "load as much of a dump as possible, and list the errors");
+                    "restore as much of a dump or a restic backup as possible, and list the errors");
   restore->callback([&context, wish] { Restore(context, *wish); });
 }
 

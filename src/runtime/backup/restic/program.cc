@@ -5,14 +5,20 @@
 #include <signal.h>
 #include <sys/stat.h>
 
-#include <boost/json.hpp>
+#include <algorithm>
 #include <cstdlib>
+#include <functional>
+#include <iterator>
 #include <thread>
 #include <utility>
 
 #include "base/quote.h"
 #include "base/text.h"
+#include "runtime/backup/restic/cache_repair.h"
+#include "runtime/backup/restic/json_fields.h"
 #include "runtime/backup/restic/launcher.h"
+#include "runtime/backup/restic/supervisor.h"
+#include "runtime/backup/restic/vanished_files.h"
 #include "runtime/os/clock.h"
 #include "runtime/os/fd.h"
 #include "runtime/os/files.h"
@@ -26,20 +32,8 @@ constexpr int kResticNoRepository = 10;
 constexpr int kResticLocked = 11;
 constexpr std::size_t kResticWordsMax = 300;
 constexpr Duration kResticLockPause = 500ms;
-
-boost::json::value ResticJson(std::string_view text) {
-  boost::system::error_code malformed;  // the value is then null
-  return boost::json::parse(text, malformed);
-}
-
-const boost::json::value* ResticField(const boost::json::value& row, const char* key) {
-  return row.is_object() ? row.get_object().if_contains(key) : nullptr;
-}
-
-std::string ResticText(const boost::json::value& row, const char* key) {
-  const boost::json::value* field = ResticField(row, key);
-  return field != nullptr && field->is_string() ? std::string(field->get_string()) : "";
-}
+constexpr Duration kUnlockAfterKillTimeout = 15s;
+constexpr std::size_t kResticErrorBytesMax = 16 << 20;  // a line for each file with an error
 
 bool IsSnapshotId(const std::string& id) {
   return id.size() >= 8 && id.find_first_not_of("0123456789abcdef") == std::string::npos;
@@ -68,12 +62,7 @@ bool SaysNoRepository(int exit_code, const std::string& complaint) {
           complaint.ends_with("<config/> does not exist"));
 }
 
-ResticEnd CallResticOnce(const ResticProgram& program, const ResticCall& call, const std::stop_token& stop) {
-  const std::string restic = FindProgram("restic");
-  if (restic.empty()) return {.why = "restic is not installed on this box: apt install restic"};
-  const Fd input(call.input.empty() ? -1 : open(call.input.c_str(), O_RDONLY | O_CLOEXEC));
-  if (!call.input.empty() && !input) return {.why = SystemError(call.input).error().message};
-  mkdir(program.cache.c_str(), 0700);
+std::vector<std::string> ResticEnvironment(const ResticProgram& program) {
   std::vector<std::string> environment = program.variables;
   environment.insert(environment.end(),
                      {"PATH=/usr/local/bin:/usr/bin:/bin", "TMPDIR=" + program.cache.string(),
@@ -81,17 +70,66 @@ ResticEnd CallResticOnce(const ResticProgram& program, const ResticCall& call, c
   for (const char* name : {"SSL_CERT_FILE", "SSL_CERT_DIR"}) {
     if (const char* value = std::getenv(name)) environment.push_back(fmt::format("{}={}", name, value));
   }
-  std::vector<std::string> words{program.launcher, std::string(kResticLauncherFlag), call.folder, restic};
-  words.insert(words.end(), call.words.begin(), call.words.end());
+  return environment;
+}
+
+// Version 0.14 knows these settings only as flags.
+std::vector<std::string> ResticTlsFlags(const ResticProgram& program) {
+  std::vector<std::string> flags;
+  for (std::string_view value : program.variables) {
+    const std::string_view name = TakeUpTo(value, '=');
+    if (name == "RESTIC_CACERT") flags.push_back(fmt::format("--cacert={}", value));
+    if (name == "RESTIC_TLS_CLIENT_CERT") flags.push_back(fmt::format("--tls-client-cert={}", value));
+  }
+  return flags;
+}
+
+ResticEnd CallResticOnce(const ResticProgram& program, const ResticCall& call, const std::stop_token& stop) {
+  const std::string restic = FindProgram("restic");
+  if (restic.empty()) return {.why = "restic is not installed on this box: apt install restic"};
+  if (stop.stop_requested()) return {.why = "restic was interrupted"};
+  const Fd input(call.input.empty() ? -1 : open(call.input.c_str(), O_RDONLY | O_CLOEXEC));
+  if (!call.input.empty() && !input) return {.why = SystemError(call.input).error().message};
+  mkdir(program.cache.c_str(), 0700);
+  const std::string& verb = call.words.front();
+  std::vector<std::string> words{program.launcher, std::string(kResticLauncherFlag), call.folder, restic,
+                                 verb};
+  std::ranges::copy(ResticTlsFlags(program), std::back_inserter(words));
+  words.insert(words.end(), call.words.begin() + 1, call.words.end());
+  const WallMs start_ms = WallNow();
+  ResticSupervisor supervisor(call.timeout, call.stall_max, stop);
   auto end = Run(words, {.input = call.input_text,
                          .input_fd = input.get(),
-                         .timeout = call.timeout,
-                         .environment = environment,
+                         .environment = ResticEnvironment(program),
+                         .error_bytes_max = kResticErrorBytesMax,
                          .group = ProcessGroup::kSession,  // ssh must find no terminal to ask at
-                         .stop = stop,
-                         .kill_order = KillOrder::kBackup});
+                         .kill_order = KillOrder::kBackup,
+                         .supervise = std::ref(supervisor)});
   if (stop.stop_requested()) return {.why = "restic was interrupted"};
-  return end ? JudgeResticEnd(*std::move(end)) : ResticEnd{.why = end.error().message};
+  if (!end) return {.why = end.error().message};
+  // A lock that stays would keep other boxes from deleting backups for 30 minutes.
+  if (end->signal == SIGKILL && verb != "unlock" && std::ranges::count(call.words, "--no-lock") == 0)
+    CallResticOnce(program, {.words = {"unlock"}, .timeout = kUnlockAfterKillTimeout}, stop);
+  if (supervisor.has_stalled())
+    return {ResticOutcome::kHung,
+            fmt::format("restic made no progress for {} minutes: check the store, and the network to it",
+                        call.stall_max / 1min)};
+  end->timed_out = supervisor.has_timed_out();
+  if (verb == "backup" && end->exit_code == kResticIncomplete && end->error.size() < kResticErrorBytesMax &&
+      LacksOnlyVanishedFiles(end->error, call.folder.parent_path(), start_ms))
+    end->exit_code = 0;
+  return JudgeResticEnd(*std::move(end));
+}
+
+ResticEnd CallResticWithSoundCache(const ResticProgram& program, const ResticCall& call,
+                                   const std::stop_token& stop) {
+  ResticEnd end = CallResticOnce(program, call, stop);
+  // Version 0.14 reports a folder whose cached tree is corrupt as a file that it cannot read.
+  const bool is_suspect = end.outcome == ResticOutcome::kIncomplete ||
+                          (end.outcome == ResticOutcome::kFailed && call.words.front() != "snapshots");
+  const CachePart part = call.words.front() == "snapshots" ? CachePart::kSnapshots : CachePart::kAll;
+  if (!is_suspect || DeleteCorruptCacheFiles(program.cache, part, stop) == 0) return end;
+  return CallResticOnce(program, call, stop);
 }
 
 }  // namespace
@@ -99,10 +137,14 @@ ResticEnd CallResticOnce(const ResticProgram& program, const ResticCall& call, c
 ResticEnd JudgeResticEnd(ProgramEnd end) {
   // restic skips a snapshot that it cannot load, and still exits with status 0.
   const bool skipped = end.error.contains("could not load snapshot") || end.error.contains("Ignoring \"");
-  if (end.ok() && !skipped) return {ResticOutcome::kDone, "", std::move(end.out)};
+  // Version 0.18 does the same with a file that the store refuses to delete.
+  const bool undeleted = end.error.contains("unable to remove ");
+  if (end.ok() && !skipped && !undeleted) return {ResticOutcome::kDone, "", std::move(end.out)};
   const std::string complaint = ResticComplaint(end.error);
   const std::string quote = complaint.empty() ? "" : ": " + MarkQuote(complaint.substr(0, kResticWordsMax));
-  if (end.timed_out) return {.why = "restic did not finish in time" + quote};
+  if (end.timed_out) return {ResticOutcome::kHung, "restic did not finish in time" + quote};
+  if (end.ok() && undeleted)
+    return {.why = "the store refused to delete a file, and may be append-only" + quote};
   if (end.signal == SIGKILL) return {.why = "restic was killed, probably because its box ran out of memory"};
   ResticOutcome outcome = ResticOutcome::kFailed;
   if (end.ok() || end.exit_code == kResticIncomplete) {
@@ -112,16 +154,17 @@ ResticEnd JudgeResticEnd(ProgramEnd end) {
   } else if (SaysNoRepository(end.exit_code, complaint)) {
     outcome = ResticOutcome::kNoRepository;
   }
-  return {outcome, fmt::format("restic exited with status {}{}", end.exit_code, quote), std::move(end.out)};
+  return {outcome, fmt::format("restic exited with status {}{}", end.exit_code, quote), std::move(end.out),
+          std::move(end.error)};
 }
 
 ResticEnd ResticProgram::Call(const ResticCall& call, const std::stop_token& stop) const {
   const Time limit = MonotonicNow() + call.lock_wait;
-  ResticEnd end = CallResticOnce(*this, call, stop);
+  ResticEnd end = CallResticWithSoundCache(*this, call, stop);
   if (end.outcome != ResticOutcome::kLocked) return end;
   CallResticOnce(*this, {.words = {"unlock"}, .timeout = 1min}, stop);
   while (true) {
-    end = CallResticOnce(*this, call, stop);
+    end = CallResticWithSoundCache(*this, call, stop);
     if (end.outcome != ResticOutcome::kLocked || MonotonicNow() >= limit) return end;
     std::this_thread::sleep_for(kResticLockPause);
   }

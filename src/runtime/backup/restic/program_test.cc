@@ -19,6 +19,7 @@ TEST(ResticAnswers, OnlyTheAnswerOfTheStoreMeansThatThereIsNoRepository) {
       {1, "unable to create lock in backend: repository is already locked by PID 1", kLocked},
       {0, "could not load snapshots: timeout", kIncomplete},
       {3, "", kIncomplete},
+      {0, "unable to remove snapshot/de438acb from the repository", kFailed},
   };
   for (const auto& [code, said, outcome] : rows)
     EXPECT_EQ(JudgeResticEnd({.exit_code = code, .error = said}).outcome, outcome) << said;

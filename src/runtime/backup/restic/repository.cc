@@ -11,7 +11,9 @@
 #include <utility>
 
 #include "base/size_text.h"
-#include "base/text.h"
+#include "core/backup/restic_errors.h"
+#include "runtime/backup/restic/restored_files.h"
+#include "runtime/backup/restic/upkeep.h"
 #include "runtime/os/clock.h"
 #include "runtime/os/fd.h"
 #include "runtime/os/files.h"
@@ -24,19 +26,13 @@ namespace fs = std::filesystem;
 constexpr Duration kSnapshotListTimeout = 45s;  // restic itself retries an unreachable store for 15 minutes
 constexpr Duration kLockWaitRunning = 1min;
 constexpr Duration kLockWaitStopped = 10s;
-constexpr Duration kPruneEvery = 24h;
-constexpr Duration kPruneTimeout = 2h;
-constexpr const char* kRepackMax = "2G";  // limits how long a prune locks other boxes out
+constexpr Duration kSalvageStallMax =
+    30min;  // version 0.14 asks 45 s for each missing file of the repository
 constexpr const char* kReceiptTime =
     "2000-01-01 00:00:00";  // `restic restore latest` must not choose a receipt
 constexpr Duration kInitTurnPoll = 250ms;
 constexpr int kInitTurnPollsPerList = 20;
 constexpr std::uint64_t kRoomAfterRestore = std::uint64_t{2} << 30;
-
-// Ends only a transfer that hangs: it allows for 100 kB/s.
-Duration ResticTransferTimeout(std::uint64_t bytes) {
-  return 1h + std::chrono::seconds(std::min<std::uint64_t>(bytes / 100'000, 20 * 86'400));
-}
 
 // A file in which this box remembers something about the repository.
 fs::path RepositoryStamp(const ResticSettings& settings, const char* kind) {
@@ -102,9 +98,13 @@ Result<std::optional<SnapshotCatalog>> ResticRepository::Read(const std::string&
   ResticEnd end = settings_.program.Call(call, stop);
   // A snapshot may have been forgotten while it was listed.
   if (end.outcome == ResticOutcome::kIncomplete) end = settings_.program.Call(call, stop);
-  const auto snapshots = end.ok() ? SnapshotsIn(end.out) : end.Failure();
+  const auto corrupt =
+      end.outcome == ResticOutcome::kIncomplete ? CorruptSnapshotsIn(end.errors) : std::nullopt;
+  const bool skips_corrupt = corrupt && !corrupt->empty();
+  const auto snapshots = end.ok() || skips_corrupt ? SnapshotsIn(end.out) : end.Failure();
   std::optional<SnapshotCatalog> catalog;
   if (snapshots) catalog = CatalogOf(*snapshots, volume, settings_.host, WallNow());
+  if (catalog && skips_corrupt) catalog->corrupt = *corrupt;
   if (volume == settings_.volume) {
     const std::lock_guard lock(memory_->mutex);
     memory_->catalog = catalog;
@@ -142,6 +142,13 @@ Result<std::vector<Backup>> ResticRepository::List(const std::stop_token& stop) 
   if (!catalog) return std::unexpected(catalog.error());
   std::vector<Backup> backups;
   if (!*catalog) return backups;
+  // An empty list would let a new volume start empty.
+  if ((*catalog)->backups.empty() && !(*catalog)->corrupt.empty())
+    return Fail(
+        Reaction::kRetryLater,
+        fmt::format("the snapshot {0} is corrupt, and may be the only backup of {1}: restore or delete the "
+                    "repository's file snapshots/{0}*",
+                    (*catalog)->corrupt.front(), settings_.volume));
   for (const SnapshotBackup& each : (*catalog)->backups) {
     backups.push_back(each.backup);
     backups.back().name = fmt::format("{}/{}/{}", settings_.place, settings_.volume, each.backup.name);
@@ -149,8 +156,8 @@ Result<std::vector<Backup>> ResticRepository::List(const std::stop_token& stop) 
   return backups;
 }
 
-Result<void> ResticRepository::Get(const std::string& name, const fs::path& to,
-                                   const std::stop_token& stop) const {
+Result<void> ResticRepository::Get(const std::string& name, const fs::path& to, const std::stop_token& stop,
+                                   std::vector<std::string>* lost) const {
   const std::string volume = fs::path(name).parent_path().filename();
   const auto unknown = BadInput(name + " is not a backup in " + settings_.place);
   if (!name.starts_with(BackupFolder(volume)) && !name.starts_with(settings_.place + "/" + volume + "/"))
@@ -166,12 +173,42 @@ Result<void> ResticRepository::Get(const std::string& name, const fs::path& to,
   if (mkdtemp(scratch.data()) == nullptr) return SystemError(scratch);
   const ResticEnd end = settings_.program.Call(
       {.words = {"restore", "--no-lock", "--quiet", "--target", fs::path(scratch).filename(), found->id},
-       .timeout = ResticTransferTimeout(found->backup.size),
-       .folder = scratch},
+       .timeout = 0s,
+       .folder = scratch,
+       .stall_max = lost == nullptr ? kResticStallMax : kSalvageStallMax},
       stop);
-  Result<void> done = end.ok() ? MoveRestored(scratch, found->backup, to) : end.Failure();
+  Result<void> done = end.ok() ? Result<void>() : end.Failure();
+  if (!done && IsSnapshot(name) && RestoreErrorsIn(end.errors) && !ReportsNoSpace(end.errors))
+    done = SalvageFiles(end, scratch, lost, stop);
+  if (done && IsSnapshot(name)) RestoreHoles(scratch, stop);
+  if (done) done = MoveRestored(scratch, found->backup, to);
   fs::remove_all(scratch, ignored);
   return done;
+}
+
+Result<void> ResticRepository::SalvageFiles(const ResticEnd& restore, const fs::path& target,
+                                            std::vector<std::string>* lost,
+                                            const std::stop_token& stop) const {
+  if (lost == nullptr)
+    return Fail(
+        Reaction::kRetryLater,
+        restore.why +
+            ". If the repository is damaged, backup restore --accept-errors restores the intact files");
+  // The files of a store that has gone offline are not lost.
+  if (const auto catalog = Read(settings_.volume, stop); !catalog) return std::unexpected(catalog.error());
+  auto missing = DeleteDamagedFiles(target, RestoreErrorsIn(restore.errors).value_or(RestoreErrors{}));
+  if (!missing) return std::unexpected(missing.error());
+  *lost = *std::move(missing);
+  return {};
+}
+
+std::unexpected<Error> ResticRepository::WriteFailure(const ResticEnd& end) const {
+  // restic writes each pack into a temporary file beside its cache first.
+  const bool names_box = end.errors.contains(settings_.program.cache.string() + "/");
+  if (!ReportsNoSpace(end.errors) || names_box) return end.Failure();
+  return Fail(Reaction::kRefuse,
+              fmt::format("the repository is full: {}. Delete backups with homeostat backup rm {} NAME",
+                          end.why, settings_.volume));
 }
 
 // Without --force restic would choose a parent itself, which may be a draft.
@@ -181,18 +218,20 @@ Result<DraftSnapshot> ResticRepository::Store(ResticCall call, const std::string
                                          DraftTags(settings_.volume, WallNow()),
                                          parent.empty() ? "--force" : "--parent=" + parent});
   if (!call.folder.empty()) call.words.insert(call.words.end(), {"--", call.folder.filename().string()});
-  Result<DraftSnapshot> draft = DraftIn(settings_.program.Call(call, stop));
+  const ResticEnd end = settings_.program.Call(call, stop);
+  if (end.outcome == ResticOutcome::kFailed) return WriteFailure(end);
+  Result<DraftSnapshot> draft = DraftIn(end);
   if (draft) memory_->drafts.push_back(*draft);
   return draft;
 }
 
-Result<DraftSnapshot> ResticRepository::FirstPass(const fs::path& folder, std::uint64_t size_bytes,
-                                                  const std::stop_token& stop) const {
+Result<DraftSnapshot> ResticRepository::FirstPass(const fs::path& folder, const std::stop_token& stop) const {
   memory_->drafts.clear();
-  ResticCall call{.timeout = ResticTransferTimeout(size_bytes), .folder = folder};
+  ResticCall call{.timeout = 0s, .folder = folder};
   // This fails if the parent or the repository was deleted since the last list.
   if (const auto remembered = Remembered()) {
-    if (auto draft = Store(call, remembered->Parent(), stop)) return draft;
+    auto draft = Store(call, remembered->Parent(), stop);
+    if (draft || draft.error().reaction != Reaction::kRetryLater) return draft;
   }
   const auto catalog = ReadOrCreate(stop);
   call.lock_wait = kLockWaitRunning;
@@ -212,7 +251,7 @@ Result<void> ResticRepository::StoreDump(const fs::path& dump, const std::stop_t
   if (error) return SystemError(dump, error.value());
   if (const auto catalog = ReadOrCreate(stop); !catalog) return std::unexpected(catalog.error());
   const auto draft = Store({.words = {"--stdin", "--stdin-filename=" + settings_.volume + ".dump"},
-                            .timeout = ResticTransferTimeout(size),
+                            .timeout = 0s,
                             .lock_wait = kLockWaitRunning,
                             .input = dump},
                            "", stop);
@@ -250,7 +289,9 @@ Result<void> ResticRepository::Put(const std::string& name, const std::string& p
       (void)Forget({drafts.front().id}, stop);  // after a failure the next list shows it as a leftover
     }
   }
-  return end.ok() ? Result<void>() : end.Failure();
+  if (!end.ok()) return WriteFailure(end);
+  KeepSpaceReserve(settings_);
+  return {};
 }
 
 // A remembered list may lack the receipt of a draft, so only a new list decides.
@@ -267,10 +308,11 @@ void ResticRepository::Tidy(const std::stop_token& stop) const {
   if (catalog && *catalog && !(*catalog)->leftovers.empty()) (void)Forget((*catalog)->leftovers, stop);
 }
 
-Result<void> ResticRepository::Forget(std::vector<std::string> ids, const std::stop_token& stop) const {
+Result<void> ResticRepository::Forget(std::vector<std::string> ids, const std::stop_token& stop,
+                                      Duration lock_wait) const {
   std::erase(ids, "");
   ids.insert(ids.begin(), {"forget", "--quiet"});
-  const ResticEnd end = settings_.program.Call({.words = std::move(ids)}, stop);
+  const ResticEnd end = settings_.program.Call({.words = std::move(ids), .lock_wait = lock_wait}, stop);
   return end.ok() ? Result<void>() : end.Failure();
 }
 
@@ -282,23 +324,31 @@ Result<void> ResticRepository::Remove(const std::string& name, const std::stop_t
   if (found == nullptr)
     return Fail(Reaction::kRetryLater, "the backup was not found when the restic repository was last listed");
   Result<void> done = Forget({found->id, found->receipt_id}, stop);
-  if (done) return PruneIfDue(stop);
-  memory_->forget_failure = done.error();
+  if (!done) memory_->forget_failure = done.error();
   return done;
 }
 
-Result<void> ResticRepository::PruneIfDue(const std::stop_token& stop) const {
-  const fs::path stamp = RepositoryStamp(settings_, "pruned");
-  const WallMs last_ms = ParseInteger<WallMs>(ReadFile(stamp).value_or("")).value_or(0);
-  if (std::abs(WallNow() - last_ms) < ToMs(kPruneEvery)) return {};
-  const ResticEnd end = settings_.program.Call(
-      {.words = {"prune", "--quiet", "--cleanup-cache", "--max-repack-size", kRepackMax},
-       .timeout = kPruneTimeout},
-      stop);
-  if (!end.ok())
-    return Fail(Reaction::kRetryLater,
-                "restic prune failed, so the disk space of deleted backups was not freed: " + end.why);
-  return ReplaceFile(stamp, std::to_string(WallNow()));
+Result<void> ResticRepository::Delete(const std::vector<std::string>& names, bool with_leftovers,
+                                      const std::stop_token& stop) const {
+  const auto catalog = Read(settings_.volume, stop);
+  if (!catalog) return std::unexpected(catalog.error());
+  if (!*catalog) return BadInput(settings_.place + " does not exist yet");
+  std::vector<std::string> ids = with_leftovers ? (*catalog)->leftovers : std::vector<std::string>();
+  for (const std::string& name : names) {
+    const SnapshotBackup* found = (*catalog)->Find(name);
+    if (found == nullptr) return BadInput(name + " is not a backup in " + settings_.place);
+    ids.insert(ids.end(), {found->id, found->receipt_id});
+  }
+  ReleaseSpaceReserve(settings_);
+  if (auto forgotten = ids.empty() ? Result<void>() : Forget(ids, stop, kLockWaitRunning); !forgotten)
+    return forgotten;
+  (void)Read(settings_.volume, stop);  // the next backup must not take a deleted one as its parent
+  const auto freed = FreeUnusedData(settings_, stop);
+  if (freed) return {};
+  return Fail(Reaction::kRetryLater,
+              fmt::format("{}no space was freed: {}. Fix that, then run homeostat backup rm {} --unused",
+                          names.empty() ? "" : "the backups are deleted, but ", freed.error().message,
+                          settings_.volume));
 }
 
 }  // namespace hs
