@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "base/quote.h"
+#include "core/backup/dump_scripts.h"
 
 namespace hs {
 namespace {
@@ -18,6 +19,24 @@ TEST(BackupTestAlerts, ShowTheErrorOfADatabaseWithoutValuesAndNoOutputOfAUsersCo
   EXPECT_THAT(sent(std::string(200, 'e') + "'" + std::string(200, 'v'), true),
               testing::EndsWith("e(hidden)"));
   EXPECT_THAT(sent("anything", false), testing::EndsWith("failed: (hidden)"));
+}
+
+TEST(BackupTestAlerts, ShowTheWholeOfOurOwnMessages) {
+  int messages = 0;
+  for (const std::string_view kind : DumpKinds()) {
+    const std::string script = ScriptsOfDump(kind, LoadErrors::kStop)->back.at(2);
+    for (const char* call : {"fail \"", "flaw \"", "then echo \""}) {
+      for (auto at = script.find(call); at != std::string::npos; at = script.find(call, at + 1)) {
+        const std::size_t begin = script.find('"', at) + 1;
+        const std::string message = script.substr(begin, script.find('"', begin) - begin);
+        if (message.contains('$')) continue;
+        const BackupTestResult result{BackupTestOutcome::kFailed, "a.dump", message, 1, true};
+        EXPECT_THAT(HideQuotes(AlertCauseOf({"db", "v", result, true})), testing::EndsWith(message));
+        ++messages;
+      }
+    }
+  }
+  EXPECT_GT(messages, 10);
 }
 
 }  // namespace

@@ -6,6 +6,7 @@
 namespace hs {
 namespace {
 
+// An alert hides an error from its first quotation mark or apostrophe on, so our own messages have none.
 // A script with a pipe has no `case`, `!`, `&` or here-document: see core/backup/pipefail.h.
 //  setting NAME...  prints the first of these variables that is set, or the file that its NAME_FILE names
 //  await SECONDS F  calls the function F until it succeeds
@@ -322,7 +323,7 @@ cli() { redis-cli -p "${REDIS_PORT:-${PORT:-6379}}" "$@"; }
 ready() {
   reply=$(cli PING) || return
   if has "$reply" NOAUTH && [ -n "$password" ]; then export REDISCLI_AUTH="$password"; reply=$(cli PING); fi
-  if has "$reply" NOAUTH; then echo "set REDIS_PASSWORD or REDIS_PASSWORD_FILE to the server's password"; fi
+  if has "$reply" NOAUTH; then echo "set REDIS_PASSWORD or REDIS_PASSWORD_FILE to the password of the server"; fi
   [ "$reply" = PONG ]
 }
 work=$(mktemp -d 2>/dev/null || mktemp -d "$PWD/dump.XXXXXX")
@@ -338,11 +339,11 @@ cat "$work/dump.rdb"
 // A server in cluster mode refuses that. With --accept-errors it takes all slots, and imports the keys.
 constexpr std::string_view kRedisBack = R"sh(cat >"$work/dump.rdb"
 await 600 ready
-has "$(cli INFO replication)" role:master || fail "the server is a replica: restore its primary"
+has "$(cli INFO replication)" role:master || flaw "the server is a replica, and copies the data of its primary: restore the primary"
 clustered=
 if has "$(cli INFO cluster)" cluster_enabled:1; then
   clustered=1
-  flaw "a dump lacks the slots and peers of Redis in cluster mode: remove 'dump' from x-copies, to back up files"
+  flaw "a dump lacks the slots and peers of Redis in cluster mode: remove dump from x-copies, to back up files"
 fi
 must() { reply=$(cli "$@"); has "$reply" OK || fail "$1: $reply"; }
 port=$((20000 + $$ % 10000)) key=$(cat /proc/sys/kernel/random/uuid)
