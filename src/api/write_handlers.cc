@@ -25,6 +25,7 @@
 #include "api/stacks/stack_json.h"
 #include "api/stacks/way_out_remarks.h"
 #include "api/volumes/place_users.h"
+#include "api/volumes/slot_remarks.h"
 #include "api/volumes/volume_checks.h"
 #include "core/intent/box_labels.h"
 #include "core/intent/desired.h"
@@ -284,6 +285,8 @@ ApiResult DeployStack(const NodeView& view, const StackSpec& asked, std::vector<
   if (const std::string remark = Ipv6OnlyRemark(view, stack); !remark.empty()) command.note += "; " + remark;
   for (const std::string& remark : PathRemarks(view, stack)) command.note += "; " + remark;
   for (const std::string& remark : ReturnRemarks(view, command.documents, stack.name))
+    command.note += "; " + remark;
+  for (const std::string& remark : SlotRemarks(view, command.documents, stack.name))
     command.note += "; " + remark;
   return command;
 }

@@ -12,6 +12,7 @@
 #include "api/stacks/changes.h"
 #include "api/stacks/revisions.h"
 #include "api/volumes/place_users.h"
+#include "api/volumes/slot_remarks.h"
 #include "core/intent/desired.h"
 #include "core/intent/identities.h"
 #include "core/intent/path_notes.h"
@@ -258,6 +259,7 @@ ApiResponse PlanShown(const PlanCommand& command) {
               {"mirror_copies", std::move(mirror_copies)},
               {"returns", std::move(returns)},
               {"shared", SafeTexts(SharedNameRemarks(view, whole))},
+              {"slots", SafeTexts(SlotRemarks(view.services, wanted.services, command.stack))},
               {"hostnames", SafeTexts(HostnameRemarks(DocumentMap(view), wanted.services, command.stack))},
               {"settled", after.settled}})};
 }

@@ -123,7 +123,7 @@ void ShowPlan(CliContext& context, const ComposeSources& sources) {
   if (const auto* remarks = plan.as_object().if_contains("returns")) {
     for (const auto& remark : remarks->as_array()) out += fmt::format("x-copies: {}\n", TextOf(remark));
   }
-  for (const char* key : {"shared", "hostnames"}) {
+  for (const char* key : {"shared", "slots", "hostnames"}) {
     const auto* remarks = plan.as_object().if_contains(key);
     if (remarks == nullptr) continue;
     for (const auto& remark : remarks->as_array()) out += fmt::format("{}\n", TextOf(remark));
