@@ -17,6 +17,8 @@
 #include "api/stacks/stack_history.h"
 #include "api/stacks/stop_handlers.h"
 #include "api/stacks/way_out_remarks.h"
+#include "api/volumes/postgres_upgrade.h"
+#include "api/volumes/restore_progress.h"
 #include "api/why/why_parts.h"
 #include "core/door/door_errors.h"
 #include "core/health/evidence.h"
@@ -183,7 +185,8 @@ bool IsFinished(const NodeView& view, const DesiredService& service, const Level
   const bool has_level =
       service.fixed || service.replicas > 0;  // after a start the controller has to give it one
   return has_level && level.healthy >= ReplicasAwaited(view, service) && level.older == 0 && !runs_on &&
-         !WaitsForVolume(view, service) && ComparisonOf(view, service.spec.name) == nullptr;
+         !WaitsForVolume(view, service) && !PendingRestoreOf(view, service) &&
+         ComparisonOf(view, service.spec.name) == nullptr;
 }
 
 std::string CountsInWords(const DesiredService& service, const Level& level, bool waits) {
@@ -338,7 +341,8 @@ bool AwaitsFallback(const NodeView& view, const DesiredService& service, const S
 // Empty: a replica serves, the old version returns by itself, or the service is new.
 std::string DownAfterDeploy(const NodeView& view, const DesiredService& service, const Level& level) {
   if (level.healthy + level.serving > 0 || level.trouble.empty() || level.usual ||
-      !service.fallback.empty() || service.spec.cron || WaitsForTheEndOf(view, service) != nullptr)
+      !service.fallback.empty() || service.spec.cron || WaitsForTheEndOf(view, service) != nullptr ||
+      PendingRestoreOf(view, service))
     return {};
   const std::string& name = service.spec.name;
   if (service.overrule == Overrule::kRollback)
@@ -356,6 +360,27 @@ std::string DownAfterDeploy(const NodeView& view, const DesiredService& service,
   return fmt::format(
       "{} is down: its new version does not start{}. To start the old version, run: homeostat rollback {}",
       name, place ? ", and may have changed " + PlaceInWords(*place) : "", service.stack);
+}
+
+void AddDown(const std::string& words, Progress& progress) {
+  if (!words.empty() && !progress.down.contains(words))
+    progress.down += (progress.down.empty() ? "" : "; ") + words;
+}
+
+// A failed attempt is repeated, so it fails the deploy only once the restore needs an operator.
+void LookAtRestores(const NodeView& view, std::string_view stack, const std::set<std::string>& only,
+                    Progress& progress) {
+  for (const DesiredService& service : view.services) {
+    if (service.stack != stack || !IsAmong(service.spec, only)) continue;
+    const auto restore = PendingRestoreOf(view, service);
+    if (!restore) continue;
+    if (restore->is_stuck) {
+      progress.failed = true;
+      progress.reason = restore->failure;
+    } else {
+      AddDown(restore->failure, progress);
+    }
+  }
 }
 
 void LookAtDoors(const NodeView& view, std::string_view stack, Progress& progress) {
@@ -482,8 +507,9 @@ Progress DeployProgress(const NodeView& view, std::string_view stack, const Stam
     progress.lines.push_back(goes_on ? service.spec.name +
                                            "  runs on its cron schedule; the current run continues"
                                      : LineOf(view, service, level, waits));
-    if (const std::string down = done ? "" : DownAfterDeploy(view, service, level); !down.empty())
-      progress.down += (progress.down.empty() ? "" : "; ") + down;
+    if (!done) AddDown(DownAfterDeploy(view, service, level), progress);
+    if (fell_back || (!done && level.healthy == 0 && !level.trouble.empty() && !level.usual))
+      AddDown(PostgresUpgradeAdvice(view, service), progress);
     all_done = all_done && done;
     undecided = undecided || (!done && AwaitsFallback(view, service, stamp));
     const DesiredService* waiting = done || service.done ? nullptr : WaitsForTheEndOf(view, service);
@@ -539,6 +565,7 @@ Progress DeployProgress(const NodeView& view, std::string_view stack, const Stam
         "homeostat why {0}",
         stack, crash_reason);
   }
+  LookAtRestores(view, stack, only, progress);
   if (progress.lines.empty() && !only.empty()) {
     progress.failed = true;
     progress.reason = fmt::format("{} has no service '{}'", stack, *only.begin());

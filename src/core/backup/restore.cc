@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "base/hash.h"
 #include "core/backup/backup_provenance.h"
 
 namespace hs {
@@ -35,6 +36,14 @@ Result<VolumeDoc> PlanRestore(VolumeDoc volume, const BackupPlan& plan,
     volume.copied_ms = chosen->at_ms;
   }
   return volume;
+}
+
+std::string StuckRestoreMark(SpecHash version, const BackupPlan& plan) {
+  std::uint64_t mark = version.value;
+  for (const auto& words : {plan.by, plan.back, {plan.dump, plan.outside, plan.keys}}) {
+    for (const std::string& word : words) mark = CombineHash(mark, Hash64(word));
+  }
+  return "stuck-" + std::to_string(mark);
 }
 
 }  // namespace hs

@@ -1,6 +1,7 @@
 // Decides whether a box that lacks a volume must first restore it from a backup. Pure functions.
 #pragma once
 
+#include <string>
 #include <vector>
 
 #include "base/result.h"
@@ -15,5 +16,9 @@ namespace hs {
 // backup is far older than the newest backup.
 Result<VolumeDoc> PlanRestore(VolumeDoc volume, const BackupPlan& plan,
                               const Result<std::vector<Backup>>& backups, WallMs now_ms);
+
+// The Reason::other of a `volume.waits` event after which the restore needs an operator. Another version or
+// plan of the service gets new attempts, and so has another mark.
+std::string StuckRestoreMark(SpecHash version, const BackupPlan& plan);
 
 }  // namespace hs

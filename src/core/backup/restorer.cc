@@ -307,12 +307,14 @@ void Restorer::Failed(Now now, Restore& restore, Trouble trouble, const std::str
   // `status` shows the last event, so an open question is repeated after a listing has failed.
   if (trouble == Trouble::kList) restore.told.erase(Trouble::kChoice);
   const VolumeDoc& volume = restore.duty.volume;
+  const bool is_stuck = trouble == Trouble::kChoice || trouble == Trouble::kGivenUp;
+  const std::string mark = is_stuck ? StuckRestoreMark(restore.duty.version, restore.duty.plan) : "";
   outputs_.emplace_back(Decision{"volume.waits",
                                  restore.duty.service,
                                  "the volume " + volume.name + " cannot be restored from " +
                                      (volume.copy.empty() ? "its newest backup" : volume.copy) +
                                      " yet: " + why,
-                                 {ReasonCode::kVolumeBackup, volume.name}});
+                                 {ReasonCode::kVolumeBackup, volume.name, mark}});
 }
 
 }  // namespace hs

@@ -57,8 +57,11 @@ std::string WhyNotStart(const Documents& documents, NodeId self, const ServiceSp
 std::string WhyNotReady(const Documents& documents, NodeId self, const ServiceSpec& spec) {
   for (const std::string& volume : BindingVolumes(spec)) {
     const VolumeDoc* place = FindVolume(documents, volume);
-    if (place != nullptr && place->box == self && place->state == VolumeState::kReading)
-      return std::string(kReadsCopy) + volume + ": " + place->copy;
+    if (place == nullptr || place->box != self) continue;
+    if (place->state == VolumeState::kReading) return std::string(kReadsCopy) + volume + ": " + place->copy;
+    // After a failed load, the replica runs on the partial data until the restorer has killed it.
+    if (place->state == VolumeState::kComing && !place->copy.empty())
+      return "its volume " + volume + " is being restored from the backup " + place->copy;
   }
   return {};
 }

@@ -77,6 +77,8 @@ TEST(VolumeLease, AServiceStartsWhereItsVolumeIs) {
   put({.name = "data", .box = LeaseNodeId(1), .state = VolumeState::kComing, .before = LeaseNodeId(1)});
   EXPECT_TRUE(why(true).starts_with("the folder of its volume data is gone"));
   put({"data", LeaseNodeId(1), "backups/data/1.dump", 1, VolumeState::kComing});
+  EXPECT_NE(WhyNotReady(documents, LeaseNodeId(1), spec), "") << "it outlives a load that has failed";
+  put({"data", LeaseNodeId(1), "backups/data/1.dump", 1});
   EXPECT_EQ(WhyNotReady(documents, LeaseNodeId(1), spec), "");
   put({"data", LeaseNodeId(1), "backups/data/1.dump", 1, VolumeState::kReading});
   EXPECT_EQ(why(true), "") << "it reads the copy in itself";
